@@ -16,6 +16,8 @@
 #define RELAY_SOCKET "socket"
 #define RELAY_UNIT "nomad-relay.service"
 #define RELAY_SOCKET_UNIT "nomad-relay.socket"
+/* The STATUS= of a relay that implements all of this. Earlier releases have none. */
+#define RELAY_STATUS "Serving protocol 2"
 #define RELAY_ID_LEN 8
 #define RELAY_DESCRIPTOR_MAX 8192
 #define RELAY_LISTENER "listener"

@@ -6,6 +6,7 @@
 #define JOURNAL_SOCKET "/run/systemd/journal/socket"
 
 /* The values of MESSAGE_ID. They are listed in docs/logs.md and must never change. */
+#define MESSAGE_TASK_LAUNCHED "6e3283b9843e44808fd5bae128086656"
 #define MESSAGE_TASK_STARTED "d070fca4134447f3adb089ccba1f58f2"
 #define MESSAGE_TASK_START_FAILED "17ccf2a7a2e745449bba6822f3fb630d"
 #define MESSAGE_TASK_EXITED "aa4e501ec1d74f95b8b15055d59320ee"

@@ -41,6 +41,8 @@ static void apply_assignment(struct notify_state *s, struct str line, nsec_t now
     } else if (str_eqz(line, "WATCHDOG=1") ||
                parse_microseconds(line, "WATCHDOG_USEC=", &r->watchdog)) {
         s->last_ping = now;
+    } else if (str_eqz(line, NOTIFY_END_MARK)) {
+        r->flags |= NOTIFY_DRAINED;
     } else if (str_eqz(line, "WATCHDOG=trigger")) {
         r->flags |= NOTIFY_WATCHDOG_TRIGGERED;
     } else if (is_starting && parse_microseconds(line, "EXTEND_TIMEOUT_USEC=", &extension)) {

@@ -11,11 +11,15 @@
 /* Each new status costs a Raft entry, so the pause between reports grows to this. */
 #define NOTIFY_LONGEST_PAUSE (16 * NSEC_SEC)
 
+/* The agent sends this after the task's exit, to learn when the report is complete. */
+#define NOTIFY_END_MARK "X_NOMAD_END=1"
+
 enum notify_flags {
     NOTIFY_SERVED = 1 << 0, /* A relay has received the socket. */
     NOTIFY_READY = 1 << 1,
     NOTIFY_WATCHDOG_MISSED = 1 << 2,
     NOTIFY_WATCHDOG_TRIGGERED = 1 << 3,
+    NOTIFY_DRAINED = 1 << 4, /* NOTIFY_END_MARK has arrived. */
 };
 
 /* The content of <id>.notify. An agent and a relay of different releases may share the file, so the

@@ -263,7 +263,7 @@ int main(int argc, char **argv)
         log_error("relay", "%s", err.text);
         return 1;
     }
-    notify_fd_text("READY=1");
+    notify_fd_text("READY=1\nSTATUS=" RELAY_STATUS);
     int e = workers_run(r.streams.epoll_fd, &stop_signals);
     if (e < 0)
         log_error("relay", "cannot start a worker: %s", strerror(-e));

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <netdb.h>
+#include <poll.h>
 #include <stdio.h>
 
 #include "base/str.h"
@@ -50,4 +51,12 @@ int listen_socket_prepare(int fd, uid_t uid, gid_t gid)
     if (fchown(fd, uid, gid) < 0 || fcntl(fd, F_SETFL, 0) < 0)
         return -errno;
     return listen(fd, INT_MAX) < 0 && errno != EOPNOTSUPP ? -errno : 0;
+}
+
+bool listen_socket_is_spoiled(int udp_fd)
+{
+    struct sockaddr peer;
+    struct pollfd state = {udp_fd, POLLRDHUP};
+    return getpeername(udp_fd, &peer, &(socklen_t){sizeof(peer)}) == 0 ||
+           (poll(&state, 1, 0) > 0 && (state.revents & POLLRDHUP));
 }

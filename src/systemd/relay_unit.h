@@ -12,7 +12,8 @@ struct relay_config {
     const char *binary; /* absolute path of nomad-relay, for a host without the unit file */
 };
 /* Starts nomad-relay.socket, which starts the relay when there is something for it: the installed
- * units if there are any, else transient ones. Running already is success. */
+ * units if there are any, else transient ones. Running already is success. A relay of an earlier
+ * release is restarted. */
 int relay_ensure(struct units *u, const struct relay_config *c, units_done_cb cb, void *user,
                  struct err *err);
 

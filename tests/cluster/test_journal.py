@@ -28,7 +28,8 @@ ONE_RESTART = NO_RETRY.replace("attempts = 0", 'attempts = 1\n delay = "0s"')
 @pytest.fixture(scope="module")
 def agent(host):
     # The limit that journald has for other services must not apply to the relay.
-    host.write("/etc/systemd/journald.conf.d/test.conf", "[Journal]\nRateLimitBurst=300\n")
+    limit = "[Journal]\nRateLimitIntervalSec=30s\nRateLimitBurst=300\n"
+    host.write("/etc/systemd/journald.conf.d/test.conf", limit)
     host.run("systemctl", "restart", "systemd-journald")
     return ready(cluster.Agent(host, args=[], config=CONFIG + JOURNAL).start())
 
@@ -130,6 +131,30 @@ def test_dispatched_runs_are_found_under_their_job(agent):
     assert 'no task "x"' in agent.cli("job", "logs", "-task=x", "work", check=False).stderr
 
 
+def test_an_idle_log_has_heartbeats_beside_a_busy_one(agent):
+    agent.run_job(job("busy", "while sleep .05; do echo x; done"))
+    (alloc,) = agent.wait_allocs("busy")
+    url = f"localhost:4646/v1/client/fs/logs/{alloc['ID']}?task=t&type=stderr&follow=true"
+    assert agent.host.run("sh", "-c", f"curl -sN -m20 '{url}' | head -c2").stdout == "{}"
+    purge(agent, "busy")
+
+
+def test_the_agent_replaces_the_relay_of_an_earlier_release(agent):
+    def relay():
+        return agent.host.unit("nomad-relay", "MainPID", "StatusText")
+
+    first = relay()
+    restart_hard(agent)
+    assert relay() == first
+    erase = f"import ctypes; ctypes.CDLL('libsystemd.so.0').sd_pid_notify({first['MainPID']}, 0, "
+    erase += "b'STATUS=')"
+    agent.host.run("env", "NOTIFY_SOCKET=/run/systemd/notify", "python3", "-c", erase)
+    wait_until(lambda: not relay()["StatusText"])
+    restart_hard(agent)
+    wait_until(lambda: relay()["StatusText"], what="a new relay")
+    assert relay()["MainPID"] != first["MainPID"]
+
+
 def test_job_logs_follows_new_allocations_and_resumes_after_an_agent_restart(agent):
     """Twenty instances have more logs than the command streams, so it polls some."""
     host = agent.host
@@ -152,3 +177,14 @@ def test_job_logs_follows_new_allocations_and_resumes_after_an_agent_restart(age
     shown = re.findall(r"^\w{8} g\[(\d+)\] t \| (\w+)$", host.read("/run/followed"), re.M)
     expected = [(str(i), word) for i in range(20) for word in ("last", "new")] + [("19", "old")]
     assert sorted(shown) == sorted(expected)
+
+
+def test_job_logs_needs_only_read_job_and_read_logs(agent):
+    agent.config += "\nacl { enabled = true }"
+    agent.stop()
+    agent.start().wait_leader()
+    agent.token = agent.put("/v1/acl/bootstrap")["SecretID"]
+    rules = 'namespace "default" { capabilities = ["read-job", "read-logs"] }'
+    ready(agent).cli("acl", "policy", "apply", "logs", "-", stdin=rules)
+    agent.token = agent.put("/v1/acl/token", {"Type": "client", "Policies": ["logs"]})["SecretID"]
+    assert agent.cli("job", "logs", "work").stdout.endswith("! c\n")

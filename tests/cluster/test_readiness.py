@@ -112,6 +112,38 @@ def test_the_last_status_of_a_short_task_is_kept(agent):
     assert events(agent, alloc, "Started")
 
 
+def test_a_successful_exit_needs_a_ready_message_however_late_that_is_read(agent):
+    parts = {"kind": "batch", "in_task": notify(), "in_group": NO_RETRY}
+    agent.host.run("systemctl", "kill", "--signal=STOP", "nomad-relay")
+    try:
+        agent.run_job(job("quick", "systemd-notify --no-block --ready", **parts))
+        agent.run_job(job("never", "true", **parts))
+        wait_until(lambda: agent.host.unit("nomad-*-quick-*", "SubState")["SubState"] == "exited")
+    finally:
+        agent.host.run("systemctl", "kill", "--signal=CONT", "nomad-relay")
+    agent.wait_allocs("quick", "complete")
+    assert said(agent, *agent.wait_allocs("never", "failed"), "exited without sending READY=1")
+
+
+def test_job_restart_waits_for_readiness_and_stops_at_a_failure(agent):
+    script = f"[ ! -e /run/broken ] && systemd-notify --ready && {SLEEP}"
+    agent.run_job(job("roll", script, 2, in_task=notify(), in_group="update { max_parallel = 0 }"))
+    allocs = agent.wait_allocs("roll", count=2)
+    agent.cli("job", "restart", "roll")
+    assert [len(events(agent, alloc, "Started")) for alloc in allocs] == [2, 2]
+    agent.host.write("/run/broken", "")
+    assert "did not become ready" in agent.cli("job", "restart", "roll", check=False).stderr
+    assert sorted(task_state(agent, alloc)["State"] for alloc in allocs) == ["pending", "running"]
+    purge(agent, "roll")
+
+
+def test_a_sidecar_does_not_hold_back_the_groups_services(agent):
+    sidecar = task("side", "raw_exec", SLEEP, LIFE % ("poststart", "true") + notify())
+    agent.run_job(job("side", in_group=SERVICE % "group" + sidecar))
+    wait_until(lambda: services(agent, "side") == ["group"])
+    purge(agent, "side")
+
+
 CREDENTIALS = """
 secret "s" {\n provider = "nomad"\n path = "nomad/jobs/%(name)s"\n}
 template {

@@ -105,11 +105,16 @@ def test_a_privileged_port_needs_the_operators_consent(agent):
     wait_evals(agent, "mail")
     assert "privileged_ports} set_contains 25" in agent.cli("job", "status", "mail").stdout
     assert not agent.allocs("mail")
+    stored = agent.get("/v1/job/mail")
+    stored["TaskGroups"][0]["Networks"][0]["ReservedPorts"][0]["Value"] = 8025
+    assert not agent.put("/v1/job/mail/plan", {"Job": stored})["FailedTGAllocs"]
 
 
 def test_a_failed_job_gives_its_port_to_another(agent):
     agent.run_job(server("broken", "exit 1", 8002, in_group=NO_RETRY))
     agent.wait_allocs("broken", "failed")
+    agent.stop()
+    ready(agent.start())
     assert listens(agent.host, 8002)
     binds = "exec busybox httpd -f -p 8002 -h /etc"
     agent.run_job(job("next", binds, in_group=network(8002) + NO_RETRY))
@@ -169,6 +174,24 @@ def test_sockets_arrive_in_order_and_cannot_make_connections(agent):
         "115",  # EINPROGRESS
         "True",
     ]
+
+
+@pytest.mark.parametrize("harm", ['connect(("::ffff:127.0.0.1", 9))', "shutdown(2)"])
+def test_a_udp_socket_that_a_task_has_spoiled_is_replaced(agent, harm):
+    def submit(code):
+        script = f"exec python3 -c 'import socket; s = socket.socket(fileno=3); {code}'"
+        text = server("udp", script, 8006, notify="false", in_group=NO_RETRY)
+        agent.run_job(text.replace('"web" {}', '"web" { protocol = "udp" }'))
+
+    submit(f"s.{harm}")
+    agent.wait_allocs("udp", "failed")
+    submit("s.sendto(*s.recvfrom(9)); s.recv(9)")
+    agent.wait_allocs("udp")
+    with cluster.Namespace(agent.host.leader), socket.socket(type=socket.SOCK_DGRAM) as client:
+        client.settimeout(cluster.PATIENCE)
+        client.sendto(b"echo", ("127.0.0.1", 8006))
+        assert client.recv(9) == b"echo"
+    purge(agent, "udp")
 
 
 def test_a_node_that_has_lost_its_data_frees_its_ports(agent):

@@ -6,7 +6,7 @@
 #include "client/task/task_sockets.h"
 
 /* This exceeds the default reschedule delay of a service. */
-#define KEEP_AFTER_FAILURE_MS 60000
+#define KEEP_AFTER_FAILURE NSEC_MIN
 
 static bool alloc_needs_listener(const struct alloc_runner *ar, const struct listener_socket *l)
 {
@@ -26,7 +26,6 @@ static bool find_owner(struct allocs *all, struct listener_socket *l)
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         if (alloc_needs_listener(ar, l)) {
             l->owner = ar->ctx.id;
-            l->timer = env_timer_free(l->timer);
             return true;
         }
     }
@@ -38,16 +37,34 @@ static void schedule_sweep(void *all)
     allocs_schedule(all, NULL);
 }
 
+/* Returns the time for which a failed allocation still keeps the socket open, or 0. */
+static nsec_t time_to_keep(const struct alloc_runner *ar, const struct listener_socket *l)
+{
+    if (alloc_runner_is_stopping(ar) || !alloc_runner_has_failed(ar) ||
+        !uuid_is_zero(&ar->ctx.alloc->next_allocation))
+        return 0;
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        const struct task_runner *tr = &ar->ctx.tasks[i];
+        const nsec_t age = now_wall() - tr->status.head.finished_at;
+        if (task_sockets_include(tr, l->spec) && group_has_static_socket(ar->ctx.group))
+            return age < 0 ? 0 : MAX(KEEP_AFTER_FAILURE - age, 0);
+    }
+    return 0;
+}
+
+/* A restarted agent does not know the owner. */
 static bool awaits_reschedule(struct allocs *all, struct listener_socket *l)
 {
-    const struct alloc_runner *owner = allocs_find(all, &l->owner);
-    if (!owner || alloc_runner_is_stopping(owner) || !alloc_runner_has_failed(owner) ||
-        !uuid_is_zero(&owner->ctx.alloc->next_allocation) ||
-        !group_has_static_socket(owner->ctx.group))
+    nsec_t left = 0;
+    list_for_each (it, &all->all) {
+        const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
+        if (uuid_is_zero(&l->owner) || uuid_eq(&l->owner, &ar->ctx.id))
+            left = MAX(left, time_to_keep(ar, l));
+    }
+    if (!left || (!l->timer && !(l->timer = env_timer_new(all->env, all))))
         return false;
-    if (!l->timer && (l->timer = env_timer_new(all->env, all)))
-        env_timer_start(l->timer, schedule_sweep, KEEP_AFTER_FAILURE_MS);
-    return l->timer && env_timer_is_set(l->timer);
+    env_timer_start(l->timer, schedule_sweep, (uint64_t)(left / NSEC_MSEC) + 1);
+    return true;
 }
 
 void allocs_sweep_listeners(struct allocs *all)

@@ -111,14 +111,23 @@ static void release_socket(struct entry *e)
     e->is_held = false;
 }
 
+/* systemd closes its copy of the previous socket a moment after the relay has responded. */
+static int replace_socket(struct entry *e)
+{
+    const nsec_t until = e->is_held ? now_mono() + NSEC_SEC : 0;
+    int fd;
+    release_socket(e);
+    while ((fd = create_socket(e)) == -EADDRINUSE && now_mono() < until)
+        poll(NULL, 0, 10);
+    return fd;
+}
+
 static void run_open(struct env_work *w)
 {
     struct entry *e = container_of(w, struct entry, work);
-    int fd = e->is_held ? relay_socket_get(&e->held, &e->err) : -ENOENT;
-    if (fd == -ENOENT) {
-        release_socket(e);
-        fd = create_socket(e);
-    }
+    int fd = e->is_held && e->fd < 0 ? relay_socket_get(&e->held, &e->err) : -ENOENT;
+    if (fd == -ENOENT)
+        fd = replace_socket(e);
     e->fd = MAX(fd, -1);
     e->error = MIN(fd, 0);
 }
@@ -170,10 +179,11 @@ int listeners_open(struct client_env *env, const struct listener_spec *spec, str
     struct entry *e = find_entry(env, spec) ?: add_entry(env, spec);
     if (!e)
         return err_errno(err, -ENOMEM, "cannot open it");
-    if (!e->socket.is_busy && e->fd < 0 && !e->error)
+    if (!e->socket.is_busy && !e->error &&
+        (e->fd < 0 || (spec->is_udp && listen_socket_is_spoiled(e->fd))))
         start_request(env, e, run_open);
     if (e->socket.is_busy)
-        return -EINPROGRESS;
+        return err_set(err, -EINPROGRESS, "it is being replaced");
     const int error = e->error;
     e->error = 0;
     return error ? err_set(err, error, "%s", e->err.text) : e->fd;

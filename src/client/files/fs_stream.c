@@ -21,9 +21,10 @@ struct fs_stream {
     uv_timer_t timer;
     uv_fs_event_t event;
     int open_handles;
-    bool watching, paused, over, idle;
-    bool complete; /* nothing is added any more: the next end is the last */
-    int64_t left;  /* of limit */
+    bool watching, paused, over;
+    uint64_t heartbeat_at; /* In the loop's time. It is 0 until the stream has reached its end. */
+    bool complete;         /* nothing is added any more: the next end is the last */
+    int64_t left;          /* of limit */
 };
 
 static void on_closed(uv_handle_t *h)
@@ -122,7 +123,7 @@ static void at_end(struct fs_stream *s)
         s->complete = true; /* something may have come between the read and the question */
         uv_timer_start(&s->timer, on_timer, 0, 0);
     } else {
-        s->idle = true;
+        s->heartbeat_at = s->heartbeat_at ?: uv_now(s->timer.loop) + HEARTBEAT_MS;
         uv_timer_start(&s->timer, on_timer, s->watching ? HEARTBEAT_MS : HEARTBEAT_MS / 4, 0);
     }
 }
@@ -144,6 +145,7 @@ static void pump(struct fs_stream *s)
             return;
         }
         s->left -= n;
+        s->heartbeat_at = 0;
         int r = send_bytes(s, str_n(buf, (size_t)n), number, offset);
         if (r <= 0) { /* gone or full: `cancel` or `resume` follows */
             s->paused = true;
@@ -171,11 +173,13 @@ static void on_timer(uv_timer_t *t)
     struct fs_stream *s = t->data;
     if (s->over || s->paused || !is_open(s))
         return;
-    if (s->idle && !s->spec.plain && s->to->write(s->to, "{}", 2) <= 0) {
+    const bool is_due = s->heartbeat_at && uv_now(t->loop) >= s->heartbeat_at;
+    if (is_due)
+        s->heartbeat_at = 0;
+    if (is_due && !s->spec.plain && s->to->write(s->to, "{}", 2) <= 0) {
         s->paused = true;
         return;
     }
-    s->idle = false;
     pump(s);
 }
 
@@ -185,7 +189,6 @@ static void on_event(uv_fs_event_t *h, const char *file unused_arg, int events u
     struct fs_stream *s = h->data;
     if (s->over || s->paused)
         return;
-    s->idle = false;
     uv_timer_start(&s->timer, on_timer, 0, 0);
 }
 

@@ -24,11 +24,11 @@ struct alloc_services {
 
 /* ---- lifetime ---- */
 
-/* Any long-running task may be the one that serves the group's port. */
+/* A sidecar does not count: it may need the group's services, and its crash must not end them. */
 static bool holds_back_group(const struct task_runner *tr)
 {
     return task_awaits_readiness(tr) && !tr->keeps_services && !task_is_paused(&tr->status.head) &&
-           (!tr->task->lifecycle || tr->task->lifecycle->sidecar);
+           alloc_task_role(tr->task) == ROLE_MAIN;
 }
 
 static bool group_is_up(const struct alloc_runner *ar)

@@ -307,6 +307,14 @@ bool hooks_are_refreshing(const struct hooks *s)
     return false;
 }
 
+bool hooks_delay_exit(const struct hooks *s)
+{
+    for (size_t i = 0; s->table[i]; i++)
+        if (s->table[i]->delays_exit && s->table[i]->delays_exit(s->owner))
+            return true;
+    return false;
+}
+
 void hooks_started(struct hooks *s)
 {
     hooks_assume_begun(s);

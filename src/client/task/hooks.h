@@ -59,6 +59,9 @@ struct hook {
     bool (*is_refreshing)(void *owner);
     /* Called when the task's process has started, and when a restarted agent finds it running. */
     void (*started)(void *owner);
+    /* Called when the process has exited with code 0. A hook that needs time first returns true,
+     * and later calls task_runner_watch() to have the exit reported again. */
+    bool (*delays_exit)(void *owner);
     /* Cleans up. Returns 0, HOOK_WAITS, or a negative errno, which is logged. -ECONNRESET means
      * "not undone yet": the owner must call hooks_undo() again. It is also called after a failed or
      * cancelled `begin`. A run-once hook is undone only once, however often its `begin` was
@@ -132,6 +135,8 @@ void hooks_release_completed(struct hooks *s);
 void hooks_tokens_changed(struct hooks *s);
 /* Returns whether `is_refreshing` is true for any hook. */
 bool hooks_are_refreshing(const struct hooks *s);
+/* Returns whether `delays_exit` is true for any hook. */
+bool hooks_delay_exit(const struct hooks *s);
 /* Marks every hook as needing an undo, because an earlier agent may have begun it. */
 void hooks_assume_begun(struct hooks *s);
 /* Cancels the current hook, then undoes the per-attempt hooks, or all hooks if `all` is set. */

@@ -37,13 +37,27 @@ int notify_socket_add_vars(const struct task_runner *tr, struct arena *a, struct
     return watchdog > 0 ? smap_set(a, vars, "WATCHDOG_USEC", usec) : 0;
 }
 
-static int bind_temporary(int dir)
+static struct fd_address address_in(int dir, const char *name)
 {
     char path[64];
-    struct fd_address address;
-    snprintf(path, sizeof(path), "/proc/self/fd/%d/" TEMPORARY_NAME, dir);
+    struct fd_address address = {0};
+    snprintf(path, sizeof(path), "/proc/self/fd/%d/%s", dir, name);
     (void)fd_pass_address(path, &address);
-    (void)unlink(path);
+    return address;
+}
+
+void notify_socket_send_end(const struct notify_socket *s, const struct task_runner *tr)
+{
+    cleanup_fd int dir = runtime_dir_open(tr, NULL),
+                   fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    const struct fd_address address = address_in(dir, s->name);
+    (void)fd_pass_send(fd, &address, NOTIFY_END_MARK, -1);
+}
+
+static int bind_temporary(int dir)
+{
+    struct fd_address address = address_in(dir, TEMPORARY_NAME);
+    (void)unlinkat(dir, TEMPORARY_NAME, 0);
     cleanup_fd int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (fd < 0 || fchmod(fd, 0600) < 0 || bind(fd, (struct sockaddr *)&address.un, address.len) < 0)
         return -errno;

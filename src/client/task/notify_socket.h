@@ -20,6 +20,8 @@ void notify_socket_find(struct notify_socket *s, const struct task_runner *tr);
 int notify_socket_create(struct notify_socket *s, const struct task_runner *tr, struct err *err);
 /* Does nothing if there is no socket. */
 void notify_socket_remove(struct notify_socket *s, const struct task_runner *tr);
+/* Sends NOTIFY_END_MARK, unless the queue is full. */
+void notify_socket_send_end(const struct notify_socket *s, const struct task_runner *tr);
 /* Returns the report, which is all zero if it cannot be read. */
 struct notify_report notify_socket_read(const struct notify_socket *s);
 /* Calls `cb` with `tr` whenever the report has changed. On failure, `watch` stays NULL. */

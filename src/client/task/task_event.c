@@ -24,6 +24,7 @@ static const struct note_kind kinds[NOTE_MAX] = {
     [NOTE_DRIVER_MESSAGE] = {"Driver", "driver_message", "", M(driver_message)},
     [NOTE_DRIVER_FAILURE] = {"Driver Failure", "driver_error", "Failed to start task",
                              M(driver_error)},
+    [NOTE_LAUNCHED] = {"Launched", "message", "Waiting for the task to send READY=1", 0},
     [NOTE_STARTED] = {"Started", "message", "Task started by client", 0},
     [NOTE_TERMINATED] = {"Terminated", "message", "", 0},
     [NOTE_RESTARTING] = {"Restarting", "restart_reason", "", M(restart_reason)},

@@ -17,6 +17,7 @@ enum task_note_type {
     NOTE_DOWNLOAD_FAILED,
     NOTE_DRIVER_MESSAGE,
     NOTE_DRIVER_FAILURE,
+    NOTE_LAUNCHED, /* A task with sd_notify has a process. */
     NOTE_STARTED,
     NOTE_TERMINATED,
     NOTE_RESTARTING,

@@ -200,8 +200,7 @@ static int on_started(struct turn *s)
     if (s->f->state != TFS_STARTING)
         return -EINVAL;
     if (s->c->awaits_ready) {
-        note(s, &(struct task_note){.type = NOTE_SETUP,
-                                    .text = "Waiting for the task to send READY=1"});
+        note(s, &(struct task_note){.type = NOTE_LAUNCHED});
         s->fx->what |= TFX_LAUNCHED;
     } else {
         report_start(s);

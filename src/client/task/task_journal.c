@@ -84,6 +84,8 @@ static struct message_kind classify_event(const struct task_runner *tr, const st
 {
     const bool was_stopped = tr->fsm.killed || tr->fsm.was_triggered;
     switch (n->type) {
+    case NOTE_LAUNCHED:
+        return (struct message_kind){MESSAGE_TASK_LAUNCHED, LOG_INFO};
     case NOTE_STARTED:
         return (struct message_kind){MESSAGE_TASK_STARTED, LOG_INFO};
     case NOTE_SETUP_FAILURE:

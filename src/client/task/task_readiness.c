@@ -8,11 +8,15 @@
 
 /* The report is polled if the kernel has no inotify watch left. */
 #define POLL_INTERVAL (250 * NSEC_MSEC)
+#define DRAIN_TIMEOUT (30 * NSEC_SEC)
 
 struct readiness {
     struct notify_socket socket;
     struct client_timer *timer;
-    nsec_t since; /* The monotonic time at which this agent first saw the process. */
+    nsec_t since; /* The monotonic time at which the process started. */
+    /* The process has exited before its READY=1 was seen, which may still be on its way. */
+    bool has_exited;
+    nsec_t drain_until; /* The exit is held back at most until then. It is 0 afterwards. */
 };
 
 static struct readiness *readiness_of(const struct task_runner *tr)
@@ -60,6 +64,29 @@ static void describe_failure(const struct task_runner *tr, const struct notify_r
     }
 }
 
+static void apply_ready(struct task_runner *tr, const struct notify_report *report)
+{
+    if (!(report->flags & NOTIFY_READY) || !task_awaits_readiness(tr))
+        return;
+    tr->keeps_services &= tr->fsm.triggered;
+    task_runner_event(tr, &(struct task_fsm_event){.type = TFE_READY});
+}
+
+/* Returns false while the relay may still have messages of the exited process. */
+static bool resume_exit(struct task_runner *tr, const struct notify_report *report)
+{
+    struct readiness *s = readiness_of(tr);
+    if (!(report->flags & (NOTIFY_READY | NOTIFY_DRAINED)) && now_mono() < s->drain_until) {
+        notify_socket_send_end(&s->socket, tr);
+        return false;
+    }
+    apply_ready(tr, report);
+    if (task_runner_watch(tr, true) < 0)
+        return false;
+    s->drain_until = 0;
+    return true;
+}
+
 static void check_report(void *owner)
 {
     struct task_runner *tr = owner;
@@ -67,7 +94,9 @@ static void check_report(void *owner)
     struct notify_report report = notify_socket_read(&s->socket);
     cleanup_buf struct buf failure = {0};
     show_status(tr, &report);
-    if (tr->fsm.state != TFS_RUNNING)
+    if (s->drain_until && !resume_exit(tr, &report))
+        env_timer_start(s->timer, check_report, POLL_INTERVAL / NSEC_MSEC);
+    if (s->has_exited || tr->fsm.state != TFS_RUNNING)
         return;
     const nsec_t now = now_mono();
     const nsec_t next =
@@ -79,10 +108,21 @@ static void check_report(void *owner)
         const struct task_note note = {.type = NOTE_RESTART_SIGNAL, .text = failure.p};
         task_runner_event(
             tr, &(struct task_fsm_event){.type = TFE_RESTART, .by_policy = true, .note = &note});
-    } else if ((report.flags & NOTIFY_READY) && task_awaits_readiness(tr)) {
-        tr->keeps_services = false;
-        task_runner_event(tr, &(struct task_fsm_event){.type = TFE_READY});
+    } else {
+        apply_ready(tr, &report);
     }
+}
+
+static bool delays_exit(void *owner)
+{
+    struct task_runner *tr = owner;
+    struct readiness *s = readiness_of(tr);
+    if (!s || s->has_exited || tr->fsm.state != TFS_RUNNING || !task_awaits_readiness(tr))
+        return false;
+    s->has_exited = true;
+    s->drain_until = now_mono() + DRAIN_TIMEOUT;
+    env_timer_start(s->timer, check_report, 0);
+    return true;
 }
 
 /* ---- the hook ---- */
@@ -122,7 +162,8 @@ static void follow_process(void *owner)
     struct readiness *s = load_readiness(tr);
     if (!s)
         return;
-    s->since = now_mono();
+    const nsec_t age = tr->fsm.state == TFS_STARTING ? 0 : now_wall() - tr->status.head.started_at;
+    s->since = MAX(now_mono() - MAX(age, 0), 0);
     notify_socket_watch(&s->socket, tr, check_report);
     env_timer_start(s->timer, check_report, 0);
 }
@@ -147,8 +188,7 @@ static int undo_readiness(void *owner, struct err *err unused_arg)
     struct notify_report last = notify_socket_read(&s->socket);
     if (*last.status)
         show_status(tr, &last);
-    if (last.flags & NOTIFY_READY) /* The exit may have been seen first. */
-        task_runner_event(tr, &(struct task_fsm_event){.type = TFE_READY});
+    apply_ready(tr, &last);
     tr->keeps_services &= tr->fsm.triggered;
     notify_socket_remove(&s->socket, tr);
     release_readiness(tr);
@@ -160,5 +200,6 @@ const struct hook hook_readiness = {.name = "readiness",
                                     .may_have_begun = true,
                                     .begin = begin_readiness,
                                     .started = follow_process,
+                                    .delays_exit = delays_exit,
                                     .undo = undo_readiness,
                                     .release = release_readiness};

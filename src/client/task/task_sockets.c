@@ -44,7 +44,7 @@ static int open_socket(struct task_runner *tr, const struct task_socket *s, stru
         resolve_socket(tr->ctx, s, &spec)
             ? listeners_open(tr->ctx->env, &spec, err)
             : err_set(err, -EINVAL, "the allocation has no port \"%s\"", task_socket_label(s));
-    return fd < 0 && fd != -EINPROGRESS ? err_wrap(err, fd, "socket \"%s\"", s->name) : fd;
+    return fd < 0 ? err_wrap(err, fd, "socket \"%s\"", s->name) : fd;
 }
 
 static int open_sockets(void *owner, struct hook_failure *f)

@@ -66,6 +66,10 @@ static void on_exit_seen(void *user, const struct unit_exit *ex,
                          const struct unit_state *state unused_arg)
 {
     struct task_runner *tr = user;
+    if (ex->end == UNIT_END_EXIT && !ex->code && hooks_delay_exit(&tr->hooks)) {
+        tr->watch = unit_watch_free(tr->watch);
+        return;
+    }
     struct unit_exit e = *ex;
     bool wanted = tr->stop_requested || e.stopped;
     struct task_fsm_event ev = {.type = TFE_EXITED};
@@ -73,6 +77,8 @@ static void on_exit_seen(void *user, const struct unit_exit *ex,
     case UNIT_END_EXIT:
         ev.code = e.code;
         ev.detail = e.error ? e.text : NULL;
+        if (!e.code && !wanted && task_awaits_readiness(tr))
+            ev.detail = "the task exited without sending READY=1";
         /* It has ended with its daemon. No other node would replace it if it failed. */
         ev.lost = e.error == -ECONNABORTED && tr->ctx->alloc->job->type == JOB_SYSTEM;
         break;

@@ -9,11 +9,17 @@
 
 enum { FORMAT_WITH_SYSTEMD = 8 };
 
-static int add_constraint(struct arena *a, struct task_group *g, struct constraint wanted)
+/* A job that was read back from the servers has the constraint for its earlier ports. */
+static int set_constraint(struct arena *a, struct task_group *g, struct constraint wanted,
+                          bool is_needed)
 {
-    OBJS_FOR (const struct constraint, c, g->constraints)
-        if (model_equal(&constraint_schema, c, &wanted, false))
-            return 0;
+    size_t kept = 0;
+    OBJS_FOR (struct constraint, c, g->constraints)
+        if (!streq(c->ltarget, wanted.ltarget) || !streq(c->operand, wanted.operand))
+            g->constraints.items[kept++] = c;
+    g->constraints.n = kept;
+    if (!is_needed)
+        return 0;
     struct constraint *c = model_copy(&constraint_schema, a, &wanted);
     return c ? objs_add(a, &g->constraints, c) : -ENOMEM;
 }
@@ -28,7 +34,7 @@ static int require_privileged_ports(struct arena *a, struct task_group *g)
                 buf_printf(&ports, "%s%d", ports.n ? "," : "", (int)p->value);
         }
     const struct constraint c = {"${attr." ATTRIBUTE_PRIVILEGED_PORTS "}", ports.p, "set_contains"};
-    return ports.failed ? -ENOMEM : ports.n ? add_constraint(a, g, c) : 0;
+    return ports.failed ? -ENOMEM : set_constraint(a, g, c, ports.n);
 }
 
 static int prepare_group(struct server *s, struct arena *a, struct task_group *g,
@@ -46,7 +52,7 @@ static int prepare_group(struct server *s, struct arena *a, struct task_group *g
         return 0;
     const struct constraint c = {.ltarget = "${attr." ATTRIBUTE_SYSTEMD_SERVICES "}",
                                  .operand = "is_set"};
-    const int r = add_constraint(a, g, c);
+    const int r = set_constraint(a, g, c, true);
     return r < 0 ? r : require_privileged_ports(a, g);
 }
 
