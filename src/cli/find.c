@@ -30,12 +30,8 @@ static int match_whole_id(struct cli *c, const char *id, const struct job_stub *
                     (void **)&j);
     if (!j && r != 403)
         return r == 404 ? 0 : fail_api(c, "querying job");
-    const struct job_stub stub = {.id = id,
-                                  .ns = j                ? j->ns
-                                        : isempty(c->ns) ? "default"
-                                                         : c->ns,
-                                  .periodic = j && j->periodic,
-                                  .parameterized = j && j->parameterized && !j->dispatched};
+    const struct job_stub stub =
+        j ? job_stub_of(j) : (struct job_stub){.id = id, .ns = isempty(c->ns) ? "default" : c->ns};
     *ret = arena_memdup(c->arena, &stub, sizeof(stub));
     return 0;
 }

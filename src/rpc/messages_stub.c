@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rpc/messages_stub.h"
 
+#include "model/launch.h"
 #include "model/multiregion.h"
 #include "rpc/messages_table.h"
 
@@ -99,3 +100,27 @@ static const struct field node_stub_fields[] = {
 };
 SCHEMA(node_stub_schema, "NodeListStub", node_stub_fields);
 #undef S
+
+struct job_stub job_stub_of(const struct job *j)
+{
+    return (struct job_stub){
+        .id = j->id,
+        .parent_id = j->parent_id,
+        .name = j->name,
+        .ns = j->ns,
+        .node_pool = j->node_pool,
+        .status_description = j->status_description,
+        .datacenters = j->datacenters,
+        .type = j->type,
+        .status = j->status,
+        .priority = j->priority,
+        .submit_time = j->submit_time,
+        .periodic = j->periodic,
+        .parameterized = job_awaits_dispatch(j),
+        .stop = j->stop,
+        .multiregion = j->multiregion,
+        .create_index = j->create_index,
+        .modify_index = j->modify_index,
+        .job_modify_index = j->job_modify_index,
+    };
+}

@@ -15,6 +15,8 @@ struct job_stub {
     struct smap meta; /* Set only on request. */
     uint64_t create_index, modify_index, job_modify_index;
 };
+/* The result borrows from the job, and has neither a summary nor metadata. */
+struct job_stub job_stub_of(const struct job *j);
 struct alloc_stub {
     struct uuid id, eval_id, node_id, followup_eval_id, preempted_by, next;
     struct uuids preempted;

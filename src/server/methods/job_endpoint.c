@@ -476,27 +476,8 @@ static void *build_job_row(struct rpc_call *call, const void *job, const void *s
     struct job_stub *b = arena_new_of(call->arena, struct job_stub);
     if (!b)
         return NULL;
-    *b = (struct job_stub){
-        .id = j->id,
-        .parent_id = j->parent_id,
-        .name = j->name,
-        .ns = j->ns,
-        .node_pool = j->node_pool,
-        .status_description = j->status_description,
-        .datacenters = j->datacenters,
-        .type = j->type,
-        .status = j->status,
-        .priority = j->priority,
-        .submit_time = j->submit_time,
-        .periodic = j->periodic,
-        .parameterized = job_awaits_dispatch(j),
-        .stop = j->stop,
-        .multiregion = j->multiregion,
-        .summary = summary,
-        .create_index = j->create_index,
-        .modify_index = j->modify_index,
-        .job_modify_index = j->job_modify_index,
-    };
+    *b = job_stub_of(j);
+    b->summary = summary;
     if (more && more->meta)
         b->meta = j->meta;
     return b;
