@@ -341,6 +341,29 @@ static int prepare(const struct driver_host *h, const struct driver_task *t, con
     return encode(&docker_pull_schema, &o, a, &ret->order);
 }
 
+static int resize_container(const struct driver_host *h, const struct driver_task *t,
+                            const void *config, struct arena *a, struct driver_unit *ret,
+                            struct err *err)
+{
+    static const char *const resize[] = {DOCKER_PROGRAM, "resize", NULL};
+    const struct docker_config *c = config;
+    struct unit_limits *l = &ret->spec.limits;
+    struct docker_resize o = {
+        .name = docker_container_name(a, t), .unit = t->unit, .keeps_memory = t->keeps_memory};
+    int r = limit_options_apply(&(struct limit_options){.cpu_hard_limit = c->cpu_hard_limit}, t, l,
+                                err);
+    if (r == 0)
+        r = find_dockerd(h, a, &o.socket, err);
+    if (r < 0)
+        return r;
+    o.limits = docker_container_limits(c, l);
+    l->memory_max = o.limits.memory ? (uint64_t)o.limits.memory : UNIT_LIMIT_NONE;
+    l->memory_low = (uint64_t)o.limits.reservation;
+    ret->spec.exec = h->own.program;
+    ret->spec.argv = resize;
+    return encode(&docker_resize_schema, &o, a, &ret->order);
+}
+
 /* The variables of templates may be newer than the container's. The prefix keeps them from having
  * an effect on the program that passes them on, which runs as root. */
 static const char *const *session_env(struct arena *a, const char *const *env)
@@ -394,4 +417,5 @@ const struct driver docker_driver = {
     .prepare = prepare,
     .network = hold_network,
     .session = session,
+    .resize = resize_container,
 };

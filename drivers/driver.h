@@ -75,6 +75,7 @@ struct driver_task {
     size_t n_mounts;
     const struct strs *command; /* of a session; NULL: the task's own */
     bool terminal;              /* it has one */
+    bool keeps_memory;          /* A resize changes only the CPU limits. */
 };
 
 /* <run_dir>/<this>/<unit> is a link with the path of the cgroup that has the task's processes,
@@ -163,6 +164,11 @@ struct driver {
     /* The unit of t->command beside the running task, as a launch; it joins the task's namespaces
      * if that has its own root but no image. NULL: that of translate with another command. */
     driver_method *session;
+
+    /* Sets spec.limits to the limits of the running task's cgroup after a resize. If a daemon must
+     * learn of them, it also names a program as `prepare` does. If this is NULL, the scheduler
+     * replaces the driver's tasks instead. */
+    driver_method *resize;
 };
 
 /* All drivers, in the order of drivers/table.h. */

@@ -408,6 +408,14 @@ int exec_unit(const struct driver_host *h, const struct driver_task *t, const st
     return limit_options_apply_all(&o->limits, t, a, ret, err);
 }
 
+static int resize_limits(const struct driver_host *h unused_arg, const struct driver_task *t,
+                         const void *config, struct arena *a unused_arg, struct driver_unit *ret,
+                         struct err *err)
+{
+    const struct exec_config *c = config;
+    return limit_options_apply(&c->exec.limits, t, &ret->spec.limits, err);
+}
+
 static int translate(const struct driver_host *h, const struct driver_task *t, const void *config,
                      struct arena *a, struct driver_unit *ret, struct err *err)
 {
@@ -429,4 +437,5 @@ const struct driver exec_driver = {
     .fingerprint = fingerprint,
     .validate = validate,
     .translate = translate,
+    .resize = resize_limits,
 };

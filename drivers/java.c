@@ -156,6 +156,14 @@ static int make_args(const struct java_config *c, struct arena *a, struct strs *
     return r;
 }
 
+static int resize_limits(const struct driver_host *h unused_arg, const struct driver_task *t,
+                         const void *config, struct arena *a unused_arg, struct driver_unit *ret,
+                         struct err *err)
+{
+    const struct java_config *c = config;
+    return limit_options_apply(&c->exec.limits, t, &ret->spec.limits, err);
+}
+
 static int translate(const struct driver_host *h, const struct driver_task *t, const void *config,
                      struct arena *a, struct driver_unit *ret, struct err *err)
 {
@@ -197,5 +205,6 @@ const struct driver java_driver = {
     .is_well = is_well,
     .validate = validate,
     .translate = translate,
+    .resize = resize_limits,
     .session = session,
 };

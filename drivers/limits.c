@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drivers/limits.h"
 
+#include "model/resize.h"
+
 #define MB (UINT64_C(1) << 20)
 
 unsigned weight_shift(uint64_t most)
@@ -63,7 +65,9 @@ static uint64_t option(const struct task *t, const char *name)
 static uint64_t task_memory_mb(const struct allocated_task *own, const struct task *t)
 {
     struct unit_limits l;
-    driver_limits(own, &l);
+    struct allocated_memory held =
+        own->memory ? memory_with_held(own->memory) : (struct allocated_memory){0};
+    driver_limits(&(struct allocated_task){.memory = &held}, &l);
     const uint64_t mb = l.memory_max == UNIT_LIMIT_NONE ? 0 : l.memory_max / MB;
     if (!mb || !t)
         return mb;
@@ -110,6 +114,7 @@ void driver_slice_share(const struct allocated_resources *r, const struct task_g
         driver_limits(own, &l);
         ret->io += io ? io : IO_WEIGHT_DEFAULT;
         ret->io_asked |= io > 0;
+        ret->is_resized |= own->resize_index != 0;
         if (l.memory_max && option(t, "memory_hard_limit")) /* docker's memory_max */
             ret->memory_low += (uint64_t)own->memory->mb * MB;
         else

@@ -260,6 +260,14 @@ static int add_binds(const struct driver_task *t, const struct raw_exec_options 
     return r;
 }
 
+static int resize_limits(const struct driver_host *h unused_arg, const struct driver_task *t,
+                         const void *config, struct arena *a unused_arg, struct driver_unit *ret,
+                         struct err *err)
+{
+    const struct raw_exec_config *c = config;
+    return limit_options_apply(&c->limits, t, &ret->spec.limits, err);
+}
+
 static int translate(const struct driver_host *h, const struct driver_task *t, const void *config,
                      struct arena *a, struct driver_unit *ret, struct err *err)
 {
@@ -310,4 +318,5 @@ const struct driver raw_exec_driver = {
     .fingerprint = fingerprint,
     .validate = validate,
     .translate = translate,
+    .resize = resize_limits,
 };

@@ -17,6 +17,8 @@ int attendant_remove(const void *order);
 int exec_run(const char *socket, const char *container, bool tty, char **command);
 /* A one-shot unit (client/env/oneshot.h): brings the image of a struct docker_pull. */
 int pull_run(const void *order);
+/* A one-shot unit that reports the limits of a struct docker_resize to dockerd. */
+int resize_run(const void *order);
 
 /* report.c: what systemd, and by it the agent, hears. error: negative errno. */
 void report_ready(void);

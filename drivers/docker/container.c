@@ -27,6 +27,7 @@ static SCHEMA(config_schema, "Config", config_fields);
 #define S struct container_host
 static const struct field host_fields[] = {
     F(1, memory, "Memory", NULL, FT_INT, CHG_NONE),
+    F(2, reservation, "MemoryReservation", NULL, FT_INT, CHG_NONE),
 };
 static SCHEMA(host_schema, "HostConfig", host_fields);
 #undef S

@@ -21,6 +21,7 @@ struct container_config {
 };
 struct container_host {
     int64_t memory; /* the most it may use, in bytes; 0: no limit */
+    int64_t reservation;
 };
 struct container_endpoint {
     const char *address, *address6;

@@ -40,7 +40,8 @@ int main(int argc, char **argv)
     } verbs[] = {{"run", &docker_order_schema, attendant_run, true},
                  {"hold", &docker_order_schema, hold_run, true},
                  {"remove", &docker_order_schema, attendant_remove},
-                 {"pull", &docker_pull_schema, pull_run}};
+                 {"pull", &docker_pull_schema, pull_run},
+                 {"resize", &docker_resize_schema, resize_run}};
     void *order = NULL;
     disable_core_dumps();
     if (argc > 1 && streq(argv[1], "exec"))
@@ -55,7 +56,7 @@ int main(int argc, char **argv)
         return verbs[i].run(order) < 0;
     }
     fprintf(stderr,
-            "usage: %s run|hold|remove|pull, with an order of the agent as standard input\n",
+            "usage: %s run|hold|remove|pull|resize, with an order of the agent as standard input\n",
             argc > 0 ? argv[0] : DOCKER_PROGRAM);
     return 2;
 }

@@ -52,6 +52,21 @@ static const struct field pull_fields[] = {
 SCHEMA(docker_pull_schema, "docker_pull", pull_fields);
 #undef S
 
+#define S struct docker_resize
+static const struct field resize_fields[] = {
+    F(1, socket, "socket", NULL, FT_STR, CHG_NONE),
+    F(2, name, "name", NULL, FT_STR, CHG_NONE),
+    F(3, unit, "unit", NULL, FT_STR, CHG_NONE),
+    F(4, limits.memory, "memory", NULL, FT_INT, CHG_NONE),
+    F(5, limits.reservation, "reservation", NULL, FT_INT, CHG_NONE),
+    F(6, limits.cpu_shares, "cpu_shares", NULL, FT_INT, CHG_NONE),
+    F(7, limits.cpu_period, "cpu_period", NULL, FT_INT, CHG_NONE),
+    F(8, limits.cpu_quota, "cpu_quota", NULL, FT_INT, CHG_NONE),
+    F(9, keeps_memory, "keeps_memory", NULL, FT_BOOL, CHG_NONE),
+};
+SCHEMA(docker_resize_schema, "docker_resize", resize_fields);
+#undef S
+
 /* dockerd takes a colon for the end of a path. */
 static void mount_path(const char *run_dir, const char *unit, const char *kind, size_t i,
                        char ret[4096])

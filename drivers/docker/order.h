@@ -52,3 +52,15 @@ struct docker_pull {
     const char *ns, *access_dir; /* The task's namespace, and the directory of image_access.h. */
 };
 extern const struct schema docker_pull_schema;
+
+/* These are members of dockerd's HostConfig. 0 means that there is no such limit. */
+struct container_limits {
+    int64_t memory, reservation, cpu_shares, cpu_period, cpu_quota;
+};
+/* The request of the one-shot unit that reports new limits to dockerd. */
+struct docker_resize {
+    const char *socket, *name, *unit; /* See struct docker_order. */
+    struct container_limits limits;
+    bool keeps_memory;
+};
+extern const struct schema docker_resize_schema;

@@ -155,20 +155,33 @@ static int64_t shares_of(uint64_t weight)
     return weight ? 2 + ((int64_t)weight - 1) * 262142 / 9999 : 0;
 }
 
-static int put_memory(const struct request_env *e, const struct unit_limits *l)
+struct container_limits docker_container_limits(const struct docker_config *c,
+                                                const struct unit_limits *l)
 {
     int64_t reserved = (int64_t)l->memory_low, most = (int64_t)l->memory_max;
-    int64_t hard = MIN(MAX(e->c->memory_hard_limit, (int64_t)-1), INT64_MAX / (int64_t)MB) * MB;
+    int64_t hard = MIN(MAX(c->memory_hard_limit, (int64_t)-1), INT64_MAX / (int64_t)MB) * MB;
     if (l->memory_max == UNIT_LIMIT_NONE)
         most = 0;
     else if (hard > most) {
         reserved = reserved ? reserved : most;
         most = hard;
     }
-    request_put_int(e->w, "Memory", most);
-    request_put_int(e->w, "MemorySwap", most ? most : -1); /* as much: no swap */
-    request_put_int(e->w, "MemoryReservation", reserved);
-    return hard < 0 ? err_set(e->err, -EINVAL, "memory_hard_limit must not be negative") : 0;
+    return (struct container_limits){.memory = most,
+                                     .reservation = reserved,
+                                     .cpu_shares = shares_of(l->cpu_weight),
+                                     .cpu_period = l->cpu_quota_usec ? c->cpu_cfs_period : 0,
+                                     .cpu_quota =
+                                         (int64_t)l->cpu_quota_usec * c->cpu_cfs_period / 1000000};
+}
+
+static int put_memory(const struct request_env *e, const struct container_limits *l)
+{
+    request_put_int(e->w, "Memory", l->memory);
+    request_put_int(e->w, "MemorySwap", l->memory ? l->memory : -1); /* as much: no swap */
+    request_put_int(e->w, "MemoryReservation", l->reservation);
+    return e->c->memory_hard_limit < 0
+               ? err_set(e->err, -EINVAL, "memory_hard_limit must not be negative")
+               : 0;
 }
 
 static int put_limits(const struct request_env *e, const struct unit_limits *l)
@@ -186,13 +199,12 @@ static int put_limits(const struct request_env *e, const struct unit_limits *l)
         return err_set(e->err, -EINVAL, "oom_score_adj must be between 0 and 1000");
     request_put_int(e->w, "PidsLimit", pids);
     request_put_int(e->w, "OomScoreAdj", c->oom_score_adj);
-    request_put_int(e->w, "CpuShares", shares_of(l->cpu_weight));
+    const struct container_limits own = docker_container_limits(c, l);
+    request_put_int(e->w, "CpuShares", own.cpu_shares);
     request_put_str(e->w, "CpusetCpus", isempty(c->cpuset_cpus) ? l->allowed_cpus : c->cpuset_cpus);
-    if (l->cpu_quota_usec) {
-        request_put_int(e->w, "CpuPeriod", c->cpu_cfs_period);
-        request_put_int(e->w, "CpuQuota", (int64_t)l->cpu_quota_usec * c->cpu_cfs_period / 1000000);
-    }
-    return put_memory(e, l);
+    request_put_int(e->w, "CpuPeriod", own.cpu_period);
+    request_put_int(e->w, "CpuQuota", own.cpu_quota);
+    return put_memory(e, &own);
 }
 
 /* ---- the rest of HostConfig ---- */

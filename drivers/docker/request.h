@@ -4,6 +4,7 @@
 #pragma once
 #include "drivers/docker/config.h"
 #include "drivers/docker/options.h"
+#include "drivers/docker/order.h"
 #include "drivers/driver.h"
 #include "model/constraint.h"
 
@@ -44,6 +45,10 @@ int docker_names(const struct driver_task *t, const struct docker_config *c, str
 int docker_request(const struct driver_host *h, const struct driver_task *t,
                    const struct unit_limits *limits, const struct docker_config *c, struct arena *a,
                    struct docker_request *ret, struct err *err);
+
+/* Translates a task's limits into dockerd's terms. */
+struct container_limits docker_container_limits(const struct docker_config *c,
+                                                const struct unit_limits *l);
 
 /* Members of the request's object or of its HostConfig. */
 int request_put_files(const struct request_env *e);   /* request_files.c */

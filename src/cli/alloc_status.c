@@ -3,6 +3,7 @@
 #include "cli/verbs.h"
 #include "drivers/cores.h"
 #include "model/job_services.h"
+#include "model/resize.h"
 #include "rpc/messages_stub.h"
 
 static void print_basic(struct cli *c, const struct allocation *a)
@@ -149,6 +150,17 @@ static const char *cpu_text(struct cli *c, const struct allocated_cpu *cpu)
     return arena_strdup(c->arena, nonull(b.p));
 }
 
+static void print_unfinished_resize(const struct allocation *a, const char *task,
+                                    const struct allocated_task *r)
+{
+    const struct task_state *s = omap_get(&a->task_states, task);
+    const enum resize_state state = alloc_terminal(a) ? RESIZE_DONE : task_resize_state(r, s);
+    if (state == RESIZE_PENDING)
+        say("Resize pending: the node has not confirmed these limits yet");
+    else if (state == RESIZE_FAILED)
+        say("Resize failed: %s", nonull(smap_get(&s->outages, "resize")));
+}
+
 static void print_resources(struct cli *c, const struct allocation *a, const char *task,
                             struct val stats)
 {
@@ -158,7 +170,7 @@ static void print_resources(struct cli *c, const struct allocation *a, const cha
     struct table t = {{0}};
     if (!r)
         return;
-    long long mb = r->memory ? r->memory->mb : 0;
+    long long mb = r->memory ? memory_with_held(r->memory).mb : 0;
     long long disk = a->resources->shared ? a->resources->shared->disk_mb : 0;
     double used = number_of(mem, is_measured(mem, "RSS") ? "RSS" : "Usage");
     const char *ticks = cpu ? arena_printf(c->arena, "%.0f/", number_of(cpu, "TotalTicks")) : "";
@@ -169,6 +181,7 @@ static void print_resources(struct cli *c, const struct allocation *a, const cha
               arena_printf(c->arena, "%s%lld MiB", bytes, mb),
               arena_printf(c->arena, "%lld MiB", disk));
     say("%s", table_format(c->arena, &t));
+    print_unfinished_resize(a, task, r);
     if (!flag_on(c, "stats"))
         return;
     print_figures(c, "Memory Stats", mem, memory_figures, ARRAY_LEN(memory_figures));

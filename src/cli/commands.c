@@ -26,6 +26,7 @@ static const struct cli_command *const tables[] = {
     job_change_commands,
     job_launch_commands,
     job_plan_commands,
+    job_resize_commands,
     job_restart_commands,
     job_run_commands,
     job_start_commands,

@@ -10,3 +10,6 @@
  * stopped or changed during the wait. Returns 0 immediately for a batch job, for a job that is
  * already stopped, and if all groups have a count of 0. */
 int job_wait(struct cli *c, const struct evaluation *e);
+/* Waits until the nodes have applied the resizes of the evaluation's job, if there are any
+ * (resize_wait.c). Returns 0, or the exit code after printing why one has failed. */
+int resize_wait(struct cli *c, const struct evaluation *e);

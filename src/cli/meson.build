@@ -4,7 +4,7 @@ cli_lib = static_library(
   'doctor.c',
   'unsupported.c', 'acl_auth_method.c', 'acl_binding_rule.c', 'acl_policy.c', 'acl_role.c', 'acl_token.c', 'alloc_checks.c', 'alloc_exec.c', 'alloc_fs.c', 'alloc_status.c', 'alloc_verbs.c', 'oidc_callback.c', 'commands.c',
   'complete.c', 'config_verbs.c', 'deployment.c', 'deployment_follow.c', 'deployment_verbs.c', 'drain_plan.c', 'drain_services.c', 'drain_text.c', 'drain_waits.c', 'eval_delete.c', 'eval_list.c', 'find.c', 'flags.c', 'fmt.c', 'gossip_verbs.c',
-  'http.c', 'job_change.c', 'job_children.c', 'job_launch.c', 'job_plan.c', 'scaling_verbs.c',
+  'http.c', 'job_change.c', 'job_children.c', 'job_launch.c', 'job_plan.c', 'job_resize.c', 'resize_wait.c', 'scaling_verbs.c',
   'job_restart.c', 'job_run.c', 'job_start.c', 'job_status.c', 'job_versions.c', 'job_wait.c', 'jobfile.c', 'lists.c', 'login.c',
   'lookup.c', 'main.c', 'metrics.c', 'monitor.c', 'objects.c', 'named_verbs.c', 'connection_error.c', 'node_drain.c',
   'node_identity.c', 'node_meta.c', 'node_orphans.c', 'node_status.c', 'node_verbs.c', 'operator_debug.c', 'service_status.c', 'service_verbs.c', 'operator_metrics.c',

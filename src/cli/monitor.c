@@ -123,6 +123,8 @@ int monitor_change(struct cli *c, const struct uuid *eval_id)
                 (void **)&e) ||
         !e)
         return fail(c, "==> No evaluation with id \"%s\" found: %s", UUID_Z(eval_id), c->err.text);
+    if (!isempty(e->job_id) && (code = resize_wait(c, e)))
+        return code;
     if (!uuid_is_zero(&e->deployment_id))
         return deployment_follow_all(c, &e->deployment_id);
     return isempty(e->job_id) ? 0 : job_wait(c, e);

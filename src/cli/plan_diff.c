@@ -43,6 +43,7 @@ static void annotations(struct buf *b, const struct strs *l)
                             : strstr(t, "create/destroy")                ? "[yellow]"
                             : strstr(t, "destroy")                       ? "[red]"
                             : strstr(t, "in-place")                      ? "[cyan]"
+                            : strstr(t, "resize")                        ? "[cyan]"
                                                                          : "";
         buf_printf(b, "%s%s%s%s", i ? ", " : "", color, t, *color ? "[reset]" : "");
     }
@@ -140,9 +141,10 @@ static void updates(struct buf *b, const struct imap *m)
     static const struct {
         const char *name, *color;
     } colors[] = {
-        {"create", "[green]"},        {"destroy", "[red]"},
-        {"migrate", "[blue]"},        {"in-place update", "[cyan]"},
-        {"canary", "[light_yellow]"}, {"create/destroy update", "[yellow]"},
+        {"create", "[green]"},         {"destroy", "[red]"},
+        {"migrate", "[blue]"},         {"in-place update", "[cyan]"},
+        {"canary", "[light_yellow]"},  {"create/destroy update", "[yellow]"},
+        {"resize in place", "[cyan]"},
     };
     if (m->n == 0)
         return;

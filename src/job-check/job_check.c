@@ -8,6 +8,7 @@
 #include "drivers/command.h"
 #include "drivers/container_user.h"
 #include "drivers/driver.h"
+#include "model/resize.h"
 
 static int add_message(struct arena *a, struct strs *to, const struct task_group *g,
                        const struct task *t, const char *text)
@@ -48,6 +49,9 @@ static int check_driver(struct arena *a, const struct task_group *g, const struc
         return r == -ENOMEM ? r : add_message(a, errors, g, t, err.text);
     struct strs texts = {0};
     r = driver_config_warnings(d, a, t, &texts);
+    if (r == 0 && !d->resize && t->resources && streq(t->resources->resize, RESIZE_IN_PLACE))
+        r = strs_add(a, &texts,
+                     "resize has no effect, because the driver cannot resize a running task");
     for (size_t i = 0; r == 0 && i < texts.n; i++)
         r = add_message(a, warnings, g, t, texts.items[i]);
     return r;

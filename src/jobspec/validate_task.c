@@ -4,6 +4,7 @@
 #include "base/signals.h"
 #include "jobspec/validate.h"
 #include "model/checksum.h"
+#include "model/resize.h"
 
 static void validate_artifacts(struct findings *f, const struct task *t)
 {
@@ -51,6 +52,10 @@ static void validate_resources(struct findings *f, const struct resources *r)
     if (r->memory_max_mb > 0 && r->memory_max_mb < r->memory_mb)
         find(f, "MemoryMaxMB value (%lld) should be larger than MemoryMB value (%lld)",
              (long long)r->memory_max_mb, (long long)r->memory_mb);
+    if (!isempty(r->resize) && !streq(r->resize, RESIZE_IN_PLACE) &&
+        !streq(r->resize, RESIZE_REPLACE))
+        find(f, "resize must be \"" RESIZE_IN_PLACE "\" or \"" RESIZE_REPLACE "\"; got \"%s\"",
+             r->resize);
     if (r->devices.n)
         find(f, "not supported yet: devices");
     validate_ports(f, &r->networks);

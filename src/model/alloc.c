@@ -2,6 +2,7 @@
 #include "model/alloc.h"
 
 #include "model/table.h"
+#include "model/usage.h"
 
 #define B CHG_NONE
 
@@ -29,6 +30,8 @@ SCHEMA(allocated_cpu_schema, "AllocatedCpuResources", allocated_cpu_fields);
 static const struct field allocated_memory_fields[] = {
     F(1, mb, "MemoryMB", NULL, FT_INT, B),
     F(2, max_mb, "MemoryMaxMB", NULL, FT_INT, B),
+    F(3, held_mb, "HeldMemoryMB", NULL, FT_INT, B, .flags = FF_OMIT),
+    F(4, held_max_mb, "HeldMemoryMaxMB", NULL, FT_INT, B, .flags = FF_OMIT),
 };
 SCHEMA(allocated_memory_schema, "AllocatedMemoryResources", allocated_memory_fields);
 #undef S
@@ -38,6 +41,7 @@ static const struct field allocated_task_fields[] = {
     F(1, cpu, "Cpu", NULL, FT_OBJ, B, .flags = FF_THERE, .sub = &allocated_cpu_schema),
     F(2, memory, "Memory", NULL, FT_OBJ, B, .flags = FF_THERE, .sub = &allocated_memory_schema),
     F(3, networks, "Networks", NULL, FT_OBJS, B, .sub = &network_resource_schema),
+    F(4, resize_index, "ResizeIndex", NULL, FT_UINT, B, .flags = FF_OMIT),
 };
 SCHEMA(allocated_task_schema, "AllocatedTaskResources", allocated_task_fields);
 #undef S
@@ -118,6 +122,9 @@ static const struct field task_state_fields[] = {
     F(7, events, "Events", NULL, FT_OBJS, B, .sub = &task_event_schema),
     F(8, paused, "Paused", NULL, FT_ENUM, B, .texts = &task_pause_texts),
     F(9, outages, "Outages", NULL, FT_SMAP, B, .flags = FF_OMIT),
+    F(10, resize_index, "ResizeIndex", NULL, FT_UINT, B, .flags = FF_OMIT),
+    F(11, failed_resize_index, "FailedResizeIndex", NULL, FT_UINT, B, .flags = FF_OMIT),
+    F(12, usage, "Usage", NULL, FT_OBJ, B, .flags = FF_OMIT, .sub = &task_usage_schema),
 };
 SCHEMA(task_state_schema, "TaskState", task_state_fields);
 #undef S
@@ -266,7 +273,10 @@ static struct capacity task_usage(const struct allocated_task *t, bool most, int
     int64_t cpu = t->cpu ? t->cpu->shares : 0;
     bool own = t->cpu && t->cpu->reserved_cores.n > 0;
     *reserved += own ? cpu : 0;
-    int64_t memory = !t->memory ? 0 : most ? MAX(t->memory->mb, t->memory->max_mb) : t->memory->mb;
+    const struct allocated_memory *m = t->memory;
+    int64_t memory = m ? MAX(m->mb, m->held_mb) : 0;
+    if (m && most)
+        memory = MAX(memory, MAX(m->max_mb, m->held_max_mb));
     return (struct capacity){.cpu = own ? 0 : cpu, .memory_mb = memory};
 }
 

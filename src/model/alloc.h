@@ -21,11 +21,15 @@ struct allocated_cpu {
 };
 struct allocated_memory {
     int64_t mb, max_mb;
+    /* A task that shrinks holds its earlier values until its node confirms the new limit. Both are
+     * 0 at other times. */
+    int64_t held_mb, held_max_mb;
 };
 struct allocated_task {
     struct allocated_cpu *cpu;
     struct allocated_memory *memory;
-    struct objs networks; /* network_resource */
+    struct objs networks;  /* network_resource */
+    uint64_t resize_index; /* The log index of the latest resize (model/resize.h), or 0. */
 };
 struct port_mapping {
     const char *label, *host_ip;
@@ -63,6 +67,10 @@ struct task_state {
     bool failed;
     int64_t restarts;
     nsec_t last_restart, started_at, finished_at;
+    /* These are the resize_index that is in force, and the one that could not be applied or 0. */
+    uint64_t resize_index, failed_resize_index;
+    struct task_usage *usage; /* It covers the attempts that have ended (model/usage.h). */
+
     struct objs events;  /* task_event */
     int32_t paused;      /* enum task_pause */
     struct smap outages; /* What fails outside of the task now, by subject. Nomad lacks it. */

@@ -16,7 +16,8 @@ static int annotate_updates(struct arena *a, struct task_group_diff *g,
                  {"migrate", u->migrate},
                  {"destroy", u->stop},
                  {"canary", u->canary},
-                 {"in-place update", u->in_place},
+                 {"in-place update", u->in_place - u->resize},
+                 {"resize in place", u->resize},
                  {"create/destroy update", u->destructive}};
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
         if (kinds[i].n && imap_set(a, &g->updates, kinds[i].name, kinds[i].n) < 0)
@@ -49,10 +50,23 @@ static const char *task_annotation(const struct task_group_diff *g, const struct
     return t->change == CHG_DESTROY ? "forces create/destroy update" : "forces in-place update";
 }
 
-static int annotate_tasks(struct arena *a, struct task_group_diff *g)
+/* If allocations are resized, then only sizes can have made the change of a task destructive. */
+static int annotate_task(struct arena *a, const struct task_group_diff *g, struct task_diff *t,
+                         const struct desired_updates *u)
+{
+    if (!u || !u->resize || t->change != CHG_DESTROY)
+        return strs_add(a, &t->annotations, task_annotation(g, t));
+    const int r = strs_add(a, &t->annotations, "resize in place");
+    return r == 0 && u->destructive + u->canary > 0
+               ? strs_add(a, &t->annotations, task_annotation(g, t))
+               : r;
+}
+
+static int annotate_tasks(struct arena *a, struct task_group_diff *g,
+                          const struct desired_updates *u)
 {
     OBJS_FOR(struct task_diff, t, g->tasks)
-    if (t->type != DIFF_NONE && strs_add(a, &t->annotations, task_annotation(g, t)) < 0)
+    if (t->type != DIFF_NONE && annotate_task(a, g, t, u) < 0)
         return -ENOMEM;
     return 0;
 }
@@ -64,7 +78,7 @@ int job_diff_annotate(struct arena *a, struct job_diff *d, const struct plan_ann
         const struct desired_updates *u =
             plan ? omap_get(&plan->desired_tg_updates, nonull(g->name)) : NULL;
         if ((u && annotate_updates(a, g, u) < 0) || annotate_count(a, g) < 0 ||
-            annotate_tasks(a, g) < 0)
+            annotate_tasks(a, g, u) < 0)
             return -ENOMEM;
     }
     return 0;

@@ -184,6 +184,7 @@ static const struct field desired_updates_fields[] = {
     F(6, destructive, "DestructiveUpdate", NULL, FT_INT, B),
     F(7, canary, "Canary", NULL, FT_INT, B),
     F(8, preemptions, "Preemptions", NULL, FT_INT, B),
+    F(9, resize, "Resize", NULL, FT_INT, B, .flags = FF_OMIT),
 };
 SCHEMA(desired_updates_schema, "DesiredUpdates", desired_updates_fields);
 #undef S

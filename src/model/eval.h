@@ -87,6 +87,7 @@ struct job_summary {
 /* What `job plan` prints above the scheduler's answer. */
 struct desired_updates {
     int64_t ignore, place, migrate, stop, in_place, destructive, canary, preemptions;
+    int64_t resize; /* This many of the in-place updates are resizes. */
 };
 struct plan_annotations {
     struct omap desired_tg_updates; /* desired_updates by group */

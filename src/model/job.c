@@ -170,6 +170,7 @@ static const struct field job_fields[] = {
     F(41, follows_index, "FollowsIndex", NULL, FT_UINT, B, .flags = FF_SERVER | FF_OMIT),
     F(42, omitted_groups, "OmittedGroups", NULL, FT_UINT, B, .flags = FF_SERVER | FF_OMIT),
     F(43, vault_ns, "VaultNamespace", NULL, FT_STR, B, .flags = FF_WIRE | FF_OMIT),
+    F(44, resized_from_index, "ResizedFromIndex", NULL, FT_UINT, B, .flags = FF_SERVER | FF_OMIT),
 };
 SCHEMA(job_schema, "Job", job_fields);
 #undef S
@@ -235,9 +236,12 @@ static int preserve_resources(struct arena *a, struct task_group *g, const struc
 {
     OBJS_FOR (struct task, t, g->tasks) {
         const struct task *before = group_find_task(old, t->name);
-        if (before && before->resources &&
-            !(t->resources = model_copy(&resources_schema, a, before->resources)))
+        if (!before || !before->resources)
+            continue;
+        const char *resize = t->resources ? t->resources->resize : NULL;
+        if (!(t->resources = model_copy(&resources_schema, a, before->resources)))
             return -ENOMEM;
+        t->resources->resize = resize;
     }
     return 0;
 }

@@ -110,6 +110,7 @@ struct resources {
     int64_t cpu, cores, memory_mb, memory_max_mb, disk_mb, iops, secrets_mb;
     struct objs networks, devices;
     struct numa *numa;
+    const char *resize; /* It is empty, RESIZE_REPLACE or RESIZE_IN_PLACE (model/resize.h). */
 };
 struct check_restart {
     int64_t limit;
@@ -332,6 +333,9 @@ struct job {
     struct version_tag *tag;
     uint64_t omitted_groups; /* A node's copy lacks this many groups; see job_with_group_only(). */
     const char *vault_ns;    /* job_canonicalize() moves it to the tasks. */
+    /* If this is not 0, all tasks may be resized in place. It is the job_modify_index of the
+     * version that `job resize` started from, or that an automatic revert has undone. */
+    uint64_t resized_from_index;
 };
 
 extern const struct enum_def job_type_texts, job_status_texts;
@@ -384,6 +388,14 @@ static inline size_t job_group_count(const struct job *j)
     return j->task_groups.n + j->omitted_groups;
 }
 struct task *group_find_task(const struct task_group *g, const char *name);
+/* Returns the task of the same name in another version of its group, or NULL. `index` is the task's
+ * position in its own version, which is tried first. */
+static inline struct task *task_in_version(const struct task_group *other, const struct task *t,
+                                           size_t index)
+{
+    struct task *same = index < other->tasks.n ? other->tasks.items[index] : NULL;
+    return same && streq(same->name, t->name) ? same : group_find_task(other, t->name);
+}
 /* Returns the longest kill_timeout of the group's tasks. */
 nsec_t group_kill_timeout(const struct task_group *g);
 /* Returns whether stopping an allocation may take longer than its update may. `g` may be NULL. */

@@ -230,6 +230,7 @@ static const struct field resources_fields[] = {
     F(9, devices, "Devices", "device", FT_OBJS, D, .flags = FF_BLOCK,
       .sub = &requested_device_schema),
     F(10, numa, "NUMA", "numa", FT_OBJ, D, .flags = FF_BLOCK, .sub = &numa_schema),
+    F(11, resize, "Resize", "resize", FT_STR, I, .flags = FF_OMIT),
 };
 SCHEMA(resources_schema, "Resources", resources_fields);
 #undef S

@@ -4,7 +4,7 @@ model_lib = static_library(
   'access.c', 'alloc.c', 'binary.c', 'capability.c', 'checksum.c', 'cluster.c', 'collections.c', 'constraint.c', 'deployment.c', 'diff.c',
   'diff_annotate.c', 'diff_match.c', 'diff_tables.c', 'eval.c', 'host_stats.c', 'job.c', 'job_history.c',
   'job_parts.c', 'job_services.c', 'json_in.c', 'json_out.c', 'json_write.c', 'msgpack_head.c', 'msgpack_in.c',
-  'msgpack_out.c', 'multiregion.c', 'node.c', 'ownership.c', 'quota.c', 'regexp.c', 'registration.c', 'schema.c', 'variable.c', 'version.c', 'volume.c',
+  'msgpack_out.c', 'multiregion.c', 'node.c', 'ownership.c', 'quota.c', 'regexp.c', 'registration.c', 'resize.c', 'schema.c', 'usage.c', 'variable.c', 'version.c', 'volume.c',
   'enrollment.c', 'kinds.c', 'launch.c', 'login.c', 'provider.c',
   include_directories: root_inc,
   implicit_include_directories: false,

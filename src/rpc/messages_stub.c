@@ -2,6 +2,7 @@
 #include "rpc/messages_stub.h"
 
 #include "model/multiregion.h"
+#include "model/resize.h"
 #include "rpc/messages_table.h"
 
 #define S struct job_stub
@@ -59,6 +60,8 @@ static const struct field alloc_stub_fields[] = {
     F(21, preempted_by, "PreemptedByAllocation", NULL, FT_UUID, CHG_NONE),
     F(26, next, "NextAllocation", NULL, FT_UUID, CHG_NONE),
     F(28, checks_failing, "ChecksFailing", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
+    F(29, resize_state, "ResizeState", NULL, FT_ENUM, CHG_NONE, .flags = FF_OMIT,
+      .texts = &resize_state_texts),
     F(27, preempted, "PreemptedAllocations", NULL, FT_UUIDS, CHG_NONE),
     F(22, create_index, "CreateIndex", NULL, FT_UINT, CHG_NONE),
     F(23, modify_index, "ModifyIndex", NULL, FT_UINT, CHG_NONE),

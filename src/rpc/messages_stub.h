@@ -22,6 +22,7 @@ struct alloc_stub {
         *client_description;
     int32_t job_type, desired_status, client_status;
     bool checks_failing;
+    int32_t resize_state; /* enum resize_state */
     uint64_t job_version, create_index, modify_index;
     struct omap task_states;
     struct alloc_deployment_status *deployment_status;

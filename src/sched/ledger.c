@@ -3,6 +3,7 @@
 
 #include "sched/ledger_impl.h"
 #include "sched/ports.h"
+#include "sched/sched.h"
 
 struct slot_entry {
     struct uuid id;
@@ -12,6 +13,7 @@ struct slot_entry {
 struct claim {
     struct uuid id; /* of the allocation */
     bool stop, unstarted;
+    bool is_growth; /* The claim has only `slot`, `use` and `quota`. */
     uint32_t slot;
     struct members *job;
     uint16_t group;
@@ -509,8 +511,22 @@ static int change_claimed(struct ledger *l, const struct claim *c, bool drop)
     return e;
 }
 
+static void count_growth(struct ledger *l, const struct claim *c, int sign)
+{
+    l->used_cpu[c->slot] += sign * clamp(c->use.cpu);
+    l->used_mem[c->slot] += sign * clamp(c->use.memory_mb);
+    l->refs[c->slot] += sign;
+}
+
 static void claim_undo(struct ledger *l, struct claim *c)
 {
+    if (c->is_growth) {
+        count_growth(l, c, -1);
+        quota_unclaim(l, &c->quota);
+        slot_release(l, c->slot);
+        claim_free_cb(c);
+        return;
+    }
     if (c->stop)
         count_stopping(l, c->slot, c->use, -1);
     else
@@ -527,10 +543,21 @@ static void claim_undo(struct ledger *l, struct claim *c)
     claim_free_cb(c);
 }
 
+/* A client's report may arrive before the resize, and must not end the claim of its growth. */
+static struct claim *take_claim(struct ledger *l, const struct allocation *old,
+                                const struct allocation *fresh)
+{
+    const struct str key = uuid_key(&(fresh ? fresh : old)->id);
+    const struct claim *c = map_get(&l->claims, key);
+    if (!c || (c->is_growth && old && fresh && old->job_version == fresh->job_version))
+        return NULL;
+    return map_del(&l->claims, key);
+}
+
 int ledger_alloc(struct ledger *l, const struct allocation *old, const struct allocation *fresh)
 {
     assert(old || fresh);
-    struct claim *c = map_del(&l->claims, uuid_key(&(fresh ? fresh : old)->id));
+    struct claim *c = take_claim(l, old, fresh);
     bool stop_again = c && c->stop && fresh && alloc_is_member(fresh);
     if (c)
         claim_undo(l, c);
@@ -612,6 +639,24 @@ int ledger_claim_stop(struct ledger *l, const struct allocation *stopped)
     l->unstarted[c->slot] -= c->unstarted;
     int e = members_add(c->job, c->slot, c->group, -1);
     return e < 0 ? e : 1;
+}
+
+int ledger_claim_growth(struct ledger *l, const struct resize_request *q)
+{
+    const uint32_t slot = ledger_slot(l, &q->alloc->node_id);
+    if (slot == SLOT_NONE || map_get(&l->claims, uuid_key(&q->alloc->id)))
+        return 0;
+    struct claim *c = malloc(sizeof(*c));
+    if (!c)
+        return -ENOMEM;
+    *c = (struct claim){.id = q->alloc->id, .is_growth = true, .slot = slot, .use = q->growth};
+    if (map_put(&l->claims, uuid_key(&c->id), c, NULL) < 0) {
+        free(c);
+        return -ENOMEM;
+    }
+    quota_claim_growth(l, &c->quota, q->alloc->ns, &q->quota_growth);
+    count_growth(l, c, 1);
+    return 1;
 }
 
 void ledger_release(struct ledger *l, const struct uuid *alloc_id)

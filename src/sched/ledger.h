@@ -45,6 +45,10 @@ int ledger_volume_claim(struct ledger *l, const struct uuid *id, const struct vo
 int ledger_claim(struct ledger *l, const struct allocation *placed);
 /* 1 when claimed, 0 when there was nothing to claim, -ENOMEM. */
 int ledger_claim_stop(struct ledger *l, const struct allocation *stopped);
+/* Claims what an allocation grows by, even if that does not fit: the plan check then refuses the
+ * resize. Returns the same values as ledger_claim_stop(). */
+struct resize_request;
+int ledger_claim_growth(struct ledger *l, const struct resize_request *q);
 void ledger_release(struct ledger *l, const struct uuid *alloc_id);
 /* All claimed stops of a job: what is left of an evaluation that came to nothing. -ENOMEM. */
 int ledger_release_stops(struct ledger *l, const char *ns, const char *job_id);

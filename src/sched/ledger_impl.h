@@ -95,6 +95,8 @@ struct quota_question quota_question(const struct quota_room *r, const struct al
                                      const struct allocation *replaced);
 /* An allocation is about to come (1) or to go (-1). */
 void quota_claim(struct ledger *l, struct quota_claim *c, const struct allocation *x, int sign);
+void quota_claim_growth(struct ledger *l, struct quota_claim *c, const char *ns,
+                        const struct quota_use *growth);
 void quota_unclaim(struct ledger *l, struct quota_claim *c);
 void quotas_clear(struct ledger *l);
 /* Every host port an allocation holds, with its address if that is known, and every processor

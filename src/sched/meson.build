@@ -3,7 +3,7 @@ sched_lib = static_library(
   'sched',
   'absent.c', 'availability.c', 'cores.c', 'distinct.c', 'failed.c', 'feasible.c', 'held.c', 'host_ports.c',
   'ledger.c', 'members.c', 'metric.c', 'migrate.c', 'names.c', 'offer.c', 'outgoing.c', 'placer.c', 'ports.c',
-  'quotas.c', 'rechecks.c', 'reconcile.c', 'reconcile_group.c', 'reconcile_system.c', 'removed.c', 'requests.c',
+  'quotas.c', 'rechecks.c', 'reconcile.c', 'reconcile_group.c', 'reconcile_system.c', 'removed.c', 'requests.c', 'resize.c',
   'rescaled.c', 'reschedule.c', 'rollout.c', 'rollout_system.c', 'run.c', 'run_cost.c', 'score.c', 'surplus.c',
   'update.c', 'vacancies.c', 'versions.c', 'volumes.c', 'volumes_run.c',
   include_directories: root_inc,

@@ -74,6 +74,12 @@ static int claim_stop(struct call *c, const struct allocation *x)
     return e > 0 ? vec_push(&c->claims, x->id) : e;
 }
 
+static int claim_growth(struct call *c, const struct resize_request *q)
+{
+    int e = ledger_claim_growth(c->p->l, q);
+    return e > 0 ? vec_push(&c->claims, q->alloc->id) : e;
+}
+
 static void unclaim(struct call *c, size_t keep)
 {
     while (c->claims.n > keep)
@@ -601,6 +607,9 @@ static int place_all(struct call *c)
         return -ENOMEM;
     for (size_t i = 0; in->first == 0 && i < in->n_stops; i++)
         if (claim_stop(c, in->stops[i].alloc) < 0)
+            return -ENOMEM;
+    for (size_t i = 0; in->first == 0 && i < in->resizes.n; i++)
+        if (claim_growth(c, in->resizes.items[i]) < 0)
             return -ENOMEM;
     int e = take_over_failed(c);
     size_t i = in->first;

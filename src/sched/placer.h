@@ -22,6 +22,7 @@ struct place_input {
     /* reconcile_result.stop: no members of the job any more. Claimed with first == 0. */
     const struct stop_request *stops;
     size_t n_stops;
+    struct objs resizes; /* The growth of each resize_request is claimed with the first piece. */
     /* place_result.failed of the piece before this one, else empty. */
     struct omap failed;
     nsec_t now;

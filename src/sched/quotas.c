@@ -125,6 +125,16 @@ void quota_claim(struct ledger *l, struct quota_claim *c, const struct allocatio
     c->room->users++;
 }
 
+void quota_claim_growth(struct ledger *l, struct quota_claim *c, const char *ns,
+                        const struct quota_use *growth)
+{
+    if (!(c->room = ledger_quota_room(l, ns)))
+        return;
+    c->use = *growth;
+    quota_use_add(&c->room->claimed, growth, 1);
+    c->room->users++;
+}
+
 void quota_unclaim(struct ledger *l, struct quota_claim *c)
 {
     if (!c->room)

@@ -33,8 +33,7 @@ bool needs_recheck(const struct reconciler *r, const struct task_group *g, const
     const struct task_group *was = job_find_group(old, g->name);
     bool any = adds_checks(&was->services, &g->services);
     for (size_t i = 0; !any && i < MIN(was->tasks.n, g->tasks.n); i++) {
-        const struct task *t = g->tasks.items[i], *before = was->tasks.items[i];
-        before = streq(before->name, t->name) ? before : group_find_task(was, t->name);
+        const struct task *t = g->tasks.items[i], *before = task_in_version(was, t, i);
         any = before && adds_checks(&before->services, &t->services);
     }
     return any;

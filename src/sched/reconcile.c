@@ -105,7 +105,8 @@ bool sched_needs_ended(const struct job *j, const struct allocation *x)
     case JOB_SYSTEM:
         return !stopped && x->client_status == ALLOC_FAILED;
     case JOB_BATCH:
-        return !older(j, x) && (!stopped || ran_successfully(x) || is_dropped(j, x));
+        return older(j, x) ? is_done_before_resize(j, x)
+                           : !stopped || ran_successfully(x) || is_dropped(j, x);
     case JOB_SYSBATCH:
         return sysbatch_is_done(x);
     default:
@@ -116,7 +117,7 @@ bool sched_needs_ended(const struct job *j, const struct allocation *x)
 /* Allocations that somebody asked to stop, or that ended. */
 static int classify_terminal(struct reconciler *r, struct group_sets *s, const struct allocation *x)
 {
-    s->ignored += r->batch && older(r->in->job, x);
+    s->ignored += r->batch && older(r->in->job, x) && !is_done_before_resize(r->in->job, x);
     if (!sched_needs_ended(r->in->job, x))
         return 0;
     if (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN &&
@@ -352,6 +353,7 @@ static void reconciler_clear(struct reconciler *r)
     feasible_free(r->checker);
     map_free(&r->changes);
     map_free(&r->checked);
+    resize_memo_clear(r->resizes);
     map_free(&r->forbidden);
     map_free(&r->living);
     map_free(&r->surplus);

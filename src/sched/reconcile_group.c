@@ -54,6 +54,8 @@ static int split_updates(struct reconciler *r, const struct task_group *g, struc
         const struct allocation *x = s->keep.items[i];
         enum change c = update_class(r, g, x);
         bool stays = true;
+        if (resize_reserve(r, g, x, &c) < 0)
+            return -ENOMEM;
         if (distinct && c == CHG_INPLACE && keep_distinct(r, g, x, &stays) < 0)
             return -ENOMEM;
         if ((stays && c == CHG_INPLACE && needs_recheck(r, g, x->job)

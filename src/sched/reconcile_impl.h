@@ -120,7 +120,8 @@ struct reconciler {
     const struct task_group *checker_group;
     const struct task_group *sized_group; /* One allocation of it needs `group_size`. */
     struct capacity group_size;
-    struct map checked;   /* The last result of group_fits() for each node ID. */
+    struct resize_memo *resizes; /* It is NULL until resize.c needs it. */
+    struct map checked;          /* The last result of group_fits() for each node ID. */
     struct map forbidden; /* It caches the results of forbidden_cb by version, as "y" or "n". */
 };
 
@@ -146,6 +147,13 @@ static inline const struct job *version_before(const struct reconciler *r, uint6
 static inline bool older(const struct job *j, const struct allocation *x)
 {
     return x->job_version < j->version || is_of_purged_job(j, x);
+}
+
+/* Returns whether batch work has completed, and only `job resize` has changed the job since. */
+static inline bool is_done_before_resize(const struct job *j, const struct allocation *x)
+{
+    return j->resized_from_index && x->job && x->job->job_modify_index >= j->resized_from_index &&
+           x->client_status == ALLOC_COMPLETE && x->desired_status == ALLOC_RUN;
 }
 
 /* Returns whether there is an allocation, and no change of the job has made it needless. */
@@ -210,6 +218,15 @@ int outgoing_take_result(struct reconciler *r, const struct outgoing *o,
 bool needs_recheck(const struct reconciler *r, const struct task_group *g, const struct job *old);
 int recheck_some(struct reconciler *r, const struct task_group *g, struct group_sets *s,
                  int64_t max_parallel, struct reconcile_group *out);
+
+/* resize.c. Turns the update class `*c` of an allocation that is to keep running from CHG_DESTROY
+ * into CHG_INPLACE if the allocation can be resized, and reserves its growth. Returns 0 or -ENOMEM.
+ */
+int resize_reserve(struct reconciler *r, const struct task_group *g, const struct allocation *x,
+                   enum change *c);
+/* Adds the allocation's resize to the result, if one is reserved. Returns 0 or -ENOMEM. */
+int resize_commit(struct reconciler *r, const struct allocation *x, struct reconcile_group *out);
+void resize_memo_clear(struct resize_memo *m);
 
 /* rescaled.c. Returns whether the job has only been scaled since the deployment, whose update is
  * unfinished. */

@@ -153,7 +153,7 @@ static int update_living(struct everywhere *e, const struct host *h, const struc
         return -ENOMEM;
     if (!stays)
         return stop_here(e, x, STOP_NOT_NEEDED, -1);
-    if (alloc_list_add(e->r->a, &e->sets.keep, x) < 0)
+    if (resize_reserve(e->r, e->g, x, &c) < 0 || alloc_list_add(e->r->a, &e->sets.keep, x) < 0)
         return -ENOMEM;
     return take_update(e->r, x, c, &e->destructive, e->out);
 }
@@ -196,7 +196,8 @@ static int see_missing(struct everywhere *e, const struct host *h, const char *n
         return note_vacated(e, h, last);
     bool done = last && e->r->in->job->type == JOB_SYSBATCH &&
                 sched_needs_ended(e->r->in->job, last) &&
-                update_class(e->r, e->g, last) != CHG_DESTROY;
+                (is_done_before_resize(e->r->in->job, last) ||
+                 update_class(e->r, e->g, last) != CHG_DESTROY);
     if (done) {
         e->out->updates.ignore++;
         return 0;

@@ -133,6 +133,8 @@ int take_update(struct reconciler *r, const struct allocation *x, enum change c,
         return 0;
     }
     out->updates.in_place++;
+    if (resize_commit(r, x, out) < 0)
+        return -ENOMEM;
     return arena_push(r->a, r->out->inplace, r->out->n_inplace, r->cap_inplace, x);
 }
 

@@ -15,6 +15,7 @@
 #include "base/budget.h"
 #include "base/err.h"
 #include "model/eval.h"
+#include "model/quota.h"
 
 /* desired_description of stopped allocations */
 #define STOP_NOT_NEEDED "alloc not needed due to job update"
@@ -58,11 +59,14 @@ struct reconcile_input {
     const struct job *(*version_cb)(void *ctx, uint64_t below);
     /* Returns the capacity that the node's allocations leave. It may be NULL. */
     struct capacity (*free_cb)(void *ctx, const struct node *n);
+    /* Returns the namespace's quota and its usage, or NULL if it has none. It may be NULL. */
+    const struct quota *(*quota_cb)(void *ctx, struct quota_use *ret_used);
     void *ctx;
     const struct deployment *deployment; /* the job's latest; or NULL */
     bool deploys; /* jobs get new ones: all servers can read them in the log */
     /* All servers read format 6 of the log, which lets any version of the job be placed. */
     bool has_format_6;
+    bool may_resize;  /* All servers read RESIZE_FORMAT. It requires `free_cb`. */
     nsec_t restored;  /* It is the result of state_restore_time(). */
     nsec_t now;       /* wall clock */
     uint64_t seed[2]; /* for the ids of follow-up evaluations and of a deployment */
@@ -73,6 +77,13 @@ struct stop_request {
     const struct allocation *alloc;
     const char *description;
     int32_t client_status; /* enum alloc_client to be set (ALLOC_LOST), or -1: left alone */
+};
+
+/* An in-place update that changes the CPU or memory of an allocation. */
+struct resize_request {
+    const struct allocation *alloc;
+    struct capacity growth; /* No member is negative. */
+    struct quota_use quota_growth;
 };
 
 /* The place of a running allocation of another group, which stops if a request takes it. */
@@ -131,8 +142,9 @@ struct reconcile_result {
     size_t n_place;
     struct stop_request *stop;
     size_t n_stop;
-    const struct allocation **inplace; /* get the new job version; resources stay */
+    const struct allocation **inplace; /* get the new job version */
     size_t n_inplace;
+    struct objs resizes; /* Each is a resize_request for one of `inplace`, in the same order. */
     const struct allocation **unknown; /* their node may return: client status `unknown` */
     size_t n_unknown;
     struct followup_mark *marks;

@@ -166,6 +166,8 @@ enum change update_class(struct reconciler *r, const struct task_group *g,
         return 0;
     if (!x->job)
         return CHG_DESTROY;
+    if (r->batch && is_done_before_resize(j, x))
+        return 0;
     if (version_change(r, x->job, j, g) == CHG_DESTROY)
         return CHG_DESTROY;
     if (alloc_terminal(x))

@@ -182,6 +182,7 @@ static bool is_valid_job(const struct server *s, struct arena *a, const struct j
 static int add_job_update(struct server *s, struct arena *a, const struct snap *snap, struct job *j,
                           uint64_t seed[2], struct controller_result *ret)
 {
+    j->resized_from_index = 0;
     const struct job_submission *source = state_get_job_submission(snap, j->ns, j->id, j->version);
     struct command *c = command_new(a, CMD_JOB_REGISTER);
     struct evaluation *e = controller_new_eval(a, seed, j, TRIGGER_JOB_REGISTER);

@@ -5,7 +5,21 @@
 #include <fcntl.h>
 #include <stdio.h>
 
-enum { F_CPU, F_MEM_CURRENT, F_MEM_STAT, F_MEM_PEAK, F_MEM_SWAP, F_MEM_EVENTS, F_PIDS, F_MAX };
+enum {
+    F_CPU,
+    F_MEM_CURRENT,
+    F_MEM_STAT,
+    F_MEM_PEAK,
+    F_MEM_SWAP,
+    F_MEM_EVENTS,
+    F_PIDS,
+    F_MEM_LIMIT,
+    F_IO,
+    F_CPU_PRESSURE,
+    F_MEM_PRESSURE,
+    F_IO_PRESSURE,
+    F_MAX
+};
 
 static const char *const file_names[F_MAX] = {
     [F_CPU] = "cpu.stat",
@@ -15,6 +29,11 @@ static const char *const file_names[F_MAX] = {
     [F_MEM_SWAP] = "memory.swap.current",
     [F_MEM_EVENTS] = "memory.events",
     [F_PIDS] = "pids.current",
+    [F_MEM_LIMIT] = "memory.max",
+    [F_IO] = "io.stat",
+    [F_CPU_PRESSURE] = "cpu.pressure",
+    [F_MEM_PRESSURE] = "memory.pressure",
+    [F_IO_PRESSURE] = "io.pressure",
 };
 
 struct cgstat {
@@ -73,8 +92,13 @@ void cgstat_parse_cpu(struct str text, struct cgstat_sample *s)
 
 void cgstat_parse_memory(struct str text, struct cgstat_sample *s)
 {
-    static const struct key keys[] = {KEY("anon", mem_anon), KEY("file", mem_file),
-                                      KEY("kernel", mem_kernel)};
+    static const struct key keys[] = {KEY("anon", mem_anon),
+                                      KEY("file", mem_file),
+                                      KEY("kernel", mem_kernel),
+                                      KEY("active_file", mem_active_file),
+                                      KEY("inactive_file", mem_inactive_file),
+                                      KEY("file_mapped", mem_mapped_file),
+                                      KEY("slab_reclaimable", mem_reclaimable_slab)};
     parse_keys(text, keys, ARRAY_LEN(keys), s);
 }
 
@@ -82,6 +106,29 @@ void cgstat_parse_events(struct str text, struct cgstat_sample *s)
 {
     static const struct key keys[] = {KEY("oom", oom), KEY("oom_kill", oom_kill)};
     parse_keys(text, keys, ARRAY_LEN(keys), s);
+}
+
+/* Reads the number after the next `key`, and moves `text` behind it. */
+static bool take_value(struct str *text, const char *key, uint64_t *ret)
+{
+    const char *at = text->n ? memmem(text->p, text->n, key, strlen(key)) : NULL;
+    if (!at)
+        return false;
+    const char *first = at + strlen(key), *end = text->p + text->n;
+    for (at = first; at < end && *at >= '0' && *at <= '9';)
+        at++;
+    *text = str_n(at, (size_t)(end - at));
+    return parse_u64(str_n(first, (size_t)(at - first)), ret) == 0;
+}
+
+void cgstat_parse_io(struct str text, struct cgstat_sample *s)
+{
+    uint64_t bytes_read, bytes_written;
+    while (take_value(&text, " rbytes=", &bytes_read) &&
+           take_value(&text, " wbytes=", &bytes_written)) {
+        s->io_read_bytes += bytes_read;
+        s->io_write_bytes += bytes_written;
+    }
 }
 
 int cgstat_open(const char *path, struct cgstat **ret)
@@ -146,6 +193,21 @@ static int read_keys(struct cgstat *c, size_t file, unsigned bit,
     return r < 0 ? r : 0;
 }
 
+/* The first line of each file is the one for "some". */
+static int read_pressure(struct cgstat *c, struct cgstat_sample *s)
+{
+    uint64_t *const totals[] = {&s->cpu_stall_usec, &s->mem_stall_usec, &s->io_stall_usec};
+    for (size_t i = 0; i < ARRAY_LEN(totals); i++) {
+        char data[256];
+        struct str text;
+        const int r = read_text(c, F_CPU_PRESSURE + i, data, sizeof(data), &text);
+        if (r <= 0 || !take_value(&text, " total=", totals[i]))
+            return MIN(r, 0);
+    }
+    s->have |= CGSTAT_PRESSURE;
+    return 0;
+}
+
 int cgstat_read(struct cgstat *c, struct cgstat_sample *ret)
 {
     struct cgstat_sample s = {.have = 0};
@@ -162,6 +224,12 @@ int cgstat_read(struct cgstat *c, struct cgstat_sample *ret)
         r = read_keys(c, F_MEM_EVENTS, CGSTAT_EVENTS, cgstat_parse_events, &s);
     if (r == 0)
         r = read_number(c, F_PIDS, CGSTAT_PIDS, &s.pids, &s);
+    if (r == 0)
+        r = read_number(c, F_MEM_LIMIT, CGSTAT_LIMIT, &s.mem_limit, &s);
+    if (r == 0)
+        r = read_keys(c, F_IO, CGSTAT_IO, cgstat_parse_io, &s);
+    if (r == 0)
+        r = read_pressure(c, &s);
     if (r < 0)
         return r;
     c->highest = MAX(c->highest, s.mem_current);

@@ -12,6 +12,9 @@ enum cgstat_have {
     CGSTAT_SWAP = 1 << 3,
     CGSTAT_PIDS = 1 << 4,
     CGSTAT_EVENTS = 1 << 5,
+    CGSTAT_IO = 1 << 6,
+    CGSTAT_PRESSURE = 1 << 7,
+    CGSTAT_LIMIT = 1 << 8,
 };
 
 struct cgstat_sample {
@@ -21,7 +24,19 @@ struct cgstat_sample {
     uint64_t mem_current, mem_peak, mem_anon, mem_file, mem_kernel, mem_swap; /* bytes */
     uint64_t pids;
     uint64_t oom, oom_kill; /* memory.events */
+    /* The kernel can reclaim the cached files and the slab without swap. All are in bytes. */
+    uint64_t mem_active_file, mem_inactive_file, mem_mapped_file, mem_reclaimable_slab;
+    uint64_t mem_limit; /* It is memory.max. CGSTAT_LIMIT is not set if there is no limit. */
+    uint64_t io_read_bytes, io_write_bytes;
+    uint64_t cpu_stall_usec, mem_stall_usec, io_stall_usec; /* At least one process waited. */
 };
+
+/* Returns the bytes that the cgroup cannot give back without swap. */
+static inline uint64_t cgstat_unreclaimable(const struct cgstat_sample *s)
+{
+    const uint64_t cache = s->mem_active_file + s->mem_inactive_file + s->mem_reclaimable_slab;
+    return MAX(s->mem_current - MIN(cache, s->mem_current), s->mem_anon);
+}
 
 struct cgstat;
 
@@ -34,4 +49,5 @@ int cgstat_read(struct cgstat *c, struct cgstat_sample *ret);
 /* Pure: one file's text into the sample. */
 void cgstat_parse_cpu(struct str text, struct cgstat_sample *s);
 void cgstat_parse_memory(struct str text, struct cgstat_sample *s);
+void cgstat_parse_io(struct str text, struct cgstat_sample *s);
 void cgstat_parse_events(struct str text, struct cgstat_sample *s);

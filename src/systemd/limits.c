@@ -132,7 +132,8 @@ bool limits_asks(const struct limits_wanted *w, size_t i)
 {
     if (!rows[i].same)
         return w->cpus;
-    return wanted_value(w, i) || (is_swap(i) && w->l.no_swap);
+    return wanted_value(w, i) || (is_swap(i) && w->l.no_swap) ||
+           (rows[i].offset == AT(memory_low) && w->l.no_memory_low);
 }
 
 bool limits_any(const struct limits_wanted *w)

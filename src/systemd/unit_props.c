@@ -70,7 +70,10 @@ static void add_limits(struct unit_props *p, const struct unit_limits *l)
 {
     add_set_u64(p, "CPUWeight", l->cpu_weight);
     add_set_u64(p, "CPUQuotaPerSecUSec", l->cpu_quota_usec);
-    add_set_u64(p, "MemoryLow", l->memory_low);
+    if (l->no_memory_low)
+        add_u64(p, "MemoryLow", 0);
+    else
+        add_set_u64(p, "MemoryLow", l->memory_low);
     add_set_u64(p, "MemoryHigh", l->memory_high);
     add_set_u64(p, "MemoryMax", l->memory_max);
     if (l->no_swap)

@@ -15,6 +15,7 @@ struct unit_limits {
     uint64_t memory_low, memory_high, memory_max, memory_swap_max; /* bytes */
     bool no_swap;                                                  /* memory_swap_max is really 0 */
     uint64_t tasks_max;
+    bool no_memory_low;  /* It sets memory_low to 0. */
     uint64_t io_weight;  /* 1..10000 */
     const char *io_path; /* a file of the disk that the following are for */
     uint64_t io_read_bytes, io_write_bytes, io_read_ops, io_write_ops; /* per second */

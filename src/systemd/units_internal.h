@@ -100,6 +100,8 @@ void units_watch_changed(struct unit_watch *w, sd_bus_message *m);
 void units_watch_removed(struct unit_watch *w);
 void units_watch_ask_all(struct units *u);
 void units_watch_stop_requested(struct units *u, const char *name);
+/* systemd does not signal a new limit, which the text of an OOM kill needs. 0 changes nothing. */
+void units_watch_memory_max(struct units *u, const char *name, uint64_t memory_max);
 /* From the read position of the launcher's memfd; fd -1: unknown. */
 enum unit_launch units_launch_progress(int fd);
 /* The start of the unit ended well: exits may be told now. Takes launch_fd. */

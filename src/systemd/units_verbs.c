@@ -184,10 +184,13 @@ static void check_and_end(struct unit_op *op)
 
 static void limits_set_cb(void *user, int r, sd_bus_message *reply, const struct err *err)
 {
-    if (r < 0)
-        unit_op_end(user, r, err);
-    else
-        check_and_end(user);
+    struct unit_op *op = user;
+    if (r < 0) {
+        unit_op_end(op, r, err);
+        return;
+    }
+    units_watch_memory_max(op->u, op->name.z, op->limits.l.memory_max);
+    check_and_end(op);
 }
 
 /* op->message is SetUnitProperties, built while the limits' text was at hand. */

@@ -104,6 +104,13 @@ void units_watch_stop_requested(struct units *u, const char *name)
         (void)ask(w);
 }
 
+void units_watch_memory_max(struct units *u, const char *name, uint64_t memory_max)
+{
+    struct unit_watch *w = memory_max ? map_get(&u->watches, str_of(name)) : NULL;
+    if (w)
+        w->state.memory_max = memory_max;
+}
+
 void units_watch_started(struct units *u, const char *name, const struct unit_state *state,
                          int launch_fd)
 {

@@ -2,6 +2,7 @@
 #include "client/alloc/alloc_health.h"
 
 #include "client/alloc/alloc_runner.h"
+#include "client/task/task_resize.h"
 
 /* Returns the time since which all tasks have been running, 0 if one is still pending, or -1 if one
  * has ended that should not have. */
@@ -112,6 +113,33 @@ static void update_checks_failing(struct alloc_runner *ar, bool deployment)
     ar->allocs->ops->changed(ar);
 }
 
+/* A deployment succeeds only with the new limits in force. Returns whether the verdict must wait
+ * for them or has been given. A task that has kept its limits still serves, so `was_healthy` stays.
+ */
+static bool judge_resize(struct alloc_runner *ar, nsec_t deadline)
+{
+    const enum resize_state state = alloc_context_resize_state(&ar->ctx);
+    if (state == RESIZE_PENDING && now_wall() < deadline) {
+        alloc_runner_wake_at(ar, &ar->health_timer, deadline);
+    } else if (state != RESIZE_DONE) {
+        ar->health = 0;
+        ar->health_at = now_wall();
+        alloc_runner_changed(ar);
+    }
+    return state != RESIZE_DONE;
+}
+
+/* A task that has less memory now may soon be killed, so min_healthy_time begins again. */
+static bool is_resized_by_version(const struct allocation *a)
+{
+    for (size_t i = 0; a->resources && i < a->resources->tasks.n; i++) {
+        const struct allocated_task *t = a->resources->tasks.items[i].value;
+        if (t->resize_index > a->job->job_modify_index)
+            return true;
+    }
+    return false;
+}
+
 void alloc_runner_check_health(struct alloc_runner *ar)
 {
     nsec_t at = 0;
@@ -126,6 +154,8 @@ void alloc_runner_check_health(struct alloc_runner *ar)
         return;
     /* While no agent ran, nothing started the tasks or checked them. */
     const nsec_t from = MAX(ar->received_at, ar->resumed_at);
+    if (deployment && !is_judged && judge_resize(ar, from + times.healthy_deadline))
+        return;
     if (is_judged)
         times.healthy_deadline = INT64_MAX - from;
     cleanup_free struct alloc_fsm_task *t = calloc(ar->ctx.n_tasks + 1, sizeof(*t));
@@ -136,7 +166,11 @@ void alloc_runner_check_health(struct alloc_runner *ar)
         return;
     const bool is_ending = is_ending_a_task(ar);
     times.by_checks |= is_ending;
-    const nsec_t passing_since = is_ending ? 0 : ar->allocs->ops->passing_since(ar);
+    nsec_t passing_since = is_ending ? 0 : ar->allocs->ops->passing_since(ar);
+    if (is_resized_by_version(ar->ctx.alloc) && (passing_since || !times.by_checks)) {
+        passing_since = times.by_checks ? MAX(passing_since, from) : from;
+        times.by_checks = true;
+    }
     enum alloc_health h =
         alloc_health_decide(t, ar->ctx.n_tasks, times, from, passing_since, now_wall(), &at);
     if (h == HEALTH_WAIT && at < INT64_MAX)

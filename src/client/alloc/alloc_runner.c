@@ -706,6 +706,7 @@ void alloc_runner_reconcile(struct alloc_runner *ar)
         hooks_poll(&ar->hooks);
     for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
         hooks_retry(&ar->ctx.tasks[i].hooks);
+        hooks_poll(&ar->ctx.tasks[i].hooks);
         task_announce_tokens(&ar->ctx.tasks[i]);
     }
     for (size_t i = 0; i < ar->ctx.n_tasks; i++)
@@ -777,7 +778,11 @@ void alloc_runner_update(struct alloc_runner *ar, const struct allocation *alloc
     ar->ctx.alloc = own.alloc;
     ar->job = own.job;
     ar->ctx.group = group;
+    const bool was_resized = ar->share.is_resized; /* A restore can undo a resize. */
     driver_slice_share(own.alloc->resources, group, &ar->share);
+    ar->share.is_resized |= was_resized;
+    if (ar->share.is_resized)
+        ar->allocs->ops->rebalance(ar);
     alloc_runner_changed(ar);
 }
 

@@ -22,6 +22,7 @@ struct unit_spec;
 #define ONESHOT_VOLUME "volume:"
 #define ONESHOT_SECRET "secret:"
 #define ONESHOT_USER "user:"
+#define ONESHOT_RESIZE "resize:"
 
 struct oneshot_result {
     /* 0 or a negative errno. -ECONNABORTED means that the program ended without reporting a result,

@@ -44,14 +44,15 @@ struct task_record {
     int64_t restart_count;
     nsec_t restart_interval_start, restart_next;
     bool killed, triggered, rerun;
-    bool setup_done;          /* artifacts and payload are there: not fetched twice */
-    bool stop_requested;      /* of this unit: written before the unit is told to stop */
-    const char *unit;         /* this attempt's; "" none */
-    struct str invocation_id; /* 16 bytes once it was started */
-    struct objs tokens;       /* token_record */
-    struct ints templates;    /* task_runner.told */
-    int64_t leased_templates; /* task_runner.leased_templates */
-    struct user_record *user; /* NULL: root, or not looked up yet */
+    bool setup_done;           /* artifacts and payload are there: not fetched twice */
+    bool stop_requested;       /* of this unit: written before the unit is told to stop */
+    const char *unit;          /* this attempt's; "" none */
+    struct str invocation_id;  /* 16 bytes once it was started */
+    struct objs tokens;        /* token_record */
+    struct ints templates;     /* task_runner.told */
+    int64_t leased_templates;  /* task_runner.leased_templates */
+    struct user_record *user;  /* NULL: root, or not looked up yet */
+    struct usage_meter *meter; /* It is NULL before the first start (model/usage.h). */
     nsec_t stop_at;
     bool withdraws_group_services, keeps_services, was_triggered;
 };

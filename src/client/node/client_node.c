@@ -16,6 +16,7 @@
 #include "client/volume/volumes.h"
 #include "fingerprint/fingerprint.h"
 #include "helper/cni_dir.h"
+#include "model/resize.h"
 
 struct client_node {
     struct arena *arena, *base_arena; /* These own env.node and `base`. */
@@ -64,6 +65,18 @@ static struct fingerprint_input input_of(const struct client *c)
     };
 }
 
+static int add_resize_drivers(struct arena *a, struct node *n)
+{
+    size_t count;
+    const struct driver *const *all = driver_all(&count);
+    struct strs names = {0};
+    for (size_t i = 0; i < count; i++)
+        if (all[i]->resize && strs_add(a, &names, all[i]->name) < 0)
+            return -ENOMEM;
+    const char *list = strs_join(a, &names);
+    return list ? smap_set(a, &n->attributes, RESIZE_DRIVERS_ATTRIBUTE, list) : -ENOMEM;
+}
+
 static int add_drivers(struct client *c, struct arena *a, struct node *n)
 {
     for (size_t i = 0; i < c->facts.drivers.n; i++) {
@@ -76,7 +89,7 @@ static int add_drivers(struct client *c, struct arena *a, struct node *n)
             smap_set(a, &n->attributes, info->attributes.items[k].key,
                      info->attributes.items[k].value);
     }
-    return 0;
+    return add_resize_drivers(a, n);
 }
 
 static int add_mode(struct arena *a, struct node *n, const char *mode, const char *device)

@@ -92,6 +92,7 @@ static void handle_stray_unit(struct client *c, const struct unit_item *it)
             has_prefix(it->parts.task, ONESHOT_VOLUME) ||
             has_prefix(it->parts.task, ONESHOT_SECRET) ||
             has_prefix(it->parts.task, ONESHOT_USER) ||
+            has_prefix(it->parts.task, ONESHOT_RESIZE) ||
             has_prefix(it->parts.task, EXEC_UNIT_PREFIX))
             (void)units_reap(c->env.units, it->name, log_cleanup_cb, c);
         else if (c->env.config.dev)

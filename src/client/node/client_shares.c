@@ -22,14 +22,30 @@ bool client_shares_new(struct client *c)
 #define MEMORY_LOW_MIN 4096 /* One page, because 0 means "not set". */
 #define UNKNOWN UINT64_MAX
 
+/* Files in memory that earlier attempts have left count for the slice, but for none of its tasks. A
+ * limit that leaves the tasks no space beside them would cause an OOM kill, so the old one stays.
+ */
+static uint64_t resized_memory_max(const struct alloc_runner *ar)
+{
+    const uint64_t wanted = ar->share.memory_max;
+    struct cgstat_sample s;
+    if (!wanted)
+        return UNIT_LIMIT_NONE;
+    if (alloc_context_sample(&ar->ctx, NULL, &s) < 0)
+        return wanted;
+    const uint64_t current = s.have & CGSTAT_LIMIT ? s.mem_limit : UNIT_LIMIT_NONE;
+    return cgstat_unreclaimable(&s) > wanted / 2 ? MAX(wanted, current) : wanted;
+}
+
 void client_share_of(const struct alloc_runner *ar, struct unit_limits *ret)
 {
     const struct client *c = client_of(ar);
     ret->cpu_weight = weight_of(ar->share.cpu, c->shares->cpu_shift);
     ret->io_weight = c->shares->uses_io_weight ? weight_of(ar->share.io, c->shares->io_shift) : 0;
     ret->memory_low = ar->share.memory_low;
-    ret->memory_max = ar->share.memory_max;
-    ret->no_swap = ret->memory_max > 0;
+    ret->no_memory_low = ar->share.is_resized && !ret->memory_low;
+    ret->memory_max = ar->share.is_resized ? resized_memory_max(ar) : ar->share.memory_max;
+    ret->no_swap = ar->share.memory_max > 0;
 }
 
 bool client_slice_has_limits(const char *slice, const struct unit_limits *l)

@@ -5,6 +5,7 @@
 #include "client/node/client_internal.h"
 #include "client/session/exec_session.h"
 #include "client/task/task_address.h"
+#include "client/task/task_resize.h"
 #include "client/template/hook.h"
 #include "client/template/secret_values.h"
 #include "client/vault/task_vault.h"
@@ -18,11 +19,10 @@ const struct hook *const client_alloc_hooks[] = {
 };
 
 const struct hook *const client_task_hooks[] = {
-    &hook_allocation, &hook_user,    &hook_validate,
-    &hook_directory,  &hook_secrets, &hook_identity,
-    &hook_consul,     &hook_vault,   &hook_secret_values,
-    &hook_api,        &hook_payload, &hook_artifacts,
-    &hook_templates,  &hook_volumes, &hook_image,
-    &hook_logs,       &hook_weight,  &hook_sessions,
-    &hook_holder,     &hook_address, NULL,
+    &hook_allocation,    &hook_user,     &hook_validate, &hook_directory,
+    &hook_secrets,       &hook_identity, &hook_consul,   &hook_vault,
+    &hook_secret_values, &hook_api,      &hook_payload,  &hook_artifacts,
+    &hook_templates,     &hook_volumes,  &hook_image,    &hook_logs,
+    &hook_weight,        &hook_sessions, &hook_holder,   &hook_address,
+    &hook_resize,        NULL,
 };

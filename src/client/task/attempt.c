@@ -263,10 +263,13 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     r = build_env(tr, at, &dt, d->own_root);
     if (r < 0)
         return task_env_explain(err_errno(err, r, "cannot build the environment"), err);
-    /* The network holder mounts no volumes, and must not fail because one is not ready. */
+    /* A resize and the network holder mount no volumes, and must not fail because one is not ready.
+     */
     const bool is_holder = work && work == d->network, is_start = !work && !command;
     struct network_block block;
-    r = is_holder ? 0 : task_resolve_mounts(tr, &at->env, at->a, &dt, d->own_root, err);
+    r = is_holder || (work && work == d->resize)
+            ? 0
+            : task_resolve_mounts(tr, &at->env, at->a, &dt, d->own_root, err);
     if (r == 0)
         r = add_user(tr, at, &dt, err);
     if (r == 0)
@@ -276,6 +279,7 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     if (r < 0)
         return r;
     dt.terminal = at->terminal;
+    dt.keeps_memory = at->keeps_memory;
     if (!work)
         work = d->translate;
     if (command && work == d->translate)

@@ -19,9 +19,10 @@ struct attempt {
     struct unit_name name, slice;
     const char *namespace_path; /* Passed on as driver_task.namespace_path. */
     int stdin_fd;
-    bool terminal;    /* The session has a terminal. */
-    bool is_script;   /* The session's command comes from the job, so it is interpolated. */
-    unsigned omitted; /* OMIT_* flags. */
+    bool terminal;     /* The session has a terminal. */
+    bool is_script;    /* The session's command comes from the job, so it is interpolated. */
+    bool keeps_memory; /* Passed on as driver_task.keeps_memory. */
+    unsigned omitted;  /* OMIT_* flags. */
 };
 
 /* Frees the arena and closes `stdin_fd`. */

@@ -88,10 +88,14 @@ static void keep_limits(const char *cgroup, struct unit_limits *l)
         l->cpu_quota_usec = n[0] * 1000000 / n[1];
 }
 
-/* Corrects a CPU weight that was set by runc, whose formula has changed, or by an earlier agent. */
-static void fix_cpu_weight(void *owner)
+const char *cgroup_unit(const char *cgroup)
 {
-    struct task_runner *tr = owner;
+    return has_suffix(cgroup, ".service") || has_suffix(cgroup, ".scope") ? strrchr(cgroup, '/') + 1
+                                                                          : NULL;
+}
+
+void task_fix_cpu_weight(struct task_runner *tr)
+{
     struct client_env *env = tr->ctx->env;
     const struct allocated_resources *all = tr->ctx->alloc->resources;
     struct unit_limits l = {
@@ -99,12 +103,17 @@ static void fix_cpu_weight(void *owner)
     struct unit_name slice = unit_name_slice(&tr->ctx->id);
     cleanup_buf struct buf path = {0};
     alloc_context_cgroup(tr->ctx, task_runner_unit(tr).z, &path);
-    const char *unit = path.failed ? "" : strrchr(path.p, '/') + 1;
-    if ((!has_suffix(unit, ".service") && !has_suffix(unit, ".scope")) ||
-        cgroup_has_limits(path.p, &l))
+    const char *unit = path.failed ? NULL : cgroup_unit(path.p);
+    if (!unit || cgroup_has_limits(path.p, &l))
         return;
     keep_limits(path.p, &l);
     (void)units_set_limits(env->units, unit, slice.z, &l, true, on_weight_set, env);
+}
+
+/* Corrects a CPU weight that was set by runc, whose formula has changed, or by an earlier agent. */
+static void fix_cpu_weight(void *owner)
+{
+    task_fix_cpu_weight(owner);
 }
 
 const struct hook hook_weight = {.name = "weight", .started = fix_cpu_weight};

@@ -42,6 +42,8 @@ static const struct note_kind kinds[NOTE_MAX] = {
     [NOTE_HOOK_FAILED] = {"Task hook failed", "message", "", 0},
     [NOTE_RESTORE_FAILED] = {"Failed Restoring Task", "message", "", 0},
     [NOTE_DISK_EXCEEDED] = {"Disk Resources Exceeded", "message", "", 0},
+    [NOTE_RESIZED] = {"Resized", "message", "", 0},
+    [NOTE_RESIZE_FAILED] = {"Resize Failed", "message", "", 0},
     [NOTE_HEALTH] = {"Alloc Unhealthy", "message", "", 0},
     [NOTE_DELAYING] = {"Waiting for shutdown delay", "message", "", 0},
     [NOTE_NOT_DELAYING] = {"Skipping shutdown delay", "message", "", 0},
@@ -215,7 +217,7 @@ const char *task_outage_name(enum task_outage kind)
         [OUTAGE_IDENTITY] = "identity",   [OUTAGE_VAULT] = "vault",
         [OUTAGE_CONSUL] = "consul",       [OUTAGE_SECRETS] = "secrets",
         [OUTAGE_TEMPLATES] = "templates", [OUTAGE_SERVICES] = "services",
-        [OUTAGE_NETWORK] = "network"};
+        [OUTAGE_NETWORK] = "network",     [OUTAGE_RESIZE] = "resize"};
     return names[kind];
 }
 

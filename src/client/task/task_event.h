@@ -31,6 +31,8 @@ enum task_note_type {
     NOTE_HOOK_FAILED,
     NOTE_RESTORE_FAILED,
     NOTE_DISK_EXCEEDED,
+    NOTE_RESIZED,
+    NOTE_RESIZE_FAILED,
     NOTE_HEALTH, /* why an allocation of a deployment is not healthy */
     NOTE_DELAYING,
     NOTE_NOT_DELAYING,
@@ -67,6 +69,7 @@ enum task_outage {
     OUTAGE_TEMPLATES,
     OUTAGE_SERVICES,
     OUTAGE_NETWORK,
+    OUTAGE_RESIZE,
     OUTAGE_MAX
 };
 const char *task_outage_name(enum task_outage kind);

@@ -286,5 +286,9 @@ int alloc_context_sample(const struct alloc_context *ac, const char *service,
 /* Records that task `only`, or every running task if it is NULL, has survived the OOM events so
  * far. */
 void alloc_context_ack_ooms(struct alloc_context *ac, const struct task_runner *only);
+/* Returns the name of the systemd unit that a cgroup path belongs to, or NULL if it has none. */
+const char *cgroup_unit(const char *cgroup);
+/* Corrects a running task's CPU weight, which depends on the other tasks of its allocation. */
+void task_fix_cpu_weight(struct task_runner *tr);
 /* Returns whether the limits are in force, as far as this host supports them. */
 bool cgroup_has_limits(const char *cgroup, const struct unit_limits *l);

@@ -24,7 +24,7 @@
 #include "model/launch.h"
 #include "server/apply/entry.h"
 
-enum { COMMAND_VERSION = 7 };
+enum { COMMAND_VERSION = 8 };
 
 enum command_type {
     CMD_NONE,
@@ -198,7 +198,8 @@ struct command {
             struct objs stops;
             struct objs placed; /* New allocations, without their job. */
             struct uuids inplace, unknown;
-            struct objs marks; /* Each is a mark_record. */
+            struct uuids resizes; /* These in-place updates also change sizes. Since version 8. */
+            struct objs marks;    /* Each is a mark_record. */
             /* A new deployment. This and the following members exist since version 5. */
             struct deployment *begun;
             struct uuid deployment_id; /* The active deployment, which in-place updates join. */

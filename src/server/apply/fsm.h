@@ -37,6 +37,7 @@ struct fsm_result {
     /* For CMD_PLAN, the placements that did not fit on their node. They indicate a scheduler
      * bug. */
     uint64_t no_capacity;
+    uint64_t dropped_resizes; /* The plan has to be made again if this is not 0. */
 };
 
 /* Applies the command as log entry `index`. The caller keeps the command and must free() *ret. */

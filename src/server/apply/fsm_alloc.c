@@ -2,6 +2,8 @@
 /* Applies the clients' updates of allocations, and the desired transitions that servers set. */
 #include "model/deployment.h"
 #include "model/migration.h"
+#include "model/resize.h"
+#include "model/usage.h"
 #include "server/apply/fsm_parts.h"
 
 /* The client reports the health and its timestamp. The canary flag belongs to the servers. */
@@ -45,6 +47,15 @@ static void merge_restart_slot(struct fsm_apply *f, struct allocation *a,
         a->turn = NULL;
 }
 
+/* Older servers would ignore these fields. */
+static void drop_resource_reports(const struct fsm_apply *f, struct task_state *s)
+{
+    if (s && f->cmd->version < RESIZE_FORMAT)
+        s->resize_index = s->failed_resize_index = 0;
+    if (s && f->cmd->version < USAGE_FORMAT)
+        s->usage = NULL;
+}
+
 /* Only what the client owns is taken from its update; the rest is the servers'. */
 static void merge_client_fields(struct fsm_apply *f, struct allocation *a,
                                 const struct allocation *update)
@@ -56,6 +67,8 @@ static void merge_client_fields(struct fsm_apply *f, struct allocation *a,
         if (a->task_states.items[i].value)
             ((struct task_state *)a->task_states.items[i].value)->outages = (struct smap){0};
     a->checks_failing = f->cmd->version >= 6 && update->checks_failing;
+    for (size_t i = 0; i < a->task_states.n; i++)
+        drop_resource_reports(f, a->task_states.items[i].value);
     if (update->network_status)
         a->network_status = update->network_status;
     if (update->deployment_status)
@@ -113,7 +126,10 @@ void fsm_alloc_client(struct fsm_apply *f)
             abort();
         merge_client_fields(f, a, u);
         a->modify_time = f->cmd->now;
-        state_update_alloc_from_client(f->st, a);
+        if (alloc_release_held_memory(a)) /* The client then lowers the limit of the slice. */
+            state_upsert_alloc(f->st, a);
+        else
+            state_update_alloc_from_client(f->st, a);
     }
     fsm_put_evals(f);
 }

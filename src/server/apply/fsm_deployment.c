@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "sched/availability.h"
 #include "sched/sched.h"
+#include "model/resize.h"
 #include "server/apply/fsm_parts.h"
 #include "state/by_group.h"
 
@@ -187,6 +188,11 @@ static void restore_version(struct fsm_apply *f, const struct job *stable,
     struct job_submission *own = text ? model_copy(&job_submission_schema, f->arena, text) : NULL;
     if (!j || (text && !own))
         abort();
+    const struct job *failed = state_get_job(f->snap, stable->ns, stable->id);
+    j->resized_from_index =
+        f->cmd->version >= RESIZE_FORMAT && failed && job_is_resized_in_place(stable, failed)
+            ? failed->job_modify_index
+            : 0;
     j->stable = false;
     if (f->cmd->version >= 6) {
         if (keep_scaled_counts(f, stable, j))

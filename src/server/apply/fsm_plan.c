@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "model/deployment.h"
 #include "model/migration.h"
+#include "model/resize.h"
 #include "sched/availability.h"
 #include "sched/sched.h"
 #include "server/apply/fsm_volumes.h"
@@ -89,19 +90,23 @@ static void join_deployment(struct fsm_apply *f, struct allocation *a)
     a->deployment_status = NULL;
 }
 
+static void update_in_place(struct fsm_apply *f, const struct job *j, struct allocation *a)
+{
+    a->job_version = j->version;
+    a->job_create_index = j->create_index;
+    a->eval_id = f->cmd->plan.eval_id;
+    if (job_runs_everywhere(j) && alloc_is_canary(a)) /* of an earlier deployment */
+        a->deployment_status->canary = false;
+    join_deployment(f, a);
+    state_upsert_alloc(f->st, a);
+}
+
 static void apply_inplace(struct fsm_apply *f, const struct job *j)
 {
     for (size_t i = 0; i < f->cmd->plan.inplace.n; i++) {
         struct allocation *a = copy_alloc(f, &f->cmd->plan.inplace.items[i]);
-        if (!a || alloc_terminal(a))
-            continue;
-        a->job_version = j->version;
-        a->job_create_index = j->create_index;
-        a->eval_id = f->cmd->plan.eval_id;
-        if (job_runs_everywhere(j) && alloc_is_canary(a)) /* of an earlier deployment */
-            a->deployment_status->canary = false;
-        join_deployment(f, a);
-        state_upsert_alloc(f->st, a);
+        if (a && !alloc_terminal(a))
+            update_in_place(f, j, a);
     }
 }
 
@@ -147,6 +152,28 @@ static bool quota_has_room(struct fsm_apply *f, const struct job *j, const struc
                      back = quota_use_of(q, old);
     quota_use_add(&growth, &back, -1);
     return quota_allows(quota_limits(q, j->region), &used, &growth);
+}
+
+/* Returns false if the allocation has ended, or if its node or its quota no longer has the
+ * capacity. */
+static bool apply_resize(struct fsm_apply *f, const struct job *j, const struct uuid *id)
+{
+    const struct allocation *old = state_get_alloc(f->snap, id);
+    const struct node *n = old ? state_get_node(f->snap, &old->node_id) : NULL;
+    if (!n || alloc_terminal(old))
+        return false;
+    struct allocation *a = copy_alloc(f, id);
+    resources_resize(a->resources, job_find_group(old->job, a->task_group),
+                     job_find_group(j, a->task_group), f->result->index);
+    const struct node_usage used = state_node_usage(f->snap, &n->id);
+    struct capacity left = node_capacity(n);
+    left.cpu -= used.live_cpu;
+    left.memory_mb -= used.live_memory_mb;
+    if (!growth_fits(resources_growth(old->resources, a->resources), left) ||
+        !quota_has_room(f, j, a, old))
+        return false;
+    update_in_place(f, j, a);
+    return true;
 }
 
 /* What only one living allocation of the job may have: its name, in system jobs on each node. A
@@ -281,7 +308,9 @@ void fsm_plan(struct fsm_apply *f)
     } else {
         f->result->dropped = f->cmd->plan.placed.n;
     }
-    if (f->result->dropped == 0) {
+    for (size_t i = 0; i < f->cmd->plan.resizes.n; i++)
+        f->result->dropped_resizes += !j || !apply_resize(f, j, &f->cmd->plan.resizes.items[i]);
+    if (f->result->dropped == 0 && f->result->dropped_resizes == 0) {
         if (j)
             fsm_plan_finish_deployment(f);
         apply_marks(f); /* they name evaluations of this entry */

@@ -196,5 +196,7 @@ void feed_release(struct feed *f, const struct reconcile_result *todo,
         release(b, placed->stops.items[i]);
     OBJS_FOR (const struct stop_request, s, placed->further_stops)
         release(b, s->alloc);
+    OBJS_FOR (const struct resize_request, q, todo->resizes)
+        release(b, q->alloc);
     send(b);
 }

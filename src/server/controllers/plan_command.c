@@ -3,6 +3,7 @@
  * the last. */
 #include <errno.h>
 
+#include "model/resize.h"
 #include "server/apply/command.h"
 #include "server/controllers/scheduling_parts.h"
 
@@ -27,6 +28,16 @@ bool run_stops_first(const struct eval_run *r)
     return n_untold(r) > SCHED_PIECE_MAX;
 }
 
+static int add_inplace(struct eval_run *r, struct command *c, const struct allocation *x)
+{
+    const struct objs *all = &r->todo->resizes;
+    const struct resize_request *next =
+        r->resizes_told < all->n ? all->items[r->resizes_told] : NULL;
+    const bool is_resize = next && next->alloc == x;
+    r->resizes_told += is_resize;
+    return uuids_add(r->arena, is_resize ? &c->plan.resizes : &c->plan.inplace, &x->id);
+}
+
 /* Those that no placement needs, in pieces too: an entry is applied in one go. */
 static int add_untold(struct eval_run *r, struct command *c)
 {
@@ -39,7 +50,7 @@ static int add_untold(struct eval_run *r, struct command *c)
             e = add_stop(r->arena, c, &t->stop[i].alloc->id, t->stop[i].description,
                          t->stop[i].client_status);
         else if ((i -= t->n_stop) < t->n_inplace)
-            e = uuids_add(r->arena, &c->plan.inplace, &t->inplace[i]->id);
+            e = add_inplace(r, c, t->inplace[i]);
         else
             e = uuids_add(r->arena, &c->plan.unknown, &t->unknown[i - t->n_inplace]->id);
     }
@@ -183,6 +194,8 @@ int run_command(struct eval_run *r, struct buf *out)
     r->last = !run_stops_first(r) && (!r->placed || r->placed->next >= r->todo->n_place);
     if (!c)
         return -ENOMEM;
+    if (r->todo->resizes.n && r->s->env->command_version < RESIZE_FORMAT)
+        return -EAGAIN; /* An older server has joined since the plan was made. */
     c->now = env_stamp(r->s->env);
     c->plan.ns = r->eval->ns;
     c->plan.job_id = r->eval->job_id;

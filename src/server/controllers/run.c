@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/log.h"
+#include "model/resize.h"
 #include "server/apply/fsm_namespace.h"
 #include "server/controllers/scheduling_parts.h"
 
@@ -67,6 +68,15 @@ static struct capacity find_free(void *ctx, const struct node *n)
                              .disk_mb = all.disk_mb - used.disk_mb};
 }
 
+static const struct quota *find_quota(void *ctx, struct quota_use *ret_used)
+{
+    const struct eval_run *r = ctx;
+    const struct quota *q = state_quota_of(r->snap, r->eval->ns);
+    if (q)
+        *ret_used = state_quota_used(r->snap, q->name);
+    return q;
+}
+
 static int gather_allocs(struct eval_run *r)
 {
     struct state_iter it;
@@ -116,10 +126,12 @@ void run_reconcile(void *ctx)
         .forbidden_cb = is_forbidden,
         .version_cb = find_version,
         .free_cb = find_free,
+        .quota_cb = find_quota,
         .ctx = r,
         .deployment = state_latest_deployment(r->snap, r->eval->ns, r->eval->job_id),
         .deploys = r->s->env->command_version >= 5,
         .has_format_6 = r->s->env->command_version >= 6,
+        .may_resize = r->s->env->command_version >= RESIZE_FORMAT,
         .restored = state_restore_time(r->snap, r->now),
         .now = r->now,
         .seed = {r->seed[0], r->seed[1]},
@@ -165,6 +177,7 @@ void run_place_input(struct eval_run *r)
         .n_requests = r->todo->n_place,
         .stops = r->todo->stop,
         .n_stops = r->todo->n_stop,
+        .resizes = r->todo->resizes,
         .empty_first = state_scheduler_config(r->snap)->algorithm == SCHEDULER_SPREAD,
         .cancel = r->cancel,
     };
@@ -246,7 +259,8 @@ static void finished(struct eval_run *r, bool retry)
 
 static void release_claims(struct eval_run *r, const struct fsm_result *res)
 {
-    if (!r->placed || !run_is_current(r) || (res && !res->code && !res->dropped))
+    if (!r->placed || !run_is_current(r) ||
+        (res && !res->code && !res->dropped && !res->dropped_resizes))
         return;
     scheduling_room_again(r->s);
     feed_release(r->lead->feed, r->todo, r->placed);
@@ -324,7 +338,7 @@ static void plan_applied(void *ctx, int code, const struct fsm_result *res)
                   UUID_Z(&r->eval_id), (unsigned long long)res->no_capacity);
     if (res->code) {
         finished(r, false);
-    } else if (res->dropped) {
+    } else if (res->dropped || res->dropped_resizes) {
         restart(r);
     } else if (!r->last) {
         go_on(r);
@@ -379,6 +393,9 @@ static void place_next(struct eval_run *r)
     size_t stopped = MIN(r->told, r->todo->n_stop); /* the ledger has heard of them */
     r->in.stops = r->todo->n_stop ? r->todo->stop + stopped : NULL;
     r->in.n_stops = r->todo->n_stop - stopped;
+    if (r->resizes_told)
+        r->in.resizes = (struct objs){r->todo->resizes.items + r->resizes_told,
+                                      r->todo->resizes.n - r->resizes_told};
     if (r->placed) {
         r->in.first = r->placed->next;
         r->in.failed = r->placed->failed;
@@ -388,7 +405,7 @@ static void place_next(struct eval_run *r)
 
 static void go_on(struct eval_run *r)
 {
-    if (r->todo->n_place && !run_stops_first(r))
+    if ((r->todo->n_place || r->todo->resizes.n) && !run_stops_first(r))
         place_next(r);
     else
         propose_plan(r);

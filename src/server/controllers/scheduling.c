@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "server/apply/fsm_volumes.h"
+#include "model/resize.h"
 #include "server/controllers/scheduling_parts.h"
 #include "server/controllers/delayed_evals.h"
 
@@ -222,6 +223,15 @@ static bool lets_go(const struct allocation *old, const struct allocation *now)
     return g && g->volumes.n;
 }
 
+/* Only the servers change resources, so most reports of clients need no comparison. */
+static bool has_shrunk(const struct allocation *old, const struct allocation *now)
+{
+    if (!now || now->alloc_modify_index == old->alloc_modify_index)
+        return false;
+    const struct capacity freed = resources_growth(now->resources, old->resources);
+    return freed.cpu || freed.memory_mb;
+}
+
 static const char *class_of_room(const struct store_change *c, const struct snap *snap)
 {
     if (c->table == TABLE_VOLUMES || c->table == TABLE_VOLUME_CLAIMS)
@@ -238,7 +248,7 @@ static const char *class_of_room(const struct store_change *c, const struct snap
     if (c->table == TABLE_ALLOCS) {
         const struct allocation *old = state_data(c->old), *now = state_data(c->now);
         if (!old || ((!alloc_holds_resources(old) || (now && alloc_holds_resources(now))) &&
-                     !lets_go(old, now)))
+                     !lets_go(old, now) && !has_shrunk(old, now)))
             return NULL;
         return class_of_node(snap, &old->node_id);
     }

@@ -60,6 +60,7 @@ struct eval_run {
     nsec_t now;
     struct reconcile_result *todo;
     size_t told; /* of todo's stops, in-place updates and unknown ones: they are in a plan entry */
+    size_t resizes_told; /* So many of those are resizes. */
     struct place_result *placed;
     struct place_input in;
     bool last; /* the plan entry on its way ends the evaluation */

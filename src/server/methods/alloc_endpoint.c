@@ -5,6 +5,7 @@
 
 #include "server/methods/alloc_endpoint.h"
 #include "base/hash.h"
+#include "model/resize.h"
 #include "rpc/messages_alloc.h"
 #include "server/keys/signing.h"
 #include "server/server_internal.h"
@@ -38,6 +39,7 @@ struct alloc_stub *server_alloc_stub(struct arena *a, const struct allocation *x
         .modify_index = x->modify_index,
         .task_states = x->task_states,
         .checks_failing = x->checks_failing,
+        .resize_state = alloc_resize_state(x),
         .deployment_status = x->deployment_status,
         .reschedule_tracker = x->reschedule_tracker,
         .desired_transition = x->desired_transition,

@@ -4,6 +4,7 @@
 
 #include "model/deployment.h"
 #include "rpc/messages_job.h"
+#include "rpc/messages_resize.h"
 #include "server/apply/fsm_namespace.h"
 #include "server/follow.h"
 #include "server/methods/job_endpoint.h"
@@ -68,6 +69,7 @@ static void handle_revert(void *impl, struct rpc_call *call)
         return;
     }
     j->stable = false;
+    j->resized_from_index = 0;
     if (job_allows_mounts(call, j)) { /* The gate cannot know the volumes of a stored version. */
         server_register_job(s, call, j, &how);
         return;
@@ -435,6 +437,8 @@ static const struct rpc_method methods[] = {
      handle_tag, ON(NAMESPACE)},
     {"Job.Scale", &job_scale_args_schema, &job_register_reply_schema, RPC_WRITE, CAP_SCALE_JOB,
      handle_scale, ON(NAMESPACE), .also = allows_scale_override},
+    {"Job.Resize", &job_resize_args_schema, &job_register_reply_schema, RPC_WRITE, CAP_REGISTER_JOB,
+     server_job_resize, ON(NAMESPACE)},
     {"Job.ScaleStatus", &job_args_schema, &job_scale_reply_schema, RPC_READ, CAP_READ_JOB_SCALING,
      handle_scale_status, ON(NAMESPACE)},
     {"Job.Evaluate", &job_evaluate_args_schema, &job_register_reply_schema, RPC_WRITE,

@@ -4,6 +4,7 @@
 
 #include "jobspec/jobspec.h"
 #include "model/diff.h"
+#include "model/resize.h"
 #include "rpc/authorize.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_eval.h"
@@ -63,6 +64,18 @@ static int check_regions(const struct server *s, struct arena *a, const struct j
         return strs_add(a, errors,
                         "multiregion needs acl.replication_token on the servers of each region: "
                         "they read each other's deployments with it");
+    return 0;
+}
+
+static int check_resize(const struct server *s, struct arena *a, const struct job *j,
+                        struct strs *errors)
+{
+    bool is_used = j->resized_from_index;
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        OBJS_FOR (const struct task, t, g->tasks)
+            is_used |= t->resources && !isempty(t->resources->resize);
+    if (is_used && s->env->command_version < RESIZE_FORMAT)
+        return strs_add(a, errors, "resizing in place needs all servers to be upgraded");
     return 0;
 }
 
@@ -164,7 +177,7 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
         server_prepare_services(s, a, j, ret_warnings) < 0 || server_prepare_consul(s, a, j) < 0 ||
         server_prepare_vault(s, a, j, ret_errors) < 0 || server_prepare_secrets(a, j) < 0 ||
         check_type(s, a, j, ret_errors) < 0 || check_regions(s, a, j, ret_errors) < 0 ||
-        check_launches(s, a, j, ret_errors) < 0 ||
+        check_launches(s, a, j, ret_errors) < 0 || check_resize(s, a, j, ret_errors) < 0 ||
         check_updates(s, a, j, ret_errors, ret_warnings) < 0 ||
         (s->o->check_job && s->o->check_job(a, j, ret_errors, ret_warnings) < 0))
         return -ENOMEM;
@@ -260,8 +273,9 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
     if (!server_accepts_jobs(s, call) || !prepare_job(s, call, j, &warnings) ||
         !bind_to_stored(s, call, j, &bound))
         return;
-    /* Scaling keeps the old values, so a pending variable change must still be followed. */
-    if (how->event)
+    /* Scaling and resizing keep the old values, so a pending variable change must still be
+     * followed. */
+    if (how->event || j->resized_from_index)
         j->follows_index = followed_until;
     if (s->env->command_version < 6) /* Older servers would take it for a change of the job. */
         j->update = NULL;

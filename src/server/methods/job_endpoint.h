@@ -39,3 +39,4 @@ void server_register_job(struct server *s, struct rpc_call *call, struct job *j,
  * call. */
 bool server_accepts_jobs(struct server *s, struct rpc_call *call);
 void server_job_statuses(void *impl, struct rpc_call *call); /* Handles Job.Statuses. */
+void server_job_resize(void *impl, struct rpc_call *call);   /* Handles Job.Resize. */
