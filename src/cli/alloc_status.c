@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* alloc status. */
+#include "cli/usage_text.h"
 #include "cli/verbs.h"
 #include "drivers/cores.h"
 #include "model/job_services.h"
@@ -188,6 +189,16 @@ static void print_resources(struct cli *c, const struct allocation *a, const cha
     print_figures(c, "CPU Stats", cpu, cpu_figures, ARRAY_LEN(cpu_figures));
 }
 
+static void print_usage(struct cli *c, const struct task_usage *u)
+{
+    struct table t = {{0}};
+    if (!u)
+        return;
+    table_head(&t, USAGE_COLUMNS);
+    usage_end_row(c, &t, u);
+    say("\nTask Usage\n%s", table_format(c->arena, &t));
+}
+
 static void print_events(struct cli *c, const struct task_state *s)
 {
     struct table kv = {{0}}, t = {{0}};
@@ -270,6 +281,7 @@ int alloc_detail(struct cli *c, const char *prefix)
                                            task_title(c, a, a->task_states.items[i].key),
                                            enum_text(&task_run_state_texts, s->state))));
         print_resources(c, a, a->task_states.items[i].key, stats);
+        print_usage(c, usage_of_task(c, stats, a->task_states.items[i].key, s));
         print_events(c, s);
     }
     if (flag_on(c, "verbose") && a->metrics) {

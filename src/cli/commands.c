@@ -31,6 +31,7 @@ static const struct cli_command *const tables[] = {
     job_run_commands,
     job_start_commands,
     job_status_commands,
+    job_usage_commands,
     job_versions_commands,
     login_commands,
     monitor_export_commands,

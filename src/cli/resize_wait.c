@@ -9,8 +9,7 @@
 
 static void print_failure(struct cli *c, const struct alloc_stub *a)
 {
-    fail(c, "==> Allocation \"%s\" was not resized, and its node keeps trying",
-         id_short(c, &a->id));
+    fail(c, "==> Allocation \"%s\" was not resized", id_short(c, &a->id));
     for (size_t i = 0; i < a->task_states.n; i++) {
         const struct task_state *s = a->task_states.items[i].value;
         const char *reason = s ? smap_get(&s->outages, "resize") : NULL;

@@ -11,14 +11,10 @@ static int annotate_updates(struct arena *a, struct task_group_diff *g,
     const struct {
         const char *name;
         int64_t n;
-    } kinds[] = {{"ignore", u->ignore},
-                 {"create", u->place},
-                 {"migrate", u->migrate},
-                 {"destroy", u->stop},
-                 {"canary", u->canary},
-                 {"in-place update", u->in_place - u->resize},
-                 {"resize in place", u->resize},
-                 {"create/destroy update", u->destructive}};
+    } kinds[] = {{"ignore", u->ignore},          {"create", u->place},
+                 {"migrate", u->migrate},        {"destroy", u->stop},
+                 {"canary", u->canary},          {"in-place update", u->in_place - u->resize},
+                 {"resize in place", u->resize}, {"create/destroy update", u->destructive}};
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
         if (kinds[i].n && imap_set(a, &g->updates, kinds[i].name, kinds[i].n) < 0)
             return -ENOMEM;
@@ -27,8 +23,7 @@ static int annotate_updates(struct arena *a, struct task_group_diff *g,
 
 static int annotate_count(struct arena *a, struct task_group_diff *g)
 {
-    OBJS_FOR(struct field_diff, f, g->fields)
-    {
+    OBJS_FOR (struct field_diff, f, g->fields) {
         int64_t old = 0, new = 0;
         if (!streq(f->name, "Count"))
             continue;
@@ -65,16 +60,15 @@ static int annotate_task(struct arena *a, const struct task_group_diff *g, struc
 static int annotate_tasks(struct arena *a, struct task_group_diff *g,
                           const struct desired_updates *u)
 {
-    OBJS_FOR(struct task_diff, t, g->tasks)
-    if (t->type != DIFF_NONE && annotate_task(a, g, t, u) < 0)
-        return -ENOMEM;
+    OBJS_FOR (struct task_diff, t, g->tasks)
+        if (t->type != DIFF_NONE && annotate_task(a, g, t, u) < 0)
+            return -ENOMEM;
     return 0;
 }
 
 int job_diff_annotate(struct arena *a, struct job_diff *d, const struct plan_annotations *plan)
 {
-    OBJS_FOR(struct task_group_diff, g, d->task_groups)
-    {
+    OBJS_FOR (struct task_group_diff, g, d->task_groups) {
         const struct desired_updates *u =
             plan ? omap_get(&plan->desired_tg_updates, nonull(g->name)) : NULL;
         if ((u && annotate_updates(a, g, u) < 0) || annotate_count(a, g) < 0 ||

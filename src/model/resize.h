@@ -26,6 +26,13 @@ bool task_resizes_in_place(const struct job *j, const struct task *t);
  * at least one. */
 bool job_is_resized_in_place(const struct job *old, const struct job *fresh);
 
+/* Returns whether batch work has completed, and only `job resize` has changed the job since. */
+static inline bool is_done_before_resize(const struct job *j, const struct allocation *x)
+{
+    return j->resized_from_index && x->job && x->job->job_modify_index >= j->resized_from_index &&
+           x->client_status == ALLOC_COMPLETE && x->desired_status == ALLOC_RUN;
+}
+
 /* Gives `r` the sizes that differ between two versions of its group, and marks those tasks with
  * `index`. Either group may be NULL. Returns whether anything has changed. */
 bool resources_resize(struct allocated_resources *r, const struct task_group *old,

@@ -6,7 +6,7 @@
 #define B CHG_NONE
 
 /* The table begins with the counters, and the other numbers follow them. */
-enum { COUNTERS = 10, NUMBERS = 15 };
+enum { COUNTERS = 10, NUMBERS = 16 };
 
 #define S struct task_usage
 static const struct field usage_fields[] = {
@@ -25,9 +25,10 @@ static const struct field usage_fields[] = {
     F(13, working_set_peak, "WorkingSetPeakBytes", NULL, FT_INT, B, .flags = FF_OPT),
     F(14, oom_limit, "OOMLimitBytes", NULL, FT_INT, B, .flags = FF_OPT),
     F(15, core_mhz, "CoreMHz", NULL, FT_INT, B, .flags = FF_OPT),
-    F(16, is_memory_sampled, "MemorySampled", NULL, FT_BOOL, B),
-    F(17, are_counters_sampled, "CountersSampled", NULL, FT_BOOL, B),
-    F(18, are_stalls_sampled, "StallsSampled", NULL, FT_BOOL, B),
+    F(16, memory_bound, "MemoryBoundBytes", NULL, FT_INT, B, .flags = FF_OPT),
+    F(17, is_memory_sampled, "MemorySampled", NULL, FT_BOOL, B),
+    F(18, are_counters_sampled, "CountersSampled", NULL, FT_BOOL, B),
+    F(19, are_stalls_sampled, "StallsSampled", NULL, FT_BOOL, B),
 };
 SCHEMA(task_usage_schema, "TaskUsage", usage_fields);
 #undef S
@@ -56,13 +57,21 @@ struct task_usage task_usage_unknown(void)
     return u;
 }
 
+static bool is_unbounded(const struct task_usage *u)
+{
+    return u->is_memory_sampled && u->memory_bound == INT_UNSET;
+}
+
 /* INT_UNSET is the lowest number, so the maximum prefers a known value. */
 static void merge_usage(struct task_usage *to, const struct task_usage *from, size_t n_summed)
 {
+    const bool loses_bound = is_unbounded(to) || is_unbounded(from);
     for (size_t i = 0; i < NUMBERS; i++) {
         const int64_t a = *number_at(to, i), b = *number_at(from, i);
         *number_at(to, i) = i < n_summed && a > 0 && b > 0 ? a + MIN(b, INT64_MAX - a) : MAX(a, b);
     }
+    if (to->memory_bound != INT_UNSET)
+        to->memory_bound = loses_bound ? INT_UNSET : MAX(to->memory_bound, to->memory_peak);
     to->is_memory_sampled |= from->is_memory_sampled;
     to->are_counters_sampled |= from->are_counters_sampled;
     to->are_stalls_sampled |= from->are_stalls_sampled;

@@ -12,7 +12,8 @@ struct task_usage {
     int64_t throttled_periods;
     int64_t read_bytes, written_bytes;
     nsec_t cpu_stall_time, memory_stall_time, io_stall_time;
-    int64_t memory_peak; /* It is in bytes, and includes the page cache. */
+    int64_t memory_peak;  /* It is in bytes, and includes the page cache. */
+    int64_t memory_bound; /* If the peak is only a sample, the true one was at most this. */
     /* These are the highest readings of the unmapped page cache, and of all other memory. */
     int64_t cache_peak, working_set_peak;
     int64_t oom_kills; /* It counts the kills at the task's own limit. */

@@ -6,6 +6,7 @@
 #include "base/budget.h"
 #include "base/hash.h"
 #include "model/deployment.h"
+#include "model/resize.h"
 #include "sched/availability.h"
 #include "sched/names.h"
 #include "sched/sched.h"
@@ -147,13 +148,6 @@ static inline const struct job *version_before(const struct reconciler *r, uint6
 static inline bool older(const struct job *j, const struct allocation *x)
 {
     return x->job_version < j->version || is_of_purged_job(j, x);
-}
-
-/* Returns whether batch work has completed, and only `job resize` has changed the job since. */
-static inline bool is_done_before_resize(const struct job *j, const struct allocation *x)
-{
-    return j->resized_from_index && x->job && x->job->job_modify_index >= j->resized_from_index &&
-           x->client_status == ALLOC_COMPLETE && x->desired_status == ALLOC_RUN;
 }
 
 /* Returns whether there is an allocation, and no change of the job has made it needless. */

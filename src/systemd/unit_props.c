@@ -97,6 +97,7 @@ static void add_accounting(struct unit_props *p)
     add_bool(p, "CPUAccounting", true);
     add_bool(p, "MemoryAccounting", true);
     add_bool(p, "TasksAccounting", true);
+    add_bool(p, "IOAccounting", true);
 }
 
 static void add_rlimits(struct unit_props *p, const struct unit_spec *s)

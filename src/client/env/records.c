@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "model/table.h"
+#include "model/usage.h"
 
 #define N CHG_NONE
 
@@ -56,6 +57,7 @@ static const struct field task_record_fields[] = {
     F(27, keeps_services, "KeepsServices", NULL, FT_BOOL, N),
     F(28, was_triggered, "WasTriggered", NULL, FT_BOOL, N),
     F(29, leased_templates, "LeasedTemplates", NULL, FT_INT, N),
+    F(30, meter, "Meter", NULL, FT_OBJ, N, .sub = &usage_meter_schema),
 };
 SCHEMA(task_record_schema, "TaskRecord", task_record_fields);
 #undef S

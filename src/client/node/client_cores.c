@@ -96,8 +96,8 @@ static void confine(struct alloc_runner *ar)
         look_at_slice(ar);
     client_share_of(ar, &l);
     bool changed = cores_change(ar);
-    /* A change that is under way may be for an earlier size. */
-    if (!changed && !ar->confining && client_slice_has_limits(slice.z, &l))
+    /* After a resize, the cgroup does not show a change for an earlier size that is under way. */
+    if (!changed && !ar->share.is_resized && client_slice_has_limits(slice.z, &l))
         return;
     l.allowed_cpus = changed ? ar->cores : NULL;
     int r = units_set_limits(client_of(ar)->env.units, slice.z, NULL, &l, true, on_limits, ar);

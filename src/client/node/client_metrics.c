@@ -165,7 +165,7 @@ void client_metrics(struct client *c, const struct client_metrics_options *o)
         return;
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        for (size_t i = 0; i < ar->ctx.n_tasks && !alloc_runner_is_done(ar); i++)
+        for (size_t i = 0; i < ar->ctx.n_tasks; i++)
             task_metrics_collect(&ar->ctx.tasks[i], o->cb, o->ctx);
     }
 }

@@ -8,6 +8,7 @@
 #include "client/node/client_calls.h"
 #include "client/node/client_gc.h"
 #include "client/node/client_update.h"
+#include "client/task/task_usage.h"
 #include "client/template/restart_slot.h"
 #include "rpc/messages_node.h"
 
@@ -95,6 +96,8 @@ static int add_states(struct arena *a, struct alloc_runner *ar, struct allocatio
         struct task_state *s = task_status_copy(&tr->status, a);
         /* An update frees the job's texts while the report is on its way. */
         const char *name = arena_strdup(a, tr->task->name);
+        if (s)
+            s->usage = task_usage_copy_ended(tr, a);
         const size_t share = EVENTS_BYTES / ar->ctx.n_tasks;
         if (s && tr->status.events.n > share && task_state_shrink(a, s, share) < 0)
             return -ENOMEM;

@@ -6,6 +6,7 @@
 #include "client/session/exec_session.h"
 #include "client/task/task_address.h"
 #include "client/task/task_resize.h"
+#include "client/task/task_usage.h"
 #include "client/template/hook.h"
 #include "client/template/secret_values.h"
 #include "client/vault/task_vault.h"
@@ -24,5 +25,5 @@ const struct hook *const client_task_hooks[] = {
     &hook_secret_values, &hook_api,      &hook_payload,  &hook_artifacts,
     &hook_templates,     &hook_volumes,  &hook_image,    &hook_logs,
     &hook_weight,        &hook_sessions, &hook_holder,   &hook_address,
-    &hook_resize,        NULL,
+    &hook_resize,        &hook_usage,    NULL,
 };

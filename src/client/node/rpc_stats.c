@@ -2,7 +2,24 @@
 /* The RPC method Allocations.Stats, which reads the cgroups on demand. */
 #include "client/node/client_internal.h"
 #include "client/node/client_methods.h"
+#include "client/task/task_usage.h"
+#include "model/json.h"
 #include "rpc/messages_client.h"
+
+/* Adds the member "Usage" to a task's statistics, unless memory is short. */
+static struct val with_total(struct arena *a, struct val stats, struct task_usage total)
+{
+    cleanup_buf struct buf json = {0};
+    const size_t n = stats.type == VAL_MAP ? stats.map.n : 0;
+    struct val_entry *members = n ? arena_array(a, struct val_entry, n + 1) : NULL;
+    struct val usage;
+    model_json(&task_usage_schema, &total, &json, 0);
+    if (!members || json.failed || val_from_json(a, buf_str(&json), &usage, NULL) < 0)
+        return stats;
+    memcpy(members, stats.map.entries, n * sizeof(*members));
+    members[n] = (struct val_entry){str_of("Usage"), usage};
+    return val_map_of(members, n + 1);
+}
 
 static struct val tasks_usage(struct arena *a, struct alloc_runner *ar, const char *only,
                               const struct node_cpu *cpu)
@@ -15,9 +32,9 @@ static struct val tasks_usage(struct arena *a, struct alloc_runner *ar, const ch
         if ((!isempty(only) && !streq(only, tr->task->name)) || !tr->attempt ||
             alloc_context_sample(&ar->ctx, task_runner_unit(tr).z, &s) < 0)
             continue;
-        tasks[n++] =
-            (struct val_entry){str_of(arena_strdup(a, tr->task->name)),
-                               stats_reading(a, &s, &tr->api_stats, cpu, "Pids", val_null())};
+        const struct val stats = stats_reading(a, &s, &tr->api_stats, cpu, "Pids", val_null());
+        tasks[n++] = (struct val_entry){str_of(arena_strdup(a, tr->task->name)),
+                                        with_total(a, stats, task_usage_total(tr, &s))};
     }
     return val_map_of(tasks, n);
 }

@@ -31,9 +31,11 @@ client_sources += files(
   'task_secrets.c',
   'task_start.c',
   'task_unit.c',
+  'task_usage.c',
   'task_user.c',
   'task_values.c',
   'task_volumes.c',
   'token_files.c',
   'tokens.c',
+  'usage_meter.c',
 )

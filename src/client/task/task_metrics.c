@@ -2,10 +2,14 @@
 #include "client/task/task_metrics.h"
 
 #include "base/log.h"
+#include "client/task/task_usage.h"
 #include "model/job.h"
 
 /* Eight labels are reserved for the task itself and for the parent of its job. */
 enum { META_LABELS_MAX = 64, LABELS_MAX = META_LABELS_MAX + 8 };
+
+/* The usage of a task that has ended stays this long, so that a scrape sees its final values. */
+#define ENDED_USAGE_TIME (2 * NSEC_MIN)
 
 struct labels {
     struct metric_label all[LABELS_MAX];
@@ -147,18 +151,43 @@ static void emit_cpu_gauges(struct task_runner *tr, const struct cgstat_sample *
         .n_labels = l->n});
 }
 
+static struct gauge usage_gauge(const char *name, int64_t value)
+{
+    return (struct gauge){name, (double)value, value != INT_UNSET};
+}
+
+static void emit_usage_gauges(struct task_usage u, const struct labels *l, metric_cb cb, void *ctx)
+{
+    const struct gauge all[] = {
+        usage_gauge("nomad.client.allocs.usage.memory_peak", u.memory_peak),
+        usage_gauge("nomad.client.allocs.usage.cpu_time", u.cpu_time),
+        usage_gauge("nomad.client.allocs.usage.throttled_time", u.throttled_time),
+        usage_gauge("nomad.client.allocs.usage.read_bytes", u.read_bytes),
+        usage_gauge("nomad.client.allocs.usage.written_bytes", u.written_bytes),
+        usage_gauge("nomad.client.allocs.usage.cpu_stall_time", u.cpu_stall_time),
+        usage_gauge("nomad.client.allocs.usage.memory_stall_time", u.memory_stall_time),
+        usage_gauge("nomad.client.allocs.usage.io_stall_time", u.io_stall_time),
+    };
+    emit_gauges(all, ARRAY_LEN(all), l, cb, ctx);
+}
+
 void task_metrics_collect(struct task_runner *tr, metric_cb cb, void *ctx)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct labels l = {.arena = a};
     struct cgstat_sample s = {0};
-    if (!a || !tr->attempt || alloc_context_sample(tr->ctx, task_runner_unit(tr).z, &s) < 0)
+    if (!a ||
+        (tr->fsm.state == TFS_DEAD && now_wall() - tr->status.head.finished_at > ENDED_USAGE_TIME))
+        return;
+    const bool runs = tr->attempt && alloc_context_sample(tr->ctx, task_runner_unit(tr).z, &s) == 0;
+    build_labels(tr, &l);
+    emit_usage_gauges(task_usage_total(tr, runs ? &s : NULL), &l, cb, ctx);
+    if (!runs)
         return;
     uint64_t before = tr->metric_stats.at && tr->metric_stats.cpu_usec <= s.cpu_usec
                           ? tr->metric_stats.cpu_usec
                           : 0;
     stats_see(&tr->metric_stats, &s, now_wall());
-    build_labels(tr, &l);
     emit_memory_gauges(tr, &s, &l, cb, ctx);
     emit_cpu_gauges(tr, &s, before, &l, cb, ctx);
 }

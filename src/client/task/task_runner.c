@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "client/task/task_metrics.h"
 #include "client/task/task_runner.h"
+#include "client/task/task_usage.h"
 
 static struct task_fsm_config config_of(const struct task_runner *tr)
 {
@@ -110,6 +111,8 @@ int task_runner_init(struct task_runner *tr, struct alloc_context *ac, const str
             r = restore_told(tr, &rec->templates);
         if (r == 0)
             r = task_user_restore(tr, rec);
+        if (r == 0)
+            r = task_usage_restore(tr, rec->meter);
     } else
         r = task_status_note(&tr->status, &(struct task_note){.type = NOTE_RECEIVED}, now_wall());
     return r;
@@ -149,6 +152,7 @@ int task_runner_record(const struct task_runner *tr, struct arena *a, struct tas
     ret->restart_due = tr->restart_due;
     ret->setup_done = hooks_setup_done(&tr->hooks);
     ret->stop_requested = tr->stop_requested;
+    ret->meter = task_usage_meter(tr);
     ret->stop_at = tr->stop_at;
     ret->withdraws_group_services = tr->withdraws_group_services;
     ret->keeps_services = tr->keeps_services;

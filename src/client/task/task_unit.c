@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "client/task/task_runner.h"
+#include "client/task/task_usage.h"
 #include "client/env/proc_read.h"
 #include "base/signals.h"
 
@@ -47,19 +48,31 @@ void task_runner_reap_later(struct task_runner *tr)
         log_error("client", "cannot record an end of task %s: %s", tr->task->name, strerror(-r));
 }
 
-/* The kernel forgets the task's cgroup with the task, but the allocation's remembers its peak, and
- * whether a limit was met: who is killed because the machine is out of memory has met none. */
-static void explain_oom(const struct task_runner *tr, struct unit_exit *e)
+/* Returns the limit in bytes at which the task was killed, or 0. The allocation's cgroup remembers
+ * whether a limit was met: a task that is killed because the machine is out of memory has met none.
+ */
+static int64_t explain_oom(const struct task_runner *tr, struct unit_exit *e)
 {
+    static const char prefix[] = "OOM Killed: memory limit ";
     struct cgstat_sample s = {0};
-    if (alloc_context_sample(tr->ctx, NULL, &s) < 0)
-        return;
-    if (!e->error && s.have & CGSTAT_EVENTS && s.oom <= tr->ooms)
+    if (!e->error && alloc_context_sample(tr->ctx, NULL, &s) == 0 && s.have & CGSTAT_EVENTS &&
+        s.oom <= tr->ooms)
         snprintf(e->text, sizeof(e->text), "OOM Killed: the machine was out of memory");
-    size_t n = strlen(e->text);
-    if (s.have & CGSTAT_PEAK)
-        snprintf(e->text + n, sizeof(e->text) - n, ", the allocation peaked at %.1f MiB",
-                 (double)s.mem_peak / (1 << 20));
+    const uint64_t mib =
+        has_prefix(e->text, prefix) ? strtoull(e->text + strlen(prefix), NULL, 10) : 0;
+    return mib <= UINT32_MAX ? (int64_t)(mib << 20) : 0;
+}
+
+/* Records the usage of the attempt, and adds its peak to the text of an OOM kill. */
+static void account_exit(struct task_runner *tr, struct unit_exit *e)
+{
+    const bool is_oom = e->end == UNIT_END_OOM;
+    const nsec_t at = e->at || !e->stopped ? e->at : now_wall();
+    const struct task_usage used = task_usage_finish(tr, at, is_oom ? explain_oom(tr, e) : 0);
+    const size_t n = strlen(e->text);
+    if (is_oom && used.memory_peak != INT_UNSET)
+        snprintf(e->text + n, sizeof(e->text) - n, ", the task peaked at %.1f MiB%s",
+                 (double)used.memory_peak / (1 << 20), used.is_memory_sampled ? " or more" : "");
 }
 
 static void on_exit_seen(void *user, const struct unit_exit *ex,
@@ -69,6 +82,7 @@ static void on_exit_seen(void *user, const struct unit_exit *ex,
     struct unit_exit e = *ex;
     bool wanted = tr->stop_requested || e.stopped;
     struct task_fsm_event ev = {.type = TFE_EXITED};
+    account_exit(tr, &e);
     switch (e.end) {
     case UNIT_END_EXIT:
         ev.code = e.code;
@@ -81,8 +95,6 @@ static void on_exit_seen(void *user, const struct unit_exit *ex,
         ev.code = 128 + e.sig;
         ev.sig = e.sig;
         ev.oom = e.end == UNIT_END_OOM;
-        if (ev.oom)
-            explain_oom(tr, &e);
         ev.detail = ev.oom ? e.text : NULL;
         break;
     case UNIT_END_GONE:
@@ -188,6 +200,7 @@ void task_runner_signal(struct task_runner *tr, int sig, const char *why)
 void task_runner_stop_unit(struct task_runner *tr)
 {
     tr->stop_requested = true;
+    task_usage_sample(tr);
     if (task_save(tr, on_stop_recorded) < 0)
         on_stop_recorded(tr, 0);
 }

@@ -225,7 +225,8 @@ static bool is_done(struct fsm_apply *f, const struct job *j, const struct uuid 
 {
     const struct allocation *x = j->type == JOB_BATCH ? state_get_alloc(f->snap, previous) : NULL;
     return x && x->client_status == ALLOC_COMPLETE && x->desired_status == ALLOC_RUN &&
-           x->job_version == j->version && x->job_create_index == j->create_index;
+           (x->job_version == j->version || is_done_before_resize(j, x)) &&
+           x->job_create_index == j->create_index;
 }
 
 /* A placement may have an earlier version of the job; in format 5 only its predecessor's. */

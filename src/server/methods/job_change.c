@@ -188,22 +188,11 @@ static bool event_is_too_large(const struct job_scale_args *args)
     return b.failed || b.n > 64 << 10;
 }
 
-static bool may_scale(struct rpc_call *call, const struct job *j, const struct task_group *g)
+static bool may_set_count(struct rpc_call *call, const struct job *j,
+                          const struct scaling_policy *p)
 {
     const struct job_scale_args *args = call->args;
-    const struct scaling_policy *p = g ? g->scaling : NULL;
-    if (isempty(smap_get(&args->target, "Group")))
-        rpc_fail(call, 400, "missing task group name for scaling action");
-    else if (!j)
-        no_job(call, args->job_id);
-    else if (!g)
-        rpc_fail(call, 400, "task group \"%s\" specified for scaling does not exist in job",
-                 nonull(smap_get(&args->target, "Group")));
-    else if (event_is_too_large(args))
-        rpc_fail(call, 400, "the message and the metadata are too large (the limit is 64 KiB)");
-    else if (args->count == INT_UNSET)
-        return true;
-    else if (args->count < 0)
+    if (args->count < 0)
         rpc_fail(call, 400, "scaling action count can't be negative");
     else if (args->error)
         rpc_fail(call, 400, "scaling action should not contain count if error is true");
@@ -218,6 +207,23 @@ static bool may_scale(struct rpc_call *call, const struct job *j, const struct t
                  (long long)args->count, (long long)p->max);
     else
         return true;
+    return false;
+}
+
+static bool may_scale(struct rpc_call *call, const struct job *j, const struct task_group *g)
+{
+    const struct job_scale_args *args = call->args;
+    if (isempty(smap_get(&args->target, "Group")))
+        rpc_fail(call, 400, "missing task group name for scaling action");
+    else if (!j)
+        no_job(call, args->job_id);
+    else if (!g)
+        rpc_fail(call, 400, "task group \"%s\" specified for scaling does not exist in job",
+                 nonull(smap_get(&args->target, "Group")));
+    else if (event_is_too_large(args))
+        rpc_fail(call, 400, "the message and the metadata are too large (the limit is 64 KiB)");
+    else
+        return args->count == INT_UNSET || may_set_count(call, j, g->scaling);
     return false;
 }
 

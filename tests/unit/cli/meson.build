@@ -9,6 +9,15 @@ test(
   suite: 'unit',
 )
 test(
+  'cli-usage-advice',
+  executable(
+    'test-cli-usage-advice', 'test_usage_advice.c',
+    include_directories: root_inc,
+    dependencies: [cli, cmocka],
+  ),
+  suite: 'unit',
+)
+test(
   'cli-verbs',
   executable(
     'test-cli-verbs', 'test_verbs.c', 'fake.c',

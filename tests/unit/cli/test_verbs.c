@@ -377,6 +377,7 @@ static void running_a_job_follows_its_evaluation(void **state)
         {"GET", EVAL_PATH "/allocations", 200,
          ALLOC("running", ",\"ClientDescription\":\"Tasks are running\"")},
         {"GET", "/v1/job/web", 200, "{\"ID\":\"web\",\"Type\":\"batch\"}"},
+        {"GET", "/v1/job/web/allocations", 200, ALLOC("running", "")},
         {NULL},
     };
     struct ran r = run_with(list, line_with_file("job run -check-index=0"));

@@ -5,6 +5,7 @@
 #include "client/node/client_gc.h"
 #include "client/node/client_internal.h"
 #include "client/node/client_update.h"
+#include "client/task/task_usage.h"
 #include "client/template/restart_slot.h"
 #include "rpc/messages_node.h"
 #include "tests/unit/cmocka_all.h"
@@ -47,6 +48,11 @@ void env_timer_start(struct client_timer *t, client_timer_cb cb, uint64_t ms)
         w.due = w.now + (nsec_t)ms * NSEC_MSEC;
     else
         w.resync_cb = cb;
+}
+
+struct task_usage *task_usage_copy_ended(const struct task_runner *tr, struct arena *a)
+{
+    return NULL;
 }
 
 void env_timer_stop(struct client_timer *t)
