@@ -267,6 +267,18 @@ static bool renders_each_time(const struct task_runner *tr)
     return p && p->render_templates == 1;
 }
 
+/* A process must not start with a file that was made for other limits. Other templates are left
+ * alone, because they may hold generated values. */
+static bool reads_resized_limit(const struct task_template *tpl)
+{
+    const struct task_runner *tr = tpl->all->tr;
+    const struct allocated_resources *all = tr->ctx->alloc->resources;
+    const struct allocated_task *own = all ? omap_get(&all->tasks, tr->task->name) : NULL;
+    const char *text = nonull(task_template_block(tpl)->data);
+    return own && own->resize_index && !task_template_block(tpl)->once &&
+           (strstr(text, "NOMAD_MEMORY_") || strstr(text, "NOMAD_CPU_LIMIT"));
+}
+
 /* A restarted agent compares what it would render with what the process has seen. */
 static void restore_templates(struct task_templates *tt)
 {
@@ -299,7 +311,8 @@ static int begin_hook(void *owner, struct hook_failure *f)
     for (size_t i = 0; i < tt->n; i++) {
         struct task_template *tpl = &tt->items[i];
         bool lost = task_template_block(tpl)->envvars && !tpl->arena; /* In an agent restart. */
-        if (lost || (renders_each_time(tr) && !task_template_held_until(tpl))) {
+        const bool is_due = renders_each_time(tr) || reads_resized_limit(tpl);
+        if (lost || (is_due && !task_template_held_until(tpl))) {
             tpl->marks = (struct render_marks){0};
             tpl->falls_back = false;
         }
