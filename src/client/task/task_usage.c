@@ -8,7 +8,7 @@
 /* A baseline needs a reading of every running task, so its cost is quadratic. */
 #define BASELINE_TASKS_MAX 16
 #define BATCH_INTERVAL_MIN (250 * NSEC_MSEC)
-#define SERVICE_INTERVAL_MIN NSEC_SEC
+#define SERVICE_FIRST_READING NSEC_SEC
 #define INTERVAL_MAX (10 * NSEC_MIN)
 
 struct usage_state {
@@ -168,8 +168,9 @@ static void schedule_reading(struct task_runner *tr, struct usage_state *s)
     const struct lifecycle *l = tr->task->lifecycle;
     const bool ends = l ? !l->sidecar : type == JOB_BATCH || type == JOB_SYSBATCH;
     const nsec_t age = now_wall() - s->meter.started_at;
-    const nsec_t delay = ends ? MAX(age / 4, BATCH_INTERVAL_MIN)
-                              : MAX(3 * MIN(age, INTERVAL_MAX), SERVICE_INTERVAL_MIN);
+    const nsec_t delay = ends       ? MAX(age / 4, BATCH_INTERVAL_MIN)
+                         : s->timer ? INTERVAL_MAX
+                                    : SERVICE_FIRST_READING;
     if (!s->timer)
         s->timer = env_timer_new(tr->ctx->env, tr);
     if (s->timer)
