@@ -161,6 +161,17 @@ def scale(walk):
         assert walk.find_job(name)["TaskGroups"][0]["Count"] == expected
 
 
+@step(4)
+def resize(walk):
+    """Later resizes overtake those that the node is still applying."""
+    name = some_job(walk)
+    for _ in range(walk.dice.randint(1, 5)):
+        size = {"CPU": walk.dice.randint(10, 40), "MemoryMB": walk.dice.randint(16, 64)}
+        walk.request("PUT", walk.job(name, "/resize"), {"Task": "main"} | size)
+        stored = walk.find_job(name)["TaskGroups"][0]["Tasks"][0]["Resources"]
+        assert size.items() <= stored.items()
+
+
 @step(3)
 def stop(walk):
     name, purge = some_job(walk), walk.alternate("true", "false")

@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 from gate import fuzzers, packaging, portability, simulations
 from gate.layers import Layers
-from gate.process import PYTHON, as_root, run
+from gate.process import PYTHON, ROOT, as_root, run
 from gate.programs import run_programs
 from gate.results import say_time
 from sim import seeds
@@ -57,11 +57,16 @@ class Soak:
             "fuzz": self.fuzz,
             "cluster": lambda: self.layers.cluster([]),
             "vm": lambda: self.layers.vm([]),
+            "resize": self.resize,
             "roots": self.fresh_roots,
             "upgrade": lambda: packaging.test_upgrades(self.layers),
             "arm64": lambda: packaging.test_arm64(self.layers),
             "cross": lambda: packaging.test_cross_builds(self.layers, RELEASES),
         }
+
+    def resize(self) -> None:
+        if self.builds.get("release") and self.layers.download("VM image", "tests/vm/image"):
+            packaging.run_file(self.layers, "resize", ROOT / "tests/vm/soak/test_resize.py")
 
     def gcc(self) -> None:
         """Covers what gcc's sanitizers and its warnings at -O3 find beyond the gate's builds."""

@@ -31,6 +31,8 @@ SOAK: tuple[tuple[str, str, tuple[str, ...], int, int], ...] = (
     ("server_sim", "release", ("--no-kills",), 180, 16),
     ("server_sim", "release", (), 6, 8),
     ("server_sim", "sanitized", ("--no-kills",), 40, 4),
+    ("server_sim", "release", ("--no-kills", "--resize"), 180, 2),
+    ("region_sim", "release", ("--resize",), 40, 3),
     ("server_anything", "sanitized", (), 40, 5),
     ("server_updates", "release", ("--actions", "3"), 1, 23),
     ("tasks_sim", "release", (), 3, 12),

@@ -93,6 +93,33 @@ def test_a_jvm_sizes_its_heap_by_the_tasks_memory(agent, limited):
     assert 40 < float(re.search(r"([0-9.]+)M", said)[1]) <= 50, said
 
 
+def test_a_resize_changes_the_limits_of_running_tasks(agent, limited):
+    drivers = [driver for driver in alike.DRIVERS if driver != "qemu"]
+    pids = {driver: pid_of(agent, limited[driver], "sleep") for driver in drivers}
+
+    def read_limits(driver):
+        files = "cpu.max cpu.weight memory.max memory.low memory.swap.max pids.max"
+        files += " ../cpu.weight ../memory.low"
+        where = f"$(sed s,0::,/sys/fs/cgroup, /proc/{pids[driver]}/cgroup)"
+        return [int(word) for word in agent.sh(f"cd {where} && cat {files}").split()]
+
+    quota = read_limits("exec")[0] / 2
+    for driver in drivers:
+        body = json.dumps({"Group": driver, "CPU": 300, "MemoryMB": 72, "MemoryMaxMB": 0})
+        agent.run("curl", "-sf", "-d", body, "localhost:4646/v1/job/limited/resize")
+    until(agent, "job/limited/allocations", 'all(.JobVersion == 4 and .ResizeState != "pending")')
+    wanted = [100_000, 300, 72 * MB, 0, 0, 64, 300, 0]
+    for driver in drivers:
+        assert read_limits(driver) == [pytest.approx(quota, abs=1), *wanted], driver
+    agent.run("systemctl", "daemon-reload")  # It rounds the quota to a whole percent.
+    for driver in drivers:
+        assert read_limits(driver) == [pytest.approx(quota, abs=1000), *wanted], driver
+    url = f"http://d/containers/t-{limited['docker']['ID']}/json"
+    known = json.loads(agent.run("curl", "-sf", "--unix-socket", "/run/docker.sock", url))
+    known = known["HostConfig"]
+    assert (known["Memory"], known["CpuQuota"]) == (72 * MB, pytest.approx(quota, abs=1))
+
+
 def test_a_full_disk_is_told_and_stops_no_stop(agent, limited):
     """What runs can be stopped; what cannot start says why, and does so once there is room."""
     late = {driver: alike.runs(driver, "sleep 1000") for driver in alike.DRIVERS}
@@ -154,8 +181,11 @@ def test_a_task_over_its_memory_is_killed_and_its_event_says_so(hogs, driver):
     event = ended(alloc)
     assert event["Signal"] == 9 and event["ExitCode"] == 137, json.dumps(event)
     assert event["Details"]["oom_killed"] == "true", json.dumps(event)
-    said = re.search(r"OOM Killed: memory limit (\d+) MiB, the allocation peaked at ([0-9.]+) MiB",
+    said = re.search(r"OOM Killed: memory limit (\d+) MiB, the task peaked at ([0-9.]+) MiB",
                      event["DisplayMessage"])  # fmt: skip
     limit = 80 + (EMULATOR if driver == "qemu" else 0)
     assert said and int(said[1]) == limit, json.dumps(event)
     assert limit - 1 < float(said[2]) < limit + 2, json.dumps(event)
+    used = alloc["TaskStates"]["t"]["Usage"]
+    assert (used["OOMKills"], used["OOMLimitBytes"]) == (1, limit * MB)
+    assert used["CPUTime"] > 0 and not used["CountersSampled"]

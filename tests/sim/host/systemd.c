@@ -553,7 +553,7 @@ void units_cancel(struct units *u, void *user)
 
 const char *units_cgroup_root(void)
 {
-    return "/nowhere";
+    return "";
 }
 
 void box_forget_units(struct box *b)

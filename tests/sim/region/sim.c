@@ -83,6 +83,8 @@ static void on_people(void *ctx)
     w->v.state = visible_state(g, world_decide(w, "server", g->n));
     const uint64_t user = world_decide(w, "user", 10);
     (user > 2 ? people_act : user ? people_keep_deployments : people_keep_secrets)(w);
+    if (world_resizes && world_decide(w, "resize", 2))
+        people_resize_job(w);
     w->v.env.timer(&w->v.env, pause, on_people, g);
 }
 
@@ -307,7 +309,8 @@ static bool run_seed(struct seed seed, void *ctx)
 
 int main(int argc, char **argv)
 {
-    const struct seed_flag flags[] = {{"--verbose", &verbose}, {"--trace", &world_tracing}, {0}};
+    const struct seed_flag flags[] = {
+        {"--verbose", &verbose}, {"--trace", &world_tracing}, {"--resize", &world_resizes}, {0}};
     struct seed_range range = seed_range_parse(argc, argv, flags);
     struct totals t = {0};
     log_set_level(verbose ? LOGL_WARN : LOGL_ERROR + 1);

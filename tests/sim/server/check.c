@@ -334,7 +334,7 @@ static void check_node(struct world *w, const struct snap *snap, const struct no
     uint8_t taken[HOST_CORES] = {0};
     state_allocs_by_node(&it, snap, &n->id);
     while ((a = state_next(&it))) {
-        struct capacity c = group_needs(job_find_group(a->job, a->task_group));
+        struct capacity c = alloc_needs(a);
         bool live = !alloc_terminal(a);
         if (!alloc_holds_resources(a))
             continue;

@@ -2,6 +2,7 @@
 /* Client agents. What becomes of an allocation, and when, is in its id: a host needs no memory, so
  * it can call a server that was restored from any point of the log. */
 #include "base/hash.h"
+#include "model/resize.h"
 #include "rpc/messages_node.h"
 #include "tests/sim/server/world.h"
 
@@ -83,6 +84,8 @@ static int next_status(const struct world *w, const struct allocation *a)
         const bool is_bad = group_is_bad(job_find_group(a->job, a->task_group));
         return is_bad || (!w->quiet && (f >> 16) % 10 == 0) ? ALLOC_FAILED : ALLOC_RUNNING;
     }
+    if (alloc_resize_state(a) == RESIZE_PENDING)
+        return ALLOC_RUNNING;
     if (a->job->type == JOB_BATCH || a->job->type == JOB_SYSBATCH) {
         if (age <= NSEC_SEC + (nsec_t)(f % 9000) * NSEC_MSEC)
             return -1;
@@ -101,6 +104,24 @@ static void reported(struct rpc_call *call)
     rpc_call_free(call);
 }
 
+/* Every report repeats the resizes that are in force. */
+static struct allocation *report_of(struct host *h, struct arena *arena, const struct allocation *a,
+                                    int status)
+{
+    struct allocation *report = host_report(arena, &a->id, a->job->type, status, h->w->v.now);
+    struct task_state *model = omap_get(&report->task_states, "main");
+    for (size_t i = 0; i < a->resources->tasks.n; i++) {
+        const struct okv *kv = &a->resources->tasks.items[i];
+        const struct allocated_task *t = kv->value;
+        if (!t->resize_index)
+            continue;
+        struct task_state *s = arena_memdup(arena, model, sizeof(*model));
+        s->resize_index = t->resize_index;
+        omap_set(arena, &report->task_states, arena_strdup(arena, kv->key), s);
+    }
+    return report;
+}
+
 static void send_report(struct host *h)
 {
     struct rpc_call *call = world_call("Node.UpdateAlloc");
@@ -113,8 +134,7 @@ static void send_report(struct host *h)
     while ((a = state_next(&it))) {
         int status = next_status(h->w, a);
         if (status >= 0)
-            objs_add(call->arena, &args->allocs,
-                     host_report(call->arena, &a->id, a->job->type, status, h->w->v.now));
+            objs_add(call->arena, &args->allocs, report_of(h, call->arena, a, status));
     }
     state_unpin(snap);
     if (!args->allocs.n) {

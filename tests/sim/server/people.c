@@ -10,6 +10,7 @@
 #include "rpc/messages_plan.h"
 #include "rpc/messages_service.h"
 #include "server/write.h"
+#include "rpc/messages_resize.h"
 #include "tests/sim/server/world.h"
 
 /* Names begin like others: none may be taken for another. */
@@ -331,6 +332,32 @@ static void adjust_job(struct world *w)
     state_unpin(snap);
     if (call)
         ask(w, call);
+}
+
+/* A job that has changed meanwhile may no longer have the task, or may be stopped. */
+static void on_resize_response(struct rpc_call *call)
+{
+    rpc_call_free(call);
+}
+
+void people_resize_job(struct world *w)
+{
+    const size_t n = any_job(w);
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    const struct job *j = get_job(snap, n);
+    if (!j)
+        return;
+    const struct task_group *g = j->task_groups.items[venv_roll(&w->v, j->task_groups.n)];
+    const struct task *t = g->tasks.items[venv_roll(&w->v, g->tasks.n)];
+    struct rpc_call *call = call_about(n, "Job.Resize");
+    struct job_resize_args *args = call->args;
+    args->job_id = jobs[n].id;
+    args->group = arena_strdup(call->arena, g->name);
+    args->task = arena_strdup(call->arena, t->name);
+    args->cpu = t->resources->cores ? INT_UNSET : range(w, 1, 6) * 100;
+    args->memory_mb = range(w, 1, 6) * 128;
+    call->done = on_resize_response;
+    world_send(w, call);
 }
 
 void people_pause_scheduling(struct world *w, bool yes)

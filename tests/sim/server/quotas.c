@@ -69,7 +69,7 @@ static struct quota_use recount_usage(const struct snap *snap)
         const struct task_group *g = job_find_group(a->job, a->task_group);
         if (alloc_terminal(a) || !n || !streq(n->quota, QUOTA))
             continue;
-        struct capacity c = group_needs(g);
+        struct capacity c = alloc_needs(a);
         sum.of[QUOTA_CPU] += c.cpu;
         sum.of[QUOTA_CORES] += group_cores(g);
         sum.of[QUOTA_MEMORY] += c.memory_mb;

@@ -3,6 +3,7 @@
 #include "model/deployment.h"
 #include "sched/feasible.h"
 #include "server/controllers/scheduling_parts.h"
+#include "model/resize.h"
 #include "tests/sim/server/world.h"
 
 static bool distinct(const struct task_group *g)
@@ -106,8 +107,12 @@ static int64_t good_members(const struct snap *snap, const struct job *j,
     int64_t n = 0;
     state_allocs_by_job(&it, snap, j->ns, j->id);
     while ((a = state_next(&it))) {
-        bool ours = a->job_create_index == j->create_index && a->job_version == j->version &&
-                    streq(a->task_group, g->name);
+        /* `job resize` does not repeat the work that is done. */
+        const bool is_kept = j->resized_from_index &&
+                             a->job->job_modify_index >= j->resized_from_index &&
+                             a->client_status == ALLOC_COMPLETE && a->desired_status == ALLOC_RUN;
+        bool ours = a->job_create_index == j->create_index &&
+                    (a->job_version == j->version || is_kept) && streq(a->task_group, g->name);
         bool dropped = was_told(a) && a->desired_transition->migrate_disable_placement == 1;
         bool done = j->type == JOB_BATCH && (dropped || a->client_status == ALLOC_COMPLETE);
         bool runs = a->client_status == ALLOC_RUNNING || is_held(snap, a);
@@ -363,6 +368,20 @@ static void rest_nodes(struct world *w, const struct snap *snap)
         world_fail(w, "at rest: %zu claims are left", ledger_claims(l));
 }
 
+static void rest_resizes(struct world *w, const struct snap *snap)
+{
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_ALLOCS);
+    for (const struct allocation *a; (a = state_next(&it));) {
+        if (alloc_terminal(a) || a->client_status != ALLOC_RUNNING)
+            continue;
+        if (alloc_resize_state(a) != RESIZE_DONE ||
+            alloc_needs(a).memory_mb !=
+                group_needs(job_find_group(a->job, a->task_group)).memory_mb)
+            world_fail(w, "the resize of %s has not finished", a->name);
+    }
+}
+
 void check_rest(struct world *w)
 {
     struct snap *snap = state_pin(w->v.state);
@@ -372,6 +391,7 @@ void check_rest(struct world *w)
     rest_evals(w, snap);
     rest_nodes(w, snap);
     rest_allocs(w, snap);
+    rest_resizes(w, snap);
     state_iter_all(&it, snap, TABLE_JOBS);
     while ((j = state_next(&it))) {
         if (j->stop || job_is_template(j))

@@ -143,6 +143,12 @@ static void enroll_machines(struct world *w)
         people_enroll_machines(w);
 }
 
+static void resize_job(struct world *w)
+{
+    if (world_resizes)
+        people_resize_job(w);
+}
+
 static void pause_a_while(struct world *w)
 {
     uint64_t longest = venv_roll(&w->v, 3) ? 300 : 5000;
@@ -155,11 +161,17 @@ static const struct {
     uint64_t one_in;
     void (*happen)(struct world *w);
 } events[] = {
-    {"rogue plans", 4, plan_wrongly},       {"users", 1, people_act},
-    {"rare actions", 8, people_act_rarely}, {"secrets", 3, people_keep_secrets},
-    {"volumes", 3, people_keep_volumes},    {"deployments", 3, people_keep_deployments},
-    {"launches", 20, people_launch},        {"pauses", 1, pause_a_while},
-    {"leader changes", 25, change_leader},  {"enrollment", 8, enroll_machines},
+    {"rogue plans", 4, plan_wrongly},
+    {"users", 1, people_act},
+    {"rare actions", 8, people_act_rarely},
+    {"secrets", 3, people_keep_secrets},
+    {"volumes", 3, people_keep_volumes},
+    {"deployments", 3, people_keep_deployments},
+    {"launches", 20, people_launch},
+    {"pauses", 1, pause_a_while},
+    {"leader changes", 25, change_leader},
+    {"enrollment", 8, enroll_machines},
+    {"resizes", 2, resize_job},
 };
 
 static void live(struct world *w, uint64_t scenario, size_t acts)
@@ -358,6 +370,7 @@ int main(int argc, char **argv)
                                       {"--lose-drained", &lose_drained},
                                       {"--coverage", &coverage},
                                       {"--enroll", &enrolls},
+                                      {"--resize", &world_resizes},
                                       {"--write", .value = &golden},
                                       {0}};
     struct seed_range range = seed_range_parse(argc, argv, flags);

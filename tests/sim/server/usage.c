@@ -39,17 +39,33 @@ int64_t cores_taken(const struct allocation *x, uint8_t taken[HOST_CORES])
     return twice;
 }
 
-struct capacity group_needs(const struct task_group *g)
+static int64_t task_memory(const struct task *t, const struct allocation *x)
+{
+    const struct allocated_task *own = x ? omap_get(&x->resources->tasks, t->name) : NULL;
+    return MAX(t->resources->memory_mb, own ? own->memory->held_mb : 0);
+}
+
+static struct capacity count_needs(const struct task_group *g, const struct allocation *x)
 {
     struct capacity most = {.disk_mb = g->ephemeral_disk->size_mb};
     for (enum moment m = 0; m < MOMENTS; m++) {
         int64_t cpu = 0, memory_mb = 0;
         OBJS_FOR (const struct task, t, g->tasks) {
             cpu += runs(t, m) || t->resources->cores ? task_mhz(t) : 0;
-            memory_mb += runs(t, m) ? t->resources->memory_mb : 0;
+            memory_mb += runs(t, m) ? task_memory(t, x) : 0;
         }
         most.cpu = MAX(most.cpu, cpu);
         most.memory_mb = MAX(most.memory_mb, memory_mb);
     }
     return most;
+}
+
+struct capacity group_needs(const struct task_group *g)
+{
+    return count_needs(g, NULL);
+}
+
+struct capacity alloc_needs(const struct allocation *x)
+{
+    return count_needs(job_find_group(x->job, x->task_group), x);
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "model/resize.h"
 #include "rpc/messages_node.h"
 #include "server/access/access.h"
 #include "server/endpoints.h"
@@ -179,6 +180,8 @@ struct rpc_call *host_status_call(const struct host *h, const char *status)
     return call;
 }
 
+bool world_resizes;
+
 struct node *host_describe(struct arena *a, const struct host *h)
 {
     struct node *n = model_new(&node_schema, a);
@@ -206,6 +209,8 @@ struct node *host_describe(struct arena *a, const struct host *h)
     objs_add(a, &n->resources->networks, bridge);
     smap_set(a, &n->attributes, "kernel.name", "linux");
     smap_set(a, &n->attributes, "unique.hostname", n->name);
+    if (world_resizes && h->number % 3)
+        smap_set(a, &n->attributes, RESIZE_DRIVERS_ATTRIBUTE, "raw_exec");
     d->detected = d->healthy = true;
     omap_set(a, &n->drivers, "raw_exec", d);
     return n;

@@ -122,6 +122,9 @@ void people_act_rarely(struct world *w);
 /* quotas.c: likewise. */
 void people_change_quota(struct world *w);
 void people_lift_quotas(struct world *w);
+/* With --resize, two thirds of the hosts can resize tasks, and users call Job.Resize. */
+extern bool world_resizes;
+void people_resize_job(struct world *w);
 /* enrollment.c: the CA and join tokens. */
 void people_enroll_machines(struct world *w);
 /* secrets.c: variables, their locks and keys. */
@@ -167,6 +170,8 @@ void check_promotion(struct world *w, const struct snap *snap, const struct comm
 void check_deployment(struct world *w, const struct snap *snap, const struct command *c);
 /* usage.c */
 struct capacity group_needs(const struct task_group *g);
+/* It also counts the memory that shrinking tasks still hold. */
+struct capacity alloc_needs(const struct allocation *x);
 int64_t task_mhz(const struct task *t);
 /* Processors its tasks want for themselves. */
 int64_t group_cores(const struct task_group *g);

@@ -10,7 +10,7 @@ foreach t : ['autopilot', 'blocked', 'broker', 'cluster', 'drain', 'env', 'found
     suite: 'unit',
   )
 endforeach
-foreach t : ['deployments', 'queue', 'scheduling', 'delayed_evals']
+foreach t : ['deployments', 'queue', 'resize', 'scheduling', 'delayed_evals']
   test(
     'server-' + t,
     executable(

@@ -222,7 +222,7 @@ static void a_state_of_newer_entries_than_every_server_reads_is_refused(void **s
     assert_non_null(mkdtemp(dir));
     fx_add_job(f, fx_job(f, "web", 1), 1);
     state_begin(f->st, ++f->index, CMD_EVAL_UPDATE);
-    state_note_entry_version(f->st, 7);
+    state_note_entry_version(f->st, COMMAND_VERSION);
     state_commit(f->st);
     fx_add_job(f, fx_job(f, "db", 1), 1); /* an older one afterwards changes nothing */
     const struct raft_config config = {0};
@@ -230,8 +230,8 @@ static void a_state_of_newer_entries_than_every_server_reads_is_refused(void **s
     assert_int_equal(state_write(fx_snap(f), to_sink, sink), 0);
     assert_int_equal(raft_sink_finish(sink, &bytes, &err), 0);
     raft_sink_free(sink);
-    assert_true(reads(dir, 7, &err));
-    assert_false(reads(dir, 6, &err));
+    assert_true(reads(dir, COMMAND_VERSION, &err));
+    assert_false(reads(dir, COMMAND_VERSION - 1, &err));
     assert_non_null(strstr(err.text, "newer version"));
     unlink(raft_snapshot_path(dir, 1, 1, RAFT_SNAPSHOT_WRITTEN).z);
     rmdir(dir);

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['unit_name', 'unit_state', 'unit_props', 'limits', 'start_queue']
+foreach name : ['unit_name', 'unit_state', 'unit_props', 'limits', 'shrink', 'start_queue']
   test(
     'systemd-' + name,
     executable('test-systemd-' + name, 'test_' + name + '.c', dependencies: [systemd, cmocka]),
