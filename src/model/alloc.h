@@ -21,11 +21,15 @@ struct allocated_cpu {
 };
 struct allocated_memory {
     int64_t mb, max_mb;
+    /* A task that shrinks holds its earlier values until its node confirms the new limit. Both are
+     * 0 at other times. */
+    int64_t held_mb, held_max_mb;
 };
 struct allocated_task {
     struct allocated_cpu *cpu;
     struct allocated_memory *memory;
-    struct objs networks; /* network_resource */
+    struct objs networks;  /* network_resource */
+    uint64_t resize_index; /* The log index of the latest resize (model/resize.h), or 0. */
 };
 struct port_mapping {
     const char *label, *host_ip;
@@ -63,10 +67,14 @@ struct task_state {
     bool failed;
     int64_t restarts;
     nsec_t last_restart, started_at, finished_at;
-    struct objs events;      /* task_event */
-    const char *status_text; /* The last STATUS= that the task has sent. Nomad lacks it. */
-    int32_t paused;          /* enum task_pause */
-    struct smap outages;     /* What fails outside of the task now, by subject. Nomad lacks it. */
+    /* These are the resize_index that is in force, and the one that could not be applied or 0. */
+    uint64_t resize_index, failed_resize_index;
+    struct task_usage *usage; /* It covers the attempts that have ended (model/usage.h). */
+    const char *status_text;  /* It is the last STATUS= that the task has sent. */
+
+    struct objs events;  /* task_event */
+    int32_t paused;      /* enum task_pause */
+    struct smap outages; /* What fails outside of the task now, by subject. Nomad lacks it. */
 };
 static inline bool task_is_paused(const struct task_state *s)
 {

@@ -6,6 +6,7 @@
 #include "base/budget.h"
 #include "base/hash.h"
 #include "model/deployment.h"
+#include "model/resize.h"
 #include "sched/availability.h"
 #include "sched/names.h"
 #include "sched/sched.h"
@@ -120,7 +121,8 @@ struct reconciler {
     const struct task_group *checker_group;
     const struct task_group *sized_group; /* One allocation of it needs `group_size`. */
     struct capacity group_size;
-    struct map checked;   /* The last result of group_fits() for each node ID. */
+    struct resize_memo *resizes; /* It is NULL until resize.c needs it. */
+    struct map checked;          /* The last result of group_fits() for each node ID. */
     struct map forbidden; /* It caches the results of forbidden_cb by version, as "y" or "n". */
 };
 
@@ -210,6 +212,15 @@ int outgoing_take_result(struct reconciler *r, const struct outgoing *o,
 bool needs_recheck(const struct reconciler *r, const struct task_group *g, const struct job *old);
 int recheck_some(struct reconciler *r, const struct task_group *g, struct group_sets *s,
                  int64_t max_parallel, struct reconcile_group *out);
+
+/* resize.c. Turns the update class `*c` of an allocation that is to keep running from CHG_DESTROY
+ * into CHG_INPLACE if the allocation can be resized, and reserves its growth. Returns 0 or -ENOMEM.
+ */
+int resize_reserve(struct reconciler *r, const struct task_group *g, const struct allocation *x,
+                   enum change *c);
+/* Adds the allocation's resize to the result, if one is reserved. Returns 0 or -ENOMEM. */
+int resize_commit(struct reconciler *r, const struct allocation *x, struct reconcile_group *out);
+void resize_memo_clear(struct resize_memo *m);
 
 /* rescaled.c. Returns whether the job has only been scaled since the deployment, whose update is
  * unfinished. */

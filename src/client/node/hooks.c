@@ -8,7 +8,9 @@
 #include "client/task/systemd_credentials.h"
 #include "client/task/task_address.h"
 #include "client/task/task_readiness.h"
+#include "client/task/task_resize.h"
 #include "client/task/task_sockets.h"
+#include "client/task/task_usage.h"
 #include "client/template/hook.h"
 #include "client/template/secret_values.h"
 #include "client/vault/task_vault.h"
@@ -46,5 +48,7 @@ const struct hook *const client_task_hooks[] = {
     &hook_runtime_dir,
     &hook_systemd_credentials,
     &hook_readiness,
+    &hook_resize,
+    &hook_usage,
     NULL,
 };

@@ -4,6 +4,7 @@
 
 #include "model/deployment.h"
 #include "rpc/messages_job.h"
+#include "rpc/messages_resize.h"
 #include "server/apply/fsm_namespace.h"
 #include "server/follow.h"
 #include "server/methods/job_endpoint.h"
@@ -68,6 +69,7 @@ static void handle_revert(void *impl, struct rpc_call *call)
         return;
     }
     j->stable = false;
+    j->resized_from_index = 0;
     if (job_allows_mounts(call, j)) { /* The gate cannot know the volumes of a stored version. */
         server_register_job(s, call, j, &how);
         return;
@@ -186,22 +188,11 @@ static bool event_is_too_large(const struct job_scale_args *args)
     return b.failed || b.n > 64 << 10;
 }
 
-static bool may_scale(struct rpc_call *call, const struct job *j, const struct task_group *g)
+static bool may_set_count(struct rpc_call *call, const struct job *j,
+                          const struct scaling_policy *p)
 {
     const struct job_scale_args *args = call->args;
-    const struct scaling_policy *p = g ? g->scaling : NULL;
-    if (isempty(smap_get(&args->target, "Group")))
-        rpc_fail(call, 400, "missing task group name for scaling action");
-    else if (!j)
-        no_job(call, args->job_id);
-    else if (!g)
-        rpc_fail(call, 400, "task group \"%s\" specified for scaling does not exist in job",
-                 nonull(smap_get(&args->target, "Group")));
-    else if (event_is_too_large(args))
-        rpc_fail(call, 400, "the message and the metadata are too large (the limit is 64 KiB)");
-    else if (args->count == INT_UNSET)
-        return true;
-    else if (args->count < 0)
+    if (args->count < 0)
         rpc_fail(call, 400, "scaling action count can't be negative");
     else if (args->error)
         rpc_fail(call, 400, "scaling action should not contain count if error is true");
@@ -216,6 +207,23 @@ static bool may_scale(struct rpc_call *call, const struct job *j, const struct t
                  (long long)args->count, (long long)p->max);
     else
         return true;
+    return false;
+}
+
+static bool may_scale(struct rpc_call *call, const struct job *j, const struct task_group *g)
+{
+    const struct job_scale_args *args = call->args;
+    if (isempty(smap_get(&args->target, "Group")))
+        rpc_fail(call, 400, "missing task group name for scaling action");
+    else if (!j)
+        no_job(call, args->job_id);
+    else if (!g)
+        rpc_fail(call, 400, "task group \"%s\" specified for scaling does not exist in job",
+                 nonull(smap_get(&args->target, "Group")));
+    else if (event_is_too_large(args))
+        rpc_fail(call, 400, "the message and the metadata are too large (the limit is 64 KiB)");
+    else
+        return args->count == INT_UNSET || may_set_count(call, j, g->scaling);
     return false;
 }
 
@@ -435,6 +443,8 @@ static const struct rpc_method methods[] = {
      handle_tag, ON(NAMESPACE)},
     {"Job.Scale", &job_scale_args_schema, &job_register_reply_schema, RPC_WRITE, CAP_SCALE_JOB,
      handle_scale, ON(NAMESPACE), .also = allows_scale_override},
+    {"Job.Resize", &job_resize_args_schema, &job_register_reply_schema, RPC_WRITE, CAP_REGISTER_JOB,
+     server_job_resize, ON(NAMESPACE)},
     {"Job.ScaleStatus", &job_args_schema, &job_scale_reply_schema, RPC_READ, CAP_READ_JOB_SCALING,
      handle_scale_status, ON(NAMESPACE)},
     {"Job.Evaluate", &job_evaluate_args_schema, &job_register_reply_schema, RPC_WRITE,
