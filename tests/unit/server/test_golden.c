@@ -4,6 +4,8 @@
  * clusters that exist, so a new meaning is a new version (server/apply/command.h). Each release
  * adds a pair, `server_sim --seed N --seeds 1 --write tests/golden/<release>`, of a history with
  * entries of every type. */
+#include "model/task_systemd.h"
+#include "model/usage.h"
 #include "server/keys/authority.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -163,12 +165,42 @@ static void the_ca_of_format_7_still_signs(void **state)
     drop(st);
 }
 
+static void the_fields_of_format_8_keep_their_values(void **state)
+{
+    cleanup_buf struct buf image = {0};
+    read_file("format-8", ".image", &image);
+    struct state *st = load_image("format-8", buf_str(&image));
+    struct snap *snap = state_pin(st);
+    struct state_iter it;
+    size_t found = 0;
+    state_iter_all(&it, snap, TABLE_ALLOCS);
+    for (const struct allocation *x; (x = state_next(&it));) {
+        const struct task *t = job_find_group(x->job, x->task_group)->tasks.items[0];
+        const struct task_state *s = omap_get(&x->task_states, t->name);
+        if (!t->systemd || !s || !s->resize_index)
+            continue;
+        found++;
+        assert_true(t->systemd->notify && t->logs->journal == 1);
+        assert_int_equal(t->systemd->watchdog, 7 * NSEC_SEC);
+        assert_string_equal(((struct task_socket *)t->systemd->sockets.items[0])->protocol, "udp");
+        assert_string_equal(((struct task_credential *)t->systemd->credentials.items[1])->value,
+                            "text");
+        assert_string_equal(t->resources->resize, "in-place");
+        assert_string_equal(s->status_text, "serving");
+        assert_int_equal(s->usage->memory_peak, 10);
+    }
+    assert_true(found > 0);
+    state_unpin(snap);
+    drop(st);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(logs_and_images_of_earlier_builds_give_the_states_they_gave),
         cmocka_unit_test(the_fields_of_format_6_keep_their_values),
         cmocka_unit_test(the_ca_of_format_7_still_signs),
+        cmocka_unit_test(the_fields_of_format_8_keep_their_values),
     };
     assert(argc > 1);
     folder = argv[1];
