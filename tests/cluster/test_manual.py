@@ -63,7 +63,10 @@ def test_a_static_binary_goes_from_an_artifact_server_to_a_resized_service(agent
     agent.host.write("/root/shop.nomad.hcl", *blocks_of("static-binary.md", "Running the job"))
     shell(agent, f"cp {ROOT}/dist/sample/shop.c .; mkdir -p /var/www/html")
     agent.host.start_unit("artifacts", "busybox", "httpd", "-f", "-p8099", "-h/var/www/html")
-    script = commands("static-binary.md", "publish", "node", "run", "watch", "update", "resize")
+    shell(agent, commands("static-binary.md", "node"))
+    status = "nomad node status -self -verbose"
+    wait_until(lambda: "80,443" in shell(agent, status, check=False), what="the node's new ports")
+    script = commands("static-binary.md", "publish", "run", "watch", "update", "resize")
     shown = shell(agent, script.replace("artifacts.example.com", "127.0.0.1:8099"))
     assert "v1: Welcome" in shown and "v2: Welcome" in shown
     assert shown.count("shop v1 is open") == 3

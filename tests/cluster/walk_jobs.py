@@ -235,7 +235,10 @@ def submit_a_deeply_nested_job(walk):
 # ---- any allocation, in whatever state it is ----
 
 # The allocation may have ended or been collected, or the client may not have received it yet.
-NOT_RUNNING = "404|400 Task not running|400 unknown task name|500 .*not eligible for GC"
+NOT_RUNNING = (
+    "404|400 (restart of an alloc that should not run: )?Task not running|400 unknown task name"
+    "|500 .*not eligible for GC"
+)
 
 
 @step(2)
