@@ -186,14 +186,18 @@ def test_a_machine_shuts_down_in_good_order(agent):
 def test_a_name_is_a_name_for_every_driver(agent):
     """Whatever shells, units, paths and emulators take its characters for."""
     odd = "50%n:$(reboot)`x`'{,=@} *?é-"
-    tasks = "".join(task(odd + d, d, "echo $NOMAD_TASK_NAME; exec sleep 100000") for d in DRIVERS)
-    tasks += task(odd + "qemu", "qemu", None, image_path=IMAGE, accelerator="tcg", guest_agent=True)
+    script, logs = "echo $NOMAD_TASK_NAME; exec sleep 100000", "logs { journal = true }"
+    tasks = "".join(task(odd + d, d, script, logs) for d in DRIVERS)
+    tasks += task(odd + "qemu", "qemu", None, logs, image_path=IMAGE, accelerator="tcg", guest_agent=True)
     agent.run_job(group("odd", tasks))
     (alloc,) = agent.wait_allocs("odd")
     said = {d: odd + d + "\n" for d in DRIVERS} | {"qemu": "up\r\n"}
     for driver, text in said.items():
         there = lambda name=odd + driver: output(agent, alloc, urllib.parse.quote(name))
         wait_until(lambda there=there, text=text: text in there(), what=f"{driver}'s output")
+        query = ("journalctl", "--all", "-ocat", "NOMAD_STREAM=stdout", f"NOMAD_TASK={odd}{driver}")
+        line = text.strip() + "\n"
+        wait_until(lambda q=query, line=line: line in agent.host.run(*q).stdout, what=f"{driver}'s entry")
     purge(agent, "odd")
 
 

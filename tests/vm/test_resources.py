@@ -65,6 +65,8 @@ def test_shrinking_reclaims_the_cache_and_never_kills(agent):
     agent.sh(f"echo 'exec busybox tail /dev/zero' >{FIFO}")
     alloc = wait_for(agent, "shrinks", '.ClientStatus == "failed"')
     assert "memory limit 12 MiB, the task peaked at" in ended(alloc)["DisplayMessage"]
+    oom_kill = "journalctl -p err NOMAD_JOB=shrinks MESSAGE_ID=9c5054104be44507a42f9359f46e5d7b"
+    agent.sh(f"until {oom_kill} | grep 'memory limit 12 MiB'; do sleep 0.2; done")
 
 
 def test_a_refused_shrink_fails_its_deployment_and_is_reverted_in_place(agent):
