@@ -10,6 +10,7 @@
 #include "model/task_systemd.h"
 #include "rpc/messages_stub.h"
 #include "sched/availability.h"
+#include "sched/sched.h"
 
 struct restart {
     const struct job *job;
@@ -189,6 +190,13 @@ static bool placement_failed(struct cli *c, const struct restart *r, const char 
     return false;
 }
 
+static bool has_failed_for_good(const struct allocation *a)
+{
+    nsec_t when;
+    return a->client_status == ALLOC_FAILED && a->desired_status == ALLOC_RUN &&
+           !reschedule_time(a, &when);
+}
+
 /* Follows the replacements until one runs. */
 static int await_replacement(struct cli *c, const struct restart *r, const struct alloc_stub *old,
                              uint64_t stopped_at)
@@ -218,6 +226,10 @@ static int await_replacement(struct cli *c, const struct restart *r, const struc
             say("    %s: Allocation \"%s\" is \"complete\"", time_text(c, now_wall()),
                 id_short(c, &id));
             return 0;
+        } else if (!uuid_eq(&id, &old->id) && has_failed_for_good(a)) {
+            return err_set(&c->err, -EIO,
+                           "its replacement \"%s\" has failed and will not be rescheduled",
+                           id_short(c, &id));
         } else if (placement_failed(c, r, old->task_group, stopped_at)) {
             return -ENOSPC;
         }

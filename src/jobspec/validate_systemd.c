@@ -43,7 +43,9 @@ static void validate_socket(struct findings *f, const struct task_group *g,
 static void validate_credential(struct findings *f, const struct task_credential *c)
 {
     if (isempty(c->file) == isempty(c->value))
-        find(f, "systemd: credential \"%s\" needs either a file or a value", nonull(c->name));
+        find(f,
+             "systemd: credential \"%s\" needs either a file or a value, which must not be empty",
+             nonull(c->name));
     else if (!isempty(c->file) && path_escapes(c->file))
         find(f, "systemd: the file of credential \"%s\" escapes the allocation directory",
              nonull(c->name));

@@ -60,7 +60,8 @@ def test_a_job_is_planned_updated_and_reverted(agent):
 
 def test_a_static_binary_goes_from_an_artifact_server_to_a_resized_service(agent):
     assert "hello from example" in shell(agent, "journalctl NOMAD_JOB=example")
-    agent.host.write("/root/shop.nomad.hcl", *blocks_of("static-binary.md", "Running the job"))
+    (text,) = blocks_of("static-binary.md", "Running the job")
+    agent.host.write("/root/shop.nomad.hcl", text.replace("network {", FAST + "\nnetwork {"))
     shell(agent, f"cp {ROOT}/dist/sample/shop.c .; mkdir -p /var/www/html")
     agent.host.start_unit("artifacts", "busybox", "httpd", "-f", "-p8099", "-h/var/www/html")
     shell(agent, commands("static-binary.md", "node"))

@@ -15,6 +15,7 @@ from jobs import (
     ready,
     said,
     start_agent,
+    stop_as_for_reboot,
     task,
     task_state,
 )
@@ -135,6 +136,35 @@ def test_job_restart_waits_for_readiness_and_stops_at_a_failure(agent):
     assert "did not become ready" in agent.cli("job", "restart", "roll", check=False).stderr
     assert sorted(task_state(agent, alloc)["State"] for alloc in allocs) == ["pending", "running"]
     purge(agent, "roll")
+
+
+def test_job_restart_ends_if_a_replacement_has_failed_for_good(agent):
+    script = f"mkdir /run/once && systemd-notify --ready && {SLEEP}"
+    agent.run_job(job("once", script, in_task=notify(), in_group=NO_RETRY))
+    agent.wait_allocs("once")
+    done = agent.cli("job", "restart", "-reschedule", "once", check=False)
+    assert "has failed and will not be rescheduled" in done.stderr
+
+
+@pytest.mark.parametrize("name", ["restarted", "rebooted"])
+def test_a_later_stage_waits_for_readiness_at_each_start(agent, name):
+    sidecar = notify() + LIFE % ("prestart", "true")
+    agent.run_job(job(name, OBEY, in_task=sidecar, in_group=task("main", "raw_exec", SLEEP)))
+    alloc = wait_status(agent, name, "waiting")
+    send(agent, alloc, "READY=1 STATUS=serving")
+    wait_until(lambda: events(agent, alloc, "Started", "main"))
+    if name == "restarted":
+        agent.cli("alloc", "restart", alloc["ID"])
+    else:
+        stop_as_for_reboot(agent)
+        ready(agent.start())
+    wait_status(agent, name, "waiting")
+    wait_until(lambda: events(agent, alloc, "Restarting", "main"))
+    send(agent, alloc, "READY=1")
+    main = wait_until(lambda: events(agent, alloc, "Started", "main")[1])
+    assert events(agent, alloc, "Started")[-1]["Time"] <= main["Time"]
+    assert task_state(agent, alloc)["State"] == "running"
+    purge(agent, name)
 
 
 def test_a_sidecar_does_not_hold_back_the_groups_services(agent):

@@ -286,17 +286,28 @@ static bool restores_shared_files(const struct task_runner *tr)
            (hooks_waiting_for(&tr->hooks, &hook_secrets) || hooks_are_refreshing(&tr->hooks));
 }
 
-/* After a reboot, tasks start in the order of their lifecycle again. A poststop task has limited
- * time to start and may need none of the shared files, so it does not wait out an outage. */
+/* Returns whether a task with sd_notify is starting or restarting, and so has yet to be ready. */
+static bool is_becoming_ready(const struct task_runner *tr)
+{
+    if (!task_systemd(tr->task)->notify || tr->fsm.killed || task_is_paused(&tr->status.head))
+        return false;
+    if (tr->fsm.state == TFS_BACKOFF)
+        return task_restarts_soon(tr);
+    return tr->fsm.state != TFS_RUNNING || tr->restart_due || task_awaits_readiness(tr);
+}
+
+/* After a reboot, tasks start in the order of their lifecycle again. A task with sd_notify holds
+ * back every start in a later stage. A poststop task has limited time to start and may need none of
+ * the shared files, so it does not wait out an outage. */
 static bool awaits_earlier_task(const struct alloc_runner *ar, const struct task_runner *later)
 {
     const bool is_poststop = alloc_task_role(later->task) == ROLE_POSTSTOP;
-    for (size_t i = 0; ar->was_lost && i < ar->ctx.n_tasks; i++) {
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
         const struct task_runner *tr = &ar->ctx.tasks[i];
         if (start_rank(tr->task) < start_rank(later->task) &&
             (tr->fsm.state == TFS_DEAD
-                 ? restores_shared_files(tr) && !(is_poststop && tr->status.outages)
-                 : alloc_task_is_recovering(ar, tr)))
+                 ? ar->was_lost && restores_shared_files(tr) && !(is_poststop && tr->status.outages)
+                 : alloc_task_is_recovering(ar, tr) || is_becoming_ready(tr)))
             return true;
     }
     return false;

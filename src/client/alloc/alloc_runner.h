@@ -350,13 +350,18 @@ static inline struct alloc_deployment_status alloc_runner_verdict(const struct a
                                             .recovered = ar->health == 0 && ar->was_healthy};
 }
 
+/* Other tasks do not wait for one with more than a minute of its restart delay left. */
+static inline bool task_restarts_soon(const struct task_runner *tr)
+{
+    return tr->fsm.state == TFS_BACKOFF && tr->fsm.restart.next <= now_wall() + NSEC_MIN;
+}
+
 /* Returns whether a task that has not completed is about to start for the first time since a
- * reboot. One with more than a minute of its restart delay left is not. */
+ * reboot. */
 static inline bool alloc_task_is_recovering(const struct alloc_runner *ar,
                                             const struct task_runner *tr)
 {
     return ar->was_lost && tr->status.head.started_at < ar->resumed_at &&
            ((tr->lost && task_fsm_has_unit(&tr->fsm)) || tr->fsm.state == TFS_SETUP ||
-            tr->fsm.state == TFS_STARTING ||
-            (tr->fsm.state == TFS_BACKOFF && tr->fsm.restart.next <= now_wall() + NSEC_MIN));
+            tr->fsm.state == TFS_STARTING || task_restarts_soon(tr));
 }
