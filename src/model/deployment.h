@@ -55,7 +55,8 @@ static inline nsec_t deployment_next_deadline(const struct deployment *d,
                                               const struct deployment_state *s, nsec_t now)
 {
     const nsec_t from = d->paused_at ? d->paused_at : now;
-    return from > INT64_MAX - s->progress_deadline ? INT64_MAX : from + s->progress_deadline;
+    nsec_t deadline;
+    return __builtin_add_overflow(from, s->progress_deadline, &deadline) ? INT64_MAX : deadline;
 }
 /* Returns 1 if the allocation was reported healthy and 0 if unhealthy. Returns TRI_UNSET if there
  * is no report or `a` is NULL. */
