@@ -110,7 +110,7 @@ static struct allocation *report_of(struct host *h, struct arena *arena, const s
 {
     struct allocation *report = host_report(arena, &a->id, a->job->type, status, h->w->v.now);
     struct task_state *model = omap_get(&report->task_states, "main");
-    for (size_t i = 0; i < a->resources->tasks.n; i++) {
+    for (size_t i = 0; a->resources && i < a->resources->tasks.n; i++) {
         const struct okv *kv = &a->resources->tasks.items[i];
         const struct allocated_task *t = kv->value;
         if (!t->resize_index)
