@@ -148,7 +148,8 @@ static void add_comparison(struct cli *c, struct table *t, const struct task_rep
 {
     const struct usage_advice *a = &r->advice;
     const char *cpu = amount_text(c, a->used_cpu, "MHz");
-    const char *memory = usage_bytes_text(c, a->used_memory, r->total->is_memory_sampled);
+    const bool is_lower_bound = r->total->is_memory_sampled || a->notes & 1U << ADVICE_PAGE_CACHE;
+    const char *memory = usage_bytes_text(c, a->used_memory, is_lower_bound);
     if (r->requested.cores > 0)
         table_row(t, r->group, r->task, "cores", number(c, r->requested.cores), cpu, "");
     else

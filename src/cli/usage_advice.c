@@ -23,8 +23,8 @@ const char *advice_note_text(enum advice_note note)
     static const char *const texts[ADVICE_NOTES] = {
         [ADVICE_OOM_KILLED] = "The task was killed at its memory limit, so it may need even more "
                               "than the suggestion.",
-        [ADVICE_PAGE_CACHE] = "Much of the peak was page cache, which the suggestion leaves out. A "
-                              "task that relies on it needs more.",
+        [ADVICE_PAGE_CACHE] = "Much of the peak may have been page cache, so the task may need "
+                              "less than the suggestion.",
         [ADVICE_MEMORY_STALLED] =
             "The task often waited for memory, so no less memory is suggested.",
         [ADVICE_THROTTLED] =
@@ -98,8 +98,9 @@ static int64_t lowest_safe_memory(const struct demand *d)
 {
     if (d->notes & 1U << ADVICE_MEMORY_STALLED)
         return INT64_MAX;
+    /* The page cache is only sampled, so all of the peak may have been other memory. */
     if (d->has_final_memory)
-        return 0;
+        return round_up((double)d->highest.memory_peak / MIB, MEMORY_STEP);
     const int64_t bound = d->highest.memory_bound;
     return bound < 0 ? INT64_MAX : round_up((double)bound * MARGIN / MIB, MEMORY_STEP);
 }

@@ -2,6 +2,7 @@
 """Shrinking memory and measuring usage, which need real cgroup controllers."""
 
 import json
+import re
 
 import pytest
 from test_agent import NOMAD, ended, group_of, job_text, start_agent, until
@@ -71,6 +72,7 @@ def test_shrinking_reclaims_the_cache_and_never_kills(agent):
 
 def test_a_refused_shrink_fails_its_deployment_and_is_reverted_in_place(agent):
     text = job_text("reverts", "/bin/sh", "-c", OBEY).replace('"batch"', '"service"')
+    text = re.sub(r"reschedule {[^}]*}", "", text)
     submit(agent, text.replace("restart {", REVERTS + "restart {"))
     run_in_task(agent, "fallocate -l 16M /dev/shm/held")
     until(agent, "job/reverts", ".Stable")
@@ -79,6 +81,20 @@ def test_a_refused_shrink_fails_its_deployment_and_is_reverted_in_place(agent):
     (alloc,) = get(agent, "job/reverts/allocations")
     assert "ResizeState" not in alloc and "Outages" not in alloc["TaskStates"]["t"]
     assert read_limits(agent, alloc)[0] == str(40 * MIB)
+    agent.run(NOMAD, "job", "stop", "-detach", "reverts")
+    wait_for(agent, "reverts", '.ClientStatus == "complete"')
+
+
+def test_an_oom_kill_after_a_shrink_keeps_the_earlier_peak(agent):
+    """The burst comes after the first sample of a service, and long before the second."""
+    text = job_text("bursts", "/bin/sh", "-c", OBEY).replace('"batch"', '"service"')
+    submit(agent, text.replace("restart {", 'update { min_healthy_time = "2s" }\nrestart {'))
+    until(agent, "job/bursts", ".Stable")
+    run_in_task(agent, "fallocate -l 30M /dev/shm/burst; rm /dev/shm/burst")
+    agent.run(NOMAD, "job", "resize", "-memory=12", "bursts")
+    agent.sh(f"echo 'exec busybox tail /dev/zero' >{FIFO}")
+    alloc = wait_for(agent, "bursts", '.ClientStatus == "failed"')
+    assert alloc["TaskStates"]["t"]["Usage"]["MemoryPeakBytes"] > 30 * MIB
 
 
 def test_the_usage_includes_the_last_moment_of_a_task(agent):

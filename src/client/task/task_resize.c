@@ -6,6 +6,7 @@
 
 #include "base/retry.h"
 #include "client/task/resize_steps.h"
+#include "client/task/task_usage.h"
 
 /* A task that is just exiting, or a daemon that is restarting, must not fail a deployment. */
 #define QUIET_FAILURES 4
@@ -113,6 +114,7 @@ static void on_steps_done(struct task_runner *tr, int r, const struct err *err)
         release_resize(tr);
         task_poll_soon(tr);
     } else if (r == 0) {
+        task_usage_sample(tr); /* The reclaim has changed the baseline. */
         confirm_resize(tr, "in place");
     } else {
         if (r == -EBUSY || z->failures >= QUIET_FAILURES)
@@ -135,6 +137,7 @@ static void resize_running_task(struct task_runner *tr)
     if (z->index != index)
         z->failures = 0;
     z->index = index;
+    task_usage_sample(tr); /* A later OOM kill would bound the peak by the new limit. */
     const int r = resize_steps_start(tr, on_steps_done, &err, &z->steps);
     if (r < 0)
         on_steps_done(tr, r, &err);

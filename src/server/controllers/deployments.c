@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "model/constraint.h"
 #include "model/migration.h"
+#include "model/resize.h"
 #include "sched/availability.h"
 #include "sched/sched.h"
 #include "server/apply/fsm_namespace.h"
@@ -34,12 +35,13 @@ struct group_counts {
     bool incomplete;           /* An allocation is not healthy, or has an older version. */
 };
 
+/* An allocation that has refused a resize keeps running, so waiting for a replacement is futile. */
 static bool may_be_replaced(const struct task_group *g, const struct deployment_state *s,
                             const struct allocation *x)
 {
     const struct reschedule_policy *p = g->reschedule;
     nsec_t at;
-    if (s->progress_deadline == 0 || !p)
+    if (s->progress_deadline == 0 || !p || alloc_resize_state(x) == RESIZE_FAILED)
         return false;
     return x->client_status == ALLOC_FAILED ? reschedule_time(x, &at)
                                             : p->unlimited == 1 || p->attempts > 0;

@@ -46,14 +46,17 @@ static void unknown_usage_and_reserved_cores_get_no_suggestion(void **state)
     expect((struct resources){.cores = 1}, steady_run(), INT_UNSET, 128, 0);
 }
 
-static void the_page_cache_is_left_out_but_not_a_sampled_working_set(void **state)
+static void the_page_cache_neither_raises_a_request_nor_hides_a_peak(void **state)
 {
     struct task_usage u = steady_run();
     u.memory_peak = 512 * MIB;
     u.cache_peak = 500 * MIB;
-    expect(usual, u, 250, 16, 1U << ADVICE_PAGE_CACHE);
+    expect(usual, u, 250, 512, 1U << ADVICE_PAGE_CACHE);
     u.working_set_peak = 200 * MIB;
-    expect(usual, u, 250, 256, 1U << ADVICE_PAGE_CACHE);
+    expect((struct resources){.memory_mb = 64}, u, 250, 256, 1U << ADVICE_PAGE_CACHE);
+    u = steady_run();
+    u.cache_peak = 98 * MIB;
+    expect(usual, u, 250, 112, 1U << ADVICE_PAGE_CACHE);
 }
 
 static void a_killed_task_gets_more_than_the_limit_that_killed_it(void **state)
@@ -78,12 +81,13 @@ static void a_task_that_was_held_back_or_only_sampled_gets_no_less(void **state)
     expect(usual, sampled, 1000, 256, 1U << ADVICE_SAMPLED);
 }
 
-static void memory_max_covers_the_peak_and_memory_the_samples(void **state)
+static void samples_do_not_lower_a_reservation_below_the_peak(void **state)
 {
     struct task_usage u = steady_run();
     u.working_set_peak = 50 * MIB;
     assert_int_equal(expect((struct resources){.memory_max_mb = 900}, u, 250, 64, 0).memory_max_mb,
                      128);
+    expect((struct resources){.memory_mb = 150, .memory_max_mb = 900}, u, 250, 112, 0);
 }
 
 int main(void)
@@ -91,10 +95,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_busiest_allocation_decides_each_value),
         cmocka_unit_test(unknown_usage_and_reserved_cores_get_no_suggestion),
-        cmocka_unit_test(the_page_cache_is_left_out_but_not_a_sampled_working_set),
+        cmocka_unit_test(the_page_cache_neither_raises_a_request_nor_hides_a_peak),
         cmocka_unit_test(a_killed_task_gets_more_than_the_limit_that_killed_it),
         cmocka_unit_test(a_task_that_was_held_back_or_only_sampled_gets_no_less),
-        cmocka_unit_test(memory_max_covers_the_peak_and_memory_the_samples),
+        cmocka_unit_test(samples_do_not_lower_a_reservation_below_the_peak),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
