@@ -194,6 +194,9 @@ int blocked_add(struct blocked *b, const struct evaluation *e, const struct shap
     if (!it)
         return -ENOMEM;
     struct item *old = map_get(&b->by_job, str_of(it->job_key));
+    struct item *same_id = map_get(&b->by_id, uuid_key(&e->id));
+    if (same_id && same_id != old) /* The evaluation was stored before with another job. */
+        remove_item(b, same_id);
     const bool is_back = old && uuid_eq(&old->id, &e->id);
     if (old && !is_back && !old->is_awake) {
         *ret_duplicate = old->modify_index > e->modify_index ? e->id : old->id;
