@@ -12,6 +12,7 @@
 #include "model/msgpack.h"
 #include "server/endpoints.h"
 #include "server/query.h"
+#include "rpc/messages_resize.h"
 #include "tests/sim/seed_range.h"
 #include "tests/sim/server/sparse.h"
 #include "tests/sim/server/world.h"
@@ -229,9 +230,27 @@ static struct node *some_node(struct sparse *s)
     return n;
 }
 
+/* Random names and numbers hardly ever select one task and give it a valid size. */
+static void aim_resize(struct world *w, struct arena *a, struct job_resize_args *args)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    const struct job *j = some(w, snap, TABLE_JOBS);
+    const struct task_group *g = j && j->task_groups.n ? j->task_groups.items[0] : NULL;
+    const struct task *t = g && g->tasks.n ? g->tasks.items[0] : NULL;
+    if (t)
+        *args = (struct job_resize_args){.c.ns = arena_strdup(a, j->ns),
+                                         .job_id = arena_strdup(a, j->id),
+                                         .group = arena_strdup(a, nonull(g->name)),
+                                         .task = arena_strdup(a, nonull(t->name)),
+                                         .cpu = INT_UNSET,
+                                         .memory_mb = 32};
+}
+
 /* Mostly what is taken: what only the generator made would be refused at the door. */
 static void complete(struct sparse *s, const struct schema *schema, void *obj, const char *id)
 {
+    if (schema == &job_resize_args_schema && venv_roll(s->v, 2))
+        aim_resize(container_of(s->v, struct world, v), s->a, obj);
     const struct field *job = schema_field(schema, str_of("Job")),
                        *node = schema_field(schema, str_of("Node")),
                        *target = schema_field(schema, str_of("Target")),
