@@ -23,8 +23,8 @@ const char *advice_note_text(enum advice_note note)
     static const char *const texts[ADVICE_NOTES] = {
         [ADVICE_OOM_KILLED] = "The task was killed at its memory limit, so it may need even more "
                               "than the suggestion.",
-        [ADVICE_PAGE_CACHE] = "Much of the peak may have been page cache, so the task may need "
-                              "less than the suggestion.",
+        [ADVICE_PAGE_CACHE] = "It is not known how much of the peak was page cache. The task may "
+                              "need all of it, so test any limit below the peak.",
         [ADVICE_MEMORY_STALLED] =
             "The task often waited for memory, so no less memory is suggested.",
         [ADVICE_THROTTLED] =
@@ -99,8 +99,9 @@ static int64_t lowest_safe_memory(const struct demand *d)
     if (d->notes & 1U << ADVICE_MEMORY_STALLED)
         return INT64_MAX;
     /* The page cache is only sampled, so all of the peak may have been other memory. */
+    const double margin = d->notes & 1U << ADVICE_PAGE_CACHE ? MARGIN : 1;
     if (d->has_final_memory)
-        return round_up((double)d->highest.memory_peak / MIB, MEMORY_STEP);
+        return round_up((double)d->highest.memory_peak * margin / MIB, MEMORY_STEP);
     const int64_t bound = d->highest.memory_bound;
     return bound < 0 ? INT64_MAX : round_up((double)bound * MARGIN / MIB, MEMORY_STEP);
 }

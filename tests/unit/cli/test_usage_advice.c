@@ -56,7 +56,7 @@ static void the_page_cache_neither_raises_a_request_nor_hides_a_peak(void **stat
     expect((struct resources){.memory_mb = 64}, u, 250, 256, 1U << ADVICE_PAGE_CACHE);
     u = steady_run();
     u.cache_peak = 98 * MIB;
-    expect(usual, u, 250, 112, 1U << ADVICE_PAGE_CACHE);
+    expect(usual, u, 250, 128, 1U << ADVICE_PAGE_CACHE);
 }
 
 static void a_killed_task_gets_more_than_the_limit_that_killed_it(void **state)
