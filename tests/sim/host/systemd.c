@@ -50,6 +50,7 @@ struct bus_request {
     struct uuid node_id;
     nsec_t life; /* The run time of the unit to start. */
     int code;
+    struct unit_name_parts task;        /* The task to start. */
     void (*act)(struct bus_request *q); /* Completes the request or leaves it waiting. */
     units_done_cb done;
     units_started_cb started;
@@ -235,6 +236,8 @@ static struct box_unit *add_unit(struct bus_request *q)
     unit->name = q->name;
     if (unit_name_parse(str_of(q->name.z), &unit->parts) < 0 || vec_push(&q->b->units, unit) < 0)
         abort();
+    if (q->task.task_len)
+        unit->parts = q->task;
     unit->state.loaded = true;
     unit->state.node_id = q->node_id;
     return unit;
@@ -277,18 +280,29 @@ static void act_start(struct bus_request *q)
     started(user, 0, &state, NULL);
 }
 
+/* A unit's name does not say where the task ends and the job begins, but its log fields do. */
+static int parse_task(const struct unit_spec *spec, struct unit_name_parts *ret)
+{
+    static const char key[] = "NOMAD_TASK=";
+    const int r = unit_name_parse(str_of(spec->name), ret);
+    for (const char *const *field = spec->log_fields; r == 0 && field && *field; field++)
+        if (has_prefix(*field, key)) {
+            ret->task_len = MIN(ret->task_len, strlen(*field + strlen(key)));
+            ret->task[ret->task_len] = '\0';
+        }
+    return r;
+}
+
 int units_start(struct units *u, const struct unit_spec *spec, units_started_cb cb, void *user,
                 struct err *err)
 {
     struct bus_request q = {
         .act = act_start, .name = make_unit_name(spec->name), .started = cb, .user = user};
-    struct unit_name_parts task;
-    if (uuid_parse(str_of(spec->node_id), &q.node_id) < 0 ||
-        unit_name_parse(str_of(spec->name), &task) < 0)
+    if (uuid_parse(str_of(spec->node_id), &q.node_id) < 0 || parse_task(spec, &q.task) < 0)
         return -EINVAL;
     if (!units_is_up(u))
         return -ENOTCONN;
-    q.life = u->b->ops->task_lifetime(u->b, &task, &q.code);
+    q.life = u->b->ops->task_lifetime(u->b, &q.task, &q.code);
     return send_request(u, q);
 }
 

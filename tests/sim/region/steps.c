@@ -3,13 +3,17 @@
 #include <errno.h>
 
 #include "client/alloc/alloc_holder.h"
+#include "client/task/runtime_dir.h"
+#include "client/task/systemd_credentials.h"
 #include "client/task/task_address.h"
+#include "client/task/task_readiness.h"
 #include "client/task/task_resize.h"
+#include "client/task/task_sockets.h"
 #include "client/task/task_usage.h"
 #include "client/node/client_internal.h"
 #include "tests/sim/region/region.h"
 
-enum { ROWS_MAX = 22 };
+enum { ROWS_MAX = 26 };
 
 static struct hook tables[2][ROWS_MAX]; /* tasks, allocations */
 static const struct hook *faulty[2][ROWS_MAX + 1];
@@ -54,7 +58,11 @@ static int undo_or_fail(size_t which, size_t row, void *of, struct err *err)
     F(t, 9)                                                                                        \
     F(t, 10)                                                                                       \
     F(t, 11)                                                                                       \
-    F(t, 12) F(t, 13) F(t, 14) F(t, 15) F(t, 16) F(t, 17) F(t, 18) F(t, 19) F(t, 20) F(t, 21)
+    F(t, 12)                                                                                       \
+    F(t, 13)                                                                                       \
+    F(t, 14)                                                                                       \
+    F(t, 15) F(t, 16) F(t, 17) F(t, 18) F(t, 19) F(t, 20) F(t, 21) F(t, 22) F(t, 23) F(t, 24)      \
+        F(t, 25)
 ROWS(ROW, 0)
 ROWS(ROW, 1)
 
@@ -67,14 +75,15 @@ static const struct {
     {ROWS(PAIR, 1)},
 };
 
-/* These hooks only wait or check, or have no `begin`. Every hook that may fail draws a random
- * number, so a new one changes all histories, and the seeds in seeds.txt must then be searched
- * again. */
+/* These hooks only wait or check, have no `begin`, or serve a `systemd` block, which no simulated
+ * job has. Every hook that may fail draws a random number, so a new one changes all histories, and
+ * the seeds in seeds.txt must then be searched again. */
 static bool is_spared(const struct hook *s)
 {
     return s == &hook_volumes || s == &hook_allocation || s == &hook_alloc_ports ||
            s == &hook_user || s == &hook_holder || s == &hook_address || s == &hook_resize ||
-           s == &hook_usage;
+           s == &hook_usage || s == &hook_sockets || s == &hook_runtime_dir ||
+           s == &hook_systemd_credentials || s == &hook_readiness;
 }
 
 void steps_let_fail(struct client_env *env)
