@@ -130,8 +130,9 @@ def docker_host(label, before="true", options="", net="private"):
 
 
 def start_dockerd(host):
-    host.run("systemctl", "start", "dockerd")
-    wait_until(lambda: api(host, "/version"), 30, "dockerd")
+    """A start does nothing while a killed dockerd is still exiting, so it is repeated."""
+    start = ("systemctl", "start", "dockerd")
+    wait_until(lambda: host.run(*start) and api(host, "/version"), 30, "dockerd")
 
 
 def docker_job(name, script=SLEEP, config="", image="box:1", network="host", **more):

@@ -215,7 +215,7 @@ def test_an_upgrade_keeps_what_the_administrator_has_decided(installed):
     override = ["dpkg-statoverride", "--update", "--add"]
     installed.run(*override, "root", "adm", "0710", "/etc/nomad.d")
     installed.run("chown", "root:adm", "/etc/nomad.d/nomad.hcl")
-    installed.run("rm", "/etc/nomad.d/local_operators.hcl", "/etc/nomad.d/users.hcl")
+    installed.run("rm", *(f"/etc/nomad.d/{n}.hcl" for n in ("journal", "local_operators", "users")))
     installed.run("dpkg", "-i", "/root/newer.deb")
     installed.run("systemd-tmpfiles", "--create")  # as each boot does
     assert installed.run(*look).stdout == "710 root adm\n640 root adm\n"
