@@ -51,18 +51,11 @@ static int undo_or_fail(size_t which, size_t row, void *of, struct err *err)
     {                                                                                              \
         return undo_or_fail(t, i, of, err);                                                        \
     }
-#define EIGHT(F, t) F(t, 0) F(t, 1) F(t, 2) F(t, 3) F(t, 4) F(t, 5) F(t, 6) F(t, 7)
-#define ROWS(F, t)                                                                                 \
-    EIGHT(F, t)                                                                                    \
-    F(t, 8)                                                                                        \
-    F(t, 9)                                                                                        \
-    F(t, 10)                                                                                       \
-    F(t, 11)                                                                                       \
-    F(t, 12)                                                                                       \
-    F(t, 13)                                                                                       \
-    F(t, 14)                                                                                       \
-    F(t, 15) F(t, 16) F(t, 17) F(t, 18) F(t, 19) F(t, 20) F(t, 21) F(t, 22) F(t, 23) F(t, 24)      \
-        F(t, 25)
+#define FROM_0(F, t) F(t, 0) F(t, 1) F(t, 2) F(t, 3) F(t, 4) F(t, 5) F(t, 6) F(t, 7)
+#define FROM_8(F, t) F(t, 8) F(t, 9) F(t, 10) F(t, 11) F(t, 12) F(t, 13) F(t, 14) F(t, 15)
+#define FROM_16(F, t) F(t, 16) F(t, 17) F(t, 18) F(t, 19) F(t, 20) F(t, 21) F(t, 22) F(t, 23)
+#define FROM_24(F, t) F(t, 24) F(t, 25)
+#define ROWS(F, t) FROM_0(F, t) FROM_8(F, t) FROM_16(F, t) FROM_24(F, t)
 ROWS(ROW, 0)
 ROWS(ROW, 1)
 
