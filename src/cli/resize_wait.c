@@ -47,7 +47,7 @@ int resize_wait(struct cli *c, const struct evaluation *e)
             return fail(c, "==> Error reading allocations: %s", c->err.text);
         const enum resize_state state = report_state(c, &allocs);
         if (state == RESIZE_DONE && index)
-            say("    All nodes have applied them");
+            say("    No running task is waiting for them any more");
         if (state == RESIZE_FAILED)
             fail(c, "    Until the resize is reverted, a task that restarts gets the new limits");
         if (state != RESIZE_PENDING)
