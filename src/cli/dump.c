@@ -17,6 +17,7 @@ static const char *const table_keys[STATE_TABLE_MAX] = {
     [TABLE_AUTOPILOT_CONFIG] = "AutopilotConfig",
     [TABLE_BINDING_RULES] = "ACLBindingRules",
     [TABLE_CLIENT_CERTIFICATES] = "ClientCertificates",
+    [TABLE_CAUSE_RECORDS] = "CauseRecords",
     [TABLE_CLUSTER_CA] = "ClusterCA",
     [TABLE_DEPLOYMENTS] = "Deployments",
     [TABLE_EVALS] = "Evals",

@@ -196,6 +196,7 @@ static const struct field desired_transition_fields[] = {
     F(4, no_shutdown_delay, "NoShutdownDelay", NULL, FT_TRI, B),
     F(5, migrate_disable_placement, "MigrateDisablePlacement", NULL, FT_TRI, B),
     F(6, migrate_mode, "MigrateMode", NULL, FT_INT, B, .flags = FF_LOCAL),
+    F(7, actor, "Actor", NULL, FT_STR, B, .flags = FF_LOCAL),
 };
 SCHEMA(desired_transition_schema, "DesiredTransition", desired_transition_fields);
 #undef S
@@ -263,6 +264,7 @@ static const struct field allocation_fields[] = {
     F(35, turn, "Turn", NULL, FT_OBJ, B, .flags = FF_OMIT, .sub = &alloc_turn_schema),
     F(36, healthy_before_update, "HealthyBeforeUpdate", NULL, FT_BOOL, B, .flags = FF_LOCAL),
     F(37, checks_failing, "ChecksFailing", NULL, FT_BOOL, B, .flags = FF_OMIT),
+    F(38, check_failure, "CheckFailure", NULL, FT_STR, B, .flags = FF_OMIT),
 };
 SCHEMA(allocation_schema, "Allocation", allocation_fields);
 #undef S

@@ -122,6 +122,7 @@ struct desired_transition {
     int8_t migrate, reschedule, force_reschedule, no_shutdown_delay;
     int64_t migrate_mode;             /* enum migrate_mode */
     int8_t migrate_disable_placement; /* of batch work on a drained node: nothing takes its place */
+    const char *actor;                /* It names who has asked for it. It is NULL for a drain. */
 };
 /* Its tasks are to hear of changed templates, which the allocations of a group do in turns. */
 struct alloc_turn {
@@ -152,6 +153,8 @@ struct allocation {
     struct alloc_deployment_status *deployment_status;
     bool healthy_before_update; /* It is the verdict that an in-place update has cleared. */
     bool checks_failing;        /* It was found healthy, but a check does not pass now. */
+    /* It describes a check that fails, or that failed when the tasks last ran. It may be NULL. */
+    const char *check_failure;
     struct alloc_network_status *network_status;
     struct alloc_turn *turn; /* NULL: it neither has nor wants one */
     struct reschedule_tracker *reschedule_tracker;

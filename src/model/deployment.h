@@ -102,3 +102,5 @@ const char *deployment_running_text(const struct deployment *d);
 #define DEPLOYMENT_FAILED_BY_PEER "Failed because of an error in peer region"
 #define DEPLOYMENT_IS_PENDING "Deployment is pending, waiting for peer region"
 #define DEPLOYMENT_IS_BLOCKED "Deployment is complete but waiting for peer region"
+/* The status description of the job version that auto_revert creates begins with this text. */
+#define JOB_REVERTED "Reverted automatically from version "

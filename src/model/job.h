@@ -338,6 +338,7 @@ struct job {
     /* If this is not 0, all tasks may be resized in place. It is the job_modify_index of the
      * version that `job resize` started from, or that an automatic revert has undone. */
     uint64_t resized_from_index;
+    const char *actor; /* It names who has submitted or stopped this version, or is NULL. */
 };
 
 extern const struct enum_def job_type_texts, job_status_texts;

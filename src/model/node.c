@@ -134,6 +134,7 @@ static const struct field drain_metadata_fields[] = {
     F(3, status, "Status", NULL, FT_ENUM, B, .texts = &drain_status_texts),
     F(4, accessor_id, "AccessorID", NULL, FT_STR, B),
     F(5, meta, "Meta", NULL, FT_SMAP, B),
+    F(6, actor, "Actor", NULL, FT_STR, B, .flags = FF_LOCAL),
 };
 SCHEMA(drain_metadata_schema, "DrainMetadata", drain_metadata_fields);
 #undef S
@@ -145,6 +146,7 @@ static const struct field node_event_fields[] = {
     F(3, details, "Details", NULL, FT_SMAP, B),
     F(4, timestamp, "Timestamp", NULL, FT_TIME, B),
     F(5, create_index, "CreateIndex", NULL, FT_UINT, B),
+    F(6, actor, "Actor", NULL, FT_STR, B, .flags = FF_LOCAL),
 };
 SCHEMA(node_event_schema, "NodeEvent", node_event_fields);
 #undef S

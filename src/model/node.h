@@ -65,14 +65,19 @@ struct drain_metadata {
     nsec_t started_at, updated_at; /* wall clock */
     int32_t status;                /* enum drain_status */
     const char *accessor_id;
-    struct smap meta; /* "message": why */
+    struct smap meta;  /* "message": why */
+    const char *actor; /* It names who has begun the drain, or is NULL. */
 };
 struct node_event {
     const char *message, *subsystem;
     struct smap details;
     nsec_t timestamp;
     uint64_t create_index;
+    const char *actor; /* It names who has caused the event, or is NULL. */
 };
+#define NODE_MARKED_INELIGIBLE                                                                     \
+    "Node marked as ineligible for scheduling" /* An event's message.                              \
+                                                */
 struct host_volume {
     const char *name, *path;
     bool read_only;

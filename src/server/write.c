@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "base/hash.h"
+#include "model/diagnosis.h"
 #include "server/apply/command_cost.h"
 #include "server/server_internal.h"
 #include "server/write.h"
@@ -204,7 +205,10 @@ static int propose(const struct writing *how, const struct command *c)
     if (r == 0 && c->type == CMD_NODE_REGISTER)
         r = reserve_node(w, c->node_register.node);
     if (r == 0) {
-        command_encode(c, s->env->command_version, &b);
+        struct command attributed = *c;
+        if (w->call && s->env->command_version >= DIAGNOSIS_FORMAT)
+            attributed.actor = w->call->who ?: "a user";
+        command_encode(&attributed, s->env->command_version, &b);
         r = b.failed ? -ENOMEM : s->env->propose(s->env, b.p, b.n, on_applied, w);
     }
     buf_free(&b);

@@ -2,6 +2,7 @@
 #include <errno.h>
 
 #include "base/hash.h"
+#include "model/diagnosis.h"
 #include "state/enrollment.h"
 #include "state/image.h"
 #include "state/tables.h"
@@ -153,7 +154,8 @@ static int write_end(struct writer *w)
 static bool is_written(const struct snap *v, size_t i)
 {
     enum state_table t = image_table(i);
-    if (t >= TABLE_CLUSTER_CA && snap_entry_version(v) < ENROLLMENT_FORMAT && !snap_count(v, t))
+    const unsigned since = t >= TABLE_CAUSE_RECORDS ? DIAGNOSIS_FORMAT : ENROLLMENT_FORMAT;
+    if (t >= TABLE_CLUSTER_CA && snap_entry_version(v) < since && !snap_count(v, t))
         return false;
     return table_defs[t].schema && !table_defs[t].derived &&
            (i < IMAGE_LISTED || snap_table_index(v, t));

@@ -121,6 +121,12 @@ const struct job_submission *state_get_job_submission(const struct snap *v, cons
     return table_data(v, TABLE_JOB_SUBMISSIONS, &k);
 }
 
+const struct job_stats *state_get_job_stats(const struct snap *v, const char *ns, const char *id)
+{
+    struct key k = key_of_id(ns, id);
+    return table_data(v, TABLE_JOB_STATS, &k);
+}
+
 const struct job_scaling *state_get_job_scaling(const struct snap *v, const char *ns,
                                                 const char *id)
 {

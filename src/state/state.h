@@ -41,6 +41,7 @@ enum state_table {
     TABLE_CLUSTER_CA, /* See state/enrollment.h for this table and the next two. */
     TABLE_JOIN_TOKENS,
     TABLE_CLIENT_CERTIFICATES,
+    TABLE_CAUSE_RECORDS, /* See state/cause_records.h. */
 #define KIND(type, NAME, table_name, table, ...) TABLE_##NAME = (table),
 #include "model/kinds.def"
     STATE_TABLE_MAX = NEXT_TABLE
@@ -224,6 +225,8 @@ const struct periodic_launch *state_get_launch(const struct snap *v, const char 
 const struct scheduler_config *state_scheduler_config(const struct snap *v); /* never NULL */
 const struct autopilot_config *state_autopilot_config(const struct snap *v); /* never NULL */
 struct node_usage state_node_usage(const struct snap *v, const struct uuid *node_id);
+/* Returns NULL if the job has neither allocations nor evaluations. */
+const struct job_stats *state_get_job_stats(const struct snap *v, const char *ns, const char *id);
 
 /* --- many: state_next() until NULL; the pointer has the table's type --- */
 struct state_iter {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "state/tables.h"
 
+#include "model/diagnosis.h"
 #include "model/enrollment.h"
 #include "model/table.h"
 
@@ -109,6 +110,7 @@ KEY_ID(claim_by_job, volume_claim, job_id)
 KEY_UUID(claim_by_volume, volume_claim, volume_id)
 KEY_UUID(join_token_by_id, join_token, id)
 KEY_UUID(certificate_by_key, client_certificate, key_id)
+KEY_ID(causes_by_job, cause_record, job_id)
 
 static size_t object_by_key(const struct object_kind *kind, const struct obj *o, char *out)
 {
@@ -208,6 +210,7 @@ const struct store_table state_tables[STATE_TABLE_MAX] = {
     [TABLE_CLUSTER_CA] = {"cluster_ca", the_only_one, NULL, 0},
     [TABLE_JOIN_TOKENS] = {"join_tokens", join_token_by_id, NULL, 0},
     [TABLE_CLIENT_CERTIFICATES] = {"client_certificates", certificate_by_key, NULL, 0},
+    [TABLE_CAUSE_RECORDS] = {"cause_records", causes_by_job, NULL, 0},
 #define KIND(type, NAME, table_name, ...) [TABLE_##NAME] = {table_name, type##_by_key},
 #include "model/kinds.def"
     [TABLE_ACL_TOKENS].indexes = token_indexes,
@@ -246,6 +249,7 @@ const struct table_def table_defs[STATE_TABLE_MAX] = {
     [TABLE_CLUSTER_CA] = {STORED(cluster_ca)},
     [TABLE_JOIN_TOKENS] = {STORED(join_token)},
     [TABLE_CLIENT_CERTIFICATES] = {STORED(client_certificate)},
+    [TABLE_CAUSE_RECORDS] = {STORED(cause_record)},
 #define KIND(type, NAME, ...) [TABLE_##NAME] = {STORED(type), &type##_kind},
 #include "model/kinds.def"
 };

@@ -461,6 +461,7 @@ struct alloc_runner *alloc_runner_free(struct alloc_runner *ar)
     list_del(&ar->dirty_node);
     free(ar->ctx.tasks);
     free(ar->checks_record);
+    free(ar->check_failure);
     free(ar->setup_error);
     alloc_dir_free(&ar->ctx.dir);
     ar->allocs->networks -= ar->ctx.network != NULL;

@@ -149,6 +149,7 @@ struct alloc_runner {
     bool timed_out;              /* max_run_duration is over, so the tasks are stopped. */
     struct alloc_checks *checks; /* Owned by client/check. NULL until the first check. */
     char *checks_record;         /* An allocated string for alloc_record.checks. */
+    char *check_failure;         /* An allocated string for allocation.check_failure. */
     int32_t client_status;       /* The status as last computed. */
     int32_t sent_status;         /* The status in the last report. */
     const char *client_description;

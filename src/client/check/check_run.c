@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "client/alloc/alloc_health.h"
 #include "client/check/internal.h"
-#include "client/task/task_journal.h"
 
 static void on_due(void *user);
 
@@ -108,30 +107,13 @@ static bool update_phase(struct check *c)
     return was_starting != c->is_starting || was_restarting != c->restarting_until;
 }
 
-/* The check of a group with only one task is shown with that task's unit. */
-static void log_failure(const struct check *c)
-{
-    const struct alloc_context *ac = &c->parent->ar->ctx;
-    const struct task_runner *tr = c->tr ?: ac->n_tasks == 1 ? ac->tasks : NULL;
-    cleanup_buf struct buf text = {0};
-    buf_printf(&text, "Check \"%s\" of service \"%s\" failed: ", nonull(c->check->name),
-               c->instance->name);
-    if (c->http_status)
-        buf_printf(&text, "HTTP status %d", (int)c->http_status);
-    else
-        buf_addz(&text, nonull(c->text));
-    if (text.failed)
-        return;
-    for (size_t i = 0; i < ac->n_tasks; i++)
-        task_runner_redact(&ac->tasks[i], text.p);
-    const struct unit_name unit = tr ? task_runner_unit(tr) : (struct unit_name){0};
-    task_journal_log_check(ac, tr, unit.z, text.p);
-}
-
 /* Before its task first starts, a check that fails is still pending. */
 void check_apply_outcome(struct check *c, const struct check_outcome *f)
 {
     c->at = now_wall();
+    if (c->state.status == CHECK_CRITICAL &&
+        (c->http_status != f->http_status || !streq(c->text, f->text)))
+        c->parent->has_new_output = true;
     c->http_status = f->http_status;
     set_text(c, f->text);
     if (c->is_starting && !c->subject.started && f->status == CHECK_CRITICAL &&
@@ -139,12 +121,17 @@ void check_apply_outcome(struct check *c, const struct check_outcome *f)
         return;
     bool changed = update_status(c, f) || !c->has_result;
     if (changed && c->state.status == CHECK_CRITICAL && f->status == CHECK_CRITICAL)
-        log_failure(c);
+        check_log_failure(c);
     changed |= update_phase(c);
     c->has_result = true;
     if (c->state.status == CHECK_CRITICAL && (c->in_consul || !c->restarting_until))
         c->parent->ar->ctx.unlisted_at = now_mono();
     update_health(c, status_of_outcome(c, f), changed);
+    /* A first failure is reported here, because check_restart may end the check at once. */
+    if (c->parent->ar->check_failure
+            ? c->parent->has_new_output && now_mono() >= c->parent->report_at
+            : c->state.status == CHECK_CRITICAL && changed)
+        checks_report_failure(c->parent);
     check_report_to_consul(c);
 }
 

@@ -339,6 +339,8 @@ void checks_update(struct checks *cs, struct alloc_runner *ar)
         const struct check_subject own = c->about ? check_subject_of_task(c->about) : group;
         check_update_subject(c, &own);
     }
+    if (ac->input_hash != seen || ac->unrecorded)
+        checks_report_failure(ac);
     /* The record keeps what it has for checks whose task's values are not known yet. */
     if ((ac->input_hash != seen || ac->unrecorded) && !services_are_unknown(ar))
         checks_save(ac);

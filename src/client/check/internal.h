@@ -34,6 +34,9 @@ struct alloc_checks {
     struct map by_service; /* service_instance.id -> its first check */
     uint64_t input_hash;   /* A hash of the inputs from which the list was built. */
     bool unrecorded;       /* A status has changed since checks_save(). */
+    /* These limit how often a changing output is reported. The time is monotonic. */
+    nsec_t report_at, report_delay;
+    bool has_new_output;
 };
 
 /* The state of the tasks that a check is about. */
@@ -139,6 +142,11 @@ static inline bool check_is_enabled(const struct check *c)
 
 /* Writes the check's ID in Consul to `ret`, and returns that string. */
 const char *check_consul_id(const struct check *c, struct buf *ret);
+
+/* Writes the check's failure to the journal (check_failure.c). */
+void check_log_failure(const struct check *c);
+/* Updates alloc_runner.check_failure, which the client reports to the servers. */
+void checks_report_failure(struct alloc_checks *ac);
 
 /* Saves the statuses in the allocation's record, as one "<id> <status>" line each
  * (check_record.c). */

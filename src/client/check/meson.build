@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 client_sources += files(
   'check_consul.c',
-  'check_id.c',
+  'check_failure.c', 'check_id.c',
   'check_poll.c',
   'check_record.c',
   'check_rules.c',

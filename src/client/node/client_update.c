@@ -166,6 +166,7 @@ static struct allocation *client_view(struct arena *a, struct alloc_runner *ar)
     to->ns = arena_strdup(a, ar->ctx.alloc->ns);
     to->client_status = status_to_report(ar, &to->client_description);
     to->checks_failing = ar->checks_failing;
+    to->check_failure = arena_strdup(a, ar->check_failure);
     to->modify_time = now_wall();
     if (ar->ctx.network)
         to->network_status = model_copy(&alloc_network_status_schema, a, &ar->ctx.network->status);

@@ -5,6 +5,7 @@
 
 #include "model/access.h"
 #include "model/deployment.h"
+#include "model/diagnosis.h"
 #include "model/login.h"
 #include "model/table.h"
 #include "server/apply/fsm_parts.h"
@@ -67,6 +68,7 @@ static const struct enum_def deployment_events = {deployment_event_texts, DEPLOY
 
 #define S struct command
 #define EVALS F(7, evals, "Evals", NULL, FT_OBJS, B, .sub = &evaluation_schema)
+#define ACTOR F(125, actor, "Actor", NULL, FT_STR, B)
 #define RECORD(NAME, ...)                                                                          \
     static const struct field NAME##_fields[] = {                                                  \
         F(1, type, "Type", NULL, FT_ENUM, B, .texts = &types), F(2, now, "Now", NULL, FT_TIME, B), \
@@ -79,7 +81,7 @@ RECORD(job_register, F(6, job_register.job, "Job", NULL, FT_OBJ, B, .sub = &job_
        F(63, job_register.submission, "Submission", NULL, FT_OBJ, B, .sub = &job_submission_schema),
        F(64, job_register.event, "ScalingEvent", NULL, FT_OBJ, B, .sub = &scaling_event_schema),
        F(65, job_register.versions_kept, "VersionsKept", NULL, FT_UINT, B),
-       F(111, job_register.joint, "DeploymentID", NULL, FT_UUID, B));
+       F(111, job_register.joint, "DeploymentID", NULL, FT_UUID, B), ACTOR);
 RECORD(scaling_event, F(3, scaling_event.ns, "Namespace", NULL, FT_STR, B),
        F(4, scaling_event.job_id, "JobID", NULL, FT_STR, B), EVALS,
        F(64, scaling_event.event, "ScalingEvent", NULL, FT_OBJ, B, .sub = &scaling_event_schema));
@@ -87,7 +89,7 @@ RECORD(job_deregister, F(3, job_deregister.ns, "Namespace", NULL, FT_STR, B),
        F(4, job_deregister.job_id, "JobID", NULL, FT_STR, B),
        F(5, job_deregister.purge, "Purge", NULL, FT_BOOL, B), EVALS,
        F(62, job_deregister.no_shutdown_delay, "NoShutdownDelay", NULL, FT_BOOL, B),
-       F(65, job_deregister.versions_kept, "VersionsKept", NULL, FT_UINT, B));
+       F(65, job_deregister.versions_kept, "VersionsKept", NULL, FT_UINT, B), ACTOR);
 RECORD(job_stable, F(3, job_stable.ns, "Namespace", NULL, FT_STR, B),
        F(4, job_stable.job_id, "JobID", NULL, FT_STR, B), EVALS,
        F(18, job_stable.version, "JobVersion", NULL, FT_UINT, B),
@@ -117,13 +119,14 @@ RECORD(node_status, EVALS, F(9, node_status.id, "NodeID", NULL, FT_UUID, B),
        F(53, node_status.held, "Held", NULL, FT_BOOL, B));
 RECORD(node_eligibility, EVALS, F(9, node_eligibility.id, "NodeID", NULL, FT_UUID, B),
        F(12, node_eligibility.eligibility, "Eligibility", NULL, FT_ENUM, B,
-         .texts = &node_eligibility_texts));
+         .texts = &node_eligibility_texts),
+       ACTOR);
 RECORD(node_evaluate, EVALS, F(9, node_evaluate.id, "NodeID", NULL, FT_UUID, B));
 RECORD(node_purge, EVALS, F(9, node_purge.id, "NodeID", NULL, FT_UUID, B));
 RECORD(node_drain, EVALS, F(9, node_drain.id, "NodeID", NULL, FT_UUID, B),
        F(50, node_drain.strategy, "Drain", NULL, FT_OBJ, B, .sub = &drain_strategy_schema),
        F(51, node_drain.mark_eligible, "MarkEligible", NULL, FT_BOOL, B),
-       F(52, node_drain.meta, "Meta", NULL, FT_SMAP, B));
+       F(52, node_drain.meta, "Meta", NULL, FT_SMAP, B), ACTOR);
 RECORD(node_drained, EVALS, F(28, node_drained.ids, "NodeIDs", NULL, FT_UUIDS, B),
        F(29, node_drained.seen_index, "SeenIndex", NULL, FT_UINT, B),
        F(30, node_drained.left, "Left", NULL, FT_SMAP, B));
@@ -132,7 +135,7 @@ RECORD(alloc_client, EVALS,
 RECORD(alloc_transition, EVALS, F(15, alloc_transition.ids, "IDs", NULL, FT_UUIDS, B),
        F(17, alloc_transition.transition, "Transition", NULL, FT_OBJ, B,
          .sub = &desired_transition_schema),
-       F(96, alloc_transition.turn_until, "TurnUntil", NULL, FT_TIME, B));
+       F(96, alloc_transition.turn_until, "TurnUntil", NULL, FT_TIME, B), ACTOR);
 RECORD(plan, F(3, plan.ns, "Namespace", NULL, FT_STR, B),
        F(4, plan.job_id, "JobID", NULL, FT_STR, B), EVALS,
        F(10, plan.eval_id, "EvalID", NULL, FT_UUID, B),
@@ -156,7 +159,8 @@ RECORD(reap, EVALS, F(15, reap.allocs, "IDs", NULL, FT_UUIDS, B),
        F(28, reap.nodes, "NodeIDs", NULL, FT_UUIDS, B),
        F(29, reap.seen_index, "SeenIndex", NULL, FT_UINT, B),
        F(78, reap.tokens, "Tokens", NULL, FT_UUIDS, B),
-       F(79, reap.one_time_tokens, "OneTimeTokens", NULL, FT_UUIDS, B));
+       F(79, reap.one_time_tokens, "OneTimeTokens", NULL, FT_UUIDS, B),
+       F(80, reap.cause_records, "CauseRecords", NULL, FT_OBJS, B, .sub = &cause_record_schema));
 RECORD(scheduler_config, EVALS,
        F(19, scheduler_config.replaced_index, "ReplacedIndex", NULL, FT_UINT, B),
        F(40, scheduler_config.config, "SchedulerConfig", NULL, FT_OBJ, B,

@@ -24,7 +24,7 @@
 #include "model/launch.h"
 #include "server/apply/entry.h"
 
-enum { COMMAND_VERSION = 8 };
+enum { COMMAND_VERSION = 9 };
 
 enum command_type {
     CMD_NONE,
@@ -110,6 +110,7 @@ struct command {
     const struct schema *record; /* command_new() and command_decode() set this. */
     nsec_t now;                  /* The leader's wall clock. */
     struct objs evals;           /* Each is a struct evaluation. */
+    const char *actor;           /* Some records name the caller. It exists since version 9. */
     union {
         struct {
             struct job *job;
@@ -211,6 +212,8 @@ struct command {
             struct objs jobs; /* Each is a job_ref. */
             struct uuids orphans, allocs, evals, deployments, nodes;
             struct uuids tokens, one_time_tokens; /* Expired tokens. */
+            /* These are stored first. One without a time is deleted instead. Since version 9. */
+            struct objs cause_records;
         } reap;
         struct {
             struct scheduler_config *config;

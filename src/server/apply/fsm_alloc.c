@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Applies the clients' updates of allocations, and the desired transitions that servers set. */
 #include "model/deployment.h"
+#include "model/diagnosis.h"
 #include "model/migration.h"
 #include "model/resize.h"
 #include "model/usage.h"
@@ -67,6 +68,10 @@ static void merge_client_fields(struct fsm_apply *f, struct allocation *a,
         if (a->task_states.items[i].value)
             ((struct task_state *)a->task_states.items[i].value)->outages = (struct smap){0};
     a->checks_failing = f->cmd->version >= 6 && update->checks_failing;
+    /* An agent that was restarted no longer knows why an allocation has ended. */
+    if (f->cmd->version >= DIAGNOSIS_FORMAT &&
+        (!isempty(update->check_failure) || !alloc_terminal(a)))
+        a->check_failure = update->check_failure;
     for (size_t i = 0; i < a->task_states.n; i++)
         drop_resource_reports(f, a->task_states.items[i].value);
     if (update->network_status)
@@ -172,6 +177,8 @@ void fsm_alloc_transition(struct fsm_apply *f)
     if (f->cmd->version < 2 &&
         f->cmd->alloc_transition.transition) /* Older servers would ignore the field. */
         f->cmd->alloc_transition.transition->migrate_disable_placement = TRI_UNSET;
+    if (f->cmd->alloc_transition.transition)
+        f->cmd->alloc_transition.transition->actor = f->cmd->actor;
     for (size_t i = 0; i < f->cmd->alloc_transition.ids.n; i++) {
         const struct allocation *old =
             state_get_alloc(f->snap, &f->cmd->alloc_transition.ids.items[i]);

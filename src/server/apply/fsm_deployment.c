@@ -194,13 +194,14 @@ static void restore_version(struct fsm_apply *f, const struct job *stable,
             ? failed->job_modify_index
             : 0;
     j->stable = false;
+    j->actor = NULL;
     if (f->cmd->version >= 6) {
         if (keep_scaled_counts(f, stable, j))
             own = NULL;
         j->submit_time = f->cmd->now;
-        j->status_description = arena_printf(
-            f->arena, "Reverted automatically from version %llu to version %llu: %s",
-            (unsigned long long)d->job_version, (unsigned long long)stable->version, why);
+        j->status_description = arena_printf(f->arena, JOB_REVERTED "%llu to version %llu: %s",
+                                             (unsigned long long)d->job_version,
+                                             (unsigned long long)stable->version, why);
         if (!j->status_description)
             abort();
     }

@@ -18,6 +18,7 @@ static void begin(struct fsm_apply *f, struct node *n)
     if (!n->drain) {
         m->started_at = f->cmd->now;
         m->meta = (struct smap){0};
+        m->actor = f->cmd->actor;
     }
     m->status = DRAIN_DRAINING;
     d->started_at = m->started_at;

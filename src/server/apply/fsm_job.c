@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "server/apply/fsm_parts.h"
+#include "state/cause_records.h"
 
 /* Stores the source text of the version that was just created. */
 static void store_submission(struct fsm_apply *f)
@@ -62,12 +63,15 @@ void fsm_job_register(struct fsm_apply *f)
                       model_equal(&periodic_schema, old->periodic, j->periodic, false);
     bool joint = !uuid_is_zero(&c->job_register.joint);
     if (!old || joint || !model_equal(&job_schema, old, j, false)) {
+        j->actor = c->actor;
         reset_stability(f, j);
         state_keep_versions(f->st, c->version >= 3 ? c->job_register.versions_kept : 0);
         if (state_upsert_job(f->st, j, JOB_NEW_VERSION) < 0) {
             fsm_refuse(f, 400, "job ID is too long");
             return;
         }
+        if (!old)
+            state_delete_cause_record(f->st, j->ns, j->id);
         store_submission(f);
         fsm_outdate_deployment(f, j->ns, j->id);
     }
@@ -119,11 +123,13 @@ void fsm_job_deregister(struct fsm_apply *f)
         skip_shutdown_delays(f);
     if (c->job_deregister.purge) {
         state_delete_job(f->st, c->job_deregister.ns, c->job_deregister.job_id);
+        state_delete_cause_record(f->st, c->job_deregister.ns, c->job_deregister.job_id);
     } else if (!old->stop) {
         struct job *j = model_copy(&job_schema, f->arena, old);
         if (!j)
             abort();
         j->stop = true;
+        j->actor = c->actor;
         reset_stability(f, j);
         state_keep_versions(f->st, c->version >= 3 ? c->job_deregister.versions_kept : 0);
         state_upsert_job(f->st, j, JOB_NEW_VERSION);

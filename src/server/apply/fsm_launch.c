@@ -42,6 +42,7 @@ static void launch_child(struct fsm_apply *f, const struct job *parent, const st
     if (!child)
         abort();
     child->submit_time = f->cmd->now;
+    child->actor = NULL;
     if (!state_get_job(f->snap, child->ns, child->id) &&
         state_upsert_job(f->st, child, JOB_NEW_VERSION) < 0) {
         fsm_refuse(f, 400, "job ID is too long");

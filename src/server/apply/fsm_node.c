@@ -101,6 +101,7 @@ void fsm_node_event(struct fsm_apply *f, struct node *n, const char *subsystem, 
         abort();
     e->message = text;
     e->subsystem = subsystem;
+    e->actor = f->cmd->actor;
     e->timestamp = f->cmd->now;
     add_event(f, n, e);
 }
@@ -205,8 +206,7 @@ void fsm_node_eligibility(struct fsm_apply *f)
     n->eligibility = f->cmd->node_eligibility.eligibility;
     n->until_start = false;
     fsm_node_event(f, n, "Cluster",
-                   yes ? "Node marked as eligible for scheduling"
-                       : "Node marked as ineligible for scheduling");
+                   yes ? "Node marked as eligible for scheduling" : NODE_MARKED_INELIGIBLE);
     state_upsert_node(f->st, n);
     if (usable_again)
         fsm_node_tell(f, n);

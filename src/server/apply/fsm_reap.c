@@ -3,6 +3,7 @@
  * again. */
 #include "server/apply/fsm_volumes.h"
 #include "server/apply/references.h"
+#include "state/cause_records.h"
 
 static bool unchanged(const struct fsm_apply *f, uint64_t modify_index)
 {
@@ -93,8 +94,21 @@ static void reap_one_time_tokens(struct fsm_apply *f)
     }
 }
 
+/* A job that was purged since the garbage was searched leaves no record. */
+static void update_cause_records(struct fsm_apply *f)
+{
+    OBJS_FOR (const struct cause_record, r, f->cmd->reap.cause_records) {
+        const struct job *j = state_get_job(f->snap, r->ns, r->job_id);
+        if (!r->time)
+            state_delete_cause_record(f->st, r->ns, r->job_id);
+        else if (j && j->create_index == r->job_create_index)
+            state_upsert_cause_record(f->st, r);
+    }
+}
+
 void fsm_reap(struct fsm_apply *f)
 {
+    update_cause_records(f);
     reap_jobs(f);
     reap_allocs(f, &f->cmd->reap.orphans, true);
     reap_allocs(f, &f->cmd->reap.allocs, false);
