@@ -144,3 +144,19 @@ const char *text_shorten(struct arena *a, const char *text, size_t max)
         max--;
     return arena_printf(a, "%.*s...", (int)max, text);
 }
+
+const char *text_shell_quote(struct arena *a, const char *text)
+{
+    cleanup_buf struct buf b = {0};
+    buf_addc(&b, '\'');
+    for (const char *p = text; *p; p++)
+        *p == '\'' ? buf_addz(&b, "'\\''") : buf_addc(&b, *p);
+    buf_addc(&b, '\'');
+    return b.failed ? NULL : arena_strndup(a, b.p, b.n);
+}
+
+const char *text_shell_word(struct arena *a, const char *text)
+{
+    return *text && !strpbrk(text, " \t\n\"'\\$`!*?[](){}<>|&;~#") ? text
+                                                                   : text_shell_quote(a, text);
+}

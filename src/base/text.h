@@ -25,6 +25,10 @@ void utf8_add_clean(struct buf *b, struct str s);
 /* Returns `text` itself if it has at most `max` bytes, else a copy of its beginning that ends with
  * "...". NULL stays NULL, and NULL is also returned when memory is short. */
 const char *text_shorten(struct arena *a, const char *text, size_t max);
+/* These return the text as one word for a shell, or NULL if memory is short. The first one adds
+ * quotes only if they are necessary. */
+const char *text_shell_word(struct arena *a, const char *text);
+const char *text_shell_quote(struct arena *a, const char *text);
 
 /* White space as Unicode has it, and texts without it at their ends. */
 bool text_is_space(uint32_t c);

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "base/vec.h"
 #include "cli/internal.h"
 #include "template/template.h"
@@ -82,18 +83,12 @@ void table_head(struct table *t, const char *names)
 
 const char *shell_quote_always(struct cli *c, const char *text)
 {
-    cleanup_buf struct buf b = {0};
-    buf_addc(&b, '\'');
-    for (const char *p = text; *p; p++)
-        *p == '\'' ? buf_addz(&b, "'\\''") : buf_addc(&b, *p);
-    buf_addc(&b, '\'');
-    return arena_strndup(c->arena, b.p, b.n);
+    return text_shell_quote(c->arena, text);
 }
 
 const char *shell_quote(struct cli *c, const char *text)
 {
-    return *text && !strpbrk(text, " \t\n\"'\\$`!*?[](){}<>|&;~#") ? text
-                                                                   : shell_quote_always(c, text);
+    return text_shell_word(c->arena, text);
 }
 
 const char *number(struct cli *c, int64_t n)

@@ -286,12 +286,12 @@ bool job_targets(const struct job *j, const struct node *n)
     return node_in_pool(n, j->node_pool) && in_datacenters(j, n);
 }
 
-static bool has_driver(const struct node *n, const char *driver, const char *key)
+bool feasible_has_driver(const struct feasible *f, size_t i, const struct node *n)
 {
-    const struct driver_info *d = omap_get(&n->drivers, driver);
+    const struct driver_info *d = omap_get(&n->drivers, f->drivers[i]);
     if (d)
         return d->detected && d->healthy;
-    const char *v = smap_get(&n->attributes, key);
+    const char *v = smap_get(&n->attributes, f->driver_keys[i]);
     bool on = false;
     return v && parse_bool(str_of(v), &on) == 0 && on;
 }
@@ -303,7 +303,7 @@ size_t feasible_class(const struct feasible *f, const struct node *n)
     if (!budget_step(f->budget, job_targets_steps(f->job)) || !in_datacenters(f->job, n))
         return FEAS_OTHER_DC;
     for (size_t i = 0; i < f->n_drivers; i++)
-        if (!has_driver(n, f->drivers[i], f->driver_keys[i]))
+        if (!feasible_has_driver(f, i, n))
             return R_DRIVERS + i;
     if (f->devices)
         return R_DEVICES;
@@ -359,6 +359,19 @@ const char *feasible_host_network(const struct feasible *f, const struct node *n
     const struct target *t = omap_get(&f->host_networks, text);
     const char *name = t ? target_value(t, n, scratch) : text;
     return isempty(name) ? NULL : name;
+}
+
+const char *feasible_address(const struct feasible *f, const struct node *n, const char *network)
+{
+    struct uuid_text scratch;
+    const char *name = feasible_host_network(f, n, network, &scratch);
+    const struct node_address *x = name ? feasible_find_alias(f, n, name) : NULL;
+    if (x || !n->resources || f->budget->state)
+        return x ? x->address : NULL;
+    OBJS_FOR (const struct network_resource, w, n->resources->networks)
+        if ((isempty(w->mode) || streq(w->mode, "host")) && !isempty(w->ip))
+            return w->ip;
+    return NULL;
 }
 
 static bool ports_have_alias(const struct feasible *f, const struct node *n,

@@ -61,6 +61,8 @@ bool asks_distinct(const struct job *j, const struct task_group *g);
 bool job_targets(const struct job *j, const struct node *n);
 /* Returns the steps that job_targets() costs. */
 uint64_t job_targets_steps(const struct job *j);
+/* Returns whether the node can run tasks of f->drivers[i]. */
+bool feasible_has_driver(const struct feasible *f, size_t i, const struct node *n);
 /* FEAS_OK, FEAS_OTHER_* or a reason. */
 size_t feasible_class(const struct feasible *f, const struct node *n);
 size_t feasible_node(const struct feasible *f, const struct node *n);
@@ -80,3 +82,5 @@ const char *feasible_host_network(const struct feasible *f, const struct node *n
 /* Returns the node's address in that host network. Returns NULL also if the budget is exhausted. */
 const struct node_address *feasible_find_alias(const struct feasible *f, const struct node *n,
                                                const char *alias);
+/* Returns the address that a port with this `host_network` gets on the node, or NULL. */
+const char *feasible_address(const struct feasible *f, const struct node *n, const char *network);

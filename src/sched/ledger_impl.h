@@ -9,6 +9,7 @@
 #include "sched/host_ports.h"
 #include "sched/ledger.h"
 #include "sched/members.h"
+#include "sched/resources.h"
 #include "sched/volumes.h"
 
 #define SLOT_NONE UINT32_MAX
@@ -99,8 +100,3 @@ void quota_claim_growth(struct ledger *l, struct quota_claim *c, const char *ns,
                         const struct quota_use *growth);
 void quota_unclaim(struct ledger *l, struct quota_claim *c);
 void quotas_clear(struct ledger *l);
-/* Every host port an allocation holds, with its address if that is known, and every processor
- * reserved for one of its tasks. Stops at the first error. */
-int alloc_ports(const struct allocated_resources *r,
-                int (*cb)(void *ctx, const char *address, int64_t port), void *ctx);
-int alloc_cores(const struct allocated_resources *r, int (*cb)(void *ctx, int64_t core), void *ctx);

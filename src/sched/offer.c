@@ -106,16 +106,7 @@ static const struct allocation *previous_here(const struct run *r, uint32_t slot
 
 static const char *address_of(const struct run *r, uint32_t slot, const char *network)
 {
-    const struct node *n = r->l->nodes[slot];
-    struct uuid_text scratch;
-    const char *name = feasible_host_network(r->f, n, network, &scratch);
-    const struct node_address *x = name ? feasible_find_alias(r->f, n, name) : NULL;
-    if (x || !n->resources || r->x->budget.state)
-        return x ? x->address : NULL;
-    OBJS_FOR (const struct network_resource, w, n->resources->networks)
-        if ((isempty(w->mode) || streq(w->mode, "host")) && !isempty(w->ip))
-            return w->ip;
-    return NULL;
+    return feasible_address(r->f, r->l->nodes[slot], network);
 }
 
 static const struct static_port *find_conflict(const struct run *r, uint32_t slot,

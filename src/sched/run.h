@@ -160,8 +160,7 @@ bool run_is_exhausted(const struct run *r, uint32_t slot);
 /* Counts one node that failed. */
 int run_add_reason(struct run *r, struct alloc_metric *m, uint32_t slot);
 
-/* offer.c. What every allocation of the group is given, without ports. NULL: no memory. */
-struct allocated_resources *group_resources(struct arena *a, const struct task_group *g);
+/* offer.c. */
 /* Resources of an allocation on that slot. -EADDRINUSE: ports ran out; -EBUSY: cores did. */
 int run_offer(struct run *r, uint32_t slot, const struct uuid *alloc_id,
               const struct allocation *previous, struct allocated_resources **ret);

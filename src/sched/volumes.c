@@ -221,10 +221,10 @@ void volumes_undo(struct ledger_volumes *l, const struct uuid *alloc, volume_wri
 
 /* --- conflicts --- */
 
-static const struct volume_writer *other_writer(const struct ledger_volumes *l,
-                                                const struct node *n,
-                                                const struct volume_demand *demand,
-                                                const struct uuid *replaced)
+const struct volume_writer *volumes_other_writer(const struct ledger_volumes *l,
+                                                 const struct node *n,
+                                                 const struct volume_demand *demand,
+                                                 const struct uuid *replaced)
 {
     cleanup_buf struct buf b = {0};
     const struct volume_writers *w =
@@ -250,13 +250,12 @@ static const char *configured_refusal(const struct host_volume *h, const struct 
     return h->read_only && !q->read_only ? "is read-only there" : NULL;
 }
 
-static const char *find_refusal(const struct ledger_volumes *l, const struct node *n,
-                                const char *ns, const struct volume_demand *demand)
+const char *volumes_refusal(const struct node *n, const struct host_volume *h,
+                            const struct volume *v, const char *ns,
+                            const struct volume_demand *demand)
 {
-    const struct host_volume *h = omap_get(&n->host_volumes, demand->name);
     if (!h || uuid_is_zero(&h->id))
         return configured_refusal(h, demand->q);
-    const struct volume *v = volumes_get(l, &h->id);
     if (!v)
         return "is not ready";
     if (!streq(v->ns, ns))
@@ -274,8 +273,9 @@ struct volume_conflict volumes_conflict(const struct ledger_volumes *l, const st
                                         const char *ns, const struct volume_demand *demand,
                                         const struct uuid *replaced)
 {
-    const char *why = find_refusal(l, n, ns, demand);
-    const struct volume_writer *w = why ? NULL : other_writer(l, n, demand, replaced);
+    const struct host_volume *h = omap_get(&n->host_volumes, demand->name);
+    const char *why = volumes_refusal(n, h, h ? volumes_get(l, &h->id) : NULL, ns, demand);
+    const struct volume_writer *w = why ? NULL : volumes_other_writer(l, n, demand, replaced);
     struct volume_conflict c = {.name = demand->name, .why = w ? "has another writer" : why};
     if (w)
         c.writer = w->alloc;

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Describes the resources that a task group needs and that an allocation holds. The functions are
+ * pure. */
+#pragma once
+#include "model/alloc.h"
+
+/* Returns what each allocation of the group is given, without ports, or NULL if memory is short. */
+struct allocated_resources *group_resources(struct arena *a, const struct task_group *g);
+/* These call `cb` for each host port, with its address if that is known, and for each reserved
+ * core. They stop at the first result that is not 0, and return it. */
+int alloc_ports(const struct allocated_resources *r,
+                int (*cb)(void *ctx, const char *address, int64_t port), void *ctx);
+int alloc_cores(const struct allocated_resources *r, int (*cb)(void *ctx, int64_t core), void *ctx);
