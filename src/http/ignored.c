@@ -17,7 +17,7 @@ static bool has_pages(const char *method)
     if (is_list(method))
         return !list_has("ServiceRegistration.List Scaling.ListPolicies", method);
     return has_suffix(method, ".Allocations") ||
-           list_has("Job.Statuses ServiceRegistration.GetService", method);
+           list_has("Job.Statuses Job.Diagnose ServiceRegistration.GetService", method);
 }
 
 static bool has_effect(const struct uri_param *p, const struct rpc_method *method)

@@ -223,6 +223,7 @@ const struct http_route http_job_routes[] = {
     {HTTP_GET | HTTP_WRITE, "/v1/jobs/statuses", "Job.Statuses",
      .params = "include_children=IncludeChildren", .show = "Jobs",
      .flags = ROUTE_SHARED | ROUTE_BODY | ROUTE_OPTIONAL, .prepare = prepare_statuses},
+    {HTTP_GET, "/v1/jobs/diagnosis", "Job.Diagnose", .params = "job=JobID", .show = "Diagnoses"},
     {HTTP_WRITE, "/v1/jobs", "Job.Register", .flags = ROUTE_BODY, .prepare = prepare_register},
     {HTTP_WRITE, "/v1/jobs/parse", "Agent.ParseJob", .flags = ROUTE_BODY, .print = print_parsed},
     {HTTP_WRITE, "/v1/validate/job", "Job.Validate", .flags = ROUTE_BODY,

@@ -30,10 +30,10 @@ server_lib = static_library(
   'replay.c', 'snapshot_files.c', 'snapshot_schedule.c', 'volumes/volume_recovery.c',
   'volumes/volume_work.c', 'methods/volume_endpoint.c', 'methods/volume_claim_endpoint.c',
   'apply/references.c', 'methods/region_check.c', 'access/token_links.c',
-  'controllers/shape.c',
+  'controllers/shape.c', 'methods/diagnosis_endpoint.c',
   'controllers/delayed_evals.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  dependencies: [acl, filter, jobspec, jwt, login, gossip, raft, raft_io, rpc, sched, state],
+  dependencies: [acl, diagnosis, filter, jobspec, jwt, login, gossip, raft, raft_io, rpc, sched, state],
 )
-server = declare_dependency(link_with: server_lib, dependencies: [acl, filter, jobspec, jwt, login, gossip, raft, raft_io, rpc, sched, state])
+server = declare_dependency(link_with: server_lib, dependencies: [acl, diagnosis, filter, jobspec, jwt, login, gossip, raft, raft_io, rpc, sched, state])

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Figures for /v1/metrics, named as Nomad's. What the loop counts is copied a few times a second;
  * the rest is counted from the state on the caller's thread. */
+#include "diagnosis/diagnosis.h"
 #include "server/cluster.h"
 #include "server/metrics.h"
 #include "server/controllers/heartbeat.h"
@@ -162,11 +163,31 @@ static void job_figures(const struct snap *snap, bool children, const struct out
     }
 }
 
+/* The labels of the first gauge never change, so that an alert does not restart with each cause. */
+static void health_figures(const struct snap *snap, nsec_t now, const struct out *o)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct diagnoser *d = a ? diagnoser_new(a, &(struct diagnosis_input){snap, now}) : NULL;
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_JOBS);
+    for (const struct job *j; d && (j = state_next(&it));) {
+        const struct diagnosis *result = diagnosis_parent_of(snap, j) ? NULL : diagnose_job(d, j);
+        if (!result)
+            continue;
+        const struct metric_label labels[] = {
+            {"job", j->id}, {"namespace", j->ns}, {"cause", result->kind}};
+        labelled(o, &(struct figure){"nomad.nomad.job_health", result->health}, 1, labels, 2);
+        if (diagnosis_needs_attention(result->health))
+            labelled(o, &(struct figure){"nomad.nomad.job_problem", 1}, 1, labels, 3);
+    }
+}
+
 void server_metrics(struct server *s, bool children, metric_cb cb, void *ctx)
 {
     struct out o = {cb, ctx};
     cleanup_snap struct snap *snap = state_pin(s->state);
     loop_figures(s, &o);
     job_figures(snap, children, &o);
+    health_figures(snap, s->env->now(s->env), &o);
     snapshot_schedule_metrics(s->snapshots, cb, ctx);
 }

@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "base/vec.h"
+#include "diagnosis/records.h"
 
 enum { PIECE = 1000 }; /* deletions of one log entry */
 #define LOOK_EVERY (10 * NSEC_SEC)
@@ -36,6 +37,8 @@ struct collection {
     struct garbage_options o;
     nsec_t now;
     struct garbage found; /* what is left to delete */
+    bool keeps_causes;
+    struct objs cause_records; /* These are written before anything is deleted. */
     size_t deleted;
     int r;
     VEC(struct asker) askers;
@@ -114,6 +117,18 @@ static size_t take_piece(struct garbage *g, struct command *c)
     return PIECE - room;
 }
 
+static size_t take_cause_records(struct objs *left, struct command *c)
+{
+    enum { BYTES_MAX = 1 << 20 };
+    size_t n = 0;
+    for (size_t bytes = 0; n < left->n && bytes < BYTES_MAX; n++)
+        bytes += model_encoded_size(&cause_record_schema, left->items[n]);
+    c->reap.cause_records = (struct objs){left->items, n};
+    if (n)
+        *left = (struct objs){left->items + n, left->n - n};
+    return n;
+}
+
 static void delete_next(struct collection *run);
 
 static void on_deleted(void *ctx, int r, const struct fsm_result *res)
@@ -128,14 +143,17 @@ static void delete_next(struct collection *run)
 {
     struct server_env *env = run->c->env;
     struct command *c = command_new(run->arena, CMD_REAP);
-    size_t n = c ? take_piece(&run->found, c) : 0;
+    if (env->command_version < DIAGNOSIS_FORMAT) /* An older server has joined meanwhile. */
+        run->cause_records.n = 0;
+    const size_t records = c ? take_cause_records(&run->cause_records, c) : 0;
+    size_t n = records + (c && !run->cause_records.n ? take_piece(&run->found, c) : 0);
     struct buf b = {0};
     int r = c ? 0 : -ENOMEM;
     if (n) {
         c->now = env_stamp(env);
         c->reap.seen_index = run->seen_index;
         command_encode(c, env->command_version, &b);
-        run->deleted += n;
+        run->deleted += n - records;
         r = b.failed ? -ENOMEM : env->propose(env, b.p, b.n, on_deleted, run);
     }
     buf_free(&b);
@@ -145,10 +163,42 @@ static void delete_next(struct collection *run)
 
 /* --- looking --- */
 
+static int add_job(const struct collection *run, const char *ns, const char *id, struct objs *jobs)
+{
+    const struct job *j = state_get_job(run->snap, ns, id);
+    return !j || (jobs->n && jobs->items[jobs->n - 1] == j) ? 0
+                                                            : objs_add(run->arena, jobs, (void *)j);
+}
+
+/* Records the causes that only the garbage still shows. */
+static int find_cause_records(struct collection *run)
+{
+    const struct garbage *g = &run->found;
+    struct objs jobs = {0};
+    int r = 0;
+    OBJS_FOR (const struct job_ref, ref, g->jobs)
+        r = r ?: add_job(run, ref->ns, ref->id, &jobs);
+    for (size_t i = 0; r == 0 && i < g->allocs.n; i++) {
+        const struct allocation *x = state_get_alloc(run->snap, &g->allocs.items[i]);
+        r = add_job(run, x->ns, x->job_id, &jobs);
+    }
+    for (size_t i = 0; r == 0 && i < g->evals.n; i++) {
+        const struct evaluation *e = state_get_eval(run->snap, &g->evals.items[i]);
+        r = e->failed_tg_allocs.n ? add_job(run, e->ns, e->job_id, &jobs) : 0;
+    }
+    for (size_t i = 0; r == 0 && i < g->deployments.n; i++) {
+        const struct deployment *d = state_get_deployment(run->snap, &g->deployments.items[i]);
+        r = d->status == DEPLOYMENT_FAILED ? add_job(run, d->ns, d->job_id, &jobs) : 0;
+    }
+    return r ?: cause_records_update(run->arena, run->snap, run->now, jobs, &run->cause_records);
+}
+
 static void search(void *ctx)
 {
     struct collection *run = ctx;
     run->r = garbage_find(run->arena, run->snap, &run->o, run->now, &run->found);
+    if (run->r == 0 && run->keeps_causes)
+        run->r = find_cause_records(run);
 }
 
 static void searched(void *ctx)
@@ -176,6 +226,7 @@ static void begin(struct collector *c)
         run->o = (struct garbage_options){.max_ended = SIZE_MAX,
                                           .max_ended_bytes = SIZE_MAX,
                                           .keep_global_tokens = c->o.keep_global_tokens};
+    run->keeps_causes = c->env->command_version >= DIAGNOSIS_FORMAT;
     run->snap = state_pin(c->st);
     run->seen_index = snap_index(run->snap);
     run->now = c->env->now(c->env);

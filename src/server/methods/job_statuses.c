@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements Job.Statuses, which returns all that the job list of Nomad's web UI shows in one
  * response. */
+#include "diagnosis/diagnosis.h"
 #include "model/deployment.h"
 #include "rpc/messages_statuses.h"
 #include "server/methods/job_endpoint.h"
@@ -48,13 +49,6 @@ static struct deployment_overview *overview_of_deployment(struct arena *a,
     return o;
 }
 
-/* Returns the job in whose row this one is shown, or NULL if it needs a row of its own. */
-static const struct job *shown_under(const struct snap *snap, const struct job *j)
-{
-    const struct job *parent = state_parent_of(snap, j);
-    return parent && job_is_template(parent) ? parent : NULL;
-}
-
 static bool add_children(struct arena *a, const struct snap *snap, struct job_overview *o)
 {
     static const struct run_record none;
@@ -64,7 +58,7 @@ static bool add_children(struct arena *a, const struct snap *snap, struct job_ov
     o->runs = s && s->runs ? s->runs : &none;
     state_iter_id_prefix(&it, snap, TABLE_JOBS, o->ns, o->id);
     while ((j = state_next(&it)))
-        if (streq(j->parent_id, o->id) && shown_under(snap, j) &&
+        if (streq(j->parent_id, o->id) && diagnosis_parent_of(snap, j) &&
             strs_add(a, &o->child_statuses, enum_text(&job_status_texts, j->status)) < 0)
             return false;
     return true;
@@ -114,7 +108,7 @@ static struct job_overview *overview_of(struct arena *a, const struct job *j,
 static bool matches_request(const struct snap *snap, const struct job_statuses_args *args,
                             const struct job *j)
 {
-    if (!args->include_children && shown_under(snap, j))
+    if (!args->include_children && diagnosis_parent_of(snap, j))
         return false;
     OBJS_FOR (const struct namespaced_id, r, args->jobs)
         if (streq(r->id, j->id) && streq(r->ns, j->ns))

@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Counts the allocations of each task group, and collects the causes of those that are missing or
+ * not healthy. */
+#include "base/hash.h"
+#include "diagnosis/alloc.h"
+#include "diagnosis/job_view.h"
+#include "model/deployment.h"
+#include "model/launch.h"
+#include "model/migration.h"
+#include "sched/availability.h"
+#include "sched/sched.h"
+
+enum { GROUP_CAUSES_MAX = 10 };
+
+struct group_view {
+    struct job_view *v;
+    const struct task_group *g;
+    struct objs causes;
+    int64_t present, healthy, outdated, canaries, ready_canaries;
+};
+
+/* Most texts differ between allocations only in ports and paths. */
+static bool is_same_cause(const struct cause *a, const struct cause *b)
+{
+    const bool needs_same_text = cause_is(a, CAUSE_EXITED) || cause_is(a, CAUSE_NODE_DOWN) ||
+                                 cause_is(a, CAUSE_MISSING_VALUE);
+    return streq(a->kind, b->kind) && streq(a->task, b->task) && a->job_version == b->job_version &&
+           (!needs_same_text || streq(a->summary, b->summary));
+}
+
+/* The worst and then the latest allocation stands for all that have the same cause. */
+static void merge_cause(struct group_view *w, struct cause *c, const struct allocation *x)
+{
+    struct diagnoser *d = w->v->d;
+    size_t i = 0;
+    while (i < w->causes.n && !is_same_cause(w->causes.items[i], c) &&
+           (w->causes.n < GROUP_CAUSES_MAX ||
+            !streq(((struct cause *)w->causes.items[i])->kind, c->kind)))
+        i++;
+    struct cause *kept = i < w->causes.n ? w->causes.items[i] : c;
+    if (i == w->causes.n) {
+        list_append(d, &w->causes, c);
+    } else if (c->health != kept->health ? c->health > kept->health : c->time > kept->time) {
+        c->alloc_ids = kept->alloc_ids;
+        *kept = *c;
+    }
+    if (d->in.is_detailed)
+        d->is_out_of_memory |= uuids_add(d->arena, &kept->alloc_ids, &x->id) < 0;
+}
+
+/* Returns whether the allocation takes one of the places that the group's count asks for. */
+static bool holds_place(const struct job_view *v, const struct allocation *x)
+{
+    if (!alloc_terminal(x))
+        return !alloc_is_replaced(x) &&
+               !(alloc_is_handing_over(x) && !uuid_is_zero(&x->next_allocation));
+    if (v->job->type == JOB_SYSTEM) {
+        const struct node *n = state_get_node(v->d->in.snap, &x->node_id);
+        if (!n || !node_is_ready(n) || (x->job_version != v->job->version && v->job->stable))
+            return false;
+    }
+    return sched_needs_ended(v->job, x);
+}
+
+static struct cause *cause_of(struct group_view *w, const struct allocation *x)
+{
+    struct job_view *v = w->v;
+    if (!alloc_terminal(x) || x->client_status == ALLOC_FAILED ||
+        streq(x->client_description, ALLOC_TIMED_OUT))
+        return alloc_current_cause(v->d, x);
+    if (x->client_status == ALLOC_COMPLETE &&
+        (x->desired_status == ALLOC_RUN || !alloc_should_migrate(x))) {
+        v->completed++;
+        return NULL;
+    }
+    struct cause *c =
+        cause_wrap(v->d, CAUSE_INTERRUPTED, "the work did not finish and is not repeated",
+                   alloc_stop_cause(v, x));
+    cause_set_alloc(c, x);
+    return c;
+}
+
+static void count_alloc(struct group_view *w, const struct allocation *x)
+{
+    struct job_view *v = w->v;
+    struct cause *c = cause_of(w, x);
+    const bool is_canary =
+        alloc_is_canary(x) && v->deployment && uuid_eq(&x->deployment_id, &v->deployment->id);
+    const bool is_fine = !c || c->health == DIAGNOSIS_INACTIVE;
+    w->present++;
+    w->canaries += is_canary;
+    w->ready_canaries += is_canary && is_fine &&
+                         alloc_is_ready_canary(x, state_get_node(v->d->in.snap, &x->node_id));
+    w->outdated += !alloc_terminal(x) && x->job_version != v->job->version;
+    w->healthy += is_fine;
+    v->paused += c && is_fine;
+    if (!c)
+        return;
+    v->out->starting += c->health == DIAGNOSIS_PROGRESSING;
+    v->out->failing += diagnosis_needs_attention(c->health);
+    merge_cause(w, c, x);
+}
+
+/* --- missing allocations --- */
+
+static int64_t count_desired_canaries(struct group_view *w)
+{
+    struct job_view *v = w->v;
+    const struct deployment_state *s = v->deployment && !deployment_terminal(v->deployment)
+                                           ? omap_get(&v->deployment->task_groups, w->g->name)
+                                           : NULL;
+    if (!s || !deployment_waits_for_promotion(s))
+        return 0;
+    v->needs_promotion |= !s->auto_promote;
+    v->lacks_canaries |= w->ready_canaries < s->desired_canaries;
+    return s->desired_canaries;
+}
+
+static int64_t count_desired(struct group_view *w)
+{
+    const struct job *j = w->v->job;
+    const int64_t canaries = count_desired_canaries(w), count = MAX(w->g->count, (int64_t)0);
+    if (!job_runs_everywhere(j))
+        return count + MAX(canaries, w->canaries);
+    /* A launched run is only for the nodes of its time. */
+    const bool follows_nodes = count && (j->type == JOB_SYSTEM || isempty(j->parent_id));
+    const int64_t uncovered = follows_nodes ? placement_uncovered_nodes(w->v, w->g) : 0;
+    return MAX(w->present + uncovered * count, count);
+}
+
+/* Explains allocations that are missing although the scheduler has reported no failed placement. */
+static struct cause *unscheduled_cause(struct group_view *w)
+{
+    struct job_view *v = w->v;
+    if (v->pending_eval || (v->last_eval && v->last_eval->status == EVAL_FAILED))
+        return NULL; /* workload.c reports these for the whole job. */
+    struct cause *c = placement_cause(v, w->g, NULL, false);
+    if (c || (v->deployment && v->deployment->status != DEPLOYMENT_SUCCESSFUL &&
+              v->deployment->status != DEPLOYMENT_CANCELLED))
+        return c;
+    c = cause_new(v->d, CAUSE_UNKNOWN,
+                  "group \"%s\" lacks allocations, and no evaluation is waiting to place them",
+                  nonull(w->g->name));
+    cause_suggest(v->d, c, "job eval", v->job->ns, v->job->id);
+    return c;
+}
+
+static struct cause *missing_cause(struct group_view *w, int64_t missing)
+{
+    struct job_view *v = w->v;
+    if (missing > 0 || w->outdated)
+        job_read_evals(v);
+    const struct alloc_metric *m =
+        v->last_eval ? omap_get(&v->last_eval->failed_tg_allocs, w->g->name) : NULL;
+    struct cause *c = m             ? placement_cause(v, w->g, m, missing <= 0)
+                      : missing > 0 ? unscheduled_cause(w)
+                                    : NULL;
+    if (!c)
+        return NULL;
+    c->group = w->g->name;
+    c->job_version = v->job->version;
+    if (w->healthy)
+        c->health = DIAGNOSIS_DEGRADED;
+    return c;
+}
+
+static void diagnose_group(struct job_view *v, const struct task_group *g, struct objs allocs)
+{
+    struct group_view w = {.v = v, .g = g};
+    OBJS_FOR (const struct allocation, x, allocs)
+        if (holds_place(v, x))
+            count_alloc(&w, x);
+    const int64_t desired = count_desired(&w);
+    const struct cause *missing = missing_cause(&w, desired - w.present);
+    if (missing)
+        list_append(v->d, &v->out->causes, missing);
+    OBJS_FOR (struct cause, c, w.causes) {
+        if (w.healthy && cause_is(c, CAUSE_NODE_DOWN))
+            c->health = DIAGNOSIS_DEGRADED;
+        if (c->alloc_ids.n > 1)
+            cause_add_evidence(v->d, c, "this affects %zu allocations", c->alloc_ids.n);
+        list_append(v->d, &v->out->causes, c);
+    }
+    v->outdated += w.outdated;
+    v->out->desired += MAX(desired, w.present);
+    v->out->healthy += w.healthy;
+}
+
+void diagnose_groups(struct job_view *v)
+{
+    const struct objs groups = v->job->task_groups;
+    cleanup_map struct map by_group = {0};
+    struct objs *lists = arena_array(v->d->arena, struct objs, groups.n + 1);
+    v->d->is_out_of_memory |= !lists;
+    if (!lists)
+        return;
+    const struct task_group *only = groups.n == 1 ? groups.items[0] : NULL;
+    for (size_t i = 0; !only && i < groups.n; i++)
+        v->d->is_out_of_memory |=
+            map_put(&by_group, str_of(nonull(((struct task_group *)groups.items[i])->name)),
+                    &lists[i], NULL) < 0;
+    OBJS_FOR (const struct allocation, x, v->allocs) {
+        struct objs *list = only && streq(only->name, x->task_group)
+                                ? lists
+                                : map_get(&by_group, str_of(nonull(x->task_group)));
+        if (list)
+            list_append(v->d, list, x);
+        else
+            v->outdated += !alloc_terminal(x);
+    }
+    for (size_t i = 0; i < groups.n; i++)
+        diagnose_group(v, groups.items[i], lists[i]);
+}

@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Finds a job's earlier events: failures, and allocations that were stopped or moved. */
+#include "diagnosis/alloc.h"
+#include "diagnosis/job_view.h"
+#include "diagnosis/obstacle.h"
+#include "model/deployment.h"
+#include "model/migration.h"
+#include "sched/sched.h"
+#include "state/cause_records.h"
+
+/* Failures and stops each have these limits, so that neither displaces the other. */
+enum { ALLOCS_EXAMINED = 16, EVENTS_KEPT = 4 };
+
+struct job_view job_view_of(struct diagnoser *d, const struct job *j)
+{
+    struct job_view v = {.d = d, .job = j};
+    struct state_iter it;
+    const struct deployment *latest = state_latest_deployment(d->in.snap, j->ns, j->id);
+    v.deployment = latest && deployment_is_of(latest, j) ? latest : NULL;
+    state_allocs_by_job(&it, d->in.snap, j->ns, j->id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (x->job_create_index == j->create_index)
+            list_append(d, &v.allocs, x);
+    return v;
+}
+
+/* A blocked evaluation has the failures that the scheduler still works on. */
+static bool is_later_result(const struct evaluation *e, const struct evaluation *than)
+{
+    if (!than || e->modify_index != than->modify_index)
+        return !than || e->modify_index > than->modify_index;
+    return e->failed_tg_allocs.n > than->failed_tg_allocs.n;
+}
+
+void job_read_evals(struct job_view *v)
+{
+    struct state_iter it;
+    if (v->has_read_evals)
+        return;
+    v->has_read_evals = true;
+    state_evals_by_job(&it, v->d->in.snap, v->job->ns, v->job->id);
+    for (const struct evaluation *e; (e = state_next(&it));) {
+        if (e->status == EVAL_PENDING && e->wait_until <= v->d->in.now &&
+            (!v->pending_eval || e->create_index < v->pending_eval->create_index))
+            v->pending_eval = e;
+        if (e->status != EVAL_PENDING && e->status != EVAL_CANCELED &&
+            e->modify_index >= v->job->job_modify_index && is_later_result(e, v->last_eval))
+            v->last_eval = e;
+    }
+}
+
+/* --- stops --- */
+
+static struct cause *drained_cause(struct diagnoser *d, const struct allocation *x,
+                                   const struct node *n, const char *outcome)
+{
+    const struct drain_metadata *m = n ? n->last_drain : NULL;
+    struct cause *c = cause_new(d, CAUSE_DRAINED, "the drain of node \"%s\" stopped group \"%s\"%s",
+                                nonull(x->node_name), nonull(x->task_group), outcome);
+    const char *message = m ? smap_get(&m->meta, "message") : NULL;
+    if (m && m->started_at <= x->modify_time && (m->actor || message))
+        c->node_evidence = phrase(d, "the drain was started%s%s%s", phrase_actor(d, m->actor),
+                                  message ? " with the message: " : "", phrase_quote(d, message));
+    return c;
+}
+
+/* The allocation was stopped for the last version that was submitted before it ended. */
+static struct cause *updated_cause(const struct job_view *v, const struct allocation *x,
+                                   const struct allocation *next)
+{
+    struct diagnoser *d = v->d;
+    struct state_iter it;
+    const struct job *j;
+    state_job_versions(&it, d->in.snap, x->ns, x->job_id);
+    while ((j = state_next(&it)) && j->job_modify_index > x->alloc_modify_index)
+        ;
+    if (!j || j->version <= x->job_version)
+        return NULL;
+    const struct task_group *g = job_find_group(j, x->task_group),
+                            *old = job_find_group(x->job, x->task_group);
+    const char *actor = phrase_actor(d, j->actor);
+    struct cause *c;
+    if (j->stop)
+        c = cause_new(d, CAUSE_STOPPED, "the job was stopped%s", actor);
+    else if (!next && g && old && g->count < old->count)
+        c = cause_new(d, CAUSE_SCALED, "group \"%s\" was scaled to %lld%s", nonull(g->name),
+                      (long long)g->count, actor);
+    else
+        c = cause_new(d, CAUSE_UPDATED, "the %s version %llu%s %s group \"%s\"",
+                      has_prefix(j->status_description, JOB_REVERTED) ? "automatic revert in"
+                                                                      : "update to",
+                      (unsigned long long)j->version, actor,
+                      g ? "replaced allocations of" : "removed", nonull(x->task_group));
+    cause_suggest(d, c, "job history -p", x->ns, x->job_id);
+    return c;
+}
+
+/* Entries before DIAGNOSIS_FORMAT do not say who has asked for a migration. */
+static bool was_stopped_by_user(const struct allocation *x, const struct node *n)
+{
+    return !isempty(x->desired_transition->actor) || (n && !n->last_drain);
+}
+
+struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation *x)
+{
+    struct diagnoser *d = v->d;
+    const struct allocation *next = state_get_alloc(d->in.snap, &x->next_allocation);
+    const struct node *n = state_get_node(d->in.snap, &x->node_id);
+    const char *outcome = !next ? ""
+                          : uuid_eq(&next->node_id, &x->node_id)
+                              ? ", which was replaced on the same node"
+                              : phrase(d, ", which moved to node \"%s\"", nonull(next->node_name));
+    struct cause *c = NULL;
+    if (streq(x->desired_description, STOP_LOST) || x->client_status == ALLOC_UNKNOWN ||
+        (x->client_status == ALLOC_LOST && x->desired_status == ALLOC_RUN))
+        c = cause_new(d, CAUSE_LOST, "node \"%s\" went down and lost group \"%s\"%s",
+                      nonull(x->node_name), nonull(x->task_group), outcome);
+    else if (alloc_should_migrate(x) && was_stopped_by_user(x, n))
+        c = cause_new(d, CAUSE_STOPPED,
+                      "`nomad alloc stop` was run%s for group \"%s\" on node \"%s\"%s",
+                      phrase_actor(d, x->desired_transition->actor), nonull(x->task_group),
+                      nonull(x->node_name), outcome);
+    else if (alloc_should_migrate(x))
+        c = drained_cause(d, x, n, outcome);
+    else if (streq(x->desired_description, STOP_RECONNECTED))
+        c = cause_new(
+            d, CAUSE_RECONNECTED,
+            "group \"%s\" was stopped on node \"%s\", because a disconnected node came back",
+            nonull(x->task_group), nonull(x->node_name));
+    else if (streq(x->desired_description, STOP_UPDATING) ||
+             streq(x->desired_description, STOP_NOT_NEEDED))
+        c = updated_cause(v, x, next);
+    if (!c)
+        return NULL;
+    /* A node that returns changes its lost allocations again. */
+    c->time = next && cause_is(c, CAUSE_LOST) ? next->create_time : 0;
+    cause_set_alloc(c, x);
+    if (n && (cause_is(c, CAUSE_LOST) || cause_is(c, CAUSE_DRAINED)))
+        cause_suggest_for_node(d, c, "node why", n);
+    return c;
+}
+
+/* --- the list of events --- */
+
+struct cause *history_event(struct cause *c, bool is_failure)
+{
+    c->health = DIAGNOSIS_INACTIVE;
+    c->is_past = true;
+    c->is_failure = is_failure;
+    c->alloc_ids = (struct uuids){0};
+    return c;
+}
+
+/* Of two equal events, the one whose allocation still exists is kept. */
+static int compare_events(const void *left, const void *right)
+{
+    const struct cause *a = *(void *const *)left, *b = *(void *const *)right;
+    if (a->time != b->time)
+        return a->time > b->time ? -1 : 1;
+    return uuid_cmp(&b->alloc_id, &a->alloc_id) ?: strcmp(nonull(a->summary), nonull(b->summary));
+}
+
+static bool is_repeated(struct objs events, const struct cause *c)
+{
+    OBJS_FOR (const struct cause, other, events)
+        if (streq(other->summary, c->summary) &&
+            (!c->is_failure || other->job_version == c->job_version))
+            return true;
+    return false;
+}
+
+struct objs history_compact(struct diagnoser *d, struct objs events)
+{
+    struct objs kept = {0};
+    size_t counts[2] = {0};
+    if (events.n > 1)
+        qsort(events.items, events.n, sizeof(*events.items), compare_events);
+    OBJS_FOR (const struct cause, c, events)
+        if (c->time > d->in.now - CAUSE_RETENTION && !is_repeated(kept, c) &&
+            counts[c->is_failure]++ < EVENTS_KEPT)
+            list_append(d, &kept, c);
+    return kept;
+}
+
+struct newest_allocs {
+    const struct allocation *items[ALLOCS_EXAMINED + 1];
+    size_t n;
+};
+
+static void keep_if_newest(struct newest_allocs *list, const struct allocation *x)
+{
+    size_t at = list->n;
+    for (; at > 0 && list->items[at - 1]->modify_index < x->modify_index; at--)
+        list->items[at] = list->items[at - 1];
+    list->items[at] = x;
+    list->n = MIN(list->n + 1, (size_t)ALLOCS_EXAMINED);
+}
+
+/* An update that was never placed has no allocation that could tell why it has failed. */
+static void add_unplaced_update(struct job_view *v, struct objs *events)
+{
+    const struct snap *snap = v->d->in.snap;
+    const struct evaluation *last = NULL;
+    const struct deployment *failed = NULL;
+    struct state_iter it;
+    state_evals_by_job(&it, snap, v->job->ns, v->job->id);
+    for (const struct evaluation *e; (e = state_next(&it));) {
+        const struct deployment *of = state_get_deployment(snap, &e->deployment_id);
+        if (of && of->status == DEPLOYMENT_FAILED && of->job_create_index == v->job->create_index &&
+            e->status == EVAL_COMPLETE && e->modify_index < of->modify_index &&
+            is_later_result(e, last)) {
+            last = e;
+            failed = of;
+        }
+    }
+    if (!last || !last->failed_tg_allocs.n || !last->failed_tg_allocs.items[0].value)
+        return;
+    const struct okv *group = &last->failed_tg_allocs.items[0];
+    struct cause *c = metric_cause(v->d, v->job, group->value);
+    cause_prefix(v->d, c, phrase(v->d, "group \"%s\" could not be placed", nonull(group->key)));
+    c->group = group->key;
+    c->job_version = failed->job_version;
+    c->time = last->modify_time;
+    list_append(v->d, events, history_event(c, true));
+}
+
+struct objs job_history(struct job_view *v)
+{
+    struct diagnoser *d = v->d;
+    struct newest_allocs failed = {.n = 0}, stopped = {.n = 0};
+    struct objs events = {0};
+    struct cause *c;
+    OBJS_FOR (const struct allocation, x, v->allocs) {
+        if (alloc_may_have_failed(x))
+            keep_if_newest(&failed, x);
+        if ((x->desired_status != ALLOC_RUN || alloc_is_replaced(x)) &&
+            !streq(x->desired_description, STOP_RESCHEDULED))
+            keep_if_newest(&stopped, x);
+    }
+    for (size_t i = 0; i < failed.n; i++)
+        if ((c = alloc_last_failure(d, failed.items[i])))
+            list_append(d, &events, history_event(c, true));
+    for (size_t i = 0; i < stopped.n; i++)
+        if ((c = alloc_stop_cause(v, stopped.items[i])))
+            list_append(d, &events, history_event(c, false));
+    if (has_prefix(v->job->status_description, JOB_REVERTED) ||
+        (v->deployment && v->deployment->status == DEPLOYMENT_FAILED))
+        add_unplaced_update(v, &events);
+    const struct cause_record *r = state_get_cause_record(d->in.snap, v->job->ns, v->job->id);
+    for (size_t i = 0; r && i < r->causes.n; i++)
+        list_append(d, &events, cause_copy(d, r->causes.items[i]));
+    return history_compact(d, events);
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Holds what is known about one job while it is diagnosed, and declares the steps of that
+ * diagnosis. job.c runs them. */
+#pragma once
+#include "diagnosis/cause.h"
+
+struct job_view {
+    struct diagnoser *d;
+    const struct job *job;
+    const struct deployment *deployment; /* It belongs to the newest version, or is NULL. */
+    struct objs allocs;                  /* Those of a purged job with the same ID are left out. */
+    struct diagnosis *out;
+    int64_t outdated;  /* This many allocations of earlier versions should be running. */
+    int64_t completed; /* This many allocations of a batch job have succeeded. */
+    int64_t paused;
+    bool needs_promotion, lacks_canaries;
+
+    /* job_read_evals() sets these. Each is NULL if there is none. */
+    const struct evaluation *last_eval;    /* It has the scheduler's latest result. */
+    const struct evaluation *pending_eval; /* It is the oldest one that is due. */
+    bool has_read_evals;
+};
+
+/* --- history.c --- */
+
+struct job_view job_view_of(struct diagnoser *d, const struct job *j);
+void job_read_evals(struct job_view *v);
+/* Returns why the servers have stopped an allocation, or NULL if that says nothing new. */
+struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation *x);
+/* Returns the job's earlier events, newest first, from the state and from its cause record. */
+struct objs job_history(struct job_view *v);
+/* Sorts earlier events, and drops the repeated, expired and surplus ones. */
+struct objs history_compact(struct diagnoser *d, struct objs events);
+/* Marks a cause as an earlier event and returns it. */
+struct cause *history_event(struct cause *c, bool is_failure);
+
+/* --- placement.c --- */
+
+/* Returns why the group's next allocation has no node, or NULL if it would find one. `metric` is
+ * the scheduler's result or NULL. If `replaces` is set, the allocation may take the place of an
+ * outdated one. */
+struct cause *placement_cause(struct job_view *v, const struct task_group *g,
+                              const struct alloc_metric *metric, bool replaces);
+/* Returns the number of nodes that should run a group of a system job but have no allocation. */
+int64_t placement_uncovered_nodes(struct job_view *v, const struct task_group *g);
+
+/* These add causes to v->out. */
+void diagnose_groups(struct job_view *v); /* group.c */
+void diagnose_update(struct job_view *v); /* update.c */
+/* Diagnoses a job that runs tasks, without its history. Returns NULL if memory is short. */
+struct diagnosis *diagnose_workload(struct job_view *v); /* workload.c */
+
+/* --- launch.c --- */
+
+void diagnose_launches(struct job_view *v);
+/* Returns how a run that has ended has failed, as an earlier event of its parent, or NULL. */
+struct cause *launch_failure(struct diagnoser *d, const struct job *child);

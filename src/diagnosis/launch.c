@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Diagnoses periodic and parameterized jobs by their runs. */
+#include "model/launch.h"
+
+#include "diagnosis/job_view.h"
+
+enum { RUN_CAUSES_MAX = 3 };
+
+/* Returns the run's most important cause, or NULL. */
+static struct cause *cause_of_run(struct diagnoser *d, const struct job *child)
+{
+    struct job_view run = job_view_of(d, child);
+    const struct diagnosis *result = diagnose_workload(&run);
+    struct cause *c = result && result->causes.n ? result->causes.items[0] : NULL;
+    if (c)
+        c->job_id = child->id;
+    return c;
+}
+
+struct cause *launch_failure(struct diagnoser *d, const struct job *child)
+{
+    const struct job_summary *s = state_get_job_summary(d->in.snap, child->ns, child->id);
+    struct cause *c =
+        child->status == JOB_DEAD && s && s->outcome > RUN_COMPLETE ? cause_of_run(d, child) : NULL;
+    if (!c)
+        return NULL;
+    c->time = child->submit_time; /* This time identifies the run in struct run_record. */
+    if (child->stop)
+        c->command = NULL;
+    return history_event(c, true);
+}
+
+static void add_failed_run(struct job_view *v, const struct job *child)
+{
+    struct diagnoser *d = v->d;
+    const struct run_record *runs = v->out->runs;
+    const struct objs events = job_history(v);
+    const struct cause *root = child ? launch_failure(d, child) : NULL;
+    OBJS_FOR (const struct cause, event, events)
+        if (!root && event->time == runs->last_failure)
+            root = event;
+    struct cause *c = cause_wrap(d, CAUSE_RUN_FAILED, "the last run failed", root);
+    c->time = runs->last_failure;
+    if (runs->last_success)
+        cause_add_evidence(d, c, "the last successful run was launched %s",
+                           phrase_time(d, runs->last_success));
+    else
+        cause_add_evidence(d, c, "no run has succeeded yet");
+    if (!c->command)
+        cause_suggest(d, c, "job status", v->job->ns, v->job->id);
+    list_append(d, &v->out->causes, c);
+}
+
+/* `oldest` is the oldest run that has not ended, or NULL. */
+static void add_skipped_launch(struct job_view *v, const struct job *oldest)
+{
+    struct diagnoser *d = v->d;
+    struct cause *c = cause_new(d, CAUSE_LAUNCH_SKIPPED,
+                                "the last launch was skipped, because the previous run %s still "
+                                "active and prohibit_overlap is set",
+                                oldest ? "is" : "was");
+    c->time = v->out->runs->last_skipped;
+    c->job_id = oldest ? oldest->id : NULL;
+    c->advice = "Launch the job less often, or limit its runs with max_run_duration.";
+    if (oldest)
+        cause_add_evidence(d, c, "that run was launched %s", phrase_time(d, oldest->submit_time));
+    cause_add_evidence(d, c, "the number of skipped launches is %lld",
+                       (long long)v->out->runs->skipped);
+    cause_suggest(d, c, "job status", v->job->ns, c->job_id ?: v->job->id);
+    list_append(d, &v->out->causes, c);
+}
+
+/* A dispatched job that is periodic has runs of its own. */
+static struct cause *cause_of_schedule(struct diagnoser *d, const struct job *child)
+{
+    const struct job_summary *s = state_get_job_summary(d->in.snap, child->ns, child->id);
+    if (!s || !s->runs || s->runs->last_failure <= s->runs->last_success)
+        return NULL;
+    struct cause *c =
+        cause_new(d, CAUSE_RUN_FAILED, "the last run of job \"%s\" failed", child->id);
+    cause_suggest(d, c, "job why", child->ns, child->id);
+    return c;
+}
+
+static void add_active_run(struct job_view *v, const struct job *child)
+{
+    struct cause *c =
+        job_is_template(child) ? cause_of_schedule(v->d, child) : cause_of_run(v->d, child);
+    if (!c || !diagnosis_needs_attention(c->health))
+        return;
+    cause_prefix(v->d, c, "a run has a problem");
+    list_append(v->d, &v->out->causes, c);
+}
+
+static void examine_runs(struct job_view *v)
+{
+    struct diagnoser *d = v->d;
+    const struct job *j = v->job, *oldest = NULL, *failed = NULL;
+    const struct run_record *runs = v->out->runs;
+    nsec_t last_launch = MAX(runs->last_success, runs->last_failure);
+    struct state_iter it;
+    state_iter_id_prefix(&it, d->in.snap, TABLE_JOBS, j->ns, phrase(d, "%s/", j->id));
+    for (const struct job *child; (child = state_next(&it));) {
+        if (!streq(child->parent_id, j->id) || child->create_index < j->create_index)
+            continue;
+        last_launch = MAX(last_launch, child->submit_time);
+        if (child->status == JOB_DEAD) {
+            failed = child->submit_time == runs->last_failure ? child : failed;
+            continue;
+        }
+        oldest = !oldest || child->submit_time < oldest->submit_time ? child : oldest;
+        if (v->out->causes.n < RUN_CAUSES_MAX)
+            add_active_run(v, child);
+    }
+    if (runs->last_failure > runs->last_success)
+        add_failed_run(v, failed);
+    if (runs->last_skipped > last_launch)
+        add_skipped_launch(v, oldest);
+}
+
+void diagnose_launches(struct job_view *v)
+{
+    static const struct run_record none;
+    struct diagnoser *d = v->d;
+    const struct job *j = v->job;
+    const struct job_summary *s = state_get_job_summary(d->in.snap, j->ns, j->id);
+    struct diagnosis *out = v->out;
+    out->runs = s && s->runs ? s->runs : &none;
+    out->health = DIAGNOSIS_HEALTHY;
+    out->status = "ready";
+    out->summary = out->runs->last_success ? "The last run succeeded." : "No run has finished yet.";
+    examine_runs(v);
+    if (j->periodic && !j->periodic->enabled) {
+        struct cause *c =
+            cause_new(d, CAUSE_DISABLED,
+                      "the job is not launched, because its periodic block has enabled = false");
+        cause_suggest(d, c, "job inspect", j->ns, j->id);
+        list_append(d, &out->causes, c);
+    }
+    diagnosis_conclude(d, out);
+    if (out->runs->missed && out->health == DIAGNOSIS_HEALTHY)
+        out->summary = phrase(
+            d, "%s In total, %lld of its launches were missed while the cluster had no leader.",
+            out->summary, (long long)out->runs->missed);
+}

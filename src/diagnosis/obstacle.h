@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Finds what keeps a task group off one node. It applies the scheduler's rules (sched/feasible.h)
+ * to the snapshot, because an evaluation records only counts, and nothing about nodes that are not
+ * ready. Call fit_init(), then fit_obstacle() for each node. Once the diagnoser's budget is used
+ * up, the results are wrong and must be discarded. */
+#pragma once
+#include "diagnosis/cause.h"
+#include "sched/feasible.h"
+
+/* A node is checked in this order, so one with a later obstacle is closer to running the group. */
+enum obstacle_kind {
+    OBSTACLE_POOL,
+    OBSTACLE_DATACENTER,
+    OBSTACLE_CONSTRAINT,
+    OBSTACLE_NO_VOLUME,
+    OBSTACLE_DRIVER,
+    OBSTACLE_NETWORK,
+    OBSTACLE_DISTINCT,
+    OBSTACLE_VOLUME,
+    OBSTACLE_PORT,
+    OBSTACLE_RESOURCE,
+    OBSTACLE_NOT_READY,
+    OBSTACLE_NONE,
+};
+
+struct obstacle {
+    enum obstacle_kind kind;
+    const struct node *node;
+    const char *name;   /* It names the constraint, volume, driver, property or resource. */
+    const char *detail; /* It is the volume's refusal or the resource's unit. */
+    const struct compiled *constraint;
+    const struct allocation *holder; /* It has the port or the volume, or is NULL. */
+    int64_t needed, available;       /* These are amounts of a resource. */
+    int64_t port;
+    size_t passed; /* The node has passed this many checks of the same kind. */
+};
+
+struct fit {
+    struct diagnoser *d;
+    struct feasible *f;
+    struct objs allocs; /* These are the job's allocations. */
+    struct map by_node; /* It has one of the group's allocations for each node that ever had one. */
+    struct map *values; /* It counts the values of each distinct property. */
+    struct capacity needed;
+    int64_t cores;
+    const char *alloc_name; /* This is the allocation that is to be placed. */
+    bool replaces;          /* It may take the place of an outdated allocation. */
+};
+
+/* Returns false if the group cannot be examined. The fit must be cleared in either case. */
+bool fit_init(struct fit *fit, struct diagnoser *d, const struct job *j, const struct task_group *g,
+              struct objs job_allocs, bool replaces);
+void fit_clear(struct fit *fit);
+#define cleanup_fit __attribute__((cleanup(fit_clear)))
+struct obstacle fit_obstacle(const struct fit *fit, const struct node *n);
+
+/* --- obstacle_text.c --- */
+
+/* Describes an obstacle that `count` of `total` nodes have. `total` is 0 if only the obstacle's own
+ * node is of interest. */
+struct cause *obstacle_cause(const struct fit *fit, const struct obstacle *o, int64_t count,
+                             int64_t total);
+/* Describes a failed placement by the scheduler's counts alone. */
+struct cause *metric_cause(struct diagnoser *d, const struct job *j, const struct alloc_metric *m);

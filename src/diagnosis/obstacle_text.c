@@ -1,0 +1,303 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Describes the obstacles of obstacle.h. A caller who may not read nodes learns neither their names
+ * nor their attributes or capacity. */
+#include "diagnosis/obstacle.h"
+
+static const char *nodes_phrase(struct diagnoser *d, int64_t count, int64_t total)
+{
+    if (total <= 1)
+        return total ? "the only node" : "this node";
+    return count == total ? phrase(d, "all %lld nodes", (long long)total)
+                          : phrase(d, "%lld of %lld nodes", (long long)count, (long long)total);
+}
+
+static struct cause *location_cause(const struct fit *fit, const struct obstacle *o,
+                                    const char *nodes)
+{
+    struct diagnoser *d = fit->d;
+    const struct job *j = fit->f->job;
+    const bool is_pool = o->kind == OBSTACLE_POOL;
+    const char *wanted = is_pool ? (isempty(j->node_pool) ? "default" : j->node_pool)
+                                 : strs_join(d->arena, &j->datacenters);
+    const char *what = is_pool ? "node pool" : "datacenter";
+    struct cause *c = cause_new(d, is_pool ? CAUSE_NODE_POOL : CAUSE_DATACENTER,
+                                "the job asks for %s \"%s\", which excludes %s", what,
+                                phrase_quote(d, wanted), nodes);
+    if (d->may_read_nodes)
+        cause_add_evidence(d, c, "%s is in %s \"%s\"", phrase_node(d, o->node), what,
+                           is_pool ? node_pool_of(o->node) : nonull(o->node->datacenter));
+    cause_suggest(d, c, "node status", NULL, NULL);
+    return c;
+}
+
+static struct cause *constraint_cause(struct diagnoser *d, const struct obstacle *o,
+                                      const char *nodes)
+{
+    struct uuid_text scratch;
+    const bool needs_vault = has_prefix(o->name, "${attr.vault.");
+    struct cause *c =
+        cause_new(d, CAUSE_CONSTRAINT, "%sthe constraint \"%s\" excludes %s",
+                  needs_vault ? "the job needs Vault, and " : "", phrase_quote(d, o->name), nodes);
+    const char *value = target_value(&o->constraint->l, o->node, &scratch);
+    if (d->may_read_nodes && d->in.is_detailed)
+        cause_add_evidence(d, c, "on %s, the value is %s", phrase_node(d, o->node),
+                           value ? phrase(d, "\"%s\"", phrase_quote(d, value)) : "not set");
+    c->advice = needs_vault ? "Check the vault block of the nodes, and that they reach Vault."
+                            : "Correct the constraint, or give a node that value.";
+    cause_suggest_for_node(d, c, "node status -verbose", o->node);
+    return c;
+}
+
+static struct cause *driver_cause(struct diagnoser *d, const struct obstacle *o, const char *nodes)
+{
+    const struct driver_info *info = omap_get(&o->node->drivers, o->name);
+    const char *reason = info && d->may_read_nodes && !isempty(info->health_description)
+                             ? phrase(d, " (%s: %s)", nonull(o->node->name),
+                                      phrase_quote(d, info->health_description))
+                             : "";
+    struct cause *c = cause_new(d, CAUSE_DRIVER, "driver \"%s\" is %s on %s%s", o->name,
+                                info && info->detected ? "unhealthy" : "missing", nodes, reason);
+    c->advice = "Run `nomad doctor` on the node to see how to enable or repair the driver.";
+    cause_suggest_for_node(d, c, "node status -verbose", o->node);
+    return c;
+}
+
+static void add_host_networks(struct diagnoser *d, struct objs ports, struct strs *names)
+{
+    OBJS_FOR (const struct port, p, ports)
+        if (!isempty(p->host_network) && !streq(p->host_network, "default") && names->n < 4)
+            d->is_out_of_memory |=
+                strs_add(d->arena, names, phrase(d, "host network \"%s\"", p->host_network)) < 0;
+}
+
+static struct cause *network_cause(const struct fit *fit, const struct obstacle *o,
+                                   const char *nodes)
+{
+    struct diagnoser *d = fit->d;
+    struct strs names = {0};
+    OBJS_FOR (const struct network_resource, w, fit->f->networks) {
+        if (!isempty(w->mode) && !streq(w->mode, "host"))
+            d->is_out_of_memory |=
+                strs_add(d->arena, &names, phrase(d, "mode \"%s\"", w->mode)) < 0;
+        add_host_networks(d, w->reserved_ports, &names);
+        add_host_networks(d, w->dynamic_ports, &names);
+    }
+    struct cause *c = fit->f->devices
+                          ? cause_new(d, CAUSE_RESOURCES, "a device is missing on %s", nodes)
+                          : cause_new(d, CAUSE_NETWORK, "its network (%s) is not available on %s",
+                                      phrase_quote(d, strs_join(d->arena, &names)), nodes);
+    cause_suggest_for_node(d, c, "node status -verbose", o->node);
+    return c;
+}
+
+static struct cause *distinct_cause(struct diagnoser *d, const struct obstacle *o,
+                                    const char *nodes)
+{
+    struct cause *c =
+        o->name ? cause_new(
+                      d, CAUSE_CONSTRAINT,
+                      "the distinct_property constraint on %s excludes %s, where that value is %s",
+                      phrase_quote(d, o->name), nodes, o->passed ? "used up" : "not set")
+                : cause_new(d, CAUSE_CONSTRAINT,
+                            "the distinct_hosts constraint excludes %s, where the job already runs",
+                            nodes);
+    c->advice = "Lower the count, or add a node.";
+    cause_suggest(d, c, "node status", NULL, NULL);
+    return c;
+}
+
+/* A volume that is being created or moved is on no node yet. */
+static const struct volume *find_unlisted_volume(const struct fit *fit, const char *name)
+{
+    struct diagnoser *d = fit->d;
+    struct state_iter it;
+    state_iter_all(&it, d->in.snap, TABLE_VOLUMES);
+    for (const struct volume *v; budget_step(&d->budget, 2) && (v = state_next(&it));)
+        if (streq(v->name, name) && streq(v->ns, fit->f->job->ns) &&
+            (!isempty(v->unfinished) || !streq(v->state, VOLUME_READY)))
+            return v;
+    return NULL;
+}
+
+static struct cause *missing_volume_cause(const struct fit *fit, const struct obstacle *o,
+                                          const char *nodes)
+{
+    struct diagnoser *d = fit->d;
+    const char *ns = fit->f->job->ns;
+    const struct volume *v = find_unlisted_volume(fit, o->name);
+    const struct node *n = v ? state_get_node(d->in.snap, &v->node_id) : NULL;
+    if (!v || (n && node_is_away(n) && isempty(v->unfinished))) {
+        struct cause *c =
+            cause_new(d, CAUSE_VOLUME, "host volume \"%s\" is missing on %s", o->name, nodes);
+        cause_suggest(d, c, "volume status -type=host", ns, NULL);
+        return c;
+    }
+    const char *error = isempty(v->failure) ? v->conflict : v->failure;
+    const bool shows_error = !isempty(error) && diagnoser_may(d, CAP_HOST_VOLUME_READ, ns);
+    struct cause *c = cause_new(d, CAUSE_VOLUME, "host volume \"%s\" is %s %s%s%s", o->name,
+                                streq(v->unfinished, VOLUME_MOVE) ? "moving to" : "not ready on",
+                                n ? phrase_node(d, n) : "a node that was removed",
+                                shows_error ? ": " : "", shows_error ? phrase_quote(d, error) : "");
+    cause_suggest(d, c, "volume status -type=host", ns, phrase(d, "%.8s", UUID_Z(&v->id)));
+    return c;
+}
+
+static const char *holder_phrase(const struct fit *fit, const struct allocation *x)
+{
+    if (x->job_create_index == fit->f->job->create_index)
+        return "another allocation of this job";
+    return phrase(fit->d, "%s%s", phrase_job(fit->d, x->ns, x->job_id),
+                  alloc_terminal(x) ? ", which is still stopping" : "");
+}
+
+static struct cause *conflict_cause(const struct fit *fit, const struct obstacle *o, int64_t count)
+{
+    struct diagnoser *d = fit->d;
+    const char *node = phrase_node(d, o->node),
+               *holder = o->holder ? holder_phrase(fit, o->holder) : "the node's reserved_ports";
+    struct cause *c;
+    if (o->kind == OBSTACLE_PORT)
+        c = cause_new(d, CAUSE_PORT, "port %lld on %s is taken by %s", (long long)o->port, node,
+                      holder);
+    else if (o->holder)
+        c = cause_new(d, CAUSE_VOLUME,
+                      "host volume \"%s\" on %s allows one writer, and is in use by %s", o->name,
+                      node, holder);
+    else
+        c = cause_new(d, CAUSE_VOLUME, "host volume \"%s\" on %s %s", o->name, node,
+                      nonull(o->detail));
+    if (count > 1)
+        cause_add_evidence(d, c, "such a conflict excludes %s", phrase_count(d, count, "node"));
+    c->advice =
+        o->kind == OBSTACLE_PORT ? "Use another port or a dynamic one, or free the port." : NULL;
+    cause_suggest_for_node(d, c, "node status -verbose", o->node);
+    if (o->holder && diagnoser_may(d, CAP_READ_JOB, o->holder->ns))
+        cause_suggest_for_alloc(d, c, "alloc status", o->holder);
+    return c;
+}
+
+static struct cause *resource_cause(struct diagnoser *d, const struct obstacle *o,
+                                    const char *nodes, int64_t count)
+{
+    const char *unit = o->detail;
+    const char *shortfall =
+        !d->may_read_nodes
+            ? ""
+            : phrase(d, ", and %s%s%s is short by %lld%s", count > 1 ? "the closest one, " : "",
+                     phrase_node(d, o->node), count > 1 ? "," : "",
+                     (long long)(o->needed - o->available), unit);
+    struct cause *c =
+        cause_new(d, CAUSE_RESOURCES, "there %s not enough %s on %s; it needs %lld%s%s",
+                  *unit ? "is" : "are", o->name, nodes, (long long)o->needed, unit, shortfall);
+    if (d->may_read_nodes)
+        cause_add_evidence(d, c, "%s has %lld%s left", phrase_node(d, o->node),
+                           (long long)o->available, unit);
+    c->advice = "Request less, stop other work, or add a node.";
+    cause_suggest_for_node(d, c, "node status", o->node);
+    return c;
+}
+
+static struct cause *not_ready_cause(const struct fit *fit, const struct obstacle *o, int64_t count)
+{
+    struct diagnoser *d = fit->d;
+    const struct node *n = o->node;
+    const struct omap *volumes = &fit->f->group->volumes;
+    const bool was_drained = n->last_drain && n->last_drain->status == DRAIN_COMPLETE;
+    const enum cause_kind kind = n->status != NODE_READY ? CAUSE_NODE_DOWN
+                                 : n->drain              ? CAUSE_NODE_DRAINING
+                                                         : CAUSE_NODE_INELIGIBLE;
+    const char *state = n->status != NODE_READY ? enum_text(&node_status_texts, n->status)
+                        : n->drain              ? "draining"
+                        : was_drained && !node_ineligibility_event(n) ? "ineligible after a drain"
+                                                                      : "ineligible";
+    /* The job's own allocations show the names of their nodes. */
+    const char *node = map_get(&fit->by_node, uuid_key(&n->id))
+                           ? phrase(d, "node \"%s\"", nonull(n->name))
+                           : phrase_node(d, n);
+    struct cause *c =
+        volumes->n
+            ? cause_new(d, kind, "host volume \"%s\" is on %s, which is %s",
+                        nonull(volume_source(d->arena, volumes->items[0].value, fit->alloc_name)),
+                        node, state)
+            : cause_new(d, kind, "%s could run it, but is %s", node, state);
+    if (count > 1)
+        cause_add_evidence(d, c, "%s could run it, and none of them is ready",
+                           phrase_count(d, count, "node"));
+    c->advice =
+        kind == CAUSE_NODE_DOWN ? "Bring the node back. The job then starts by itself." : NULL;
+    cause_suggest_for_node(
+        d, c, kind == CAUSE_NODE_INELIGIBLE ? "node eligibility -enable" : "node why", n);
+    if (d->may_read_nodes) {
+        c->node_id = n->id;
+        c->node_name = n->name;
+    }
+    return c;
+}
+
+struct cause *obstacle_cause(const struct fit *fit, const struct obstacle *o, int64_t count,
+                             int64_t total)
+{
+    const char *nodes = nodes_phrase(fit->d, count, total);
+    switch (o->kind) {
+    case OBSTACLE_POOL:
+    case OBSTACLE_DATACENTER:
+        return location_cause(fit, o, nodes);
+    case OBSTACLE_CONSTRAINT:
+        return constraint_cause(fit->d, o, nodes);
+    case OBSTACLE_NO_VOLUME:
+        return missing_volume_cause(fit, o, nodes);
+    case OBSTACLE_DRIVER:
+        return driver_cause(fit->d, o, nodes);
+    case OBSTACLE_NETWORK:
+        return network_cause(fit, o, nodes);
+    case OBSTACLE_DISTINCT:
+        return distinct_cause(fit->d, o, nodes);
+    case OBSTACLE_VOLUME:
+    case OBSTACLE_PORT:
+        return conflict_cause(fit, o, count);
+    case OBSTACLE_RESOURCE:
+        return resource_cause(fit->d, o, nodes, count);
+    default:
+        assert(o->kind == OBSTACLE_NOT_READY);
+        return not_ready_cause(fit, o, count);
+    }
+}
+
+/* --- the scheduler's counts --- */
+
+static const struct ikv *most_frequent(const struct imap *m)
+{
+    const struct ikv *best = NULL;
+    for (size_t i = 0; i < m->n; i++)
+        if (!best || m->items[i].value > best->value)
+            best = &m->items[i];
+    return best;
+}
+
+struct cause *metric_cause(struct diagnoser *d, const struct job *j, const struct alloc_metric *m)
+{
+    const struct ikv *exhausted = most_frequent(&m->dimension_exhausted),
+                     *filtered = most_frequent(&m->constraint_filtered);
+    struct cause *c;
+    if (m->quota_exhausted.n) {
+        const struct quota *q = state_quota_of(d->in.snap, j->ns);
+        c = cause_new(d, CAUSE_QUOTA, "the namespace's quota \"%s\" is used up: %s",
+                      q ? q->name : "", phrase_quote(d, strs_join(d->arena, &m->quota_exhausted)));
+        c->advice = "Raise the quota, or stop other work that counts against it.";
+        cause_suggest(d, c, "namespace status", NULL, j->ns);
+        return c;
+    }
+    if (exhausted)
+        c = cause_new(d, has_prefix(exhausted->key, "network") ? CAUSE_PORT : CAUSE_RESOURCES,
+                      "a resource is exhausted on %s: %s",
+                      nodes_phrase(d, exhausted->value, MAX(m->nodes_evaluated, (int64_t)1)),
+                      phrase_quote(d, exhausted->key));
+    else if (filtered)
+        c = cause_new(d, CAUSE_CONSTRAINT, "the constraint \"%s\" excludes %s",
+                      phrase_quote(d, filtered->key),
+                      nodes_phrase(d, filtered->value, MAX(m->nodes_evaluated, (int64_t)1)));
+    else
+        c = cause_new(d, CAUSE_NO_NODES, "no node is ready in the job's datacenters and node pool");
+    cause_suggest(d, c, "node status", NULL, NULL);
+    return c;
+}

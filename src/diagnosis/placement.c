@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Explains why a task group has no node. The root cause is the obstacle of the node that comes
+ * closest to running it, and the obstacles of the other nodes are evidence. */
+#include "diagnosis/job_view.h"
+#include "diagnosis/obstacle.h"
+#include "sched/sched.h"
+
+enum { TALLIES_MAX = 24 };
+
+/* The nodes that have the same obstacle, and the closest one of them. */
+struct tally {
+    struct obstacle closest;
+    int64_t count;
+};
+
+struct survey {
+    const struct fit *fit;
+    struct tally tallies[TALLIES_MAX]; /* The closest obstacle is first. */
+    size_t n;
+    int64_t nodes, candidates; /* A candidate is in the job's node pool and datacenters. */
+};
+
+static const struct allocation *alloc_on(const struct fit *fit, const struct node *n)
+{
+    return map_get(&fit->by_node, uuid_key(&n->id));
+}
+
+static bool is_closer(const struct fit *fit, const struct obstacle *a, const struct obstacle *b)
+{
+    if (a->kind != b->kind)
+        return a->kind > b->kind;
+    if (a->kind == OBSTACLE_NOT_READY) {
+        const struct allocation *x = alloc_on(fit, a->node), *y = alloc_on(fit, b->node);
+        return x && (!y || x->create_index > y->create_index);
+    }
+    if (a->passed != b->passed)
+        return a->passed > b->passed;
+    if (node_is_ready(a->node) != node_is_ready(b->node))
+        return node_is_ready(a->node);
+    if (a->kind == OBSTACLE_PORT) /* Another job is more likely to be the surprise. */
+        return !alloc_on(fit, a->node) && alloc_on(fit, b->node);
+    return a->kind == OBSTACLE_RESOURCE &&
+           (double)a->available * (double)b->needed > (double)b->available * (double)a->needed;
+}
+
+static void add_obstacle(struct survey *s, const struct obstacle *o)
+{
+    size_t at = 0;
+    while (at < s->n &&
+           (s->tallies[at].closest.kind != o->kind || !streq(s->tallies[at].closest.name, o->name)))
+        at++;
+    if (at == s->n) {
+        at = MIN(at, (size_t)TALLIES_MAX - 1);
+        s->tallies[at] = (struct tally){*o, 0};
+        s->n = at + 1;
+    }
+    struct tally t = s->tallies[at];
+    t.count++;
+    if (is_closer(s->fit, o, &t.closest))
+        t.closest = *o;
+    for (; at > 0 && is_closer(s->fit, &t.closest, &s->tallies[at - 1].closest); at--)
+        s->tallies[at] = s->tallies[at - 1];
+    s->tallies[at] = t;
+    s->nodes++;
+    s->candidates += o->kind > OBSTACLE_DATACENTER;
+}
+
+/* Returns whether a system job needs no further allocation on the node. */
+static bool is_covered(const struct fit *fit, const struct node *n)
+{
+    const struct allocation *x = alloc_on(fit, n);
+    if (!x || !job_runs_everywhere(fit->f->job))
+        return false;
+    return alloc_terminal(x) ? sched_needs_ended(fit->f->job, x)
+                             : !fit->replaces || x->job_version == fit->f->job->version;
+}
+
+/* Returns false if the budget did not suffice. */
+static bool survey_nodes(struct survey *s)
+{
+    struct diagnoser *d = s->fit->d;
+    const struct objs nodes = all_nodes(d);
+    for (size_t i = 0; i < nodes.n && !d->budget.state; i++) {
+        if (is_covered(s->fit, nodes.items[i])) {
+            s->nodes++;
+            s->candidates++;
+            continue;
+        }
+        const struct obstacle o = fit_obstacle(s->fit, nodes.items[i]);
+        add_obstacle(s, &o);
+    }
+    return !d->budget.state;
+}
+
+/* A node that an earlier constraint excludes may violate this one too. */
+static int64_t count_violations(const struct survey *s, const struct tally *t)
+{
+    const struct objs nodes = all_nodes(s->fit->d);
+    int64_t count = 0;
+    if (t->closest.kind != OBSTACLE_CONSTRAINT || !t->closest.passed)
+        return t->count;
+    OBJS_FOR (const struct node, n, nodes)
+        count += job_targets(s->fit->f->job, n) && !constraint_check(t->closest.constraint, n);
+    return s->fit->d->budget.state ? t->count : count;
+}
+
+static struct cause *tally_cause(const struct survey *s, size_t i)
+{
+    const struct tally *t = &s->tallies[i];
+    return obstacle_cause(s->fit, &t->closest, count_violations(s, t),
+                          t->closest.kind > OBSTACLE_DATACENTER ? s->candidates : s->nodes);
+}
+
+/* If a node that is not ready would fit, the summary also says why the others do not. That node
+ * comes first unless it never ran the group and the others merely lack capacity. */
+static struct cause *summarize_survey(const struct survey *s)
+{
+    struct diagnoser *d = s->fit->d;
+    const struct obstacle *first = &s->tallies[0].closest;
+    const enum obstacle_kind second = s->n > 1 ? s->tallies[1].closest.kind : OBSTACLE_POOL;
+    const bool has_two = first->kind == OBSTACLE_NOT_READY && second > OBSTACLE_DATACENTER &&
+                         second != OBSTACLE_NO_VOLUME;
+    const bool swaps = has_two && second >= OBSTACLE_VOLUME &&
+                       (!alloc_on(s->fit, first->node) || job_runs_everywhere(s->fit->f->job));
+    struct cause *c = tally_cause(s, swaps);
+    if (has_two)
+        c->summary = phrase(d, "%s %s", c->summary, tally_cause(s, !swaps)->summary);
+    for (size_t i = has_two ? 2 : 1; d->in.is_detailed && i < s->n; i++)
+        cause_add_evidence(d, c, "%s", tally_cause(s, i)->summary);
+    return c;
+}
+
+/* A node that was garbage collected or purged leaves no obstacle behind. */
+static void mention_removed_node(struct job_view *v, const struct task_group *g, struct cause *c)
+{
+    const struct objs events = job_history(v), nodes = all_nodes(v->d);
+    const struct cause *last = NULL;
+    OBJS_FOR (const struct cause, event, events)
+        if (!last && streq(event->group, g->name))
+            last = event;
+    if (!last || (!cause_is(last, CAUSE_LOST) && !cause_is(last, CAUSE_DRAINED)) ||
+        last->job_version != v->job->version)
+        return;
+    OBJS_FOR (const struct node, n, nodes)
+        if (streq(n->name, last->node_name))
+            return;
+    c->summary = phrase(v->d, "%s It ran on node \"%s\", which went down and was removed.",
+                        c->summary, nonull(last->node_name));
+}
+
+struct cause *placement_cause(struct job_view *v, const struct task_group *g,
+                              const struct alloc_metric *metric, bool replaces)
+{
+    struct diagnoser *d = v->d;
+    cleanup_fit struct fit fit = {0};
+    struct survey s = {.fit = &fit};
+    struct cause *c;
+    const bool has_survey = !(metric && metric->quota_exhausted.n) &&
+                            fit_init(&fit, d, v->job, g, v->allocs, replaces) && survey_nodes(&s);
+    if (has_survey && s.n && s.tallies[0].closest.kind != OBSTACLE_NONE) {
+        c = summarize_survey(&s);
+    } else if (has_survey && !s.nodes) {
+        c = cause_new(d, CAUSE_NO_NODES, "the cluster has no client node");
+        cause_suggest(d, c, "node status", NULL, NULL);
+    } else if (metric) {
+        c = metric_cause(d, v->job, metric);
+    } else {
+        return NULL;
+    }
+    if (has_survey)
+        mention_removed_node(v, g, c);
+    cause_prefix(d, c, phrase(d, "group \"%s\" cannot be placed", nonull(g->name)));
+    if (!c->command || (!d->may_read_nodes && has_prefix(c->command, "nomad node")))
+        cause_suggest(d, c, "job status", v->job->ns, v->job->id);
+    return c;
+}
+
+int64_t placement_uncovered_nodes(struct job_view *v, const struct task_group *g)
+{
+    const struct objs nodes = all_nodes(v->d);
+    cleanup_fit struct fit fit = {0};
+    int64_t count = 0;
+    if (!fit_init(&fit, v->d, v->job, g, v->allocs, false))
+        return 0;
+    for (size_t i = 0; i < nodes.n && budget_step(&v->d->budget, 1); i++) {
+        const struct node *n = nodes.items[i];
+        count += node_is_ready(n) && !is_covered(&fit, n) &&
+                 fit_obstacle(&fit, n).kind > OBSTACLE_VOLUME;
+    }
+    return v->d->budget.state ? 0 : count;
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Diagnoses the present state of a job that runs tasks or is stopped. */
+#include "diagnosis/job_view.h"
+
+/* An evaluation that has waited for this long is no longer part of normal operation. */
+#define SCHEDULING_TIMEOUT NSEC_MIN
+
+static struct cause *stopped_cause(const struct job_view *v)
+{
+    struct diagnoser *d = v->d;
+    int64_t stopping = 0;
+    struct cause *c =
+        cause_new(d, CAUSE_STOPPED, "the job was stopped%s", phrase_actor(d, v->job->actor));
+    /* A version that stops a job keeps the submit time of the version before it. */
+    OBJS_FOR (const struct allocation, x, v->allocs) {
+        stopping += !alloc_client_terminal(x);
+        if (x->alloc_modify_index >= v->job->job_modify_index)
+            c->time = MAX(c->time, x->modify_time);
+    }
+    if (stopping) {
+        c->health = DIAGNOSIS_PROGRESSING;
+        c->status = "stopping";
+        cause_add_evidence(d, c, "it is still stopping %s",
+                           phrase_count(d, stopping, "allocation"));
+    }
+    cause_suggest(d, c, "job start", v->job->ns, v->job->id);
+    return c;
+}
+
+static struct cause *scheduler_cause(const struct job_view *v)
+{
+    struct diagnoser *d = v->d;
+    const struct evaluation *e = v->pending_eval;
+    struct cause *c;
+    if (e && state_scheduler_config(d->in.snap)->pause_eval_broker) {
+        c = cause_new(d, CAUSE_SCHEDULER, "the scheduler is paused, so the job is not evaluated");
+        cause_suggest(d, c, "operator scheduler set-config -pause-eval-broker=false", NULL, NULL);
+        return c;
+    }
+    const bool has_work = v->outdated || v->out->healthy < v->out->desired;
+    if (v->last_eval && v->last_eval->status == EVAL_FAILED && has_work) {
+        e = v->last_eval;
+        c = cause_new(d, CAUSE_SCHEDULER, "the scheduler failed to evaluate the job: %s",
+                      phrase_quote(d, e->status_description));
+    } else if (e && has_work) {
+        c = cause_new(d, CAUSE_SCHEDULING, "the job is waiting for the scheduler");
+        if (MAX(e->modify_time, e->wait_until) < d->in.now - SCHEDULING_TIMEOUT)
+            c->health = DIAGNOSIS_DEGRADED;
+    } else {
+        return NULL;
+    }
+    c->time = e->modify_time;
+    cause_suggest(d, c, "eval status", v->job->ns, phrase(d, "%.8s", UUID_Z(&e->id)));
+    return c;
+}
+
+static struct cause *scaled_to_zero_cause(const struct job_view *v)
+{
+    const struct job *j = v->job;
+    struct cause *c = cause_new(v->d, CAUSE_SCALED, "the job was scaled to a count of 0%s",
+                                phrase_actor(v->d, j->actor));
+    c->time = j->submit_time;
+    cause_suggest(v->d, c, "job scaling-events", j->ns, j->id);
+    return c;
+}
+
+/* Describes a job that has no problem. */
+static void conclude_without_cause(const struct job_view *v)
+{
+    struct diagnosis *out = v->out;
+    const bool is_batch = v->job->type == JOB_BATCH || v->job->type == JOB_SYSBATCH;
+    const bool is_complete = is_batch && v->completed >= out->desired;
+    out->kind = NULL;
+    out->health = is_complete ? DIAGNOSIS_INACTIVE : DIAGNOSIS_HEALTHY;
+    out->status = is_complete ? "complete" : is_batch ? "running" : "healthy";
+    out->summary = is_complete ? "All allocations have completed successfully."
+                   : is_batch  ? "The job is running."
+                   : v->paused ? "All allocations are healthy or paused."
+                               : "All allocations are healthy.";
+}
+
+struct diagnosis *diagnose_workload(struct job_view *v)
+{
+    struct diagnoser *d = v->d;
+    const struct job_stats *stats = state_get_job_stats(d->in.snap, v->job->ns, v->job->id);
+    struct diagnosis *out = v->out = diagnosis_new(d);
+    if (!out)
+        return NULL;
+    if (stats && stats->live_evals)
+        job_read_evals(v);
+    if (v->job->stop) {
+        list_append(d, &out->causes, stopped_cause(v));
+    } else {
+        diagnose_groups(v);
+        diagnose_update(v);
+    }
+    struct cause *c = scheduler_cause(v);
+    if (c) {
+        c->health = out->healthy ? MIN(c->health, (int32_t)DIAGNOSIS_DEGRADED) : c->health;
+        list_append(d, &out->causes, c);
+    }
+    if (!out->desired && !out->causes.n)
+        list_append(d, &out->causes, scaled_to_zero_cause(v));
+    diagnosis_conclude(d, out);
+    if (!out->causes.n || (out->health == DIAGNOSIS_INACTIVE && out->healthy > v->paused))
+        conclude_without_cause(v);
+    if (out->health == DIAGNOSIS_PROGRESSING && v->deployment &&
+        !deployment_terminal(v->deployment) && v->job->version > 0)
+        out->status = "updating";
+    return out;
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Implements Job.Diagnose and Node.Diagnose. A diagnosis depends on the time and on most tables, so
+ * these are not blocking queries. */
+#include "diagnosis/diagnosis.h"
+#include "model/launch.h"
+#include "rpc/authorize.h"
+#include "rpc/messages_diagnosis.h"
+#include "server/controllers/drain_volumes.h"
+#include "server/endpoints.h"
+#include "server/query.h"
+#include "state/cause_records.h"
+
+static bool caller_may_cb(const void *call, enum capability c, const char *ns)
+{
+    return caller_may(call, c, ns, NULL);
+}
+
+static const struct volume *find_held_volume(struct arena *a, const struct snap *snap,
+                                             const struct node *n, nsec_t now, const char **ret_why)
+{
+    struct objs previews = {0};
+    if (drain_volumes_preview(a, snap, n, now, false, &previews) < 0)
+        return NULL;
+    OBJS_FOR (const struct volume_preview, p, previews)
+        if (p->strands_job || p->is_delayed) {
+            *ret_why = p->is_delayed ? p->set->delay : p->why;
+            return p->volume;
+        }
+    return NULL;
+}
+
+static struct diagnoser *diagnoser_for(struct server *s, struct rpc_call *call,
+                                       const struct snap *snap, bool is_detailed)
+{
+    const struct diagnosis_input in = {.snap = snap,
+                                       .now = s->env->now(s->env),
+                                       .is_detailed = is_detailed,
+                                       .may_cb = caller_may_cb,
+                                       .ctx = call,
+                                       .held_volume_cb = find_held_volume};
+    return diagnoser_new(call->arena, &in);
+}
+
+static int add_to_reply(struct rpc_call *call, struct diagnosis *d)
+{
+    struct diagnosis_reply *reply = call->reply;
+    return d && objs_add(call->arena, &reply->diagnoses, d) == 0
+               ? 0
+               : read_error(call, 503, "out of memory");
+}
+
+static int read_one_job(struct server *s, struct rpc_call *call, const struct snap *snap,
+                        struct diagnoser *d)
+{
+    const struct job_diagnosis_args *args = call->args;
+    const nsec_t now = s->env->now(s->env);
+    const struct job *j = state_get_job(snap, args->c.ns, args->job_id);
+    if (!j) {
+        const struct cause_record *r = state_get_cause_record(snap, args->c.ns, args->job_id);
+        return r && r->verdict && r->time > now - CAUSE_RETENTION
+                   ? add_to_reply(call, diagnose_collected_job(d, r))
+                   : read_error(call, 404, "job not found");
+    }
+    struct diagnosis *result = diagnose_job(d, j);
+    if (result && job_launches_periodically(j))
+        result->next_launch = job_next_launch(call->arena, j, now);
+    return add_to_reply(call, result);
+}
+
+static int read_jobs(struct server *s, struct rpc_call *call, const struct snap *snap,
+                     struct state_key *ret_key)
+{
+    const struct job_diagnosis_args *args = call->args;
+    struct diagnoser *d = diagnoser_for(s, call, snap, !isempty(args->job_id));
+    struct objs jobs = {0};
+    struct state_iter it;
+    *ret_key = read_newer_table(snap, TABLE_ALLOCS, TABLE_JOBS);
+    if (!d)
+        return read_error(call, 503, "out of memory");
+    if (!isempty(args->job_id))
+        return read_one_job(s, call, snap, d);
+    if (streq(args->c.ns, "*"))
+        state_iter_all(&it, snap, TABLE_JOBS);
+    else
+        state_iter_id_prefix(&it, snap, TABLE_JOBS, args->c.ns, NULL);
+    for (const struct job *j; (j = state_next(&it));)
+        if (!diagnosis_parent_of(snap, j) && objs_add(call->arena, &jobs, (void *)j) < 0)
+            return read_error(call, 503, "out of memory");
+    int code = read_page(call, &job_schema, PAGE_BY_NAMESPACE, &jobs);
+    for (size_t i = 0; code == 0 && i < jobs.n; i++)
+        code = add_to_reply(call, diagnose_job(d, jobs.items[i]));
+    return code;
+}
+
+static int read_nodes(struct server *s, struct rpc_call *call, const struct snap *snap,
+                      struct state_key *ret_key)
+{
+    const struct node_diagnosis_args *args = call->args;
+    const struct node *n = state_get_node(snap, &args->node_id);
+    struct diagnoser *d = diagnoser_for(s, call, snap, n != NULL);
+    struct state_iter it;
+    int code = 0;
+    *ret_key = read_newer_table(snap, TABLE_ALLOCS, TABLE_NODES);
+    if (!d)
+        return read_error(call, 503, "out of memory");
+    if (!uuid_is_zero(&args->node_id))
+        return n ? add_to_reply(call, diagnose_node(d, n))
+                 : read_error(call, 404, "node not found");
+    state_iter_all(&it, snap, TABLE_NODES);
+    while (code == 0 && (n = state_next(&it)))
+        code = add_to_reply(call, diagnose_node(d, n));
+    return code;
+}
+
+static void handle_jobs(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_jobs);
+}
+
+static void handle_nodes(void *impl, struct rpc_call *call)
+{
+    server_read(impl, call, read_nodes);
+}
+
+static const struct rpc_method methods[] = {
+    {"Job.Diagnose", &job_diagnosis_args_schema, &diagnosis_reply_schema, RPC_ANY_THREAD,
+     CAP_READ_JOB, handle_jobs, ON(NAMESPACE)},
+    {"Node.Diagnose", &node_diagnosis_args_schema, &diagnosis_reply_schema, RPC_ANY_THREAD,
+     CAP_NODE_READ, handle_nodes, ON(CLUSTER)},
+};
+const struct rpc_endpoint diagnosis_endpoint = {methods, ARRAY_LEN(methods)};
