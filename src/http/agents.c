@@ -157,7 +157,7 @@ const struct http_route http_agent_routes[] = {
      .flags = ROUTE_NO_ANSWER},
     {HTTP_GET | HTTP_WRITE | HTTP_DELETE, "/v1/agent/keyring/*", "Server.Keyring",
      .id = "Operation", .flags = ROUTE_BODY | ROUTE_OPTIONAL},
-    {HTTP_GET, "/v1/client/stats", "ClientStats.Stats", .params = "node_id=NodeID",
+    {HTTP_GET, "/v1/client/stats", "ClientStats.Stats", .params = "node_id=NodeID history=History",
      .show = "HostStats"},
     {HTTP_GET, "/v1/client/metadata", "NodeMeta.Read", .params = "node_id=NodeID"},
     {HTTP_WRITE, "/v1/client/metadata", "NodeMeta.Apply", .params = "node_id=NodeID",

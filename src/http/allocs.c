@@ -66,6 +66,6 @@ const struct http_route http_alloc_routes[] = {
     {HTTP_GET, "/v1/client/allocation/*/checks", "Allocations.Checks", .id = "AllocID",
      .show = "Results"},
     {HTTP_GET, "/v1/client/allocation/*/stats", "Allocations.Stats", .id = "AllocID",
-     .params = "task=Task", .show = "Stats"},
+     .params = "task=Task history=History", .show = "Stats"},
     {0},
 };

@@ -76,6 +76,13 @@ static const struct field alloc_signal_args_fields[] = {
 SCHEMA(alloc_signal_args_schema, "AllocSignalRequest", alloc_signal_args_fields);
 #undef S
 
+#define S struct host_stats_args
+MESSAGE(host_stats_args_schema, "NodeSpecificRequest", RPC_COMMON_FIELDS,
+        F(1, node_id, "NodeID", NULL, FT_UUID, CHG_NONE),
+        F(2, secret_id, "SecretID", NULL, FT_UUID, CHG_NONE, .flags = FF_SECRET),
+        F(3, history, "History", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT));
+#undef S
+
 #define S struct host_stats_reply
 MESSAGE(host_stats_reply_schema, "ClientStatsResponse", RPC_META_FIELDS,
         F(1, stats, "HostStats", NULL, FT_OBJ, CHG_NONE, .sub = &host_stats_schema));
@@ -84,7 +91,8 @@ MESSAGE(host_stats_reply_schema, "ClientStatsResponse", RPC_META_FIELDS,
 #define S struct alloc_stats_args
 MESSAGE(alloc_stats_args_schema, "AllocStatsRequest", RPC_COMMON_FIELDS,
         F(1, alloc_id, "AllocID", NULL, FT_UUID, CHG_NONE),
-        F(2, task, "Task", NULL, FT_STR, CHG_NONE));
+        F(2, task, "Task", NULL, FT_STR, CHG_NONE),
+        F(3, history, "History", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT));
 #undef S
 
 #define S struct check_result

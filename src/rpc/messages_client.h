@@ -54,6 +54,12 @@ struct alloc_signal_args {
     struct uuid alloc_id;
     const char *task, *signal;
 };
+/* The request of ClientStats.Stats. */
+struct host_stats_args {
+    struct rpc_common c;
+    struct uuid node_id, secret_id;
+    bool history;
+};
 /* The response of ClientStats.Stats. */
 struct host_stats_reply {
     struct rpc_meta m;
@@ -64,6 +70,7 @@ struct alloc_stats_args {
     struct rpc_common c;
     struct uuid alloc_id;
     const char *task; /* NULL for all tasks. */
+    bool history;
 };
 struct check_result { /* The latest result of a health check. */
     const char *id, *mode, *status, *output, *group, *task, *service, *check;
@@ -112,6 +119,6 @@ struct alloc_stats_reply {
 
 extern const struct schema fs_args_schema, fs_logs_args_schema, file_info_schema,
     fs_list_reply_schema, fs_stat_reply_schema, alloc_restart_args_schema, alloc_signal_args_schema,
-    host_stats_reply_schema, alloc_stats_args_schema, check_result_schema,
+    host_stats_args_schema, host_stats_reply_schema, alloc_stats_args_schema, check_result_schema,
     alloc_checks_reply_schema, alloc_exec_args_schema, exec_frame_schema, alloc_stats_reply_schema;
 extern const struct rpc_input exec_input;

@@ -41,6 +41,10 @@ def test_a_job_runs_on_other_machines_and_is_reached_through_the_server(agents):
     assert "t.stdout.0" in names
     usage = server.get(f"/v1/client/allocation/{alloc['ID']}/stats")
     assert usage["Tasks"]["t"]["Timestamp"] > 0
+    assert "History" not in usage["Tasks"]["t"]
+    with_history = f"/v1/client/allocation/{alloc['ID']}/stats?history=true"
+    history = wait_until(lambda: server.get(with_history)["Tasks"]["t"]["History"], 60, "a sample")
+    assert set(history[0]) == {"Timestamp", "CPU", "Memory"}
     session = server.cli(
         "alloc", "exec", alloc["ID"], "sh", "-c", "tr a-z A-Z; exit 3", stdin="loud", check=False
     )
@@ -48,7 +52,9 @@ def test_a_job_runs_on_other_machines_and_is_reached_through_the_server(agents):
     pid = main_pid(on(agents, alloc), alloc)
     server.cli("alloc", "restart", alloc["ID"])
     wait_until(lambda: main_pid(on(agents, alloc), alloc) not in (None, pid), 60, "a new process")
-    assert server.get(f"/v1/client/stats?node_id={alloc['NodeID']}")["Uptime"] > 0
+    host = server.get(f"/v1/client/stats?node_id={alloc['NodeID']}")
+    assert host["Uptime"] > 0 and "History" not in host
+    assert "History" in server.get(f"/v1/client/stats?node_id={alloc['NodeID']}&history=true")
 
 
 def test_any_agent_answers_the_api(agents):

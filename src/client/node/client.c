@@ -319,7 +319,7 @@ static int build(struct client *c, const struct client_config *config, struct er
     c->meter = host_meter_new();
     if (!c->meter)
         return -ENOMEM;
-    host_meter_tick(c->meter, now_mono());
+    host_meter_record_history(c->meter, 0); /* The first reading yields no sample. */
     c->facts.record_dir = arena_printf(c->arena, "%s/allocs", c->env.config.state_dir);
     const char *artifacts = arena_printf(c->arena, "%s/artifacts", c->env.config.state_dir);
     c->env.calls = &calls;

@@ -303,7 +303,7 @@ static const struct rpc_method methods[] = {
      .handle = client_alloc_checks,
      ON(ALLOC, "AllocID")},
     {.name = "ClientStats.Stats",
-     .args = &node_args_schema,
+     .args = &host_stats_args_schema,
      .reply = &host_stats_reply_schema,
      .flags = RPC_CLIENT,
      .capability = CAP_NODE_READ,

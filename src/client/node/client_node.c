@@ -12,6 +12,7 @@
 #include "client/node/client_plugins.h"
 #include "client/node/client_servers.h"
 #include "client/node/host_meter.h"
+#include "client/task/task_usage.h"
 #include "client/volume/volume_manager.h"
 #include "client/volume/volume_probe.h"
 #include "client/volume/volumes.h"
@@ -289,11 +290,22 @@ void client_look(struct client *c)
     }
 }
 
+static void record_usage_history(struct client *c)
+{
+    const struct node_cpu *cpu = c->env.node->resources->cpu;
+    host_meter_record_history(c->meter, cpu ? (double)cpu->shares : 0);
+    list_for_each (it, &c->allocs.all) {
+        struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
+        for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+            task_usage_record_history(&ar->ctx.tasks[i]);
+    }
+}
+
 static void on_look_timer(void *user)
 {
     struct client *c = user;
     env_timer_start(c->node->timer, on_look_timer, LOOK_EVERY_MS);
-    host_meter_tick(c->meter, now_mono());
+    record_usage_history(c);
     volume_manager_retry(c->env.volumes);
     client_look(c);
 }

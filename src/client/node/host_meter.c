@@ -4,9 +4,11 @@
 #include <errno.h>
 #include <stdio.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #include "base/vec.h"
 #include "client/env/proc_read.h"
+#include "client/task/usage_history.h"
 
 #define CPUS_MAX 8192
 
@@ -14,6 +16,7 @@ struct host_meter {
     nsec_t at; /* monotonic, of `last`; 0: no reading yet */
     VEC(struct cpu_times) last;
     VEC(struct host_cpu_stats) rates; /* cpu is left out: ids are in `last` */
+    struct usage_history history;
 };
 
 struct host_meter *host_meter_new(void)
@@ -221,4 +224,27 @@ struct host_stats *host_meter_read(struct host_meter *m, struct arena *a, const 
     s->uptime = strtoull(nonull(uptime.p), NULL, 10);
     s->timestamp = now_wall();
     return s;
+}
+
+void host_meter_record_history(struct host_meter *m, double mhz)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct host_memory_stats *mem = a ? memory(a) : NULL;
+    host_meter_tick(m, now_mono());
+    if (!mem || !m->last.n)
+        return;
+    uint64_t ticks = 0;
+    for (size_t i = 0; i < m->last.n; i++)
+        ticks += m->last.items[i].user + m->last.items[i].system;
+    /* The CPUs may have been read up to a second ago, for a request. */
+    const struct usage_reading now = {.at = now_wall() - (now_mono() - m->at),
+                                      .cpu_usec =
+                                          ticks * (1000000 / (uint64_t)sysconf(_SC_CLK_TCK)),
+                                      .memory_bytes = (int64_t)mem->used};
+    usage_history_add(&m->history, now, mhz / (double)m->last.n);
+}
+
+struct val host_meter_history(const struct host_meter *m, struct arena *a)
+{
+    return usage_history_to_val(&m->history, a);
 }

@@ -11,6 +11,11 @@ struct host_meter *host_meter_new(void);
 struct host_meter *host_meter_free(struct host_meter *m);
 /* Takes a reading of the processors, if it is time for one. */
 void host_meter_tick(struct host_meter *m, nsec_t now);
+/* Takes a reading and adds it to the history (client/task/usage_history.h). `mhz` is the capacity
+ * of all CPUs. */
+void host_meter_record_history(struct host_meter *m, double mhz);
+/* Returns that history as the API shows it. */
+struct val host_meter_history(const struct host_meter *m, struct arena *a);
 /* alloc_dir: whose disk is AllocDirStats; mhz: of all processors. NULL when memory is short. */
 struct host_stats *host_meter_read(struct host_meter *m, struct arena *a, const char *alloc_dir,
                                    double mhz);

@@ -4,12 +4,11 @@
 #include "client/node/client_methods.h"
 #include "client/node/host_meter.h"
 #include "rpc/messages_client.h"
-#include "rpc/messages_node.h"
 
 void client_host_stats(void *impl, struct rpc_call *call)
 {
     struct client *c = impl;
-    const struct node_args *args = call->args;
+    const struct host_stats_args *args = call->args;
     const struct node_cpu *cpu = c->env.node->resources->cpu;
     if (!uuid_is_zero(&args->node_id) && !uuid_eq(&args->node_id, &c->env.node_id)) {
         rpc_fail(call, 404, "Unknown node %s", UUID_Z(&args->node_id));
@@ -25,6 +24,8 @@ void client_host_stats(void *impl, struct rpc_call *call)
     }
     /* As the node's attributes call it. */
     s->alloc_dir->device = smap_get(&c->env.node->attributes, "unique.storage.volume");
+    if (args->history)
+        s->history = host_meter_history(c->meter, call->arena);
     struct host_stats_reply *reply = rpc_reply(call);
     reply->stats = s;
     rpc_finish(call);

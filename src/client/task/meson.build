@@ -43,5 +43,6 @@ client_sources += files(
   'task_volumes.c',
   'token_files.c',
   'tokens.c',
+  'usage_history.c',
   'usage_meter.c',
 )

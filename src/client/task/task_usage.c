@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "client/task/usage_history.h"
 #include "client/task/usage_meter.h"
 
 /* A baseline needs a reading of every running task, so its cost is quadratic. */
@@ -14,6 +15,7 @@
 struct usage_state {
     struct usage_meter meter;
     struct task_usage ended, current, baseline;
+    struct usage_history history;
     struct client_timer *timer;
     bool is_outside_slice; /* A daemon has put the task's cgroup elsewhere. */
 };
@@ -119,6 +121,22 @@ void task_usage_sample(struct task_runner *tr)
         (void)read_task(tr, &own);
 }
 
+void task_usage_record_history(struct task_runner *tr)
+{
+    struct cgstat_sample own;
+    if (!running_meter(tr) || isempty(units_cgroup_root()) || !read_task(tr, &own))
+        return;
+    const struct usage_reading now = {
+        .at = now_wall(), .cpu_usec = own.cpu_usec, .memory_bytes = (int64_t)own.mem_current};
+    usage_history_add(&state_of(tr)->history, now, (double)node_core_mhz(tr->ctx->env->node));
+}
+
+struct val task_usage_history(const struct task_runner *tr, struct arena *a)
+{
+    const struct usage_state *s = state_of(tr);
+    return s ? usage_history_to_val(&s->history, a) : val_null();
+}
+
 struct task_usage task_usage_finish(struct task_runner *tr, nsec_t at, int64_t oom_limit)
 {
     struct usage_state *s = state_of(tr);
@@ -181,6 +199,8 @@ static void on_timer(void *user)
 {
     struct task_runner *tr = user;
     task_usage_sample(tr);
+    if (!state_of(tr)->history.n) /* A new task need not wait for the node's next round. */
+        task_usage_record_history(tr);
     schedule_reading(tr, state_of(tr));
 }
 
@@ -198,6 +218,7 @@ static void on_starting(void *owner)
     if (!s)
         return;
     start_meter(tr, s, now_wall());
+    usage_history_reset_counter(&s->history, s->meter.started_at);
     if (read_slice(tr->ctx, tr, &slice))
         usage_meter_set_baseline(&s->meter, &slice.remainder);
 }

@@ -15,6 +15,10 @@ struct usage_meter *task_usage_meter(const struct task_runner *tr);
 int task_usage_restore(struct task_runner *tr, const struct usage_meter *stored);
 /* Takes a reading of a running task. */
 void task_usage_sample(struct task_runner *tr);
+/* Adds a sample to the history of a running task (usage_history.h). */
+void task_usage_record_history(struct task_runner *tr);
+/* Returns that history as the API shows it, or null if the task has never started. */
+struct val task_usage_history(const struct task_runner *tr, struct arena *a);
 /* Call this when the unit has ended, before it is forgotten. `at` and `oom_limit` are as in struct
  * attempt_end. Returns the usage of that attempt. */
 struct task_usage task_usage_finish(struct task_runner *tr, nsec_t at, int64_t oom_limit);

@@ -19,7 +19,7 @@ foreach name : [
   'stream',
   'templates',
   'tokens',
-  'update', 'usage_meter', 'users',
+  'update', 'usage_history', 'usage_meter', 'users',
   'volume_mounts', 'volumes',
   'watch', 'work',
 ]

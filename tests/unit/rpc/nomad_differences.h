@@ -26,7 +26,9 @@ static const struct difference ours_alone[] = {
     {"LogConfig", "Journal"},
     {"Task", "Systemd"},
     {"MigrateStrategy", "StartFirst"},
-    {"HostStats", "Timestamp"},
+    {"HostStats", "Timestamp History"},
+    {"NodeSpecificRequest", "History"},
+    {"AllocStatsRequest", "History"},
     {"JobApplyTagRequest", "Description"},
     {"AllocMetric", "VolumesMissing"},
     {"HostVolume", "Snapshots Unfinished FromNodeID CopyNodeIDs Failure FailingSince FailedNodeID "
