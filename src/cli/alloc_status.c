@@ -28,6 +28,8 @@ static void print_basic(struct cli *c, const struct allocation *a)
     }
     table_row(&t, "Created", verbose ? time_text(c, a->create_time) : time_ago(c, a->create_time));
     table_row(&t, "Modified", verbose ? time_text(c, a->modify_time) : time_ago(c, a->modify_time));
+    if (alloc_is_canary(a))
+        table_row(&t, "Canary", "true");
     if (!uuid_is_zero(&a->next_allocation))
         table_row(&t, "Replacement Alloc ID", id_short(c, &a->next_allocation));
     if (verbose && a->metrics) {

@@ -6,13 +6,33 @@
 
 #define SEARCH_TIMEOUT_MS 700
 
-/* How the usage line calls an argument, and how the search does. */
+/* Maps the placeholder of an argument or a flag's value to a context of complete_objects(). */
 static const struct {
     const char *arg, *context;
+    const char *owner; /* If set, the name of the command or flag must begin with it. */
 } objects[] = {
-    {"<job>", "jobs"},        {"<allocation>", "allocs"},     {"<evaluation>", "evals"},
-    {"<node>", "nodes"},      {"<deployment>", "deployment"}, {"<namespace>", "namespaces"},
-    {"<pool>", "node_pools"}, {"<variable path>", "vars"},    {"<vol", "host_volumes"},
+    {"<job>", "jobs"},
+    {"<allocation>", "allocs"},
+    {"<evaluation>", "evals"},
+    {"<node>", "nodes"},
+    {"<nodes>", "node_list"},
+    {"<deployment>", "deployment"},
+    {"<namespace>", "namespaces", "namespace"},
+    {"<pool>", "node_pools"},
+    {"<variable path>", "vars"},
+    {"<vol", "host_volumes"},
+    {"<id>", "host_volumes", "volume status"},
+    {"<id>", "jobs", "job"},
+    {"<identifier>", "jobs_and_nodes"},
+    {"<service>", "services"},
+    {"<quota>", "quotas"},
+    {"<policy>", "scaling_policies", "scaling"},
+    {"<name>", "policies", "acl policy"},
+    {"<name>", "policies", "policy"},
+    {"<name>", "auth_methods", "acl auth-method"},
+    {"<rule_id>", "binding_rules"},
+    {"<acl_role_id>", "roles"},
+    {"<token_accessor_id>", "tokens"},
 };
 
 static int add_flags(struct arena *a, const struct flag_def *d, struct strs *ret)
@@ -32,26 +52,35 @@ static int agent_flags(struct arena *a, struct strs *ret)
     return 0;
 }
 
-static bool takes_value(const struct flag_def *d, const char *word)
+/* `word` has the form "-name" or "-name=value". Returns NULL unless that flag takes a value. */
+static const struct flag_def *find_value_flag(const struct cli_command *cmd, const char *word)
 {
-    for (; word[0] == '-' && d && d->name; d++)
-        if (d->kind != FLAG_BOOL && streq(word + strspn(word, "-"), d->name))
-            return true;
-    return false;
+    const struct flag_def *const tables[] = {cmd->flags, global_flags};
+    const char *name = word + strspn(word, "-");
+    for (size_t i = 0; word[0] == '-' && i < ARRAY_LEN(tables); i++)
+        for (const struct flag_def *d = tables[i]; d && d->name; d++)
+            if (d->kind != FLAG_BOOL && str_eqz(str_n(name, strcspn(name, "=")), d->name))
+                return d;
+    return NULL;
+}
+
+static bool takes_value(const struct cli_command *cmd, const char *word)
+{
+    return !strchr(word, '=') && find_value_flag(cmd, word);
 }
 
 /* The usage line's n-th argument; its last one where it may be repeated. */
-static const char *context_of(const char *args, int n)
+static const char *context_of(const char *owner, const char *args, int n)
 {
     const char *arg = strchr(nonull(args), '<');
     for (; n > 0 && arg; n--) {
         const char *next = strchr(arg + 1, '<');
         if (!next)
-            return strstr(arg, "...") ? context_of(arg, 0) : NULL;
+            return strstr(arg, "...") ? context_of(owner, arg, 0) : NULL;
         arg = next;
     }
     for (size_t i = 0; arg && i < ARRAY_LEN(objects); i++)
-        if (has_prefix(arg, objects[i].arg))
+        if (has_prefix(arg, objects[i].arg) && has_prefix(owner, nonull(objects[i].owner)))
             return objects[i].context;
     return NULL;
 }
@@ -70,10 +99,28 @@ static int next_words(struct arena *a, const char *group, struct strs *ret)
     return 0;
 }
 
+/* Returns the context of the argument that follows the `n` words after the command's name. */
+static const char *argument_context(const struct cli_command *cmd, int n, char **words)
+{
+    int n_args = 0;
+    bool names_job = false;
+    for (int i = 0; i < n; i++) {
+        const char *name = words[i] + strspn(words[i], "-");
+        if (words[i][0] != '-')
+            n_args++;
+        else if (takes_value(cmd, words[i]))
+            i++;
+        else
+            names_job |= streq(name, "job") || streq(name, "job=true");
+    }
+    const char *context = context_of(cmd->name, cmd->args, n_args);
+    return names_job && streq(context, "allocs") ? "jobs" : context;
+}
+
 int complete_words(struct arena *a, int argc, char **argv, struct strs *ret,
                    const char **ret_context)
 {
-    int used = 0, n_args = 0;
+    int used = 0;
     *ret_context = NULL;
     if (argc <= 2) {
         ret->items = command_words(a, &ret->n);
@@ -88,30 +135,26 @@ int complete_words(struct arena *a, int argc, char **argv, struct strs *ret,
             group = arena_printf(a, "%s %s", group, argv[i]);
         return next_words(a, group, ret);
     }
-    const char *before = argv[argc - 2];
-    if (argc - 1 > used && (takes_value(c->flags, before) || takes_value(global_flags, before)))
-        return 0;
-    if (argv[argc - 1][0] == '-')
+    const char *before = argv[argc - 2], *last = argv[argc - 1];
+    const struct flag_def *flag = takes_value(c, before) ? find_value_flag(c, before)
+                                  : strchr(last, '=')    ? find_value_flag(c, last)
+                                                         : NULL;
+    if (!flag && last[0] == '-')
         return add_flags(a, c->flags, ret) < 0 ? -ENOMEM : add_flags(a, global_flags, ret);
-    for (int i = used; i < argc - 1; i++)
-        if (argv[i][0] != '-' && !takes_value(c->flags, argv[i - 1]) &&
-            !takes_value(global_flags, argv[i - 1]))
-            n_args++;
-    *ret_context = context_of(c->args, n_args);
+    *ret_context = flag ? context_of(flag->name, flag->arg, 0)
+                        : argument_context(c, argc - 1 - used, argv + used);
     return 0;
 }
 
-static void print_ids(struct arena *a, const char *prefix, const char *context)
+static void print_ids(struct arena *a, const char *word, const char *context)
 {
     struct cli c = {.arena = a, .timeout_ms = SEARCH_TIMEOUT_MS};
-    struct search_reply *found;
+    /* In "-flag=value", the shell replaces only the value. */
+    const char *equals = word[0] == '-' ? strchr(word, '=') : NULL;
     cli_environment(&c);
-    if (api_search(&c, prefix, context, &found) || !found)
-        return;
-    const struct val *ids = val_get(found->matches, str_of(context));
-    for (size_t i = 0; ids && ids->type == VAL_LIST && i < ids->list.n; i++)
-        if (ids->list.items[i].type == VAL_STR)
-            printf("%.*s\n", STR_ARG(ids->list.items[i].s));
+    const struct strs ids = complete_objects(&c, context, equals ? equals + 1 : word);
+    for (size_t i = 0; i < ids.n; i++)
+        puts(ids.items[i]);
 }
 
 int complete_main(struct arena *a, const char *line)

@@ -148,6 +148,8 @@ static const char *unhealthy_text(struct cli *c, const struct deployment *d)
         if (!a->deployment_status || a->deployment_status->healthy != 0 || n++ >= UNHEALTHY_MAX)
             continue;
         buf_printf(&b, "\n%s on %s", id_short(c, &a->id), nonull(a->node_name));
+        if (alloc_stub_is_canary(a))
+            buf_addz(&b, " (canary)");
         if (!task)
             continue;
         buf_printf(&b, ", task \"%s\": %s", task, event);

@@ -23,11 +23,13 @@ static int find_deployment(struct cli *c, const char *prefix, struct deployment 
 
 /* --- list, status --- */
 
-static int list_deployments(struct cli *c, const char *path)
+static int list_deployments(struct cli *c, const char *path, bool sorts_table)
 {
     struct objs list;
     if (api_get_list(c, &deployment_schema, list_path(c, path), &list))
         return fail_api(c, "retrieving deployments");
+    if (sorts_table && !flag_on(c, "json") && !c->template)
+        newest_first(&list, struct deployment);
     say("%s", flag_on(c, "json") || c->template ? print_json_list(c, &deployment_schema, &list)
                                                 : deployment_table(c, &list));
     if (!flag_on(c, "json") && !c->template)
@@ -37,7 +39,7 @@ static int list_deployments(struct cli *c, const char *path)
 
 static int run_list(struct cli *c)
 {
-    return list_deployments(c, "/v1/deployments");
+    return list_deployments(c, "/v1/deployments", false);
 }
 
 static const struct flag_def list_flags[] = {JSON_FLAGS, VERBOSE_FLAG, LIST_FLAGS, {NULL}};
@@ -58,7 +60,7 @@ int deployment_status_run(struct cli *c)
     flag_warn_ignored(c, "wait", "because changes are shown as they happen");
     if (!c->n_args) {
         flag_warn_ignored(c, "monitor", "without a deployment ID");
-        return list_deployments(c, "/v1/deployments");
+        return list_deployments(c, "/v1/deployments", false);
     }
     int r = find_deployment(c, c->args[0], &d);
     if (r)
@@ -223,7 +225,7 @@ static int run_job_deployments(struct cli *c)
     const char *path = arena_printf(c->arena, "/v1/job/%s/deployment", url_escape(c, j->id));
     if (!flag_on(c, "latest"))
         return list_deployments(
-            c, arena_printf(c->arena, "%ss%s", path, flag_on(c, "all") ? "?all=true" : ""));
+            c, arena_printf(c->arena, "%ss%s", path, flag_on(c, "all") ? "?all=true" : ""), true);
     if (api_get(c, &deployment_schema, path, (void **)&d))
         return fail_api(c, "retrieving deployment");
     if (d)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements `node drain -dry-run`. */
+#include "cli/node_names.h"
 #include "cli/drain.h"
 #include "rpc/messages_drain.h"
 #include "rpc/messages_node.h"
@@ -56,7 +57,8 @@ static void print_plan(struct cli *c, const struct node *n, const struct drain_p
     const char *result = plan->unplaced ? arena_printf(c->arena, "%lld could not be placed",
                                                        (long long)plan->unplaced)
                                         : "everything that must move can be placed";
-    say("Dry run for node %s: %s. Nothing was changed.", UUID_Z(&n->id), result);
+    say("Dry run for node %s: %s. Nothing was changed.", node_label(c, UUID_Z(&n->id), n->name),
+        result);
 }
 
 static int read_plan(struct cli *c, const struct uuid *node, struct drain_strategy *strategy,

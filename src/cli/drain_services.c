@@ -80,11 +80,6 @@ static bool runs_main_tasks(const struct alloc_stub *a, const struct task_group 
     return a->client_status == ALLOC_RUNNING && !group_awaits_main_task(g, &a->task_states);
 }
 
-static bool is_canary(const struct alloc_stub *a)
-{
-    return a->deployment_status && a->deployment_status->canary;
-}
-
 static void keep_newest(const struct alloc_stub **newest, const struct alloc_stub *a)
 {
     if (!*newest || (*newest)->create_index < a->create_index)
@@ -103,7 +98,7 @@ static void count_instance(struct instances *found, const struct alloc_stub *a,
     const bool is_new = since && a->create_time >= since;
     const bool needs_verdict =
         is_new && group_has_checks(g) && g->migrate && streq(g->migrate->health_check, "checks");
-    if (is_canary(a))
+    if (alloc_stub_is_canary(a))
         found->canaries += runs;
     else if (runs && !a->checks_failing &&
              (is_good || (is_bad ? !is_new : !needs_verdict && has_run_steadily(a, g))))
@@ -217,7 +212,7 @@ static bool is_down(const struct alloc_stub *a, const struct task_group *g)
     const bool is_restarting = health_is_good(a->deployment_status) &&
                                a->client_status != ALLOC_COMPLETE && !runs_main_tasks(a, g);
     const bool is_unhealthy = was_found_unhealthy(a) || is_restarting;
-    return !is_canary(a) && a->desired_status == ALLOC_RUN && uuid_is_zero(&a->next) &&
+    return !alloc_stub_is_canary(a) && a->desired_status == ALLOC_RUN && uuid_is_zero(&a->next) &&
            (is_unhealthy || a->client_status == ALLOC_FAILED || a->client_status == ALLOC_UNKNOWN);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Explains why a drain has not finished: allocations that cannot be placed elsewhere, and data that
  * is still migrating. */
+#include "cli/node_names.h"
 #include "cli/drain.h"
 #include "model/migration.h"
 #include "rpc/messages_volume.h"
@@ -196,6 +197,7 @@ static const char *progress_text(const struct allocation *next)
 
 static void add_volumes(struct cli *c, const char *node_id, struct strs *out)
 {
+    struct node_names names = {0};
     struct objs volumes;
     if (api_get_list(c, &volume_stub_schema, "/v1/volumes?type=host&namespace=*", &volumes))
         return;
@@ -203,8 +205,9 @@ static void add_volumes(struct cli *c, const char *node_id, struct strs *out)
         if (!streq(v->unfinished, VOLUME_MOVE) || !streq(UUID_Z(&v->from_node), node_id))
             continue;
         const char *what = arena_printf(
-            c->arena, "Volume \"%s\" (%.8s) %s to node %.8s", one_line(c->arena, v->name),
-            UUID_Z(&v->id), v->failing_since ? "cannot move" : "is moving", UUID_Z(&v->node_id));
+            c->arena, "Volume \"%s\" (%.8s) %s to node %s", one_line(c->arena, v->name),
+            UUID_Z(&v->id), v->failing_since ? "cannot move" : "is moving",
+            node_label_of(c, &names, id_short(c, &v->node_id), &v->node_id));
         strs_add(c->arena, out,
                  v->failing_since
                      ? arena_printf(c->arena, "%s since %s: %s", what,

@@ -1,18 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements `eval list`. */
+#include "cli/node_names.h"
 #include "cli/verbs.h"
 
 static const char *eval_table(struct cli *c, const struct objs *evals)
 {
     struct table t = {{0}};
-    table_head(&t, "ID|Priority|Triggered By|Job ID|Namespace|Node ID|Status|Placement Failures");
+    struct node_names names = {0};
+    table_head(
+        &t,
+        "ID|Priority|Triggered By|Job ID|Namespace|Node ID|Status|Placement Failures|Node Name");
     OBJS_FOR (const struct evaluation, e, *evals)
         table_row(&t, id_short(c, &e->id), number(c, e->priority), e->triggered_by, e->job_id,
                   e->ns, uuid_is_zero(&e->node_id) ? NULL : id_short(c, &e->node_id),
                   enum_text(&eval_status_texts, e->status),
                   e->status == EVAL_BLOCKED ? "N/A - In Progress"
                   : e->failed_tg_allocs.n   ? "true"
-                                            : "false");
+                                            : "false",
+                  node_name_of(c, &names, &e->node_id));
     return table_format(c->arena, &t);
 }
 

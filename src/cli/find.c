@@ -117,7 +117,7 @@ int find_alloc(struct cli *c, const char *prefix, struct allocation **ret)
     if (list.n == 0)
         return fail(c, "No allocation(s) with prefix or id \"%s\" found", prefix);
     if (list.n > 1)
-        return fail(c, "Prefix matched multiple allocations\n\n%s", alloc_table(c, &list));
+        return fail(c, "Prefix matched multiple allocations\n\n%s", alloc_table(c, &list, true));
     struct alloc_stub *only = list.items[0];
     path = arena_printf(c->arena, "/v1/allocation/%s", UUID_Z(&only->id));
     if (api_get(c, &allocation_schema, path, (void **)ret) || !*ret)
@@ -146,33 +146,5 @@ int find_eval(struct cli *c, const char *prefix, struct evaluation **ret)
         return fail(c, "Prefix matched multiple evaluations\n\n%s", table_format(c->arena, &t));
     }
     *ret = list.items[0];
-    return 0;
-}
-
-int find_node(struct cli *c, const char *prefix, struct node **ret)
-{
-    struct objs list;
-    struct table t = {{0}};
-    int r = check_prefix(c, prefix);
-    if (r)
-        return r;
-    const char *path = arena_printf(c->arena, "/v1/nodes?prefix=%s", url_escape(c, prefix));
-    if (api_get_list(c, &node_stub_schema, path, &list))
-        return fail_api(c, "querying node info");
-    if (list.n == 0)
-        return fail(c, "No node(s) with prefix \"%s\" found", prefix);
-    if (list.n > 1) {
-        table_head(&t, "ID|DC|Name|Class|Drain|Eligibility|Status");
-        OBJS_FOR (struct node_stub, n, list)
-            table_row(&t, id_short(c, &n->id), n->datacenter, n->name, n->node_class,
-                      n->drain ? "true" : "false",
-                      enum_text(&node_eligibility_texts, n->eligibility),
-                      enum_text(&node_status_texts, n->status));
-        return fail(c, "Prefix matched multiple nodes\n\n%s", table_format(c->arena, &t));
-    }
-    struct node_stub *only = list.items[0];
-    path = arena_printf(c->arena, "/v1/node/%s", UUID_Z(&only->id));
-    if (api_get(c, &node_schema, path, (void **)ret) || !*ret)
-        return fail_api(c, "querying node info");
     return 0;
 }

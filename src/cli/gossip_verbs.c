@@ -214,7 +214,7 @@ const struct cli_command gossip_commands[] = {
     {"server members", "", 0, 0, members_flags, run_members, .synopsis = "List the servers",
      .help = "Lists the servers in the gossip pool with their status, and marks the leaders.",
      .example = "nomad server members"},
-    {"server force-leave", "<node>", 1, 1, force_leave_flags, run_force_leave,
+    {"server force-leave", "<server>", 1, 1, force_leave_flags, run_force_leave,
      .synopsis = "Remove a failed server from the gossip pool",
      .help = "Removes a failed server that will not return. Use the name that `nomad server "
              "members` shows. A server that is still running rejoins automatically.",

@@ -216,6 +216,15 @@ int api_value(struct cli *c, const char *path, struct val *ret)
     return r;
 }
 
+struct objs api_try_list(struct cli *c, const struct schema *s, const char *path)
+{
+    struct cli copy = *c;
+    struct objs list;
+    const int r = api_get_list(&copy, s, path, &list);
+    c->connect_to = copy.connect_to;
+    return r ? (struct objs){0} : list;
+}
+
 int api_send(struct cli *c, const char *method, const char *path, const char *body,
              const struct schema *reply, void **ret)
 {

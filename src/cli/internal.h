@@ -171,6 +171,9 @@ struct answer api_call_bytes(struct cli *c, const char *method, const char *path
 int api_get(struct cli *c, const struct schema *s, const char *path, void **ret);
 int api_value(struct cli *c, const char *path, struct val *ret); /* GET, of no schema */
 int api_get_list(struct cli *c, const struct schema *s, const char *path, struct objs *ret);
+/* Gets a list that only adds detail to the output. It is empty after any error, and the page token,
+ * index and error of the command's previous request are kept. */
+struct objs api_try_list(struct cli *c, const struct schema *s, const char *path);
 int api_send(struct cli *c, const char *method, const char *path, const char *body,
              const struct schema *reply, void **ret);
 /* IDs that begin with prefix; context "all": of every kind. */
@@ -267,7 +270,11 @@ void say_next_token(const struct cli *c);
 void sort_newest_first(struct objs *l, size_t id, size_t index); /* offsets of both members */
 #define newest_first(list, type)                                                                   \
     sort_newest_first((list), offsetof(type, id), offsetof(type, create_index))
-const char *alloc_table(struct cli *c, struct objs *stubs); /* the newest first */
+const char *alloc_table(struct cli *c, struct objs *stubs, bool shows_job); /* the newest first */
+/* Returns the cell of the column "Role", which a table has if it lists a canary. */
+const char *alloc_role_text(bool is_canary);
+struct alloc_stub;
+bool alloc_stub_is_canary(const struct alloc_stub *a);
 const char *job_table(struct cli *c, const struct objs *stubs);
 const char *job_status_text(const struct cli *c, int32_t status, bool stop);
 const char *alloc_metrics_text(struct cli *c, const struct alloc_metric *m, bool scores,
@@ -291,7 +298,8 @@ int alloc_of_group(struct cli *c, const char *job_id, const char *group, struct 
 int pick_task(struct cli *c, const struct allocation *a, const char *name, const char **ret);
 int find_alloc(struct cli *c, const char *prefix, struct allocation **ret);
 int find_eval(struct cli *c, const char *prefix, struct evaluation **ret);
-int find_node(struct cli *c, const char *prefix, struct node **ret);
+/* A node is also found by its name; node_names.h has the rules. */
+int find_node(struct cli *c, const char *text, struct node **ret);
 /* Asks for a "y". False: `canceled` was said, and *ret_code is the command's exit code. */
 bool confirmed(struct cli *c, const char *question, const char *canceled, int *ret_code);
 /* Follows an evaluation to its end, printing as it goes. 0; 1 error; 2 failed placements. */
@@ -350,9 +358,12 @@ void web_page(struct cli *c, const char *what, const char *path, const char *id,
 void web_show(struct cli *c);
 
 /* complete.c: what may stand for the last of argv's words, half typed or empty. *ret_context: IDs
- * of these objects too, by their name in /v1/search; NULL: none. */
+ * of these objects too, for complete_objects(); NULL: none. */
 int complete_words(struct arena *a, int argc, char **argv, struct strs *ret,
                    const char **ret_context);
+/* Returns the IDs or names that begin with `prefix`, or nothing after an error. `context` is one of
+ * /v1/search, or one of those that complete_objects.c adds. */
+struct strs complete_objects(struct cli *c, const char *context, const char *prefix);
 /* `complete -C nomad nomad` in bash and zsh: prints them for the line in COMP_LINE. Silent and
  * quick whatever fails. */
 int complete_main(struct arena *a, const char *line);

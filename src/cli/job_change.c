@@ -189,7 +189,7 @@ static int run_allocs(struct cli *c)
         say("%s", print_json_list(c, &alloc_stub_schema, &allocs));
         return 0;
     }
-    say("%s", alloc_table(c, &allocs));
+    say("%s", alloc_table(c, &allocs, false));
     return 0;
 }
 

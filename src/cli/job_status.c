@@ -208,7 +208,7 @@ static void print_allocs(struct cli *c, const struct job *j, struct objs *allocs
             shown.items[shown.n++] = a;
     say("%s", colorize(c, "\n[bold]Allocations[reset]"));
     if (shown.n || !folds)
-        say("%s", alloc_table(c, &shown));
+        say("%s", alloc_table(c, &shown, false));
     if (shown.n < allocs->n)
         say("%zu are complete, which -verbose shows", allocs->n - shown.n);
 }

@@ -26,27 +26,48 @@ void sort_newest_first(struct objs *l, size_t id, size_t index)
         qsort_r(l->items, l->n, sizeof(*l->items), by_index_cb, &at);
 }
 
-const char *alloc_table(struct cli *c, struct objs *stubs)
+bool alloc_stub_is_canary(const struct alloc_stub *a)
+{
+    return a->deployment_status && a->deployment_status->canary;
+}
+
+const char *alloc_role_text(bool is_canary)
+{
+    return is_canary ? "canary" : "regular";
+}
+
+/* Columns that Nomad lacks come last, because scripts count columns. */
+const char *alloc_table(struct cli *c, struct objs *stubs, bool shows_job)
 {
     struct table t = {{0}};
-    bool verbose = flag_on(c, "verbose");
+    bool verbose = flag_on(c, "verbose"), has_canary = false;
     if (stubs->n == 0)
         return "No allocations placed";
     newest_first(stubs, struct alloc_stub);
-    table_head(&t, verbose ? "ID|Eval ID|Node ID|Node Name|Task Group|Version|Desired|Status|"
-                             "Created|Modified"
-                           : "ID|Node ID|Task Group|Version|Desired|Status|Created|Modified");
+    OBJS_FOR (const struct alloc_stub, a, *stubs)
+        has_canary |= alloc_stub_is_canary(a);
+    const char *columns =
+        verbose ? "ID|Eval ID|Node ID|Node Name|Task Group|Version|Desired|Status|"
+                  "Created|Modified"
+                : "ID|Node ID|Task Group|Version|Desired|Status|Created|Modified|Node Name";
+    table_head(&t, arena_printf(c->arena, "%s%s%s", columns, shows_job ? "|Job ID" : "",
+                                has_canary ? "|Role" : ""));
     OBJS_FOR (struct alloc_stub, a, *stubs) {
         const char *desired = enum_text(&alloc_desired_texts, a->desired_status);
         const char *client = enum_text(&alloc_client_texts, a->client_status);
         if (verbose)
-            table_row(&t, id_short(c, &a->id), id_short(c, &a->eval_id), id_short(c, &a->node_id),
-                      a->node_name, a->task_group, number(c, a->job_version), desired, client,
-                      time_text(c, a->create_time), time_text(c, a->modify_time));
+            table_cells(&t, id_short(c, &a->id), id_short(c, &a->eval_id), id_short(c, &a->node_id),
+                        a->node_name, a->task_group, number(c, a->job_version), desired, client,
+                        time_text(c, a->create_time), time_text(c, a->modify_time));
         else
-            table_row(&t, id_short(c, &a->id), id_short(c, &a->node_id), a->task_group,
-                      number(c, a->job_version), desired, client, time_ago(c, a->create_time),
-                      time_ago(c, a->modify_time));
+            table_cells(&t, id_short(c, &a->id), id_short(c, &a->node_id), a->task_group,
+                        number(c, a->job_version), desired, client, time_ago(c, a->create_time),
+                        time_ago(c, a->modify_time), a->node_name);
+        if (shows_job)
+            table_cells(&t, a->job_id);
+        if (has_canary)
+            table_cells(&t, alloc_role_text(alloc_stub_is_canary(a)));
+        table_end(&t);
     }
     return table_format(c->arena, &t);
 }

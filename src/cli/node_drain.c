@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "base/vec.h"
+#include "cli/node_names.h"
 #include "cli/drain.h"
 #include "cli/verbs.h"
 #include "model/migration.h"
@@ -190,8 +191,9 @@ static int tell_end(struct following *f, const struct node *n)
     tell_waits(f, drain_leftovers(f->c, n, &failed));
     if (report_services(f, n, &down))
         return 1;
-    const char *text = arena_printf(a, "Drain complete for node %s%s", f->id,
-                                    failed ? ", but data that should have left it have not" : "");
+    const char *text =
+        arena_printf(a, "Drain complete for node %s%s", node_label(f->c, f->id, n->name),
+                     failed ? ", but data that should have left it have not" : "");
     if (down)
         text = arena_printf(a, "%s, %s %zu %s down", text, failed ? "and" : "but", down,
                             down == 1 ? "service is" : "services are");
@@ -220,7 +222,8 @@ static int follow_node(struct following *f, bool *ret_over)
                     "a snapshot",
                     f->id);
     if (!n->drain && n->last_drain && n->last_drain->status == DRAIN_CANCELED) {
-        tell(f, "[yellow]", arena_printf(c->arena, "Drain canceled for node %s", f->id));
+        tell(f, "[yellow]",
+             arena_printf(c->arena, "Drain canceled for node %s", node_label(c, f->id, n->name)));
         return 1;
     }
     if (!n->drain) {
@@ -365,7 +368,9 @@ static int update(struct cli *c, const struct node *n, struct drain_strategy *d)
     if (enable && !flag_on(c, "detach")) {
         struct following f = {.c = c};
         tell(&f, "[green]", "Ctrl-C to stop monitoring: will not cancel the node drain");
-        tell(&f, "", arena_printf(c->arena, "Node \"%s\" drain strategy set", UUID_Z(&n->id)));
+        tell(&f, "",
+             node_label(c, arena_printf(c->arena, "Node \"%s\" drain strategy set", UUID_Z(&n->id)),
+                        n->name));
         return follow(c, n, d->ignore_system_jobs);
     }
     say("Node \"%s\" drain strategy %s", UUID_Z(&n->id), enable ? "set" : "unset");
@@ -400,9 +405,10 @@ static int run_drain(struct cli *c)
                  arena_printf(c->arena, "Reason: %s", smap_get(&n->last_drain->meta, "message")));
         return follow(c, n, ignore_system || n->drain->ignore_system_jobs);
     }
-    const char *question =
-        arena_printf(c->arena, "Are you sure you want to %s drain mode for node \"%s\"? [y/N]",
-                     flag_on(c, "enable") ? "enable" : "disable", UUID_Z(&n->id));
+    const char *quoted_id = arena_printf(c->arena, "\"%s\"", UUID_Z(&n->id));
+    const char *question = arena_printf(
+        c->arena, "Are you sure you want to %s drain mode for node %s? [y/N]",
+        flag_on(c, "enable") ? "enable" : "disable", node_label(c, quoted_id, n->name));
     if (!streq(prefix, UUID_Z(&n->id)) && !flag_on(c, "yes") &&
         !confirmed(c, question, "Canceling drain toggle", &r))
         return r;
@@ -437,6 +443,6 @@ const struct cli_command node_drain_commands[] = {
              "with 0 when the node is empty and every migrated service runs, with 2 if a service "
              "is down afterwards, and with 1 on errors, if the drain is canceled, or if data "
              "could not be migrated. With -dry-run, exits with 2 if something could not be placed.",
-     .example = "nomad node drain -enable -deadline=30m 5f3a9c1e"},
+     .example = "nomad node drain -enable -deadline=30m worker7"},
     {NULL},
 };

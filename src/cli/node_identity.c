@@ -99,11 +99,11 @@ const struct cli_command node_identity_commands[] = {
     {"node identity get", "<node>", 1, 1, json_flags, run_get,
      .synopsis = "Show the identity claims of a node",
      .help = "Shows the claims of the JWT with which a node authenticates to the servers.",
-     .example = "nomad node identity get 5f3a9c1e"},
+     .example = "nomad node identity get worker7"},
     {"node identity renew", "<node>", 1, 1, NULL, run_renew,
      .synopsis = "Renew the identity of a node",
      .help = "Makes a node request a new identity with its next heartbeat.",
-     .example = "nomad node identity renew 5f3a9c1e"},
+     .example = "nomad node identity renew worker7"},
     {"node intro create", "", 0, 0, intro_flags, run_intro,
      .synopsis = "Create a token that lets a new node join",
      .help = "Creates an introduction token, which authorizes the first registration of a node. "

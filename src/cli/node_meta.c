@@ -101,11 +101,11 @@ const struct cli_command node_meta_commands[] = {
     {"node meta read", "", 0, 0, read_flags, run_read, .synopsis = "Show the metadata of a node",
      .help = "Shows a node's effective metadata, followed by the dynamic values from `nomad node "
              "meta apply` and the static values from its configuration.",
-     .example = "nomad node meta read -node-id=5f3a9c1e"},
+     .example = "nomad node meta read -node-id=worker7"},
     {"node meta apply", "[<key>=<value>...]", 0, -1, apply_flags, run_apply,
      .synopsis = "Set or remove metadata of a node",
      .help = "Changes a node's dynamic metadata. The changes persist across agent restarts, and "
              "apply to constraints on ${meta.<key>} in later placements.",
-     .example = "nomad node meta apply -node-id=5f3a9c1e rack=r12"},
+     .example = "nomad node meta apply -node-id=worker7 rack=r12"},
     {NULL},
 };

@@ -52,6 +52,6 @@ const struct cli_command node_orphans_commands[] = {
              "their state, clients keep these allocations running in case a snapshot is restored; "
              "use this command if none will be. Volumes and allocations that the servers know are "
              "not affected.",
-     .example = "nomad node stop-orphans 5f3a9c1e"},
+     .example = "nomad node stop-orphans worker7"},
     {NULL},
 };

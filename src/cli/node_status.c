@@ -2,6 +2,7 @@
 /* node status: the list, and one node with what runs there and how busy it is. */
 #include <errno.h>
 
+#include "cli/node_names.h"
 #include "cli/drain.h"
 #include "cli/verbs.h"
 #include "model/host_stats.h"
@@ -379,13 +380,23 @@ static void print_allocs(struct cli *c, struct objs *allocs)
         return;
     }
     newest_first(allocs, struct allocation);
-    table_head(&t, "ID|Node ID|Task Group|Version|Desired|Status|Created|Modified");
-    OBJS_FOR (struct allocation, a, *allocs)
-        table_row(&t, id_short(c, &a->id), id_short(c, &a->node_id), a->task_group,
-                  number(c, a->job ? a->job->version : 0),
-                  enum_text(&alloc_desired_texts, a->desired_status),
-                  enum_text(&alloc_client_texts, a->client_status), time_ago(c, a->create_time),
-                  time_ago(c, a->modify_time));
+    bool has_canary = false;
+    OBJS_FOR (const struct allocation, a, *allocs)
+        has_canary |= alloc_is_canary(a);
+    table_head(
+        &t, arena_printf(c->arena,
+                         "ID|Node ID|Task Group|Version|Desired|Status|Created|Modified|Job ID%s",
+                         has_canary ? "|Role" : ""));
+    OBJS_FOR (struct allocation, a, *allocs) {
+        table_cells(&t, id_short(c, &a->id), id_short(c, &a->node_id), a->task_group,
+                    number(c, a->job ? a->job->version : 0),
+                    enum_text(&alloc_desired_texts, a->desired_status),
+                    enum_text(&alloc_client_texts, a->client_status), time_ago(c, a->create_time),
+                    time_ago(c, a->modify_time), a->job_id);
+        if (has_canary)
+            table_cells(&t, alloc_role_text(alloc_is_canary(a)));
+        table_end(&t);
+    }
     say("%s", table_format(c->arena, &t));
 }
 
@@ -448,7 +459,7 @@ static int show_status(struct cli *c)
     int r = flag_on(c, "self") ? node_self(c, &prefix) : 0;
     if (r)
         return r;
-    if (c->n_args && !has_prefix(prefix, c->args[0]))
+    if (c->n_args && !has_prefix(prefix, c->args[0]) && !node_has_name(c, prefix, c->args[0]))
         argument_warn_ignored(c->args[0], "with -self");
     return prefix ? node_detail(c, prefix) : node_list(c);
 }
@@ -480,8 +491,8 @@ static const struct flag_def status_flags[] = {
 const struct cli_command node_status_commands[] = {
     {"node status", "[<node>]", 0, 1, status_flags, run_status,
      .synopsis = "List nodes or show the status of one",
-     .help = "Shows a node with its events, resources and allocations. Without an argument or "
-             "-self, lists nodes.",
-     .example = "nomad node status -verbose 5f3a9c1e"},
+     .help = "Shows a node with its events, resources and allocations. The argument is a name, an "
+             "ID or an ID prefix. Without an argument or -self, lists nodes.",
+     .example = "nomad node status -verbose worker7"},
     {NULL},
 };

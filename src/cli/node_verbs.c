@@ -2,6 +2,7 @@
 /* node eligibility, node config. */
 #include <errno.h>
 
+#include "cli/node_names.h"
 #include "cli/verbs.h"
 
 int node_self(struct cli *c, const char **ret)
@@ -30,7 +31,7 @@ static int run_eligibility(struct cli *c)
         return r;
     if (!prefix)
         return fail(c, "Node ID must be specified if -self isn't being used");
-    if (c->n_args && !has_prefix(prefix, c->args[0]))
+    if (c->n_args && !has_prefix(prefix, c->args[0]) && !node_has_name(c, prefix, c->args[0]))
         return fail(c, "-self selects node \"%s\", but the argument is \"%s\"", prefix, c->args[0]);
     if ((r = find_node(c, prefix, &n)))
         return r;
@@ -94,7 +95,7 @@ const struct cli_command node_commands[] = {
      .synopsis = "Allow or prevent placements on a node",
      .help = "Controls whether new allocations may be placed on a node. Running allocations stay; "
              "use `nomad node drain` to move them.",
-     .example = "nomad node eligibility -disable 5f3a9c1e"},
+     .example = "nomad node eligibility -disable worker7"},
     {"node config", "[<server>...]", 0, -1, config_flags, run_config,
      .synopsis = "Show or set the server list of a client",
      .help = "Shows or replaces the server addresses that a client agent uses. Either -servers or "

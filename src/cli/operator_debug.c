@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "base/vec.h"
+#include "cli/node_names.h"
 #include "cli/verbs.h"
 #include "rpc/messages_stub.h"
 
@@ -157,6 +158,15 @@ static int choose_servers(struct capture *k, struct monitors *m, const char *lev
     return 0;
 }
 
+static bool is_node_chosen(struct cli *c, const struct node_stub *n)
+{
+    const char *words = nonull(flag_text(c, "node-id"));
+    for (char *rest = arena_strdup(c->arena, words), *word; (word = strsep(&rest, ","));)
+        if (node_matches(n, word))
+            return true;
+    return is_chosen(words, UUID_Z(&n->id));
+}
+
 static int choose_nodes(struct capture *k, struct monitors *m, const char *level)
 {
     struct objs l;
@@ -170,8 +180,8 @@ static int choose_nodes(struct capture *k, struct monitors *m, const char *level
         return fail_api(k->c, "querying node info");
     OBJS_FOR (const struct node_stub, n, l) {
         const char *id = arena_strdup(k->c->arena, UUID_Z(&n->id));
-        if (left <= 0 || !is_chosen(flag_text(k->c, "node-id"), id) ||
-            (class && !streq(class, n->node_class)) || n->status != NODE_READY)
+        if (left <= 0 || !is_node_chosen(k->c, n) || (class && !streq(class, n->node_class)) ||
+            n->status != NODE_READY)
             continue;
         add_monitor(m, level, "client", id);
         save_url(k, arena_printf(k->c->arena, "client/%s/stats.json", id),
@@ -321,7 +331,7 @@ static const struct flag_def debug_flags[] = {
     {"log-lookback", FLAG_TEXT, "<time>", "Include each agent's journal from this long ago"},
     {"log-file-export", FLAG_BOOL, NULL, "Include each agent's log_file"},
     {"max-nodes", FLAG_TEXT, "<n>", "Maximum number of clients, or 0 for no limit (default 10)"},
-    {"node-id", FLAG_TEXT, "<nodes>", "Comma-separated ID prefixes of the clients to capture"},
+    {"node-id", FLAG_TEXT, "<nodes>", "Comma-separated names or ID prefixes of the clients"},
     {"node-class", FLAG_TEXT, "<class>", "Capture only clients of this node class"},
     {"server-id", FLAG_TEXT, "<servers>", "Comma-separated names of the servers to capture"},
     {"output", FLAG_TEXT, "<path>", "Write the files below this directory instead of an archive"},

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "agent/version.h"
+#include "cli/node_names.h"
 #include "cli/verbs.h"
 
 /* ---- eval status ---- */
@@ -39,8 +40,11 @@ int eval_detail(struct cli *c, const char *prefix)
               e->status == EVAL_BLOCKED ? "N/A - In Progress"
               : e->failed_tg_allocs.n   ? "true"
                                         : "false");
-    if (!uuid_is_zero(&e->node_id))
+    if (!uuid_is_zero(&e->node_id)) {
+        struct node_names names = {0};
         table_row(&t, "Node ID", id_short(c, &e->node_id));
+        table_row(&t, "Node Name", node_name_of(c, &names, &e->node_id));
+    }
     if (!uuid_is_zero(&e->previous_eval))
         table_row(&t, "Previous Eval", id_short(c, &e->previous_eval));
     if (!uuid_is_zero(&e->next_eval))
@@ -197,6 +201,8 @@ static int run_status(struct cli *c)
         hits++;
         which = i;
     }
+    if (hits == 0 && node_has_name(c, NULL, prefix))
+        return node_detail(c, prefix);
     if (hits == 0)
         return fail(c, "Unable to resolve ID: \"%s\"", prefix);
     if (hits == 1)

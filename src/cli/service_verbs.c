@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements the `service` commands. */
+#include "cli/node_names.h"
 #include "cli/verbs.h"
 #include "rpc/messages_service.h"
 
@@ -91,20 +92,56 @@ static int by_job(const void *pa, const void *pb)
     return order ? order : strcmp(nonull(a->id), nonull(b->id));
 }
 
+/* A registration lacks these facts about its allocation. */
+struct instance {
+    const char *node_name;
+    bool is_known, is_canary;
+};
+
+/* Returns an element for each registration of `l`, which is sorted by job. Allocations are the
+ * first source of node names, because reading them does not need node:read. */
+static struct instance *read_instances(struct cli *c, const struct objs *l)
+{
+    struct instance *all = arena_array(c->arena, struct instance, l->n);
+    struct node_names names = {0};
+    struct objs allocs = {0};
+    const char *job_id = NULL;
+    OBJS_FOR (const struct service_registration, r, *l) {
+        if (!streq(job_id, r->job_id))
+            allocs = api_try_list(
+                c, &alloc_stub_schema,
+                arena_printf(c->arena, "/v1/job/%s/allocations", url_escape(c, r->job_id)));
+        job_id = r->job_id;
+        OBJS_FOR (const struct alloc_stub, a, allocs)
+            if (uuid_eq(&a->id, &r->alloc_id))
+                all[r_i] = (struct instance){a->node_name, true, alloc_stub_is_canary(a)};
+        if (!all[r_i].is_known)
+            all[r_i].node_name = node_name_of(c, &names, &r->node_id);
+    }
+    return all;
+}
+
 /* The Status column, which Nomad lacks, appears only if an instance has health checks. */
-static const char *info_text(struct cli *c, const struct objs *l)
+static const char *info_text(struct cli *c, const struct objs *l, const struct instance *instances)
 {
     struct table t = {{0}};
-    bool checked = false;
-    OBJS_FOR (const struct service_registration, r, *l)
-        checked |= !isempty(r->status);
-    table_head(&t, checked ? "Job ID|Address|Tags|Node ID|Alloc ID|Status"
-                           : "Job ID|Address|Tags|Node ID|Alloc ID");
+    bool checked = false, has_canary = false;
     OBJS_FOR (const struct service_registration, r, *l) {
+        checked |= !isempty(r->status);
+        has_canary |= instances[r_i].is_canary;
+    }
+    table_head(&t, arena_printf(c->arena, "Job ID|Address|Tags|Node ID|Alloc ID%s|Node Name%s",
+                                checked ? "|Status" : "", has_canary ? "|Role" : ""));
+    OBJS_FOR (const struct service_registration, r, *l) {
+        const struct instance *instance = &instances[r_i];
         table_cells(&t, r->job_id, service_address_text(c, r), tags_text(c, &r->tags),
                     id_short(c, &r->node_id), id_short(c, &r->alloc_id));
         if (checked)
             table_cells(&t, r->status);
+        table_cells(&t, instance->node_name);
+        if (has_canary)
+            table_cells(&t,
+                        instance->is_known ? alloc_role_text(instance->is_canary) : "<unknown>");
         table_end(&t);
     }
     return table_format(c->arena, &t);
@@ -119,7 +156,8 @@ static void add_map_rows(struct table *t, const char *name, const struct smap *m
     }
 }
 
-static void print_registration(struct cli *c, const struct service_registration *r)
+static void print_registration(struct cli *c, const struct service_registration *r,
+                               const struct instance *instance)
 {
     struct table t = {{0}};
     table_row(&t, "ID", r->id);
@@ -133,6 +171,9 @@ static void print_registration(struct cli *c, const struct service_registration 
     table_row(&t, "Tags", tags_text(c, &r->tags));
     if (!isempty(r->status))
         table_row(&t, "Status", r->status);
+    table_row(&t, "Node Name", instance->node_name);
+    if (instance->is_canary)
+        table_row(&t, "Canary", "true");
     add_map_rows(&t, "Meta", &r->meta);
     add_map_rows(&t, "Address", &r->tagged_addresses);
     say("%s\n", kv_format(c->arena, &t));
@@ -157,11 +198,12 @@ static int run_info(struct cli *c)
         return 0;
     }
     qsort(l.items, l.n, sizeof(*l.items), by_job);
+    const struct instance *instances = read_instances(c, &l);
     if (!flag_on(c, "verbose"))
-        say("%s", info_text(c, &l));
+        say("%s", info_text(c, &l, instances));
     else
         OBJS_FOR (const struct service_registration, one, l)
-            print_registration(c, one);
+            print_registration(c, one, &instances[one_i]);
     say_next_page(c);
     return 0;
 }

@@ -106,7 +106,7 @@ const char volume_example_hcl[] =
     "# capacity_max = \"20GiB\"\n"
     "\n"
     "# Placement: a specific node, or the best node that meets the constraints.\n"
-    "# node_id   = \"<node ID or prefix>\"\n"
+    "# node_id   = \"<node name, ID or prefix>\"\n"
     "# node_pool = \"default\"\n"
     "# constraint {\n"
     "#   attribute = \"${meta.disk}\"\n"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements `volume status`. */
+#include "cli/node_names.h"
 #include "cli/volume.h"
 
 static int list_volumes(struct cli *c)
@@ -45,11 +46,13 @@ static const char *used_text(struct cli *c, const struct volume *v)
 
 static void add_basics(struct cli *c, struct table *t, const struct volume *v)
 {
+    struct node_names names = {0};
     table_row(t, "ID", arena_strdup(c->arena, UUID_Z(&v->id)));
     table_row(t, "Name", v->name);
     table_row(t, "Namespace", v->ns);
     table_row(t, "Plugin ID", v->plugin_id);
     table_row(t, "Node ID", arena_strdup(c->arena, UUID_Z(&v->node_id)));
+    table_row(t, "Node Name", node_name_of(c, &names, &v->node_id));
     table_row(t, "Node Pool", v->node_pool);
     table_row(t, "Capacity", v->capacity ? bytes_text(c, (double)v->capacity) : "not limited");
     table_row(t, "Used", used_text(c, v));
@@ -61,13 +64,15 @@ static void add_basics(struct cli *c, struct table *t, const struct volume *v)
     if (!isempty(v->unfinished))
         table_row(t, "Unfinished", v->unfinished);
     if (!uuid_is_zero(&v->from_node))
-        table_row(t, "Data On Node", arena_strdup(c->arena, UUID_Z(&v->from_node)));
+        table_row(t, "Data On Node",
+                  node_label_of(c, &names, UUID_Z(&v->from_node), &v->from_node));
     if (v->failing_since)
         table_row(t, !uuid_is_zero(&v->failed_node) ? "Did Not Move" : "Failing",
                   arena_printf(c->arena, "since %s: %s", time_text(c, v->failing_since),
                                nonull(v->failure)));
     for (size_t i = 0; i < v->copies.n; i++)
-        table_row(t, "Old Copy On Node", arena_strdup(c->arena, UUID_Z(&v->copies.items[i])));
+        table_row(t, "Old Copy On Node",
+                  node_label_of(c, &names, UUID_Z(&v->copies.items[i]), &v->copies.items[i]));
     table_row(t, "Host Path", v->host_path);
 }
 
@@ -85,7 +90,8 @@ static void print_sections(struct cli *c, struct volume_view *view)
     const char *text = table_format(c->arena, &snaps);
     if (view->v.snapshots.n)
         say("%s\n%s", colorize(c, "\n[bold]Snapshots[reset]"), text);
-    say("%s\n%s", colorize(c, "\n[bold]Allocations[reset]"), alloc_table(c, &view->allocations));
+    say("%s\n%s", colorize(c, "\n[bold]Allocations[reset]"),
+        alloc_table(c, &view->allocations, true));
 }
 
 static int print_volume(struct cli *c)

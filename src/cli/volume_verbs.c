@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements `volume create`, `volume register`, `volume init` and `volume delete`. */
+#include "cli/node_names.h"
 #include "cli/objects.h"
 #include "cli/volume.h"
 
@@ -11,10 +12,11 @@ const char *volume_path(struct cli *c, const struct uuid *id, const char *suffix
 const char *volume_table(struct cli *c, const struct objs *l)
 {
     struct table t = {{0}};
-    table_head(&t, "ID|Name|Namespace|Plugin ID|Node ID|Node Pool|State");
+    struct node_names names = {0};
+    table_head(&t, "ID|Name|Namespace|Plugin ID|Node ID|Node Pool|State|Node Name");
     OBJS_FOR (const struct volume, v, *l)
         table_row(&t, id_short(c, &v->id), v->name, v->ns, v->plugin_id, id_short(c, &v->node_id),
-                  v->node_pool, v->state);
+                  v->node_pool, v->state, node_name_of(c, &names, &v->node_id));
     return table_format(c->arena, &t);
 }
 

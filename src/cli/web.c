@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements `nomad ui` and the -ui flag, which open pages of the web UI in a browser. */
 #include "base/percent.h"
+#include "cli/node_names.h"
 #include "cli/setup/setup.h"
 #include "cli/verbs.h"
 #include "rpc/messages_access.h"
@@ -77,6 +78,15 @@ static int fail_ambiguous(struct cli *c, const char *id, const struct val *const
     return 1;
 }
 
+static int find_node_page(struct cli *c, const char *name, const char **ret)
+{
+    struct node *n;
+    const int r = find_node(c, name, &n);
+    if (r == 0)
+        *ret = arena_printf(c->arena, "/ui/clients/%s", UUID_Z(&n->id));
+    return r;
+}
+
 /* Finds the page of the job, allocation or node with this ID or prefix. Returns the exit code. */
 static int find_page(struct cli *c, const char *id, const char **ret)
 {
@@ -96,6 +106,9 @@ static int find_page(struct cli *c, const char *id, const char **ret)
         hits = whole ? 1 : hits + l->list.n;
         which = i;
     }
+    const bool may_be_node = hits == 0 || (hits == 1 && streq(kinds[which].context, "nodes"));
+    if (may_be_node && node_has_name(c, NULL, id))
+        return find_node_page(c, id, ret);
     if (hits == 0)
         return fail(c, "Unable to resolve ID: \"%s\"", id);
     if (hits > 1)

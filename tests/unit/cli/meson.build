@@ -194,3 +194,12 @@ test(
   ),
   suite: 'unit',
 )
+test(
+  'cli-names',
+  executable(
+    'test-cli-names', 'test_names.c', 'fake.c',
+    include_directories: root_inc,
+    dependencies: [cli, microhttpd, cmocka],
+  ),
+  suite: 'unit',
+)

@@ -37,6 +37,14 @@ static void words_flags_and_objects_are_offered(void **state)
     offers("nomad job stop -address x we", "", "jobs");
     offers("nomad alloc logs ", "", "allocs");
     offers("nomad alloc logs -stderr 12ab ", "", NULL);
+    offers("nomad alloc logs -job ", "", "jobs");
+    offers("nomad alloc exec -job -task web ", "", "jobs");
+    offers("nomad alloc logs -job=false ", "", "allocs");
+    offers("nomad alloc logs -job web ", "", NULL);
+    offers("nomad eval list -job ", "", "jobs");
+    offers("nomad job status -namespace=", "", "namespaces");
+    offers("nomad acl policy apply read ", "", NULL);
+    offers("nomad server force-leave ", "", NULL);
     offers("nomad node status -self ", "", "nodes");
     offers("nomad eval status ", "", "evals");
     offers("nomad agent -de", "-dev", NULL);

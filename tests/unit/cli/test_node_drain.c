@@ -40,7 +40,7 @@ static void a_drain_is_followed_to_its_end(void **state)
     };
     static const char *const lines[] = {
         ": Ctrl-C to stop monitoring: will not cancel the node drain\n",
-        ": Node \"" ID "\" drain strategy set\n",
+        ": Node \"" ID "\" drain strategy set (n1)\n",
         ": Alloc \"" RUNS "\" marked for migration\n",
         ": Alloc \"" RUNS "\" draining\n",
         ": Alloc \"" RUNS "\" status running -> complete\n",
