@@ -4,6 +4,7 @@
  * Format and exit statuses: systemd/launch_format.h. Static, without options. */
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
@@ -95,15 +96,15 @@ static int replace_input(int by)
     return kept;
 }
 
-/* Tries each directory of PATH like execvp(3), without its shell fallback. */
-static int exec_in_path(const char *name, char **argv, char **env)
+/* Tries each directory of PATH like execvp(3), without its shell fallback. `full` receives the last
+ * path that was tried. */
+static int exec_in_path(const char *name, char **argv, char **env, char full[PATH_MAX])
 {
     int error = ENOENT;
     for (const char *p = task_path(env);;) {
         size_t n = strcspn(p, ":");
-        char full[4096];
-        int len = snprintf(full, sizeof(full), "%.*s%s%s", (int)n, p, n ? "/" : "./", name);
-        if (len > 0 && (size_t)len < sizeof(full))
+        int len = snprintf(full, PATH_MAX, "%.*s%s%s", (int)n, p, n ? "/" : "./", name);
+        if (len > 0 && (size_t)len < PATH_MAX)
             execve(full, argv, env);
         if (errno != ENOENT && errno != ENOTDIR && errno != ENAMETOOLONG)
             error = errno;
@@ -152,14 +153,15 @@ static _Noreturn void become(const struct launch_input *in, int input)
 {
     int kept = replace_input(input), error;
     const char *program = *in->path ? in->path : in->argv[0];
+    char full[PATH_MAX] = "";
     if (strchr(program, '/')) {
         execve(program, in->argv, in->env);
         error = errno;
     } else {
-        error = exec_in_path(program, in->argv, in->env);
+        error = exec_in_path(program, in->argv, in->env, full);
     }
     dup2(kept, 0);
-    fail(error == ENOENT ? LAUNCH_EXIT_NOT_FOUND : LAUNCH_EXIT_EXEC, "executing", program, error);
+    fail_exec(program, *full ? full : program, error);
 }
 
 int main(int argc __attribute__((unused)), char **argv)

@@ -20,6 +20,9 @@ struct launch_input {
 
 /* Tells the agent that the task never ran, and the reader of its log why. */
 _Noreturn void fail(int status, const char *what, const char *which, int error);
+/* Reports a failed execve() as fail() does. `path` is the last file that was tried for `program`.
+ */
+_Noreturn void fail_exec(const char *program, const char *path, int error);
 
 /* main_pid.c: returns in a new process, which systemd has taken for the unit's main one by the time
  * main_pid_wait() returns; the old one goes. clone_flags: further ones, such as CLONE_NEWPID. */

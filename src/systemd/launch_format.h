@@ -70,7 +70,7 @@ enum launch_flags {
 #define LAUNCH_OWNER_CAPS (1ULL << 6 | 1ULL << 7 | 1ULL << 31)
 
 /* On failure the launcher moves the read position of descriptor 0, which the agent shares, to here.
- */
+ * If the program is for another architecture, it adds the program's ELF machine number. */
 #define LAUNCH_FAILED_POSITION (1LL << 40)
 
 /* Exit statuses that mean "the task never ran"; one line on stderr says why. systemd's own (200 and

@@ -2,7 +2,8 @@
 # Not named like the system's own library.
 systemd_lib = static_library(
   'systemd-units',
-  'bus.c', 'bus_error.c', 'bus_loop.c', 'cgstat.c', 'cpuset.c', 'launch.c', 'limits.c', 'notify.c', 'shrink.c',
+  'bus.c', 'bus_error.c', 'bus_loop.c', 'cgstat.c', 'cpuset.c', 'elf_machine.c',
+  'launch.c', 'limits.c', 'notify.c', 'shrink.c',
   'relay_stream.c', 'relay_unit.c', 'resolved.c', 'shutdown_lock.c', 'socket_unit.c', 'start_queue.c',
   'listen_socket.c', 'relay_dir.c', 'relay_sockets.c', 'unit_name.c',
   'unit_props.c', 'unit_props_bus.c', 'unit_spec.c', 'unit_state.c', 'unit_state_bus.c', 'units.c',

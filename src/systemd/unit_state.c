@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "systemd/elf_machine.h"
 #include "systemd/launch.h"
 
 #define NODE_FIELD "NOMAD_NODE_ID="
@@ -148,7 +149,8 @@ static bool is_setup_failure(const struct unit_state *s, const struct unit_decid
     return systemds && (d->launch == UNIT_LAUNCH_NOT_READ || d->start_failed);
 }
 
-static void decide_setup(const struct unit_state *s, struct unit_exit *ex)
+static void decide_setup(const struct unit_state *s, const struct unit_decide *d,
+                         struct unit_exit *ex)
 {
     const char *text =
         isempty(s->status_text) ? launch_status_text(s->exec_main_status) : s->status_text;
@@ -157,7 +159,9 @@ static void decide_setup(const struct unit_state *s, struct unit_exit *ex)
     ex->end = UNIT_END_SETUP;
     ex->code = s->exec_main_status;
     ex->error = -s->status_errno;
-    if (text)
+    if (d->foreign_machine)
+        elf_machine_format_mismatch(d->foreign_machine, ex->text, sizeof(ex->text));
+    else if (text)
         snprintf(ex->text, sizeof(ex->text), "%s", text);
     else
         snprintf(ex->text, sizeof(ex->text), "systemd could not set up the task (status %d)",
@@ -181,7 +185,7 @@ static void decide_exit(const struct unit_state *s, const struct unit_decide *d,
     ex->at = (nsec_t)s->exit_wall_usec * NSEC_USEC;
     ex->kill_timed_out = streq(s->result, "timeout");
     if (is_setup_failure(s, d)) {
-        decide_setup(s, ex);
+        decide_setup(s, d, ex);
         return;
     }
     if (s->exec_main_code == CLD_EXITED) {

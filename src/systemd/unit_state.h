@@ -65,6 +65,7 @@ struct unit_decide {
     bool start_failed; /* the start job ended as "failed": so do systemd's 200..243 */
     bool stop_requested;
     enum unit_launch launch;
+    uint16_t foreign_machine; /* The ELF machine that made the launch fail, or 0. */
 };
 
 /* The one place that says whether a task is done and how; called from every callback. */

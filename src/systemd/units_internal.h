@@ -104,6 +104,8 @@ void units_watch_stop_requested(struct units *u, const char *name);
 void units_watch_memory_max(struct units *u, const char *name, uint64_t memory_max);
 /* From the read position of the launcher's memfd; fd -1: unknown. */
 enum unit_launch units_launch_progress(int fd);
+/* Returns the ELF machine number that the launcher has reported (launch_format.h), or 0. */
+uint16_t units_launch_foreign_machine(int fd);
 /* The start of the unit ended well: exits may be told now. Takes launch_fd. */
 void units_watch_started(struct units *u, const char *name, const struct unit_state *state,
                          int launch_fd);

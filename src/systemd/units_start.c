@@ -74,7 +74,10 @@ static void judge(struct unit_op *op, bool start_failed)
     struct err err = {""};
     struct unit_exit ex;
     const struct unit_decide d = {
-        .launched = op->launched, .start_failed = start_failed, .launch = launch_progress(op)};
+        .launched = op->launched,
+        .start_failed = start_failed,
+        .launch = launch_progress(op),
+        .foreign_machine = op->launched ? units_launch_foreign_machine(op->launch_fd) : 0};
     if (unit_exit_decide(&op->state, &d, &ex)) {
         if (ex.end == UNIT_END_SETUP || ex.end == UNIT_END_GONE) {
             int r = ex.error                   ? ex.error

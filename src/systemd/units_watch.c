@@ -29,13 +29,20 @@ enum unit_launch units_launch_progress(int fd)
     return at >= LAUNCH_FAILED_POSITION ? UNIT_LAUNCH_FAILED : UNIT_LAUNCH_DONE;
 }
 
+uint16_t units_launch_foreign_machine(int fd)
+{
+    const off_t at = fd < 0 ? -1 : lseek(fd, 0, SEEK_CUR);
+    return at > LAUNCH_FAILED_POSITION ? (uint16_t)(at - LAUNCH_FAILED_POSITION) : 0;
+}
+
 /* While the start is under way its own callback comes first, and is the only one if it failed. */
 static void decide(struct unit_watch *w)
 {
     struct unit_exit ex;
     const struct unit_decide d = {.launched = w->launched,
                                   .stop_requested = w->stop_requested,
-                                  .launch = units_launch_progress(w->launch_fd)};
+                                  .launch = units_launch_progress(w->launch_fd),
+                                  .foreign_machine = units_launch_foreign_machine(w->launch_fd)};
     if (w->told || !w->armed || (w->u->is_shutting_down && !w->stop_requested) ||
         !unit_exit_decide(&w->state, &d, &ex))
         return;

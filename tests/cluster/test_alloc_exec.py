@@ -15,7 +15,7 @@ import cluster
 import pytest
 from cluster import wait_until
 from conftest import need_binary
-from jobs import hexid, job, main_pid, purge, ready, start_agent
+from jobs import hexid, job, main_pid, purge, put, ready, said, start_agent
 
 DRIVERS = ["raw_exec", "exec"]
 
@@ -86,6 +86,21 @@ def test_a_command_that_does_not_exist_is_an_error(agent, allocs, driver):
     assert done.returncode == 1
     whole = rb'failed to exec into task: command "no-such-command" not found: .* task directory /\S+\n$'
     assert re.search(whole, done.stderr), done.stderr
+
+
+@pytest.mark.parametrize("driver", DRIVERS)
+def test_a_program_for_another_architecture_is_named(agent, allocs, driver):
+    big_endian_s390x = b"\x7fELF\2\2\1" + bytes(9) + b"\0\2\0\x16"
+    put(agent.host, "/usr/local/bin/foreign", big_endian_s390x + bytes(200))
+    agent.host.run("chmod", "755", "/usr/local/bin/foreign")
+    node = agent.get(f"/v1/node/{allocs[driver]['NodeID']}")["Attributes"]["cpu.arch"]
+    reason = f"wrong architecture: this program is for s390x, but the node is {node}"
+    assert reason.encode() in run(agent, allocs[driver], ["foreign"]).stderr
+    text = job("foreign", kind="batch").replace('"raw_exec"', f'"{driver}"')
+    agent.run_job(text.replace("/bin/sh", "/usr/local/bin/foreign"))
+    alloc = wait_until(lambda: agent.allocs("foreign"))[0]
+    wait_until(lambda: said(agent, alloc, reason), what="the task event")
+    purge(agent, "foreign")
 
 
 def test_a_hundred_megabytes_arrive_both_ways(agent, allocs):
