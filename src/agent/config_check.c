@@ -354,6 +354,8 @@ int agent_config_finish(struct arena *a, struct agent_config *c, struct err *err
     if (r == 0)
         r = config_warn_source_ports(a, c);
     if (r == 0)
+        r = config_warn_gossip(a, c);
+    if (r == 0)
         r = config_warn_dependent(a, c);
     return r == 0 ? config_warn_addresses(a, c) : r;
 }

@@ -169,6 +169,24 @@ int config_warn_source_ports(struct arena *a, struct agent_config *c)
         "task on the bridge can intercept their traffic");
 }
 
+int config_warn_gossip(struct arena *a, struct agent_config *c)
+{
+    const char *bind = isempty(c->addresses.serf) ? c->bind_addr : c->addresses.serf;
+    /* Without TLS, the agent already warns that its RPC port is open. */
+    if (!c->server.enabled || !c->tls.rpc || !c->ports.serf || !isempty(c->server.encrypt) ||
+        address_is_loopback(bind))
+        return 0;
+    const char *dir = config_server_dir(a, c);
+    const char *keyring = dir ? arena_printf(a, "%s/serf.keyring", dir) : NULL;
+    if (!keyring)
+        return -ENOMEM;
+    if (access(keyring, F_OK) == 0) /* The key of an earlier start remains in use. */
+        return 0;
+    return strs_add(a, &c->warnings,
+                    "server.encrypt is not set, and TLS does not protect gossip: give all servers "
+                    "the same key from `nomad operator gossip keyring generate`");
+}
+
 int config_check_net(const struct agent_config *c, struct err *err)
 {
     int r = check_names(c, err);

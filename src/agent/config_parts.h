@@ -29,6 +29,8 @@ int config_check_net(const struct agent_config *c, struct err *err);
 int config_check_host(struct arena *a, const struct agent_config *c, struct err *err);
 /* Warns of addresses to listen on that this machine does not have: the file may be another's. */
 int config_warn_addresses(struct arena *a, struct agent_config *c);
+/* Adds a warning if a server protects RPC with TLS, but opens its gossip port without a key. */
+int config_warn_gossip(struct arena *a, struct agent_config *c);
 /* Adds a warning if the dynamic or own ports overlap the source ports of the bridge. */
 int config_warn_source_ports(struct arena *a, struct agent_config *c);
 /* Sets a setting from text, as a flag does. `name` stands for the setting in errors. */

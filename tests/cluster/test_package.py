@@ -294,6 +294,8 @@ def test_the_guide_makes_a_cluster_with_tls(hosts, package):
         for name in ("nomad-agent-ca.pem", f"global-{role}-nomad.pem", f"global-{role}-nomad-key.pem"):
             pem = machines[0].run("cat", f"/root/ca/{name}").stdout
             host.run("tee", f"/etc/nomad.d/tls/{name}", stdin=pem)
+        if role == "server":
+            host.write("/etc/nomad.d/gossip.hcl", machines[0].read("/root/ca/gossip.hcl"), "0600")
         host.run("tee", f"/etc/nomad.d/site.hcl", stdin=text.replace("10.0.0.", "10.99.0."))
     for host in machines:
         host.run("sh", "-ec", start)

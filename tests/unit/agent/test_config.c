@@ -7,6 +7,7 @@
 
 #include <sys/socket.h>
 
+#include "agent/config_parts.h"
 #include "agent/settings.h"
 #include "fingerprint/links.h"
 #include "model/json.h"
@@ -832,9 +833,30 @@ static void an_address_that_raft_would_truncate_is_refused(void **state)
     assert_non_null(strstr(err.text, "127 bytes"));
 }
 
+static void open_gossip_beside_tls_is_a_warning(void **state)
+{
+    static const struct {
+        const char *text;
+        size_t warnings;
+    } rows[] = {
+        {"addresses { serf = \"0.0.0.0\" }", 1},
+        {"addresses { serf = \"127.0.0.1\" }", 0},
+        {"addresses { serf = \"0.0.0.0\" }\nports { serf = 0 }", 0},
+        {"addresses { serf = \"0.0.0.0\" }\nserver { encrypt = \"MDEyMzQ1Njc4OWFiY2RlZg==\" }", 0},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        cleanup_arena struct arena *a = arena_new(0);
+        struct agent_config *c = finished_server(a, rows[i].text);
+        c->tls.rpc = true;
+        assert_int_equal(config_warn_gossip(a, c), 0);
+        assert_int_equal(c->warnings.n, rows[i].warnings);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(open_gossip_beside_tls_is_a_warning),
         cmocka_unit_test(a_client_without_servers_relies_on_the_local_consul),
         cmocka_unit_test(a_partial_file_changes_what_it_names_and_nothing_else),
         cmocka_unit_test(a_directory_is_read_in_lexical_order),
