@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A job diff as people read it: markers, aligned names, "forces …" annotations. Colour tags are
  * left in for colorize(). */
+#include "cli/artifact_diff.h"
 #include "cli/internal.h"
 #include "model/diff.h"
 
@@ -117,8 +118,8 @@ static void fields_and_objects(struct buf *b, const struct objs *fields, const s
     }
 }
 
-static void one_task(struct buf *b, const struct task_diff *t, size_t indent, size_t pad,
-                     bool verbose)
+static void one_task(struct arena *a, struct buf *b, const struct task_diff *t, size_t indent,
+                     size_t pad, bool verbose)
 {
     spaces(b, indent);
     buf_addz(b, markers[t->type]);
@@ -131,7 +132,8 @@ static void one_task(struct buf *b, const struct task_diff *t, size_t indent, si
     }
     if (t->type == DIFF_EDITED || (t->type != DIFF_NONE && verbose)) {
         buf_addc(b, '\n');
-        fields_and_objects(b, &t->fields, &t->objects, indent + 2, widest(&t->fields, &t->objects));
+        const struct objs objects = artifact_diff_merge(a, &t->objects);
+        fields_and_objects(b, &t->fields, &objects, indent + 2, widest(&t->fields, &objects));
     }
     buf_addc(b, '\n');
 }
@@ -160,7 +162,8 @@ static void updates(struct buf *b, const struct imap *m)
     buf_addc(b, ')');
 }
 
-static void one_group(struct buf *b, const struct task_group_diff *g, size_t pad, bool verbose)
+static void one_group(struct arena *a, struct buf *b, const struct task_group_diff *g, size_t pad,
+                      bool verbose)
 {
     struct widths w = widest(&g->fields, &g->objects);
     buf_addz(b, markers[g->type]);
@@ -177,7 +180,7 @@ static void one_group(struct buf *b, const struct task_group_diff *g, size_t pad
             buf_addc(b, '\n');
     }
     OBJS_FOR (struct task_diff, t, g->tasks)
-        one_task(b, t, pad + 2, w.marker - marker_widths[t->type], verbose);
+        one_task(a, b, t, pad + 2, w.marker - marker_widths[t->type], verbose);
     buf_addc(b, '\n');
 }
 
@@ -195,7 +198,7 @@ const char *plan_diff_text(struct arena *a, const struct job_diff *d, bool verbo
             buf_addc(&b, '\n');
     }
     OBJS_FOR (struct task_group_diff, g, d->task_groups)
-        one_group(&b, g, w.marker - marker_widths[g->type], verbose);
+        one_group(a, &b, g, w.marker - marker_widths[g->type], verbose);
     while (b.n && b.p[b.n - 1] == '\n')
         b.p[--b.n] = '\0';
     const char *r = arena_strndup(a, b.p, b.n);

@@ -264,9 +264,34 @@ static void a_proxy_is_asked_as_gos_programs_do(void **state)
     }
 }
 
+static void a_new_artifact_url_is_one_edit(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct cli c = {.arena = a};
+#define JOB(artifacts)                                                                             \
+    "{\"ID\":\"j\",\"TaskGroups\":[{\"Name\":\"g\",\"Tasks\":[{\"Name\":\"t\","                    \
+    "\"Artifacts\":[" artifacts "]}]}]}"
+    const struct job *old =
+        from_json(a, &job_schema,
+                  JOB("{\"GetterSource\":\"v1\",\"GetterOptions\":{\"a\":\"1\"}},"
+                      "{\"GetterSource\":\"other\",\"RelativeDest\":\"x\"}"));
+    const struct job *new =
+        from_json(a, &job_schema, JOB("{\"GetterSource\":\"v2\",\"GetterOptions\":{\"b\":\"2\"}}"));
+#undef JOB
+    const char *text = colorize(&c, plan_diff_text(a, job_diff(a, old, new, true, NULL), false));
+    const char *edit = "+/- Artifact {\n"
+                       "      -   GetterOptions[a]: \"1\"\n"
+                       "      +/- GetterSource:     \"v1\" => \"v2\"\n"
+                       "      +   GetterOptions[b]: \"2\"\n"
+                       "        }";
+    if (!strstr(text, edit) || !strstr(text, "-   Artifact {") || strstr(text, "+   Artifact {"))
+        fail_msg("%s", text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_new_artifact_url_is_one_edit),
         cmocka_unit_test(tables_align_by_characters_and_name_empty_cells),
         cmocka_unit_test(pairs_align_at_the_equals_sign),
         cmocka_unit_test(no_content_breaks_a_table),
