@@ -163,22 +163,40 @@ static void settings_page(void)
     page_end(f, ".BR nomad (1),\n.BR nomad\\-agent (1)");
 }
 
-static void top_page(void)
+static void put_commands(FILE *f, const char *prefix)
 {
     char name[128];
-    FILE *f = page("nomad", 1, "cluster orchestrator for bare metal");
-    fputs(".SH SYNOPSIS\n\\fBnomad\\fR \\fIcommand\\fR [options] [arguments]\n.SH DESCRIPTION\n"
-          "A job file describes what should run. Servers place it on nodes with free capacity. The "
-          "agents there\ndownload the programs and run them as systemd units.\n.SH COMMANDS\n",
-          f);
-    fputs(".TP\n.BR nomad\\-agent (1)\nRun a server or client agent\n", f);
     for (const struct cli_command *const *cmd = all_commands(); *cmd; cmd++) {
+        if (!has_prefix((*cmd)->name, prefix))
+            continue;
         fputs(".TP\n.BR ", f);
         put(f, page_name((*cmd)->name, name));
         fputs(" (1)\n", f);
         put(f, (*cmd)->synopsis);
         fputc('\n', f);
     }
+}
+
+static void group_page(const struct command_group *g)
+{
+    char name[128], prefix[128];
+    FILE *f = page(page_name(g->name, name), 1, g->synopsis);
+    fprintf(f, ".SH SYNOPSIS\n\\fBnomad %s\\fR \\fIcommand\\fR [options] [arguments]\n", g->name);
+    fputs(".SH COMMANDS\n", f);
+    snprintf(prefix, sizeof(prefix), "%s ", g->name);
+    put_commands(f, prefix);
+    page_end(f, ".BR nomad (1),\n.BR nomad\\-job (5)");
+}
+
+static void top_page(void)
+{
+    FILE *f = page("nomad", 1, "cluster orchestrator for bare metal");
+    fputs(".SH SYNOPSIS\n\\fBnomad\\fR \\fIcommand\\fR [options] [arguments]\n.SH DESCRIPTION\n"
+          "A job file describes what should run. Servers place it on nodes with free capacity. The "
+          "agents there\ndownload the programs and run them as systemd units.\n.SH COMMANDS\n",
+          f);
+    fputs(".TP\n.BR nomad\\-agent (1)\nRun a server or client agent\n", f);
+    put_commands(f, "");
     put_flags(f, "GENERAL OPTIONS", global_flags);
     fputs(".SH FILES\n.TP\n\\fI/etc/nomad.d\\fR\nconfiguration of the packaged agent\n"
           ".TP\n\\fI/var/lib/nomad/alloc\\fR\ndirectories of the allocations\n"
@@ -199,6 +217,9 @@ int main(int argc, char **argv)
     mkdir(directory, 0755);
     for (const struct cli_command *const *cmd = all_commands(); *cmd; cmd++)
         command_page(*cmd);
+    for (const struct command_group *g = command_groups; g->name; g++)
+        if (command_is_group(g->name) && !command_named(g->name))
+            group_page(g);
     top_page();
     agent_page();
     settings_page();

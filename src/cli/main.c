@@ -64,15 +64,16 @@ static int show_group(struct arena *a, int argc, char **argv)
 static void print_top(FILE *to)
 {
     fprintf(to, "Usage: nomad [-version] [-help] <command> [args]\n\nCommon commands:\n");
-    static const char *const common[] = {"run", "stop", "status"};
+    const char *common[] = {"run", "stop", "status"};
+    const struct strs listed = {common, ARRAY_LEN(common)};
     for (size_t i = 0; i < ARRAY_LEN(common); i++)
         fprintf(to, "    %-12s  %s\n", common[i],
                 command_named(command_unalias(common[i]))->synopsis);
-    fprintf(to, "\nAll commands:\n");
+    fprintf(to, "\nOther commands:\n");
     for (const struct command_group *g = command_groups; g->name; g++)
         fprintf(to, "    %-12s  %s\n", g->name, g->synopsis);
     for (const struct cli_command *const *cmd = all_commands(); *cmd; cmd++)
-        if (!strchr((*cmd)->name, ' '))
+        if (!strchr((*cmd)->name, ' ') && !strs_has(&listed, (*cmd)->name))
             fprintf(to, "    %-12s  %s\n", (*cmd)->name, (*cmd)->synopsis);
 }
 

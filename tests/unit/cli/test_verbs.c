@@ -1042,9 +1042,20 @@ static void a_template_shows_what_json_does(void **state)
     has(r.err, "error calling len");
 }
 
+static void the_help_lists_each_command_once(void **state)
+{
+    const struct ran r = run_cli("-help");
+    for (const char *line = r.out; (line = strstr(line, "\n    ")); line++) {
+        char start[64];
+        snprintf(start, sizeof(start), "%.*s ", 5 + (int)strcspn(line + 5, " "), line);
+        assert_null(strstr(line + 1, start));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_help_lists_each_command_once),
         cmocka_unit_test(a_history_shows_versions_and_their_differences),
         cmocka_unit_test(a_job_is_reverted_and_scaled),
         cmocka_unit_test(the_scheduler_configuration_changes_what_is_named),
