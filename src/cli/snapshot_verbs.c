@@ -117,6 +117,8 @@ static int run_save(struct cli *c)
         return r;
     }
     say("State file written to %s", path);
+    if (!flag_on(c, "redact")) /* Redaction has its own warning. */
+        fail(c, "Warning: the file contains any ACL tokens and secrets in jobs in clear text.");
     return 0;
 }
 

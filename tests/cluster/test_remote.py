@@ -144,7 +144,8 @@ def test_clients_follow_what_comes_after_all_servers_were_lost(agents):
     server.run_job(text("once", kind="batch"))
     wait_until(lambda: runs() == [2, 1, 0, 0], 60, "the first jobs")
     server.host.run("touch", "/root/state.snap.tmp")  # left behind by one that was cut off
-    server.cli("operator", "snapshot", "save", "/root/state.snap")
+    saved = server.cli("operator", "snapshot", "save", "/root/state.snap")
+    assert "ACL tokens" in saved.stderr
     for count in (5, 1, 4):
         server.cli("job", "scale", "-detach", "web", str(count))
         wait_until(lambda n=count: sleepers(agents, jobs["web"]) == n, 60, f"{count} tasks")
