@@ -32,6 +32,7 @@ static const struct cli_command *const tables[] = {
     job_run_commands,
     job_start_commands,
     job_status_commands,
+    why_commands,
     job_usage_commands,
     job_versions_commands,
     login_commands,

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/deployment.h"
 
+#include "cli/diagnosis.h"
 #include "model/multiregion.h"
 #include "rpc/messages_stub.h"
 
-#define LAST_LINES 5
 #define UNHEALTHY_MAX 5
 
 const char *deployment_description(const struct deployment *d)
@@ -83,26 +83,6 @@ static const char *groups_text(struct cli *c, const struct deployment *d)
 
 /* --- unhealthy allocations --- */
 
-/* Appends the last lines of the task's stderr, or of its stdout if stderr is empty. */
-static void add_last_lines(struct cli *c, struct buf *to, const struct alloc_stub *a,
-                           const char *task)
-{
-    static const char *const streams[] = {"stderr", "stdout"};
-    cleanup_buf struct buf text = {0};
-    for (size_t i = 0; i < ARRAY_LEN(streams) && !text.n; i++)
-        if (api_stream(c,
-                       arena_printf(c->arena,
-                                    "/v1/client/fs/logs/%s?task=%s&type=%s&plain=true&origin=end&"
-                                    "offset=600&lines=%d",
-                                    UUID_Z(&a->id), url_escape(c, task), streams[i], LAST_LINES),
-                       to_buf, &text))
-            text.n = 0; /* The node may be unreachable. */
-    for (const char *p = text.n ? text.p : "", *end; *p; p = end + (*end == '\n')) {
-        end = strchrnul(p, '\n');
-        buf_printf(to, "\n    | %.*s", (int)(end - p), p);
-    }
-}
-
 /* Returns the task's last event message. "Not Restarting" is preceded by its cause. */
 static const char *last_event_text(struct cli *c, const struct task_state *s)
 {
@@ -153,7 +133,7 @@ static const char *unhealthy_text(struct cli *c, const struct deployment *d)
         if (!task)
             continue;
         buf_printf(&b, ", task \"%s\": %s", task, event);
-        add_last_lines(c, &b, a, task);
+        append_last_log_lines(c, &b, &a->id, task);
     }
     if (n > UNHEALTHY_MAX)
         buf_printf(&b, "\nand %zu more", n - UNHEALTHY_MAX);

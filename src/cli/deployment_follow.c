@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "cli/deployment.h"
+#include "cli/diagnosis.h"
 
 /* The text at the bottom of the terminal, which is redrawn after each change. */
 struct screen {
@@ -68,7 +69,8 @@ static const char *deployment_path(struct cli *c, const struct uuid *id)
 
 static int read_next(struct cli *c, const char *path, uint64_t *index, struct deployment **ret)
 {
-    path = arena_printf(c->arena, "%s?index=%llu&wait=10s", path, (unsigned long long)*index);
+    /* A diagnosis changes without the deployment, so the wait is short. */
+    path = arena_printf(c->arena, "%s?index=%llu&wait=2s", path, (unsigned long long)*index);
     if (api_get(c, &deployment_schema, path, (void **)ret) || !*ret)
         return fail(c, "==> Error reading the deployment: %s", c->err.text);
     *index = c->last_index;
@@ -82,7 +84,7 @@ static struct deployment *find_revert(struct cli *c, const struct deployment *fa
         arena_printf(c->arena, "/v1/job/%s/deployment", url_escape(c, failed->job_id));
     struct deployment *d;
     uint64_t index = 0;
-    for (int i = 0; i < 5 && !read_next(c, path, &index, &d); i++)
+    for (int i = 0; i < 25 && !read_next(c, path, &index, &d); i++)
         if (!uuid_eq(&d->id, &failed->id))
             return d;
     return NULL;
@@ -91,14 +93,25 @@ static struct deployment *find_revert(struct cli *c, const struct deployment *fa
 static int follow_until_done(struct cli *c, const struct uuid *id, struct deployment **ret)
 {
     struct screen s = {.live = isatty(1), .shown = ""};
-    const char *path = deployment_path(c, id);
+    const char *path = deployment_path(c, id), *last_problem = NULL;
     uint64_t index = 0;
     do {
         int r = read_next(c, path, &index, ret);
         if (r)
             return r;
-        update_screen(&s, s.live ? deployment_text(c, *ret)
-                                 : arena_printf(c->arena, "    %s", line_text(c, *ret)));
+        const struct deployment *d = *ret;
+        const struct diagnosis *problem =
+            d->status == DEPLOYMENT_SUCCESSFUL
+                ? NULL
+                : find_job_problem(c, d->ns, d->job_id, d->job_version);
+        if (s.live) {
+            update_screen(&s, arena_printf(c->arena, "%s%s%s", deployment_text(c, d),
+                                           problem ? "\n\n" : "",
+                                           problem ? diagnosis_text(c, problem, true) : ""));
+        } else {
+            update_screen(&s, arena_printf(c->arena, "    %s", line_text(c, d)));
+            say_new_problem(c, problem, &last_problem);
+        }
     } while (!deployment_terminal(*ret) && (*ret)->status != DEPLOYMENT_BLOCKED);
     if (!s.live)
         say("\n%s", deployment_text(c, *ret));

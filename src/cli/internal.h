@@ -276,6 +276,8 @@ const char *alloc_role_text(bool is_canary);
 struct alloc_stub;
 bool alloc_stub_is_canary(const struct alloc_stub *a);
 const char *job_table(struct cli *c, const struct objs *stubs);
+/* It adds each job's health, if the servers provide it. */
+const char *job_health_table(struct cli *c, const struct objs *stubs);
 const char *job_status_text(const struct cli *c, int32_t status, bool stop);
 const char *alloc_metrics_text(struct cli *c, const struct alloc_metric *m, bool scores,
                                const char *prefix);

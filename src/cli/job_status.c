@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* job status. */
 #include "cli/deployment.h"
+#include "cli/diagnosis.h"
 #include "cli/job_children.h"
 #include "cli/verbs.h"
 #include "rpc/messages_stub.h"
@@ -53,7 +54,7 @@ int job_list_of(struct cli *c, const char *path, const char *none)
     if (api_get_list(c, &job_stub_schema, list_path(c, path), &jobs))
         return fail_api(c, "querying jobs");
     say("%s", flag_on(c, "json") ? print_json_list(c, &job_stub_schema, &jobs)
-              : jobs.n           ? job_table(c, &jobs)
+              : jobs.n           ? job_health_table(c, &jobs)
                                  : none);
     if (!flag_on(c, "json"))
         say_next_page(c);
@@ -74,7 +75,7 @@ int job_list(struct cli *c)
                                                                 : print_jobs_json(c, &jobs);
 }
 
-static void print_basic(struct cli *c, const struct job *j)
+static void print_basic(struct cli *c, const struct job *j, const struct diagnosis *d)
 {
     struct table t = {{0}};
     table_row(&t, "ID", j->id);
@@ -94,6 +95,8 @@ static void print_basic(struct cli *c, const struct job *j)
         table_row(&t, "Idempotency Token", j->idempotency_token);
     if (j->periodic && !job_awaits_dispatch(j))
         table_row(&t, "Next Periodic Launch", next_launch_text(c, j));
+    if (d)
+        table_row(&t, "Health", enum_text(&diagnosis_health_texts, d->health));
     say("%s", kv_format(c->arena, &t));
 }
 
@@ -234,9 +237,11 @@ int job_detail(struct cli *c, const char *prefix)
         return r;
     c->ns = j->ns;
     web_page(c, "View job details and metrics", "/jobs/", j->id, j->ns);
-    print_basic(c, j);
+    const struct diagnosis *d = try_job_diagnosis(c, j->ns, j->id);
+    print_basic(c, j, d);
     if (flag_on(c, "short"))
         return 0;
+    say_diagnosis_section(c, d);
     flag_accept(c, "all-allocs"); /* A job that launches others has no allocations. */
     if (job_is_template(j))
         return print_children(c, j);
@@ -272,7 +277,8 @@ static int run_status(struct cli *c)
     if (!flag_on(c, "watch"))
         return show_status(c);
     if (!c->n_args)
-        return watch_events(c, "topic=Job", show_status);
+        return watch_events(c, "topic=Job&topic=Allocation&topic=Deployment&topic=Evaluation",
+                            show_status);
     if (find_job(c, c->args[0], &j))
         return 1;
     const char *id = url_escape(c, j->id);
@@ -298,8 +304,9 @@ static const struct flag_def status_flags[] = {
 const struct cli_command job_status_commands[] = {
     {"job status", "[<job>]", 0, 1, status_flags, run_status,
      .synopsis = "List jobs or show the status of one",
-     .help = "Shows a job with its allocations, latest deployment and placement failures. The "
-             "argument is an ID or a unique prefix. Without an argument, lists jobs.",
+     .help =
+         "Shows a job with its health, allocations, latest deployment and placement failures. The "
+         "argument is an ID or a unique prefix. Without an argument, lists jobs.",
      .example = "nomad job status web"},
     {NULL},
 };

@@ -3,6 +3,7 @@
 
 #include "base/hash.h"
 #include "cli/deployment.h"
+#include "cli/diagnosis.h"
 #include "cli/verbs.h"
 #include "model/deployment.h"
 #include "model/job_services.h"
@@ -18,6 +19,7 @@ struct wait {
     uint64_t index;
     int64_t healthy; /* The last count that was printed. */
     nsec_t deadline;
+    const char *last_problem;
     struct map passed; /* These allocations have passed their checks. */
 };
 
@@ -153,6 +155,7 @@ static int poll_once(struct cli *c, struct wait *w)
     }
     if (t.healthy >= t.wanted && t.healthy)
         return 0;
+    say_new_problem(c, find_job_problem(c, now->ns, now->id, UINT64_MAX), &w->last_problem);
     if (!t.is_open)
         return t.wanted ? fail(c, "==> Failed due to unhealthy allocations") : 0;
     return now_wall() < w->deadline ? -1 : fail(c, "==> Failed due to progress deadline");
@@ -189,8 +192,10 @@ int job_wait(struct cli *c, const struct evaluation *e)
         follows |= is_followed(g);
     if (!follows || w.job->stop || (w.job->type != JOB_SERVICE && w.job->type != JOB_SYSTEM))
         return 0;
-    if (report_held_back(c, &w))
+    if (report_held_back(c, &w)) {
+        say_new_problem(c, find_job_problem(c, c->ns, e->job_id, UINT64_MAX), &w.last_problem);
         return 1;
+    }
     say("==> Monitoring version %llu of job \"%s\"", (unsigned long long)w.job->version, w.job->id);
     while ((code = poll_once(c, &w)) < 0)
         ;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Formats tables of jobs and allocations. */
 #include "cli/internal.h"
+#include "model/diagnosis.h"
 #include "rpc/messages_stub.h"
 
 struct sort_offsets {
@@ -78,12 +79,20 @@ const char *job_status_text(const struct cli *c, int32_t status, bool stop)
     return stop ? arena_printf(c->arena, "%s (stopped)", z) : z;
 }
 
-const char *job_table(struct cli *c, const struct objs *stubs)
+static int compare_job_with_diagnosis(const void *stub, const void *item)
+{
+    const struct job_stub *j = stub;
+    const struct diagnosis *d = *(void *const *)item;
+    return strcmp(nonull(j->ns), nonull(d->ns)) ?: strcmp(nonull(j->id), nonull(d->id));
+}
+
+/* The diagnoses are in the order of their namespaces and IDs. Launched jobs have none. */
+static const char *format_jobs(struct cli *c, const struct objs *stubs, struct objs diagnoses)
 {
     struct table t = {{0}};
     bool all = streq(c->ns, "*");
-    table_head(&t, all ? "ID|Namespace|Type|Priority|Status|Submit Date"
-                       : "ID|Type|Priority|Status|Submit Date");
+    table_head(&t, arena_printf(c->arena, "ID|%sType|Priority|Status|Submit Date%s",
+                                all ? "Namespace|" : "", diagnoses.n ? "|Health" : ""));
     OBJS_FOR (struct job_stub, j, *stubs) {
         table_cells(&t, j->id);
         if (all)
@@ -91,8 +100,25 @@ const char *job_table(struct cli *c, const struct objs *stubs)
         const char *type =
             arena_printf(c->arena, "%s%s%s", enum_text(&job_type_texts, j->type),
                          j->periodic ? "/periodic" : "", j->parameterized ? "/parameterized" : "");
-        table_row(&t, type, number(c, j->priority), job_status_text(c, j->status, j->stop),
-                  time_text(c, j->submit_time));
+        table_cells(&t, type, number(c, j->priority), job_status_text(c, j->status, j->stop),
+                    time_text(c, j->submit_time));
+        const struct diagnosis *const *d =
+            diagnoses.n ? bsearch(j, diagnoses.items, diagnoses.n, sizeof(*diagnoses.items),
+                                  compare_job_with_diagnosis)
+                        : NULL;
+        if (diagnoses.n)
+            table_cells(&t, d ? enum_text(&diagnosis_health_texts, (*d)->health) : NULL);
+        table_end(&t);
     }
     return table_format(c->arena, &t);
+}
+
+const char *job_table(struct cli *c, const struct objs *stubs)
+{
+    return format_jobs(c, stubs, (struct objs){0});
+}
+
+const char *job_health_table(struct cli *c, const struct objs *stubs)
+{
+    return format_jobs(c, stubs, api_try_list(c, &diagnosis_schema, "/v1/jobs/diagnosis"));
 }

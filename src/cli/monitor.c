@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Following an evaluation: what changed since the last look becomes a line. */
 #include "cli/deployment.h"
+#include "cli/diagnosis.h"
 #include "cli/job_wait.h"
 #include "rpc/messages_stub.h"
 
 struct seen {
-    const char *status; /* "" before the first look */
-    struct objs allocs; /* alloc_stub */
+    const char *status;  /* "" before the first look */
+    struct objs allocs;  /* alloc_stub */
+    const char *problem; /* It is the summary of the diagnosis that was printed last. */
 };
 
 static const struct alloc_stub *find(const struct objs *l, const struct uuid *id)
@@ -20,12 +22,15 @@ static const struct alloc_stub *find(const struct objs *l, const struct uuid *id
 static void report_alloc(struct cli *c, const struct evaluation *e, const struct alloc_stub *old,
                          const struct alloc_stub *a)
 {
+    const char *node = isempty(a->node_name)
+                           ? ""
+                           : arena_printf(c->arena, " (on %s)", one_line(c->arena, a->node_name));
     if (!old && a->create_index < e->create_index)
-        say("    Allocation \"%s\" modified: node \"%s\", group \"%s\"", id_short(c, &a->id),
-            id_short(c, &a->node_id), a->task_group);
+        say("    Allocation \"%s\" modified: node \"%s\", group \"%s\"%s", id_short(c, &a->id),
+            id_short(c, &a->node_id), a->task_group, node);
     else if (!old && a->desired_status == ALLOC_RUN)
-        say("    Allocation \"%s\" created: node \"%s\", group \"%s\"", id_short(c, &a->id),
-            id_short(c, &a->node_id), a->task_group);
+        say("    Allocation \"%s\" created: node \"%s\", group \"%s\"%s", id_short(c, &a->id),
+            id_short(c, &a->node_id), a->task_group, node);
     else if (old && old->client_status != a->client_status)
         say("    Allocation \"%s\" status changed: \"%s\" -> \"%s\"%s%s%s", id_short(c, &a->id),
             enum_text(&alloc_client_texts, old->client_status),
@@ -69,7 +74,7 @@ static void report_failures(struct cli *c, const struct evaluation *e)
             id_short(c, &e->blocked_eval));
 }
 
-static int finished(struct cli *c, const struct evaluation *e)
+static int finished(struct cli *c, const struct evaluation *e, const char **last_problem)
 {
     const char *status = enum_text(&eval_status_texts, e->status);
     if (e->failed_tg_allocs.n == 0) {
@@ -80,6 +85,7 @@ static int finished(struct cli *c, const struct evaluation *e)
     say("==> Evaluation \"%s\" finished with status \"%s\" but failed to place all allocations:",
         id_short(c, &e->id), status);
     report_failures(c, e);
+    say_new_problem(c, find_job_problem(c, e->ns, e->job_id, UINT64_MAX), last_problem);
     return 2;
 }
 
@@ -101,11 +107,14 @@ int monitor(struct cli *c, const struct uuid *eval_id)
         if (api_get_list(c, &alloc_stub_schema,
                          arena_printf(c->arena, "/v1/evaluation/%s/allocations", id), &allocs))
             return fail(c, "==> Error reading allocations: %s", c->err.text);
+        if (e->status == EVAL_PENDING &&
+            index == e->modify_index) /* The scheduler may be paused. */
+            say_new_problem(c, find_job_problem(c, e->ns, e->job_id, UINT64_MAX), &seen.problem);
         index = e->modify_index;
         report(c, &seen, e, &allocs);
         fflush(stdout);
         if (eval_terminal(e) || e->status == EVAL_BLOCKED) {
-            int code = finished(c, e);
+            int code = finished(c, e, &seen.problem);
             return code == 0 && !uuid_is_zero(&e->next_eval) ? monitor(c, &e->next_eval) : code;
         }
     }

@@ -3,7 +3,7 @@
 
 #include <strings.h>
 
-enum { PREFIX_MIN = 2 };
+enum { PREFIX_MIN = 2, SHORT_ID_LENGTH = 8 };
 
 static bool has_id_prefix(const struct node_stub *n, const char *text)
 {
@@ -43,7 +43,9 @@ const struct node_stub *node_select(const struct objs *stubs, const char *text)
             n_names++;
         }
     }
-    return by_id ? by_id : n_names == 1 ? by_name : NULL;
+    if (by_id)
+        return n_names == 0 || strlen(text) >= SHORT_ID_LENGTH ? by_id : NULL;
+    return n_names == 1 ? by_name : NULL;
 }
 
 static int fail_selection(struct cli *c, const struct objs *stubs, const char *text)

@@ -9,8 +9,8 @@
 /* Returns whether `text` is the node's name or a prefix of its ID. */
 bool node_matches(const struct node_stub *n, const char *text);
 /* Returns the node among `stubs` that an argument selects, or NULL if there is none or the argument
- * is ambiguous. An ID prefix takes precedence, so that no node can take over another's requests by
- * its choice of a name. */
+ * is ambiguous. An ID as tables print it takes precedence over a name, so that no node can take
+ * over another's requests by its choice of a name. */
 const struct node_stub *node_select(const struct objs *stubs, const char *text);
 
 /* A zeroed struct is ready for use. The first lookup lists the nodes. If that fails, as it does

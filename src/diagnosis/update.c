@@ -52,6 +52,7 @@ static struct cause *reverted_cause(struct job_view *v)
     struct cause *c =
         cause_wrap(d, CAUSE_REVERTED, root ? clause : phrase(d, "%s: %s", clause, reason), root);
     c->time = v->job->submit_time;
+    c->job_version = failed;
     c->advice = "Correct the change and run the job again.";
     if (!c->command)
         cause_suggest(d, c, "job history -p", v->job->ns, v->job->id);

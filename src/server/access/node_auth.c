@@ -138,6 +138,8 @@ bool server_accepts_node(struct server *s, struct rpc_call *call, const struct s
         is_introduced(s, call, snap, n, old, &why))
         return true;
     bool refused = rule == INTRODUCTION_STRICT;
+    if (!refused && !call->from)
+        return true; /* A server need not warn of its own client. */
     log_warn("server", "node \"%s\" (%s) of pool \"%s\" %s and %s: %s", n->name, UUID_Z(&n->id),
              nonull(n->node_pool), old ? "has changed its name or pool" : "is new",
              refused ? "was refused" : "was admitted anyway", why.text);

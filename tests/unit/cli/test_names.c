@@ -116,11 +116,9 @@ static void commands_accept_the_name_of_a_node(void **state)
     check_error("node eligibility -enable -self cafe", "-self selects");
 }
 
-static void an_id_prefix_wins_over_a_name_with_a_warning(void **state)
+static void a_name_that_begins_another_nodes_id_is_refused(void **state)
 {
-    const struct ran r = run_cli("node status -json db1");
-    assert_non_null(strstr(r.out, WORKER));
-    assert_non_null(strstr(r.err, SHADOWED));
+    check_error("node drain -enable -yes db1", "Prefix matched multiple nodes");
     assert_string_equal(run_cli("node status -json DB11").err, "");
 }
 
@@ -194,7 +192,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(commands_accept_the_name_of_a_node, start_agent,
                                         stop_agent),
-        cmocka_unit_test_setup_teardown(an_id_prefix_wins_over_a_name_with_a_warning, start_agent,
+        cmocka_unit_test_setup_teardown(a_name_that_begins_another_nodes_id_is_refused, start_agent,
                                         stop_agent),
         cmocka_unit_test_setup_teardown(an_ambiguous_name_is_refused, start_agent, stop_agent),
         cmocka_unit_test_setup_teardown(tables_end_with_names_and_mark_canaries, start_agent,
