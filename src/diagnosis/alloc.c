@@ -368,7 +368,7 @@ struct cause *alloc_current_cause(struct diagnoser *d, const struct allocation *
 {
     if (alloc_client_terminal(x) || has_failed_task(&x->task_states))
         return final_failure_cause(d, x);
-    const struct node *n = state_get_node(d->in.snap, &x->node_id);
+    const struct node *n = node_of(d, x);
     if (!n || node_is_away(n) || x->client_status == ALLOC_UNKNOWN)
         return complete_cause(d, unreachable_cause(d, x, n), x);
     struct cause *c = NULL;

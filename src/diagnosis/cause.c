@@ -42,6 +42,14 @@ struct objs all_nodes(struct diagnoser *d)
     return d->nodes;
 }
 
+const struct node *node_of(struct diagnoser *d, const struct allocation *x)
+{
+    const struct node **slot = &d->recent_nodes[x->node_id.b[0] % RECENT_NODES];
+    if (!*slot || !uuid_eq(&(*slot)->id, &x->node_id))
+        *slot = state_get_node(d->in.snap, &x->node_id);
+    return *slot;
+}
+
 const struct node_event *node_ineligibility_event(const struct node *n)
 {
     const struct node_event *last = NULL;
@@ -216,7 +224,7 @@ struct diagnosis *diagnosis_deliver(struct diagnoser *d, struct diagnosis *out)
         out->causes = (struct objs){0};
     OBJS_FOR (struct cause, c, out->causes) {
         const struct allocation *x = state_get_alloc(d->in.snap, &c->alloc_id);
-        const struct node *n = x ? state_get_node(d->in.snap, &x->node_id) : NULL;
+        const struct node *n = x ? node_of(d, x) : NULL;
         c->has_logs =
             c->has_logs && n && !node_is_away(n) &&
             (diagnoser_may(d, CAP_READ_LOGS, x->ns) || diagnoser_may(d, CAP_READ_FS, x->ns));

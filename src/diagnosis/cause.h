@@ -8,11 +8,15 @@
 #include "base/budget.h"
 #include "diagnosis/diagnosis.h"
 
+enum { RECENT_NODES = 256 };
+
 struct diagnoser {
     struct diagnosis_input in;
     struct arena *arena;
-    struct budget budget; /* It limits the comparisons of task groups with nodes. */
-    struct objs nodes;    /* See all_nodes(). */
+    struct budget budget;         /* It limits the comparisons of task groups with nodes. */
+    struct objs nodes;            /* See all_nodes(). */
+    struct candidate *candidates; /* See obstacle.h. */
+    const struct node *recent_nodes[RECENT_NODES]; /* See node_of(). */
     bool may_read_nodes, is_out_of_memory;
     struct cause placeholder;
 };
@@ -26,6 +30,8 @@ enum cause_kind {
 
 bool diagnoser_may(const struct diagnoser *d, enum capability c, const char *ns);
 struct objs all_nodes(struct diagnoser *d);
+/* Returns NULL if the node has been removed. It remembers recent results. */
+const struct node *node_of(struct diagnoser *d, const struct allocation *x);
 /* Returns the event of the last `node eligibility -disable`, unless a drain has followed it. */
 const struct node_event *node_ineligibility_event(const struct node *n);
 void list_append(struct diagnoser *d, struct objs *list, const void *item);

@@ -16,7 +16,7 @@ struct group_view {
     struct job_view *v;
     const struct task_group *g;
     struct objs causes;
-    int64_t present, healthy, outdated, canaries, ready_canaries;
+    int64_t present, healthy, outdated, leaving, canaries, ready_canaries;
 };
 
 /* Most texts differ between allocations only in ports and paths. */
@@ -55,7 +55,7 @@ static bool holds_place(const struct job_view *v, const struct allocation *x)
         return !alloc_is_replaced(x) &&
                !(alloc_is_handing_over(x) && !uuid_is_zero(&x->next_allocation));
     if (v->job->type == JOB_SYSTEM) {
-        const struct node *n = state_get_node(v->d->in.snap, &x->node_id);
+        const struct node *n = node_of(v->d, x);
         if (!n || !node_is_ready(n) || (x->job_version != v->job->version && v->job->stable))
             return false;
     }
@@ -88,9 +88,9 @@ static void count_alloc(struct group_view *w, const struct allocation *x)
         alloc_is_canary(x) && v->deployment && uuid_eq(&x->deployment_id, &v->deployment->id);
     const bool is_fine = !c || c->health == DIAGNOSIS_INACTIVE;
     w->present++;
+    w->leaving += alloc_should_migrate(x);
     w->canaries += is_canary;
-    w->ready_canaries += is_canary && is_fine &&
-                         alloc_is_ready_canary(x, state_get_node(v->d->in.snap, &x->node_id));
+    w->ready_canaries += is_canary && is_fine && alloc_is_ready_canary(x, node_of(v->d, x));
     w->outdated += !alloc_terminal(x) && x->job_version != v->job->version;
     w->healthy += is_fine;
     v->paused += c && is_fine;
@@ -157,6 +157,12 @@ static struct cause *missing_cause(struct group_view *w, int64_t missing)
                                     : NULL;
     if (!c)
         return NULL;
+    if (!cause_is(c, CAUSE_UNKNOWN))
+        cause_prefix(v->d, c,
+                     phrase(v->d, "group \"%s\" cannot be %s", nonull(w->g->name),
+                            missing <= 0 && w->leaving                ? "moved"
+                            : missing > 0 && w->present > w->outdated ? "placed in full"
+                                                                      : "placed"));
     c->group = w->g->name;
     c->job_version = v->job->version;
     if (w->healthy)
@@ -186,23 +192,32 @@ static void diagnose_group(struct job_view *v, const struct task_group *g, struc
     v->out->healthy += w.healthy;
 }
 
+static bool are_all_in_group(struct objs allocs, const struct task_group *g)
+{
+    OBJS_FOR (const struct allocation, x, allocs)
+        if (!streq(x->task_group, g->name))
+            return false;
+    return true;
+}
+
 void diagnose_groups(struct job_view *v)
 {
     const struct objs groups = v->job->task_groups;
+    if (groups.n == 1 && are_all_in_group(v->allocs, groups.items[0])) {
+        diagnose_group(v, groups.items[0], v->allocs);
+        return;
+    }
     cleanup_map struct map by_group = {0};
-    struct objs *lists = arena_array(v->d->arena, struct objs, groups.n + 1);
+    cleanup_free struct objs *lists = calloc(groups.n + 1, sizeof(*lists));
     v->d->is_out_of_memory |= !lists;
     if (!lists)
         return;
-    const struct task_group *only = groups.n == 1 ? groups.items[0] : NULL;
-    for (size_t i = 0; !only && i < groups.n; i++)
-        v->d->is_out_of_memory |=
-            map_put(&by_group, str_of(nonull(((struct task_group *)groups.items[i])->name)),
-                    &lists[i], NULL) < 0;
+    for (size_t i = 0; i < groups.n; i++) {
+        const struct task_group *g = groups.items[i];
+        v->d->is_out_of_memory |= map_put(&by_group, str_of(nonull(g->name)), &lists[i], NULL) < 0;
+    }
     OBJS_FOR (const struct allocation, x, v->allocs) {
-        struct objs *list = only && streq(only->name, x->task_group)
-                                ? lists
-                                : map_get(&by_group, str_of(nonull(x->task_group)));
+        struct objs *list = map_get(&by_group, str_of(nonull(x->task_group)));
         if (list)
             list_append(v->d, list, x);
         else

@@ -11,12 +11,20 @@
 /* Failures and stops each have these limits, so that neither displaces the other. */
 enum { ALLOCS_EXAMINED = 16, EVENTS_KEPT = 4 };
 
+const struct deployment *job_deployment(const struct snap *snap, const struct job *j)
+{
+    const struct deployment *latest = state_latest_deployment(snap, j->ns, j->id);
+    return latest && deployment_is_of(latest, j) && !(j->stable && deployment_terminal(latest))
+               ? latest
+               : NULL;
+}
+
 struct job_view job_view_of(struct diagnoser *d, const struct job *j)
 {
-    struct job_view v = {.d = d, .job = j};
+    const struct job_stats *stats = state_get_job_stats(d->in.snap, j->ns, j->id);
+    struct job_view v = {.d = d, .job = j, .has_open_evals = stats && stats->live_evals};
     struct state_iter it;
-    const struct deployment *latest = state_latest_deployment(d->in.snap, j->ns, j->id);
-    v.deployment = latest && deployment_is_of(latest, j) ? latest : NULL;
+    v.deployment = job_deployment(d->in.snap, j);
     state_allocs_by_job(&it, d->in.snap, j->ns, j->id);
     for (const struct allocation *x; (x = state_next(&it));)
         if (x->job_create_index == j->create_index)
@@ -24,7 +32,7 @@ struct job_view job_view_of(struct diagnoser *d, const struct job *j)
     return v;
 }
 
-/* A blocked evaluation has the failures that the scheduler still works on. */
+/* A new blocked evaluation has no failures. They are in the one that was stored with it. */
 static bool is_later_result(const struct evaluation *e, const struct evaluation *than)
 {
     if (!than || e->modify_index != than->modify_index)
@@ -105,7 +113,7 @@ struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation
 {
     struct diagnoser *d = v->d;
     const struct allocation *next = state_get_alloc(d->in.snap, &x->next_allocation);
-    const struct node *n = state_get_node(d->in.snap, &x->node_id);
+    const struct node *n = node_of(d, x);
     const char *outcome = !next ? ""
                           : uuid_eq(&next->node_id, &x->node_id)
                               ? ", which was replaced on the same node"
@@ -227,9 +235,10 @@ static void add_unplaced_update(struct job_view *v, struct objs *events)
 struct objs job_history(struct job_view *v)
 {
     struct diagnoser *d = v->d;
-    struct newest_allocs failed = {.n = 0}, stopped = {.n = 0};
+    struct newest_allocs failed, stopped;
     struct objs events = {0};
     struct cause *c;
+    failed.n = stopped.n = 0;
     OBJS_FOR (const struct allocation, x, v->allocs) {
         if (alloc_may_have_failed(x))
             keep_if_newest(&failed, x);

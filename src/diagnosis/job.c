@@ -24,14 +24,15 @@ static void add_history(struct diagnoser *d, struct diagnosis *out, struct objs 
             list_append(d, &out->causes, events.items[i]);
 }
 
-struct diagnosis *diagnose_job(struct diagnoser *d, const struct job *j)
+struct diagnosis *diagnose_view(struct job_view *v)
 {
-    struct job_view v = job_view_of(d, j);
+    struct diagnoser *d = v->d;
+    const struct job *j = v->job;
     if (!job_is_template(j) || j->stop)
-        diagnose_workload(&v);
-    else if ((v.out = diagnosis_new(d)))
-        diagnose_launches(&v);
-    struct diagnosis *out = v.out;
+        diagnose_workload(v);
+    else if ((v->out = diagnosis_new(d)))
+        diagnose_launches(v);
+    struct diagnosis *out = v->out;
     if (!out)
         return NULL;
     out->id = j->id;
@@ -39,8 +40,14 @@ struct diagnosis *diagnose_job(struct diagnoser *d, const struct job *j)
     out->type = enum_text(&job_type_texts, j->type);
     out->submit_time = j->submit_time;
     if (d->in.is_detailed || out->health == DIAGNOSIS_HEALTHY)
-        add_history(d, out, job_history(&v));
+        add_history(d, out, job_history(v));
     return diagnosis_deliver(d, out);
+}
+
+struct diagnosis *diagnose_job(struct diagnoser *d, const struct job *j)
+{
+    struct job_view v = job_view_of(d, j);
+    return diagnose_view(&v);
 }
 
 struct diagnosis *diagnose_collected_job(struct diagnoser *d, const struct cause_record *r)

@@ -7,8 +7,9 @@
 struct job_view {
     struct diagnoser *d;
     const struct job *job;
-    const struct deployment *deployment; /* It belongs to the newest version, or is NULL. */
+    const struct deployment *deployment; /* See job_deployment(). */
     struct objs allocs;                  /* Those of a purged job with the same ID are left out. */
+    bool has_open_evals;
     struct diagnosis *out;
     int64_t outdated;  /* This many allocations of earlier versions should be running. */
     int64_t completed; /* This many allocations of a batch job have succeeded. */
@@ -24,6 +25,8 @@ struct job_view {
 /* --- history.c --- */
 
 struct job_view job_view_of(struct diagnoser *d, const struct job *j);
+/* Returns the deployment of the newest version, unless that has ended and the version is stable. */
+const struct deployment *job_deployment(const struct snap *snap, const struct job *j);
 void job_read_evals(struct job_view *v);
 /* Returns why the servers have stopped an allocation, or NULL if that says nothing new. */
 struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation *x);
@@ -55,3 +58,8 @@ struct diagnosis *diagnose_workload(struct job_view *v); /* workload.c */
 void diagnose_launches(struct job_view *v);
 /* Returns how a run that has ended has failed, as an earlier event of its parent, or NULL. */
 struct cause *launch_failure(struct diagnoser *d, const struct job *child);
+
+/* --- job.c --- */
+
+/* It is diagnose_job() for a caller who has the view already. */
+struct diagnosis *diagnose_view(struct job_view *v);

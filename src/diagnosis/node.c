@@ -137,7 +137,8 @@ static void examine_job(struct diagnoser *d, const struct node *n, const struct 
         if ((!waits && (!is_idle || s->has_fit || g->count <= 0)) ||
             !fit_init(&fit, d, j, g, v.allocs, false))
             continue;
-        const struct obstacle o = fit_obstacle(&fit, n);
+        struct candidate candidate = candidate_of(d, n);
+        const struct obstacle o = fit_obstacle(&fit, &candidate);
         s->has_fit |= o.kind == OBSTACLE_NONE;
         if (d->budget.state || o.kind == OBSTACLE_NONE ||
             (!waits && s->closest && o.kind <= s->closest_kind))

@@ -28,6 +28,40 @@ static bool is_member(const struct fit *fit, const struct allocation *x, bool wh
 
 /* --- preparation --- */
 
+/* The allocations of a node that is down or draining will not be there when it is ready again. */
+struct candidate candidate_of(const struct diagnoser *d, const struct node *n)
+{
+    const struct node_usage u =
+        node_is_away(n) || n->drain ? (struct node_usage){0} : state_node_usage(d->in.snap, &n->id);
+    return (struct candidate){n, node_capacity(n), {u.cpu, u.memory_mb, u.disk_mb}, u.allocs};
+}
+
+struct candidate *all_candidates(struct diagnoser *d)
+{
+    const struct objs nodes = all_nodes(d);
+    if (d->candidates)
+        return d->candidates;
+    d->candidates = arena_array(d->arena, struct candidate, nodes.n + 1);
+    d->is_out_of_memory |= !d->candidates;
+    for (size_t i = 0; d->candidates && i < nodes.n; i++)
+        d->candidates[i] = candidate_of(d, nodes.items[i]);
+    return d->candidates;
+}
+
+#define CHECK(KIND) (1U << OBSTACLE_##KIND)
+
+static void select_checks(struct fit *fit)
+{
+    const struct feasible *f = fit->f;
+    fit->node_checks = (f->n_by_node ? CHECK(CONSTRAINT) : 0) |
+                       (f->group->volumes.n ? CHECK(NO_VOLUME) | CHECK(VOLUME) : 0) |
+                       (f->devices || (f->networks.n && f->needs_node) ? CHECK(NETWORK) : 0) |
+                       (f->networks.n ? CHECK(PORT) : 0) |
+                       (asks_distinct(f->job, f->group) ? CHECK(DISTINCT) : 0);
+    fit->checks =
+        fit->node_checks | CHECK(POOL) | CHECK(DATACENTER) | CHECK(CONSTRAINT) | CHECK(DRIVER);
+}
+
 /* Sticky and per_alloc volumes depend on the name of the allocation. */
 static const char *first_missing_name(const struct fit *fit)
 {
@@ -47,7 +81,7 @@ static const char *first_missing_name(const struct fit *fit)
 
 static void count_property_values(struct fit *fit, const struct allocation *x)
 {
-    const struct node *n = fit->f->n_distinct ? state_get_node(fit->d->in.snap, &x->node_id) : NULL;
+    const struct node *n = fit->f->n_distinct ? node_of(fit->d, x) : NULL;
     for (size_t i = 0; n && i < fit->f->n_distinct; i++) {
         const struct distinct_property *p = &fit->f->distinct[i];
         struct uuid_text scratch;
@@ -70,8 +104,9 @@ bool fit_init(struct fit *fit, struct diagnoser *d, const struct job *j, const s
         return false;
     const struct allocated_resources *resources = group_resources(fit->f->arena, g);
     fit->values = arena_array(fit->f->arena, struct map, fit->f->n_distinct + 1);
-    if (!resources || !fit->values)
+    if (!resources || !fit->values || feasible_signature(fit->f, fit->signature) < 0)
         return false;
+    select_checks(fit);
     fit->needed = alloc_usage(resources);
     fit->alloc_name = g->volumes.n ? first_missing_name(fit) : NULL;
     OBJS_FOR (const struct task, t, g->tasks)
@@ -169,7 +204,7 @@ static bool find_missing_driver(const struct fit *fit, struct obstacle *o)
 /* Networks and devices are all that the earlier checks have left. */
 static bool find_missing_network(const struct fit *fit, struct obstacle *o)
 {
-    return (fit->f->networks.n || fit->f->devices) && !feasible_given_volumes(fit->f, o->node);
+    return !feasible_given_volumes(fit->f, o->node);
 }
 
 static bool find_distinct_conflict(const struct fit *fit, struct obstacle *o)
@@ -311,22 +346,22 @@ static void compare_resource(struct obstacle *o, const char *name, const char *u
                                unit,    .needed = needed, .available = available};
 }
 
-static bool find_short_resource(const struct fit *fit, struct obstacle *o)
+static bool find_short_resource(const struct fit *fit, const struct candidate *c,
+                                struct obstacle *o)
 {
-    const struct node *n = o->node;
-    const struct capacity total = node_capacity(n);
-    const struct allocation *own = map_get(&fit->by_node, uuid_key(&n->id));
-    const bool is_emptied = node_is_away(n) || n->drain;
+    const struct node *n = c->node;
+    const struct capacity total = c->total, used = c->used;
+    const struct allocation *own =
+        fit->by_node.n && c->allocs ? map_get(&fit->by_node, uuid_key(&n->id)) : NULL;
     const bool has_credit =
-        !is_emptied && own && own->resources && alloc_holds_resources(own) && gives_way(fit, own);
+        own && own->resources && alloc_holds_resources(own) && gives_way(fit, own);
     const struct capacity credit = has_credit ? alloc_usage(own->resources) : (struct capacity){0};
-    const struct node_usage used =
-        is_emptied ? (struct node_usage){0} : state_node_usage(fit->d->in.snap, &n->id);
     if (fit->cores)
         compare_resource(o, "CPU cores", "", fit->cores, count_free_cores(fit, n));
     if (o->name)
         return true;
-    compare_resource(o, "CPU", " MHz", fit->needed.cpu + fit->cores * node_core_mhz(n),
+    compare_resource(o, "CPU", " MHz",
+                     fit->needed.cpu + (fit->cores ? fit->cores * node_core_mhz(n) : 0),
                      total.cpu - used.cpu + credit.cpu);
     compare_resource(o, "memory", " MiB", fit->needed.memory_mb,
                      total.memory_mb - used.memory_mb + credit.memory_mb);
@@ -334,18 +369,13 @@ static bool find_short_resource(const struct fit *fit, struct obstacle *o)
                      total.disk_mb - used.disk_mb + credit.disk_mb);
     if (n->max_allocs)
         compare_resource(o, "allocation slots (node_max_allocs)", "", 1,
-                         n->max_allocs - used.allocs + has_credit);
+                         n->max_allocs - c->allocs + has_credit);
     return o->name;
 }
 
-static bool find_not_ready(const struct fit *fit unused_arg, struct obstacle *o)
+struct obstacle fit_obstacle(const struct fit *fit, struct candidate *c)
 {
-    return !node_is_ready(o->node);
-}
-
-struct obstacle fit_obstacle(const struct fit *fit, const struct node *n)
-{
-    static bool (*const checks[OBSTACLE_NONE])(const struct fit *, struct obstacle *) = {
+    static bool (*const checks[])(const struct fit *, struct obstacle *) = {
         [OBSTACLE_POOL] = find_other_pool,
         [OBSTACLE_DATACENTER] = find_other_datacenter,
         [OBSTACLE_CONSTRAINT] = find_constraint,
@@ -355,14 +385,17 @@ struct obstacle fit_obstacle(const struct fit *fit, const struct node *n)
         [OBSTACLE_DISTINCT] = find_distinct_conflict,
         [OBSTACLE_VOLUME] = find_unusable_volume,
         [OBSTACLE_PORT] = find_taken_port,
-        [OBSTACLE_RESOURCE] = find_short_resource,
-        [OBSTACLE_NOT_READY] = find_not_ready,
     };
-    (void)budget_step(&fit->d->budget, 1);
-    for (enum obstacle_kind kind = 0; kind < OBSTACLE_NONE; kind++) {
-        struct obstacle o = {kind, n};
-        if (checks[kind](fit, &o))
+    const bool is_known = !memcmp(c->signature, fit->signature, sizeof(c->signature));
+    (void)budget_step(&fit->d->budget, 2);
+    for (unsigned left = is_known ? fit->node_checks : fit->checks; left; left &= left - 1) {
+        struct obstacle o = {(enum obstacle_kind)__builtin_ctz(left), c->node};
+        if (checks[o.kind](fit, &o))
             return o;
     }
-    return (struct obstacle){OBSTACLE_NONE, n};
+    memcpy(c->signature, fit->signature, sizeof(c->signature));
+    struct obstacle o = {OBSTACLE_RESOURCE, c->node};
+    if (!find_short_resource(fit, c, &o))
+        o.kind = node_is_ready(c->node) ? OBSTACLE_NONE : OBSTACLE_NOT_READY;
+    return o;
 }

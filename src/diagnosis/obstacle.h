@@ -23,6 +23,18 @@ enum obstacle_kind {
     OBSTACLE_NONE,
 };
 
+/* A node, with what is expensive to find out again for each group. */
+struct candidate {
+    const struct node *node;
+    struct capacity total, used;
+    int64_t allocs;
+    /* Groups with this feasible_signature() pass the checks of the node's class. */
+    uint64_t signature[2];
+};
+struct candidate candidate_of(const struct diagnoser *d, const struct node *n);
+/* Returns one for each of all_nodes(), or NULL if memory is short. */
+struct candidate *all_candidates(struct diagnoser *d);
+
 struct obstacle {
     enum obstacle_kind kind;
     const struct node *node;
@@ -43,6 +55,9 @@ struct fit {
     struct map *values; /* It counts the values of each distinct property. */
     struct capacity needed;
     int64_t cores;
+    uint64_t signature[2];
+    /* These are the checks that apply, and those that a known signature leaves, as bits by kind. */
+    unsigned checks, node_checks;
     const char *alloc_name; /* This is the allocation that is to be placed. */
     bool replaces;          /* It may take the place of an outdated allocation. */
 };
@@ -52,7 +67,7 @@ bool fit_init(struct fit *fit, struct diagnoser *d, const struct job *j, const s
               struct objs job_allocs, bool replaces);
 void fit_clear(struct fit *fit);
 #define cleanup_fit __attribute__((cleanup(fit_clear)))
-struct obstacle fit_obstacle(const struct fit *fit, const struct node *n);
+struct obstacle fit_obstacle(const struct fit *fit, struct candidate *c);
 
 /* --- obstacle_text.c --- */
 

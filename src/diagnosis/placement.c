@@ -43,33 +43,33 @@ static bool is_closer(const struct fit *fit, const struct obstacle *a, const str
            (double)a->available * (double)b->needed > (double)b->available * (double)a->needed;
 }
 
+static bool is_same_obstacle(const struct obstacle *a, const struct obstacle *b)
+{
+    return a->kind == b->kind && (a->name == b->name || streq(a->name, b->name));
+}
+
 static void add_obstacle(struct survey *s, const struct obstacle *o)
 {
     size_t at = 0;
-    while (at < s->n &&
-           (s->tallies[at].closest.kind != o->kind || !streq(s->tallies[at].closest.name, o->name)))
-        at++;
-    if (at == s->n) {
-        at = MIN(at, (size_t)TALLIES_MAX - 1);
-        s->tallies[at] = (struct tally){*o, 0};
-        s->n = at + 1;
-    }
-    struct tally t = s->tallies[at];
-    t.count++;
-    if (is_closer(s->fit, o, &t.closest))
-        t.closest = *o;
-    for (; at > 0 && is_closer(s->fit, &t.closest, &s->tallies[at - 1].closest); at--)
-        s->tallies[at] = s->tallies[at - 1];
-    s->tallies[at] = t;
     s->nodes++;
     s->candidates += o->kind > OBSTACLE_DATACENTER;
+    while (at < s->n && !is_same_obstacle(&s->tallies[at].closest, o))
+        at++;
+    const int64_t count = at < s->n ? ++s->tallies[at].count : 1;
+    if (at < s->n && !is_closer(s->fit, o, &s->tallies[at].closest))
+        return;
+    at = MIN(at, (size_t)TALLIES_MAX - 1);
+    s->n = MAX(s->n, at + 1);
+    for (; at > 0 && is_closer(s->fit, o, &s->tallies[at - 1].closest); at--)
+        s->tallies[at] = s->tallies[at - 1];
+    s->tallies[at] = (struct tally){*o, count};
 }
 
 /* Returns whether a system job needs no further allocation on the node. */
 static bool is_covered(const struct fit *fit, const struct node *n)
 {
-    const struct allocation *x = alloc_on(fit, n);
-    if (!x || !job_runs_everywhere(fit->f->job))
+    const struct allocation *x = job_runs_everywhere(fit->f->job) ? alloc_on(fit, n) : NULL;
+    if (!x)
         return false;
     return alloc_terminal(x) ? sched_needs_ended(fit->f->job, x)
                              : !fit->replaces || x->job_version == fit->f->job->version;
@@ -80,13 +80,19 @@ static bool survey_nodes(struct survey *s)
 {
     struct diagnoser *d = s->fit->d;
     const struct objs nodes = all_nodes(d);
-    for (size_t i = 0; i < nodes.n && !d->budget.state; i++) {
+    struct candidate *candidates = all_candidates(d);
+    struct fit beside = *s->fit;
+    beside.replaces = false;
+    for (size_t i = 0; candidates && i < nodes.n && !d->budget.state; i++) {
         if (is_covered(s->fit, nodes.items[i])) {
             s->nodes++;
             s->candidates++;
             continue;
         }
-        const struct obstacle o = fit_obstacle(s->fit, nodes.items[i]);
+        struct obstacle o = fit_obstacle(s->fit, &candidates[i]);
+        /* The scheduler has failed, so it is replacing an allocation of another node. */
+        if (o.kind == OBSTACLE_NONE && s->fit->replaces)
+            o = fit_obstacle(&beside, &candidates[i]);
         add_obstacle(s, &o);
     }
     return !d->budget.state;
@@ -126,7 +132,8 @@ static struct cause *summarize_survey(const struct survey *s)
     if (has_two)
         c->summary = phrase(d, "%s %s", c->summary, tally_cause(s, !swaps)->summary);
     for (size_t i = has_two ? 2 : 1; d->in.is_detailed && i < s->n; i++)
-        cause_add_evidence(d, c, "%s", tally_cause(s, i)->summary);
+        if (s->tallies[i].closest.kind != OBSTACLE_POOL)
+            cause_add_evidence(d, c, "%s", tally_cause(s, i)->summary);
     return c;
 }
 
@@ -169,7 +176,6 @@ struct cause *placement_cause(struct job_view *v, const struct task_group *g,
     }
     if (has_survey)
         mention_removed_node(v, g, c);
-    cause_prefix(d, c, phrase(d, "group \"%s\" cannot be placed", nonull(g->name)));
     if (!c->command || (!d->may_read_nodes && has_prefix(c->command, "nomad node")))
         cause_suggest(d, c, "job status", v->job->ns, v->job->id);
     return c;
@@ -180,12 +186,13 @@ int64_t placement_uncovered_nodes(struct job_view *v, const struct task_group *g
     const struct objs nodes = all_nodes(v->d);
     cleanup_fit struct fit fit = {0};
     int64_t count = 0;
-    if (!fit_init(&fit, v->d, v->job, g, v->allocs, false))
+    struct candidate *candidates = all_candidates(v->d);
+    if (!candidates || !fit_init(&fit, v->d, v->job, g, v->allocs, false))
         return 0;
     for (size_t i = 0; i < nodes.n && budget_step(&v->d->budget, 1); i++) {
         const struct node *n = nodes.items[i];
         count += node_is_ready(n) && !is_covered(&fit, n) &&
-                 fit_obstacle(&fit, n).kind > OBSTACLE_VOLUME;
+                 fit_obstacle(&fit, &candidates[i]).kind > OBSTACLE_VOLUME;
     }
     return v->d->budget.state ? 0 : count;
 }

@@ -32,9 +32,9 @@ const char *phrase_sentence(struct diagnoser *d, const char *fmt, va_list ap)
     if (!text)
         return checked(d, n ? NULL : "");
     memcpy(text, clause, n + 1);
-    blank_control_characters(text);
-    for (char *p = text; (p = strchr(p, '\n'));)
-        *p = ' ';
+    for (char *p = text; *p; p++)
+        if ((signed char)*p < ' ' || *p == '\177')
+            memset(p, ' ', *p == '\n' ? 1 : control_length(p));
     text[0] = (char)toupper((unsigned char)text[0]);
     if (!strchr(".?!", text[n - 1]))
         text[n] = '.';

@@ -104,7 +104,8 @@ static void relate_to_update(struct job_view *v, struct cause *c)
     const unsigned long long version = v->job->version;
     if (!s)
         return;
-    find_revert_version(v);
+    if (version > 0)
+        find_revert_version(v);
     if (v->outdated && uuid_is_zero(&c->alloc_id)) {
         cause_prefix(d, c, phrase(d, "the update to version %llu is blocked", version));
     } else if (deployment_waits_for_promotion(s)) {

@@ -82,11 +82,10 @@ static void conclude_without_cause(const struct job_view *v)
 struct diagnosis *diagnose_workload(struct job_view *v)
 {
     struct diagnoser *d = v->d;
-    const struct job_stats *stats = state_get_job_stats(d->in.snap, v->job->ns, v->job->id);
     struct diagnosis *out = v->out = diagnosis_new(d);
     if (!out)
         return NULL;
-    if (stats && stats->live_evals)
+    if (v->has_open_evals)
         job_read_evals(v);
     if (v->job->stop) {
         list_append(d, &out->causes, stopped_cause(v));

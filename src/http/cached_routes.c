@@ -40,7 +40,8 @@ static struct cached_response *find_cached(struct http_exchange *x)
  * watch. */
 static bool satisfies_call(const struct cached_response *a, struct rpc_call *call)
 {
-    return a && a->version == call->version && a->index > rpc_common_of(call)->min_query_index;
+    return a && a->version == call->version && a->index > rpc_common_of(call)->min_query_index &&
+           (!a->expires || now_mono() < a->expires);
 }
 
 static uint64_t cached_index(struct rpc_call *call)
@@ -118,6 +119,7 @@ static void build_response(struct http_exchange *x)
         return;
     }
     a->version = x->call->version;
+    a->expires = x->route->flags & ROUTE_TIMED ? now_mono() + NSEC_SEC : 0;
     /* An entry with index 0 is never served, but its rows are reused. This applies to a page, which
      * needs an extra header, and to index 1, which means "never written" only in blocking
      * queries. */

@@ -29,8 +29,8 @@ static int prepare_drain(struct http_request *req, void *args, struct http_respo
 const struct http_route http_node_routes[] = {
     {HTTP_GET, "/v1/nodes", "Node.List", .show = "Nodes",
      .params = "resources=Fields.Resources os=Fields.OS", .flags = ROUTE_SHARED},
-    {HTTP_GET, "/v1/nodes/diagnosis", "Node.Diagnose", .params = "node=NodeID",
-     .show = "Diagnoses"},
+    {HTTP_GET, "/v1/nodes/diagnosis", "Node.Diagnose", .params = "node=NodeID", .show = "Diagnoses",
+     .flags = ROUTE_SHARED | ROUTE_TIMED},
     {HTTP_GET, "/v1/node/*", "Node.GetNode", .id = "NodeID", .show = "Node",
      .missing = "node not found", .more = http_legacy_node},
     {HTTP_GET, "/v1/node/*/allocations", "Node.GetAllocs", .id = "NodeID", .show = "Allocs",

@@ -126,7 +126,8 @@ void response_cache_store(struct response_cache *cache, struct cached_response *
 {
     pthread_mutex_lock(&cache->lock);
     struct response_slot *slot = find_slot(cache, &a->key);
-    if (!has_key(slot->entry, &a->key) || slot->entry->version < a->version)
+    if (!has_key(slot->entry, &a->key) || slot->entry->version < a->version ||
+        (slot->entry->version == a->version && slot->entry->expires < a->expires))
         evict_slot(cache, slot);
     if (!slot->entry && response_size(a) <= RESPONSE_CACHE_BYTES) {
         while (cache->bytes + response_size(a) > RESPONSE_CACHE_BYTES)

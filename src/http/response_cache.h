@@ -23,7 +23,8 @@ struct response_key {
 struct cached_response {
     int refs;
     struct response_key key;
-    uint64_t version, index;      /* The version of the whole state, and X-Nomad-Index. */
+    uint64_t version, index; /* The version of the whole state, and X-Nomad-Index. */
+    nsec_t expires; /* It is a monotonic time, or 0 if the response depends only on the state. */
     struct buf plain, compressed; /* The body. `compressed` is empty if `plain` is to be sent. */
     struct rows rows;             /* The positions of the rows in `plain`, if it is a list. */
     /* Set once, by the first request that sends it with the default headers. Borrows the body. */

@@ -53,6 +53,7 @@ enum http_route_flags {
     ROUTE_ENDLESS = 1 << 10,  /* The stream is complete wherever it ends, so a stop is no error. */
     ROUTE_ANY_ID = 1 << 11,   /* An ID that is no UUID is not refused; nothing has it. */
     ROUTE_FIRST = 1 << 12,    /* The response is the first object of the list in `show`. */
+    ROUTE_TIMED = 1 << 13,    /* With ROUTE_SHARED: the response also depends on the time. */
 };
 
 struct http_route {

@@ -174,7 +174,7 @@ static const struct field job_fields[] = {
     F(42, omitted_groups, "OmittedGroups", NULL, FT_UINT, B, .flags = FF_SERVER | FF_OMIT),
     F(43, vault_ns, "VaultNamespace", NULL, FT_STR, B, .flags = FF_WIRE | FF_OMIT),
     F(44, resized_from_index, "ResizedFromIndex", NULL, FT_UINT, B, .flags = FF_SERVER | FF_OMIT),
-    F(45, actor, "Actor", NULL, FT_STR, B, .flags = FF_LOCAL),
+    F(45, actor, "Actor", NULL, FT_STR, B, .flags = FF_SERVER | FF_LOCAL),
 };
 SCHEMA(job_schema, "Job", job_fields);
 #undef S

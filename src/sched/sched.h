@@ -193,6 +193,6 @@ bool sched_needs_ended(const struct job *job, const struct allocation *x);
 bool sched_may_return(const struct allocation *x);
 
 /* The blocked evaluation of `eval`'s failed placements: status blocked, trigger queued-allocs,
- * class eligibility, failed_tg_allocs. NULL when memory is short. */
+ * class eligibility. NULL when memory is short. */
 struct evaluation *sched_blocked_eval(struct arena *a, const struct evaluation *eval,
                                       const struct uuid *id, const struct place_result *r);

@@ -168,14 +168,12 @@ static void health_figures(const struct snap *snap, nsec_t now, const struct out
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct diagnoser *d = a ? diagnoser_new(a, &(struct diagnosis_input){snap, now}) : NULL;
-    struct state_iter it;
-    state_iter_all(&it, snap, TABLE_JOBS);
-    for (const struct job *j; d && (j = state_next(&it));) {
-        const struct diagnosis *result = diagnosis_parent_of(snap, j) ? NULL : diagnose_job(d, j);
-        if (!result)
-            continue;
+    struct objs list;
+    if (!d || diagnosis_list_jobs(a, snap, "*", &list) < 0 || diagnose_jobs(d, &list) < 0)
+        return;
+    OBJS_FOR (const struct diagnosis, result, list) {
         const struct metric_label labels[] = {
-            {"job", j->id}, {"namespace", j->ns}, {"cause", result->kind}};
+            {"job", result->id}, {"namespace", result->ns}, {"cause", result->kind}};
         labelled(o, &(struct figure){"nomad.nomad.job_health", result->health}, 1, labels, 2);
         if (diagnosis_needs_attention(result->health))
             labelled(o, &(struct figure){"nomad.nomad.job_problem", 1}, 1, labels, 3);

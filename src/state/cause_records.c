@@ -6,6 +6,8 @@
 const struct cause_record *state_get_cause_record(const struct snap *v, const char *ns,
                                                   const char *job_id)
 {
+    if (!snap_count(v, TABLE_CAUSE_RECORDS))
+        return NULL;
     const struct key k = key_of_id(ns, job_id);
     const struct cause_record *r = table_data(v, TABLE_CAUSE_RECORDS, &k);
     if (!r)

@@ -137,6 +137,14 @@ static bool can_collect_alloc(const struct walk *w, const struct job *j, const s
            !links_to_stopping(w, x) && !halts_update(w, j, x);
 }
 
+/* A blocked evaluation has no placement failures of its own until it has been retried. */
+static bool explains_blocked_eval(const struct walk *w, const struct evaluation *e)
+{
+    const struct evaluation *blocked =
+        e->failed_tg_allocs.n ? state_get_eval(w->snap, &e->blocked_eval) : NULL;
+    return blocked && blocked->status == EVAL_BLOCKED && !blocked->failed_tg_allocs.n;
+}
+
 /* Sets *ret_changed to the last change of the evaluation or of its allocations. */
 static bool can_collect_eval(const struct walk *w, const struct job *j, const struct evaluation *e,
                              nsec_t *ret_changed)
@@ -144,7 +152,8 @@ static bool can_collect_eval(const struct walk *w, const struct job *j, const st
     struct state_iter it;
     const struct allocation *x;
     nsec_t changed = e->modify_time;
-    if (!eval_terminal(e) || !is_old(w, changed, eval_threshold(w, e->type)))
+    if (!eval_terminal(e) || !is_old(w, changed, eval_threshold(w, e->type)) ||
+        explains_blocked_eval(w, e))
         return false;
     state_allocs_by_eval(&it, w->snap, &e->id);
     while ((x = state_next(&it))) {

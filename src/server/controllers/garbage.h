@@ -6,7 +6,8 @@
  *  - an allocation that its client ended goes after eval_threshold (of batch jobs:
  *    batch_eval_threshold), unless its job still needs it (sched_needs_ended): a batch job keeps
  *    what says that it ran, a system job what says so of the nodes there are;
- *  - an evaluation goes after the same time and only with its last allocation;
+ *  - an evaluation goes after the same time and only with its last allocation, unless it alone says
+ * why its job is blocked;
  *  - a deployment that is over, a node that is down: when no living allocation names them, and no
  *    job is held back by its failure;
  *  - a token that has expired: after token_threshold, one of all regions only in the region that

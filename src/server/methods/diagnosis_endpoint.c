@@ -72,24 +72,16 @@ static int read_jobs(struct server *s, struct rpc_call *call, const struct snap 
 {
     const struct job_diagnosis_args *args = call->args;
     struct diagnoser *d = diagnoser_for(s, call, snap, !isempty(args->job_id));
-    struct objs jobs = {0};
-    struct state_iter it;
+    struct objs *list = &((struct diagnosis_reply *)call->reply)->diagnoses;
     *ret_key = read_newer_table(snap, TABLE_ALLOCS, TABLE_JOBS);
     if (!d)
         return read_error(call, 503, "out of memory");
     if (!isempty(args->job_id))
         return read_one_job(s, call, snap, d);
-    if (streq(args->c.ns, "*"))
-        state_iter_all(&it, snap, TABLE_JOBS);
-    else
-        state_iter_id_prefix(&it, snap, TABLE_JOBS, args->c.ns, NULL);
-    for (const struct job *j; (j = state_next(&it));)
-        if (!diagnosis_parent_of(snap, j) && objs_add(call->arena, &jobs, (void *)j) < 0)
-            return read_error(call, 503, "out of memory");
-    int code = read_page(call, &job_schema, PAGE_BY_NAMESPACE, &jobs);
-    for (size_t i = 0; code == 0 && i < jobs.n; i++)
-        code = add_to_reply(call, diagnose_job(d, jobs.items[i]));
-    return code;
+    if (diagnosis_list_jobs(call->arena, snap, args->c.ns, list) < 0)
+        return read_error(call, 503, "out of memory");
+    const int code = read_page(call, &job_schema, PAGE_BY_NAMESPACE, list);
+    return code || diagnose_jobs(d, list) == 0 ? code : read_error(call, 503, "out of memory");
 }
 
 static int read_nodes(struct server *s, struct rpc_call *call, const struct snap *snap,

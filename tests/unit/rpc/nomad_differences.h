@@ -20,7 +20,7 @@ static const struct difference ours_alone[] = {
     {"Template", "Rolling"},
     {"JobSummary", "Runs Outcome"},
     {"JobDispatchRequest", "Count"},
-    {"Allocation", "Turn ChecksFailing"},
+    {"Allocation", "Turn ChecksFailing CheckFailure"},
     {"AllocListStub", "ChecksFailing ResizeState"},
     {"AllocDeploymentStatus", "Recovered"},
     {"LogConfig", "Journal"},
