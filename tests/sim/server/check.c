@@ -480,6 +480,8 @@ void check_state(struct world *w)
     while ((o = state_next(&it)))
         check_job(w, snap, o);
     arena_free(a);
+    if (state_index(snap) % DIAGNOSIS_INTERVAL == 0)
+        check_diagnoses(w, snap, false);
     state_unpin(snap);
 }
 

@@ -109,6 +109,7 @@ static struct allocation *report_of(struct host *h, struct arena *arena, const s
                                     int status)
 {
     struct allocation *report = host_report(arena, &a->id, a->job->type, status, h->w->v.now);
+    report->check_failure = status == ALLOC_FAILED ? "Check \"alive\" failed" : NULL;
     struct task_state *model = omap_get(&report->task_states, "main");
     for (size_t i = 0; a->resources && i < a->resources->tasks.n; i++) {
         const struct okv *kv = &a->resources->tasks.items[i];

@@ -392,6 +392,7 @@ void check_rest(struct world *w)
     rest_nodes(w, snap);
     rest_allocs(w, snap);
     rest_resizes(w, snap);
+    check_diagnoses(w, snap, true);
     state_iter_all(&it, snap, TABLE_JOBS);
     while ((j = state_next(&it))) {
         if (j->stop || job_is_template(j))

@@ -186,3 +186,6 @@ void check_quota_before(struct world *w, const struct snap *snap);
 void check_quota(struct world *w, const struct snap *snap, const struct command *c);
 /* rest.c: everything is as it should be once nothing happens any more. */
 void check_rest(struct world *w);
+/* diagnoses.c. More rules apply once the cluster is at rest. */
+enum { DIAGNOSIS_INTERVAL = 8 }; /* They are checked after every so many log entries. */
+void check_diagnoses(struct world *w, const struct snap *snap, bool is_at_rest);

@@ -2,6 +2,7 @@
 /* Every schema of the product, for tests that hold for all of them. */
 #pragma once
 #include "model/access.h"
+#include "model/diagnosis.h"
 #include "model/enrollment.h"
 #include "model/kinds.h"
 #include "model/cluster.h"
@@ -129,6 +130,9 @@ static const struct schema *const all_schemas[] = {
     &join_token_schema,
     &client_certificate_schema,
     &periodic_launch_schema,
+    &cause_schema,
+    &cause_record_schema,
+    &diagnosis_schema,
     &job_diff_schema,
     &task_group_diff_schema,
     &task_diff_schema,

@@ -44,6 +44,14 @@ foreach t : ['drain_plan', 'volume_moves', 'volume_recovery', 'volumes']
   )
 endforeach
 test(
+  'server-diagnosis',
+  executable(
+    'test-server-diagnosis', 'test_diagnosis.c', 'diagnosed.c', 'fixture.c', 'leader.c',
+    dependencies: [server_test, net_test, cmocka],
+  ),
+  suite: 'unit',
+)
+test(
   'server-access',
   executable(
     'test-server-access', 'test_access.c', 'fixture.c',

@@ -227,6 +227,7 @@ static void the_pages_of_every_list_add_up_to_the_list(void **state)
         {"Eval.List"},
         {"HostVolume.List"},
         {"Job.Allocations", "JobID", "a"},
+        {"Job.Diagnose"},
         {"Job.List"},
         {"Job.Statuses"},
         {"Namespace.ListNamespaces"},

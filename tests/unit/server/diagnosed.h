@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A fixture for tests of diagnoses. It runs the real scheduler on one node of 1000 MHz and 1024
+ * MiB, and the test plays the clients. All functions work on one global cluster. */
+#pragma once
+#include "diagnosis/diagnosis.h"
+#include "tests/unit/cmocka_all.h"
+#include "tests/unit/server/leader.h"
+
+extern struct leader cluster;
+
+int cluster_setup(void **state);
+int cluster_teardown(void **state);
+#define CLUSTER_TEST(name) cmocka_unit_test_setup_teardown(name, cluster_setup, cluster_teardown)
+
+void pass_seconds(int64_t seconds);
+/* Applies the command in the name of token "ann", and lets the scheduler respond. */
+void apply(struct command *c);
+void add_node(struct node *n);
+void set_node_down(unsigned n);
+void drain_node(unsigned n);
+/* Submits a job with group "g" and task "t" of 100 MHz. The texts are HCL. */
+void submit(const char *id, const char *in_job, const char *in_group, int memory);
+void stop_job(const char *id, bool purge);
+const struct allocation *newest_alloc(const char *id);
+/* Builds a report on the job's newest allocation. `events` lists types such as
+ * "Started,Terminated", which are `gap` seconds apart and end now. The task exits with code 3. */
+struct allocation *report_of(const char *id, enum alloc_client status, const char *events, int gap);
+void send_report(struct allocation *report);
+/* Runs `nomad system gc`. */
+void collect_garbage(void);
+
+struct diagnoser *diagnoser(void);
+/* These return "HEALTH: SUMMARY". */
+const char *why_job(const char *id);
+const char *why_node(unsigned n);
+#define assert_matches(text, pattern) check_match((text), (pattern), __LINE__)
+void check_match(const char *text, const char *glob, int line);

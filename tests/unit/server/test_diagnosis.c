@@ -1,0 +1,334 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Tests the diagnoses that depend on time, or that are expensive to provoke on real hosts.
+ * tests/cluster/test_why.py has the others. */
+#include "diagnosis/cause.h"
+#include "diagnosis/records.h"
+#include "model/deployment.h"
+#include "tests/unit/server/diagnosed.h"
+
+#define BATCH "type = \"batch\""
+#define NO_RESCHEDULE "reschedule {\nattempts = 0\nunlimited = false\n}"
+#define PORT "network {\nport \"p\" { static = 80 }\n}\n"
+#define CRASH "Started,Terminated,Restarting,"
+#define LAST_CRASH "Started,Terminated,Not Restarting"
+
+static void deploy(const char *id, const char *in_job, const char *in_group)
+{
+    submit(id, in_job, in_group, 100);
+    send_report(report_of(id, ALLOC_RUNNING, "Started", 0));
+    assert_matches(why_job(id), "healthy: *");
+}
+
+static struct task_state *task_of(const struct allocation *report)
+{
+    return report->task_states.items[0].value;
+}
+
+/* --- tasks --- */
+
+static void a_single_crash_needs_attention_for_half_a_minute(void **state)
+{
+    deploy("web", "", "");
+    send_report(report_of("web", ALLOC_RUNNING, CRASH "Started", 100));
+    assert_matches(why_job("web"), "degraded: Task \"t\" exited with code 3.");
+    pass_seconds(30);
+    assert_matches(why_job("web"), "healthy: * Earlier, task \"t\" exited with code 3.");
+}
+
+static void a_slow_crash_loop_is_failing_while_its_task_runs(void **state)
+{
+    deploy("web", "", "");
+    send_report(report_of("web", ALLOC_RUNNING, CRASH CRASH "Started", 100));
+    pass_seconds(190);
+    assert_matches(why_job("web"), "failing: Task \"t\" exited with code 3.");
+    pass_seconds(10);
+    assert_matches(why_job("web"), "healthy: *");
+}
+
+static void a_requested_restart_is_no_failure(void **state)
+{
+    deploy("web", "", "");
+    send_report(report_of("web", ALLOC_RUNNING,
+                          "Started,Restart Signaled,Terminated,Reloading,Started", 1));
+    assert_matches(why_job("web"), "healthy: *");
+}
+
+static void a_failed_download_is_over_once_the_task_runs(void **state)
+{
+    submit("web", "", "", 100);
+    send_report(report_of("web", ALLOC_PENDING,
+                          "Failed Artifact Download,Restarting,Downloading Artifacts", 1));
+    assert_matches(why_job("web"), "failing: *cannot get an artifact*");
+    send_report(report_of("web", ALLOC_RUNNING, "Failed Artifact Download,Restarting,Started", 1));
+    assert_matches(why_job("web"), "healthy: *");
+}
+
+static void a_replacement_has_the_problem_of_its_predecessor_at_first(void **state)
+{
+    deploy("web", "", "");
+    send_report(report_of("web", ALLOC_FAILED, LAST_CRASH, 1));
+    pass_seconds(40);
+    assert_int_equal(newest_alloc("web")->client_status, ALLOC_PENDING);
+    assert_matches(why_job("web"), "failing: Task \"t\" exited with code 3.");
+    send_report(report_of("web", ALLOC_RUNNING, "Started", 0));
+    assert_matches(why_job("web"), "degraded: Task \"t\" exited with code 3.");
+    pass_seconds(30);
+    assert_matches(why_job("web"), "healthy: *");
+}
+
+static void an_oom_kill_names_the_limit_even_if_the_client_does_not(void **state)
+{
+    deploy("web", "", NO_RESCHEDULE);
+    struct allocation *report = report_of("web", ALLOC_FAILED, LAST_CRASH, 1);
+    struct task_event *e = task_of(report)->events.items[1];
+    e->message = "OOM Killed";
+    smap_set(cluster.f->a, &e->details, "oom_killed", "true");
+    send_report(report);
+    assert_matches(why_job("web"), "failing: *out of memory*: memory limit 100 MiB.");
+}
+
+static void a_check_may_fail_while_its_task_initializes(void **state)
+{
+    submit("web", "", "", 100);
+    struct allocation *report = report_of("web", ALLOC_RUNNING, "Started", 0);
+    report->deployment_status = NULL;
+    report->check_failure = "Check \"a\" failed: no\n\033[2Jdatabase";
+    send_report(report);
+    assert_matches(why_job("web"), "progressing: Check \"a\" failed: no  [2Jdatabase.");
+    pass_seconds(20);
+    assert_matches(why_job("web"), "failing: Check \"a\" failed*");
+}
+
+static void a_missing_token_explains_a_waiting_template(void **state)
+{
+    submit("web", "", "", 100);
+    struct allocation *report = report_of("web", ALLOC_PENDING, "Received", 0);
+    smap_set(cluster.f->a, &task_of(report)->outages, "templates", "waiting for secret kv/db");
+    send_report(report);
+    assert_matches(why_job("web"), "failing: *waiting for Vault secret \"kv/db\"*");
+    smap_set(cluster.f->a, &task_of(report)->outages, "vault", "Vault is sealed");
+    send_report(report);
+    assert_matches(why_job("web"), "failing: Task \"t\" cannot start: Vault is sealed.");
+}
+
+static void a_start_that_takes_minutes_needs_attention(void **state)
+{
+    submit("web", BATCH, "", 100);
+    send_report(report_of("web", ALLOC_PENDING, "Downloading Artifacts", 0));
+    assert_matches(why_job("web"), "progressing: *downloading Artifacts.");
+    pass_seconds(300);
+    assert_matches(why_job("web"), "degraded: *downloading Artifacts.");
+}
+
+static void urls_lose_their_credentials_and_queries(void **state)
+{
+    assert_string_equal(
+        phrase_quote(diagnoser(), " get https://u:p@ss@h/a@b?sig=1: no\n\"s3://k:s@h\" "),
+        "get https://h/a@b: no \"s3://h\"");
+}
+
+/* --- placement --- */
+
+static void the_closest_node_is_named(void **state)
+{
+    for (unsigned i = 2; i <= 3; i++) {
+        struct node *n = fx_node(cluster.f, i);
+        n->resources->memory->mb = i == 2 ? 1900 : 1500;
+        add_node(n);
+    }
+    submit("web", "", "", 2000);
+    assert_matches(why_job("web"),
+                   "failing: *memory on all 3 nodes*\"node-2\", is short by 100 MiB.");
+}
+
+static void a_lost_node_comes_before_the_lack_of_capacity_elsewhere(void **state)
+{
+    struct node *small = fx_node(cluster.f, 2);
+    small->resources->memory->mb = 50;
+    add_node(small);
+    deploy("web", "", "");
+    set_node_down(1);
+    assert_matches(why_job("web"),
+                   "failing: *\"node-1\" could run it, but is down. *short by 50 MiB.");
+    collect_garbage();
+    assert_matches(why_job("web"), "failing: *node \"node-1\", which went down and was removed.");
+}
+
+static void an_allocation_that_waits_for_its_node_is_not_healthy(void **state)
+{
+    deploy("web", "", "disconnect {\nlost_after = \"1h\"\nreplace = false\n}");
+    set_node_down(1);
+    assert_matches(why_job("web"), "failing: Node \"node-1\" is down*");
+}
+
+static void a_canary_conflicts_with_the_port_of_its_own_job(void **state)
+{
+    deploy("web", "", PORT "update { canary = 1 }");
+    submit("web", "", PORT "update { canary = 1 }", 200);
+    assert_matches(why_job("web"),
+                   "degraded: The update *port 80 *another allocation of this job.");
+}
+
+static void a_system_job_that_lacks_one_node_is_degraded(void **state)
+{
+    struct node *small = fx_node(cluster.f, 2);
+    deploy("web", "type = \"system\"", "");
+    small->resources->memory->mb = 50;
+    add_node(small);
+    collect_garbage();
+    assert_matches(why_job("web"), "degraded: *\"node-2\" is short by 50 MiB.");
+}
+
+static void the_health_stays_when_the_budget_is_used_up(void **state)
+{
+    submit("web", "", "", 2000);
+    struct diagnoser *d = diagnoser();
+    assert_false(budget_step(&d->budget, UINT32_MAX));
+    const struct diagnosis *result =
+        diagnose_job(d, state_get_job(cluster.f->snap, "default", "web"));
+    assert_int_equal(result->health, DIAGNOSIS_FAILING);
+    assert_matches(result->summary, "*exhausted on the only node: memory.");
+}
+
+static void a_paused_scheduler_is_named(void **state)
+{
+    struct command *c = fx_command(cluster.f, CMD_SCHEDULER_CONFIG);
+    c->scheduler_config.config = model_new(&scheduler_config_schema, cluster.f->a);
+    c->scheduler_config.config->pause_eval_broker = true;
+    c->scheduler_config.replaced_index = UINT64_MAX;
+    apply(c);
+    submit("web", "", "", 100);
+    assert_matches(why_job("web"), "failing: The scheduler is paused*");
+}
+
+/* --- earlier events --- */
+
+static void a_revert_names_the_placement_failure_for_a_day(void **state)
+{
+    deploy("web", "", "");
+    submit("web", "", "", 2000);
+    collect_garbage();
+    assert_matches(why_job("web"), "degraded: The update * is blocked*short by 976 MiB.");
+    struct command *c = fx_command(cluster.f, CMD_DEPLOYMENT);
+    c->deployment.id = state_latest_deployment(fx_snap(cluster.f), "default", "web")->id;
+    c->deployment.event = DEPLOYMENT_FAIL;
+    c->deployment.why = DEPLOYMENT_TOO_LATE;
+    c->deployment.revert = true;
+    apply(c);
+    for (int i = 0; i < 2; i++)
+        send_report(report_of("web", ALLOC_RUNNING, "Started", 0));
+    collect_garbage();
+    assert_matches(why_job("web"), "degraded: Version 1 *reverted*could not be placed*memory.");
+    pass_seconds(INT64_C(24) * 3600);
+    assert_matches(why_job("web"), "healthy: *");
+}
+
+static void fail_batch_job(const char *id)
+{
+    submit(id, BATCH, NO_RESCHEDULE, 100);
+    send_report(report_of(id, ALLOC_FAILED, LAST_CRASH, 1));
+}
+
+static void a_collected_job_is_explained_for_three_days(void **state)
+{
+    fail_batch_job("web");
+    collect_garbage();
+    assert_null(newest_alloc("web"));
+    pass_seconds(INT64_C(71) * 3600);
+    collect_garbage();
+    assert_matches(why_job("web"), "failing: Task \"t\" exited with code 3.");
+    pass_seconds(3600);
+    collect_garbage();
+    assert_matches(why_job("web"), "none");
+}
+
+static void a_purged_or_successful_job_leaves_no_record(void **state)
+{
+    deploy("web", "", "");
+    send_report(report_of("web", ALLOC_FAILED, LAST_CRASH, 1));
+    deploy("report", BATCH, "");
+    send_report(report_of("report", ALLOC_COMPLETE, "Started,Terminated", 1));
+    assert_matches(why_job("report"), "inactive: *completed successfully.");
+    pass_seconds(40);
+    collect_garbage();
+    assert_int_equal(snap_count(fx_snap(cluster.f), TABLE_CAUSE_RECORDS), 1);
+    stop_job("web", true);
+    assert_int_equal(snap_count(fx_snap(cluster.f), TABLE_CAUSE_RECORDS), 0);
+}
+
+static void a_namespace_keeps_only_its_newest_records(void **state)
+{
+    for (int i = 0; i <= CAUSE_RECORDS_PER_NAMESPACE; i++) {
+        fail_batch_job(arena_printf(cluster.f->a, "job-%d", i));
+        if (i % 100 == 0)
+            collect_garbage();
+    }
+    assert_matches(why_job("job-0"), "none");
+    assert_matches(why_job("job-1"), "failing: *");
+}
+
+static void older_servers_get_no_records(void **state)
+{
+    fail_batch_job("web");
+    cluster.v.env.command_version = DIAGNOSIS_FORMAT - 1;
+    collect_garbage();
+    assert_matches(why_job("web"), "none");
+}
+
+/* --- nodes --- */
+
+static void a_node_says_who_has_made_it_ineligible(void **state)
+{
+    struct command *c = fx_command(cluster.f, CMD_NODE_ELIGIBILITY);
+    c->node_eligibility.id = fx_id('n', 1);
+    c->node_eligibility.eligibility = NODE_INELIGIBLE;
+    apply(c);
+    assert_matches(why_node(1), "degraded: *marked ineligible by token \"ann\".");
+}
+
+static void a_drain_names_the_batch_job_that_it_waits_for(void **state)
+{
+    deploy("report", BATCH, "");
+    drain_node(1);
+    assert_matches(why_node(1), "progressing: *batch work of job \"report\" to finish*");
+}
+
+static void a_new_node_says_that_work_does_not_move_by_itself(void **state)
+{
+    deploy("web", "", "");
+    add_node(fx_node(cluster.f, 2));
+    assert_matches(why_node(2), "inactive: *do not move by themselves.");
+    assert_matches(why_node(1), "healthy: *has 1 allocation.");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CLUSTER_TEST(a_single_crash_needs_attention_for_half_a_minute),
+        CLUSTER_TEST(a_slow_crash_loop_is_failing_while_its_task_runs),
+        CLUSTER_TEST(a_requested_restart_is_no_failure),
+        CLUSTER_TEST(a_failed_download_is_over_once_the_task_runs),
+        CLUSTER_TEST(a_replacement_has_the_problem_of_its_predecessor_at_first),
+        CLUSTER_TEST(an_oom_kill_names_the_limit_even_if_the_client_does_not),
+        CLUSTER_TEST(a_check_may_fail_while_its_task_initializes),
+        CLUSTER_TEST(a_missing_token_explains_a_waiting_template),
+        CLUSTER_TEST(a_start_that_takes_minutes_needs_attention),
+        CLUSTER_TEST(urls_lose_their_credentials_and_queries),
+        CLUSTER_TEST(the_closest_node_is_named),
+        CLUSTER_TEST(a_lost_node_comes_before_the_lack_of_capacity_elsewhere),
+        CLUSTER_TEST(an_allocation_that_waits_for_its_node_is_not_healthy),
+        CLUSTER_TEST(a_canary_conflicts_with_the_port_of_its_own_job),
+        CLUSTER_TEST(a_system_job_that_lacks_one_node_is_degraded),
+        CLUSTER_TEST(the_health_stays_when_the_budget_is_used_up),
+        CLUSTER_TEST(a_paused_scheduler_is_named),
+        CLUSTER_TEST(a_revert_names_the_placement_failure_for_a_day),
+        CLUSTER_TEST(a_collected_job_is_explained_for_three_days),
+        CLUSTER_TEST(a_purged_or_successful_job_leaves_no_record),
+        CLUSTER_TEST(a_namespace_keeps_only_its_newest_records),
+        CLUSTER_TEST(older_servers_get_no_records),
+        CLUSTER_TEST(a_node_says_who_has_made_it_ineligible),
+        CLUSTER_TEST(a_drain_names_the_batch_job_that_it_waits_for),
+        CLUSTER_TEST(a_new_node_says_that_work_does_not_move_by_itself),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
