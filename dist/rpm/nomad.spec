@@ -21,7 +21,7 @@ Name:           nomad
 Version:        0.2.0
 Release:        1%{?dist}
 Summary:        Cluster orchestrator for bare metal, native to systemd
-# The web interface contains preact and xterm (MIT), and d3-shape (BSD).
+# The web interface contains CodeMirror, preact and xterm (MIT), and d3-shape (BSD).
 License:        Apache-2.0 AND MIT AND BSD-3-Clause
 Source0:        nomad-%{version}.tar.xz
 Source1:        nomad.sysusers.conf
@@ -74,6 +74,7 @@ Requires(postun): coreutils, findutils, grep
 %{?systemd_requires}
 %{?sysusers_requires_compat}
 %if %{with ui}
+Provides:       bundled(npm(codemirror))
 Provides:       bundled(npm(d3-shape))
 Provides:       bundled(npm(preact))
 Provides:       bundled(npm(xterm))
