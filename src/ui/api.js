@@ -104,3 +104,16 @@ export const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
 /** @param {string} text */
 export const base64 = (text) =>
   btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(""));
+
+/**
+ * Returns null if the agent responds with an error, for data that a page can do without.
+ * @param {string} path
+ */
+export const getOptional = (path) =>
+  get(path).catch((error) => {
+    if (error instanceof ApiError) return null;
+    throw error;
+  });
+
+/** @param {unknown} error */
+export const isForbidden = (error) => error instanceof ApiError && error.status === 403;

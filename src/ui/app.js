@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // Entry point. Renders the menu and region selector, and handles client-side navigation.
 import { get, session } from "./api.js";
+import { valueOf } from "./forms.js";
 import { finishSignIn } from "./pages/sign_in.js";
 import { route } from "./routes.js";
+import { handleSearchShortcut, openSearch } from "./search.js";
 import { Component, h, render } from "./vendor/preact.js";
-import { navigate, errorNote, tabs, valueOf } from "./widgets.js";
+import { navigate, errorNote, link, tabs } from "./widgets.js";
 
 const MENU = {
+  Overview: "/ui",
   Jobs: "/ui/jobs",
   Nodes: "/ui/clients",
   Services: "/ui/services",
@@ -14,7 +17,7 @@ const MENU = {
   Volumes: "/ui/storage",
   Evaluations: "/ui/evaluations",
   Servers: "/ui/servers",
-  Account: "/ui/settings/tokens",
+  "Access control": "/ui/administration",
 };
 
 /** @param {MouseEvent} event */
@@ -23,14 +26,13 @@ function followLink(event) {
   if (!to || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
   event.preventDefault();
   navigate(to.href);
-  scrollTo(0, 0);
 }
 
 /** @param {string[]} regions */
 function regionSelector(regions) {
   const onChange = (/** @type {Event} */ event) => {
     session.region = valueOf(event);
-    navigate("/ui/jobs");
+    navigate("/ui");
   };
   const options = ["", ...regions].map((value) =>
     h("option", { value, selected: value === session.region }, value || "this agent's region"),
@@ -56,13 +58,24 @@ class App extends Component {
     const [place, view] = route(location.pathname);
     return h(
       "div",
-      { onClick: followLink },
+      null,
       h(
         "header",
         null,
-        h("strong", null, "nomad"),
+        h(
+          "div",
+          { class: "masthead" },
+          h("a", { class: "brand", href: "/ui" }, "nomad"),
+          regionSelector(regions),
+          h(
+            "button",
+            { class: "search-button", onClick: openSearch, "aria-keyshortcuts": "/ Control+K" },
+            "Search",
+            h("kbd", { "aria-hidden": "true" }, "/"),
+          ),
+          link("/ui/settings/tokens", "Account"),
+        ),
         tabs("Menu", MENU, place),
-        regionSelector(regions),
       ),
       h(
         "main",
@@ -78,5 +91,7 @@ class App extends Component {
   }
 }
 
+addEventListener("click", followLink);
+addEventListener("keydown", handleSearchShortcut);
 session.region = new URLSearchParams(location.search).get("region") ?? session.region;
 render(h(App, { loginError: await finishSignIn().catch((error) => error) }), document.body);

@@ -21,6 +21,21 @@ export function ago(date) {
   return found ? relative.format(Math.trunc(seconds / found[1]), found[0]) : "now";
 }
 
+/** Formats a date as "2025-03-01 14:05:09" in the browser's time zone. @param {Date} date */
+export const localTime = (date) =>
+  new Date(date.getTime() - date.getTimezoneOffset() * 60000)
+    .toISOString()
+    .slice(0, 19)
+    .replace("T", " ");
+
+export const compareNames = new Intl.Collator("en", { numeric: true }).compare;
+
+/** @param {string} text */
+export const capitalize = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** @template T @param {T[]} list @param {(one: T) => number} amount */
+export const sum = (list, amount) => list.reduce((total, one) => total + amount(one), 0);
+
 /** @param {number} n */
 export function bytes(n) {
   const step = Math.min(Math.floor(Math.log2(Math.max(n, 1)) / 10), 4);
@@ -28,9 +43,8 @@ export function bytes(n) {
 }
 
 /** @param {number} n */
-export const megabytes = (n) => bytes(n * 2 ** 20);
-/** @param {number} n */
-export const megahertz = (n) => `${Math.round(n)} MHz`;
+export const megahertz = (n) =>
+  n < 1000 ? `${Math.round(n)} MHz` : `${+(n / 1000).toFixed(1)} GHz`;
 /** @param {string} id */
 export const shortId = (id) => id.slice(0, 8);
 /** @param {number} n @param {string} thing */
@@ -56,6 +70,14 @@ export const jobPage = (id, namespace) => url`/ui/jobs/${id}@${namespace}`;
 export const allocPage = (id) => url`/ui/allocations/${id}`;
 /** @param {string} id */
 export const nodePage = (id) => url`/ui/clients/${id}`;
+/** @param {string} id the allocation's ID @param {string} task */
+export const taskPage = (id, task) => allocPage(id) + url`/${task}`;
+/** @param {string} name @param {string} namespace */
+export const servicePage = (name, namespace) => url`/ui/services/${name}@${namespace}`;
+/** @param {Variable} v */
+export const variablePage = (v) => `/ui/variables/var/${escapePath(v.Path)}` + url`@${v.Namespace}`;
+/** @param {string} name */
+export const queryParam = (name) => new URLSearchParams(location.search).get(name) ?? "";
 /** @param {string} path a path whose slashes are not escaped */
 export const escapePath = (path) => path.split("/").map(encodeURIComponent).join("/");
 
@@ -65,6 +87,6 @@ export function parseName(text) {
   if (at >= 0) return { ID: text.slice(0, at), Namespace: text.slice(at + 1) };
   return {
     ID: text,
-    Namespace: new URLSearchParams(location.search).get("namespace") ?? "default",
+    Namespace: queryParam("namespace") || "default",
   };
 }

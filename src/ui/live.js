@@ -1,21 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 // Keeps a view up to date. Data is fetched once the event stream opens, and again after events.
-import { ApiError, streamEvents, get, sleep } from "./api.js";
+import { ApiError, streamEvents, get, isForbidden, sleep } from "./api.js";
 import { Component, h } from "./vendor/preact.js";
-import { errorNote } from "./widgets.js";
+import { errorNote, loading } from "./widgets.js";
+
+const REFRESH_MS = 10000;
 
 /**
  * @template T
  * @typedef {object} Source
- * @property {string} path
+ * @property {string} [path] the API path to fetch
+ * @property {(data: any) => Promise<T>} [load] replaces `path`, and receives the data of the
+ *   sources that have a path
+ * @property {boolean} [timed] the data also changes without events, and is refetched on a timer
  * @property {string[]} topics the event topics that invalidate the data
  * @property {T} [fallback] the value to use if the data is missing or forbidden
  * @property {(old: T, events: StreamEvent[]) => T} [merge] applies events without refetching
  */
 
-/** @param {Alloc[]} old @param {StreamEvent[]} events */
+/** @param {List<Alloc>} old @param {StreamEvent[]} events */
 function mergeAllocs(old, events) {
-  const all = new Map(old.map((a) => [a.ID, a]));
+  const all = new Map(old?.map((a) => [a.ID, a]));
   for (const {
     Payload: { Allocation: a, JobVersion = 0 },
   } of events)
@@ -23,7 +28,7 @@ function mergeAllocs(old, events) {
   return [...all.values()];
 }
 
-/** @param {string} path @param {string} key a job, a node or "*" @returns {Source<Alloc[]>} */
+/** @param {string} path @param {string} key a job, a node or "*" */
 export const allocSource = (path, key) => ({
   path,
   topics: [`Allocation:${key}`],
@@ -42,6 +47,16 @@ class Live extends Component {
   pending = [];
   outdated = true;
   reading = false;
+  timerDue = false;
+  timer = 0;
+
+  tick = () => {
+    this.timerDue = true;
+    if (!document.hidden && this.state.data) this.update(false);
+  };
+
+  // Without an event stream, nothing else would show the result of the user's action.
+  actionDone = () => this.state.streamError && this.update(true);
 
   // Browsers allow six connections per host, so hidden tabs close their event streams.
   restart = () => {
@@ -52,10 +67,14 @@ class Live extends Component {
 
   componentDidMount() {
     document.addEventListener("visibilitychange", this.restart);
+    addEventListener("actiondone", this.actionDone);
+    this.timer = setInterval(this.tick, REFRESH_MS);
     this.restart();
   }
 
   componentWillUnmount() {
+    clearInterval(this.timer);
+    removeEventListener("actiondone", this.actionDone);
     document.removeEventListener("visibilitychange", this.restart);
     this.stop.abort();
   }
@@ -77,24 +96,44 @@ class Live extends Component {
         if (signal.aborted) return;
         this.setState({ streamError });
         this.update(true);
+        // A token that may not subscribe to every topic gets its updates by polling.
+        if (isForbidden(streamError)) wait = REFRESH_MS;
       }
       await sleep(wait);
     }
   }
 
-  /** @param {string} name @param {Source<unknown>} source @param {StreamEvent[] | null} pending null forces a fetch */
-  async read(name, source, pending) {
+  /**
+   * @param {string} name @param {Data} others the data that has been read so far
+   * @param {StreamEvent[] | null} pending null forces a fetch
+   */
+  async read(name, others, pending) {
+    const source = this.props.sources[name];
     const old = this.state.data?.[name];
     const own = pending?.filter((e) => source.topics.some((t) => t.split(":")[0] === e.Topic));
-    if (own && !own.length) return [name, old];
-    if (own && source.merge) return [name, source.merge(old, own)];
+    if (own && !own.length) return old;
+    if (own && source.merge) return source.merge(old, own);
     try {
-      return [name, (await get(source.path)) ?? source.fallback];
+      return (await (source.path ? get(source.path) : source.load?.(others))) ?? source.fallback;
     } catch (error) {
       if ("fallback" in source && error instanceof ApiError && error.status < 500)
-        return [name, source.fallback];
+        return source.fallback;
       throw error;
     }
+  }
+
+  /** @param {StreamEvent[] | null} pending @param {boolean} timerDue */
+  async readAll(pending, timerDue) {
+    const sources = Object.entries(this.props.sources);
+    /** @type {Data} */
+    const data = {};
+    for (const stage of [sources.filter(([, s]) => s.path), sources.filter(([, s]) => !s.path)])
+      await Promise.all(
+        stage.map(async ([name, { timed }]) => {
+          data[name] = await this.read(name, data, timed && timerDue ? null : pending);
+        }),
+      );
+    return data;
   }
 
   /** Runs one refresh at a time, and backs off when refreshes are slow. @param {boolean} all */
@@ -105,17 +144,15 @@ class Live extends Component {
     do {
       const began = performance.now();
       const pending = this.outdated || this.state.error ? null : this.pending;
-      [this.outdated, this.pending] = [false, []];
+      const { timerDue } = this;
+      [this.outdated, this.timerDue, this.pending] = [false, false, []];
       try {
-        const read = Object.entries(this.props.sources).map(([name, s]) =>
-          this.read(name, s, pending),
-        );
-        this.setState({ data: Object.fromEntries(await Promise.all(read)), error: null });
+        this.setState({ data: await this.readAll(pending, timerDue), error: null });
       } catch (error) {
         this.setState({ error });
       }
       await sleep(Math.min(200 + 4 * (performance.now() - began), 5000));
-    } while ((this.outdated || this.pending.length) && !this.stop.signal.aborted);
+    } while ((this.outdated || this.timerDue || this.pending.length) && !this.stop.signal.aborted);
     this.reading = false;
   }
 
@@ -123,21 +160,18 @@ class Live extends Component {
     const { data, error, streamError } = this.state;
     const stale =
       streamError instanceof Error &&
+      !isForbidden(streamError) &&
       !error &&
       h(
         "p",
-        { class: "note busy", role: "status" },
+        { class: "note warn", role: "status" },
         `Live updates are delayed: ${streamError.message}`,
       );
     return h(
       "div",
       null,
       h("div", null, error ? errorNote(error) : stale),
-      h(
-        "div",
-        null,
-        data ? this.props.view(data) : !error && h("p", { class: "loading" }, "Loading…"),
-      ),
+      h("div", { class: error ? "stale" : "" }, data ? this.props.view(data) : !error && loading()),
     );
   }
 }

@@ -1,38 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
 // Components that show a task's last log lines or follow its log.
-import { streamText, request, url } from "./api.js";
+import { isForbidden, streamText, request, url } from "./api.js";
+import { queryParam, taskPage } from "./format.js";
+import { poll } from "./loader.js";
 import { Component, h } from "./vendor/preact.js";
-import { code, errorNote, row } from "./widgets.js";
+import { errorNote, link, loading, muted, row } from "./widgets.js";
 
 const MAX_LENGTH = 500000; // characters
 
-/** @typedef {{alloc: Alloc, task: string}} Props */
+/** @typedef {{allocId: string, task: string}} Props */
 
 /** @param {Props} of @param {string} type @param {number} lines */
-const logPath = ({ alloc, task }, type, lines) =>
-  url`/v1/client/fs/logs/${alloc.ID}?task=${task}&type=${type}&plain=true&origin=end&offset=${lines * 200}&lines=${lines}`;
+const logPath = ({ allocId, task }, type, lines) =>
+  url`/v1/client/fs/logs/${allocId}?task=${task}&type=${type}&plain=true&origin=end&offset=${lines * 200}&lines=${lines}`;
 
 /** @param {string} text */
 // eslint-disable-next-line no-control-regex
 const stripAnsi = (text) => text.replace(/\x1b\[[0-9;?]*[A-Za-z]/g, "");
 
-/** @extends {Component<Props, {text?: string}>} */
-export class LastLines extends Component {
-  async componentDidMount() {
-    const read = ["stdout", "stderr"].map(async (type) =>
-      (await request(logPath(this.props, type, 8))).text(),
-    );
-    const text = await Promise.all(read).then(
-      (both) => both.join(""),
-      (error) => `Cannot read the log: ${error.message}`,
-    );
-    this.setState({ text: stripAnsi(text) || "The log is empty." });
+/** Reads the end of stderr, or of stdout if stderr is empty. @param {Props} of @param {AbortSignal} signal */
+async function readLastLines(of, signal) {
+  for (const type of ["stderr", "stdout"]) {
+    const text = stripAnsi(
+      await (await request(logPath(of, type, 8), { signal })).text(),
+    ).trimEnd();
+    if (text) return { type, text };
   }
-
-  render() {
-    return code(this.state.text ?? "…");
-  }
+  return null;
 }
+
+/** @param {string} allocId @param {string} task */
+export const lastLines = (allocId, task) =>
+  poll(
+    `log ${allocId} ${task}`,
+    10000,
+    (signal) => readLastLines({ allocId, task }, signal),
+    (log, error) => {
+      if (isForbidden(error))
+        return muted("Your token needs the read-logs capability to show the task's output.");
+      if (error) return muted(`Cannot read the log: ${error.message}`);
+      if (!log) return log === null ? muted("The task has written no output.") : loading();
+      const whole = link(`${taskPage(allocId, task)}/logs?type=${log.type}`, "View log");
+      return [
+        h("div", { class: "caption" }, `Last lines of ${log.type}`, whole),
+        h("pre", { class: "log tail", tabindex: 0 }, log.text),
+      ];
+    },
+  );
 
 /** @extends {Component<Props, {type?: string, text?: string, error?: unknown}>} */
 export class Log extends Component {
@@ -59,7 +73,7 @@ export class Log extends Component {
   }
 
   componentDidMount() {
-    this.follow("stdout");
+    this.follow(queryParam("type") === "stderr" ? "stderr" : "stdout");
   }
 
   componentWillUnmount() {
@@ -85,9 +99,10 @@ export class Log extends Component {
     return h(
       "div",
       null,
-      row(buttons),
-      code(text || `No output on ${type} yet.`),
+      row(h("div", { class: "segments" }, buttons)),
       Boolean(error) && errorNote(error),
+      (text || !error) &&
+        h("pre", { class: "log", tabindex: 0 }, text || `No output on ${type} yet.`),
     );
   }
 }

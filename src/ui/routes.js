@@ -1,63 +1,98 @@
 // SPDX-License-Identifier: Apache-2.0
-// Maps URLs to pages. The URLs match those of Nomad's web UI.
+// Maps URLs to pages, whose modules are loaded on demand. The URLs match those of Nomad's web UI.
 import { parseName } from "./format.js";
-import { allocation, exec } from "./pages/allocation.js";
-import { newJob } from "./pages/editor.js";
-import { evaluations } from "./pages/evaluations.js";
-import { job } from "./pages/job.js";
-import { jobs } from "./pages/jobs.js";
-import { servers, service, services, volume, volumes } from "./pages/lists.js";
-import { nodeList, node } from "./pages/nodes.js";
-import { signIn } from "./pages/sign_in.js";
-import { newVariable, variable, variables } from "./pages/variables.js";
-import { link, page } from "./widgets.js";
+import { loadOnce } from "./loader.js";
+import { emptyState, link, page } from "./widgets.js";
 
-/** @type {[RegExp, string, (...parts: string[]) => View][]} path below /ui/, menu entry, view */
+/** @returns {never} */
+function reportLoadFailure() {
+  throw new Error(
+    "Cannot load this page. The agent is unreachable or was upgraded. Reload the page.",
+  );
+}
+
+/**
+ * @template M
+ * @param {string} menu the menu entry of the module's pages
+ * @param {() => Promise<M>} load
+ * @param {[RegExp, (module: M, ...parts: string[]) => View | Promise<View>][]} views by the path below /ui/
+ */
+const pages = (menu, load, views) =>
+  views.map(([pattern, view]) => ({
+    menu,
+    pattern,
+    open: async (/** @type {string[]} */ parts) =>
+      view(
+        await load().catch(reportLoadFailure),
+        ...parts.map((part) => decodeURIComponent(part ?? "")),
+      ),
+  }));
+
 const ROUTES = [
-  [/^(?:jobs)?$/, "Jobs", jobs],
-  [/^jobs\/run$/, "Jobs", newJob],
-  [/^jobs\/([^/]+)(?:\/([^/]+))?/, "Jobs", (name, part) => job(parseName(name), part)],
-  [
-    /^allocations\/([^/]+)(?:\/([^/]+))??\/fs(?:\/(.*))?$/,
-    "Jobs",
-    (id, task, path) => allocation(id, task, "Files", path),
-  ],
-  [/^allocations\/([^/]+)\/([^/]+)\/logs$/, "Jobs", (id, task) => allocation(id, task, "Log")],
-  [
-    /^allocations\/([^/]+)\/([^/]+)\/terminal$/,
-    "Jobs",
-    (id, task) => allocation(id, task, "Terminal"),
-  ],
-  [/^allocations\/([^/]+)(?:\/([^/]+))?$/, "Jobs", (id, task) => allocation(id, task, "Overview")],
-  [
-    /^exec\/([^/]+)(?:\/([^/]+))?(?:\/([^/]+))?$/,
-    "Jobs",
-    (name, group, task) => exec(parseName(name), group, task),
-  ],
-  [/^(?:clients|topology)$/, "Nodes", nodeList],
-  [/^clients\/([^/]+)/, "Nodes", node],
-  [/^services$/, "Services", services],
-  [/^services\/(.+)/, "Services", (name) => service(parseName(name))],
-  [/^variables\/new$/, "Variables", newVariable],
-  [
-    /^variables\/var\/(.+?)(?:(?<=@[^/]+)\/edit)?$/,
-    "Variables",
-    (name) => variable(parseName(name)),
-  ],
-  [/^variables(?:\/path\/(.*))?$/, "Variables", variables],
-  [/^storage\/volumes\/dynamic\/(.+)/, "Volumes", (name) => volume(parseName(name))],
-  [/^(?:storage|csi)\b/, "Volumes", volumes],
-  [/^evaluations$/, "Evaluations", evaluations],
-  [/^servers\b/, "Servers", servers],
-  [/^settings\b/, "Account", signIn],
-];
+  pages("Overview", () => import("./pages/overview.js"), [[/^$/, (m) => m.overview()]]),
+  pages("Jobs", () => import("./pages/jobs.js"), [[/^jobs$/, (m) => m.jobs()]]),
+  pages("Jobs", () => import("./pages/editor.js"), [[/^jobs\/run$/, (m) => m.newJob()]]),
+  pages("Jobs", () => import("./pages/job.js"), [
+    [/^jobs\/([^/]+)(?:\/([^/]+))?/, (m, name, part) => m.job(parseName(name), part)],
+  ]),
+  pages("Jobs", () => import("./pages/allocation.js"), [
+    [
+      /^allocations\/([^/]+)(?:\/([^/]+))??\/fs(?:\/(.*))?$/,
+      (m, id, task, path) => m.allocation(id, task, "Files", path),
+    ],
+    [/^allocations\/([^/]+)\/([^/]+)\/logs$/, (m, id, task) => m.allocation(id, task, "Log")],
+    [
+      /^allocations\/([^/]+)\/([^/]+)\/terminal$/,
+      (m, id, task) => m.allocation(id, task, "Terminal"),
+    ],
+    [/^allocations\/([^/]+)(?:\/([^/]+))?$/, (m, id, task) => m.allocation(id, task, "Overview")],
+    [
+      /^exec\/([^/]+)(?:\/([^/]+))?(?:\/([^/]+))?$/,
+      (m, name, group, task) => m.exec(parseName(name), group, task),
+    ],
+  ]),
+  pages("Nodes", () => import("./pages/nodes.js"), [
+    [/^(?:clients|topology)$/, (m) => m.nodeList()],
+  ]),
+  pages("Nodes", () => import("./pages/node.js"), [[/^clients\/([^/]+)/, (m, id) => m.node(id)]]),
+  pages("Services", () => import("./pages/services.js"), [
+    [/^services$/, (m) => m.services()],
+    [/^services\/(.+)/, (m, name) => m.service(parseName(name))],
+  ]),
+  pages("Variables", () => import("./pages/variables.js"), [
+    [/^variables\/new$/, (m) => m.newVariable()],
+    [/^variables\/var\/(.+?)(?:(?<=@[^/]+)\/edit)?$/, (m, name) => m.variable(parseName(name))],
+    [/^variables(?:\/path\/(.*))?$/, (m, prefix) => m.variables(prefix)],
+  ]),
+  pages("Volumes", () => import("./pages/volumes.js"), [
+    [/^storage\/volumes\/dynamic\/(.+)/, (m, name) => m.volume(parseName(name))],
+    [/^(?:storage|csi)\b/, (m) => m.volumes()],
+  ]),
+  pages("Evaluations", () => import("./pages/evaluations.js"), [
+    [/^evaluations$/, (m) => m.evaluations()],
+  ]),
+  pages("Servers", () => import("./pages/servers.js"), [[/^servers\b/, (m) => m.servers()]]),
+  pages("Access control", () => import("./pages/acl_tokens.js"), [
+    [/^administration(?:\/tokens)?$/, (m) => m.tokens()],
+    [/^administration\/tokens\/(.+)/, (m, id) => m.token(id)],
+  ]),
+  pages("Access control", () => import("./pages/acl_policies.js"), [
+    [/^administration\/policies$/, (m) => m.policies()],
+    [/^administration\/policies\/(.+)/, (m, name) => m.policy(name)],
+  ]),
+  pages("Access control", () => import("./pages/acl_roles.js"), [
+    [/^administration\/roles$/, (m) => m.roles()],
+    [/^administration\/roles\/(.+)/, (m, id) => m.role(id)],
+  ]),
+  pages("Account", () => import("./pages/sign_in.js"), [[/^settings\b/, (m) => m.signIn()]]),
+].flat();
 
-/** @param {string} pathname @returns {[string, View]} */
+/** @param {string} pathname @returns {[string, View]} the menu entry and the page */
 export function route(pathname) {
   const below = pathname.replace(/^\/(ui\/?)?|\/$/g, "");
-  for (const [pattern, place, view] of ROUTES) {
+  for (const { pattern, menu, open } of ROUTES) {
     const parts = pattern.exec(below)?.slice(1);
-    if (parts) return [place, view(...parts.map((part) => decodeURIComponent(part ?? "")))];
+    if (parts) return [menu, loadOnce(pathname, () => open(parts))];
   }
-  return ["", page("Page not found", link("/ui/jobs", "See all jobs"))];
+  return ["", page({ title: "Page not found" }, emptyState(link("/ui", "Go to the overview")))];
 }

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Table component. A long table is searchable and renders only the visible rows.
+// Table component. A long table has a filter and is divided into pages.
+import { valueOf } from "./forms.js";
 import { Component, h } from "./vendor/preact.js";
-import { field, valueOf } from "./widgets.js";
-
-const ROW = 40; // pixels, as in style.css
-const WINDOW = 60;
+import { emptyState, muted } from "./widgets.js";
 
 /**
  * @template T
@@ -12,77 +10,93 @@ const WINDOW = 60;
  * @property {string} label
  * @property {T[]} rows
  * @property {Record<string, (row: T) => View>} columns a phone shows the first three
+ * @property {(row: T) => View} [detail] returns a line that spans all columns below the row
  * @property {View} [empty] shown if there are no rows
- * @property {(row: T) => string} [words] returns the text that a search matches
+ * @property {(row: T) => string} [words] returns the text that the filter matches
+ * @property {View} [tools] shown beside the filter
+ * @property {number} [pageSize]
  */
 
-/** @extends {Component<TableOptions<any>, {first?: number, search?: string}>} */
+/** @extends {Component<TableOptions<any>, {page?: number, filter?: string}>} */
 class Table extends Component {
-  /** @param {Event} event */
-  scrolled = (event) => {
-    const first = Math.max(
-      Math.floor(/** @type {Element} */ (event.target).scrollTop / ROW / 5) * 5 - 15,
-      0,
-    );
-    if (first !== this.state.first) this.setState({ first });
-  };
-
   /** @param {unknown[]} rows */
-  body(rows) {
-    const first = Math.min(this.state.first ?? 0, Math.max(rows.length - WINDOW, 0));
-    const cells = Object.values(this.props.columns);
-    /** @param {string} key @param {number} n */
-    const gap = (key, n) =>
-      n > 0 && h("tr", { key, "aria-hidden": "true", style: { height: `${n * ROW}px` } });
-    const shown = rows.slice(first, first + WINDOW).map((one, i) =>
-      h(
-        "tr",
-        { key: first + i, "aria-rowindex": first + i + 2 },
-        cells.map((cell) => h("td", null, cell(one))),
-      ),
+  grid(rows) {
+    const { label, columns, detail } = this.props;
+    const cells = Object.values(columns);
+    const head = h(
+      "tr",
+      null,
+      Object.keys(columns).map((name) => h("th", null, name)),
     );
-    return h("tbody", null, gap("above", first), shown, gap("below", rows.length - first - WINDOW));
+    const bodies = rows.map((one) => {
+      const more = detail?.(one);
+      return h(
+        "tbody",
+        null,
+        h(
+          "tr",
+          null,
+          cells.map((cell) => h("td", null, cell(one))),
+        ),
+        more &&
+          h("tr", { class: "detail" }, h("td", { colSpan: cells.length, key: "detail" }, more)),
+      );
+    });
+    return h(
+      "div",
+      { class: "table", key: "grid", tabindex: 0, role: "group", "aria-label": label },
+      h("table", null, h("thead", null, head), bodies),
+    );
+  }
+
+  /** @param {number} page @param {number} size @param {number} total */
+  pager(page, size, total) {
+    /** @param {string} text @param {number} to */
+    const button = (text, to) => {
+      const onClick = () => {
+        this.setState({ page: to });
+        if (this.base.getBoundingClientRect().top < 0) this.base.scrollIntoView();
+      };
+      return h("button", { disabled: to < 0 || to * size >= total, onClick }, text);
+    };
+    return h(
+      "div",
+      { class: "pager", key: "pager" },
+      muted(`${page * size + 1}–${Math.min((page + 1) * size, total)} of ${total}`),
+      button("Previous", page - 1),
+      button("Next", page + 1),
+    );
   }
 
   render() {
-    const { label, rows, columns, empty, words } = this.props;
-    const search = this.state.search ?? "";
+    const { label, rows, empty = "None.", words, tools, pageSize = 25 } = this.props;
+    const { filter = "" } = this.state;
     const found =
-      search && words
-        ? rows.filter((one) => words(one).toLowerCase().includes(search.toLowerCase()))
+      filter && words
+        ? rows.filter((one) => words(one).toLowerCase().includes(filter.toLowerCase()))
         : rows;
-    const onInput = (/** @type {Event} */ event) => this.setState({ search: valueOf(event) });
-    if (!rows.length) return h("div", null, h("p", null, empty ?? "None."));
-    const head = h(
-      "thead",
-      null,
-      h(
-        "tr",
-        { "aria-rowindex": 1 },
-        Object.keys(columns).map((name) => h("th", null, name)),
-      ),
-    );
+    const page = Math.min(this.state.page ?? 0, Math.ceil(found.length / pageSize) - 1);
+    const placeholder = `Filter ${label.toLowerCase()}`;
+    const onInput = (/** @type {Event} */ event) =>
+      this.setState({ filter: valueOf(event), page: 0 });
+    const input =
+      words &&
+      (rows.length > 10 || filter) &&
+      h("input", {
+        type: "search",
+        "aria-label": placeholder,
+        placeholder,
+        value: filter,
+        onInput,
+      });
     return h(
       "div",
       null,
-      words &&
-        (rows.length > 10 || search) &&
-        field(`Search ${label.toLowerCase()} (${found.length})`, {
-          type: "search",
-          value: search,
-          onInput,
-        }),
-      h(
-        "div",
-        {
-          class: rows.length > WINDOW ? "table long" : "table",
-          tabindex: 0,
-          role: "group",
-          "aria-label": label,
-          onScroll: this.scrolled,
-        },
-        h("table", { "aria-rowcount": found.length + 1 }, head, this.body(found)),
-      ),
+      (input || tools) && h("div", { class: "row", key: "tools" }, input, tools),
+      found.length
+        ? this.grid(found.slice(page * pageSize, (page + 1) * pageSize))
+        : emptyState(rows.length ? "Nothing matches the filter." : empty),
+      found.length > pageSize && this.pager(page, pageSize, found.length),
     );
   }
 }

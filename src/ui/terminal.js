@@ -2,7 +2,8 @@
 // Runs a command in a task, like `nomad alloc exec`. Only a click starts it, never a URL.
 import { base64, apiUrl, session, url } from "./api.js";
 import { Component, h } from "./vendor/preact.js";
-import { action, field } from "./widgets.js";
+import { field, form } from "./forms.js";
+import { loadStylesheet } from "./loader.js";
 
 const ROWS = 24;
 const CHARACTER = 8.5; // pixels
@@ -13,7 +14,10 @@ export class Shell extends Component {
 
   /** @param {Record<string, string>} values */
   open = async ({ command }) => {
-    const { Terminal } = await import("./vendor/xterm.js");
+    const [{ Terminal }] = await Promise.all([
+      import("./vendor/xterm.js"),
+      loadStylesheet("vendor/xterm.css"),
+    ]);
     const box = /** @type {Element} */ (this.base.querySelector(".screen"));
     const cols = Math.floor((this.base.clientWidth - 20) / CHARACTER);
     const words = JSON.stringify(command.trim().split(/\s+/));
@@ -62,9 +66,11 @@ export class Shell extends Component {
     return h(
       "div",
       null,
-      action("Connect", this.open, {
-        fields: field("Command", { name: "command", defaultValue: "/bin/sh", required: true }),
-      }),
+      form(
+        "Connect",
+        this.open,
+        field("Command", { name: "command", defaultValue: "/bin/sh", required: true }),
+      ),
       h("p", { role: "status" }, this.state.status),
       h(Screen, {}),
     );

@@ -2,7 +2,7 @@
 // Type declarations for the API objects and libraries that the UI uses.
 type List<T> = T[] | null;
 type Dict<T> = Record<string, T> | null;
-type Tone = "good" | "busy" | "bad" | "idle";
+type Tone = "good" | "busy" | "warn" | "bad" | "idle";
 interface VNode {
   nodeName: unknown;
 }
@@ -25,39 +25,55 @@ interface Summary {
   Outcome?: string;
 }
 interface JobStub extends Named {
+  Type: string;
   ParentID: string;
   Status: string;
   SubmitTime: number;
   JobSummary: Summary;
 }
-interface JobStatus extends Named {
-  Type: string;
+type Health = "failing" | "degraded" | "progressing" | "healthy" | "inactive" | "unknown";
+interface Cause {
+  Kind: string;
   Status: string;
-  Stop: boolean;
-  Version: number;
-  SubmitTime: number;
-  GroupCountSum: number;
-  Runs?: Runs;
-  Allocs: List<{
-    ClientStatus: string;
-    JobVersion: number;
-    NodeID: string;
-    Group: string;
-    HasPausedTask: boolean;
-    Restarting?: boolean;
-  }>;
-  LatestDeployment: {
-    Status: string;
-    JobVersion: number;
-    IsActive: boolean;
-    RequiresPromotion: boolean;
-    AllAutoPromote: boolean;
-  } | null;
+  Past?: boolean;
+  Health: Health;
+  Summary: string;
+  Evidence?: List<string>;
+  Advice?: string;
+  Command?: string;
+  Task?: string;
+  AllocID?: string;
+  AllocIDs?: List<string>;
+  NodeID?: string;
+  NodeName?: string;
+  Time?: string | null;
+  HasLogs?: boolean;
+}
+interface Diagnosis extends Named {
+  Name?: string;
+  Type?: string;
+  SubmitTime?: number;
+  Health: Health;
+  Status: string;
+  Summary: string;
+  Desired?: number;
+  Healthy?: number;
+  Starting?: number;
+  Failing?: number;
+  CanPromote?: boolean;
+  RevertVersion?: number | null;
+  NextLaunch?: string | null;
+  Runs?: Runs | null;
+  Causes?: List<Cause>;
+}
+interface JobHistory {
+  Versions: Job[];
+  Diffs: List<Diff>;
 }
 interface Task {
   Name: string;
   Driver: string;
-  Resources: { CPU: number; MemoryMB: number };
+  Resources: { CPU: number; Cores: number; MemoryMB: number };
 }
 interface Job extends Named {
   ParentID: string;
@@ -144,7 +160,32 @@ interface Alloc extends Named {
     Shared: { Ports: List<{ Label: string; HostIP: string; Value: number }> };
   } | null;
 }
-interface Usage {
+/** CPU is in MHz, and Memory is in bytes. */
+interface Amount {
+  CPU: number;
+  Memory: number;
+}
+interface Sample extends Amount {
+  Timestamp: number;
+}
+interface HostStats {
+  Timestamp: number;
+  CPUTicksConsumed: number;
+  Memory: { Total: number; Used: number };
+  History?: List<Sample>;
+}
+interface CheckResult {
+  Check: string;
+  Service: string;
+  Task?: string;
+  Status: string;
+  StatusCode?: number;
+  Output: string;
+  Timestamp: number;
+}
+interface TaskUsage {
+  Timestamp: number;
+  History?: List<Sample>;
   ResourceUsage: { CpuStats: { TotalTicks: number }; MemoryStats: { RSS: number; Usage: number } };
 }
 interface Metric {
@@ -165,6 +206,7 @@ interface Evaluation extends Named {
   FailedTGAllocs: Dict<Metric>;
 }
 interface Deployment extends Named {
+  JobID: string;
   JobVersion: number;
   Status: string;
   StatusDescription: string;
@@ -189,7 +231,8 @@ interface Machine {
   Rack?: string;
   NodeResources: Capacity | null;
   ReservedResources: Capacity | null;
-  HTTPAddr?: string;
+  HostVolumes?: Dict<{ Path: string; ReadOnly: boolean; ID?: string }>;
+  Drivers?: Dict<{ Detected: boolean; Healthy: boolean }>;
   Attributes?: Dict<string>;
   Meta?: Dict<string>;
   DrainStrategy?: { StartedAt: string; ForceDeadline: string | null } | null;
@@ -197,6 +240,7 @@ interface Machine {
 }
 interface Service extends Named {
   ServiceName: string;
+  NodeID: string;
   JobID: string;
   AllocID: string;
   Address: string;
@@ -232,12 +276,36 @@ interface FileInfo {
   Size: number;
   ModTime: string;
 }
+interface Policy {
+  Name: string;
+  Description: string;
+  Rules?: string;
+  JobACL?: { Namespace: string; JobID: string } | null;
+}
+interface Role {
+  ID: string;
+  Name: string;
+  Description: string;
+  Policies: List<{ Name: string }>;
+}
 interface Token {
+  AccessorID: string;
+  Global: boolean;
+  CreateTime: string;
+  Roles: List<{ ID: string; Name: string }>;
   Name: string;
   SecretID: string;
   Type: string;
   Policies: List<string>;
   ExpirationTime: string | null;
+}
+interface EditorMode {
+  electricInput?: RegExp;
+  copyState(state: { marker?: string }): object;
+  token(
+    stream: { match(pattern: RegExp): string[] | null },
+    state: { marker?: string },
+  ): string | null;
 }
 interface StreamEvent {
   Topic: string;
@@ -261,7 +329,21 @@ declare module "preact" {
     attributes?: Record<string, unknown> | null,
     ...children: View[]
   ): VNode;
-  export function render(view: VNode, parent: Element): void;
+  export function render(view: View, parent: Element, replace?: Element): Element;
+}
+declare module "codemirror/lib/codemirror.js" {
+  interface Editor {
+    on(what: "change", listener: () => void): void;
+    save(): void;
+    toTextArea(): void;
+    getScrollerElement(): HTMLElement;
+  }
+  const CodeMirror: {
+    fromTextArea(area: HTMLTextAreaElement, options: object): Editor;
+    simpleMode(config: object, states: object): EditorMode;
+    defineMode(name: string, create: (config: object) => EditorMode): void;
+  };
+  export default CodeMirror;
 }
 declare module "d3-shape/src/index.js" {
   export function line(): (points: number[][]) => string | null;

@@ -1,27 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 // Widgets that all pages share. Strings are always rendered as text, never as markup.
 import { ApiError, NetworkError } from "./api.js";
-import { ago, dateOf } from "./format.js";
-import { Component, h } from "./vendor/preact.js";
+import { ago, dateOf, localTime } from "./format.js";
+import { h } from "./vendor/preact.js";
 
-/** @type {Record<string, Tone>} */
+/**
+ * The colours of states that the API reports directly. A job, allocation or node is green only if
+ * its diagnosis says so, which is why "running" and "ready" are absent.
+ * @type {Record<string, Tone>}
+ */
 const TONES = {
-  running: "good",
-  ready: "good",
-  successful: "good",
   alive: "good",
   passing: "good",
   success: "good",
   pending: "busy",
-  blocked: "busy",
-  paused: "busy",
-  draining: "busy",
-  ineligible: "busy",
+  blocked: "warn",
+  paused: "warn",
+  warning: "warn",
   failed: "bad",
   lost: "bad",
-  down: "bad",
   unknown: "bad",
-  disconnected: "bad",
+  unavailable: "bad",
   critical: "bad",
   failure: "bad",
   "timed out": "bad",
@@ -31,6 +30,7 @@ const TONES = {
 export function navigate(address) {
   history.pushState(null, "", address);
   dispatchEvent(new PopStateEvent("popstate"));
+  scrollTo(0, 0);
 }
 
 /** @param {string} href @param {View} text */
@@ -48,21 +48,64 @@ export const note = (tone, ...content) => h("div", { class: `note ${tone}` }, co
 /** @param {View} text */
 export const code = (text) => h("pre", { tabindex: 0 }, text);
 
-/** @param {string} title @param {View[]} content */
-export function page(title, ...content) {
+/** @param {View[]} content */
+export const muted = (...content) => h("span", { class: "muted" }, content);
+/** @param {View} text */
+export const mono = (text) => h("code", null, text);
+/** Returns a label that describes an object and says nothing about its health. @param {string} text */
+export const tag = (text) => h("span", { class: "tag" }, text);
+/** @param {View[]} content */
+export const card = (...content) => h("div", { class: "card" }, content);
+/** @param {View[]} content */
+export const emptyState = (...content) => h("p", { class: "empty" }, content);
+export const loading = () => h("p", { class: "loading" }, "Loading…");
+/** @param {string} href @param {string} text */
+export const primaryLink = (href, text) => h("a", { href, class: "button primary" }, text);
+
+/**
+ * @typedef {object} Heading
+ * @property {string} title
+ * @property {View[]} [trail] links to the pages above this one
+ * @property {View} [status]
+ * @property {View} [actions] at most one of them is primary
+ */
+
+/** @param {Heading} heading @param {View[]} content */
+export function page({ title, trail, status, actions }, ...content) {
   document.title = `${title} · nomad`;
-  return [h("h1", null, title), content];
+  return [
+    h(
+      "div",
+      { class: "heading", key: "heading" },
+      trail && h("nav", { class: "trail", "aria-label": "Breadcrumb" }, trail),
+      h("div", { class: "title" }, h("h1", null, title), status),
+      h("div", { class: "actions" }, actions),
+    ),
+    h("div", { key: "content" }, content),
+  ];
 }
 
-/** @param {number | string | null} time */
+/** @param {number | string | null | undefined} time */
 export const timeAgo = (time) =>
-  time ? h("time", { title: dateOf(time).toLocaleString() }, ago(dateOf(time))) : "never";
+  time ? h("time", { title: localTime(dateOf(time)) }, ago(dateOf(time))) : "never";
+
+/** Shows an absolute time, which can be compared with a log. @param {number | string} time */
+export const timestamp = (time) =>
+  h(
+    "time",
+    { title: `${ago(dateOf(time))}, ${dateOf(time).toISOString()}` },
+    localTime(dateOf(time)),
+  );
+
+/** Scrolls a row of tabs that is wider than the screen. @param {HTMLElement | null} tab */
+const revealTab = (tab) =>
+  requestAnimationFrame(() => tab?.parentElement?.scrollTo(tab.offsetLeft - innerWidth / 2, 0));
 
 /** @param {Record<string, View>} all values by label; empty ones are omitted */
 export const detailList = (all) =>
   h(
     "dl",
-    null,
+    { class: "card" },
     Object.entries(all).map(
       ([name, value]) =>
         (value || value === 0) && h("div", null, h("dt", null, name), h("dd", null, value)),
@@ -75,15 +118,15 @@ export const tabs = (label, links, current) =>
     "nav",
     { class: "tabs", "aria-label": label },
     Object.entries(links).map(([text, href]) =>
-      h("a", { href, "aria-current": text === current && "page" }, text),
+      h("a", { href, ...(text === current && { "aria-current": "page", ref: revealTab }) }, text),
     ),
   );
 
 /** @param {Partial<Record<Tone, number>>} parts @param {number} whole @param {string} text */
 export function bar(parts, whole, text) {
-  const pieces = Object.entries(parts).map(([tone, n]) =>
-    h("i", { class: tone, style: { width: `${(100 * n) / (whole || 1)}%` } }),
-  );
+  const pieces = Object.entries(parts)
+    .filter(([, n]) => n > 0)
+    .map(([tone, n]) => h("i", { class: tone, style: { width: `${(100 * n) / (whole || 1)}%` } }));
   return h("span", { class: "meter" }, h("span", { class: "bar" }, pieces), h("span", null, text));
 }
 
@@ -105,61 +148,3 @@ export function errorNote(error) {
     advice && h("p", null, advice),
   );
 }
-
-/** @param {string} label @param {Record<string, unknown>} attributes */
-export const field = (label, attributes, tag = "input") =>
-  h(
-    "label",
-    null,
-    h("span", null, label),
-    h(tag, { autocomplete: "off", spellcheck: false, ...attributes }),
-  );
-
-/** @param {Event} event an event of an input element */
-export const valueOf = (event) => /** @type {HTMLInputElement} */ (event.target).value;
-
-/**
- * @typedef {(values: Record<string, string>) => Promise<unknown>} Act
- * @typedef {{fields?: View, question?: string}} ActionOptions
- * @extends {Component<{label: string, act: Act} & ActionOptions, {busy?: boolean, error?: unknown}>}
- */
-class Action extends Component {
-  /** @param {SubmitEvent} event */
-  submit = async (event) => {
-    const { question, act } = this.props;
-    const values = [...new FormData(/** @type {HTMLFormElement} */ (event.target))].map(
-      ([k, v]) => [k, String(v)],
-    );
-    event.preventDefault();
-    if (this.state.busy || (question && !confirm(question))) return;
-    this.setState({ busy: true, error: null });
-    const error = await act(Object.fromEntries(values)).then(
-      () => null,
-      (e) => e,
-    );
-    this.setState({ busy: false, error });
-  };
-
-  // Preact reuses form elements, including the text that was typed into them.
-  componentWillUnmount() {
-    /** @type {HTMLFormElement} */ (this.base).reset();
-  }
-
-  render() {
-    const { busy, error } = this.state;
-    return h(
-      "form",
-      { onSubmit: this.submit },
-      this.props.fields,
-      h("button", { "aria-disabled": busy }, this.props.label),
-      Boolean(error) && errorNote(error),
-    );
-  }
-}
-
-/**
- * Returns a form whose button calls `act` and displays any error.
- * @param {string} label @param {Act} act @param {ActionOptions} options
- */
-export const action = (label, act, options = {}) =>
-  h(Action, { label, act, key: label, ...options });

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests the web UI in a real browser. NOMAD_PICTURES=FOLDER saves a screenshot of each page."""
 
+import contextlib
 import os
 import subprocess
 from urllib.parse import quote
@@ -9,13 +10,14 @@ import pytest
 from browser import Browser
 from cluster import ROOT, Agent, wait_until
 from conftest import need_binary
-from jobs import job, purge, quoted, ready
+from jobs import exec_job, job, purge, quoted, ready
 
 HOSTILE = "<img src=x onerror=alert(1)>'\"&%#?@"
 CONFIG = f"""
 name = {quoted("node " + HOSTILE)}
 client {{
   meta {{ rack = {quoted(HOSTILE)} }}
+  host_volume "configured" {{ path = "/srv" }}
 }}
 server {{ heartbeat_grace = "10m" }}
 limits {{ rpc_max_conns_per_client = 0 }}
@@ -54,22 +56,16 @@ def deploy(agent, text):
     agent.cli("job", "run", "-", stdin=text)
 
 
-def check_layout(page, name):
-    """Checks accessibility and page width at desktop and phone sizes."""
-    for width, scheme in ((1200, "light"), (400, "dark")):
-        page.screen(width, scheme)
-        if "NOMAD_PICTURES" in os.environ:
-            page.picture(f"{os.environ['NOMAD_PICTURES']}/{width}-{name}.png")
-        assert page.barriers() == [], name
-        assert page.evaluate("document.documentElement.scrollWidth") <= width, name
+def loaded_bytes(page, measure):
+    return sum(page.evaluate(f"performance.getEntries().map((e) => e.{measure} ?? 0)"))
 
 
 def test_the_first_view_is_small_and_all_from_the_agent(agent, page):
     page.open("/")
     page.see("No jobs yet")
     assert all(address.startswith(page.origin + "/") for address in page.sent())
-    sizes = page.evaluate("performance.getEntries().map((e) => e.decodedBodySize ?? 0)")
-    assert 10_000 < sum(sizes) < 300_000
+    assert 10_000 < loaded_bytes(page, "decodedBodySize") < 300_000
+    assert not any("codemirror" in address or "xterm" in address for address in page.sent())
     policy = agent.http("GET", "/ui/jobs")[1]["Content-Security-Policy"]
     assert "default-src 'self'" in policy and "unsafe" not in policy
 
@@ -84,11 +80,14 @@ def test_a_failing_job_is_found_read_and_reverted_on_a_phone(agent, page):
     page.see("failing")
     page.follow("shop")
     page.see("cannot reach the database")
-    page.see("Exit Code: 3")
+    page.see("code 3")
+    bottom = "document.querySelector('#diagnosis .log').getBoundingClientRect().bottom"
+    assert page.evaluate(bottom) < page.evaluate("innerHeight")
+    assert page.count("#diagnosis .copyable") and not page.count(".good")
     wait_until(lambda: agent.get("/v1/job/shop/deployment")["TaskGroups"]["g"]["UnhealthyAllocs"])
-    check_layout(page, "failing")
-    page.press("Revert to version 0")
-    page.miss("Current problems")
+    page.check_layout("failing")
+    page.confirm("Revert to version 0")
+    page.wait_for("#diagnosis[data-health=healthy]")
     page.follow("Jobs")
     page.see("healthy")
     assert agent.get("/v1/job/shop")["Version"] == 2
@@ -98,41 +97,130 @@ def test_a_failing_job_is_found_read_and_reverted_on_a_phone(agent, page):
 def test_a_task_that_waits_for_its_restart_is_failing(agent, page):
     agent.run_job(job("loop", "exit 7", in_group='restart { delay = "10m" }'))
     page.open("/ui/jobs")
-    page.see("failing")
-    page.follow("loop")
-    page.see("Exit Code: 7")
+    page.see("code 7")
+    for name in ("loop", "loop.g[0]"):
+        page.follow(name)
+        page.wait_for("#diagnosis[data-health=failing]")
+        page.see("code 7")
+        assert not page.count(".good")
     purge(agent, "loop")
 
 
+def test_a_crashing_canary_cannot_be_promoted_and_its_revert_is_shown(agent, page):
+    update = """
+    update {
+      canary           = 1
+      auto_revert      = true
+      min_healthy_time = "%s"
+    }
+    restart { delay = "10m" }"""
+    deploy(agent, job("bird", in_group=update % "0s"))
+    agent.run_job(job("bird", "exit 5", in_group=update % "2m"))
+    page.open("/ui")
+    page.wait_for("[aria-label=Deployments] .badge:is(.bad, .warn)")
+    page.follow("bird")
+    page.wait_for("[aria-label=Allocations] .badge:is(.bad, .warn) + .tag")
+    page.see("code 5")
+    page.miss("Promote canaries")
+    assert not page.count(".bar .good")
+    page.confirm("Fail deployment")
+    page.wait_for("#diagnosis[data-health=degraded]")
+    page.see("reverted")
+    page.follow("Versions")
+    page.see("deployment failed")
+    purge(agent, "bird")
+
+
+def test_a_running_allocation_with_a_failing_check_is_not_green(agent, page):
+    service = """
+    update { max_parallel = 0 }
+    network {
+      port "p" {}
+    }
+    service {
+      provider = "nomad"
+      name     = "deaf"
+      port     = "p"
+      check {
+        type     = "tcp"
+        interval = "1s"
+        timeout  = "1s"
+      }
+    }"""
+    agent.run_job(job("deaf", in_group=service))
+    (alloc,) = agent.wait_allocs("deaf")
+    page.open(f"/ui/clients/{alloc['NodeID']}")
+    page.see('service "deaf" failed')
+    assert not page.count("[aria-label=Allocations] .good")
+    page.wait_for(".chart .series")
+    assert any("history=true" in address for address in page.sent())
+    page.follow("deaf.g[0]")
+    page.wait_for("[aria-label='Health checks'] .badge.bad")
+    page.wait_for("[aria-label='Health checks'] .detail")
+    assert not page.count(".good")
+    purge(agent, "deaf")
+
+
+def test_a_periodic_job_shows_its_next_launch_and_a_new_artifact_url_in_one_line(agent, page):
+    for version in (1, 2):
+        agent.run_job(job("yearly", kind="batch", in_job='periodic { crons = ["0 12 9 6 *"] }',
+                          in_task=f'artifact {{ source = "http://127.0.0.1/{version}" }}'))
+    page.open("/ui/jobs/yearly")
+    page.wait_for("dd time[title*='06-09T12:00']")
+    page.follow("Versions")
+    page.see('"http://127.0.0.1/1" → "http://127.0.0.1/2"')
+    page.miss("GetterMode")
+    purge(agent, "yearly")
+
+
 def test_a_file_is_edited_planned_run_and_promoted(agent, page):
-    text = job("site", "sleep 1000", in_group='update {\n canary = 1\n min_healthy_time = "0s"\n}')
+    text = job("site", "exec sleep 1000",
+               in_group='update {\n canary = 1\n min_healthy_time = "0s"\n}')
     page.open("/ui/jobs/run")
-    page.fill("Job file", text.replace("driver", "drivr"))
+    page.edit(text.replace("driver", "drivr"))
     page.press("Plan")
     page.see('"drivr"')
-    page.fill("Job file", text)
+    page.edit(text)
+    assert page.count(".CodeMirror-linenumber") > 10 and page.count(".cm-keyword")
     page.press("Plan")
     page.press("Run")
     wait_until(lambda: agent.get("/v1/job/site")["Stable"])
     page.follow("Definition")
-    assert page.value("Job file") == text
-    page.fill("Job file", text.replace("sleep 1000", "sleep 2000"))
+    assert page.editor("getValue()") == text
+    page.edit(text.replace("sleep 1000", "sleep 2000"))
     page.press("Plan")
-    page.see('"sleep 1000" → "sleep 2000"')
+    page.see('"exec sleep 1000" → "exec sleep 2000"')
     page.press("Run")
     page.see("Deployment of version 1")
     wait_until(lambda: agent.get("/v1/job/site/deployment")["TaskGroups"]["g"]["HealthyAllocs"])
     page.press("Promote canaries")
     wait_until(lambda: agent.get("/v1/job/site/deployment")["Status"] == "successful")
     page.miss("Deployment of version 1")
-    page.fill("Count of g", "2")
-    page.press("Scale")
+    page.confirm("Scale", {"Count of g": "2"})
     page.see("2/2")
     page.press("Stop job")
+    page.press("Cancel")
+    assert not agent.get("/v1/job/site")["Stop"]
+    page.confirm("Stop job")
     agent.wait_allocs("site", count=0)
     page.press("Start job")
     wait_until(lambda: not agent.get("/v1/job/site")["Stop"])
     purge(agent, "site")
+
+
+def test_an_edit_survives_live_updates_and_stale_health_is_grey(agent, page):
+    deploy(agent, job("draft", in_group=QUICK))
+    page.open("/ui/jobs/draft/definition")
+    page.edit("unsaved")
+    page.wait_for(".title .good")
+    colour = "getComputedStyle(document.querySelector('.title .badge')).color"
+    green = page.evaluate(colour)
+    page.refuse("**/v1/jobs/diagnosis*")
+    agent.cli("job", "stop", "-detach", "draft")
+    page.see("not responding")
+    assert page.evaluate(colour) != green
+    assert page.editor("getValue()") == "unsaved"
+    purge(agent, "draft")
 
 
 def use_xterm_5(page, folder):
@@ -167,7 +255,7 @@ def test_the_keyboard_reaches_a_log_that_follows_and_a_terminal(agent, page, xte
     if xterm == "5":
         use_xterm_5(page, tmp_path)
     agent.host.run("rm", "-f", "/tmp/said", "/tmp/typed")
-    script = "echo waiting; until [ -e /tmp/said ]; do sleep 0.1; done; echo heard; sleep 1000"
+    script = "echo waiting; until [ -e /tmp/said ]; do sleep 0.1; done; echo heard; exec sleep 1000"
     deploy(agent, job("talk", script, in_group=QUICK))
     page.open("/ui/jobs")
     for name in ("talk", "talk.g[0]", "Log"):
@@ -184,7 +272,7 @@ def test_the_keyboard_reaches_a_log_that_follows_and_a_terminal(agent, page, xte
     page.type("echo $NOMAD_JOB_NAME | tee /tmp/typed; exit 4\n")
     page.see("exit code 4")
     assert agent.host.read("/tmp/typed") == "talk\n"
-    check_layout(page, f"terminal-{xterm}")
+    page.check_layout(f"terminal-{xterm}")
     page.press("Connect")  # This closes the first terminal, and leaving the page closes the second.
     page.see("Connected")
     page.follow("Jobs")
@@ -198,15 +286,17 @@ def test_a_node_is_drained(agent, page):
                       in_group=QUICK, in_task='shutdown_delay = "10m"'))
     page.open("/ui/clients")
     page.follow("node " + HOSTILE)
-    page.press("Drain")
+    page.confirm("Drain")
     page.see("allocations drained")
     # The only instance has nowhere to go, so it would be kept until the deadline.
     agent.cli("node", "drain", "-enable", "-force", "-detach", "-yes", "-self")
     wait_until(lambda: agent.allocs("slow")[0]["DesiredStatus"] == "stop")
     agent.host.run("touch", "/tmp/go")
-    page.see("The node is empty")
-    page.open("/ui/jobs/slow")
-    page.see("No node is ready")
+    page.see("Mark eligible")
+    page.follow("Overview")
+    page.see("CPU of 0 usable nodes")
+    page.follow("slow")
+    page.wait_for("#diagnosis[data-health=failing]")
     purge(agent, "slow")
     page.open(f"/ui/clients/{agent.get('/v1/nodes')[0]['ID']}")
     page.press("Mark eligible")
@@ -229,7 +319,7 @@ def test_a_variable_is_written_but_not_over_anothers_change(agent, page):
 def test_every_page_shows_hostile_names_as_text_and_is_accessible(agent, page):
     name = HOSTILE.replace(" ", "/")
     service = f'service {{\n provider = "nomad"\n name = "web"\n tags = [{quoted(HOSTILE)}]\n}}'
-    script = 'echo "$NOMAD_META_x" | tee "local/$NOMAD_META_x"; sleep 1000'
+    script = 'echo "$NOMAD_META_x" | tee "local/$NOMAD_META_x"; exec sleep 1000'
     for value in ("plain", HOSTILE):
         text = job(name, script, in_job=f"meta {{ x = {quoted(value)} }}", in_group=QUICK + service)
         deploy(agent, text.replace('group "g"', f"group {quoted(HOSTILE)}"))
@@ -240,12 +330,13 @@ def test_every_page_shows_hostile_names_as_text_and_is_accessible(agent, page):
     (alloc,) = agent.wait_allocs(quote(name, safe=""))
     home, task = f"jobs/{quote(name, safe='')}@default", f"allocations/{alloc['ID']}/t"
     pages = {
+        "": "nowhere", "administration": "ACLs are disabled",
         "jobs": name, home: HOSTILE, f"{home}/versions": HOSTILE, f"{home}/deployments": HOSTILE,
         f"{home}/definition": "Job file", "jobs/nowhere": HOSTILE, task: "MHz",
         f"{task}/logs": HOSTILE, f"{task}/fs/local": HOSTILE,
-        f"{task}/fs/local/{quote(HOSTILE, safe='')}": HOSTILE, "clients": "Rack " + HOSTILE,
+        f"{task}/fs/local/{quote(HOSTILE, safe='')}": HOSTILE, "clients": HOSTILE,
         f"clients/{alloc['NodeID']}": "meta.rack", "services": HOSTILE, "services/web": name,
-        "variables": "shown", "variables/var/shown@default": HOSTILE, "storage": "data",
+        "variables": "shown", "variables/var/shown@default": HOSTILE, "storage": "/srv",
         "evaluations": name, "servers": HOSTILE, "settings/tokens": "ACLs are disabled",
     }
     for number, (address, text) in enumerate(pages.items()):
@@ -254,7 +345,33 @@ def test_every_page_shows_hostile_names_as_text_and_is_accessible(agent, page):
         page.see(text)
         page.miss("Loading…")
         assert not page.evaluate("document.querySelector('img, [role=alert]')?.outerHTML"), address
-        check_layout(page, f"{number:02}")
+        page.check_layout(f"{number:02}")
+
+
+def test_the_keyboard_finds_jobs_nodes_services_and_variables(agent, page):
+    service = 'service {\n provider = "nomad"\n name = "needle-api"\n}'
+    deploy(agent, job("needle", in_group=QUICK + service))
+    agent.put("/v1/var/hay/needle", {"Items": {"a": "b"}})
+    page.open("/ui")
+    for shortcut, text, keys, title in (
+        ("/", "NEED", [], "needle"),
+        ("Control+k", "need", ["ArrowDown"], "needle-api"),
+        ("/", "need", ["ArrowUp"], "hay/needle"),
+        ("/", "node img", [], "node " + HOSTILE),
+    ):
+        page.wait_for("body:not(:has(dialog)) h1")
+        page.key(shortcut)
+        page.type(text)
+        for key in (*keys, "Enter"):
+            page.key(key)
+        wait_until(lambda: page.evaluate("document.title") == f"{title} · nomad", what=title)
+    page.key("/")
+    page.type("y/n")
+    page.see("1 of 1 shown")
+    assert page.barriers() == []
+    page.key("Escape")
+    page.miss("1 of 1 shown")
+    purge(agent, "needle")
 
 
 def test_another_site_cannot_act_through_the_browser(agent, page):
@@ -270,23 +387,52 @@ def test_another_site_cannot_act_through_the_browser(agent, page):
     assert agent.http("GET", "/v1/var/forged")[0] == 200
 
 
-def test_ten_thousand_allocations_come_by_events_and_few_are_drawn(agent, page):
-    others = 'constraint {\n attribute = "${meta.rack}"\n operator = "!="\n value = %s\n}'
-    text = job("many", count=10000, cpu=1, memory=10, in_job=others % quoted(HOSTILE),
-               in_group="update { max_parallel = 0 }\nephemeral_disk { size = 101 }")
-    agent.run_job(text.replace("raw_exec", "exec"))
-    page.open("/ui/jobs/many/allocations")
-    page.see("No allocations")
-    argv = ["nsenter", f"--net=/proc/{agent.host.leader}/ns/net", FLEET, "127.0.0.1:4647", "100"]
-    with subprocess.Popen(argv, stdin=subprocess.PIPE) as nodes:
+@contextlib.contextmanager
+def simulated_nodes(agent, count=100, first=0):
+    argv = ["nsenter", f"--net=/proc/{agent.host.leader}/ns/net", FLEET, "127.0.0.1:4647"]
+    with subprocess.Popen([*argv, str(count), str(first)], stdin=subprocess.PIPE) as nodes:
         try:
-            page.see("Search allocations (10000)")
-            page.evaluate("document.querySelector('.table').scrollTo(0, 1e6)")
-            last = "document.querySelector('tbody').lastElementChild.ariaRowIndex"
-            wait_until(lambda: page.evaluate(last) == "10001")
-            assert page.evaluate("document.querySelectorAll('tr').length") < 100
-            page.fill("Search allocations", "[9999]")
-            page.see("many.g[9999]")
+            yield
         finally:
             nodes.kill()
+
+
+def simulated_job(name, count):
+    others = 'constraint {\n attribute = "${meta.rack}"\n operator = "!="\n value = %s\n}'
+    return exec_job(name, count=count, cpu=1, memory=10, in_job=others % quoted(HOSTILE),
+                    in_group="update { max_parallel = 0 }\nephemeral_disk { size = 101 }")
+
+
+def test_the_first_view_of_300_jobs_is_small_and_measures_few_nodes(agent, page):
+    parsed = agent.put("/v1/jobs/parse", {"JobHCL": simulated_job("one", 1)})
+    names = [f"service-{number}" for number in range(300)]
+    with simulated_nodes(agent, 30, first=100):
+        nodes = agent.wait_nodes(31)
+        for name in names:
+            agent.put("/v1/jobs", {"Job": parsed | {"ID": name, "Name": name}})
+        for name in names:
+            agent.wait_allocs(name)
+    page.open("/ui")
+    page.see("CPU of 31 usable nodes")
+    page.miss("Measuring…")
+    assert loaded_bytes(page, "transferSize") < 300_000
+    assert len({address for address in page.sent() if "/client/stats" in address}) == 24
+    for name in names:
+        agent.http("DELETE", f"/v1/job/{name}?purge=true")
+    for node in nodes:
+        if node.get("Rack") != HOSTILE:
+            agent.put(f"/v1/node/{node['ID']}/purge")
+
+
+def test_ten_thousand_allocations_come_by_events_and_few_are_drawn(agent, page):
+    agent.run_job(simulated_job("many", 10000))
+    page.open("/ui/jobs/many/allocations")
+    page.see("No allocations")
+    with simulated_nodes(agent):
+        page.see("1–25 of 10000")
+        page.press("Next")
+        page.see("26–50 of 10000")
+        assert page.count("tr") < 100
+        page.fill("Filter allocations", "[9999]")
+        page.see("many.g[9999]")
     assert sum("/v1/job/many/allocations" in address for address in page.sent()) == 1

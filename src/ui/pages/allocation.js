@@ -1,158 +1,164 @@
 // SPDX-License-Identifier: Apache-2.0
-// Allocations and their tasks.
+// The pages of an allocation and of its tasks.
+import { allocStatus, allocTone, causesOf, isAlive } from "../allocs.js";
 import { jobApi, send, url } from "../api.js";
-import { allocPage, entries, jobPage, nodePage, shortId } from "../format.js";
-import { isAlive, findFailure } from "../health.js";
+import { diagnoseJob } from "../diagnosis.js";
+import { diagnosisPanel } from "../diagnosis_panel.js";
+import { allocPage, entries, jobPage, nodePage, pluralize, shortId, taskPage } from "../format.js";
+import { action, dangerZone } from "../forms.js";
 import { allocSource, live } from "../live.js";
-import { LastLines, Log } from "../logs.js";
+import { Log, lastLines } from "../logs.js";
 import { table } from "../table.js";
 import { Shell } from "../terminal.js";
-import { Charts } from "../usage.js";
+import { taskCharts } from "../usage.js";
 import { h } from "../vendor/preact.js";
 import {
-  action,
   badge,
   detailList,
   link,
-  note,
+  mono,
+  muted,
   page,
-  row,
   section,
   tabs,
-  timeAgo,
+  timestamp,
 } from "../widgets.js";
+import { checkSection } from "./checks.js";
 import { files } from "./files.js";
 
-/** @param {Alloc} a @param {string} task */
-const taskPage = (a, task) => allocPage(a.ID) + url`/${task}`;
+/** @typedef {{alloc: Alloc, diagnosis: Diagnosis}} Data */
 
-/** @param {Alloc} a */
-const status = (a) => [
-  badge(a.ClientStatus),
-  a.DeploymentStatus?.Canary && badge("canary", "busy"),
-  isAlive(a) && a.DesiredStatus !== "run" && badge("stopping"),
-];
-
-/** @param {Alloc[]} allocs */
-export const allocTable = (allocs) =>
+/** @param {Alloc} alloc @param {string} task */
+const eventTable = (alloc, task) =>
   table({
-    label: "Allocations",
-    rows: [...allocs].sort((a, b) => +isAlive(b) - +isAlive(a) || b.CreateIndex - a.CreateIndex),
-    empty: "No allocations.",
-    words: (a) => `${a.ID} ${a.Name} ${a.ClientStatus} ${a.NodeName}`,
+    label: `Events of ${task}`,
+    rows: [...(alloc.TaskStates?.[task]?.Events ?? [])].reverse(),
     columns: {
-      Allocation: (a) => link(allocPage(a.ID), a.Name),
-      Status: status,
-      Node: (a) => link(nodePage(a.NodeID), a.NodeName || shortId(a.NodeID)),
-      ID: (a) => shortId(a.ID),
-      Version: (a) => a.Job?.Version ?? a.JobVersion,
-      Created: (a) => timeAgo(a.CreateTime),
+      Time: (e) => timestamp(e.Time),
+      Event: (e) => e.Type,
+      Description: (e) => e.DisplayMessage,
     },
   });
 
-/** @param {Alloc} alloc @param {number} others the number of other failing allocations in its group */
-export function failureNote(alloc, others = 0) {
-  const found = findFailure(alloc);
-  if (!found) return null;
-  const { task, why } = found;
-  return note(
-    "bad",
+/** @param {Data} data @param {string} task @param {TaskState} state */
+function taskSection({ alloc, diagnosis }, task, state) {
+  const running = state.State === "running" && isAlive(alloc);
+  const status = state.Failed ? "failed" : state.Paused?.endsWith("pause") ? "paused" : state.State;
+  const logIsShown = causesOf(alloc, diagnosis).some(
+    (c) => c.HasLogs && c.AllocID === alloc.ID && c.Task === task,
+  );
+  /** @param {string} text @param {string} path */
+  const button = (text, path) =>
+    h("a", { class: "button", href: `${taskPage(alloc.ID, task)}/${path}` }, text);
+  const restart = () => send(url`/v1/client/allocation/${alloc.ID}/restart`, { TaskName: task });
+  return h(
+    "section",
+    { key: `task ${task}` },
     h(
-      "p",
-      null,
+      "div",
+      { class: "card-title" },
+      h("h2", null, `Task ${task}`),
+      badge(status, status === "running" ? allocTone(alloc, diagnosis) : undefined),
+      muted(pluralize(state.Restarts, "restart")),
       h(
-        "strong",
-        null,
-        `Task ${task} on ${alloc.NodeName}${others ? `, and ${others} more` : ""}: `,
+        "div",
+        { class: "actions" },
+        button("Log", "logs"),
+        button("Files", "fs"),
+        running && [
+          button("Terminal", "terminal"),
+          action("Restart", restart, {
+            kind: "danger",
+            confirm: `Task ${task} will be stopped and started again.`,
+          }),
+        ],
       ),
-      why,
     ),
-    h(LastLines, { alloc, task, key: `${alloc.ID} ${alloc.ModifyIndex}` }),
-    row(
-      link(`${taskPage(alloc, task)}/logs`, "View log"),
-      link(taskPage(alloc, task), "View events"),
-    ),
+    running && taskCharts(alloc, task),
+    state.Failed && !logIsShown && lastLines(alloc.ID, task),
+    eventTable(alloc, task),
   );
 }
 
-/** @param {Alloc} alloc @param {string} task @param {TaskState} state */
-const taskSection = (alloc, task, state) =>
-  section(
-    `Task ${task}`,
-    row(
-      badge(state.Failed ? "failed" : state.Paused?.endsWith("pause") ? "paused" : state.State),
-      `restarts: ${state.Restarts}`,
-      link(`${taskPage(alloc, task)}/logs`, "Log"),
-      link(`${taskPage(alloc, task)}/fs`, "Files"),
-      state.State === "running" && [
-        link(`${taskPage(alloc, task)}/terminal`, "Terminal"),
-        action(
-          "Restart",
-          () => send(url`/v1/client/allocation/${alloc.ID}/restart`, { TaskName: task }),
-          { question: `Restart task ${task}?` },
-        ),
-      ],
-    ),
-    state.State === "running" && h(Charts, { alloc, task }),
-    table({
-      label: `Events of ${task}`,
-      rows: [...(state.Events ?? [])].reverse(),
-      columns: {
-        When: (e) => timeAgo(e.Time),
-        Event: (e) => e.Type,
-        Description: (e) => e.DisplayMessage,
-      },
-    }),
-  );
+/** Shows the causes in the job's diagnosis that apply to this allocation. @param {Data} data */
+function allocPanel({ alloc, diagnosis }) {
+  // The evidence of a shared cause describes one allocation, which the panel links to.
+  const Causes = causesOf(alloc, diagnosis);
+  if (!Causes.length) return null;
+  const [{ Health, Summary }] = Causes;
+  return diagnosisPanel({ Health: Health === "healthy" ? "inactive" : Health, Summary, Causes });
+}
 
-/** @param {Alloc} alloc @param {string} only this task */
-const overview = (alloc, only) => [
-  failureNote(alloc),
-  entries(alloc.TaskStates).map(
-    ([task, state]) => (!only || task === only) && taskSection(alloc, task, state),
-  ),
-  isAlive(alloc) &&
-    action("Replace allocation", () => send(url`/v1/allocation/${alloc.ID}/stop`), {
-      question: `Stop ${alloc.Name}? A replacement will be scheduled.`,
+/** @param {Data} data @param {string} only this task, or "" */
+function overview(data, only) {
+  const { alloc } = data;
+  return [
+    allocPanel(data),
+    detailList({
+      ID: mono(shortId(alloc.ID)),
+      Node: link(nodePage(alloc.NodeID), alloc.NodeName),
+      "Job version": alloc.Job?.Version,
+      Created: timestamp(alloc.CreateTime),
+      Ports: alloc.AllocatedResources?.Shared.Ports?.map(
+        (p) => `${p.Label} ${p.HostIP}:${p.Value}`,
+      ).join(", "),
+      Description: !isAlive(alloc) && alloc.ClientDescription,
+      "Replaced by":
+        alloc.NextAllocation &&
+        link(allocPage(alloc.NextAllocation), shortId(alloc.NextAllocation)),
     }),
-];
+    isAlive(alloc) && checkSection(alloc),
+    entries(alloc.TaskStates).map(
+      ([task, state]) => (!only || task === only) && taskSection(data, task, state),
+    ),
+    isAlive(alloc) &&
+      dangerZone(
+        "Stop allocation",
+        `Stopping ${alloc.Name} shuts down its tasks and schedules a replacement.`,
+        () => send(url`/v1/allocation/${alloc.ID}/stop`),
+      ),
+  ];
+}
 
 /** @param {string} id @param {string} task or "" @param {string} tab @param {string} path of a file */
 export function allocation(id, task, tab, path = "") {
-  /** @param {{alloc: Alloc}} data */
-  function view({ alloc }) {
-    const home = task ? taskPage(alloc, task) : allocPage(id);
-    return [
-      detailList({
-        Status: status(alloc),
-        Job: link(jobPage(alloc.JobID, alloc.Namespace), alloc.JobID),
-        Allocation: link(allocPage(id), alloc.Name),
-        Node: link(nodePage(alloc.NodeID), alloc.NodeName),
-        Created: timeAgo(alloc.CreateTime),
-        Ports: alloc.AllocatedResources?.Shared.Ports?.map(
-          (p) => `${p.Label} ${p.HostIP}:${p.Value}`,
-        ).join(", "),
-        "Replaced by":
-          alloc.NextAllocation &&
-          link(allocPage(alloc.NextAllocation), shortId(alloc.NextAllocation)),
-      }),
-      tabs(
-        "Allocation",
-        {
-          Overview: home,
-          ...(task && { Log: `${home}/logs`, Terminal: `${home}/terminal` }),
-          Files: `${home}/fs`,
-        },
-        tab,
-      ),
-      tab === "Overview" && overview(alloc, task),
-      tab === "Log" && h(Log, { alloc, task, key: "log" }),
+  const home = task ? taskPage(id, task) : allocPage(id);
+  const links = {
+    Overview: home,
+    ...(task && { Log: `${home}/logs`, Terminal: `${home}/terminal` }),
+    Files: `${home}/fs`,
+  };
+  /** @param {Data} data */
+  function view(data) {
+    const { alloc, diagnosis } = data;
+    const trail = [
+      link("/ui/jobs", "Jobs"),
+      link(jobPage(alloc.JobID, alloc.Namespace), alloc.JobID),
+      task && link(allocPage(id), alloc.Name),
+    ];
+    return page(
+      { title: task ? `Task ${task}` : alloc.Name, trail, status: allocStatus(alloc, diagnosis) },
+      tabs("Allocation", links, tab),
+      tab === "Overview" && overview(data, task),
+      tab === "Log" && [
+        h(Log, { allocId: id, task, key: "log" }),
+        section("Task events", eventTable(alloc, task)),
+      ],
       tab === "Terminal" && h(Shell, { alloc, task, key: "shell" }),
       tab === "Files" && files(id, task, path, `${home}/fs`),
-    ];
+    );
   }
-  const alloc = { path: url`/v1/allocation/${id}`, topics: [`Allocation:${id}`] };
-  return page(task ? `Task ${task}` : `Allocation ${shortId(id)}`, live("*", { alloc }, view));
+  const topics = [`Allocation:${id}`];
+  /** @param {Data} data */
+  const load = ({ alloc }) => diagnoseJob({ ID: alloc.JobID, Namespace: alloc.Namespace });
+  return live(
+    "*",
+    {
+      alloc: { path: url`/v1/allocation/${id}`, topics },
+      diagnosis: { load, topics, timed: true },
+    },
+    view,
+  );
 }
 
 /** @param {Named} job @param {string} group or "" @param {string} only this task, or "" */
@@ -171,13 +177,13 @@ export function exec(job, group, only) {
             .map(([task]) => ({ a, task })),
         ),
       columns: {
-        Task: ({ a, task }) => link(`${taskPage(a, task)}/terminal`, task),
+        Task: ({ a, task }) => link(`${taskPage(a.ID, task)}/terminal`, task),
         Allocation: ({ a }) => a.Name,
         Node: ({ a }) => a.NodeName,
       },
     });
   return page(
-    `Open a terminal in ${job.ID}`,
+    { title: `Open a terminal in ${job.ID}` },
     live(job.Namespace, { allocs: allocSource(jobApi(job, "/allocations"), job.ID) }, view),
   );
 }

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The job editor. A job must be planned first, and is submitted exactly as it was planned.
 import { jobApi, send, url } from "../api.js";
+import { codeEditor } from "../code_editor.js";
 import { diff } from "../diff.js";
 import { entries, jobPage } from "../format.js";
+import { action, field, form } from "../forms.js";
 import { live } from "../live.js";
 import { Component, h } from "../vendor/preact.js";
-import { action, code, field, navigate, note, page, section } from "../widgets.js";
+import { card, code, link, navigate, note, page, section } from "../widgets.js";
 import { placementFailures } from "./evaluations.js";
 
 const EXAMPLE = `job "hello" {
@@ -46,6 +48,7 @@ class Editor extends Component {
     this.setState({
       planned: { job, file, plan: await send(jobApi(job, "/plan"), { Job: job, Diff: true }) },
     });
+    requestAnimationFrame(() => this.base?.querySelector("section")?.scrollIntoView());
   };
 
   outcome() {
@@ -64,26 +67,28 @@ class Editor extends Component {
       "Planned changes",
       diff(plan.Diff),
       placementFailures(plan.FailedTGAllocs),
-      plan.Warnings && note("busy", code(plan.Warnings)),
-      action("Run", run),
+      plan.Warnings && note("warn", code(plan.Warnings)),
+      action("Run", run, { kind: "primary" }),
     );
   }
 
   render() {
     const onInput = () => this.setState({ planned: undefined });
     const fields = [
-      field(
-        "Job file, HCL or JSON",
-        { name: "Source", rows: 20, defaultValue: this.props.text, onInput },
-        "textarea",
-      ),
+      codeEditor({
+        label: "Job file, HCL or JSON",
+        name: "Source",
+        text: this.props.text,
+        onInput,
+      }),
       field(
         'HCL variables, as name = "value"',
         { name: "Variables", rows: 2, defaultValue: this.props.variables, onInput },
         "textarea",
       ),
     ];
-    return h("div", null, action("Plan", this.plan, { fields }), this.outcome());
+    const kind = this.state.planned ? "secondary" : "primary";
+    return h("div", null, card(form("Plan", this.plan, fields, { kind })), this.outcome());
   }
 }
 
@@ -118,4 +123,7 @@ export const definition = (name) =>
   live(name.Namespace, { job: { path: jobApi(name), topics: [] } }, sourceEditor);
 
 export const newJob = () =>
-  page("Run a job", h(Editor, { text: EXAMPLE, variables: "", namespace: "default" }));
+  page(
+    { title: "Run a job", trail: [link("/ui/jobs", "Jobs")] },
+    h(Editor, { text: EXAMPLE, variables: "", namespace: "default" }),
+  );

@@ -2,17 +2,28 @@
 // Shows evaluations and the reasons for placement failures.
 import { url } from "../api.js";
 import { entries, jobPage, shortId, pluralize } from "../format.js";
-import { placementReasons } from "../health.js";
 import { live } from "../live.js";
 import { table } from "../table.js";
 import { h } from "../vendor/preact.js";
-import { badge, detailList, link, note, page, timeAgo } from "../widgets.js";
+import { badge, detailList, link, mono, muted, note, page, timestamp } from "../widgets.js";
+
+/** Lists what the scheduler recorded for one evaluation or plan. @param {Metric} m */
+const placementReasons = (m) => [
+  ...(m.NodesEvaluated ? [] : ["No node is ready in the job's datacenters and node pool."]),
+  ...entries(m.ConstraintFiltered).map(
+    ([what, n]) => `${pluralize(n, "node")} excluded by: ${what}.`,
+  ),
+  ...entries(m.DimensionExhausted).map(
+    ([what, n]) => `Exhausted on ${pluralize(n, "node")}: ${what}.`,
+  ),
+  ...(m.QuotaExhausted ?? []).map((what) => `The namespace's quota is exhausted: ${what}.`),
+];
 
 /** @param {Dict<Metric>} failed */
 export const placementFailures = (failed) =>
   entries(failed).map(([group, m]) =>
     note(
-      "busy",
+      "warn",
       h(
         "p",
         null,
@@ -38,14 +49,14 @@ export const evalTable = ({ evals }) =>
     empty: "No recent evaluations. They are created when a job or node changes.",
     words: (e) => `${e.ID} ${e.JobID} ${e.Status} ${e.TriggeredBy}`,
     columns: {
-      Evaluation: (e) => link(url`/ui/evaluations?currentEval=${e.ID}`, shortId(e.ID)),
+      Evaluation: (e) => link(url`/ui/evaluations?currentEval=${e.ID}`, mono(shortId(e.ID))),
       Job: (e) => link(jobPage(e.JobID, e.Namespace), e.JobID),
       Status: (e) =>
         e.Status === "complete" && entries(e.FailedTGAllocs).length
-          ? badge("placement failures", "busy")
+          ? badge("placement failures", "warn")
           : badge(e.Status),
-      Cause: (e) => e.TriggeredBy,
-      Created: (e) => timeAgo(e.CreateTime),
+      "Triggered by": (e) => e.TriggeredBy,
+      Created: (e) => timestamp(e.CreateTime),
     },
   });
 
@@ -54,18 +65,19 @@ const detail = ({ e }) => [
   detailList({
     Status: badge(e.Status),
     Job: link(jobPage(e.JobID, e.Namespace), e.JobID),
-    Cause: e.TriggeredBy,
-    Created: timeAgo(e.CreateTime),
+    "Triggered by": e.TriggeredBy,
+    Created: timestamp(e.CreateTime),
     Description: e.StatusDescription,
   }),
   placementFailures(e.FailedTGAllocs),
+  link(jobPage(e.JobID, e.Namespace), "View the job's current diagnosis"),
 ];
 
 export function evaluations() {
   const id = new URLSearchParams(location.search).get("currentEval");
   if (id)
     return page(
-      `Evaluation ${shortId(id)}`,
+      { title: `Evaluation ${shortId(id)}`, trail: [link("/ui/evaluations", "Evaluations")] },
       live("*", { e: { path: url`/v1/evaluation/${id}`, topics: [`Evaluation:${id}`] } }, detail),
     );
   const evals = {
@@ -73,8 +85,7 @@ export function evaluations() {
     topics: ["Evaluation"],
   };
   return page(
-    "Evaluations",
-    h("p", null, "The 500 most recent evaluations."),
+    { title: "Evaluations", status: muted("The 500 most recent") },
     live("*", { evals }, evalTable),
   );
 }

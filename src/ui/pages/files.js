@@ -2,9 +2,10 @@
 // File browser for an allocation directory.
 import { get, request, url } from "../api.js";
 import { bytes, escapePath } from "../format.js";
+import { loadOnce } from "../loader.js";
 import { table } from "../table.js";
-import { Component, h } from "../vendor/preact.js";
-import { code, link, errorNote, row, timeAgo } from "../widgets.js";
+import { h } from "../vendor/preact.js";
+import { code, link, row, timestamp } from "../widgets.js";
 
 const MAX_BYTES = 256 * 1024;
 
@@ -23,7 +24,7 @@ async function loadPath(id, path, here) {
       columns: {
         Name: (f) => link(here + url`/${f.Name}`, f.Name + (f.IsDir ? "/" : "")),
         Size: (f) => !f.IsDir && bytes(f.Size),
-        Changed: (f) => timeAgo(f.ModTime),
+        Modified: (f) => timestamp(f.ModTime),
       },
     });
   const text = await (await request(api("readat") + url`&offset=0&limit=${MAX_BYTES}`)).text();
@@ -33,17 +34,6 @@ async function loadPath(id, path, here) {
     Size > MAX_BYTES && h("p", null, `Only the beginning is shown. ${whole}`),
     code(text || "The file is empty."),
   ];
-}
-
-/** @extends {Component<{load: () => Promise<View>}, {view?: View}>} */
-class Loaded extends Component {
-  async componentDidMount() {
-    this.setState({ view: await this.props.load().catch(errorNote) });
-  }
-
-  render() {
-    return h("div", null, this.state.view ?? h("p", { class: "loading" }, "Loading…"));
-  }
 }
 
 /** @param {string} id @param {string} task or "" @param {string} path relative to the root @param {string} home the root's URL */
@@ -56,10 +46,8 @@ export function files(id, task, path, home) {
       link(home, task || "root"),
       steps.map((step, i) => ["/", link(pageOf(i + 1), step)]),
     ),
-    h(Loaded, {
-      key: "files",
-      load: () =>
-        loadPath(id, `/${[task, ...steps].filter(Boolean).join("/")}`, pageOf(steps.length)),
-    }),
+    loadOnce("files", () =>
+      loadPath(id, `/${[task, ...steps].filter(Boolean).join("/")}`, pageOf(steps.length)),
+    ),
   ];
 }

@@ -1,298 +1,144 @@
 // SPDX-License-Identifier: Apache-2.0
-// The page of a job. Its overview lists problems first, and then groups and allocations.
-import { base64, jobApi, send, url } from "../api.js";
-import { diff } from "../diff.js";
-import { groupBy, jobPage } from "../format.js";
-import { lastRunFailed, findFailure } from "../health.js";
+// The page of a job: the heading and tabs, and the data that each tab reads.
+import { allocTable } from "../allocs.js";
+import { get, isForbidden, jobApi, url } from "../api.js";
+import { JOB_TOPICS, diagnoseJob, healthBadge } from "../diagnosis.js";
+import { diagnosisPanel } from "../diagnosis_panel.js";
+import { capitalize, jobPage } from "../format.js";
 import { allocSource, live } from "../live.js";
-import { table } from "../table.js";
-import {
-  action,
-  badge,
-  bar,
-  detailList,
-  field,
-  navigate,
-  link,
-  note,
-  page,
-  row,
-  section,
-  tabs,
-  timeAgo,
-} from "../widgets.js";
-import { allocTable, failureNote } from "./allocation.js";
-import { deployment, deployments } from "./deployments.js";
+import { loadOnce } from "../loader.js";
+import { detailList, link, page, tabs, timestamp } from "../widgets.js";
+import { deployments } from "./deployments.js";
 import { definition } from "./editor.js";
-import { evalTable, placementFailures } from "./evaluations.js";
-import { instances } from "./lists.js";
+import { evalTable } from "./evaluations.js";
+import { primaryAction } from "./job_actions.js";
+import { jobOverview } from "./job_overview.js";
+import { jobVersions } from "./job_versions.js";
+import { instances, nodeNameSource } from "./services.js";
 import { variableList } from "./variables.js";
 
-/** @typedef {{job: Job, allocs: Alloc[], evals: Evaluation[], latest: Deployment | null, history: JobHistory, children: JobStub[], summary: Summary}} Data */
-/** @typedef {{Versions: Job[], Diffs: List<Diff>}} JobHistory */
+const TABS = ["definition", "versions", "deployments", "allocations", "evaluations", "services"];
 
-/** @param {Job} job @param {number} version */
-const revert = (job, version) =>
-  action(
-    `Revert to version ${version}`,
-    () => send(jobApi(job, "/revert"), { JobVersion: version, EnforcePriorVersion: job.Version }),
-    { question: `Run version ${version} of ${job.ID} again?` },
-  );
+/** @typedef {{job: Job | null, diagnosis: Diagnosis, latest: Deployment | null}} Common */
 
-/** @param {Job} job */
-const awaitsDispatch = (job) => Boolean(job.ParameterizedJob) && !job.Dispatched;
+/** @template T @param {Named} name @param {string} rest @param {string} topic @param {T} fallback */
+const jobSource = (name, rest, topic, fallback) => ({
+  path: jobApi(name, rest),
+  topics: [`${topic}:${name.ID}`],
+  fallback,
+});
 
-/** @param {Data} data */
-function problemSection({ job, allocs, evals, latest, history }) {
-  const failed = latest?.Status === "failed" && latest.JobVersion === job.Version;
-  const failing = allocs.filter(
-    (a) =>
-      ((a.DesiredStatus === "run" && !a.NextAllocation) ||
-        (failed && a.JobVersion === job.Version)) &&
-      findFailure(a),
-  );
-  const waiting =
-    evals.find((e) => e.Status === "blocked") ??
-    (allocs.length ? undefined : evals.find((e) => e.FailedTGAllocs));
-  const good = history.Versions.find((v) => v.Stable && !v.Stop && v.Version !== job.Version);
-  if (job.Stop || !(failing.length || waiting || failed)) return null;
-  failing.sort((a, b) => b.CreateIndex - a.CreateIndex);
-  return section(
-    "Current problems",
-    [...groupBy(failing, (a) => a.TaskGroup).values()]
-      .slice(0, 3)
-      .map((all) => failureNote(all[0], all.length - 1)),
-    failed && !failing.length && note("bad", latest.StatusDescription),
-    waiting && placementFailures(waiting.FailedTGAllocs),
-    row(
-      good && revert(job, good.Version),
-      link(`${jobPage(job.ParentID || job.ID, job.Namespace)}/definition`, "Edit the job"),
-    ),
-  );
-}
-
-/** @param {Job} job @param {Alloc[]} allocs */
-function groups(job, allocs) {
-  const running = groupBy(
-    allocs.filter((a) => a.ClientStatus === "running"),
-    (a) => a.TaskGroup,
-  );
-  /** @param {string} Group @param {number} count */
-  const scale = (Group, count) =>
-    action(
-      "Scale",
-      (values) => send(jobApi(job, "/scale"), { Target: { Group }, Count: Number(values.count) }),
-      {
-        fields: field(`Count of ${Group}`, {
-          name: "count",
-          type: "number",
-          min: 0,
-          required: true,
-          defaultValue: count,
-        }),
-      },
-    );
-  return table({
-    label: "Groups",
-    rows: job.TaskGroups,
-    columns: {
-      Group: (g) => link(jobPage(job.ID, job.Namespace) + url`/${g.Name}`, g.Name),
-      Running: (g) => {
-        const good = running.get(g.Name)?.length ?? 0;
-        return job.Type === "service" ? bar({ good }, g.Count, `${good}/${g.Count}`) : good;
-      },
-      Count: (g) => (job.Type === "service" && !job.Stop ? scale(g.Name, g.Count) : g.Count),
-      Tasks: (g) => g.Tasks.map((t) => `${t.Name} (${t.Driver})`).join(", "),
-    },
-  });
-}
-
-/** @param {Job} job */
-function dispatch(job) {
-  const { MetaRequired, MetaOptional, Payload } = job.ParameterizedJob ?? {};
-  const keys = [...(MetaRequired ?? []), ...(MetaOptional ?? [])];
-  const fields = [
-    keys.map((key, i) => field(key, { name: `meta${i}`, required: MetaRequired?.includes(key) })),
-    Payload !== "forbidden" &&
-      field("Payload", { name: "payload", required: Payload === "required" }, "textarea"),
-  ];
-  return action(
-    "Dispatch",
-    async (values) => {
-      const Meta = Object.fromEntries(
-        keys.map((key, i) => [key, values[`meta${i}`]]).filter(([, value]) => value),
-      );
-      const response = await send(jobApi(job, "/dispatch"), {
-        Meta,
-        Payload: base64(values.payload ?? ""),
-      });
-      navigate(jobPage(response.DispatchedJobID, job.Namespace));
-    },
-    { fields },
-  );
-}
-
-/** @param {Data} data */
-function runs({ job, children, summary: { Runs } }) {
-  const rows = children
-    .filter((c) => c.ParentID === job.ID)
-    .sort((a, b) => b.SubmitTime - a.SubmitTime);
-  return section(
-    "Runs",
-    Runs &&
-      lastRunFailed(Runs) &&
-      note("bad", "The last run did not succeed. Open it below to see why."),
-    Runs &&
-      detailList({
-        Succeeded: Runs.Succeeded,
-        Failed: Runs.Failed,
-        Skipped: Runs.Skipped,
-        Missed: Runs.Missed,
-        "Last success": timeAgo(Runs.LastSuccess),
-      }),
-    !job.Stop &&
-      (awaitsDispatch(job)
-        ? dispatch(job)
-        : action("Launch now", () => send(jobApi(job, "/periodic/force")))),
-    table({
-      label: "Runs",
-      rows,
-      empty: "No recent runs.",
-      words: (c) => `${c.ID} ${c.JobSummary.Outcome}`,
-      columns: {
-        Run: (c) => link(jobPage(c.ID, c.Namespace), c.ID.slice(job.ID.length + 1)),
-        Status: (c) => badge((c.Status === "dead" && c.JobSummary.Outcome) || c.Status),
-        Launched: (c) => timeAgo(c.SubmitTime),
-      },
-    }),
-  );
-}
-
-/** @param {Data} data */
-function overview(data) {
-  const { job, allocs, latest } = data;
-  const { Periodic: clock } = job;
-  const start = () =>
-    send(jobApi(job), {
-      Job: { ...job, Stop: false },
-      EnforceIndex: true,
-      JobModifyIndex: job.JobModifyIndex,
-    });
-  return [
-    problemSection(data),
-    job.StatusDescription && note("bad", job.StatusDescription),
-    detailList({
-      Status: badge(job.Stop ? "stopped" : job.Status),
-      Type: job.Type,
-      Version: job.Version,
-      Changed: timeAgo(job.SubmitTime),
-      Namespace: job.Namespace,
-      Datacenters: job.Datacenters.join(", "),
-      Schedule: clock && `${clock.Specs?.join(", ") || clock.Spec} (${clock.TimeZone})`,
-      "Launched by": job.ParentID && link(jobPage(job.ParentID, job.Namespace), job.ParentID),
-    }),
-    row(
-      job.Stop
-        ? action("Start job", start)
-        : action("Stop job", () => send(jobApi(job), {}, "DELETE"), {
-            question: `Stop ${job.ID} and all its tasks?`,
-          }),
-    ),
-    latest && latest.Status !== "successful" && deployment(latest),
-    clock || awaitsDispatch(job)
-      ? runs(data)
-      : [section("Groups", groups(job, allocs)), section("Allocations", allocTable(allocs))],
-  ];
-}
-
-/** @param {{history: JobHistory}} data */
-const versions = ({ history: { Versions, Diffs } }) =>
-  Versions.map((v, i) =>
-    section(
-      `Version ${v.Version}`,
-      row(
-        timeAgo(v.SubmitTime),
-        v.Stable && badge("stable", "good"),
-        v.VersionTag && badge(v.VersionTag.Name, "idle"),
-        i ? revert(Versions[0], v.Version) : badge("current"),
-      ),
-      v.StatusDescription && note("bad", v.StatusDescription),
-      Diffs?.[i] && diff(Diffs[i]),
-    ),
-  );
-
-/** @param {Named} name @param {string} part the URL segment that names a tab or a group */
-function content(name, part) {
-  const ns = name.Namespace;
-  /** @param {string} rest @param {string} topic */
-  const at = (rest, topic) => ({ path: jobApi(name, rest), topics: [`${topic}:${name.ID}`] });
+/**
+ * Returns a tab's own sources, and its view, which also receives the common data.
+ * @param {Named} name @param {string} part the URL segment that names a tab or a group
+ * @returns {[object, (data: any) => View]}
+ */
+function selectTab(name, part) {
   const allocs = allocSource(jobApi(name, "/allocations"), name.ID);
-  const evals = at("/evaluations", "Evaluation");
-  const history = { path: `${jobApi(name, "/versions")}&diffs=true`, topics: [`Job:${name.ID}`] };
+  const all = jobSource(name, "/deployments", "Deployment", []);
+  const topics = [`Job:${name.ID}`];
   const children = {
-    ...history,
-    path: url`/v1/jobs?namespace=${ns}&prefix=${name.ID}/`,
+    path: url`/v1/jobs?namespace=${name.Namespace}&prefix=${name.ID}/`,
+    topics,
     fallback: [],
   };
+  const history = { path: `${jobApi(name, "/versions")}&diffs=true`, topics };
+  /** @param {Common & {allocs: Alloc[]}} data */
+  const groupAllocs = ({ allocs, diagnosis }) =>
+    allocTable(
+      allocs.filter((a) => [a.TaskGroup, "allocations", "clients"].includes(part)),
+      [diagnosis],
+      "Node",
+    );
   switch (part) {
     case "":
     case "dispatch":
-      return live(
-        ns,
-        {
-          job: at("", "Job"),
-          summary: at("/summary", "Job"),
-          latest: at("/deployment", "Deployment"),
-          allocs,
-          evals,
-          history,
-          children,
-        },
-        overview,
-      );
+      return [{ allocs, children }, jobOverview];
     case "definition":
-      return definition(name);
+      return [{}, () => definition(name)];
     case "versions":
-      return live(ns, { history }, versions);
+      return [{ history, all }, jobVersions];
     case "deployments":
-      return live(ns, { all: at("/deployments", "Deployment") }, deployments);
+      return [{ all }, deployments];
     case "evaluations":
-      return live(ns, { evals }, evalTable);
+      return [{ evals: jobSource(name, "/evaluations", "Evaluation", []) }, evalTable];
     case "services":
-      return live(ns, { all: { ...at("/services", "Service"), fallback: [] } }, instances);
+      return [
+        { all: jobSource(name, "/services", "Service", []), nodes: nodeNameSource },
+        instances,
+      ];
     case "variables":
-      return variableList(`nomad/jobs/${name.ID}`, ns);
+      return [{}, () => variableList(`nomad/jobs/${name.ID}`, name.Namespace)];
     default:
-      return live(ns, { allocs }, (/** @type {{allocs: Alloc[]}} */ data) =>
-        allocTable(
-          data.allocs.filter((a) => [a.TaskGroup, "allocations", "clients"].includes(part)),
-        ),
-      );
+      return [{ allocs }, groupAllocs];
   }
+}
+
+/** Shows the list entry of a job that cannot be read, or throws the reason. @param {Named} name */
+async function listedJob(name) {
+  const error = await get(jobApi(name)).then(
+    () => null,
+    (e) => e,
+  );
+  /** @type {JobStub[]} */
+  const stubs = isForbidden(error)
+    ? await get(url`/v1/jobs?namespace=${name.Namespace}&prefix=${name.ID}`)
+    : [];
+  const stub = stubs.find((j) => j.ID === name.ID);
+  if (!stub) throw error ?? new Error("The job could not be read. Reload the page.");
+  return [
+    diagnosisPanel({
+      Health: "unknown",
+      Summary: "Your token needs the read-job capability to show this job's health.",
+    }),
+    detailList({
+      Status: stub.Status,
+      Type: stub.Type,
+      Submitted: timestamp(stub.SubmitTime),
+      Namespace: stub.Namespace,
+    }),
+  ];
 }
 
 /** @param {Named} name @param {string} part */
 export function job(name, part) {
   const home = jobPage(name.ID, name.Namespace);
-  const others = [
-    "Definition",
-    "Versions",
-    "Deployments",
-    "Allocations",
-    "Evaluations",
-    "Services",
-  ];
   const links = {
     Overview: home,
-    ...Object.fromEntries(others.map((tab) => [tab, `${home}/${tab.toLowerCase()}`])),
+    ...Object.fromEntries(TABS.map((tab) => [capitalize(tab), `${home}/${tab}`])),
   };
-  return page(
-    name.ID,
-    tabs(
-      "Job",
-      links,
-      others.find((tab) => tab.toLowerCase() === part) ?? (part ? "" : "Overview"),
-    ),
-    content(name, part),
+  const [sources, tabView] = selectTab(name, part);
+  /** @param {Common} data */
+  function view(data) {
+    const { job, diagnosis, latest } = data;
+    const trail = [
+      link("/ui/jobs", "Jobs"),
+      job?.ParentID && link(jobPage(job.ParentID, job.Namespace), job.ParentID),
+    ];
+    if (!job)
+      return page(
+        { title: name.ID, trail },
+        loadOnce("listed", () => listedJob(name)),
+      );
+    const actions = part !== "definition" && primaryAction(job, diagnosis, latest);
+    return page(
+      { title: name.ID, trail, status: healthBadge(diagnosis), actions },
+      tabs("Job", links, capitalize(part || "overview")),
+      tabView(data),
+    );
+  }
+  return live(
+    name.Namespace,
+    {
+      job: jobSource(name, "", "Job", null),
+      latest: jobSource(name, "/deployment", "Deployment", null),
+      diagnosis: {
+        load: () => diagnoseJob(name),
+        topics: JOB_TOPICS.map((topic) => `${topic}:${name.ID}`),
+        timed: true,
+      },
+      ...sources,
+    },
+    view,
   );
 }

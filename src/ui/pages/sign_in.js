@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Signs in with an ACL token, a one-time token from `nomad ui -authenticate`, or OIDC.
 import { request, session } from "../api.js";
+import { action, field, form } from "../forms.js";
 import { live } from "../live.js";
 import {
-  action,
+  card,
   detailList,
-  field,
+  emptyState,
+  muted,
   navigate,
   note,
   page,
@@ -77,13 +79,16 @@ function view({ self, methods }) {
             "Signed in as": self.Name || "unnamed token",
             Type: self.Type,
             Policies: self.Policies?.join(", "),
+            Roles: self.Roles?.map((role) => role.Name).join(", "),
             Expires: timeAgo(self.ExpirationTime),
           })
         : note("bad", "Your token has expired or was deleted. Sign out, then in again."),
       action("Sign out", signOut),
     ];
   if (!methods)
-    return 'ACLs are disabled, so you do not need to sign in. To enable them, add "acl { enabled = true }" to the agent configuration.';
+    return emptyState(
+      'ACLs are disabled, so you do not need to sign in. To enable them, add "acl { enabled = true }" to the agent configuration.',
+    );
   return section(
     "Sign in",
     row(
@@ -91,16 +96,20 @@ function view({ self, methods }) {
         .filter((m) => m.Type === "OIDC")
         .map((m) => action(`Sign in with ${m.Name}`, () => startOidcLogin(m.Name))),
     ),
-    action("Sign in", useToken, {
-      fields: field("Secret ID of a token", { name: "secret", type: "password", required: true }),
-    }),
-    'If your terminal has a token, "nomad ui -authenticate" signs this browser in.',
+    card(
+      form(
+        "Sign in",
+        useToken,
+        field("Secret ID of a token", { name: "secret", type: "password", required: true }),
+      ),
+    ),
+    muted('If your terminal has a token, "nomad ui -authenticate" signs this browser in.'),
   );
 }
 
 export const signIn = () =>
   page(
-    "Account",
+    { title: "Account" },
     live(
       "*",
       {

@@ -1,14 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lists and edits variables. Values are hidden until requested, and writes use check-and-set.
 import { ApiError, send, url } from "../api.js";
-import { entries, escapePath } from "../format.js";
+import { entries, variablePage } from "../format.js";
+import { dangerZone, field, form } from "../forms.js";
 import { live } from "../live.js";
 import { table } from "../table.js";
 import { Component, h } from "../vendor/preact.js";
-import { action, detailList, field, navigate, link, page, row, timeAgo } from "../widgets.js";
+import {
+  card,
+  detailList,
+  navigate,
+  link,
+  muted,
+  page,
+  primaryLink,
+  row,
+  timeAgo,
+} from "../widgets.js";
 
-/** @param {Variable} v */
-const pageOf = (v) => `/ui/variables/var/${escapePath(v.Path)}` + url`@${v.Namespace}`;
+const trail = [link("/ui/variables", "Variables")];
 
 /** @param {Variable} v @param {string} method */
 async function write(v, method) {
@@ -20,7 +30,7 @@ async function write(v, method) {
       "Another user has changed or locked this variable. Reload it to see the current values.",
     );
   }
-  navigate(method === "PUT" ? pageOf(v) : "/ui/variables");
+  navigate(method === "PUT" ? variablePage(v) : "/ui/variables");
 }
 
 /** @extends {Component<{v: Variable}, {edited?: Variable, more?: number}>} */
@@ -47,7 +57,7 @@ class Items extends Component {
           { type: "button", onClick: () => this.setState({ more: more + 1 }) },
           "Add item",
         ),
-        "An item without a key is removed.",
+        muted("An item without a key is removed."),
       ),
     ];
     /** @param {Record<string, string>} values */
@@ -62,23 +72,35 @@ class Items extends Component {
         "PUT",
       );
     };
-    return action("Save", save, { fields });
+    return card(form("Save", save, fields));
   }
 
   render() {
     const { v } = this.props;
-    if (this.state.edited || !v.Path) return h("div", null, this.form(this.state.edited ?? v));
+    const heading = { title: v.Path || "New variable", trail };
+    if (this.state.edited || !v.Path)
+      return h("div", null, page(heading, this.form(this.state.edited ?? v)));
+    const actions = h(
+      "button",
+      { class: "primary", onClick: () => this.setState({ edited: v }) },
+      "Show and edit",
+    );
     return h(
       "div",
       null,
-      detailList({
-        Namespace: v.Namespace,
-        Changed: timeAgo(v.ModifyTime),
-        Keys: Object.keys(v.Items ?? {}).join(", "),
-      }),
-      row(
-        h("button", { onClick: () => this.setState({ edited: v }) }, "Show and edit"),
-        action("Delete", () => write(v, "DELETE"), { question: `Delete ${v.Path}?` }),
+      page(
+        { ...heading, actions },
+        detailList({ Namespace: v.Namespace, Modified: timeAgo(v.ModifyTime) }),
+        table({
+          label: "Items",
+          rows: Object.keys(v.Items ?? {}),
+          columns: { Key: (key) => key, Value: () => muted("hidden") },
+        }),
+        dangerZone(
+          "Delete variable",
+          `Deleting ${v.Path} removes all its items and cannot be undone.`,
+          () => write(v, "DELETE"),
+        ),
       ),
     );
   }
@@ -93,9 +115,9 @@ const list = ({ rows }) =>
     empty:
       "No variables are visible to you. A job's tasks can read the variable nomad/jobs/<job ID>.",
     columns: {
-      Path: (v) => link(pageOf(v), v.Path),
+      Path: (v) => link(variablePage(v), v.Path),
       Namespace: (v) => v.Namespace,
-      Changed: (v) => timeAgo(v.ModifyTime),
+      Modified: (v) => timeAgo(v.ModifyTime),
     },
   });
 
@@ -109,21 +131,18 @@ export const variableList = (prefix, namespace) =>
 
 /** @param {string} prefix */
 export const variables = (prefix) =>
-  page("Variables", row(link("/ui/variables/new", "New variable")), variableList(prefix, "*"));
+  page(
+    { title: "Variables", actions: primaryLink("/ui/variables/new", "New variable") },
+    variableList(prefix, "*"),
+  );
 
 /** @param {Named} name */
 export const variable = ({ ID, Namespace }) =>
-  page(
-    ID,
-    live(
-      Namespace,
-      { v: { path: url`/v1/var/${ID}?namespace=${Namespace}`, topics: [`Variable:${ID}`] } },
-      (/** @type {{v: Variable}} */ data) => h(Items, data),
-    ),
+  live(
+    Namespace,
+    { v: { path: url`/v1/var/${ID}?namespace=${Namespace}`, topics: [`Variable:${ID}`] } },
+    (/** @type {{v: Variable}} */ data) => h(Items, data),
   );
 
 export const newVariable = () =>
-  page(
-    "New variable",
-    h(Items, { v: { Path: "", Namespace: "default", ModifyIndex: 0, ModifyTime: 0 } }),
-  );
+  h(Items, { v: { Path: "", Namespace: "default", ModifyIndex: 0, ModifyTime: 0 } });
