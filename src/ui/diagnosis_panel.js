@@ -72,6 +72,6 @@ export const diagnosisPanel = (d) =>
     },
     h("h2", null, d.Summary),
     d.Causes?.map((cause, i) =>
-      !i && cause.Summary === d.Summary ? causeBody(cause, i) : furtherCause(cause, i),
+      !i && d.Summary.includes(cause.Summary) ? causeBody(cause, i) : furtherCause(cause, i),
     ),
   );

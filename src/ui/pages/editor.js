@@ -68,7 +68,8 @@ class Editor extends Component {
       diff(plan.Diff),
       placementFailures(plan.FailedTGAllocs),
       plan.Warnings && note("warn", code(plan.Warnings)),
-      action("Run", run, { kind: "primary" }),
+      // The page scrolls to the plan. On the left, Run could receive a double click on Plan.
+      h("div", { class: "row end" }, action("Run", run, { kind: "primary" })),
     );
   }
 
