@@ -167,12 +167,14 @@ void cause_suggest_for_alloc(struct diagnoser *d, struct cause *c, const char *v
         cause_suggest(d, c, verb, x->ns, phrase(d, "%.8s", UUID_Z(&x->id)));
 }
 
-/* A name that consists of hexadecimal digits could be taken for the beginning of an ID. */
+/* A name such as "db1" may also be the beginning of an ID. */
 static bool name_identifies(struct diagnoser *d, const struct node *n)
 {
     const struct objs nodes = all_nodes(d);
-    if (!name_is_valid(str_of(n->name), "-_.") ||
-        !n->name[strspn(n->name, "0123456789abcdefABCDEF-")] || !budget_step(&d->budget, nodes.n))
+    struct state_iter by_id;
+    (void)state_iter_uuid_prefix(&by_id, d->in.snap, TABLE_NODES, n->name);
+    if (!name_is_valid(str_of(n->name), "-_.") || state_next(&by_id) ||
+        !budget_step(&d->budget, nodes.n))
         return false;
     OBJS_FOR (const struct node, other, nodes)
         if (other != n && streq(other->name, n->name))

@@ -190,7 +190,7 @@ static void conclude_ready(struct diagnoser *d, const struct node *n, struct dia
 {
     struct state_iter it;
     const struct allocation *x;
-    const int64_t count = state_node_usage(d->in.snap, &n->id).live_allocs;
+    const int64_t count = out->allocations;
     state_allocs_by_node(&it, d->in.snap, &n->id);
     while ((x = state_next(&it)) && (alloc_terminal(x) || job_runs_everywhere(x->job)))
         ;
@@ -215,6 +215,10 @@ struct diagnosis *diagnose_node(struct diagnoser *d, const struct node *n)
         return NULL;
     out->id = phrase(d, "%s", UUID_Z(&n->id));
     out->name = n->name;
+    const struct node_usage usage = state_node_usage(d->in.snap, &n->id);
+    out->allocations = usage.allocs;
+    out->reserved_cpu = usage.cpu;
+    out->reserved_memory_mb = usage.memory_mb;
     if (node_is_away(n)) {
         list_append(d, &out->causes, down_cause(d, n));
     } else if (n->drain) {

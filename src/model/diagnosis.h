@@ -46,7 +46,8 @@ struct diagnosis {
     int64_t submit_time;
     int32_t health; /* enum diagnosis_health */
     const char *status, *kind, *summary;
-    int64_t desired, healthy, starting, failing; /* These count allocations. */
+    int64_t desired, healthy, starting, failing;           /* These count allocations. */
+    int64_t allocations, reserved_cpu, reserved_memory_mb; /* A node's allocations hold these. */
     bool can_promote;
     int64_t revert_version; /* It is INT_UNSET if a revert would not help. */
     nsec_t next_launch;

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Adds up the CPU and memory that nodes offer, that allocations reserve and that is really used.
-import { isAlive } from "./allocs.js";
 import { get, url } from "./api.js";
-import { bytes, entries, megahertz, sum } from "./format.js";
-import { allocSource } from "./live.js";
+import { bytes, megahertz, sum } from "./format.js";
 import { bar } from "./widgets.js";
 
 const MAX_MEASURED_NODES = 24;
@@ -15,16 +13,6 @@ export const RESOURCES = [
   ["CPU", megahertz],
   ["Memory", bytes],
 ];
-
-const ALIVE = 'ClientStatus == "running" or ClientStatus == "pending" or ClientStatus == "unknown"';
-/** The active allocations of all namespaces, or null if the token may not list them. */
-export const reservationSource = {
-  ...allocSource(
-    url`/v1/allocations?namespace=*&resources=true&task_states=false&filter=${ALIVE}`,
-    "*",
-  ),
-  fallback: null,
-};
 
 /** @param {(Capacity | null)[]} all @returns {Amount} */
 export const addUp = (all) => ({
@@ -43,12 +31,14 @@ export function allocatable(nodes) {
   return { CPU: all.CPU - withheld.CPU, Memory: all.Memory - withheld.Memory };
 }
 
-/** @param {Machine[]} nodes @param {Alloc[]} allocs may include those of other nodes */
-export function reservedOn(nodes, allocs) {
-  const ids = new Set(nodes.map((n) => n.ID));
-  const active = allocs.filter((a) => ids.has(a.NodeID) && isAlive(a));
-  return addUp(active.flatMap((a) => entries(a.AllocatedResources?.Tasks).map(([, task]) => task)));
-}
+/** Returns null if a node has no diagnosis. @param {Diagnosis[]} nodes @returns {Amount | null} */
+export const reservedOn = (nodes) =>
+  nodes.some((d) => d.Health === "unknown")
+    ? null
+    : {
+        CPU: sum(nodes, (d) => d.ReservedCPU ?? 0),
+        Memory: sum(nodes, (d) => d.ReservedMemoryMB ?? 0) * 2 ** 20,
+      };
 
 /** The bar and its text show the same quantity. @param {number} part @param {number} whole @param {(n: number) => string} format */
 export const capacityBar = (part, whole, format) =>

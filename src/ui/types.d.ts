@@ -60,6 +60,9 @@ interface Diagnosis extends Named {
   Healthy?: number;
   Starting?: number;
   Failing?: number;
+  Allocations?: number;
+  ReservedCPU?: number;
+  ReservedMemoryMB?: number;
   CanPromote?: boolean;
   RevertVersion?: number | null;
   NextLaunch?: string | null;

@@ -415,7 +415,7 @@ def test_the_first_view_of_300_jobs_is_small_and_measures_few_nodes(agent, page)
     page.open("/ui")
     page.see("CPU of 31 usable nodes")
     page.miss("Measuring…")
-    assert loaded_bytes(page, "transferSize") < 300_000
+    assert loaded_bytes(page, "decodedBodySize") < 300_000
     assert len({address for address in page.sent() if "/client/stats" in address}) == 24
     for name in names:
         agent.http("DELETE", f"/v1/job/{name}?purge=true")

@@ -14,8 +14,12 @@
 static bool describe_failure(const struct check *c, bool with_body, struct buf *text)
 {
     const struct alloc_context *ac = &c->parent->ar->ctx;
-    buf_printf(text, "Check \"%s\" of service \"%s\" failed", nonull(c->check->name),
-               c->instance->name);
+    if (has_prefix(c->check->name, "service: \"")) /* The job has not named the check. */
+        buf_printf(text, "The %s check of service \"%s\" failed", nonull(c->check->type),
+                   c->instance->name);
+    else
+        buf_printf(text, "Check \"%s\" of service \"%s\" failed", nonull(c->check->name),
+                   c->instance->name);
     if (c->http_status)
         buf_printf(text, ": HTTP status %d", c->http_status);
     if (!isempty(c->text) && (with_body || !c->http_status))

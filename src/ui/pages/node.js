@@ -119,11 +119,7 @@ const view = ({ n, diagnosis, allocs, jobs }) =>
       ID: mono(n.ID),
     }),
     n.Status === "ready" &&
-      section(
-        "Resource usage",
-        nodeCharts(n),
-        allocs.length > 0 && detailList(reservationBars([n], allocs)),
-      ),
+      section("Resource usage", nodeCharts(n), detailList(reservationBars([{ ...n, diagnosis }]))),
     section("Allocations", allocTable(allocs, jobs, "Job")),
     entries(n.HostVolumes).length > 0 && section("Host volumes", volumeTable(n)),
     section("Events", eventTable(n)),

@@ -1,14 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lists the nodes of each datacenter with their health and reserved capacity.
-import { isAlive } from "../allocs.js";
-import {
-  RESOURCES,
-  allocatable,
-  capacityBar,
-  isUsable,
-  reservationSource,
-  reservedOn,
-} from "../capacity.js";
+import { RESOURCES, allocatable, capacityBar, isUsable, reservedOn } from "../capacity.js";
 import { HEALTHS, diagnoseNodes, healthBadge } from "../diagnosis.js";
 import { compareNames, groupBy, nodePage } from "../format.js";
 import { live } from "../live.js";
@@ -17,27 +9,24 @@ import { detailList, emptyState, link, muted, page, section } from "../widgets.j
 
 /** @typedef {Machine & {diagnosis: Diagnosis}} Row */
 
-/** Returns a bar for each resource, by label. @param {Machine[]} nodes @param {Alloc[]} allocs */
-export function reservationBars(nodes, allocs) {
-  const [reserved, whole] = [reservedOn(nodes, allocs), allocatable(nodes)];
+/** Returns a bar for each resource, by label. @param {Row[]} nodes */
+export function reservationBars(nodes) {
+  const [reserved, whole] = [reservedOn(nodes.map((n) => n.diagnosis)), allocatable(nodes)];
   return Object.fromEntries(
     RESOURCES.map(([name, format]) => [
       `${name} reserved`,
-      capacityBar(reserved[name], whole[name], format),
+      reserved ? capacityBar(reserved[name], whole[name], format) : muted("unknown"),
     ]),
   );
 }
 
-/** @param {string} name @param {Row[]} rows @param {List<Alloc>} allocs */
-function datacenter(name, rows, allocs) {
+/** @param {string} name @param {Row[]} rows */
+function datacenter(name, rows) {
   const usable = rows.filter(isUsable);
-  const byNode = groupBy(allocs?.filter(isAlive) ?? [], (a) => a.NodeID);
-  /** @param {Row} n */
-  const on = (n) => byNode.get(n.ID) ?? [];
   /** @param {string} label */
   const barColumn = (label) => ({
     [label]: (/** @type {Row} */ n) =>
-      n.Status === "ready" ? reservationBars([n], on(n))[label] : muted("unavailable"),
+      n.Status === "ready" ? reservationBars([n])[label] : muted("unavailable"),
   });
   /** @param {Row} n */
   const rank = (n) =>
@@ -46,7 +35,7 @@ function datacenter(name, rows, allocs) {
     `Datacenter ${name}`,
     detailList({
       "Usable nodes": `${usable.length} of ${rows.length}`,
-      ...(allocs && usable.length > 0 && reservationBars(usable, allocs)),
+      ...(usable.length > 0 && reservationBars(usable)),
     }),
     table({
       label: `Nodes in ${name}`,
@@ -61,11 +50,9 @@ function datacenter(name, rows, allocs) {
       columns: {
         Node: (n) => link(nodePage(n.ID), n.Name),
         Status: (n) => healthBadge(n.diagnosis),
-        ...(allocs && {
-          Allocations: (n) => on(n).length,
-          ...barColumn("CPU reserved"),
-          ...barColumn("Memory reserved"),
-        }),
+        Allocations: (n) => n.diagnosis.Health !== "unknown" && (n.diagnosis.Allocations ?? 0),
+        ...barColumn("CPU reserved"),
+        ...barColumn("Memory reserved"),
         ...(rows.some((n) => n.Rack) && { Rack: (n) => n.Rack }),
         "Node pool": (n) => n.NodePool,
       },
@@ -73,8 +60,8 @@ function datacenter(name, rows, allocs) {
   );
 }
 
-/** @param {{nodes: Machine[], diagnoses: Diagnosis[], allocs: List<Alloc>}} data */
-function view({ nodes, diagnoses, allocs }) {
+/** @param {{nodes: Machine[], diagnoses: Diagnosis[]}} data */
+function view({ nodes, diagnoses }) {
   if (!nodes.length)
     return emptyState(
       "No node has joined. Start an agent with client { enabled = true } and these servers.",
@@ -83,7 +70,7 @@ function view({ nodes, diagnoses, allocs }) {
     .map((n, i) => ({ ...n, diagnosis: diagnoses[i] }))
     .sort((a, b) => compareNames(a.Datacenter, b.Datacenter));
   return [...groupBy(rows, (n) => n.Datacenter)].map(([name, members]) =>
-    datacenter(name, members, allocs),
+    datacenter(name, members),
   );
 }
 
@@ -94,8 +81,11 @@ export const nodeList = () =>
       "*",
       {
         nodes: { path: "/v1/nodes?resources=true", topics: ["Node"] },
-        diagnoses: { load: ({ nodes }) => diagnoseNodes(nodes), topics: ["Node"], timed: true },
-        allocs: reservationSource,
+        diagnoses: {
+          load: ({ nodes }) => diagnoseNodes(nodes),
+          topics: ["Node", "Allocation"],
+          timed: true,
+        },
       },
       view,
     ),

@@ -8,7 +8,6 @@ import {
   capacityBar,
   isUsable,
   measureUsage,
-  reservationSource,
   reservedOn,
 } from "../capacity.js";
 import {
@@ -18,6 +17,7 @@ import {
   diagnoseNodes,
   healthBadge,
   healthBar,
+  isOngoing,
   needsAttention,
   toneOf,
   undiagnosed,
@@ -52,10 +52,9 @@ function healthTile(title, href, all) {
   );
 }
 
-/** @param {Machine[]} usable @param {List<Alloc>} allocs @param {{node: Machine, used: Amount}[]} [measured] */
-function capacityTiles(usable, allocs, measured) {
+/** @param {Machine[]} usable @param {Amount | null} reserved @param {{node: Machine, used: Amount}[]} [measured] */
+function capacityTiles(usable, reserved, measured) {
   const whole = allocatable(usable);
-  const reserved = allocs && reservedOn(usable, allocs);
   const physical = addUp((measured ?? []).map((m) => m.node.NodeResources));
   const sample =
     measured?.length && measured.length < usable.length
@@ -68,7 +67,7 @@ function capacityTiles(usable, allocs, measured) {
       `${name} of ${pluralize(usable.length, "usable node")}`,
       gauge(
         "Reserved",
-        reserved ? capacityBar(reserved[name], whole[name], format) : "Needs read-job",
+        reserved ? capacityBar(reserved[name], whole[name], format) : "Not available",
       ),
       gauge(
         `Used${sample}`,
@@ -116,7 +115,7 @@ const nodeSection = (nodes) =>
     "Nodes that need attention",
     table({
       label: "Nodes",
-      rows: nodes.filter((d) => d.Health !== "healthy").sort(byUrgency),
+      rows: nodes.filter((d) => isOngoing(d) || d.Health === "unknown").sort(byUrgency),
       pageSize: 5,
       empty: nodes.length ? "No node is down or draining." : "No node has joined yet.",
       columns: { Node: (d) => link(nodePage(d.ID), d.Name), Status: healthBadge },
@@ -147,8 +146,8 @@ function deploymentSection(deployments, jobs) {
   );
 }
 
-/** @param {{jobs: List<Diagnosis>, nodes: List<Machine>, nodeHealth: Diagnosis[], allocs: List<Alloc>, deployments: List<Deployment>}} data */
-function view({ jobs, nodes, nodeHealth, allocs, deployments }) {
+/** @param {{jobs: List<Diagnosis>, nodes: List<Machine>, nodeHealth: Diagnosis[], deployments: List<Deployment>}} data */
+function view({ jobs, nodes, nodeHealth, deployments }) {
   if (!jobs && !nodes)
     return emptyState(
       link("/ui/settings/tokens", "Sign in"),
@@ -171,7 +170,7 @@ function view({ jobs, nodes, nodeHealth, allocs, deployments }) {
           nodes &&
             capacityTiles(
               usable,
-              allocs,
+              reservedOn(nodeHealth.filter((d) => ids.has(d.ID))),
               measured?.filter((m) => ids.has(m.node.ID)),
             ),
         ),
@@ -207,10 +206,9 @@ export const overview = () =>
         nodes: { path: "/v1/nodes?resources=true", topics: ["Node"], fallback: null },
         nodeHealth: {
           load: ({ nodes }) => diagnoseNodes(nodes ?? []),
-          topics: ["Node"],
+          topics: ["Node", "Allocation"],
           timed: true,
         },
-        allocs: reservationSource,
         deployments: {
           path: url`/v1/deployments?namespace=*&filter=${ACTIVE}`,
           topics: ["Deployment"],
