@@ -40,6 +40,8 @@ BUSY_FILES = [
     "test_package.py",
     "test_walk.py",
     "test_ui.py",
+    "test_ui_access.py",
+    "test_why.py",
     "test_networks.py",
     "test_rpm.py",
 ]

@@ -46,6 +46,7 @@ CLUSTER_FILES = {
     "src/login/": "test_login.py",
     "src/raft": "test_servers.py",
     "src/relay/": "test_journal.py",
+    "src/diagnosis/": "test_why.py",
     "src/ui/": "test_ui.py",
     "src/vault/": "test_vault.py",
     "src/": "test_jobs.py",

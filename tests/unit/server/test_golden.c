@@ -4,6 +4,7 @@
  * clusters that exist, so a new meaning is a new version (server/apply/command.h). Each release
  * adds a pair, `server_sim --seed N --seeds 1 --write tests/golden/<release>`, of a history with
  * entries of every type. */
+#include "model/diagnosis.h"
 #include "model/task_systemd.h"
 #include "model/usage.h"
 #include "server/keys/authority.h"
@@ -194,6 +195,28 @@ static void the_fields_of_format_8_keep_their_values(void **state)
     drop(st);
 }
 
+static void the_cause_records_of_format_9_keep_their_values(void **state)
+{
+    cleanup_buf struct buf image = {0};
+    read_file("format-9", ".image", &image);
+    struct state *st = load_image("format-9", buf_str(&image));
+    struct snap *snap = state_pin(st);
+    struct state_iter it;
+    size_t actors = 0, failures = 0, verdicts = 0;
+    state_iter_all(&it, snap, TABLE_CAUSE_RECORDS);
+    for (const struct cause_record *r; (r = state_next(&it));) {
+        const struct job *j = state_get_job(snap, r->ns, r->job_id);
+        actors += j && streq(j->actor, "a user");
+        verdicts += r->verdict && streq(r->verdict->summary, "The job was stopped by a user.");
+        OBJS_FOR (const struct cause, c, r->causes)
+            failures +=
+                c->is_failure && c->is_past && streq(c->kind, "failed") && c->time <= r->time;
+    }
+    assert_true(actors > 0 && failures > 0 && verdicts > 0);
+    state_unpin(snap);
+    drop(st);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -201,6 +224,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(the_fields_of_format_6_keep_their_values),
         cmocka_unit_test(the_ca_of_format_7_still_signs),
         cmocka_unit_test(the_fields_of_format_8_keep_their_values),
+        cmocka_unit_test(the_cause_records_of_format_9_keep_their_values),
     };
     assert(argc > 1);
     folder = argv[1];
