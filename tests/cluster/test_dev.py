@@ -42,6 +42,7 @@ def test_an_interrupted_development_agent_takes_everything_with_it(agent, sig):
     state = agent.host.unit(agent.unit, "Result", "ExecMainStatus", "ActiveState")
     assert state["ActiveState"] == "inactive", state
     assert leftovers(agent) == []
+    assert "was admitted anyway" not in agent.host.journal(agent.unit)
     assert agent.host.run("pgrep", "-f", "sleep 10000[01]", check=False).stdout == ""
 
 

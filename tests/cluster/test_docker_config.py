@@ -108,6 +108,8 @@ def test_a_registry_wants_to_know_who_asks(agent, registry):
     api(agent.host, f"/images/{image}", "DELETE")
     alloc = run(agent, "stranger", image=image, status="failed", config=auth % "guess", kind="batch")
     assert any("Failed to pull" in text for text in messages(agent, alloc))
+    why = agent.cli("job", "why", "stranger").stdout
+    assert "cannot get its image: Failed to pull" in why and "guess" not in why
     purge(agent, "stranger")
 
 

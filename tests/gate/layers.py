@@ -45,6 +45,8 @@ BUSY_FILES = [
     "test_networks.py",
     "test_rpm.py",
 ]
+# Most tests keep only one CPU of a virtual machine busy, so these files get a second machine.
+SECOND_VM_FILES = ["test_power.py", "test_volumes.py"]
 BENCHMARK_TIMEOUT = 600
 # The caller's PATH comes last: it may have vault, consul or micromamba.
 WIDE_PATH = {"PATH": f"{ENVIRONMENT['PATH']}:{os.environ.get('PATH', '')}"}
@@ -135,7 +137,8 @@ class Layers:
             self.results.skip("vm", "the machine is not x86-64", "tests/run vm")
         elif self.has_builds_for_hosts() and self.download("VM image", "tests/vm/image"):
             layer = hosts.Layer(ROOT / "tests/vm", self.host_options, self.results)
-            layer.conclude(layer.run_together([files], 1))
+            halves = [[f for f in files if (f in SECOND_VM_FILES) == b] for b in (False, True)]
+            layer.conclude(layer.run_together([half for half in halves if half], min(CPUS, 2)))
 
     def bench(self, names: list[str]) -> None:
         scripts = ["bench_servers.py", "bench_tasks.py", "bench_checks.py", "bench_templates.py"]

@@ -52,8 +52,9 @@ job "{name}" {{
 
 def until(vm, path, condition):
     """Waits until the agent's answer at /v1/<path> fulfils a condition in jq's language."""
+    separator = "&" if "?" in path else "?"
     vm.sh(f"""
-until curl -sf -D /tmp/head "localhost:4646/v1/{path}?index=${{index:-0}}&wait=5s" >/tmp/body &&
+until curl -sf -D /tmp/head "localhost:4646/v1/{path}{separator}index=${{index:-0}}&wait=5s" >/tmp/body &&
     jq -e '{condition}' /tmp/body >/dev/null; do
     [ -s /tmp/body ] || systemctl is-active -q nomad-agent || exit 1
     index=$(sed -n 's/^x-nomad-index: *\\([0-9]*\\).*/\\1/Ip' /tmp/head)

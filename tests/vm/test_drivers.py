@@ -93,6 +93,11 @@ def test_a_jvm_sizes_its_heap_by_the_tasks_memory(agent, limited):
     assert 40 < float(re.search(r"([0-9.]+)M", said)[1]) <= 50, said
 
 
+def test_the_history_of_a_task_has_its_memory(agent, limited):
+    path = f"client/allocation/{limited['raw_exec']['ID']}/stats?history=true"
+    until(agent, path, ".Tasks.t.History | any(.Memory > 0)")
+
+
 def test_a_resize_changes_the_limits_of_running_tasks(agent, limited):
     drivers = [driver for driver in alike.DRIVERS if driver != "qemu"]
     pids = {driver: pid_of(agent, limited[driver], "sleep") for driver in drivers}
@@ -189,3 +194,8 @@ def test_a_task_over_its_memory_is_killed_and_its_event_says_so(hogs, driver):
     used = alloc["TaskStates"]["t"]["Usage"]
     assert (used["OOMKills"], used["OOMLimitBytes"]) == (1, limit * MB)
     assert used["CPUTime"] > 0 and not used["CountersSampled"]
+
+
+def test_job_why_names_the_limit_and_the_peak(agent, hogs):
+    first = agent.run(NOMAD, "job", "why", "hogs").splitlines()[0]
+    assert re.search(r"is failing: .*out of memory.*limit \d+ MiB, the task peaked at", first), first
