@@ -44,3 +44,15 @@ void coding_compress(enum http_coding c, struct str body, struct buf *out)
     out->n = z ? libdeflate_gzip_compress(z, body.p, body.n, out->p, body.n) : 0;
     libdeflate_free_compressor(z);
 }
+
+bool coding_gunzip(struct str packed, size_t size, struct buf *out)
+{
+    cleanup_free char *plain = malloc(size + 1);
+    struct libdeflate_decompressor *z = plain ? libdeflate_alloc_decompressor() : NULL;
+    const bool is_done = z && libdeflate_gzip_decompress(z, packed.p, packed.n, plain, size,
+                                                         NULL) == LIBDEFLATE_SUCCESS;
+    libdeflate_free_decompressor(z);
+    if (is_done)
+        buf_add(out, plain, size);
+    return is_done && !out->failed;
+}

@@ -12,3 +12,5 @@ const char *coding_name(enum http_coding c);
 /* Compresses `body` into `out`. Leaves `out` empty if compression is not worthwhile or memory runs
  * out; the caller then sends the body as it is. */
 void coding_compress(enum http_coding c, struct str body, struct buf *out);
+/* Appends the `size` bytes that `packed` holds. Returns false if that fails. */
+bool coding_gunzip(struct str packed, size_t size, struct buf *out);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Serves the web UI: the same page for every path below /ui, and its static assets. None of them
  * contains cluster data. */
+#include "http/coding.h"
 #include "http/endpoints.h"
 #include "ui/assets.h"
 
@@ -31,12 +32,15 @@ static void send_asset(const struct http_request *req, struct http_response *res
         http_error(resp, 404, "The web interface is switched off: ui.enabled is false");
         return;
     }
+    if (!coding_gunzip(str_n((const char *)a->bytes, a->n), a->plain_size, &resp->body)) {
+        http_error(resp, 500, "out of memory");
+        return;
+    }
     for (size_t i = 0; i < ARRAY_LEN(types); i++)
         if (streq(strrchr(a->path, '.'), types[i].key))
             resp->content_type = types[i].value;
     resp->status = 200;
     resp->headers = a == ui_assets ? page_headers : asset_headers;
-    buf_add(&resp->body, a->bytes, a->n);
 }
 
 static void serve_page(struct http_request *req, struct http_response *resp)

@@ -6,8 +6,8 @@
 
 struct ui_asset {
     const char *path; /* The URL path, such as "/ui/assets/<digest of all files>/app.js". */
-    const unsigned char *bytes;
-    size_t n;
+    const unsigned char *bytes; /* They are compressed with gzip, to keep the binary small. */
+    size_t n, plain_size;
 };
 /* The first entry is the HTML page, and a NULL `path` ends the table. */
 extern const struct ui_asset ui_assets[];
