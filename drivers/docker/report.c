@@ -21,7 +21,13 @@ void report_why(int error, const char *text)
 {
     char all[ERR_TEXT_MAX + 64];
     int n = snprintf(all, sizeof(all), "ERRNO=%d\nSTATUS=", -error);
-    snprintf(all + n, sizeof(all) - (size_t)n, "%s", text);
+    /* The agent keeps 255 bytes, and dockerd names the cause last. */
+    enum { HEAD = 80, TAIL = 165 };
+    const size_t length = strlen(text);
+    if (length > HEAD + TAIL + 5 && !(text[HEAD] & 0x80) && !(text[length - TAIL] & 0x80))
+        snprintf(all + n, sizeof(all) - (size_t)n, "%.*s ... %s", HEAD, text, text + length - TAIL);
+    else
+        snprintf(all + n, sizeof(all) - (size_t)n, "%s", text);
     for (char *p = all + n; *p; p++)
         if (*p == '\n')
             *p = ' ';

@@ -22,29 +22,45 @@ static void redact_text(struct err *err, struct str secret)
     err_set(err, -EINVAL, "%s", b.failed ? "[redacted]" : b.p);
 }
 
-static void redact_value(struct err *err, struct val v)
+static void visit_strings(struct val v, template_secret_cb cb, void *ctx)
 {
     if (v.type == VAL_STR)
-        redact_text(err, v.s);
+        cb(ctx, v.s);
     for (size_t i = 0; v.type == VAL_LIST && i < v.list.n; i++)
-        redact_value(err, v.list.items[i]);
+        visit_strings(v.list.items[i], cb, ctx);
     for (size_t i = 0; v.type == VAL_MAP && i < v.map.n; i++)
-        redact_value(err, v.map.entries[i].value);
+        visit_strings(v.map.entries[i].value, cb, ctx);
+}
+
+bool template_key_has_secrets(struct str key)
+{
+    return str_has_prefix(key, "nomadVar ") || str_has_prefix(key, "pkiCert ") ||
+           str_has_prefix(key, "secret ");
+}
+
+void template_visit_secrets(struct str key, struct val response, template_secret_cb cb, void *ctx)
+{
+    if (str_has_prefix(key, "nomadVar "))
+        visit_strings(val_at(response, "Items"), cb, ctx);
+    if (str_has_prefix(key, "pkiCert "))
+        visit_strings(response, cb, ctx);
+    if (!str_has_prefix(key, "secret "))
+        return;
+    visit_strings(val_at(response, "Data"), cb, ctx);
+    visit_strings(val_at(val_at(response, "Auth"), "ClientToken"), cb, ctx);
+    visit_strings(val_at(val_at(response, "WrapInfo"), "Token"), cb, ctx);
+}
+
+static void redact_secret_cb(void *err, struct str secret)
+{
+    redact_text(err, secret);
 }
 
 static void redact_responses(const struct template_inputs *in, struct err *err)
 {
     for (size_t i = 0; in->responses.type == VAL_MAP && i < in->responses.map.n; i++) {
         const struct val_entry *e = &in->responses.map.entries[i];
-        if (str_has_prefix(e->key, "nomadVar "))
-            redact_value(err, val_at(e->value, "Items"));
-        if (str_has_prefix(e->key, "pkiCert "))
-            redact_value(err, e->value);
-        if (!str_has_prefix(e->key, "secret "))
-            continue;
-        redact_value(err, val_at(e->value, "Data"));
-        redact_value(err, val_at(val_at(e->value, "Auth"), "ClientToken"));
-        redact_value(err, val_at(val_at(e->value, "WrapInfo"), "Token"));
+        template_visit_secrets(e->key, e->value, redact_secret_cb, err);
     }
 }
 

@@ -83,3 +83,9 @@ int template_render(struct arena *a, const struct template *t, struct val data, 
  * redacted. */
 int template_fill(struct arena *a, const struct template *t, const struct template_inputs *in,
                   struct buf *out, struct strs *missing, struct err *err);
+
+/* Returns whether the response to a key, such as "nomadVar a/b", may hold secrets. */
+bool template_key_has_secrets(struct str key);
+/* Calls `cb` for each secret in that response. */
+typedef void (*template_secret_cb)(void *ctx, struct str secret);
+void template_visit_secrets(struct str key, struct val response, template_secret_cb cb, void *ctx);

@@ -10,6 +10,20 @@
 #define REPORT_DELAY_MIN (2 * NSEC_SEC)
 #define REPORT_DELAY_MAX (10 * NSEC_MIN)
 
+/* The output is left out while the secrets that it may quote are not known. */
+static void append_output(const struct check *c, struct buf *text)
+{
+    const struct alloc_context *ac = &c->parent->ar->ctx;
+    cleanup_free char *output = strdup(c->text);
+    bool is_safe = output != NULL;
+    for (size_t i = 0; is_safe && i < ac->n_tasks; i++)
+        is_safe = task_runner_redact_output(&ac->tasks[i], output);
+    if (is_safe)
+        buf_printf(text, ": %s", output);
+    else
+        c->parent->has_new_output = true;
+}
+
 /* Returns false if memory is short. The text has no secret of any task. */
 static bool describe_failure(const struct check *c, bool with_body, struct buf *text)
 {
@@ -23,7 +37,7 @@ static bool describe_failure(const struct check *c, bool with_body, struct buf *
     if (c->http_status)
         buf_printf(text, ": HTTP status %d", c->http_status);
     if (!isempty(c->text) && (with_body || !c->http_status))
-        buf_printf(text, ": %s", c->text);
+        append_output(c, text);
     for (size_t i = 0; !text->failed && i < ac->n_tasks; i++)
         task_runner_redact(&ac->tasks[i], text->p);
     return !text->failed;

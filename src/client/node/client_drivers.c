@@ -141,6 +141,8 @@ static void hurry(struct env_work *w)
 static bool is_news(const struct client *c, const char *driver, struct driver_info *now)
 {
     const struct driver_info *before = omap_get(&c->facts.drivers, driver);
+    /* As in Nomad, a daemon that has stopped responding is unhealthy, not absent. */
+    now->detected |= before && before->detected && driver_find(driver)->has_daemon;
     now->update_time = before ? before->update_time : 0;
     if (before && model_equal(&driver_info_schema, before, now, true))
         return false;

@@ -299,6 +299,14 @@ void hooks_tokens_changed(struct hooks *s)
             s->table[i]->tokens_changed(s->owner);
 }
 
+int hooks_list_secrets(const struct hooks *s, struct arena *a, struct strs *to)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && s->table[i]; i++)
+        r = s->table[i]->list_secrets ? s->table[i]->list_secrets(s->owner, a, to) : 0;
+    return r;
+}
+
 bool hooks_are_refreshing(const struct hooks *s)
 {
     for (size_t i = 0; s->table[i]; i++)

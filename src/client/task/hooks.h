@@ -57,6 +57,9 @@ struct hook {
      * task is notified of the new token only afterwards, so that one restart or signal covers
      * both. */
     bool (*is_refreshing)(void *owner);
+    /* Appends the secrets that the hook has written to the task's files. Returns a negative errno
+     * if it cannot list them all. */
+    int (*list_secrets)(const void *owner, struct arena *a, struct strs *to);
     /* Called when the task's process has started, and when a restarted agent finds it running. */
     void (*started)(void *owner);
     /* Called when the process has exited with code 0. A hook that needs time first returns true,
@@ -135,6 +138,8 @@ void hooks_release_completed(struct hooks *s);
 void hooks_tokens_changed(struct hooks *s);
 /* Returns whether `is_refreshing` is true for any hook. */
 bool hooks_are_refreshing(const struct hooks *s);
+/* Calls `list_secrets` of each hook, and returns the first error. */
+int hooks_list_secrets(const struct hooks *s, struct arena *a, struct strs *to);
 /* Returns whether `delays_exit` is true for any hook. */
 bool hooks_delay_exit(const struct hooks *s);
 /* Marks every hook as needing an undo, because an earlier agent may have begun it. */

@@ -78,7 +78,7 @@ static void find_secrets(struct search *s, const struct task_runner *tr, size_t 
 }
 
 /* All secrets are found before any is removed, so one that overlaps another is removed whole. */
-void task_runner_redact(const struct task_runner *tr, char *text)
+static void redact(const struct task_runner *tr, struct strs more, char *text)
 {
     const size_t length = strlen(text);
     cleanup_free struct position *positions = calloc(length + 1, sizeof(*positions));
@@ -88,6 +88,8 @@ void task_runner_redact(const struct task_runner *tr, char *text)
                                     MAX(tr->ctx->n_tasks, (size_t)FULL_TASKS)};
     if (positions)
         find_secrets(&s, tr, length);
+    for (size_t i = 0; positions && i < more.n && s.steps <= s.steps_max; i++)
+        find_secret(&s, more.items[i]);
     if (!positions || s.steps > s.steps_max) {
         snprintf(text, length + 1, "* (the text could not be searched for secrets)");
         return;
@@ -101,6 +103,21 @@ void task_runner_redact(const struct task_runner *tr, char *text)
         hidden -= hidden > 0;
     }
     *to = '\0';
+}
+
+void task_runner_redact(const struct task_runner *tr, char *text)
+{
+    redact(tr, (struct strs){0}, text);
+}
+
+bool task_runner_redact_output(const struct task_runner *tr, char *text)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct strs rendered = {0};
+    if (!a || hooks_list_secrets(&tr->hooks, a, &rendered) < 0)
+        return false;
+    redact(tr, rendered, text);
+    return true;
 }
 
 void task_runner_log(const struct task_runner *tr, enum log_level level, const char *fmt, ...)

@@ -243,6 +243,9 @@ const char *task_runner_replaced_user(const struct task_runner *tr);
 
 /* Replaces the task's secrets in `text` with "*" (task_redact.c). */
 void task_runner_redact(const struct task_runner *tr, char *text);
+/* Also replaces the secrets of the task's rendered files, for a text that the task has produced.
+ * Returns false if those are not all known, and the text must not be shown. */
+bool task_runner_redact_output(const struct task_runner *tr, char *text);
 /* Writes a line about the task to the agent's log, without the task's secrets. */
 void task_runner_log(const struct task_runner *tr, enum log_level level, const char *fmt, ...)
     printf_like(3, 4);

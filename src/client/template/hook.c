@@ -425,6 +425,7 @@ const struct hook hook_templates = {.name = "templates",
                                     .starting = on_task_starting,
                                     .tokens_changed = tokens_changed,
                                     .is_refreshing = is_refreshing,
+                                    .list_secrets = templates_list_secrets,
                                     .started = on_task_started,
                                     .undo = undo_hook,
                                     .release = release_hook};

@@ -214,3 +214,6 @@ void templates_set_state(struct task_templates *tt, enum templates_state state);
 /* Runs the scripts with run_on_first_render, and those that an earlier agent has not completed. */
 void templates_run_due_scripts(struct task_templates *tt);
 void templates_end_scripts(struct task_templates *tt);
+
+/* Implements hook.list_secrets (rendered_secrets.c). */
+int templates_list_secrets(const void *task_runner, struct arena *a, struct strs *to);

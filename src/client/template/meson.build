@@ -14,6 +14,7 @@ client_sources += files(
   'peer_env.c',
   'plugin.c',
   'program.c',
+  'rendered_secrets.c',
   'renderer.c',
   'missing.c', 'report.c',
   'round.c',
