@@ -107,7 +107,9 @@ const struct diagnosis *find_job_problem(struct cli *c, const char *ns, const ch
     const struct diagnosis *found = try_job_diagnosis(c, ns, job_id);
     for (size_t i = 0; found && i < found->causes.n; i++) {
         const struct cause *cause = found->causes.items[i];
-        if (!diagnosis_needs_attention(cause->health) ||
+        if (cause->is_past ||
+            (!diagnosis_needs_attention(cause->health) &&
+             !streq(cause->status, STATUS_CHECK_FAILING)) ||
             (version != UINT64_MAX && cause->job_version != version))
             continue;
         /* The version that is being replaced may have a worse problem. */

@@ -6,13 +6,16 @@
 #include "model/migration.h"
 #include "sched/availability.h"
 #include "sched/sched.h"
+#include "state/cause_records.h"
 
 /* A task that has crashed counts as recovered once it has run for at least this long. */
 #define RECOVERY_TIME (30 * NSEC_SEC)
 /* Crashes that are further apart are no crash loop. */
 #define CRASH_LOOP_PERIOD (30 * NSEC_MIN)
-/* Checks usually fail while a program initializes. */
+/* Checks usually fail while a program initializes. A failure is pointed out after the first time,
+ * and needs attention after the second if the allocation has been healthy before. */
 #define CHECK_GRACE (20 * NSEC_SEC)
+#define RESTART_GRACE NSEC_MIN
 /* This is the default healthy_deadline. It applies to allocations that get no health report. */
 #define START_TIMEOUT (5 * NSEC_MIN)
 
@@ -48,7 +51,62 @@ static struct cause *complete_cause(struct diagnoser *d, struct cause *c,
     return c;
 }
 
+bool alloc_was_interrupted(const struct allocation *x)
+{
+    for (size_t i = 0; i < x->task_states.n; i++) {
+        const struct task_view t = task_at(x, i);
+        OBJS_FOR (const struct task_event, e, t.state->events)
+            if (streq(e->type, "Killing") && !task_lifecycle(t))
+                return true;
+    }
+    return !alloc_has_started(x);
+}
+
+const char *alloc_stop_progress(struct diagnoser *d, const struct allocation *x)
+{
+    for (size_t i = 0; i < x->task_states.n; i++) {
+        const struct task_view t = task_at(x, i);
+        const struct task_event *e = t.state->state == TASK_RUNNING && t.state->events.n
+                                         ? t.state->events.items[t.state->events.n - 1]
+                                         : NULL;
+        if (e)
+            return phrase(d, ": %s is still running (%s)", task_subject(d, t),
+                          phrase_clause(d, phrase_quote(d, e->display_message)));
+    }
+    return "";
+}
+
 /* --- failures --- */
+
+const char *alloc_unusable_driver(const struct allocation *x, const struct node *n)
+{
+    const struct task_group *g = job_find_group(x->job, x->task_group);
+    for (size_t i = 0; g && i < g->tasks.n; i++) {
+        const struct task *t = g->tasks.items[i];
+        const struct driver_info *info = omap_get(&n->drivers, nonull(t->driver));
+        const struct task_state *s = omap_get(&x->task_states, nonull(t->name));
+        if (info && !info->healthy && (!s || s->state == TASK_PENDING || s->failed))
+            return t->driver;
+    }
+    return NULL;
+}
+
+/* A task whose daemon has gone reports an exit, or only waits. */
+static struct cause *driver_cause(struct diagnoser *d, const struct allocation *x,
+                                  const struct node *n)
+{
+    const char *driver = alloc_unusable_driver(x, n);
+    if (!driver)
+        return NULL;
+    const struct driver_info *info = omap_get(&n->drivers, driver);
+    struct cause *c = cause_new(
+        d, CAUSE_DRIVER, "group \"%s\" cannot start: driver \"%s\" is unhealthy on node \"%s\"%s%s",
+        nonull(x->task_group), driver, nonull(x->node_name), d->may_read_nodes ? ": " : "",
+        d->may_read_nodes ? phrase_quote(d, info->health_description) : "");
+    c->status = "not starting";
+    cause_suggest_for_node(d, c, "node why", n);
+    return c;
+}
 
 /* A task that has failed for good matters more than one that is restarted, and the first of several
  * has caused the others. */
@@ -217,27 +275,48 @@ static struct cause *restart_cause(struct diagnoser *d, struct task_view t)
     return c;
 }
 
+/* Returns the failure of the same version that the allocation replaces, or NULL. */
+static struct cause *predecessor_failure(struct diagnoser *d, const struct allocation *x)
+{
+    const struct allocation *old = state_get_alloc(d->in.snap, &x->previous_allocation);
+    if (old)
+        return old->client_status == ALLOC_FAILED && old->job_version == x->job_version &&
+                       old->job_create_index == x->job_create_index
+                   ? alloc_last_failure(d, old)
+                   : NULL;
+    const struct cause_record *r =
+        x->reschedule_tracker ? state_get_cause_record(d->in.snap, x->ns, x->job_id) : NULL;
+    for (size_t i = 0; r && i < r->causes.n; i++) {
+        const struct cause *event = r->causes.items[i];
+        if (!event->is_failure || event->job_version != x->job_version ||
+            !streq(event->group, x->task_group))
+            continue;
+        struct cause *c = cause_copy(d, event);
+        c->health = DIAGNOSIS_FAILING;
+        c->is_past = false;
+        return c;
+    }
+    return NULL;
+}
+
 /* A replacement has the problem of the allocation that failed, until it shows otherwise. */
 static struct cause *inherited_cause(struct diagnoser *d, const struct allocation *x)
 {
-    const struct allocation *old = uuid_is_zero(&x->previous_allocation)
-                                       ? NULL
-                                       : state_get_alloc(d->in.snap, &x->previous_allocation);
-    struct task_view t = {0};
-    if (!old || old->client_status != ALLOC_FAILED || old->job_version != x->job_version ||
-        old->job_create_index != x->job_create_index)
+    const bool is_recent = !uuid_is_zero(&x->previous_allocation) &&
+                           x->create_time > d->in.now - 3 * CRASH_LOOP_PERIOD;
+    struct cause *c = is_recent ? predecessor_failure(d, x) : NULL;
+    if (!c || isempty(c->task))
         return NULL;
-    struct task_failure f = find_failure(old, &t);
-    if (!f.event)
-        return NULL;
-    const struct task_state *now = omap_get(&x->task_states, t.name);
+    const struct task_failure f = {
+        .run_time = c->run_time,
+        .is_repeated =
+            c->is_repeated || (x->reschedule_tracker && x->reschedule_tracker->events.n > 1)};
+    const struct task_state *now = omap_get(&x->task_states, c->task);
     const bool has_started = now && now->started_at;
     const nsec_t uptime = time_since(d, x, has_started ? now->started_at : x->create_time);
-    f.is_repeated |= x->reschedule_tracker && x->reschedule_tracker->events.n > 1;
     if (has_started ? now->state == TASK_DEAD || now->restarts || has_recovered(&f, uptime)
                     : uptime > START_TIMEOUT)
         return NULL;
-    struct cause *c = complete_cause(d, task_failure_cause(d, t, &f), old);
     cause_add_evidence(d, c, "it was rescheduled as allocation %.8s on node \"%s\"", UUID_Z(&x->id),
                        nonull(x->node_name));
     if (has_started)
@@ -306,6 +385,16 @@ static struct cause *setup_cause(struct diagnoser *d, const struct allocation *x
     struct cause *c =
         cause_new(d, CAUSE_STARTING, "%s has not started yet: %s", task_subject(d, at),
                   phrase_clause(d, phrase_quote(d, latest->display_message)));
+    const struct allocation *previous = has_prefix(latest->display_message, ALLOC_AWAITS_PREVIOUS)
+                                            ? state_get_alloc(d->in.snap, &x->previous_allocation)
+                                            : NULL;
+    if (previous) {
+        c = cause_new(d, CAUSE_STARTING,
+                      "group \"%s\" waits for its previous allocation on node \"%s\" to stop%s",
+                      nonull(x->task_group), nonull(previous->node_name),
+                      alloc_stop_progress(d, previous));
+        cause_suggest_for_alloc(d, c, "alloc status", previous);
+    }
     c->task = at.name;
     c->time = latest->time;
     if (streq(latest->type, "Launched"))
@@ -334,16 +423,26 @@ static struct cause *waiting_cause(struct diagnoser *d, const struct allocation 
     return c;
 }
 
+/* The node reports a new allocation of a deployment unhealthy at its healthy_deadline. */
+static bool is_initializing(const struct diagnoser *d, const struct allocation *x)
+{
+    const nsec_t started_at = last_start(x), uptime = time_since(d, x, started_at);
+    if (alloc_was_healthy(x))
+        return uptime < RESTART_GRACE && x->deployment_status &&
+               x->deployment_status->timestamp < started_at;
+    return !health_is_bad(x->deployment_status) &&
+           (uptime < START_TIMEOUT ||
+            deployment_runs(state_get_deployment(d->in.snap, &x->deployment_id)));
+}
+
 static struct cause *health_cause(struct diagnoser *d, const struct allocation *x)
 {
     const bool is_bad = health_is_bad(x->deployment_status), was_healthy = alloc_was_healthy(x);
     if (!isempty(x->check_failure) || x->checks_failing) {
         struct cause *c = check_cause(d, x);
-        const bool has_passed =
-            was_healthy && x->deployment_status && x->deployment_status->timestamp >= last_start(x);
-        if (!is_bad && !has_passed && time_since(d, x, last_start(x)) < CHECK_GRACE) {
+        if (is_initializing(d, x)) {
             c->health = DIAGNOSIS_PROGRESSING;
-            c->status = "starting";
+            c->status = time_since(d, x, last_start(x)) < CHECK_GRACE ? "starting" : c->status;
         }
         return c;
     }
@@ -379,5 +478,7 @@ struct cause *alloc_current_cause(struct diagnoser *d, const struct allocation *
         c = worse_of(c, inherited_cause(d, x));
     if (!c || (cause_is(c, CAUSE_OUTAGE) && !isempty(x->check_failure)))
         c = worse_of(c, waiting_cause(d, x) ?: health_cause(d, x));
+    if (c && c->health > DIAGNOSIS_HEALTHY)
+        c = driver_cause(d, x, n) ?: c;
     return complete_cause(d, c, x);
 }

@@ -27,11 +27,6 @@ struct diagnoser *diagnoser_new(struct arena *a, const struct diagnosis_input *i
     return d;
 }
 
-bool diagnoser_may(const struct diagnoser *d, enum capability c, const char *ns)
-{
-    return d->in.may_cb && d->in.may_cb(d->in.ctx, c, ns);
-}
-
 struct objs all_nodes(struct diagnoser *d)
 {
     if (!d->nodes.n) {

@@ -21,6 +21,11 @@ struct diagnoser {
     struct cause placeholder;
 };
 
+static inline bool diagnoser_may(const struct diagnoser *d, enum capability c, const char *ns)
+{
+    return d->in.may_cb && d->in.may_cb(d->in.ctx, c, ns);
+}
+
 enum cause_kind {
 #define CAUSE(NAME, ...) CAUSE_##NAME,
 #include "diagnosis/causes.def"
@@ -28,7 +33,6 @@ enum cause_kind {
 
 /* --- cause.c --- */
 
-bool diagnoser_may(const struct diagnoser *d, enum capability c, const char *ns);
 struct objs all_nodes(struct diagnoser *d);
 /* Returns NULL if the node has been removed. It remembers recent results. */
 const struct node *node_of(struct diagnoser *d, const struct allocation *x);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Explains what a node's drain waits for. It follows the rules of server/controllers/drain.h. */
 #include "base/hash.h"
+#include "diagnosis/alloc.h"
 #include "diagnosis/job_view.h"
 #include "diagnosis/node.h"
 #include "model/migration.h"
@@ -62,22 +63,6 @@ static bool awaits_disk_transfer(const struct snap *snap, const struct allocatio
                : alloc_is_needed_by(x, state_get_alloc(snap, &last->next_allocation));
 }
 
-static struct cause *stopping_cause(struct diagnoser *d, const struct allocation *x,
-                                    const char *job)
-{
-    const char *step = "";
-    for (size_t i = 0; diagnoser_may(d, CAP_READ_JOB, x->ns) && i < x->task_states.n; i++) {
-        const struct task_state *s = x->task_states.items[i].value;
-        const struct task_event *e =
-            s && s->state == TASK_RUNNING && s->events.n ? s->events.items[s->events.n - 1] : NULL;
-        if (e)
-            step = phrase(d, ": task \"%s\" is still running (%s)",
-                          nonull(x->task_states.items[i].key),
-                          phrase_clause(d, phrase_quote(d, e->display_message)));
-    }
-    return cause_new(d, CAUSE_DRAINING, "the drain waits for %s to stop%s", job, step);
-}
-
 /* Returns NULL if the drain does not wait for the allocation. System jobs stop last, at once. */
 static struct cause *resident_cause(struct diagnoser *d, const struct node *n,
                                     const struct allocation *x)
@@ -91,7 +76,8 @@ static struct cause *resident_cause(struct diagnoser *d, const struct node *n,
         return migration_cause(
             d, x, phrase(d, "the drain waits for the ephemeral disk of %s to move", job));
     if (alloc_terminal(x))
-        return stopping_cause(d, x, job);
+        return cause_new(d, CAUSE_DRAINING, "the drain waits for %s to stop%s", job,
+                         diagnoser_may(d, CAP_READ_JOB, x->ns) ? alloc_stop_progress(d, x) : "");
     if (x->job->type == JOB_SERVICE || alloc_should_migrate(x))
         return migration_cause(d, x, phrase(d, "the drain waits for %s to move", job));
     return cause_new(d, CAUSE_DRAINING, "the drain waits for the batch work of %s to finish%s", job,
@@ -160,7 +146,8 @@ void diagnose_drain(struct diagnoser *d, const struct node *n, struct diagnosis 
     struct cause *c = out->causes.items[0];
     drain_add_origin(d, c, n);
     if (n->drain->force_deadline)
-        cause_add_evidence(d, c, "the drain's deadline is %s",
+        cause_add_evidence(d, c, "the drain's deadline %s %s",
+                           n->drain->force_deadline > d->in.now ? "is" : "was",
                            phrase_time(d, n->drain->force_deadline));
     else if (n->drain->deadline >= 0)
         cause_add_evidence(d, c, "the drain has no deadline");

@@ -56,9 +56,14 @@ static bool holds_place(const struct job_view *v, const struct allocation *x)
                !(alloc_is_handing_over(x) && !uuid_is_zero(&x->next_allocation));
     if (v->job->type == JOB_SYSTEM) {
         const struct node *n = node_of(v->d, x);
-        if (!n || !node_is_ready(n) || (x->job_version != v->job->version && v->job->stable))
+        const bool is_in_use = n && n->status == NODE_READY && !n->drain &&
+                               (node_is_ready(n) || node_ineligibility_event(n));
+        if (!is_in_use || (x->job_version != v->job->version && v->job->stable))
             return false;
     }
+    /* No other node does the work that a sysbatch job has lost. */
+    if (v->job->type == JOB_SYSBATCH && streq(x->desired_description, STOP_LOST))
+        return uuid_is_zero(&x->next_allocation) && x->job_version == v->job->version;
     return sched_needs_ended(v->job, x);
 }
 
@@ -69,13 +74,12 @@ static struct cause *cause_of(struct group_view *w, const struct allocation *x)
         streq(x->client_description, ALLOC_TIMED_OUT))
         return alloc_current_cause(v->d, x);
     if (x->client_status == ALLOC_COMPLETE &&
-        (x->desired_status == ALLOC_RUN || !alloc_should_migrate(x))) {
+        (x->desired_status == ALLOC_RUN || !alloc_was_interrupted(x))) {
         v->completed++;
         return NULL;
     }
     struct cause *c =
-        cause_wrap(v->d, CAUSE_INTERRUPTED, "the work did not finish and is not repeated",
-                   alloc_stop_cause(v, x));
+        cause_wrap(v->d, CAUSE_INTERRUPTED, "the work did not finish", alloc_stop_cause(v, x));
     cause_set_alloc(c, x);
     return c;
 }
@@ -86,18 +90,19 @@ static void count_alloc(struct group_view *w, const struct allocation *x)
     struct cause *c = cause_of(w, x);
     const bool is_canary =
         alloc_is_canary(x) && v->deployment && uuid_eq(&x->deployment_id, &v->deployment->id);
-    const bool is_fine = !c || c->health == DIAGNOSIS_INACTIVE;
+    const bool is_fine = !c || c->health == DIAGNOSIS_INACTIVE ||
+                         (cause_is(c, CAUSE_OUTAGE) && x->client_status == ALLOC_RUNNING);
     w->present++;
     w->leaving += alloc_should_migrate(x);
     w->canaries += is_canary;
     w->ready_canaries += is_canary && is_fine && alloc_is_ready_canary(x, node_of(v->d, x));
     w->outdated += !alloc_terminal(x) && x->job_version != v->job->version;
     w->healthy += is_fine;
-    v->paused += c && is_fine;
+    v->paused += c && c->health == DIAGNOSIS_INACTIVE;
     if (!c)
         return;
     v->out->starting += c->health == DIAGNOSIS_PROGRESSING;
-    v->out->failing += diagnosis_needs_attention(c->health);
+    v->out->failing += !is_fine && diagnosis_needs_attention(c->health);
     merge_cause(w, c, x);
 }
 
@@ -148,6 +153,8 @@ static struct cause *unscheduled_cause(struct group_view *w)
 static struct cause *missing_cause(struct group_view *w, int64_t missing)
 {
     struct job_view *v = w->v;
+    if (missing <= 0 && !w->outdated && !w->leaving && w->healthy == w->present)
+        return NULL; /* Any failed placement is out of date. */
     if (missing > 0 || w->outdated)
         job_read_evals(v);
     const struct alloc_metric *m =
@@ -155,6 +162,10 @@ static struct cause *missing_cause(struct group_view *w, int64_t missing)
     struct cause *c = m             ? placement_cause(v, w->g, m, missing <= 0)
                       : missing > 0 ? unscheduled_cause(w)
                                     : NULL;
+    /* A system job has no blocked evaluation that would outlive garbage collection. */
+    if (!c && w->outdated && v->job->type == JOB_SYSTEM && v->deployment &&
+        streq(v->deployment->status_description, DEPLOYMENT_NEEDS_CAPACITY))
+        c = placement_cause(v, w->g, NULL, true);
     if (!c)
         return NULL;
     if (!cause_is(c, CAUSE_UNKNOWN))

@@ -109,6 +109,17 @@ static bool was_stopped_by_user(const struct allocation *x, const struct node *n
     return !isempty(x->desired_transition->actor) || (n && !n->last_drain);
 }
 
+/* A node that returns changes its lost allocations again, so their own time is too late. */
+static nsec_t time_of_loss(const struct allocation *x, const struct node *n)
+{
+    nsec_t time = 0;
+    OBJS_FOR (const struct node_event, e, n->events)
+        if (e->create_index <= x->alloc_modify_index &&
+            has_suffix(nonull(e->message), "heartbeat missed"))
+            time = e->timestamp;
+    return time > x->create_time ? time : 0;
+}
+
 struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation *x)
 {
     struct diagnoser *d = v->d;
@@ -117,7 +128,7 @@ struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation
     const char *outcome = !next ? ""
                           : uuid_eq(&next->node_id, &x->node_id)
                               ? ", which was replaced on the same node"
-                              : phrase(d, ", which moved to node \"%s\"", nonull(next->node_name));
+                              : phrase(d, MOVED_TO_NODE " \"%s\"", nonull(next->node_name));
     struct cause *c = NULL;
     if (streq(x->desired_description, STOP_LOST) || x->client_status == ALLOC_UNKNOWN ||
         (x->client_status == ALLOC_LOST && x->desired_status == ALLOC_RUN))
@@ -140,8 +151,7 @@ struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation
         c = updated_cause(v, x, next);
     if (!c)
         return NULL;
-    /* A node that returns changes its lost allocations again. */
-    c->time = next && cause_is(c, CAUSE_LOST) ? next->create_time : 0;
+    c->time = n && cause_is(c, CAUSE_LOST) ? time_of_loss(x, n) : 0;
     cause_set_alloc(c, x);
     if (n && (cause_is(c, CAUSE_LOST) || cause_is(c, CAUSE_DRAINED)))
         cause_suggest_for_node(d, c, "node why", n);
@@ -255,6 +265,8 @@ struct objs job_history(struct job_view *v)
     if (has_prefix(v->job->status_description, JOB_REVERTED) ||
         (v->deployment && v->deployment->status == DEPLOYMENT_FAILED))
         add_unplaced_update(v, &events);
+    if (v->failed_run)
+        list_append(d, &events, v->failed_run);
     const struct cause_record *r = state_get_cause_record(d->in.snap, v->job->ns, v->job->id);
     for (size_t i = 0; r && i < r->causes.n; i++)
         list_append(d, &events, cause_copy(d, r->causes.items[i]));

@@ -14,6 +14,7 @@ struct job_view {
     int64_t outdated;  /* This many allocations of earlier versions should be running. */
     int64_t completed; /* This many allocations of a batch job have succeeded. */
     int64_t paused;
+    struct cause *failed_run; /* job_history() includes this event, unless it is NULL. */
     bool needs_promotion, lacks_canaries;
 
     /* job_read_evals() sets these. Each is NULL if there is none. */
@@ -23,6 +24,9 @@ struct job_view {
 };
 
 /* --- history.c --- */
+
+/* The summary of a stop has this text if the allocation was replaced elsewhere. */
+#define MOVED_TO_NODE ", which moved to node"
 
 struct job_view job_view_of(struct diagnoser *d, const struct job *j);
 /* Returns the deployment of the newest version, unless that has ended and the version is stable. */

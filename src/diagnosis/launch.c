@@ -5,6 +5,8 @@
 #include "diagnosis/job_view.h"
 
 enum { RUN_CAUSES_MAX = 3 };
+/* Dispatches are independent work, so a later success does not make up for a failure. */
+#define DISPATCH_ATTENTION NSEC_HOUR
 
 /* Returns the run's most important cause, or NULL. */
 static struct cause *cause_of_run(struct diagnoser *d, const struct job *child)
@@ -39,7 +41,16 @@ static void add_failed_run(struct job_view *v, const struct job *child)
     OBJS_FOR (const struct cause, event, events)
         if (!root && event->time == runs->last_failure)
             root = event;
-    struct cause *c = cause_wrap(d, CAUSE_RUN_FAILED, "the last run failed", root);
+    const bool is_last = runs->last_failure > runs->last_success,
+               was_stopped = root && cause_is(root, CAUSE_STOPPED);
+    struct cause *c = cause_wrap(d, CAUSE_RUN_FAILED,
+                                 phrase(d, "%s %s", is_last ? "the last run" : "a recent run",
+                                        was_stopped ? "did not finish" : "failed"),
+                                 root);
+    if (!is_last || was_stopped) {
+        c->health = DIAGNOSIS_DEGRADED;
+        c->status = was_stopped ? "run stopped" : "run failed";
+    }
     c->time = runs->last_failure;
     if (runs->last_success)
         cause_add_evidence(d, c, "the last successful run was launched %s",
@@ -92,6 +103,12 @@ static void add_active_run(struct job_view *v, const struct job *child)
     list_append(v->d, &v->out->causes, c);
 }
 
+static bool has_failed_recently(const struct job_view *v, const struct job *child)
+{
+    const struct cause *c = child ? cause_of_run(v->d, child) : NULL;
+    return MAX(v->out->runs->last_failure, c ? c->time : 0) > v->d->in.now - DISPATCH_ATTENTION;
+}
+
 static void examine_runs(struct job_view *v)
 {
     struct diagnoser *d = v->d;
@@ -112,8 +129,11 @@ static void examine_runs(struct job_view *v)
         if (v->out->causes.n < RUN_CAUSES_MAX)
             add_active_run(v, child);
     }
-    if (runs->last_failure > runs->last_success)
+    if (runs->last_failure > runs->last_success ||
+        (runs->failed && job_awaits_dispatch(j) && has_failed_recently(v, failed)))
         add_failed_run(v, failed);
+    else if (failed && d->in.is_detailed)
+        v->failed_run = launch_failure(d, failed);
     if (runs->last_skipped > last_launch)
         add_skipped_launch(v, oldest);
 }

@@ -4,7 +4,6 @@
 
 #include "diagnosis/job_view.h"
 #include "diagnosis/obstacle.h"
-#include "model/migration.h"
 
 enum { WAITING_JOBS_MAX = 5 };
 
@@ -56,47 +55,6 @@ static struct cause *ineligible_cause(struct diagnoser *d, const struct node *n)
     return c;
 }
 
-/* A driver whose daemon has stopped looks like one that was never installed, except that the node
- * has tasks of it. */
-static bool has_tasks_of_driver(const struct diagnoser *d, const struct node *n, const char *driver)
-{
-    struct state_iter it;
-    state_allocs_by_node(&it, d->in.snap, &n->id);
-    for (const struct allocation *x; (x = state_next(&it));) {
-        const struct task_group *g = !alloc_terminal(x) || x->client_status == ALLOC_FAILED
-                                         ? job_find_group(x->job, x->task_group)
-                                         : NULL;
-        for (size_t i = 0; g && i < g->tasks.n; i++)
-            if (streq(((const struct task *)g->tasks.items[i])->driver, driver))
-                return true;
-    }
-    return false;
-}
-
-static void add_driver_causes(struct diagnoser *d, const struct node *n, struct diagnosis *out)
-{
-    bool has_any = false;
-    for (size_t i = 0; i < n->drivers.n; i++) {
-        const struct driver_info *info = n->drivers.items[i].value;
-        has_any |= info && info->detected && info->healthy;
-    }
-    for (size_t i = 0; i < n->drivers.n; i++) {
-        const char *name = nonull(n->drivers.items[i].key);
-        const struct driver_info *info = n->drivers.items[i].value;
-        if (!info || (info->detected ? info->healthy : has_any && !has_tasks_of_driver(d, n, name)))
-            continue;
-        struct cause *c = cause_new(d, CAUSE_DRIVER, "%sdriver \"%s\" is %s: %s",
-                                    has_any ? "" : "the node has no usable driver; ", name,
-                                    info->detected ? "unhealthy" : "unavailable",
-                                    phrase_quote(d, info->health_description));
-        c->health = has_any ? DIAGNOSIS_DEGRADED : DIAGNOSIS_FAILING;
-        c->status = "driver unhealthy";
-        c->advice = "Run this command on the node.";
-        cause_suggest(d, c, "doctor", NULL, NULL);
-        list_append(d, &out->causes, c);
-    }
-}
-
 static void add_capacity_cause(struct diagnoser *d, const struct node *n, struct diagnosis *out)
 {
     const struct capacity total = node_capacity(n);
@@ -140,7 +98,8 @@ static void examine_job(struct diagnoser *d, const struct node *n, const struct 
         struct candidate candidate = candidate_of(d, n);
         const struct obstacle o = fit_obstacle(&fit, &candidate);
         s->has_fit |= o.kind == OBSTACLE_NONE;
-        if (d->budget.state || o.kind == OBSTACLE_NONE ||
+        /* A job that is meant for other nodes says nothing about one that has work. */
+        if (d->budget.state || o.kind == OBSTACLE_NONE || (!is_idle && o.kind < OBSTACLE_DRIVER) ||
             (!waits && s->closest && o.kind <= s->closest_kind))
             continue;
         struct cause *c = obstacle_cause(&fit, &o, 1, 0);
@@ -174,8 +133,8 @@ static void explain_lack_of_work(struct diagnoser *d, const struct node *n, bool
         reason = s.closest->summary;
         list_append(d, &out->causes, s.closest);
     } else if (is_idle && s.has_fit) {
-        reason = "Jobs would fit here, but the scheduler chose other nodes, and running "
-                 "allocations do not move by themselves.";
+        reason = "Jobs would fit here, but they run elsewhere, and allocations do not move by "
+                 "themselves.";
     } else if (is_idle && !d->budget.state) {
         reason = "No job that you can read needs a node.";
     }
@@ -233,7 +192,7 @@ struct diagnosis *diagnose_node(struct diagnoser *d, const struct node *n)
     if (!n->drain && n->eligibility != NODE_ELIGIBLE && !(n->until_start && node_is_away(n)))
         list_append(d, &out->causes, ineligible_cause(d, n));
     if (n->status == NODE_READY && !n->drain)
-        add_driver_causes(d, n, out);
+        diagnose_host(d, n, out);
     diagnosis_conclude(d, out);
     if (!out->causes.n)
         conclude_ready(d, n, out);

@@ -31,8 +31,9 @@ static bool is_member(const struct fit *fit, const struct allocation *x, bool wh
 /* The allocations of a node that is down or draining will not be there when it is ready again. */
 struct candidate candidate_of(const struct diagnoser *d, const struct node *n)
 {
-    const struct node_usage u =
-        node_is_away(n) || n->drain ? (struct node_usage){0} : state_node_usage(d->in.snap, &n->id);
+    struct node_usage u = {0};
+    if (!node_is_away(n) && !n->drain)
+        u = state_node_usage(d->in.snap, &n->id);
     return (struct candidate){n, node_capacity(n), {u.cpu, u.memory_mb, u.disk_mb}, u.allocs};
 }
 

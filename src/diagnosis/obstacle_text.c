@@ -129,7 +129,9 @@ static struct cause *missing_volume_cause(const struct fit *fit, const struct ob
     if (!v || (n && node_is_away(n) && isempty(v->unfinished))) {
         struct cause *c =
             cause_new(d, CAUSE_VOLUME, "host volume \"%s\" is missing on %s", o->name, nodes);
-        cause_suggest(d, c, "volume status -type=host", ns, NULL);
+        c->advice =
+            "Create the volume, or check the host_volume block and its directory on the node.";
+        cause_suggest_for_node(d, c, "node status -verbose", o->node);
         return c;
     }
     const char *error = isempty(v->failure) ? v->conflict : v->failure;
@@ -223,8 +225,7 @@ static struct cause *not_ready_cause(const struct fit *fit, const struct obstacl
     if (count > 1)
         cause_add_evidence(d, c, "%s could run it, and none of them is ready",
                            phrase_count(d, count, "node"));
-    c->advice =
-        kind == CAUSE_NODE_DOWN ? "Bring the node back. The job then starts by itself." : NULL;
+    c->advice = kind == CAUSE_NODE_DOWN ? "Bring the node back." : NULL;
     cause_suggest_for_node(
         d, c, kind == CAUSE_NODE_INELIGIBLE ? "node eligibility -enable" : "node why", n);
     if (d->may_read_nodes) {
@@ -256,6 +257,9 @@ struct cause *obstacle_cause(const struct fit *fit, const struct obstacle *o, in
     case OBSTACLE_PORT:
         return conflict_cause(fit, o, count);
     case OBSTACLE_RESOURCE:
+        if (count < total)
+            nodes = phrase(fit->d, "%s that could otherwise run it",
+                           phrase_count(fit->d, count, "node"));
         return resource_cause(fit->d, o, nodes, count);
     default:
         assert(o->kind == OBSTACLE_NOT_READY);

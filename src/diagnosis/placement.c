@@ -17,6 +17,7 @@ struct survey {
     const struct fit *fit;
     struct tally tallies[TALLIES_MAX]; /* The closest obstacle is first. */
     size_t n;
+    bool has_failed;           /* The scheduler has found no node. */
     int64_t nodes, candidates; /* A candidate is in the job's node pool and datacenters. */
 };
 
@@ -91,7 +92,7 @@ static bool survey_nodes(struct survey *s)
         }
         struct obstacle o = fit_obstacle(s->fit, &candidates[i]);
         /* The scheduler has failed, so it is replacing an allocation of another node. */
-        if (o.kind == OBSTACLE_NONE && s->fit->replaces)
+        if (o.kind == OBSTACLE_NONE && s->fit->replaces && s->has_failed)
             o = fit_obstacle(&beside, &candidates[i]);
         add_obstacle(s, &o);
     }
@@ -126,7 +127,9 @@ static struct cause *summarize_survey(const struct survey *s)
     const enum obstacle_kind second = s->n > 1 ? s->tallies[1].closest.kind : OBSTACLE_POOL;
     const bool has_two = first->kind == OBSTACLE_NOT_READY && second > OBSTACLE_DATACENTER &&
                          second != OBSTACLE_NO_VOLUME;
-    const bool swaps = has_two && second >= OBSTACLE_VOLUME &&
+    const bool swaps = has_two &&
+                       (second >= OBSTACLE_VOLUME ||
+                        (second == OBSTACLE_DRIVER && s->tallies[1].closest.passed)) &&
                        (!alloc_on(s->fit, first->node) || job_runs_everywhere(s->fit->f->job));
     struct cause *c = tally_cause(s, swaps);
     if (has_two)
@@ -146,13 +149,18 @@ static void mention_removed_node(struct job_view *v, const struct task_group *g,
         if (!last && streq(event->group, g->name))
             last = event;
     if (!last || (!cause_is(last, CAUSE_LOST) && !cause_is(last, CAUSE_DRAINED)) ||
-        last->job_version != v->job->version)
+        last->job_version != v->job->version || strstr(last->summary, MOVED_TO_NODE))
         return;
     OBJS_FOR (const struct node, n, nodes)
         if (streq(n->name, last->node_name))
             return;
-    c->summary = phrase(v->d, "%s It ran on node \"%s\", which went down and was removed.",
-                        c->summary, nonull(last->node_name));
+    *c = *cause_wrap(
+        v->d, CAUSE_NODE_DOWN,
+        phrase(v->d,
+               "it ran on node \"%s\", which went down and was removed, and no other node fits",
+               nonull(last->node_name)),
+        c);
+    c->advice = "Bring the node back, or provide another one that fits.";
 }
 
 struct cause *placement_cause(struct job_view *v, const struct task_group *g,
@@ -160,7 +168,7 @@ struct cause *placement_cause(struct job_view *v, const struct task_group *g,
 {
     struct diagnoser *d = v->d;
     cleanup_fit struct fit fit = {0};
-    struct survey s = {.fit = &fit};
+    struct survey s = {.fit = &fit, .has_failed = metric != NULL};
     struct cause *c;
     const bool has_survey = !(metric && metric->quota_exhausted.n) &&
                             fit_init(&fit, d, v->job, g, v->allocs, replaces) && survey_nodes(&s);
@@ -174,7 +182,8 @@ struct cause *placement_cause(struct job_view *v, const struct task_group *g,
     } else {
         return NULL;
     }
-    if (has_survey)
+    if (has_survey && !job_runs_everywhere(v->job) &&
+        (!s.n || s.tallies[0].closest.kind < OBSTACLE_NOT_READY))
         mention_removed_node(v, g, c);
     if (!c->command || (!d->may_read_nodes && has_prefix(c->command, "nomad node")))
         cause_suggest(d, c, "job status", v->job->ns, v->job->id);
@@ -191,8 +200,11 @@ int64_t placement_uncovered_nodes(struct job_view *v, const struct task_group *g
         return 0;
     for (size_t i = 0; i < nodes.n && budget_step(&v->d->budget, 1); i++) {
         const struct node *n = nodes.items[i];
-        count += node_is_ready(n) && !is_covered(&fit, n) &&
-                 fit_obstacle(&fit, &candidates[i]).kind > OBSTACLE_VOLUME;
+        if (!node_is_ready(n) || is_covered(&fit, n))
+            continue;
+        /* A node that has never had the driver is not meant to run the job. */
+        const struct obstacle o = fit_obstacle(&fit, &candidates[i]);
+        count += o.kind > OBSTACLE_VOLUME || (o.kind == OBSTACLE_DRIVER && o.passed);
     }
     return v->d->budget.state ? 0 : count;
 }

@@ -38,6 +38,8 @@ static struct cause *strip_cause(struct cause *c)
                         .time = c->time,
                         .is_past = c->is_past,
                         .is_failure = c->is_failure,
+                        .run_time = c->run_time,
+                        .is_repeated = c->is_repeated,
                         .node_evidence = c->node_evidence};
     return c;
 }

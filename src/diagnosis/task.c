@@ -185,6 +185,8 @@ struct cause *task_failure_cause(struct diagnoser *d, struct task_view t,
         c = exit_cause(d, t, e);
     c->task = t.name;
     c->time = e->time;
+    c->run_time = f->run_time;
+    c->is_repeated = f->is_repeated;
     return c;
 }
 
@@ -217,9 +219,14 @@ static struct cause *missing_value_cause(struct diagnoser *d, struct task_view t
                                          rest[length] ? rest + length : ", which is missing");
     struct cause *c = cause_new(d, CAUSE_MISSING_VALUE, "%s cannot start: %s is waiting for %s",
                                 task_subject(d, t), reader, what);
-    c->advice = k < end ? k->advice : NULL;
+    const bool is_unreadable = strchr(rest, '(') && !strcasestr(rest, "denied");
+    c->advice = k < end && !is_unreadable ? k->advice : NULL;
     if (k < end && k->command && strcspn(rest, "[@\"") >= (size_t)length)
         cause_suggest(d, c, k->command, t.alloc->ns, phrase(d, "%.*s", length, rest));
+    if (k == dependencies && c->command && !rest[length]) {
+        cause_suggest(d, c, "var put", t.alloc->ns, rest);
+        c->command = phrase(d, "%s KEY=VALUE", c->command);
+    }
     return c;
 }
 

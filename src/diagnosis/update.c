@@ -84,6 +84,10 @@ static void explain_failed_deployment(struct job_view *v)
     if (v->outdated)
         cause_add_evidence(d, c, "an earlier version keeps %s",
                            phrase_count(d, v->outdated, "allocation"));
+    c->job_version = v->job->version;
+    if (!root && has_prefix(description, DEPLOYMENT_FAILED_BY_USER) &&
+        v->out->healthy >= v->out->desired)
+        c->health = DIAGNOSIS_DEGRADED;
     c->advice = "Correct the change and run the job again, or revert it.";
     if (v->out->revert_version != INT_UNSET) {
         cause_suggest(d, c, "job revert", v->job->ns, v->job->id);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Diagnoses the present state of a job that runs tasks or is stopped. */
+#include "diagnosis/alloc.h"
 #include "diagnosis/job_view.h"
+#include "model/job_services.h"
 
 /* An evaluation that has waited for this long is no longer part of normal operation. */
 #define SCHEDULING_TIMEOUT NSEC_MIN
@@ -8,22 +10,24 @@
 static struct cause *stopped_cause(const struct job_view *v)
 {
     struct diagnoser *d = v->d;
-    int64_t stopping = 0;
+    const struct allocation *stopping = NULL;
     struct cause *c =
         cause_new(d, CAUSE_STOPPED, "the job was stopped%s", phrase_actor(d, v->job->actor));
     /* A version that stops a job keeps the submit time of the version before it. */
     OBJS_FOR (const struct allocation, x, v->allocs) {
-        stopping += !alloc_client_terminal(x);
+        stopping = alloc_client_terminal(x) ? stopping : x;
         if (x->alloc_modify_index >= v->job->job_modify_index)
             c->time = MAX(c->time, x->modify_time);
     }
     if (stopping) {
         c->health = DIAGNOSIS_PROGRESSING;
         c->status = "stopping";
-        cause_add_evidence(d, c, "it is still stopping %s",
-                           phrase_count(d, stopping, "allocation"));
+        c->summary =
+            phrase(d, "%s It is still stopping%s.", c->summary, alloc_stop_progress(d, stopping));
+        cause_suggest_for_alloc(d, c, "alloc status", stopping);
+    } else {
+        cause_suggest(d, c, "job start", v->job->ns, v->job->id);
     }
-    cause_suggest(d, c, "job start", v->job->ns, v->job->id);
     return c;
 }
 
@@ -52,6 +56,36 @@ static struct cause *scheduler_cause(const struct job_view *v)
     c->time = e->modify_time;
     cause_suggest(d, c, "eval status", v->job->ns, phrase(d, "%.8s", UUID_Z(&e->id)));
     return c;
+}
+
+/* Such a node runs the job, and reports no outage. */
+static void add_missing_consul(const struct job_view *v)
+{
+    const struct allocation *checked = NULL;
+    bool has_any = false;
+    OBJS_FOR (const struct task_group, g, v->job->task_groups)
+        has_any = has_any || group_consul_service(g);
+    for (size_t i = 0; has_any && i < v->allocs.n; i++) {
+        const struct allocation *x = v->allocs.items[i];
+        const struct node *n = alloc_terminal(x) ? NULL : node_of(v->d, x);
+        if (!n || attributes_have_consul(&n->attributes) ||
+            (checked && checked->job == x->job && streq(checked->task_group, x->task_group)))
+            continue;
+        const struct task_group *g = job_find_group(x->job, x->task_group);
+        const struct service *s = g ? group_consul_service(g) : NULL;
+        checked = x;
+        if (!s)
+            continue;
+        struct cause *c = cause_new(
+            v->d, CAUSE_UNREGISTERED,
+            "service \"%s\" is neither registered nor checked, because node \"%s\" has no Consul",
+            nonull(s->name), nonull(x->node_name));
+        c->job_version = x->job_version;
+        c->advice = "Set provider = \"nomad\" in the service block, or run Consul on the node.";
+        cause_suggest(v->d, c, "job inspect", x->ns, x->job_id);
+        list_append(v->d, &v->out->causes, c);
+        return;
+    }
 }
 
 static struct cause *scaled_to_zero_cause(const struct job_view *v)
@@ -92,6 +126,7 @@ struct diagnosis *diagnose_workload(struct job_view *v)
     } else {
         diagnose_groups(v);
         diagnose_update(v);
+        add_missing_consul(v);
     }
     struct cause *c = scheduler_cause(v);
     if (c) {
@@ -104,7 +139,8 @@ struct diagnosis *diagnose_workload(struct job_view *v)
     if (!out->causes.n || (out->health == DIAGNOSIS_INACTIVE && out->healthy > v->paused))
         conclude_without_cause(v);
     if (out->health == DIAGNOSIS_PROGRESSING && v->deployment &&
-        !deployment_terminal(v->deployment) && v->job->version > 0)
+        !deployment_terminal(v->deployment) && v->job->version > 0 &&
+        !streq(out->status, STATUS_CHECK_FAILING))
         out->status = "updating";
     return out;
 }

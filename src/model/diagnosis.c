@@ -30,7 +30,9 @@ MESSAGE(cause_schema, "Cause", F(1, kind, "Kind", NULL, FT_STR, CHG_NONE),
         F(17, has_logs, "HasLogs", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
         F(18, is_past, "Past", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
         F(19, is_failure, "IsFailure", NULL, FT_BOOL, CHG_NONE, .flags = FF_LOCAL),
-        F(20, node_evidence, "NodeEvidence", NULL, FT_STR, CHG_NONE, .flags = FF_LOCAL));
+        F(20, node_evidence, "NodeEvidence", NULL, FT_STR, CHG_NONE, .flags = FF_LOCAL),
+        F(21, run_time, "RunTime", NULL, FT_DUR, CHG_NONE, .flags = FF_LOCAL),
+        F(22, is_repeated, "IsRepeated", NULL, FT_BOOL, CHG_NONE, .flags = FF_LOCAL));
 #undef S
 
 #define S struct diagnosis

@@ -21,6 +21,9 @@ static inline bool diagnosis_needs_attention(int32_t health)
     return health >= DIAGNOSIS_DEGRADED;
 }
 
+/* A check that keeps failing has this status, even while its task may still be initializing. */
+#define STATUS_CHECK_FAILING "check failing"
+
 struct cause {
     const char *kind;   /* It is a stable name for programs, such as "out-of-memory". */
     const char *status; /* It is a short label for people. */
@@ -38,6 +41,9 @@ struct cause {
     bool has_logs;   /* The end of the task's output is evidence, and the caller may read it. */
     bool is_past;    /* The cause is an earlier event, which does not affect the health. */
     bool is_failure; /* The earlier event is a failure, not a stop. */
+    /* These say how long a task ran before it failed, and whether it had failed before. */
+    nsec_t run_time;
+    bool is_repeated;
     const char *node_evidence; /* It is added to the evidence if the caller may read nodes. */
 };
 

@@ -82,3 +82,19 @@ int service_expand_name(struct arena *a, const struct job *j, const struct task_
         return -ENOMEM;
     return streq(nonull(b.p), s->name) ? 0 : rename_service(a, s, arena_strdup(a, nonull(b.p)));
 }
+
+static const struct service *find_consul_service(const struct objs *services)
+{
+    OBJS_FOR (const struct service, s, *services)
+        if (isempty(s->provider) || streq(s->provider, "consul"))
+            return s;
+    return NULL;
+}
+
+const struct service *group_consul_service(const struct task_group *g)
+{
+    const struct service *s = find_consul_service(&g->services);
+    OBJS_FOR (const struct task, t, g->tasks)
+        s = s ?: find_consul_service(&t->services);
+    return s;
+}

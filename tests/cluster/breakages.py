@@ -16,6 +16,7 @@ CRASH = "echo cannot open the database >&2; exit 3"
 QUICK = 'update { min_healthy_time = "0s" }\nmigrate { min_healthy_time = "0s" }\n'
 CANARY = 'update {\n canary = 1\n min_healthy_time = "%s"\n}\n'
 FAILS_FAST = 'update {\n min_healthy_time = "1s"\n progress_deadline = "0s"\n auto_revert = %s\n}\n'
+SHORT_DEADLINE = 'update {\n min_healthy_time = "1s"\n healthy_deadline = "2s"\n}\n'
 SLOW_RESTART = 'restart {\n attempts = 5\n interval = "24h"\n delay = "1h"\n}\n'
 SLOW_RESCHEDULE = 'restart { attempts = 0 }\nreschedule { delay = "1h" }\n'
 PORT = 'network {\n port "p" { static = %d }\n}\n'
@@ -163,15 +164,16 @@ NOT_STARTED = {
         ),
     ),
     "migration": failing(
-        "exited", 'Prestart task "init" exited with code 3', on("h2", in_group=NO_RETRY + prestart(CRASH))
+        "exited",
+        'Prestart task "init" exited with code 3',
+        on("h2", in_group=NO_RETRY + prestart(CRASH)),
     ),
     "patient": failing(
         "prestart",
         'Prestart task "init" has not finished',
         on(
             "h2",
-            in_group='update {\n min_healthy_time = "1s"\n healthy_deadline = "2s"\n}\n'
-            + prestart("exec sleep 100000"),
+            in_group=SHORT_DEADLINE + prestart("exec sleep 100000"),
         ),
     ),
     "foreign": failing(
@@ -192,19 +194,35 @@ NOT_STARTED = {
 }
 
 NOT_UP = {
-    "crash": failing("exited", 'Task "t" exited with code 3', on("h2", CRASH, in_group=SLOW_RESTART)),
+    "crash": failing(
+        "exited", 'Task "t" exited with code 3', on("h2", CRASH, in_group=SLOW_RESTART)
+    ),
     "segfault": failing(
-        "exited", r"killed by signal 11 \(SIGSEGV\)", on("h2", "kill -SEGV $$", in_group=SLOW_RESCHEDULE)
+        "exited",
+        r"killed by signal 11 \(SIGSEGV\)",
+        on("h2", "kill -SEGV $$", in_group=SLOW_RESCHEDULE),
     ),
     "daemon": failing(
         "exited", "code 0, but it has to keep running", on("h2", "true", in_group=SLOW_RESTART)
     ),
-    "report": failing("exited", "exited with code 3", on("h2", CRASH, kind="batch", in_group=NO_RETRY)),
+    "report": failing(
+        "exited", "exited with code 3", on("h2", CRASH, kind="batch", in_group=NO_RETRY)
+    ),
     "sick": failing(
         "check",
         'Check "alive" of service "sick" failed: HTTP status 404: .*Not Found',
         first=on("h2", SERVE, in_group=QUICK + PORT % 7301 + CHECK % ("sick", "")),
         command="alloc exec -i=false -job NAME rm ok",
+    ),
+    "chatty": failing(
+        "check",
+        r"HTTP status 404: password=\*\.",
+        on(
+            "h2",
+            "echo E404:local/x >conf; exec busybox httpd -f -c conf -p $NOMAD_PORT_p",
+            in_group=SHORT_DEADLINE + PORT % 7304 + CHECK % ("chatty", ""),
+            in_task=TEMPLATE % ("password=" + read_variable("nomad/jobs/chatty", "password"), ""),
+        ),
     ),
     "deaf": failing(
         "check",

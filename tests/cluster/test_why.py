@@ -51,7 +51,8 @@ def start_cluster(hosts):
     hosts[1].start_unit("files", "busybox", "httpd", "-f", "-p", "127.0.0.1:7300", "-h", "/srv")
     server.cli("quota", "apply", "-", stdin=QUOTA)
     server.cli("namespace", "apply", "-quota=small", "team")
-    server.cli("var", "put", "nomad/jobs/typo", f"password={SECRET}")
+    for name in ("typo", "chatty"):
+        server.cli("var", "put", f"nomad/jobs/{name}", f"password={SECRET}")
     return server, clients
 
 
@@ -169,7 +170,7 @@ def test_the_evidence_is_shown(server, name, evidence):
 def test_the_suggested_commands_and_the_manual_run_as_printed(server):
     suggested = {await_job(server, name)["Causes"][0]["Command"] for name in JOBS}
     for command in suggested:
-        if not re.match("nomad (job (start|promote|revert)|var get)", command):
+        if not re.match("nomad (job (start|promote|revert)|var put)", command):
             server.cli(*shlex.split(command)[1:])
     address = f"NOMAD_ADDR=http://{server.host.address}:4646"
     script = commands("diagnosis.md", "why", "script")

@@ -61,7 +61,7 @@ static struct consul_count count_nodes(const struct server *s, const struct job 
     const struct node *n;
     state_iter_all(&it, snap, TABLE_NODES);
     while ((n = state_next(&it)))
-        if (smap_get(&n->attributes, "consul.version") || smap_get(&n->attributes, CONSUL_DETECTED))
+        if (attributes_have_consul(&n->attributes))
             count.with++;
         else
             count.without += node_is_ready(n) && (!is_cheap || job_targets(j, n));

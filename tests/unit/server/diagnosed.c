@@ -58,7 +58,7 @@ void drain_node(unsigned n)
     apply(c);
 }
 
-static void apply_with_eval(struct command *c, const char *id)
+void apply_with_eval(struct command *c, const char *id)
 {
     struct evaluation *e = fx_eval(cluster.f, 0, id);
     env_uuid(&cluster.v.env, &e->id);

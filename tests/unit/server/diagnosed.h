@@ -15,6 +15,7 @@ int cluster_teardown(void **state);
 void pass_seconds(int64_t seconds);
 /* Applies the command in the name of token "ann", and lets the scheduler respond. */
 void apply(struct command *c);
+void apply_with_eval(struct command *c, const char *id);
 void add_node(struct node *n);
 void set_node_down(unsigned n);
 void drain_node(unsigned n);

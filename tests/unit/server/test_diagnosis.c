@@ -7,6 +7,7 @@
 #include "tests/unit/server/diagnosed.h"
 
 #define BATCH "type = \"batch\""
+#define SYSTEM "type = \"system\"\n"
 #define NO_RESCHEDULE "reschedule {\nattempts = 0\nunlimited = false\n}"
 #define PORT "network {\nport \"p\" { static = 80 }\n}\n"
 #define CRASH "Started,Terminated,Restarting,"
@@ -72,6 +73,8 @@ static void a_replacement_has_the_problem_of_its_predecessor_at_first(void **sta
     assert_matches(why_job("web"), "failing: Task \"t\" exited with code 3.");
     send_report(report_of("web", ALLOC_RUNNING, "Started", 0));
     assert_matches(why_job("web"), "degraded: Task \"t\" exited with code 3.");
+    collect_garbage();
+    assert_matches(why_job("web"), "degraded: Task \"t\" exited with code 3.");
     pass_seconds(30);
     assert_matches(why_job("web"), "healthy: *");
 }
@@ -95,7 +98,10 @@ static void a_check_may_fail_while_its_task_initializes(void **state)
     report->check_failure = "Check \"a\" failed: no\n\033[2Jdatabase";
     send_report(report);
     assert_matches(why_job("web"), "progressing: Check \"a\" failed: no  [2Jdatabase.");
-    pass_seconds(20);
+    pass_seconds(200);
+    assert_matches(why_job("web"), "progressing: *");
+    report->deployment_status = &(struct alloc_deployment_status){.healthy = 0};
+    send_report(report);
     assert_matches(why_job("web"), "failing: Check \"a\" failed*");
 }
 
@@ -151,7 +157,8 @@ static void a_lost_node_comes_before_the_lack_of_capacity_elsewhere(void **state
     assert_matches(why_job("web"),
                    "failing: *\"node-1\" could run it, but is down. *short by 50 MiB.");
     collect_garbage();
-    assert_matches(why_job("web"), "failing: *node \"node-1\", which went down and was removed.");
+    assert_matches(why_job("web"),
+                   "failing: *node \"node-1\", which went down and was removed*memory*");
 }
 
 static void an_allocation_that_waits_for_its_node_is_not_healthy(void **state)
@@ -172,7 +179,7 @@ static void a_canary_conflicts_with_the_port_of_its_own_job(void **state)
 static void a_system_job_that_lacks_one_node_is_degraded(void **state)
 {
     struct node *small = fx_node(cluster.f, 2);
-    deploy("web", "type = \"system\"", "");
+    deploy("web", SYSTEM, "");
     small->resources->memory->mb = 50;
     add_node(small);
     collect_garbage();
@@ -277,12 +284,17 @@ static void older_servers_get_no_records(void **state)
 
 /* --- nodes --- */
 
-static void a_node_says_who_has_made_it_ineligible(void **state)
+static void mark_ineligible(void)
 {
     struct command *c = fx_command(cluster.f, CMD_NODE_ELIGIBILITY);
     c->node_eligibility.id = fx_id('n', 1);
     c->node_eligibility.eligibility = NODE_INELIGIBLE;
     apply(c);
+}
+
+static void a_node_says_who_has_made_it_ineligible(void **state)
+{
+    mark_ineligible();
     assert_matches(why_node(1), "degraded: *marked ineligible by token \"ann\".");
 }
 
@@ -299,6 +311,102 @@ static void a_new_node_says_that_work_does_not_move_by_itself(void **state)
     add_node(fx_node(cluster.f, 2));
     assert_matches(why_node(2), "inactive: *do not move by themselves.");
     assert_matches(why_node(1), "healthy: *has 1 allocation.");
+}
+
+static void an_ineligible_node_does_not_hide_a_failed_system_job(void **state)
+{
+    deploy("web", SYSTEM, "");
+    mark_ineligible();
+    send_report(report_of("web", ALLOC_FAILED, LAST_CRASH, 1));
+    assert_matches(why_job("web"), "failing: Task \"t\" exited with code 3.");
+}
+
+static void a_sysbatch_job_that_loses_a_node_has_not_succeeded(void **state)
+{
+    deploy("sweep", "type = \"sysbatch\"", "");
+    add_node(fx_node(cluster.f, 2));
+    send_report(report_of("sweep", ALLOC_COMPLETE, "Started,Terminated", 1));
+    set_node_down(1);
+    assert_matches(why_job("sweep"),
+                   "failing: The work did not finish: node \"node-1\" went down*");
+}
+
+static void set_driver(unsigned node, bool is_detected)
+{
+    struct node *n = fx_node(cluster.f, node);
+    omap_set(cluster.f->a, &n->drivers, "raw_exec",
+             &(struct driver_info){.detected = is_detected, .health_description = "no daemon"});
+    add_node(n);
+}
+
+static void a_system_job_misses_a_node_only_if_its_driver_is_broken(void **state)
+{
+    deploy("web", SYSTEM, "");
+    set_driver(2, false);
+    assert_matches(why_job("web"), "healthy: *");
+    set_driver(2, true);
+    assert_matches(why_job("web"), "degraded: *\"raw_exec\" is unhealthy*node-2: no daemon*");
+}
+
+static void a_task_that_waits_for_its_daemon_names_the_driver(void **state)
+{
+    deploy("web", SYSTEM, "");
+    set_driver(1, true);
+    send_report(report_of("web", ALLOC_PENDING, "Started,Terminated,Reloading", 1));
+    assert_matches(why_job("web"), "failing: *unhealthy on node \"node-1\": no daemon.");
+}
+
+static void a_blocked_update_of_a_system_job_outlives_its_evaluations(void **state)
+{
+    deploy("web", SYSTEM, "");
+    submit("web", SYSTEM "datacenters = [\"paris\"]", "", 100);
+    collect_garbage();
+    assert_matches(why_job("web"), "degraded: *blocked*\"paris\"*");
+}
+
+static void a_consul_service_needs_consul_on_its_node(void **state)
+{
+    struct node *n = fx_node(cluster.f, 1);
+    submit("web", "", "service { name = \"www\" }", 100);
+    send_report(report_of("web", ALLOC_RUNNING, "Started", 0));
+    assert_matches(why_job("web"), "degraded: Service \"www\" *\"node-1\" has no Consul.");
+    smap_set(cluster.f->a, &n->attributes, "consul.version", "1.20.0");
+    add_node(n);
+    assert_matches(why_job("web"), "healthy: *");
+}
+
+static void a_full_disk_counts_until_a_task_starts(void **state)
+{
+    submit("web", "", NO_RESCHEDULE, 100);
+    struct allocation *report = report_of("web", ALLOC_FAILED, "Setup Failure,Not Restarting", 0);
+    ((struct task_event *)task_of(report)->events.items[0])->display_message =
+        "mkdir private: No space left on device";
+    send_report(report);
+    assert_matches(why_node(1), "degraded: * failed: No space left on device.");
+    deploy("other", "", "");
+    assert_matches(why_node(1), "healthy: *");
+}
+
+static void dispatch(const char *child)
+{
+    struct command *c = fx_command(cluster.f, CMD_DISPATCH);
+    c->launch.ns = "default";
+    c->launch.job_id = "web";
+    c->launch.job_modify_index =
+        state_get_job(fx_snap(cluster.f), "default", "web")->job_modify_index;
+    apply_with_eval(c, child);
+}
+
+static void a_later_success_does_not_hide_a_failed_dispatch(void **state)
+{
+    submit("web", BATCH "\nparameterized {}", NO_RESCHEDULE, 100);
+    dispatch("web/dispatch-1");
+    dispatch("web/dispatch-2");
+    send_report(report_of("web/dispatch-2", ALLOC_COMPLETE, "Started,Terminated", 1));
+    send_report(report_of("web/dispatch-1", ALLOC_FAILED, LAST_CRASH, 1));
+    assert_matches(why_job("web"), "degraded: A recent run failed: *code 3.");
+    pass_seconds(3600);
+    assert_matches(why_job("web"), "healthy: *");
 }
 
 int main(void)
@@ -329,6 +437,14 @@ int main(void)
         CLUSTER_TEST(a_node_says_who_has_made_it_ineligible),
         CLUSTER_TEST(a_drain_names_the_batch_job_that_it_waits_for),
         CLUSTER_TEST(a_new_node_says_that_work_does_not_move_by_itself),
+        CLUSTER_TEST(an_ineligible_node_does_not_hide_a_failed_system_job),
+        CLUSTER_TEST(a_sysbatch_job_that_loses_a_node_has_not_succeeded),
+        CLUSTER_TEST(a_system_job_misses_a_node_only_if_its_driver_is_broken),
+        CLUSTER_TEST(a_task_that_waits_for_its_daemon_names_the_driver),
+        CLUSTER_TEST(a_blocked_update_of_a_system_job_outlives_its_evaluations),
+        CLUSTER_TEST(a_consul_service_needs_consul_on_its_node),
+        CLUSTER_TEST(a_full_disk_counts_until_a_task_starts),
+        CLUSTER_TEST(a_later_success_does_not_hide_a_failed_dispatch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
