@@ -88,9 +88,16 @@ const char *cause_details(struct cli *c, const struct cause *cause, bool with_lo
     return arena_strdup(c->arena, nonull(b.p));
 }
 
+const struct cause *diagnosis_headline_cause(const struct diagnosis *d)
+{
+    const struct cause *first = d->causes.n ? d->causes.items[0] : NULL;
+    return first && !first->is_past && strstr(nonull(d->summary), nonull(first->summary)) ? first
+                                                                                          : NULL;
+}
+
 const char *diagnosis_text(struct cli *c, const struct diagnosis *d, bool with_logs)
 {
-    const struct cause *first = d->causes.n && !isempty(d->kind) ? d->causes.items[0] : NULL;
+    const struct cause *first = diagnosis_headline_cause(d);
     return arena_printf(c->arena, "%s%s", diagnosis_headline(c, d),
                         first ? cause_details(c, first, with_logs) : "");
 }

@@ -13,7 +13,9 @@ const struct diagnosis *try_job_diagnosis(struct cli *c, const char *ns, const c
 const char *diagnosis_headline(struct cli *c, const struct diagnosis *d);
 /* Returns the lines that follow a cause's summary, each with a line feed before it. */
 const char *cause_details(struct cli *c, const struct cause *cause, bool with_logs);
-/* Returns the headline and the details of the first present cause. */
+/* Returns the present cause that the headline names, or NULL. */
+const struct cause *diagnosis_headline_cause(const struct diagnosis *d);
+/* Returns the headline and the details of that cause. */
 const char *diagnosis_text(struct cli *c, const struct diagnosis *d, bool with_logs);
 /* Prints that text under a title, if `d` is not NULL and has a present cause. */
 void say_diagnosis_section(struct cli *c, const struct diagnosis *d);

@@ -86,7 +86,7 @@ static int compare_job_with_diagnosis(const void *stub, const void *item)
     return strcmp(nonull(j->ns), nonull(d->ns)) ?: strcmp(nonull(j->id), nonull(d->id));
 }
 
-/* The diagnoses are in the order of their namespaces and IDs. Launched jobs have none. */
+/* The diagnoses are in the order of their namespaces and IDs. */
 static const char *format_jobs(struct cli *c, const struct objs *stubs, struct objs diagnoses)
 {
     struct table t = {{0}};
@@ -120,5 +120,6 @@ const char *job_table(struct cli *c, const struct objs *stubs)
 
 const char *job_health_table(struct cli *c, const struct objs *stubs)
 {
-    return format_jobs(c, stubs, api_try_list(c, &diagnosis_schema, "/v1/jobs/diagnosis"));
+    return format_jobs(
+        c, stubs, api_try_list(c, &diagnosis_schema, "/v1/jobs/diagnosis?include_children=true"));
 }

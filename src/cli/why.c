@@ -29,7 +29,7 @@ static int print_one(struct cli *c, const struct diagnosis *d)
             (long long)d->failing);
     if (d->next_launch)
         say("\nNext launch: %s (%s)", time_text(c, d->next_launch), time_ago(c, d->next_launch));
-    for (size_t i = isempty(d->kind) ? 0 : 1; i < d->causes.n; i++) {
+    for (size_t i = diagnosis_headline_cause(d) ? 1 : 0; i < d->causes.n; i++) {
         const struct cause *cause = d->causes.items[i];
         const char *section = cause->is_past ? "Earlier Events" : "Other Findings";
         if (!streq(title, section))

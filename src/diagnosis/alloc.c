@@ -70,8 +70,11 @@ const char *alloc_stop_progress(struct diagnoser *d, const struct allocation *x)
                                          ? t.state->events.items[t.state->events.n - 1]
                                          : NULL;
         if (e)
-            return phrase(d, ": %s is still running (%s)", task_subject(d, t),
-                          phrase_clause(d, phrase_quote(d, e->display_message)));
+            return phrase(
+                d, ": %s is still running%s", task_subject(d, t),
+                streq(e->type, "Started")
+                    ? ""
+                    : phrase(d, " (%s)", phrase_clause(d, phrase_quote(d, e->display_message))));
     }
     return "";
 }
@@ -131,9 +134,8 @@ static struct task_failure find_failure(const struct allocation *x, struct task_
 
 static struct cause *check_cause(struct diagnoser *d, const struct allocation *x)
 {
-    struct cause *c = cause_new(d, CAUSE_CHECK, "%s",
-                                isempty(x->check_failure) ? "a health check does not pass"
-                                                          : phrase_quote(d, x->check_failure));
+    struct cause *c = check_failure_cause(
+        d, isempty(x->check_failure) ? "a health check does not pass" : x->check_failure);
     if (x->task_states.n == 1)
         task_refer_to_logs(d, c, task_at(x, 0));
     if (!alloc_terminal(x))

@@ -48,3 +48,5 @@ const char *task_subject(struct diagnoser *d, struct task_view t);
 const struct lifecycle *task_lifecycle(struct task_view t);
 /* Makes the task's output evidence of the cause, and suggests reading it. */
 void task_refer_to_logs(struct diagnoser *d, struct cause *c, struct task_view t);
+/* Returns the cause for the description of a failing check. */
+struct cause *check_failure_cause(struct diagnoser *d, const char *description);

@@ -34,9 +34,11 @@ struct diagnosis *diagnose_node(struct diagnoser *d, const struct node *n);
 /* Diagnoses a job that was garbage collected. The record must have a verdict. */
 struct diagnosis *diagnose_collected_job(struct diagnoser *d, const struct cause_record *r);
 
-/* Lists the jobs of a namespace, or of "*", that no other diagnosis covers. Returns 0 or -ENOMEM.
+/* Lists the jobs of a namespace, or of "*". Children are the jobs that have a
+ * diagnosis_parent_of(). Returns 0 or -ENOMEM.
  */
-int diagnosis_list_jobs(struct arena *a, const struct snap *snap, const char *ns, struct objs *ret);
+int diagnosis_list_jobs(struct arena *a, const struct snap *snap, const char *ns,
+                        bool with_children, struct objs *ret);
 /* Replaces each job by its diagnosis. The list is a part of the one above, in the same or in
  * reverse order. Returns 0 or -ENOMEM. */
 int diagnose_jobs(struct diagnoser *d, struct objs *list);

@@ -17,6 +17,7 @@ struct group_view {
     const struct task_group *g;
     struct objs causes;
     int64_t present, healthy, outdated, leaving, canaries, ready_canaries;
+    int64_t superseded; /* These have ended, but the newest version may have to run again. */
 };
 
 /* Most texts differ between allocations only in ports and paths. */
@@ -93,7 +94,8 @@ static void count_alloc(struct group_view *w, const struct allocation *x)
     const bool is_fine = !c || c->health == DIAGNOSIS_INACTIVE ||
                          (cause_is(c, CAUSE_OUTAGE) && x->client_status == ALLOC_RUNNING);
     w->present++;
-    w->leaving += alloc_should_migrate(x);
+    w->superseded += alloc_terminal(x) && x->job_version != v->job->version;
+    w->leaving += !alloc_terminal(x) && alloc_should_migrate(x);
     w->canaries += is_canary;
     w->ready_canaries += is_canary && is_fine && alloc_is_ready_canary(x, node_of(v->d, x));
     w->outdated += !alloc_terminal(x) && x->job_version != v->job->version;
@@ -129,8 +131,8 @@ static int64_t count_desired(struct group_view *w)
         return count + MAX(canaries, w->canaries);
     /* A launched run is only for the nodes of its time. */
     const bool follows_nodes = count && (j->type == JOB_SYSTEM || isempty(j->parent_id));
-    const int64_t uncovered = follows_nodes ? placement_uncovered_nodes(w->v, w->g) : 0;
-    return MAX(w->present + uncovered * count, count);
+    const int64_t missing = follows_nodes ? placement_missing_everywhere(w->v, w->g) : 0;
+    return MAX(w->present + missing, count);
 }
 
 /* Explains allocations that are missing although the scheduler has reported no failed placement. */
@@ -153,15 +155,17 @@ static struct cause *unscheduled_cause(struct group_view *w)
 static struct cause *missing_cause(struct group_view *w, int64_t missing)
 {
     struct job_view *v = w->v;
-    if (missing <= 0 && !w->outdated && !w->leaving && w->healthy == w->present)
+    if (missing <= 0 && !w->outdated && !w->superseded && !w->leaving && w->healthy == w->present)
         return NULL; /* Any failed placement is out of date. */
     if (missing > 0 || w->outdated)
         job_read_evals(v);
     const struct alloc_metric *m =
         v->last_eval ? omap_get(&v->last_eval->failed_tg_allocs, w->g->name) : NULL;
-    struct cause *c = m             ? placement_cause(v, w->g, m, missing <= 0)
-                      : missing > 0 ? unscheduled_cause(w)
-                                    : NULL;
+    struct cause *c =
+        m             ? placement_cause(v, w->g, m,
+                                        missing <= 0 || (w->superseded && job_runs_everywhere(v->job)))
+        : missing > 0 ? unscheduled_cause(w)
+                      : NULL;
     /* A system job has no blocked evaluation that would outlive garbage collection. */
     if (!c && w->outdated && v->job->type == JOB_SYSTEM && v->deployment &&
         streq(v->deployment->status_description, DEPLOYMENT_NEEDS_CAPACITY))

@@ -51,7 +51,8 @@ void job_read_evals(struct job_view *v)
         if (e->status == EVAL_PENDING && e->wait_until <= v->d->in.now &&
             (!v->pending_eval || e->create_index < v->pending_eval->create_index))
             v->pending_eval = e;
-        if (e->status != EVAL_PENDING && e->status != EVAL_CANCELED &&
+        /* A blocked evaluation is pending while it is retried, and keeps its failures meanwhile. */
+        if ((e->status != EVAL_PENDING || e->failed_tg_allocs.n) && e->status != EVAL_CANCELED &&
             e->modify_index >= v->job->job_modify_index && is_later_result(e, v->last_eval))
             v->last_eval = e;
     }
@@ -136,9 +137,9 @@ struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation
                       nonull(x->node_name), nonull(x->task_group), outcome);
     else if (alloc_should_migrate(x) && was_stopped_by_user(x, n))
         c = cause_new(d, CAUSE_STOPPED,
-                      "`nomad alloc stop` was run%s for group \"%s\" on node \"%s\"%s",
-                      phrase_actor(d, x->desired_transition->actor), nonull(x->task_group),
-                      nonull(x->node_name), outcome);
+                      "a request%s stopped the allocation on node \"%s\" of group \"%s\"%s",
+                      phrase_actor(d, x->desired_transition->actor), nonull(x->node_name),
+                      nonull(x->task_group), outcome);
     else if (alloc_should_migrate(x))
         c = drained_cause(d, x, n, outcome);
     else if (streq(x->desired_description, STOP_RECONNECTED))

@@ -53,16 +53,37 @@ static void prefetch_allocs(const struct cursor *c)
     }
 }
 
+static const void *first_of(const struct objs *list)
+{
+    return list->n ? list->items[0] : NULL;
+}
+
+static const struct task_group *first_group(const struct cursor *c, size_t ahead)
+{
+    const struct job *j = peek(c, ahead);
+    return j ? first_of(&j->task_groups) : NULL;
+}
+
 static void prefetch_jobs(const struct cursor *c)
 {
-    const struct job *far = peek(c, 4), *near = peek(c, 2), *next = peek(c, 1);
-    objs_fetch_ahead(&c->objects, c->next, 0, sizeof(*far) + 64);
-    if (far)
-        __builtin_prefetch(far->task_groups.items);
-    if (near && near->task_groups.n)
-        __builtin_prefetch(near->task_groups.items[0]);
-    if (next && next->task_groups.n)
-        __builtin_prefetch(((const struct task_group *)next->task_groups.items[0])->name);
+    const struct job *j = peek(c, 5);
+    const struct task_group *far = first_group(c, 3), *near = first_group(c, 2),
+                            *next = first_group(c, 1);
+    const struct task *t = next ? first_of(&next->tasks) : NULL;
+    objs_fetch_ahead(&c->objects, c->next, 0, sizeof(*j) + 64);
+    if (j)
+        __builtin_prefetch(j->task_groups.items);
+    if (far) {
+        __builtin_prefetch(far);
+        __builtin_prefetch(&far->tasks);
+        __builtin_prefetch(&far->services.n);
+    }
+    if (near) {
+        __builtin_prefetch(near->name);
+        __builtin_prefetch(near->tasks.items);
+    }
+    if (t)
+        __builtin_prefetch(&t->services.n);
 }
 
 /* Allocations that share a version of the job need no comparison of names. */
@@ -140,7 +161,8 @@ int diagnose_jobs(struct diagnoser *d, struct objs *list)
     return d->is_out_of_memory ? -ENOMEM : 0;
 }
 
-int diagnosis_list_jobs(struct arena *a, const struct snap *snap, const char *ns, struct objs *ret)
+int diagnosis_list_jobs(struct arena *a, const struct snap *snap, const char *ns,
+                        bool with_children, struct objs *ret)
 {
     struct objs all = {0};
     struct state_iter it;
@@ -153,7 +175,7 @@ int diagnosis_list_jobs(struct arena *a, const struct snap *snap, const char *ns
         return -ENOMEM;
     for (size_t i = 0; i < all.n; i++) {
         objs_fetch_ahead(&all, i, offsetof(struct job, parent_id), 1);
-        if (!diagnosis_parent_of(snap, all.items[i]))
+        if (with_children || !diagnosis_parent_of(snap, all.items[i]))
             all.items[kept++] = all.items[i];
     }
     *ret = (struct objs){all.items, kept};

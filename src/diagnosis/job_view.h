@@ -48,8 +48,8 @@ struct cause *history_event(struct cause *c, bool is_failure);
  * outdated one. */
 struct cause *placement_cause(struct job_view *v, const struct task_group *g,
                               const struct alloc_metric *metric, bool replaces);
-/* Returns the number of nodes that should run a group of a system job but have no allocation. */
-int64_t placement_uncovered_nodes(struct job_view *v, const struct task_group *g);
+/* Returns how many allocations of a system or sysbatch group are missing on suitable nodes. */
+int64_t placement_missing_everywhere(struct job_view *v, const struct task_group *g);
 
 /* These add causes to v->out. */
 void diagnose_groups(struct job_view *v); /* group.c */

@@ -66,14 +66,26 @@ static void add_obstacle(struct survey *s, const struct obstacle *o)
     s->tallies[at] = (struct tally){*o, count};
 }
 
-/* Returns whether a system job needs no further allocation on the node. */
-static bool is_covered(const struct fit *fit, const struct node *n)
+static bool covers_node(const struct fit *fit, const struct allocation *x)
 {
-    const struct allocation *x = job_runs_everywhere(fit->f->job) ? alloc_on(fit, n) : NULL;
-    if (!x)
-        return false;
-    return alloc_terminal(x) ? sched_needs_ended(fit->f->job, x)
-                             : !fit->replaces || x->job_version == fit->f->job->version;
+    const struct job *j = fit->f->job;
+    return x->job_create_index == j->create_index && streq(x->task_group, fit->f->group->name) &&
+           (!alloc_terminal(x) || sched_needs_ended(j, x)) &&
+           (!fit->replaces || x->job_version == j->version);
+}
+
+/* Returns how many more allocations a job that runs on every node needs on this one. */
+static int64_t count_missing(const struct fit *fit, const struct node *n)
+{
+    const struct allocation *x = alloc_on(fit, n);
+    int64_t missing = fit->f->group->count;
+    struct state_iter it;
+    if (!x || missing == 1)
+        return missing - (x && covers_node(fit, x));
+    state_allocs_by_node(&it, fit->d->in.snap, &n->id);
+    while (missing > 0 && budget_step(&fit->d->budget, 2) && (x = state_next(&it)))
+        missing -= covers_node(fit, x);
+    return missing;
 }
 
 /* Returns false if the budget did not suffice. */
@@ -85,7 +97,7 @@ static bool survey_nodes(struct survey *s)
     struct fit beside = *s->fit;
     beside.replaces = false;
     for (size_t i = 0; candidates && i < nodes.n && !d->budget.state; i++) {
-        if (is_covered(s->fit, nodes.items[i])) {
+        if (job_runs_everywhere(s->fit->f->job) && count_missing(s->fit, nodes.items[i]) <= 0) {
             s->nodes++;
             s->candidates++;
             continue;
@@ -190,7 +202,7 @@ struct cause *placement_cause(struct job_view *v, const struct task_group *g,
     return c;
 }
 
-int64_t placement_uncovered_nodes(struct job_view *v, const struct task_group *g)
+int64_t placement_missing_everywhere(struct job_view *v, const struct task_group *g)
 {
     const struct objs nodes = all_nodes(v->d);
     cleanup_fit struct fit fit = {0};
@@ -200,11 +212,13 @@ int64_t placement_uncovered_nodes(struct job_view *v, const struct task_group *g
         return 0;
     for (size_t i = 0; i < nodes.n && budget_step(&v->d->budget, 1); i++) {
         const struct node *n = nodes.items[i];
-        if (!node_is_ready(n) || is_covered(&fit, n))
+        const int64_t missing = node_is_ready(n) ? count_missing(&fit, n) : 0;
+        if (missing <= 0)
             continue;
         /* A node that has never had the driver is not meant to run the job. */
         const struct obstacle o = fit_obstacle(&fit, &candidates[i]);
-        count += o.kind > OBSTACLE_VOLUME || (o.kind == OBSTACLE_DRIVER && o.passed);
+        if (o.kind > OBSTACLE_VOLUME || (o.kind == OBSTACLE_DRIVER && o.passed))
+            count += missing;
     }
     return v->d->budget.state ? 0 : count;
 }

@@ -154,17 +154,31 @@ static struct cause *exit_cause(struct diagnoser *d, struct task_view t, const s
     return c;
 }
 
+/* A web page or a long output is evidence, but no headline. */
+struct cause *check_failure_cause(struct diagnoser *d, const char *description)
+{
+    enum { HEADLINE_MAX = 200 };
+    const char *text = phrase_quote(d, description), *page = strstr(text, ": <");
+    const char *brief = page ? phrase(d, "%.*s", (int)(page - text), text)
+                             : nonull(text_shorten(d->arena, text, HEADLINE_MAX));
+    struct cause *c = cause_new(d, CAUSE_CHECK, "%s", brief);
+    if (brief != text)
+        cause_add_evidence(d, c, "%s%s", page ? "its output is" : "", page ?: text);
+    return c;
+}
+
 /* The exit code says nothing if the node itself has ended the task. */
 static struct cause *forced_restart_cause(struct diagnoser *d, struct task_view t,
                                           const char *reason)
 {
     const bool is_check = has_prefix(reason, "healthcheck");
-    if (is_check && !isempty(t.alloc->check_failure))
-        reason = t.alloc->check_failure;
     struct cause *c =
-        cause_new(d, is_check ? CAUSE_CHECK : CAUSE_UNRESPONSIVE, "%s was ended by %s: %s",
-                  task_subject(d, t), is_check ? "check_restart" : "its node",
-                  phrase_clause(d, phrase_quote(d, reason)));
+        is_check ? check_failure_cause(d, isempty(t.alloc->check_failure) ? reason
+                                                                          : t.alloc->check_failure)
+                 : cause_new(d, CAUSE_UNRESPONSIVE, "%s", phrase_quote(d, reason));
+    cause_prefix(d, c,
+                 phrase(d, "%s was ended by %s", task_subject(d, t),
+                        is_check ? "check_restart" : "its node"));
     task_refer_to_logs(d, c, t);
     return c;
 }

@@ -5,7 +5,8 @@
 
 #define S struct job_diagnosis_args
 MESSAGE(job_diagnosis_args_schema, "JobDiagnosisRequest", RPC_COMMON_FIELDS,
-        F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE));
+        F(1, job_id, "JobID", NULL, FT_STR, CHG_NONE),
+        F(2, include_children, "IncludeChildren", NULL, FT_BOOL, CHG_NONE));
 #undef S
 
 #define S struct node_diagnosis_args

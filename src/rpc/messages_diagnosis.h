@@ -8,6 +8,7 @@
 struct job_diagnosis_args {
     struct rpc_common c;
     const char *job_id;
+    bool include_children;
 };
 struct node_diagnosis_args {
     struct rpc_common c;

@@ -131,6 +131,11 @@ static const struct volume *awaited_volume(const struct run *r, const struct vol
     return found;
 }
 
+static const char *unusable_state(const struct node *n)
+{
+    return !n ? "gone" : node_is_away(n) ? "down" : n->drain ? "being drained" : "not eligible";
+}
+
 /* Explains that the allocation's volume is on a node that cannot be used now. The data may still be
  * written there, so the volume is not replaced until an operator declares the node gone. */
 static int explain_wait(struct run *r, struct alloc_metric *m, const struct volume_demand *demand)
@@ -150,11 +155,26 @@ static int explain_wait(struct run *r, struct alloc_metric *m, const struct volu
     const char *text =
         arena_printf(r->a, "waits for host volume \"%s\" (%.8s) on node %s, which is %s. %s",
                      demand->name, UUID_Z(&v->id), n ? nonull(n->name) : UUID_Z(&v->node_id),
-                     !n         ? "gone"
-                     : away     ? "down"
-                     : n->drain ? "being drained"
-                                : "not eligible",
-                     nonull(advice));
+                     unusable_state(n), nonull(advice));
+    return text ? imap_add(r->a, &m->volumes_missing, text, 1) : -ENOMEM;
+}
+
+/* Names a node that has the volume in its configuration, if no usable node has one of that name. */
+static int explain_configured(struct run *r, struct alloc_metric *m, const char *name)
+{
+    const struct node *found = NULL;
+    for (uint32_t i = 0; i < r->l->n; i++) {
+        const struct node *n = r->l->nodes[i];
+        const struct host_volume *h = n ? omap_get(&n->host_volumes, name) : NULL;
+        if (h && r->l->ready[i])
+            return 0;
+        if (h && !found && uuid_is_zero(&h->id) && node_in_pool(n, r->in->job->node_pool))
+            found = n;
+    }
+    if (!found)
+        return 0;
+    const char *text = arena_printf(r->a, "waits for host volume \"%s\" on node %s, which is %s",
+                                    name, nonull(found->name), unusable_state(found));
     return text ? imap_add(r->a, &m->volumes_missing, text, 1) : -ENOMEM;
 }
 
@@ -171,6 +191,6 @@ int run_explain_volumes(struct run *r, struct alloc_metric *m)
     }
     e = e ? e : report_reasons(r, m, &all);
     for (size_t i = 0; e == 0 && i < r->n_volumes; i++)
-        e = explain_wait(r, m, &r->volumes[i]);
+        e = explain_wait(r, m, &r->volumes[i]) ?: explain_configured(r, m, r->volumes[i].name);
     return e;
 }

@@ -169,7 +169,7 @@ static void health_figures(const struct snap *snap, nsec_t now, const struct out
     cleanup_arena struct arena *a = arena_new(0);
     struct diagnoser *d = a ? diagnoser_new(a, &(struct diagnosis_input){snap, now}) : NULL;
     struct objs list;
-    if (!d || diagnosis_list_jobs(a, snap, "*", &list) < 0 || diagnose_jobs(d, &list) < 0)
+    if (!d || diagnosis_list_jobs(a, snap, "*", false, &list) < 0 || diagnose_jobs(d, &list) < 0)
         return;
     OBJS_FOR (const struct diagnosis, result, list) {
         const struct metric_label labels[] = {

@@ -210,7 +210,7 @@ NOT_UP = {
     ),
     "sick": failing(
         "check",
-        'Check "alive" of service "sick" failed: HTTP status 404: .*Not Found',
+        'Check "alive" of service "sick" failed: HTTP status 404\\.',
         first=on("h2", SERVE, in_group=QUICK + PORT % 7301 + CHECK % ("sick", "")),
         command="alloc exec -i=false -job NAME rm ok",
     ),

@@ -142,6 +142,7 @@ def test_the_list_and_the_metrics_agree(server):
         (gauge["Name"], gauge["Labels"].get("job")): gauge
         for gauge in server.get("/v1/metrics")["Gauges"]
     }
+    assert re.search("^backup/periodic.* failing$", table, re.M)
     assert listed.keys() == JOBS.keys()
     for name, breakage in JOBS.items():
         assert re.search(breakage.cause, listed[name]["Summary"])
@@ -156,6 +157,7 @@ def test_the_list_and_the_metrics_agree(server):
     [
         ("crash", r"next restart is due (59m|1h).*\| cannot open the database"),
         ("segfault", "No restart is left.*next reschedule is due 5.m"),
+        ("sick", "Its output is: .*Not Found"),
         ("report", "No reschedule attempt is left"),
         ("candidate", "Next:  nomad job promote candidate\n"),
         ("halted", "Next:  nomad job revert halted 0\n"),
@@ -176,6 +178,12 @@ def test_the_suggested_commands_and_the_manual_run_as_printed(server):
     script = commands("diagnosis.md", "why", "script")
     settings = [address, f"NOMAD_TOKEN={server.token}", "JOB=crash", "NODE=h4"]
     assert server.host.run("env", *settings, "sh", "-ec", script).stdout.endswith("\nfailing\n")
+
+
+def test_a_plan_names_the_node_of_a_configured_volume(server):
+    await_job(server, "database")
+    plan = server.cli("job", "plan", "-", stdin=JOBS["database"].first, check=False).stdout
+    assert 'waits for host volume "h3" on node h3, which is down' in plan
 
 
 def test_job_run_prints_the_diagnosis(server):

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "client/template/internal.h"
+#include "model/json.h"
 #include "template/template.h"
 
 enum { PARSED_BYTES_MAX = 256 << 10 }; /* The values are parsed on the event loop. */

@@ -78,7 +78,7 @@ static int read_jobs(struct server *s, struct rpc_call *call, const struct snap 
         return read_error(call, 503, "out of memory");
     if (!isempty(args->job_id))
         return read_one_job(s, call, snap, d);
-    if (diagnosis_list_jobs(call->arena, snap, args->c.ns, list) < 0)
+    if (diagnosis_list_jobs(call->arena, snap, args->c.ns, args->include_children, list) < 0)
         return read_error(call, 503, "out of memory");
     const int code = read_page(call, &job_schema, PAGE_BY_NAMESPACE, list);
     return code || diagnose_jobs(d, list) == 0 ? code : read_error(call, 503, "out of memory");

@@ -77,7 +77,7 @@ void check_diagnoses(struct world *w, const struct snap *snap, bool is_at_rest)
     cleanup_arena struct arena *a = arena_new(0);
     struct state_iter it;
     struct objs list;
-    if (diagnosis_list_jobs(a, snap, "*", &list) < 0 ||
+    if (diagnosis_list_jobs(a, snap, "*", true, &list) < 0 ||
         diagnose_jobs(diagnoser_of(w, a, snap, false), &list) < 0)
         abort();
     OBJS_FOR (const struct diagnosis, listed, list)

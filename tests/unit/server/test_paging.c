@@ -87,7 +87,8 @@ static struct sample open_sample(uint64_t seed)
     struct srv *x = srv_open();
     struct sample s = {.x = x, .a = x->f->a, .seed = {seed, ~seed}};
 #define REGISTER(subject) rpc_register_endpoint(x->rpc, &subject##_endpoint, &x->s)
-    REGISTER(job), REGISTER(eval), REGISTER(alloc), REGISTER(node), REGISTER(object);
+    REGISTER(job), REGISTER(diagnosis), REGISTER(eval), REGISTER(alloc), REGISTER(node),
+        REGISTER(object);
     REGISTER(deployment), REGISTER(variable), REGISTER(service), REGISTER(volume);
     REGISTER(volume_claim), REGISTER(token), REGISTER(role), REGISTER(auth), REGISTER(quota);
     OPTIONS(x->s)->acl = true;
