@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Client for the agent's HTTP API. Requests carry the user's ACL token and selected region.
 
+/** The longest silence of a read. It exceeds the ten seconds between an event stream's heartbeats. */
+const READ_TIMEOUT_MS = 15000;
+
 export class ApiError extends Error {
   /** @param {number} status @param {string} text */
   constructor(status, text) {
@@ -17,7 +20,7 @@ export class NetworkError extends Error {}
  * @param {unknown} error @returns {never}
  */
 function rethrowAsNetworkError(error) {
-  throw error instanceof TypeError ? new NetworkError(error.message) : error;
+  throw error instanceof TypeError ? new NetworkError("The connection failed.") : error;
 }
 
 export const session = {
@@ -62,7 +65,14 @@ export async function request(path, options = {}, token = session.token) {
 }
 
 /** @param {string} path @param {AbortSignal} [signal] */
-export const get = async (path, signal) => (await request(path, { signal })).json();
+export async function getText(path, signal) {
+  let text = "";
+  for await (const piece of streamText(path, signal, READ_TIMEOUT_MS)) text += piece;
+  return text;
+}
+
+/** @param {string} path @param {AbortSignal} [signal] */
+export const get = async (path, signal) => JSON.parse(await getText(path, signal));
 
 /** @param {string} path @param {object} body */
 export async function send(path, body = {}, method = "PUT") {
@@ -70,13 +80,24 @@ export async function send(path, body = {}, method = "PUT") {
   return text ? JSON.parse(text) : null;
 }
 
-/** @param {string} path @param {AbortSignal} signal */
-export async function* streamText(path, signal) {
-  const reader = (await request(path, { signal })).body
-    ?.pipeThrough(new TextDecoderStream())
-    .getReader();
-  const read = () => reader?.read().catch(rethrowAsNetworkError);
-  for (let piece; (piece = await read()) && !piece.done; ) yield piece.value;
+/**
+ * @param {string} path @param {AbortSignal} [signal]
+ * @param {number} [timeout] the milliseconds without data after which the request fails
+ */
+export async function* streamText(path, signal, timeout) {
+  const watchdog = new AbortController();
+  const expire = () => watchdog.abort(new NetworkError("The request timed out."));
+  /** @template T @param {Promise<T>} step */
+  function withTimeout(step) {
+    const timer = timeout && setTimeout(expire, timeout);
+    return step
+      .catch((error) => rethrowAsNetworkError(watchdog.signal.reason ?? error))
+      .finally(() => clearTimeout(timer));
+  }
+  const either = signal ? AbortSignal.any([signal, watchdog.signal]) : watchdog.signal;
+  const { body } = await withTimeout(request(path, { signal: either }));
+  const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
+  for (let piece; reader && !(piece = await withTimeout(reader.read())).done; ) yield piece.value;
 }
 
 /**
@@ -90,6 +111,7 @@ export async function* streamEvents(topics, namespace, signal) {
   for await (const piece of streamText(
     path + topics.map((t) => url`&topic=${t}`).join(""),
     signal,
+    READ_TIMEOUT_MS,
   )) {
     const lines = piece.split("\n");
     lines[0] = rest + lines[0];

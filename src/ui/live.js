@@ -39,7 +39,7 @@ export const allocSource = (path, key) => ({
 /**
  * @typedef {Record<string, any>} Data
  * @typedef {{sources: Record<string, Source<any>>, namespace: string, view: (data: any) => View}} Props
- * @extends {Component<Props, {data?: Data, error?: unknown, streamError?: unknown}>}
+ * @extends {Component<Props, {data?: Data, error?: unknown, streamError?: unknown, missedEvents?: boolean}>}
  */
 class Live extends Component {
   stop = new AbortController();
@@ -52,7 +52,7 @@ class Live extends Component {
 
   tick = () => {
     this.timerDue = true;
-    if (!document.hidden && this.state.data) this.update(false);
+    if (!document.hidden && (this.state.data || this.state.error)) this.update(false);
   };
 
   // Without an event stream, nothing else would show the result of the user's action.
@@ -62,6 +62,7 @@ class Live extends Component {
   restart = () => {
     this.stop.abort();
     this.stop = new AbortController();
+    this.setState({ missedEvents: true });
     if (!document.hidden) this.listen(this.stop.signal);
   };
 
@@ -95,6 +96,7 @@ class Live extends Component {
       } catch (streamError) {
         if (signal.aborted) return;
         this.setState({ streamError });
+        if (!isForbidden(streamError)) this.setState({ missedEvents: true });
         this.update(true);
         // A token that may not subscribe to every topic gets its updates by polling.
         if (isForbidden(streamError)) wait = REFRESH_MS;
@@ -148,6 +150,7 @@ class Live extends Component {
       [this.outdated, this.timerDue, this.pending] = [false, false, []];
       try {
         this.setState({ data: await this.readAll(pending, timerDue), error: null });
+        if (!pending) this.setState({ missedEvents: false });
       } catch (error) {
         this.setState({ error });
       }
@@ -157,7 +160,7 @@ class Live extends Component {
   }
 
   render() {
-    const { data, error, streamError } = this.state;
+    const { data, error, streamError, missedEvents } = this.state;
     const stale =
       streamError instanceof Error &&
       !isForbidden(streamError) &&
@@ -171,7 +174,11 @@ class Live extends Component {
       "div",
       null,
       h("div", null, error ? errorNote(error) : stale),
-      h("div", { class: error ? "stale" : "" }, data ? this.props.view(data) : !error && loading()),
+      h(
+        "div",
+        { class: error || missedEvents ? "stale" : "" },
+        data ? this.props.view(data) : !error && loading(),
+      ),
     );
   }
 }

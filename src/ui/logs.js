@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Components that show a task's last log lines or follow its log.
-import { isForbidden, streamText, request, url } from "./api.js";
+import { getText, isForbidden, streamText, url } from "./api.js";
 import { queryParam, taskPage } from "./format.js";
 import { poll } from "./loader.js";
 import { Component, h } from "./vendor/preact.js";
@@ -21,9 +21,7 @@ const stripAnsi = (text) => text.replace(/\x1b\[[0-9;?]*[A-Za-z]/g, "");
 /** Reads the end of stderr, or of stdout if stderr is empty. @param {Props} of @param {AbortSignal} signal */
 async function readLastLines(of, signal) {
   for (const type of ["stderr", "stdout"]) {
-    const text = stripAnsi(
-      await (await request(logPath(of, type, 8), { signal })).text(),
-    ).trimEnd();
+    const text = stripAnsi(await getText(logPath(of, type, 8), signal)).trimEnd();
     if (text) return { type, text };
   }
   return null;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // File browser for an allocation directory.
-import { get, request, url } from "../api.js";
+import { get, getText, url } from "../api.js";
 import { bytes, escapePath } from "../format.js";
 import { loadOnce } from "../loader.js";
 import { table } from "../table.js";
@@ -27,7 +27,7 @@ async function loadPath(id, path, here) {
         Modified: (f) => timestamp(f.ModTime),
       },
     });
-  const text = await (await request(api("readat") + url`&offset=0&limit=${MAX_BYTES}`)).text();
+  const text = await getText(api("readat") + url`&offset=0&limit=${MAX_BYTES}`);
   const whole = `"nomad alloc fs" prints all ${bytes(Size)}.`;
   if (text.includes("\0")) return `This is a binary file. ${whole}`;
   return [

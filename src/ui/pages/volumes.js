@@ -8,7 +8,7 @@ import { live } from "../live.js";
 import { table } from "../table.js";
 import { badge, detailList, link, mono, page, section } from "../widgets.js";
 
-const nodeSource = { path: "/v1/nodes", topics: ["Node"], fallback: null };
+const nodeSource = { path: "/v1/nodes", topics: ["Node"], timed: true, fallback: null };
 
 /** A volume is only as available as its node. @param {string} state @param {Machine} [node] */
 function volumeBadge(state, node) {
