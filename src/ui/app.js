@@ -5,6 +5,7 @@ import { valueOf } from "./forms.js";
 import { finishSignIn } from "./pages/sign_in.js";
 import { route } from "./routes.js";
 import { handleSearchShortcut, openSearch } from "./search.js";
+import { confirmLeaving, guardHistory, navigateIfConfirmed } from "./unsaved.js";
 import { Component, h, render } from "./vendor/preact.js";
 import { navigate, errorNote, link, tabs } from "./widgets.js";
 
@@ -25,12 +26,16 @@ function followLink(event) {
   const to = /** @type {Element} */ (event.target).closest("a");
   if (!to || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
   event.preventDefault();
-  navigate(to.href);
+  navigateIfConfirmed(to.href);
 }
 
 /** @param {string[]} regions */
 function regionSelector(regions) {
   const onChange = (/** @type {Event} */ event) => {
+    if (!confirmLeaving()) {
+      /** @type {HTMLSelectElement} */ (event.target).value = session.region;
+      return;
+    }
     session.region = valueOf(event);
     navigate("/ui");
   };
@@ -94,4 +99,6 @@ class App extends Component {
 addEventListener("click", followLink);
 addEventListener("keydown", handleSearchShortcut);
 session.region = new URLSearchParams(location.search).get("region") ?? session.region;
-render(h(App, { loginError: await finishSignIn().catch((error) => error) }), document.body);
+const loginError = await finishSignIn().catch((error) => error);
+guardHistory();
+render(h(App, { loginError }), document.body);

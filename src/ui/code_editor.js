@@ -93,7 +93,7 @@ class CodeEditor extends Component {
       "div",
       { class: "field" },
       h("span", null, label),
-      h("textarea", { name, "aria-label": label, rows: 20, defaultValue: text, onInput }),
+      h("textarea", { name, "aria-label": label, rows: 20, onInput }, text),
     );
   }
 }

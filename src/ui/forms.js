@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Form fields, and buttons that change the cluster. Destructive actions are confirmed in a dialog.
 import { openDialog } from "./dialog.js";
+import { exactValue, fieldsOf } from "./unsaved.js";
 import { Component, h } from "./vendor/preact.js";
 import { errorNote, muted } from "./widgets.js";
 
@@ -10,13 +11,20 @@ import { errorNote, muted } from "./widgets.js";
  * @typedef {{kind?: ButtonKind, cancel?: () => void}} FormOptions
  */
 
-/** @param {string} label @param {Record<string, unknown>} attributes */
-export const field = (label, attributes, tag = "input") =>
+const PLAIN_TEXT = { autocomplete: "off", spellcheck: false };
+
+/**
+ * The default value of a textarea is its child text, which Preact removes unless it is rendered.
+ * @param {string} label @param {{defaultValue?: string | number} & Record<string, unknown>} attributes
+ */
+export const field = (label, { defaultValue = "", ...attributes }, tag = "input") =>
   h(
     "label",
     { class: "field" },
     h("span", null, label),
-    h(tag, { autocomplete: "off", spellcheck: false, ...attributes }),
+    tag === "textarea"
+      ? h(tag, { ...PLAIN_TEXT, ...attributes }, defaultValue)
+      : h(tag, { ...PLAIN_TEXT, ...attributes, defaultValue }),
   );
 
 /** @param {string} label @param {string} name @param {Record<string, string>} options labels by value */
@@ -60,8 +68,11 @@ export const valueOf = (event) => /** @type {HTMLInputElement} */ (event.target)
 class Form extends Component {
   /** @param {SubmitEvent} event */
   submit = async (event) => {
-    const data = new FormData(/** @type {HTMLFormElement} */ (event.target));
+    const element = /** @type {HTMLFormElement} */ (event.target);
+    const data = new FormData(element);
     const values = Object.fromEntries([...data].map(([name, value]) => [name, String(value)]));
+    for (const one of fieldsOf(element))
+      if (one.type !== "checkbox") values[one.name] = exactValue(one);
     event.preventDefault();
     if (this.state.busy) return;
     this.setState({ busy: true, error: null });
@@ -104,6 +115,13 @@ class Form extends Component {
  */
 export const form = (label, act, fields, options = {}) =>
   h(Form, { label, act, fields, key: label, ...options });
+
+/**
+ * Returns a form in a card. Leaving the page needs a confirmation once the form has been edited.
+ * @param {Parameters<typeof form>} args
+ */
+export const editForm = (...args) =>
+  h("div", { class: "card edit-form", key: "form" }, form(...args));
 
 /**
  * Returns a button that calls `act`. With `confirm`, it first shows that text and any fields.

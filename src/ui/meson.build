@@ -11,7 +11,7 @@ ui_files = files(
   'styles/theme.css',
   'allocs.js', 'api.js', 'app.js', 'capacity.js', 'code_editor.js', 'diagnosis.js', 'diagnosis_panel.js', 'dialog.js',
   'diff.js', 'format.js', 'forms.js', 'live.js', 'loader.js', 'logs.js', 'routes.js', 'search.js', 'table.js',
-  'terminal.js', 'usage.js', 'widgets.js',
+  'terminal.js', 'unsaved.js', 'usage.js', 'widgets.js',
   'pages/acl.js', 'pages/acl_policies.js', 'pages/acl_roles.js', 'pages/acl_tokens.js', 'pages/allocation.js',
   'pages/checks.js', 'pages/deployments.js', 'pages/editor.js', 'pages/evaluations.js', 'pages/files.js',
   'pages/job.js', 'pages/job_actions.js', 'pages/job_overview.js', 'pages/job_versions.js', 'pages/jobs.js',

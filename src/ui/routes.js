@@ -78,7 +78,8 @@ const ROUTES = [
   ]),
   pages("Access control", () => import("./pages/acl_policies.js"), [
     [/^administration\/policies$/, (m) => m.policies()],
-    [/^administration\/policies\/(.+)/, (m, name) => m.policy(name)],
+    [/^administration\/policies\/new$/, (m) => m.policy("")],
+    [/^administration\/policies\/([^/]+)/, (m, name) => m.policy(name)],
   ]),
   pages("Access control", () => import("./pages/acl_roles.js"), [
     [/^administration\/roles$/, (m) => m.roles()],

@@ -5,8 +5,9 @@ import { get, isForbidden, url } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { compareNames, jobPage, nodePage, servicePage, variablePage } from "./format.js";
 import { valueOf } from "./forms.js";
+import { navigateIfConfirmed } from "./unsaved.js";
 import { Component, h } from "./vendor/preact.js";
-import { errorNote, muted, navigate, tag } from "./widgets.js";
+import { errorNote, muted, tag } from "./widgets.js";
 
 const MAX_RESULTS = 10;
 
@@ -83,7 +84,7 @@ class Search extends Component {
     const { selected = 0 } = this.state;
     if (!shown.length || !this.base) return;
     if (step) this.setState({ selected: (selected + step + shown.length) % shown.length });
-    else navigate(shown[selected].href);
+    else navigateIfConfirmed(shown[selected].href);
   };
 
   render() {
@@ -96,7 +97,7 @@ class Search extends Component {
           id: `result-${i}`,
           role: "option",
           "aria-selected": String(i === selected),
-          onClick: () => navigate(e.href),
+          onClick: () => navigateIfConfirmed(e.href),
         },
         h("span", null, e.name),
         muted(e.scope),

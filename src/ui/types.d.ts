@@ -280,18 +280,21 @@ interface FileInfo {
   ModTime: string;
 }
 interface Policy {
+  ModifyIndex: number;
   Name: string;
   Description: string;
   Rules?: string;
   JobACL?: { Namespace: string; JobID: string } | null;
 }
 interface Role {
+  ModifyIndex: number;
   ID: string;
   Name: string;
   Description: string;
   Policies: List<{ Name: string }>;
 }
 interface Token {
+  ModifyIndex: number;
   AccessorID: string;
   Global: boolean;
   CreateTime: string;

@@ -8,8 +8,12 @@ import { emptyState, errorNote, link, navigate, page, primaryLink, tabs } from "
 const PLURALS = { token: "tokens", policy: "policies", role: "roles" };
 /** @typedef {keyof typeof PLURALS} Kind */
 
-/** Returns the URL of an object's page, or of the list. @param {Kind} kind @param {string} [id] */
-export const aclPage = (kind, id) => `/ui/administration/${PLURALS[kind]}${id ? url`/${id}` : ""}`;
+/**
+ * Returns the URL of an object's page, or of the list. A URL that ends in /new is the creation form.
+ * @param {Kind} kind @param {string} [id]
+ */
+export const aclPage = (kind, id) =>
+  `/ui/administration/${PLURALS[kind]}${id ? url`/${id}` : ""}${id === "new" ? "/edit" : ""}`;
 
 /** @param {Kind} kind */
 export const aclTrail = (kind) => [link(aclPage(kind), capitalize(PLURALS[kind]))];
@@ -25,7 +29,7 @@ export async function aclList(kind, view) {
   try {
     const rows = (await get(`/v1/acl/${PLURALS[kind]}`)) ?? [];
     return page(
-      { title, actions: primaryLink(aclPage(kind, "new"), `New ${kind}`) },
+      { title, actions: primaryLink(`${aclPage(kind)}/new`, `New ${kind}`) },
       menu,
       view(rows),
     );
@@ -39,6 +43,17 @@ export async function aclList(kind, view) {
       );
     return page({ title }, menu, errorNote(error));
   }
+}
+
+/**
+ * Throws if an object has changed since it was read. The ACL API has no check-and-set.
+ * @param {Kind} kind @param {string} id @param {{ModifyIndex: number}} old
+ */
+export async function checkUnchanged(kind, id, old) {
+  if ((await get(url`/v1/acl/${kind}/${id}`)).ModifyIndex !== old.ModifyIndex)
+    throw new Error(
+      `This ${kind} has changed since you opened it. Reload the page and repeat your changes.`,
+    );
 }
 
 /** @param {Kind} kind @param {string} id @param {string} effect */

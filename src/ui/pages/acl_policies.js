@@ -2,10 +2,10 @@
 // Lists, creates, edits and deletes ACL policies.
 import { get, send, url } from "../api.js";
 import { codeEditor } from "../code_editor.js";
-import { field, form } from "../forms.js";
+import { editForm, field } from "../forms.js";
 import { table } from "../table.js";
-import { card, detailList, link, navigate, page, row } from "../widgets.js";
-import { aclList, aclPage, aclTrail, deleteZone } from "./acl.js";
+import { detailList, link, navigate, page, row } from "../widgets.js";
+import { aclList, aclPage, aclTrail, checkUnchanged, deleteZone } from "./acl.js";
 
 const EXAMPLE = `namespace "default" {
   policy = "read"
@@ -37,13 +37,14 @@ async function checkNameIsFree(name) {
   if (all?.some((p) => p.Name === name)) throw new Error(`A policy named ${name} already exists.`);
 }
 
-/** @param {string} name or "new" */
+/** @param {string} name is empty for a new policy */
 export async function policy(name) {
   /** @type {Policy | null} */
-  const old = name === "new" ? null : await get(url`/v1/acl/policy/${name}`);
+  const old = name ? await get(url`/v1/acl/policy/${name}`) : null;
   /** @param {Record<string, string>} values */
   async function save({ Name = name, Description, Rules }) {
-    if (!old) await checkNameIsFree(Name);
+    if (old) await checkUnchanged("policy", name, old);
+    else await checkNameIsFree(Name);
     await send(url`/v1/acl/policy/${Name}`, { Name, Description, Rules, JobACL: old?.JobACL });
     navigate(aclPage("policy"));
   }
@@ -58,7 +59,7 @@ export async function policy(name) {
     { title: old ? name : "New policy", trail: aclTrail("policy") },
     old?.JobACL?.Namespace &&
       detailList({ "Workload namespace": old.JobACL.Namespace, "Workload job": old.JobACL.JobID }),
-    card(form(old ? "Save" : "Create policy", save, fields)),
+    editForm(old ? "Save" : "Create policy", save, fields),
     old &&
       deleteZone(
         "policy",

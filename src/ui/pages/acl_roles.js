@@ -1,10 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lists, creates, edits and deletes ACL roles.
 import { get, send, url } from "../api.js";
-import { field, form } from "../forms.js";
+import { editForm, field } from "../forms.js";
 import { table } from "../table.js";
-import { card, link, navigate, page, row } from "../widgets.js";
-import { aclList, aclPage, aclTrail, deleteZone, policyChoice, policyLinks } from "./acl.js";
+import { link, navigate, page, row } from "../widgets.js";
+import {
+  aclList,
+  aclPage,
+  aclTrail,
+  checkUnchanged,
+  deleteZone,
+  policyChoice,
+  policyLinks,
+} from "./acl.js";
 
 /** @param {Role | null} r */
 const policyNames = (r) => r?.Policies?.map((p) => p.Name) ?? [];
@@ -31,6 +39,7 @@ export async function role(id) {
   const old = id === "new" ? null : await get(path);
   /** @param {Record<string, string>} values @param {FormData} data */
   async function save({ Name, Description }, data) {
+    if (old) await checkUnchanged("role", id, old);
     await send(path, {
       ID: old?.ID,
       Name,
@@ -48,7 +57,7 @@ export async function role(id) {
   ];
   return page(
     { title: old?.Name ?? "New role", trail: aclTrail("role") },
-    card(form(old ? "Save" : "Create role", save, fields)),
+    editForm(old ? "Save" : "Create role", save, fields),
     old &&
       deleteZone(
         "role",

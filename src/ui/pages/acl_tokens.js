@@ -3,12 +3,11 @@
 import { get, send, session, url } from "../api.js";
 import { openDialog } from "../dialog.js";
 import { compareNames, dateOf, shortId } from "../format.js";
-import { checkboxes, copyable, field, form, selectField } from "../forms.js";
+import { checkboxes, copyable, editForm, field, selectField } from "../forms.js";
 import { table } from "../table.js";
 import { h } from "../vendor/preact.js";
 import {
   badge,
-  card,
   detailList,
   link,
   mono,
@@ -18,7 +17,15 @@ import {
   timeAgo,
   timestamp,
 } from "../widgets.js";
-import { aclList, aclPage, aclTrail, deleteZone, policyChoice, policyLinks } from "./acl.js";
+import {
+  aclList,
+  aclPage,
+  aclTrail,
+  checkUnchanged,
+  deleteZone,
+  policyChoice,
+  policyLinks,
+} from "./acl.js";
 
 /** @param {Token} t */
 const nameOf = (t) => t.Name || `Token ${shortId(t.AccessorID)}`;
@@ -75,6 +82,10 @@ const readPermissions = (data) => ({
 
 /** @param {Record<string, string>} values @param {FormData} data */
 async function createToken({ Name, Type, scope, ttl }, data) {
+  if (!/^(0|([\d.]+(h|m|[mun]?s))*)$/.test(ttl.trim()))
+    throw new Error(
+      "Enter the time to live in hours, minutes or seconds, such as 168h for a week.",
+    );
   const created = await send("/v1/acl/token", {
     Name,
     Type,
@@ -103,7 +114,7 @@ async function newToken() {
   ];
   return page(
     { title: "New token", trail: aclTrail("token") },
-    card(form("Create token", createToken, fields)),
+    editForm("Create token", createToken, fields),
   );
 }
 
@@ -115,6 +126,7 @@ export async function token(id) {
   const t = await get(path);
   /** @param {Record<string, string>} values @param {FormData} data */
   async function save({ Name }, data) {
+    await checkUnchanged("token", id, t);
     await send(path, { ...t, Name, ...readPermissions(data) });
     navigate(aclPage("token"));
   }
@@ -136,7 +148,7 @@ export async function token(id) {
       Expires: expiry(t),
       "Accessor ID": mono(t.AccessorID),
     }),
-    card(form("Save", save, fields)),
+    editForm("Save", save, fields),
     deleteZone("token", id, `Deleting ${nameOf(t)} revokes its access and cannot be undone.${own}`),
   );
 }

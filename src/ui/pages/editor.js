@@ -4,10 +4,10 @@ import { jobApi, send, url } from "../api.js";
 import { codeEditor } from "../code_editor.js";
 import { diff } from "../diff.js";
 import { entries, jobPage } from "../format.js";
-import { action, field, form } from "../forms.js";
+import { action, editForm, field } from "../forms.js";
 import { live } from "../live.js";
 import { Component, h } from "../vendor/preact.js";
-import { card, code, link, navigate, note, page, section } from "../widgets.js";
+import { code, link, navigate, note, page, section } from "../widgets.js";
 import { placementFailures } from "./evaluations.js";
 
 const EXAMPLE = `job "hello" {
@@ -89,7 +89,7 @@ class Editor extends Component {
       ),
     ];
     const kind = this.state.planned ? "secondary" : "primary";
-    return h("div", null, card(form("Plan", this.plan, fields, { kind })), this.outcome());
+    return h("div", null, editForm("Plan", this.plan, fields, { kind }), this.outcome());
   }
 }
 

@@ -2,21 +2,11 @@
 // Lists and edits variables. Values are hidden until requested, and writes use check-and-set.
 import { ApiError, send, url } from "../api.js";
 import { entries, variablePage } from "../format.js";
-import { dangerZone, field, form } from "../forms.js";
+import { dangerZone, editForm, field } from "../forms.js";
 import { live } from "../live.js";
 import { table } from "../table.js";
 import { Component, h } from "../vendor/preact.js";
-import {
-  card,
-  detailList,
-  navigate,
-  link,
-  muted,
-  page,
-  primaryLink,
-  row,
-  timeAgo,
-} from "../widgets.js";
+import { detailList, link, muted, navigate, page, primaryLink, row, timeAgo } from "../widgets.js";
 
 const trail = [link("/ui/variables", "Variables")];
 
@@ -26,6 +16,7 @@ async function write(v, method) {
     await send(url`/v1/var/${v.Path}?namespace=${v.Namespace}&cas=${v.ModifyIndex}`, v, method);
   } catch (error) {
     if (!(error instanceof ApiError && error.status === 409)) throw error;
+    if (!v.ModifyIndex) throw new Error(`The variable ${v.Path} already exists.`);
     throw new Error(
       "Another user has changed or locked this variable. Reload it to see the current values.",
     );
@@ -57,22 +48,21 @@ class Items extends Component {
           { type: "button", onClick: () => this.setState({ more: more + 1 }) },
           "Add item",
         ),
-        muted("An item without a key is removed."),
+        muted("To remove an item, clear its key."),
       ),
     ];
     /** @param {Record<string, string>} values */
-    const save = ({ Path = v.Path, Namespace = v.Namespace, ...values }) => {
-      // A textarea normalizes line endings, so unedited values are taken from the original.
-      const given = items.map(([, old], i) => [
-        values[`key${i}`],
-        old.replace(/\r\n?/g, "\n") === values[`value${i}`] ? old : values[`value${i}`],
-      ]);
-      return write(
-        { ...v, Path, Namespace, Items: Object.fromEntries(given.filter(([key]) => key)) },
-        "PUT",
-      );
+    const save = async ({ Path = v.Path, Namespace = v.Namespace, ...values }) => {
+      const given = new Map();
+      for (const [i, [oldKey]] of items.entries()) {
+        const [key, value] = [values[`key${i}`], values[`value${i}`]];
+        if (given.has(key)) throw new Error(`The key "${key}" is used more than once.`);
+        if (key) given.set(key, value);
+        else if (value && !oldKey) throw new Error(`Value ${i + 1} needs a key.`);
+      }
+      await write({ ...v, Path, Namespace, Items: Object.fromEntries(given) }, "PUT");
     };
-    return card(form("Save", save, fields));
+    return editForm("Save", save, fields);
   }
 
   render() {
