@@ -64,6 +64,10 @@ export function groupBy(list, key) {
   return groups;
 }
 
+/** Adds the namespace to a name, unless it is the default one. @param {Named} name */
+export const qualifiedName = ({ ID, Namespace }) =>
+  Namespace === "default" ? ID : `${ID} in namespace ${Namespace}`;
+
 /** @param {string} id @param {string} namespace */
 export const jobPage = (id, namespace) => url`/ui/jobs/${id}@${namespace}`;
 /** @param {string} id */

@@ -27,16 +27,19 @@ export const field = (label, { defaultValue = "", ...attributes }, tag = "input"
       : h(tag, { ...PLAIN_TEXT, ...attributes, defaultValue }),
   );
 
-/** @param {string} label @param {string} name @param {Record<string, string>} options labels by value */
-export const selectField = (label, name, options) =>
+/**
+ * @param {string} label @param {string} name @param {string[][]} options pairs of value and label
+ * @param {() => void} [onInput]
+ */
+export const selectField = (label, name, options, onInput) =>
   h(
     "label",
     { class: "field" },
     h("span", null, label),
     h(
       "select",
-      { name },
-      Object.entries(options).map(([value, text]) => h("option", { value }, text)),
+      { name, onInput },
+      options.map(([value, text]) => h("option", { value }, text)),
     ),
   );
 

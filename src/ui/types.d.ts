@@ -86,6 +86,7 @@ interface Job extends Named {
   Stop: boolean;
   Stable: boolean;
   Dispatched: boolean;
+  CreateIndex: number;
   Version: number;
   SubmitTime: number;
   JobModifyIndex: number;
@@ -197,6 +198,7 @@ interface Metric {
   NodesAvailable: Dict<number>;
   ConstraintFiltered: Dict<number>;
   DimensionExhausted: Dict<number>;
+  VolumesMissing?: Dict<number>;
   QuotaExhausted: List<string>;
 }
 interface Evaluation extends Named {

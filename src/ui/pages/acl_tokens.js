@@ -104,11 +104,14 @@ async function newToken() {
       field("Time to live, such as 30m or 8h", { name: "ttl", placeholder: "No expiry" }),
     ),
     row(
-      selectField("Type", "Type", {
-        client: "Client: the chosen policies and roles",
-        management: "Management: all permissions",
-      }),
-      selectField("Scope", "scope", { local: "This region", global: "All regions" }),
+      selectField("Type", "Type", [
+        ["client", "Client: the chosen policies and roles"],
+        ["management", "Management: all permissions"],
+      ]),
+      selectField("Scope", "scope", [
+        ["local", "This region"],
+        ["global", "All regions"],
+      ]),
     ),
     await permissionFields(null),
   ];

@@ -13,6 +13,7 @@ const placementReasons = (m) => [
   ...entries(m.ConstraintFiltered).map(
     ([what, n]) => `${pluralize(n, "node")} excluded by: ${what}.`,
   ),
+  ...Object.keys(m.VolumesMissing ?? {}),
   ...entries(m.DimensionExhausted).map(
     ([what, n]) => `Exhausted on ${pluralize(n, "node")}: ${what}.`,
   ),

@@ -4,10 +4,10 @@ import { allocTable } from "../allocs.js";
 import { get, isForbidden, jobApi, url } from "../api.js";
 import { JOB_TOPICS, diagnoseJob, healthBadge } from "../diagnosis.js";
 import { diagnosisPanel } from "../diagnosis_panel.js";
-import { capitalize, jobPage } from "../format.js";
+import { capitalize, jobPage, qualifiedName } from "../format.js";
 import { allocSource, live } from "../live.js";
 import { loadOnce } from "../loader.js";
-import { detailList, link, page, tabs, timestamp } from "../widgets.js";
+import { detailList, link, note, page, tabs, timestamp } from "../widgets.js";
 import { deployments } from "./deployments.js";
 import { definition } from "./editor.js";
 import { evalTable } from "./evaluations.js";
@@ -55,7 +55,7 @@ function selectTab(name, part) {
     case "dispatch":
       return [{ allocs, children }, jobOverview];
     case "definition":
-      return [{}, () => definition(name)];
+      return [{}, ({ opened, job }) => definition(opened, job)];
     case "versions":
       return [{ history, all }, jobVersions];
     case "deployments":
@@ -108,6 +108,9 @@ export function job(name, part) {
     ...Object.fromEntries(TABS.map((tab) => [capitalize(tab), `${home}/${tab}`])),
   };
   const [sources, tabView] = selectTab(name, part);
+  const title = qualifiedName(name);
+  /** The editor keeps this version, even if the job changes or disappears. @type {Job | null} */
+  let opened = null;
   /** @param {Common} data */
   function view(data) {
     const { job, diagnosis, latest } = data;
@@ -115,16 +118,24 @@ export function job(name, part) {
       link("/ui/jobs", "Jobs"),
       job?.ParentID && link(jobPage(job.ParentID, job.Namespace), job.ParentID),
     ];
-    if (!job)
-      return page(
-        { title: name.ID, trail },
-        loadOnce("listed", () => listedJob(name)),
-      );
-    const actions = part !== "definition" && primaryAction(job, diagnosis, latest);
+    const heading = { title, trail, status: healthBadge(diagnosis) };
+    if (part === "definition") opened ??= job;
+    if (!job && !opened)
+      return diagnosis.Health === "unknown"
+        ? page(
+            { title, trail },
+            loadOnce("listed", () => listedJob(name)),
+          )
+        : page(
+            heading,
+            diagnosisPanel(diagnosis),
+            note("idle", "This job has been garbage collected. Only its diagnosis remains."),
+          );
+    const actions = job && !opened && primaryAction(job, diagnosis, latest);
     return page(
-      { title: name.ID, trail, status: healthBadge(diagnosis), actions },
+      { ...heading, actions },
       tabs("Job", links, capitalize(part || "overview")),
-      tabView(data),
+      tabView({ ...data, opened }),
     );
   }
   return live(

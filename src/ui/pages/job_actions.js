@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The buttons that change a job, and the choice of the primary one.
-import { base64, jobApi, send } from "../api.js";
+import { ApiError, base64, get, jobApi, send } from "../api.js";
 import { needsAttention } from "../diagnosis.js";
-import { jobPage } from "../format.js";
+import { jobPage, qualifiedName } from "../format.js";
 import { action, dangerZone, field } from "../forms.js";
 import { navigate, primaryLink } from "../widgets.js";
 import { changeDeployment } from "./deployments.js";
@@ -10,12 +10,43 @@ import { changeDeployment } from "./deployments.js";
 /** @param {Job} job */
 export const awaitsDispatch = (job) => Boolean(job.ParameterizedJob) && !job.Dispatched;
 
+/** @param {Diff} d */
+const changesOnlyStop = (d) =>
+  [
+    ...(d.Fields ?? []).filter((f) => f.Name !== "Stop"),
+    ...(d.Objects ?? []),
+    ...(d.TaskGroups ?? []),
+  ].every((part) => part.Type === "None");
+
+/**
+ * Returns the job's file. Stopping creates a version without one, to which the previous file applies.
+ * @param {Job} job @returns {Promise<Submission | null>}
+ */
+export async function findSubmission(job) {
+  /** @type {JobHistory | undefined} */
+  let known;
+  for (let version = job.Version; ; ) {
+    try {
+      return await get(`${jobApi(job, "/submission")}&version=${version}`);
+    } catch (error) {
+      if (!(error instanceof ApiError && error.status < 500)) throw error;
+    }
+    known ??= /** @type {JobHistory} */ (await get(`${jobApi(job, "/versions")}&diffs=true`));
+    const i = known.Versions.findIndex((v) => v.Version === version);
+    if (!known.Diffs?.[i] || !changesOnlyStop(known.Diffs[i])) return null;
+    version = known.Versions[i + 1].Version;
+  }
+}
+
 /** @param {Job} job @param {number} version @param {"primary"} [kind] */
 export const revertButton = (job, version, kind) =>
   action(
     `Revert to version ${version}`,
     () => send(jobApi(job, "/revert"), { JobVersion: version, EnforcePriorVersion: job.Version }),
-    { kind, confirm: `Version ${version} of ${job.ID} will replace version ${job.Version}.` },
+    {
+      kind,
+      confirm: `Version ${version} of ${qualifiedName(job)} will replace version ${job.Version}.`,
+    },
   );
 
 /** @param {Job} job @param {string} Group @param {number} count */
@@ -24,7 +55,7 @@ export const scaleButton = (job, Group, count) =>
     "Scale",
     (values) => send(jobApi(job, "/scale"), { Target: { Group }, Count: Number(values.count) }),
     {
-      confirm: `Allocations of ${job.ID} will be started or stopped to match the new count.`,
+      confirm: `Allocations of ${qualifiedName(job)} will be started or stopped to match the new count.`,
       fields: field(`Count of ${Group}`, {
         name: "count",
         type: "number",
@@ -39,7 +70,7 @@ export const scaleButton = (job, Group, count) =>
 export const stopZone = (job) =>
   dangerZone(
     "Stop job",
-    `Stopping ${job.ID} shuts down all its tasks. You can start it again later.`,
+    `Stopping ${qualifiedName(job)} shuts down all its tasks. You can start it again later.`,
     () => send(jobApi(job), {}, "DELETE"),
   );
 
@@ -65,7 +96,7 @@ function dispatchButton(job) {
   }
   return action("Dispatch", dispatch, {
     kind: "primary",
-    confirm: `This starts a run of ${job.ID}.`,
+    confirm: `This starts a run of ${qualifiedName(job)}.`,
     fields,
   });
 }
@@ -73,9 +104,10 @@ function dispatchButton(job) {
 /** @param {Job} job @param {Diagnosis} diagnosis @param {Deployment | null} latest */
 export function primaryAction(job, diagnosis, latest) {
   const kind = "primary";
-  const start = () =>
+  const start = async () =>
     send(jobApi(job), {
       Job: { ...job, Stop: false },
+      Submission: await findSubmission(job),
       EnforceIndex: true,
       JobModifyIndex: job.JobModifyIndex,
     });
