@@ -7,7 +7,7 @@ import { route } from "./routes.js";
 import { handleSearchShortcut, openSearch } from "./search.js";
 import { confirmLeaving, guardHistory, navigateIfConfirmed } from "./unsaved.js";
 import { Component, h, render } from "./vendor/preact.js";
-import { navigate, errorNote, link, tabs } from "./widgets.js";
+import { errorNote, link, navigate, revealTab, tabs } from "./widgets.js";
 
 const MENU = {
   Overview: "/ui",
@@ -97,6 +97,7 @@ class App extends Component {
 }
 
 addEventListener("click", followLink);
+addEventListener("resize", () => revealTab(document.querySelector("header [aria-current]")));
 addEventListener("keydown", handleSearchShortcut);
 session.region = new URLSearchParams(location.search).get("region") ?? session.region;
 const loginError = await finishSignIn().catch((error) => error);

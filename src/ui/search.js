@@ -3,15 +3,16 @@
 // opens, because the API's fuzzy search omits variables and jobs that a token may only list.
 import { get, isForbidden, url } from "./api.js";
 import { openDialog } from "./dialog.js";
-import { compareNames, jobPage, nodePage, servicePage, variablePage } from "./format.js";
+import { allocPage, compareNames, jobPage, nodePage, servicePage, variablePage } from "./format.js";
 import { valueOf } from "./forms.js";
+import { findAllocs } from "./lookup.js";
 import { navigateIfConfirmed } from "./unsaved.js";
 import { Component, h } from "./vendor/preact.js";
 import { errorNote, muted, tag } from "./widgets.js";
 
 const MAX_RESULTS = 10;
 
-/** @typedef {{kind: string, name: string, scope: string, href: string}} Entry */
+/** @typedef {{kind: string, name: string, scope: string, href: string, id?: string}} Entry */
 
 /** Converts the response of each path. @type {Record<string, (rows: any) => Entry[]>} */
 const LISTS = {
@@ -23,7 +24,13 @@ const LISTS = {
       href: jobPage(j.ID, j.Namespace),
     })),
   "/v1/nodes": (/** @type {Machine[]} */ rows) =>
-    rows.map((n) => ({ kind: "node", name: n.Name, scope: n.Datacenter, href: nodePage(n.ID) })),
+    rows.map((n) => ({
+      kind: "node",
+      name: n.Name,
+      scope: n.Datacenter,
+      href: nodePage(n.ID),
+      id: n.ID,
+    })),
   "/v1/services?namespace=*": (/** @type {{Namespace: string, Services: Service[]}[]} */ rows) =>
     rows.flatMap(({ Namespace: scope, Services }) =>
       Services.map(({ ServiceName: name }) => ({
@@ -49,7 +56,12 @@ function findMatches(all, text) {
   /** @param {Entry} e */
   const position = (e) => e.name.toLowerCase().indexOf(words[0]);
   return all
-    .filter((e) => words.every((word) => e.name.toLowerCase().includes(word)))
+    .filter((e) =>
+      words.every(
+        (word) =>
+          e.name.toLowerCase().includes(word) || (word.length >= 8 && e.id?.startsWith(word)),
+      ),
+    )
     .sort(
       (a, b) =>
         position(a) - position(b) || a.name.length - b.name.length || compareNames(a.name, b.name),
@@ -74,6 +86,33 @@ class Search extends Component {
     this.setState({ all });
     return all;
   }
+
+  /** Allocations are too many to list, so they are looked up by ID. @param {string} text */
+  async addAllocs(text) {
+    const [known, allocs] = await Promise.all([
+      this.loaded,
+      findAllocs(text.trim().toLowerCase()).catch(() => []),
+    ]);
+    const all = known.concat(
+      allocs
+        .filter((a) => !known.some((e) => e.id === a.ID))
+        .map((a) => ({
+          kind: "allocation",
+          name: a.Name,
+          scope: a.Namespace,
+          href: allocPage(a.ID),
+          id: a.ID,
+        })),
+    );
+    this.setState({ all });
+    return all;
+  }
+
+  /** @param {Event} event */
+  handleInput = (event) => {
+    this.setState({ text: valueOf(event), selected: 0 });
+    this.loaded = this.addAllocs(valueOf(event));
+  };
 
   /** @param {KeyboardEvent} event */
   handleKey = async (event) => {
@@ -118,8 +157,7 @@ class Search extends Component {
         "aria-controls": "results",
         "aria-expanded": String(found.length > 0),
         "aria-activedescendant": found.length > 0 && `result-${selected}`,
-        onInput: (/** @type {Event} */ event) =>
-          this.setState({ text: valueOf(event), selected: 0 }),
+        onInput: this.handleInput,
         onKeyDown: this.handleKey,
       }),
       h(

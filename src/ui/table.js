@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Table component. A long table has a filter and is divided into pages.
+import { queryParam } from "./format.js";
 import { valueOf } from "./forms.js";
 import { Component, h } from "./vendor/preact.js";
 import { emptyState, muted } from "./widgets.js";
@@ -9,7 +10,7 @@ import { emptyState, muted } from "./widgets.js";
  * @typedef {object} TableOptions
  * @property {string} label
  * @property {T[]} rows
- * @property {Record<string, (row: T) => View>} columns a phone shows the first three
+ * @property {Record<string, (row: T) => View>} columns a phone shows three in each line
  * @property {(row: T) => View} [detail] returns a line that spans all columns below the row
  * @property {View} [empty] shown if there are no rows
  * @property {(row: T) => string} [words] returns the text that the filter matches
@@ -22,7 +23,7 @@ class Table extends Component {
   /** @param {unknown[]} rows */
   grid(rows) {
     const { label, columns, detail } = this.props;
-    const cells = Object.values(columns);
+    const cells = Object.entries(columns);
     const head = h(
       "tr",
       null,
@@ -36,7 +37,7 @@ class Table extends Component {
         h(
           "tr",
           null,
-          cells.map((cell) => h("td", null, cell(one))),
+          cells.map(([name, cell]) => h("td", { "data-label": name }, cell(one))),
         ),
         more &&
           h("tr", { class: "detail" }, h("td", { colSpan: cells.length, key: "detail" }, more)),
@@ -70,15 +71,21 @@ class Table extends Component {
 
   render() {
     const { label, rows, empty = "None.", words, tools, pageSize = 25 } = this.props;
-    const { filter = "" } = this.state;
+    const parameter = `filter-${label.toLowerCase()}`;
+    const { filter = queryParam(parameter) } = this.state;
     const found =
       filter && words
         ? rows.filter((one) => words(one).toLowerCase().includes(filter.toLowerCase()))
         : rows;
     const page = Math.min(this.state.page ?? 0, Math.ceil(found.length / pageSize) - 1);
     const placeholder = `Filter ${label.toLowerCase()}`;
-    const onInput = (/** @type {Event} */ event) =>
+    const onInput = (/** @type {Event} */ event) => {
       this.setState({ filter: valueOf(event), page: 0 });
+      const address = new URL(location.href);
+      if (valueOf(event)) address.searchParams.set(parameter, valueOf(event));
+      else address.searchParams.delete(parameter);
+      history.replaceState(null, "", address);
+    };
     const input =
       words &&
       (rows.length > 10 || filter) &&

@@ -9,7 +9,7 @@ import { h } from "./vendor/preact.js";
  * its diagnosis says so, which is why "running" and "ready" are absent.
  * @type {Record<string, Tone>}
  */
-const TONES = {
+export const TONES = {
   alive: "good",
   passing: "good",
   success: "good",
@@ -98,7 +98,7 @@ export const timestamp = (time) =>
   );
 
 /** Scrolls a row of tabs that is wider than the screen. @param {HTMLElement | null} tab */
-const revealTab = (tab) =>
+export const revealTab = (tab) =>
   requestAnimationFrame(() => tab?.parentElement?.scrollTo(tab.offsetLeft - innerWidth / 2, 0));
 
 /** @param {Record<string, View>} all values by label; empty ones are omitted */
@@ -134,8 +134,9 @@ export function bar(parts, whole, text) {
 export function errorNote(error) {
   const text = error instanceof Error ? error.message.trim() : String(error);
   const status = error instanceof ApiError ? error.status : 0;
-  const advice =
-    status === 403
+  const advice = /no path to node/i.test(text)
+    ? "The node is down, or is not connected to the servers."
+    : status === 403
       ? [link("/ui/settings/tokens", "Sign in"), " with a token that has the required permissions."]
       : status === 404
         ? ["It may have been removed. ", link("/ui/jobs", "See all jobs")]

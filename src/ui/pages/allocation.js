@@ -8,6 +8,7 @@ import { allocPage, entries, jobPage, nodePage, pluralize, shortId, taskPage } f
 import { action, dangerZone } from "../forms.js";
 import { allocSource, live } from "../live.js";
 import { Log, lastLines } from "../logs.js";
+import { resolveAllocId } from "../lookup.js";
 import { table } from "../table.js";
 import { Shell } from "../terminal.js";
 import { taskCharts } from "../usage.js";
@@ -28,6 +29,9 @@ import { files } from "./files.js";
 
 /** @typedef {{alloc: Alloc, diagnosis: Diagnosis}} Data */
 
+/** The task states of such an allocation are only the last ones that its node reported. @param {Alloc} alloc */
+const isUnreachable = (alloc) => ["lost", "unknown"].includes(alloc.ClientStatus);
+
 /** @param {Alloc} alloc @param {string} task */
 const eventTable = (alloc, task) =>
   table({
@@ -42,8 +46,9 @@ const eventTable = (alloc, task) =>
 
 /** @param {Data} data @param {string} task @param {TaskState} state */
 function taskSection({ alloc, diagnosis }, task, state) {
-  const running = state.State === "running" && isAlive(alloc);
-  const status = state.Failed ? "failed" : state.Paused?.endsWith("pause") ? "paused" : state.State;
+  const current = isUnreachable(alloc) && state.State !== "dead" ? "unknown" : state.State;
+  const running = current === "running" && isAlive(alloc);
+  const status = state.Failed ? "failed" : state.Paused?.endsWith("pause") ? "paused" : current;
   const logIsShown = causesOf(alloc, diagnosis).some(
     (c) => c.HasLogs && c.AllocID === alloc.ID && c.Task === task,
   );
@@ -102,7 +107,9 @@ function overview(data, only) {
       Ports: alloc.AllocatedResources?.Shared.Ports?.map(
         (p) => `${p.Label} ${p.HostIP}:${p.Value}`,
       ).join(", "),
-      Description: !isAlive(alloc) && alloc.ClientDescription,
+      Description: isUnreachable(alloc)
+        ? `The servers lost contact with node ${alloc.NodeName}.`
+        : !isAlive(alloc) && alloc.ClientDescription,
       "Replaced by":
         alloc.NextAllocation &&
         link(allocPage(alloc.NextAllocation), shortId(alloc.NextAllocation)),
@@ -120,8 +127,9 @@ function overview(data, only) {
   ];
 }
 
-/** @param {string} id @param {string} task or "" @param {string} tab @param {string} path of a file */
-export function allocation(id, task, tab, path = "") {
+/** @param {string} prefix @param {string} task or "" @param {string} tab @param {string} path of a file */
+export async function allocation(prefix, task, tab, path = "") {
+  const id = await resolveAllocId(prefix);
   const home = task ? taskPage(id, task) : allocPage(id);
   const links = {
     Overview: home,

@@ -64,7 +64,7 @@ function selectTab(name, part) {
       return [{ evals: jobSource(name, "/evaluations", "Evaluation", []) }, evalTable];
     case "services":
       return [
-        { all: jobSource(name, "/services", "Service", []), nodes: nodeNameSource },
+        { all: jobSource(name, "/services", "Service", []), nodes: nodeNameSource, allocs },
         instances,
       ];
     case "variables":

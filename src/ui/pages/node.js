@@ -7,10 +7,11 @@ import { diagnosisPanel } from "../diagnosis_panel.js";
 import { dateOf, entries } from "../format.js";
 import { action, field } from "../forms.js";
 import { allocSource, live } from "../live.js";
+import { resolveNodeId } from "../lookup.js";
 import { table } from "../table.js";
 import { nodeCharts } from "../usage.js";
 import { h } from "../vendor/preact.js";
-import { bar, detailList, link, mono, page, section, timestamp } from "../widgets.js";
+import { bar, detailList, emptyState, link, mono, page, section, timestamp } from "../widgets.js";
 import { reservationBars } from "./nodes.js";
 
 /** @param {Machine} n */
@@ -120,14 +121,20 @@ const view = ({ n, diagnosis, allocs, jobs }) =>
     }),
     n.Status === "ready" &&
       section("Resource usage", nodeCharts(n), detailList(reservationBars([{ ...n, diagnosis }]))),
-    section("Allocations", allocTable(allocs, jobs, "Job")),
+    section(
+      "Allocations",
+      !allocs.length && diagnosis.Allocations
+        ? emptyState("Your token needs the read-job capability to show this node's allocations.")
+        : allocTable(allocs, jobs, "Job"),
+    ),
     entries(n.HostVolumes).length > 0 && section("Host volumes", volumeTable(n)),
     section("Events", eventTable(n)),
     section("Attributes", attributeTable(n)),
   );
 
-/** @param {string} id */
-export function node(id) {
+/** @param {string} name a name, an ID or its prefix */
+export async function node(name) {
+  const id = await resolveNodeId(name);
   const topics = [`Node:${id}`, `Allocation:${id}`];
   return live(
     "*",

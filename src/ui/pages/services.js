@@ -1,26 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lists services and their instances.
-import { url } from "../api.js";
-import { allocPage, jobPage, nodePage, servicePage, shortId } from "../format.js";
+import { get, getOptional, jobApi, url } from "../api.js";
+import {
+  allocPage,
+  groupBy,
+  jobPage,
+  nodePage,
+  qualifiedName,
+  servicePage,
+  shortId,
+} from "../format.js";
 import { live } from "../live.js";
+import { poll } from "../loader.js";
 import { table } from "../table.js";
-import { badge, link, page, tag } from "../widgets.js";
+import { TONES, badge, link, page, tag } from "../widgets.js";
 
 /** Registrations have only the ID of their node, and a token may lack the right to list nodes. */
 export const nodeNameSource = { path: "/v1/nodes", topics: [], fallback: [] };
 
 const NO_SERVICE =
-  'No service is registered. A service block with provider = "nomad" in a job adds one.';
+  'No service is registered. A service with provider = "nomad" is registered while its allocation runs.';
 
-/** @param {{all: Service[], nodes: Machine[]}} data */
-export const instances = ({ all, nodes }) =>
+/** @param {{all: Service[], nodes: Machine[], allocs: Alloc[]}} data */
+export const instances = ({ all, nodes, allocs }) =>
   table({
     label: "Instances",
     rows: all,
     empty: NO_SERVICE,
     words: (s) => `${s.ServiceName} ${s.Address} ${s.Tags}`,
     columns: {
-      Service: (s) => s.ServiceName,
+      Service: (s) => [
+        s.ServiceName,
+        " ",
+        allocs.find((a) => a.ID === s.AllocID)?.DeploymentStatus?.Canary && tag("canary"),
+      ],
       Address: (s) =>
         link(
           allocPage(s.AllocID),
@@ -34,6 +47,27 @@ export const instances = ({ all, nodes }) =>
     },
   });
 
+/** The list of services has no check results, so each displayed row polls its own. @param {Service} s */
+function instanceCounts(s) {
+  const path = url`/v1/service/${s.ServiceName}?namespace=${s.Namespace}`;
+  /** @param {Service[] | undefined} all @param {Error} [error] */
+  const view = (all, error) =>
+    error
+      ? badge("unknown", "idle")
+      : [...groupBy(all ?? [], (one) => one.Status || "without checks")].map(([status, members]) =>
+          badge(`${members.length} ${status}`, TONES[status]),
+        );
+  return poll(path, 10000, (signal) => get(path, signal), view);
+}
+
+/** @param {{all: Service[]}} data @returns {Promise<Alloc[]>} */
+async function loadAllocs({ all }) {
+  const lists = [...groupBy(all, (s) => s.JobID)].map(([ID, [{ Namespace }]]) =>
+    getOptional(jobApi({ ID, Namespace }, "/allocations")),
+  );
+  return (await Promise.all(lists)).flatMap((list) => list ?? []);
+}
+
 /** @param {{spaces: {Namespace: string, Services: Service[]}[]}} data */
 const serviceTable = ({ spaces }) =>
   table({
@@ -43,6 +77,7 @@ const serviceTable = ({ spaces }) =>
     words: (s) => `${s.ServiceName} ${s.Tags}`,
     columns: {
       Service: (s) => link(servicePage(s.ServiceName, s.Namespace), s.ServiceName),
+      Instances: instanceCounts,
       Namespace: (s) => s.Namespace,
       Tags: (s) => s.Tags?.map(tag),
     },
@@ -57,12 +92,17 @@ export const services = () =>
 /** @param {Named} name */
 export const service = ({ ID, Namespace }) =>
   page(
-    { title: ID, trail: [link("/ui/services", "Services")] },
+    { title: qualifiedName({ ID, Namespace }), trail: [link("/ui/services", "Services")] },
     live(
       Namespace,
       {
-        all: { path: url`/v1/service/${ID}?namespace=${Namespace}`, topics: [`Service:${ID}`] },
+        all: {
+          path: url`/v1/service/${ID}?namespace=${Namespace}`,
+          topics: [`Service:${ID}`],
+          timed: true,
+        },
         nodes: nodeNameSource,
+        allocs: { load: loadAllocs, topics: [`Service:${ID}`, "Deployment"] },
       },
       instances,
     ),

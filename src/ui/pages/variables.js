@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lists and edits variables. Values are hidden until requested, and writes use check-and-set.
 import { ApiError, send, url } from "../api.js";
-import { entries, variablePage } from "../format.js";
+import { entries, qualifiedName, variablePage } from "../format.js";
 import { dangerZone, editForm, field } from "../forms.js";
 import { live } from "../live.js";
 import { table } from "../table.js";
@@ -67,7 +67,8 @@ class Items extends Component {
 
   render() {
     const { v } = this.props;
-    const heading = { title: v.Path || "New variable", trail };
+    const name = qualifiedName({ ID: v.Path, Namespace: v.Namespace });
+    const heading = { title: v.Path ? name : "New variable", trail };
     if (this.state.edited || !v.Path)
       return h("div", null, page(heading, this.form(this.state.edited ?? v)));
     const actions = h(
@@ -88,7 +89,7 @@ class Items extends Component {
         }),
         dangerZone(
           "Delete variable",
-          `Deleting ${v.Path} removes all its items and cannot be undone.`,
+          `Deleting ${name} removes all its items and cannot be undone.`,
           () => write(v, "DELETE"),
         ),
       ),
