@@ -149,7 +149,7 @@ def test_a_running_allocation_with_a_failing_check_is_not_green(agent, page):
     }"""
     agent.run_job(job("deaf", in_group=service))
     (alloc,) = agent.wait_allocs("deaf")
-    page.open(f"/ui/clients/{alloc['NodeID']}")
+    page.open(f"/ui/clients/{alloc['NodeID'][:8]}")
     page.see('service "deaf" failed')
     assert not page.count("[aria-label=Allocations] .good")
     page.wait_for(".chart .series")
@@ -221,6 +221,89 @@ def test_an_edit_survives_live_updates_and_stale_health_is_grey(agent, page):
     assert page.evaluate(colour) != green
     assert page.editor("getValue()") == "unsaved"
     purge(agent, "draft")
+
+
+def test_a_silent_agent_turns_the_page_grey_until_it_responds(agent, page):
+    deploy(agent, job("mute", in_group=QUICK))
+    page.installClock()
+    page.open("/ui/jobs/mute")
+    page.wait_for(".good")
+    page.stall("**/v1/**")
+    wait_until(lambda: page.advanceClock(10) or page.count("[role=alert]"), what="a warning")
+    assert page.count(".stale .good") == page.count(".good")
+    page.stopIntercepting()
+    wait_until(lambda: page.advanceClock(2) or not page.count(".stale"), what="current data")
+    purge(agent, "mute")
+
+
+def test_the_editor_keeps_hcl_variables_also_after_a_stop_and_start(agent, page):
+    text = 'variable "m" { default = "" }\n' + job("vars", count=0, in_job="meta { m = var.m }")
+    agent.cli("job", "run", "-detach", "-var", "m=%{x}", "-", stdin=text)
+    page.open("/ui/jobs/vars/definition")
+    page.edit(text.replace("meta { m", "meta { n"))
+    page.press("Plan")
+    page.press("Run")
+    page.confirm("Stop job")
+    assert agent.get("/v1/job/vars")["Meta"] == {"n": "%{x}"}
+    page.press("Start job")
+    page.follow("Edit job")
+    assert "n = var.m" in page.editor("getValue()")
+    purge(agent, "vars")
+
+
+def test_unsaved_text_survives_navigation_and_changes_of_the_job(agent, page):
+    agent.run_job(job("kept", count=0))
+    page.declineDialogs()
+    page.open("/ui/jobs/kept")
+    page.follow("Definition")
+    page.edit("unsaved")
+    page.follow("Versions")
+    assert page.declined() == ["confirm"]
+    for count, leave in enumerate(("history.back()", "location.reload()"), 2):
+        page.evaluate(leave)
+        wait_until(lambda: len(page.declined()) == count, what=leave)
+    agent.run_job(job("kept", "true", count=0))
+    page.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
+    page.see("changed since you opened it")
+    purge(agent, "kept")
+    page.see("has been removed")
+    assert page.editor("getValue()") == "unsaved"
+    assert page.evaluate("location.pathname").endswith("/definition")
+
+
+def test_a_collected_job_still_shows_its_cause(agent, page):
+    once = "restart { attempts = 0 }\nreschedule { attempts = 0 }"
+    agent.run_job(job("gone", "exit 4", kind="batch", in_group=once))
+    wait_until(lambda: agent.http("PUT", "/v1/system/gc") and
+               agent.http("GET", "/v1/job/gone")[0] == 404)
+    page.open("/ui/jobs/gone")
+    page.wait_for("#diagnosis")
+    page.see("code 4")
+
+
+def test_a_plan_explains_a_missing_volume(agent, page):
+    page.open("/ui/jobs/run")
+    page.edit(job("db", in_group='volume "v" {\n type = "host"\n source = "absent"\n}'))
+    page.press("Plan")
+    page.see("could not place")
+    assert '"absent"' in page.evaluate("document.querySelector('.note ul').textContent")
+
+
+def test_editing_a_variable_preserves_other_items_and_line_breaks(agent, page):
+    items = {"a": "one\r\ntwo", "b": "\n  mixed\r\nends\r", "c\nd": " e "}
+    agent.put("/v1/var/exact", {"Items": items})
+    page.open("/ui/variables/var/exact@default")
+    page.press("Show and edit")
+    page.fill("Value 1", "one\nthree")
+    page.press("Add item")
+    page.fill("Key 5", "a")
+    assert page.value("Value 3") == " e "
+    page.press("Save")
+    page.see("more than once")
+    page.fill("Key 5", "f")
+    page.press("Save")
+    page.see("Show and edit")
+    assert agent.get("/v1/var/exact")["Items"] == items | {"a": "one\r\nthree", "f": ""}
 
 
 def use_xterm_5(page, folder):
@@ -328,7 +411,7 @@ def test_every_page_shows_hostile_names_as_text_and_is_accessible(agent, page):
     agent.put("/v1/var/shown", {"Items": {HOSTILE: HOSTILE}})
     agent.cli("volume", "create", "-", stdin='type = "host"\nname = "data"\nplugin_id = "mkdir"')
     (alloc,) = agent.wait_allocs(quote(name, safe=""))
-    home, task = f"jobs/{quote(name, safe='')}@default", f"allocations/{alloc['ID']}/t"
+    home, task = f"jobs/{quote(name, safe='')}@default", f"allocations/{alloc['ID'][:8]}/t"
     pages = {
         "": "nowhere", "administration": "ACLs are disabled",
         "jobs": name, home: HOSTILE, f"{home}/versions": HOSTILE, f"{home}/deployments": HOSTILE,
@@ -351,12 +434,14 @@ def test_every_page_shows_hostile_names_as_text_and_is_accessible(agent, page):
 def test_the_keyboard_finds_jobs_nodes_services_and_variables(agent, page):
     service = 'service {\n provider = "nomad"\n name = "needle-api"\n}'
     deploy(agent, job("needle", in_group=QUICK + service))
+    (alloc,) = agent.wait_allocs("needle")
     agent.put("/v1/var/hay/needle", {"Items": {"a": "b"}})
     page.open("/ui")
     for shortcut, text, keys, title in (
         ("/", "NEED", [], "needle"),
         ("Control+k", "need", ["ArrowDown"], "needle-api"),
         ("/", "need", ["ArrowUp"], "hay/needle"),
+        ("/", alloc["ID"][:8], [], "needle.g[0]"),
         ("/", "node img", [], "node " + HOSTILE),
     ):
         page.wait_for("body:not(:has(dialog)) h1")

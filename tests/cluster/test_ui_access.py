@@ -123,3 +123,33 @@ def test_a_cause_is_shown_without_access_to_nodes_and_logs(agent, page):
     page.see("code 7")
     page.miss("private")
     assert not page.count("[role=alert]")
+
+
+def test_a_token_for_another_namespace_plans_a_job(agent, page):
+    capabilities = ["list-jobs", "read-job", "parse-job", "submit-job"]
+    sign_in(page, create_token(agent, "submit", {"other": capabilities}))
+    page.follow("Run a job")
+    page.press("Plan")
+    page.wait_for("section, [role=alert]")
+    assert not page.count("[role=alert]")
+
+
+def test_saving_does_not_overwrite_a_concurrent_acl_change(agent, page):
+    for name in ("first", "new"):
+        create_token(agent, name, {"default": ["read-job"]})
+    role = agent.put("/v1/acl/role", {"Name": "team", "Policies": [{"Name": "first"}]})
+    token = agent.put("/v1/acl/token", {"Name": "ci", "Type": "client", "Policies": ["first"]})
+    sign_in(page, agent.token)
+    for tab, name, path, change in (
+        ("roles", "team", f"role/{role['ID']}", {"Policies": [{"Name": "new"}]}),
+        ("tokens", "ci", f"token/{token['AccessorID']}", {"Policies": ["new"]}),
+        ("policies", "new", "policy/new", {"Rules": 'node { policy = "deny" }'}),
+    ):
+        page.open(f"/ui/administration/{tab}")
+        page.follow(name)
+        page.see("Save")
+        agent.put(f"/v1/acl/{path}", agent.get(f"/v1/acl/{path}") | change)
+        page.press("Save")
+        page.wait_for("table, [role=alert]")
+        assert change.items() <= agent.get(f"/v1/acl/{path}").items()
+        page.see("changed since you opened it")

@@ -6,19 +6,26 @@ import { chromium } from "playwright-core";
 
 const browser = await chromium.launch({ executablePath: "/usr/bin/chromium" });
 const baseURL = process.argv[2];
-let page, complaints, sent;
+let page, complaints, sent, declined;
 
 const steps = {
   async fresh() {
     await page?.context().close();
     page = await (await browser.newContext({ baseURL })).newPage();
     page.setDefaultTimeout(90000);
-    [complaints, sent] = [[], []];
+    [complaints, sent, declined] = [[], [], null];
     page.on("pageerror", (error) => complaints.push(error.stack));
     page.on("console", (m) => /Content Security/.test(m.text()) && complaints.push(m.text()));
     page.on("request", (request) => sent.push(request.url()));
-    page.on("dialog", (dialog) => dialog.accept());
+    page.on("dialog", (dialog) => {
+      declined?.push(dialog.type());
+      return declined ? dialog.dismiss() : dialog.accept();
+    });
   },
+  declineDialogs: () => void (declined = []),
+  declined: () => declined,
+  installClock: () => page.clock.install(),
+  advanceClock: (seconds) => page.clock.fastForward(seconds * 1000),
   async screen(width, colorScheme) {
     await page.setViewportSize({ width, height: 800 });
     await page.emulateMedia({ colorScheme });
@@ -38,6 +45,8 @@ const steps = {
     page.route(pattern, (r) => r.fulfill({ contentType: "text/html", body })),
   serveFile: (pattern, path) => page.route(pattern, (r) => r.fulfill({ path })),
   refuse: (pattern) => page.route(pattern, (r) => r.abort("connectionrefused")),
+  stall: (pattern) => page.route(pattern, () => {}),
+  stopIntercepting: () => page.unrouteAll(),
   picture: async (path) => void (await page.screenshot({ path })),
   complaints: () => complaints,
   sent: () => sent,
