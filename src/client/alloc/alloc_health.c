@@ -4,11 +4,22 @@
 #include "client/alloc/alloc_runner.h"
 #include "client/task/task_resize.h"
 
+/* Poststart tasks begin only after all main tasks have started once. */
+static bool holds_back_poststart(const struct alloc_fsm_task *tasks, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (tasks[i].role == ROLE_MAIN && task_is_paused(tasks[i].state) &&
+            !tasks[i].state->started_at)
+            return true;
+    return false;
+}
+
 /* Returns the time since which all tasks have been running, 0 if one is still pending, or -1 if one
  * has ended that should not have. */
 static nsec_t all_running_since(const struct alloc_fsm_task *tasks, size_t n)
 {
     nsec_t since = 1;
+    const bool is_held_back = holds_back_poststart(tasks, n);
     for (size_t i = 0; i < n; i++) {
         const struct task_state *s = tasks[i].state;
         if (tasks[i].role == ROLE_POSTSTOP || (task_is_paused(s) && !s->failed))
@@ -16,7 +27,9 @@ static nsec_t all_running_since(const struct alloc_fsm_task *tasks, size_t n)
         bool may_end = tasks[i].role == ROLE_PRESTART || tasks[i].role == ROLE_POSTSTART;
         if (s->failed || (s->state == TASK_DEAD && !may_end))
             return -1;
-        if (s->state == TASK_PENDING)
+        const bool is_poststart =
+            tasks[i].role == ROLE_POSTSTART || tasks[i].role == ROLE_POSTSTART_SIDECAR;
+        if (s->state == TASK_PENDING && !(is_poststart && is_held_back))
             return 0;
         since = MAX(since, s->started_at);
     }

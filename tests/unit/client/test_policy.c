@@ -545,6 +545,18 @@ static void health_needs_time_without_restarts(void **state)
     assert_int_equal(alloc_health_decide(&t, 1, u, 1, 0, 10, &at), HEALTH_BAD);
 }
 
+static void a_poststart_task_may_wait_for_a_paused_one(void **state)
+{
+    struct health_times u = {.min_healthy_time = 10, .healthy_deadline = 100};
+    struct task_state paused = {.paused = PAUSE_SCHEDULED}, post = {0};
+    struct alloc_fsm_task t[] = {task_of("m", ROLE_MAIN, &paused),
+                                 task_of("p", ROLE_POSTSTART, &post)};
+    nsec_t at = 0;
+    assert_int_equal(alloc_health_decide(t, 2, u, 1, 0, 50, &at), HEALTH_GOOD);
+    paused.started_at = 5;
+    assert_int_equal(alloc_health_decide(t, 2, u, 1, 0, 50, &at), HEALTH_WAIT);
+}
+
 static void health_by_checks_needs_them_to_pass_as_long(void **state)
 {
     struct health_times u = {.min_healthy_time = 10, .healthy_deadline = 100, .by_checks = true};
@@ -712,6 +724,7 @@ int main(void)
         cmocka_unit_test(side_cars_outlive_those_they_serve_and_poststop_tasks_come_last),
         cmocka_unit_test(a_stop_spares_poststop_tasks_which_then_run),
         cmocka_unit_test(health_needs_time_without_restarts),
+        cmocka_unit_test(a_poststart_task_may_wait_for_a_paused_one),
         cmocka_unit_test(health_by_checks_needs_them_to_pass_as_long),
         cmocka_unit_test(a_failure_is_explained_by_its_last_events),
         cmocka_unit_test(usage_is_a_rate_and_a_peak_that_says_where_it_is_from),
