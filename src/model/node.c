@@ -225,6 +225,7 @@ static const struct field node_fields[] = {
     F(33, volume_reports, "VolumeReports", NULL, FT_OBJS, B, .flags = FF_OMIT,
       .sub = &volume_report_schema),
     F(34, outdated, "Outdated", NULL, FT_BOOL, B, .flags = FF_SERVER | FF_OMIT),
+    F(35, is_overdue, "HeartbeatOverdue", NULL, FT_BOOL, B, .flags = FF_SERVER | FF_OMIT),
     F(28, last_drain, "LastDrain", NULL, FT_OBJ, B, .sub = &drain_metadata_schema,
       .flags = FF_SERVER),
 };

@@ -75,9 +75,8 @@ struct node_event {
     uint64_t create_index;
     const char *actor; /* It names who has caused the event, or is NULL. */
 };
-#define NODE_MARKED_INELIGIBLE                                                                     \
-    "Node marked as ineligible for scheduling" /* An event's message.                              \
-                                                */
+/* This is the message of an event. */
+#define NODE_MARKED_INELIGIBLE "Node marked as ineligible for scheduling"
 struct host_volume {
     const char *name, *path;
     bool read_only;
@@ -109,6 +108,7 @@ struct node {
     bool until_start;    /* ineligible since a drain that ends when the agent is back */
     int32_t status;      /* enum node_status */
     bool held;           /* down with too many others: its work stays its own (heartbeat.h) */
+    bool is_overdue;     /* A new leader misses its heartbeat, but has not marked it down yet. */
     const char *status_description;
     int64_t status_updated_at;  /* seconds since 1970 */
     struct objs events;         /* node_event, the last ten */

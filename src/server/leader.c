@@ -52,9 +52,25 @@ static bool tolerates_disconnect(const struct snap *snap, const struct uuid *nod
     return a;
 }
 
+static void mark_overdue(struct server *s, const struct uuid *node_id)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct command *c = a ? command_new(a, CMD_NODE_STATUS) : NULL;
+    if (!c || s->env->command_version < 9)
+        return;
+    c->now = server_stamp(s);
+    c->node_status.id = *node_id;
+    c->node_status.is_overdue = true;
+    (void)server_write_internal(s, c);
+}
+
 void server_node_expired(void *ctx, const struct uuid *node_id, enum heartbeat_verdict v)
 {
     struct server *s = ctx;
+    if (v == NODE_IS_OVERDUE) {
+        mark_overdue(s, node_id);
+        return;
+    }
     struct arena *a = arena_new(0);
     struct snap *snap = state_pin(s->state);
     struct command *c = a ? command_new(a, CMD_NODE_STATUS) : NULL;

@@ -17,7 +17,7 @@ struct server_figures {
     struct raft_host_stats raft;
     struct replication_stats replication[OBJECT_KINDS_MAX];
     size_t nodes;
-    bool leader;
+    bool leader, has_leader;
 };
 
 struct metrics_copy {
@@ -36,6 +36,7 @@ struct metrics_copy *metrics_copy_new(struct arena *a)
 void server_publish_metrics(struct server *s)
 {
     struct server_figures f = {.nodes = heartbeat_active(s->heartbeat), .leader = s->leader};
+    f.has_leader = s->leader || cluster_leader(s);
     scheduling_stats(s->scheduling, &f.scheduling);
     raft_host_stats(s->raft, &f.raft);
     replication_stats(s->replicator, f.replication);
@@ -84,11 +85,17 @@ static void replication_figures(const struct replication_stats *r, const struct 
     labelled(o, all, ARRAY_LEN(all), &kind, 1);
 }
 
-static void loop_figures(struct server *s, const struct out *o)
+static struct server_figures published_figures(struct server *s)
 {
     pthread_mutex_lock(&s->metrics->lock);
-    struct server_figures f = s->metrics->figures;
+    const struct server_figures f = s->metrics->figures;
     pthread_mutex_unlock(&s->metrics->lock);
+    return f;
+}
+
+static void loop_figures(struct server *s, const struct out *o)
+{
+    const struct server_figures f = published_figures(s);
     gauge(o, "nomad.nomad.broker.total_ready", (double)f.scheduling.ready);
     gauge(o, "nomad.nomad.broker.total_waiting", (double)f.scheduling.waiting);
     gauge(o, "nomad.nomad.broker.total_unacked", (double)f.scheduling.outstanding);
@@ -186,6 +193,7 @@ void server_metrics(struct server *s, bool children, metric_cb cb, void *ctx)
     cleanup_snap struct snap *snap = state_pin(s->state);
     loop_figures(s, &o);
     job_figures(snap, children, &o);
-    health_figures(snap, s->env->now(s->env), &o);
+    if (published_figures(s).has_leader) /* Otherwise the state may be out of date. */
+        health_figures(snap, s->env->now(s->env), &o);
     snapshot_schedule_metrics(s->snapshots, cb, ctx);
 }

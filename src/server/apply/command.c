@@ -116,7 +116,8 @@ RECORD(node_register, EVALS,
 RECORD(node_status, EVALS, F(9, node_status.id, "NodeID", NULL, FT_UUID, B),
        F(11, node_status.status, "NodeStatus", NULL, FT_ENUM, B, .texts = &node_status_texts),
        F(13, node_status.event, "Event", NULL, FT_OBJ, B, .sub = &node_event_schema),
-       F(53, node_status.held, "Held", NULL, FT_BOOL, B));
+       F(53, node_status.held, "Held", NULL, FT_BOOL, B),
+       F(126, node_status.is_overdue, "Overdue", NULL, FT_BOOL, B));
 RECORD(node_eligibility, EVALS, F(9, node_eligibility.id, "NodeID", NULL, FT_UUID, B),
        F(12, node_eligibility.eligibility, "Eligibility", NULL, FT_ENUM, B,
          .texts = &node_eligibility_texts),

@@ -159,6 +159,7 @@ struct command {
             struct uuid id;
             int32_t status;
             bool held;
+            bool is_overdue; /* The node is only marked, and its status stays. */
             struct node_event *event;
         } node_status;
         struct {

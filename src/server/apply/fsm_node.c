@@ -140,7 +140,7 @@ void fsm_node_register(struct fsm_apply *f)
     struct node *n = f->cmd->node_register.node;
     const struct node *old = state_get_node(f->snap, &n->id);
     n->computed_class = node_computed_class(f->arena, n);
-    n->held = n->until_start = false;
+    n->held = n->until_start = n->is_overdue = false;
     bool changed = !old || old->status != n->status ||
                    !streq(old->computed_class, n->computed_class) ||
                    (f->cmd->version >= 5 && !nodes_have_same_volumes(n, old)) ||
@@ -176,6 +176,12 @@ void fsm_node_status(struct fsm_apply *f)
     struct node *n = fsm_node_change(f, &f->cmd->node_status.id);
     if (!n)
         return;
+    n->is_overdue = f->cmd->node_status.is_overdue;
+    if (n->is_overdue) {
+        if (!node_is_away(n))
+            state_upsert_node(f->st, n);
+        return;
+    }
     bool held = f->cmd->node_status.held && !n->drain; /* somebody wants its work to move */
     bool changed = n->status != f->cmd->node_status.status || n->held != held;
     n->status = f->cmd->node_status.status;

@@ -21,7 +21,8 @@ struct heartbeat {
     void *ctx;
     struct map beats;
     size_t active, held;
-    nsec_t alarm; /* when too many were missing last; 0: never */
+    nsec_t alarm;      /* when too many were missing last; 0: never */
+    nsec_t overdue_at; /* All live nodes have called this leader by then. It is 0 afterwards. */
     struct env_timer *timer;
     bool running;
 };
@@ -101,6 +102,17 @@ static void declare_down(struct heartbeat *h, struct beat *b, bool hold)
     h->cb(h->ctx, &b->id, hold ? NODE_IS_HELD : NODE_IS_LOST);
 }
 
+static void report_overdue(struct heartbeat *h)
+{
+    size_t i = 0;
+    h->overdue_at = 0;
+    for (struct map_slot *slot; (slot = map_next(&h->beats, &i));) {
+        const struct beat *b = slot->value;
+        if (!b->down && !b->heard)
+            h->cb(h->ctx, &b->id, NODE_IS_OVERDUE);
+    }
+}
+
 static void check(void *ctx)
 {
     struct heartbeat *h = ctx;
@@ -126,6 +138,8 @@ static void check(void *ctx)
         heartbeat_forget(h, &old.items[k]);
     if (h->held && !hold)
         release_all(h);
+    if (h->overdue_at && h->overdue_at <= now)
+        report_overdue(h);
     vec_free(&late);
     vec_free(&old);
 }
@@ -154,9 +168,15 @@ static void is_alive(struct heartbeat *h, struct beat *b, nsec_t deadline)
     b->deadline = deadline;
 }
 
+/* A node gets a time to live between this and twice as much. */
+static nsec_t shortest_ttl(const struct heartbeat *h)
+{
+    return MAX(h->o.min_ttl, (nsec_t)h->active * NSEC_SEC / h->o.max_per_second);
+}
+
 nsec_t heartbeat_reset(struct heartbeat *h, const struct uuid *node_id)
 {
-    nsec_t ttl = MAX(h->o.min_ttl, (nsec_t)h->active * NSEC_SEC / h->o.max_per_second);
+    nsec_t ttl = shortest_ttl(h);
     ttl += (nsec_t)(h->env->random(h->env) % (uint64_t)ttl);
     if (!h->running)
         return ttl;
@@ -192,6 +212,7 @@ void heartbeat_start(struct heartbeat *h, const struct snap *snap)
             h->held++;
         }
     }
+    h->overdue_at = now + 2 * shortest_ttl(h) + h->o.grace;
     h->timer = h->env->timer(h->env, NSEC_SEC, check, h);
 }
 

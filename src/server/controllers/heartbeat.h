@@ -22,8 +22,9 @@ struct heartbeat_options {
 enum { LOSS_MIN = 3 }; /* nodes: fewer are never too many */
 
 /* What became of a node: LOST when it missed its time; HELD likewise, with too many others;
- * RELEASED: held until now, and lost like any other. Called on the loop. */
-enum heartbeat_verdict { NODE_IS_LOST, NODE_IS_HELD, NODE_IS_RELEASED };
+ * RELEASED: held until now, and lost like any other. Called on the loop.
+ * A node is OVERDUE if only the failover time keeps it from being lost. */
+enum heartbeat_verdict { NODE_IS_LOST, NODE_IS_HELD, NODE_IS_RELEASED, NODE_IS_OVERDUE };
 typedef void (*heartbeat_cb)(void *ctx, const struct uuid *node_id, enum heartbeat_verdict v);
 
 struct heartbeat *heartbeat_new(struct server_env *env, const struct heartbeat_options *o,

@@ -156,7 +156,7 @@ static void handle_status(void *impl, struct rpc_call *call)
     }
     struct snap *snap = state_pin(s->state);
     const struct node *n = state_get_node(snap, &args->node_id);
-    bool known = n && !node_sends_identity(call), same = n && n->status == status,
+    bool known = n && !node_sends_identity(call), same = n && n->status == status && !n->is_overdue,
          allowed = n && server_is_node(s, call, n);
     bool outdated = n && (n->outdated || n->modify_index < snap_restored(snap));
     reply->eligibility = n ? enum_text(&node_eligibility_texts, n->eligibility) : "";

@@ -36,7 +36,7 @@ static const struct difference ours_alone[] = {
     {"HostVolumeStub", "Unfinished FromNodeID Failure FailingSince"},
     {"TaskGroupHostVolumeClaim", "AllocName"},
     {"HostCPUStats", "TotalPercent"},
-    {"Node", "ReschedulingHeld IneligibleUntilStart VolumeReports Outdated"},
+    {"Node", "ReschedulingHeld IneligibleUntilStart VolumeReports Outdated HeartbeatOverdue"},
     {"NodeClientAllocsResponse", "Epoch"},
     {"DrainStrategy", "UntilStart"},
     {"FsLogsRequest", "File Lines"},
