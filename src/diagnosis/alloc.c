@@ -180,12 +180,35 @@ static struct cause *unhealthy_cause(struct diagnoser *d, const struct allocatio
                             alloc_has_started(x) ? "become healthy" : "start");
 }
 
+/* An allocation whose limits could not be changed has the same status, but was never unhealthy. */
+static bool became_healthy_late(const struct allocation *x)
+{
+    if (deployment_health_of(x) != 0 || !x->deployment_status->recovered)
+        return false;
+    for (size_t i = 0; x->resources && i < x->resources->tasks.n; i++) {
+        const struct allocated_task *t = x->resources->tasks.items[i].value;
+        if (t && t->resize_index > x->job->job_modify_index)
+            return false;
+    }
+    return true;
+}
+
+static struct cause *late_cause(struct diagnoser *d, const struct allocation *x)
+{
+    struct cause *c =
+        cause_new(d, CAUSE_UNHEALTHY,
+                  "an allocation of group \"%s\" became healthy only after its healthy_deadline",
+                  nonull(x->task_group));
+    c->time = x->deployment_status->timestamp;
+    return c;
+}
+
 bool alloc_may_have_failed(const struct allocation *x)
 {
     for (size_t i = 0; i < x->task_states.n; i++)
         if (task_at(x, i).state->restarts || task_at(x, i).state->failed)
             return true;
-    return x->client_status == ALLOC_FAILED ||
+    return x->client_status == ALLOC_FAILED || became_healthy_late(x) ||
            (alloc_terminal(x) &&
             (health_is_bad(x->deployment_status) || streq(x->client_description, ALLOC_TIMED_OUT)));
 }
@@ -208,6 +231,8 @@ struct cause *alloc_last_failure(struct diagnoser *d, const struct allocation *x
                                                      : phrase_quote(d, x->client_description));
     else if (alloc_terminal(x) && health_is_bad(x->deployment_status))
         c = unhealthy_cause(d, x);
+    else if (became_healthy_late(x))
+        c = late_cause(d, x);
     return complete_cause(d, c, x);
 }
 
@@ -222,7 +247,8 @@ static void add_reschedule_evidence(struct diagnoser *d, struct cause *c,
     } else {
         cause_add_evidence(
             d, c,
-            "no reschedule attempt is left; `nomad job eval -force-reschedule` makes another");
+            "no reschedule attempt is left; `nomad job eval -force-reschedule %s` makes another",
+            x->job_id);
         c->status = "failed";
     }
 }
@@ -347,11 +373,16 @@ static struct cause *task_cause(struct diagnoser *d, struct task_view t)
 static struct cause *unreachable_cause(struct diagnoser *d, const struct allocation *x,
                                        const struct node *n)
 {
-    struct cause *c = cause_new(
-        d, CAUSE_NODE_DOWN, "node \"%s\" is %s, so the state of group \"%s\" there is unknown",
-        nonull(x->node_name), n && n->status != NODE_DOWN ? "disconnected" : "down",
-        nonull(x->task_group));
-    if (n && n->held)
+    struct cause *c = cause_new(d, CAUSE_NODE_DOWN,
+                                "node \"%s\" is %s, so the state of group \"%s\" there is unknown",
+                                nonull(x->node_name),
+                                !n || n->status == NODE_DOWN ? "down"
+                                : n->is_overdue              ? "not responding"
+                                                             : "disconnected",
+                                nonull(x->task_group));
+    if (n && n->is_overdue)
+        cause_add_evidence(d, c, OVERDUE_EVIDENCE);
+    else if (n && n->held)
         cause_add_evidence(
             d, c, "its allocations are not replaced, because too many nodes went down at once");
     else if (sched_may_return(x))
@@ -406,14 +437,23 @@ static struct cause *setup_cause(struct diagnoser *d, const struct allocation *x
     return c;
 }
 
+static struct cause *paused_cause(struct diagnoser *d, struct task_view t)
+{
+    const bool is_forced = t.state->paused == PAUSE_FORCED;
+    struct cause *c = cause_new(d, CAUSE_PAUSED, "%s is paused by %s", task_subject(d, t),
+                                is_forced ? "a user" : "its schedule");
+    c->advice = is_forced ? "Resume it with `nomad alloc pause -state=run`." : NULL;
+    return c;
+}
+
 static struct cause *waiting_cause(struct diagnoser *d, const struct allocation *x)
 {
     bool waits = x->client_status == ALLOC_PENDING;
     for (size_t i = 0; i < x->task_states.n; i++) {
         const struct task_view t = task_at(x, i);
-        if (task_is_paused(t.state))
-            return cause_new(d, CAUSE_PAUSED, "%s is paused by %s", task_subject(d, t),
-                             t.state->paused == PAUSE_FORCED ? "a user" : "its schedule");
+        if (task_is_paused(t.state) && !health_is_bad(x->deployment_status) &&
+            (x->client_status == ALLOC_PENDING || isempty(x->check_failure)))
+            return paused_cause(d, t);
         waits |= t.state->state == TASK_PENDING;
     }
     struct cause *c = waits ? prestart_cause(d, x) ?: setup_cause(d, x) : NULL;
@@ -437,6 +477,19 @@ static bool is_initializing(const struct diagnoser *d, const struct allocation *
             deployment_runs(state_get_deployment(d->in.snap, &x->deployment_id)));
 }
 
+static struct cause *manual_health_cause(struct diagnoser *d, const struct allocation *x,
+                                         const struct deployment *deployment)
+{
+    const bool has_failed = deployment->status == DEPLOYMENT_FAILED;
+    struct cause *c =
+        cause_new(d, has_failed ? CAUSE_UNHEALTHY : CAUSE_STARTING,
+                  "group \"%s\" has health_check = \"manual\", and nobody has set its health %s",
+                  nonull(x->task_group), has_failed ? "in time" : "yet");
+    c->health = MIN(c->health, (int32_t)DIAGNOSIS_DEGRADED);
+    c->advice = "Set it with the route /v1/deployment/allocation-health while the deployment runs.";
+    return c;
+}
+
 static struct cause *health_cause(struct diagnoser *d, const struct allocation *x)
 {
     const bool is_bad = health_is_bad(x->deployment_status), was_healthy = alloc_was_healthy(x);
@@ -451,6 +504,10 @@ static struct cause *health_cause(struct diagnoser *d, const struct allocation *
     if (is_bad || was_healthy)
         return is_bad ? unhealthy_cause(d, x) : NULL;
     const struct deployment *deployment = state_get_deployment(d->in.snap, &x->deployment_id);
+    const struct task_group *g = job_find_group(x->job, x->task_group);
+    if (deployment && g && g->update && streq(g->update->health_check, "manual") &&
+        (!deployment_terminal(deployment) || deployment->status == DEPLOYMENT_FAILED))
+        return manual_health_cause(d, x, deployment);
     if (deployment
             ? deployment_terminal(deployment) && time_since(d, x, last_start(x)) > START_TIMEOUT
             : x->job->type != JOB_SERVICE || time_since(d, x, last_start(x)) > START_TIMEOUT)
@@ -470,7 +527,7 @@ struct cause *alloc_current_cause(struct diagnoser *d, const struct allocation *
     if (alloc_client_terminal(x) || has_failed_task(&x->task_states))
         return final_failure_cause(d, x);
     const struct node *n = node_of(d, x);
-    if (!n || node_is_away(n) || x->client_status == ALLOC_UNKNOWN)
+    if (!n || node_is_unreachable(n) || x->client_status == ALLOC_UNKNOWN)
         return complete_cause(d, unreachable_cause(d, x, n), x);
     struct cause *c = NULL;
     for (size_t i = 0; i < x->task_states.n; i++)

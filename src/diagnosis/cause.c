@@ -223,7 +223,7 @@ struct diagnosis *diagnosis_deliver(struct diagnoser *d, struct diagnosis *out)
         const struct allocation *x = state_get_alloc(d->in.snap, &c->alloc_id);
         const struct node *n = x ? node_of(d, x) : NULL;
         c->has_logs =
-            c->has_logs && n && !node_is_away(n) &&
+            c->has_logs && n && !node_is_unreachable(n) &&
             (diagnoser_may(d, CAP_READ_LOGS, x->ns) || diagnoser_may(d, CAP_READ_FS, x->ns));
         if (!isempty(c->node_evidence) && d->may_read_nodes)
             cause_add_evidence(d, c, "%s", c->node_evidence);

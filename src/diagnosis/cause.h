@@ -26,6 +26,13 @@ static inline bool diagnoser_may(const struct diagnoser *d, enum capability c, c
     return d->in.may_cb && d->in.may_cb(d->in.ctx, c, ns);
 }
 
+static inline bool node_is_unreachable(const struct node *n)
+{
+    return node_is_away(n) || n->is_overdue;
+}
+#define OVERDUE_EVIDENCE                                                                           \
+    "a new leader waits for failover_heartbeat_ttl before it marks a node down and moves its work"
+
 enum cause_kind {
 #define CAUSE(NAME, ...) CAUSE_##NAME,
 #include "diagnosis/causes.def"

@@ -16,8 +16,9 @@ struct group_view {
     struct job_view *v;
     const struct task_group *g;
     struct objs causes;
-    int64_t present, healthy, outdated, leaving, canaries, ready_canaries;
-    int64_t superseded; /* These have ended, but the newest version may have to run again. */
+    int64_t present, healthy, starting, outdated, leaving, canaries, ready_canaries;
+    int64_t superseded;  /* These have ended, but the newest version may have to run again. */
+    bool may_lack_nodes; /* Only the scheduler's result shows whether the group runs everywhere. */
 };
 
 /* Most texts differ between allocations only in ports and paths. */
@@ -103,7 +104,7 @@ static void count_alloc(struct group_view *w, const struct allocation *x)
     v->paused += c && c->health == DIAGNOSIS_INACTIVE;
     if (!c)
         return;
-    v->out->starting += c->health == DIAGNOSIS_PROGRESSING;
+    w->starting += c->health == DIAGNOSIS_PROGRESSING;
     v->out->failing += !is_fine && diagnosis_needs_attention(c->health);
     merge_cause(w, c, x);
 }
@@ -132,6 +133,7 @@ static int64_t count_desired(struct group_view *w)
     /* A launched run is only for the nodes of its time. */
     const bool follows_nodes = count && (j->type == JOB_SYSTEM || isempty(j->parent_id));
     const int64_t missing = follows_nodes ? placement_missing_everywhere(w->v, w->g) : 0;
+    w->may_lack_nodes = count && (!follows_nodes || w->v->d->budget.state);
     return MAX(w->present + missing, count);
 }
 
@@ -155,9 +157,10 @@ static struct cause *unscheduled_cause(struct group_view *w)
 static struct cause *missing_cause(struct group_view *w, int64_t missing)
 {
     struct job_view *v = w->v;
-    if (missing <= 0 && !w->outdated && !w->superseded && !w->leaving && w->healthy == w->present)
+    if (missing <= 0 && !w->may_lack_nodes && !w->outdated && !w->superseded && !w->leaving &&
+        w->healthy == w->present)
         return NULL; /* Any failed placement is out of date. */
-    if (missing > 0 || w->outdated)
+    if (missing > 0 || w->outdated || w->may_lack_nodes)
         job_read_evals(v);
     const struct alloc_metric *m =
         v->last_eval ? omap_get(&v->last_eval->failed_tg_allocs, w->g->name) : NULL;
@@ -172,7 +175,9 @@ static struct cause *missing_cause(struct group_view *w, int64_t missing)
         c = placement_cause(v, w->g, NULL, true);
     if (!c)
         return NULL;
-    if (!cause_is(c, CAUSE_UNKNOWN))
+    if (c->health == DIAGNOSIS_PROGRESSING)
+        cause_prefix(v->d, c, phrase(v->d, "group \"%s\" is waiting", nonull(w->g->name)));
+    else if (!cause_is(c, CAUSE_UNKNOWN))
         cause_prefix(v->d, c,
                      phrase(v->d, "group \"%s\" cannot be %s", nonull(w->g->name),
                             missing <= 0 && w->leaving                ? "moved"
@@ -180,8 +185,8 @@ static struct cause *missing_cause(struct group_view *w, int64_t missing)
                                                                       : "placed"));
     c->group = w->g->name;
     c->job_version = v->job->version;
-    if (w->healthy)
-        c->health = DIAGNOSIS_DEGRADED;
+    if (w->healthy || w->starting)
+        c->health = MIN(c->health, (int32_t)DIAGNOSIS_DEGRADED);
     return c;
 }
 
@@ -205,6 +210,7 @@ static void diagnose_group(struct job_view *v, const struct task_group *g, struc
     v->outdated += w.outdated;
     v->out->desired += MAX(desired, w.present);
     v->out->healthy += w.healthy;
+    v->out->starting += w.starting;
 }
 
 static bool are_all_in_group(struct objs allocs, const struct task_group *g)

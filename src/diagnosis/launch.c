@@ -93,13 +93,24 @@ static struct cause *cause_of_schedule(struct diagnoser *d, const struct job *ch
     return c;
 }
 
-static void add_active_run(struct job_view *v, const struct job *child)
+/* Returns whether the run is queued. */
+static bool add_active_run(struct job_view *v, const struct job *child)
 {
     struct cause *c =
         job_is_template(child) ? cause_of_schedule(v->d, child) : cause_of_run(v->d, child);
     if (!c || !diagnosis_needs_attention(c->health))
-        return;
+        return c && cause_is(c, CAUSE_QUEUED);
     cause_prefix(v->d, c, "a run has a problem");
+    list_append(v->d, &v->out->causes, c);
+    return false;
+}
+
+static void add_queue(struct job_view *v, int64_t length)
+{
+    struct cause *c =
+        cause_new(v->d, CAUSE_QUEUED, "%s must wait until earlier work of this job finishes",
+                  phrase_count(v->d, length, "run"));
+    cause_suggest(v->d, c, "job status", v->job->ns, v->job->id);
     list_append(v->d, &v->out->causes, c);
 }
 
@@ -115,6 +126,7 @@ static void examine_runs(struct job_view *v)
     const struct job *j = v->job, *oldest = NULL, *failed = NULL;
     const struct run_record *runs = v->out->runs;
     nsec_t last_launch = MAX(runs->last_success, runs->last_failure);
+    int64_t queued = 0;
     struct state_iter it;
     state_iter_id_prefix(&it, d->in.snap, TABLE_JOBS, j->ns, phrase(d, "%s/", j->id));
     for (const struct job *child; (child = state_next(&it));) {
@@ -126,9 +138,14 @@ static void examine_runs(struct job_view *v)
             continue;
         }
         oldest = !oldest || child->submit_time < oldest->submit_time ? child : oldest;
-        if (v->out->causes.n < RUN_CAUSES_MAX)
-            add_active_run(v, child);
+        /* The first runs of a long queue stand for the others. */
+        if (queued >= RUN_CAUSES_MAX && child->status == JOB_PENDING)
+            queued++;
+        else if (v->out->causes.n < RUN_CAUSES_MAX)
+            queued += add_active_run(v, child);
     }
+    if (queued)
+        add_queue(v, queued);
     if (runs->last_failure > runs->last_success ||
         (runs->failed && job_awaits_dispatch(j) && has_failed_recently(v, failed)))
         add_failed_run(v, failed);

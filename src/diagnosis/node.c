@@ -11,15 +11,18 @@ static struct cause *down_cause(struct diagnoser *d, const struct node *n)
 {
     const struct node_event *last = n->events.n ? n->events.items[n->events.n - 1] : NULL;
     struct state_iter it;
-    struct cause *c = cause_new(d, CAUSE_NODE_DOWN, "the node is %s: %s",
-                                enum_text(&node_status_texts, n->status),
+    const char *status =
+        n->is_overdue ? "not responding" : enum_text(&node_status_texts, n->status);
+    struct cause *c = cause_new(d, CAUSE_NODE_DOWN, "the node is %s: %s", status,
                                 n->until_start ? "its agent was shut down"
                                                : "the servers no longer receive its heartbeats");
-    c->status = enum_text(&node_status_texts, n->status);
-    c->time = n->status_updated_at * NSEC_SEC;
+    c->status = status;
+    c->time = n->is_overdue ? 0 : n->status_updated_at * NSEC_SEC;
     c->advice = "Check that the machine is on and reaches the servers. Run this command on it.";
     cause_suggest(d, c, "doctor", NULL, NULL);
-    if (last)
+    if (n->is_overdue)
+        cause_add_evidence(d, c, OVERDUE_EVIDENCE);
+    else if (last)
         cause_add_evidence(d, c, "its last event was %s: %s", phrase_time(d, last->timestamp),
                            phrase_quote(d, last->message));
     if (n->held)
@@ -178,7 +181,7 @@ struct diagnosis *diagnose_node(struct diagnoser *d, const struct node *n)
     out->allocations = usage.allocs;
     out->reserved_cpu = usage.cpu;
     out->reserved_memory_mb = usage.memory_mb;
-    if (node_is_away(n)) {
+    if (node_is_unreachable(n)) {
         list_append(d, &out->causes, down_cause(d, n));
     } else if (n->drain) {
         diagnose_drain(d, n, out);

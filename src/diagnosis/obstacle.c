@@ -400,3 +400,29 @@ struct obstacle fit_obstacle(const struct fit *fit, struct candidate *c)
         o.kind = node_is_ready(c->node) ? OBSTACLE_NONE : OBSTACLE_NOT_READY;
     return o;
 }
+
+/* A queue that has not advanced for this long needs attention. */
+#define QUEUE_PATIENCE NSEC_HOUR
+
+bool fit_awaits_turn(const struct fit *fit, const struct obstacle *o)
+{
+    const struct job *j = fit->f->job;
+    struct state_iter it;
+    if (j->type != JOB_BATCH || (fit->allocs.n == 0 && isempty(j->parent_id)) ||
+        (o->kind != OBSTACLE_RESOURCE && !o->holder) || !node_is_ready(o->node))
+        return false;
+    state_allocs_by_node(&it, fit->d->in.snap, &o->node->id);
+    for (const struct allocation *x; (x = next_resident(fit, &it));) {
+        if (alloc_terminal(x) || !x->resources || (o->holder && o->holder != x) ||
+            x->create_time < fit->d->in.now - QUEUE_PATIENCE || !streq(x->ns, j->ns) ||
+            !streq(x->task_group, fit->f->group->name) ||
+            !(isempty(j->parent_id) ? streq(x->job_id, j->id)
+                                    : streq(x->job->parent_id, j->parent_id)))
+            continue;
+        const struct capacity held = alloc_usage(x->resources);
+        if (held.cpu >= fit->needed.cpu && held.memory_mb >= fit->needed.memory_mb &&
+            held.disk_mb >= fit->needed.disk_mb)
+            return true;
+    }
+    return false;
+}

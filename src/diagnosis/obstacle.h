@@ -68,6 +68,8 @@ bool fit_init(struct fit *fit, struct diagnoser *d, const struct job *j, const s
 void fit_clear(struct fit *fit);
 #define cleanup_fit __attribute__((cleanup(fit_clear)))
 struct obstacle fit_obstacle(const struct fit *fit, struct candidate *c);
+/* Returns whether the obstacle will pass when recent work of the same batch job ends. */
+bool fit_awaits_turn(const struct fit *fit, const struct obstacle *o);
 
 /* --- obstacle_text.c --- */
 

@@ -119,11 +119,39 @@ static const struct volume *find_unlisted_volume(const struct fit *fit, const ch
     return NULL;
 }
 
+/* Returns why a move cannot go on without one of its nodes, or NULL. */
+static const char *absence_of(struct diagnoser *d, const struct uuid *node_id)
+{
+    const struct node *n = state_get_node(d->in.snap, node_id);
+    return !n                       ? "a node was removed"
+           : node_is_unreachable(n) ? phrase(d, "%s is down", phrase_node(d, n))
+                                    : NULL;
+}
+
+static struct cause *unready_volume_cause(struct diagnoser *d, const struct volume *v)
+{
+    const struct node *n = state_get_node(d->in.snap, &v->node_id);
+    const char *error = isempty(v->failure) ? v->conflict : v->failure;
+    const bool is_move = streq(v->unfinished, VOLUME_MOVE);
+    const char *reason =
+        is_move ? absence_of(d, &v->from_node) ?: absence_of(d, &v->node_id) : NULL;
+    const bool is_moving = is_move && !reason && isempty(error);
+    if (!reason && !isempty(error) && diagnoser_may(d, CAP_HOST_VOLUME_READ, v->ns))
+        reason = phrase_quote(d, error);
+    struct cause *c = cause_new(
+        d, is_moving ? CAUSE_VOLUME_MOVING : CAUSE_VOLUME, "host volume \"%s\" %s %s%s%s", v->name,
+        is_moving ? "is moving to"
+        : is_move ? "cannot move to"
+                  : "is not ready on",
+        n ? phrase_node(d, n) : "a node that was removed", reason ? ": " : "", nonull(reason));
+    cause_suggest(d, c, "volume status -type=host", v->ns, phrase(d, "%.8s", UUID_Z(&v->id)));
+    return c;
+}
+
 static struct cause *missing_volume_cause(const struct fit *fit, const struct obstacle *o,
                                           const char *nodes)
 {
     struct diagnoser *d = fit->d;
-    const char *ns = fit->f->job->ns;
     const struct volume *v = find_unlisted_volume(fit, o->name);
     const struct node *n = v ? state_get_node(d->in.snap, &v->node_id) : NULL;
     if (!v || (n && node_is_away(n) && isempty(v->unfinished))) {
@@ -134,14 +162,7 @@ static struct cause *missing_volume_cause(const struct fit *fit, const struct ob
         cause_suggest_for_node(d, c, "node status -verbose", o->node);
         return c;
     }
-    const char *error = isempty(v->failure) ? v->conflict : v->failure;
-    const bool shows_error = !isempty(error) && diagnoser_may(d, CAP_HOST_VOLUME_READ, ns);
-    struct cause *c = cause_new(d, CAUSE_VOLUME, "host volume \"%s\" is %s %s%s%s", o->name,
-                                streq(v->unfinished, VOLUME_MOVE) ? "moving to" : "not ready on",
-                                n ? phrase_node(d, n) : "a node that was removed",
-                                shows_error ? ": " : "", shows_error ? phrase_quote(d, error) : "");
-    cause_suggest(d, c, "volume status -type=host", ns, phrase(d, "%.8s", UUID_Z(&v->id)));
-    return c;
+    return unready_volume_cause(d, v);
 }
 
 static const char *holder_phrase(const struct fit *fit, const struct allocation *x)
@@ -157,6 +178,10 @@ static struct cause *conflict_cause(const struct fit *fit, const struct obstacle
     struct diagnoser *d = fit->d;
     const char *node = phrase_node(d, o->node),
                *holder = o->holder ? holder_phrase(fit, o->holder) : "the node's reserved_ports";
+    const struct volume *v =
+        o->kind == OBSTACLE_VOLUME ? state_volume_on(d->in.snap, o->node, o->name) : NULL;
+    if (v && streq(v->unfinished, VOLUME_MOVE))
+        return unready_volume_cause(d, v);
     struct cause *c;
     if (o->kind == OBSTACLE_PORT)
         c = cause_new(d, CAUSE_PORT, "port %lld on %s is taken by %s", (long long)o->port, node,

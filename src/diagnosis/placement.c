@@ -19,6 +19,7 @@ struct survey {
     size_t n;
     bool has_failed;           /* The scheduler has found no node. */
     int64_t nodes, candidates; /* A candidate is in the job's node pool and datacenters. */
+    bool is_queued;            /* See fit_awaits_turn(). */
 };
 
 static const struct allocation *alloc_on(const struct fit *fit, const struct node *n)
@@ -107,6 +108,7 @@ static bool survey_nodes(struct survey *s)
         if (o.kind == OBSTACLE_NONE && s->fit->replaces && s->has_failed)
             o = fit_obstacle(&beside, &candidates[i]);
         add_obstacle(s, &o);
+        s->is_queued = s->is_queued || fit_awaits_turn(s->fit, &o);
     }
     return !d->budget.state;
 }
@@ -194,9 +196,14 @@ struct cause *placement_cause(struct job_view *v, const struct task_group *g,
     } else {
         return NULL;
     }
-    if (has_survey && !job_runs_everywhere(v->job) &&
-        (!s.n || s.tallies[0].closest.kind < OBSTACLE_NOT_READY))
+    if (has_survey && s.is_queued) {
+        const char *shortage = c->summary;
+        c = cause_new(d, CAUSE_QUEUED, "earlier work of the same job has to finish first");
+        cause_add_evidence(d, c, "%s", shortage);
+    } else if (has_survey && !job_runs_everywhere(v->job) &&
+               (!s.n || s.tallies[0].closest.kind < OBSTACLE_NOT_READY)) {
         mention_removed_node(v, g, c);
+    }
     if (!c->command || (!d->may_read_nodes && has_prefix(c->command, "nomad node")))
         cause_suggest(d, c, "job status", v->job->ns, v->job->id);
     return c;

@@ -235,6 +235,8 @@ static struct cause *missing_value_cause(struct diagnoser *d, struct task_view t
                                 task_subject(d, t), reader, what);
     const bool is_unreadable = strchr(rest, '(') && !strcasestr(rest, "denied");
     c->advice = k < end && !is_unreadable ? k->advice : NULL;
+    if (k == dependencies && strcasestr(rest, "denied"))
+        c->advice = "Allow the job to read the variable with `nomad acl policy apply -job`.";
     if (k < end && k->command && strcspn(rest, "[@\"") >= (size_t)length)
         cause_suggest(d, c, k->command, t.alloc->ns, phrase(d, "%.*s", length, rest));
     if (k == dependencies && c->command && !rest[length]) {

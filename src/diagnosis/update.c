@@ -118,7 +118,8 @@ static void relate_to_update(struct job_view *v, struct cause *c)
     } else if (v->outdated) {
         cause_prefix(d, c, phrase(d, "the update to version %llu is failing", version));
     }
-    if (s->require_progress_by && deployment_runs(v->deployment))
+    if (s->require_progress_by && deployment_runs(v->deployment) &&
+        !streq(v->deployment->status_description, DEPLOYMENT_NEEDS_CAPACITY))
         cause_add_evidence(d, c, "without progress, the deployment fails %s%s",
                            phrase_due(d, s->require_progress_by),
                            s->auto_revert && v->out->revert_version != INT_UNSET

@@ -57,9 +57,14 @@ def start_cluster(hosts):
 
 
 @pytest.fixture(scope="module")
-def server(module_hosts):
+def agents(module_hosts):
     need_binary()
-    server, clients = start_cluster(module_hosts(5))
+    return start_cluster(module_hosts(5))
+
+
+@pytest.fixture(scope="module")
+def server(agents):
+    server, clients = agents
     healthy = [name for name, breakage in JOBS.items() if breakage.first]
     for name in healthy:
         submit(server, name, JOBS[name].first)
@@ -234,3 +239,20 @@ def test_causes_outlive_garbage_collection_and_a_restart(server):
     for name in names:
         await_job(server, name)
     assert re.match(r'.*node "h3", which went down and was removed', why(server, "database"))
+
+
+def test_a_node_that_fails_together_with_the_leader_is_not_healthy(server, agents):
+    def is_healthy():
+        return diagnose(server, "bystander")["Health"] == "healthy"
+
+    host = agents[1]["h5"].host
+    submit(server, "bystander", on("h5", in_job='node_pool = "gpu"'))
+    wait_until(is_healthy)
+    server.stop()
+    host.cut()
+    server.start().wait_leader()
+    wait_until(lambda: 'failing: Node "h5" is not responding' in why(server, "bystander"))
+    assert "failing: The node is not responding" in server.cli("node", "why", "h5").stdout
+    host.heal()
+    wait_until(is_healthy)
+    assert len(server.allocs("bystander")) == 1

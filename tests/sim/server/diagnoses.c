@@ -63,7 +63,7 @@ static void check_job_diagnosis(struct world *w, const struct snap *snap,
     else if (d->health <= DIAGNOSIS_HEALTHY && is_service && !runs_completely(snap, j))
         fault = "allocations are missing";
     else if (is_at_rest && !j->stop && has_blocked_eval(snap, j) &&
-             !diagnosis_needs_attention(d->health))
+             !diagnosis_needs_attention(d->health) && !streq(d->kind, "queued"))
         fault = "it is blocked";
     OBJS_FOR (const struct cause, c, d->causes)
         if (is_at_rest && (streq(c->kind, "unknown") || is_guess(c)))
@@ -84,8 +84,11 @@ void check_diagnoses(struct world *w, const struct snap *snap, bool is_at_rest)
         check_job_diagnosis(w, snap, listed, is_at_rest);
     state_iter_all(&it, snap, TABLE_NODES);
     for (const struct node *n; (n = state_next(&it));) {
-        const struct diagnosis *d =
-            node_is_ready(n) ? NULL : diagnose_node(diagnoser_of(w, a, snap, true), n);
+        const struct diagnosis *d = node_is_ready(n) && !n->is_overdue
+                                        ? NULL
+                                        : diagnose_node(diagnoser_of(w, a, snap, true), n);
+        if (is_at_rest && n->is_overdue)
+            world_fail(w, "%s is still overdue", n->name);
         if (d && d->health <= DIAGNOSIS_HEALTHY)
             world_fail(w, "the diagnosis of %s is \"%s\", but it is not ready", n->name,
                        d->summary);

@@ -204,3 +204,20 @@ void check_match(const char *text, const char *glob, int line)
     if (!glob_matches(glob, text))
         fail_msg("line %d: \"%s\" does not match \"%s\"", line, text, glob);
 }
+
+void deploy(const char *id, const char *in_job, const char *in_group)
+{
+    submit(id, in_job, in_group, 100);
+    send_report(report_of(id, ALLOC_RUNNING, "Started", 0));
+    assert_matches(why_job(id), "healthy: *");
+}
+
+void dispatch(const char *child)
+{
+    struct command *c = fx_command(cluster.f, CMD_DISPATCH);
+    c->launch.ns = "default";
+    c->launch.job_id = "web";
+    c->launch.job_modify_index =
+        state_get_job(fx_snap(cluster.f), "default", "web")->job_modify_index;
+    apply_with_eval(c, child);
+}

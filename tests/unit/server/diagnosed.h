@@ -6,6 +6,13 @@
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/leader.h"
 
+#define BATCH "type = \"batch\""
+#define SYSTEM "type = \"system\"\n"
+#define NO_RESCHEDULE "reschedule {\nattempts = 0\nunlimited = false\n}"
+#define PORT "network {\nport \"p\" { static = 80 }\n}\n"
+#define CRASH "Started,Terminated,Restarting,"
+#define LAST_CRASH "Started,Terminated,Not Restarting"
+
 extern struct leader cluster;
 
 int cluster_setup(void **state);
@@ -21,6 +28,10 @@ void set_node_down(unsigned n);
 void drain_node(unsigned n);
 /* Submits a job with group "g" and task "t" of 100 MHz. The texts are HCL. */
 void submit(const char *id, const char *in_job, const char *in_group, int memory);
+/* Submits such a job, and reports its allocation as healthy. */
+void deploy(const char *id, const char *in_job, const char *in_group);
+/* Dispatches job "web". */
+void dispatch(const char *child);
 void stop_job(const char *id, bool purge);
 const struct allocation *newest_alloc(const char *id);
 /* Builds a report on the job's newest allocation. `events` lists types such as

@@ -43,14 +43,16 @@ foreach t : ['drain_plan', 'volume_moves', 'volume_recovery', 'volumes']
     suite: 'unit',
   )
 endforeach
-test(
-  'server-diagnosis',
-  executable(
-    'test-server-diagnosis', 'test_diagnosis.c', 'diagnosed.c', 'fixture.c', 'leader.c',
-    dependencies: [server_test, net_test, cmocka],
-  ),
-  suite: 'unit',
-)
+foreach name : ['diagnosis', 'diagnosis_placement']
+  test(
+    'server-' + name,
+    executable(
+      'test-server-' + name, 'test_' + name + '.c', 'diagnosed.c', 'fixture.c', 'leader.c',
+      dependencies: [server_test, net_test, cmocka],
+    ),
+    suite: 'unit',
+  )
+endforeach
 test(
   'server-access',
   executable(

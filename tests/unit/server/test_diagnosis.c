@@ -6,20 +6,6 @@
 #include "model/deployment.h"
 #include "tests/unit/server/diagnosed.h"
 
-#define BATCH "type = \"batch\""
-#define SYSTEM "type = \"system\"\n"
-#define NO_RESCHEDULE "reschedule {\nattempts = 0\nunlimited = false\n}"
-#define PORT "network {\nport \"p\" { static = 80 }\n}\n"
-#define CRASH "Started,Terminated,Restarting,"
-#define LAST_CRASH "Started,Terminated,Not Restarting"
-
-static void deploy(const char *id, const char *in_job, const char *in_group)
-{
-    submit(id, in_job, in_group, 100);
-    send_report(report_of(id, ALLOC_RUNNING, "Started", 0));
-    assert_matches(why_job(id), "healthy: *");
-}
-
 static struct task_state *task_of(const struct allocation *report)
 {
     return report->task_states.items[0].value;
@@ -133,82 +119,42 @@ static void urls_lose_their_credentials_and_queries(void **state)
         "get https://h/a@b: no \"s3://h\"");
 }
 
-/* --- placement --- */
+/* --- updates and earlier events --- */
 
-static void the_closest_node_is_named(void **state)
+static void fail_deployment(bool reverts)
 {
-    for (unsigned i = 2; i <= 3; i++) {
-        struct node *n = fx_node(cluster.f, i);
-        n->resources->memory->mb = i == 2 ? 1900 : 1500;
-        add_node(n);
-    }
-    submit("web", "", "", 2000);
-    assert_matches(why_job("web"),
-                   "failing: *memory on all 3 nodes*\"node-2\", is short by 100 MiB.");
-}
-
-static void a_lost_node_comes_before_the_lack_of_capacity_elsewhere(void **state)
-{
-    struct node *small = fx_node(cluster.f, 2);
-    small->resources->memory->mb = 50;
-    add_node(small);
-    deploy("web", "", "");
-    set_node_down(1);
-    assert_matches(why_job("web"),
-                   "failing: *\"node-1\" could run it, but is down. *short by 50 MiB.");
-    collect_garbage();
-    assert_matches(why_job("web"),
-                   "failing: *node \"node-1\", which went down and was removed*memory*");
-}
-
-static void an_allocation_that_waits_for_its_node_is_not_healthy(void **state)
-{
-    deploy("web", "", "disconnect {\nlost_after = \"1h\"\nreplace = false\n}");
-    set_node_down(1);
-    assert_matches(why_job("web"), "failing: Node \"node-1\" is down*");
-}
-
-static void a_canary_conflicts_with_the_port_of_its_own_job(void **state)
-{
-    deploy("web", "", PORT "update { canary = 1 }");
-    submit("web", "", PORT "update { canary = 1 }", 200);
-    assert_matches(why_job("web"),
-                   "degraded: The update *port 80 *another allocation of this job.");
-}
-
-static void a_system_job_that_lacks_one_node_is_degraded(void **state)
-{
-    struct node *small = fx_node(cluster.f, 2);
-    deploy("web", SYSTEM, "");
-    small->resources->memory->mb = 50;
-    add_node(small);
-    collect_garbage();
-    assert_matches(why_job("web"), "degraded: *\"node-2\" is short by 50 MiB.");
-}
-
-static void the_health_stays_when_the_budget_is_used_up(void **state)
-{
-    submit("web", "", "", 2000);
-    struct diagnoser *d = diagnoser();
-    assert_false(budget_step(&d->budget, UINT32_MAX));
-    const struct diagnosis *result =
-        diagnose_job(d, state_get_job(cluster.f->snap, "default", "web"));
-    assert_int_equal(result->health, DIAGNOSIS_FAILING);
-    assert_matches(result->summary, "*exhausted on the only node: memory.");
-}
-
-static void a_paused_scheduler_is_named(void **state)
-{
-    struct command *c = fx_command(cluster.f, CMD_SCHEDULER_CONFIG);
-    c->scheduler_config.config = model_new(&scheduler_config_schema, cluster.f->a);
-    c->scheduler_config.config->pause_eval_broker = true;
-    c->scheduler_config.replaced_index = UINT64_MAX;
+    struct command *c = fx_command(cluster.f, CMD_DEPLOYMENT);
+    c->deployment.id = state_latest_deployment(fx_snap(cluster.f), "default", "web")->id;
+    c->deployment.event = DEPLOYMENT_FAIL;
+    c->deployment.why = DEPLOYMENT_TOO_LATE;
+    c->deployment.revert = reverts;
     apply(c);
-    submit("web", "", "", 100);
-    assert_matches(why_job("web"), "failing: The scheduler is paused*");
 }
 
-/* --- earlier events --- */
+static void a_late_allocation_explains_its_failed_update(void **state)
+{
+    deploy("web", "", "");
+    submit("web", "", "update { canary = 1 }\nmeta { v = 2 }", 100);
+    struct allocation *report = report_of("web", ALLOC_RUNNING, "Started", 0);
+    report->deployment_status->healthy = 0;
+    report->deployment_status->timestamp = cluster.v.now;
+    send_report(report);
+    fail_deployment(false);
+    report->deployment_status->recovered = true;
+    send_report(report);
+    assert_matches(why_job("web"), "failing: The update *only after its healthy_deadline.");
+}
+
+static void a_manual_health_check_is_named(void **state)
+{
+    submit("web", "", "update { health_check = \"manual\" }", 100);
+    struct allocation *report = report_of("web", ALLOC_RUNNING, "Started", 0);
+    report->deployment_status = NULL;
+    send_report(report);
+    assert_matches(why_job("web"), "progressing: *nobody has set its health yet.");
+    fail_deployment(false);
+    assert_matches(why_job("web"), "degraded: *nobody has set its health in time.");
+}
 
 static void a_revert_names_the_placement_failure_for_a_day(void **state)
 {
@@ -216,12 +162,7 @@ static void a_revert_names_the_placement_failure_for_a_day(void **state)
     submit("web", "", "", 2000);
     collect_garbage();
     assert_matches(why_job("web"), "degraded: The update * is blocked*short by 976 MiB.");
-    struct command *c = fx_command(cluster.f, CMD_DEPLOYMENT);
-    c->deployment.id = state_latest_deployment(fx_snap(cluster.f), "default", "web")->id;
-    c->deployment.event = DEPLOYMENT_FAIL;
-    c->deployment.why = DEPLOYMENT_TOO_LATE;
-    c->deployment.revert = true;
-    apply(c);
+    fail_deployment(true);
     for (int i = 0; i < 2; i++)
         send_report(report_of("web", ALLOC_RUNNING, "Started", 0));
     collect_garbage();
@@ -387,16 +328,6 @@ static void a_full_disk_counts_until_a_task_starts(void **state)
     assert_matches(why_node(1), "healthy: *");
 }
 
-static void dispatch(const char *child)
-{
-    struct command *c = fx_command(cluster.f, CMD_DISPATCH);
-    c->launch.ns = "default";
-    c->launch.job_id = "web";
-    c->launch.job_modify_index =
-        state_get_job(fx_snap(cluster.f), "default", "web")->job_modify_index;
-    apply_with_eval(c, child);
-}
-
 static void a_later_success_does_not_hide_a_failed_dispatch(void **state)
 {
     submit("web", BATCH "\nparameterized {}", NO_RESCHEDULE, 100);
@@ -422,13 +353,8 @@ int main(void)
         CLUSTER_TEST(a_missing_token_explains_a_waiting_template),
         CLUSTER_TEST(a_start_that_takes_minutes_needs_attention),
         CLUSTER_TEST(urls_lose_their_credentials_and_queries),
-        CLUSTER_TEST(the_closest_node_is_named),
-        CLUSTER_TEST(a_lost_node_comes_before_the_lack_of_capacity_elsewhere),
-        CLUSTER_TEST(an_allocation_that_waits_for_its_node_is_not_healthy),
-        CLUSTER_TEST(a_canary_conflicts_with_the_port_of_its_own_job),
-        CLUSTER_TEST(a_system_job_that_lacks_one_node_is_degraded),
-        CLUSTER_TEST(the_health_stays_when_the_budget_is_used_up),
-        CLUSTER_TEST(a_paused_scheduler_is_named),
+        CLUSTER_TEST(a_late_allocation_explains_its_failed_update),
+        CLUSTER_TEST(a_manual_health_check_is_named),
         CLUSTER_TEST(a_revert_names_the_placement_failure_for_a_day),
         CLUSTER_TEST(a_collected_job_is_explained_for_three_days),
         CLUSTER_TEST(a_purged_or_successful_job_leaves_no_record),

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Tests the diagnoses of jobs that are not placed. */
+#include "diagnosis/cause.h"
+#include "state/write.h"
+#include "tests/unit/server/diagnosed.h"
+
+static void the_closest_node_is_named(void **state)
+{
+    for (unsigned i = 2; i <= 3; i++) {
+        struct node *n = fx_node(cluster.f, i);
+        n->resources->memory->mb = i == 2 ? 1900 : 1500;
+        add_node(n);
+    }
+    submit("web", "", "", 2000);
+    assert_matches(why_job("web"),
+                   "failing: *memory on all 3 nodes*\"node-2\", is short by 100 MiB.");
+}
+
+static void a_lost_node_comes_before_the_lack_of_capacity_elsewhere(void **state)
+{
+    struct node *small = fx_node(cluster.f, 2);
+    small->resources->memory->mb = 50;
+    add_node(small);
+    deploy("web", "", "");
+    set_node_down(1);
+    assert_matches(why_job("web"),
+                   "failing: *\"node-1\" could run it, but is down. *short by 50 MiB.");
+    collect_garbage();
+    assert_matches(why_job("web"),
+                   "failing: *node \"node-1\", which went down and was removed*memory*");
+}
+
+static void an_allocation_that_waits_for_its_node_is_not_healthy(void **state)
+{
+    deploy("web", "", "disconnect {\nlost_after = \"1h\"\nreplace = false\n}");
+    set_node_down(1);
+    assert_matches(why_job("web"), "failing: Node \"node-1\" is down*");
+}
+
+static void a_canary_conflicts_with_the_port_of_its_own_job(void **state)
+{
+    deploy("web", "", PORT "update { canary = 1 }");
+    submit("web", "", PORT "update { canary = 1 }", 200);
+    assert_matches(why_job("web"),
+                   "degraded: The update *port 80 *another allocation of this job.");
+}
+
+static void a_system_job_that_lacks_one_node_is_degraded(void **state)
+{
+    struct node *small = fx_node(cluster.f, 2);
+    deploy("web", SYSTEM, "");
+    small->resources->memory->mb = 50;
+    add_node(small);
+    collect_garbage();
+    assert_matches(why_job("web"), "degraded: *\"node-2\" is short by 50 MiB.");
+}
+
+static void the_health_stays_when_the_budget_is_used_up(void **state)
+{
+    submit("web", "", "", 2000);
+    struct diagnoser *d = diagnoser();
+    assert_false(budget_step(&d->budget, UINT32_MAX));
+    const struct diagnosis *result =
+        diagnose_job(d, state_get_job(cluster.f->snap, "default", "web"));
+    assert_int_equal(result->health, DIAGNOSIS_FAILING);
+    assert_matches(result->summary, "*exhausted on the only node: memory.");
+}
+
+static void a_paused_scheduler_is_named(void **state)
+{
+    struct command *c = fx_command(cluster.f, CMD_SCHEDULER_CONFIG);
+    c->scheduler_config.config = model_new(&scheduler_config_schema, cluster.f->a);
+    c->scheduler_config.config->pause_eval_broker = true;
+    c->scheduler_config.replaced_index = UINT64_MAX;
+    apply(c);
+    submit("web", "", "", 100);
+    assert_matches(why_job("web"), "failing: The scheduler is paused*");
+}
+
+static void a_system_job_stays_degraded_when_the_budget_is_used_up(void **state)
+{
+    struct node *small = fx_node(cluster.f, 2);
+    deploy("web", SYSTEM, "");
+    small->resources->memory->mb = 50;
+    add_node(small);
+    struct diagnoser *d = diagnoser();
+    assert_false(budget_step(&d->budget, UINT32_MAX));
+    assert_int_equal(diagnose_job(d, state_get_job(cluster.f->snap, "default", "web"))->health,
+                     DIAGNOSIS_DEGRADED);
+}
+
+static void a_queue_needs_attention_only_if_it_stalls(void **state)
+{
+    submit("web", BATCH "\nparameterized {}", "", 600);
+    for (int i = 1; i <= 6; i++)
+        dispatch(arena_printf(cluster.f->a, "web/dispatch-%d", i));
+    send_report(report_of("web/dispatch-1", ALLOC_RUNNING, "Started", 0));
+    assert_matches(why_job("web"), "progressing: 5 runs must wait *");
+    assert_matches(why_job("web/dispatch-2"), "progressing: *same job has to finish first.");
+    submit("other", BATCH, "", 600);
+    assert_matches(why_job("other"), "failing: *not enough memory*");
+    pass_seconds(3600);
+    assert_matches(why_job("web"), "failing: *not enough memory*");
+}
+
+static void a_run_that_can_never_fit_is_not_queued(void **state)
+{
+    submit("web", BATCH "\nparameterized {}", "", 600);
+    dispatch("web/dispatch-1");
+    submit("web", BATCH "\nparameterized {}", "", 2000);
+    dispatch("web/dispatch-2");
+    assert_matches(why_job("web"), "failing: *not enough memory*");
+}
+
+/* Stores volume "data" as moving from node 1 to node 2. */
+static void move_volume(const char *failure)
+{
+    const struct volume v = {.id = fx_id('v', 1),
+                             .ns = "default",
+                             .name = "data",
+                             .node_id = fx_id('n', 2),
+                             .state = VOLUME_PENDING,
+                             .unfinished = VOLUME_MOVE,
+                             .from_node = fx_id('n', 1),
+                             .failure = failure};
+    state_begin(cluster.f->st, cluster.f->index = ++cluster.v.index, 0);
+    assert_int_equal(state_upsert_volume(cluster.f->st, &v), 0);
+    state_commit(cluster.f->st);
+}
+
+static void a_moving_volume_needs_attention_only_if_the_move_fails(void **state)
+{
+    struct node *target = fx_node(cluster.f, 2);
+    struct host_volume listed = {.name = "data", .id = fx_id('v', 1)};
+    add_node(target);
+    move_volume(NULL);
+    submit("web", "", "volume \"v\" {\ntype = \"host\"\nsource = \"data\"\n}", 100);
+    assert_matches(why_job("web"), "progressing: *\"data\" is moving to node \"node-2\".");
+    omap_set(cluster.f->a, &target->host_volumes, "data", &listed);
+    add_node(target);
+    move_volume("the disk is full");
+    assert_matches(why_job("web"), "failing: *cannot move to node \"node-2\": the disk is full.");
+    move_volume(NULL);
+    set_node_down(1);
+    assert_matches(why_job("web"), "failing: *cannot move *: node \"node-1\" is down.");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CLUSTER_TEST(the_closest_node_is_named),
+        CLUSTER_TEST(a_lost_node_comes_before_the_lack_of_capacity_elsewhere),
+        CLUSTER_TEST(an_allocation_that_waits_for_its_node_is_not_healthy),
+        CLUSTER_TEST(a_canary_conflicts_with_the_port_of_its_own_job),
+        CLUSTER_TEST(a_system_job_that_lacks_one_node_is_degraded),
+        CLUSTER_TEST(the_health_stays_when_the_budget_is_used_up),
+        CLUSTER_TEST(a_paused_scheduler_is_named),
+        CLUSTER_TEST(a_system_job_stays_degraded_when_the_budget_is_used_up),
+        CLUSTER_TEST(a_queue_needs_attention_only_if_it_stalls),
+        CLUSTER_TEST(a_run_that_can_never_fit_is_not_queued),
+        CLUSTER_TEST(a_moving_volume_needs_attention_only_if_the_move_fails),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
