@@ -4,7 +4,7 @@
 #pragma once
 #include "diagnosis/cause.h"
 
-/* --- alloc.c --- */
+/* --- alloc.c and failure.c --- */
 
 /* Returns why an allocation that should run is not healthy. */
 struct cause *alloc_current_cause(struct diagnoser *d, const struct allocation *x);

@@ -89,6 +89,17 @@ static int64_t count_missing(const struct fit *fit, const struct node *n)
     return missing;
 }
 
+/* For a job that runs on every node, one that fits does not make up for one that is full. */
+static void ignore_fitting_nodes(struct survey *s)
+{
+    bool has_full_node = false;
+    for (size_t i = 0; i < s->n; i++)
+        has_full_node |= s->tallies[i].closest.kind == OBSTACLE_PORT ||
+                         s->tallies[i].closest.kind == OBSTACLE_RESOURCE;
+    while (has_full_node && s->tallies[0].closest.kind == OBSTACLE_NONE)
+        memmove(s->tallies, s->tallies + 1, --s->n * sizeof(*s->tallies));
+}
+
 /* Returns false if the budget did not suffice. */
 static bool survey_nodes(struct survey *s)
 {
@@ -110,6 +121,8 @@ static bool survey_nodes(struct survey *s)
         add_obstacle(s, &o);
         s->is_queued = s->is_queued || fit_awaits_turn(s->fit, &o);
     }
+    if (job_runs_everywhere(s->fit->f->job))
+        ignore_fitting_nodes(s);
     return !d->budget.state;
 }
 
