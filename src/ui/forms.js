@@ -78,12 +78,14 @@ class Form extends Component {
       if (one.type !== "checkbox") values[one.name] = exactValue(one);
     event.preventDefault();
     if (this.state.busy) return;
+    const focused = /** @type {HTMLElement | null} */ (element.querySelector(":focus"));
     this.setState({ busy: true, error: null });
     const error = await this.props.act(values, data).then(
       () => null,
       (e) => e,
     );
     this.setState({ busy: false, error });
+    if (error) requestAnimationFrame(() => focused?.focus());
     dispatchEvent(new Event("actiondone"));
   };
 
@@ -99,8 +101,9 @@ class Form extends Component {
     const { busy, error } = this.state;
     return h(
       "form",
-      { onSubmit: this.submit },
-      fields,
+      { onSubmit: this.submit, "aria-busy": busy },
+      // Input during the request would not be part of it.
+      h("div", { class: "fields", key: "fields", inert: Boolean(busy) }, fields),
       h("div", { key: "error", hidden: !error }, Boolean(error) && errorNote(error)),
       h(
         "div",

@@ -286,7 +286,7 @@ interface Policy {
   Name: string;
   Description: string;
   Rules?: string;
-  JobACL?: { Namespace: string; JobID: string } | null;
+  JobACL?: { Namespace: string; JobID: string; Group: string; Task: string } | null;
 }
 interface Role {
   ModifyIndex: number;

@@ -33,6 +33,12 @@ export function navigate(address) {
   scrollTo(0, 0);
 }
 
+/** Returns a navigate() for the end of a request. It does nothing if the user has left the page. */
+export function deferredNavigation() {
+  const origin = location.pathname;
+  return (/** @type {string} */ address) => location.pathname === origin && navigate(address);
+}
+
 /** @param {string} href @param {View} text */
 export const link = (href, text) => h("a", { href }, text);
 /** @param {string} text @param {Tone} tone */

@@ -251,6 +251,36 @@ def test_the_editor_keeps_hcl_variables_also_after_a_stop_and_start(agent, page)
     purge(agent, "vars")
 
 
+def test_a_job_whose_file_cannot_be_parsed_is_edited_as_json(agent, page):
+    text = 'variable "m" { default = "" }\n' + job("v6", count=0, in_job="meta { m = var.m }")
+    agent.cli("job", "run", "-detach", "-var", "m=[::1]:80", "-", stdin=text)
+    page.open("/ui/jobs/v6/definition")
+    page.see("shown as JSON")
+    page.press("Plan")
+    page.see("This updates job v6.")
+    page.see("No changes")
+    purge(agent, "v6")
+
+
+def test_a_slow_save_locks_its_form_and_leaves_other_pages_alone(agent, page):
+    page.open("/ui/variables/new")
+    page.fill("Path", "slow")
+    page.fill("Key 1", "a")
+    page.evaluate("""{
+        const send = fetch, gate = new Promise((resolve) => (window.release = resolve));
+        window.fetch = async (to, init) => (init?.method === "PUT" && await gate, send(to, init));
+        window.confirm = () => true;
+        addEventListener("actiondone", () => (window.isDone = true));
+    }""")
+    page.press("Save")
+    page.wait_for("[inert] input")
+    page.follow("Jobs")
+    page.evaluate("release()")
+    wait_until(lambda: page.evaluate("window.isDone"))
+    assert page.evaluate("location.pathname") == "/ui/jobs"
+    assert agent.get("/v1/var/slow")["Items"] == {"a": ""}
+
+
 def test_unsaved_text_survives_navigation_and_changes_of_the_job(agent, page):
     agent.run_job(job("kept", count=0))
     page.declineDialogs()

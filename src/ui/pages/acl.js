@@ -3,7 +3,15 @@
 import { ApiError, get, send, url } from "../api.js";
 import { capitalize } from "../format.js";
 import { checkboxes, dangerZone } from "../forms.js";
-import { emptyState, errorNote, link, navigate, page, primaryLink, tabs } from "../widgets.js";
+import {
+  deferredNavigation,
+  emptyState,
+  errorNote,
+  link,
+  page,
+  primaryLink,
+  tabs,
+} from "../widgets.js";
 
 const PLURALS = { token: "tokens", policy: "policies", role: "roles" };
 /** @typedef {keyof typeof PLURALS} Kind */
@@ -59,6 +67,7 @@ export async function checkUnchanged(kind, id, old) {
 /** @param {Kind} kind @param {string} id @param {string} effect */
 export const deleteZone = (kind, id, effect) =>
   dangerZone(`Delete ${kind}`, effect, async () => {
+    const navigate = deferredNavigation();
     await send(url`/v1/acl/${kind}/${id}`, {}, "DELETE");
     navigate(aclPage(kind));
   });

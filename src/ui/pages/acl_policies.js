@@ -4,7 +4,7 @@ import { get, send, url } from "../api.js";
 import { codeEditor } from "../code_editor.js";
 import { editForm, field } from "../forms.js";
 import { table } from "../table.js";
-import { detailList, link, navigate, page, row } from "../widgets.js";
+import { deferredNavigation, detailList, link, page, row } from "../widgets.js";
 import { aclList, aclPage, aclTrail, checkUnchanged, deleteZone } from "./acl.js";
 
 const EXAMPLE = `namespace "default" {
@@ -43,6 +43,7 @@ export async function policy(name) {
   const old = name ? await get(url`/v1/acl/policy/${name}`) : null;
   /** @param {Record<string, string>} values */
   async function save({ Name = name, Description, Rules }) {
+    const navigate = deferredNavigation();
     if (old) await checkUnchanged("policy", name, old);
     else await checkNameIsFree(Name);
     await send(url`/v1/acl/policy/${Name}`, { Name, Description, Rules, JobACL: old?.JobACL });
@@ -58,7 +59,12 @@ export async function policy(name) {
   return page(
     { title: old ? name : "New policy", trail: aclTrail("policy") },
     old?.JobACL?.Namespace &&
-      detailList({ "Workload namespace": old.JobACL.Namespace, "Workload job": old.JobACL.JobID }),
+      detailList({
+        "Workload namespace": old.JobACL.Namespace,
+        "Workload job": old.JobACL.JobID,
+        "Workload group": old.JobACL.Group,
+        "Workload task": old.JobACL.Task,
+      }),
     editForm(old ? "Save" : "Create policy", save, fields),
     old &&
       deleteZone(

@@ -3,7 +3,7 @@
 import { get, send, url } from "../api.js";
 import { editForm, field } from "../forms.js";
 import { table } from "../table.js";
-import { link, navigate, page, row } from "../widgets.js";
+import { deferredNavigation, link, page, row } from "../widgets.js";
 import {
   aclList,
   aclPage,
@@ -39,6 +39,7 @@ export async function role(id) {
   const old = id === "new" ? null : await get(path);
   /** @param {Record<string, string>} values @param {FormData} data */
   async function save({ Name, Description }, data) {
+    const navigate = deferredNavigation();
     if (old) await checkUnchanged("role", id, old);
     await send(path, {
       ID: old?.ID,

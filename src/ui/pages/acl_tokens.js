@@ -8,10 +8,10 @@ import { table } from "../table.js";
 import { h } from "../vendor/preact.js";
 import {
   badge,
+  deferredNavigation,
   detailList,
   link,
   mono,
-  navigate,
   page,
   row,
   timeAgo,
@@ -82,6 +82,7 @@ const readPermissions = (data) => ({
 
 /** @param {Record<string, string>} values @param {FormData} data */
 async function createToken({ Name, Type, scope, ttl }, data) {
+  const navigate = deferredNavigation();
   if (!/^(0|([\d.]+(h|m|[mun]?s))*)$/.test(ttl.trim()))
     throw new Error(
       "Enter the time to live in hours, minutes or seconds, such as 168h for a week.",
@@ -129,6 +130,7 @@ export async function token(id) {
   const t = await get(path);
   /** @param {Record<string, string>} values @param {FormData} data */
   async function save({ Name }, data) {
+    const navigate = deferredNavigation();
     await checkUnchanged("token", id, t);
     await send(path, { ...t, Name, ...readPermissions(data) });
     navigate(aclPage("token"));

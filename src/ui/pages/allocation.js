@@ -4,7 +4,16 @@ import { allocStatus, allocTone, causesOf, isAlive } from "../allocs.js";
 import { jobApi, send, url } from "../api.js";
 import { diagnoseJob } from "../diagnosis.js";
 import { diagnosisPanel } from "../diagnosis_panel.js";
-import { allocPage, entries, jobPage, nodePage, pluralize, shortId, taskPage } from "../format.js";
+import {
+  allocPage,
+  entries,
+  jobPage,
+  nodePage,
+  pluralize,
+  qualifiedName,
+  shortId,
+  taskPage,
+} from "../format.js";
 import { action, dangerZone } from "../forms.js";
 import { allocSource, live } from "../live.js";
 import { Log, lastLines } from "../logs.js";
@@ -141,7 +150,7 @@ export async function allocation(prefix, task, tab, path = "") {
     const { alloc, diagnosis } = data;
     const trail = [
       link("/ui/jobs", "Jobs"),
-      link(jobPage(alloc.JobID, alloc.Namespace), alloc.JobID),
+      link(jobPage(alloc.JobID, alloc.Namespace), qualifiedName({ ...alloc, ID: alloc.JobID })),
       task && link(allocPage(id), alloc.Name),
     ];
     return page(

@@ -1,13 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 // The job editor. A job must be planned first, and is submitted exactly as it was planned.
-import { getOptional, jobApi, send, url } from "../api.js";
+import { ApiError, jobApi, send, url } from "../api.js";
 import { codeEditor } from "../code_editor.js";
 import { diff } from "../diff.js";
-import { entries, jobPage } from "../format.js";
-import { action, editForm, field, selectField } from "../forms.js";
+import { entries, jobPage, qualifiedName } from "../format.js";
+import { action, editForm, field } from "../forms.js";
 import { poll } from "../loader.js";
+import { namespaceField, visibleNamespaces } from "../namespaces.js";
 import { Component, h } from "../vendor/preact.js";
-import { code, errorNote, link, loading, navigate, note, page, section } from "../widgets.js";
+import {
+  code,
+  deferredNavigation,
+  errorNote,
+  link,
+  loading,
+  note,
+  page,
+  section,
+} from "../widgets.js";
 import { placementFailures } from "./evaluations.js";
 import { findSubmission } from "./job_actions.js";
 
@@ -35,7 +45,7 @@ async function parse({ Source, Format, Variables }, namespace) {
   return { ...job, Namespace: job.Namespace || namespace };
 }
 
-/** @extends {Component<{text: string, variables: string, namespaces: string[], warning?: View}, {planned?: {job: Job, file: Submission, plan: Plan}}>} */
+/** @extends {Component<{text: string, variables: string, namespaces: string[], warning?: View, notice?: View}, {planned?: {job: Job, file: Submission, plan: Plan, selected: string}}>} */
 class Editor extends Component {
   edits = 0;
 
@@ -51,24 +61,33 @@ class Editor extends Component {
     const job = await parse(file, Namespace);
     const plan = await send(jobApi(job, "/plan"), { Job: job, Diff: true });
     if (edits !== this.edits) throw new Error("The job was edited during the plan. Plan it again.");
-    this.setState({ planned: { job, file, plan } });
+    this.setState({ planned: { job, file, plan, selected: Namespace } });
     requestAnimationFrame(() => this.base?.querySelector("section")?.scrollIntoView());
   };
 
   outcome() {
     if (!this.state.planned) return null;
-    const { job, file, plan } = this.state.planned;
+    const { job, file, plan, selected } = this.state.planned;
     const run = async () => {
+      const navigate = deferredNavigation();
       await send(jobApi(job), {
         Job: job,
         Submission: file,
         EnforceIndex: true,
         JobModifyIndex: plan.JobModifyIndex,
       });
-      navigate(jobPage(job.ID, job.Namespace));
+      if (this.state.planned?.plan === plan) navigate(jobPage(job.ID, job.Namespace));
     };
     return section(
       "Planned changes",
+      h(
+        "p",
+        null,
+        `This ${plan.JobModifyIndex ? "updates" : "creates"} job ${qualifiedName(job)}.`,
+      ),
+      job.Namespace !== selected &&
+        note("warn", `The file specifies namespace ${job.Namespace} instead of ${selected}.`),
+      job.Stop && note("warn", 'The job will not run, because its text has "Stop": true.'),
       diff(plan.Diff),
       placementFailures(plan.FailedTGAllocs),
       entries(plan.FailedTGAllocs).length > 0 &&
@@ -100,18 +119,13 @@ class Editor extends Component {
         "textarea",
       ),
       namespaces.join() !== "default" &&
-        selectField(
-          "Namespace, unless the file specifies one",
-          "Namespace",
-          namespaces.map((name) => [name, name]),
-          onInput,
-        ),
+        namespaceField("Namespace, unless the file specifies one", namespaces, onInput),
     ];
     const kind = this.state.planned ? "secondary" : "primary";
     return h(
       "div",
       null,
-      h("div", { key: "warning" }, warning),
+      h("div", { key: "warning" }, warning, this.props.notice),
       editForm("Plan", this.plan, fields, { kind }),
       this.outcome(),
     );
@@ -146,6 +160,29 @@ function changeWarning(opened, current) {
 }
 
 /**
+ * Returns the editor's initial content. Only the CLI can parse a file that reads other files, and a
+ * submission does not record which of two values for a variable has won.
+ * @param {Job} job @returns {Promise<{text: string, variables: string, notice?: View}>}
+ */
+async function loadText(job) {
+  const file = await findSubmission(job);
+  const json = { text: JSON.stringify(job, null, 2), variables: "" };
+  if (!file?.Source) return json;
+  const variables = variablesOf(file);
+  const error = await parse({ ...file, Variables: variables }, job.Namespace).then(
+    () => null,
+    (e) => e,
+  );
+  if (!(error instanceof ApiError && error.status === 400)) return { text: file.Source, variables };
+  const summary = h(
+    "summary",
+    null,
+    "The job is shown as JSON, because its file cannot be parsed here.",
+  );
+  return { ...json, notice: h("details", null, summary, code(error.message), code(file.Source)) };
+}
+
+/**
  * Edits the submitted file, or the job's JSON if there is none, as after scaling. The text is loaded
  * once, so that no update replaces the user's edits.
  * @param {Job} opened the job when the page was opened @param {Job | null} current
@@ -154,23 +191,19 @@ export const definition = (opened, current) =>
   poll(
     "definition",
     0,
-    () => findSubmission(opened),
-    (file, error) => {
-      if (file === undefined) return error ? errorNote(error) : loading();
+    () => loadText(opened),
+    (content, error) => {
+      if (!content) return error ? errorNote(error) : loading();
       return h(Editor, {
         namespaces: [opened.Namespace],
-        text: file?.Source || JSON.stringify(opened, null, 2),
-        variables: file ? variablesOf(file) : "",
+        ...content,
         warning: changeWarning(opened, current),
       });
     },
   );
 
 export async function newJob() {
-  /** @type {List<{Name: string}>} */
-  const visible = await getOptional("/v1/namespaces");
-  const namespaces = visible?.length ? visible.map((n) => n.Name) : ["default"];
-  namespaces.sort((a, b) => +(b === "default") - +(a === "default"));
+  const namespaces = await visibleNamespaces();
   return page(
     { title: "Run a job", trail: [link("/ui/jobs", "Jobs")] },
     h(Editor, { text: EXAMPLE, variables: "", namespaces }),

@@ -4,7 +4,7 @@ import { ApiError, base64, get, jobApi, send } from "../api.js";
 import { needsAttention } from "../diagnosis.js";
 import { jobPage, qualifiedName } from "../format.js";
 import { action, dangerZone, field } from "../forms.js";
-import { navigate, primaryLink } from "../widgets.js";
+import { deferredNavigation, primaryLink } from "../widgets.js";
 import { changeDeployment } from "./deployments.js";
 
 /** @param {Job} job */
@@ -85,6 +85,7 @@ function dispatchButton(job) {
   ];
   /** @param {Record<string, string>} values */
   async function dispatch(values) {
+    const navigate = deferredNavigation();
     const Meta = Object.fromEntries(
       keys.map((key, i) => [key, values[`meta${i}`]]).filter(([, value]) => value),
     );

@@ -4,14 +4,25 @@ import { ApiError, send, url } from "../api.js";
 import { entries, qualifiedName, variablePage } from "../format.js";
 import { dangerZone, editForm, field } from "../forms.js";
 import { live } from "../live.js";
+import { namespaceField, visibleNamespaces } from "../namespaces.js";
 import { table } from "../table.js";
 import { Component, h } from "../vendor/preact.js";
-import { detailList, link, muted, navigate, page, primaryLink, row, timeAgo } from "../widgets.js";
+import {
+  deferredNavigation,
+  detailList,
+  link,
+  muted,
+  page,
+  primaryLink,
+  row,
+  timeAgo,
+} from "../widgets.js";
 
 const trail = [link("/ui/variables", "Variables")];
 
 /** @param {Variable} v @param {string} method */
 async function write(v, method) {
+  const navigate = deferredNavigation();
   try {
     await send(url`/v1/var/${v.Path}?namespace=${v.Namespace}&cas=${v.ModifyIndex}`, v, method);
   } catch (error) {
@@ -24,7 +35,7 @@ async function write(v, method) {
   navigate(method === "PUT" ? variablePage(v) : "/ui/variables");
 }
 
-/** @extends {Component<{v: Variable}, {edited?: Variable, more?: number}>} */
+/** @extends {Component<{v: Variable, namespaces?: string[]}, {edited?: Variable, more?: number}>} */
 class Items extends Component {
   /** @param {Variable} v as it was when the form was opened */
   form(v) {
@@ -34,7 +45,7 @@ class Items extends Component {
       !v.Path &&
         row(
           field("Path", { name: "Path", required: true }),
-          field("Namespace", { name: "Namespace", defaultValue: v.Namespace }),
+          namespaceField("Namespace", this.props.namespaces ?? []),
         ),
       items.map(([key, value], i) =>
         row(
@@ -135,5 +146,8 @@ export const variable = ({ ID, Namespace }) =>
     (/** @type {{v: Variable}} */ data) => h(Items, data),
   );
 
-export const newVariable = () =>
-  h(Items, { v: { Path: "", Namespace: "default", ModifyIndex: 0, ModifyTime: 0 } });
+export const newVariable = async () =>
+  h(Items, {
+    v: { Path: "", Namespace: "default", ModifyIndex: 0, ModifyTime: 0 },
+    namespaces: await visibleNamespaces(),
+  });
