@@ -20,17 +20,6 @@ static nsec_t last_start(const struct allocation *x)
     return last;
 }
 
-bool alloc_was_interrupted(const struct allocation *x)
-{
-    for (size_t i = 0; i < x->task_states.n; i++) {
-        const struct task_view t = task_at(x, i);
-        OBJS_FOR (const struct task_event, e, t.state->events)
-            if (streq(e->type, "Killing") && !task_lifecycle(t))
-                return true;
-    }
-    return !alloc_has_started(x);
-}
-
 const char *alloc_stop_progress(struct diagnoser *d, const struct allocation *x)
 {
     for (size_t i = 0; i < x->task_states.n; i++) {
@@ -158,8 +147,8 @@ static struct cause *setup_cause(struct diagnoser *d, const struct allocation *x
     c->time = latest->time;
     if (streq(latest->type, "Launched"))
         task_refer_to_logs(d, c, at);
-    if (!isempty(at.state->status_text))
-        cause_add_evidence(d, c, "its status is: %s", phrase_quote(d, at.state->status_text));
+    if (!isempty(at.state->status_text)) /* The text may quote a secret of a rendered file. */
+        cause_add_evidence(d, c, "`nomad alloc status` shows the status that it has reported");
     return c;
 }
 
@@ -212,7 +201,8 @@ static struct cause *manual_health_cause(struct diagnoser *d, const struct alloc
                   "group \"%s\" has health_check = \"manual\", and nobody has set its health %s",
                   nonull(x->task_group), has_failed ? "in time" : "yet");
     c->health = MIN(c->health, (int32_t)DIAGNOSIS_DEGRADED);
-    c->advice = "Set it with the route /v1/deployment/allocation-health while the deployment runs.";
+    c->advice = has_failed ? "Run a new version of the job, and set its health before the deadline."
+                           : "Set it with the route /v1/deployment/allocation-health.";
     return c;
 }
 
@@ -263,7 +253,6 @@ struct cause *alloc_current_cause(struct diagnoser *d, const struct allocation *
         c = worse_of(c, alloc_inherited_cause(d, x));
     if (!c || (cause_is(c, CAUSE_OUTAGE) && !isempty(x->check_failure)))
         c = worse_of(c, waiting_cause(d, x) ?: health_cause(d, x));
-    if (c && c->health > DIAGNOSIS_HEALTHY)
-        c = driver_cause(d, x, n) ?: c;
-    return cause_complete(d, c, x);
+    struct cause *of_driver = c && c->health > DIAGNOSIS_HEALTHY ? driver_cause(d, x, n) : NULL;
+    return cause_complete(d, of_driver ?: c, x);
 }

@@ -12,8 +12,6 @@ struct cause *alloc_current_cause(struct diagnoser *d, const struct allocation *
 struct cause *alloc_last_failure(struct diagnoser *d, const struct allocation *x);
 /* Returns whether alloc_last_failure() may find something. It is much cheaper. */
 bool alloc_may_have_failed(const struct allocation *x);
-/* Returns whether the node has ended a main task, which otherwise has finished by itself. */
-bool alloc_was_interrupted(const struct allocation *x);
 /* Returns a text such as `: task "a" is still running (...)`, or "". */
 const char *alloc_stop_progress(struct diagnoser *d, const struct allocation *x);
 /* Returns the name of a driver that the allocation needs and that its node cannot use now. */

@@ -408,8 +408,9 @@ bool fit_awaits_turn(const struct fit *fit, const struct obstacle *o)
 {
     const struct job *j = fit->f->job;
     struct state_iter it;
-    if (j->type != JOB_BATCH || (fit->allocs.n == 0 && isempty(j->parent_id)) ||
-        (o->kind != OBSTACLE_RESOURCE && !o->holder) || !node_is_ready(o->node))
+    if ((j->type != JOB_BATCH && j->type != JOB_SYSBATCH) ||
+        (fit->allocs.n == 0 && isempty(j->parent_id)) ||
+        (o->kind != OBSTACLE_RESOURCE && !o->holder))
         return false;
     state_allocs_by_node(&it, fit->d->in.snap, &o->node->id);
     for (const struct allocation *x; (x = next_resident(fit, &it));) {

@@ -118,8 +118,12 @@ static bool survey_nodes(struct survey *s)
         /* The scheduler has failed, so it is replacing an allocation of another node. */
         if (o.kind == OBSTACLE_NONE && s->fit->replaces && s->has_failed)
             o = fit_obstacle(&beside, &candidates[i]);
+        if (!s->is_queued && fit_awaits_turn(s->fit, &o)) {
+            s->is_queued = node_is_ready(o.node);
+            if (!s->is_queued)
+                o = (struct obstacle){OBSTACLE_NOT_READY, o.node};
+        }
         add_obstacle(s, &o);
-        s->is_queued = s->is_queued || fit_awaits_turn(s->fit, &o);
     }
     if (job_runs_everywhere(s->fit->f->job))
         ignore_fitting_nodes(s);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sched/availability.h"
 
+#include "model/migration.h"
 #include "model/deployment.h"
 
 bool alloc_was_healthy(const struct allocation *x)
@@ -100,4 +101,19 @@ bool availability_take(struct availability *v, enum standing s, int64_t max_para
         v->idle--;
     v->starting++;
     return true;
+}
+
+bool alloc_was_interrupted(const struct allocation *x)
+{
+    const struct task_group *g = job_find_group(x->job, x->task_group);
+    for (size_t i = 0; g && i < g->tasks.n; i++) {
+        const struct task *t = g->tasks.items[i];
+        const struct task_state *s = omap_get(&x->task_states, nonull(t->name));
+        if (!s || t->lifecycle)
+            continue;
+        OBJS_FOR (const struct task_event, e, s->events)
+            if (streq(e->type, "Killing"))
+                return true;
+    }
+    return !alloc_has_started(x);
 }

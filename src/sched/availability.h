@@ -30,6 +30,8 @@ bool alloc_has_relapsed(const struct allocation *x);
 /* Returns whether an unhealthy allocation waits for the start or the restart of a main task. It may
  * do so for ever without failing, for example if a template reads a variable that is missing. */
 bool alloc_is_stuck(const struct allocation *x);
+/* Returns whether the node has ended a main task, which otherwise has finished by itself. */
+bool alloc_was_interrupted(const struct allocation *x);
 /* Returns the allocation's standing. `node` is its node, or NULL if that no longer exists. An
  * unpromoted canary of a service job is at most STANDING_UNPROVEN. */
 enum standing alloc_standing(const struct allocation *x, const struct node *node);

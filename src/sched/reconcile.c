@@ -12,7 +12,9 @@ static bool ran_successfully(const struct allocation *x)
         if (t->state != TASK_DEAD || t->failed)
             return false;
     }
-    return x->task_states.n > 0;
+    /* A node that returns ends the tasks that it has lost, and reports them as complete. */
+    return x->task_states.n > 0 &&
+           !(streq(x->desired_description, STOP_LOST) && alloc_was_interrupted(x));
 }
 
 static bool work_is_done(const struct job *j, const struct allocation *x)

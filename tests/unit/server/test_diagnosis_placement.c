@@ -103,6 +103,43 @@ static void a_queue_needs_attention_only_if_it_stalls(void **state)
     assert_matches(why_job("web"), "failing: *not enough memory*");
 }
 
+static void a_queue_names_its_draining_node(void **state)
+{
+    submit("web", BATCH "\nparameterized {}", PORT, 100);
+    dispatch("web/dispatch-1");
+    dispatch("web/dispatch-2");
+    drain_node(1);
+    assert_matches(why_job("web"), "failing: *could run it, but is draining.");
+}
+
+static void sysbatch_runs_also_form_a_queue(void **state)
+{
+    submit("web", "type = \"sysbatch\"\nparameterized {}", PORT, 100);
+    dispatch("web/dispatch-1");
+    dispatch("web/dispatch-2");
+    assert_matches(why_job("web"), "progressing: 1 run must wait *");
+}
+
+/* Returns whether a lost batch job runs again after its node has reported the events. */
+static bool reruns_after_loss(const char *events)
+{
+    deploy("web", BATCH, "");
+    set_node_down(1);
+    send_report(report_of("web", ALLOC_COMPLETE, events, 1));
+    add_node(fx_node(cluster.f, 2));
+    return newest_alloc("web")->client_status == ALLOC_PENDING;
+}
+
+static void lost_work_is_placed_again_if_its_node_has_ended_it(void **state)
+{
+    assert_true(reruns_after_loss("Started,Killing,Terminated,Killed"));
+}
+
+static void lost_work_that_has_finished_is_not_repeated(void **state)
+{
+    assert_false(reruns_after_loss("Started,Terminated"));
+}
+
 static void a_run_that_can_never_fit_is_not_queued(void **state)
 {
     submit("web", BATCH "\nparameterized {}", "", 600);
@@ -157,6 +194,10 @@ int main(void)
         CLUSTER_TEST(a_paused_scheduler_is_named),
         CLUSTER_TEST(a_system_job_stays_degraded_when_the_budget_is_used_up),
         CLUSTER_TEST(a_queue_needs_attention_only_if_it_stalls),
+        CLUSTER_TEST(a_queue_names_its_draining_node),
+        CLUSTER_TEST(sysbatch_runs_also_form_a_queue),
+        CLUSTER_TEST(lost_work_is_placed_again_if_its_node_has_ended_it),
+        CLUSTER_TEST(lost_work_that_has_finished_is_not_repeated),
         CLUSTER_TEST(a_run_that_can_never_fit_is_not_queued),
         CLUSTER_TEST(a_moving_volume_needs_attention_only_if_the_move_fails),
     };
