@@ -224,6 +224,16 @@ NOT_UP = {
             in_task=TEMPLATE % ("password=" + read_variable("nomad/jobs/chatty", "password"), ""),
         ),
     ),
+    "forgetful": failing(
+        "check",
+        r"HTTP status 404\.",
+        on(
+            "h2",
+            "echo E404:local/x >conf; exec busybox httpd -f -c conf -p $NOMAD_PORT_p",
+            in_group=SHORT_DEADLINE + PORT % 7319 + CHECK % ("forgetful", ""),
+            in_task=TEMPLATE % (read_variable("nomad/jobs/forgetful", "password"), "once = true"),
+        ),
+    ),
     "deaf": failing(
         "check",
         'ended by check_restart: check "alive" of service "deaf" failed: .*connect',

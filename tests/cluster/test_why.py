@@ -51,7 +51,7 @@ def start_cluster(hosts):
     hosts[1].start_unit("files", "busybox", "httpd", "-f", "-p", "127.0.0.1:7300", "-h", "/srv")
     server.cli("quota", "apply", "-", stdin=QUOTA)
     server.cli("namespace", "apply", "-quota=small", "team")
-    for name in ("typo", "chatty"):
+    for name in ("typo", "chatty", "forgetful"):
         server.cli("var", "put", f"nomad/jobs/{name}", f"password={SECRET}")
     return server, clients
 

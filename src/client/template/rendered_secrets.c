@@ -23,6 +23,13 @@ static void add_secret_cb(void *ctx, struct str secret)
         list->error = -ENOMEM;
 }
 
+/* A template that is rendered once does not keep the values that it has read. */
+static bool may_have_forgotten_secrets(const struct template *t)
+{
+    return t->once && (isempty(t->data) || strstr(t->data, "nomadVar") ||
+                       strstr(t->data, "secret") || strstr(t->data, "pkiCert"));
+}
+
 int templates_list_secrets(const void *task_runner, struct arena *a, struct strs *to)
 {
     const struct task_runner *tr = task_runner;
@@ -31,6 +38,8 @@ int templates_list_secrets(const void *task_runner, struct arena *a, struct strs
     size_t bytes = 0;
     for (size_t i = 0; tt && i < tt->n; i++) {
         const struct task_template *tpl = &tt->items[i];
+        if (may_have_forgotten_secrets(task_template_block(tpl)))
+            return -ENODATA;
         /* A restarted agent does not know what a file holds until it has rendered it again. */
         if (list_empty(&tpl->deps) && tr->status.head.started_at && (tpl->due || tt->round))
             return -EAGAIN;
