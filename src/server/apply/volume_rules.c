@@ -220,7 +220,7 @@ struct candidates {
     struct volume_needs needs;
     const struct node *best;
     int64_t free_mb; /* The free disk space of `best`. */
-    size_t taken, infeasible, unfit;
+    size_t taken, infeasible, unfit, not_ready;
 };
 
 static int compile_volume(struct arena *a, const struct volume *v, struct candidates *c)
@@ -322,6 +322,7 @@ static void consider_node(const struct snap *snap, const struct node *n, const s
         free_mb = INT64_MIN;
     c->taken += taken;
     c->infeasible += !taken && !feasible;
+    c->not_ready += !taken && !node_is_ready(n);
     const bool fits = feasible && can_take_companions(snap, n, c) &&
                       (!c->needs.has_capacity || c->needs.has_capacity(c->needs.ctx, n));
     c->unfit += feasible && !fits;
@@ -357,6 +358,11 @@ static int choose_node(const struct snap *snap, struct volume *v, struct candida
                        "ports or the other volumes for the allocations that use it, or do not meet "
                        "their constraints",
                        v->name, c->unfit);
+    if (!c->best && c->not_ready && c->not_ready == c->infeasible)
+        return err_set(err, -EINVAL,
+                       "could not place volume \"%s\": every node that does not have it yet is "
+                       "down, draining or ineligible",
+                       v->name);
     if (!c->best)
         return err_set(err, -EINVAL,
                        "could not place volume \"%s\": no node meets constraints: %zu nodes had "

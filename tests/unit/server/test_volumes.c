@@ -29,6 +29,12 @@ static void a_volume_is_known_before_it_is_made_and_ready_once_its_node_has_it(v
     create_volume(x, "data", NULL, 0); /* the only node has one of that name */
     assert_int_equal(x->code, 400);
     assert_non_null(strstr(x->text, "1 nodes had existing volume"));
+    struct node *ineligible = volume_node(x->f, 2);
+    ineligible->eligibility = NODE_INELIGIBLE;
+    fx_add_node(x->f, ineligible);
+    sync_index(x);
+    create_volume(x, "data", NULL, 0);
+    assert_non_null(strstr(x->text, "down, draining or ineligible"));
 }
 
 static void what_a_node_refuses_leaves_nothing(void **state)
