@@ -16,8 +16,9 @@ static bool is_in_group(const struct fit *fit, const struct allocation *x)
 /* Returns whether the new allocation would stop this one. */
 static bool gives_way(const struct fit *fit, const struct allocation *x)
 {
-    return is_in_group(fit, x) && (alloc_should_migrate(x) || x->client_status == ALLOC_UNKNOWN ||
-                                   (fit->replaces && x->job_version != fit->f->job->version));
+    return !fit->keeps_all && is_in_group(fit, x) &&
+           (alloc_should_migrate(x) || x->client_status == ALLOC_UNKNOWN ||
+            (fit->replaces && x->job_version != fit->f->job->version));
 }
 
 static bool is_member(const struct fit *fit, const struct allocation *x, bool whole_job)

@@ -60,6 +60,7 @@ struct fit {
     unsigned checks, node_checks;
     const char *alloc_name; /* This is the allocation that is to be placed. */
     bool replaces;          /* It may take the place of an outdated allocation. */
+    bool keeps_all; /* It takes the place of no allocation, not even of one that migrates. */
 };
 
 /* Returns false if the group cannot be examined. The fit must be cleared in either case. */

@@ -107,7 +107,7 @@ static bool survey_nodes(struct survey *s)
     const struct objs nodes = all_nodes(d);
     struct candidate *candidates = all_candidates(d);
     struct fit beside = *s->fit;
-    beside.replaces = false;
+    beside.keeps_all = true;
     for (size_t i = 0; candidates && i < nodes.n && !d->budget.state; i++) {
         if (job_runs_everywhere(s->fit->f->job) && count_missing(s->fit, nodes.items[i]) <= 0) {
             s->nodes++;
@@ -115,8 +115,8 @@ static bool survey_nodes(struct survey *s)
             continue;
         }
         struct obstacle o = fit_obstacle(s->fit, &candidates[i]);
-        /* The scheduler has failed, so it is replacing an allocation of another node. */
-        if (o.kind == OBSTACLE_NONE && s->fit->replaces && s->has_failed)
+        /* The scheduler has failed, so it keeps the allocations of this node. */
+        if (o.kind == OBSTACLE_NONE && s->has_failed)
             o = fit_obstacle(&beside, &candidates[i]);
         if (!s->is_queued && fit_awaits_turn(s->fit, &o)) {
             s->is_queued = node_is_ready(o.node);
