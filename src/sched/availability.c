@@ -111,9 +111,15 @@ bool alloc_was_interrupted(const struct allocation *x)
         const struct task_state *s = omap_get(&x->task_states, nonull(t->name));
         if (!s || t->lifecycle)
             continue;
-        OBJS_FOR (const struct task_event, e, s->events)
+        for (size_t k = 0; k < s->events.n; k++) {
+            const struct task_event *e = s->events.items[k];
+            if (!e)
+                continue;
+            if (streq(e->type, "Leader Task Dead"))
+                break; /* The leader's own events decide. */
             if (streq(e->type, "Killing"))
                 return true;
+        }
     }
     return !alloc_has_started(x);
 }

@@ -140,6 +140,11 @@ static void lost_work_that_has_finished_is_not_repeated(void **state)
     assert_false(reruns_after_loss("Started,Terminated"));
 }
 
+static void lost_work_whose_leader_has_finished_is_not_repeated(void **state)
+{
+    assert_false(reruns_after_loss("Started,Leader Task Dead,Killing,Terminated,Killed"));
+}
+
 static void a_run_that_can_never_fit_is_not_queued(void **state)
 {
     submit("web", BATCH "\nparameterized {}", "", 600);
@@ -198,6 +203,7 @@ int main(void)
         CLUSTER_TEST(sysbatch_runs_also_form_a_queue),
         CLUSTER_TEST(lost_work_is_placed_again_if_its_node_has_ended_it),
         CLUSTER_TEST(lost_work_that_has_finished_is_not_repeated),
+        CLUSTER_TEST(lost_work_whose_leader_has_finished_is_not_repeated),
         CLUSTER_TEST(a_run_that_can_never_fit_is_not_queued),
         CLUSTER_TEST(a_moving_volume_needs_attention_only_if_the_move_fails),
     };
