@@ -197,5 +197,5 @@ def test_a_task_over_its_memory_is_killed_and_its_event_says_so(hogs, driver):
 
 
 def test_job_why_names_the_limit_and_the_peak(agent, hogs):
-    first = agent.run(NOMAD, "job", "why", "hogs").splitlines()[0]
+    first = agent.run(NOMAD, "job", "why", "-no-color", "hogs").splitlines()[0]
     assert re.search(r"is failing: .*out of memory.*limit \d+ MiB, the task peaked at", first), first
