@@ -77,7 +77,7 @@ class Layer:
 
     def run_batch(self, files: list[str], worker: int, attempt: int) -> list[Case]:
         LOGS.mkdir(parents=True, exist_ok=True)
-        stem = f"{self.name}-{Path(files[0]).stem if len(files) == 1 else 'all'}-{attempt}"
+        stem = f"{self.name}-{Path(files[0]).stem}-{attempt}"
         log, report = LOGS / f"{stem}.log", LOGS / f"{stem}.xml"
         report.unlink(missing_ok=True)
         env = {**self.options.env, "NOMAD_TEST_WORKER": str(worker)}
