@@ -752,26 +752,30 @@ SCENES = {
 }
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
+def run_scenes(parser, scenes):
     parser.add_argument("--build", default=f"{ROOT}/build-bench", type=os.path.abspath)
     parser.add_argument("--dir", default="/var/tmp", help="on the disk to be used")
-    parser.add_argument("--peer", help="a binary of Nomad, for scenes that compare with it")
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("scenes", nargs="*", metavar="|".join(SCENES))
+    parser.add_argument("scenes", nargs="*", metavar="|".join(scenes))
     parser.parse_args(namespace=OPTIONS)
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     parent = OPTIONS.dir
-    for scene in OPTIONS.scenes or SCENES:
+    for scene in OPTIONS.scenes or scenes:
         OPTIONS.dir = tempfile.mkdtemp(prefix="bench-servers-", dir=parent)
         try:
-            SCENES[scene]()
+            scenes[scene]()
         finally:
             for p in reversed(PROCESSES):
                 p.kill()
                 p.wait()
             PROCESSES.clear()
             shutil.rmtree(OPTIONS.dir)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
+    parser.add_argument("--peer", help="a binary of Nomad, for scenes that compare with it")
+    run_scenes(parser, SCENES)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Client agents without tasks: each has a connection, registers, heartbeats, waits for allocations,
  * fetches them and reports that they run. How long the server took for heartbeats is reported.
- *   fleet SERVER NODES [FIRST [BEAT_MS]]
+ *   fleet [-a ATTRIBUTE=VALUE] SERVER NODES [FIRST [BEAT_MS]]
  * FIRST: number of the first node, for a second fleet. BEAT_MS: heartbeats are sent so often,
  * whatever the server asks for and whether or not the last was answered. */
 #include <stdio.h>
@@ -16,6 +16,7 @@ struct client {
     struct rpc_wire *wire;
     struct uuid id;
     const char *secret;
+    char *identity; /* It replaces the secret once the server has issued it. */
     uint64_t index; /* of the allocations known */
     uv_timer_t beat, again;
 };
@@ -24,6 +25,7 @@ static struct load load;
 static struct client *members;
 static size_t n_members, first, next, n_ready, n_running, n_errors;
 static uint64_t beat_ms;
+static char *attribute_name, *attribute_value;
 static struct load_times times;
 
 static struct rpc_call *call_of(const struct client *m, const char *method)
@@ -31,7 +33,7 @@ static struct rpc_call *call_of(const struct client *m, const char *method)
     struct rpc_call *call = load_call(&load, method);
     struct rpc_common *c = rpc_common_of(call);
     c->region = "global";
-    c->auth_token = m->secret;
+    c->auth_token = m->identity ?: m->secret;
     return call;
 }
 
@@ -64,6 +66,23 @@ static void on_reported(void *ctx, struct rpc_call *call)
             n_running += a->client_status == ALLOC_RUNNING;
 }
 
+/* These are the events with which a real client reports a task that has started. */
+static void add_start_events(struct arena *a, struct task_state *s)
+{
+    static const struct task_event events[] = {
+        {.type = "Received", .display_message = "Task received by client"},
+        {.type = "Task Setup",
+         .message = "Building Task Directory",
+         .display_message = "Building Task Directory"},
+        {.type = "Started", .display_message = "Task started by client"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(events); i++) {
+        struct task_event *e = arena_memdup(a, &events[i], sizeof(*e));
+        e->time = s->started_at;
+        objs_add(a, &s->events, e);
+    }
+}
+
 /* NULL: there is nothing to tell of it. What is to end has ended, and what starts is healthy. */
 static struct allocation *report_of(struct arena *a, const struct client *m,
                                     const struct allocation *x)
@@ -80,6 +99,7 @@ static struct allocation *report_of(struct arena *a, const struct client *m,
     u->modify_time = s->started_at = now_wall();
     s->state = ends ? TASK_DEAD : TASK_RUNNING;
     s->finished_at = ends ? s->started_at : 0;
+    add_start_events(a, s);
     omap_set(a, &u->task_states, "main", s);
     if (!ends && !uuid_is_zero(&x->deployment_id)) {
         u->deployment_status = model_new(&alloc_deployment_status_schema, a);
@@ -187,6 +207,8 @@ static void on_registered(void *ctx, struct rpc_call *call)
         register_one(m);
         return;
     }
+    const struct node_update_reply *reply = call->reply;
+    m->identity = isempty(reply->signed_identity) ? NULL : strdup(reply->signed_identity);
     n_ready++;
     uv_timer_start(&m->beat, send_beat, 0, beat_ms);
     poll_allocs(m);
@@ -200,6 +222,8 @@ static void register_one(struct client *m)
     struct node_register_args *args = call->args;
     args->c.region = "global";
     args->node = load_node(call->arena, first + (size_t)(m - members));
+    if (attribute_value)
+        smap_set(call->arena, &args->node->attributes, attribute_name, attribute_value);
     m->id = args->node->id;
     if (!m->wire) {
         m->wire = load_wire(&load);
@@ -226,7 +250,13 @@ static void start(struct load *l)
 
 int main(int argc, char **argv)
 {
-    load_check(argc > 2, "usage: fleet SERVER NODES [FIRST [BEAT_MS]]");
+    if (argc > 2 && streq(argv[1], "-a")) {
+        attribute_value = argv[2];
+        attribute_name = strsep(&attribute_value, "=");
+        argc -= 2;
+        argv += 2;
+    }
+    load_check(argc > 2, "usage: fleet [-a ATTRIBUTE=VALUE] SERVER NODES [FIRST [BEAT_MS]]");
     load.server = argv[1];
     load.report = report;
     n_members = strtoul(argv[2], NULL, 10);
