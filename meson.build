@@ -113,12 +113,30 @@ packed_relocations = []
 if cc.get_linker_id() == 'ld.bfd' and cc.has_header_symbol('elf.h', 'DT_RELR')
   packed_relocations = cc.get_supported_link_arguments('-Wl,-z,pack-relative-relocs')
 endif
+nomad_dependencies = [agent, cli, lazy]
+nomad_stubs = []
+if loads_lazily
+  # Nearly every command needs these libraries. src/lazy/lazy.h explains the rest.
+  generator_args = [
+    executable('nomad-linked', 'src/main.c', dependencies: nomad_dependencies),
+    'libm,libjansson',
+    cc.cmd_array(),
+  ]
+  nomad_stubs = custom_target(output: 'stubs.c', command: [lazy_generator, 'stubs', generator_args], capture: true)
+  executable(
+    'nomad-libraries',
+    custom_target(output: 'references.c', command: [lazy_generator, 'references', generator_args], capture: true),
+    dependencies: nomad_dependencies,
+    install: true,
+    install_dir: get_option('libexecdir') / 'nomad',
+  )
+endif
 executable(
   'nomad',
-  'src/main.c',
+  'src/main.c', nomad_stubs,
+  c_args: without_lto,
   link_args: packed_relocations,
-  include_directories: root_inc,
-  dependencies: [agent, cli],
+  dependencies: nomad_dependencies,
   install: true,
 )
 

@@ -7,14 +7,19 @@
 #include "cli/cli.h"
 #include "client/fetch/fetch.h"
 #include "client/volume/backend_main.h"
+#include "lazy/lazy.h"
 #include "systemd/shrink.h"
 
 int main(int argc, char **argv)
 {
-    if (argc > 1 && strcmp(argv[1], "agent") == 0)
+    if (argc > 1 && strcmp(argv[1], "agent") == 0) {
+        lazy_load_all();
         return agent_main(argc - 1, argv + 1);
-    if (argc > 1 && strcmp(argv[1], "artifact-fetch") == 0)
+    }
+    if (argc > 1 && strcmp(argv[1], "artifact-fetch") == 0) {
+        lazy_load_all();
         return fetch_main(0, 1);
+    }
     if (argc > 1 && strcmp(argv[1], "volume-make") == 0)
         return volume_backend_main(0, 1);
     if (argc > 1 && strcmp(argv[1], "memory-shrink") == 0)

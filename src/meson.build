@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 subdir('base')
+subdir('lazy')
 subdir('calendar')
 subdir('jwt')
 subdir('model')

@@ -31,5 +31,5 @@ executable(
   'nomad_next',
   'next_release.c', '../../src/main.c',
   include_directories: root_inc,
-  dependencies: [agent, cli],
+  dependencies: [agent, cli, lazy],
 )

@@ -41,7 +41,10 @@ static char *child_text(struct arena *a, const xmlNode *parent, const char *name
         return arena_strdup(a, "");
     xmlChar *content = xmlNodeGetContent(child);
     char *text = content ? arena_strdup(a, (const char *)content) : NULL;
-    xmlFree(content);
+    /* xmlFree is a variable, which would prevent loading the library lazily. */
+    xmlFreeFunc xml_free = NULL;
+    xmlMemGet(&xml_free, NULL, NULL, NULL);
+    xml_free(content);
     return text;
 }
 

@@ -7,6 +7,7 @@
 #include "base/read.h"
 #include "base/write.h"
 #include "client/render/render.h"
+#include "lazy/lazy.h"
 #include "template/zone.h"
 
 static int read_request(struct arena *a, struct buf *in, void **ret)
@@ -35,9 +36,11 @@ static int handle_request(struct err *err)
     return r < 0 ? err_errno(err, r, "nomad-render") : 0;
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     struct err err = {0};
+    if (argc < 2 || !streq(argv[1], RENDER_MINIMAL_FLAG))
+        lazy_load_all();
     /* Load the time zone before the sandbox forbids opening files. Without TZ, the C library would
      * check the file again later. */
     (void)setenv("TZ", ":/etc/localtime", 0);

@@ -10,6 +10,10 @@
 #include "base/err.h"
 #include "model/schema.h"
 
+/* With this argument, the process does not load the libraries for digests, regular expressions and
+ * YAML before it enters its sandbox. It exits with LAZY_EXIT_STATUS if a template needs one. */
+#define RENDER_MINIMAL_FLAG "--minimal"
+
 /* The value of a key: JSON from its source or, if `bytes` is set, the raw content of a file. */
 struct render_value {
     const char *key;

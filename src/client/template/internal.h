@@ -88,6 +88,7 @@ struct task_templates {
     bool has_new_env;         /* A template's `env` differs from what the task has been given. */
     bool has_new_marks;       /* The next call of templates_store_marks() has something to store. */
     bool has_reported_wait;   /* The outage ends with the wait, and needs no event for that. */
+    bool needs_libraries;     /* See struct render_job. */
     bool scripts_due;         /* templates_run_due_scripts() has yet to be called. */
 };
 

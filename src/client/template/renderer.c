@@ -12,6 +12,7 @@
 #include "client/template/members.h"
 #include "client/template/source.h"
 #include "client/template/spawn.h"
+#include "lazy/lazy.h"
 #include "vault/api.h"
 
 enum { FILE_MAX = 32 << 20, INPUTS_MAX = 64 << 20, ROUNDS_MAX = 32 };
@@ -198,6 +199,12 @@ static int finish_round(struct arena *a, struct render_job *j, struct err *err)
     const int r = child_finish(&j->child, &out, err), status = j->child.status;
     if (r == 0)
         return apply_reply(a, j, buf_str(&out), err);
+    if (!j->needs_libraries && WIFEXITED(status) && WEXITSTATUS(status) == LAZY_EXIT_STATUS) {
+        j->needs_libraries = true; /* The templates are still pending, so the round is repeated. */
+        j->rounds--;
+        *err = (struct err){0};
+        return 0;
+    }
     if (r == -ETIMEDOUT ||
         (WIFSIGNALED(status) && (WTERMSIG(status) == SIGALRM || WTERMSIG(status) == SIGXCPU)))
         return err_set(err, -ETIME, "rendering templates takes too long (the limit is %d seconds)",
@@ -219,8 +226,8 @@ static int start_round(struct arena *a, struct render_job *j, struct err *err)
         return err_set(err, -ETIME, "rendering templates takes too long (the limit is %d seconds)",
                        RENDER_SECONDS);
     model_encode(&render_request_schema, &j->request, &in);
-    const int r =
-        in.failed ? -ENOMEM : renderer_spawn(j->program, buf_str(&in), &j->child, &out, err);
+    const char *const argv[] = {j->program, j->needs_libraries ? NULL : RENDER_MINIMAL_FLAG, NULL};
+    const int r = in.failed ? -ENOMEM : renderer_spawn(argv, buf_str(&in), &j->child, &out, err);
     if (r < 0)
         return err_wrap(err, r, "rendering templates");
     j->child_deadline = now_mono() + 2 * NSEC_SEC * RENDER_SECONDS;

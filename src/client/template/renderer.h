@@ -53,6 +53,9 @@ struct render_job {
     /* No run of nomad-render begins after this monotonic time. 0 means RENDER_SECONDS from the
      * start. */
     nsec_t deadline;
+    /* render_step() sets this if RENDER_MINIMAL_FLAG does not suffice for the templates. A caller
+     * that passes it to their next job saves a run. */
+    bool needs_libraries;
     /* These are zero at first, and belong to render_step(). */
     struct child child;
     nsec_t child_deadline;

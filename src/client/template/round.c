@@ -147,6 +147,7 @@ static int fill_job(struct task_templates *tt, struct round *r, struct err *err)
     r->inputs = render_input_budget();
     r->job.inputs = &r->inputs;
     r->job.program = cf->renderer;
+    r->job.needs_libraries = tt->needs_libraries;
     r->job.secrets_mb = secrets_limit_mb(tr->task);
     r->job.any_file = cf->settings->template.disable_file_sandbox;
     r->job.request = (struct render_request){.now = now_wall(),
@@ -187,6 +188,7 @@ static void on_rendered(struct env_work *w, struct client_env *env)
     }
     if (tt && tt->round == r) { /* Otherwise it was cancelled, and perhaps restarted. */
         tt->round = NULL;
+        tt->needs_libraries |= r->job.needs_libraries;
         for (size_t i = 0; r->error == 0 && i < r->job.n; i++)
             task_template_apply(&tt->items[r->which[i]], &r->job.files[i]);
         systemd_credentials_refresh(tr);

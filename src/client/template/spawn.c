@@ -7,13 +7,13 @@
 enum { REPLY_MAX = 256 << 20 };
 
 /* The renderer gets only TZ of the agent's environment. */
-int renderer_spawn(const char *program, struct str request, struct child *ret,
+int renderer_spawn(const char *const *argv, struct str request, struct child *ret,
                    struct buf *reply unused_arg, struct err *err)
 {
     char variable[NAME_MAX + 4];
     const char *zone = getenv("TZ");
     snprintf(variable, sizeof(variable), "TZ=%s", nonull(zone));
-    const struct child_spec spec = {.argv = (const char *[]){program, NULL},
+    const struct child_spec spec = {.argv = argv,
                                     .env = (const char *[]){zone ? variable : NULL, NULL},
                                     .input = request,
                                     .output_max = REPLY_MAX};

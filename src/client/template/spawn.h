@@ -6,8 +6,8 @@
 
 enum { RENDERER_RUNS = 1 };
 
-/* Starts `program` with an encoded render_request as its input, and returns RENDERER_RUNS or a
+/* Starts the program with an encoded render_request as its input, and returns RENDERER_RUNS or a
  * negative errno. The caller collects the output with child_finish(). A replacement instead appends
  * the encoded render_reply to `reply` and returns 0. */
-int renderer_spawn(const char *program, struct str request, struct child *ret, struct buf *reply,
-                   struct err *err);
+int renderer_spawn(const char *const *argv, struct str request, struct child *ret,
+                   struct buf *reply, struct err *err);

@@ -52,8 +52,8 @@ static void send_call(struct box *b, struct rpc_call *call)
 
 /* ---- client/template/spawn.c ---- */
 
-int renderer_spawn(const char *program, struct str request, struct child *ret, struct buf *reply,
-                   struct err *err)
+int renderer_spawn(const char *const *argv, struct str request, struct child *ret,
+                   struct buf *reply, struct err *err)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct reader r = reader_of(request.p, request.n);

@@ -151,8 +151,9 @@ static void a_renderer_that_fails_says_why(void **state)
     cleanup_arena struct arena *a = arena_new(0);
     struct child c;
     struct err err = {0};
-    assert_int_equal(renderer_spawn(NOMAD_RENDER, str_of("garbage"), &c, NULL, &err),
-                     RENDERER_RUNS);
+    assert_int_equal(
+        renderer_spawn((const char *[]){NOMAD_RENDER, NULL}, str_of("garbage"), &c, NULL, &err),
+        RENDERER_RUNS);
     assert_int_equal(poll(&(struct pollfd){.fd = c.pidfd, .events = POLLIN}, 1, -1), 1);
     assert_int_equal(child_finish(&c, NULL, &err), -EIO);
     assert_non_null(strstr(err.text, "cannot read its order"));

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "lazy/lazy.h"
+
+#include <dlfcn.h>
+#include <errno.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "lazy/stubs.h"
+
+/* The table has pages of its own, so that it can become read-only as the linker's does. */
+_Alignas(LAZY_TABLE_BYTES) void *lazy_addresses[LAZY_TABLE_BYTES / sizeof(void *)];
+
+void *lazy_resolve(size_t index)
+{
+    const int saved_errno = errno;
+    const struct lazy_function *f = &lazy_functions[index];
+    void *library = dlopen(f->library, RTLD_LAZY), *address = NULL;
+    if (library)
+        address = f->version ? dlvsym(library, f->name, f->version) : dlsym(library, f->name);
+    if (!address) {
+        fprintf(stderr, "%s: error while loading shared libraries: %s\n", program_invocation_name,
+                dlerror());
+        _exit(LAZY_EXIT_STATUS);
+    }
+    __atomic_store_n(&lazy_addresses[index], address, __ATOMIC_RELEASE);
+    errno = saved_errno;
+    return address;
+}
+
+void lazy_load_all(void)
+{
+    if (!lazy_functions)
+        return;
+    for (size_t i = 0; lazy_functions[i].name; i++)
+        if (!lazy_addresses[i])
+            lazy_resolve(i);
+    (void)mprotect(lazy_addresses, sizeof(lazy_addresses), PROT_READ);
+}
