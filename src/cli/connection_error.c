@@ -7,6 +7,9 @@
 
 #include "cli/internal.h"
 
+static const char plain_connection_closed[] =
+    "the agent closed the connection; does it expect https:// (NOMAD_ADDR)?";
+
 static const char *explain_connect(struct cli *c, CURL *h)
 {
     long e = 0;
@@ -92,8 +95,7 @@ static const char *explain_error(struct cli *c, CURL *h, CURLcode r)
     case CURLE_GOT_NOTHING:
     case CURLE_RECV_ERROR:
     case CURLE_SEND_ERROR:
-        return tls ? explain_tls(c, r)
-                   : "the agent closed the connection; does it expect https:// (NOMAD_ADDR)?";
+        return tls ? explain_tls(c, r) : plain_connection_closed;
     default:
         return NULL;
     }
@@ -108,4 +110,13 @@ int api_no_answer(struct cli *c, void *h, int r, const char *method, const char 
     bool more = r != CURLE_COULDNT_CONNECT && has_prefix(c->address, "https://");
     return err_set(&c->err, -EIO, "%s \"%s%s\": %s%s%s%s", method, c->address, path, why,
                    more ? " (" : "", more ? curls : "", more ? ")" : "");
+}
+
+int api_no_plain_answer(struct cli *c, int error, const char *method, const char *path)
+{
+    const char *why = error == -ECONNRESET ? plain_connection_closed
+                      : error == -ENODATA  ? "the connection was closed before the response ended"
+                      : error == -EBADMSG  ? "the response is not HTTP; is the address right?"
+                                           : strerror(-error);
+    return err_set(&c->err, -EIO, "%s \"%s%s\": %s", method, c->address, path, why);
 }

@@ -5,6 +5,7 @@
 
 #include "base/percent.h"
 #include "cli/internal.h"
+#include "cli/plain_http.h"
 #include "net/system_ca.h"
 
 static size_t on_body(char *p, size_t size, size_t n, void *ctx)
@@ -93,6 +94,12 @@ static void set_tls(const struct cli *c, CURL *h)
     }
 }
 
+void *api_streams_new(void)
+{
+    curl_global_init(CURL_GLOBAL_DEFAULT); /* Only curl_easy_init() calls this by itself. */
+    return curl_multi_init();
+}
+
 void *api_handle(struct cli *c, const char *path, struct curl_slist **headers)
 {
     CURL *h = curl_easy_init();
@@ -125,11 +132,9 @@ void *api_handle(struct cli *c, const char *path, struct curl_slist **headers)
 }
 
 /* What an agent never answers: web pages and redirections. Else NULL. */
-static const char *strange(struct cli *c, CURL *h, long status, struct str body)
+static const char *describe_strange(struct cli *c, long status, const char *type, const char *to,
+                                    struct str body)
 {
-    char *type = NULL, *to = NULL;
-    curl_easy_getinfo(h, CURLINFO_CONTENT_TYPE, &type);
-    curl_easy_getinfo(h, CURLINFO_REDIRECT_URL, &to);
     if (status >= 300 && status < 400)
         return arena_printf(c->arena, "a redirection%s%s", to ? " to " : "", nonull(to));
     body = str_n(body.p, MIN(body.n, strlen("<!doctype html")));
@@ -137,6 +142,14 @@ static const char *strange(struct cli *c, CURL *h, long status, struct str body)
                 (body.n && strncasecmp(body.p, "<!doctype html", body.n) == 0 && body.n > 5) ||
                 (body.n > 5 && strncasecmp(body.p, "<html", 5) == 0);
     return page ? "a web page" : NULL;
+}
+
+static const char *strange(struct cli *c, CURL *h, long status, struct str body)
+{
+    char *type = NULL, *to = NULL;
+    curl_easy_getinfo(h, CURLINFO_CONTENT_TYPE, &type);
+    curl_easy_getinfo(h, CURLINFO_REDIRECT_URL, &to);
+    return describe_strange(c, status, type, to, body);
 }
 
 static int no_agent(struct cli *c, long status, const char *what)
@@ -159,7 +172,53 @@ struct answer api_call(struct cli *c, const char *method, const char *path, cons
     return api_call_bytes(c, method, path, body ? str_of(body) : (struct str){0});
 }
 
-struct answer api_call_bytes(struct cli *c, const char *method, const char *path, struct str body)
+static const char *find_header(struct cli *c, const char *head, const char *name)
+{
+    const char *line = strcasestr(head, arena_printf(c->arena, "\n%s:", name));
+    if (!line)
+        return NULL;
+    const char *value = strchr(line, ':') + 1;
+    value += strspn(value, " \t");
+    return arena_strndup(c->arena, value, strcspn(value, "\r\n"));
+}
+
+static void read_plain_head(struct cli *c, char *head, struct answer *a)
+{
+    for (char *line = head, *end; (end = strchr(line, '\n')); line = end + 1)
+        on_header(line, 1, (size_t)(end + 1 - line), a);
+    a->strange = describe_strange(c, a->status, find_header(c, head, "Content-Type"),
+                                  find_header(c, head, "Location"), buf_str(&a->body));
+}
+
+/* Returns false if the request needs libcurl. */
+static bool call_without_curl(struct cli *c, const char *method, const char *path, struct str body,
+                              struct answer *ret)
+{
+    if (c->headers || !isempty(getenv("NOMAD_HTTP_AUTH")) || *proxy_for(c->address, getenv))
+        return false;
+    const struct plain_request q = {
+        .method = method,
+        .url = full_url(c, path),
+        .socket_path = has_prefix(c->address, "unix://") ? c->address + strlen("unix://") : NULL,
+        .token = c->token,
+        .body = body,
+        .timeout_ms = c->timeout_ms,
+    };
+    struct plain_response response = {0};
+    const int r = plain_http_send(&q, &response);
+    if (r == -ENOTSUP)
+        return false;
+    *ret = (struct answer){.arena = c->arena, .status = response.status, .body = response.body};
+    if (r == 0)
+        read_plain_head(c, response.head.p, ret);
+    else
+        api_no_plain_answer(c, r, method, path);
+    buf_free(&response.head);
+    return true;
+}
+
+static struct answer call_with_curl(struct cli *c, const char *method, const char *path,
+                                    struct str body)
 {
     struct answer a = {.arena = c->arena};
     struct curl_slist *headers = NULL;
@@ -185,6 +244,14 @@ struct answer api_call_bytes(struct cli *c, const char *method, const char *path
     }
     curl_easy_cleanup(h);
     curl_slist_free_all(headers);
+    return a;
+}
+
+struct answer api_call_bytes(struct cli *c, const char *method, const char *path, struct str body)
+{
+    struct answer a;
+    if (!call_without_curl(c, method, path, body, &a))
+        a = call_with_curl(c, method, path, body);
     if (a.status >= 300)
         api_unexpected(c, a.status, a.strange, a.body.p);
     c->last_index = a.index;
@@ -347,7 +414,7 @@ struct streaming *api_stream_start(struct cli *c, void *multi, const struct api_
 int api_each(struct cli *c, const struct api_source *from, size_t n, const char **ret_errors)
 {
     struct streaming **s = arena_array(c->arena, struct streaming *, n);
-    CURLM *all = curl_multi_init();
+    CURLM *all = api_streams_new();
     int r = 0;
     for (size_t i = 0; i < n; i++)
         s[i] = api_stream_start(c, all, &from[i]);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/integration.h"
 
+#include <curl/curl.h>
 #include <errno.h>
 
 #define DEFAULT_JWKS_URL "http://localhost:4646/.well-known/jwks.json"
@@ -203,6 +204,7 @@ int integration_run(struct cli *c, const struct integration_peer *peer)
     if (uv_loop_init(&s.loop) < 0)
         return fail(c, "Cannot create an event loop");
     s.config.timeout = NSEC_MIN; /* The peer fetches the signing keys before it responds. */
+    curl_global_init(CURL_GLOBAL_DEFAULT);
     s.remote = remote_new(&s.loop, &s.config);
     if (!s.remote)
         code = fail(c, "out of memory");

@@ -195,12 +195,15 @@ int api_each(struct cli *c, const struct api_source *from, size_t n, const char 
 struct streaming *api_stream_start(struct cli *c, void *multi, const struct api_source *from);
 /* Waits for data and delivers it. Returns the number of streams that are not done. */
 int api_streams_step(void *multi, int timeout_ms);
+void *api_streams_new(void); /* Returns such a multi handle. */
 bool api_stream_is_done(const struct streaming *s);
 int api_stream_finish(struct cli *c, void *multi, struct streaming *s);
 /* A prepared CURL for a path, and the error of one that got no answer (r: its CURLcode): returns
  * -EIO. */
 void *api_handle(struct cli *c, const char *path, struct curl_slist **headers);
 int api_no_answer(struct cli *c, void *h, int r, const char *method, const char *path);
+/* Does the same for an error of plain_http_send(). */
+int api_no_plain_answer(struct cli *c, int error, const char *method, const char *path);
 /* The error of an answer that is none (strange, as above) or has a status that says so. */
 int api_unexpected(struct cli *c, long status, const char *strange, const char *text);
 /* proxy.c. "": none. env: getenv(). */

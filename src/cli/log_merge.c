@@ -35,7 +35,7 @@ struct merged_log {
 
 void log_merge_init(struct log_merge *m, struct cli *c, bool follows)
 {
-    *m = (struct log_merge){c, follows, curl_multi_init()};
+    *m = (struct log_merge){c, follows, api_streams_new()};
     curl_multi_setopt(m->multi, CURLMOPT_MAXCONNECTS, (long)STREAMS_MAX + POLLS_MAX);
     list_init(&m->logs);
 }

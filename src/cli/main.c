@@ -145,7 +145,8 @@ static int run_command(struct arena *a, const struct cli_command *cmd, int argc,
         say_next_token(&c);
         web_show(&c);
     }
-    curl_slist_free_all(c.connect_to);
+    if (c.connect_to) /* Even this call would load the library. */
+        curl_slist_free_all(c.connect_to);
     return c.template_failed ? 1 : code;
 }
 
@@ -183,7 +184,6 @@ int cli_main(int argc, char **argv)
         return 1;
     if (argc >= 2 && streq(argv[1], "help"))
         argv = help_last(a, argc, argv);
-    curl_global_init(CURL_GLOBAL_DEFAULT);
     if (getenv("COMP_LINE")) {
         code = complete_main(a, getenv("COMP_LINE"));
     } else if (argc < 2 || is_help(argv[1])) {
@@ -195,7 +195,6 @@ int cli_main(int argc, char **argv)
         code = run_line(a, argc, argv);
     }
     fflush(stdout);
-    curl_global_cleanup();
     arena_free(a);
     return code;
 }

@@ -2,6 +2,7 @@
 /* Implements `operator debug`, which collects logs and cluster state in an archive. */
 #include <archive.h>
 #include <archive_entry.h>
+#include <curl/curl.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -234,6 +235,7 @@ static int capture_all(struct capture *k)
     int r = choose_servers(k, &m, level);
     if (r == 0)
         r = choose_nodes(k, &m, level);
+    curl_global_init(CURL_GLOBAL_DEFAULT); /* It is not thread-safe before curl 7.84. */
     if (r == 0 && pthread_create(&m.thread, NULL, stream_logs, &m) != 0)
         r = fail(k->c, "out of memory");
     if (r == 0) {
