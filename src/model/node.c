@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "model/node.h"
+#include <stdio.h>
 
 #include "base/hash.h"
 #include "model/table.h"
@@ -300,4 +301,13 @@ const char *node_computed_class(struct arena *a, const struct node *n)
     for (const char *z = texts.p; z < texts.p + texts.n; z += strlen(z) + 1)
         h = hash_bytes(z, strlen(z) + 1, h);
     return arena_printf(a, "v1:%llu", (unsigned long long)h);
+}
+
+bool node_runs_nomad_before(const struct node *n, int major, int minor)
+{
+    int own_major, own_minor;
+    const char *version = nonull(smap_get(&n->attributes, "nomad.version"));
+    return !smap_get(&n->attributes, "nomad.release") &&
+           sscanf(version, "%9d.%9d", &own_major, &own_minor) == 2 &&
+           (own_major < major || (own_major == major && own_minor < minor));
 }

@@ -165,3 +165,6 @@ int64_t node_core_mhz(const struct node *n);
 void node_describe_class(const struct node *n, struct buf *out);
 /* Returns a hash of that as text. A node can choose it, so it must not decide a placement. */
 const char *node_computed_class(struct arena *a, const struct node *n);
+
+/* Returns whether the node's agent is Nomad's, with a known version below this one. */
+bool node_runs_nomad_before(const struct node *n, int major, int minor);

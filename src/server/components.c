@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "server/access/access.h"
-#include "server/access/node_auth.h"
+#include "server/access/identity_queue.h"
 #include "server/alloc_reports.h"
 #include "server/cluster.h"
 #include "server/keys/kek_sharing.h"
@@ -32,7 +32,7 @@ int server_components_new(struct server *s, struct arena *a, const struct server
         (s->writes = writes_new(a)) && (s->routing = routing_new(a)) &&
         (s->node_paths = node_paths_new(a)) && (s->cluster = cluster_new(a)) &&
         (s->metrics = metrics_copy_new(a)) && (s->access = access_cache_new(a)) &&
-        (s->node_auth = node_auth_cache_new(a)) && (s->signer = signer_new(a)) &&
+        (s->identities = identity_queue_new(a)) && (s->signer = signer_new(a)) &&
         (s->kek_sharing = kek_sharing_new(a)) && (s->replicator = replicator_new(a)) &&
         (s->fanouts = fanouts_new(a)) && (s->volume_works = volume_works_new(a)) &&
         (s->reports = alloc_reports_new(a)) && (s->controllers = controllers_new(a)) &&
@@ -44,5 +44,5 @@ void server_components_free(struct server *s)
 {
     restore_forget(machine_restore(s->machine));
     access_cache_clear(s->access);
-    node_auth_cache_clear(s->node_auth);
+    signer_clear(s->signer);
 }

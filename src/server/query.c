@@ -8,6 +8,7 @@
 #include "rpc/authorize.h"
 #include "rpc/messages_scaling.h"
 #include "server/await.h"
+#include "server/keys/signing.h"
 #include "server/write.h"
 
 struct queries {
@@ -98,6 +99,48 @@ struct state_key read_newer_table(const struct snap *snap, enum state_table one,
     return state_key_index(snap, &b) > state_key_index(snap, &a) ? b : a;
 }
 
+struct worker_read {
+    struct server *s;
+    struct rpc_call *call;
+    server_read_cb read;
+};
+
+/* A simulation runs its workers on the event loop's thread. */
+static _Thread_local bool is_worker;
+
+bool read_may_sign(const struct server *s)
+{
+    return is_worker || !rpc_on_loop(s->rpc) || s->closing;
+}
+
+static void run_worker_read(void *ctx)
+{
+    const struct worker_read *w = ctx;
+    is_worker = true;
+    server_read(w->s, w->call, w->read);
+    is_worker = false;
+}
+
+static void end_worker_read(void *ctx)
+{
+    cleanup_free struct worker_read *w = ctx;
+    signer_add_pending(w->s->signer, -1);
+}
+
+static void read_on_worker(struct server *s, struct rpc_call *call, server_read_cb read)
+{
+    struct worker_read *w = malloc(sizeof(*w));
+    if (!w) {
+        rpc_fail(call, 503, "out of memory");
+        return;
+    }
+    *w = (struct worker_read){s, call, read};
+    if (!call->may_wait) /* A query that has been woken must not block again. */
+        rpc_common_of(call)->min_query_index = 0;
+    signer_add_pending(s->signer, 1);
+    s->env->work(s->env, run_worker_read, end_worker_read, w);
+}
+
 /* One look at the state. Finishes the call unless it asks to wait and there is nothing new. */
 static bool answer(struct server *s, struct rpc_call *call, server_read_cb read, bool may_wait,
                    struct state_key *ret_key)
@@ -119,6 +162,11 @@ static bool answer(struct server *s, struct rpc_call *call, server_read_cb read,
     call->version = state_index(snap);
     uint64_t known = call->known ? call->known(call) : 0;
     int code = known ? 0 : read(s, call, snap, ret_key);
+    if (code == READ_ON_WORKER) {
+        state_unpin(snap);
+        read_on_worker(s, call, read);
+        return true;
+    }
     if (code) {
         state_unpin(snap);
         call->code = code;

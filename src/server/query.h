@@ -12,6 +12,10 @@
  * the call. */
 typedef int (*server_read_cb)(struct server *s, struct rpc_call *call, const struct snap *snap,
                               struct state_key *ret_key);
+/* A callback that has to sign returns READ_ON_WORKER unless read_may_sign() is true. It is then
+ * called again on a worker thread, because signatures would delay heartbeats. */
+enum { READ_ON_WORKER = -1 };
+bool read_may_sign(const struct server *s);
 /* Empties the iterator if the call is going to block on `key`. A read callback calls this to avoid
  * building a long list that would be discarded. */
 void read_skip_unchanged(struct rpc_call *call, const struct snap *snap,

@@ -31,7 +31,7 @@ struct server {
     struct cluster *cluster;           /* cluster.h */
     struct metrics_copy *metrics;      /* metrics.h */
     struct access_cache *access;       /* access/access.h */
-    struct node_auth_cache *node_auth; /* access/node_auth.h */
+    struct identity_queue *identities; /* access/identity_queue.h */
     struct signer *signer;             /* keys/signing.h */
     struct kek_sharing *kek_sharing;   /* keys/kek_sharing.h */
     struct key_rotation *key_rotation; /* keys/rotation.h */

@@ -41,6 +41,7 @@ struct writing {
     struct rpc_call *call; /* NULL: nobody waits */
     server_applied_cb applied;
     bool derived;
+    bool continues;                 /* `applied` finishes the call. */
     struct write_load *load;        /* It is NULL if the write is not counted. */
     struct incoming_jobs *incoming; /* It is NULL unless the write registers a job. */
     size_t cost;
@@ -188,7 +189,8 @@ static void on_applied(void *ctx, int r, const struct fsm_result *res)
         rpc_meta_of(call)->index = res->index;
         if (w->applied)
             w->applied(w->s, call, res);
-        rpc_finish(call);
+        if (!w->continues)
+            rpc_finish(call);
     }
     free(w);
 }
@@ -219,20 +221,29 @@ static int propose(const struct writing *how, const struct command *c)
     return r;
 }
 
+static void propose_for_call(const struct writing *how, const struct command *c)
+{
+    int r = propose(how, c);
+    if (r < 0)
+        refuse(how->s, how->call, r);
+}
+
 void server_write(struct server *s, struct rpc_call *call, const struct command *c,
                   server_applied_cb applied)
 {
-    int r = propose(&(struct writing){s, call, applied}, c);
-    if (r < 0)
-        refuse(s, call, r);
+    propose_for_call(&(struct writing){s, call, applied}, c);
+}
+
+void server_write_then(struct server *s, struct rpc_call *call, const struct command *c,
+                       server_applied_cb next)
+{
+    propose_for_call(&(struct writing){s, call, next, .continues = true}, c);
 }
 
 void server_write_derived(struct server *s, struct rpc_call *call, const struct command *c,
                           server_applied_cb applied)
 {
-    int r = propose(&(struct writing){s, call, applied, .derived = true}, c);
-    if (r < 0)
-        refuse(s, call, r);
+    propose_for_call(&(struct writing){s, call, applied, .derived = true}, c);
 }
 
 int server_write_internal(struct server *s, const struct command *c)

@@ -18,6 +18,9 @@ typedef void (*server_applied_cb)(struct server *s, struct rpc_call *call,
  * exist. `applied` may be NULL. */
 void server_write(struct server *s, struct rpc_call *call, const struct command *c,
                   server_applied_cb applied);
+/* Like server_write(), but after a success `next` has to finish the call. */
+void server_write_then(struct server *s, struct rpc_call *call, const struct command *c,
+                       server_applied_cb next);
 /* Like server_write(), for a command that was built from the stored job. If the job has changed by
  * the time the entry is applied, the call is handled again instead of rejected. */
 void server_write_derived(struct server *s, struct rpc_call *call, const struct command *c,

@@ -161,12 +161,18 @@ int identity_claims(const struct allocation *al, const struct identity_handle *o
 
 /* ---- reading claims ---- */
 
-int workload_of_claims(const struct snap *snap, const json_t *claims, struct workload *ret,
+struct workload_claims workload_claims_read(const json_t *claims)
+{
+    struct workload_claims c = {.task = json_text_at(claims, "nomad_task")};
+    (void)uuid_parse(str_of(nonull(json_text_at(claims, "nomad_allocation_id"))), &c.alloc_id);
+    return c;
+}
+
+int workload_of_claims(const struct snap *snap, struct workload_claims claims, struct workload *ret,
                        struct err *err)
 {
-    struct uuid id;
-    const char *text = json_text_at(claims, "nomad_allocation_id");
-    if (!text || uuid_parse(str_of(text), &id) < 0 || uuid_is_zero(&id))
+    const struct uuid id = claims.alloc_id;
+    if (uuid_is_zero(&id))
         return err_set(err, -EACCES, "the token is not a workload identity");
     const struct allocation *al = state_get_alloc(snap, &id);
     if (!al || !al->job || alloc_client_terminal(al))
@@ -174,7 +180,7 @@ int workload_of_claims(const struct snap *snap, const json_t *claims, struct wor
     *ret = (struct workload){.ns = al->ns,
                              .job = job_id_of(al->job),
                              .group = al->task_group,
-                             .task = json_text_at(claims, "nomad_task"),
+                             .task = claims.task,
                              .alloc_id = al->id};
     return 0;
 }

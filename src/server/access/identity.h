@@ -32,8 +32,15 @@ struct workload {
     struct uuid alloc_id;
 };
 
+struct workload_claims {
+    struct uuid alloc_id; /* It is zero if the token is not a workload identity. */
+    const char *task;
+};
+/* The result borrows from `claims`. */
+struct workload_claims workload_claims_read(const struct json_t *claims);
+
 /* Finds the workload for the claims of a verified token whose audience is this API. The strings
  * borrow from `snap` and `claims`. Returns 0, or -EACCES if the token is not a workload identity or
  * its allocation has ended. */
-int workload_of_claims(const struct snap *snap, const struct json_t *claims, struct workload *ret,
+int workload_of_claims(const struct snap *snap, struct workload_claims claims, struct workload *ret,
                        struct err *err);

@@ -1,39 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/access/node_auth.h"
 
-#include <openssl/evp.h>
-
-#include "base/hash.h"
 #include "rpc/authorize.h"
 #include "server/keys/signing.h"
 
-struct node_auth_cache {
-    pthread_mutex_t lock;
-    struct map proofs; /* A struct proof for each node ID. */
-};
-
-struct node_auth_cache *node_auth_cache_new(struct arena *a)
-{
-    struct node_auth_cache *self = arena_new_of(a, struct node_auth_cache);
-    if (self)
-        pthread_mutex_init(&self->lock, NULL);
-    return self;
-}
-
 const struct enum_def introduction_texts = {(const char *const[]){"none", "warn", "strict"}, 3};
-
-void node_auth_cache_clear(struct node_auth_cache *c)
-{
-    map_free_with_values(&c->proofs);
-}
-
-/* The identity that a node presented last, cached so that its signature is verified only once. */
-struct proof {
-    struct uuid node_secret;
-    struct uuid node_id, key_id; /* The proof is valid only while the root key key_id exists. */
-    uint8_t digest[32];          /* The SHA-256 of the token. */
-    nsec_t end;
-};
 
 static const char *token_of(const struct rpc_call *call)
 {
@@ -45,53 +16,17 @@ bool node_sends_identity(const struct rpc_call *call)
     return strlen(token_of(call)) > UUID_TEXT_LEN;
 }
 
-/* Completes *p from the cache. Returns false if this node and token are not cached. */
-static bool find_cached_proof(struct node_auth_cache *c, struct proof *p)
-{
-    pthread_mutex_lock(&c->lock);
-    const struct proof *k = map_get(&c->proofs, uuid_key(&p->node_id));
-    bool same = k && uuid_eq(&k->node_secret, &p->node_secret) &&
-                memcmp(k->digest, p->digest, sizeof(p->digest)) == 0;
-    if (same)
-        *p = *k;
-    pthread_mutex_unlock(&c->lock);
-    return same;
-}
-
-static void cache_proof(struct node_auth_cache *c, const struct proof *p)
-{
-    pthread_mutex_lock(&c->lock);
-    struct proof *k = map_get(&c->proofs, uuid_key(&p->node_id));
-    if (k) {
-        *k = *p;
-    } else if ((k = malloc(sizeof(*k)))) {
-        *k = *p;
-        if (map_put(&c->proofs, uuid_key(&k->node_id), k, NULL) < 0)
-            free(k);
-    }
-    pthread_mutex_unlock(&c->lock);
-}
-
 /* Sets *ret_end to the identity's expiry time. */
 static bool verify_identity(struct server *s, struct rpc_call *call, const struct snap *snap,
                             const struct node *n, nsec_t *ret_end)
 {
-    struct str token = str_of(token_of(call));
-    struct proof p = {.node_id = n->id, .node_secret = n->secret_id};
     struct node_claims c;
     struct err err;
-    if (EVP_Digest(token.p, token.n, p.digest, NULL, EVP_sha256(), NULL) != 1)
+    if (server_find_node_claims(s, snap, call->arena, str_of(token_of(call)), &c, &err) < 0 ||
+        !node_claims_identify(&c, n))
         return false;
-    if (!find_cached_proof(s->node_auth, &p)) {
-        if (server_find_node_claims(s, snap, call->arena, token, &c, &err) < 0 ||
-            !node_claims_identify(&c, n) ||
-            signing_root_of(snap, call->arena, token, &p.key_id) < 0)
-            return false;
-        p.end = c.end;
-        cache_proof(s->node_auth, &p);
-    }
-    *ret_end = p.end;
-    return p.end > s->env->now(s->env) && state_get_root_key(snap, &p.key_id);
+    *ret_end = c.end;
+    return c.end > s->env->now(s->env);
 }
 
 bool server_is_node(struct server *s, struct rpc_call *call, const struct node *n)
@@ -175,17 +110,24 @@ static bool is_up_to_date(struct server *s, struct rpc_call *call, const struct 
            !needs_renewal(end - s->env->now(s->env), identity_ttl(snap, n));
 }
 
+/* Nomad's clients ignore an identity before 1.11. */
+bool node_needs_credential(struct server *s, struct rpc_call *call, const struct snap *snap,
+                           const struct node *n)
+{
+    if (s->env->command_version < 5)
+        return node_sends_identity(call);
+    return node_sends_identity(call) ? !is_up_to_date(s, call, snap, n)
+                                     : !node_runs_nomad_before(n, 1, 11);
+}
+
 /* Without keys, or while older servers remain, a node continues to use its secret. */
 const char *server_node_identity(struct server *s, struct rpc_call *call, const struct snap *snap,
-                                 const struct node *n, bool force)
+                                 const struct node *n)
 {
     const char *jwt;
     struct err err;
-    if (s->env->command_version >= 5) {
-        if (!force && node_sends_identity(call) && is_up_to_date(s, call, snap, n))
-            return NULL;
-        if (server_sign_node(s, snap, call->arena, n, identity_ttl(snap, n), &jwt, &err) == 0)
-            return jwt;
-    }
+    if (s->env->command_version >= 5 &&
+        server_sign_node(s, snap, call->arena, n, identity_ttl(snap, n), &jwt, &err) == 0)
+        return jwt;
     return node_sends_identity(call) ? arena_strdup(call->arena, UUID_Z(&n->secret_id)) : NULL;
 }

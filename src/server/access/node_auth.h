@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Authenticates client nodes and renews their identities. A node presents either its secret ID or a
- * node identity, which is a JWT that the region's servers have signed. Verified identities are
- * cached. Any thread may call these functions. */
+ * node identity, which is a JWT that the region's servers have signed.
+ * Any thread may call these functions. */
 #pragma once
 #include "server/server_internal.h"
-
-struct node_auth_cache;
 
 /* Returns whether the call carries a signed token, from these servers or Nomad's, rather than a
  * secret ID. */
@@ -15,16 +13,14 @@ bool node_sends_identity(const struct rpc_call *call);
  * has failed. */
 bool server_accepts_node(struct server *s, struct rpc_call *call, const struct snap *snap,
                          const struct node *n);
+/* Returns whether the node, as `n` describes it, should get a new credential. */
+bool node_needs_credential(struct server *s, struct rpc_call *call, const struct snap *snap,
+                           const struct node *n);
 /* Returns the credential that the node should use from now on, or NULL if it should keep its
- * current one. `force` renews an identity that is still up to date. */
+ * secret. This signs a token, so handlers use identity_queue.h instead. */
 const char *server_node_identity(struct server *s, struct rpc_call *call, const struct snap *snap,
-                                 const struct node *n, bool force);
+                                 const struct node *n);
 
 /* Returns whether the call carries the node's secret or identity. A call without a token is
  * accepted if legacy_clients is set, because old agents send none. */
 bool server_is_node(struct server *s, struct rpc_call *call, const struct node *n);
-/* Frees the cached identities. The cache itself belongs to the arena. */
-void node_auth_cache_clear(struct node_auth_cache *c);
-
-/* Allocates this module's state in `a`. Returns NULL if out of memory. */
-struct node_auth_cache *node_auth_cache_new(struct arena *a);

@@ -3,10 +3,10 @@
 
 #include <errno.h>
 #include <jansson.h>
-#include <openssl/sha.h>
 
 #include "base/json_lookup.h"
 #include "model/job.h"
+#include "server/keys/sha256.h"
 
 /* Takes ownership of `what`. */
 static json_t *add_standard_claims(json_t *what, const char *subject, nsec_t now, nsec_t ttl)
@@ -27,9 +27,9 @@ static json_t *add_standard_claims(json_t *what, const char *subject, nsec_t now
 
 static struct uuid digest_of_secret(const struct node *n)
 {
-    unsigned char all[SHA256_DIGEST_LENGTH];
+    uint8_t all[SHA256_SIZE] = {0};
     struct uuid digest;
-    SHA256(n->secret_id.b, sizeof(n->secret_id.b), all);
+    (void)sha256_digest(uuid_key(&n->secret_id), all); /* Zeros match no identity. */
     memcpy(digest.b, all, sizeof(digest.b));
     return digest;
 }

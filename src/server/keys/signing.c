@@ -5,16 +5,26 @@
 #include <jansson.h>
 
 #include "server/keys/keyring.h"
+#include "server/keys/claims_cache.h"
 #include "server/server_internal.h"
 
 struct signer {
     _Atomic bool shares_key_id;
     size_t pending;
+    struct claims_cache verified;
 };
 
 struct signer *signer_new(struct arena *a)
 {
-    return arena_new_of(a, struct signer);
+    struct signer *signer = arena_new_of(a, struct signer);
+    if (signer)
+        claims_cache_init(&signer->verified);
+    return signer;
+}
+
+void signer_clear(struct signer *signer)
+{
+    claims_cache_clear(&signer->verified);
 }
 
 /* Maps the ID of a root key to that of its Ed25519 key, and back. */
@@ -53,6 +63,28 @@ static int select_key(const struct ring_key *ring, bool own, bool shared_id, str
                         ret, err);
 }
 
+static struct jwt_rules rules_of_api(struct server *s)
+{
+    static const char *const audience[] = {IDENTITY_AUDIENCE};
+    return (struct jwt_rules){.now = s->env->now(s->env),
+                              .leeway = NSEC_MIN, /* The signer's clock may differ. */
+                              .allow_future = true,
+                              .audiences = audience,
+                              .n_audiences = 1};
+}
+
+/* The token must meet rules_of_api(). The result borrows from `json`. */
+static struct token_claims remember_token(struct server *s, const struct ring_key *ring,
+                                          struct str token, const json_t *json)
+{
+    struct token_claims c = {.root_key = ring->id,
+                             .end = json_integer_value(json_object_get(json, "exp")) * NSEC_SEC,
+                             .workload = workload_claims_read(json)};
+    c.is_of_node = node_claims_read(json, &c.node, NULL) == 0;
+    claims_cache_add(&s->signer->verified, token, &c, s->env->mono(s->env));
+    return c;
+}
+
 /* Takes ownership of `claims`. `own` selects the key for this API. */
 static int sign_claims(struct server *s, const struct snap *snap, struct arena *a, json_t *claims,
                        bool own, const char **ret, struct err *err)
@@ -66,6 +98,9 @@ static int sign_claims(struct server *s, const struct snap *snap, struct arena *
     if (r == 0)
         r = jwt_sign(key, NULL, claims, &b);
     const char *jwt = r == 0 ? arena_str(a, buf_str(&b)) : NULL;
+    const struct jwt_rules rules = rules_of_api(s);
+    if (jwt && b.n <= JWT_MAX && jwt_check_claims(claims, &rules, NULL) == 0)
+        remember_token(s, ring, buf_str(&b), claims);
     json_decref(claims);
     jwt_key_unref(key);
     if (jwt)
@@ -147,79 +182,76 @@ static int copy_strings(struct arena *a, struct workload *w)
     return w->ns && w->job && w->group && w->task ? 0 : -ENOMEM;
 }
 
-/* The caller must json_decref() *ret. Returns -EACCES for an invalid token. */
-static int verify_token(struct server *s, const struct snap *snap, struct arena *a,
-                        struct str token, json_t **ret, struct err *err)
+static int verify_signature(struct server *s, const struct snap *snap, struct arena *a,
+                            struct str token, struct token_claims *ret, struct err *err)
 {
-    static const char *const audience[] = {IDENTITY_AUDIENCE};
-    const struct jwt_rules rules = {.now = s->env->now(s->env),
-                                    .leeway = NSEC_MIN, /* The signer's clock may differ. */
-                                    .allow_future = true,
-                                    .audiences = audience,
-                                    .n_audiences = 1};
+    const struct jwt_rules rules = rules_of_api(s);
     cleanup_ring_key struct ring_key *ring = NULL;
     cleanup_jwt_keys struct jwt_keys keys = {0};
+    json_t *json = NULL;
     struct uuid id;
     if (signing_root_of(snap, a, token, &id) < 0)
         return err_set(err, -EACCES, "the token was not issued by this region");
     int r = keyring_find(s->keys, snap, &id, &ring, err);
     if (r == 0)
         r = verification_keys(ring, &keys, err);
-    if (r == 0 && (r = jwt_verify(&keys, token, &rules, ret, err)) < 0 && r != -ENOMEM)
+    if (r == 0 && (r = jwt_verify(&keys, token, &rules, &json, err)) < 0 && r != -ENOMEM)
         r = -EACCES;
+    if (r < 0)
+        return r;
+    *ret = remember_token(s, ring, token, json);
+    r = token_claims_copy_strings(a, ret);
+    json_decref(json);
     return r;
 }
 
-static int read_workload(const struct snap *snap, struct arena *a, const json_t *claims,
+/* Returns -EACCES for an invalid token. Only the full check refuses one, or grants the leeway. */
+static int verify_token(struct server *s, const struct snap *snap, struct arena *a,
+                        struct str token, struct token_claims *ret, struct err *err)
+{
+    if (claims_cache_find(&s->signer->verified, a, token, s->env->mono(s->env), ret) &&
+        (!ret->end || ret->end > s->env->now(s->env)) && state_get_root_key(snap, &ret->root_key))
+        return 0;
+    return verify_signature(s, snap, a, token, ret, err);
+}
+
+static int read_workload(const struct snap *snap, struct arena *a, const struct token_claims *c,
                          struct workload *ret, struct err *err)
 {
-    int r = workload_of_claims(snap, claims, ret, err);
+    int r = workload_of_claims(snap, c->workload, ret, err);
     return r < 0 ? r : copy_strings(a, ret);
 }
 
 int server_find_workload(struct server *s, const struct snap *snap, struct arena *a,
                          struct str token, struct workload *ret, struct err *err)
 {
-    json_t *claims = NULL;
-    int r = verify_token(s, snap, a, token, &claims, err);
-    if (r == 0)
-        r = read_workload(snap, a, claims, ret, err);
-    json_decref(claims);
-    return r;
+    struct token_claims c = {0};
+    const int r = verify_token(s, snap, a, token, &c, err);
+    return r < 0 ? r : read_workload(snap, a, &c, ret, err);
 }
 
 int server_find_bearer(struct server *s, const struct snap *snap, struct arena *a, struct str token,
                        struct workload *ret, struct uuid *ret_node, struct err *err)
 {
-    json_t *claims = NULL;
-    struct node_claims c;
-    int r = verify_token(s, snap, a, token, &claims, err);
-    const struct node *n =
-        r == 0 && node_claims_read(claims, &c, NULL) == 0 ? state_get_node(snap, &c.node_id) : NULL;
-    bool is_node = n && node_claims_identify(&c, n);
-    *ret_node = is_node ? c.node_id : (struct uuid){{0}};
-    if (r == 0 && !is_node)
-        r = read_workload(snap, a, claims, ret, err);
-    json_decref(claims);
-    return r;
+    struct token_claims c = {0};
+    const int r = verify_token(s, snap, a, token, &c, err);
+    const struct node *n = r == 0 && c.is_of_node ? state_get_node(snap, &c.node.node_id) : NULL;
+    const bool is_node = n && node_claims_identify(&c.node, n);
+    *ret_node = is_node ? n->id : (struct uuid){{0}};
+    return r < 0 || is_node ? r : read_workload(snap, a, &c, ret, err);
 }
 
 int server_find_node_claims(struct server *s, const struct snap *snap, struct arena *a,
                             struct str token, struct node_claims *ret, struct err *err)
 {
-    json_t *claims = NULL;
-    struct node_claims c = {0};
-    int r = verify_token(s, snap, a, token, &claims, err);
-    if (r == 0)
-        r = node_claims_read(claims, &c, err);
-    const char **texts[] = {&c.pool, &c.name, &c.secret_digest};
-    for (size_t i = 0; r == 0 && i < ARRAY_LEN(texts); i++)
-        if (!(*texts[i] = arena_strdup(a, *texts[i])))
-            r = -ENOMEM;
-    json_decref(claims);
-    if (r == 0)
-        *ret = c;
-    return r;
+    struct token_claims c = {0};
+    const int r = verify_token(s, snap, a, token, &c, err);
+    if (r < 0)
+        return r;
+    if (!c.is_of_node)
+        return err_set(err, -EACCES, "the token does not belong to a node");
+    *ret = c.node;
+    return 0;
 }
 
 void signer_share_key_id(struct signer *signer, bool shares)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Signs and verifies workload identities, node identities and introduction tokens, which are JWTs,
  * with the region's root keys. Returned strings are allocated in `a`. Any thread may call these
- * functions, unless noted otherwise. */
+ * functions, unless noted otherwise, but the event loop should not sign. */
 #pragma once
 #include "server/access/identity.h"
 #include "server/access/node_claims.h"
@@ -50,6 +50,7 @@ int signing_root_of(const struct snap *snap, struct arena *a, struct str token, 
 
 /* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct signer *signer_new(struct arena *a);
+void signer_clear(struct signer *signer); /* Frees the cache of verified tokens. */
 /* Sets whether Ed25519 tokens carry the root key's ID, which older servers require. */
 void signer_share_key_id(struct signer *signer, bool shares);
 /* Adjusts and returns the number of requests that pool threads are signing. The server is not freed

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements the Alloc.* RPC methods. */
 #include <errno.h>
-#include <stdio.h>
+#include <limits.h>
 
 #include "server/methods/alloc_endpoint.h"
 #include "base/hash.h"
@@ -171,14 +171,23 @@ static struct allocation *adapt_for_client(struct rpc_call *call, const struct a
     return copy;
 }
 
-/* Clients of Nomad want the default identities with the allocation, since 1.4. */
-static bool wants_identities(const struct node *n)
+/* Nomad's clients use a task's default identity for nothing else. */
+static bool uses_default_identity(const struct task *t)
 {
-    int major = 0, minor = 0;
-    const char *version = smap_get(&n->attributes, "nomad.version");
-    return !smap_get(&n->attributes, "nomad.release") &&
-           sscanf(nonull(version), "%d.%d", &major, &minor) == 2 &&
-           (major > 1 || (major == 1 && minor >= 4));
+    return t->templates.n || t->secrets.n ||
+           (t->identity && (t->identity->env || t->identity->file));
+}
+
+/* Clients of Nomad want the default identities with the allocation, since 1.4. */
+static bool wants_identities(const struct node *n, const struct allocation *a)
+{
+    const struct task_group *g = job_find_group(a->job, a->task_group);
+    if (!g || alloc_client_terminal(a))
+        return false;
+    OBJS_FOR (const struct task, t, g->tasks)
+        if (uses_default_identity(t))
+            return node_runs_nomad_before(n, INT_MAX, 0) && !node_runs_nomad_before(n, 1, 4);
+    return false;
 }
 
 /* An identity that cannot be signed is left out. Returns NULL if out of memory. */
@@ -187,9 +196,11 @@ static struct allocation *with_identities(struct server *s, struct rpc_call *cal
 {
     const struct task_group *g = job_find_group(a->job, a->task_group);
     struct allocation *copy = arena_memdup(call->arena, a, sizeof(*a));
-    if (!g || !copy || alloc_client_terminal(a))
-        return copy;
+    if (!copy)
+        return NULL;
     OBJS_FOR (const struct task, t, g->tasks) {
+        if (!uses_default_identity(t))
+            continue;
         const struct identity_handle of = {
             .alloc_id = a->id, .identity = IDENTITY_DEFAULT, .workload = t->name};
         struct signed_token token;
@@ -225,8 +236,11 @@ static int read_allocs(struct server *s, struct rpc_call *call, const struct sna
             return read_error(call, 503, "out of memory");
         const struct node *n = a ? state_get_node(snap, &a->node_id) : NULL;
         struct allocation *sent = a && n ? adapt_for_client(call, a, n) : (struct allocation *)a;
-        if (n && sent && wants_identities(n))
+        if (n && sent && wants_identities(n, sent)) {
+            if (!read_may_sign(s))
+                return READ_ON_WORKER;
             sent = with_identities(s, call, snap, sent);
+        }
         if (a && (!sent || objs_add(call->arena, &reply->allocs, sent) < 0))
             return read_error(call, 503, "out of memory");
     }

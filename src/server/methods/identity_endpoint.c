@@ -59,6 +59,8 @@ static int read_signed(struct server *s, struct rpc_call *call, const struct sna
                        struct state_key *ret_key)
 {
     const struct sign_identities_args *args = call->args;
+    if (!read_may_sign(s))
+        return READ_ON_WORKER;
     int code = args->identities.n ? 0 : read_error(call, 400, "no identities requested");
     const struct budget_limits limits = {"signing the identities",
                                          .bytes = SIGNED_MIB_PER_CALL << 20};
@@ -75,37 +77,9 @@ static int read_signed(struct server *s, struct rpc_call *call, const struct sna
     return code;
 }
 
-struct signing {
-    struct server *s;
-    struct rpc_call *call;
-};
-
-static void sign_on_worker(void *ctx)
-{
-    const struct signing *t = ctx;
-    server_read(t->s, t->call, read_signed);
-}
-
-static void on_signed(void *ctx)
-{
-    struct signing *t = ctx;
-    signer_add_pending(t->s->signer, -1);
-    free(t);
-}
-
-/* Signs on a worker: an RSA signature takes a millisecond, and a thousand would delay
- * heartbeats. */
 static void handle_sign(void *impl, struct rpc_call *call)
 {
-    struct server *s = impl;
-    struct signing *t = rpc_on_loop(s->rpc) && !s->closing ? malloc(sizeof(*t)) : NULL;
-    if (!t) {
-        server_read(s, call, read_signed);
-        return;
-    }
-    *t = (struct signing){s, call};
-    signer_add_pending(s->signer, 1);
-    s->env->work(s->env, sign_on_worker, on_signed, t);
+    server_read(impl, call, read_signed);
 }
 
 /* ACL.CreateClientIntroductionToken writes no log entry, because the token carries its own
@@ -122,6 +96,8 @@ static int read_introduction(struct server *s, struct rpc_call *call, const stru
     *ret_key = state_key_table(TABLE_ROOT_KEYS);
     if (ttl <= 0)
         return read_error(call, 400, "the TTL of an introduction token must be positive");
+    if (!read_may_sign(s))
+        return READ_ON_WORKER;
     int r = server_sign_introduction(s, snap, call->arena, nonull(args->node_name), pool, ttl,
                                      &reply->jwt, &err);
     return r == 0         ? 0

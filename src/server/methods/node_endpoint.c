@@ -11,6 +11,7 @@
 #include "rpc/messages_node.h"
 #include "rpc/messages_stub.h"
 #include "rpc/move_token.h"
+#include "server/access/identity_queue.h"
 #include "server/controllers/heartbeat.h"
 #include "server/methods/plan_endpoint.h"
 #include "server/alloc_reports.h"
@@ -60,6 +61,22 @@ static void node_updated(struct server *s, struct rpc_call *call, const struct f
     reply->heartbeat_ttl = heartbeat_reset(s->heartbeat, node_of_call(call));
 }
 
+static void renew_after_update(struct server *s, struct rpc_call *call,
+                               const struct fsm_result *res)
+{
+    node_updated(s, call, res);
+    identity_queue_add(s, call, node_of_call(call));
+}
+
+static void write_node(struct server *s, struct rpc_call *call, const struct command *c,
+                       bool renews)
+{
+    if (renews)
+        server_write_then(s, call, c, renew_after_update);
+    else
+        server_write(s, call, c, node_updated);
+}
+
 /* --- register --- */
 
 static bool check_node(struct server *s, struct rpc_call *call, const struct node *n,
@@ -105,14 +122,13 @@ static void handle_register(void *impl, struct rpc_call *call)
         rpc_fail(call, 503, "out of memory");
         return;
     }
-    reply->signed_identity = server_node_identity(s, call, snap, args->node, false);
     c->now = server_stamp(s);
     c->node_register.node = args->node;
     if (s->env->command_version < 3) /* older servers would not keep to it */
         args->node->max_allocs = 0;
     if (s->env->command_version < 6) /* Older servers would not store them. */
         args->node->volume_reports = (struct objs){0};
-    server_write(s, call, c, node_updated);
+    write_node(s, call, c, node_needs_credential(s, call, snap, args->node));
 }
 
 /* --- heartbeat --- */
@@ -160,8 +176,9 @@ static void handle_status(void *impl, struct rpc_call *call)
          allowed = n && server_is_node(s, call, n);
     bool outdated = n && (n->outdated || n->modify_index < snap_restored(snap));
     reply->eligibility = n ? enum_text(&node_eligibility_texts, n->eligibility) : "";
-    if (allowed && (args->renew_identity || node_sends_identity(call)))
-        reply->signed_identity = server_node_identity(s, call, snap, n, args->renew_identity);
+    const bool renews =
+        allowed && (args->renew_identity ||
+                    (node_sends_identity(call) && node_needs_credential(s, call, snap, n)));
     state_unpin(snap);
     if (!allowed || outdated) {
         rpc_fail(call, known && !allowed ? 403 : 404, "%s",
@@ -173,14 +190,17 @@ static void handle_status(void *impl, struct rpc_call *call)
     /* Nearly always: costs no log entry. An index would tell the client that it had been down. */
     if (same) {
         reply->heartbeat_ttl = heartbeat_reset(s->heartbeat, &args->node_id);
-        rpc_finish(call);
+        if (renews)
+            identity_queue_add(s, call, &args->node_id);
+        else
+            rpc_finish(call);
         return;
     }
     c->now = server_stamp(s);
     c->node_status.id = args->node_id;
     c->node_status.status = status;
     compare_clocks(&args->node_id, args->updated_at, now_wall());
-    server_write(s, call, c, node_updated);
+    write_node(s, call, c, renews);
 }
 
 /* --- what to run --- */

@@ -469,17 +469,17 @@ static void a_node_proves_itself_by_what_the_region_has_signed(void **state)
     struct rpc_common *common = rpc_common_of(call);
     common->auth_token = arena_strdup(call->arena, UUID_Z(&n->secret_id));
     assert_true(server_is_node(&x->s, call, n));
-    common->auth_token = server_node_identity(&x->s, call, snap, n, false);
+    common->auth_token = server_node_identity(&x->s, call, snap, n);
     assert_true(node_sends_identity(call));
     for (int again = 0; again < 2; again++) {
         assert_true(server_is_node(&x->s, call, n));
         assert_false(server_is_node(&x->s, call, other));
     }
-    assert_null(server_node_identity(&x->s, call, snap, n, false)); /* No renewal is due. */
-    assert_non_null(server_node_identity(&x->s, call, snap, n, true));
+    assert_false(node_needs_credential(&x->s, call, snap, n)); /* No renewal is due. */
+    assert_non_null(server_node_identity(&x->s, call, snap, n));
     x->v.now += 17 * NSEC_HOUR;
     assert_true(server_is_node(&x->s, call, n));
-    assert_non_null(server_node_identity(&x->s, call, snap, n, false));
+    assert_true(node_needs_credential(&x->s, call, snap, n));
     x->v.now += 8 * NSEC_HOUR;
     assert_false(server_is_node(&x->s, call, n));
     rpc_call_free(call);

@@ -87,6 +87,7 @@ static int open_cluster(void **state)
 
 static int close_cluster(void **state)
 {
+    server_components_free(&x->s);
     keyring_free(x->s.keys);
     return srv_close(state);
 }

@@ -146,15 +146,16 @@ static void a_token_is_its_tasks_until_the_allocation_has_ended(void **state)
     json_t *claims, *other = json_pack("{ss}", "nomad_allocation_id", "x");
     nsec_t at;
     assert_int_equal(claims_of(al, of, NULL, &claims, &at, &err), 0);
-    assert_int_equal(workload_of_claims(f->snap, claims, &w, &err), 0);
+    assert_int_equal(workload_of_claims(f->snap, workload_claims_read(claims), &w, &err), 0);
     assert_string_equal(w.ns, "default");
     assert_string_equal(w.job, "parent"); /* whose variables it may read */
     assert_string_equal(w.group, "g");
     assert_string_equal(w.task, "main");
     assert_true(uuid_eq(&w.alloc_id, &al->id));
-    assert_int_equal(workload_of_claims(f->snap, other, &w, &err), -EACCES);
+    assert_int_equal(workload_of_claims(f->snap, workload_claims_read(other), &w, &err), -EACCES);
     end(f);
-    assert_int_equal(workload_of_claims(fx_snap(f), claims, &w, &err), -EACCES);
+    assert_int_equal(workload_of_claims(fx_snap(f), workload_claims_read(claims), &w, &err),
+                     -EACCES);
     assert_non_null(strstr(err.text, "has ended"));
     json_decref(claims);
     json_decref(other);

@@ -30,6 +30,7 @@ static int close_srv(void **state)
 {
     struct srv *x = *state;
     struct region_keys *keys = x->s.keys;
+    server_components_free(&x->s);
     srv_close(state);
     keyring_free(keys);
     return 0;
@@ -331,6 +332,7 @@ static void an_identity_counts_where_the_clock_is_behind_its_signers(void **stat
     const struct snap *snap = fx_snap(x->f);
     assert_int_equal(
         server_sign_node(&x->s, snap, x->f->a, fx_node(x->f, 1), NSEC_HOUR, &token, &err), 0);
+    signer_clear(x->s.signer); /* Another server has not seen the token. */
     x->v.ahead = -2 * NSEC_HOUR;
     assert_int_equal(server_find_node_claims(&x->s, snap, x->f->a, str_of(token), &c, &err), 0);
     x->v.ahead = 2 * NSEC_HOUR;
