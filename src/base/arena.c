@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/hash.h"
+#include "base/zalloc.h"
 
 enum { ALIGN = 8, FIRST_ALIGN = 16, BLOCK_MIN = 1024, BLOCK_MAX = 256 * 1024 };
 enum { GROW_MIN = 512 };
@@ -29,9 +30,10 @@ struct arena {
 
 struct arena *arena_new(size_t hint)
 {
-    size_t cap = hint ? MIN(MAX(hint, (size_t)ALIGN), (size_t)BLOCK_MAX) : BLOCK_MIN;
+    size_t cap = hint ? MIN(MAX(hint, (size_t)ALIGN), (size_t)BLOCK_MAX)
+                      : ZALLOC_CACHED_MAX - sizeof(struct arena);
     cap = (cap + ALIGN - 1) & ~(size_t)(ALIGN - 1);
-    struct arena *a = calloc(1, sizeof(*a) + cap);
+    struct arena *a = zalloc(sizeof(*a) + cap);
     if (!a)
         return NULL;
     a->head = &a->first;
@@ -208,13 +210,24 @@ void *arena_memdup(struct arena *a, const void *p, size_t n)
     return q;
 }
 
+char *arena_concat(struct arena *a, const char *first, const char *second, const char *third)
+{
+    char *s = arena_alloc(a, strlen(first) + strlen(second) + strlen(third) + 1);
+    if (s)
+        stpcpy(stpcpy(stpcpy(s, first), second), third);
+    return s;
+}
+
 char *arena_vprintf(struct arena *a, const char *fmt, va_list ap)
 {
+    char small[512];
     va_list again;
     va_copy(again, ap);
-    int n = vsnprintf(NULL, 0, fmt, ap);
+    int n = vsnprintf(small, sizeof(small), fmt, ap);
     char *s = n < 0 ? NULL : arena_alloc(a, (size_t)n + 1);
-    if (s)
+    if (s && (size_t)n < sizeof(small))
+        memcpy(s, small, (size_t)n);
+    else if (s)
         vsnprintf(s, (size_t)n + 1, fmt, again);
     va_end(again);
     return s;

@@ -48,17 +48,22 @@ char *buf_reserve(struct buf *b, size_t n)
 
 void buf_expect(struct buf *b, size_t n)
 {
-    enum { WORTH_IT = 4 << 20 };
+    enum { POPULATE_MIN = 32 << 10, HUGE_MIN = 4 << 20 };
+    enum { POPULATE_WRITE = 23 }; /* It is MADV_POPULATE_WRITE, which RHEL 9's headers lack. */
     size_t had = b->cap;
-    if (!buf_reserve(b, n) || b->cap == had || b->cap < WORTH_IT)
+    if (!buf_reserve(b, n) || b->cap == had || b->cap < POPULATE_MIN)
         return;
     size_t before = (uintptr_t)b->p % (size_t)getpagesize();
-    (void)madvise((void *)((uintptr_t)b->p - before), before + b->cap, MADV_HUGEPAGE);
+    void *start = (void *)((uintptr_t)b->p - before);
+    if (b->cap >= HUGE_MIN)
+        (void)madvise(start, before + b->cap, MADV_HUGEPAGE);
+    else
+        (void)madvise(start, before + b->n + n, POPULATE_WRITE);
 }
 
 void buf_add(struct buf *b, const void *p, size_t n)
 {
-    char *to = buf_reserve(b, n);
+    char *to = !b->failed && b->cap > b->n && n < b->cap - b->n ? b->p + b->n : buf_reserve(b, n);
     if (!to)
         return;
     if (n)
@@ -75,14 +80,16 @@ void buf_addz(struct buf *b, const char *z)
 
 void buf_vprintf(struct buf *b, const char *fmt, va_list ap)
 {
+    char small[512];
     va_list again;
     va_copy(again, ap);
-    int n = vsnprintf(NULL, 0, fmt, ap);
+    int n = vsnprintf(small, sizeof(small), fmt, ap);
     char *to = n < 0 ? NULL : buf_reserve(b, (size_t)n);
-    if (to) {
+    if (to && (size_t)n < sizeof(small))
+        memcpy(to, small, (size_t)n + 1);
+    else if (to)
         vsnprintf(to, (size_t)n + 1, fmt, again);
-        b->n += (size_t)n;
-    }
+    b->n += to ? (size_t)n : 0;
     va_end(again);
 }
 
@@ -137,6 +144,10 @@ void buf_add_varint(struct buf *b, uint64_t v)
 {
     uint8_t x[10];
     size_t n = 0;
+    if (v < 0x80) {
+        buf_addc(b, (char)v);
+        return;
+    }
     do {
         x[n] = (uint8_t)(v & 0x7f);
         v >>= 7;
@@ -206,6 +217,10 @@ int reader_be64(struct reader *r, uint64_t *ret)
 int reader_varint(struct reader *r, uint64_t *ret)
 {
     uint64_t v = 0;
+    if (!r->bad && r->p != r->end && *r->p < 0x80) {
+        *ret = *r->p++;
+        return 0;
+    }
     for (unsigned shift = 0; shift < 70; shift += 7) {
         uint8_t x;
         if (reader_u8(r, &x) < 0)

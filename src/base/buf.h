@@ -20,8 +20,8 @@ void buf_free(struct buf *b);  /* accepts a zeroed or NULL buffer; leaves it zer
 #define cleanup_buf __attribute__((cleanup(buf_free)))
 /* Room for n more bytes (+ NUL), or NULL. Advance with b->n += used. */
 char *buf_reserve(struct buf *b, size_t n);
-/* The same for megabytes that will be written soon: in large pages where the system has them, since
- * getting small ones takes longer than filling them. */
+/* Does the same for many bytes that will be written soon. It maps their pages at once, or requests
+ * large pages, because a page fault takes longer than filling the page. */
 void buf_expect(struct buf *b, size_t n);
 void buf_add(struct buf *b, const void *p, size_t n);
 void buf_addz(struct buf *b, const char *z);

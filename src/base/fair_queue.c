@@ -4,7 +4,7 @@
 #include <errno.h>
 
 /* An owner or a flow. It exists only while it has items. */
-struct branch {
+struct fair_branch {
     struct list link;
     uint64_t key;
     struct fair_queue queue;
@@ -26,14 +26,17 @@ static struct str key_bytes(const uint64_t *key)
     return str_n((const char *)key, sizeof(*key));
 }
 
-static struct branch *find_or_add(struct fair_queue *q, uint64_t key)
+static struct fair_branch *find_or_add(struct fair_queue *q, uint64_t key)
 {
-    struct branch *b = map_get(&q->by_key, key_bytes(&key));
+    struct fair_branch *b =
+        q->first && q->first->key == key ? q->first : map_get(&q->by_key, key_bytes(&key));
     if (b || !(b = malloc(sizeof(*b))))
         return b;
     b->key = key;
     fair_queue_init(&b->queue);
-    if (map_put(&q->by_key, key_bytes(&b->key), b, NULL) < 0) {
+    if (!q->first) {
+        q->first = b;
+    } else if (map_put(&q->by_key, key_bytes(&b->key), b, NULL) < 0) {
         free(b);
         return NULL;
     }
@@ -41,12 +44,15 @@ static struct branch *find_or_add(struct fair_queue *q, uint64_t key)
     return b;
 }
 
-static void remove_if_empty(struct fair_queue *q, struct branch *b)
+static void remove_if_empty(struct fair_queue *q, struct fair_branch *b)
 {
     if (!b || !fair_queue_is_empty(&b->queue))
         return;
     list_del(&b->link);
-    map_del(&q->by_key, key_bytes(&b->key));
+    if (b == q->first)
+        q->first = NULL;
+    else
+        map_del(&q->by_key, key_bytes(&b->key));
     free(b);
     if (fair_queue_is_empty(q))
         map_free(&q->by_key);
@@ -54,8 +60,8 @@ static void remove_if_empty(struct fair_queue *q, struct branch *b)
 
 int fair_queue_push(struct fair_queue *q, uint64_t owner, uint64_t flow, struct list *item)
 {
-    struct branch *outer = find_or_add(q, owner);
-    struct branch *inner = outer ? find_or_add(&outer->queue, flow) : NULL;
+    struct fair_branch *outer = find_or_add(q, owner);
+    struct fair_branch *inner = outer ? find_or_add(&outer->queue, flow) : NULL;
     if (!inner) {
         remove_if_empty(q, outer);
         return -ENOMEM;
@@ -68,8 +74,9 @@ struct list *fair_queue_pop(struct fair_queue *q)
 {
     if (fair_queue_is_empty(q))
         return NULL;
-    struct branch *owner = list_item(list_rotate(&q->turns), struct branch, link);
-    struct branch *flow = list_item(list_rotate(&owner->queue.turns), struct branch, link);
+    struct fair_branch *owner = list_item(list_rotate(&q->turns), struct fair_branch, link);
+    struct fair_branch *flow =
+        list_item(list_rotate(&owner->queue.turns), struct fair_branch, link);
     struct list *item = flow->queue.turns.next;
     list_del(item);
     remove_if_empty(&owner->queue, flow);

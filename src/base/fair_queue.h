@@ -10,7 +10,8 @@
 
 /* An empty queue holds no memory, so there is no function to free one. */
 struct fair_queue {
-    struct list turns; /* The queues of the next level, or the items on the last one. */
+    struct list turns;         /* The queues of the next level, or the items on the last one. */
+    struct fair_branch *first; /* It is not in the map, so most queues never allocate one. */
     struct map by_key;
 };
 

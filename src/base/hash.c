@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/uuid.h"
+#include "base/zalloc.h"
 
 static uint64_t rotl(uint64_t x, int r)
 {
@@ -157,7 +158,7 @@ static int rebuild(struct map *m, uint64_t secret)
     struct map bigger = {.cap = MAX((size_t)16, m->n * 2), .secret = secret};
     while (bigger.cap & (bigger.cap - 1))
         bigger.cap += bigger.cap & -bigger.cap;
-    bigger.slots = calloc(bigger.cap, sizeof(*bigger.slots));
+    bigger.slots = zalloc(bigger.cap * sizeof(*bigger.slots));
     if (!bigger.slots)
         return -ENOMEM;
     for (size_t i = 0; i < m->cap; i++)

@@ -104,14 +104,18 @@ void metric_record(const struct metric *m)
 {
     cleanup_buf struct buf key = {0};
     nsec_t now = now_mono();
-    build_key(m, &key);
+    if (m->n_labels)
+        build_key(m, &key);
     if (key.failed)
         return;
     pthread_mutex_lock(&lock);
     if (now - last_expiry > RECORD_TTL)
         expire_records(now);
-    struct record *r = map_get(&records, buf_str(&key));
-    if (!r)
+    struct record *r =
+        map_get(&records, key.n ? buf_str(&key) : str_n(m->name, strlen(m->name) + 1));
+    if (!r && !key.n)
+        build_key(m, &key);
+    if (!r && !key.failed)
         r = record_new(m, &key);
     if (r) {
         advance_interval(r, now);

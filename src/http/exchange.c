@@ -6,6 +6,7 @@
 
 #include "base/digits.h"
 #include "base/log.h"
+#include "base/zalloc.h"
 #include "http/caller.h"
 #include "http/cross_site.h"
 #include "http/exchange.h"
@@ -26,7 +27,7 @@ struct http_server *server_unref(struct http_server *s)
 struct http_exchange *exchange_new(struct http_server *s, struct MHD_Connection *conn,
                                    const char *raw_uri)
 {
-    struct http_exchange *x = calloc(1, sizeof(*x));
+    struct http_exchange *x = zalloc(sizeof(*x));
     if (!x || !(x->req.arena = arena_new(0)) ||
         !(x->raw_uri = arena_strdup(x->req.arena, raw_uri))) {
         if (x)

@@ -11,17 +11,6 @@
 #include "rpc/messages_plan.h"
 #include "rpc/messages_statuses.h"
 
-/* Else the servers have one for it. */
-static bool has_priority(const struct http_request *req)
-{
-    struct val body;
-    if (val_from_json(req->arena, req->body, &body, NULL) < 0)
-        return true;
-    const struct val *job = val_get(body, str_of("Job")),
-                     *priority = job ? val_get(*job, str_of("Priority")) : NULL;
-    return !job || (priority && priority->type != VAL_NULL);
-}
-
 /* Region and namespace of the request are the query's, else the body's, else the job's. */
 static int place_job(struct http_request *req, struct rpc_common *c, struct job *j,
                      struct http_response *resp)
@@ -33,8 +22,6 @@ static int place_job(struct http_request *req, struct rpc_common *c, struct job 
     if (job_check_limits(j, &err) < 0 ||
         jobspec_refuse_fields(&job_schema, &req->unknown, &err) < 0)
         return http_error(resp, 400, "%s", err.text);
-    if (!has_priority(req))
-        j->priority = 0;
     if (isempty(region) && !isempty(j->region) && !streq(j->region, "global"))
         region = j->region;
     if (isempty(region))

@@ -255,8 +255,8 @@ static int read_body(const struct http_route *route, struct http_request *req,
         return 0;
     if (req->body.n == 0)
         return route->flags & ROUTE_OPTIONAL ? 0 : http_error(resp, 400, "Request body is empty");
-    if (model_from_json_noting(call->method->args, call->arena, req->body, "", 0, &req->unknown,
-                               &call->args, &err) < 0)
+    if (model_from_json_noting(call->method->args, call->arena, req->body, "", JSONF_REQUEST,
+                               &req->unknown, &call->args, &err) < 0)
         return http_error(resp, 400, "%s", err.text);
     return 0;
 }

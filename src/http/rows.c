@@ -5,7 +5,7 @@
 
 enum {
     MISSES_MAX = 16, /* Each miss costs a pass over the old rows. */
-    SAMPLE = 64,     /* The total size is estimated from this many rows. */
+    SAMPLE = 16,     /* The total size is estimated from this many rows. */
 };
 
 struct row {
@@ -76,7 +76,7 @@ static void encode_new_rows(struct rows *r, const struct schema *s, const struct
         buf_addc(text, ',');
         row->n = text->n - row->at;
         if (i == SAMPLE && !r->next)
-            buf_expect(text, text->n / SAMPLE * l->n / 8 * 9);
+            buf_expect(text, text->n / (SAMPLE + 1) * l->n / 16 * 17);
     }
 }
 

@@ -133,7 +133,7 @@ static const struct field job_fields[] = {
     F(5, parent_id, "ParentID", NULL, FT_STR, I, .flags = FF_ECHO),
     F(6, name, "Name", "name", FT_STR, I),
     F(7, type, "Type", "type", FT_ENUM, D, .texts = &job_type_texts, .def = "service"),
-    F(8, priority, "Priority", "priority", FT_INT, I, .def = "50"),
+    F(8, priority, "Priority", "priority", FT_INT, I, .def = "50", .flags = FF_SERVER_DEFAULT),
     F(9, all_at_once, "AllAtOnce", "all_at_once", FT_BOOL, I),
     F(10, datacenters, "Datacenters", "datacenters", FT_STRS, I),
     F(11, node_pool, "NodePool", "node_pool", FT_STR, I),

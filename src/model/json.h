@@ -21,6 +21,7 @@ enum json_flags {
     JSONF_AGENT = 1 << 3,   /* out: as Nomad's agents answer: null for no time, and an object of
                                defaults instead of null for FF_THERE */
     JSONF_EXACT = 1 << 4,   /* out: numbers of val_from_json_exact() as they were written */
+    JSONF_REQUEST = 1 << 5, /* in: the text is the body of a request; see FF_SERVER_DEFAULT */
 };
 
 /* What the log can hold, where objects nest a level deeper than in a request. */

@@ -519,6 +519,9 @@ static int read_obj(const struct in *in, const struct at *at, const struct schem
     void *obj = model_new(s, in->a);
     if (!obj)
         return no_memory(in);
+    for (size_t i = 0; in->flags & JSONF_REQUEST && i < s->n_fields; i++)
+        if (s->fields[i].flags & FF_SERVER_DEFAULT)
+            memset(field_ptr(&s->fields[i], obj), 0, s->fields[i].size);
     json_object_foreach((json_t *)j, key, item)
     {
         struct at here = {at, key, 0};

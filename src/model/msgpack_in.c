@@ -512,7 +512,7 @@ static const struct field *find_field(const struct schema *s, struct str key, si
     for (size_t i = 0, at = *hint; key.n && i < s->n_fields; i++) {
         const struct field *f = &s->fields[at];
         at = at + 1 < s->n_fields ? at + 1 : 0;
-        if (*f->name == *key.p && str_eqz(key, f->name)) {
+        if (str_eq(key, field_name(f))) {
             *hint = at;
             return f->flags & FF_LOCAL ? NULL : f;
         }

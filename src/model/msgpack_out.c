@@ -344,7 +344,7 @@ static void add_struct(struct buf *b, const struct schema *s, const void *obj,
         const struct field *f = &s->fields[i];
         if (!is_sent(f, obj, how))
             continue;
-        msgpack_text(b, f->name);
+        msgpack_raw(b, field_name(f));
         add_field(b, f, field_ptr(f, obj), how);
     }
 }

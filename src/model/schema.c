@@ -17,7 +17,7 @@ int enum_parse(const struct enum_def *d, struct str s, int32_t *ret)
 const struct field *schema_field(const struct schema *s, struct str go_name)
 {
     for (size_t i = 0; i < s->n_fields; i++)
-        if (str_eqz(go_name, s->fields[i].name))
+        if (str_eq(go_name, field_name(&s->fields[i])))
             return &s->fields[i];
     return NULL;
 }
@@ -50,6 +50,13 @@ bool field_is_empty(const struct field *f, const void *obj)
     case FT_OMAP:
     case FT_OLMAP:
         return ((const struct strs *)p)->n == 0; /* all lists have {items, n} */
+    case FT_BOOL:
+        return !*(const bool *)p;
+    case FT_OBJ:
+        return !*(void *const *)p;
+    case FT_UINT:
+    case FT_TIME:
+        return !*(const uint64_t *)p;
     default:
         return all_zero(p, f->size);
     }

@@ -121,6 +121,7 @@ enum field_flags {
     FF_RELAYED = 1 << 15, /* Only a server that sends the request on sets it. */
     FF_ECHO = 1 << 16,    /* Servers set it, and a caller may only repeat the stored value. */
     FF_BLANK = 1 << 17,   /* FT_DUR: in JSON, "" is read as zero. FF_TEXT implies it. */
+    FF_SERVER_DEFAULT = 1 << 18, /* With JSONF_REQUEST, it is zero unless the text sets it. */
 };
 
 struct enum_def {
@@ -184,6 +185,10 @@ int model_decode(const struct schema *s, struct arena *a, struct reader *r, void
 void model_encode_framed(const struct schema *s, const void *obj, struct buf *out);
 
 const struct field *schema_field(const struct schema *s, struct str go_name);
+static inline struct str field_name(const struct field *f)
+{
+    return f->name_n ? str_n(f->name, f->name_n) : str_of(f->name);
+}
 static inline void *field_ptr(const struct field *f, const void *obj)
 {
     return (char *)obj + f->offset;

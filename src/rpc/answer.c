@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "base/log.h"
+#include "base/zalloc.h"
 #include "rpc/table.h"
 #include "rpc/wire_impl.h"
 
@@ -70,6 +71,7 @@ static void send_answer(struct answer *a, const struct rpc_call *call, const cha
     if (call && call->code)
         rpc_error_text(call, text, sizeof(text));
     const struct rpc_answer_head h = {error ? error : text, a->seq, a->method};
+    buf_reserve(&b, MIN((size_t)ZALLOC_CACHED_MAX, (size_t)b.max) - 1); /* Most answers fit. */
     model_msgpack(&rpc_answer_head_schema, &h, &b);
     if (error)
         msgpack_map(&b, 0);

@@ -3,11 +3,12 @@
 #include <stdio.h>
 
 #include "acl/acl.h"
+#include "base/zalloc.h"
 #include "rpc/table.h"
 
 struct rpc_call *rpc_call_of(const struct rpc_entry *e)
 {
-    struct rpc_call *call = e ? calloc(1, sizeof(*call)) : NULL;
+    struct rpc_call *call = e ? zalloc(sizeof(*call)) : NULL;
     if (!call)
         return NULL;
     call->method = e->method;

@@ -2,7 +2,6 @@
 /* Records call metrics under Nomad's names: Node.UpdateStatus is
  * nomad.nomad.client.update_status. */
 #include <ctype.h>
-#include <stdio.h>
 
 #include "base/metric.h"
 #include "rpc/table.h"
@@ -31,11 +30,11 @@ static size_t to_snake_case(char *to, size_t size, const char *from)
 static void format_metric_name(const struct rpc_method *m, char ret[128])
 {
     const char *dot = strchr(m->name, '.');
-    int n = snprintf(ret, 128, "nomad.nomad.");
+    int n = (int)(stpcpy(ret, "nomad.nomad.") - ret);
     size_t i = 0;
     while (i < ARRAY_LEN(renamed) && !has_prefix(m->name, renamed[i].service))
         i++;
-    n += i < ARRAY_LEN(renamed) ? snprintf(ret + n, 128 - (size_t)n, "%s", renamed[i].name)
+    n += i < ARRAY_LEN(renamed) ? (int)(stpcpy(ret + n, renamed[i].name) - (ret + n))
                                 : (int)to_snake_case(ret + n, 64, m->name);
     ret[n++] = '.';
     to_snake_case(ret + n, 128 - (size_t)n, dot ? dot + 1 : "");

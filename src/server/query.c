@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "base/zalloc.h"
 #include "rpc/authorize.h"
 #include "rpc/messages_scaling.h"
 #include "server/await.h"
@@ -418,7 +419,7 @@ void server_read_digest(struct server *s, struct rpc_call *call, server_read_cb 
                         : 0;
     if (answer(s, call, read, may_wait, &key))
         return;
-    struct waiting *w = calloc(1, sizeof(*w));
+    struct waiting *w = zalloc(sizeof(*w));
     if (w)
         *w = (struct waiting){.s = s,
                               .call = call,

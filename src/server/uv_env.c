@@ -4,6 +4,7 @@
 #include <pthread.h>
 
 #include "base/list.h"
+#include "base/zalloc.h"
 #include "net/blocking.h"
 
 struct uv_env {
@@ -68,7 +69,7 @@ static struct env_timer *env_timer(struct server_env *env, nsec_t delay, void (*
                                    void *ctx)
 {
     struct uv_env *e = container_of(env, struct uv_env, env);
-    struct env_timer *t = calloc(1, sizeof(*t));
+    struct env_timer *t = zalloc(sizeof(*t));
     if (!t || uv_timer_init(e->loop, &t->uv) < 0)
         abort(); /* a controller whose timer is missing would hang for good */
     t->uv.data = t;
@@ -90,7 +91,7 @@ static void env_cancel(struct server_env *env, struct env_timer *t)
 static struct queued *new_task(struct uv_env *e, void (*run)(void *), void (*done)(void *),
                                void *ctx)
 {
-    struct queued *t = calloc(1, sizeof(*t));
+    struct queued *t = zalloc(sizeof(*t));
     if (!t)
         abort();
     *t = (struct queued){.env = e, .run = run, .done = done, .ctx = ctx};
@@ -150,8 +151,8 @@ static void env_place(struct server_env *env, void (*run)(void *), void (*done)(
     struct queued *t = new_task(e, run, done, ctx);
     pthread_mutex_lock(&e->lock);
     list_add_tail(&e->tasks, &t->link);
-    pthread_cond_signal(&e->cond);
     pthread_mutex_unlock(&e->lock);
+    pthread_cond_signal(&e->cond);
 }
 
 static struct queued *next_task(struct uv_env *e)
