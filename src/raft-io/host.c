@@ -131,7 +131,8 @@ int raft_host_step(struct raft_host *h, struct raft_event *ev)
         return r;
     set_timer(h);
     raft_host_fetch(h);
-    if (raft_commit_index(h->raft) > h->applied)
+    /* Only raft_host_wake() reports persisted entries, and it applies them next. */
+    if (raft_commit_index(h->raft) > h->applied && ev->type != RAFT_EV_PERSISTED)
         uv_async_send(&h->wake); /* messages that wait are answered before anything is applied */
     return r;
 }
@@ -263,6 +264,7 @@ void raft_host_finish_close(struct raft_host *h)
         return;
     }
     uv_close((uv_handle_t *)&h->wake, on_closed);
+    uv_close((uv_handle_t *)&h->flush, on_closed);
     uv_close((uv_handle_t *)&h->timer, on_closed);
     uv_close((uv_handle_t *)&h->x.timer, on_closed);
 }

@@ -41,6 +41,12 @@ static int admit(struct raft_host *h, size_t n)
     return raft_host_is_full(h) ? -ENOSPC : 0;
 }
 
+static void on_flush(uv_idle_t *flush)
+{
+    uv_idle_stop(flush);
+    raft_host_flush_proposals(flush->data);
+}
+
 int raft_host_propose(struct raft_host *h, const void *p, size_t n, raft_proposed_cb cb, void *ctx)
 {
     int r = admit(h, n);
@@ -54,7 +60,7 @@ int raft_host_propose(struct raft_host *h, const void *p, size_t n, raft_propose
     }
     h->held_bytes += n;
     h->held_entries++;
-    uv_async_send(&h->wake);
+    uv_idle_start(&h->flush, on_flush);
     return 0;
 }
 

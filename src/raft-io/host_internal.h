@@ -100,6 +100,7 @@ struct raft_host {
     struct wal *wal;
     struct log_thread log;
     uv_async_t wake;
+    uv_idle_t flush; /* It passes the proposals of one loop iteration to the log. */
     uv_timer_t timer;
     bool dead, closing, log_running, led;
     bool commit_wanted; /* See raft_host_keep_applied(). */

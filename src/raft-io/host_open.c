@@ -88,8 +88,9 @@ static int start(struct raft_host *h, struct err *err)
         return err_errno(err, r, "loop");
     uv_timer_init(h->loop, &h->timer);
     uv_timer_init(h->loop, &h->x.timer);
-    h->wake.data = h->timer.data = h->x.timer.data = h;
-    h->handles = 3;
+    uv_idle_init(h->loop, &h->flush);
+    h->wake.data = h->flush.data = h->timer.data = h->x.timer.data = h;
+    h->handles = 4;
     r = h->dir ? log_thread_start(&h->log, h->wal, &h->wake) : 0;
     if (r < 0)
         return err_errno(err, r, "log thread");

@@ -89,8 +89,11 @@ static void log_main(void *arg)
         move_all(&done, &t->done);
         t->bytes = wal_bytes(t->wal);
         t->syncs = wal_syncs(t->wal);
-        if (!list_empty(&t->done))
+        const bool has_results = !list_empty(&t->done);
+        pthread_mutex_unlock(&t->lock);
+        if (has_results) /* Under the lock, the woken thread would block again at once. */
             uv_async_send(t->wake);
+        pthread_mutex_lock(&t->lock);
         move_all(&t->todo, &todo);
         while (!failed && list_empty(&todo) && !t->stop) {
             pthread_cond_wait(&t->cond, &t->lock);
@@ -121,8 +124,8 @@ void log_thread_post(struct log_thread *t, struct log_job *j)
 {
     pthread_mutex_lock(&t->lock);
     list_add_tail(&t->todo, &j->link);
-    pthread_cond_signal(&t->cond);
     pthread_mutex_unlock(&t->lock);
+    pthread_cond_signal(&t->cond);
 }
 
 void log_thread_take(struct log_thread *t, struct list *ret_done)

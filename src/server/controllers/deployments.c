@@ -63,7 +63,8 @@ static struct group_counts count_allocs(const struct deployment_pass *l, const s
         if (good && alloc_has_relapsed(x))
             c.relapsed_at = c.relapsed++ ? MIN(c.relapsed_at, x->modify_time) : x->modify_time;
         c.canaries += good && alloc_is_canary(x);
-        c.ready += good && alloc_is_ready_canary(x, state_get_node(l->snap, &x->node_id));
+        c.ready += good && alloc_is_canary(x) &&
+                   alloc_is_ready_canary(x, state_get_node(l->snap, &x->node_id));
         c.unrecoverable |= ours && health == 0 && !may_be_replaced(g, s, x);
         c.incomplete |= !good;
     }
@@ -200,12 +201,12 @@ static bool has_outgoing_group(const struct deployment_pass *l, const struct map
     struct map_slot *slot;
     for (size_t i = 0; (slot = map_next(by_group, &i));) {
         const struct objs *allocs = slot->value;
-        const struct allocation *runs = NULL;
+        const char *group = slot->key.p;
+        if (omap_get(&l->d->task_groups, group) || job_find_group(l->job, group))
+            continue;
         OBJS_FOR (const struct allocation, x, *allocs)
-            runs = alloc_terminal(x) ? runs : x;
-        if (runs && !omap_get(&l->d->task_groups, runs->task_group) &&
-            !job_find_group(l->job, runs->task_group))
-            return true;
+            if (!alloc_terminal(x))
+                return true;
     }
     return false;
 }

@@ -278,6 +278,16 @@ static void look_at_quotas(struct lead *l, const struct store_change *c, uint64_
     l->quota_index = index;
 }
 
+static bool affects_broker(const struct store_changes *c)
+{
+    for (size_t i = 0; i < c->n; i++) {
+        const unsigned table = c->items[i].table;
+        if (table == TABLE_EVALS || table == TABLE_JOB_STATS || table == TABLE_SCHEDULER_CONFIG)
+            return true;
+    }
+    return false;
+}
+
 static void on_changes(struct store_listener *l, const struct store_changes *c)
 {
     struct scheduling *s = container_of(l, struct scheduling, listener);
@@ -312,7 +322,8 @@ static void on_changes(struct store_listener *l, const struct store_changes *c)
             delayed_evals_find_obsolete(c->snap, state_data(c->items[i].now), c->index, end_delay,
                                         s->lead->broker);
     wake_blocked(s, c->snap);
-    scheduling_pump_soon(s);
+    if (affects_broker(c))
+        scheduling_pump_soon(s);
 }
 
 /* --- leadership --- */
