@@ -84,10 +84,17 @@ static void arm_timer(struct bus_loop *l)
     uv_timer_start(&l->timer, timer_cb, until > now ? (until - now + 999) / 1000 : 0, 0);
 }
 
+/* sd-bus reports a timeout of 0 for work that no poll event will announce. */
+static bool has_work(sd_bus *bus)
+{
+    uint64_t until;
+    return sd_bus_get_timeout(bus, &until) < 0 || until == 0;
+}
+
 static void prepare_cb(uv_prepare_t *p)
 {
     struct bus_loop *l = p->data;
-    bool handled = drain(l);
+    bool handled = has_work(l->bus) && drain(l);
     if (l->detached || !uv_is_active((uv_handle_t *)&l->prepare))
         return;
     if (handled) /* what the callbacks changed must be seen before the loop sleeps */

@@ -238,3 +238,14 @@ int cgstat_read(struct cgstat *c, struct cgstat_sample *ret)
     *ret = s;
     return 0;
 }
+
+int cgstat_read_events(const char *path, struct cgstat_sample *ret)
+{
+    cleanup_fd int dir = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    cleanup_fd int fd = dir < 0 ? -1 : openat(dir, file_names[F_MEM_EVENTS], O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return -errno;
+    struct cgstat c = {.fds[F_MEM_EVENTS] = fd};
+    *ret = (struct cgstat_sample){0};
+    return read_keys(&c, F_MEM_EVENTS, CGSTAT_EVENTS, cgstat_parse_events, ret);
+}

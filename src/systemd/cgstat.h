@@ -45,6 +45,8 @@ int cgstat_open(const char *path, struct cgstat **ret);
 struct cgstat *cgstat_free(struct cgstat *c);
 /* -ENODEV: the cgroup is gone. */
 int cgstat_read(struct cgstat *c, struct cgstat_sample *ret);
+/* Reads only memory.events of the cgroup at `path`. Returns -ENOENT if there is no such file. */
+int cgstat_read_events(const char *path, struct cgstat_sample *ret);
 
 /* Pure: one file's text into the sample. */
 void cgstat_parse_cpu(struct str text, struct cgstat_sample *s);

@@ -325,9 +325,10 @@ void units_cancel(struct units *u, void *user)
 const char *units_cgroup_root(void)
 {
     static const char *const roots[] = {"/sys/fs/cgroup", "/sys/fs/cgroup/unified"};
+    static const char *_Atomic found;
     struct statfs fs;
-    for (size_t i = 0; i < ARRAY_LEN(roots); i++)
+    for (size_t i = 0; !found && i < ARRAY_LEN(roots); i++)
         if (statfs(roots[i], &fs) == 0 && fs.f_type == CGROUP2_MAGIC)
-            return roots[i];
-    return "";
+            found = roots[i];
+    return nonull(found);
 }

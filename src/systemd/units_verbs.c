@@ -169,7 +169,7 @@ int units_stop(struct units *u, const char *name, units_done_cb cb, void *user)
 
 int units_reap(struct units *u, const char *name, units_done_cb cb, void *user)
 {
-    return stop(u, name, true, cb, user);
+    return stop(u, name, !has_suffix(name, ".slice"), cb, user); /* A slice cannot fail. */
 }
 
 /* -- limits and slices ---------------------------------------------------------------------------

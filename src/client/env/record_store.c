@@ -47,6 +47,7 @@ struct entry {
     pthread_mutex_t lock; /* held during the write */
     bool performed;       /* the queued work has nothing left to do */
     struct buf bytes;     /* being written */
+    uint64_t hash;        /* of `bytes` */
     bool remove, sync;
     struct waiters waiters;
     int result;
@@ -60,6 +61,9 @@ struct record_store {
     struct list entries;
     struct list due; /* These entries wait only for room. */
     size_t writing;  /* bytes */
+    /* These are hashes of recently synced records, by the first byte of the ID, or 0. The end of an
+     * allocation is often saved again unchanged after the end of its last task. */
+    uint64_t synced[UINT8_MAX + 1];
 };
 
 static int make_dirs(const char *dir)
@@ -166,7 +170,9 @@ static int begin(struct entry *e)
     take_next(e);
     e->store->writing += e->bytes.n;
     e->busy = true;
-    e->performed = false;
+    e->hash = hash_bytes(e->bytes.p, e->bytes.n, hash_bytes(e->id.b, sizeof(e->id.b), 0)) | 1;
+    e->performed = !e->remove && !e->bytes.failed && e->store->synced[e->id.b[0]] == e->hash;
+    e->result = 0;
     return uv_queue_work(e->store->loop, &e->work, on_work, on_done);
 }
 
@@ -223,6 +229,7 @@ static void on_done(uv_work_t *w, int status unused_arg)
     struct waiters waiters = e->waiters;
     memset(&e->waiters, 0, sizeof(e->waiters));
     int result = e->result;
+    e->store->synced[e->id.b[0]] = result == 0 && e->sync && !e->remove ? e->hash : 0;
     e->busy = false;
     e->store->writing -= e->bytes.n;
     buf_free(&e->bytes);

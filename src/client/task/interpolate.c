@@ -50,7 +50,7 @@ static bool is_named_after_text(const char *name)
         "NOMAD_HOST_IP_",  "NOMAD_HOST_PORT_",  "NOMAD_META_", "NOMAD_ALLOC_ADDR_",
         "NOMAD_ALLOC_IP_", "NOMAD_ALLOC_PORT_", "NOMAD_IPv4_", "NOMAD_IPv6_",
         "NOMAD_TOKEN_"};
-    for (size_t i = 0; i < ARRAY_LEN(prefixes); i++)
+    for (size_t i = 0; has_prefix(name, "NOMAD_") && i < ARRAY_LEN(prefixes); i++)
         if (has_prefix(name, prefixes[i]))
             return true;
     return false;

@@ -39,7 +39,9 @@ int alloc_context_sample(const struct alloc_context *ac, const char *service,
 void alloc_context_ack_ooms(struct alloc_context *ac, const struct task_runner *only)
 {
     struct cgstat_sample s = {0};
-    if (alloc_context_sample(ac, NULL, &s) < 0)
+    cleanup_buf struct buf path = {0};
+    alloc_context_cgroup(ac, NULL, &path);
+    if (path.failed || cgstat_read_events(path.p, &s) < 0)
         return;
     for (size_t i = 0; i < ac->n_tasks; i++)
         if (only ? &ac->tasks[i] == only : task_fsm_has_unit(&ac->tasks[i].fsm))

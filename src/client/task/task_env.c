@@ -50,7 +50,7 @@ static void put_int(struct build *b, const char *key, int64_t v)
 
 static void put_label(struct build *b, const char *prefix, const char *label, const char *value)
 {
-    put(b, arena_printf(b->a, "%s%s", prefix, nonull(label)), value);
+    put(b, arena_concat(b->a, prefix, nonull(label), ""), value);
 }
 
 static const char *number(struct build *b, int64_t v)
@@ -405,7 +405,7 @@ const char *const *task_env_list(const struct task_env *e, struct arena *a)
 {
     const char **out = arena_array(a, const char *, e->env.n + 1);
     for (size_t i = 0; out && i < e->env.n; i++) {
-        out[i] = arena_printf(a, "%s=%s", e->env.items[i].key, nonull(e->env.items[i].value));
+        out[i] = arena_concat(a, e->env.items[i].key, "=", nonull(e->env.items[i].value));
         if (!out[i])
             return NULL;
     }
