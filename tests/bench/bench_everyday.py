@@ -181,7 +181,9 @@ def command_cpu(argv: list[str]) -> float:
     """Returns the mean CPU time of the command in milliseconds."""
     seconds = 0.0
     for _ in range(COMMANDS):
-        process = subprocess.Popen(argv, stdout=subprocess.DEVNULL, stderr=subprocess.STDOUT, env={})
+        process = subprocess.Popen(
+            argv, stdout=subprocess.DEVNULL, stderr=subprocess.STDOUT, env={}
+        )
         _, process.returncode, usage = os.wait4(process.pid, 0)
         assert process.returncode == 0, f"{argv} has failed"
         seconds += usage.ru_utime + usage.ru_stime
