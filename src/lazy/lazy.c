@@ -12,13 +12,21 @@
 /* The table has pages of its own, so that it can become read-only as the linker's does. */
 _Alignas(LAZY_TABLE_BYTES) void *lazy_addresses[LAZY_TABLE_BYTES / sizeof(void *)];
 
+/* As with the dynamic linker, a library in LD_PRELOAD can replace the function. */
+static void *find_function(void *library, const struct lazy_function *f)
+{
+    void *first = dlsym(RTLD_DEFAULT, f->name);
+    if (!f->version || (first && first != dlsym(library, f->name)))
+        return first;
+    return dlvsym(library, f->name, f->version);
+}
+
 void *lazy_resolve(size_t index)
 {
     const int saved_errno = errno;
     const struct lazy_function *f = &lazy_functions[index];
-    void *library = dlopen(f->library, RTLD_LAZY), *address = NULL;
-    if (library)
-        address = f->version ? dlvsym(library, f->name, f->version) : dlsym(library, f->name);
+    void *library = dlopen(f->library, RTLD_LAZY | RTLD_GLOBAL);
+    void *address = library ? find_function(library, f) : NULL;
     if (!address) {
         fprintf(stderr, "%s: error while loading shared libraries: %s\n", program_invocation_name,
                 dlerror());

@@ -52,7 +52,7 @@ def test_the_checkout_is_visible(vm):
     from vm import ROOT
 
     assert vm.run("cat", f"{ROOT}/meson.build").startswith("# SPDX")
-    binary = os.path.join(ROOT, "build", "nomad")
+    binary = os.path.join(ROOT, "build", "nomad-libraries")
     if os.access(binary, os.X_OK):
         missing = vm.sh(f"ldd {binary} | grep 'not found' || true")
         assert missing == ""
