@@ -445,20 +445,6 @@ static void restart(struct eval_run *r)
     scheduling_landed(s);
 }
 
-/* Reconciling a small new job takes less time than waking a worker. */
-static bool is_trivial(const struct eval_run *r)
-{
-    enum { COUNT_MAX = 16, BYTES_MAX = 16 << 10 };
-    const struct job *j = r->job;
-    if (!j || j->version || job_runs_everywhere(j) || state_object_bytes(j) > BYTES_MAX)
-        return false;
-    OBJS_FOR (const struct task_group, g, j->task_groups)
-        if (g->count > COUNT_MAX)
-            return false;
-    const struct job_stats *stats = state_get_job_stats(r->snap, j->ns, j->id);
-    return stats && !stats->allocs;
-}
-
 void run_start(struct scheduling *s, const struct uuid *eval_id, int attempt)
 {
     struct eval_run *r = calloc(1, sizeof(*r));
@@ -489,10 +475,5 @@ void run_start(struct scheduling *s, const struct uuid *eval_id, int attempt)
         give_up(r, "the job's namespace does not exist", false);
         return;
     }
-    if (is_trivial(r)) {
-        run_reconcile(r);
-        after_reconcile(r);
-    } else {
-        run_on_worker(r, run_reconcile, after_reconcile);
-    }
+    run_on_worker(r, run_reconcile, after_reconcile);
 }
