@@ -8,6 +8,7 @@
 #include "model/launch.h"
 #include "model/migration.h"
 #include "sched/availability.h"
+#include "sched/feasible.h"
 #include "sched/sched.h"
 
 enum { GROUP_CAUSES_MAX = 10 };
@@ -147,9 +148,17 @@ static struct cause *unscheduled_cause(struct group_view *w)
     if (c || (v->deployment && v->deployment->status != DEPLOYMENT_SUCCESSFUL &&
               v->deployment->status != DEPLOYMENT_CANCELLED))
         return c;
-    c = cause_new(v->d, CAUSE_UNKNOWN,
-                  "group \"%s\" lacks allocations, and no evaluation is waiting to place them",
-                  nonull(w->g->name));
+    /* The end of a run does not make the scheduler retry what such a constraint has declined. */
+    if (v->job->type == JOB_SYSBATCH && v->completed && asks_distinct(v->job, w->g))
+        c = cause_new(
+            v->d, CAUSE_CONSTRAINT,
+            "a distinct constraint kept runs of group \"%s\" from starting beside others, "
+            "and only a new evaluation places them",
+            nonull(w->g->name));
+    else
+        c = cause_new(v->d, CAUSE_UNKNOWN,
+                      "group \"%s\" lacks allocations, and no evaluation is waiting to place them",
+                      nonull(w->g->name));
     cause_suggest(v->d, c, "job eval", v->job->ns, v->job->id);
     return c;
 }
