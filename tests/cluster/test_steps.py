@@ -59,7 +59,8 @@ def agent():
     if not os.access(DIE_AT, os.R_OK):
         pytest.skip("die_at.so is not built")
     host = docker_host("steps") if "docker" in DRIVERS else boot("steps")
-    yield ready(Mortal(host, config=CONFIG).start())
+    # The test reads the output of all runs, so the client must not collect any.
+    yield ready(Mortal(host, config=CONFIG + "\nclient { gc_max_allocs = 10000 }\n").start())
     drop(host)
 
 

@@ -391,7 +391,8 @@ def test_keys_that_are_no_longer_read_do_not_count_towards_the_limit(agent):
 
 
 def test_a_template_can_use_the_libraries_that_the_renderer_loads_on_demand(agent):
-    text = '{{ md5sum "a" }} {{ regexReplaceAll "b+" "c" "abb" }} {{ parseYAML "k: v" | toJSON }}'
+    text = '{{ md5sum "a" }} {{ regexReplaceAll "b+" "c" "abb" }} '
+    text += '{"k":"{{ (parseYAML "k: v").k }}"}'
     agent.run_job(job("libraries", in_task=template(text)))
     alloc = agent.wait_allocs("libraries")[0]
     assert read(agent, alloc, "local/x") == '0cc175b9c0f1b6a831c399e269772661 ac {"k":"v"}\n'
