@@ -32,7 +32,7 @@ def start_server(binary: str) -> Server:
     server = Server(1)
     server.program = binary
     server.start().wait_leader()
-    time.sleep(2)  # The leader generates its first root key.
+    time.sleep(2)  # The start-up work must not be counted, and 0.1.0 has no root key to wait for.
     return server
 
 

@@ -40,7 +40,9 @@ struct uuid signing_key_id(const struct ring_key *ring, bool ed25519)
     return ed25519 && ring->rsa ? twin_id(ring->id) : ring->id;
 }
 
-int signing_root_of(const struct snap *snap, struct arena *a, struct str token, struct uuid *ret)
+/* Finds the ID of the root key that the token names. Returns -EINVAL if it names no key. */
+static int signing_root_of(const struct snap *snap, struct arena *a, struct str token,
+                           struct uuid *ret)
 {
     const char *name = jwt_peek_key_id(a, token);
     struct uuid id;

@@ -45,8 +45,6 @@ struct ring_key;
 /* Returns the `kid` of one of the root key's two signing keys. The RSA key has the root key's ID,
  * as in Nomad, and the Ed25519 key beside it has an ID of its own. */
 struct uuid signing_key_id(const struct ring_key *ring, bool ed25519);
-/* Finds the ID of the root key that the token names. Returns -EINVAL if it names no key. */
-int signing_root_of(const struct snap *snap, struct arena *a, struct str token, struct uuid *ret);
 
 /* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct signer *signer_new(struct arena *a);
