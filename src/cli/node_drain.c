@@ -268,9 +268,10 @@ static int follow(struct cli *c, const struct node *n, bool ignore_system)
     while (r == 0 && !over) {
         if (!(c->arena = arena_new(0)))
             abort();
-        r = f.stopped ? 0 : follow_allocs(&f);
-        if (r == 0)
-            r = follow_node(&f, &over);
+        /* The node comes first, because its drain strategy decides what is worth a warning. */
+        r = follow_node(&f, &over);
+        if (r == 0 && !over && !f.stopped)
+            r = follow_allocs(&f);
         arena_free(c->arena);
     }
     c->arena = lasting;

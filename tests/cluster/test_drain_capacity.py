@@ -294,7 +294,24 @@ def test_a_volume_that_moves_is_no_reason_for_a_warning(nodes):
     nodes.run("quiet", volume="quiet")
     nodes.open_spare()
     said = drain(nodes.server, nodes.two).stdout
-    assert "waiting for capacity" not in said and "cannot move" not in said
+    assert "waiting for capacity" not in said and "cannot move" not in said, said
+
+
+def test_a_monitor_that_starts_while_a_volume_is_awaited_does_not_warn(nodes):
+    server, host = nodes.server, nodes.server.host
+    nodes.create_volume("awaited", mode="multi-writer")
+    nodes.run_lingering("awaited", "awaited")
+    nodes.run("finite", kind="batch")
+    nodes.open_spare()
+    drain(server, nodes.two, "-detach")
+    wait_until(lambda: server.get("/v1/evaluations?status=blocked&job=awaited"))
+    address = f"-address=http://{host.address}:4646"
+    monitor = [server.binary, "node", "drain", address, "-monitor", nodes.first]
+    host.start_unit("monitor", *monitor, properties=["StandardOutput=file:/tmp/monitor"])
+    wait_until(lambda: "Batch work may finish" in host.read("/tmp/monitor"), what="the first look")
+    nodes.let_end("awaited")
+    wait_until(lambda: nodes.nodes("awaited") == ["h3"], what="the move")
+    assert "waiting for capacity" not in host.read("/tmp/monitor")
 
 
 def test_capacity_is_reserved_for_a_service_that_stopped_for_its_volume(nodes):
