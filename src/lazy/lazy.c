@@ -9,8 +9,16 @@
 
 #include "lazy/stubs.h"
 
+/* An alignment beyond the page size gives the program another segment, and then Valgrind finds none
+ * of its symbols. */
+#ifdef __x86_64__
+#define LARGEST_PAGE 4096
+#else
+#define LARGEST_PAGE LAZY_TABLE_BYTES
+#endif
+
 /* The table has pages of its own, so that it can become read-only as the linker's does. */
-_Alignas(LAZY_TABLE_BYTES) void *lazy_addresses[LAZY_TABLE_BYTES / sizeof(void *)];
+_Alignas(LARGEST_PAGE) void *lazy_addresses[LAZY_TABLE_BYTES / sizeof(void *)];
 
 /* As with the dynamic linker, a library in LD_PRELOAD can replace the function. */
 static void *find_function(void *library, const struct lazy_function *f)
