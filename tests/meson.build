@@ -5,7 +5,7 @@ subdir('support/server')
 subdir('sim')
 if get_option('tests')
   subdir('unit')
-  subdir('bench')
   subdir('cluster')
   subdir('fuzz')
 endif
+subdir('bench')

@@ -24,6 +24,7 @@ from typing import Any
 
 from bench_batch import ALONE, ROOT, cluster
 from bench_servers import load, say
+from everyday_jobs import VARIABLE, full_task_fields, make_job
 
 TASKS = 30
 OBJECTS = 500
@@ -109,19 +110,6 @@ class Side:
         cost.update({name: used - before.get(name, 0) for name, used in self.cpu().items()})
 
 
-def make_job(name: str, count: int, kind: str = "service", **task_fields: object) -> dict[str, Any]:
-    task = {
-        "Name": "main",
-        "Driver": "raw_exec",
-        "Config": {"command": "/bin/true" if kind == "batch" else "/bin/sleep", "args": ["3600"]},
-        "Resources": {"CPU": 1, "MemoryMB": 10},
-        "LogConfig": {"MaxFiles": 1, "MaxFileSizeMB": 1},
-        **task_fields,
-    }
-    group = {"Name": "app", "Count": count, "Tasks": [task], "EphemeralDisk": {"SizeMB": 10}}
-    return {"Job": {"ID": name, "Type": kind, "Datacenters": ["*"], "TaskGroups": [group]}}
-
-
 def run_tasks(side: Side, name: str, kind: str = "service", **task_fields: object) -> Cost:
     with side.measured(AFTERMATH) as cost:
         side.request("PUT", "/v1/jobs", make_job(name, TASKS, kind, **task_fields))
@@ -134,15 +122,8 @@ def run_tasks(side: Side, name: str, kind: str = "service", **task_fields: objec
 
 
 def run_full_tasks(side: Side, name: str) -> Cost:
-    side.request("PUT", f"/v1/var/nomad/jobs/{name}", {"Items": {"password": "secret"}})
-    text = '{{ env "NOMAD_ALLOC_ID" }} {{ with nomadVar "nomad/jobs/%s" }}{{ .password }}{{ end }}'
-    return run_tasks(
-        side,
-        name,
-        Services=[{"Name": name, "Provider": "nomad"}],
-        Identity={"Env": True, "File": True},
-        Templates=[{"EmbeddedTmpl": text % name, "DestPath": "local/app.conf"}],
-    )
+    side.request("PUT", f"/v1/var/nomad/jobs/{name}", VARIABLE)
+    return run_tasks(side, name, **full_task_fields(name))
 
 
 @contextlib.contextmanager
@@ -165,7 +146,7 @@ def register_jobs(side: Side, name: str) -> Cost:
 def write_variables(side: Side, name: str) -> Cost:
     with side.measured(0.05) as cost:
         for i in range(OBJECTS):
-            side.request("PUT", f"/v1/var/{name}/{i}", {"Items": {"user": "app", "key": "k" * 32}})
+            side.request("PUT", f"/v1/var/{name}/{i}", VARIABLE)
     return cost
 
 

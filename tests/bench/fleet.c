@@ -23,7 +23,7 @@ struct client {
 
 static struct load load;
 static struct client *members;
-static size_t n_members, first, next, n_ready, n_running, n_errors;
+static size_t n_members, first, next, n_ready, n_watching, n_running, n_errors;
 static uint64_t beat_ms;
 static char *attribute_name, *attribute_value;
 static struct load_times times;
@@ -147,6 +147,7 @@ static void on_allocs(void *ctx, struct rpc_call *call)
             uuid_parse(str_of(reply->allocs.items[i].key), &id) == 0)
             uuids_add(fetch->arena, &args->alloc_ids, &id);
     }
+    n_watching += !m->index && reply->m.index;
     m->index = reply->m.index;
     if (args->alloc_ids.n) {
         load_ask(&load, m->wire, fetch, on_fetched, m);
@@ -238,6 +239,7 @@ static void register_one(struct client *m)
 static void report(struct load *l)
 {
     printf("{\"ready\": %zu, \"running\": %zu, \"errors\": %zu, ", n_ready, n_running, n_errors);
+    printf("\"watching\": %zu, ", n_watching);
     load_print_times(&times);
     printf("}\n");
 }

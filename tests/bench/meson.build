@@ -1,10 +1,24 @@
 # SPDX-License-Identifier: Apache-2.0
+# tests/cluster/test_costs.py needs these in the release build.
+bench_load = static_library('bench-load', 'load.c', dependencies: [server])
+executable('fleet', 'fleet.c', link_with: bench_load, dependencies: [server])
+executable(
+  'render-templates',
+  'render.c',
+  c_args: '-DWORLD="@0@/tests/unit/template/world.json"'.format(meson.project_source_root()),
+  include_directories: root_inc,
+  dependencies: [template, model],
+)
+shared_module('count-bytes', 'count_bytes.c', name_prefix: '', override_options: ['b_sanitize=none'])
+if not get_option('tests')
+  subdir_done()
+endif
+
 # Run by tests/run bench, or by hand: ninja -C build-bench && build-bench/tests/bench/bench-trie
 executable('bench-trie', 'bench_trie.c', dependencies: [base])
 executable('bench-state', 'bench_state.c', dependencies: [state])
 executable('bench-sched', 'bench_sched.c', dependencies: [sched])
 executable('bench-raft', 'bench_raft.c', dependencies: [raft_io])
-bench_load = static_library('bench-load', 'load.c', dependencies: [server])
 executable(
   'bench-api',
   'bench_api.c',
@@ -24,16 +38,7 @@ executable(
   include_directories: root_inc,
   dependencies: [client, server],
 )
-# A part of bench_templates.py.
-executable(
-  'render-templates',
-  'render.c',
-  c_args: '-DWORLD="@0@/tests/unit/template/world.json"'.format(meson.project_source_root()),
-  include_directories: root_inc,
-  dependencies: [template, model],
-)
 # The parts of bench_servers.py, which loads real agents with them.
-executable('fleet', 'fleet.c', link_with: bench_load, dependencies: [server])
 executable('services', 'services.c', link_with: bench_load, dependencies: [server])
 executable('writes', 'writes.c', link_with: bench_load, dependencies: [server])
 # The parts of bench_tasks.py, which runs them inside throwaway systemd hosts.

@@ -1,12 +1,13 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Finds and installs the real Vault, Consul and MinIO that the cluster tests run against.
+"""Finds and installs the Vault, Consul, MinIO and Valgrind that the cluster tests need.
 
 A program on PATH is preferred; otherwise the pinned version in the cache is used. Run as a script,
 this file installs the missing programs into the cache from conda-forge. It does nothing where
 there is no micromamba. Tests only call find(), which never contacts a registry.
 """
 
+import glob
 import os
 import shutil
 import subprocess
@@ -14,7 +15,18 @@ import sys
 import tempfile
 
 CACHE = "/var/cache/nomad-tests"
-VERSIONS = {"vault": "2.0.1", "consul": "1.7.3", "minio": "2025.01.20.14.49.07"}
+VERSIONS = {
+    "vault": "2.0.1",
+    "consul": "1.7.3",
+    "minio": "2025.01.20.14.49.07",
+    "valgrind": "3.27.1",
+}
+# These are never taken from PATH. Debian 12's Valgrind lacks openat2(), which the agent needs.
+PINNED_ONLY = {"valgrind"}
+# These files of a package are installed beside its program.
+COMPANIONS = {
+    "valgrind": ["bin/vgdb", "libexec/valgrind/callgrind-*", "libexec/valgrind/vgpreload_core-*"],
+}
 PACKAGES = {"minio": "minio-server"}  # The other packages have the name of their program.
 INSTALL_TIMEOUT_S = 900
 
@@ -29,7 +41,8 @@ def cached_path(name: str) -> str:
 
 def find(name: str) -> str | None:
     """Returns the absolute path of the program without symbolic links, or None."""
-    path = shutil.which(name) or shutil.which(cached_path(name))
+    on_path = None if name in PINNED_ONLY else shutil.which(name)
+    path = on_path or shutil.which(cached_path(name))
     return os.path.realpath(path) if path else None
 
 
@@ -40,7 +53,7 @@ def skip_reason(name: str) -> str:
 def install(name: str, micromamba: str) -> None:
     """Installs the pinned version into the cache.
 
-    The programs are statically linked, so only the executable is kept. It is moved into place by
+    Only the executable and its companions are kept. The executable is moved into place last, by
     one rename: an interrupted or concurrent installation never leaves half a program."""
     target = cached_path(name)
     os.makedirs(os.path.dirname(target), exist_ok=True)
@@ -60,6 +73,9 @@ def install(name: str, micromamba: str) -> None:
         if done.returncode != 0:
             output = (done.stdout + done.stderr).strip()
             raise InstallError(f"micromamba exited with status {done.returncode}:\n{output}")
+        for pattern in COMPANIONS.get(name, []):
+            for path in glob.glob(f"{work}/env/{pattern}"):
+                os.replace(path, f"{os.path.dirname(target)}/{os.path.basename(path)}")
         program = f"{work}/env/bin/{name}"
         os.chmod(program, 0o755)
         os.replace(program, target)

@@ -44,6 +44,7 @@ BUSY_FILES = [
     "test_why.py",
     "test_networks.py",
     "test_rpm.py",
+    "test_costs.py",
 ]
 # Most tests keep only one CPU of a virtual machine busy, so these files get a second machine.
 SECOND_VM_FILES = ["test_power.py", "test_volumes.py"]
@@ -86,7 +87,7 @@ class Layers:
 
     def download_peers(self) -> None:
         self.download("Debian packages for hosts", PYTHON, "tests/cluster/packages.py")
-        self.download("Vault, Consul and MinIO", PYTHON, "tests/cluster/peers.py")
+        self.download("Vault, Consul, MinIO and Valgrind", PYTHON, "tests/cluster/peers.py")
 
     def programs(self, suite: str, build: Path) -> list[Program]:
         return [program for program in list_programs(build) if suite in program.suites]
