@@ -216,19 +216,12 @@ int reader_be64(struct reader *r, uint64_t *ret)
 
 int reader_varint(struct reader *r, uint64_t *ret)
 {
+    const uint8_t *p = r->bad ? r->end : r->p;
     uint64_t v = 0;
-    if (!r->bad && r->p != r->end && *r->p < 0x80) {
-        *ret = *r->p++;
-        return 0;
-    }
-    for (unsigned shift = 0; shift < 70; shift += 7) {
-        uint8_t x;
-        if (reader_u8(r, &x) < 0)
-            return -EBADMSG;
-        if (shift == 63 && x > 1)
-            break;
-        v |= (uint64_t)(x & 0x7f) << shift;
-        if (!(x & 0x80)) {
+    for (unsigned shift = 0; p != r->end && (shift < 63 || *p <= 1); shift += 7) {
+        v |= (uint64_t)(*p & 0x7f) << shift;
+        if (*p++ < 0x80) {
+            r->p = p;
             *ret = v;
             return 0;
         }

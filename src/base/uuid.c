@@ -19,18 +19,14 @@ int uuid_parse(struct str s, struct uuid *ret)
     }
     if (s.n != UUID_TEXT_LEN)
         return -EINVAL;
-    size_t nibble = 0;
-    for (size_t i = 0; i < s.n; i++) {
-        if (i == 8 || i == 13 || i == 18 || i == 23) {
-            if (s.p[i] != '-')
-                return -EINVAL;
-            continue;
-        }
-        int v = hex_digit_value(s.p[i]);
-        if (v < 0)
+    const char *p = s.p;
+    for (size_t i = 0; i < sizeof(u.b); i++, p += 2) {
+        if ((i == 4 || i == 6 || i == 8 || i == 10) && *p++ != '-')
             return -EINVAL;
-        u.b[nibble / 2] |= (uint8_t)(nibble % 2 ? v : v << 4);
-        nibble++;
+        const int high = hex_digit_value(p[0]), low = hex_digit_value(p[1]);
+        if (high < 0 || low < 0)
+            return -EINVAL;
+        u.b[i] = (uint8_t)(high << 4 | low);
     }
     *ret = uuid_is_zero(&u) ? nil_uuid : u;
     return 0;
@@ -46,6 +42,7 @@ char *put_uuid(char *p, const struct uuid *u)
     static const struct uuid zeros;
     if (uuid_eq(u, &nil_uuid))
         u = &zeros;
+#pragma GCC unroll 16
     for (size_t i = 0; i < 16; i++, p += 2) {
         if (i == 4 || i == 6 || i == 8 || i == 10)
             *p++ = '-';

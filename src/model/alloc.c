@@ -76,11 +76,11 @@ SCHEMA(allocated_resources_schema, "AllocatedResources", allocated_resources_fie
 
 #define S struct task_event
 static const struct field task_event_fields[] = {
-    F(1, type, "Type", NULL, FT_STR, B),
+    F(1, type, "Type", NULL, FT_STR, B, .flags = FF_COMMON),
     F(2, time, "Time", NULL, FT_INT, B),
-    F(3, message, "Message", NULL, FT_STR, B),
-    F(4, display_message, "DisplayMessage", NULL, FT_STR, B),
-    F(5, details, "Details", NULL, FT_SMAP, B),
+    F(3, message, "Message", NULL, FT_STR, B, .flags = FF_COMMON),
+    F(4, display_message, "DisplayMessage", NULL, FT_STR, B, .flags = FF_COMMON),
+    F(5, details, "Details", NULL, FT_SMAP, B, .flags = FF_COMMON),
     F(6, fails_task, "FailsTask", NULL, FT_BOOL, B),
     F(7, restart_reason, "RestartReason", NULL, FT_STR, B),
     F(8, setup_error, "SetupError", NULL, FT_STR, B),
@@ -133,7 +133,7 @@ SCHEMA(task_state_schema, "TaskState", task_state_fields);
 #define S struct node_score
 static const struct field node_score_fields[] = {
     F(1, node_id, "NodeID", NULL, FT_UUID, B),
-    F(2, scores, "Scores", NULL, FT_NMAP, B),
+    F(2, scores, "Scores", NULL, FT_NMAP, B, .flags = FF_COMMON),
     F(3, norm_score, "NormScore", NULL, FT_NUM, B),
 };
 SCHEMA(node_score_schema, "NodeScoreMeta", node_score_fields);
@@ -238,7 +238,7 @@ static const struct field allocation_fields[] = {
     F(14, desired_transition, "DesiredTransition", NULL, FT_OBJ, B, .flags = FF_THERE,
       .sub = &desired_transition_schema),
     F(15, client_status, "ClientStatus", NULL, FT_ENUM, B, .texts = &alloc_client_texts),
-    F(16, client_description, "ClientDescription", NULL, FT_STR, B),
+    F(16, client_description, "ClientDescription", NULL, FT_STR, B, .flags = FF_COMMON),
     F(17, task_states, "TaskStates", NULL, FT_OMAP, B, .sub = &task_state_schema),
     F(18, previous_allocation, "PreviousAllocation", NULL, FT_UUID, B),
     F(19, next_allocation, "NextAllocation", NULL, FT_UUID, B),

@@ -136,8 +136,11 @@ struct alloc_network_status {
 };
 
 struct allocation {
-    struct uuid id, eval_id, node_id, deployment_id, previous_allocation, next_allocation,
-        followup_eval_id, preempted_by;
+    /* Each poll of a node reads these of all its allocations, so they share a cache line. */
+    struct uuid id, previous_allocation;
+    uint64_t create_index, alloc_modify_index;
+
+    struct uuid node_id, eval_id, deployment_id, next_allocation, followup_eval_id, preempted_by;
     const char *ns, *name, *node_name, *job_id, *task_group;
     struct job *job;           /* the job version it was placed for; shared reference (FF_REF) */
     uint64_t job_version;      /* of `job`: how the binary form names it */
@@ -160,7 +163,7 @@ struct allocation {
     struct reschedule_tracker *reschedule_tracker;
     struct uuids preempted_allocations;
     int64_t create_time, modify_time; /* ns since 1970 */
-    uint64_t create_index, modify_index, alloc_modify_index;
+    uint64_t modify_index;
     struct smap signed_identities; /* the default ones by task; sent to clients, kept nowhere */
 };
 

@@ -5,6 +5,7 @@
  * skips numbers it does not know. */
 #include <errno.h>
 
+#include "model/common_strings.h"
 #include "model/schema.h"
 
 enum kind {
@@ -270,13 +271,20 @@ static int get_str(struct reader *r, struct str *ret)
     return reader_bytes(r, n, ret);
 }
 
-static int get_text(struct decoder *d, struct reader *r, const char **ret)
+static int copy_text(struct decoder *d, const struct field *f, struct str s, const char **ret)
 {
-    struct str s;
-    if (get_str(r, &s) < 0 || memchr(s.p, 0, s.n))
+    if (f->flags & FF_COMMON && (*ret = common_string_find(s)))
+        return 0;
+    if (memchr(s.p, 0, s.n))
         return -EBADMSG;
     *ret = arena_str(d->arena, s);
     return *ret ? 0 : -ENOMEM;
+}
+
+static int get_text(struct decoder *d, const struct field *f, struct reader *r, const char **ret)
+{
+    struct str s;
+    return get_str(r, &s) < 0 ? -EBADMSG : copy_text(d, f, s, ret);
 }
 
 static int get_signed(struct reader *r, int64_t *ret)
@@ -387,22 +395,22 @@ static int get_item(struct decoder *d, const struct field *f, struct reader *r, 
     int q;
     switch ((enum ftype)f->type) {
     case FT_STRS:
-        return get_text(d, r, &((struct strs *)p)->items[i]);
+        return get_text(d, f, r, &((struct strs *)p)->items[i]);
     case FT_INTS:
         return get_signed(r, &((struct ints *)p)->items[i]);
     case FT_SMAP:
-        q = get_text(d, r, &((struct smap *)p)->items[i].key);
-        return q < 0 ? q : get_text(d, r, &((struct smap *)p)->items[i].value);
+        q = get_text(d, f, r, &((struct smap *)p)->items[i].key);
+        return q < 0 ? q : get_text(d, f, r, &((struct smap *)p)->items[i].value);
     case FT_IMAP:
     case FT_BMAP:
-        q = get_text(d, r, &((struct imap *)p)->items[i].key);
+        q = get_text(d, f, r, &((struct imap *)p)->items[i].key);
         return q < 0 ? q : get_signed(r, &((struct imap *)p)->items[i].value);
     case FT_NMAP:
-        q = get_text(d, r, &((struct nmap *)p)->items[i].key);
+        q = get_text(d, f, r, &((struct nmap *)p)->items[i].key);
         return q < 0 ? q : get_double(r, &((struct nmap *)p)->items[i].value);
     case FT_OMAP: {
         struct okv *kv = &((struct omap *)p)->items[i];
-        if ((q = get_text(d, r, &kv->key)) < 0)
+        if ((q = get_text(d, f, r, &kv->key)) < 0)
             return q;
         if (get_str(r, &s) < 0)
             return -EBADMSG;
@@ -415,7 +423,7 @@ static int get_item(struct decoder *d, const struct field *f, struct reader *r, 
         kv->value = l;
         if (!l)
             return -ENOMEM;
-        q = get_text(d, r, &kv->key);
+        q = get_text(d, f, r, &kv->key);
         return q < 0 ? q : get_objs(d, f->sub, r, l);
     }
     default:
@@ -459,10 +467,7 @@ static int decode_content(struct decoder *d, const struct field *f, struct str s
         *(bool *)p = str_eqz(s, "true");
         return f->text_num ? 0 : -EBADMSG;
     case FT_STR:
-        if (memchr(s.p, 0, s.n))
-            return -EBADMSG;
-        *(const char **)p = arena_str(d->arena, s);
-        return *(const char **)p ? 0 : -ENOMEM;
+        return copy_text(d, f, s, p);
     case FT_BYTES:
         *(struct str *)p = str_n(arena_str(d->arena, s), s.n);
         return ((struct str *)p)->p ? 0 : -ENOMEM;

@@ -22,6 +22,9 @@ void model_msgpack_shared(const struct schema *s, const void *obj, msgpack_share
  * be NULL. */
 void model_msgpack_secrets(const struct schema *s, const void *obj, msgpack_shared_cb shared,
                            struct buf *out);
+/* The same without the empty fields that have no default. A decoder in Go gets the same result if
+ * it starts from a zeroed struct, and if each of its pointers is optional in the schema. */
+void model_msgpack_sparse(const struct schema *s, const void *obj, struct buf *out);
 /* Reads one value and leaves r behind it. nil gives an object of defaults. A wrong type is
  * -EINVAL with the path ("Node.Attributes: wants a map, found an integer"); broken or truncated
  * bytes and too deep nesting -EBADMSG; beyond budget_for_decoding() -EMSGSIZE; -ENOMEM. A NUL byte

@@ -46,7 +46,7 @@ static double to_double(uint64_t v, int bytes)
     return f;
 }
 
-static int long_head(struct reader *r, unsigned first, struct mp_head *ret)
+int mp_long_head(struct reader *r, unsigned first, struct mp_head *ret)
 {
     unsigned i = first - 0xc0;
     uint64_t v = 0;
@@ -65,28 +65,6 @@ static int long_head(struct reader *r, unsigned first, struct mp_head *ret)
     if (heads[i].shape == SH_NUM)
         ret->d = to_double(v, heads[i].bytes);
     r->p += 1 + heads[i].bytes;
-    return 0;
-}
-
-int mp_head(struct reader *r, struct mp_head *ret)
-{
-    if (reader_left(r) == 0)
-        return -EAGAIN;
-    unsigned c = *r->p;
-    *ret = (struct mp_head){0};
-    if (c >= 0xc0 && c < 0xe0)
-        return long_head(r, c, ret);
-    r->p++;
-    if (c < 0x80)
-        *ret = (struct mp_head){.kind = MP_UINT, .n = c};
-    else if (c >= 0xe0)
-        *ret = (struct mp_head){.kind = MP_INT, .i = (int64_t)c - 256};
-    else if (c < 0x90)
-        *ret = (struct mp_head){.kind = MP_MAP, .n = c & 15};
-    else if (c < 0xa0)
-        *ret = (struct mp_head){.kind = MP_ARRAY, .n = c & 15};
-    else
-        *ret = (struct mp_head){.kind = MP_RAW, .n = c & 31};
     return 0;
 }
 

@@ -548,7 +548,8 @@ static int read_pair(struct in *in, const struct schema *s, size_t *hint, void *
         set_nil(f, obj);
         return 0;
     }
-    return within(in, f->name, read_field(in, f, &h, obj));
+    e = read_field(in, f, &h, obj);
+    return e < 0 ? within(in, f->name, e) : e;
 }
 
 static int read_obj(struct in *in, const struct schema *s, const struct mp_head *h, void **ret)

@@ -139,7 +139,7 @@ void msgpack_val(struct buf *b, struct val v)
 
 struct options {
     msgpack_shared_cb shared;
-    bool secrets;
+    bool secrets, is_sparse;
 };
 
 static void add_struct(struct buf *b, const struct schema *s, const void *obj,
@@ -325,8 +325,24 @@ static void add_field(struct buf *b, const struct field *f, const void *p,
 
 static bool is_sent(const struct field *f, const void *obj, const struct options *how)
 {
+    /* The first value of an enumeration has a text, which is not Go's zero value. */
+    const bool may_omit = f->flags & FF_OMIT || (how->is_sparse && f->type != FT_ENUM);
     return !(f->flags & (how->secrets ? FF_LOCAL : FF_LOCAL | FF_SECRET)) &&
-           !(f->flags & FF_OMIT && !f->def && field_is_empty(f, obj));
+           !(may_omit && !f->def && field_is_empty(f, obj));
+}
+
+/* Most names are copied with a fixed size, which needs no call (FIELD_NAME_STEP). */
+static void add_name(struct buf *b, const struct field *f)
+{
+    if (!f->name_n || f->name_n >= FIELD_NAME_STEP || b->failed ||
+        b->cap - b->n <= FIELD_NAME_STEP) {
+        msgpack_raw(b, field_name(f));
+        return;
+    }
+    char *to = b->p + b->n;
+    b->n += 1 + (size_t)f->name_n;
+    to[0] = (char)(0xa0 | f->name_n);
+    memcpy(to + 1, f->name, FIELD_NAME_STEP);
 }
 
 static void add_struct(struct buf *b, const struct schema *s, const void *obj,
@@ -344,7 +360,7 @@ static void add_struct(struct buf *b, const struct schema *s, const void *obj,
         const struct field *f = &s->fields[i];
         if (!is_sent(f, obj, how))
             continue;
-        msgpack_raw(b, field_name(f));
+        add_name(b, f);
         add_field(b, f, field_ptr(f, obj), how);
     }
 }
@@ -364,4 +380,9 @@ void model_msgpack_secrets(const struct schema *s, const void *obj, msgpack_shar
                            struct buf *out)
 {
     add_struct(out, s, obj, &(struct options){.shared = shared, .secrets = true});
+}
+
+void model_msgpack_sparse(const struct schema *s, const void *obj, struct buf *out)
+{
+    add_struct(out, s, obj, &(struct options){.secrets = true, .is_sparse = true});
 }

@@ -4,6 +4,8 @@
 
 #include <errno.h>
 
+#include "model/common_strings.h"
+
 int enum_parse(const struct enum_def *d, struct str s, int32_t *ret)
 {
     for (size_t i = 0; i < d->n; i++)
@@ -143,7 +145,7 @@ static size_t item_size(enum ftype t)
 
 static int copy_str(struct arena *a, const char **z)
 {
-    if (!*z)
+    if (!*z || is_common_string(*z))
         return 0;
     *z = arena_strdup(a, *z);
     return *z ? 0 : -ENOMEM;

@@ -4,9 +4,9 @@
  * equality, hash, `job plan` diff and the destructive-or-in-place decision are driven by the table.
  *
  * Memory: an object and all it points to live in one arena, except fields flagged FF_REF, which
- * point to a shared object with an owner of its own. Objects are immutable once shared.
- * NULL and "" are the same text. Empty and absent lists and maps are the same.
- * Maps are sorted by key (byte order) and keys are unique. */
+ * point to a shared object with an owner of its own, and common strings, which are constants.
+ * Objects are immutable once shared. NULL and "" are the same text. Empty and absent lists and maps
+ * are the same. Maps are sorted by key (byte order) and keys are unique. */
 #pragma once
 #include "base/clock.h"
 #include "base/strs.h"
@@ -122,6 +122,7 @@ enum field_flags {
     FF_ECHO = 1 << 16,    /* Servers set it, and a caller may only repeat the stored value. */
     FF_BLANK = 1 << 17,   /* FT_DUR: in JSON, "" is read as zero. FF_TEXT implies it. */
     FF_SERVER_DEFAULT = 1 << 18, /* With JSONF_REQUEST, it is zero unless the text sets it. */
+    FF_COMMON = 1 << 19,         /* Its strings are often those of model/common_strings.h. */
 };
 
 struct enum_def {
