@@ -179,9 +179,19 @@ void raft_host_flush_proposals(struct raft_host *h)
 }
 
 /* The front one is the oldest; the log may hold entries nobody here waits for. */
+static bool is_awaited(const struct raft_host *h, uint64_t index)
+{
+    return h->inflight_head < h->inflight.n && h->inflight.items[h->inflight_head].index == index;
+}
+
+void *raft_host_proposer(const struct raft_host *h)
+{
+    return is_awaited(h, h->applied) ? h->inflight.items[h->inflight_head].ctx : NULL;
+}
+
 static bool take_proposal(struct raft_host *h, const struct raft_entry *e, struct proposal *ret)
 {
-    if (h->inflight_head == h->inflight.n || h->inflight.items[h->inflight_head].index != e->index)
+    if (!is_awaited(h, e->index))
         return false;
     *ret = h->inflight.items[h->inflight_head++];
     assert(ret->term == e->term);

@@ -96,6 +96,9 @@ typedef void (*raft_proposed_cb)(void *ctx, int r, uint64_t index, void *result)
  * RAFT_ENTRY_MAX, -EAGAIN too much in flight, -ENOSPC less than free_space_min on disk, -ESHUTDOWN
  * closing or dead, -ENOMEM. */
 int raft_host_propose(struct raft_host *h, const void *p, size_t n, raft_proposed_cb cb, void *ctx);
+/* Within the `apply` callback, returns the `ctx` with which this host has proposed the entry, or
+ * NULL. */
+void *raft_host_proposer(const struct raft_host *h);
 
 /* ---- the servers; on the leader, else -ENOTCONN ---- */
 

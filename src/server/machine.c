@@ -11,11 +11,61 @@
 struct machine {
     struct restoring restoring;
     uint64_t state_index;
+    size_t decoded_bytes; /* It is the memory that the commands of all proposals occupy. */
+};
+
+enum { DECODED_BYTES_MAX = 16 << 20 };
+
+/* An entry is decoded before it is proposed, because one that cannot be read would stop every
+ * server. The result is kept, so that the leader need not decode it again. */
+struct proposal {
+    struct machine *machine;
+    env_proposed_cb cb;
+    void *ctx;
+    struct arena *arena; /* It holds `command`. It is NULL if that was not kept. */
+    struct command *command;
 };
 
 struct machine *machine_new(struct arena *a)
 {
     return arena_new_of(a, struct machine);
+}
+
+static struct arena *take_decoded(struct proposal *p)
+{
+    if (p->arena)
+        p->machine->decoded_bytes -= arena_bytes(p->arena);
+    return take_ptr(p->arena);
+}
+
+static void on_proposed(void *ctx, int r, uint64_t index, void *result)
+{
+    struct proposal *p = ctx;
+    arena_free(take_decoded(p));
+    p->cb(p->ctx, r, result);
+    free(result);
+    free(p);
+}
+
+int machine_propose(struct server_env *env, const void *bytes, size_t n, env_proposed_cb cb,
+                    void *ctx)
+{
+    struct server *s = env->owner;
+    cleanup_arena struct arena *a = arena_new(n * 2);
+    struct proposal *p = a ? malloc(sizeof(*p)) : NULL;
+    if (!p)
+        return -ENOMEM;
+    *p = (struct proposal){s->machine, cb, ctx};
+    int r = command_decode(a, bytes, n, &p->command);
+    if (r == 0)
+        r = raft_host_propose(s->raft, bytes, n, on_proposed, p);
+    if (r < 0) {
+        free(p);
+    } else if (s->machine->decoded_bytes + arena_bytes(a) <= DECODED_BYTES_MAX) {
+        s->machine->decoded_bytes += arena_bytes(a);
+        p->arena = take_ptr(a);
+    }
+    return r;
 }
 
 /* Only what changes the state has an index of it: a server that begins with a snapshot knows of
@@ -65,12 +115,14 @@ static void on_apply(void *ctx, uint64_t index, uint64_t term, const void *entry
                      void **result)
 {
     struct server *s = ctx;
-    struct arena *a = arena_new(n * 2);
-    struct command *c;
+    struct proposal *own = s->raft ? raft_host_proposer(s->raft) : NULL;
+    struct command *c = own && own->arena ? own->command : NULL;
+    struct arena *a = c ? take_decoded(own) : arena_new(n * 2);
     struct fsm_result *res;
-    int r = a ? command_decode(a, entry, n, &c) : -ENOMEM;
+    int r = c ? 0 : a ? command_decode(a, entry, n, &c) : -ENOMEM;
     if (r < 0)
         refuse_entry(s, index, r);
+    state_reclaim(s->state); /* This entry reuses the memory that the last one has replaced. */
     s->env->latest = MAX(s->env->latest, c->now);
     /* A restored state may know of later changes than the log it came to. */
     uint64_t next = MAX(index, s->machine->state_index + 1);

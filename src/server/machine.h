@@ -10,6 +10,10 @@
  * callback for leadership changes. */
 extern const struct raft_host_callbacks server_machine;
 
+/* Implements `propose` of the environment (controllers/env.h), whose owner is a struct server. */
+int machine_propose(struct server_env *env, const void *bytes, size_t n, env_proposed_cb cb,
+                    void *ctx);
+
 /* Returns the index of the last change to the state. After a snapshot restore, state indexes are
  * higher than Raft's log indexes (apply/restore.h). */
 uint64_t machine_state_index(const struct machine *m);

@@ -69,34 +69,6 @@ static void on_leader_changed(void *ctx, bool is_leader, uint64_t term)
     }
 }
 
-struct proposal {
-    env_proposed_cb cb;
-    void *ctx;
-};
-
-static void on_proposed(void *ctx, int r, uint64_t index, void *result)
-{
-    struct proposal *p = ctx;
-    p->cb(p->ctx, r, result);
-    free(result);
-    free(p);
-}
-
-static int env_propose(struct server_env *env, const void *bytes, size_t n, env_proposed_cb cb,
-                       void *ctx)
-{
-    struct server *s = env->owner;
-    int r = command_check(bytes, n);
-    struct proposal *p = r == 0 ? malloc(sizeof(*p)) : NULL;
-    if (!p)
-        return r < 0 ? r : -ENOMEM;
-    *p = (struct proposal){cb, ctx};
-    r = raft_host_propose(s->raft, bytes, n, on_proposed, p);
-    if (r < 0)
-        free(p);
-    return r;
-}
-
 static int env_confirm(struct server_env *env, void (*cb)(void *ctx, int r), void *ctx)
 {
     return raft_host_read(((struct server *)env->owner)->raft, cb, ctx);
@@ -284,7 +256,7 @@ static int open_keys(struct server *s, struct err *err)
 static int make_parts(struct server *s, struct err *err)
 {
     s->env = uv_env_get(host_of(s)->uv_env);
-    s->env->propose = env_propose;
+    s->env->propose = machine_propose;
     s->env->confirm = env_confirm;
     s->env->owner = s;
     int r = open_keys(s, err);

@@ -127,8 +127,13 @@ void fsm_alloc_client(struct fsm_apply *f)
         if (!old || (alloc_client_terminal(old) && !alloc_client_terminal(u)) ||
             (f->cmd->version >= 4 && is_stale_update(old, u)))
             continue;
-        if (!(a = model_copy(&allocation_schema, f->arena, old)))
+        /* Storing makes a deep copy anyway, so the large parts that stay or go are left out. */
+        struct allocation changing = *old;
+        changing.metrics = NULL;
+        changing.task_states = (struct omap){0};
+        if (!(a = model_copy(&allocation_schema, f->arena, &changing)))
             abort();
+        a->metrics = old->metrics;
         merge_client_fields(f, a, u);
         a->modify_time = f->cmd->now;
         if (alloc_release_held_memory(a)) /* The client then lowers the limit of the slice. */
