@@ -194,7 +194,10 @@ struct rpc_ask *rpc_ask_new(struct rpc_peer *p, struct rpc_call *call, rpc_answe
                                        .noted = rpc_peer_skips_audit(p),
                                        .max_answer = call->max_answer};
     model_msgpack(&rpc_request_head_schema, &h, &out);
-    model_msgpack_secrets(call->method->args, call->args, NULL, &out);
+    if (call->method->flags & RPC_SPARSE)
+        model_msgpack_sparse(call->method->args, call->args, &out);
+    else
+        model_msgpack_secrets(call->method->args, call->args, NULL, &out);
     if (out.failed) {
         put_back(l);
         return NULL;

@@ -39,6 +39,11 @@ static struct list *next_write(struct rpc_table *t)
     return pop_locked(t, &t->writes);
 }
 
+static struct list *next_urgent(struct rpc_table *t)
+{
+    return pop_locked(t, &t->urgent);
+}
+
 static void run_slice(struct rpc_table *t, struct list *(*next)(struct rpc_table *t))
 {
     const nsec_t start = now_mono();
@@ -62,7 +67,7 @@ static bool collect_messages(struct rpc_table *t)
         list_del(n);
         list_add_tail(&t->due, n);
     }
-    const bool has_writes = !fair_queue_is_empty(&t->writes);
+    const bool has_writes = !fair_queue_is_empty(&t->writes) || !fair_queue_is_empty(&t->urgent);
     pthread_mutex_unlock(&t->lock);
     return has_writes || !list_empty(&t->due);
 }
@@ -73,6 +78,7 @@ void rpc_drain(struct rpc_table *t)
     collect_messages(t);
     do {
         run_slice(t, next_message);
+        run_slice(t, next_urgent);
         run_slice(t, next_write);
         run_slice(t, next_read);
     } while (t->closing && !t->gone && collect_messages(t));
@@ -108,7 +114,10 @@ static uint64_t hash_text(const char *text, uint64_t seed)
 int rpc_post_for(struct rpc_table *t, const struct rpc_call *call, void (*fn)(void *arg), void *arg)
 {
     const struct rpc_common *c = call->args;
-    struct fair_queue *q = call->method->flags & RPC_ANY_THREAD ? &t->reads : &t->writes;
+    const unsigned flags = call->method->flags;
+    struct fair_queue *q = flags & RPC_URGENT       ? &t->urgent
+                           : flags & RPC_ANY_THREAD ? &t->reads
+                                                    : &t->writes;
     struct posted *p = malloc(sizeof(*p));
     if (!p)
         return -ENOMEM;

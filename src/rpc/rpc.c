@@ -37,6 +37,7 @@ struct rpc_table *rpc_table_new(uv_loop_t *loop)
     list_init(&t->due);
     fair_queue_init(&t->reads);
     fair_queue_init(&t->writes);
+    fair_queue_init(&t->urgent);
     return t;
 }
 

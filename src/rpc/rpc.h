@@ -34,6 +34,8 @@ enum rpc_flags {
     RPC_NODE_TOO = 1 << 10, /* A node may call it, too, if the subject belongs to that node. */
     RPC_EVENTS = 1 << 11,   /* RPC_STREAM: each write is a line, and an `Event` on the wire */
     RPC_SECRETS = 1 << 12,  /* The reply is encoded with its FF_SECRET fields. */
+    RPC_SPARSE = 1 << 13,   /* The arguments are sent without their empty fields. */
+    RPC_URGENT = 1 << 14,   /* Its calls do not queue behind those of other methods. */
 };
 
 /* Messages to a handler that streams: JSON within a process, msgpack between agents, where the same
@@ -215,7 +217,7 @@ int rpc_invoke_sync(struct rpc_table *t, struct rpc_call *call);
 int rpc_post(struct rpc_table *t, void (*fn)(void *arg), void *arg);
 /* Posts work that belongs to a call. It waits in a queue in which tokens take turns, and so do the
  * namespaces and methods of one token. Reads have a separate queue, so thousands of them delay no
- * write. */
+ * write, and so have urgent calls. */
 int rpc_post_for(struct rpc_table *t, const struct rpc_call *call, void (*fn)(void *arg),
                  void *arg);
 bool rpc_on_loop(const struct rpc_table *t);

@@ -27,7 +27,8 @@ struct alloc_reports *alloc_reports_new(struct arena *a)
     return self;
 }
 
-enum { ALLOCS_MAX = 1000 }; /* Per log entry. */
+/* No heartbeat is answered while one log entry is applied and its callers get their replies. */
+enum { ALLOCS_MAX = 256 };
 #define BATCH_INTERVAL (50 * NSEC_MSEC)
 
 struct report {

@@ -305,7 +305,8 @@ static const struct rpc_method methods[] = {
     {"Alloc.GetAlloc", &alloc_args_schema, &alloc_reply_schema, RPC_READ | RPC_NODE_TOO,
      CAP_READ_JOB, handle_get, ON(ALLOC, "AllocID")},
     {"Alloc.GetAllocs", &alloc_ids_args_schema, &full_allocs_reply_schema,
-     RPC_READ | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_get_many, ON(OWN_ALLOCS, "AllocIDs")},
+     RPC_READ | RPC_NODE | RPC_SECRETS | RPC_SPARSE, CAP_NODE_SELF, handle_get_many,
+     ON(OWN_ALLOCS, "AllocIDs")},
     {"Alloc.Stop", &alloc_stop_args_schema, &eval_id_reply_schema, RPC_WRITE, CAP_ALLOC_LIFECYCLE,
      handle_stop, ON(ALLOC, "AllocID")},
 };

@@ -241,8 +241,7 @@ static int read_client_allocs(struct server *s, struct rpc_call *call, const str
     struct client_allocs_reply *reply = call->reply;
     const struct node *n = state_get_node(snap, &args->node_id);
     struct state_iter it;
-    const struct allocation *a;
-    size_t count = 0;
+    struct objs allocs = {0};
     *ret_key = state_key_uuid(TABLE_ALLOCS, ALLOCS_BY_NODE, &args->node_id);
     reply->epoch = snap_restored(snap) + 1;
     if (!n) /* Nomad's agents ask before they have registered */
@@ -250,17 +249,17 @@ static int read_client_allocs(struct server *s, struct rpc_call *call, const str
     if (!uuid_eq(&n->secret_id, &args->secret_id))
         return read_error(call, 403, "node secret ID does not match");
     state_allocs_by_node(&it, snap, &args->node_id);
-    while (state_next(&it))
-        count++;
-    if (!(reply->allocs.items = arena_array(call->arena, struct ikv, count)))
+    read_skip_unchanged(call, snap, ret_key, &it);
+    char *id = NULL;
+    if (state_collect(&it, call->arena, &allocs) < 0 ||
+        !(reply->allocs.items = arena_array(call->arena, struct ikv, allocs.n)) ||
+        !(id = arena_calloc(call->arena, allocs.n, UUID_TEXT_LEN + 1)))
         return read_error(call, 503, "out of memory");
-    state_allocs_by_node(&it, snap, &args->node_id);
-    while ((a = state_next(&it))) {
+    for (size_t i = 0; i < allocs.n; i++, id += UUID_TEXT_LEN + 1) {
+        const struct allocation *a = allocs.items[i];
         if (!subject_node_may_read(n, a))
             continue;
-        const char *id = arena_strdup(call->arena, UUID_Z(&a->id));
-        if (!id)
-            return read_error(call, 503, "out of memory");
+        put_uuid(id, &a->id);
         /* By node, the index is in the order of ids: sorted as a map has to be. */
         assert(reply->allocs.n == 0 ||
                strcmp(reply->allocs.items[reply->allocs.n - 1].key, id) < 0);
@@ -533,12 +532,14 @@ static const struct rpc_method methods[] = {
     {"Node.Register", &node_register_args_schema, &node_update_reply_schema,
      RPC_WRITE | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_register, ON(NODE_SESSION, "Node")},
     {"Node.UpdateStatus", &node_status_args_schema, &node_update_reply_schema,
-     RPC_WRITE | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_status, ON(NODE_SESSION, "NodeID")},
-    {"Node.GetClientAllocs", &node_args_schema, &client_allocs_reply_schema,
-     RPC_READ | RPC_NODE | RPC_SECRETS, CAP_NODE_SELF, handle_client_allocs,
+     RPC_WRITE | RPC_NODE | RPC_SECRETS | RPC_SPARSE | RPC_URGENT, CAP_NODE_SELF, handle_status,
      ON(NODE_SESSION, "NodeID")},
-    {"Node.UpdateAlloc", &alloc_update_args_schema, &index_reply_schema, RPC_WRITE | RPC_NODE,
-     CAP_NODE_SELF, server_handle_report, ON(OWN_ALLOCS, "Alloc", "ID")},
+    {"Node.GetClientAllocs", &node_args_schema, &client_allocs_reply_schema,
+     RPC_READ | RPC_NODE | RPC_SECRETS | RPC_SPARSE, CAP_NODE_SELF, handle_client_allocs,
+     ON(NODE_SESSION, "NodeID")},
+    {"Node.UpdateAlloc", &alloc_update_args_schema, &index_reply_schema,
+     RPC_WRITE | RPC_NODE | RPC_SPARSE, CAP_NODE_SELF, server_handle_report,
+     ON(OWN_ALLOCS, "Alloc", "ID")},
     {"Node.UpdateEligibility", &node_eligibility_args_schema, &node_change_reply_schema, RPC_WRITE,
      CAP_NODE_WRITE, handle_eligibility, ON(NODE, "NodeID")},
     {"Node.UpdateDrain", &node_drain_args_schema, &node_change_reply_schema,
