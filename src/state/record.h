@@ -10,7 +10,7 @@ struct record {
     _Alignas(16) struct obj obj;
     void *data;
     struct arena *arena;              /* NULL: the object is another record's */
-    struct obj *held;                 /* the job of an allocation; the job a version stands for */
+    struct obj *held;                 /* an allocation's placement or job; a version's job */
     _Atomic(struct wire_form *) wire; /* made when first asked for */
     uint64_t serial;                  /* see state_serial() */
 };

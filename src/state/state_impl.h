@@ -16,7 +16,8 @@ struct dirty_job {
 };
 
 struct state {
-    pthread_mutex_t lock; /* guards `store` against a reader's pin while it is exchanged */
+    struct obj *last_placement; /* of this transaction, or NULL (state/alloc_record.h) */
+    pthread_mutex_t lock;       /* guards `store` against a reader's pin while it is exchanged */
     struct store *store;
     VEC(struct store *) replaced; /* by a restore, waiting for their last pin */
     struct arena *scratch;

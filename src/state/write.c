@@ -18,12 +18,14 @@ void state_note_entry_version(struct state *st, uint64_t version)
 void state_commit(struct state *st)
 {
     settle_jobs(st);
+    st->last_placement = obj_unref(st->last_placement);
     store_commit(st->store);
 }
 
 void state_abort(struct state *st)
 {
     forget_dirty(st);
+    st->last_placement = obj_unref(st->last_placement);
     store_abort(st->store);
 }
 

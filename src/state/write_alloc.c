@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <errno.h>
 
-#include "state/state_impl.h"
+#include "state/alloc_record.h"
 
 static bool is_job_of(const struct job *j, const struct allocation *a)
 {
@@ -60,11 +60,9 @@ static int put_alloc(struct state *st, const struct allocation *given, bool by_c
     if (!job || (by_client && !old))
         return -ENOENT;
     state_ref(old);
-    struct record *r = record_new(st->scratch, &allocation_schema, given);
+    struct record *r = alloc_record_new(st, given, old, job);
     struct allocation *a = r->data;
-    a->job = (struct job *)(uintptr_t)job;
     a->job_create_index = job->create_index;
-    record_hold(r, record_of_data(job));
     number_alloc(st, a, old, by_client);
     deploy_alloc(st, old, a);
     int q = put_record(st, TABLE_ALLOCS, r);

@@ -272,8 +272,8 @@ static void on_changes(struct store_listener *l, const struct store_changes *c)
             b->bytes += e->deleted ? 0 : state_object_bytes(e->object);
             state_ref(e->object);
         }
-    if (b->n)
-        append_batch(f, b, affects_acls);
+    if (b->n) /* Many changes are no events. */
+        append_batch(f, realloc(b, sizeof(*b) + b->n * sizeof(struct event)) ?: b, affects_acls);
     else
         free(b);
 }

@@ -54,9 +54,7 @@ static void filter_allocs(struct objs *list, struct alloc_listing l)
     size_t kept = 0;
     for (size_t i = 0; i < list->n; i++) {
         const struct allocation *a = list->items[i];
-        /* The namespace string directly follows the stored struct. */
         objs_fetch_ahead(list, i, offsetof(struct allocation, ns), 1);
-        objs_fetch_ahead(list, i, sizeof(*a), 1);
         if ((!l.ns || streq(l.ns, a->ns)) &&
             (!l.job_create_index || l.job_create_index == a->job_create_index ||
              (l.with_ending && !alloc_client_terminal(a))))

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "state/alloc_record.h"
+
+#include <errno.h>
+
+struct placement {
+    struct obj obj;
+    struct arena *arena; /* It holds this struct. */
+    struct obj *held;    /* It is the job, or the placement that owns the resources. */
+    struct allocated_resources *resources;
+    struct alloc_metric *metrics;
+};
+
+static void placement_destroy(struct obj *o)
+{
+    struct placement *p = container_of(o, struct placement, obj);
+    obj_unref(p->held);
+    arena_free(p->arena);
+}
+
+static const struct obj_type placement_type = {"placement", placement_destroy};
+
+/* A record that was read from a snapshot is in one piece, and holds its job directly. */
+static struct placement *as_placement(struct obj *o)
+{
+    return o && o->type == &placement_type ? container_of(o, struct placement, obj) : NULL;
+}
+
+static void *copy_part(const struct schema *s, struct arena *a, const void *part)
+{
+    void *copy = part ? model_copy(s, a, part) : NULL;
+    must(part && !copy ? -ENOMEM : 0, "copying a placement");
+    return copy;
+}
+
+static struct placement *copy_parts(struct arena *a, const struct allocation *from,
+                                    const struct placement *sibling)
+{
+    struct placement *p = a ? arena_new_of(a, struct placement) : NULL;
+    if (!p)
+        abort();
+    p->arena = a;
+    p->metrics = copy_part(&alloc_metric_schema, a, from->metrics);
+    p->resources =
+        sibling ? sibling->resources : copy_part(&allocated_resources_schema, a, from->resources);
+    return p;
+}
+
+static bool has_resources_of(const struct placement *p, const struct allocation *a)
+{
+    return p && model_equal(&allocated_resources_schema, p->resources, a->resources, true);
+}
+
+static struct placement *placement_new(struct state *st, const struct allocation *from,
+                                       struct obj *job)
+{
+    struct placement *sibling = as_placement(st->last_placement);
+    if (sibling && (sibling->held != job || !has_resources_of(sibling, from)))
+        sibling = NULL;
+    arena_reset(st->scratch);
+    copy_parts(st->scratch, from, sibling);
+    struct placement *p = copy_parts(arena_new(arena_used(st->scratch)), from, sibling);
+    obj_init(&p->obj, &placement_type);
+    p->held = obj_ref(sibling ? &sibling->obj : job);
+    st->bytes_written += arena_bytes(p->arena);
+    if (!sibling) {
+        obj_unref(st->last_placement);
+        st->last_placement = obj_ref(&p->obj);
+    }
+    return p;
+}
+
+struct record *alloc_record_new(struct state *st, const struct allocation *given,
+                                const struct allocation *old, const struct job *job)
+{
+    struct placement *p = old && old->job == job ? as_placement(record_of_data(old)->held) : NULL;
+    if (has_resources_of(p, given) &&
+        model_equal(&alloc_metric_schema, p->metrics, given->metrics, true))
+        obj_ref(&p->obj);
+    else
+        p = placement_new(st, given, &record_of_data(job)->obj);
+    struct allocation own = *given;
+    own.resources = NULL;
+    own.metrics = NULL;
+    own.ns = streq(given->ns, job->ns) ? NULL : given->ns;
+    own.job_id = streq(given->job_id, job->id) ? NULL : given->job_id;
+    struct record *r = record_new(st->scratch, &allocation_schema, &own);
+    struct allocation *a = r->data;
+    r->held = &p->obj;
+    a->job = (struct job *)(uintptr_t)job;
+    a->resources = p->resources;
+    a->metrics = p->metrics;
+    a->ns = a->ns ?: job->ns;
+    a->job_id = a->job_id ?: job->id;
+    return r;
+}
+
+size_t record_placement_bytes(const struct record *r)
+{
+    const struct placement *p = as_placement(r->held);
+    return p ? arena_bytes(p->arena) : 0;
+}
