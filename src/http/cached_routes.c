@@ -1,11 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Serves ROUTE_SHARED routes from the response cache. A response is built and compressed once for
- * all identical requests, and only the changed rows of a list are encoded again. Each request is
- * still authorized and pins the newest state. */
+ * all identical requests, and a list encodes only the rows that no earlier or similar one has. Each
+ * request is still authorized and pins the newest state. */
 #include "http/exchange.h"
 
-/* Returns the URI without the `index` and `wait` parameters, or NULL if out of memory. */
-static const char *cache_uri(const struct http_exchange *x)
+static bool only_waits(const char *parameter)
+{
+    return has_prefix(parameter, "index=") || has_prefix(parameter, "wait=");
+}
+
+/* These parameters decide which rows a list has, but not what is in a row. */
+static bool only_selects(const char *parameter)
+{
+    static const char *const names[] = {
+        "prefix=", "filter=", "namespace=", "per_page=", "next_token="};
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        if (has_prefix(parameter, names[i]))
+            return true;
+    return only_waits(parameter);
+}
+
+/* Returns the URI without some of its parameters, or NULL if out of memory. */
+static const char *uri_without(const struct http_exchange *x, bool (*is_dropped)(const char *))
 {
     if (!x->req.uri.n_params)
         return x->raw_uri;
@@ -13,7 +29,7 @@ static const char *cache_uri(const struct http_exchange *x)
     char *to = query;
     for (const char *from = to; from && *from;) {
         size_t n = 1 + strcspn(from + 1, "&");
-        if (!has_prefix(from + 1, "index=") && !has_prefix(from + 1, "wait=")) {
+        if (!is_dropped(from + 1)) {
             memmove(to, from, n);
             *to = to == query ? '?' : '&';
             to += n;
@@ -27,7 +43,7 @@ static const char *cache_uri(const struct http_exchange *x)
 
 static struct response_key cache_key(const struct http_exchange *x)
 {
-    return (struct response_key){x->shared_uri, x->req.token, x->call->acl, x->coding};
+    return (struct response_key){x->shared_uri, x->req.token, x->call->acl, x->coding, x->list_uri};
 }
 
 static struct cached_response *find_cached(struct http_exchange *x)
@@ -55,11 +71,20 @@ static uint64_t cached_index(struct rpc_call *call)
     return 0;
 }
 
+/* Returns whether x->known belongs to another request, so that only its rows may be used. */
+static bool knows_similar_list(const struct http_exchange *x)
+{
+    return x->known && !streq(x->known->key.uri, x->shared_uri);
+}
+
 static bool has_row(struct rpc_call *call, struct row_key key)
 {
     struct http_exchange *x = call->ctx;
-    if (!rows_any(&x->rows))
-        x->known = find_cached(x);
+    if (!rows_any(&x->rows)) {
+        x->list_uri = uri_without(x, only_selects);
+        const struct response_key own = cache_key(x);
+        x->known = find_cached(x) ?: response_cache_find_similar(&x->server->answers, &own);
+    }
     return rows_add(&x->rows, x->known ? &x->known->rows : NULL, key);
 }
 
@@ -67,7 +92,7 @@ void share_prepare(struct http_exchange *x)
 {
     const struct http_route *r = x->route;
     if (!(r->flags & ROUTE_SHARED) || x->req.method != HTTP_GET || x->req.body.n ||
-        !(x->shared_uri = cache_uri(x)))
+        !(x->shared_uri = uri_without(x, only_waits)))
         return;
     x->call->known = cached_index;
     if (r->show && !r->more && !r->print && http_json_flags(&x->req) == JSONF_AGENT)
@@ -111,7 +136,10 @@ static void build_response(struct http_exchange *x)
 {
     const struct response_key key = cache_key(x);
     const struct rpc_meta *meta = rpc_meta_of(x->call);
-    struct cached_response *a = response_cache_begin(&x->server->answers, &key, x->known);
+    struct cached_response *a =
+        response_cache_begin(&x->server->answers, &key, knows_similar_list(x) ? NULL : x->known);
+    if (a && knows_similar_list(x) && !x->rows.has_new)
+        response_cache_make_provisional(&x->server->answers, a);
     if (!a)
         http_error(&x->resp, 500, "out of memory");
     if (!a || !encode_body(x, a)) {
@@ -136,8 +164,9 @@ void share_answer(struct http_exchange *x)
         http_answer(x->route, &x->req, call, &x->resp);
         return;
     }
-    struct cached_response *a =
-        satisfies_call(x->known, call) ? take_ptr(x->known) : find_cached(x);
+    struct cached_response *a = !knows_similar_list(x) && satisfies_call(x->known, call)
+                                    ? take_ptr(x->known)
+                                    : find_cached(x);
     if (satisfies_call(a, call)) { /* Another request may have cached it since the read. */
         respond_from_cache(x, a);
     } else {

@@ -90,7 +90,7 @@ struct http_exchange {
     const struct http_route *route;
     struct rpc_call *call;
     /* Of a shared answer; the handler's until it is finished. */
-    const char *shared_uri;
+    const char *shared_uri, *list_uri;
     struct cached_response *known; /* instead of the reply, or of some of its rows */
     struct rows rows;
 

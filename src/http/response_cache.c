@@ -36,10 +36,15 @@ static size_t response_size(const struct cached_response *a)
     return a ? a->plain.cap + a->compressed.n + a->rows.items.cap : 0;
 }
 
+static bool has_caller(const struct cached_response *a, const struct response_key *k)
+{
+    return a && a->key.acl == k->acl && a->key.coding == k->coding &&
+           streq(a->key.token, nonull(k->token));
+}
+
 static bool has_key(const struct cached_response *a, const struct response_key *k)
 {
-    return a && a->key.acl == k->acl && a->key.coding == k->coding && streq(a->key.uri, k->uri) &&
-           streq(a->key.token, nonull(k->token));
+    return has_caller(a, k) && streq(a->key.uri, k->uri);
 }
 
 static uint64_t hash_key(const struct response_key *k)
@@ -68,6 +73,8 @@ static struct response_slot *find_slot(struct response_cache *cache, const struc
 /* The caller holds the lock. */
 static void evict_slot(struct response_cache *cache, struct response_slot *slot)
 {
+    if (slot == cache->provisional)
+        cache->provisional = NULL;
     cache->bytes -= response_size(slot->entry);
     cached_response_unref(take_ptr(slot->entry));
 }
@@ -80,14 +87,42 @@ struct cached_response *response_cache_find(struct response_cache *cache,
     struct cached_response *a = has_key(slot->entry, key) ? response_ref(slot->entry) : NULL;
     if (a)
         slot->last_used = cache->sweeps;
+    if (a && slot == cache->provisional)
+        cache->provisional = NULL;
     pthread_mutex_unlock(&cache->lock);
     return a;
+}
+
+static bool is_better_source(const struct cached_response *a, const struct cached_response *b)
+{
+    if (!b || a->rows.newest != b->rows.newest)
+        return !b || a->rows.newest > b->rows.newest;
+    return a->plain.n > b->plain.n;
+}
+
+struct cached_response *response_cache_find_similar(struct response_cache *cache,
+                                                    const struct response_key *key)
+{
+    struct cached_response *best = NULL;
+    if (isempty(key->list_uri))
+        return NULL;
+    pthread_mutex_lock(&cache->lock);
+    for (struct response_slot *s = cache->slots; s < cache->slots + RESPONSE_CACHE_SLOTS; s++)
+        if (s->entry && rows_any(&s->entry->rows) && s != cache->provisional &&
+            streq(s->entry->key.list_uri, key->list_uri) && has_caller(s->entry, key) &&
+            is_better_source(s->entry, best))
+            best = s->entry;
+    if (best)
+        response_ref(best);
+    pthread_mutex_unlock(&cache->lock);
+    return best;
 }
 
 static struct cached_response *response_new(const struct response_key *key)
 {
     size_t uri_n = strlen(key->uri) + 1, token_n = strlen(nonull(key->token)) + 1;
-    struct cached_response *a = malloc(sizeof(*a) + uri_n + token_n);
+    size_t list_n = strlen(nonull(key->list_uri)) + 1;
+    struct cached_response *a = malloc(sizeof(*a) + uri_n + token_n + list_n);
     if (!a)
         return NULL;
     char *texts = (char *)(a + 1);
@@ -95,6 +130,7 @@ static struct cached_response *response_new(const struct response_key *key)
                                   .key = {texts, texts + uri_n, acl_ref(key->acl), key->coding}};
     memcpy(texts, key->uri, uri_n);
     memcpy(texts + uri_n, nonull(key->token), token_n);
+    a->key.list_uri = memcpy(texts + uri_n + token_n, nonull(key->list_uri), list_n);
     return a;
 }
 
@@ -111,6 +147,24 @@ struct cached_response *response_cache_begin(struct response_cache *cache,
     if (is_free)
         drop_mhd_response(old);
     return is_free ? response_ref(old) : response_new(key);
+}
+
+void response_cache_make_provisional(struct response_cache *cache, struct cached_response *a)
+{
+    struct cached_response *last = NULL;
+    pthread_mutex_lock(&cache->lock);
+    /* A slot keeps the hash of an evicted response, which reveals a repeated request. */
+    a->is_provisional = find_slot(cache, &a->key)->hash != hash_key(&a->key);
+    if (a->is_provisional && cache->provisional) {
+        last = response_ref(cache->provisional->entry);
+        evict_slot(cache, cache->provisional);
+    }
+    pthread_mutex_unlock(&cache->lock);
+    if (last && __atomic_load_n(&last->refs, __ATOMIC_ACQUIRE) == 1) {
+        buf_swap(&a->plain, &last->plain);
+        buf_reset(&a->plain);
+    }
+    cached_response_unref(last);
 }
 
 static struct response_slot *least_recently_used(struct response_cache *cache)
@@ -134,7 +188,10 @@ void response_cache_store(struct response_cache *cache, struct cached_response *
             evict_slot(cache, least_recently_used(cache));
         *slot = (struct response_slot){response_ref(a), hash_key(&a->key), cache->sweeps};
         cache->bytes += response_size(a);
+        if (a->is_provisional)
+            cache->provisional = slot;
     }
+    a->is_provisional = false;
     pthread_mutex_unlock(&cache->lock);
 }
 

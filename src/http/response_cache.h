@@ -17,11 +17,14 @@ struct response_key {
     const char *uri, *token; /* The token may be NULL. */
     struct acl *acl;
     enum http_coding coding;
+    /* It is equal for lists that differ only in their choice of rows, and otherwise NULL. */
+    const char *list_uri;
 };
 
 /* A response must not be modified while it is cached or being sent. */
 struct cached_response {
     int refs;
+    bool is_provisional; /* It has a meaning only until the response is stored. */
     struct response_key key;
     uint64_t version, index; /* The version of the whole state, and X-Nomad-Index. */
     nsec_t expires; /* It is a monotonic time, or 0 if the response depends only on the state. */
@@ -46,18 +49,25 @@ struct response_cache {
         uint64_t hash;      /* The hash of the key. */
         uint64_t last_used; /* The value of `sweeps` at the last use. */
     } slots[RESPONSE_CACHE_SLOTS];
+    struct response_slot *provisional; /* It may be NULL. */
 };
 #define RESPONSE_CACHE_INIT ((struct response_cache){.lock = PTHREAD_MUTEX_INITIALIZER})
 
 /* Returns a new reference to the cached response, or NULL. The caller must check its version. */
 struct cached_response *response_cache_find(struct response_cache *cache,
                                             const struct response_key *key);
+/* Returns a new reference to the newest list with the key's `list_uri` and caller, or NULL. */
+struct cached_response *response_cache_find_similar(struct response_cache *cache,
+                                                    const struct response_key *key);
 /* Returns a reference to a writable response, or NULL if out of memory. If nobody else uses `old`,
  * it is reused with its content, which avoids page faults. Otherwise, or if `old` is NULL, the
  * response is empty. */
 struct cached_response *response_cache_begin(struct response_cache *cache,
                                              const struct response_key *key,
                                              struct cached_response *old);
+/* Marks an empty response that is cheap to build again. Unless its request is repeated, the next
+ * such response evicts it and takes its memory, so a series of searches does not fill the cache. */
+void response_cache_make_provisional(struct response_cache *cache, struct cached_response *a);
 /* Caches the response unless one at least as new is cached. Evicts the least recently used ones to
  * make space. The caller keeps its reference. */
 void response_cache_store(struct response_cache *cache, struct cached_response *a);

@@ -19,6 +19,7 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -150,11 +151,12 @@ def write_variables(side: Side, name: str) -> Cost:
     return cost
 
 
-def list_jobs(side: Side, name: str) -> Cost:
-    """Each request has another page size, so no cache knows it. The result is for one request."""
+def list_jobs(side: Side, name: str, parameter: str) -> Cost:
+    """Each request has another value for the parameter. The result is for one request."""
     with registered_jobs(side, name, OBJECTS), side.measured(0.005) as cost:
-        for size in range(1000, 1000 + COMMANDS):
-            assert len(side.request("GET", f"/v1/jobs?prefix={name}&per_page={size}")) == OBJECTS
+        for value in range(1000, 1000 + COMMANDS):
+            path = f"/v1/jobs?prefix={name}&{parameter}={value}"
+            assert len(side.request("GET", path)) == OBJECTS
     return {part: used / COMMANDS for part, used in cost.items()}
 
 
@@ -184,7 +186,9 @@ WORK: dict[str, tuple[str, Callable[[Side, str], Cost]]] = {
     "batch": (f"{TASKS} batch runs of /bin/true", lambda side, n: run_tasks(side, n, "batch")),
     "register": (f"register {OBJECTS} jobs", register_jobs),
     "variables": (f"write {OBJECTS} variables", write_variables),
-    "list": (f"list {OBJECTS} jobs, never requested before", list_jobs),
+    "list": (f"list {OBJECTS} jobs with a new query", partial(list_jobs, parameter="per_page")),
+    # The agent reuses no row for a request with a parameter that it does not know.
+    "encode": (f"list {OBJECTS} jobs, encoding every row", partial(list_jobs, parameter="unknown")),
     "status": ("nomad job status", run_status),
 }
 

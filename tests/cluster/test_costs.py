@@ -133,9 +133,11 @@ def test_register_and_list_jobs(server):
     with server.checked("register-job", 100):
         for i in range(100):
             server.register(make_job(f"idle-{i}", 0))
-    with server.checked("list-jobs", 20):
-        for size in range(1000, 1020):  # No cache knows a request with a new page size.
-            assert len(server.get(f"/v1/jobs?prefix=idle&per_page={size}")) == 100
+    # The agent reuses no row for a request with a parameter that it does not know.
+    for work, parameter in (("list-jobs", "unknown"), ("list-known-jobs", "per_page")):
+        with server.checked(work, 40):
+            for value in range(1000, 1040):
+                assert len(server.get(f"/v1/jobs?prefix=idle&{parameter}={value}")) == 100
 
 
 def test_write_variables(server):
