@@ -34,6 +34,9 @@ struct following {
     VEC(struct seen) allocs;
     VEC(uint64_t) waits; /* hashes of what was said about jobs that wait */
     struct drained_services services;
+    /* The drain strategy decides what is worth a warning, so these wait for the node. */
+    struct objs first_allocs;
+    bool knows_node;
 };
 
 static int tell(struct following *f, const char *color, const char *text)
@@ -101,7 +104,10 @@ static int follow_allocs(struct following *f)
         left += !stays && !alloc_client_terminal(a);
     }
     drained_services_record(&f->services, &allocs, f->last.started_at);
-    tell_waits(f, drain_wait_reasons(c, &allocs, f->last.started_at ? &f->last : NULL));
+    if (f->knows_node)
+        tell_waits(f, drain_wait_reasons(c, &allocs, f->last.started_at ? &f->last : NULL));
+    else
+        f->first_allocs = allocs;
     f->stopped = left == 0;
     return f->stopped
                ? tell(f, "[green]",
@@ -210,6 +216,9 @@ static int follow_node(struct following *f, bool *ret_over)
                                     (unsigned long long)(f->stopped ? f->node_index : 0), LOOK_S);
     if (api_get(c, &node_schema, path, (void **)&n) || !n)
         return fail(c, "Error monitoring node: %s", c->err.text);
+    if (!f->knows_node)
+        tell_waits(f, drain_wait_reasons(c, &f->first_allocs, n->drain));
+    f->knows_node = true;
     f->node_index = n->modify_index;
     *ret_over = !n->drain;
     if (!n->drain && !has_drained(f, n))
@@ -268,10 +277,9 @@ static int follow(struct cli *c, const struct node *n, bool ignore_system)
     while (r == 0 && !over) {
         if (!(c->arena = arena_new(0)))
             abort();
-        /* The node comes first, because its drain strategy decides what is worth a warning. */
-        r = follow_node(&f, &over);
-        if (r == 0 && !over && !f.stopped)
-            r = follow_allocs(&f);
+        r = f.stopped ? 0 : follow_allocs(&f);
+        if (r == 0)
+            r = follow_node(&f, &over);
         arena_free(c->arena);
     }
     c->arena = lasting;
