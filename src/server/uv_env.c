@@ -20,7 +20,8 @@ struct uv_env {
 
 struct env_timer {
     uv_timer_t uv;
-    void (*cb)(void *);
+    bool is_posted;     /* It has no delay, and does not use `uv`. */
+    void (*cb)(void *); /* It is NULL once a posted timer has been cancelled. */
     void *ctx;
 };
 
@@ -65,25 +66,40 @@ static void timer_fired(uv_timer_t *uv)
     cb(ctx);
 }
 
+static void run_posted_timer(void *arg)
+{
+    cleanup_free struct env_timer *t = arg;
+    if (t->cb)
+        t->cb(t->ctx);
+}
+
+/* libuv runs timers for as long as one is due. Two controllers that continue at once would make
+ * each other due, and no socket would be read meanwhile. So their callbacks are posted. */
 static struct env_timer *env_timer(struct server_env *env, nsec_t delay, void (*cb)(void *),
                                    void *ctx)
 {
     struct uv_env *e = container_of(env, struct uv_env, env);
     struct env_timer *t = zalloc(sizeof(*t));
-    if (!t || uv_timer_init(e->loop, &t->uv) < 0)
+    if (!t)
         abort(); /* a controller whose timer is missing would hang for good */
-    t->uv.data = t;
     t->cb = cb;
     t->ctx = ctx;
+    t->is_posted = delay <= 0;
+    if ((t->is_posted ? rpc_post(e->rpc, run_posted_timer, t) : uv_timer_init(e->loop, &t->uv)) < 0)
+        abort();
+    if (t->is_posted)
+        return t;
+    t->uv.data = t;
     uv_update_time(e->loop);
-    /* Never 0: libuv runs a timer that is due in the same turn, so a controller that goes on "at
-     * once" would keep the loop to itself. */
-    uv_timer_start(&t->uv, timer_fired, (uint64_t)MAX((delay + NSEC_MSEC - 1) / NSEC_MSEC, 1), 0);
+    uv_timer_start(&t->uv, timer_fired, (uint64_t)((delay + NSEC_MSEC - 1) / NSEC_MSEC), 0);
     return t;
 }
 
 static void env_cancel(struct server_env *env, struct env_timer *t)
 {
+    t->cb = NULL;
+    if (t->is_posted)
+        return;
     uv_timer_stop(&t->uv);
     uv_close((uv_handle_t *)&t->uv, timer_closed);
 }

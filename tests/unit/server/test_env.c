@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The duties' world on a real loop. */
+#include "base/clock.h"
 #include "server/uv_env.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -15,13 +16,21 @@ struct world {
 static void go_on(void *ctx)
 {
     struct world *w = ctx;
+    for (const nsec_t end = now_mono() + 2 * NSEC_MSEC; now_mono() < end;)
+        ; /* The work takes longer than libuv's shortest timer. */
     if (!w->heard && ++w->rounds < 100)
         w->env->timer(w->env, 0, go_on, w);
 }
 
-static void hear(void *ctx)
+static void hear(uv_async_t *event)
 {
-    ((struct world *)ctx)->heard = true;
+    ((struct world *)event->data)->heard = true;
+    uv_close((uv_handle_t *)event, NULL);
+}
+
+static void must_not_run(void *ctx unused_arg)
+{
+    fail();
 }
 
 static void a_duty_that_goes_on_at_once_leaves_the_loop_to_others(void **state unused_arg)
@@ -31,11 +40,15 @@ static void a_duty_that_goes_on_at_once_leaves_the_loop_to_others(void **state u
     w.rpc = rpc_table_new(&w.loop);
     w.uv = uv_env_new(&w.loop, w.rpc);
     w.env = uv_env_get(w.uv);
+    uv_async_t event = {.data = &w};
+    uv_async_init(&w.loop, &event, hear);
+    w.env->cancel(w.env, w.env->timer(w.env, 0, must_not_run, NULL));
     go_on(&w);
-    assert_int_equal(rpc_post(w.rpc, hear, &w), 0);
+    go_on(&w);
+    uv_async_send(&event);
     uv_run(&w.loop, UV_RUN_DEFAULT);
     assert_true(w.heard);
-    assert_in_range(w.rounds, 1, 5);
+    assert_in_range(w.rounds, 3, 5);
     uv_env_free(w.uv);
     rpc_table_free(w.rpc);
     uv_run(&w.loop, UV_RUN_DEFAULT);
