@@ -6,7 +6,6 @@
 #include "base/hash.h"
 #include "base/pace.h"
 #include "model/deployment.h"
-#include "model/migration.h"
 #include "rpc/messages_node.h"
 #include "sched/availability.h"
 #include "server/alloc_reports.h"
@@ -43,46 +42,16 @@ struct batch {
     struct list reports;
     struct arena *arena;
     struct command *command;
-    struct map jobs; /* A struct seen_job for each job. */
-};
-
-/* Caches has_waiting_allocs() for all reports about one job. */
-struct seen_job {
-    const struct job *job;
-    bool waits;
 };
 
 /* --- evaluations that a report triggers --- */
 
 /* Returns whether the scheduler may be holding back the replacement or the stop of an allocation
  * until others serve. */
-static bool has_waiting_allocs(const struct snap *snap, const struct job *j)
-{
-    struct state_iter it;
-    const struct allocation *a;
-    state_allocs_by_job(&it, snap, j->ns, j->id);
-    while ((a = state_next(&it)))
-        if (!alloc_terminal(a) && (a->job_version != j->version || alloc_should_migrate(a) ||
-                                   a->job_create_index != j->create_index))
-            return true;
-    return false;
-}
-
-static bool job_waits_for_health(struct batch *b, const struct snap *snap,
-                                 const struct allocation *a)
+static bool job_waits_for_health(const struct snap *snap, const struct allocation *a)
 {
     const struct job *j = state_get_job(snap, a->ns, a->job_id);
-    if (!j || j->stop)
-        return false;
-    struct seen_job *seen = map_get(&b->jobs, str_n((const char *)&j, sizeof(j)));
-    if (seen)
-        return seen->waits;
-    bool waits = has_waiting_allocs(snap, j);
-    if ((seen = arena_new_of(b->arena, struct seen_job))) {
-        *seen = (struct seen_job){j, waits};
-        (void)map_put(&b->jobs, str_n((const char *)&seen->job, sizeof(j)), seen, NULL);
-    }
-    return waits;
+    return j && !j->stop && state_has_outgoing_allocs(snap, j);
 }
 
 /* Returns a shallow copy of the allocation as it is after the report `u`. */
@@ -120,8 +89,8 @@ static bool may_fall_back(const struct snap *snap, const struct allocation *a)
 }
 
 /* When a deployment has no step left, its controller ends it (server/controllers/deployments.h). */
-static const char *eval_trigger(struct batch *b, const struct snap *snap,
-                                const struct allocation *old, const struct allocation *u)
+static const char *eval_trigger(const struct snap *snap, const struct allocation *old,
+                                const struct allocation *u)
 {
     if (old->desired_status != ALLOC_RUN)
         return NULL;
@@ -141,7 +110,7 @@ static const char *eval_trigger(struct batch *b, const struct snap *snap,
     if (alloc_is_stuck(&now) && !alloc_is_stuck(old) && may_fall_back(snap, old))
         return TRIGGER_DEPLOYMENT;
     if (alloc_client_terminal(u) || !frees_update_slot(snap, old, u) ||
-        !job_waits_for_health(b, snap, old))
+        !job_waits_for_health(snap, old))
         return NULL;
     return uuid_is_zero(&old->deployment_id) ? TRIGGER_ROLLING_UPDATE : TRIGGER_DEPLOYMENT;
 }
@@ -191,7 +160,6 @@ static int add_eval(struct server *s, struct batch *b, const struct allocation *
 
 static void batch_free(struct batch *b)
 {
-    map_free(&b->jobs);
     arena_free(b->arena);
     free(b);
 }
@@ -250,7 +218,7 @@ static int add_report(struct server *s, struct batch *b, const struct snap *snap
             r = uuids_add(x->call->arena, &x->unknown, &u->id);
         if (!old || predates_restore(snap, old, u))
             continue;
-        const char *trigger = eval_trigger(b, snap, old, u);
+        const char *trigger = eval_trigger(snap, old, u);
         r = objs_add(b->arena, &b->command->alloc_client.allocs, u);
         if (r == 0 && trigger)
             r = add_eval(s, b, old, trigger);

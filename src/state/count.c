@@ -5,6 +5,7 @@
 #include <errno.h>
 
 #include "model/launch.h"
+#include "model/migration.h"
 #include "state/state_impl.h"
 
 static struct node_usage usage_of(const struct allocation *a)
@@ -64,10 +65,32 @@ static void add_stats(struct state *st, const char *ns, const char *job_id,
     }
     sum->allocs += delta->allocs;
     sum->live_allocs += delta->live_allocs;
+    sum->migrating += delta->migrating;
+    sum->job_versions += delta->job_versions;
+    sum->job_create_indexes += delta->job_create_indexes;
     sum->evals += delta->evals;
     sum->live_evals += delta->live_evals;
     if (!sum->allocs && !sum->evals)
         delete_plain(st, TABLE_JOB_STATS, &k);
+}
+
+static void add_to_delta(struct job_stats *delta, const struct allocation *a, int64_t sign)
+{
+    delta->allocs += a ? sign : 0;
+    if (!a || alloc_terminal(a))
+        return;
+    delta->live_allocs += sign;
+    delta->migrating += (uint64_t)sign * alloc_should_migrate(a);
+    delta->job_versions += (uint64_t)sign * a->job_version;
+    delta->job_create_indexes += (uint64_t)sign * a->job_create_index;
+}
+
+/* No allocation is newer than its job, so the sums are reached only if none is older. */
+bool state_has_outgoing_allocs(const struct snap *v, const struct job *j)
+{
+    const struct job_stats *s = state_get_job_stats(v, j->ns, j->id);
+    return s && (s->migrating || s->job_versions != (uint64_t)s->live_allocs * j->version ||
+                 s->job_create_indexes != (uint64_t)s->live_allocs * j->create_index);
 }
 
 void count_alloc(struct state *st, const struct allocation *old, const struct allocation *now)
@@ -79,11 +102,10 @@ void count_alloc(struct state *st, const struct allocation *old, const struct al
     }
     count_quota(st, old, now);
     const struct allocation *any = now ? now : old;
-    struct job_stats delta = {
-        .allocs = !!now - !!old,
-        .live_allocs = (now && !alloc_terminal(now)) - (old && !alloc_terminal(old)),
-    };
-    if (delta.allocs || delta.live_allocs)
+    struct job_stats delta = {0};
+    add_to_delta(&delta, now, 1);
+    add_to_delta(&delta, old, -1);
+    if (!all_zero(&delta, sizeof(delta)))
         add_stats(st, any->ns, any->job_id, &delta);
 }
 

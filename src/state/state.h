@@ -88,6 +88,8 @@ struct quota_sum {
 struct job_stats {
     const char *ns, *job_id;
     int64_t allocs, live_allocs, evals, live_evals; /* live: not terminal */
+    /* These are sums over the live allocations, which may wrap around. */
+    uint64_t migrating, job_versions, job_create_indexes;
 };
 
 struct state;
@@ -227,6 +229,9 @@ const struct autopilot_config *state_autopilot_config(const struct snap *v); /* 
 struct node_usage state_node_usage(const struct snap *v, const struct uuid *node_id);
 /* Returns NULL if the job has neither allocations nor evaluations. */
 const struct job_stats *state_get_job_stats(const struct snap *v, const char *ns, const char *id);
+/* Returns whether a live allocation with the job's ID is marked for migration, or belongs to
+ * another version or to a purged job. `j` must be the current version. */
+bool state_has_outgoing_allocs(const struct snap *v, const struct job *j);
 
 /* --- many: state_next() until NULL; the pointer has the table's type --- */
 struct state_iter {

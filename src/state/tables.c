@@ -28,6 +28,9 @@ static const struct field job_stats_fields[] = {
     F(4, live_allocs, "LiveAllocs", NULL, FT_INT, CHG_NONE),
     F(5, evals, "Evals", NULL, FT_INT, CHG_NONE),
     F(6, live_evals, "LiveEvals", NULL, FT_INT, CHG_NONE),
+    F(7, migrating, "Migrating", NULL, FT_UINT, CHG_NONE),
+    F(8, job_versions, "JobVersions", NULL, FT_UINT, CHG_NONE),
+    F(9, job_create_indexes, "JobCreateIndexes", NULL, FT_UINT, CHG_NONE),
 };
 SCHEMA(job_stats_schema, "JobStats", job_stats_fields);
 #undef S

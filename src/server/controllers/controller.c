@@ -6,6 +6,9 @@
 #include "base/log.h"
 
 #define DEBOUNCE_DELAY (50 * NSEC_MSEC) /* Changes come in bursts. */
+/* Reading an object takes under a microsecond, so passes use a few percent of a processor. */
+#define DELAY_PER_OBJECT (NSEC_MSEC / 50)
+#define DELAY_MAX (10 * NSEC_SEC)
 
 struct controller {
     struct server_env *env;
@@ -17,6 +20,7 @@ struct controller {
     struct store_listener listener;
     bool leading, busy, dirty; /* `dirty` means that something changed since the pass's snapshot. */
     struct env_timer *timer;
+    nsec_t rests_until;         /* No change starts a pass before this monotonic time. */
     struct controller_run *run; /* The pass in flight, or NULL. */
     void (*freed_cb)(void *ctx);
     void *freed_ctx;
@@ -58,6 +62,11 @@ static void schedule_pass(struct controller *ctl, nsec_t delay)
     ctl->timer = ctl->env->timer(ctl->env, delay, start_pass, ctl);
 }
 
+static nsec_t delay_after_change(const struct controller *ctl)
+{
+    return MAX(ctl->rests_until - ctl->env->mono(ctl->env), DEBOUNCE_DELAY);
+}
+
 static void finish_free(struct controller *ctl)
 {
     void (*cb)(void *) = ctl->freed_cb;
@@ -72,6 +81,8 @@ static void finish_pass(struct controller_run *run)
     nsec_t next = run->result.next;
     bool failed = run->r < 0;
     ctl->busy = run->result.busy || failed;
+    ctl->rests_until =
+        ctl->env->mono(ctl->env) + MIN((nsec_t)run->result.visited * DELAY_PER_OBJECT, DELAY_MAX);
     ctl->run = NULL;
     arena_free(run->arena);
     free(run);
@@ -80,7 +91,7 @@ static void finish_pass(struct controller_run *run)
     else if (ctl->leading && failed)
         schedule_pass(ctl, NSEC_SEC);
     else if (ctl->leading && ctl->dirty)
-        schedule_pass(ctl, DEBOUNCE_DELAY);
+        schedule_pass(ctl, delay_after_change(ctl));
     else if (ctl->leading && next)
         schedule_pass(ctl, MAX(next - ctl->env->now(ctl->env), (nsec_t)0));
 }
@@ -153,7 +164,7 @@ static void on_changes(struct store_listener *l, const struct store_changes *c)
     for (size_t i = 0; i < c->n && !ctl->dirty; i++)
         ctl->dirty = ctl->ops->is_relevant(&c->items[i], ctl->busy || ctl->run);
     if (ctl->dirty && !ctl->run)
-        schedule_pass(ctl, DEBOUNCE_DELAY);
+        schedule_pass(ctl, delay_after_change(ctl));
 }
 
 struct controller *controller_new(struct server_env *env, struct state *st,

@@ -15,6 +15,7 @@ struct controller_result {
     struct objs commands; /* The commands to propose. Their `now` is set later. */
     nsec_t next;          /* The wall-clock time of the next pass, or 0 to wait for a change. */
     bool busy;            /* Work is in progress. The value is passed to `is_relevant`. */
+    size_t visited;       /* After a pass that has read many objects, changes wait for longer. */
 };
 
 /* The callbacks that implement a controller. */

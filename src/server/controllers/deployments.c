@@ -228,6 +228,7 @@ static int check_deployment(struct deployment_pass *l)
             continue;
         const struct objs allocs = allocs_of_group(&by_group, g->name);
         struct group_counts c = count_allocs(l, g, s, allocs);
+        l->out->visited += allocs.n;
         c.incomplete |= is_renaming;
         bool enough = has_enough_healthy(s, c), waits_here = deployment_waits_for_promotion(s);
         const nsec_t recover_by = relapse_deadline(l, g, s, c);

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "model/migration.h"
 #include "tests/unit/cmocka_all.h"
 
 struct uuid uuid_n(unsigned kind, unsigned n)
@@ -97,6 +98,7 @@ static void recount_node(const struct snap *v, unsigned node, int64_t *ret_alloc
 static void recount_job(const struct snap *v, const struct job *j)
 {
     int64_t allocs = 0, live = 0, pending = 0, running = 0, evals = 0, live_evals = 0;
+    bool outgoing = false;
     struct state_iter it;
     state_allocs_by_job(&it, v, j->ns, j->id);
     for (const struct allocation *a; (a = state_next(&it)); allocs++) {
@@ -104,8 +106,11 @@ static void recount_job(const struct snap *v, const struct job *j)
         live += !alloc_terminal(a);
         pending += ours && a->client_status == ALLOC_PENDING;
         running += ours && a->client_status == ALLOC_RUNNING;
+        outgoing |= !alloc_terminal(a) &&
+                    (!ours || a->job_version != j->version || alloc_should_migrate(a));
         assert_int_equal(a->job->version, a->job_version);
     }
+    assert_int_equal(state_has_outgoing_allocs(v, j), outgoing);
     state_evals_by_job(&it, v, j->ns, j->id);
     for (const struct evaluation *e; (e = state_next(&it)); evals++)
         live_evals += !eval_terminal(e);

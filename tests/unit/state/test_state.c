@@ -915,6 +915,67 @@ static void a_damaged_or_cut_stream_is_refused(void **state)
     buf_free(&b);
 }
 
+static const struct allocation *take_alloc(unsigned n)
+{
+    cleanup_snap struct snap *v = state_pin(st);
+    const struct uuid id = uuid_n('a', n);
+    return state_ref(state_get_alloc(v, &id));
+}
+
+static void only_equal_resources_and_metrics_are_shared(void **state)
+{
+    struct fx_alloc f;
+    struct alloc_metric metrics = {0};
+    add_job(1);
+    begin();
+    for (unsigned n = 1; n <= 3; n++) {
+        fx_alloc(&f, n, 1, n)->metrics = &metrics;
+        f.shared.disk_mb = n == 3 ? 99 : 10;
+        metrics.nodes_evaluated = n;
+        assert_int_equal(state_upsert_alloc(st, &f.alloc), 0);
+    }
+    commit();
+    const struct allocation *first = take_alloc(1), *pending = take_alloc(2),
+                            *large = take_alloc(3);
+    assert_ptr_equal(first->resources, pending->resources);
+    assert_int_equal(large->resources->shared->disk_mb, 99);
+    report_client(2, ALLOC_RUNNING);
+    const struct allocation *running = take_alloc(2);
+    assert_ptr_equal(running->metrics, pending->metrics);
+
+    fx_alloc(&f, 2, 1, 2)->metrics = &metrics;
+    put_alloc(&f.alloc);
+    const struct allocation *updated = take_alloc(2);
+    assert_int_equal(updated->metrics->nodes_evaluated, 3);
+    begin();
+    assert_int_equal(state_delete_alloc(st, &first->id), 0);
+    commit();
+    state_unref(first);
+    state_unref(pending);
+    while (state_reclaim(st))
+        ;
+    assert_int_equal(running->resources->shared->disk_mb, 10);
+    assert_int_equal(running->metrics->nodes_evaluated, 2);
+    state_unref(running);
+    state_unref(updated);
+    state_unref(large);
+}
+
+static void an_allocation_is_outgoing_from_its_mark_until_its_end(void **state)
+{
+    struct fx_alloc f;
+    struct desired_transition mark = {.migrate = 1};
+    add_job(1);
+    for (int step = 0; step < 3; step++) {
+        fx_alloc(&f, 1, 1, 1)->desired_transition = step ? &mark : NULL;
+        f.alloc.desired_status = step == 2 ? ALLOC_STOP : ALLOC_RUN;
+        put_alloc(&f.alloc);
+        cleanup_snap struct snap *v = state_pin(st);
+        assert_int_equal(state_has_outgoing_allocs(v, state_get_job(v, "default", "job1")),
+                         step == 1);
+    }
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -947,6 +1008,8 @@ int main(void)
         T(what_is_used_of_a_quota_is_counted_again),
         T(limits_of_other_devices_count_what_runs_already),
         T(a_damaged_or_cut_stream_is_refused),
+        T(only_equal_resources_and_metrics_are_shared),
+        T(an_allocation_is_outgoing_from_its_mark_until_its_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
