@@ -120,11 +120,15 @@ int plain_http_send(const struct plain_request *q, struct plain_response *respon
 {
     const nsec_t deadline = q->timeout_ms ? now_mono() + q->timeout_ms * NSEC_MSEC : 0;
     cleanup_buf struct buf request = {0};
-    if (!is_simple(q))
+    /* A distant agent would otherwise cost CONNECT_MS more for each request of a command. */
+    static _Atomic bool is_agent_distant;
+    if (is_agent_distant || !is_simple(q))
         return -ENOTSUP;
     const char *host = q->url + strlen(SCHEME);
     const struct str authority = str_n(host, strcspn(host, "/"));
     cleanup_fd int fd = connect_to_agent(q->socket_path, authority);
+    if (fd == -ETIMEDOUT)
+        is_agent_distant = true;
     if (fd < 0)
         return -ENOTSUP;
     format_request(q, authority, &request);
