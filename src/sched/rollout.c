@@ -4,17 +4,13 @@
  * holds the newest version back (versions.c). */
 #include "model/deployment.h"
 #include "model/migration.h"
-#include "model/version.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
 
-/* Nomad's clients report the health of system jobs since 1.11. This project's clients, which set
- * nomad.release, always do. */
+/* Nomad's clients report the health of system jobs since 1.11. */
 static bool reports_health(const struct node *n)
 {
-    const char *version = smap_get(&n->attributes, "nomad.version");
-    return !version || smap_get(&n->attributes, "nomad.release") ||
-           !version_matches(str_of(version), str_of("< 1.11.0"), true);
+    return !node_runs_nomad_before(n, 1, 11);
 }
 
 /* A system job has one deployment for each version: a node that missed it catches up without
