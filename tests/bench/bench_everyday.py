@@ -55,7 +55,8 @@ CGROUPS = {
     "journald": "system.slice/systemd-journald.service",
     "tasks": "nomad.slice",
 }
-# These are milliseconds of CPU time, by the keys of CGROUPS.
+OWN_CODE = "agent in user mode"
+# These are milliseconds of CPU time, by OWN_CODE and the keys of CGROUPS.
 Cost = dict[str, float]
 
 
@@ -99,7 +100,8 @@ class Side:
     def cpu(self) -> Cost:
         top = Path(f"/proc/{self.host.leader}/root/sys/fs/cgroup")
         files = {name: top / path / "cpu.stat" for name, path in CGROUPS.items()}
-        return {n: int(f.read_text().split()[1]) / 1e3 for n, f in files.items() if f.exists()}
+        cost = {n: int(f.read_text().split()[1]) / 1e3 for n, f in files.items() if f.exists()}
+        return cost | {OWN_CODE: int(files["agent"].read_text().split()[3]) / 1e3}
 
     @contextlib.contextmanager
     def measured(self, aftermath: float) -> Iterator[Cost]:

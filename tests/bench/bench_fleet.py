@@ -12,6 +12,7 @@ import argparse
 import shutil
 import statistics
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import bench_servers
 from bench_servers import OPTIONS, Load, Server, job, load, row, say
@@ -26,6 +27,7 @@ FIGURES = (
 )
 # The server continues to work after the nodes have their responses.
 AFTERMATH = 0.5
+SUBMITTERS = 16
 
 
 def start_server(binary: str) -> Server:
@@ -78,13 +80,16 @@ def million() -> None:
     began = time.monotonic()
     fleet = start_fleet(server, 10000, CLIENTS["this release"])
     probe = Load("fleet", f"{server.address}:4647", 1, 10000, 10)
-    for number in range(1_000_000 // OPTIONS.count):
+
+    def submit(number: int) -> None:
         body = job(f"job-{number}", OPTIONS.count)
         # Each node has capacity for 101 of these.
         body["Job"]["TaskGroups"][0]["Tasks"][0]["Resources"]["CPU"] = 990
         body["Job"]["Constraints"] = [{"LTarget": "${attr.nomad.release}", "Operand": "is_set"}]
         server.http("POST", "/v1/jobs", body)
-        fleet.wait("running", number * OPTIONS.count)
+
+    with ThreadPoolExecutor(SUBMITTERS) as pool:
+        list(pool.map(submit, range(1_000_000 // OPTIONS.count)))
     fleet.wait("running", 1_000_000)
     say(f"a million allocations in jobs of {OPTIONS.count}, on 10,000 nodes; load {load()}")
     row("duration, s", f"{time.monotonic() - began:.0f}")

@@ -121,6 +121,13 @@ def test_a_count_may_rise_by_ten_percent(count, is_accepted):
     assert (not describe_deviations({"bytes": count}, {"bytes": 100})) == is_accepted
 
 
+def test_command(new_counter, server):
+    """Loading one more library at the start would multiply the count."""
+    counter = new_counter("command")
+    counter.host.run(counter.wrap(cluster.RELEASE), "namespace", "list")
+    counter.check("command", 1, "profile.*", counter.allocated())
+
+
 def test_render(new_counter):
     counter = new_counter("render")
     program = counter.wrap(f"{BUILD}/tests/bench/render-templates")

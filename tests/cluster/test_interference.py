@@ -141,6 +141,13 @@ def python_task(name, code, more=""):
     return task(name, "exec", None, more, command="/usr/bin/python3", args=["-c", code])
 
 
+def server_tasks(code, port):
+    """Returns a sidecar, and a task that holds the main tasks back until the sidecar listens."""
+    script = f"until grep -q ':{port:04X} 00000000:0000 0A' /proc/net/tcp; do sleep 0.1; done"
+    waiter = task("waiter", "raw_exec", script, LIFE % ("prestart", "false"))
+    return python_task("u", code, LIFE % ("prestart", "true")) + waiter
+
+
 def start(agent, name, *tasks):
     agent.run_job(group(name, *tasks))
     return wait_until(lambda: agent.allocs(name), what="the allocation")[0]
@@ -179,7 +186,7 @@ def take_lock_before(agent, alloc, unit):
 def test_an_artifact_follows_no_link_out_of_a_tasks_secrets(agent):
     source = "http://127.0.0.1:7100/planted"
     block = f'artifact {{\n source = "{source}"\n destination = "../u/secrets/x"\n}}'
-    server = python_task("u", REDIRECT, LIFE % ("prestart", "true"))
+    server = server_tasks(REDIRECT, 7100)
     start(agent, "plants", server, task("t", "exec", "true", block))
     assert "leads out of the task's directory" in events_at_end(agent, "plants")
     assert agent.host.run("find", "/run/nomad/secrets", "-name", "planted").stdout == ""
@@ -188,7 +195,7 @@ def test_an_artifact_follows_no_link_out_of_a_tasks_secrets(agent):
 def test_an_artifact_puts_no_link_beside_the_directories_of_tasks(agent):
     source = "http://127.0.0.1:7101/link.tar//d"
     block = f'artifact {{\n source = "{source}"\n destination = ".."\n}}'
-    server = python_task("u", SERVE_LINK, LIFE % ("prestart", "true"))
+    server = server_tasks(SERVE_LINK, 7101)
     alloc = start(agent, "beside", server, task("t", "exec", "true", block))
     assert "cannot be placed beside" in events_at_end(agent, "beside")
     agent.host.run("test", "!", "-L", alloc_path(agent, alloc, "link"))
@@ -212,7 +219,7 @@ def test_artifacts_in_secrets_count_against_the_tasks_memory(agent, mb, files, p
     source = f"http://127.0.0.1:{port}/zeros.gz"
     block = 'artifact {\n source = "%s"\n destination = "secrets/%s"\n}\n'
     blocks = "".join(block % (source, name) for name in files)
-    server = python_task("u", SERVE_ZEROS % (mb, port), LIFE % ("prestart", "true"))
+    server = server_tasks(SERVE_ZEROS % (mb, port), port)
     start(agent, f"zeros-{mb}", server, task("t", "exec", "true", blocks))
     reason = "unpacks to more than 67108864" if mb > 64 else "more than the task's 64 MB"
     assert reason in events_at_end(agent, f"zeros-{mb}")
@@ -222,7 +229,7 @@ def test_artifacts_in_secrets_count_against_the_tasks_memory(agent, mb, files, p
 def test_an_artifact_in_the_secrets_of_a_later_task_is_limited_too(agent):
     block = 'artifact {\n source = "http://127.0.0.1:7120/zeros.gz"\n'
     block += 'destination = "../later/secrets"\n}'
-    server = python_task("u", SERVE_ZEROS % (100, 7120), LIFE % ("prestart", "true"))
+    server = server_tasks(SERVE_ZEROS % (100, 7120), 7120)
     start(agent, "later", server, task("t", "exec", "true", block), task("later", "exec", "true"))
     assert "unpacks to more than 67108864" in events_at_end(agent, "later")
     purge(agent, "later")
@@ -230,7 +237,7 @@ def test_an_artifact_in_the_secrets_of_a_later_task_is_limited_too(agent):
 
 def test_the_trailers_of_a_download_are_limited(agent):
     block = 'artifact {\n source = "http://127.0.0.1:7104/x"\n}'
-    server = python_task("u", SERVE_TRAILERS, LIFE % ("prestart", "true"))
+    server = server_tasks(SERVE_TRAILERS, 7104)
     start(agent, "trailers", server, task("t", "exec", "true", block))
     assert "headers are too large (the limit is 1 MiB)" in events_at_end(agent, "trailers")
     purge(agent, "trailers")
@@ -241,7 +248,7 @@ def test_an_artifact_is_copied_into_secrets_with_a_limit_of_their_own(agent, fil
     block = f'artifact {{\n source = "http://127.0.0.1:{port}/{file}"\n destination = "secrets"\n}}'
     script = "cd /secrets/d; touch e/new && cat link && find . -uid 0 && stat -c %a e/f"
     reader = task("t", "exec", script, f"{block}\n{block}")
-    server = python_task("u", SERVE_TREE % port, LIFE % ("prestart", "true"))
+    server = server_tasks(SERVE_TREE % port, port)
     alloc = start(agent, file, server, reader.replace("resources {", "resources {\n secrets = 1\n"))
     events = events_at_end(agent, file)
     if file == "large":

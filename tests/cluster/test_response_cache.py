@@ -7,7 +7,7 @@ import time
 import pytest
 from cluster import Agent, wait_until
 from conftest import need_binary
-from jobs import job
+from jobs import job, wait_evals
 
 
 @pytest.fixture(scope="module")
@@ -90,6 +90,16 @@ def test_a_list_built_from_cached_rows_equals_an_uncached_one(agent):
     agent.cli("job", "stop", "-purge", "-detach", "a")
     agent.cli("node", "eligibility", "-disable", "-self")
     compare()
+
+
+def test_a_new_query_takes_only_its_own_rows_from_a_similar_list(agent):
+    for name in ("row-a", "row-b", "row-c"):
+        agent.run_job(job(name, count=0, in_job='meta { n = "1" }'))
+        wait_evals(agent, name)
+    queries = ["", "b", "&meta=true", "c&meta=true", "&per_page=2", "&next_token=default.row-b"]
+    queries += ['&filter=ID!="row-b"', "&reverse=true", "&namespace=team", "&namespace=*"]
+    for path in [f"/v1/jobs?prefix=row-{query}" for query in queries] * 2:
+        assert agent.get(path) == agent.get(f"{path}&pretty"), path
 
 
 def test_a_blocking_query_shares_the_cache_but_still_blocks(agent):

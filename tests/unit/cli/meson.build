@@ -203,3 +203,8 @@ test(
   ),
   suite: 'unit',
 )
+test(
+  'cli-plain-http',
+  executable('test-cli-plain-http', 'test_plain_http.c', dependencies: [cli, cmocka, threads]),
+  suite: 'unit',
+)

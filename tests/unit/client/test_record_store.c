@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests when the record store encodes and writes, and that freeing it completes its writes. */
+#include <fcntl.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "client/env/record_store.h"
@@ -174,6 +176,39 @@ static void the_record_of_an_owner_that_leaves_is_still_written(void **state)
     uv_run(&loop, UV_RUN_DEFAULT);
 }
 
+/* Saves a record and waits for it. Returns whether the file was written. */
+static bool is_written(const char *text, bool sync)
+{
+    const struct uuid id = {{1}};
+    const struct timespec long_ago[2] = {{1}, {1}};
+    struct buf bytes = {0};
+    struct stat file;
+    char path[128];
+    snprintf(path, sizeof(path), "%s/%s", dir, UUID_Z(&id));
+    utimensat(AT_FDCWD, path, long_ago, 0);
+    buf_addz(&bytes, text);
+    callbacks = 0;
+    assert_int_equal(record_store_save(store, &id, &bytes, sync, on_saved, NULL), 0);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    assert_int_equal(callbacks, 1);
+    assert_string_equal(stored(1), text);
+    return stat(path, &file) == 0 && file.st_mtime != 1;
+}
+
+static void only_a_record_that_is_synced_already_is_not_written_again(void **state)
+{
+    assert_true(is_written("first", false));
+    assert_true(is_written("first", true));
+    assert_false(is_written("first", true));
+    assert_true(is_written("second", false));
+    assert_true(is_written("first", true));
+    assert_int_equal(record_store_remove(store, &(struct uuid){{1}}), 0);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    assert_true(is_written("first", true));
+    store = record_store_free(store);
+    uv_run(&loop, UV_RUN_DEFAULT);
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -184,6 +219,7 @@ int main(void)
         T(a_record_waits_for_room_before_it_is_encoded),
         T(the_record_of_an_owner_that_leaves_is_still_written),
         T(a_write_that_the_pool_reaches_late_is_not_repeated),
+        T(only_a_record_that_is_synced_already_is_not_written_again),
     };
     /* With one thread, one blocked work item holds up all writes. */
     setenv("UV_THREADPOOL_SIZE", "1", 1);

@@ -100,6 +100,55 @@ static void the_coding_is_one_that_the_client_reads(void **state)
     assert_int_equal(coding_accepted("gzip, deflate, zstd;q=0.5"), CODING_ZSTD);
 }
 
+static void keep_list(struct response_cache *all, const char *uri, bool is_provisional)
+{
+    const struct response_key key = {uri, "secret", .list_uri = "/v1/jobs"};
+    struct cached_response *a = response_cache_begin(all, &key, NULL);
+    if (is_provisional)
+        response_cache_make_provisional(all, a);
+    a->version = 1;
+    buf_addz(&a->plain, uri);
+    rows_add(&a->rows, NULL, (struct row_key){1});
+    response_cache_store(all, a);
+    cached_response_unref(a);
+}
+
+static void rows_are_lent_only_to_the_same_list_of_the_same_caller(void **state)
+{
+    struct response_cache all = RESPONSE_CACHE_INIT;
+    const struct response_key same = {"/v1/jobs?prefix=b", "secret", .list_uri = "/v1/jobs"};
+    struct response_key others[] = {same, same, same, same};
+    others[0].token = "other";
+    others[1].acl = &acl_of_nodes;
+    others[2].list_uri = "/v1/jobs?meta=true";
+    others[3].list_uri = NULL;
+    keep_list(&all, "/v1/jobs?prefix=a", false);
+    for (size_t i = 0; i < ARRAY_LEN(others); i++)
+        assert_null(response_cache_find_similar(&all, &others[i]));
+    struct cached_response *found = response_cache_find_similar(&all, &same);
+    assert_string_equal(found->plain.p, "/v1/jobs?prefix=a");
+    cached_response_unref(found);
+    response_cache_clear(&all);
+}
+
+static void a_provisional_response_stays_only_if_it_is_requested_again(void **state)
+{
+    struct response_cache all = RESPONSE_CACHE_INIT;
+    const struct response_key once = {"once", "secret"}, twice = {"twice", "secret"};
+    keep_list(&all, "twice", true);
+    struct cached_response *being_sent = all.provisional->entry;
+    being_sent->refs++;
+    keep_list(&all, "once", true);
+    keep_list(&all, "twice", true);
+    keep_list(&all, "last", true);
+    assert_int_equal(version_kept(&all, &once), 0);
+    assert_int_equal(version_kept(&all, &twice), 1);
+    assert_string_equal(all.provisional->entry->plain.p, "last");
+    assert_string_equal(being_sent->plain.p, "twice");
+    cached_response_unref(being_sent);
+    response_cache_clear(&all);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -108,6 +157,8 @@ int main(void)
         cmocka_unit_test(unused_responses_are_evicted_first),
         cmocka_unit_test(small_answers_take_no_large_ones_place),
         cmocka_unit_test(the_coding_is_one_that_the_client_reads),
+        cmocka_unit_test(rows_are_lent_only_to_the_same_list_of_the_same_caller),
+        cmocka_unit_test(a_provisional_response_stays_only_if_it_is_requested_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['constraint', 'diff', 'json', 'model', 'msgpack', 'multiregion', 'quota']
+foreach name : ['common_strings', 'constraint', 'diff', 'json', 'model', 'msgpack', 'multiregion', 'quota']
   test(
     name,
     executable('test-' + name, 'test_' + name + '.c', dependencies: [model, cmocka]),

@@ -233,6 +233,23 @@ static void integers_take_the_form_go_gives_them(void **state)
     }
 }
 
+static void a_sparse_report_keeps_what_differs_from_gos_zero_values(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_buf struct buf b = {0};
+    struct allocation *report = model_new(&allocation_schema, a), *decoded;
+    report->deployment_status = model_new(&alloc_deployment_status_schema, a);
+    report->deployment_status->healthy = 0;
+    model_msgpack_sparse(&allocation_schema, report, &b);
+    const char *const kept[] = {"ClientStatus\xa7pending", "Healthy\xc2", "Namespace"};
+    for (size_t i = 0; i < ARRAY_LEN(kept); i++)
+        assert_non_null(memmem(b.p, b.n, kept[i], strlen(kept[i])));
+    assert_null(memmem(b.p, b.n, "NodeName", strlen("NodeName")));
+    struct reader r = reader_of(b.p, b.n);
+    assert_int_equal(model_from_msgpack(&allocation_schema, a, &r, (void **)&decoded, NULL), 0);
+    assert_true(model_equal(&allocation_schema, report, decoded, true));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -244,6 +261,7 @@ int main(void)
         cmocka_unit_test(counts_that_promise_more_than_the_bytes_cost_nothing),
         cmocka_unit_test(nesting_is_bounded),
         cmocka_unit_test(integers_take_the_form_go_gives_them),
+        cmocka_unit_test(a_sparse_report_keeps_what_differs_from_gos_zero_values),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -68,6 +68,7 @@ static void open_three(void *impl, struct rpc_call *call, struct rpc_stream *s)
 static const struct rpc_method methods[] = {
     {.name = "T.Count", &args_schema, &reply_schema, 0, CAP_NONE, handle_count},
     {.name = "T.Read", &args_schema, &reply_schema, RPC_ANY_THREAD, CAP_NONE, handle_count},
+    {.name = "T.Beat", &args_schema, &reply_schema, RPC_URGENT, CAP_NONE, handle_count},
     {.name = "T.Fail", &args_schema, &reply_schema, 0, CAP_NONE, handle_fail},
     {.name = "T.Wait", &args_schema, &reply_schema, RPC_BLOCKING, CAP_NONE, handle_wait},
     {.name = "T.Three", &args_schema, NULL, RPC_STREAM, CAP_NONE, .open = open_three},
@@ -466,6 +467,24 @@ static void a_client_is_called_by_the_name_that_servers_of_nomad_use(void **stat
     }
 }
 
+static void an_urgent_call_passes_the_writes_of_all_other_callers(void **state)
+{
+    enum { URGENT = 50 };
+    struct world *w = *state;
+    struct rpc_call *calls[URGENT + 1];
+    for (int i = 0; i <= URGENT; i++) {
+        calls[i] = new_call(w, i == URGENT ? "T.Beat" : "T.Count", "");
+        calls[i]->done = record_position;
+        rpc_common_of(calls[i])->auth_token = arena_printf(calls[i]->arena, "node-%d", i);
+        rpc_invoke_later(w->table, calls[i]);
+    }
+    while (w->done <= URGENT)
+        rpc_drain(w->table);
+    assert_int_equal(rpc_meta_of(calls[URGENT])->index, 0);
+    for (int i = 0; i <= URGENT; i++)
+        rpc_call_free(calls[i]);
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 
 int main(void)
@@ -489,6 +508,7 @@ int main(void)
         T(a_stream_stops_when_its_reader_is_gone),
         T(a_stream_that_cannot_open_fails_its_call),
         T(a_client_is_called_by_the_name_that_servers_of_nomad_use),
+        T(an_urgent_call_passes_the_writes_of_all_other_callers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach t : ['autopilot', 'blocked', 'broker', 'cluster', 'drain', 'env', 'founding', 'fsm', 'garbage', 'heartbeat', 'identity', 'keyring', 'node', 'peers', 'report', 'restore', 'route', 'services', 'restart_slots', 'variables', 'vault']
+foreach t : ['autopilot', 'blocked', 'broker', 'claims_cache', 'cluster', 'controller', 'drain', 'env', 'founding', 'fsm', 'garbage', 'heartbeat', 'identity', 'keyring', 'node', 'peers', 'report', 'restore', 'route', 'services', 'restart_slots', 'variables', 'vault']
   test(
     'server-' + t,
     executable(

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Tests how soon a controller reacts to a change. */
+#include "server/controllers/controller.h"
+#include "tests/unit/cmocka_all.h"
+#include "tests/unit/server/fixture.h"
+
+struct passes {
+    size_t visited;
+    nsec_t last, pause;
+};
+
+static bool is_relevant(const struct store_change *c, bool busy)
+{
+    return true;
+}
+
+static int reconcile(void *ctx, struct arena *a, const struct snap *snap, nsec_t now,
+                     uint64_t seed[2], struct controller_result *ret)
+{
+    struct passes *p = ctx;
+    p->pause = now - p->last;
+    p->last = now;
+    ret->visited = p->visited;
+    return 0;
+}
+
+static void on_freed(void *ctx)
+{
+}
+
+/* Returns the time between a pass and the one for a change that directly follows it. */
+static nsec_t pause_after(size_t visited)
+{
+    static const struct controller_ops ops = {is_relevant, reconcile};
+    struct passes passes = {visited};
+    struct venv v;
+    struct fx *f;
+    fx_setup((void **)&f);
+    venv_init(&v, 1, NOW, f->st, 0);
+    struct controller *ctl = controller_new(&v.env, f->st, &ops, &passes);
+    controller_start(ctl);
+    venv_settle(&v);
+    fx_add_node(f, fx_node(f, 1));
+    venv_run(&v, NOW + NSEC_MIN);
+    controller_stop(ctl);
+    controller_free(ctl, on_freed, NULL);
+    venv_free(&v);
+    fx_teardown((void **)&f);
+    return passes.pause;
+}
+
+static void the_pause_grows_with_the_objects_that_a_pass_has_read(void **state)
+{
+    assert_int_equal(pause_after(2500), 50 * NSEC_MSEC);
+    assert_int_equal(pause_after(100000), 2 * NSEC_SEC);
+    assert_int_equal(pause_after(5000000), 10 * NSEC_SEC);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_pause_grows_with_the_objects_that_a_pass_has_read),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
