@@ -190,6 +190,8 @@ static void start_call(struct answer *a, struct reader *r)
     a->call = call;
     if (!rpc_let_in(a->base.w, a->s, call, a->noted))
         return;
+    if (call->method->flags & RPC_URGENT)
+        net_soon(a->base.w->o.net, &a->base.w->urgent);
     /* One read of the socket can bring thousands of requests, so they take turns with others. */
     rpc_invoke_later(a->table, call);
 }

@@ -87,6 +87,11 @@ void rpc_drain(struct rpc_table *t)
         free(t);
 }
 
+void rpc_drain_urgent(struct rpc_table *t)
+{
+    run_slice(t, next_urgent);
+}
+
 bool rpc_on_loop(const struct rpc_table *t)
 {
     return pthread_equal(pthread_self(), t->loop_thread);

@@ -51,6 +51,8 @@ struct rpc_call *rpc_call_copy(const struct rpc_call *call);
 /* post.c: does what is posted, in slices, for the loop has others to listen to. What is called may
  * free the table. */
 void rpc_drain(struct rpc_table *t);
+/* Runs one time slice of the calls with RPC_URGENT. They must not free the table. */
+void rpc_drain_urgent(struct rpc_table *t);
 /* measure.c: it is answered. */
 void rpc_measure(const struct rpc_call *call);
 /* Runs the method, whoever the router would choose, if the gate lets the caller. */

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "rpc/table.h"
 #include "rpc/wire_impl.h"
 
 /* A server accepts 100 connections from one address by default, and Raft needs some of them. */
@@ -248,12 +249,18 @@ void rpc_wire_serve(struct rpc_wire *w, struct net_dispatcher *d)
 
 /* ---- life ---- */
 
+static void run_urgent_calls(struct net_soon *s)
+{
+    rpc_drain_urgent(container_of(s, struct rpc_wire, urgent)->o.table);
+}
+
 struct rpc_wire *rpc_wire_new(const struct rpc_wire_options *o)
 {
     struct rpc_wire *w = calloc(1, sizeof(*w));
     if (!w)
         return NULL;
     w->o = *o;
+    w->urgent.run = run_urgent_calls;
     list_init(&w->peers);
     list_init(&w->answers);
     return w;
@@ -270,6 +277,7 @@ struct rpc_wire *rpc_wire_free(struct rpc_wire *w)
         list_del(&a->link);
         a->end(a);
     }
+    net_soon_cancel(&w->urgent);
     map_free(&w->by_address);
     free(w);
     return NULL;

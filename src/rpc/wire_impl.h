@@ -13,7 +13,8 @@ struct rpc_wire {
     struct rpc_wire_options o;
     struct map by_address; /* dialled peers */
     struct list peers;
-    struct list answers; /* every stream on which others call */
+    struct list answers;    /* every stream on which others call */
+    struct net_soon urgent; /* It answers urgent calls in the loop's turn that has read them. */
 };
 
 struct rpc_peer {
