@@ -57,7 +57,7 @@ def measure(agent: cluster.Agent, pid: int, path: str, is_new: bool) -> float:
     """Returns milliseconds for each request."""
     before = cpu_nanoseconds(pid)
     for _ in range(REQUESTS):
-        assert len(agent.get(f"{path}?per_page={JOBS + is_new * next(SERIAL)}")) == JOBS
+        assert len(agent.get(f"{path}?unknown={is_new * next(SERIAL)}")) == JOBS
     return (cpu_nanoseconds(pid) - before) / REQUESTS / 1e6
 
 

@@ -67,7 +67,7 @@ class Counter:
         counts = {"instructions": int(instructions) // units, "bytes": allocated // units}
         print(f"{work}: {counts}")
         recorded = json.loads(RECORDED.read_text())
-        if os.environ.get("NOMAD_RECORD_COSTS"):
+        if os.environ.get("NOMAD_TEST_RECORD_COSTS"):
             recorded[work] = counts
             RECORDED.write_text(json.dumps(recorded, indent=2, sort_keys=True) + "\n")
         deviations = describe_deviations(counts, recorded[work])
