@@ -62,6 +62,8 @@ static int on_header(struct http_answer *a)
         begin_body(a);
         return 0;
     }
+    for (size_t n = strlen(a->line); n && strchr(" \t", a->line[n - 1]); n--)
+        a->line[n - 1] = '\0';
     if ((v = value_of(a->line, "Content-Length"))) {
         a->sized = true;
         return parse_u64(str_of(v), &a->left) < 0 ? -EBADMSG : 0;

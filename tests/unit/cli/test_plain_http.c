@@ -78,6 +78,8 @@ static void only_a_whole_response_is_accepted(void **state)
     } cases[] = {
         {OK "content-length: 3\r\n\r\n[1]", 0},
         {OK "Transfer-Encoding: chunked\r\n\r\n1\r\n[\r\n2;x=y\r\n1]\r\n0\r\nA: b\r\n\r\n", 0},
+        {OK "Content-Length:\t3 \r\n\r\n[1]", 0},
+        {OK "Transfer-Encoding: chunked\t\r\n\r\n3\r\n[1]\r\n0\r\n\r\n", 0},
         {"HTTP/1.0 200 OK\r\n\r\n[1]", 0},
         {"HTTP/1.1 100 Continue\r\n\r\n" OK "Content-Length: 3\r\n\r\n[1]", 0},
         {OK "Content-Length: 4\r\n\r\n[1]", -ENODATA},
