@@ -18,6 +18,7 @@ RECORDED = Path(__file__).with_name("costs.json")
 PROFILES = Path(installation.BUILD) / "costs"
 # Valgrind and vgdb derive the names of their pipes from these variables.
 ENV = ["env", "LOGNAME=root", "HOST=costs"]
+ADVICE = "NOMAD_TEST_RECORD_COSTS=1 records new values"
 MAX_RATIO = 1.1
 # Below this, the workload has not run, or the recorded value is too old to guard anything.
 MIN_RATIO = 0.7
@@ -58,26 +59,30 @@ class Counter:
     def allocated(self) -> int:
         return int.from_bytes((self.directory / "bytes").read_bytes(), "little")
 
-    def check(self, work: str, units: int, pattern: str, allocated: int) -> None:
+    def check(self, work: str, units: int, pattern: str, allocated: int | None) -> None:
         """Compares the profile that matches the pattern, for one unit of the work."""
         (written,) = self.directory.glob(pattern)
         PROFILES.mkdir(exist_ok=True)
         profile = Path(shutil.move(written, PROFILES / work))
         (instructions,) = re.findall(r"(?m)^totals: (\d+)$", profile.read_text())
-        counts = {"instructions": int(instructions) // units, "bytes": allocated // units}
+        counts = {"instructions": int(instructions) // units}
+        if allocated is not None:
+            counts["bytes"] = allocated // units
         print(f"{work}: {counts}")
         recorded = json.loads(RECORDED.read_text())
         if os.environ.get("NOMAD_TEST_RECORD_COSTS"):
             recorded[work] = counts
             RECORDED.write_text(json.dumps(recorded, indent=2, sort_keys=True) + "\n")
+        assert work in recorded, f"{work} has no recorded cost; {ADVICE}"
         deviations = describe_deviations(counts, recorded[work])
-        assert not deviations, f"{work}: {'; '.join(deviations)}; the profile is {profile}"
+        assert not deviations, f"{work}: {'; '.join(deviations)}; see {profile}; {ADVICE}"
 
     @contextlib.contextmanager
-    def checked(self, pid: str, work: str, units: int) -> Iterator[None]:
+    def checked(self, pid: str, work: str, units: int, with_bytes: bool) -> Iterator[None]:
         """Counts what the running process does during the block."""
         self.send(pid, "zero")
         before = self.allocated()
         yield
         self.send(pid, "dump")
-        self.check(work, units, f"profile.{pid}.*", self.allocated() - before)
+        allocated = self.allocated() - before if with_bytes else None
+        self.check(work, units, f"profile.{pid}.*", allocated)

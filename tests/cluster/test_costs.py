@@ -10,6 +10,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+from contextlib import nullcontext
 from pathlib import Path
 
 import cluster
@@ -31,6 +32,7 @@ server {
   bootstrap_expect  = 1
   min_heartbeat_ttl = "1h"
 }
+acl { enabled = true }
 limits { rpc_max_conns_per_client = 0 }
 """
 CLIENT = """
@@ -39,6 +41,7 @@ client {
   servers = ["127.0.0.1"]
   options { "driver.allowlist" = "raw_exec" }
 }
+acl { enabled = true }
 ports { http = 5656 }
 plugin "raw_exec" {
   config { enabled = true }
@@ -78,8 +81,8 @@ class CountedAgent(cluster.Agent):
         self.counter.send(self.pid, "instrumentation", "on")
         return self
 
-    def checked(self, work, units):
-        return self.counter.checked(self.pid, work, units)
+    def checked(self, work, units, with_bytes=True):
+        return self.counter.checked(self.pid, work, units, with_bytes)
 
     def await_change(self, path, index, condition):
         while True:
@@ -101,6 +104,8 @@ class CountedAgent(cluster.Agent):
 @pytest.fixture(scope="module")
 def server(new_counter):
     started = CountedAgent(new_counter("server"), SERVER)
+    wait_until(lambda: started.get("/v1/status/leader"), 300, "a leader")
+    started.token = started.put("/v1/acl/bootstrap")["SecretID"]
     return started.count_when(lambda: started.get("/.well-known/jwks.json")["keys"])
 
 
@@ -124,8 +129,17 @@ def test_a_count_may_rise_by_ten_percent(count, is_accepted):
 def test_command(new_counter, server):
     """Loading one more library at the start would multiply the count."""
     counter = new_counter("command")
-    counter.host.run(counter.wrap(cluster.RELEASE), "namespace", "list")
+    counter.host.run(counter.wrap(cluster.RELEASE), "namespace", "list", f"-token={server.token}")
     counter.check("command", 1, "profile.*", counter.allocated())
+
+
+def test_start_of_the_renderer(new_counter):
+    """Valgrind cannot run under a seccomp filter, so the count ends where the sandbox begins."""
+    counter = new_counter("renderer")
+    renderer = f"{BUILD}/src/client/render/nomad-render"
+    program = counter.wrap(renderer, "--dump-before=seccomp_load")
+    counter.host.run(program, "--minimal", check=False)
+    counter.check("start-renderer", 1, "profile.*.1", None)
 
 
 def test_render(new_counter):
@@ -142,9 +156,11 @@ def test_register_and_list_jobs(server):
             server.register(make_job(f"idle-{i}", 0))
     # The agent reuses no row for a request with a parameter that it does not know.
     for work, parameter in (("list-jobs", "unknown"), ("list-known-jobs", "per_page")):
-        with server.checked(work, 40):
-            for value in range(1000, 1040):
-                assert len(server.get(f"/v1/jobs?prefix=idle&{parameter}={value}")) == 100
+        # On separate connections, a request could overtake the end of the one before it.
+        urls = f"http://127.0.0.1:4646/v1/jobs?prefix=idle&{parameter}=[1000-1099]"
+        with server.checked(work, 100):
+            done = server.host.run("curl", "-sf", "-H", f"X-Nomad-Token: {server.token}", urls)
+        assert done.stdout.count('"ID":"idle-') == 100 * 100
 
 
 def test_write_variables(server):
@@ -154,20 +170,25 @@ def test_write_variables(server):
             server.put(f"/v1/var/app/{i}", VARIABLE)
 
 
+def has_started(summary):
+    assert not summary["Summary"]["app"]["Failed"], "the task has failed"
+    return summary["Summary"]["app"]["Running"]
+
+
 @pytest.mark.parametrize("work", ["start-task", "start-task-with-template"])
 def test_start_tasks(server, client, work):
     def start(name):
         fields = full_task_fields(name) if "template" in work else {}
         index = server.register(without_deployment(make_job(name, 1, **fields)))
-        server.await_change(
-            f"/v1/job/{name}/summary", index, lambda s: s["Summary"]["app"]["Running"]
-        )
+        server.await_change(f"/v1/job/{name}/summary", index, has_started)
 
-    first, *names = [f"{work}-{i}" for i in range(9)]
+    first, *names = [f"{work}-{i}" for i in range(13)]
     for name in (first, *names):
         server.put(f"/v1/var/nomad/jobs/{name}", VARIABLE)
     start(first)
-    with server.checked(f"{work}-server", len(names)), client.checked(f"{work}-client", len(names)):
+    # The server's work depends on how the client batches its reports, unless a signature dwarfs it.
+    signing = server.checked("sign-task-identity", len(names), with_bytes=False)
+    with signing if "template" in work else nullcontext(), client.checked(work, len(names)):
         for name in names:
             start(name)
 
