@@ -12,6 +12,45 @@
 #include "model/job_services.h"
 #include "rpc/messages_client.h"
 
+/* An unused probe thread stays until its abandoned lookups have stopped counting, so that a job
+ * cannot reset its namespace's quota (lookup_quota.h) by starting again. */
+enum { THREAD_IDLE_MS = 120000 };
+
+/* ---- namespaces ---- */
+
+static void namespace_free(void *namespace)
+{
+    struct check_namespace *ns = namespace;
+    map_del(&ns->all->namespaces, str_of(ns->name));
+    env_timer_free(ns->idle_timer);
+    probe_thread_free(ns->thread);
+    free(ns);
+}
+
+static struct check_namespace *namespace_acquire(struct checks *cs, const char *name)
+{
+    struct check_namespace *ns =
+        map_get_or_create(&cs->namespaces, name, offsetof(struct check_namespace, name));
+    if (!ns)
+        return NULL;
+    ns->all = cs;
+    ns->n_allocs++;
+    env_timer_free(take_ptr(ns->idle_timer));
+    return ns;
+}
+
+static void namespace_release(struct check_namespace *ns)
+{
+    if (--ns->n_allocs)
+        return;
+    if (ns->thread && (ns->idle_timer = env_timer_new(ns->all->env, ns)))
+        env_timer_start(ns->idle_timer, namespace_free, THREAD_IDLE_MS);
+    else
+        namespace_free(ns);
+}
+
+/* ---- the checks of a node ---- */
+
 struct checks *checks_new(struct client_env *env)
 {
     struct checks *cs = calloc(1, sizeof(*cs));
@@ -28,8 +67,8 @@ struct checks *checks_free(struct checks *cs)
         return NULL;
     struct map_slot *slot;
     for (size_t i = 0; (slot = map_next(&cs->namespaces, &i));)
-        probe_thread_free(((struct check_namespace *)slot->value)->thread);
-    map_free_with_values(&cs->namespaces);
+        namespace_free(slot->value);
+    map_free(&cs->namespaces);
     free(cs);
     return NULL;
 }
@@ -313,11 +352,12 @@ static struct alloc_checks *checks_of(struct checks *cs, struct alloc_runner *ar
 {
     if (ar->checks)
         return ar->checks;
-    struct check_namespace *ns =
-        map_get_or_create(&cs->namespaces, nonull(ar->ctx.alloc->ns), sizeof(*ns));
+    struct check_namespace *ns = namespace_acquire(cs, nonull(ar->ctx.alloc->ns));
     if (ns && (ar->checks = calloc(1, sizeof(*ar->checks)))) {
         *ar->checks = (struct alloc_checks){.all = cs, .ns = ns, .ar = ar};
         list_init(&ar->checks->list);
+    } else if (ns) {
+        namespace_release(ns);
     }
     return ar->checks;
 }
@@ -352,6 +392,7 @@ void checks_drop(struct alloc_runner *ar)
     if (!ar->checks)
         return;
     free_all(&ar->checks->list);
+    namespace_release(ar->checks->ns);
     map_free(&ar->checks->by_service);
     arena_free(ar->checks->arena);
     free(ar->checks);

@@ -14,6 +14,10 @@
 
 struct check_namespace {
     struct probe_thread *thread; /* NULL until its first probe. */
+    struct checks *all;
+    size_t n_allocs;
+    struct client_timer *idle_timer; /* It exists while no allocation uses the thread. */
+    char name[];
 };
 
 struct checks {
