@@ -17,6 +17,7 @@ struct template_keys {
 /* The keys of one namespace, and the memory that they hold. */
 struct account {
     size_t keys, bytes;
+    char ns[];
 };
 
 struct template_key {
@@ -109,12 +110,19 @@ static bool fits_budget(const struct template_key *k, size_t bytes)
     return k->account->bytes - k->charged_bytes + bytes <= (size_t)TEMPLATE_WATCHED_MIB << 20;
 }
 
+static void account_free_if_unused(struct template_keys *all, struct account *account)
+{
+    if (!account->keys)
+        free(map_del(&all->accounts, str_of(account->ns)));
+}
+
 static void key_free(struct template_key *k)
 {
     charge_account(k, 0);
-    k->account->keys--;
     if (k->begun)
         k->watch.source->end(&k->watch);
+    k->account->keys--;
+    account_free_if_unused(k->all, k->account);
     if (k->id)
         map_del(&k->all->by_id, str_of(k->id));
     buf_free(&k->value);
@@ -257,8 +265,8 @@ int template_key_use(struct template_keys *all, const char *key, struct key_user
     cleanup_buf struct buf id = {0};
     source->scope(u->reader(u), key, &id);
     buf_printf(&id, "\n%s", key);
-    struct account *account =
-        map_get_or_create(&all->accounts, nonull(u->reader(u)->alloc->ns), sizeof(*account));
+    struct account *account = map_get_or_create(&all->accounts, nonull(u->reader(u)->alloc->ns),
+                                                offsetof(struct account, ns));
     if (id.failed || !account)
         return -ENOMEM;
     struct template_key *k = map_get(&all->by_id, buf_str(&id));
@@ -267,7 +275,10 @@ int template_key_use(struct template_keys *all, const char *key, struct key_user
             err, -E2BIG,
             "the namespace's templates read too many keys on this node (the limit is %d)",
             TEMPLATE_WATCHED_KEYS);
-    if (!k && !(k = key_new(all, source, id.p, key, account)))
+    if (!k)
+        k = key_new(all, source, id.p, key, account);
+    account_free_if_unused(all, account);
+    if (!k)
         return -ENOMEM;
     u->key = k;
     u->seen = k->version;
