@@ -9,6 +9,7 @@
 
 #include "raft-io/raft_net.h"
 #include "sched/sched.h"
+#include "server/access/access.h"
 #include "server/cluster.h"
 #include "server/endpoints.h"
 #include "server/events/event_feed.h"
@@ -97,6 +98,7 @@ static void reclaim(void *ctx)
     struct server *s = ctx;
     bool more = state_reclaim(s->state);
     server_publish_metrics(s);
+    access_cache_prune(s->access, s->state);
     if (!more)
         tidy_when_quiet(s);
     host_of(s)->reclaim_timer = s->env->timer(s->env, more ? 0 : NSEC_SEC / 10, reclaim, s);

@@ -57,6 +57,43 @@ void access_cache_clear(struct access_cache *c)
     flush_acls(c);
 }
 
+static void prune_acls(struct map *acls, const struct snap *snap)
+{
+    struct map_slot *slot;
+    for (size_t i = 0; (slot = map_next(acls, &i));) {
+        struct cached_acl *k = slot->value;
+        if (state_get_token(snap, &k->accessor))
+            continue;
+        acl_unref(k->acl);
+        free(map_del(acls, slot->key));
+    }
+}
+
+static void prune_nodes(struct map *nodes, const struct snap *snap)
+{
+    struct map_slot *slot;
+    for (size_t i = 0; (slot = map_next(nodes, &i));) {
+        const struct cached_node *k = slot->value;
+        const struct node *n = state_get_node(snap, &k->id);
+        if (!n || !uuid_eq(&n->secret_id, &k->secret))
+            free(map_del(nodes, slot->key));
+    }
+}
+
+size_t access_cache_prune(struct access_cache *c, struct state *st)
+{
+    cleanup_snap struct snap *snap = state_pin(st);
+    pthread_mutex_lock(&c->lock);
+    /* The anonymous token has an entry, but is not in the state. */
+    if (c->acls.n > 2 * snap_count(snap, TABLE_ACL_TOKENS) + 1)
+        prune_acls(&c->acls, snap);
+    if (c->nodes.n > 2 * snap_count(snap, TABLE_NODES))
+        prune_nodes(&c->nodes, snap);
+    const size_t remaining = c->acls.n + c->nodes.n;
+    pthread_mutex_unlock(&c->lock);
+    return remaining;
+}
+
 static uint64_t rules_index(const struct snap *snap)
 {
     struct state_key policies = state_key_table(TABLE_ACL_POLICIES),

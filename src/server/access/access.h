@@ -49,5 +49,8 @@ bool require_acls(const struct server *s, struct rpc_call *call);
 
 /* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct access_cache *access_cache_new(struct arena *a);
+/* Evicts the entries of deleted tokens and nodes once they outnumber the existing ones, so it is
+ * cheap to call often. Returns the number of entries that remain. */
+size_t access_cache_prune(struct access_cache *c, struct state *st);
 /* Frees the cached ACLs. The cache itself belongs to the arena. */
 void access_cache_clear(struct access_cache *c);

@@ -17,6 +17,7 @@
 #include "server/keys/keyring.h"
 #include "server/access/node_auth.h"
 #include "server/keys/signing.h"
+#include "state/write.h"
 #include "tests/unit/server/fixture.h"
 
 static const char *wanted_file;
@@ -612,6 +613,31 @@ static void the_ed25519_key_has_its_own_id_and_old_tokens_stay_valid(void **stat
     keyring_free(x->s.keys);
 }
 
+static void deleted_tokens_and_nodes_leave_the_cache(void **state)
+{
+    enum { FIRST = 100, COUNT = 20 };
+    struct srv *x = *state;
+    struct fx *f = x->f;
+    for (unsigned i = FIRST; i < FIRST + COUNT; i++) {
+        struct node *n = node_with_own_secret(f, i);
+        struct rpc_call *call = rpc_call_new(x->rpc, "Job.List");
+        struct token_name name;
+        fx_add_node(f, n);
+        rpc_common_of(call)->auth_token = arena_strdup(f->a, UUID_Z(&n->secret_id));
+        server_describe_token(&x->s, call, &name);
+        assert_true(name.node);
+        rpc_call_free(call);
+        const struct acl_token deleted = {.accessor_id = fx_id('t', i), .type = "client"};
+        acl_unref(server_acl_of(&x->s, fx_snap(f), &deleted));
+    }
+    assert_int_equal(access_cache_prune(x->s.access, f->st), COUNT);
+    state_begin(f->st, ++f->index, 0);
+    for (unsigned i = FIRST + 1; i < FIRST + COUNT; i++)
+        assert_int_equal(state_delete_node(f->st, &fx_node(f, i)->id), 0);
+    state_commit(f->st);
+    assert_int_equal(access_cache_prune(x->s.access, f->st), 1);
+}
+
 int main(int argc, char **argv)
 {
     wanted_file = argc > 1 ? argv[1] : "access.txt";
@@ -629,6 +655,7 @@ int main(int argc, char **argv)
         T(an_introduction_binds_later_registrations_too),
         T(a_node_reads_what_its_allocations_migrate_from),
         T(the_ed25519_key_has_its_own_id_and_old_tokens_stay_valid),
+        T(deleted_tokens_and_nodes_leave_the_cache),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
