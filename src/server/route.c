@@ -22,6 +22,7 @@
 struct routing {
     struct rpc_router router;
     struct map node_conns;  /* A struct node_conn for each node ID. */
+    size_t prune_at;        /* At this size, `node_conns` loses its closed connections. */
     struct uuid local_node; /* The client in this process, or zero. */
 };
 
@@ -45,11 +46,25 @@ static void conn_free(struct server *s, struct node_conn *c)
     free(c);
 }
 
+/* A lookup removes a closed connection, but nobody looks up a node that has left for good. */
+static void prune_closed_conns(struct server *s)
+{
+    struct routing *r = s->routing;
+    struct map_slot *slot;
+    if (r->node_conns.n < r->prune_at)
+        return;
+    for (size_t i = 0; (slot = map_next(&r->node_conns, &i));)
+        if (!rpc_peer_alive(((struct node_conn *)slot->value)->peer))
+            conn_free(s, slot->value);
+    r->prune_at = 2 * r->node_conns.n;
+}
+
 /* The newest connection wins. */
 static void remember(struct server *s, const struct node *n, struct rpc_peer *peer)
 {
     struct node_conn *c = map_get(&s->routing->node_conns, uuid_key(&n->id));
     if (!c) {
+        prune_closed_conns(s);
         if (!(c = calloc(1, sizeof(*c))))
             return;
         c->id = n->id;
@@ -81,6 +96,11 @@ static struct rpc_peer *conn_of(struct server *s, const struct uuid *id)
 bool server_has_node(struct server *s, const struct uuid *id)
 {
     return uuid_eq(id, &s->routing->local_node) || conn_of(s, id);
+}
+
+size_t server_count_node_conns(const struct server *s)
+{
+    return s->routing->node_conns.n;
 }
 
 bool server_is_proxy_check(struct server *s, struct rpc_call *call)

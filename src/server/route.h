@@ -7,6 +7,8 @@
 
 /* Returns whether the client is connected to this server or runs in this process. */
 bool server_has_node(struct server *s, const struct uuid *id);
+/* Returns the size of the table of client connections, which may include some closed ones. */
+size_t server_count_node_conns(const struct server *s);
 /* Returns whether a node presents its own proxy token (server/access/proxy_token.h) over its
  * connection.
  */

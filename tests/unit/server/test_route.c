@@ -567,6 +567,21 @@ static void without_a_leader_only_stale_reads_are_answered_at_once(void **state)
 
 #define T(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
 
+static void closed_connections_are_forgotten(void **state)
+{
+    struct world *w = *state;
+    for (unsigned node = 10; node < 40; node++) {
+        rpc_wire_free(w->client_wire);
+        w->client_wire =
+            rpc_wire_new(&(struct rpc_wire_options){.net = w->rig.net, .table = w->client});
+        w->f->index = w->v.index;
+        fx_add_node(w->f, fx_node(w->f, node));
+        w->v.index = w->f->index;
+        assert_int_equal(beat(w, node, secret(w, node)).code, 0);
+    }
+    assert_in_range(server_count_node_conns(&w->s), 1, 10);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -584,6 +599,7 @@ int main(void)
         T(an_unknown_region_has_no_path),
         T(a_token_of_all_regions_is_deleted_where_it_was_made),
         T(without_a_leader_only_stale_reads_are_answered_at_once),
+        T(closed_connections_are_forgotten),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
