@@ -212,6 +212,38 @@ static struct node_class *class_new(struct ledger *l, const char *text, struct s
     return c;
 }
 
+/* Frees the classes that no node has, and renumbers the others, once most classes are unused. */
+static void prune_classes(struct ledger *l)
+{
+    enum { SPARE_CLASSES = 16 };
+    if (l->n_classes <= 2 * l->n_nodes + SPARE_CLASSES)
+        return;
+    /* This maps an old ID to the new ID plus one, or to zero if the class is unused. */
+    cleanup_free uint32_t *new_ids = calloc(l->n_classes, sizeof(*new_ids));
+    if (!new_ids)
+        return;
+    uint32_t used = 0;
+    for (size_t slot = 0; slot < l->n; slot++) {
+        uint32_t *id = &l->class_id[slot];
+        if (l->nodes[slot] && !new_ids[*id])
+            new_ids[*id] = ++used;
+        *id = l->nodes[slot] ? new_ids[*id] - 1 : 0;
+    }
+    l->class_list.n = 0;
+    for (size_t i = 0; i < l->n_classes; i++) {
+        struct node_class *c = l->class_list.items[i];
+        if (new_ids[c->id]) {
+            c->id = new_ids[c->id] - 1;
+            l->class_list.items[l->class_list.n++] = c;
+        } else {
+            map_del(&l->classes, str_n((const char *)c->digest, sizeof(c->digest)));
+            class_free_cb(c);
+        }
+    }
+    l->n_classes = used;
+    l->class_epoch++;
+}
+
 static int class_of(struct ledger *l, const struct node *n, uint32_t *ret)
 {
     cleanup_arena struct arena *scratch = NULL;
@@ -338,6 +370,7 @@ int ledger_node(struct ledger *l, const struct uuid *id, const struct node *node
     uint32_t slot = ledger_slot(l, id), class = 0;
     if (!node && slot == SLOT_NONE)
         return 0;
+    prune_classes(l);
     if (node && (slot_make(l, id, &slot) < 0 || class_of(l, node, &class) < 0))
         return -ENOMEM;
     const struct node *old = l->nodes[slot];

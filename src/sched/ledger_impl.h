@@ -61,6 +61,7 @@ struct ledger {
     struct map classes;                  /* struct node_class by digest */
     VEC(struct node_class *) class_list; /* sorted by text */
     size_t n_classes, n_nodes;
+    uint64_t class_epoch;     /* It advances when the classes are renumbered. */
     struct map jobs;          /* struct members by "ns\0job\0" */
     struct map claims;        /* struct claim by alloc id */
     struct map quotas;        /* struct quota_room by name */

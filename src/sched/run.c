@@ -22,6 +22,11 @@ static int fit_array(void *pp, size_t cap, size_t size)
 
 int scratch_fit(struct scratch *x, const struct ledger *l)
 {
+    if (x->class_epoch != l->class_epoch) {
+        for (size_t i = 0; i < CLASS_MEMOS; i++)
+            x->memos[i].used_at = 0;
+        x->class_epoch = l->class_epoch;
+    }
     if (x->class_cap < l->n_classes) {
         size_t cap = MAX(l->n_classes, x->class_cap * 2);
         if (FIT(x->class_n, cap) < 0 || FIT(x->class_node, cap) < 0 ||

@@ -51,7 +51,7 @@ struct static_port {
 };
 
 /* feasible_class() of every class, kept for groups that ask the same: dispatched jobs, the next
- * evaluation of a job. Classes never change and their numbers are never used again. */
+ * evaluation of a job. Classes never change, and their numbers last for one ledger.class_epoch. */
 #define CLASS_MEMOS 64
 struct class_memo {
     uint64_t signature[2], used_at; /* used_at 0: empty */
@@ -68,7 +68,7 @@ struct scratch {
     uint16_t *hosts;       /* members of the whole job by slot */
     VEC(uint32_t) touched; /* slots with count, hosts, extra or inv_k other than 0, 0, 0, 1 */
     struct class_memo memos[CLASS_MEMOS];
-    uint64_t memo_clock;
+    uint64_t memo_clock, class_epoch;
     struct budget budget; /* of the current call of the placer */
     uint32_t *class_n;    /* ready nodes by class */
     const struct node **class_node;

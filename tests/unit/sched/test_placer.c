@@ -7,6 +7,7 @@
 
 #include "base/vec.h"
 #include "placing.h"
+#include "sched/ledger_impl.h"
 
 static void constrain(struct world *w, struct objs *to, const char *l, const char *op,
                       const char *r)
@@ -540,6 +541,24 @@ static void answers_about_classes_are_not_mixed_up(void **state)
     }
 }
 
+static void unused_classes_are_freed_and_their_results_forgotten(void **state)
+{
+    WORLD(w, 3, 1);
+    constrain(w, &fx_group(w->job)->constraints, "${meta.active}", "=", "yes");
+    ask_count(w, 1);
+    for (unsigned round = 0; round < 100; round++) {
+        for (unsigned i = 0; i < 3; i++) {
+            smap_set(w->a, &w->nodes[i]->meta, "image", arena_printf(w->a, "%u-%u", round, i));
+            smap_set(w->a, &w->nodes[i]->meta, "active", i == round % 3 ? "yes" : "no");
+        }
+        feed(w);
+        assert_int_equal(place_from(w, 0, true), 0);
+        assert_int_equal(w->r->allocs.n, 1);
+        assert_int_equal(node_of(placed(w, 0)), round % 3);
+    }
+    assert_in_range(w->ledger->classes.n, 3, 30);
+}
+
 static struct place_request *ask_node(struct world *w, unsigned n)
 {
     struct place_request *q = ask(w, "web.g[0]");
@@ -1071,6 +1090,7 @@ int main(void)
         cmocka_unit_test(large_plans_come_in_pieces),
         cmocka_unit_test(later_pieces_remember_what_failed_before),
         cmocka_unit_test(answers_about_classes_are_not_mixed_up),
+        cmocka_unit_test(unused_classes_are_freed_and_their_results_forgotten),
         cmocka_unit_test(system_work_goes_to_its_node_or_nowhere),
         cmocka_unit_test(what_was_to_be_replaced_on_a_node_that_has_gone_is_judged_anew),
         cmocka_unit_test(a_node_that_filters_system_work_does_not_make_it_fail),
