@@ -30,6 +30,17 @@ static void clear_entries(struct token_cache *c)
     c->entries = (struct map){0};
 }
 
+static void evict_expired_entries(struct token_cache *c, nsec_t now)
+{
+    struct map_slot *slot;
+    if (now < c->next_sweep)
+        return;
+    c->next_sweep = now + c->ttl;
+    for (size_t i = 0; (slot = map_next(&c->entries, &i));)
+        if (((const struct entry *)slot->value)->until <= now)
+            entry_free(map_del(&c->entries, slot->key));
+}
+
 void token_cache_init(struct token_cache *c, nsec_t ttl)
 {
     *c = (struct token_cache){.ttl = ttl};
@@ -64,6 +75,7 @@ void token_cache_put(struct token_cache *c, const char *secret, const struct cac
         return;
     pthread_mutex_lock(&c->lock);
     entry_free(map_del(&c->entries, str_of(secret))); /* The old entry owns its map key. */
+    evict_expired_entries(c, now_mono());
     if (c->entries.n >= TOKEN_CACHE_MAX)
         clear_entries(c);
     if (map_put(&c->entries, str_of(e->secret), e, NULL) < 0)

@@ -16,6 +16,7 @@ struct token_cache {
     pthread_mutex_t lock;
     struct map entries; /* secret -> struct entry */
     nsec_t ttl;
+    nsec_t next_sweep; /* From this monotonic time, adding an entry evicts the expired ones. */
 };
 struct cached_token {
     struct uuid accessor; /* Zero unless the secret belongs to an ACL token. */

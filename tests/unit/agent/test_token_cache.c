@@ -66,12 +66,24 @@ static void strangers_do_not_fill_the_memory(void **state)
     token_cache_free(&c);
 }
 
+static void expired_entries_are_evicted_without_a_lookup(void **state)
+{
+    const struct cached_token who = {.acl = &acl_management};
+    struct token_cache c;
+    token_cache_init(&c, 0);
+    token_cache_put(&c, "first", &who);
+    token_cache_put(&c, "second", &who);
+    assert_int_equal(c.entries.n, 1);
+    token_cache_free(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_name_is_cached_before_the_permissions_are),
         cmocka_unit_test(nobody_is_known_longer_than_the_token_lasts),
         cmocka_unit_test(strangers_do_not_fill_the_memory),
+        cmocka_unit_test(expired_entries_are_evicted_without_a_lookup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
