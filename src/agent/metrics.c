@@ -29,7 +29,7 @@ static void gauge(metric_cb cb, void *ctx, const char *name, double value)
 static void gather_here(struct agent *a, metric_cb cb, void *ctx)
 {
     struct mallinfo2 m = mallinfo2();
-    gauge(cb, ctx, "nomad.runtime.alloc_bytes", (double)m.uordblks);
+    gauge(cb, ctx, "nomad.runtime.alloc_bytes", (double)(m.uordblks + m.hblkhd));
     gauge(cb, ctx, "nomad.runtime.sys_bytes", (double)(m.arena + m.hblkhd));
     gauge(cb, ctx, "nomad.uptime", (double)(now_mono() - a->started) / NSEC_SEC);
     agent_certificate_metrics(a, now_wall(), cb, ctx);
