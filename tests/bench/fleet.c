@@ -149,6 +149,8 @@ static void on_allocs(void *ctx, struct rpc_call *call)
     }
     n_watching += !m->index && reply->m.index;
     m->index = reply->m.index;
+    /* The list may come from a follower that has applied more entries than the leader. */
+    args->c.min_query_index = m->index - 1;
     if (args->alloc_ids.n) {
         load_ask(&load, m->wire, fetch, on_fetched, m);
     } else {
