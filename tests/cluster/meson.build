@@ -33,3 +33,4 @@ executable(
   include_directories: root_inc,
   dependencies: [agent, cli, lazy],
 )
+subdir('soak')

@@ -4,12 +4,13 @@
 import re
 import shlex
 from collections.abc import Callable
+from dataclasses import replace
 
-from gate import fuzzers, packaging, portability, simulations
+from gate import fuzzers, hosts, packaging, portability, simulations
 from gate.layers import Layers
 from gate.process import PYTHON, ROOT, as_root, run
 from gate.programs import run_programs
-from gate.results import say_time
+from gate.results import say, say_time
 from sim import seeds
 
 FUZZ_SCALE = 20
@@ -58,6 +59,7 @@ class Soak:
             "cluster": lambda: self.layers.cluster([]),
             "vm": lambda: self.layers.vm([]),
             "resize": self.resize,
+            "churn": self.churn,
             "roots": self.fresh_roots,
             "upgrade": lambda: packaging.test_upgrades(self.layers),
             "arm64": lambda: packaging.test_arm64(self.layers),
@@ -67,6 +69,21 @@ class Soak:
     def resize(self) -> None:
         if self.builds.get("release") and self.layers.download("VM image", "tests/vm/image"):
             packaging.run_file(self.layers, "resize", ROOT / "tests/vm/soak/test_resize.py")
+
+    def churn(self) -> None:
+        """Builds the test's own agent, which the gate does not need, and shows the test's table."""
+        if not (build := self.builds.get("release")):
+            return
+        argv = ["ninja", "-C", str(build), "tests/cluster/soak/nomad_short_retention"]
+        if not self.results.expect("agent for churn", run(argv, TIMEOUT), shlex.join(argv)):
+            return
+        options = replace(self.layers.host_options, soak_part="churn", pytest_arguments=("-s",))
+        layer = hosts.Layer(ROOT / "tests/cluster/soak", options, self.results)
+        cases = layer.run_together([["test_churn.py"]], 1)
+        for case in cases:
+            if table := re.search(r"^ +day 1 .*(\n.+)+", case.log.read_text("utf-8"), re.M):
+                say(table[0])
+        layer.conclude(cases)
 
     def gcc(self) -> None:
         """Covers what gcc's sanitizers and its warnings at -O3 find beyond the gate's builds."""
