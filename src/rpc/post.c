@@ -5,6 +5,9 @@
 #include "rpc/table.h"
 
 #define SLICE (5 * NSEC_MSEC)
+/* The blocking queries of nodes get the smallest share of a busy loop. The later a node is
+ * answered, the more changes it learns and reports with the same calls. */
+#define POLL_SLICE NSEC_MSEC
 
 struct posted {
     struct list queue;
@@ -44,14 +47,19 @@ static struct list *next_urgent(struct rpc_table *t)
     return pop_locked(t, &t->urgent);
 }
 
-static void run_slice(struct rpc_table *t, struct list *(*next)(struct rpc_table *t))
+static struct list *next_poll(struct rpc_table *t)
+{
+    return pop_locked(t, &t->polls);
+}
+
+static void run_slice(struct rpc_table *t, struct list *(*next)(struct rpc_table *t), nsec_t slice)
 {
     const nsec_t start = now_mono();
     for (struct list *item; !t->gone && (item = next(t));) {
         struct posted *p = list_item(item, struct posted, queue);
         p->fn(p->arg);
         free(p);
-        if (!t->closing && now_mono() - start >= SLICE) {
+        if (!t->closing && now_mono() - start >= slice) {
             uv_async_send(t->async);
             return;
         }
@@ -77,10 +85,11 @@ void rpc_drain(struct rpc_table *t)
     t->draining++;
     collect_messages(t);
     do {
-        run_slice(t, next_message);
-        run_slice(t, next_urgent);
-        run_slice(t, next_write);
-        run_slice(t, next_read);
+        run_slice(t, next_message, SLICE);
+        run_slice(t, next_urgent, SLICE);
+        run_slice(t, next_write, SLICE);
+        run_slice(t, next_read, SLICE);
+        run_slice(t, next_poll, POLL_SLICE);
     } while (t->closing && !t->gone && collect_messages(t));
     t->draining--;
     if (t->gone && !t->draining)
@@ -89,7 +98,7 @@ void rpc_drain(struct rpc_table *t)
 
 void rpc_drain_urgent(struct rpc_table *t)
 {
-    run_slice(t, next_urgent);
+    run_slice(t, next_urgent, SLICE);
 }
 
 bool rpc_on_loop(const struct rpc_table *t)
@@ -116,13 +125,19 @@ static uint64_t hash_text(const char *text, uint64_t seed)
     return hash_bytes(nonull(text), strlen(nonull(text)), seed);
 }
 
+static struct fair_queue *queue_of(struct rpc_table *t, const struct rpc_method *m)
+{
+    if (m->flags & RPC_URGENT)
+        return &t->urgent;
+    if (!(m->flags & RPC_ANY_THREAD))
+        return &t->writes;
+    return m->flags & RPC_NODE && m->flags & RPC_BLOCKING ? &t->polls : &t->reads;
+}
+
 int rpc_post_for(struct rpc_table *t, const struct rpc_call *call, void (*fn)(void *arg), void *arg)
 {
     const struct rpc_common *c = call->args;
-    const unsigned flags = call->method->flags;
-    struct fair_queue *q = flags & RPC_URGENT       ? &t->urgent
-                           : flags & RPC_ANY_THREAD ? &t->reads
-                                                    : &t->writes;
+    struct fair_queue *q = queue_of(t, call->method);
     struct posted *p = malloc(sizeof(*p));
     if (!p)
         return -ENOMEM;

@@ -38,6 +38,7 @@ struct rpc_table *rpc_table_new(uv_loop_t *loop)
     fair_queue_init(&t->reads);
     fair_queue_init(&t->writes);
     fair_queue_init(&t->urgent);
+    fair_queue_init(&t->polls);
     return t;
 }
 

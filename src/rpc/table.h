@@ -17,9 +17,10 @@ struct rpc_table {
     uv_async_t *async;
     pthread_t loop_thread;
     pthread_mutex_t lock;
-    struct list posted;                      /* under lock */
-    struct list due;                         /* the loop's: taken from there */
-    struct fair_queue reads, writes, urgent; /* The lock protects them. See rpc_post_for(). */
+    struct list posted; /* under lock */
+    struct list due;    /* the loop's: taken from there */
+    struct fair_queue reads, writes, urgent,
+        polls;          /* The lock protects them. See rpc_post_for(). */
     struct list guards; /* stream_guard.c: the streams that guard_timer checks */
     uv_timer_t *guard_timer;
     const struct rpc_router *router;

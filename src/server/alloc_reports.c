@@ -16,6 +16,7 @@ struct alloc_reports {
     struct list queue; /* The reports for the next log entry. */
     struct env_timer *timer;
     struct pace pace;
+    size_t arrived; /* This many allocations have been reported since the last entry. */
 };
 
 struct alloc_reports *alloc_reports_new(struct arena *a)
@@ -276,6 +277,7 @@ static void flush_reports(void *ctx)
     struct server *s = ctx;
     size_t n, one;
     s->reports->timer = NULL;
+    s->reports->arrived = 0;
     pace_done(&s->reports->pace, s->env->mono(s->env), BATCH_INTERVAL);
     if (!send_batch(s, SIZE_MAX, &n))
         while (n-- > 0) /* Retry singly, so that only the bad report fails. */
@@ -315,6 +317,19 @@ static bool check_repeats(struct rpc_call *call)
     return true;
 }
 
+/* A full entry gains nothing by waiting, and its calls occupy memory meanwhile. */
+static void schedule_flush(struct server *s, size_t new_allocs)
+{
+    struct alloc_reports *r = s->reports;
+    const bool becomes_full = r->arrived < ALLOCS_MAX && r->arrived + new_allocs >= ALLOCS_MAX;
+    r->arrived += new_allocs;
+    if (r->timer && becomes_full)
+        s->env->cancel(s->env, take_ptr(r->timer));
+    if (!r->timer)
+        r->timer = s->env->timer(
+            s->env, becomes_full ? 0 : pace_wait(&r->pace, s->env->mono(s->env)), flush_reports, s);
+}
+
 void server_handle_report(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
@@ -327,7 +342,5 @@ void server_handle_report(void *impl, struct rpc_call *call)
         return;
     x->call = call;
     list_add_tail(&s->reports->queue, &x->link);
-    if (!s->reports->timer)
-        s->reports->timer = s->env->timer(
-            s->env, pace_wait(&s->reports->pace, s->env->mono(s->env)), flush_reports, s);
+    schedule_flush(s, ((const struct alloc_update_args *)call->args)->allocs.n);
 }

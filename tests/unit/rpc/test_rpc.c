@@ -69,6 +69,7 @@ static const struct rpc_method methods[] = {
     {.name = "T.Count", &args_schema, &reply_schema, 0, CAP_NONE, handle_count},
     {.name = "T.Read", &args_schema, &reply_schema, RPC_ANY_THREAD, CAP_NONE, handle_count},
     {.name = "T.Beat", &args_schema, &reply_schema, RPC_URGENT, CAP_NONE, handle_count},
+    {.name = "T.Poll", &args_schema, &reply_schema, RPC_READ | RPC_NODE, CAP_NONE, handle_count},
     {.name = "T.Fail", &args_schema, &reply_schema, 0, CAP_NONE, handle_fail},
     {.name = "T.Wait", &args_schema, &reply_schema, RPC_BLOCKING, CAP_NONE, handle_wait},
     {.name = "T.Three", &args_schema, NULL, RPC_STREAM, CAP_NONE, .open = open_three},
@@ -467,13 +468,12 @@ static void a_client_is_called_by_the_name_that_servers_of_nomad_use(void **stat
     }
 }
 
-static void an_urgent_call_passes_the_writes_of_all_other_callers(void **state)
+static void assert_passes_backlog(struct world *w, const char *method, const char *backlog)
 {
     enum { URGENT = 50 };
-    struct world *w = *state;
     struct rpc_call *calls[URGENT + 1];
     for (int i = 0; i <= URGENT; i++) {
-        calls[i] = new_call(w, i == URGENT ? "T.Beat" : "T.Count", "");
+        calls[i] = new_call(w, i == URGENT ? method : backlog, "");
         calls[i]->done = record_position;
         rpc_common_of(calls[i])->auth_token = arena_printf(calls[i]->arena, "node-%d", i);
         rpc_invoke_later(w->table, calls[i]);
@@ -483,6 +483,16 @@ static void an_urgent_call_passes_the_writes_of_all_other_callers(void **state)
     assert_int_equal(rpc_meta_of(calls[URGENT])->index, 0);
     for (int i = 0; i <= URGENT; i++)
         rpc_call_free(calls[i]);
+}
+
+static void an_urgent_call_passes_the_writes_of_all_other_callers(void **state)
+{
+    assert_passes_backlog(*state, "T.Beat", "T.Count");
+}
+
+static void a_read_passes_the_polls_of_all_nodes(void **state)
+{
+    assert_passes_backlog(*state, "T.Read", "T.Poll");
 }
 
 #define T(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
@@ -508,6 +518,7 @@ int main(void)
         T(a_stream_stops_when_its_reader_is_gone),
         T(a_stream_that_cannot_open_fails_its_call),
         T(a_client_is_called_by_the_name_that_servers_of_nomad_use),
+        T(a_read_passes_the_polls_of_all_nodes),
         T(an_urgent_call_passes_the_writes_of_all_other_callers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
