@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "state/alloc_record.h"
 
-#include <errno.h>
-
 struct placement {
     struct obj obj;
     struct arena *arena; /* It holds this struct. */
-    struct obj *held;    /* It is the job, or the placement that owns the resources. */
+    struct obj *held;    /* It is the job, or the placement that owns the shared parts. */
     struct allocated_resources *resources;
     struct alloc_metric *metrics;
 };
@@ -29,7 +27,24 @@ static struct placement *as_placement(struct obj *o)
 static void *copy_part(const struct schema *s, struct arena *a, const void *part)
 {
     void *copy = part ? model_copy(s, a, part) : NULL;
-    must(part && !copy ? -ENOMEM : 0, "copying a placement");
+    if (part && !copy)
+        abort();
+    return copy;
+}
+
+/* The metrics of allocations that are placed together often differ only in their scores. */
+static struct alloc_metric *copy_metrics(struct arena *a, const struct alloc_metric *from,
+                                         const struct alloc_metric *of_sibling)
+{
+    if (!from || !of_sibling)
+        return copy_part(&alloc_metric_schema, a, from);
+    struct alloc_metric shared = *of_sibling, own = {.score_meta = from->score_meta};
+    shared.score_meta = from->score_meta;
+    if (!model_equal(&alloc_metric_schema, &shared, from, true))
+        return copy_part(&alloc_metric_schema, a, from);
+    struct alloc_metric *copy = copy_part(&alloc_metric_schema, a, &own);
+    shared.score_meta = copy->score_meta;
+    *copy = shared;
     return copy;
 }
 
@@ -40,7 +55,7 @@ static struct placement *copy_parts(struct arena *a, const struct allocation *fr
     if (!p)
         abort();
     p->arena = a;
-    p->metrics = copy_part(&alloc_metric_schema, a, from->metrics);
+    p->metrics = copy_metrics(a, from->metrics, sibling ? sibling->metrics : NULL);
     p->resources =
         sibling ? sibling->resources : copy_part(&allocated_resources_schema, a, from->resources);
     return p;
@@ -51,21 +66,48 @@ static bool has_resources_of(const struct placement *p, const struct allocation 
     return p && model_equal(&allocated_resources_schema, p->resources, a->resources, true);
 }
 
+static void free_spare_arenas(struct placement_batch *b)
+{
+    while (b->n_spare)
+        arena_free(b->spare[--b->n_spare]);
+    b->n_used = 0;
+}
+
+/* A pending record is soon replaced by a larger one. Between two placements it would leave a hole
+ * that nothing fills, so placements of the same size are allocated in runs. */
+static struct arena *next_arena(struct placement_batch *b, size_t size)
+{
+    if (size != b->size)
+        free_spare_arenas(b);
+    b->size = size;
+    b->n_used++;
+    for (size_t n = b->n_spare ? 0 : MIN(b->n_used, ARRAY_LEN(b->spare)); n; n--)
+        b->spare[b->n_spare++] = arena_new(size);
+    return b->spare[--b->n_spare];
+}
+
+void placement_batch_end(struct placement_batch *b)
+{
+    free_spare_arenas(b);
+    b->last = obj_unref(b->last);
+}
+
 static struct placement *placement_new(struct state *st, const struct allocation *from,
                                        struct obj *job)
 {
-    struct placement *sibling = as_placement(st->last_placement);
+    struct placement *sibling = as_placement(st->placements.last);
     if (sibling && (sibling->held != job || !has_resources_of(sibling, from)))
         sibling = NULL;
     arena_reset(st->scratch);
     copy_parts(st->scratch, from, sibling);
-    struct placement *p = copy_parts(arena_new(arena_used(st->scratch)), from, sibling);
+    struct placement *p =
+        copy_parts(next_arena(&st->placements, arena_used(st->scratch)), from, sibling);
     obj_init(&p->obj, &placement_type);
     p->held = obj_ref(sibling ? &sibling->obj : job);
     st->bytes_written += arena_bytes(p->arena);
     if (!sibling) {
-        obj_unref(st->last_placement);
-        st->last_placement = obj_ref(&p->obj);
+        obj_unref(st->placements.last);
+        st->placements.last = obj_ref(&p->obj);
     }
     return p;
 }

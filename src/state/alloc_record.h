@@ -12,3 +12,4 @@ struct record *alloc_record_new(struct state *st, const struct allocation *given
                                 const struct allocation *old, const struct job *job);
 /* Returns the size of the record's placement, or 0 if it has none. */
 size_t record_placement_bytes(const struct record *r);
+void placement_batch_end(struct placement_batch *b);

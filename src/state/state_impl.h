@@ -16,8 +16,12 @@ struct dirty_job {
 };
 
 struct state {
-    struct obj *last_placement; /* of this transaction, or NULL (state/alloc_record.h) */
-    pthread_mutex_t lock;       /* guards `store` against a reader's pin while it is exchanged */
+    struct placement_batch { /* of this transaction (state/alloc_record.h) */
+        struct obj *last;    /* It is the last placement with its own resources, or NULL. */
+        struct arena *spare[64];
+        size_t n_spare, n_used, size;
+    } placements;
+    pthread_mutex_t lock; /* guards `store` against a reader's pin while it is exchanged */
     struct store *store;
     VEC(struct store *) replaced; /* by a restore, waiting for their last pin */
     struct arena *scratch;

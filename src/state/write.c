@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <errno.h>
 
+#include "state/alloc_record.h"
 #include "state/image.h"
 #include "state/state_impl.h"
 
@@ -18,14 +19,14 @@ void state_note_entry_version(struct state *st, uint64_t version)
 void state_commit(struct state *st)
 {
     settle_jobs(st);
-    st->last_placement = obj_unref(st->last_placement);
+    placement_batch_end(&st->placements);
     store_commit(st->store);
 }
 
 void state_abort(struct state *st)
 {
     forget_dirty(st);
-    st->last_placement = obj_unref(st->last_placement);
+    placement_batch_end(&st->placements);
     store_abort(st->store);
 }
 

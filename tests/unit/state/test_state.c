@@ -925,19 +925,26 @@ static const struct allocation *take_alloc(unsigned n)
 static void only_equal_resources_and_metrics_are_shared(void **state)
 {
     struct fx_alloc f;
-    struct alloc_metric metrics = {0};
+    struct node_score score = {0};
+    struct alloc_metric metrics = {.nodes_available = {&(struct ikv){"dc1", 3}, 1},
+                                   .score_meta = {(void *[]){&score}, 1}};
     add_job(1);
     begin();
     for (unsigned n = 1; n <= 3; n++) {
         fx_alloc(&f, n, 1, n)->metrics = &metrics;
         f.shared.disk_mb = n == 3 ? 99 : 10;
-        metrics.nodes_evaluated = n;
+        metrics.nodes_evaluated = n == 3 ? 3 : 2;
+        score.norm_score = n;
         assert_int_equal(state_upsert_alloc(st, &f.alloc), 0);
     }
     commit();
     const struct allocation *first = take_alloc(1), *pending = take_alloc(2),
                             *large = take_alloc(3);
     assert_ptr_equal(first->resources, pending->resources);
+    assert_ptr_equal(first->metrics->nodes_available.items,
+                     pending->metrics->nodes_available.items);
+    assert_int_equal(((const struct node_score *)pending->metrics->score_meta.items[0])->norm_score,
+                     2);
     assert_int_equal(large->resources->shared->disk_mb, 99);
     report_client(2, ALLOC_RUNNING);
     const struct allocation *running = take_alloc(2);
