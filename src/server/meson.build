@@ -4,7 +4,7 @@ server_lib = static_library(
   'access/access.c', 'apply/command.c', 'apply/command_cost.c', 'apply/fsm.c', 'apply/fsm_access.c', 'apply/fsm_alloc.c', 'apply/fsm_common.c', 'apply/fsm_deployment.c', 'apply/fsm_drain.c', 'apply/fsm_job.c',
   'apply/fsm_namespace.c', 'apply/fsm_object.c', 'apply/fsm_node.c', 'apply/fsm_plan.c', 'apply/fsm_reap.c', 'apply/fsm_settings.c', 'apply/fsm_service.c', 'apply/fsm_variable.c', 'apply/fsm_volume.c',
   'apply/object_rules.c', 'apply/restore.c',
-  'cluster.c', 'components.c', 'access/provider_cache.c', 'leader.c', 'access/grant.c', 'access/pending_logins.c',
+  'cluster.c', 'components.c', 'large_heap.c', 'access/provider_cache.c', 'leader.c', 'access/grant.c', 'access/pending_logins.c',
   'controllers/blocked.c', 'controllers/broker.c', 'controllers/collector.c', 'controllers/deployments.c', 'controllers/drain.c',
   'controllers/drain_marks.c', 'controllers/drain_set.c', 'controllers/drain_capacity.c', 'controllers/drain_targets.c',
   'controllers/drain_volumes.c',

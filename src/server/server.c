@@ -16,6 +16,7 @@
 #include "server/access/login.h"
 #include "server/keys/kek_sharing.h"
 #include "server/keys/rotation.h"
+#include "server/large_heap.h"
 #include "server/leader.h"
 #include "server/machine.h"
 #include "server/alloc_reports.h"
@@ -99,6 +100,7 @@ static void reclaim(void *ctx)
     bool more = state_reclaim(s->state);
     server_publish_metrics(s);
     access_cache_prune(s->access, s->state);
+    large_heap_tune();
     if (!more)
         tidy_when_quiet(s);
     host_of(s)->reclaim_timer = s->env->timer(s->env, more ? 0 : NSEC_SEC / 10, reclaim, s);
