@@ -9,3 +9,4 @@ if get_option('tests')
   subdir('fuzz')
 endif
 subdir('bench')
+subdir('cluster/soak')

@@ -33,4 +33,3 @@ executable(
   include_directories: root_inc,
   dependencies: [agent, cli, lazy],
 )
-subdir('soak')
