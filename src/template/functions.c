@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Looks up template functions by name. */
-#include <stdio.h>
 #include <threads.h>
 
 #include "template/tree.h"
@@ -9,6 +8,7 @@ enum { FUNCTIONS_MAX = 1024 };
 
 #define TABLE(name) extern const struct function name[];
 #define SPRIG(name) extern const struct function name[];
+#include "base/hash.h"
 #include "template/functions/tables.h"
 #undef TABLE
 #undef SPRIG
@@ -27,8 +27,8 @@ struct entry {
     const struct function *function;
 };
 
-/* Sorted by name, and built on first use. */
-static struct entry entries[FUNCTIONS_MAX];
+/* This hash table is built on first use, which is in each run of nomad-render. */
+static struct entry entries[2 * FUNCTIONS_MAX];
 static size_t n_entries;
 static once_flag filled = ONCE_FLAG_INIT;
 
@@ -40,34 +40,32 @@ static int compare_name(struct str name, const struct entry *e)
     return c ? c : str_cmp(str_n(name.p + prefix.n, name.n - prefix.n), str_of(e->function->name));
 }
 
-static int compare_entries(const void *x, const void *y)
+/* Returns the entry with that name, or the empty one where it belongs. */
+static struct entry *find_entry(struct str name)
 {
-    const struct entry *a = x, *b = y;
-    char z[128];
-    snprintf(z, sizeof(z), "%s%s", a->prefix, a->function->name);
-    return compare_name(str_of(z), b);
+    size_t i = hash_bytes(name.p, name.n, 0) % ARRAY_LEN(entries);
+    while (entries[i].function && compare_name(name, &entries[i]) != 0)
+        i = (i + 1) % ARRAY_LEN(entries);
+    return &entries[i];
 }
 
 static void build_index(void)
 {
     for (size_t i = 0; i < ARRAY_LEN(tables); i++)
         for (const struct function *f = tables[i].functions; f->name; f++) {
-            assert(n_entries < FUNCTIONS_MAX);
-            entries[n_entries++] = (struct entry){tables[i].prefix, f};
+            char name[128];
+            n_entries++;
+            assert(n_entries <= FUNCTIONS_MAX);
+            assert(strlen(tables[i].prefix) + strlen(f->name) < sizeof(name));
+            stpcpy(stpcpy(name, tables[i].prefix), f->name);
+            struct entry *e = find_entry(str_of(name));
+            assert(!e->function);
+            *e = (struct entry){tables[i].prefix, f};
         }
-    qsort(entries, n_entries, sizeof(*entries), compare_entries);
 }
 
 const struct function *function_named(struct str name)
 {
     call_once(&filled, build_index);
-    size_t from = 0, to = n_entries;
-    while (from < to) {
-        size_t mid = from + (to - from) / 2;
-        int c = compare_name(name, &entries[mid]);
-        if (c == 0)
-            return entries[mid].function;
-        *(c < 0 ? &to : &from) = c < 0 ? mid : mid + 1;
-    }
-    return NULL;
+    return find_entry(name)->function;
 }

@@ -47,6 +47,8 @@ plugin "raw_exec" {
   config { enabled = true }
 }
 """
+RENDER_TEMPLATES = f"{BUILD}/tests/bench/render-templates"
+TEMPLATES = f"{cluster.ROOT}/tests/bench/templates.jsonl"
 NODES = 100
 ALLOCATIONS = 1000
 
@@ -142,10 +144,18 @@ def test_start_of_the_renderer(new_counter):
     counter.check("start-renderer", 1, "profile.*.1", None)
 
 
+def test_first_use_of_a_template_function(new_counter):
+    """Each run of the renderer pays this once."""
+    counter = new_counter("functions")
+    program = counter.wrap(RENDER_TEMPLATES, "--toggle-collect=function_named")
+    counter.host.run(program, TEMPLATES, "5")
+    counter.check("index-template-functions", 1, "profile.*", None)
+
+
 def test_render(new_counter):
     counter = new_counter("render")
-    program = counter.wrap(f"{BUILD}/tests/bench/render-templates")
-    counter.host.run(program, f"{cluster.ROOT}/tests/bench/templates.jsonl", "1000")
+    program = counter.wrap(RENDER_TEMPLATES)
+    counter.host.run(program, TEMPLATES, "1000")
     counter.check("render-template", 1000, "profile.*", counter.allocated())
 
 
