@@ -101,7 +101,8 @@ void world_turn(void)
 {
     struct rpc_table *t = world_table();
     while (!list_empty(&t->posted) || !list_empty(&t->due) || !fair_queue_is_empty(&t->reads) ||
-           !fair_queue_is_empty(&t->writes))
+           !fair_queue_is_empty(&t->writes) || !fair_queue_is_empty(&t->urgent) ||
+           !fair_queue_is_empty(&t->polls))
         uv_run(&the_loop, UV_RUN_NOWAIT);
 }
 
