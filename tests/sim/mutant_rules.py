@@ -450,9 +450,9 @@ UPDATES = [
     ),
     (
         "liveness: a healthy replacement leads to the next step",
-        "src/server/alloc_reports.c",
-        "a->job_version != j->version || alloc_should_migrate(a)",
-        "a->job_version != j->version",
+        "src/state/count.c",
+        "(s->migrating || s->job_versions",
+        "(s->job_versions",
     ),
     (
         "liveness: a system job that fits nowhere returns to the nodes that it had",
