@@ -32,34 +32,16 @@ static struct list *pop_locked(struct rpc_table *t, struct fair_queue *q)
     return first;
 }
 
-static struct list *next_read(struct rpc_table *t)
+/* Runs the calls of the queue, or the due messages if it is NULL. */
+static void run_slice(struct rpc_table *t, struct fair_queue *q, nsec_t slice)
 {
-    return pop_locked(t, &t->reads);
-}
-
-static struct list *next_write(struct rpc_table *t)
-{
-    return pop_locked(t, &t->writes);
-}
-
-static struct list *next_urgent(struct rpc_table *t)
-{
-    return pop_locked(t, &t->urgent);
-}
-
-static struct list *next_poll(struct rpc_table *t)
-{
-    return pop_locked(t, &t->polls);
-}
-
-static void run_slice(struct rpc_table *t, struct list *(*next)(struct rpc_table *t), nsec_t slice)
-{
-    const nsec_t start = now_mono();
-    for (struct list *item; !t->gone && (item = next(t));) {
+    nsec_t end = 0;
+    for (struct list *item; !t->gone && (item = q ? pop_locked(t, q) : next_message(t));) {
         struct posted *p = list_item(item, struct posted, queue);
+        end = end ?: now_mono() + slice;
         p->fn(p->arg);
         free(p);
-        if (!t->closing && now_mono() - start >= slice) {
+        if (!t->closing && now_mono() >= end) {
             uv_async_send(t->async);
             return;
         }
@@ -75,7 +57,8 @@ static bool collect_messages(struct rpc_table *t)
         list_del(n);
         list_add_tail(&t->due, n);
     }
-    const bool has_writes = !fair_queue_is_empty(&t->writes) || !fair_queue_is_empty(&t->urgent);
+    const bool has_writes = !fair_queue_is_empty(&t->queues[RPC_QUEUE_WRITES]) ||
+                            !fair_queue_is_empty(&t->queues[RPC_QUEUE_URGENT]);
     pthread_mutex_unlock(&t->lock);
     return has_writes || !list_empty(&t->due);
 }
@@ -85,11 +68,9 @@ void rpc_drain(struct rpc_table *t)
     t->draining++;
     collect_messages(t);
     do {
-        run_slice(t, next_message, SLICE);
-        run_slice(t, next_urgent, SLICE);
-        run_slice(t, next_write, SLICE);
-        run_slice(t, next_read, SLICE);
-        run_slice(t, next_poll, POLL_SLICE);
+        run_slice(t, NULL, SLICE);
+        for (size_t i = 0; i < RPC_QUEUES; i++)
+            run_slice(t, &t->queues[i], i == RPC_QUEUE_POLLS ? POLL_SLICE : SLICE);
     } while (t->closing && !t->gone && collect_messages(t));
     t->draining--;
     if (t->gone && !t->draining)
@@ -98,7 +79,17 @@ void rpc_drain(struct rpc_table *t)
 
 void rpc_drain_urgent(struct rpc_table *t)
 {
-    run_slice(t, next_urgent, SLICE);
+    run_slice(t, &t->queues[RPC_QUEUE_URGENT], SLICE);
+}
+
+bool rpc_has_posted(struct rpc_table *t)
+{
+    pthread_mutex_lock(&t->lock);
+    bool any = !list_empty(&t->posted) || !list_empty(&t->due);
+    for (size_t i = 0; i < RPC_QUEUES; i++)
+        any |= !fair_queue_is_empty(&t->queues[i]);
+    pthread_mutex_unlock(&t->lock);
+    return any;
 }
 
 bool rpc_on_loop(const struct rpc_table *t)
@@ -125,19 +116,19 @@ static uint64_t hash_text(const char *text, uint64_t seed)
     return hash_bytes(nonull(text), strlen(nonull(text)), seed);
 }
 
-static struct fair_queue *queue_of(struct rpc_table *t, const struct rpc_method *m)
+static size_t queue_of(const struct rpc_method *m)
 {
     if (m->flags & RPC_URGENT)
-        return &t->urgent;
+        return RPC_QUEUE_URGENT;
     if (!(m->flags & RPC_ANY_THREAD))
-        return &t->writes;
-    return m->flags & RPC_NODE && m->flags & RPC_BLOCKING ? &t->polls : &t->reads;
+        return RPC_QUEUE_WRITES;
+    return m->flags & RPC_NODE && m->flags & RPC_BLOCKING ? RPC_QUEUE_POLLS : RPC_QUEUE_READS;
 }
 
 int rpc_post_for(struct rpc_table *t, const struct rpc_call *call, void (*fn)(void *arg), void *arg)
 {
     const struct rpc_common *c = call->args;
-    struct fair_queue *q = queue_of(t, call->method);
+    struct fair_queue *q = &t->queues[queue_of(call->method)];
     struct posted *p = malloc(sizeof(*p));
     if (!p)
         return -ENOMEM;

@@ -35,10 +35,8 @@ struct rpc_table *rpc_table_new(uv_loop_t *loop)
     pthread_mutex_init(&t->lock, NULL);
     list_init(&t->posted);
     list_init(&t->due);
-    fair_queue_init(&t->reads);
-    fair_queue_init(&t->writes);
-    fair_queue_init(&t->urgent);
-    fair_queue_init(&t->polls);
+    for (size_t i = 0; i < RPC_QUEUES; i++)
+        fair_queue_init(&t->queues[i]);
     return t;
 }
 

@@ -11,17 +11,19 @@
 #include "rpc/route.h"
 #include "rpc/audit_hook.h"
 
+/* The loop serves the queues of calls in this order. */
+enum { RPC_QUEUE_URGENT, RPC_QUEUE_WRITES, RPC_QUEUE_READS, RPC_QUEUE_POLLS, RPC_QUEUES };
+
 struct rpc_table {
     struct map methods, of_client; /* name, client_name -> entry */
     uv_loop_t *loop;
     uv_async_t *async;
     pthread_t loop_thread;
     pthread_mutex_t lock;
-    struct list posted; /* under lock */
-    struct list due;    /* the loop's: taken from there */
-    struct fair_queue reads, writes, urgent,
-        polls;          /* The lock protects them. See rpc_post_for(). */
-    struct list guards; /* stream_guard.c: the streams that guard_timer checks */
+    struct list posted;                   /* under lock */
+    struct list due;                      /* the loop's: taken from there */
+    struct fair_queue queues[RPC_QUEUES]; /* The lock protects them. See rpc_post_for(). */
+    struct list guards;                   /* stream_guard.c: the streams that guard_timer checks */
     uv_timer_t *guard_timer;
     const struct rpc_router *router;
     const struct rpc_authorizer *gate;
@@ -73,3 +75,5 @@ bool rpc_guard_stream(struct rpc_table *t, struct rpc_call *call, rpc_again_fn c
 bool rpc_note(struct rpc_table *t, struct rpc_call *call, const struct rpc_origin *v);
 /* Takes a call that is not answered here. Loop only. */
 void rpc_forward(struct rpc_table *t, struct rpc_call *call);
+/* Returns whether any message or call waits for the loop. */
+bool rpc_has_posted(struct rpc_table *t);

@@ -99,10 +99,7 @@ struct rpc_table *world_table(void)
 
 void world_turn(void)
 {
-    struct rpc_table *t = world_table();
-    while (!list_empty(&t->posted) || !list_empty(&t->due) || !fair_queue_is_empty(&t->reads) ||
-           !fair_queue_is_empty(&t->writes) || !fair_queue_is_empty(&t->urgent) ||
-           !fair_queue_is_empty(&t->polls))
+    while (rpc_has_posted(world_table()))
         uv_run(&the_loop, UV_RUN_NOWAIT);
 }
 
