@@ -8,12 +8,22 @@
 
 enum { LARGE = 256 << 20, STEP = 32 << 20, MMAP_MIN = 4 << 20 };
 
+static char *first_end, *advised_end;
+
+static char *heap_end(void)
+{
+    char *end = sbrk(0);
+    return end - (uintptr_t)end % (uintptr_t)getpagesize();
+}
+
+void large_heap_init(void)
+{
+    first_end = first_end ?: heap_end();
+}
+
 void large_heap_tune(void)
 {
-    static char *first_end, *advised_end;
-    char *end = sbrk(0);
-    end -= (uintptr_t)end % (uintptr_t)getpagesize();
-    first_end = first_end ?: end;
+    char *end = heap_end();
     if (end - first_end < LARGE || end == advised_end)
         return;
     if (!advised_end) {

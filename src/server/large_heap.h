@@ -3,6 +3,8 @@
  * next to nothing and costs many page faults and TLB misses. */
 #pragma once
 
+/* Records where the heap ends before any state is loaded. */
+void large_heap_init(void);
 /* Once the heap is large, lets it grow in large steps and on huge pages. The event loop calls this
  * several times a second. */
 void large_heap_tune(void);

@@ -282,6 +282,7 @@ int server_new(uv_loop_t *loop, struct rpc_table *rpc, const struct server_optio
     struct arena *a = arena_new(0);
     struct hosted_server *host = a ? arena_new_of(a, struct hosted_server) : NULL;
     struct server *s = host ? &host->server : NULL;
+    large_heap_init();
     if (!s || server_components_new(s, a, o) < 0 || !(s->state = state_new()) ||
         !(host->uv_env = uv_env_new(loop, rpc))) {
         state_free(s ? s->state : NULL);
