@@ -143,6 +143,13 @@ static void env_work(struct server_env *env, void (*run)(void *), void (*done)(v
         abort();
 }
 
+static void env_brief_work(struct server_env *env, void (*run)(void *), void (*done)(void *),
+                           void *ctx)
+{
+    run(ctx);
+    env_timer(env, 0, done, ctx);
+}
+
 static void run_task(void *arg)
 {
     const struct queued *t = arg;
@@ -209,6 +216,7 @@ struct uv_env *uv_env_new(uv_loop_t *loop, struct rpc_table *rpc)
         .timer = env_timer,
         .cancel = env_cancel,
         .work = env_work,
+        .brief_work = env_brief_work,
         .blocking_work = env_blocking_work,
         .place = env_place,
     };

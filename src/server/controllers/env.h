@@ -25,6 +25,9 @@ struct server_env {
     void (*cancel)(struct server_env *env, struct env_timer *t);
     /* `run` on a worker thread, then `done` on the loop. */
     void (*work)(struct server_env *env, void (*run)(void *), void (*done)(void *), void *ctx);
+    /* The same for work that costs less than waking a thread. `run` may run before this returns. */
+    void (*brief_work)(struct server_env *env, void (*run)(void *), void (*done)(void *),
+                       void *ctx);
     /* The same on a new thread, for work that may wait for a program. */
     void (*blocking_work)(struct server_env *env, void (*run)(void *), void (*done)(void *),
                           void *ctx);

@@ -22,6 +22,9 @@ void scheduling_landed(struct scheduling *s)
 
 /* --- the pump: work starts from a timer, never from within an apply --- */
 
+/* Evaluations that start together share the wake-ups of threads and a write to the disk. */
+#define PUMP_INTERVAL (4 * NSEC_MSEC)
+
 static void pump(struct scheduling *s);
 
 static void on_pump(void *ctx)
@@ -34,7 +37,8 @@ static void on_pump(void *ctx)
 void scheduling_pump_soon(struct scheduling *s)
 {
     if (s->lead && !s->pump_timer)
-        s->pump_timer = s->env->timer(s->env, 0, on_pump, s);
+        s->pump_timer =
+            s->env->timer(s->env, pace_wait(&s->pace, s->env->mono(s->env)), on_pump, s);
 }
 
 static void on_wake(void *ctx)
@@ -70,8 +74,13 @@ static bool take_next(struct scheduling *s, struct uuid *ret)
 static void pump(struct scheduling *s)
 {
     struct uuid id;
+    const size_t before = s->n_runs;
     while (s->lead && !s->paused && take_next(s, &id))
         run_start(s, &id, 1);
+    if (s->n_runs >= RUNS_MAX) /* More may be waiting, and a backlog needs no pause. */
+        s->pace.until = s->env->mono(s->env);
+    else if (s->n_runs > before)
+        pace_done(&s->pace, s->env->mono(s->env), PUMP_INTERVAL);
     if (s->lead)
         arm_wake(s);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* One leadership and the runs of evaluations in it. */
 #pragma once
+#include "base/pace.h"
 #include "sched/placer.h"
 #include "server/controllers/blocked.h"
 #include "server/controllers/broker.h"
@@ -36,6 +37,7 @@ struct scheduling {
     bool paused; /* by the scheduler configuration */
     struct env_timer *pump_timer, *wake_timer, *rescan_timer;
     nsec_t wake_at;
+    struct pace pace;
     size_t n_runs, in_flight; /* in flight: every message out to a thread or the log */
     struct gate workers, placer, dry_runs;
     struct scheduling_stats stats;

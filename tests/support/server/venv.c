@@ -316,6 +316,7 @@ void venv_init(struct venv *v, uint64_t seed, nsec_t now, struct state *state, u
         .timer = env_timer,
         .cancel = env_cancel,
         .work = env_work,
+        .brief_work = env_work,
         .blocking_work = env_work,
         .place = env_place,
         .propose = env_propose,
