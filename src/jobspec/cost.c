@@ -233,10 +233,21 @@ static uint64_t add_copy(struct buf *encoded, const struct schema *s, const void
     return text + (bytes - text) * STRUCTURE_WEIGHT;
 }
 
+/* Such a job stays below the limits of check_copies() at any count, so it need not be encoded. A
+ * block takes less than 8 KiB of msgpack together with its single nested blocks. */
+static bool is_small(const struct job *j)
+{
+    struct job_size z = {0};
+    job_size_add(&z, &job_schema, j);
+    return z.blocks <= 16 && z.values <= 1024 && z.text_bytes + j->payload.n <= 16 << 10;
+}
+
 /* With each allocation, a node receives, decodes and stores its group and the job's own fields. */
 static int check_copies(const struct job *j, int64_t count, struct err *err)
 {
     enum { JOB_MIB = 48, COPIES_MIB = 1024, OWN_FIELDS_MIB = 128 };
+    if (is_small(j))
+        return 0;
     cleanup_buf struct buf encoded = {.max = JOB_MIB << 20};
     struct job without_groups = *j;
     without_groups.task_groups = (struct objs){0};
