@@ -10,6 +10,7 @@
 #include "base/json_repair.h"
 #include "model/entry.h"
 #include "model/json.h"
+#include "model/json_tree.h"
 
 enum { UNKNOWN_SHOWN = 10 };
 
@@ -538,12 +539,6 @@ static int read_obj(const struct in *in, const struct at *at, const struct schem
     return 0;
 }
 
-/* json_decref by reference, for the cleanup attribute. */
-static void tree_free(json_t **j)
-{
-    json_decref(*j);
-}
-
 /* Returns the closing quote of the string whose content begins at `p`, or `end`. */
 static const char *string_end(const char *p, const char *end)
 {
@@ -579,19 +574,18 @@ static size_t tree_size(struct str text)
     return text.n + weigh(text, sizes);
 }
 
-static int parse(const struct in *in, struct str text, size_t flags, json_t **ret)
+static int parse(const struct in *in, struct str text, size_t flags, struct json_tree *ret)
 {
-    enum { SMALL_TEXT = 16 << 10 }; /* Its tree cannot take more than 4 MiB. */
     struct err *err = in->err;
     json_error_t e;
     if (text.n > MODEL_JSON_BYTES)
         return err_set(err, -EMSGSIZE, "JSON text of %zu bytes is larger than %zu", text.n,
                        MODEL_JSON_BYTES);
     *in->budget = budget_make(budget_for_decoding("decoding the JSON text", text.n), in->a);
-    if (text.n > SMALL_TEXT && !budget_hold(in->budget, tree_size(text)))
+    if (text.n > JSON_TREE_SHORT_TEXT && !budget_hold(in->budget, tree_size(text)))
         return budget_error(in->budget, err, -EMSGSIZE);
-    *ret = json_loadb(text.n ? text.p : "", text.n, flags, &e);
-    if (*ret)
+    *ret = json_tree_parse(text, flags, &e);
+    if (ret->root)
         return 0;
     bool nul = json_error_code(&e) == json_error_null_character ||
                json_error_code(&e) == json_error_null_byte_in_key;
@@ -616,25 +610,25 @@ int model_from_json_noting(const struct schema *s, struct arena *a, struct str t
                            const char *root, unsigned flags, struct strs *unknown, void **ret,
                            struct err *err)
 {
-    __attribute__((cleanup(tree_free))) json_t *tree = NULL;
+    cleanup_json_tree struct json_tree tree = {0};
     struct budget budget;
     struct in in = {a, root, flags, err, unknown, &budget, {0}};
     int r = parse(&in, text, 0, &tree);
-    return r < 0 ? r : read_obj(&in, NULL, s, tree, 0, ret);
+    return r < 0 ? r : read_obj(&in, NULL, s, tree.root, 0, ret);
 }
 
 int val_from_json(struct arena *a, struct str text, struct val *ret, struct err *err)
 {
-    __attribute__((cleanup(tree_free))) json_t *tree = NULL;
+    cleanup_json_tree struct json_tree tree = {0};
     struct budget budget;
     struct in in = {.a = a, .err = err, .budget = &budget};
     int r = parse(&in, text, JSON_DECODE_ANY, &tree);
-    return r < 0 ? r : read_val(&in, NULL, tree, 0, ret);
+    return r < 0 ? r : read_val(&in, NULL, tree.root, 0, ret);
 }
 
 int val_from_json_exact(struct arena *a, struct str text, struct val *ret, struct err *err)
 {
-    __attribute__((cleanup(tree_free))) json_t *tree = NULL;
+    cleanup_json_tree struct json_tree tree = {0};
     cleanup_buf struct buf scratch = {0};
     struct budget budget;
     struct in in = {.a = a, .err = err, .budget = &budget, .original = text};
@@ -643,5 +637,5 @@ int val_from_json_exact(struct arena *a, struct str text, struct val *ret, struc
     if (scratch.failed)
         return no_memory(&in);
     int r = parse(&in, repaired, JSON_DECODE_ANY | JSON_ALLOW_NUL, &tree);
-    return r < 0 ? r : read_val(&in, NULL, tree, 0, ret);
+    return r < 0 ? r : read_val(&in, NULL, tree.root, 0, ret);
 }
