@@ -138,7 +138,7 @@ static void build_response(struct http_exchange *x)
     const struct rpc_meta *meta = rpc_meta_of(x->call);
     struct cached_response *a =
         response_cache_begin(&x->server->answers, &key, knows_similar_list(x) ? NULL : x->known);
-    if (a && knows_similar_list(x) && !x->rows.has_new)
+    if (a && rows_any(&x->rows) && (!x->known || knows_similar_list(x)))
         response_cache_make_provisional(&x->server->answers, a);
     if (!a)
         http_error(&x->resp, 500, "out of memory");

@@ -100,6 +100,11 @@ static bool is_better_source(const struct cached_response *a, const struct cache
     return a->plain.n > b->plain.n;
 }
 
+static bool is_similar(const struct cached_response *a, const struct response_key *key)
+{
+    return a && rows_any(&a->rows) && streq(a->key.list_uri, key->list_uri) && has_caller(a, key);
+}
+
 struct cached_response *response_cache_find_similar(struct response_cache *cache,
                                                     const struct response_key *key)
 {
@@ -108,10 +113,14 @@ struct cached_response *response_cache_find_similar(struct response_cache *cache
         return NULL;
     pthread_mutex_lock(&cache->lock);
     for (struct response_slot *s = cache->slots; s < cache->slots + RESPONSE_CACHE_SLOTS; s++)
-        if (s->entry && rows_any(&s->entry->rows) && s != cache->provisional &&
-            streq(s->entry->key.list_uri, key->list_uri) && has_caller(s->entry, key) &&
+        if (s != cache->provisional && is_similar(s->entry, key) &&
             is_better_source(s->entry, best))
             best = s->entry;
+    struct cached_response *provisional = cache->provisional ? cache->provisional->entry : NULL;
+    if (is_similar(provisional, key) && is_better_source(provisional, best)) {
+        best = provisional;
+        cache->provisional = NULL;
+    }
     if (best)
         response_ref(best);
     pthread_mutex_unlock(&cache->lock);
@@ -176,8 +185,22 @@ static struct response_slot *least_recently_used(struct response_cache *cache)
     return least;
 }
 
+/* A short list must not keep the memory that it has taken from a long one. */
+static void drop_excess_memory(struct buf *b)
+{
+    enum { SLACK = 16 << 10 };
+    cleanup_buf struct buf fitting = {0};
+    if (b->cap <= 4 * b->n + SLACK)
+        return;
+    buf_add_str(&fitting, buf_str(b));
+    if (!fitting.failed)
+        buf_swap(b, &fitting);
+}
+
 void response_cache_store(struct response_cache *cache, struct cached_response *a)
 {
+    if (a->is_provisional)
+        drop_excess_memory(&a->plain);
     pthread_mutex_lock(&cache->lock);
     struct response_slot *slot = find_slot(cache, &a->key);
     if (!has_key(slot->entry, &a->key) || slot->entry->version < a->version ||

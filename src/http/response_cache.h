@@ -65,8 +65,9 @@ struct cached_response *response_cache_find_similar(struct response_cache *cache
 struct cached_response *response_cache_begin(struct response_cache *cache,
                                              const struct response_key *key,
                                              struct cached_response *old);
-/* Marks an empty response that is cheap to build again. Unless its request is repeated, the next
- * such response evicts it and takes its memory, so a series of searches does not fill the cache. */
+/* Marks an empty response to a new request. Unless the request is repeated or the response lends
+ * its rows, the next such response evicts it and takes its memory. So a series of searches neither
+ * fills the cache nor causes page faults. */
 void response_cache_make_provisional(struct response_cache *cache, struct cached_response *a);
 /* Caches the response unless one at least as new is cached. Evicts the least recently used ones to
  * make space. The caller keeps its reference. */

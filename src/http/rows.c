@@ -59,7 +59,6 @@ bool rows_add(struct rows *r, const struct rows *old, struct row_key key)
         buf_reserve(&r->items, old->items.n + old->items.n / 8);
     buf_add(&r->items, known ?: &fresh, sizeof(fresh));
     r->newest = MAX(r->newest, MAX(key.of, key.with));
-    r->has_new |= !known;
     return known;
 }
 

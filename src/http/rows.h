@@ -12,7 +12,6 @@ struct rows {
     uint64_t newest; /* The highest number in any key. */
     size_t next;     /* The position in the old list after the last match. */
     unsigned misses; /* The number of failed searches. */
-    bool has_new;    /* Some row has to be encoded. */
 };
 
 void rows_reset(struct rows *r); /* Empties the list but keeps its memory. */
