@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "base/arena_sealed.h"
 #include "base/hash.h"
 #include "base/zalloc.h"
 
@@ -30,9 +31,20 @@ struct arena {
 
 struct arena *arena_new(size_t hint)
 {
-    size_t cap = hint ? MIN(MAX(hint, (size_t)ALIGN), (size_t)BLOCK_MAX)
-                      : ZALLOC_CACHED_MAX - sizeof(struct arena);
-    cap = (cap + ALIGN - 1) & ~(size_t)(ALIGN - 1);
+    return arena_new_exact(hint ? MIN(hint, (size_t)BLOCK_MAX)
+                                : ZALLOC_CACHED_MAX - sizeof(struct arena));
+}
+
+void *arena_seal(struct arena *a)
+{
+    _Static_assert(sizeof(*a) == ARENA_HEADER, "The content must follow the header.");
+    assert(a->head == &a->first && !a->first.next && !a->first.growing);
+    return a;
+}
+
+struct arena *arena_new_exact(size_t size)
+{
+    const size_t cap = (size + ALIGN - 1) & ~(size_t)(ALIGN - 1);
     struct arena *a = zalloc(sizeof(*a) + cap);
     if (!a)
         return NULL;

@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/arena_sealed.h"
 #include "state/alloc_record.h"
 
 struct placement {
     struct obj obj;
-    struct arena *arena; /* It holds this struct. */
-    struct obj *held;    /* It is the job, or the placement that owns the shared parts. */
+    size_t bytes;     /* This struct begins a sealed arena of that size. */
+    struct obj *held; /* It is the job, or the placement that owns the shared parts. */
     struct allocated_resources *resources;
     struct alloc_metric *metrics;
 };
+
+_Static_assert(sizeof(struct placement) <= ARENA_HEADER, "It must fit into the header.");
 
 static void placement_destroy(struct obj *o)
 {
     struct placement *p = container_of(o, struct placement, obj);
     obj_unref(p->held);
-    arena_free(p->arena);
+    free(p);
 }
 
 static const struct obj_type placement_type = {"placement", placement_destroy};
@@ -48,15 +51,12 @@ static struct alloc_metric *copy_metrics(struct arena *a, const struct alloc_met
     return copy;
 }
 
-static struct placement *copy_parts(struct arena *a, const struct allocation *from,
-                                    const struct placement *sibling)
+static struct placement copy_parts(struct arena *a, const struct allocation *from,
+                                   const struct placement *sibling)
 {
-    struct placement *p = a ? arena_new_of(a, struct placement) : NULL;
-    if (!p)
-        abort();
-    p->arena = a;
-    p->metrics = copy_metrics(a, from->metrics, sibling ? sibling->metrics : NULL);
-    p->resources =
+    struct placement p = {.bytes = arena_bytes(a)};
+    p.metrics = copy_metrics(a, from->metrics, sibling ? sibling->metrics : NULL);
+    p.resources =
         sibling ? sibling->resources : copy_part(&allocated_resources_schema, a, from->resources);
     return p;
 }
@@ -82,7 +82,8 @@ static struct arena *next_arena(struct placement_batch *b, size_t size)
     b->size = size;
     b->n_used++;
     for (size_t n = b->n_spare ? 0 : MIN(b->n_used, ARRAY_LEN(b->spare)); n; n--)
-        b->spare[b->n_spare++] = arena_new(size);
+        if (!(b->spare[b->n_spare++] = arena_new_exact(size)))
+            abort();
     return b->spare[--b->n_spare];
 }
 
@@ -100,11 +101,12 @@ static struct placement *placement_new(struct state *st, const struct allocation
         sibling = NULL;
     arena_reset(st->scratch);
     copy_parts(st->scratch, from, sibling);
-    struct placement *p =
-        copy_parts(next_arena(&st->placements, arena_used(st->scratch)), from, sibling);
+    struct arena *a = next_arena(&st->placements, arena_used(st->scratch));
+    const struct placement parts = copy_parts(a, from, sibling);
+    struct placement *p = memcpy(arena_seal(a), &parts, sizeof(parts));
     obj_init(&p->obj, &placement_type);
     p->held = obj_ref(sibling ? &sibling->obj : job);
-    st->bytes_written += arena_bytes(p->arena);
+    st->bytes_written += p->bytes;
     if (!sibling) {
         obj_unref(st->placements.last);
         st->placements.last = obj_ref(&p->obj);
@@ -126,7 +128,7 @@ struct record *alloc_record_new(struct state *st, const struct allocation *given
     own.metrics = NULL;
     own.ns = streq(given->ns, job->ns) ? NULL : given->ns;
     own.job_id = streq(given->job_id, job->id) ? NULL : given->job_id;
-    struct record *r = record_new(st->scratch, &allocation_schema, &own);
+    struct record *r = record_new_sealed(st->scratch, &allocation_schema, &own);
     struct allocation *a = r->data;
     r->held = &p->obj;
     a->job = (struct job *)(uintptr_t)job;
@@ -140,5 +142,5 @@ struct record *alloc_record_new(struct state *st, const struct allocation *given
 size_t record_placement_bytes(const struct record *r)
 {
     const struct placement *p = as_placement(r->held);
-    return p ? arena_bytes(p->arena) : 0;
+    return p ? p->bytes : 0;
 }

@@ -9,10 +9,11 @@
 struct record {
     _Alignas(16) struct obj obj;
     void *data;
-    struct arena *arena;              /* NULL: the object is another record's */
+    struct arena *arena;              /* It is NULL in a sealed record and in an alias. */
     struct obj *held;                 /* an allocation's placement or job; a version's job */
     _Atomic(struct wire_form *) wire; /* made when first asked for */
     uint64_t serial;                  /* see state_serial() */
+    size_t sealed_bytes;
 };
 
 /* The object as RPC sends it. */
@@ -32,6 +33,12 @@ static inline struct record *record_of_data(const void *data)
 }
 /* A packed deep copy. `scratch` is for measuring and is reset. Memory short: the process ends. */
 struct record *record_new(struct arena *scratch, const struct schema *s, const void *from);
+/* The same in less memory, for an object to which nothing is added later. */
+struct record *record_new_sealed(struct arena *scratch, const struct schema *s, const void *from);
+static inline size_t record_bytes(const struct record *r)
+{
+    return r->arena ? arena_bytes(r->arena) : r->sealed_bytes;
+}
 /* A second record for the same object. */
 struct record *record_alias(struct record *of);
 /* Takes a reference on what this record's object points to; once. */

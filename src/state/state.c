@@ -68,7 +68,7 @@ size_t state_object_bytes(const void *object)
         return 0;
     struct record *r = record_of_data(object);
     const struct wire_form *w = atomic_load(&r->wire);
-    return arena_bytes(r->arena) + record_placement_bytes(r) + (w ? w->n : 0);
+    return record_bytes(r) + record_placement_bytes(r) + (w ? w->n : 0);
 }
 
 uint64_t state_bytes_written(const struct state *st)

@@ -17,7 +17,7 @@ uint64_t txn_index(const struct state *st)
 
 int put_record(struct state *st, enum state_table t, struct record *r)
 {
-    st->bytes_written += r->arena ? arena_bytes(r->arena) : 0;
+    st->bytes_written += record_bytes(r);
     int q = store_put(st->store, t, &r->obj);
     if (q == -ENOMEM)
         must(q, "storing an object");
