@@ -16,7 +16,7 @@ struct obj *trie_nearest(const void *n, struct str key)
     while (!node_is_leaf(n)) {
         const struct trie_branch *b = n;
         unsigned slot = key_slot(key, b->off);
-        n = b->kids[branch_has(b, slot) ? branch_pos(b, slot) : 0];
+        n = node_prefetch(b->kids[branch_has(b, slot) ? branch_pos(b, slot) : 0]);
     }
     return node_obj(n);
 }
@@ -31,7 +31,7 @@ struct obj *trie_get(const struct trie *t, struct str key)
         unsigned slot = key_slot(key, b->off);
         if (!branch_has(b, slot))
             return NULL;
-        n = b->kids[branch_pos(b, slot)];
+        n = node_prefetch(b->kids[branch_pos(b, slot)]);
     }
     char scratch[TRIE_KEY_MAX];
     return str_eq(t->spec->key(t->spec, node_obj(n), scratch), key) ? node_obj(n) : NULL;
@@ -143,8 +143,8 @@ struct obj *trie_next(struct trie_iter *it)
         const struct trie_branch *b = it->stack[it->depth - 1].node;
         unsigned i = it->stack[it->depth - 1].next;
         unsigned n = bits(b->map);
-        for (unsigned k = 1; i == 0 && k < n; k++) /* else each is waited for in its turn */
-            __builtin_prefetch(b->kids[k]);
+        for (unsigned k = 0; i == 0 && k < n; k++) /* else each is waited for in its turn */
+            node_prefetch(b->kids[k]);
         if (i + 1 < n)
             it->stack[it->depth - 1].next++;
         else

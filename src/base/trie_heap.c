@@ -149,6 +149,9 @@ bool trie_reclaim(struct trie_heap *h, size_t budget)
 {
     for (struct trie_version *older = NULL, *v; (v = oldest_dropped(h, &older));) {
         while (v->retired.n) {
+            enum { AHEAD = 8 };
+            if (v->retired.n > AHEAD)
+                node_prefetch(v->retired.items[v->retired.n - AHEAD]);
             if (budget-- == 0 || !settle(h, older, v->retired.items[v->retired.n - 1]))
                 return true;
             v->retired.n--;

@@ -26,6 +26,14 @@ static inline uint64_t node_birth(const void *n)
 {
     return node_is_leaf(n) ? node_obj(n)->birth : ((const struct trie_branch *)n)->birth;
 }
+/* A full branch spans three cache lines, and so do the header and the key of a stored object. In a
+ * large trie, each would be a separate cache miss. Returns `n`. */
+static inline const void *node_prefetch(const void *n)
+{
+    for (uintptr_t offset = 0; offset < 192; offset += 64)
+        __builtin_prefetch((const void *)((uintptr_t)n + offset));
+    return n;
+}
 static inline unsigned key_slot(struct str key, uint32_t off)
 {
     if (off / 2 >= key.n)
