@@ -111,15 +111,27 @@ static bool has_changed_access(const struct server *s, const struct command *c)
     return c->type == CMD_RESTORE || server_access_index(snap) == s->machine->state_index;
 }
 
+/* Takes the command that was decoded when this server proposed the entry, or else decodes it. */
+static int get_command(struct server *s, struct str entry, struct arena **ret_arena,
+                       struct command **ret)
+{
+    struct proposal *own = s->raft ? raft_host_proposer(s->raft) : NULL;
+    if (own && (*ret_arena = take_decoded(own))) {
+        *ret = own->command;
+        return 0;
+    }
+    *ret_arena = arena_new(entry.n * 2);
+    return *ret_arena ? command_decode(*ret_arena, entry.p, entry.n, ret) : -ENOMEM;
+}
+
 static void on_apply(void *ctx, uint64_t index, uint64_t term, const void *entry, size_t n,
                      void **result)
 {
     struct server *s = ctx;
-    struct proposal *own = s->raft ? raft_host_proposer(s->raft) : NULL;
-    struct command *c = own && own->arena ? own->command : NULL;
-    struct arena *a = c ? take_decoded(own) : arena_new(n * 2);
+    struct command *c = NULL;
+    struct arena *a;
     struct fsm_result *res;
-    int r = c ? 0 : a ? command_decode(a, entry, n, &c) : -ENOMEM;
+    int r = get_command(s, str_n(entry, n), &a, &c);
     if (r < 0)
         refuse_entry(s, index, r);
     state_reclaim(s->state); /* This entry reuses the memory that the last one has replaced. */
