@@ -88,15 +88,19 @@ def million() -> None:
         body["Job"]["Constraints"] = [{"LTarget": "${attr.nomad.release}", "Operand": "is_set"}]
         server.http("POST", "/v1/jobs", body)
 
+    def all_are_running() -> bool:
+        report = fleet.report()
+        assert not report["errors"], "a request has failed, which the fleet does not repeat"
+        return bool(report["running"] >= 1_000_000)
+
     with ThreadPoolExecutor(SUBMITTERS) as pool:
         list(pool.map(submit, range(1_000_000 // OPTIONS.count)))
-    fleet.wait("running", 1_000_000)
+    bench_servers.wait_until(all_are_running, 600, "a million running allocations")
     say(f"a million allocations in jobs of {OPTIONS.count}, on 10,000 nodes; load {load()}")
     row("duration, s", f"{time.monotonic() - began:.0f}")
     row("CPU time, s", f"{server.cpu():.0f}", "goal: 150")
     row("peak memory, GB", f"{server.memory('VmHWM') * 1024 / 1e9:.2f}", "goal: 2.5")
     row("heartbeats: p50, p99 and maximum, ms", probe.times(), "goal: p99 < 100")
-    assert not fleet.report()["errors"], "the server has refused a request"
     assert all(node["Status"] == "ready" for node in server.get("/v1/nodes")), "a node is down"
 
 

@@ -6,6 +6,7 @@
  * whatever the server asks for and whether or not the last was answered. */
 #include <stdio.h>
 
+#include "base/list.h"
 #include "load.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_node.h"
@@ -13,6 +14,8 @@
 enum { AT_ONCE = 64 }; /* registrations */
 
 struct client {
+    struct rpc_call *fetch; /* It has not been sent yet. */
+    struct list fetch_link;
     struct rpc_wire *wire;
     struct uuid id;
     const char *secret;
@@ -109,10 +112,30 @@ static struct allocation *report_of(struct arena *a, const struct client *m,
     return u;
 }
 
+/* This one process decodes allocations more slowly than a server sends them. Without a limit, it
+ * would fall so far behind that the server's pings time out. */
+enum { FETCHES_MAX = 1000 };
+static size_t n_fetches;
+static struct list waiting_to_fetch = {&waiting_to_fetch, &waiting_to_fetch};
+
+static void on_fetched(void *ctx, struct rpc_call *call);
+
+static void start_fetches(void)
+{
+    while (n_fetches < FETCHES_MAX && !list_empty(&waiting_to_fetch)) {
+        struct client *m = list_item(waiting_to_fetch.next, struct client, fetch_link);
+        list_del(&m->fetch_link);
+        n_fetches++;
+        load_ask(&load, m->wire, take_ptr(m->fetch), on_fetched, m);
+    }
+}
+
 static void on_fetched(void *ctx, struct rpc_call *call)
 {
     struct client *m = ctx;
     const struct full_allocs_reply *reply = call->reply;
+    n_fetches--;
+    start_fetches();
     if (failed(call)) {
         poll_again(m);
         return;
@@ -152,7 +175,9 @@ static void on_allocs(void *ctx, struct rpc_call *call)
     /* The list may come from a follower that has applied more entries than the leader. */
     args->c.min_query_index = m->index - 1;
     if (args->alloc_ids.n) {
-        load_ask(&load, m->wire, fetch, on_fetched, m);
+        m->fetch = fetch;
+        list_add_tail(&waiting_to_fetch, &m->fetch_link);
+        start_fetches();
     } else {
         rpc_call_free(fetch);
         poll_allocs(m);
