@@ -3,7 +3,9 @@
 
 #include <errno.h>
 
+#include "base/hash.h"
 #include "base/list.h"
+#include "server/apply/command.h"
 
 #define HEARTBEAT_INTERVAL (10 * NSEC_SEC)
 #define SLICE (5 * NSEC_MSEC)
@@ -42,12 +44,18 @@ struct event_feed {
     struct batch *oldest, *kept, *newest; /* Batches before `kept` remain only for slow readers. */
     size_t size, n_kept, bytes_kept, events_behind, bytes_behind;
     struct batch *written; /* The oldest batch that has `texts`, or NULL. */
+    struct map plans;      /* It maps indexes to the batches of plans. */
     struct list readers;
     size_t n_readers;
     struct env_timer *soon, *beat;
 };
 
 /* --- batches --- */
+
+static struct str index_key(const uint64_t *index)
+{
+    return str_n((const char *)index, sizeof(*index));
+}
 
 static void free_texts(struct batch *b)
 {
@@ -116,6 +124,7 @@ static void trim_buffer(struct event_feed *f, size_t size)
         f->written = f->written == b ? b->next : f->written;
         f->events_behind -= b->n;
         f->bytes_behind -= b->bytes;
+        map_del(&f->plans, index_key(&b->index));
         free_texts(b);
         for (size_t i = 0; i < b->n; i++)
             state_unref(b->events[i].object);
@@ -253,6 +262,25 @@ static void append_batch(struct event_feed *f, struct batch *b, bool affects_acl
     schedule_serving(f);
 }
 
+/* Each new allocation is soon replaced by a version with its client's report. The event of its
+ * placement then moves to that version, so that the buffer does not keep both. */
+static void release_placed_version(struct event_feed *f, const struct store_change *c)
+{
+    if (c->table != TABLE_ALLOCS || !c->old || !c->now)
+        return;
+    const struct allocation *old = state_data(c->old), *now = state_data(c->now);
+    struct batch *b = map_get(&f->plans, index_key(&old->modify_index));
+    if (!b || !event_can_restore(old, now))
+        return;
+    for (struct event *e = b->events; e < b->events + b->n; e++)
+        if (e->object == old) {
+            e->object = state_ref(now);
+            e->is_as_placed = true;
+            state_unref(old);
+            return;
+        }
+}
+
 static void on_changes(struct store_listener *l, const struct store_changes *c)
 {
     struct event_feed *f = container_of(l, struct event_feed, listener);
@@ -271,11 +299,16 @@ static void on_changes(struct store_listener *l, const struct store_changes *c)
             /* A deletion adds no memory, and one collection must not cut off every reader. */
             b->bytes += e->deleted ? 0 : state_object_bytes(e->object);
             state_ref(e->object);
+            release_placed_version(f, &c->items[i]);
         }
-    if (b->n) /* Many changes are no events. */
-        append_batch(f, realloc(b, sizeof(*b) + b->n * sizeof(struct event)) ?: b, affects_acls);
-    else
+    if (!b->n) { /* Many changes are no events. */
         free(b);
+        return;
+    }
+    b = realloc(b, sizeof(*b) + b->n * sizeof(struct event)) ?: b;
+    if (c->cause == CMD_PLAN) /* Without the entry, the batch only keeps more memory. */
+        (void)map_put(&f->plans, index_key(&b->index), b, NULL);
+    append_batch(f, b, affects_acls);
 }
 
 /* --- lifecycle --- */
@@ -341,6 +374,7 @@ struct event_feed *event_feed_free(struct event_feed *f)
     if (!f)
         return NULL;
     reset_feed(f, "agent is shutting down");
+    map_free(&f->plans);
     store_unlisten(&f->listener);
     if (f->soon)
         f->env->cancel(f->env, f->soon);

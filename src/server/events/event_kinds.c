@@ -197,6 +197,24 @@ static void write_text(struct json_writer *w, const char *key, const char *text)
     jw_val(w, val_str(str_of(text)));
 }
 
+static void undo_report(struct allocation *a)
+{
+    a->client_status = ALLOC_PENDING;
+    a->client_description = NULL;
+    a->task_states = (struct omap){0};
+    a->deployment_status = NULL;
+    a->network_status = NULL;
+    a->modify_index = a->create_index;
+    a->modify_time = a->create_time;
+}
+
+bool event_can_restore(const struct allocation *placed, const struct allocation *reported)
+{
+    struct allocation restored = *reported;
+    undo_report(&restored);
+    return model_equal(&allocation_schema, &restored, placed, true);
+}
+
 /* Omits secrets, and replaces an allocation's job by its version. */
 static void write_payload(struct json_writer *w, const struct event *e)
 {
@@ -204,6 +222,8 @@ static void write_payload(struct json_writer *w, const struct event *e)
     jw_key(w, e->kind->payload);
     if (s == &allocation_schema) {
         struct allocation a = *(const struct allocation *)e->object;
+        if (e->is_as_placed)
+            undo_report(&a);
         a.job = NULL;
         jw_obj(w, s, &a);
         jw_key(w, "JobVersion");

@@ -22,11 +22,15 @@ struct event {
     const char *type;
     const void *object; /* The stored object. */
     bool deleted;
+    bool is_as_placed; /* It shows the allocation in `object` without its client's report. */
 };
 
 /* Fills in the event for a change, borrowing its object. Returns false if the change has no
  * event. */
 bool event_of(const struct store_changes *all, const struct store_change *c, struct event *ret);
+
+/* Returns whether an event with `is_as_placed` for `reported` shows exactly `placed`. */
+bool event_can_restore(const struct allocation *placed, const struct allocation *reported);
 
 struct event_filter {
     struct val topics; /* Lists of keys by topic. Topics and keys may be "*". */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests the event stream with late and slow subscribers. */
 #include "server/events/event_feed.h"
+#include "state/record.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/served.h"
 
@@ -12,6 +13,7 @@ struct listener {
     size_t beats, lines;
     unsigned long long first, last; /* indexes */
     struct err end;
+    struct buf *text; /* If it is set, it receives the events. */
 };
 
 static int on_write(struct rpc_stream *s, const void *p, size_t n)
@@ -21,6 +23,8 @@ static int on_write(struct rpc_stream *s, const void *p, size_t n)
         l->beats++;
     } else {
         l->last = strtoull((const char *)p + strlen("{\"Index\":"), NULL, 10);
+        if (l->text)
+            buf_add(l->text, p, n);
         l->first = l->lines++ ? l->first : l->last;
     }
     return !l->slow;
@@ -126,9 +130,46 @@ static void large_events_leave_the_buffer_and_a_stuck_reader_early(void **state)
     event_feed_free(take_ptr(x->s.events));
 }
 
+static unsigned count_references(const struct allocation *a)
+{
+    return record_of_data(a)->obj.refs;
+}
+
+/* The second allocation is a canary, which its reported version alone could not show as placed. */
+static void a_replayed_placement_is_unchanged_although_its_object_is_released(void **state)
+{
+    struct srv *x = *state;
+    cleanup_buf struct buf live = {0}, replayed = {0};
+    struct listener early = {.text = &live}, late = {.text = &replayed};
+    fx_add_node(x->f, fx_node(x->f, 1));
+    fx_add_job(x->f, fx_job(x->f, "web", 2), 1);
+    listen_from(x, &early, "Allocation", 1);
+    struct allocation *allocs[] = {fx_alloc(x->f, 1, "web", 1, 0), fx_alloc(x->f, 2, "web", 1, 1)};
+    allocs[1]->deployment_status = model_new(&alloc_deployment_status_schema, x->f->a);
+    allocs[1]->deployment_status->canary = true;
+    struct command *plan = fx_plan(x->f, 1, "web"), *report = fx_command(x->f, CMD_ALLOC_CLIENT);
+    plan->plan.placed = report->alloc_client.allocs = (struct objs){(void **)allocs, 2};
+    assert_int_equal(fx_apply(x->f, plan)->dropped, 0);
+    venv_settle(&x->v);
+    const struct allocation *placed = state_ref(state_get_alloc(fx_snap(x->f), &allocs[0]->id));
+    allocs[0]->client_status = allocs[1]->client_status = ALLOC_RUNNING;
+    report->now = plan->now + NSEC_SEC;
+    fx_apply(x->f, report);
+    listen_from(x, &late, "Allocation", 1);
+    assert_int_equal(late.lines, 2);
+    assert_string_equal(replayed.p, live.p);
+    fx_snap(x->f);
+    state_reclaim(x->f->st);
+    assert_int_equal(count_references(placed), 1);
+    state_unref(placed);
+    event_feed_free(take_ptr(x->s.events));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(
+            a_replayed_placement_is_unchanged_although_its_object_is_released, open_srv, srv_close),
         cmocka_unit_test_setup_teardown(large_events_leave_the_buffer_and_a_stuck_reader_early,
                                         open_srv, srv_close),
         cmocka_unit_test_setup_teardown(who_comes_late_gets_what_is_kept, open_srv, srv_close),
