@@ -212,10 +212,26 @@ static void end_turn(void *ctx)
     r->done(r);
 }
 
+/* Without allocations, the reconciler compares nothing and only lists what is to be placed. */
+static bool is_small_and_new(const struct eval_run *r)
+{
+    enum { GROUPS_AND_INSTANCES_MAX = 64 };
+    struct state_iter it;
+    double size = 0;
+    if (!r->job || r->job->version > 0)
+        return false;
+    OBJS_FOR (const struct task_group, g, r->job->task_groups)
+        size += 1 + job_allocations_of(r->job, g, 0);
+    state_allocs_by_job(&it, r->snap, r->eval->ns, r->eval->job_id);
+    return size <= GROUPS_AND_INSTANCES_MAX && !job_runs_everywhere(r->job) && !state_next(&it);
+}
+
 static void begin_on_worker(void *ctx)
 {
     struct eval_run *r = ctx;
-    r->s->env->work(r->s->env, is_wanted(r) ? r->work : skip_work, end_turn, r);
+    struct server_env *env = r->s->env;
+    const bool is_brief = r->work == run_reconcile && is_small_and_new(r);
+    (is_brief ? env->brief_work : env->work)(env, is_wanted(r) ? r->work : skip_work, end_turn, r);
 }
 
 void run_on_worker(struct eval_run *r, void (*work)(void *ctx), void (*done)(void *ctx))
@@ -445,20 +461,6 @@ static void restart(struct eval_run *r)
     scheduling_landed(s);
 }
 
-/* Without allocations, the reconciler compares nothing and only lists what is to be placed. */
-static bool is_small_and_new(const struct eval_run *r)
-{
-    enum { GROUPS_AND_INSTANCES_MAX = 64 };
-    struct state_iter it;
-    double size = 0;
-    if (!r->job || r->job->version > 0)
-        return false;
-    OBJS_FOR (const struct task_group, g, r->job->task_groups)
-        size += 1 + job_allocations_of(r->job, g, 0);
-    state_allocs_by_job(&it, r->snap, r->eval->ns, r->eval->job_id);
-    return size <= GROUPS_AND_INSTANCES_MAX && !job_runs_everywhere(r->job) && !state_next(&it);
-}
-
 void run_start(struct scheduling *s, const struct uuid *eval_id, int attempt)
 {
     struct eval_run *r = calloc(1, sizeof(*r));
@@ -489,8 +491,5 @@ void run_start(struct scheduling *s, const struct uuid *eval_id, int attempt)
         give_up(r, "the job's namespace does not exist", false);
         return;
     }
-    if (is_small_and_new(r))
-        s->env->brief_work(s->env, run_reconcile, after_reconcile, r);
-    else
-        run_on_worker(r, run_reconcile, after_reconcile);
+    run_on_worker(r, run_reconcile, after_reconcile);
 }

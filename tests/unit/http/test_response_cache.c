@@ -149,9 +149,37 @@ static void a_provisional_response_stays_only_if_it_is_requested_again(void **st
     response_cache_clear(&all);
 }
 
+static void a_provisional_list_stays_if_it_is_the_best_source_of_rows(void **state)
+{
+    struct response_cache all = RESPONSE_CACHE_INIT;
+    const char *const uris[] = {"longest", "short", "last"};
+    for (size_t i = 0; i < ARRAY_LEN(uris); i++) {
+        const struct response_key key = {uris[i], "secret", .list_uri = "/v1/jobs"};
+        cached_response_unref(response_cache_find_similar(&all, &key));
+        keep_list(&all, uris[i], true);
+    }
+    assert_int_equal(version_kept(&all, &(struct response_key){"longest", "secret"}), 1);
+    assert_int_equal(version_kept(&all, &(struct response_key){"short", "secret"}), 0);
+    response_cache_clear(&all);
+}
+
+static void a_short_list_does_not_keep_the_memory_of_a_long_one(void **state)
+{
+    struct response_cache all = RESPONSE_CACHE_INIT;
+    cleanup_buf struct buf long_text = {0};
+    buf_printf(&long_text, "%1000000s", "");
+    keep_list(&all, long_text.p, true);
+    keep_list(&all, "short", true);
+    assert_string_equal(all.provisional->entry->plain.p, "short");
+    assert_in_range(all.bytes, 1, 10000);
+    response_cache_clear(&all);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_short_list_does_not_keep_the_memory_of_a_long_one),
+        cmocka_unit_test(a_provisional_list_stays_if_it_is_the_best_source_of_rows),
         cmocka_unit_test(a_response_serves_only_identical_requests),
         cmocka_unit_test(what_is_being_sent_stays_as_it_is),
         cmocka_unit_test(unused_responses_are_evicted_first),

@@ -2,6 +2,7 @@
 /* Tests the cost of large and hostile jobs and job files. */
 #include <errno.h>
 
+#include "model/msgpack.h"
 #include "tests/unit/jobspec/jobs.h"
 #include "tests/unit/repeat.h"
 
@@ -169,9 +170,32 @@ static void a_nul_never_cuts_a_string_of_a_job_file_short(void **state)
     check_job_cases("job \"j\" {\n", "\n}\n", cases, ARRAY_LEN(cases));
 }
 
+/* Returns an object with all its single nested blocks, and checks the blocks of its lists. */
+static void *checked_block(const struct schema *s, struct arena *a)
+{
+    void *obj = model_new(s, a);
+    for (const struct field *f = s->fields; f < s->fields + s->n_fields; f++) {
+        void *nested = f->sub ? checked_block(f->sub, a) : NULL;
+        if (f->type == FT_OBJ)
+            *(void **)field_ptr(f, obj) = nested;
+    }
+    cleanup_buf struct buf encoded = {0};
+    model_msgpack(s, obj, &encoded);
+    assert_in_range(encoded.n, 1, 4 << 10); /* Numbers and omitted fields may double it. */
+    return obj;
+}
+
+/* job_check_cost() relies on this when it does not encode a small job. */
+static void no_block_of_a_job_needs_8_kib_of_msgpack(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    checked_block(&job_schema, a);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(no_block_of_a_job_needs_8_kib_of_msgpack),
         cmocka_unit_test(a_submitted_job_has_a_limited_size),
         cmocka_unit_test(the_parts_of_a_job_are_limited_together),
         cmocka_unit_test(a_job_beyond_the_limits_of_size_is_still_valid),

@@ -402,6 +402,22 @@ static void a_system_job_goes_as_far_as_its_quota(void **state)
     assert_int_equal(n_living(x, "web"), 4);
 }
 
+static void evaluations_wait_for_each_other_only_in_a_series(void **state)
+{
+    struct lead *x = *state;
+    unsigned most_waiting = 0;
+    for (unsigned i = 1; i <= 20; i++) {
+        register_job(x, fx_job(x->l.f, arena_printf(x->l.f->a, "job%u", i), 0), i);
+        run_for(x, 3 * NSEC_MSEC / 2);
+        most_waiting = MAX(most_waiting, i - x->plans);
+    }
+    assert_in_range(most_waiting, 2, 3);
+    run_for(x, 12 * NSEC_MSEC);
+    register_job(x, fx_job(x->l.f, "alone", 0), 21);
+    run_for(x, 0);
+    assert_int_equal(x->plans, 21);
+}
+
 /* --- fairness between namespaces --- */
 
 static struct job *job_of_team(struct lead *x)
@@ -550,6 +566,7 @@ static void waiting_work_ends_with_its_leadership(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        T(evaluations_wait_for_each_other_only_in_a_series),
         T(a_slow_backlog_does_not_block_another_namespace),
         T(priorities_decide_between_namespaces_in_a_short_backlog),
         T(plans_block_neither_the_plans_nor_the_jobs_of_another_namespace),
