@@ -237,9 +237,11 @@ static uint64_t add_copy(struct buf *encoded, const struct schema *s, const void
  * block takes less than 8 KiB of msgpack together with its single nested blocks. */
 static bool is_small(const struct job *j)
 {
-    struct job_size z = {0};
+    struct err stopped = {0};
+    struct job_size z = {.err = &stopped};
     job_size_add(&z, &job_schema, j);
-    return z.blocks <= 16 && z.values <= 1024 && z.text_bytes + j->payload.n <= 16 << 10;
+    return !stopped.text[0] && z.blocks <= 16 && z.values <= 1024 &&
+           z.text_bytes + j->payload.n <= 16 << 10;
 }
 
 /* With each allocation, a node receives, decodes and stores its group and the job's own fields. */

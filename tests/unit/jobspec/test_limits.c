@@ -192,9 +192,24 @@ static void no_block_of_a_job_needs_8_kib_of_msgpack(void **state)
     checked_block(&job_schema, a);
 }
 
+/* An earlier release may have stored such a job. Measuring it stops at its long name. */
+static void a_job_whose_size_is_unknown_does_not_count_as_small(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct large_case large = {
+        GROUP "\"Count\":500,\"Tasks\":[{" TASK_FIELDS ",\"Templates\":[{\"EmbeddedTmpl\":\"",
+        "xxxxxxxxxx", 300000, "\"}]}]}]}", "too large for their counts"};
+    struct job *j = job_of(a, &large);
+    struct err err = {0};
+    j->name = repeated(a, "n", 10000);
+    assert_int_equal(job_check_cost(j, &err), -EINVAL);
+    assert_has(err.text, &large);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_job_whose_size_is_unknown_does_not_count_as_small),
         cmocka_unit_test(no_block_of_a_job_needs_8_kib_of_msgpack),
         cmocka_unit_test(a_submitted_job_has_a_limited_size),
         cmocka_unit_test(the_parts_of_a_job_are_limited_together),
