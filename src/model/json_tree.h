@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Parses JSON into a read-only jansson tree. The tree of a short text is built in an arena, because
- * allocating and freeing its nodes one by one costs as much as parsing. */
+ * allocating and freeing its nodes one by one is slow. */
 #pragma once
 #include <jansson.h>
 
@@ -14,8 +14,7 @@ struct json_tree {
     struct arena *arena;
 };
 
-/* Takes the flags of json_loadb(). After an error, `root` is NULL. The tree must always be freed.
- */
+/* Takes the flags of json_loadb(). After an error, `root` is NULL. Always free the tree. */
 struct json_tree json_tree_parse(struct str text, size_t flags, json_error_t *error);
 void json_tree_free(struct json_tree *tree);
 #define cleanup_json_tree __attribute__((cleanup(json_tree_free)))

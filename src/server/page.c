@@ -326,8 +326,6 @@ int read_rows(struct rpc_call *call, const struct schema *s, struct objs *l, str
         if (!l->items[i])
             continue;
         objs_fetch_ahead(l, i, 0, s->size + 64); /* Include the strings that follow it. */
-        if (m.with)
-            objs_fetch_ahead(m.with, i, 0, 256);
         if (!(l->items[i] = m.row(call, l->items[i], m.with ? m.with->items[i] : NULL, m.ctx)))
             return read_error(call, 503, "out of memory");
     }

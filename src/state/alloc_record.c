@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/arena_sealed.h"
 #include "state/alloc_record.h"
+
+#include "base/arena_sealed.h"
 
 struct placement {
     struct obj obj;

@@ -124,36 +124,13 @@ static int write_keys(struct writer *w, const struct snap *v, enum state_table t
     return r;
 }
 
-enum { BATCH = 16 };
-
-static void prefetch(const void *p, size_t size)
-{
-    for (size_t at = 0; p && at < size; at += 64)
-        __builtin_prefetch((void *)((uintptr_t)p + at));
-}
-
-/* The records are scattered over the heap, so several are loaded into the cache at once. */
-static size_t fetch_batch(struct trie_iter *it, struct obj *batch[BATCH])
-{
-    size_t n = 0;
-    for (; n < BATCH && (batch[n] = trie_next(it)); n++)
-        prefetch(batch[n], 1024);
-    for (size_t i = 0; i < n; i++)
-        prefetch(record_of(batch[i])->held, 512);
-    return n;
-}
-
 static int write_table(struct writer *w, const struct snap *v, enum state_table t)
 {
     struct trie_iter it;
     int r = numbers(w, IMAGE_TABLE, 2, (uint64_t[]){t, snap_table_index(v, t)});
     snap_iter(&it, v, t, str_of(""));
-    struct obj *batch[BATCH];
-    for (size_t n = BATCH; r == 0 && n == BATCH;) {
-        n = fetch_batch(&it, batch);
-        for (size_t i = 0; r == 0 && i < n; i++)
-            r = write_object(w, v, t, batch[i]);
-    }
+    for (struct obj *o; r == 0 && (o = trie_next(&it));)
+        r = write_object(w, v, t, o);
     for (unsigned i = 0; r == 0 && i <= state_tables[t].n_indexes; i++)
         r = write_keys(w, v, t, i);
     return r;

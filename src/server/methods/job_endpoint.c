@@ -546,7 +546,7 @@ static void filter_jobs(struct objs *jobs, const struct job_list_args *args)
         return;
     for (size_t i = 0; i < jobs->n; i++) {
         const struct job *j = jobs->items[i];
-        objs_fetch_ahead(jobs, i, 0, sizeof(*j) + 64); /* Include the strings that follow it. */
+        objs_fetch_ahead(jobs, i, sizeof(*j), 1); /* Prefetch its strings. */
         if (has_prefix(j->id, nonull(args->c.prefix)) &&
             (isempty(args->node_pool) || streq(j->node_pool, args->node_pool)))
             jobs->items[kept++] = jobs->items[i];
