@@ -305,7 +305,9 @@ static void on_changes(struct store_listener *l, const struct store_changes *c)
         free(b);
         return;
     }
-    b = realloc(b, sizeof(*b) + b->n * sizeof(struct event)) ?: b;
+    struct batch *smaller = realloc(b, sizeof(*b) + b->n * sizeof(struct event));
+    if (smaller)
+        b = smaller;
     if (c->cause == CMD_PLAN) /* Without the entry, the batch only keeps more memory. */
         (void)map_put(&f->plans, index_key(&b->index), b, NULL);
     append_batch(f, b, affects_acls);
