@@ -292,13 +292,21 @@ static int fill_gossip(struct agent *a, struct server_options *so)
     return so->gossip.advertise ? 0 : -ENOMEM;
 }
 
-static void fill_scheduler(const struct agent_config *c, struct scheduler_config *ret)
+static int fill_scheduler(struct arena *a, const struct agent_config *c,
+                          struct scheduler_config *ret)
 {
+    const struct preemption_settings *p = &c->server.default_scheduler_config.preemption_config;
+    const struct preemption_config preemption = {.system = p->system_scheduler_enabled,
+                                                 .sysbatch = p->sysbatch_scheduler_enabled,
+                                                 .batch = p->batch_scheduler_enabled,
+                                                 .service = p->service_scheduler_enabled};
     (void)enum_parse(&scheduler_algorithm_texts, /* checked with the configuration */
                      str_of(c->server.default_scheduler_config.scheduler_algorithm),
                      &ret->algorithm);
     ret->reject_job_registration = c->server.default_scheduler_config.reject_job_registration;
     ret->pause_eval_broker = c->server.default_scheduler_config.pause_eval_broker;
+    ret->preemption = arena_memdup(a, &preemption, sizeof(preemption));
+    return ret->preemption ? 0 : -ENOMEM;
 }
 
 static int start_server(struct agent *a, struct err *err)
@@ -334,10 +342,10 @@ static int start_server(struct agent *a, struct err *err)
         .release = NOMAD_RELEASE,
         .consul_identity = agent_consul_identity(a->arena, c),
     };
-    fill_scheduler(c, &so->scheduler);
     (void)enum_parse(&introduction_texts, /* checked with the configuration */
                      str_of(c->server.client_introduction.enforcement), &so->introduction);
-    if (fill_gossip(a, so) < 0 || agent_vault_identities(a->arena, c, &so->vault_identities) < 0 ||
+    if (fill_scheduler(a->arena, c, &so->scheduler) < 0 || fill_gossip(a, so) < 0 ||
+        agent_vault_identities(a->arena, c, &so->vault_identities) < 0 ||
         add_all(a->arena, &so->join, &c->server.server_join.start_join) < 0 ||
         add_all(a->arena, &so->join, &c->server.start_join) < 0 ||
         add_all(a->arena, &so->join, &c->server.server_join.retry_join) < 0 ||

@@ -76,6 +76,7 @@ void validate_restart(struct findings *f, const struct restart_policy *p);
 void validate_restart_mode(struct findings *f, const struct restart_policy *p);
 void validate_constraints(struct findings *f, const struct objs *constraints, bool at_task);
 void validate_affinities(struct findings *f, const struct job *j, const struct objs *affinities);
+void validate_device(struct findings *f, const struct requested_device *d, size_t position);
 void validate_spreads(struct findings *f, const struct job *j, const struct objs *spreads);
 /* Labels and numbers of the ports of all these networks. */
 void validate_ports(struct findings *f, const struct objs *networks);

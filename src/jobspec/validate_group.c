@@ -6,6 +6,7 @@
 
 #include "jobspec/validate.h"
 #include "model/constraint.h"
+#include "model/device.h"
 
 void validate_spreads(struct findings *f, const struct job *j, const struct objs *list)
 {
@@ -156,6 +157,8 @@ void validate_group(struct findings *f, const struct job *j, const struct task_g
     validate_consul(f, NULL, g->consul);
     validate_constraints(f, &g->constraints, false);
     validate_affinities(f, j, &g->affinities);
+    if (group_count_device_blocks(g) > DEVICE_BLOCKS_MAX)
+        find(f, "its tasks have too many device blocks (the limit is %d)", DEVICE_BLOCKS_MAX);
     validate_spreads(f, j, &g->spreads);
     validate_restart(f, g->restart);
     validate_reschedule(f, j, g->reschedule);

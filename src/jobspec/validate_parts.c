@@ -2,7 +2,9 @@
 /* Validates the elements that occur in several kinds of block: paths, constraints, affinities,
  * restart modes and ports. */
 #include "jobspec/validate.h"
+#include <stdio.h>
 #include "model/constraint.h"
+#include "model/device.h"
 
 bool path_escapes(const char *path)
 {
@@ -23,12 +25,13 @@ bool path_escapes(const char *path)
 }
 
 /* A constraint that the budget does not cover passes: the job is refused for that already. */
-static int check_constraint(struct findings *f, const char *ltarget, const char *operand,
-                            const char *rtarget, struct err *err)
+static int check_constraint(struct findings *f, bool of_device, const char *ltarget,
+                            const char *operand, const char *rtarget, struct err *err)
 {
     uint64_t steps = constraint_compile_steps(ltarget, rtarget);
     return findings_charge(f, steps)
-               ? constraint_validate(ltarget, operand, rtarget, &f->budget, err)
+               ? (of_device ? constraint_validate_for_device
+                            : constraint_validate)(ltarget, operand, rtarget, &f->budget, err)
                : 0;
 }
 
@@ -39,8 +42,25 @@ void validate_constraints(struct findings *f, const struct objs *list, bool at_t
         struct err err = {{0}};
         if (at_task && has_prefix(c->operand, "distinct_"))
             find(f, "Constraint %zu has disallowed operand at task level: %s", i + 1, c->operand);
-        if (check_constraint(f, c->ltarget, c->operand, c->rtarget, &err) < 0)
+        if (check_constraint(f, false, c->ltarget, c->operand, c->rtarget, &err) < 0)
             find(f, "Constraint %zu validation failed: %s", i + 1, err.text);
+    }
+}
+
+/* `device` is the beginning of a message about a device block, or is empty. */
+static void check_affinities(struct findings *f, const char *device, const struct objs *list)
+{
+    for (size_t i = 0; i < list->n; i++) {
+        const struct affinity *c = list->items[i];
+        struct err err = {{0}};
+        if (has_prefix(c->operand, "distinct_"))
+            find(f, "%sAffinity %zu validation failed: %s is only for constraints", device, i + 1,
+                 c->operand);
+        else if (check_constraint(f, *device, c->ltarget, c->operand, c->rtarget, &err) < 0)
+            find(f, "%sAffinity %zu validation failed: %s", device, i + 1, err.text);
+        if (c->weight == 0 || c->weight > 100 || c->weight < -100)
+            find(f, "%sAffinity %zu validation failed: weight must be within [-100, 100] and not 0",
+                 device, i + 1);
     }
 }
 
@@ -48,18 +68,27 @@ void validate_affinities(struct findings *f, const struct job *j, const struct o
 {
     if (j->type == JOB_SYSTEM && list->n)
         find(f, "System jobs may not have an affinity block");
-    for (size_t i = 0; i < list->n; i++) {
-        const struct affinity *c = list->items[i];
+    check_affinities(f, "", list);
+}
+
+void validate_device(struct findings *f, const struct requested_device *d, size_t position)
+{
+    char where[64];
+    snprintf(where, sizeof(where), "device %zu failed validation: ", position + 1);
+    if (!device_name_parse(d->name).type.n)
+        find(f,
+             "%sdevice name must be given as one of the following: type, vendor/type, or "
+             "vendor/type/name",
+             where);
+    if (d->count < 1 || d->count > DEVICE_INSTANCES_MAX)
+        find(f, "%scount must be from 1 to %d; got %lld", where, DEVICE_INSTANCES_MAX,
+             (long long)d->count);
+    OBJS_FOR (const struct constraint, c, d->constraints) {
         struct err err = {{0}};
-        if (has_prefix(c->operand, "distinct_"))
-            find(f, "Affinity %zu validation failed: %s is only for constraints", i + 1,
-                 c->operand);
-        else if (check_constraint(f, c->ltarget, c->operand, c->rtarget, &err) < 0)
-            find(f, "Affinity %zu validation failed: %s", i + 1, err.text);
-        if (c->weight == 0 || c->weight > 100 || c->weight < -100)
-            find(f, "Affinity %zu validation failed: weight must be within [-100, 100] and not 0",
-                 i + 1);
+        if (check_constraint(f, true, c->ltarget, c->operand, c->rtarget, &err) < 0)
+            find(f, "%sConstraint %zu validation failed: %s", where, c_i + 1, err.text);
     }
+    check_affinities(f, where, &d->affinities);
 }
 
 void validate_restart_mode(struct findings *f, const struct restart_policy *p)

@@ -29,6 +29,14 @@ static void validate_artifacts(struct findings *f, const struct task *t)
     }
 }
 
+static bool requests_device(const struct resources *r, const char *name)
+{
+    OBJS_FOR (const struct requested_device, d, r->devices)
+        if (streq(d->name, name))
+            return true;
+    return false;
+}
+
 static void validate_numa(struct findings *f, const struct resources *r)
 {
     const char *affinity = r->numa ? r->numa->affinity : "none";
@@ -36,8 +44,10 @@ static void validate_numa(struct findings *f, const struct resources *r)
         find(f, "numa affinity must be one of none, prefer, or require; got \"%s\"", affinity);
     else if (!streq(affinity, "none") && r->cores < 1)
         find(f, "numa affinity \"%s\" is one of reserved cores: 'cores' must be set", affinity);
-    if (r->numa && r->numa->devices.n)
-        find(f, "not supported yet: devices");
+    for (size_t i = 0; r->numa && i < r->numa->devices.n && findings_charge(f, r->devices.n); i++)
+        if (!requests_device(r, r->numa->devices.items[i]))
+            find(f, "numa device \"%s\" not requested as task resource",
+                 nonull(r->numa->devices.items[i]));
 }
 
 static void validate_resources(struct findings *f, const struct resources *r)
@@ -56,8 +66,8 @@ static void validate_resources(struct findings *f, const struct resources *r)
         !streq(r->resize, RESIZE_REPLACE))
         find(f, "resize must be \"" RESIZE_IN_PLACE "\" or \"" RESIZE_REPLACE "\"; got \"%s\"",
              r->resize);
-    if (r->devices.n)
-        find(f, "not supported yet: devices");
+    OBJS_FOR (const struct requested_device, d, r->devices)
+        validate_device(f, d, d_i);
     validate_ports(f, &r->networks);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "model/alloc.h"
 
+#include "model/device.h"
 #include "model/table.h"
 #include "model/usage.h"
 
@@ -42,6 +43,7 @@ static const struct field allocated_task_fields[] = {
     F(2, memory, "Memory", NULL, FT_OBJ, B, .flags = FF_THERE, .sub = &allocated_memory_schema),
     F(3, networks, "Networks", NULL, FT_OBJS, B, .sub = &network_resource_schema),
     F(4, resize_index, "ResizeIndex", NULL, FT_UINT, B, .flags = FF_OMIT),
+    F(5, devices, "Devices", NULL, FT_OBJS, B, .flags = FF_OMIT, .sub = &allocated_device_schema),
 };
 SCHEMA(allocated_task_schema, "AllocatedTaskResources", allocated_task_fields);
 #undef S
@@ -61,6 +63,7 @@ static const struct field allocated_shared_fields[] = {
     F(1, networks, "Networks", NULL, FT_OBJS, B, .sub = &network_resource_schema),
     F(2, disk_mb, "DiskMB", NULL, FT_INT, B),
     F(3, ports, "Ports", NULL, FT_OBJS, B, .sub = &port_mapping_schema),
+    F(4, awaited, "AwaitedAllocations", NULL, FT_UUIDS, B, .flags = FF_OMIT),
 };
 SCHEMA(allocated_shared_schema, "AllocatedSharedResources", allocated_shared_fields);
 #undef S

@@ -30,6 +30,7 @@ struct allocated_task {
     struct allocated_memory *memory;
     struct objs networks;  /* network_resource */
     uint64_t resize_index; /* The log index of the latest resize (model/resize.h), or 0. */
+    struct objs devices; /* It has an allocated_device (model/device.h) for each `device` block. */
 };
 struct port_mapping {
     const char *label, *host_ip;
@@ -39,6 +40,9 @@ struct allocated_shared {
     struct objs networks; /* network_resource */
     int64_t disk_mb;
     struct objs ports; /* port_mapping */
+    /* These allocations were already stopping when their resources were given to this one. It
+     * waits for their end, as it does for those that it has preempted. Nomad lacks the field. */
+    struct uuids awaited;
 };
 struct allocated_resources {
     struct omap tasks;           /* allocated_task by task name */
@@ -209,6 +213,10 @@ const struct task_group *alloc_latest_group(const struct job *newest, const stru
 static inline bool alloc_holds_resources(const struct allocation *a)
 {
     return !alloc_client_terminal(a);
+}
+static inline struct uuids alloc_awaited(const struct allocation *a)
+{
+    return a->resources && a->resources->shared ? a->resources->shared->awaited : (struct uuids){0};
 }
 /* "job.group[7]" -> 7; -1 if the name has no index. */
 int64_t alloc_name_index(const char *name);

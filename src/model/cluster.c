@@ -11,7 +11,8 @@ const struct enum_def scheduler_algorithm_texts = {algorithm_texts, ARRAY_LEN(al
 
 #define S struct preemption_config
 static const struct field preemption_fields[] = {
-    F(1, system, "SystemSchedulerEnabled", NULL, FT_BOOL, B, .def = "true"),
+    F(1, former_system, "FormerSystem", NULL, FT_BOOL, B, .flags = FF_LOCAL, .def = "true"),
+    F(5, system, "SystemSchedulerEnabled", NULL, FT_BOOL, B),
     F(2, sysbatch, "SysBatchSchedulerEnabled", NULL, FT_BOOL, B),
     F(3, batch, "BatchSchedulerEnabled", NULL, FT_BOOL, B),
     F(4, service, "ServiceSchedulerEnabled", NULL, FT_BOOL, B),
@@ -29,6 +30,7 @@ static const struct field scheduler_config_fields[] = {
     F(5, pause_eval_broker, "PauseEvalBroker", NULL, FT_BOOL, B),
     F(6, create_index, "CreateIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
     F(7, modify_index, "ModifyIndex", NULL, FT_UINT, B),
+    F(8, node_limit, "NodeLimitForFeasibilityChecks", NULL, FT_UINT, B),
 };
 SCHEMA(scheduler_config_schema, "SchedulerConfiguration", scheduler_config_fields);
 #undef S
@@ -121,10 +123,15 @@ static const struct field periodic_launch_fields[] = {
 SCHEMA(periodic_launch_schema, "PeriodicLaunch", periodic_launch_fields);
 #undef S
 
-const char *scheduler_config_unsupported(const struct scheduler_config *c)
+bool scheduler_preempts_for(const struct scheduler_config *c, enum job_type type)
 {
     const struct preemption_config *p = c->preemption;
-    if (p && (p->sysbatch || p->batch || p->service))
-        return "preemption";
-    return NULL;
+    return p && ((type == JOB_SERVICE && p->service) || (type == JOB_BATCH && p->batch) ||
+                 (type == JOB_SYSTEM && p->system) || (type == JOB_SYSBATCH && p->sysbatch));
+}
+
+bool scheduler_preempts(const struct scheduler_config *c)
+{
+    const struct preemption_config *p = c->preemption;
+    return p && (p->service || p->batch || p->system || p->sysbatch);
 }

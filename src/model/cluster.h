@@ -6,13 +6,19 @@
 
 enum scheduler_algorithm { SCHEDULER_BINPACK, SCHEDULER_SPREAD, SCHEDULER_ALGORITHM_MAX };
 
+enum { PREEMPTION_FORMAT = 10 }; /* The log format that introduced preemption. */
+
 struct preemption_config {
     bool system, sysbatch, batch, service;
+    /* Earlier formats stored this instead of `system`, and it was true by default. It has never had
+     * an effect. */
+    bool former_system;
 };
 struct scheduler_config {
     int32_t algorithm; /* enum scheduler_algorithm */
     struct preemption_config *preemption;
     bool memory_oversubscription, reject_job_registration, pause_eval_broker;
+    uint64_t node_limit; /* It is only stored, because the placer always considers all nodes. */
     uint64_t create_index, modify_index;
 };
 /* How the leader looks after the other servers. */
@@ -75,6 +81,6 @@ struct join_settings {
     nsec_t retry_interval;
 };
 
-/* Returns the name of a feature that the configuration enables and that is not supported, or NULL.
- */
-const char *scheduler_config_unsupported(const struct scheduler_config *c);
+/* These return whether jobs of that type, or of any type, may preempt others. */
+bool scheduler_preempts_for(const struct scheduler_config *c, enum job_type type);
+bool scheduler_preempts(const struct scheduler_config *c);

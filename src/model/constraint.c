@@ -36,10 +36,12 @@ static const struct {
 static const struct {
     const char *text;
     int kind;
-} node_targets[] = {
-    {"${node.unique.id}", TGT_ID},  {"${node.unique.name}", TGT_NAME},
-    {"${node.datacenter}", TGT_DC}, {"${node.class}", TGT_CLASS},
-    {"${node.pool}", TGT_POOL},
+} fixed_targets[] = {
+    {"${node.unique.id}", TGT_ID},       {"${node.unique.name}", TGT_NAME},
+    {"${node.datacenter}", TGT_DC},      {"${node.class}", TGT_CLASS},
+    {"${node.pool}", TGT_POOL},          {"${device.vendor}", TGT_DEVICE_VENDOR},
+    {"${device.type}", TGT_DEVICE_TYPE}, {"${device.model}", TGT_DEVICE_MODEL},
+    {"${device.ids}", TGT_DEVICE_IDS},
 };
 
 /* These apply to each compilation and to each match. */
@@ -83,9 +85,11 @@ int target_parse(struct arena *a, const char *text, struct target *ret)
         return key_target(a, text + strlen("${attr."), TGT_ATTR, ret);
     if (has_prefix(text, "${meta."))
         return key_target(a, text + strlen("${meta."), TGT_META, ret);
-    for (size_t i = 0; i < ARRAY_LEN(node_targets); i++)
-        if (streq(node_targets[i].text, text))
-            ret->kind = node_targets[i].kind;
+    if (has_prefix(text, "${device.attr."))
+        return key_target(a, text + strlen("${device.attr."), TGT_DEVICE_ATTR, ret);
+    for (size_t i = 0; i < ARRAY_LEN(fixed_targets); i++)
+        if (streq(fixed_targets[i].text, text))
+            ret->kind = fixed_targets[i].kind;
     return 0;
 }
 
@@ -109,7 +113,7 @@ const char *target_value(const struct target *t, const struct node *n, struct uu
         return nonull(n->node_class);
     case TGT_POOL:
         return nonull(n->node_pool);
-    case TGT_UNKNOWN:
+    default:
         break;
     }
     return NULL;
@@ -317,7 +321,11 @@ static bool compare(const struct compiled *c, const char *l, const char *r)
 bool constraint_check(const struct compiled *c, const struct node *n)
 {
     struct uuid_text lid, rid;
-    const char *l = target_value(&c->l, n, &lid), *r = target_value(&c->r, n, &rid);
+    return constraint_check_values(c, target_value(&c->l, n, &lid), target_value(&c->r, n, &rid));
+}
+
+bool constraint_check_values(const struct compiled *c, const char *l, const char *r)
+{
     if (c->budget && !budget_step(c->budget, check_steps(c, l, r)))
         return false;
     if (!c->budget || !parses_operands(c->op))
@@ -339,17 +347,23 @@ static int unknown_operator(const char *text, struct err *err)
                    near ? "; did you mean \"" : "", nonull(near), near ? "\"?" : "");
 }
 
-static int validate_target(const char *text, struct err *err)
+static int validate_target(const char *text, bool of_device, struct err *err)
 {
     if (!has_prefix(text, "${"))
         return 0;
     if (!has_suffix(text, "}"))
         return err_set(err, -EINVAL, "attribute \"%s\" is missing a closing brace", text);
-    if (has_prefix(text, "${attr.") || has_prefix(text, "${meta."))
+    if (of_device ? has_prefix(text, "${device.attr.")
+                  : has_prefix(text, "${attr.") || has_prefix(text, "${meta."))
         return 0;
-    for (size_t i = 0; i < ARRAY_LEN(node_targets); i++)
-        if (streq(node_targets[i].text, text))
+    for (size_t i = 0; i < ARRAY_LEN(fixed_targets); i++)
+        if (streq(fixed_targets[i].text, text) && has_prefix(text, "${device.") == of_device)
             return 0;
+    if (of_device)
+        return err_set(err, -EINVAL,
+                       "unsupported attribute \"%s\" (${device.attr.…}, ${device.vendor}, "
+                       "${device.type}, ${device.model} or ${device.ids})",
+                       text);
     return err_set(err, -EINVAL,
                    "unsupported attribute \"%s\" (${attr.…}, ${meta.…}, ${node.unique.id}, "
                    "${node.unique.name}, ${node.datacenter}, ${node.class} or ${node.pool})",
@@ -386,21 +400,36 @@ static int validate_value(enum constraint_op op, const char *text, struct budget
     }
 }
 
-int constraint_validate(const char *ltarget, const char *operand, const char *rtarget,
-                        struct budget *budget, struct err *err)
+static int validate_rule(const char *ltarget, const char *operand, const char *rtarget,
+                         bool of_device, struct budget *budget, struct err *err)
 {
     enum constraint_op op = find_operator(operand);
     bool alone = op == COP_IS_SET || op == COP_IS_NOT_SET;
     bool wants_value = !alone && op != COP_DISTINCT_HOSTS && op != COP_DISTINCT_PROPERTY;
     if (op == COP_INVALID)
         return unknown_operator(operand, err);
+    if (of_device && !alone && !wants_value)
+        return err_set(err, -EINVAL, "using unsupported operand \"%s\"", operand);
     if (isempty(ltarget) && op != COP_DISTINCT_HOSTS)
         return err_set(err, -EINVAL, "no attribute (LTarget) given");
     if (isempty(rtarget) && wants_value)
         return err_set(err, -EINVAL, "operator %s requires a value (RTarget)", operand);
     if (!isempty(rtarget) && alone)
         return err_set(err, -EINVAL, "operator %s does not take a value (RTarget)", operand);
-    if (validate_target(ltarget, err) < 0 || validate_target(rtarget, err) < 0)
+    if (validate_target(ltarget, of_device, err) < 0 ||
+        validate_target(rtarget, of_device, err) < 0)
         return -EINVAL;
     return has_prefix(rtarget, "${") ? 0 : validate_value(op, nonull(rtarget), budget, err);
+}
+
+int constraint_validate(const char *ltarget, const char *operand, const char *rtarget,
+                        struct budget *budget, struct err *err)
+{
+    return validate_rule(ltarget, operand, rtarget, false, budget, err);
+}
+
+int constraint_validate_for_device(const char *ltarget, const char *operand, const char *rtarget,
+                                   struct budget *budget, struct err *err)
+{
+    return validate_rule(ltarget, operand, rtarget, true, budget, err);
 }

@@ -47,6 +47,11 @@ struct target {
         TGT_DC,
         TGT_CLASS,
         TGT_POOL,
+        TGT_DEVICE_VENDOR,
+        TGT_DEVICE_TYPE,
+        TGT_DEVICE_MODEL,
+        TGT_DEVICE_IDS,
+        TGT_DEVICE_ATTR,
         TGT_UNKNOWN
     } kind;
     const char *text; /* literal, or the attribute's or meta key's name */
@@ -76,6 +81,9 @@ uint64_t constraint_compile_steps(const char *ltarget, const char *rtarget);
  * be NULL. */
 int constraint_validate(const char *ltarget, const char *operand, const char *rtarget,
                         struct budget *budget, struct err *err);
+/* This does the same for a constraint or affinity of a `device` block. */
+int constraint_validate_for_device(const char *ltarget, const char *operand, const char *rtarget,
+                                   struct budget *budget, struct err *err);
 
 /* Texts live in `a`; the regexp needs constraint_clear(). -ENOMEM. */
 int constraint_compile(struct arena *a, const char *ltarget, const char *operand,
@@ -86,6 +94,8 @@ int constraint_compile_within(struct arena *a, struct budget *budget, const char
                               const char *operand, const char *rtarget, struct compiled *ret);
 void constraint_clear(struct compiled *c);
 bool constraint_check(const struct compiled *c, const struct node *n);
+/* Applies the operator to two values, of which a missing one is NULL. */
+bool constraint_check_values(const struct compiled *c, const char *l, const char *r);
 
 /* The target's value on a node; NULL when the node has none. */
 int target_parse(struct arena *a, const char *text, struct target *ret);

@@ -188,10 +188,3 @@ static const struct field desired_updates_fields[] = {
 };
 SCHEMA(desired_updates_schema, "DesiredUpdates", desired_updates_fields);
 #undef S
-
-#define S struct plan_annotations
-static const struct field plan_annotations_fields[] = {
-    F(1, desired_tg_updates, "DesiredTGUpdates", NULL, FT_OMAP, B, .sub = &desired_updates_schema),
-};
-SCHEMA(plan_annotations_schema, "PlanAnnotations", plan_annotations_fields);
-#undef S

@@ -91,12 +91,13 @@ struct desired_updates {
 };
 struct plan_annotations {
     struct omap desired_tg_updates; /* desired_updates by group */
+    struct objs preempted_allocs;   /* Each is an alloc_stub (rpc/messages_stub.h). */
 };
 
 extern const struct enum_def eval_status_texts, deployment_status_texts, run_outcome_texts;
 extern const struct schema evaluation_schema, related_eval_schema, deployment_schema,
     deployment_state_schema, job_summary_schema, group_summary_schema, children_summary_schema,
-    desired_updates_schema, plan_annotations_schema, run_record_schema;
+    desired_updates_schema, run_record_schema;
 
 /* Values of evaluation.triggered_by. */
 #define TRIGGER_JOB_REGISTER "job-register"
@@ -113,6 +114,7 @@ extern const struct schema evaluation_schema, related_eval_schema, deployment_sc
 #define TRIGGER_RECONNECT "reconnect"
 #define TRIGGER_PERIODIC "periodic-job"
 #define TRIGGER_SCALING "job-scaling"
+#define TRIGGER_PREEMPTION "preemption"
 #define TRIGGER_DEPLOYMENT "deployment-watcher"
 
 static inline bool eval_terminal(const struct evaluation *e)

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "model/device.h"
 #include "model/node.h"
 #include <stdio.h>
 
@@ -80,6 +81,7 @@ static const struct field node_resources_fields[] = {
     F(5, node_networks, "NodeNetworks", NULL, FT_OBJS, B, .sub = &node_network_schema),
     F(6, min_dynamic_port, "MinDynamicPort", NULL, FT_INT, B, .def = "20000"),
     F(7, max_dynamic_port, "MaxDynamicPort", NULL, FT_INT, B, .def = "32000"),
+    F(8, devices, "Devices", NULL, FT_OBJS, B, .flags = FF_OMIT, .sub = &device_group_schema),
 };
 SCHEMA(node_resources_schema, "NodeResources", node_resources_fields);
 #undef S
@@ -274,6 +276,22 @@ static void describe_smap(const struct smap *m, struct buf *out)
     describe_text("\n", out);
 }
 
+/* The IDs and the health of the instances are not part of the class. */
+static void describe_devices(const struct device_group *g, struct buf *out)
+{
+    buf_printf(out, "\n%zu %zu ", g->instances.n, g->attributes.n);
+    describe_text(g->vendor, out);
+    describe_text(g->type, out);
+    describe_text(g->model, out);
+    for (size_t i = 0; i < g->attributes.n; i++) {
+        const struct okv *kv = &g->attributes.items[i];
+        struct device_attribute_text scratch;
+        describe_text(kv->key, out);
+        describe_text(device_attribute_is_text(kv->value) ? "text" : "", out);
+        describe_text(device_attribute_format(kv->value, &scratch), out);
+    }
+}
+
 void node_describe_class(const struct node *n, struct buf *out)
 {
     describe_text(n->datacenter, out);
@@ -289,6 +307,8 @@ void node_describe_class(const struct node *n, struct buf *out)
     }
     for (size_t i = 0; i < n->host_volumes.n; i++)
         describe_text(n->host_volumes.items[i].key, out);
+    OBJS_FOR (const struct device_group, g, node_devices(n))
+        describe_devices(g, out);
 }
 
 const char *node_computed_class(struct arena *a, const struct node *n)

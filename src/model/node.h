@@ -31,6 +31,7 @@ struct node_resources {
     struct objs networks;      /* network_resource */
     struct objs node_networks; /* node_network */
     int64_t min_dynamic_port, max_dynamic_port;
+    struct objs devices; /* Each is a device_group (model/device.h). */
 };
 struct node_address {
     const char *family, *alias, *address, *reserved_ports, *gateway;
@@ -153,6 +154,10 @@ static inline bool node_in_pool(const struct node *n, const char *pool)
 {
     return streq(pool, "all") || streq(isempty(pool) ? "default" : pool, node_pool_of(n));
 }
+static inline struct objs node_devices(const struct node *n)
+{
+    return n && n->resources ? n->resources->devices : (struct objs){0};
+}
 /* Capacity less reserve: what allocations may use. */
 struct capacity {
     int64_t cpu, memory_mb, disk_mb;
@@ -160,8 +165,8 @@ struct capacity {
 struct capacity node_capacity(const struct node *n);
 /* What one of its processors is worth on average; 0: not known. */
 int64_t node_core_mhz(const struct node *n);
-/* Appends the datacenter, pool, class, attributes, meta, drivers and volume names, without the
- * `unique.` keys. Each text ends with a NUL. */
+/* Appends the datacenter, pool, class, attributes, meta, drivers, volume names and device groups,
+ * without the `unique.` keys. Each text ends with a NUL. */
 void node_describe_class(const struct node *n, struct buf *out);
 /* Returns a hash of that as text. A node can choose it, so it must not decide a placement. */
 const char *node_computed_class(struct arena *a, const struct node *n);

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/hash.h"
+#include "model/device.h"
 #include "model/table.h"
 
 #define B CHG_NONE
@@ -80,37 +81,9 @@ SCHEMA(quota_usage_schema, "QuotaUsage", usage_fields);
 static const char *const dimension_texts[QUOTA_DIMENSIONS] = {"cpu", "cores", "memory",
                                                               "memory_max", "disk"};
 
-/* The parts of VENDOR/TYPE/MODEL. An empty part matches anything. */
-struct device_name {
-    struct str vendor, type, model;
-};
-
-static struct device_name device_name(const char *text)
-{
-    struct str s = str_of(nonull(text));
-    const char *first = memchr(s.p, '/', s.n);
-    if (!first)
-        return (struct device_name){.type = s};
-    struct str rest = str_n(first + 1, (size_t)(s.p + s.n - first - 1));
-    const char *second = memchr(rest.p, '/', rest.n);
-    size_t n = second ? (size_t)(second - rest.p) : rest.n;
-    return (struct device_name){
-        .vendor = str_n(s.p, (size_t)(first - s.p)),
-        .type = str_n(rest.p, n),
-        .model = second ? str_n(second + 1, rest.n - n - 1) : str_of(""),
-    };
-}
-
-static bool may_be_same(struct str a, struct str b)
-{
-    return !a.n || !b.n || str_eq(a, b);
-}
-
 bool quota_counts_device(const char *limited, const char *requested)
 {
-    struct device_name l = device_name(limited), a = device_name(requested);
-    return may_be_same(l.vendor, a.vendor) && may_be_same(l.type, a.type) &&
-           may_be_same(l.model, a.model);
+    return device_names_overlap(device_name_parse(limited), device_name_parse(requested));
 }
 
 static void add_devices(const struct objs *limits, const struct task *t, struct quota_use *u)

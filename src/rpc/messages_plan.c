@@ -2,6 +2,7 @@
 #include "rpc/messages_plan.h"
 
 #include "model/diff.h"
+#include "rpc/messages_stub.h"
 #include "rpc/messages_table.h"
 
 #define S struct job_plan_args
@@ -12,6 +13,14 @@ static const struct field job_plan_args_fields[] = {
     F(3, policy_override, "PolicyOverride", NULL, FT_BOOL, CHG_NONE),
 };
 SCHEMA(job_plan_args_schema, "JobPlanRequest", job_plan_args_fields);
+#undef S
+
+#define S struct plan_annotations
+MESSAGE(plan_annotations_schema, "PlanAnnotations",
+        F(1, desired_tg_updates, "DesiredTGUpdates", NULL, FT_OMAP, CHG_NONE,
+          .sub = &desired_updates_schema),
+        F(2, preempted_allocs, "PreemptedAllocs", NULL, FT_OBJS, CHG_NONE,
+          .sub = &alloc_stub_schema));
 #undef S
 
 #define S struct job_plan_reply

@@ -20,4 +20,4 @@ struct job_plan_reply {
     const char *warnings;
 };
 
-extern const struct schema job_plan_args_schema, job_plan_reply_schema;
+extern const struct schema plan_annotations_schema, job_plan_args_schema, job_plan_reply_schema;

@@ -410,24 +410,6 @@ const char *server_cluster_warning(const struct server *s)
     return s->cluster->warning[0] ? s->cluster->warning : NULL;
 }
 
-static void on_looked(void *ctx)
-{
-    struct server *s = ctx;
-    struct peer seen[CLUSTER_SEEN_MAX];
-    size_t n = peers_all(s->peers, seen, CLUSTER_SEEN_MAX);
-    const struct raft_config *c = raft_host_configuration(s->raft);
-    nsec_t now = s->env->mono(s->env);
-    for (size_t i = 0; i < c->n; i++)
-        peers_hint(s->peers, c->servers[i].address);
-    if (c->n == 0)
-        consider_founding(s, seen, n, now);
-    else if (s->leader)
-        lead(s, seen, n, now);
-    choose_command_version(s);
-    server_share_kek(s, cluster_leader(s), seen, n);
-    cluster_warn_of_strangers(s, raft_host_configuration(s->raft), seen, n);
-}
-
 static void keep_autopilot(struct server *s, const struct snap *snap, struct command *c)
 {
     const struct autopilot_config *now = state_autopilot_config(snap);
@@ -441,12 +423,13 @@ static void keep_autopilot(struct server *s, const struct snap *snap, struct com
 static void keep_scheduler(struct server *s, const struct snap *snap, struct command *c)
 {
     const struct scheduler_config *o = (struct scheduler_config *)&s->o->scheduler;
-    const char *lacks = scheduler_config_unsupported(o);
     if (state_scheduler_config(snap)->modify_index ||
-        (!o->algorithm && !o->reject_job_registration && !o->pause_eval_broker))
+        (!o->algorithm && !o->reject_job_registration && !o->pause_eval_broker &&
+         !scheduler_preempts(o)))
         return;
-    if (lacks) {
-        log_warn("server", "default_scheduler_config is not used: not supported yet: %s", lacks);
+    if (scheduler_preempts(o) && s->env->command_version < PREEMPTION_FORMAT) {
+        log_warn("server", "default_scheduler_config enables preemption, so it is not used until "
+                           "all servers are upgraded");
         return;
     }
     c->scheduler_config.config = (struct scheduler_config *)&s->o->scheduler;
@@ -465,6 +448,27 @@ static void keep_settings(struct server *s)
     autopilot->now = scheduler->now = server_stamp(s);
     keep_autopilot(s, snap, autopilot);
     keep_scheduler(s, snap, scheduler);
+}
+
+static void on_looked(void *ctx)
+{
+    struct server *s = ctx;
+    struct peer seen[CLUSTER_SEEN_MAX];
+    size_t n = peers_all(s->peers, seen, CLUSTER_SEEN_MAX);
+    const struct raft_config *c = raft_host_configuration(s->raft);
+    nsec_t now = s->env->mono(s->env);
+    for (size_t i = 0; i < c->n; i++)
+        peers_hint(s->peers, c->servers[i].address);
+    if (c->n == 0)
+        consider_founding(s, seen, n, now);
+    else if (s->leader)
+        lead(s, seen, n, now);
+    const uint8_t earlier_version = s->env->command_version;
+    choose_command_version(s);
+    if (s->leader && s->env->command_version > earlier_version)
+        keep_settings(s);
+    server_share_kek(s, cluster_leader(s), seen, n);
+    cluster_warn_of_strangers(s, raft_host_configuration(s->raft), seen, n);
 }
 
 void cluster_reset(struct server *s)

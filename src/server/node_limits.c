@@ -3,6 +3,8 @@
 
 #include <errno.h>
 
+#include "base/hash.h"
+#include "model/device.h"
 #include "sched/ports.h"
 
 enum {
@@ -16,6 +18,7 @@ enum {
 
 struct node_size {
     size_t name_bytes, addresses, reserved_ports, port_ranges, cpus;
+    size_t devices, device_attributes, device_name_bytes;
     int64_t last_port;
 };
 
@@ -53,6 +56,16 @@ static void measure_resources(struct node_size *z, const struct node_resources *
     z->addresses = MAX(z->addresses, r->networks.n);
 }
 
+static void measure_devices(struct node_size *z, const struct device_group *g)
+{
+    const struct device_name name = device_group_name(g);
+    z->devices += g->instances.n;
+    z->device_attributes += g->attributes.n;
+    z->device_name_bytes = MAX(z->device_name_bytes, name.vendor.n + name.type.n + name.model.n);
+    OBJS_FOR (const struct device_instance, x, g->instances)
+        z->device_name_bytes = MAX(z->device_name_bytes, strlen(nonull(x->id)));
+}
+
 static struct node_size measure_node(const struct node *n)
 {
     struct node_size z = {0};
@@ -69,7 +82,30 @@ static struct node_size measure_node(const struct node *n)
         (void)port_ranges(n->reserved->networks->host_ports, count_port_cb, &z);
     if (n->resources)
         measure_resources(&z, n->resources);
+    OBJS_FOR (const struct device_group, g, node_devices(n))
+        measure_devices(&z, g);
     return z;
+}
+
+/* A device that is listed twice could be given to two tasks. */
+static int check_device_names(const struct node *n, struct err *err)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_map struct map seen = {0};
+    OBJS_FOR (const struct device_group, g, node_devices(n))
+        OBJS_FOR (const struct device_instance, x, g->instances) {
+            if (isempty(g->vendor) || isempty(g->type) || isempty(g->model) || isempty(x->id))
+                return err_set(err, -EINVAL,
+                               "each device of a node needs a vendor, a type, a name and an ID");
+            char *key =
+                a ? arena_printf(a, "%s/%s/%s[%s]", g->vendor, g->type, g->model, x->id) : NULL;
+            void *same = NULL;
+            if (!key || map_put(&seen, str_of(key), key, &same) < 0)
+                return err_set(err, -ENOMEM, "out of memory");
+            if (same)
+                return err_set(err, -EINVAL, "the node lists the device %s twice", key);
+        }
+    return 0;
 }
 
 int node_check_limits(const struct node *n, struct err *err)
@@ -85,10 +121,14 @@ int node_check_limits(const struct node *n, struct err *err)
         {"ranges of reserved ports", z.port_ranges, PORT_RANGES_MAX},
         {"CPUs", z.cpus, CPUS_MAX},
         {"attributes", n->attributes.n, ATTRIBUTES_MAX},
+        {"groups of devices", node_devices(n).n, DEVICE_GROUPS_MAX},
+        {"devices", z.devices, DEVICE_INSTANCES_MAX},
+        {"attributes of devices", z.device_attributes, ATTRIBUTES_MAX},
+        {"bytes in the name or ID of a device", z.device_name_bytes, NAME_BYTES_MAX},
     };
     for (size_t i = 0; i < ARRAY_LEN(rows); i++)
         if (rows[i].n > rows[i].max)
             return err_set(err, -EINVAL, "the node has too many %s (the limit is %zu)",
                            rows[i].what, rows[i].max);
-    return 0;
+    return z.devices ? check_device_names(n, err) : 0;
 }

@@ -36,5 +36,9 @@ struct server_settings {
     struct {
         const char *scheduler_algorithm;
         bool reject_job_registration, pause_eval_broker;
+        struct preemption_settings {
+            bool system_scheduler_enabled, sysbatch_scheduler_enabled, batch_scheduler_enabled,
+                service_scheduler_enabled;
+        } preemption_config;
     } default_scheduler_config;
 };

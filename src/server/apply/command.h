@@ -24,7 +24,7 @@
 #include "model/launch.h"
 #include "server/apply/entry.h"
 
-enum { COMMAND_VERSION = 9 };
+enum { COMMAND_VERSION = 10 };
 
 enum command_type {
     CMD_NONE,

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "jobspec/jobspec.h"
+#include "model/device.h"
 #include "model/diff.h"
 #include "model/resize.h"
 #include "rpc/authorize.h"
@@ -67,8 +68,8 @@ static int check_regions(const struct server *s, struct arena *a, const struct j
     return 0;
 }
 
-static int check_resize(const struct server *s, struct arena *a, const struct job *j,
-                        struct strs *errors)
+static int check_resources(const struct server *s, struct arena *a, const struct job *j,
+                           struct strs *errors)
 {
     bool is_used = j->resized_from_index;
     OBJS_FOR (const struct task_group, g, j->task_groups)
@@ -76,6 +77,9 @@ static int check_resize(const struct server *s, struct arena *a, const struct jo
             is_used |= t->resources && !isempty(t->resources->resize);
     if (is_used && s->env->command_version < RESIZE_FORMAT)
         return strs_add(a, errors, "resizing in place needs all servers to be upgraded");
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        if (s->env->command_version < DEVICES_FORMAT && group_count_device_blocks(g))
+            return strs_add(a, errors, "device blocks need all servers to be upgraded");
     return 0;
 }
 
@@ -178,7 +182,7 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
         server_prepare_vault(s, a, j, ret_errors) < 0 || server_prepare_secrets(a, j) < 0 ||
         server_prepare_systemd(s, a, j, ret_errors) < 0 || check_type(s, a, j, ret_errors) < 0 ||
         check_regions(s, a, j, ret_errors) < 0 || check_launches(s, a, j, ret_errors) < 0 ||
-        check_resize(s, a, j, ret_errors) < 0 ||
+        check_resources(s, a, j, ret_errors) < 0 ||
         check_updates(s, a, j, ret_errors, ret_warnings) < 0 ||
         (s->o->check_job && s->o->check_job(a, j, ret_errors, ret_warnings) < 0))
         return -ENOMEM;

@@ -5,6 +5,7 @@
 #include "base/address.h"
 #include "base/hash.h"
 #include "base/name.h"
+#include "model/device.h"
 #include "model/migration.h"
 #include "rpc/authorize.h"
 #include "rpc/messages_alloc.h"
@@ -103,6 +104,25 @@ static bool check_node(struct server *s, struct rpc_call *call, const struct nod
     return node_check_limits(n, &err) == 0 || node_error(call, 400, err.text);
 }
 
+/* Older servers would not store the devices, so only the attribute says that there are some. */
+static int record_devices(const struct server *s, struct arena *a, struct node *n)
+{
+    const size_t groups = node_devices(n).n;
+    if (!groups && !smap_get(&n->attributes, DEVICE_GROUPS_ATTRIBUTE))
+        return 0;
+    if (groups && s->env->command_version < DEVICES_FORMAT)
+        n->resources->devices = (struct objs){0};
+    const char *text = arena_printf(a, "%zu", groups);
+    return text ? smap_set(a, &n->attributes, DEVICE_GROUPS_ATTRIBUTE, text) : -ENOMEM;
+}
+
+static bool has_unrecorded_devices(const struct server *s, const struct node *n)
+{
+    const char *groups =
+        node_devices(n).n ? NULL : smap_get(&n->attributes, DEVICE_GROUPS_ATTRIBUTE);
+    return groups && !streq(groups, "0") && s->env->command_version >= DEVICES_FORMAT;
+}
+
 static void handle_register(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
@@ -118,7 +138,8 @@ static void handle_register(void *impl, struct rpc_call *call)
         rpc_fail(call, 409, "%s", err.text);
         return;
     }
-    if (!reply || !c || fill_servers(s, call, reply) < 0) {
+    if (!reply || !c || fill_servers(s, call, reply) < 0 ||
+        record_devices(s, call->arena, args->node) < 0) {
         rpc_fail(call, 503, "out of memory");
         return;
     }
@@ -152,8 +173,18 @@ static void compare_clocks(const struct uuid *node_id, int64_t theirs_s, nsec_t 
 }
 
 /* "node not found" makes an agent register again, Nomad's too. */
-static const char unknown_node[] = "node not found",
-                  outdated_node[] = "node not found as it is: a saved state was restored";
+static const char unknown_node[] = "node not found";
+
+/* Returns the error for a known node that has to register again, or NULL. */
+static const char *outdated_error(const struct server *s, const struct snap *snap,
+                                  const struct node *n)
+{
+    if (n->outdated || n->modify_index < snap_restored(snap))
+        return "node not found as it is: a saved state was restored";
+    return has_unrecorded_devices(s, n)
+               ? "node not found with its devices: the servers were upgraded"
+               : NULL;
+}
 
 static void handle_status(void *impl, struct rpc_call *call)
 {
@@ -174,7 +205,7 @@ static void handle_status(void *impl, struct rpc_call *call)
     const struct node *n = state_get_node(snap, &args->node_id);
     bool known = n && !node_sends_identity(call), same = n && n->status == status && !n->is_overdue,
          allowed = n && server_is_node(s, call, n);
-    bool outdated = n && (n->outdated || n->modify_index < snap_restored(snap));
+    const char *outdated = n ? outdated_error(s, snap, n) : NULL;
     reply->eligibility = n ? enum_text(&node_eligibility_texts, n->eligibility) : "";
     const bool renews =
         allowed && (args->renew_identity ||
@@ -184,7 +215,7 @@ static void handle_status(void *impl, struct rpc_call *call)
         rpc_fail(call, known && !allowed ? 403 : 404, "%s",
                  !known     ? unknown_node
                  : !allowed ? "Permission denied"
-                            : outdated_node);
+                            : outdated);
         return;
     }
     /* Nearly always: costs no log entry. An index would tell the client that it had been down. */

@@ -15,8 +15,6 @@ static int read_scheduler_config(struct server *s, struct rpc_call *call, const 
         model_copy(&scheduler_config_schema, call->arena, state_scheduler_config(snap));
     if (!c)
         return read_error(call, 503, "out of memory");
-    if (c->preemption) /* stored by a server that kept it without acting upon it */
-        c->preemption->system = false;
     c->memory_oversubscription = true;
     ((struct scheduler_config_reply *)call->reply)->config = c;
     return 0;
@@ -27,19 +25,34 @@ static void handle_get_config(void *impl, struct rpc_call *call)
     server_read(impl, call, read_scheduler_config);
 }
 
-#define NO_PREEMPTION                                                                              \
-    "not supported yet: preemption for system jobs. SystemSchedulerEnabled stays false"
 #define OVERSUBSCRIPTION                                                                           \
     "a task's memory_max always holds. MemoryOversubscriptionEnabled stays true"
+#define NODE_LIMIT "all nodes are evaluated. NodeLimitForFeasibilityChecks has no effect"
 
-/* What nothing acts upon yet is refused, not stored in silence. Nomad's defaults, which tools send
- * along, are answered with a warning: system jobs preempt, and memory is not oversubscribed. */
+/* Tools send these settings along, so they cause a warning and not an error. */
 static const char *warnings_of(const struct scheduler_config *c)
 {
-    bool preempts = c->preemption && c->preemption->system;
     if (c->memory_oversubscription)
-        return preempts ? NO_PREEMPTION : NULL;
-    return preempts ? NO_PREEMPTION "\n" OVERSUBSCRIPTION : OVERSUBSCRIPTION;
+        return c->node_limit ? NODE_LIMIT : NULL;
+    return c->node_limit ? NODE_LIMIT "\n" OVERSUBSCRIPTION : OVERSUBSCRIPTION;
+}
+
+/* Older servers have accepted Nomad's default, which is preemption for system jobs, with a
+ * warning. Returns false if the call has failed. */
+static bool adapt_to_older_servers(struct rpc_call *call, struct scheduler_config *c)
+{
+    static const char text[] = "preemption needs all servers to be upgraded";
+    struct updated_reply *reply = call->reply;
+    c->node_limit = 0;
+    if (c->preemption && c->preemption->system) {
+        c->preemption->system = false;
+        reply->warnings = arena_printf(call->arena, "%s. SystemSchedulerEnabled stays false%s%s",
+                                       text, reply->warnings ? "\n" : "", nonull(reply->warnings));
+    }
+    if (!scheduler_preempts(c))
+        return true;
+    rpc_fail(call, 400, "%s", text);
+    return false;
 }
 
 static void config_set(struct server *s, struct rpc_call *call, const struct fsm_result *res)
@@ -56,16 +69,17 @@ static void handle_set_config(void *impl, struct rpc_call *call)
     struct command *c = server_command(impl, call, CMD_SCHEDULER_CONFIG);
     if (!c)
         return;
-    const char *what = args->config ? scheduler_config_unsupported(args->config) : NULL;
-    if (!args->config || what) {
-        rpc_fail(call, 400, what ? "not supported yet: %s" : "%s",
-                 what ? what : "a scheduler configuration must be given");
+    if (!args->config) {
+        rpc_fail(call, 400, "a scheduler configuration must be given");
         return;
     }
     c->scheduler_config.config = args->config;
     ((struct updated_reply *)call->reply)->warnings = warnings_of(args->config);
     if (args->config->preemption)
-        args->config->preemption->system = false;
+        args->config->preemption->former_system = false;
+    if (((struct server *)impl)->env->command_version < PREEMPTION_FORMAT &&
+        !adapt_to_older_servers(call, args->config))
+        return;
     c->scheduler_config.replaced_index = args->cas ? args->config->modify_index : UINT64_MAX;
     server_write(impl, call, c, config_set);
 }

@@ -2,6 +2,7 @@
 /* Every schema of the product, for tests that hold for all of them. */
 #pragma once
 #include "model/access.h"
+#include "model/device.h"
 #include "model/diagnosis.h"
 #include "model/enrollment.h"
 #include "model/kinds.h"
@@ -118,7 +119,11 @@ static const struct schema *const all_schemas[] = {
     &group_summary_schema,
     &children_summary_schema,
     &desired_updates_schema,
-    &plan_annotations_schema,
+    &device_attribute_schema,
+    &device_locality_schema,
+    &device_instance_schema,
+    &device_group_schema,
+    &allocated_device_schema,
     &scheduler_config_schema,
     &preemption_config_schema,
     &namespace_capabilities_schema,

@@ -82,7 +82,7 @@ static void a_count_change_is_annotated_with_what_the_scheduler_will_do(void **s
 {
     struct arena *a = arena_new(0);
     struct job *old = a_job(a), *new = model_copy(&job_schema, a, old);
-    struct plan_annotations *plan = model_new(&plan_annotations_schema, a);
+    struct plan_annotations *plan = arena_new_of(a, struct plan_annotations);
     struct desired_updates *u = model_new(&desired_updates_schema, a);
     ((struct task_group *)new->task_groups.items[0])->count = 3;
     u->place = 2;

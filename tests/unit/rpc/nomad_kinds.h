@@ -47,6 +47,7 @@ static const struct {
     {"AllocStubFields", "Resources bool, TaskStates bool"},
     {"AllocUpdateRequest", "Alloc []object, Evals []object"},
     {"AllocatedCpuResources", "CpuShares number, ReservedCores []number"},
+    {"AllocatedDeviceResource", "DeviceIDs []text, Name text, Type text, Vendor text"},
     {"AllocatedMemoryResources", "MemoryMB number, MemoryMaxMB number"},
     {"AllocatedPortMapping",
      "HostIP text, IgnoreCollision bool, Label text, To number, Value number"},
@@ -66,6 +67,7 @@ static const struct {
                    "{}object, TaskStates {}object"},
     {"AllocsGetRequest", "AllocIDs []text"},
     {"AllocsGetResponse", "Allocs []object, SignedIdentities []object"},
+    {"Attribute", "Bool bool, Float number, Int number, String text, Unit text"},
     {"AutopilotConfig",
      "CleanupDeadServers bool, CreateIndex number, DisableUpgradeMigration bool, "
      "EnableCustomUpgrades bool, EnableRedundancyZones bool, LastContactThreshold "
@@ -269,6 +271,10 @@ static const struct {
     {"NodeClientAllocsResponse", "Allocs {}number, MigrateTokens {}text"},
     {"NodeConnQueryResponse", "Connected bool, Established time"},
     {"NodeCpuResources", "CpuShares number, ReservableCpuCores []number, TotalCpuCores number"},
+    {"NodeDevice", "HealthDescription text, Healthy bool, ID text, Locality object"},
+    {"NodeDeviceLocality", "PciBusID text"},
+    {"NodeDeviceResource",
+     "Attributes {}object, Instances []object, Name text, Type text, Vendor text"},
     {"NodeDiskResources", "DiskMB number"},
     {"NodeDrainUpdateResponse", "EvalCreateIndex number, EvalIDs []text, NodeModifyIndex number"},
     {"NodeEvent", "CreateIndex number, Details {}text, Message text, Subsystem text, Timestamp "
