@@ -57,7 +57,7 @@ static void select_checks(struct fit *fit)
     const struct feasible *f = fit->f;
     fit->node_checks = (f->n_by_node ? CHECK(CONSTRAINT) : 0) |
                        (f->group->volumes.n ? CHECK(NO_VOLUME) | CHECK(VOLUME) : 0) |
-                       (f->devices || (f->networks.n && f->needs_node) ? CHECK(NETWORK) : 0) |
+                       (f->devices.n || (f->networks.n && f->needs_node) ? CHECK(NETWORK) : 0) |
                        (f->networks.n ? CHECK(PORT) : 0) |
                        (asks_distinct(f->job, f->group) ? CHECK(DISTINCT) : 0);
     fit->checks =

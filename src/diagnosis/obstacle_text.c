@@ -82,7 +82,7 @@ static struct cause *network_cause(const struct fit *fit, const struct obstacle 
         add_host_networks(d, w->reserved_ports, &names);
         add_host_networks(d, w->dynamic_ports, &names);
     }
-    struct cause *c = fit->f->devices
+    struct cause *c = fit->f->devices.n
                           ? cause_new(d, CAUSE_RESOURCES, "a device is missing on %s", nodes)
                           : cause_new(d, CAUSE_NETWORK, "its network (%s) is not available on %s",
                                       phrase_quote(d, strs_join(d->arena, &names)), nodes);

@@ -159,7 +159,6 @@ static int collect_drivers(struct feasible *f)
     if (!f->drivers || !f->driver_keys)
         return -ENOMEM;
     OBJS_FOR (const struct task, t, f->group->tasks) {
-        f->devices |= t->resources && t->resources->devices.n;
         if (driver_known(f, t->driver))
             continue;
         const char *key = arena_printf(f->arena, "driver.%s", nonull(t->driver));
@@ -240,12 +239,14 @@ int feasible_new(const struct job *j, const struct task_group *g, struct budget 
     f->distinct = arena_array(a, struct distinct_property, n + 1);
     f->affinities = arena_array(a, struct weighted, count_affinities(j, g) + 1);
     if (!f->by_class || !f->by_node || !f->distinct || !f->affinities || compile_all(f) < 0 ||
-        collect_drivers(f) < 0 || collect_networks(f) < 0 || make_reasons(f) < 0) {
+        collect_drivers(f) < 0 || collect_networks(f) < 0 || make_reasons(f) < 0 ||
+        device_asks_compile(a, budget, g, &f->devices) < 0) {
         feasible_free(f);
         return budget->state ? budget_error(budget, err, -E2BIG)
                              : err_set(err, -ENOMEM, "out of memory");
     }
-    f->needs_node = f->n_by_node || g->volumes.n || network_by_node(f);
+    f->needs_node = f->n_by_node || g->volumes.n || network_by_node(f) || f->devices.requires_ids;
+    f->escaped |= f->devices.requires_ids;
     *ret = f;
     return 0;
 }
@@ -260,6 +261,7 @@ struct feasible *feasible_free(struct feasible *f)
         constraint_clear(&f->by_node[i]);
     for (size_t i = 0; f->affinities && i < f->n_affinities; i++)
         constraint_clear(&f->affinities[i].c);
+    device_asks_clear(&f->devices);
     arena_free(f->arena);
     return NULL;
 }
@@ -305,11 +307,11 @@ size_t feasible_class(const struct feasible *f, const struct node *n)
     for (size_t i = 0; i < f->n_drivers; i++)
         if (!feasible_has_driver(f, i, n))
             return R_DRIVERS + i;
-    if (f->devices)
-        return R_DEVICES;
     for (size_t i = 0; i < f->n_by_class; i++)
         if (!constraint_check(&f->by_class[i], n))
             return class_reason(f, i);
+    if (f->devices.n && !f->devices.requires_ids && !devices_exist(&f->devices, n))
+        return R_DEVICES;
     return FEAS_OK;
 }
 
@@ -408,6 +410,8 @@ static size_t check_node(const struct feasible *f, const struct node *n, bool wi
     for (size_t i = 0; i < f->n_by_node; i++)
         if (!constraint_check(&f->by_node[i], n))
             return node_reason(f, i);
+    if (f->devices.requires_ids && !devices_exist(&f->devices, n))
+        return R_DEVICES;
     if (with_volumes && !volumes_fit(f->group, n))
         return R_VOLUMES;
     OBJS_FOR (const struct network_resource, w, f->networks)
@@ -448,7 +452,9 @@ int feasible_signature(const struct feasible *f, uint64_t ret[2])
     enum { DATACENTER = -1, DRIVER = -2 };
     cleanup_buf struct buf b = {0};
     unsigned char digest[SHA256_DIGEST_LENGTH];
-    describe(&b, f->devices, f->job->node_pool);
+    describe(&b, (int)f->devices.n, f->job->node_pool);
+    for (size_t i = 0; i < f->devices.n; i++)
+        model_encode_framed(&requested_device_schema, f->devices.items[i].block, &b);
     for (size_t i = 0; i < f->job->datacenters.n; i++)
         describe(&b, DATACENTER, f->job->datacenters.items[i]);
     for (size_t i = 0; i < f->n_drivers; i++)

@@ -6,6 +6,7 @@
 #include "base/err.h"
 #include "model/job.h"
 #include "model/constraint.h"
+#include "sched/device_match.h"
 
 /* Results of the checks; reasons count up from FEAS_REASONS. */
 /* other pool, other datacenter: no candidate at all */
@@ -34,7 +35,7 @@ struct feasible {
     size_t n_by_class, n_by_node;
     const char **drivers, **driver_keys; /* of the tasks, each once; and "driver.<name>" */
     size_t n_drivers;
-    bool devices; /* asks for devices, which nodes do not offer yet */
+    struct device_asks devices;
     struct weighted *affinities;
     size_t n_affinities;
     struct distinct_property *distinct;

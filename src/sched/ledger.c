@@ -2,7 +2,6 @@
 #include <errno.h>
 
 #include "sched/ledger_impl.h"
-#include "sched/ports.h"
 #include "sched/sched.h"
 
 struct slot_entry {
@@ -13,14 +12,13 @@ struct slot_entry {
 struct claim {
     struct uuid id; /* of the allocation */
     bool stop, unstarted;
-    bool is_growth; /* The claim has only `slot`, `use` and `quota`. */
+    bool is_growth; /* The claim has only `slot`, `use` and `receipts`. */
     uint32_t slot;
     struct members *job;
     uint16_t group;
     struct capacity use;
-    struct quota_claim quota;
-    VEC(int64_t) ports, cores;
-    volume_writes writes;
+    held_items items;
+    void *receipts[N_COUNTABLES];
 };
 
 struct ledger *ledger_new(void)
@@ -50,16 +48,18 @@ static void members_free_cb(void *p)
 static void claim_free_cb(void *p)
 {
     struct claim *c = p;
-    vec_free(&c->ports);
-    vec_free(&c->cores);
-    vec_free(&c->writes);
+    vec_free(&c->items);
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (c->receipts[i])
+            free(c->receipts[i]);
     free(c);
 }
 
-static void slot_drop_sets(struct ledger *l, size_t i)
+static void slot_drop_sets(struct ledger *l, size_t slot)
 {
-    l->ports[i] = host_ports_free(l->ports[i]);
-    l->cores[i] = held_free(l->cores[i]);
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (countables[i]->clear_slot)
+            countables[i]->clear_slot(l, (uint32_t)slot);
 }
 
 struct ledger *ledger_free(struct ledger *l)
@@ -72,14 +72,17 @@ struct ledger *ledger_free(struct ledger *l)
     free_values(&l->classes, class_free_cb);
     free_values(&l->jobs, members_free_cb);
     free_values(&l->claims, claim_free_cb);
-    quotas_clear(l);
-    volumes_clear(&l->volumes);
+    for (size_t i = 0; i < N_COUNTABLES; i++) {
+        if (countables[i]->clear)
+            countables[i]->clear(l);
+        free(l->rows[i]);
+    }
+    vec_free(&l->scratch_items);
     vec_free(&l->free_slots);
     vec_free(&l->class_list);
-    void *arrays[] = {l->cap_cpu,    l->cap_mem,    l->cap_disk, l->used_cpu,  l->used_mem,
-                      l->used_disk,  l->rcpu,       l->rmem,     l->unstarted, l->class_id,
-                      l->ready,      l->refs,       l->ids,      l->nodes,     l->ports,
-                      l->cores,      l->free_cores, l->n_cores,  l->core_mhz,  l->allocs,
+    void *arrays[] = {l->cap_cpu,    l->cap_mem, l->cap_disk, l->used_cpu,  l->used_mem,
+                      l->used_disk,  l->rcpu,    l->rmem,     l->unstarted, l->class_id,
+                      l->ready,      l->refs,    l->ids,      l->nodes,     l->allocs,
                       l->max_allocs, l->stopping};
     for (size_t i = 0; i < ARRAY_LEN(arrays); i++)
         free(arrays[i]);
@@ -101,23 +104,16 @@ static int widen(void *pp, size_t n, size_t cap, size_t size)
     return 0;
 }
 
-static void set_free_cores(struct ledger *l, size_t i, int32_t n)
-{
-    l->n_full += (n == 0) - (size_t)(l->free_cores[i] == 0);
-    l->free_cores[i] = n;
-}
-
 static void set_allocs(struct ledger *l, size_t i, int32_t n, int32_t max)
 {
     size_t was = ledger_is_crowded(l, (uint32_t)i, 0);
     l->allocs[i] = n;
     l->max_allocs[i] = max;
-    l->n_crowded += ledger_is_crowded(l, (uint32_t)i, 0) - was;
+    l->n_exhausted[COUNTABLE_ALLOCS] += ledger_is_crowded(l, (uint32_t)i, 0) - was;
 }
 
 static void slot_clear(struct ledger *l, size_t i)
 {
-    set_free_cores(l, i, -1);
     set_allocs(l, i, l->allocs[i], 0);
     l->cap_cpu[i] = l->cap_mem[i] = l->cap_disk[i] = -1;
     l->rcpu[i] = l->rmem[i] = 0;
@@ -132,16 +128,16 @@ static int ledger_grow(struct ledger *l)
     if (WIDEN(cap_cpu) < 0 || WIDEN(cap_mem) < 0 || WIDEN(cap_disk) < 0 || WIDEN(used_cpu) < 0 ||
         WIDEN(used_mem) < 0 || WIDEN(used_disk) < 0 || WIDEN(rcpu) < 0 || WIDEN(rmem) < 0 ||
         WIDEN(unstarted) < 0 || WIDEN(class_id) < 0 || WIDEN(ready) < 0 || WIDEN(refs) < 0 ||
-        WIDEN(ids) < 0 || WIDEN(nodes) < 0 || WIDEN(ports) < 0 || WIDEN(cores) < 0 ||
-        WIDEN(free_cores) < 0 || WIDEN(n_cores) < 0 || WIDEN(core_mhz) < 0 || WIDEN(allocs) < 0 ||
-        WIDEN(max_allocs) < 0 || WIDEN(stopping) < 0)
+        WIDEN(ids) < 0 || WIDEN(nodes) < 0 || WIDEN(allocs) < 0 || WIDEN(max_allocs) < 0 ||
+        WIDEN(stopping) < 0)
         return -ENOMEM;
 #undef WIDEN
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (countables[i]->slot_size && widen(&l->rows[i], n, cap, countables[i]->slot_size) < 0)
+            return -ENOMEM;
     l->cap = cap;
-    for (size_t i = n; i < cap; i++) {
-        l->free_cores[i] = -1;
+    for (size_t i = n; i < cap; i++)
         slot_clear(l, i);
-    }
     return 0;
 }
 
@@ -267,102 +263,25 @@ static int class_of(struct ledger *l, const struct node *n, uint32_t *ret)
     return 0;
 }
 
-struct held_change {
-    struct ledger *l;
-    uint32_t slot;
-    const char *address; /* of ports that are named without one */
-    bool drop;
-};
-
-static int change_core_cb(void *ctx, int64_t number)
-{
-    const struct held_change *c = ctx;
-    struct held_set **set = &c->l->cores[c->slot];
-    if (c->drop) {
-        held_drop(*set, number);
-        return 0;
-    }
-    if (!*set)
-        *set = held_new(CORES_MAX);
-    return *set ? held_add(*set, number) : -ENOMEM;
-}
-
-static int change_port_cb(void *ctx, const char *address, int64_t port)
-{
-    const struct held_change *c = ctx;
-    int64_t number;
-    if (host_ports_key(&c->l->ports[c->slot], address, port, &number) < 0)
-        return -ENOMEM;
-    if (!c->drop)
-        return number < 0 ? 0 : host_ports_add(c->l->ports[c->slot], number);
-    if (number >= 0)
-        host_ports_drop(c->l->ports[c->slot], number);
-    return 0;
-}
-
-static int change_kept_cb(void *ctx, int64_t port)
-{
-    return change_port_cb(ctx, ((const struct held_change *)ctx)->address, port);
-}
-
-static int32_t clamp(int64_t v)
-{
-    return (int32_t)MIN(MAX(v, (int64_t)-1), (int64_t)(INT32_MAX / 4));
-}
-
-static void count_free_cores(struct ledger *l, uint32_t slot)
-{
-    const struct node *n = l->nodes[slot];
-    const struct node_cpu *cpu = n && n->resources ? n->resources->cpu : NULL;
-    int32_t left = cpu && cpu->reservable_cores.n ? 0 : -1;
-    for (size_t i = 0; left >= 0 && i < cpu->reservable_cores.n; i++)
-        left += !held_has(l->cores[slot], cpu->reservable_cores.items[i]);
-    set_free_cores(l, slot, left);
-    l->n_cores[slot] = cpu ? (int32_t)cpu->reservable_cores.n : 0;
-    l->core_mhz[slot] = n ? clamp(node_core_mhz(n)) : 0;
-}
-
 /* What an allocation has that no other may have. */
 static int change_held(struct ledger *l, uint32_t slot, const struct allocated_resources *r,
-                       bool drop)
+                       int sign)
 {
-    struct held_change c = {.l = l, .slot = slot, .drop = drop};
-    int e = alloc_ports(r, change_port_cb, &c);
-    if (e >= 0)
-        e = alloc_cores(r, change_core_cb, &c);
-    if (l->cores[slot])
-        count_free_cores(l, slot);
-    return e;
-}
-
-/* What the node's operator keeps for himself. */
-static int node_ports(struct ledger *l, uint32_t slot, const struct node *n, bool drop)
-{
-    struct held_change c = {.l = l, .slot = slot, .drop = drop};
-    int e = 0;
-    if (n->reserved && n->reserved->networks)
-        e = port_ranges(n->reserved->networks->host_ports, change_kept_cb, &c);
-    if (!n->resources)
-        return e;
-    OBJS_FOR (const struct node_network, w, n->resources->node_networks)
-        OBJS_FOR (const struct node_address, x, w->addresses) {
-            c.address = x->address;
-            if (e == 0)
-                e = port_ranges(x->reserved_ports, change_kept_cb, &c);
-        }
-    return e;
+    l->scratch_items.n = 0;
+    const int e = countables_list_items(l, slot, r, &l->scratch_items);
+    return e < 0 ? e : countables_count_items(l, slot, &l->scratch_items, sign);
 }
 
 static void set_capacity(struct ledger *l, uint32_t slot, const struct node *n)
 {
     struct capacity c = node_capacity(n);
-    l->cap_cpu[slot] = clamp(c.cpu);
-    l->cap_mem[slot] = clamp(c.memory_mb);
-    l->cap_disk[slot] = clamp(c.disk_mb);
+    l->cap_cpu[slot] = ledger_clamp(c.cpu);
+    l->cap_mem[slot] = ledger_clamp(c.memory_mb);
+    l->cap_disk[slot] = ledger_clamp(c.disk_mb);
     l->rcpu[slot] = c.cpu > 0 ? 1.0f / (float)l->cap_cpu[slot] : 0;
     l->rmem[slot] = c.memory_mb > 0 ? 1.0f / (float)l->cap_mem[slot] : 0;
     l->ready[slot] = node_is_ready(n);
-    set_allocs(l, slot, l->allocs[slot], clamp(n->max_allocs));
+    set_allocs(l, slot, l->allocs[slot], ledger_clamp(n->max_allocs));
 }
 
 int ledger_node(struct ledger *l, const struct uuid *id, const struct node *node)
@@ -374,73 +293,25 @@ int ledger_node(struct ledger *l, const struct uuid *id, const struct node *node
     if (node && (slot_make(l, id, &slot) < 0 || class_of(l, node, &class) < 0))
         return -ENOMEM;
     const struct node *old = l->nodes[slot];
-    if (old)
-        node_ports(l, slot, old, true);
     l->n_nodes += (node != NULL) - (size_t)(old != NULL);
-    if (!node) {
+    if (node) {
+        l->nodes[slot] = node;
+        l->class_id[slot] = class;
+        set_capacity(l, slot, node);
+    } else {
         slot_clear(l, slot);
-        return slot_release(l, slot);
     }
-    l->nodes[slot] = node;
-    l->class_id[slot] = class;
-    set_capacity(l, slot, node);
-    count_free_cores(l, slot);
-    const int r = node_ports(l, slot, node, false);
-    host_ports_prune(l->ports[slot]);
-    return r;
-}
-
-typedef int port_cb(void *ctx, const char *address, int64_t port);
-
-static int network_ports(const struct network_resource *w, port_cb *cb, void *ctx)
-{
-    int e = 0;
-    OBJS_FOR (const struct port, p, w->reserved_ports)
-        if (e == 0)
-            e = cb(ctx, w->ip, p->value);
-    OBJS_FOR (const struct port, p, w->dynamic_ports)
-        if (e == 0)
-            e = cb(ctx, w->ip, p->value);
-    return e;
-}
-
-int alloc_ports(const struct allocated_resources *r, port_cb *cb, void *ctx)
-{
-    int e = 0;
-    if (!r)
-        return 0;
-    if (r->shared)
-        OBJS_FOR (const struct port_mapping, p, r->shared->ports)
-            if (e == 0)
-                e = cb(ctx, p->host_ip, p->value);
-    if (r->shared && !r->shared->ports.n)
-        OBJS_FOR (const struct network_resource, w, r->shared->networks)
-            if (e == 0)
-                e = network_ports(w, cb, ctx);
-    for (size_t i = 0; i < r->tasks.n; i++)
-        OBJS_FOR (const struct network_resource, w,
-                  ((const struct allocated_task *)r->tasks.items[i].value)->networks)
-            if (e == 0)
-                e = network_ports(w, cb, ctx);
-    return e;
-}
-
-int alloc_cores(const struct allocated_resources *r, int (*cb)(void *ctx, int64_t core), void *ctx)
-{
-    int e = 0;
-    for (size_t i = 0; r && i < r->tasks.n; i++) {
-        const struct allocated_task *t = r->tasks.items[i].value;
-        for (size_t k = 0; e == 0 && t->cpu && k < t->cpu->reserved_cores.n; k++)
-            e = cb(ctx, t->cpu->reserved_cores.items[k]);
-    }
-    return e;
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (countables[i]->set_node && countables[i]->set_node(l, slot, old) < 0)
+            return -ENOMEM;
+    return slot_release(l, slot);
 }
 
 static void use_room(struct ledger *l, uint32_t slot, struct capacity u, int sign)
 {
-    l->used_cpu[slot] += sign * clamp(u.cpu);
-    l->used_mem[slot] += sign * clamp(u.memory_mb);
-    l->used_disk[slot] += sign * clamp(u.disk_mb);
+    l->used_cpu[slot] += sign * ledger_clamp(u.cpu);
+    l->used_mem[slot] += sign * ledger_clamp(u.memory_mb);
+    l->used_disk[slot] += sign * ledger_clamp(u.disk_mb);
     set_allocs(l, slot, l->allocs[slot] + sign, l->max_allocs[slot]);
 }
 
@@ -507,7 +378,7 @@ static int add_alloc(struct ledger *l, const struct allocation *x)
     use_room(l, slot, alloc_usage(x->resources), 1);
     if (!alloc_is_member(x))
         count_stopping(l, slot, alloc_usage(x->resources), 1);
-    if (change_held(l, slot, x->resources, false) < 0)
+    if (change_held(l, slot, x->resources, 1) < 0)
         return -ENOMEM;
     return alloc_is_member(x) ? join_job(l, x, slot, 1) : 0;
 }
@@ -520,42 +391,36 @@ static int drop_alloc(struct ledger *l, const struct allocation *x)
     use_room(l, slot, alloc_usage(x->resources), -1);
     if (!alloc_is_member(x))
         count_stopping(l, slot, alloc_usage(x->resources), -1);
-    change_held(l, slot, x->resources, true);
-    if (alloc_is_member(x) && join_job(l, x, slot, -1) < 0)
+    if (change_held(l, slot, x->resources, -1) < 0 ||
+        (alloc_is_member(x) && join_job(l, x, slot, -1) < 0))
         return -ENOMEM;
     assert(l->refs[slot]);
     l->refs[slot]--;
     return slot_release(l, slot);
 }
 
-static int change_claimed(struct ledger *l, const struct claim *c, bool drop)
+static int claim_rows(struct ledger *l, struct claim *c, struct claim_terms terms)
 {
-    struct held_change held = {.l = l, .slot = c->slot, .drop = drop};
-    int e = 0;
-    for (size_t i = 0; e == 0 && i < c->ports.n; i++)
-        if (drop)
-            host_ports_drop(l->ports[c->slot], c->ports.items[i]);
-        else
-            e = host_ports_add(l->ports[c->slot], c->ports.items[i]);
-    for (size_t i = 0; e == 0 && i < c->cores.n; i++)
-        e = change_core_cb(&held, c->cores.items[i]);
-    if (l->cores[c->slot])
-        count_free_cores(l, c->slot);
-    return e;
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (countables[i]->claim && countables[i]->claim(l, &terms, &c->receipts[i]) < 0)
+            return -ENOMEM;
+    return 0;
 }
 
 static void count_growth(struct ledger *l, const struct claim *c, int sign)
 {
-    l->used_cpu[c->slot] += sign * clamp(c->use.cpu);
-    l->used_mem[c->slot] += sign * clamp(c->use.memory_mb);
+    l->used_cpu[c->slot] += sign * ledger_clamp(c->use.cpu);
+    l->used_mem[c->slot] += sign * ledger_clamp(c->use.memory_mb);
     l->refs[c->slot] += sign;
 }
 
 static void claim_undo(struct ledger *l, struct claim *c)
 {
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (c->receipts[i])
+            countables[i]->unclaim(l, &c->id, c->receipts[i]);
     if (c->is_growth) {
         count_growth(l, c, -1);
-        quota_unclaim(l, &c->quota);
         slot_release(l, c->slot);
         claim_free_cb(c);
         return;
@@ -564,9 +429,7 @@ static void claim_undo(struct ledger *l, struct claim *c)
         count_stopping(l, c->slot, c->use, -1);
     else
         use_room(l, c->slot, c->use, -1);
-    change_claimed(l, c, true);
-    quota_unclaim(l, &c->quota);
-    volumes_undo(&l->volumes, &c->id, &c->writes);
+    countables_count_items(l, c->slot, &c->items, -1);
     members_add(c->job, c->slot, c->group, c->stop ? 1 : -1);
     l->unstarted[c->slot] += !c->unstarted ? 0 : c->stop ? 1.0f : -1.0f;
     c->job->claims--;
@@ -594,32 +457,13 @@ int ledger_alloc(struct ledger *l, const struct allocation *old, const struct al
     bool stop_again = c && c->stop && fresh && alloc_is_member(fresh);
     if (c)
         claim_undo(l, c);
-    if (old)
-        volumes_remove_writer(&l->volumes, old);
-    if ((old && drop_alloc(l, old) < 0) || (fresh && add_alloc(l, fresh) < 0) ||
-        (fresh && volumes_add_writer(&l->volumes, fresh, NULL) < 0))
+    if ((old && drop_alloc(l, old) < 0) || (fresh && add_alloc(l, fresh) < 0))
         return -ENOMEM;
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (countables[i]->update && countables[i]->update(l, old, fresh) < 0)
+            return -ENOMEM;
     int e = stop_again ? ledger_claim_stop(l, fresh) : 0;
     return MIN(e, 0);
-}
-
-struct claiming {
-    struct ledger *l;
-    struct claim *c;
-};
-
-static int keep_port_cb(void *ctx, const char *address, int64_t port)
-{
-    const struct claiming *x = ctx;
-    int64_t number;
-    int e = host_ports_key(&x->l->ports[x->c->slot], address, port, &number);
-    return e < 0 ? e : vec_push(&x->c->ports, number);
-}
-
-static int keep_core_cb(void *ctx, int64_t core)
-{
-    struct claim *c = ctx;
-    return vec_push(&c->cores, core);
 }
 
 /* The claim's record; entered in the map, nothing counted yet. */
@@ -630,15 +474,12 @@ static int claim_new(struct ledger *l, const struct allocation *x, bool stop, st
     if (!c)
         return -ENOMEM;
     *c = (struct claim){.id = x->id, .stop = stop, .unstarted = x->client_status == ALLOC_PENDING};
-    struct claiming with = {l, c};
     if (slot_make(l, &x->node_id, &c->slot) < 0 ||
-        (!stop && (alloc_ports(x->resources, keep_port_cb, &with) < 0 ||
-                   alloc_cores(x->resources, keep_core_cb, c) < 0)) ||
+        (!stop && countables_list_items(l, c->slot, x->resources, &c->items) < 0) ||
         job_make(l, x, &c->job, &group) < 0 || map_put(&l->claims, uuid_key(&c->id), c, NULL) < 0) {
         claim_free_cb(c);
         return -ENOMEM;
     }
-    quota_claim(l, &c->quota, x, stop ? -1 : 1);
     c->group = (uint16_t)group;
     c->job->claims++;
     l->refs[c->slot]++;
@@ -653,13 +494,13 @@ int ledger_claim(struct ledger *l, const struct allocation *placed)
         return -EEXIST;
     if (claim_new(l, placed, false, &c) < 0)
         return -ENOMEM;
-    if (volumes_add_writer(&l->volumes, placed, &c->writes) < 0)
-        return -ENOMEM;
     c->use = alloc_usage(placed->resources);
     use_room(l, c->slot, c->use, 1);
     l->unstarted[c->slot] += c->unstarted;
     int e = members_add(c->job, c->slot, c->group, 1);
-    return e < 0 ? e : change_claimed(l, c, false);
+    if (e >= 0)
+        e = countables_count_items(l, c->slot, &c->items, 1);
+    return e < 0 ? e : claim_rows(l, c, (struct claim_terms){CLAIM_PLACEMENT, placed});
 }
 
 int ledger_claim_stop(struct ledger *l, const struct allocation *stopped)
@@ -671,6 +512,8 @@ int ledger_claim_stop(struct ledger *l, const struct allocation *stopped)
         return -ENOMEM;
     l->unstarted[c->slot] -= c->unstarted;
     int e = members_add(c->job, c->slot, c->group, -1);
+    if (e >= 0)
+        e = claim_rows(l, c, (struct claim_terms){CLAIM_STOP, stopped});
     return e < 0 ? e : 1;
 }
 
@@ -687,9 +530,9 @@ int ledger_claim_growth(struct ledger *l, const struct resize_request *q)
         free(c);
         return -ENOMEM;
     }
-    quota_claim_growth(l, &c->quota, q->alloc->ns, &q->quota_growth);
     count_growth(l, c, 1);
-    return 1;
+    const int e = claim_rows(l, c, (struct claim_terms){CLAIM_GROWTH, q->alloc, &q->quota_growth});
+    return e < 0 ? e : 1;
 }
 
 void ledger_release(struct ledger *l, const struct uuid *alloc_id)

@@ -6,33 +6,18 @@
 
 #include "base/hash.h"
 #include "base/vec.h"
-#include "sched/host_ports.h"
+#include "sched/countable.h"
 #include "sched/ledger.h"
 #include "sched/members.h"
 #include "sched/resources.h"
 #include "sched/volumes.h"
 
 #define SLOT_NONE UINT32_MAX
-#define CORES_MAX 8192
 
 struct node_class {
     char *text; /* The computed class, which different classes can share. */
     uint32_t id;
     unsigned char digest[SHA256_DIGEST_LENGTH]; /* Of node_describe_class(). */
-};
-
-/* A quota, and what is used of it. */
-struct quota_room {
-    struct arena *arena;   /* of `quota` */
-    struct quota *quota;   /* NULL: there is none of that name (any more) */
-    struct quota_use used; /* says the log */
-    struct quota_use claimed;
-    size_t users; /* namespaces and claims */
-    char name[];
-};
-struct quota_claim {
-    struct quota_room *room; /* NULL: the namespace has no quota */
-    struct quota_use use;
 };
 
 struct ledger {
@@ -47,14 +32,10 @@ struct ledger {
     uint32_t *refs; /* allocations and claims that point here */
     struct uuid *ids;
     const struct node **nodes; /* NULL: free, or allocations of an unknown node */
-    struct host_ports **ports; /* NULL until one is used */
-    struct held_set **cores;   /* reserved for tasks; NULL until one is */
-    int32_t *n_cores;          /* that may be reserved */
-    int32_t *free_cores;       /* of these; -1: the node has not said which it has */
-    int32_t *core_mhz;
-    size_t n_full;                /* slots where that is 0 */
+    void *rows[N_COUNTABLES];  /* Each is an array whose items have the row's slot_size. */
+    /* On this many slots, the row has nothing left for any allocation. */
+    size_t n_exhausted[N_COUNTABLES];
     int32_t *allocs, *max_allocs; /* that hold room, with claims; 0: any number of them */
-    size_t n_crowded;             /* slots that may have no more */
 
     VEC(uint32_t) free_slots;
     struct map by_id;                    /* struct slot_entry by uuid */
@@ -67,6 +48,7 @@ struct ledger {
     struct map quotas;        /* struct quota_room by name */
     struct map quota_members; /* which quota a namespace has, if it has one */
     struct ledger_volumes volumes;
+    held_items scratch_items;
 };
 
 /* No room for another allocation, however small; `own` of those there make way for it. */
@@ -85,19 +67,10 @@ static inline bool alloc_is_member(const struct allocation *a)
 {
     return !alloc_terminal(a);
 }
-/* quotas.c. Of the namespace; NULL: it has no quota. */
-struct quota_room *ledger_quota_room(const struct ledger *l, const char *ns);
-/* What it means for the quota if `a` is placed and `replaced`, which may be NULL and whose stop was
- * claimed, goes. */
-struct quota_question {
-    const struct quota_resources *limits;
-    struct quota_use used, growth;
-};
-struct quota_question quota_question(const struct quota_room *r, const struct allocation *a,
-                                     const struct allocation *replaced);
-/* An allocation is about to come (1) or to go (-1). */
-void quota_claim(struct ledger *l, struct quota_claim *c, const struct allocation *x, int sign);
-void quota_claim_growth(struct ledger *l, struct quota_claim *c, const char *ns,
-                        const struct quota_use *growth);
-void quota_unclaim(struct ledger *l, struct quota_claim *c);
-void quotas_clear(struct ledger *l);
+/* Returns the name of the namespace's quota, or NULL. */
+const char *ledger_quota_name(const struct ledger *l, const char *ns);
+/* Limits an amount so that sums of a few cannot overflow. */
+static inline int32_t ledger_clamp(int64_t v)
+{
+    return (int32_t)MIN(MAX(v, (int64_t)-1), (int64_t)(INT32_MAX / 4));
+}

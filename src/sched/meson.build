@@ -5,11 +5,12 @@ sched_lib = static_library(
   'ledger.c', 'members.c', 'metric.c', 'migrate.c', 'names.c', 'offer.c', 'outgoing.c', 'placer.c', 'ports.c',
   'quotas.c', 'rechecks.c', 'reconcile.c', 'reconcile_group.c', 'reconcile_system.c', 'removed.c', 'requests.c', 'resize.c',
   'rescaled.c', 'reschedule.c', 'rollout.c', 'rollout_system.c', 'run.c', 'run_cost.c', 'score.c', 'surplus.c',
-  'update.c', 'vacancies.c', 'versions.c', 'volumes.c', 'volumes_run.c',
+  'update.c', 'vacancies.c', 'versions.c', 'volumes.c', 'volumes_run.c', 'volumes_admit.c',
+  'alloc_limit.c', 'countable.c', 'device_match.c', 'device_rules.c', 'devices_run.c', 'ports_run.c', 'resources.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  dependencies: [model, math, openssl],
+  dependencies: [model, state, math, openssl],
   c_args: cc.get_supported_arguments('-Wno-psabi'),
   override_options: ['optimization=3'],
 )
-sched = declare_dependency(link_with: sched_lib, dependencies: [model, math, openssl])
+sched = declare_dependency(link_with: sched_lib, dependencies: [model, state, math, openssl])

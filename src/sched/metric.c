@@ -36,7 +36,11 @@ static const char *property_text(struct run *r, uint32_t slot)
 const char *run_why(struct run *r, uint32_t slot)
 {
     uint16_t why = r->x->out[slot];
-    const struct static_port *p;
+    if (why >= OUT_COUNTABLE) {
+        const struct countable *row = countables[why - OUT_COUNTABLE];
+        const char *text = row->describe ? row->describe(r, slot) : NULL;
+        return text ? text : row->shortage;
+    }
     switch (why) {
     case FEAS_OK:
         return misfit_dimension(r, slot);
@@ -44,17 +48,6 @@ const char *run_why(struct run *r, uint32_t slot)
         return "distinct_hosts";
     case OUT_PROPERTY:
         return property_text(r, slot);
-    case OUT_STATIC_PORT:
-        p = run_port_conflict(r, slot, NULL);
-        return p ? p->text : NULL;
-    case OUT_DYNAMIC_PORT:
-        return "network: dynamic port selection failed";
-    case OUT_CORES:
-        return "cores";
-    case OUT_ALLOCS:
-        return "max allocation exceeded";
-    case OUT_VOLUME:
-        return FEAS_NO_VOLUMES;
     default:
         return why >= FEAS_REASONS && why < r->f->n_reasons ? r->f->reasons[why] : NULL;
     }
@@ -92,8 +85,7 @@ struct tallies {
 
 static bool is_exhausted(uint16_t why)
 {
-    return !why || why == OUT_STATIC_PORT || why == OUT_DYNAMIC_PORT || why == OUT_CORES ||
-           why == OUT_ALLOCS;
+    return !why || (why >= OUT_COUNTABLE && !countables[why - OUT_COUNTABLE]->is_filter);
 }
 
 bool run_is_exhausted(const struct run *r, uint32_t slot)
@@ -213,6 +205,14 @@ struct alloc_metric *run_metric(struct run *r)
     return m && count_all(r, m) == 0 ? m : NULL;
 }
 
+int run_explain(struct run *r, struct alloc_metric *m)
+{
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (r->uses[i] && countables[i]->explain && countables[i]->explain(r, m) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
 int run_add_reason(struct run *r, struct alloc_metric *m, uint32_t slot)
 {
     struct tallies t = tallies_of(m);
@@ -252,8 +252,12 @@ static struct node_score *node_score(struct run *r, uint32_t slot, const struct 
         kv[s->scores.n++] = (struct nkv){"allocation-spread", boost};
     kv[s->scores.n++] = (struct nkv){"binpack", pack};
     kv[s->scores.n++] = (struct nkv){"job-anti-affinity", anti};
-    kv[s->scores.n++] = (struct nkv){"node-affinity", others - anti};
+    kv[s->scores.n++] = (struct nkv){"node-affinity", run_node_affinity(r, slot)};
     kv[s->scores.n++] = (struct nkv){"node-reschedule-penalty", penalty ? -1 : 0};
+    for (size_t i = 0; r->any_uses & USES_SCORE && i < N_COUNTABLES; i++)
+        if (r->uses[i] & USES_SCORE &&
+            nmap_set(r->a, &s->scores, countables[i]->score_name, run_row_score(r, i, slot)) < 0)
+            return NULL;
     return s;
 }
 

@@ -12,7 +12,7 @@
     8 /* placements of a group that show them all; the others their own node                       \
        */
 #define PENALTY_MAX 8
-#define VOLUMES_EXPLAINED_FOR 100 /* The further failures of a group are only counted. */
+#define FAILURES_EXPLAINED 100 /* The further failures of a group are only counted. */
 
 struct placer {
     struct ledger *l;
@@ -38,7 +38,6 @@ struct call {
     VEC(struct uuid) claims;         /* allocation ids */
     struct map failed;               /* out->failed while it grows: metrics by group */
     struct map full; /* These groups have found no node. The keys are pointers to their versions. */
-    const struct quota_room *quota; /* of the job's namespace; NULL: it has none */
 };
 
 /* What is special about one request's slots. */
@@ -154,13 +153,9 @@ static void lift_exceptions(struct run *r, const struct exceptions *x)
     }
     if (x->own == SLOT_NONE)
         return;
+    run_set_yielding(r, x->own, NULL);
     run_rescore(r, x->own);
     exclude_full(r, x->own);
-}
-
-static int32_t clamp(int64_t v)
-{
-    return (int32_t)MIN(v, (int64_t)(INT32_MAX / 4));
 }
 
 /* A replacement that takes over a disk or a socket wants its predecessor's node, where it waits for
@@ -204,19 +199,13 @@ static int find_exceptions(struct call *c, const struct place_request *q, struct
     if (!keeps_disk && !yields)
         return 0;
     const struct capacity credit = keeps_disk ? stopping : u;
-    x->credit =
-        (struct score_ask){clamp(credit.cpu), clamp(credit.memory_mb), clamp(credit.disk_mb)};
+    x->credit = (struct score_ask){ledger_clamp(credit.cpu), ledger_clamp(credit.memory_mb),
+                                   ledger_clamp(credit.disk_mb)};
     x->own = slot;
     if (!yields)
         return 0;
     x->yields = prev;
-    /* its ports, its cores and its place as a distinct host are given up, too */
-    uint16_t why = c->run.x->out[slot];
-    if ((why == OUT_STATIC_PORT || why == OUT_CORES || why == OUT_ALLOCS) &&
-        !run_conflict(&c->run, slot, prev)) {
-        c->run.x->out[slot] = 0;
-        c->run.x->s.bias[slot] = 0;
-    }
+    run_set_yielding(&c->run, slot, prev);
     return 0;
 }
 
@@ -256,11 +245,11 @@ static int choose(struct call *c, const struct place_request *q, const struct ex
         *ret_slot = has_room(c, slot) ? slot : SLOT_NONE;
         if (*ret_slot == SLOT_NONE)
             return 0;
-        int e = run_offer(&c->run, slot, id, slot == x->own ? x->yields : NULL, ret);
-        if (e != -EADDRINUSE && e != -EBUSY)
+        int e =
+            run_offer(&c->run, (struct offer){slot, id, slot == x->own ? x->yields : NULL}, ret);
+        if (e <= 0)
             return e;
-        uint16_t why = e == -EBUSY ? OUT_CORES : run_conflict(&c->run, slot, NULL);
-        run_exclude(&c->run, slot, why ? why : OUT_DYNAMIC_PORT);
+        run_exclude(&c->run, slot, (uint16_t)e);
     }
 }
 
@@ -365,8 +354,15 @@ static int fail_node(struct call *c, const struct place_request *q)
     return run_add_reason(&c->run, m, slot);
 }
 
-/* Where each allocation has its own volumes, others of the group may have failed before. */
-static int fail_group(struct call *c, const struct place_request *q)
+static const struct allocation *replaced_by(const struct place_request *q)
+{
+    return q->stop_description ? q->previous : NULL;
+}
+
+/* Where each allocation has its own volumes, others of the group may have failed before. `refused`
+ * has found a node but exceeds a limit, such as the quota. It is NULL if no node fits. */
+static int fail_group(struct call *c, const struct place_request *q,
+                      const struct allocation *refused)
 {
     struct alloc_metric *m = map_get(&c->failed, str_of(q->group->name));
     if (m) {
@@ -376,39 +372,9 @@ static int fail_group(struct call *c, const struct place_request *q)
         if (add_failed(c, q->group->name, m) < 0)
             return -ENOMEM;
     }
-    return m->coalesced_failures < VOLUMES_EXPLAINED_FOR ? run_explain_volumes(&c->run, m) : 0;
-}
-
-static struct quota_question ask_quota(const struct call *c, const struct place_request *q,
-                                       const struct allocation *a)
-{
-    return quota_question(c->quota, a, q->stop_description ? q->previous : NULL);
-}
-
-static bool quota_has_room(const struct call *c, const struct place_request *q,
-                           const struct allocation *a)
-{
-    if (!c->quota)
-        return true;
-    struct quota_question ask = ask_quota(c, q, a);
-    return quota_allows(ask.limits, &ask.used, &ask.growth);
-}
-
-/* There is a node for `a`, but the namespace's quota is used up. */
-static int fail_quota(struct call *c, const struct place_request *q, const struct allocation *a)
-{
-    struct quota_question ask = ask_quota(c, q, a);
-    struct alloc_metric *m = map_get(&c->failed, str_of(q->group->name));
-    if (m) {
-        coalesce(c, q->group->name);
-    } else {
-        m = run_metric(&c->run);
-        if (add_failed(c, q->group->name, m) < 0)
-            return -ENOMEM;
-    }
-    return m->quota_exhausted.n
-               ? 0
-               : quota_reasons(c->a, ask.limits, &ask.used, &ask.growth, &m->quota_exhausted);
+    if (refused)
+        return run_approves(&c->run, refused, replaced_by(q), m);
+    return m->coalesced_failures < FAILURES_EXPLAINED ? run_explain(&c->run, m) : 0;
 }
 
 /* Returns 1 if the allocation was placed. `reports` says whether a failure is to be recorded. */
@@ -429,7 +395,7 @@ static int place_one(struct call *c, const struct place_request *q, bool reports
     }
     if (prev_slot != SLOT_NONE)
         run_member(&c->run, prev_slot, q->previous->task_group, -1);
-    if (volumes_by_allocation(q->group) && run_check_volumes(&c->run, q) < 0)
+    if (run_prepare_request(&c->run, q) < 0)
         return -ENOMEM;
     find_exceptions(c, q, &x);
     apply_exceptions(&c->run, &x);
@@ -439,9 +405,9 @@ static int place_one(struct call *c, const struct place_request *q, bool reports
     struct allocation *a = slot == SLOT_NONE ? NULL : build(c, q, slot, &id, res);
     if (slot != SLOT_NONE && !a)
         return -ENOMEM;
-    if (!a || !quota_has_room(c, q, a)) {
+    if (!a || run_approves(&c->run, a, replaced_by(q), NULL) <= 0) {
         if (reports)
-            e = a ? fail_quota(c, q, a) : q->node ? fail_node(c, q) : fail_group(c, q);
+            e = !a && q->node ? fail_node(c, q) : fail_group(c, q, a);
         lift_exceptions(&c->run, &x);
         unclaim(c, keep);
         if (prev_slot != SLOT_NONE)
@@ -468,8 +434,7 @@ static int place_one(struct call *c, const struct place_request *q, bool reports
 static int place_version(struct call *c, const struct place_request *q, bool reports)
 {
     const struct str key = str_n((const char *)&q->group, sizeof(q->group));
-    const bool is_like_others = !q->node && !volumes_by_allocation(q->group);
-    if (is_like_others && map_get(&c->full, key) &&
+    if (!q->node && map_get(&c->full, key) &&
         (!reports || map_get(&c->failed, str_of(q->group->name)))) {
         if (reports)
             coalesce(c, q->group->name);
@@ -480,6 +445,7 @@ static int place_version(struct call *c, const struct place_request *q, bool rep
         e = place_one(c, q, reports);
     /* The node classes of a blocked evaluation are those of the newest version. */
     c->out->escaped |= e == 0 && q->job;
+    const bool is_like_others = !q->node && !(c->run.any_uses & USES_REQUEST);
     return e == 0 && is_like_others ? map_put(&c->full, key, c, NULL) : e;
 }
 
@@ -582,10 +548,9 @@ static int sum_up_failures(struct call *c)
         const struct alloc_metric *m = kv->value;
         bool for_quota = m->quota_exhausted.n, for_nodes = waits_for_nodes(c, m);
         int64_t n = for_quota || for_nodes ? m->coalesced_failures + 1 : 0;
-        if (for_quota && c->quota)
-            c->out->quota_reached = arena_strdup(c->a, c->quota->name);
+        const char *quota = for_quota ? ledger_quota_name(c->p->l, c->in->job->ns) : NULL;
         if (imap_set(c->a, &c->out->queued, kv->key, n) < 0 ||
-            (for_quota && c->quota && !c->out->quota_reached))
+            (quota && !(c->out->quota_reached = arena_strdup(c->a, quota))))
             return -ENOMEM;
         if (for_quota && !for_nodes)
             continue;
@@ -640,7 +605,6 @@ int placer_place(struct placer *p, struct arena *a, const struct place_input *in
         .a = a,
         .err = err,
         .out = arena_new_of(a, struct place_result),
-        .quota = ledger_quota_room(p->l, in->job->ns),
         .seed = {in->seed[0], in->seed[1]},
     };
     if (!c.out)

@@ -3,14 +3,29 @@
  * placements claimed since. */
 #include <errno.h>
 
-#include "sched/ledger_impl.h"
+#include "sched/run.h"
+#include "state/state.h"
+
+/* A quota, and what is used of it. */
+struct quota_room {
+    struct arena *arena;   /* of `quota` */
+    struct quota *quota;   /* NULL: there is none of that name (any more) */
+    struct quota_use used; /* says the log */
+    struct quota_use claimed;
+    size_t users; /* namespaces and claims */
+    char name[];
+};
+struct quota_claim {
+    struct quota_room *room;
+    struct quota_use use;
+};
 
 struct quota_member {
     struct quota_room *room;
     char ns[];
 };
 
-void quotas_clear(struct ledger *l)
+static void quotas_clear(struct ledger *l)
 {
     struct map_slot *s;
     for (size_t i = 0; (s = map_next(&l->quota_members, &i));)
@@ -95,51 +110,86 @@ int ledger_quota_used(struct ledger *l, const char *name, const struct quota_use
     return 0;
 }
 
-struct quota_room *ledger_quota_room(const struct ledger *l, const char *ns)
+static struct quota_room *quota_of_namespace(const struct ledger *l, const char *ns)
 {
     const struct quota_member *m =
         l->quota_members.n ? map_get(&l->quota_members, str_of(nonull(ns))) : NULL;
     return m ? m->room : NULL;
 }
 
-struct quota_question quota_question(const struct quota_room *r, const struct allocation *a,
-                                     const struct allocation *replaced)
+const char *ledger_quota_name(const struct ledger *l, const char *ns)
 {
-    struct quota_question q = {.growth = quota_use_of(r->quota, a),
-                               .used = quota_use_of(r->quota, replaced)};
-    if (r->quota)
-        q.limits = quota_limits(r->quota, a->job->region);
-    quota_use_add(&q.growth, &q.used, -1);
-    quota_use_add(&q.used, &r->used, 1);
-    quota_use_add(&q.used, &r->claimed, 1);
-    return q;
+    const struct quota_room *room = quota_of_namespace(l, ns);
+    return room ? room->name : NULL;
 }
 
-void quota_claim(struct ledger *l, struct quota_claim *c, const struct allocation *x, int sign)
+static int quotas_claim(struct ledger *l, const struct claim_terms *terms, void **ret_receipt)
 {
-    if (!(c->room = ledger_quota_room(l, x->ns)))
-        return;
-    struct quota_use u = quota_use_of(c->room->quota, x);
-    quota_use_add(&c->use, &u, sign);
-    quota_use_add(&c->room->claimed, &c->use, 1);
-    c->room->users++;
+    struct quota_room *room = quota_of_namespace(l, terms->alloc->ns);
+    struct quota_claim *c = room ? calloc(1, sizeof(*c)) : NULL;
+    if (!c)
+        return room ? -ENOMEM : 0;
+    const struct quota_use use =
+        terms->kind == CLAIM_GROWTH ? *terms->growth : quota_use_of(room->quota, terms->alloc);
+    c->room = room;
+    quota_use_add(&c->use, &use, terms->kind == CLAIM_STOP ? -1 : 1);
+    quota_use_add(&room->claimed, &c->use, 1);
+    room->users++;
+    *ret_receipt = c;
+    return 0;
 }
 
-void quota_claim_growth(struct ledger *l, struct quota_claim *c, const char *ns,
-                        const struct quota_use *growth)
+static void quotas_unclaim(struct ledger *l, const struct uuid *alloc_id unused_arg, void *receipt)
 {
-    if (!(c->room = ledger_quota_room(l, ns)))
-        return;
-    c->use = *growth;
-    quota_use_add(&c->room->claimed, growth, 1);
-    c->room->users++;
-}
-
-void quota_unclaim(struct ledger *l, struct quota_claim *c)
-{
-    if (!c->room)
-        return;
+    const struct quota_claim *c = receipt;
     quota_use_add(&c->room->claimed, &c->use, -1);
     c->room->users--;
     free_unused_entry(l, c->room);
 }
+
+static int quotas_begin(struct run *r)
+{
+    r->demands[COUNTABLE_QUOTAS] = quota_of_namespace(r->l, r->in->job->ns);
+    return r->demands[COUNTABLE_QUOTAS] ? USES_APPROVAL : 0;
+}
+
+/* The stop of the replaced allocation has been claimed already. */
+static int quotas_approves(struct run *r, const struct allocation *a,
+                           const struct allocation *replaced, struct alloc_metric *m)
+{
+    const struct quota_room *room = r->demands[COUNTABLE_QUOTAS];
+    const struct quota_resources *limits =
+        room->quota ? quota_limits(room->quota, a->job->region) : NULL;
+    struct quota_use growth = quota_use_of(room->quota, a),
+                     used = quota_use_of(room->quota, replaced);
+    quota_use_add(&growth, &used, -1);
+    quota_use_add(&used, &room->used, 1);
+    quota_use_add(&used, &room->claimed, 1);
+    if (quota_allows(limits, &used, &growth))
+        return 1;
+    return m && !m->quota_exhausted.n
+               ? quota_reasons(r->a, limits, &used, &growth, &m->quota_exhausted)
+               : 0;
+}
+
+static bool quotas_admits(const struct admission *x)
+{
+    const struct quota *q = state_quota_of(x->snap, x->job->ns);
+    if (!q)
+        return true;
+    struct allocation with_job = *x->alloc;
+    with_job.job = (struct job *)(uintptr_t)x->job;
+    struct quota_use used = state_quota_used(x->snap, q->name), growth = quota_use_of(q, &with_job),
+                     back = quota_use_of(q, x->replaced);
+    quota_use_add(&growth, &back, -1);
+    return quota_allows(quota_limits(q, x->job->region), &used, &growth);
+}
+
+const struct countable quotas_countable = {
+    .claim = quotas_claim,
+    .unclaim = quotas_unclaim,
+    .clear = quotas_clear,
+    .begin = quotas_begin,
+    .approves = quotas_approves,
+    .admits = quotas_admits,
+};

@@ -3,6 +3,7 @@
  * pure. */
 #pragma once
 #include "model/alloc.h"
+#include "model/device.h"
 
 /* Returns what each allocation of the group is given, without ports, or NULL if memory is short. */
 struct allocated_resources *group_resources(struct arena *a, const struct task_group *g);
@@ -11,3 +12,6 @@ struct allocated_resources *group_resources(struct arena *a, const struct task_g
 int alloc_ports(const struct allocated_resources *r,
                 int (*cb)(void *ctx, const char *address, int64_t port), void *ctx);
 int alloc_cores(const struct allocated_resources *r, int (*cb)(void *ctx, int64_t core), void *ctx);
+/* Returns whether any task has this instance of the group. `r` may be NULL. */
+bool resources_have_device(const struct allocated_resources *r, const struct device_group *g,
+                           const char *id);

@@ -297,13 +297,19 @@ static void recheck_members(struct run *r, uint32_t slot)
 
 /* --- members --- */
 
+float run_node_affinity(const struct run *r, uint32_t slot)
+{
+    if (!r->f->n_affinities || !r->l->nodes[slot])
+        return 0;
+    return r->affinity_by_node ? (float)feasible_affinity(r->f, r->l->nodes[slot])
+                               : r->x->class_affinity[r->l->class_id[slot]];
+}
+
 double run_others(const struct run *r, uint32_t slot, int *ret_n)
 {
     double sum = 0;
     uint32_t n = r->x->count[slot];
-    float affinity = r->f->n_affinities ? r->x->class_affinity[r->l->class_id[slot]] : 0;
-    if (r->f->n_affinities && r->affinity_by_node)
-        affinity = (float)feasible_affinity(r->f, r->l->nodes[slot]);
+    float affinity = run_node_affinity(r, slot);
     *ret_n = 0;
     if (n) {
         sum -= (double)(n + 1) / (double)MAX(r->group->count, (int64_t)1);
@@ -312,6 +318,10 @@ double run_others(const struct run *r, uint32_t slot, int *ret_n)
     if (affinity != 0) {
         sum += affinity;
         ++*ret_n;
+    }
+    for (size_t i = 0; r->any_uses & USES_SCORE && i < N_COUNTABLES; i++) {
+        sum += run_row_score(r, i, slot);
+        *ret_n += (r->uses[i] & USES_SCORE) != 0;
     }
     return sum;
 }
@@ -503,7 +513,7 @@ static void scan(struct run *r)
     if (x->class_cap) /* none without nodes */
         memset(x->class_n, 0, x->class_cap * sizeof(*x->class_n));
     bool special = r->f->distinct_hosts_job || r->f->distinct_hosts_group || r->f->n_distinct ||
-                   r->n_statics || r->cores || r->l->n_full || r->l->n_crowded;
+                   r->any_uses & USES_SCAN;
     scan_classes(r);
     if (r->f->needs_node)
         scan_nodes(r);
@@ -517,7 +527,7 @@ static int fill_others(struct run *r)
     size_t n = x->touched.n;
     for (size_t i = 0; i < n; i++)
         set_others(r, x->touched.items[i]);
-    for (uint32_t i = 0; r->f->n_affinities && i < r->l->n; i++) {
+    for (uint32_t i = 0; x->s.has_affinities && i < r->l->n; i++) {
         if (x->out[i])
             continue;
         if (touch(r, i) < 0)
@@ -527,7 +537,7 @@ static int fill_others(struct run *r)
     return 0;
 }
 
-void run_look_again(struct run *r, uint32_t slot)
+static void run_look_again(struct run *r, uint32_t slot)
 {
     set_out(r, slot, 0);
     scan_special(r, slot);
@@ -552,22 +562,41 @@ void run_exclude(struct run *r, uint32_t slot, uint16_t why)
     run_rescore(r, slot);
 }
 
-int run_check_volumes(struct run *r, const struct place_request *q)
+static void recheck_row(struct run *r, size_t row)
 {
-    if (run_ask_volumes(r, q) < 0)
-        return -ENOMEM;
+    const uint16_t why = (uint16_t)(OUT_COUNTABLE + row);
     for (uint32_t i = 0; i < r->l->n; i++) {
         uint16_t was = r->x->out[i];
-        if ((was && was != OUT_VOLUME) || run_has_volumes(r, i) == !was)
+        if ((was && was != why) || countables[row]->has_enough(r, i, NULL) == !was)
             continue;
         if (was) {
             run_look_again(r, i);
             run_rescore(r, i);
         } else {
-            run_exclude(r, i, OUT_VOLUME);
+            run_exclude(r, i, why);
         }
     }
+}
+
+int run_prepare_request(struct run *r, const struct place_request *q)
+{
+    for (size_t i = 0; r->any_uses & USES_REQUEST && i < N_COUNTABLES; i++) {
+        if (!(r->uses[i] & USES_REQUEST))
+            continue;
+        if (countables[i]->prepare(r, q) < 0)
+            return -ENOMEM;
+        recheck_row(r, i);
+    }
     return 0;
+}
+
+void run_set_yielding(struct run *r, uint32_t slot, const struct allocation *x)
+{
+    r->yielding = x;
+    if (x && r->x->out[slot] >= OUT_COUNTABLE && !run_conflict(r, slot, x))
+        set_out(r, slot, out_by_members(r, slot));
+    if (r->any_uses & USES_SCORE && touch(r, slot) == 0)
+        set_others(r, slot);
 }
 
 /* With spread the boosts change with every placement, so all feasible slots are looked at again. */
@@ -648,7 +677,7 @@ static uint32_t best_of_due(const struct run *r, const struct spread_state *one)
 
 static uint32_t best_spread(const struct run *r)
 {
-    bool alone = r->n_spreads == 1 && !r->f->n_affinities && !r->penalized;
+    bool alone = r->n_spreads == 1 && !r->x->s.has_affinities && !r->penalized;
     uint32_t best = alone ? best_of_due(r, &r->spreads[0]) : SLOT_NONE;
     return best == SLOT_NONE ? best_of_all(r) : best;
 }
@@ -656,27 +685,6 @@ static uint32_t best_spread(const struct run *r)
 uint32_t run_best(struct run *r)
 {
     return r->n_spreads ? best_spread(r) : score_best(&r->x->s, r->l->cap);
-}
-
-static int collect_ports(struct run *r)
-{
-    size_t n = 0;
-    OBJS_FOR (const struct network_resource, w, r->f->networks) {
-        n += w->reserved_ports.n;
-        r->n_dynamic += w->dynamic_ports.n;
-    }
-    r->statics = arena_array(r->f->arena, struct static_port, n + 1);
-    if (!r->statics)
-        return -ENOMEM;
-    OBJS_FOR (const struct network_resource, w, r->f->networks)
-        OBJS_FOR (const struct port, p, w->reserved_ports) {
-            const char *text = arena_printf(r->f->arena, "network: reserved port collision %s=%lld",
-                                            nonull(p->label), (long long)p->value);
-            if (!text)
-                return -ENOMEM;
-            r->statics[r->n_statics++] = (struct static_port){p, text};
-        }
-    return 0;
 }
 
 static bool affinities_escape(const struct feasible *f)
@@ -687,51 +695,6 @@ static bool affinities_escape(const struct feasible *f)
     return false;
 }
 
-static struct score_ask ask_of(const struct allocated_resources *r)
-{
-    struct capacity c = alloc_usage(r);
-    return (struct score_ask){(int32_t)MIN(c.cpu, (int64_t)INT32_MAX / 4),
-                              (int32_t)MIN(c.memory_mb, (int64_t)INT32_MAX / 4),
-                              (int32_t)MIN(c.disk_mb, (int64_t)INT32_MAX / 4)};
-}
-
-static int64_t cores_of(const struct task *t)
-{
-    return t->resources ? t->resources->cores : 0;
-}
-
-/* What every allocation gets has them from here, as last picked. */
-static int collect_cores(struct run *r)
-{
-    OBJS_FOR (const struct task, t, r->group->tasks)
-        r->cores += MAX(cores_of(t), (int64_t)0);
-    r->picked = arena_array(r->f->arena, int64_t, (size_t)r->cores + 1);
-    int64_t *own = r->picked;
-    OBJS_FOR (const struct task, t, r->group->tasks) {
-        struct allocated_task *x = omap_get(&r->plain->tasks, t->name);
-        r->wants_rest |= cores_of(t) <= 0;
-        if (cores_of(t) <= 0 || !own)
-            continue;
-        x->cpu->reserved_cores = (struct ints){own, (size_t)cores_of(t)};
-        own += cores_of(t);
-    }
-    return r->picked ? 0 : -ENOMEM;
-}
-
-const struct score_ask *run_ask(struct run *r, uint32_t slot)
-{
-    int64_t mhz = r->cores ? r->l->core_mhz[slot] : r->core_mhz;
-    if (mhz == r->core_mhz)
-        return &r->ask;
-    r->core_mhz = mhz;
-    OBJS_FOR (const struct task, t, r->group->tasks)
-        if (cores_of(t) > 0)
-            ((struct allocated_task *)omap_get(&r->plain->tasks, t->name))->cpu->shares =
-                cores_of(t) * mhz;
-    r->ask = ask_of(r->plain);
-    return &r->ask;
-}
-
 /* All as if the cores were worth what the first node's are, then the nodes where they are not. */
 static void score_first(struct run *r)
 {
@@ -740,7 +703,7 @@ static void score_first(struct run *r)
     int64_t mhz = r->core_mhz;
     score_all(r->l, &r->ask, &r->x->s);
     for (uint32_t i = 0; r->cores && i < r->l->n; i++)
-        if (r->l->core_mhz[i] != mhz)
+        if (ledger_core_mhz(r->l, i) != mhz)
             run_rescore(r, i);
 }
 
@@ -753,15 +716,13 @@ int run_begin(struct run *r, struct ledger *l, struct scratch *x, struct arena *
         return e;
     r->affinity_by_node = affinities_escape(r->f);
     r->plain = group_resources(a, g);
-    if (!r->plain || scratch_fit(x, l) < 0 || memo_take(r) < 0 || collect_ports(r) < 0 ||
-        !run_charge_begin(r) || collect_cores(r) < 0 || run_collect_volumes(r) < 0 ||
-        spreads_init(r) < 0 || distinct_init(r) < 0) {
+    if (!r->plain || scratch_fit(x, l) < 0 || memo_take(r) < 0 || run_begin_countables(r) < 0 ||
+        !run_charge_begin(r) || spreads_init(r) < 0 || distinct_init(r) < 0) {
         run_end(r);
         return x->budget.state ? -E2BIG : err_set(err, -ENOMEM, "out of memory");
     }
-    r->ask = ask_of(r->plain);
     x->s.empty_first = in->empty_first;
-    x->s.has_affinities = r->f->n_affinities > 0;
+    x->s.has_affinities = r->f->n_affinities > 0 || r->any_uses & USES_SCORE;
     x->s.packed = r->n_spreads ? x->packed : NULL;
     x->s.rest = r->n_spreads ? x->rest : NULL;
     if (count_members(r) < 0) {
@@ -776,10 +737,6 @@ int run_begin(struct run *r, struct ledger *l, struct scratch *x, struct arena *
     for (size_t i = 0; i < r->n_spreads; i++)
         spread_refresh(&r->spreads[i]);
     score_first(r);
-    if (r->n_volumes && !volumes_by_allocation(g) && run_check_volumes(r, NULL) < 0) {
-        run_end(r);
-        return err_set(err, -ENOMEM, "out of memory");
-    }
     return 0;
 }
 

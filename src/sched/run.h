@@ -11,11 +11,7 @@ enum {
     OUT_NOT_READY = 0xfff0,
     OUT_HOST,
     OUT_PROPERTY,
-    OUT_STATIC_PORT,
-    OUT_DYNAMIC_PORT,
-    OUT_CORES,
-    OUT_ALLOCS,
-    OUT_VOLUME
+    OUT_COUNTABLE /* The countable_id of the missing resource is added to it. */
 };
 
 /* How often each value of an attribute is used by the group (or the job). */
@@ -43,11 +39,6 @@ struct spread_state {
     uint32_t *slots, *first; /* the slots by value; where a value's begin, and the last one's end */
     double *boost;           /* by value number; filled by spread_refresh() */
     struct value_best *best; /* likewise; filled when it is due */
-};
-
-struct static_port {
-    const struct port *port;
-    const char *text; /* "network: reserved port collision http=8080" */
 };
 
 /* feasible_class() of every class, kept for groups that ask the same: dispatched jobs, the next
@@ -87,21 +78,20 @@ struct run {
     uint16_t *by_class;      /* of a memo */
     struct arena *a;         /* of the results */
     struct score_ask ask;    /* of run_ask() */
-    int64_t *picked;         /* the cores of run_cores(), task by task */
     bool wants_rest;         /* a task without any runs on what nobody has reserved */
     int64_t cores, core_mhz; /* reserved ones of all tasks; what one counted in `ask` */
     bool affinity_by_node;   /* an affinity names something unique */
     bool penalized;          /* some slots are avoided for the request at hand */
     struct spread_state *spreads;
     size_t n_spreads;
-    struct value_counts *distinct; /* beside f->distinct */
-    struct static_port *statics;
-    size_t n_statics, n_dynamic;
+    struct value_counts *distinct;     /* beside f->distinct */
     struct allocated_resources *plain; /* what every allocation of the group gets */
     uint64_t request_steps;            /* What run_charge_request() charges. */
-    struct volume_demand *volumes;
-    size_t n_volumes;
-    struct uuid replaced; /* the allocation whose place the one at hand takes; it ends first */
+    uint64_t node_steps;         /* The countable resources need this many steps to check a node. */
+    void *demands[N_COUNTABLES]; /* Each row keeps the group's needs here. */
+    uint8_t uses[N_COUNTABLES], any_uses; /* These are flags of enum countable_use. */
+    const struct allocation
+        *yielding; /* It gives up its items to the current request, or is NULL. */
 };
 
 /* What an allocation needs on that slot: a reserved core counts as much as that node's are worth.
@@ -114,8 +104,8 @@ int run_begin(struct run *r, struct ledger *l, struct scratch *x, struct arena *
 void run_end(struct run *r);
 
 /* run_cost.c: these charge the call's budget for the work that is not charged where it is done.
- * They return false when the call must end. The first needs `f` and the ports, and precedes the
- * second. */
+ * They return false when the call must end. The first needs run_begin_countables(), and precedes
+ * the second. */
 bool run_charge_begin(struct run *r);
 bool run_charge_request(const struct run *r);
 
@@ -130,24 +120,14 @@ void run_exclude(struct run *r, uint32_t slot, uint16_t why);
 uint32_t run_best(struct run *r);
 /* Sum of the spreads' boosts on a slot. */
 double run_boost(const struct run *r, uint32_t slot);
+float run_node_affinity(const struct run *r, uint32_t slot);
 /* Number of scorers of a slot beside binpack and spread, and their sum. */
 double run_others(const struct run *r, uint32_t slot, int *ret_n);
 
-/* The slot may be used as far as the job's members, ports and cores go, or it is out. */
-void run_look_again(struct run *r, uint32_t slot);
-
-/* volumes_run.c. Does it depend on the allocation which volumes do? */
-bool volumes_by_allocation(const struct task_group *g);
-int run_collect_volumes(struct run *r); /* -ENOMEM */
-/* Takes out the slots whose volumes will not do for the request at hand, and lets others in. Of a
- * group whose allocations are alike once, with NULL. -ENOMEM. */
-int run_check_volumes(struct run *r, const struct place_request *q);
-/* volumes_run.c: what is asked for from now on. Allocations of system jobs all have the same name,
- * and their nodes are given: NULL. -ENOMEM. */
-int run_ask_volumes(struct run *r, const struct place_request *q);
-bool run_has_volumes(const struct run *r, uint32_t slot);
-/* Which of them are missing where. -ENOMEM. */
-int run_explain_volumes(struct run *r, struct alloc_metric *m);
+/* Excludes and readmits slots if the group's allocations differ in their needs. */
+int run_prepare_request(struct run *r, const struct place_request *q);
+/* Lets an allocation on the slot give up its items to the current request, or ends that (NULL). */
+void run_set_yielding(struct run *r, uint32_t slot, const struct allocation *x);
 
 /* metric.c */
 struct alloc_metric *run_metric(struct run *r);
@@ -157,21 +137,22 @@ int run_classes(const struct run *r, struct arena *a, struct imap *to);
 const char *run_why(struct run *r, uint32_t slot);
 /* The group may run there, but there is no room or no port. */
 bool run_is_exhausted(const struct run *r, uint32_t slot);
+int run_explain(struct run *r, struct alloc_metric *m); /* It adds the details of each row. */
 /* Counts one node that failed. */
 int run_add_reason(struct run *r, struct alloc_metric *m, uint32_t slot);
 
-/* offer.c. */
-/* Resources of an allocation on that slot. -EADDRINUSE: ports ran out; -EBUSY: cores did. */
-int run_offer(struct run *r, uint32_t slot, const struct uuid *alloc_id,
-              const struct allocation *previous, struct allocated_resources **ret);
-/* The first static port that is taken; NULL when all are free. `previous` gives up its own. */
-const struct static_port *run_port_conflict(const struct run *r, uint32_t slot,
-                                            const struct allocation *previous);
-/* cores.c. Are there enough processors, by their number? `previous`, one on this slot or NULL,
- * gives up its own. */
-bool run_has_cores(const struct run *r, uint32_t slot, const struct allocation *previous);
-/* Picks some for the tasks that want their own; false: none as they must be. */
-bool run_pick_cores(const struct run *r, uint32_t slot, const struct allocation *previous);
-/* What the group needs and others have: OUT_STATIC_PORT, OUT_ALLOCS, OUT_CORES; 0:
- * nothing. */
+/* offer.c */
+int run_begin_countables(struct run *r);
+/* Returns the reason to exclude a slot that lacks a countable resource, or 0. `previous` is as in
+ * struct offer. */
 uint16_t run_conflict(const struct run *r, uint32_t slot, const struct allocation *previous);
+/* Assigns an allocation's resources. Returns 0, a reason to exclude the slot, or -ENOMEM. */
+int run_offer(struct run *r, struct offer o, struct allocated_resources **ret);
+/* These two call the methods of struct countable. */
+int run_approves(struct run *r, const struct allocation *a, const struct allocation *replaced,
+                 struct alloc_metric *m);
+double run_row_score(const struct run *r, enum countable_id row, uint32_t slot);
+
+/* cores.c */
+int32_t ledger_core_mhz(const struct ledger *l, uint32_t slot);
+void run_numa_supply(const struct run *r, const struct offer *o, struct numa_supply *ret);

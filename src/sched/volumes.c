@@ -212,11 +212,11 @@ void volumes_remove_writer(struct ledger_volumes *l, const struct allocation *x)
     }
 }
 
-void volumes_undo(struct ledger_volumes *l, const struct uuid *alloc, volume_writes *w)
+void volumes_undo(struct ledger_volumes *l, const struct uuid *alloc,
+                  struct volume_writers *const *writes, size_t n)
 {
-    for (size_t i = 0; i < w->n; i++)
-        writers_drop(l, w->items[i], alloc);
-    vec_free(w);
+    for (size_t i = 0; i < n; i++)
+        writers_drop(l, writes[i], alloc);
 }
 
 /* --- conflicts --- */

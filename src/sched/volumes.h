@@ -42,8 +42,9 @@ typedef VEC(struct volume_writers *) volume_writes;
 int volumes_add_writer(struct ledger_volumes *l, const struct allocation *x, volume_writes *ret);
 /* Removes the allocation from the writers of its volumes. */
 void volumes_remove_writer(struct ledger_volumes *l, const struct allocation *x);
-/* Reverts volumes_add_writer(), given its `ret`, and frees that list. */
-void volumes_undo(struct ledger_volumes *l, const struct uuid *alloc, volume_writes *w);
+/* Reverts volumes_add_writer(), given the items of its `ret`. */
+void volumes_undo(struct ledger_volumes *l, const struct uuid *alloc,
+                  struct volume_writers *const *writes, size_t n);
 
 /* A group's volume request, resolved for one allocation. */
 struct volume_demand {
@@ -72,3 +73,10 @@ const struct volume_writer *volumes_other_writer(const struct ledger_volumes *l,
 const struct volume *volumes_get(const struct ledger_volumes *l, const struct uuid *id);
 const struct volume_claim *volumes_claim_of(const struct ledger_volumes *l, const char *ns,
                                             const char *alloc_name, const char *volume);
+
+/* These serve the state machine (volumes_admit.c). */
+struct admission;
+bool volumes_admit(const struct admission *check);
+const struct omap *alloc_volume_requests(const struct allocation *a);
+const char *volume_source_or_abort(struct arena *a, const struct volume_request *q,
+                                   const char *alloc_name);

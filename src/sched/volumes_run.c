@@ -1,10 +1,65 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Checks which nodes have the volumes that a group requests, and explains placement failures. */
+/* Defines the countable resource of host volumes. It checks which nodes have the volumes that a
+ * group requests, and explains placement failures. */
 #include <errno.h>
 
 #include "sched/run.h"
 
-bool volumes_by_allocation(const struct task_group *g)
+/* --- the ledger --- */
+
+struct volume_receipt {
+    size_t n;
+    struct volume_writers *writes[];
+};
+
+static int volumes_update(struct ledger *l, const struct allocation *old,
+                          const struct allocation *now)
+{
+    if (old)
+        volumes_remove_writer(&l->volumes, old);
+    return now ? volumes_add_writer(&l->volumes, now, NULL) : 0;
+}
+
+static int volumes_claim(struct ledger *l, const struct claim_terms *terms, void **ret_receipt)
+{
+    cleanup_vec volume_writes writes = {0};
+    const int e =
+        terms->kind == CLAIM_PLACEMENT ? volumes_add_writer(&l->volumes, terms->alloc, &writes) : 0;
+    if (!writes.n)
+        return e;
+    const size_t size = writes.n * sizeof(*writes.items);
+    struct volume_receipt *receipt = e < 0 ? NULL : malloc(sizeof(*receipt) + size);
+    if (!receipt) {
+        volumes_undo(&l->volumes, &terms->alloc->id, writes.items, writes.n);
+        return -ENOMEM;
+    }
+    receipt->n = writes.n;
+    memcpy(receipt->writes, writes.items, size);
+    *ret_receipt = receipt;
+    return 0;
+}
+
+static void volumes_unclaim(struct ledger *l, const struct uuid *alloc_id, void *receipt)
+{
+    const struct volume_receipt *r = receipt;
+    volumes_undo(&l->volumes, alloc_id, r->writes, r->n);
+}
+
+static void volumes_clear_ledger(struct ledger *l)
+{
+    volumes_clear(&l->volumes);
+}
+
+/* --- the placer --- */
+
+struct volume_demands {
+    struct uuid replaced; /* This allocation ends before the new one starts. */
+    bool awaits_request;  /* The names of the volumes are not known yet. */
+    size_t n;
+    struct volume_demand items[];
+};
+
+static bool volumes_by_allocation(const struct task_group *g)
 {
     for (size_t i = 0; i < g->volumes.n; i++) {
         const struct volume_request *q = g->volumes.items[i].value;
@@ -14,25 +69,34 @@ bool volumes_by_allocation(const struct task_group *g)
     return false;
 }
 
-int run_collect_volumes(struct run *r)
+static int volumes_begin(struct run *r)
 {
+    enum { VOLUME_STEPS = 32 }; /* Each name is built, hashed and stored for every allocation. */
     const struct omap *all = &r->group->volumes;
-    r->volumes = all->n ? arena_array(r->f->arena, struct volume_demand, all->n) : NULL;
-    if (all->n && !r->volumes)
+    if (!all->n)
+        return 0;
+    struct volume_demands *d = arena_alloc(r->f->arena, sizeof(*d) + all->n * sizeof(*d->items));
+    if (!(r->demands[COUNTABLE_VOLUMES] = d))
         return -ENOMEM;
     for (size_t i = 0; i < all->n; i++) {
         const struct volume_request *q = all->items[i].value;
-        r->volumes[r->n_volumes++] = (struct volume_demand){.q = q, .name = nonull(q->source)};
+        d->items[d->n++] = (struct volume_demand){.q = q, .name = nonull(q->source)};
+        r->request_steps += VOLUME_STEPS + strlen(nonull(q->source)) / 4;
     }
-    return 0;
+    r->node_steps += all->n;
+    d->awaits_request = volumes_by_allocation(r->group);
+    return d->awaits_request ? USES_REQUEST | USES_CHECK : USES_SCAN;
 }
 
-int run_ask_volumes(struct run *r, const struct place_request *q)
+/* The allocations of a system job all have the same name, so they have no claims. */
+static int volumes_prepare(struct run *r, const struct place_request *q)
 {
+    struct volume_demands *d = r->demands[COUNTABLE_VOLUMES];
     const char *ns = r->in->job->ns;
-    r->replaced = q && q->previous ? q->previous->id : (struct uuid){{0}};
-    for (size_t i = 0; q && i < r->n_volumes; i++) {
-        struct volume_demand *v = &r->volumes[i];
+    d->awaits_request = false;
+    d->replaced = q->previous ? q->previous->id : (struct uuid){{0}};
+    for (size_t i = 0; i < d->n; i++) {
+        struct volume_demand *v = &d->items[i];
         if (!(v->name = volume_source(r->f->arena, v->q, q->name)))
             return -ENOMEM;
         v->claim = v->q->sticky && !job_runs_everywhere(r->in->job)
@@ -44,16 +108,19 @@ int run_ask_volumes(struct run *r, const struct place_request *q)
 
 static struct volume_conflict find_conflict(const struct run *r, uint32_t slot)
 {
+    const struct volume_demands *d = r->demands[COUNTABLE_VOLUMES];
     struct volume_conflict c = {0};
-    for (size_t i = 0; !c.why && i < r->n_volumes && budget_step(&r->x->budget, 2); i++)
-        c = volumes_conflict(&r->l->volumes, r->l->nodes[slot], r->in->job->ns, &r->volumes[i],
-                             &r->replaced);
+    for (size_t i = 0; !c.why && i < d->n && budget_step(&r->x->budget, 2); i++)
+        c = volumes_conflict(&r->l->volumes, r->l->nodes[slot], r->in->job->ns, &d->items[i],
+                             &d->replaced);
     return c;
 }
 
-bool run_has_volumes(const struct run *r, uint32_t slot)
+static bool volumes_has_enough(const struct run *r, uint32_t slot,
+                               const struct allocation *previous unused_arg)
 {
-    return !find_conflict(r, slot).why;
+    const struct volume_demands *d = r->demands[COUNTABLE_VOLUMES];
+    return d->awaits_request || !find_conflict(r, slot).why;
 }
 
 /* --- reasons --- */
@@ -178,11 +245,12 @@ static int explain_configured(struct run *r, struct alloc_metric *m, const char 
     return text ? imap_add(r->a, &m->volumes_missing, text, 1) : -ENOMEM;
 }
 
-int run_explain_volumes(struct run *r, struct alloc_metric *m)
+static int volumes_explain(struct run *r, struct alloc_metric *m)
 {
+    const struct volume_demands *d = r->demands[COUNTABLE_VOLUMES];
     struct reasons all = {.n = 0};
     int e = 0;
-    for (uint32_t i = 0; e == 0 && r->n_volumes && i < r->l->n; i++) {
+    for (uint32_t i = 0; e == 0 && i < r->l->n; i++) {
         if (!r->l->ready[i] || r->by_class[r->l->class_id[i]] != FEAS_OK || !r->x->out[i])
             continue;
         struct volume_conflict c = find_conflict(r, i);
@@ -190,7 +258,21 @@ int run_explain_volumes(struct run *r, struct alloc_metric *m)
             e = add_reason(r, &all, text_of(r, &c), r->l->nodes[i]->name);
     }
     e = e ? e : report_reasons(r, m, &all);
-    for (size_t i = 0; e == 0 && i < r->n_volumes; i++)
-        e = explain_wait(r, m, &r->volumes[i]) ?: explain_configured(r, m, r->volumes[i].name);
+    for (size_t i = 0; e == 0 && i < d->n; i++)
+        e = explain_wait(r, m, &d->items[i]) ?: explain_configured(r, m, d->items[i].name);
     return e;
 }
+
+const struct countable volumes_countable = {
+    .is_filter = true,
+    .update = volumes_update,
+    .claim = volumes_claim,
+    .unclaim = volumes_unclaim,
+    .clear = volumes_clear_ledger,
+    .begin = volumes_begin,
+    .prepare = volumes_prepare,
+    .has_enough = volumes_has_enough,
+    .shortage = FEAS_NO_VOLUMES,
+    .explain = volumes_explain,
+    .admits = volumes_admit,
+};

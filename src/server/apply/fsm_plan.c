@@ -8,6 +8,7 @@
 #include "model/migration.h"
 #include "model/resize.h"
 #include "sched/availability.h"
+#include "sched/countable.h"
 #include "sched/sched.h"
 #include "server/apply/fsm_volumes.h"
 
@@ -121,37 +122,26 @@ static void apply_marks(struct fsm_apply *f)
     }
 }
 
-/* Against what the node's allocations that are to run hold: the state keeps the sums. `old`, which
- * may be NULL, gives up its room. */
-static bool fits(struct fsm_apply *f, const struct node *n, const struct allocation *a,
-                 const struct allocation *old)
+/* Against what the node's allocations that are to run hold: the state keeps the sums. */
+static bool fits(const struct admission *x)
 {
-    struct node_usage used = state_node_usage(f->snap, &n->id);
-    struct capacity cap = node_capacity(n), ask = alloc_usage(a->resources), back = {0};
-    bool makes_way = old && !alloc_terminal(old) && uuid_eq(&old->node_id, &n->id);
-    if (makes_way)
-        back = alloc_usage(old->resources);
-    if (n->max_allocs && used.live_allocs - makes_way >= n->max_allocs)
-        return false;
-    return used.live_cpu - back.cpu + ask.cpu <= cap.cpu &&
-           used.live_memory_mb - back.memory_mb + ask.memory_mb <= cap.memory_mb &&
-           used.live_disk_mb - back.disk_mb + ask.disk_mb <= cap.disk_mb;
+    const struct node_usage used = state_node_usage(x->snap, &x->node->id);
+    struct capacity cap = node_capacity(x->node), ask = alloc_usage(x->alloc->resources);
+    OBJS_FOR (const struct allocation, leaving, x->leaving) {
+        const struct capacity back = alloc_usage(leaving->resources);
+        ask = (struct capacity){ask.cpu - back.cpu, ask.memory_mb - back.memory_mb,
+                                ask.disk_mb - back.disk_mb};
+    }
+    return used.live_cpu + ask.cpu <= cap.cpu &&
+           used.live_memory_mb + ask.memory_mb <= cap.memory_mb &&
+           used.live_disk_mb + ask.disk_mb <= cap.disk_mb;
 }
 
-/* What does not fit in the namespace's quota is no fault of the placer's: the quota may have
- * changed since. */
-static bool quota_has_room(struct fsm_apply *f, const struct job *j, const struct allocation *a,
-                           const struct allocation *old)
+static void add_leaving(struct admission *x, const struct allocation *a)
 {
-    const struct quota *q = state_quota_of(f->snap, j->ns);
-    if (!q)
-        return true;
-    struct allocation with_job = *a;
-    with_job.job = (struct job *)(uintptr_t)j;
-    struct quota_use used = state_quota_used(f->snap, q->name), growth = quota_use_of(q, &with_job),
-                     back = quota_use_of(q, old);
-    quota_use_add(&growth, &back, -1);
-    return quota_allows(quota_limits(q, j->region), &used, &growth);
+    if (a && !alloc_terminal(a) && uuid_eq(&a->node_id, &x->node->id) &&
+        objs_add(x->arena, &x->leaving, (void *)(uintptr_t)a) < 0)
+        abort();
 }
 
 /* Returns false if the allocation has ended, or if its node or its quota no longer has the
@@ -170,7 +160,8 @@ static bool apply_resize(struct fsm_apply *f, const struct job *j, const struct 
     left.cpu -= used.live_cpu;
     left.memory_mb -= used.live_memory_mb;
     if (!growth_fits(resources_growth(old->resources, a->resources), left) ||
-        !quota_has_room(f, j, a, old))
+        !quotas_countable.admits(
+            &(struct admission){f->snap, f->arena, f->cmd->version, j, n, a, old}))
         return false;
     update_in_place(f, j, a);
     return true;
@@ -256,10 +247,13 @@ static bool place(struct fsm_apply *f, const struct job *j, struct map *names, s
     if (f->cmd->version >= 6 && a->job_version != j->version)
         j = state_job_of_alloc(f->snap, a); /* Its volumes are those of its own version. */
     if (!j || !n || !node_is_ready(n) || state_get_alloc(f->snap, &a->id) ||
-        !name_is_free(names, key, old) || is_done(f, j, &a->previous_allocation) ||
-        !quota_has_room(f, j, a, old) || !fsm_volumes_fit(f, j, n, a))
+        !name_is_free(names, key, old) || is_done(f, j, &a->previous_allocation))
         return false;
-    if (!fits(f, n, a, old)) {
+    struct admission check = {f->snap, f->arena, f->cmd->version, j, n, a, old};
+    add_leaving(&check, old);
+    if (!countables_admit(&check))
+        return false;
+    if (!fits(&check)) {
         f->result->no_capacity++;
         return false;
     }

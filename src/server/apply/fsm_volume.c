@@ -7,25 +7,9 @@
 
 /* --- users of a volume --- */
 
-static const struct omap *requests_of(const struct allocation *a)
-{
-    static const struct omap none;
-    const struct task_group *g = a->job ? job_find_group(a->job, a->task_group) : NULL;
-    return g ? &g->volumes : &none;
-}
-
-static const char *source_name(struct arena *a, const struct volume_request *q,
-                               const char *alloc_name)
-{
-    const char *name = volume_source(a, q, alloc_name);
-    if (!name)
-        abort();
-    return name;
-}
-
 const struct volume_request *volume_use_of(const struct allocation *x, const char *name)
 {
-    const struct omap *all = requests_of(x);
+    const struct omap *all = alloc_volume_requests(x);
     for (size_t i = 0; i < all->n; i++) {
         const struct volume_request *q = all->items[i].value;
         if (streq(q->type, "host") && volume_source_is(q, x->name, name))
@@ -121,92 +105,6 @@ void fsm_forget_node_volumes(struct fsm_apply *f, const struct node *n)
 
 /* --- a plan's allocations --- */
 
-/* The volumes that an allocation writes to, by name; a value is the strictest request. */
-struct writes {
-    struct map by_name;
-    bool any_exclusive;
-};
-
-static void add_write(struct writes *w, const char *name, const struct volume_request *q)
-{
-    const bool exclusive = volume_is_exclusive(q);
-    w->any_exclusive |= exclusive;
-    if ((exclusive || !map_get(&w->by_name, str_of(name))) &&
-        map_put(&w->by_name, str_of(name), (void *)q, NULL) < 0)
-        abort();
-}
-
-/* Two allocations may write to a volume only if neither requests exclusive access. */
-static bool writes_collide(struct arena *scratch, const struct writes *w,
-                           const struct allocation *x)
-{
-    const struct omap *all = requests_of(x);
-    for (size_t i = 0; i < all->n; i++) {
-        const struct volume_request *other = all->items[i].value;
-        const bool exclusive = volume_is_exclusive(other);
-        if (other->read_only || !(exclusive || w->any_exclusive) || !streq(other->type, "host"))
-            continue;
-        const struct volume_request *q =
-            map_get(&w->by_name, str_of(source_name(scratch, other, x->name)));
-        if (q && (exclusive || volume_is_exclusive(q)))
-            return true;
-    }
-    return false;
-}
-
-/* The allocation that `a` replaces does not count, because it ends first. */
-static bool has_other_writer(struct fsm_apply *f, const struct node *n, const struct writes *w,
-                             const struct allocation *a)
-{
-    cleanup_arena struct arena *scratch = arena_new(0);
-    struct state_iter it;
-    const struct allocation *x;
-    if (!scratch)
-        abort();
-    state_allocs_by_node(&it, f->snap, &n->id);
-    while ((x = state_next(&it)))
-        if (volumes_are_used_by(x) && !uuid_eq(&x->id, &a->previous_allocation) &&
-            writes_collide(scratch, w, x))
-            return true;
-    return false;
-}
-
-static bool request_fits(struct fsm_apply *f, const struct job *j, const struct node *n,
-                         const struct volume_request *q, const char *name,
-                         const struct allocation *a)
-{
-    const struct host_volume *h = omap_get(&n->host_volumes, name);
-    if (!h)
-        return false;
-    if (uuid_is_zero(&h->id)) /* A static host volume. */
-        return !q->sticky && (q->read_only || !h->read_only);
-    const struct volume *v = state_volume_on(f->snap, n, name);
-    if (!v || !streq(v->ns, j->ns) || volume_refusal(v, q))
-        return false;
-    const struct volume_claim *c = q->sticky ? state_volume_claim_of(f->snap, a, name) : NULL;
-    return !c || job_runs_everywhere(j) || uuid_eq(&c->volume_id, &v->id);
-}
-
-bool fsm_volumes_fit(struct fsm_apply *f, const struct job *j, const struct node *n,
-                     const struct allocation *a)
-{
-    const struct task_group *g = job_find_group(j, a->task_group);
-    struct writes w = {0};
-    bool fit = true;
-    for (size_t i = 0; fit && g && f->cmd->version >= 5 && i < g->volumes.n; i++) {
-        const struct volume_request *q = g->volumes.items[i].value;
-        if (!streq(q->type, "host"))
-            continue;
-        const char *name = source_name(f->arena, q, a->name);
-        fit = request_fits(f, j, n, q, name, a);
-        if (!q->read_only)
-            add_write(&w, name, q);
-    }
-    fit = fit && !(w.by_name.n && has_other_writer(f, n, &w, a));
-    map_free(&w.by_name);
-    return fit;
-}
-
 /* The claim's ID is deterministic, so that all servers agree on it. */
 static void store_claim(struct fsm_apply *f, const struct allocation *a, const char *name,
                         const struct volume *v)
@@ -233,7 +131,7 @@ void fsm_claim_volumes(struct fsm_apply *f, const struct job *j, const struct no
     const struct task_group *g = job_runs_everywhere(j) ? NULL : job_find_group(j, a->task_group);
     for (size_t i = 0; g && f->cmd->version >= 5 && i < g->volumes.n; i++) {
         const struct volume_request *q = g->volumes.items[i].value;
-        const char *name = source_name(f->arena, q, a->name);
+        const char *name = volume_source_or_abort(f->arena, q, a->name);
         const struct volume *v = q->sticky ? state_volume_on(f->snap, n, name) : NULL;
         if (v)
             store_claim(f, a, name, v);

@@ -31,9 +31,6 @@ void fsm_update_node_volumes(struct fsm_apply *f, const struct node *n);
  * it. */
 void fsm_forget_node_volumes(struct fsm_apply *f, const struct node *n);
 
-/* Returns whether `a`, which is not stored yet, may use its group's volumes on the node. */
-bool fsm_volumes_fit(struct fsm_apply *f, const struct job *j, const struct node *n,
-                     const struct allocation *a);
 /* Claims the sticky volumes of an allocation that has been placed on the node. */
 void fsm_claim_volumes(struct fsm_apply *f, const struct job *j, const struct node *n,
                        const struct allocation *a);

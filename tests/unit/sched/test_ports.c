@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests which static and dynamic ports the placer hands out. */
+#include "sched/host_ports.h"
 #include "sched/ledger_impl.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -213,7 +214,8 @@ static void a_node_forgets_the_addresses_that_it_no_longer_has(void **state)
     WORLD(w, 1, 1);
     feed(w);
     const struct uuid id = w->nodes[0]->id;
-    struct host_ports **ports = &w->ledger->ports[ledger_slot(w->ledger, &id)];
+    struct host_ports **ports =
+        (struct host_ports **)w->ledger->rows[COUNTABLE_PORTS] + ledger_slot(w->ledger, &id);
     for (int round = 0; round < 10; round++) {
         struct node *n = model_copy(&node_schema, w->a, w->nodes[0]);
         struct node_network *net = model_new(&node_network_schema, w->a);
