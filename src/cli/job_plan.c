@@ -5,8 +5,50 @@
 #include "model/diff.h"
 #include "model/multiregion.h"
 #include "rpc/messages_plan.h"
+#include "rpc/messages_stub.h"
 
 enum { PLAN_ERROR = 255 };
+
+static const char *victim_type(const struct alloc_stub *x)
+{
+    return isempty(x->job_id) ? NULL : enum_text(&job_type_texts, x->job_type);
+}
+
+static int compare_victims(const void *left, const void *right)
+{
+    const struct alloc_stub *a = *(void *const *)left, *b = *(void *const *)right;
+    int order = strcmp(nonull(victim_type(a)), nonull(victim_type(b)));
+    order = order ? order : strcmp(nonull(a->ns), nonull(b->ns));
+    return order ? order : strcmp(nonull(a->job_id), nonull(b->job_id));
+}
+
+/* Nomad sums up ten or more allocations by their job, and ten or more jobs by their type. */
+static void print_victims(struct cli *c, struct objs all)
+{
+    enum { SUMMARY_FROM = 10 };
+    struct table t = {{0}};
+    size_t jobs = 1, first = 0;
+    qsort(all.items, all.n, sizeof(*all.items), compare_victims);
+    for (size_t i = 1; i < all.n; i++)
+        jobs += compare_victims(&all.items[i - 1], &all.items[i]) != 0;
+    table_head(&t, all.n < SUMMARY_FROM  ? "Alloc ID|Job ID|Task Group"
+                   : jobs < SUMMARY_FROM ? "Job ID|Namespace|Job Type|Preemptions"
+                                         : "Job Type|Preemptions");
+    for (size_t i = 0; i < all.n; i++) {
+        const struct alloc_stub *x = all.items[i], *next = i + 1 < all.n ? all.items[i + 1] : NULL;
+        if (all.n < SUMMARY_FROM)
+            table_row(&t, arena_strdup(c->arena, UUID_Z(&x->id)), x->job_id, x->task_group);
+        else if (jobs < SUMMARY_FROM &&
+                 (!next || compare_victims(&all.items[i], &all.items[i + 1])))
+            table_row(&t, x->job_id, x->ns, victim_type(x), number(c, i + 1 - first));
+        else if (!next || !streq(victim_type(x), victim_type(next)))
+            table_row(&t, victim_type(x), number(c, i + 1 - first));
+        else
+            continue;
+        first = i + 1;
+    }
+    say("%s\n%s\n", colorize(c, "[bold][yellow]Preemptions:\n[reset]"), table_format(c->arena, &t));
+}
 
 static const char *dry_run_text(struct cli *c, const struct job_plan_reply *p)
 {
@@ -76,6 +118,8 @@ static int plan(struct cli *c, const struct job *j)
         say("- If submitted now, next periodic launch would be at %s.\n",
             launch_time_text(c, j, p->next_periodic_launch));
     say_warnings(c, p->warnings);
+    if (p->annotations && p->annotations->preempted_allocs.n)
+        print_victims(c, p->annotations->preempted_allocs);
     if (job_spans_regions(j)) /* each has an index of its own */
         return exit_code(p);
     say("%s", colorize(c, arena_printf(c->arena, "[reset][bold]Job Modify Index: %llu[reset]",

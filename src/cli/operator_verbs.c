@@ -219,12 +219,14 @@ static const struct flag_def set_flags[] = {
     {"memory-oversubscription", FLAG_BOOL, NULL, "Let tasks use memory up to their memory_max"},
     {"reject-job-registration", FLAG_BOOL, NULL, "Reject new jobs and job updates"},
     {"pause-eval-broker", FLAG_BOOL, NULL, "Pause all scheduling"},
-    {"preempt-system-scheduler", FLAG_BOOL, NULL, "Not supported yet: preemption for system jobs"},
+    {"preempt-system-scheduler", FLAG_BOOL, NULL,
+     "Let system jobs preempt allocations of lower priority"},
     {"preempt-service-scheduler", FLAG_BOOL, NULL,
-     "Not supported yet: preemption for service jobs"},
-    {"preempt-batch-scheduler", FLAG_BOOL, NULL, "Not supported yet: preemption for batch jobs"},
+     "Let service jobs preempt allocations of lower priority"},
+    {"preempt-batch-scheduler", FLAG_BOOL, NULL,
+     "Let batch jobs preempt allocations of lower priority"},
     {"preempt-sysbatch-scheduler", FLAG_BOOL, NULL,
-     "Not supported yet: preemption for sysbatch jobs"},
+     "Let sysbatch jobs preempt allocations of lower priority"},
     {NULL},
 };
 

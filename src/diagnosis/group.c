@@ -17,6 +17,7 @@ struct group_view {
     struct job_view *v;
     const struct task_group *g;
     struct objs causes;
+    bool was_preempted; /* A preempted allocation has not been replaced. */
     int64_t present, healthy, starting, outdated, leaving, canaries, ready_canaries;
     int64_t superseded;  /* These have ended, but the newest version may have to run again. */
     bool may_lack_nodes; /* Only the scheduler's result shows whether the group runs everywhere. */
@@ -188,7 +189,8 @@ static struct cause *missing_cause(struct group_view *w, int64_t missing)
         cause_prefix(v->d, c, phrase(v->d, "group \"%s\" is waiting", nonull(w->g->name)));
     else if (!cause_is(c, CAUSE_UNKNOWN))
         cause_prefix(v->d, c,
-                     phrase(v->d, "group \"%s\" cannot be %s", nonull(w->g->name),
+                     phrase(v->d, "group \"%s\" %scannot be %s", nonull(w->g->name),
+                            missing > 0 && w->was_preempted ? "was preempted and " : "",
                             missing <= 0 && w->leaving                ? "moved"
                             : missing > 0 && w->present > w->outdated ? "placed in full"
                                                                       : "placed"));
@@ -202,6 +204,8 @@ static struct cause *missing_cause(struct group_view *w, int64_t missing)
 static void diagnose_group(struct job_view *v, const struct task_group *g, struct objs allocs)
 {
     struct group_view w = {.v = v, .g = g};
+    OBJS_FOR (const struct allocation, x, allocs)
+        w.was_preempted |= x->desired_status == ALLOC_EVICT && !alloc_is_replaced(x);
     OBJS_FOR (const struct allocation, x, allocs)
         if (holds_place(v, x))
             count_alloc(&w, x);

@@ -121,6 +121,20 @@ static nsec_t time_of_loss(const struct allocation *x, const struct node *n)
     return time > x->create_time ? time : 0;
 }
 
+/* The text may be stored, so it does not name a job of another namespace. */
+static struct cause *preempted_cause(struct diagnoser *d, const struct allocation *x,
+                                     const char *outcome)
+{
+    const struct allocation *by = state_get_alloc(d->in.snap, &x->preempted_by);
+    const char *job = by && streq(by->ns, x->ns) ? phrase(d, "job \"%s\" (priority %lld)",
+                                                          by->job_id, (long long)by->job->priority)
+                                                 : "a job of higher priority";
+    struct cause *c = cause_new(d, CAUSE_PREEMPTED, "on node \"%s\", %s preempted group \"%s\"%s",
+                                nonull(x->node_name), job, nonull(x->task_group), outcome);
+    cause_suggest_for_alloc(d, c, "alloc status", x);
+    return c;
+}
+
 struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation *x)
 {
     struct diagnoser *d = v->d;
@@ -131,8 +145,10 @@ struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation
                               ? ", which was replaced on the same node"
                               : phrase(d, MOVED_TO_NODE " \"%s\"", nonull(next->node_name));
     struct cause *c = NULL;
-    if (streq(x->desired_description, STOP_LOST) || x->client_status == ALLOC_UNKNOWN ||
-        (x->client_status == ALLOC_LOST && x->desired_status == ALLOC_RUN))
+    if (x->desired_status == ALLOC_EVICT)
+        c = preempted_cause(d, x, outcome);
+    else if (streq(x->desired_description, STOP_LOST) || x->client_status == ALLOC_UNKNOWN ||
+             (x->client_status == ALLOC_LOST && x->desired_status == ALLOC_RUN))
         c = cause_new(d, CAUSE_LOST, "node \"%s\" went down and lost group \"%s\"%s",
                       nonull(x->node_name), nonull(x->task_group), outcome);
     else if (alloc_should_migrate(x) && was_stopped_by_user(x, n))

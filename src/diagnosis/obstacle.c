@@ -57,7 +57,8 @@ static void select_checks(struct fit *fit)
     const struct feasible *f = fit->f;
     fit->node_checks = (f->n_by_node ? CHECK(CONSTRAINT) : 0) |
                        (f->group->volumes.n ? CHECK(NO_VOLUME) | CHECK(VOLUME) : 0) |
-                       (f->devices.n || (f->networks.n && f->needs_node) ? CHECK(NETWORK) : 0) |
+                       (f->networks.n && f->needs_node ? CHECK(NETWORK) : 0) |
+                       (f->devices.n ? CHECK(NO_DEVICE) | CHECK(DEVICE) : 0) |
                        (f->networks.n ? CHECK(PORT) : 0) |
                        (asks_distinct(f->job, f->group) ? CHECK(DISTINCT) : 0);
     fit->checks =
@@ -203,7 +204,63 @@ static bool find_missing_driver(const struct fit *fit, struct obstacle *o)
     return false;
 }
 
-/* Networks and devices are all that the earlier checks have left. */
+/* Names the first block that the node cannot satisfy together with those before it. */
+static const struct device_ask *find_unmet_ask(const struct fit *fit, const bool *is_free,
+                                               struct obstacle *o)
+{
+    const struct device_supply supply = {node_devices(o->node), is_free};
+    struct device_asks some = fit->f->devices;
+    struct device_choice choice;
+    if (devices_choose(&some, supply, &choice))
+        return NULL;
+    some.instances = 0;
+    for (some.n = 1; some.n < fit->f->devices.n && devices_choose(&some, supply, &choice);)
+        some.n++;
+    o->name = some.items[some.n - 1].block->name;
+    o->needed = some.items[some.n - 1].block->count;
+    return &some.items[some.n - 1];
+}
+
+static bool find_missing_device(const struct fit *fit, struct obstacle *o)
+{
+    const struct device_ask *ask = find_unmet_ask(fit, NULL, o);
+    OBJS_FOR (const struct device_group, g, node_devices(ask ? o->node : NULL)) {
+        if (!device_names_overlap(ask->name, device_group_name(g)))
+            continue;
+        const struct compiled *refusal = device_ask_refusal(ask, g);
+        o->constraint = refusal ? refusal : o->constraint;
+        o->passed = MAX(o->passed, (size_t)(refusal ? DEVICE_IS_REFUSED : DEVICE_IS_SCARCE));
+    }
+    return ask;
+}
+
+static bool find_taken_device(const struct fit *fit, struct obstacle *o)
+{
+    bool is_free[DEVICE_INSTANCES_MAX] = {false};
+    struct objs holders = {0};
+    struct state_iter it;
+    state_allocs_by_node(&it, fit->d->in.snap, &o->node->id);
+    for (const struct allocation *x;
+         !node_is_away(o->node) && !o->node->drain && (x = next_resident(fit, &it));)
+        if (alloc_holds_resources(x) && !gives_way(fit, x))
+            fit->d->is_out_of_memory |= objs_add(fit->f->arena, &holders, (void *)x) < 0;
+    devices_mark_free(o->node, holders, &fit->d->budget, is_free);
+    const struct device_ask *ask = find_unmet_ask(fit, is_free, o);
+    OBJS_FOR (const struct device_group, g, node_devices(ask ? o->node : NULL)) {
+        if (!device_ask_accepts_group(ask, g))
+            continue;
+        OBJS_FOR (const struct device_instance, x, g->instances) {
+            const bool suits = device_ask_accepts_id(ask, g, x->id);
+            if (suits && !x->healthy)
+                o->unhealthy = x;
+            else if (suits && !o->holder)
+                o->holder = allocs_find_device_holder(holders, g, x->id);
+        }
+    }
+    return ask;
+}
+
+/* Networks are all that the earlier checks have left. */
 static bool find_missing_network(const struct fit *fit, struct obstacle *o)
 {
     return !feasible_given_volumes(fit->f, o->node);
@@ -378,15 +435,12 @@ static bool find_short_resource(const struct fit *fit, const struct candidate *c
 struct obstacle fit_obstacle(const struct fit *fit, struct candidate *c)
 {
     static bool (*const checks[])(const struct fit *, struct obstacle *) = {
-        [OBSTACLE_POOL] = find_other_pool,
-        [OBSTACLE_DATACENTER] = find_other_datacenter,
-        [OBSTACLE_CONSTRAINT] = find_constraint,
-        [OBSTACLE_NO_VOLUME] = find_missing_volume,
-        [OBSTACLE_DRIVER] = find_missing_driver,
-        [OBSTACLE_NETWORK] = find_missing_network,
-        [OBSTACLE_DISTINCT] = find_distinct_conflict,
-        [OBSTACLE_VOLUME] = find_unusable_volume,
-        [OBSTACLE_PORT] = find_taken_port,
+        [OBSTACLE_POOL] = find_other_pool,         [OBSTACLE_DATACENTER] = find_other_datacenter,
+        [OBSTACLE_CONSTRAINT] = find_constraint,   [OBSTACLE_NO_VOLUME] = find_missing_volume,
+        [OBSTACLE_DRIVER] = find_missing_driver,   [OBSTACLE_NO_DEVICE] = find_missing_device,
+        [OBSTACLE_NETWORK] = find_missing_network, [OBSTACLE_DISTINCT] = find_distinct_conflict,
+        [OBSTACLE_VOLUME] = find_unusable_volume,  [OBSTACLE_PORT] = find_taken_port,
+        [OBSTACLE_DEVICE] = find_taken_device,
     };
     const bool is_known = !memcmp(c->signature, fit->signature, sizeof(c->signature));
     (void)budget_step(&fit->d->budget, 2);

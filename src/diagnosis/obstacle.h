@@ -14,10 +14,12 @@ enum obstacle_kind {
     OBSTACLE_CONSTRAINT,
     OBSTACLE_NO_VOLUME,
     OBSTACLE_DRIVER,
+    OBSTACLE_NO_DEVICE,
     OBSTACLE_NETWORK,
     OBSTACLE_DISTINCT,
     OBSTACLE_VOLUME,
     OBSTACLE_PORT,
+    OBSTACLE_DEVICE,
     OBSTACLE_RESOURCE,
     OBSTACLE_NOT_READY,
     OBSTACLE_NONE,
@@ -35,15 +37,19 @@ struct candidate candidate_of(const struct diagnoser *d, const struct node *n);
 /* Returns one for each of all_nodes(), or NULL if memory is short. */
 struct candidate *all_candidates(struct diagnoser *d);
 
+/* With OBSTACLE_NO_DEVICE, `passed` says how close the node's devices come. */
+enum { DEVICE_IS_ABSENT, DEVICE_IS_REFUSED, DEVICE_IS_SCARCE };
+
 struct obstacle {
     enum obstacle_kind kind;
     const struct node *node;
-    const char *name;   /* It names the constraint, volume, driver, property or resource. */
+    const char *name;   /* It names the constraint, volume, driver, device, property or resource. */
     const char *detail; /* It is the volume's refusal or the resource's unit. */
     const struct compiled *constraint;
-    const struct allocation *holder; /* It has the port or the volume, or is NULL. */
+    const struct allocation *holder; /* It has the port, volume or device, or is NULL. */
     int64_t needed, available;       /* These are amounts of a resource. */
     int64_t port;
+    const struct device_instance *unhealthy; /* It would be suitable. It may be NULL. */
     size_t passed; /* The node has passed this many checks of the same kind. */
 };
 

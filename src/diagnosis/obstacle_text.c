@@ -82,10 +82,8 @@ static struct cause *network_cause(const struct fit *fit, const struct obstacle 
         add_host_networks(d, w->reserved_ports, &names);
         add_host_networks(d, w->dynamic_ports, &names);
     }
-    struct cause *c = fit->f->devices.n
-                          ? cause_new(d, CAUSE_RESOURCES, "a device is missing on %s", nodes)
-                          : cause_new(d, CAUSE_NETWORK, "its network (%s) is not available on %s",
-                                      phrase_quote(d, strs_join(d->arena, &names)), nodes);
+    struct cause *c = cause_new(d, CAUSE_NETWORK, "its network (%s) is not available on %s",
+                                phrase_quote(d, strs_join(d->arena, &names)), nodes);
     cause_suggest_for_node(d, c, "node status -verbose", o->node);
     return c;
 }
@@ -203,6 +201,47 @@ static struct cause *conflict_cause(const struct fit *fit, const struct obstacle
     return c;
 }
 
+static struct cause *missing_device_cause(struct diagnoser *d, const struct obstacle *o,
+                                          const char *nodes)
+{
+    const char *name = phrase_quote(d, o->name);
+    struct cause *c;
+    if (o->passed == DEVICE_IS_ABSENT)
+        c = cause_new(d, CAUSE_DEVICE, "device \"%s\" is missing on %s", name, nodes);
+    else if (o->passed == DEVICE_IS_REFUSED)
+        c = cause_new(d, CAUSE_DEVICE, "no device \"%s\" on %s meets the constraint \"%s\"", name,
+                      nodes, phrase_quote(d, o->constraint->text));
+    else
+        c = cause_new(d, CAUSE_DEVICE,
+                      "there are too few suitable devices \"%s\" on %s; it needs %lld of one model",
+                      name, nodes, (long long)o->needed);
+    c->advice = "Compare the device block with the names and attributes of the node's devices.";
+    cause_suggest_for_node(d, c, "node status -verbose", o->node);
+    return c;
+}
+
+static struct cause *taken_device_cause(const struct fit *fit, const struct obstacle *o,
+                                        const char *nodes)
+{
+    struct diagnoser *d = fit->d;
+    const char *node = phrase_node(d, o->node);
+    struct cause *c =
+        cause_new(d, CAUSE_DEVICE, "too few devices \"%s\" are %s on %s; it needs %lld",
+                  phrase_quote(d, o->name),
+                  !o->unhealthy ? "free"
+                  : o->holder   ? "free and healthy"
+                                : "healthy",
+                  nodes, (long long)o->needed);
+    if (o->holder)
+        cause_add_evidence(d, c, "on %s, one is in use by %s", node, holder_phrase(fit, o->holder));
+    if (o->unhealthy && d->may_read_nodes)
+        cause_add_evidence(d, c, "on %s, device %s is unhealthy: %s", node,
+                           phrase_quote(d, o->unhealthy->id),
+                           phrase_quote(d, nonull(o->unhealthy->health_description)));
+    cause_suggest_for_node(d, c, "node status -verbose", o->node);
+    return c;
+}
+
 static struct cause *resource_cause(struct diagnoser *d, const struct obstacle *o,
                                     const char *nodes, int64_t count)
 {
@@ -274,6 +313,10 @@ struct cause *obstacle_cause(const struct fit *fit, const struct obstacle *o, in
         return missing_volume_cause(fit, o, nodes);
     case OBSTACLE_DRIVER:
         return driver_cause(fit->d, o, nodes);
+    case OBSTACLE_NO_DEVICE:
+        return missing_device_cause(fit->d, o, nodes);
+    case OBSTACLE_DEVICE:
+        return taken_device_cause(fit, o, nodes);
     case OBSTACLE_NETWORK:
         return network_cause(fit, o, nodes);
     case OBSTACLE_DISTINCT:
@@ -317,7 +360,10 @@ struct cause *metric_cause(struct diagnoser *d, const struct job *j, const struc
         return c;
     }
     if (exhausted)
-        c = cause_new(d, has_prefix(exhausted->key, "network") ? CAUSE_PORT : CAUSE_RESOURCES,
+        c = cause_new(d,
+                      has_prefix(exhausted->key, "network")   ? CAUSE_PORT
+                      : has_prefix(exhausted->key, "devices") ? CAUSE_DEVICE
+                                                              : CAUSE_RESOURCES,
                       "a resource is exhausted on %s: %s",
                       nodes_phrase(d, exhausted->value, MAX(m->nodes_evaluated, (int64_t)1)),
                       phrase_quote(d, exhausted->key));

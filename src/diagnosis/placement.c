@@ -95,6 +95,7 @@ static void ignore_fitting_nodes(struct survey *s)
     bool has_full_node = false;
     for (size_t i = 0; i < s->n; i++)
         has_full_node |= s->tallies[i].closest.kind == OBSTACLE_PORT ||
+                         s->tallies[i].closest.kind == OBSTACLE_DEVICE ||
                          s->tallies[i].closest.kind == OBSTACLE_RESOURCE;
     while (has_full_node && s->tallies[0].closest.kind == OBSTACLE_NONE)
         memmove(s->tallies, s->tallies + 1, --s->n * sizeof(*s->tallies));

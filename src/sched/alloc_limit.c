@@ -25,4 +25,5 @@ const struct countable allocs_countable = {
     .has_enough = allocs_has_enough,
     .shortage = "max allocation exceeded",
     .admits = allocs_admits,
+    .is_capacity = true,
 };

@@ -26,10 +26,10 @@ int countables_count_items(struct ledger *l, uint32_t slot, const held_items *it
     return 0;
 }
 
-bool countables_admit(const struct admission *x)
+const struct countable *countables_find_refusal(const struct admission *x)
 {
     for (size_t i = 0; i < N_COUNTABLES; i++)
         if (countables[i]->admits && !countables[i]->admits(x))
-            return false;
-    return true;
+            return countables[i];
+    return NULL;
 }

@@ -115,6 +115,7 @@ struct countable {
     int (*explain)(struct run *r, struct alloc_metric *m); /* It adds details if no node fits. */
 
     bool (*admits)(const struct admission *x);
+    bool is_capacity; /* A refusal means that the placer has overfilled the node. */
 };
 
 extern const struct countable ports_countable, allocs_countable, devices_countable, cores_countable,
@@ -126,4 +127,5 @@ int countables_list_items(struct ledger *l, uint32_t slot, const struct allocate
                           held_items *out);
 /* Counts the items as taken (1) or as given back (-1). Counting what was given back cannot fail. */
 int countables_count_items(struct ledger *l, uint32_t slot, const held_items *items, int sign);
-bool countables_admit(const struct admission *x);
+/* Returns the first row that does not admit the placement, or NULL. */
+const struct countable *countables_find_refusal(const struct admission *x);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <errno.h>
 
+#include "model/preemption.h"
 #include "sched/ledger_impl.h"
 #include "sched/sched.h"
 
@@ -17,6 +18,8 @@ struct claim {
     struct members *job;
     uint16_t group;
     struct capacity use;
+    int64_t priority;
+    struct uuids awaited; /* The placement waits for these, which include its victims. */
     held_items items;
     void *receipts[N_COUNTABLES];
 };
@@ -49,6 +52,7 @@ static void claim_free_cb(void *p)
 {
     struct claim *c = p;
     vec_free(&c->items);
+    free(c->awaited.items);
     for (size_t i = 0; i < N_COUNTABLES; i++)
         if (c->receipts[i])
             free(c->receipts[i]);
@@ -78,6 +82,7 @@ struct ledger *ledger_free(struct ledger *l)
         free(l->rows[i]);
     }
     vec_free(&l->scratch_items);
+    residents_clear(&l->residents);
     vec_free(&l->free_slots);
     vec_free(&l->class_list);
     void *arrays[] = {l->cap_cpu,    l->cap_mem, l->cap_disk, l->used_cpu,  l->used_mem,
@@ -367,6 +372,53 @@ static int join_job(struct ledger *l, const struct allocation *x, uint32_t slot,
     return 0;
 }
 
+static int count_promises(struct ledger *l, const struct allocation *x, int sign)
+{
+    if (!alloc_takes_others_resources(x))
+        return 0;
+    const int e = residents_count_promises(&l->residents, x->preempted_allocations, sign);
+    return e < 0 ? e : residents_count_promises(&l->residents, alloc_awaited(x), sign);
+}
+
+void ledger_track_residents(struct ledger *l, bool on)
+{
+    residents_untrack(&l->residents);
+    l->residents.are_tracked = on;
+}
+
+int ledger_add_resident(struct ledger *l, const struct allocation *x)
+{
+    const uint32_t slot = ledger_slot(l, &x->node_id);
+    const struct claim *c = map_get(&l->claims, uuid_key(&x->id));
+    if (slot == SLOT_NONE || !alloc_holds_resources(x))
+        return 0;
+    l->scratch_items.n = 0;
+    if (countables_list_items(l, slot, x->resources, &l->scratch_items) < 0 ||
+        residents_add(&l->residents, slot, x, &l->scratch_items) < 0)
+        return -ENOMEM;
+    if (c && c->stop)
+        residents_set_stop_claimed(&l->residents, &x->id, true);
+    return 0;
+}
+
+void ledger_count_resident(struct ledger *l, const struct resident *x, int sign)
+{
+    use_room(l, x->slot, x->use, sign);
+    countables_count_items(l, x->slot, &(held_items){(struct held_item *)x->items, x->n_items},
+                           sign);
+}
+
+bool ledger_has_claim_up_to(const struct ledger *l, int64_t priority)
+{
+    struct map_slot *slot;
+    for (size_t i = 0; l->claims.n && (slot = map_next(&l->claims, &i));) {
+        const struct claim *c = slot->value;
+        if (!c->stop && !c->is_growth && c->priority <= priority)
+            return true;
+    }
+    return false;
+}
+
 static int add_alloc(struct ledger *l, const struct allocation *x)
 {
     uint32_t slot;
@@ -378,7 +430,8 @@ static int add_alloc(struct ledger *l, const struct allocation *x)
     use_room(l, slot, alloc_usage(x->resources), 1);
     if (!alloc_is_member(x))
         count_stopping(l, slot, alloc_usage(x->resources), 1);
-    if (change_held(l, slot, x->resources, 1) < 0)
+    if (change_held(l, slot, x->resources, 1) < 0 || count_promises(l, x, 1) < 0 ||
+        (l->residents.are_tracked && ledger_add_resident(l, x) < 0))
         return -ENOMEM;
     return alloc_is_member(x) ? join_job(l, x, slot, 1) : 0;
 }
@@ -388,6 +441,8 @@ static int drop_alloc(struct ledger *l, const struct allocation *x)
     uint32_t slot = ledger_slot(l, &x->node_id);
     if (!alloc_holds_resources(x) || slot == SLOT_NONE)
         return 0;
+    residents_remove(&l->residents, &x->id);
+    count_promises(l, x, -1);
     use_room(l, slot, alloc_usage(x->resources), -1);
     if (!alloc_is_member(x))
         count_stopping(l, slot, alloc_usage(x->resources), -1);
@@ -425,10 +480,13 @@ static void claim_undo(struct ledger *l, struct claim *c)
         claim_free_cb(c);
         return;
     }
-    if (c->stop)
+    if (c->stop) {
         count_stopping(l, c->slot, c->use, -1);
-    else
+        residents_set_stop_claimed(&l->residents, &c->id, false);
+    } else {
         use_room(l, c->slot, c->use, -1);
+        residents_count_promises(&l->residents, c->awaited, -1);
+    }
     countables_count_items(l, c->slot, &c->items, -1);
     members_add(c->job, c->slot, c->group, c->stop ? 1 : -1);
     l->unstarted[c->slot] += !c->unstarted ? 0 : c->stop ? 1.0f : -1.0f;
@@ -487,6 +545,17 @@ static int claim_new(struct ledger *l, const struct allocation *x, bool stop, st
     return 0;
 }
 
+static int claim_awaited(struct ledger *l, struct claim *c, const struct allocation *placed)
+{
+    const struct uuids victims = placed->preempted_allocations, others = alloc_awaited(placed);
+    if (!(c->awaited.items = calloc(victims.n + others.n + 1, sizeof(struct uuid))))
+        return -ENOMEM;
+    for (size_t i = 0; i < victims.n + others.n; i++)
+        c->awaited.items[c->awaited.n++] =
+            i < victims.n ? victims.items[i] : others.items[i - victims.n];
+    return residents_count_promises(&l->residents, c->awaited, 1);
+}
+
 int ledger_claim(struct ledger *l, const struct allocation *placed)
 {
     struct claim *c;
@@ -494,12 +563,15 @@ int ledger_claim(struct ledger *l, const struct allocation *placed)
         return -EEXIST;
     if (claim_new(l, placed, false, &c) < 0)
         return -ENOMEM;
+    c->priority = placed->job->priority;
     c->use = alloc_usage(placed->resources);
     use_room(l, c->slot, c->use, 1);
     l->unstarted[c->slot] += c->unstarted;
     int e = members_add(c->job, c->slot, c->group, 1);
     if (e >= 0)
         e = countables_count_items(l, c->slot, &c->items, 1);
+    if (e >= 0 && alloc_takes_others_resources(placed))
+        e = claim_awaited(l, c, placed);
     return e < 0 ? e : claim_rows(l, c, (struct claim_terms){CLAIM_PLACEMENT, placed});
 }
 
@@ -510,6 +582,7 @@ int ledger_claim_stop(struct ledger *l, const struct allocation *stopped)
         return 0;
     if (claim_new(l, stopped, true, &c) < 0)
         return -ENOMEM;
+    residents_set_stop_claimed(&l->residents, &c->id, true);
     l->unstarted[c->slot] -= c->unstarted;
     int e = members_add(c->job, c->slot, c->group, -1);
     if (e >= 0)

@@ -8,9 +8,9 @@
  * (alloc_holds_resources); a stopping one too. The one exception is a replacement on the node of
  * the allocation it replaces: it waits there for the old one's end, so the placer gives it the old
  * one's room, and both count until the old one ended (used may exceed capacity meanwhile). If
- * it takes over an ephemeral disk, it gets the room of all that stop on that node. An
- * allocation is a member of its job (anti-affinity, spread, distinct) while the servers want it to
- * run. */
+ * it takes over an ephemeral disk, it gets the room of all that stop on that node. An allocation
+ * that preempts others gets their room in the same way. An allocation is a member of its job
+ * (anti-affinity, spread, distinct) while the servers want it to run. */
 #pragma once
 #include "model/quota.h"
 #include "model/volume.h"
@@ -26,6 +26,11 @@ int ledger_node(struct ledger *l, const struct uuid *id, const struct node *node
 /* An allocation's change; old NULL: new, fresh NULL: deleted. Both are only read during the call.
  * A placement claimed before is thereby confirmed, a claimed stop too. -ENOMEM. */
 int ledger_alloc(struct ledger *l, const struct allocation *old, const struct allocation *fresh);
+
+/* Preemption needs a record of each allocation (sched/residents.h). After turning that on, pass
+ * every allocation that the ledger already has to ledger_add_resident(). */
+void ledger_track_residents(struct ledger *l, bool on);
+int ledger_add_resident(struct ledger *l, const struct allocation *x);
 
 /* A namespace has this quota, or none: NULL or "". -ENOMEM. */
 int ledger_namespace(struct ledger *l, const char *name, const char *quota);

@@ -9,6 +9,7 @@
 #include "sched/countable.h"
 #include "sched/ledger.h"
 #include "sched/members.h"
+#include "sched/residents.h"
 #include "sched/resources.h"
 #include "sched/volumes.h"
 
@@ -48,6 +49,7 @@ struct ledger {
     struct map quotas;        /* struct quota_room by name */
     struct map quota_members; /* which quota a namespace has, if it has one */
     struct ledger_volumes volumes;
+    struct residents residents;
     held_items scratch_items;
 };
 
@@ -67,6 +69,10 @@ static inline bool alloc_is_member(const struct allocation *a)
 {
     return !alloc_terminal(a);
 }
+/* Counts a resident's resources as free (-1) or as used again (1), to try out a preemption. */
+void ledger_count_resident(struct ledger *l, const struct resident *x, int sign);
+/* Returns whether a placement of this priority or a lower one has not been applied yet. */
+bool ledger_has_claim_up_to(const struct ledger *l, int64_t priority);
 /* Returns the name of the namespace's quota, or NULL. */
 const char *ledger_quota_name(const struct ledger *l, const char *ns);
 /* Limits an amount so that sums of a few cannot overflow. */

@@ -24,7 +24,7 @@ uint16_t run_conflict(const struct run *r, uint32_t slot, const struct allocatio
     return 0;
 }
 
-static struct allocated_resources *copy_plain(struct run *r)
+struct allocated_resources *run_copy_plain(struct run *r)
 {
     if (r->any_uses & USES_TASKS)
         return model_copy(&allocated_resources_schema, r->a, r->plain);
@@ -44,6 +44,17 @@ static int assign_all(struct run *r, struct offer o)
     return 0;
 }
 
+size_t run_missing_row(struct run *r, uint32_t slot)
+{
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (r->uses[i] & USES_CHECK && !countables[i]->is_filter &&
+            !countables[i]->has_enough(r, slot, NULL))
+            return i;
+    const int why =
+        r->any_uses & USES_ASSIGN ? assign_all(r, (struct offer){slot, &r->l->ids[slot]}) : 0;
+    return why > 0 ? (size_t)why - OUT_COUNTABLE : N_COUNTABLES;
+}
+
 int run_offer(struct run *r, struct offer o, struct allocated_resources **ret)
 {
     const uint16_t why = run_conflict(r, o.slot, o.previous);
@@ -54,7 +65,7 @@ int run_offer(struct run *r, struct offer o, struct allocated_resources **ret)
         return 0;
     }
     run_ask(r, o.slot);
-    const int e = (o.resources = copy_plain(r)) ? assign_all(r, o) : -ENOMEM;
+    const int e = (o.resources = run_copy_plain(r)) ? assign_all(r, o) : -ENOMEM;
     if (e == 0)
         *ret = o.resources;
     return e;

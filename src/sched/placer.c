@@ -3,9 +3,10 @@
 #include <errno.h>
 
 #include "model/migration.h"
+#include "model/preemption.h"
 #include "model/task_systemd.h"
 #include "sched/cost.h"
-#include "sched/run.h"
+#include "sched/preempt.h"
 
 #define SCORES_SHOWN 5 /* nodes in score_meta */
 #define SCORES_SHOWN_FOR                                                                           \
@@ -29,6 +30,7 @@ struct call {
     struct place_result *out;
     uint64_t seed[2];
     struct run run;
+    struct preemption preemption;
     struct place_input in_of_run; /* its job may be an older version */
     bool running;
     struct alloc_metric *metric; /* of the run, shared by its placements */
@@ -96,6 +98,7 @@ static int switch_run(struct call *c, struct job *job, struct task_group *g)
         c->in_of_run.job = job;
     if (c->running)
         run_end(&c->run);
+    preemption_clear(&c->preemption);
     c->running = false;
     int e = run_begin(&c->run, c->p->l, &c->p->x, c->a, &c->in_of_run, g, c->err);
     if (e < 0)
@@ -187,7 +190,8 @@ static int find_exceptions(struct call *c, const struct place_request *q, struct
         return 0;
     const struct capacity u = alloc_usage(prev->resources);
     struct capacity stopping = c->p->l->stopping[slot];
-    bool yields = makes_way(q) && alloc_holds_resources(prev);
+    bool yields = makes_way(q) && alloc_holds_resources(prev) &&
+                  !residents_is_promised(&c->p->l->residents, &prev->id);
     if (yields && alloc_is_member(prev))
         stopping = (struct capacity){stopping.cpu + u.cpu, stopping.memory_mb + u.memory_mb,
                                      stopping.disk_mb + u.disk_mb};
@@ -226,43 +230,56 @@ static uint32_t preferred(const struct call *c, const struct place_request *q)
 {
     if (!q->previous || !(disk_is_taken_over(q->group->ephemeral_disk) || takes_over_socket(c, q)))
         return SLOT_NONE;
-    uint32_t slot = ledger_slot(c->p->l, &q->previous->node_id);
-    return has_room(c, slot) ? slot : SLOT_NONE;
+    return ledger_slot(c->p->l, &q->previous->node_id);
 }
 
-/* The best slot whose ports work out, or the one asked for. SLOT_NONE (and 0) when there is none,
- * or when only the reason is wanted. */
+/* The best slot whose ports work out, or the one asked for. `out` stays as it is without one. */
 static int choose(struct call *c, const struct place_request *q, const struct exceptions *x,
-                  const struct uuid *id, uint32_t *ret_slot, struct allocated_resources **ret)
+                  const struct uuid *id, struct placement *out)
 {
     uint32_t slot = q->node ? ledger_slot(c->p->l, &q->node->id) : preferred(c, q);
-    *ret_slot = SLOT_NONE;
-    if (!q->node && job_runs_everywhere(c->in->job))
-        return 0;
-    for (;; slot = q->node ? slot : SLOT_NONE) {
-        if (slot == SLOT_NONE && !q->node)
+    for (;;) {
+        if (!q->node && !has_room(c, slot))
             slot = run_best(&c->run);
-        *ret_slot = has_room(c, slot) ? slot : SLOT_NONE;
-        if (*ret_slot == SLOT_NONE)
+        if (!has_room(c, slot))
             return 0;
-        int e =
-            run_offer(&c->run, (struct offer){slot, id, slot == x->own ? x->yields : NULL}, ret);
-        if (e <= 0)
+        const struct offer offer = {slot, id, slot == x->own ? x->yields : NULL};
+        const int e = run_offer(&c->run, offer, &out->resources);
+        if (e <= 0) {
+            out->slot = slot;
+            out->credit = slot == x->own ? x->credit : (struct score_ask){0};
             return e;
+        }
         run_exclude(&c->run, slot, (uint16_t)e);
     }
 }
 
-static struct alloc_metric *metric_of(struct call *c, const struct place_request *q, uint32_t slot,
-                                      const struct exceptions *x)
+/* A system job's request without a node only asks for the reason. */
+static int choose_or_preempt(struct call *c, const struct place_request *q,
+                             const struct exceptions *x, const struct uuid *id, bool may_preempt,
+                             struct placement *out)
+{
+    if (!q->node && job_runs_everywhere(c->in->job))
+        return 0;
+    const int e = choose(c, q, x, id, out);
+    if (e < 0 || out->slot != SLOT_NONE || !may_preempt || !c->in->may_preempt)
+        return e;
+    const struct preemption_query query = {q, id, preferred(c, q), x->penalty, x->n_penalty};
+    return preemption_choose(&c->preemption, &c->run, &query, out);
+}
+
+static struct alloc_metric *metric_of(struct call *c, const struct place_request *q,
+                                      const struct placement *at, const struct exceptions *x)
 {
     struct alloc_metric *m = arena_memdup(c->a, c->metric, sizeof(*m));
     bool all = !q->node && c->placed_in_run < SCORES_SHOWN_FOR;
     size_t top = all ? SCORES_SHOWN : 1;
-    if (!m || run_scores(&c->run, m, slot, top, slot == x->own ? &x->credit : NULL, x->penalty,
-                         x->n_penalty) < 0)
+    if (!m || run_scores(&c->run, m, at->slot, top, &at->credit, x->penalty, x->n_penalty) < 0)
         return NULL;
-    return m;
+    struct node_score *own = m->score_meta.items[0];
+    return at->victims.n && nmap_set(c->a, &own->scores, "preemption", at->preemption_score) < 0
+               ? NULL
+               : m;
 }
 
 static struct allocation *make_blank(const struct call *c)
@@ -282,10 +299,10 @@ static struct allocation *make_blank(const struct call *c)
     return x;
 }
 
-static struct allocation *build(struct call *c, const struct place_request *q, uint32_t slot,
-                                const struct uuid *id, struct allocated_resources *res)
+static struct allocation *build(struct call *c, const struct place_request *q,
+                                const struct uuid *id, const struct placement *at)
 {
-    const struct node *n = c->p->l->nodes[slot];
+    const struct node *n = c->p->l->nodes[at->slot];
     struct allocation *x = arena_memdup(c->a, c->blank, sizeof(*x));
     if (!x)
         return NULL;
@@ -294,7 +311,8 @@ static struct allocation *build(struct call *c, const struct place_request *q, u
     x->node_name = arena_strdup(c->a, n->name);
     x->name = q->name;
     x->task_group = q->group->name;
-    x->resources = res;
+    x->resources = at->resources;
+    x->preempted_allocations = at->victims;
     x->reschedule_tracker = q->tracker;
     if (q->previous)
         x->previous_allocation = q->previous->id;
@@ -377,13 +395,16 @@ static int fail_group(struct call *c, const struct place_request *q,
     return m->coalesced_failures < FAILURES_EXPLAINED ? run_explain(&c->run, m) : 0;
 }
 
-/* Returns 1 if the allocation was placed. `reports` says whether a failure is to be recorded. */
-static int place_one(struct call *c, const struct place_request *q, bool reports)
+/* Only the main attempt records its failure, and a trial does not preempt. */
+enum attempt { ATTEMPT_TRIAL, ATTEMPT_MAIN, ATTEMPT_FALLBACK };
+
+/* Returns 1 if the allocation was placed. */
+static int place_one(struct call *c, const struct place_request *q, enum attempt attempt)
 {
     struct exceptions x;
-    struct allocated_resources *res = NULL;
+    struct placement at = {SLOT_NONE};
     struct uuid id;
-    uint32_t slot = SLOT_NONE, prev_slot = SLOT_NONE;
+    uint32_t prev_slot = SLOT_NONE;
     size_t keep = c->claims.n;
     if (!run_charge_request(&c->run))
         return -E2BIG;
@@ -393,20 +414,23 @@ static int place_one(struct call *c, const struct place_request *q, bool reports
         if (claim_stop(c, q->previous) < 0)
             return -ENOMEM;
     }
-    if (prev_slot != SLOT_NONE)
+    if (prev_slot != SLOT_NONE) {
         run_member(&c->run, prev_slot, q->previous->task_group, -1);
+        preemption_note_leaving(&c->preemption, prev_slot);
+    }
     if (run_prepare_request(&c->run, q) < 0)
         return -ENOMEM;
     find_exceptions(c, q, &x);
     apply_exceptions(&c->run, &x);
-    int e = choose(c, q, &x, &id, &slot, &res);
+    int e = choose_or_preempt(c, q, &x, &id, attempt != ATTEMPT_TRIAL, &at);
     if (e < 0)
         return e;
-    struct allocation *a = slot == SLOT_NONE ? NULL : build(c, q, slot, &id, res);
+    const uint32_t slot = at.slot;
+    struct allocation *a = slot == SLOT_NONE ? NULL : build(c, q, &id, &at);
     if (slot != SLOT_NONE && !a)
         return -ENOMEM;
     if (!a || run_approves(&c->run, a, replaced_by(q), NULL) <= 0) {
-        if (reports)
+        if (attempt == ATTEMPT_MAIN)
             e = !a && q->node ? fail_node(c, q) : fail_group(c, q, a);
         lift_exceptions(&c->run, &x);
         unclaim(c, keep);
@@ -414,7 +438,7 @@ static int place_one(struct call *c, const struct place_request *q, bool reports
             run_member(&c->run, prev_slot, q->previous->task_group, 1);
         return e;
     }
-    if (!(a->metrics = metric_of(c, q, slot, &x)))
+    if (!(a->metrics = metric_of(c, q, &at, &x)))
         return -ENOMEM;
     lift_exceptions(&c->run, &x);
     if (vec_push(&c->claims, id) < 0 || ledger_claim(c->p->l, a) < 0)
@@ -422,7 +446,7 @@ static int place_one(struct call *c, const struct place_request *q, bool reports
     if (q->previous)
         ledger_note_exchange(c->p->l, q->previous);
     record(c, q, a);
-    if (c->placed_in_run++ % MEASURE_EVERY == 0)
+    if (c->placed_in_run++ % MEASURE_EVERY == 0 || alloc_takes_others_resources(a))
         c->alloc_bytes = model_encoded_size(&allocation_schema, a);
     c->piece_bytes += c->alloc_bytes;
     exclude_full(&c->run, slot);
@@ -431,8 +455,9 @@ static int place_one(struct call *c, const struct place_request *q, bool reports
 }
 
 /* A version of a group that has found no node is not tried again: nothing became free since. */
-static int place_version(struct call *c, const struct place_request *q, bool reports)
+static int place_version(struct call *c, const struct place_request *q, enum attempt attempt)
 {
+    const bool reports = attempt == ATTEMPT_MAIN;
     const struct str key = str_n((const char *)&q->group, sizeof(q->group));
     if (!q->node && map_get(&c->full, key) &&
         (!reports || map_get(&c->failed, str_of(q->group->name)))) {
@@ -442,7 +467,7 @@ static int place_version(struct call *c, const struct place_request *q, bool rep
     }
     int e = switch_run(c, q->job, q->group);
     if (e == 0)
-        e = place_one(c, q, reports);
+        e = place_one(c, q, attempt);
     /* The node classes of a blocked evaluation are those of the newest version. */
     c->out->escaped |= e == 0 && q->job;
     const bool is_like_others = !q->node && !(c->run.any_uses & USES_REQUEST);
@@ -484,7 +509,7 @@ static int place_in_vacancy(struct call *c, const struct place_request *q)
         instead.node = v->node;
         instead.previous = v->alloc;
         instead.stop_description = q->terms->stop_description;
-        const int e = place_version(c, &instead, false);
+        const int e = place_version(c, &instead, ATTEMPT_TRIAL);
         if (e != 0)
             return e < 0 ? e : note_taken(c, q, v);
     }
@@ -494,20 +519,20 @@ static int place_in_vacancy(struct call *c, const struct place_request *q)
 /* A request that still has a vacancy waits for the next step of the update. That is no failure. */
 static int place_with_vacancies(struct call *c, const struct place_request *q)
 {
-    int e = place_version(c, q, false);
+    int e = place_version(c, q, ATTEMPT_TRIAL);
     if (e == 0)
         e = place_in_vacancy(c, q);
     bool waits = false;
     for (size_t i = 0; e == 0 && !waits && i < q->n_vacancies; i++)
         waits = !q->vacancies[i].is_spent;
-    return e == 0 && !waits ? place_version(c, q, true) : e;
+    return e == 0 && !waits ? place_version(c, q, ATTEMPT_MAIN) : e;
 }
 
 static int place_request(struct call *c, const struct place_request *q)
 {
-    int e = q->terms ? place_with_vacancies(c, q) : place_version(c, q, true);
+    int e = q->terms ? place_with_vacancies(c, q) : place_version(c, q, ATTEMPT_MAIN);
     if (e == 0 && q->fallback)
-        e = place_version(c, q->fallback, false);
+        e = place_version(c, q->fallback, ATTEMPT_FALLBACK);
     return MIN(e, 0);
 }
 
@@ -590,6 +615,8 @@ static int place_all(struct call *c)
     for (; e == 0 && i < in->n_requests && piece_has_room(c); i++)
         e = place_request(c, &in->requests[i]);
     c->out->next = i;
+    c->out->has_missed_victims = in->may_preempt && c->out->failed.n &&
+                                 ledger_has_claim_up_to(c->p->l, job_preempts_up_to(in->job));
     if (e == 0)
         e = map_sort(c->a, &c->out->failed);
     return e < 0 ? e : sum_up_failures(c);
@@ -628,6 +655,7 @@ int placer_place(struct placer *p, struct arena *a, const struct place_input *in
         run_end(&c.run);
     if (e < 0 || in->dry_run)
         unclaim(&c, 0);
+    preemption_clear(&c.preemption);
     vec_free(&c.claims);
     map_free(&c.failed);
     map_free(&c.full);

@@ -29,6 +29,7 @@ struct place_input {
     uint64_t seed[2]; /* ids of the new allocations; a fresh one for each call */
     bool dry_run;     /* `job plan`: one call places all requests and then undoes its claims. */
     bool empty_first; /* the scheduler algorithm "spread" */
+    bool may_preempt; /* It has an effect only with ledger_track_residents(). */
     struct budget_cancel cancel; /* It may be empty. */
 };
 
@@ -49,6 +50,8 @@ struct place_result {
     struct imap class_eligibility; /* of the failed groups; empty when escaped */
     bool escaped;
     const char *quota_reached; /* the quota that some of them wait for; NULL: none does */
+    /* A request has failed while placements that it might preempt were not applied yet. */
+    bool has_missed_victims;
     bool is_late; /* a node that was to replace what runs there may not be used any more: whether
                      that goes on is to be decided anew */
 };

@@ -12,8 +12,9 @@ static bool ran_successfully(const struct allocation *x)
         if (t->state != TASK_DEAD || t->failed)
             return false;
     }
-    /* A node that returns ends the tasks that it has lost, and reports them as complete. */
-    return x->task_states.n > 0 &&
+    /* A node that returns ends the tasks that it has lost, and reports them as complete. It reports
+     * the same for tasks that were preempted. */
+    return x->task_states.n > 0 && x->desired_status != ALLOC_EVICT &&
            !(streq(x->desired_description, STOP_LOST) && alloc_was_interrupted(x));
 }
 

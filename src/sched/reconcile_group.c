@@ -103,9 +103,10 @@ static int index_newest(struct reconciler *r)
     return 0;
 }
 
-/* An allocation that migrates or is lost stops even if its replacement has to wait for a place. The
- * allocation that takes its name later waits for its end, and gets its version and its disk. So
- * does the successor of a service's allocation that had ended before a snapshot was restored. */
+/* An allocation that migrates, is lost or is preempted stops even if its replacement has to wait
+ * for a place. The allocation that takes its name later waits for its end, and gets its version and
+ * its disk. So does the successor of a service's allocation that had ended before a snapshot was
+ * restored. */
 static int find_predecessor(struct reconciler *r, struct place_request *p)
 {
     if (r->newest.n == 0 && index_newest(r) < 0)
@@ -116,7 +117,8 @@ static int find_predecessor(struct reconciler *r, struct place_request *p)
     if (!x || !uuid_is_zero(&x->next_allocation) || x->job_create_index != r->in->job->create_index)
         return 0;
     if (x->desired_status != ALLOC_RUN
-            ? streq(x->desired_description, STOP_MIGRATING) || x->client_status == ALLOC_LOST
+            ? streq(x->desired_description, STOP_MIGRATING) || x->client_status == ALLOC_LOST ||
+                  x->desired_status == ALLOC_EVICT
             : !r->batch && x->client_status == ALLOC_COMPLETE &&
                   disk_is_taken_over(p->group->ephemeral_disk))
         p->previous = x;

@@ -56,7 +56,7 @@ bool reschedule_time(const struct allocation *a, nsec_t *ret_time)
 {
     const struct reschedule_policy *p = alloc_policy(a);
     nsec_t failed = alloc_fail_time(a);
-    if (!p || a->desired_status == ALLOC_STOP || a->client_status != ALLOC_FAILED || !failed)
+    if (!p || a->desired_status != ALLOC_RUN || a->client_status != ALLOC_FAILED || !failed)
         return false;
     nsec_t delay = reschedule_delay(a);
     bool eligible = p->unlimited == 1;

@@ -590,6 +590,16 @@ int run_prepare_request(struct run *r, const struct place_request *q)
     return 0;
 }
 
+bool run_lacks_only_resources(const struct run *r, uint32_t slot)
+{
+    if ((r->x->out[slot] && r->x->out[slot] < OUT_COUNTABLE) || out_by_members(r, slot))
+        return false;
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (r->uses[i] && countables[i]->is_filter && !countables[i]->has_enough(r, slot, NULL))
+            return false;
+    return true;
+}
+
 void run_set_yielding(struct run *r, uint32_t slot, const struct allocation *x)
 {
     r->yielding = x;

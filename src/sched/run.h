@@ -126,6 +126,8 @@ double run_others(const struct run *r, uint32_t slot, int *ret_n);
 
 /* Excludes and readmits slots if the group's allocations differ in their needs. */
 int run_prepare_request(struct run *r, const struct place_request *q);
+/* Returns whether the request could use the slot if other jobs freed their resources. */
+bool run_lacks_only_resources(const struct run *r, uint32_t slot);
 /* Lets an allocation on the slot give up its items to the current request, or ends that (NULL). */
 void run_set_yielding(struct run *r, uint32_t slot, const struct allocation *x);
 
@@ -148,6 +150,10 @@ int run_begin_countables(struct run *r);
 uint16_t run_conflict(const struct run *r, uint32_t slot, const struct allocation *previous);
 /* Assigns an allocation's resources. Returns 0, a reason to exclude the slot, or -ENOMEM. */
 int run_offer(struct run *r, struct offer o, struct allocated_resources **ret);
+/* Returns a copy of `plain` whose shared part may be changed, or NULL. */
+struct allocated_resources *run_copy_plain(struct run *r);
+/* Returns the first row that is no filter and would make run_offer() fail, or N_COUNTABLES. */
+size_t run_missing_row(struct run *r, uint32_t slot);
 /* These two call the methods of struct countable. */
 int run_approves(struct run *r, const struct allocation *a, const struct allocation *replaced,
                  struct alloc_metric *m);

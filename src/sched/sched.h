@@ -59,6 +59,8 @@ struct reconcile_input {
     const struct job *(*version_cb)(void *ctx, uint64_t below);
     /* Returns the capacity that the node's allocations leave. It may be NULL. */
     struct capacity (*free_cb)(void *ctx, const struct node *n);
+    /* Appends the allocations that hold resources on the node. It may be NULL. */
+    int (*holders_cb)(void *ctx, const struct node *n, struct arena *a, struct objs *out);
     /* Returns the namespace's quota and its usage, or NULL if it has none. It may be NULL. */
     const struct quota *(*quota_cb)(void *ctx, struct quota_use *ret_used);
     void *ctx;
@@ -67,6 +69,7 @@ struct reconcile_input {
     /* All servers read format 6 of the log, which lets any version of the job be placed. */
     bool has_format_6;
     bool may_resize;  /* All servers read RESIZE_FORMAT. It requires `free_cb`. */
+    bool may_preempt; /* The placer will let the job preempt others. */
     nsec_t restored;  /* It is the result of state_restore_time(). */
     nsec_t now;       /* wall clock */
     uint64_t seed[2]; /* for the ids of follow-up evaluations and of a deployment */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Facts about a running allocation: whether it serves, and what a new job version means for it. */
 #include "model/job_services.h"
+#include "model/preemption.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
 #include "sched/run.h"
@@ -138,6 +139,31 @@ bool group_fits(struct reconciler *r, const struct task_group *g, const struct n
     return fits;
 }
 
+/* The node's sums show neither its devices nor the allocations that could be preempted. */
+static bool fits_beside_holders(struct reconciler *r, const struct task_group *g,
+                                const struct node *n, const struct allocation *leaving)
+{
+    const struct feasible *f = group_checker(r, g);
+    cleanup_arena struct arena *a = arena_new(0);
+    struct capacity left = node_capacity(n);
+    struct objs all = {0};
+    if (!f || !a || r->in->holders_cb(r->in->ctx, n, a, &all) < 0 ||
+        !budget_step(&r->budget, all.n))
+        return true;
+    struct objs staying = {all.items};
+    OBJS_FOR (struct allocation, x, all) {
+        const struct capacity u = alloc_usage(x->resources);
+        if ((x == leaving && !alloc_terminal(x)) ||
+            (r->in->may_preempt && (alloc_terminal(x) || job_can_preempt(r->in->job, x))))
+            continue;
+        left = (struct capacity){left.cpu - u.cpu, left.memory_mb - u.memory_mb,
+                                 left.disk_mb - u.disk_mb};
+        staying.items[staying.n++] = x;
+    }
+    return r->group_size.cpu <= left.cpu && r->group_size.memory_mb <= left.memory_mb &&
+           r->group_size.disk_mb <= left.disk_mb && devices_are_free(&f->devices, n, staying);
+}
+
 bool group_has_capacity(struct reconciler *r, const struct task_group *g, const struct node *n,
                         const struct allocation *leaving)
 {
@@ -148,6 +174,8 @@ bool group_has_capacity(struct reconciler *r, const struct task_group *g, const 
         r->group_size = asked ? alloc_usage(asked) : (struct capacity){0};
         r->sized_group = g;
     }
+    if (r->in->holders_cb && (r->in->may_preempt || group_count_device_blocks(g)))
+        return fits_beside_holders(r, g, n, leaving);
     const struct capacity left = r->in->free_cb(r->in->ctx, n), needed = r->group_size;
     const struct capacity own = leaving && !alloc_terminal(leaving)
                                     ? alloc_usage(leaving->resources)

@@ -492,7 +492,7 @@ static bool logs_are_pending(const struct alloc_runner *ar)
 /* Its replacement also waits for the allocation before it, and learns that one's ID only here. */
 static bool links_to_previous(const struct alloc_runner *ar)
 {
-    return !alloc_runner_has_begun(ar) && !uuid_is_zero(&ar->ctx.alloc->previous_allocation);
+    return !alloc_runner_has_begun(ar) && alloc_follows_others(ar->ctx.alloc);
 }
 
 bool alloc_runner_is_needed(const struct alloc_runner *ar)

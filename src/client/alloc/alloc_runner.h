@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "client/alloc/alloc_fsm.h"
 #include "client/task/task_runner.h"
+#include "model/preemption.h"
 
 struct alloc_runner;
 struct allocs;
@@ -243,11 +244,11 @@ static inline bool alloc_runner_has_failed(const struct alloc_runner *ar)
             return true;
     return false;
 }
-/* Returns whether it is a replacement that has yet to see its predecessor end, or to get its data.
+/* Returns whether it has yet to see its predecessor or its victims end, or to get its data.
  * That time counts neither for healthy_deadline nor for max_run_duration. */
 static inline bool alloc_runner_is_held_back(const struct alloc_runner *ar)
 {
-    return !uuid_is_zero(&ar->ctx.alloc->previous_allocation) && !ar->has_taken_over &&
+    return alloc_follows_others(ar->ctx.alloc) && !ar->has_taken_over &&
            alloc_runner_awaits_setup(ar) && !alloc_runner_has_begun(ar);
 }
 /* Ends the state that alloc_runner_is_held_back() tests. healthy_deadline and max_run_duration

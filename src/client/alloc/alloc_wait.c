@@ -2,7 +2,8 @@
 /* A replacement waits until the allocation that it replaces has ended, because the two may share a
  * port, a volume or data that allow only one writer. A predecessor that never started may itself
  * have been waiting, so the wait then continues with the allocation before it. This node knows the
- * end of its own allocations, and asks the servers about all others. */
+ * end of its own allocations, and asks the servers about all others. An allocation also waits for
+ * those of this node whose resources it was given by preemption. */
 #include <errno.h>
 #include <stdio.h>
 
@@ -16,7 +17,8 @@
 
 struct alloc_wait {
     struct alloc_watch watch;
-    struct uuid awaited;      /* Zero once the wait is over. */
+    struct uuid awaited;  /* Zero once the wait is over. */
+    struct uuid occupant; /* It still has resources that this allocation was given, or is zero. */
     struct uuid earlier_disk; /* The wait has passed this local allocation, which has a disk. */
     bool is_watching;         /* The watch has been started and has not called back. */
     bool stops_here; /* The awaited allocation is local, and the servers have confirmed its stop. */
@@ -68,7 +70,14 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
 static void report_local_cb(void *user)
 {
     struct alloc_wait *w = user;
-    alloc_watch_report_wait(&w->watch, &w->awaited, w->watch.ar->ctx.alloc->node_name);
+    char text[96];
+    if (uuid_is_zero(&w->occupant)) {
+        alloc_watch_report_wait(&w->watch, &w->awaited, w->watch.ar->ctx.alloc->node_name);
+        return;
+    }
+    snprintf(text, sizeof(text), "Waiting for allocation %.8s to stop and free its resources",
+             UUID_Z(&w->occupant));
+    alloc_watch_event(&w->watch, text);
 }
 
 static void await_local(struct alloc_wait *w)
@@ -87,6 +96,27 @@ static void remember_disk(struct alloc_wait *w, const struct alloc_runner *befor
         w->earlier_disk = before->ctx.id;
 }
 
+/* Returns whether resources that were given to `x` are still in use. A restore can undo both the
+ * placement and the stops, and then nothing would end the wait. */
+static bool await_occupants(struct alloc_wait *w, const struct allocation *x)
+{
+    const struct alloc_runner *ar = w->watch.ar;
+    const struct uuids lists[] = {x->preempted_allocations, alloc_awaited(x)};
+    for (size_t i = 0; i < ARRAY_LEN(lists) && !ar->removed; i++)
+        for (size_t k = 0; k < lists[i].n; k++) {
+            const struct alloc_runner *local = allocs_find(ar->allocs, &lists[i].items[k]);
+            if (!local || alloc_runner_is_gone(local))
+                continue;
+            w->occupant = local->ctx.id;
+            await_local(w);
+            return true;
+        }
+    if (!uuid_is_zero(&w->occupant))
+        env_timer_stop(w->event_timer);
+    w->occupant = (struct uuid){0};
+    return false;
+}
+
 /* Returns whether the wait is over. */
 static bool advance_wait(struct alloc_wait *w)
 {
@@ -98,6 +128,8 @@ static bool advance_wait(struct alloc_wait *w)
             return true;
         if (local && alloc_runner_is_gone(local)) {
             const bool has_begun = alloc_runner_has_begun(local);
+            if (!has_begun && await_occupants(w, local->ctx.alloc))
+                return false;
             remember_disk(w, local);
             await_next(w, has_begun ? NULL : &local->ctx.alloc->previous_allocation);
         } else if (local && (w->stops_here || alloc_runner_is_done(local) ||
@@ -111,13 +143,13 @@ static bool advance_wait(struct alloc_wait *w)
             return false;
         }
     }
-    return true;
+    return !await_occupants(w, ar->ctx.alloc);
 }
 
 bool alloc_wait_is_for(const struct alloc_runner *ar, const struct uuid *id)
 {
     const struct alloc_wait *w = hooks_state(&ar->hooks, &state_key);
-    return w && uuid_eq(&w->awaited, id);
+    return w && (uuid_eq(&w->awaited, id) || uuid_eq(&w->occupant, id));
 }
 
 struct alloc_runner *alloc_wait_earlier_disk(const struct alloc_runner *ar)

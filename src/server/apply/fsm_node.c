@@ -1,50 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <openssl/sha.h>
-
-#include "base/hash.h"
 #include "sched/feasible.h"
 #include "server/apply/fsm_volumes.h"
 
 enum { EVENTS_MAX = 10 };
-
-/* Every server derives the same ID from the entry and the job. A job's ID can be chosen so that the
- * first hash collides, which must not cost another namespace its evaluation. */
-static struct uuid derive_eval_id(struct fsm_apply *f, const struct job *j)
-{
-    const uint64_t index = f->result->index, h = hash_bytes(j->ns, strlen(j->ns) + 1, index);
-    uint64_t seed[2] = {hash_bytes(j->id, strlen(j->id), h), index};
-    unsigned char digest[SHA256_DIGEST_LENGTH];
-    struct uuid id;
-    uuid_from_seed(seed, &id);
-    const struct evaluation *taken = state_get_eval(f->snap, &id);
-    if (!taken || streq(taken->ns, j->ns))
-        return id;
-    const char *text =
-        arena_printf(f->arena, "%llu %s %s", (unsigned long long)index, j->ns, j->id);
-    if (!text || !SHA256((const unsigned char *)text, strlen(text), digest))
-        abort();
-    memcpy(id.b, digest, sizeof(id.b));
-    return id;
-}
-
-/* An entry adds at most one for each job. */
-static void add_eval(struct fsm_apply *f, const struct node *n, const struct job *j)
-{
-    struct evaluation *e = model_new(&evaluation_schema, f->arena);
-    if (!e)
-        abort();
-    e->id = derive_eval_id(f, j);
-    if (state_get_eval(f->snap, &e->id))
-        return;
-    e->ns = j->ns;
-    e->job_id = j->id;
-    e->type = j->type;
-    e->priority = j->priority;
-    e->triggered_by = TRIGGER_NODE_UPDATE;
-    e->status = EVAL_PENDING;
-    e->node_id = n->id;
-    fsm_put_eval(f, e);
-}
 
 /* A failed update may have left the node's datacenter or pool by mistake. */
 static bool working_version_targets(struct fsm_apply *f, const struct job *j, const struct node *n)
@@ -66,13 +24,13 @@ void fsm_node_tell(struct fsm_apply *f, const struct node *n)
     while ((a = state_next(&it)))
         /* Those told to stop too: on a dead node nobody else will say that they ended. */
         if (alloc_holds_resources(a))
-            add_eval(f, n, a->job);
+            fsm_add_eval(f, a->job, TRIGGER_NODE_UPDATE, n);
     if (!node_is_ready(n))
         return;
     state_jobs_everywhere(&it, f->snap);
     while ((j = state_next(&it)))
         if (job_targets(j, n) || working_version_targets(f, j, n))
-            add_eval(f, n, j);
+            fsm_add_eval(f, j, TRIGGER_NODE_UPDATE, n);
 }
 
 static struct node *copy_node(struct fsm_apply *f, const struct node *old)

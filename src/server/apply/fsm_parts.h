@@ -67,4 +67,7 @@ bool fsm_has_key(struct fsm_apply *f, struct str sealed, const struct uuid *key_
 
 void fsm_put_eval(struct fsm_apply *f, struct evaluation *e);
 void fsm_put_evals(struct fsm_apply *f);
+/* Creates a pending evaluation, but at most one for each job and entry. `n` may be NULL. */
+void fsm_add_eval(struct fsm_apply *f, const struct job *j, const char *trigger,
+                  const struct node *n);
 void fsm_refuse(struct fsm_apply *f, int code, const char *fmt, ...) printf_like(3, 4);

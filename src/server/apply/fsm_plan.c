@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "model/deployment.h"
 #include "model/migration.h"
+#include "model/preemption.h"
 #include "model/resize.h"
 #include "sched/availability.h"
 #include "sched/countable.h"
@@ -28,8 +29,10 @@ static void stop(struct fsm_apply *f, const struct stop_record *s)
     struct allocation *a = copy_alloc(f, &s->id);
     if (!a)
         return;
-    a->desired_status = ALLOC_STOP;
-    a->desired_description = s->description;
+    if (a->desired_status != ALLOC_EVICT) {
+        a->desired_status = ALLOC_STOP;
+        a->desired_description = s->description;
+    }
     if (s->client_status >= 0 && !alloc_client_terminal(a))
         a->client_status = (int32_t)s->client_status;
     state_upsert_alloc(f->st, a);
@@ -238,9 +241,70 @@ static bool was_promoted(struct fsm_apply *f, const struct allocation *a)
     return s && s->promoted;
 }
 
-static bool place(struct fsm_apply *f, const struct job *j, struct map *names, struct allocation *a,
-                  const struct stop_record *with)
+/* Each item is the stop that belongs to a later placement of the entry, or NULL. */
+struct later_stops {
+    const struct stop_record *const *items;
+    size_t n;
+};
+
+static const struct stop_record *find_stop(struct later_stops later, const struct uuid *id)
 {
+    for (size_t i = 0; i < later.n; i++)
+        if (later.items[i] && uuid_eq(&later.items[i]->id, id))
+            return later.items[i];
+    return NULL;
+}
+
+/* A victim's priority may have risen, and the plan that was to stop another allocation may have
+ * failed. The placer counts on a later placement's stop only if that is unconditional. */
+static bool admit_preemption(struct fsm_apply *f, struct admission *x, struct later_stops later)
+{
+    const struct uuids victims = x->alloc->preempted_allocations, awaited = alloc_awaited(x->alloc);
+    for (size_t i = 0; i < victims.n + awaited.n; i++) {
+        const bool is_victim = i < victims.n;
+        const struct allocation *other =
+            state_get_alloc(f->snap, is_victim ? &victims.items[i] : &awaited.items[i - victims.n]);
+        if (!other || alloc_terminal(other) || other == x->replaced)
+            continue;
+        if (is_victim ? !job_can_preempt(x->job, other) ||
+                            !scheduler_preempts_for(state_scheduler_config(f->snap), x->job->type)
+                      : !find_stop(later, &other->id))
+            return false;
+        add_leaving(x, other);
+    }
+    return true;
+}
+
+static void apply_preemption(struct fsm_apply *f, const struct allocation *a,
+                             struct later_stops later)
+{
+    const struct uuids awaited = alloc_awaited(a);
+    for (size_t i = 0; i < awaited.n; i++) {
+        const struct allocation *x = state_get_alloc(f->snap, &awaited.items[i]);
+        const struct stop_record *s = x && !alloc_terminal(x) ? find_stop(later, &x->id) : NULL;
+        if (s)
+            stop(f, s);
+    }
+    for (size_t i = 0; i < a->preempted_allocations.n; i++) {
+        struct allocation *x = copy_alloc(f, &a->preempted_allocations.items[i]);
+        if (!x || alloc_terminal(x))
+            continue;
+        const struct job *newest = state_get_job(f->snap, x->ns, x->job_id);
+        if (newest) /* Without an evaluation, the job would count as ended. */
+            fsm_add_eval(f, newest, TRIGGER_PREEMPTION, NULL);
+        x->desired_status = ALLOC_EVICT;
+        x->preempted_by = a->id;
+        x->desired_description = arena_printf(f->arena, "Preempted by alloc ID %s", UUID_Z(&a->id));
+        if (!x->desired_description)
+            abort();
+        state_upsert_alloc(f->st, x);
+    }
+}
+
+static bool place(struct fsm_apply *f, const struct job *j, struct map *names, struct allocation *a,
+                  const struct stop_record *with, struct later_stops later)
+{
+    const bool preempts = f->cmd->version >= PREEMPTION_FORMAT && alloc_takes_others_resources(a);
     struct str key = name_key(f, j, a);
     const struct node *n = state_get_node(f->snap, &a->node_id);
     const struct allocation *old = with ? state_get_alloc(f->snap, &with->id) : NULL;
@@ -251,10 +315,11 @@ static bool place(struct fsm_apply *f, const struct job *j, struct map *names, s
         return false;
     struct admission check = {f->snap, f->arena, f->cmd->version, j, n, a, old};
     add_leaving(&check, old);
-    if (!countables_admit(&check))
+    if (preempts && !admit_preemption(f, &check, later))
         return false;
-    if (!fits(&check)) {
-        f->result->no_capacity++;
+    const struct countable *refusal = countables_find_refusal(&check);
+    if (refusal || !fits(&check)) {
+        f->result->no_capacity += !refusal || refusal->is_capacity;
         return false;
     }
     a->create_time = a->modify_time = f->cmd->now;
@@ -269,6 +334,8 @@ static bool place(struct fsm_apply *f, const struct job *j, struct map *names, s
         map_del(names, key);
         stop(f, with);
     }
+    if (preempts)
+        apply_preemption(f, a, later);
     if (map_put(names, key, a, NULL) < 0)
         abort();
     return true;
@@ -280,7 +347,9 @@ static void apply_placed(struct fsm_apply *f, const struct job *j, const struct 
     if (f->cmd->plan.placed.n)
         live_names(f, j, &names);
     for (size_t i = 0; i < f->cmd->plan.placed.n; i++)
-        f->result->dropped += !place(f, j, &names, f->cmd->plan.placed.items[i], with[i]);
+        f->result->dropped +=
+            !place(f, j, &names, f->cmd->plan.placed.items[i], with[i],
+                   (struct later_stops){with + i + 1, f->cmd->plan.placed.n - i - 1});
     map_free(&names);
 }
 

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "model/device.h"
 #include "model/migration.h"
 #include "server/apply/fsm_volumes.h"
 
@@ -59,12 +60,19 @@ bool alloc_awaits_volume(const struct snap *snap, const struct allocation *x)
     return g && g->volumes.n && is_in_transit(snap, x);
 }
 
+static bool requests_devices(const struct allocation *x)
+{
+    const struct task_group *g = job_find_group(x->job, x->task_group);
+    return g && group_count_device_blocks(g);
+}
+
 bool drain_hits_reservation(const struct snap *snap, struct objs reservations,
                             const struct allocation *x, const struct transit *t)
 {
     struct capacity in_transit = t->needed;
     for (size_t i = 0; reservations.n && i < t->allocs.n; i++)
-        if (allocs_may_collide(x, t->allocs.items[i]) &&
+        if ((allocs_may_collide(x, t->allocs.items[i]) ||
+             (requests_devices(x) && requests_devices(t->allocs.items[i]))) &&
             alloc_awaits_volume(snap, t->allocs.items[i]))
             return true;
     OBJS_FOR (const struct reservation, r, reservations) {
@@ -83,9 +91,25 @@ bool drain_hits_reservation(const struct snap *snap, struct objs reservations,
     return false;
 }
 
+/* The target's free devices are known only once the other allocation has been placed. */
+static bool competes_for_devices(const struct move_set *p, const struct allocation *x)
+{
+    bool needs_devices = false;
+    for (size_t i = 0, n = requests_devices(x) ? p->members.n : 0; i < n; i++) {
+        const struct move_member *m = p->members.items[i];
+        if (m->alloc == x)
+            return false;
+        needs_devices |= requests_devices(m->alloc);
+    }
+    return needs_devices;
+}
+
 bool drain_target_fits(const struct snap *snap, const struct move_set *p, const struct transit *t)
 {
     struct capacity sum = t->needed;
+    OBJS_FOR (const struct allocation, x, t->allocs)
+        if (competes_for_devices(p, x))
+            return false;
     OBJS_FOR (const struct move_member, m, p->members) {
         if (!is_in_transit(snap, m->alloc))
             capacity_add_compute(&sum, alloc_needs(m->alloc));

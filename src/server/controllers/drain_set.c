@@ -7,6 +7,7 @@
 #include "model/volume.h"
 #include "sched/availability.h"
 #include "sched/feasible.h"
+#include "sched/resources.h"
 #include "server/apply/fsm_volumes.h"
 
 /* --- finding the members and volumes --- */
@@ -327,6 +328,14 @@ bool allocs_may_collide(const struct allocation *a, const struct allocation *b)
            (is_same_job(a, b) && (asks_distinct(a->job, g) || asks_distinct(b->job, other)));
 }
 
+static bool has_free_devices(const struct snap *snap, const struct device_asks *asks,
+                             const struct node *n)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct objs holders = {0};
+    return a && node_list_holders(snap, n, a, &holders) == 0 && devices_are_free(asks, n, holders);
+}
+
 static bool node_suits_member(const struct snap *snap, const struct move_set *p,
                               const struct move_member *m, const struct allocation *user,
                               const struct node *n)
@@ -343,7 +352,7 @@ static bool node_suits_member(const struct snap *snap, const struct move_set *p,
     for (size_t i = 0; i < m->rules->n_distinct; i++)
         if (exceeds_distinct(snap, p, m, &m->rules->distinct[i], n))
             return false;
-    return true;
+    return !m->rules->devices.n || has_free_devices(snap, &m->rules->devices, n);
 }
 
 bool node_has_capacity(const struct snap *snap, const struct node *n, struct capacity needed)

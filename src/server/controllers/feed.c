@@ -13,12 +13,16 @@ struct batch {
     struct feed *feed;
     VEC(struct feed_change) changes;
     VEC(struct uuid) released;
+    bool toggles_residents;
+    bool tracks_residents;
+    VEC(const struct allocation *) residents; /* These are referenced. */
 };
 
 struct feed {
     struct server_env *env;
     struct ledger *ledger;
     struct map nodes; /* id bytes -> node the ledger points to, referenced */
+    bool tracks_residents;
 };
 
 struct feed *feed_new(struct server_env *env, struct ledger *ledger)
@@ -74,6 +78,11 @@ static void run_batch(void *ctx)
         run_change(b->feed->ledger, &b->changes.items[i]);
     for (size_t i = 0; i < b->released.n; i++)
         ledger_release(b->feed->ledger, &b->released.items[i]);
+    if (b->toggles_residents)
+        ledger_track_residents(b->feed->ledger, b->tracks_residents);
+    for (size_t i = 0; i < b->residents.n; i++)
+        if (ledger_add_resident(b->feed->ledger, b->residents.items[i]) < 0)
+            abort();
 }
 
 /* The ledger points to a node until the next one of the same id: keep exactly that one. */
@@ -103,6 +112,9 @@ static void batch_done(void *ctx)
         state_unref(c->old);
         state_unref(c->now);
     }
+    for (size_t i = 0; i < b->residents.n; i++)
+        state_unref(b->residents.items[i]);
+    vec_free(&b->residents);
     vec_free(&b->changes);
     vec_free(&b->released);
     free(b);
@@ -124,9 +136,22 @@ static void add_change(struct batch *b, enum state_table table, const void *old,
         abort();
 }
 
+static void follow_preemption_setting(struct batch *b, const struct snap *snap)
+{
+    struct state_iter it;
+    if (scheduler_preempts(state_scheduler_config(snap)) == b->feed->tracks_residents)
+        return;
+    b->toggles_residents = true;
+    b->tracks_residents = b->feed->tracks_residents = !b->feed->tracks_residents;
+    state_iter_all(&it, snap, TABLE_ALLOCS);
+    for (const struct allocation *x; b->tracks_residents && (x = state_next(&it));)
+        if (alloc_holds_resources(x) && vec_push(&b->residents, state_ref(x)) < 0)
+            abort();
+}
+
 static void send(struct batch *b)
 {
-    if (b->changes.n || b->released.n)
+    if (b->changes.n || b->released.n || b->toggles_residents)
         b->feed->env->place(b->feed->env, run_batch, batch_done, b);
     else
         free(b);
@@ -154,11 +179,13 @@ void feed_all(struct feed *f, const struct snap *snap)
         while ((o = state_next(&it)))
             add_change(b, tables[i], NULL, o);
     }
+    follow_preemption_setting(b, snap);
     send(b);
 }
 
 void feed_fill(struct ledger *l, const struct snap *snap)
 {
+    ledger_track_residents(l, scheduler_preempts(state_scheduler_config(snap)));
     for (size_t i = 0; i < ARRAY_LEN(tables); i++) {
         struct state_iter it;
         state_iter_all(&it, snap, tables[i]);
@@ -174,6 +201,8 @@ void feed_changes(struct feed *f, const struct store_changes *c)
         const struct store_change *x = &c->items[i];
         if (is_fed(x->table) && (x->old || x->now))
             add_change(b, x->table, state_data(x->old), state_data(x->now));
+        else if (x->table == TABLE_SCHEDULER_CONFIG)
+            follow_preemption_setting(b, c->snap);
     }
     send(b);
 }

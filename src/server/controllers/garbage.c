@@ -67,8 +67,8 @@ static bool is_needed(const struct walk *w, const struct job *j, const struct al
            (!job_runs_everywhere(j) || state_get_node(w->snap, &x->node_id));
 }
 
-/* Returns whether the allocation's replacement has yet to be placed. The allocation was drained or
- * lost, or it had ended before a snapshot was restored in which it should run. */
+/* Returns whether the allocation's replacement has yet to be placed. The allocation was drained,
+ * preempted or lost, or it had ended before a snapshot was restored in which it should run. */
 static bool awaits_replacement(const struct walk *w, const struct allocation *x)
 {
     const bool is_undone = x->job->type == JOB_SERVICE && x->desired_status == ALLOC_RUN &&
@@ -76,7 +76,8 @@ static bool awaits_replacement(const struct walk *w, const struct allocation *x)
     const struct node *n = state_get_node(w->snap, &x->node_id);
     /* A system job has no evaluation while it waits for its node. */
     return n && (w->awaits_placement || (x->job->type == JOB_SYSTEM && !node_is_ready(n))) &&
-           (alloc_should_migrate(x) || is_undone || x->client_status == ALLOC_LOST) &&
+           (alloc_should_migrate(x) || is_undone || x->client_status == ALLOC_LOST ||
+            x->desired_status == ALLOC_EVICT) &&
            uuid_is_zero(&x->next_allocation);
 }
 

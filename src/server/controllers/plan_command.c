@@ -194,7 +194,8 @@ int run_command(struct eval_run *r, struct buf *out)
     r->last = !run_stops_first(r) && (!r->placed || r->placed->next >= r->todo->n_place);
     if (!c)
         return -ENOMEM;
-    if (r->todo->resizes.n && r->s->env->command_version < RESIZE_FORMAT)
+    if ((r->todo->resizes.n && r->s->env->command_version < RESIZE_FORMAT) ||
+        (r->in.may_preempt && r->s->env->command_version < PREEMPTION_FORMAT))
         return -EAGAIN; /* An older server has joined since the plan was made. */
     c->now = env_stamp(r->s->env);
     c->plan.ns = r->eval->ns;

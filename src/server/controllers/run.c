@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "model/resize.h"
+#include "sched/resources.h"
 #include "server/apply/fsm_namespace.h"
 #include "server/controllers/scheduling_parts.h"
 
@@ -68,6 +69,17 @@ static struct capacity find_free(void *ctx, const struct node *n)
                              .disk_mb = all.disk_mb - used.disk_mb};
 }
 
+static int find_holders(void *ctx, const struct node *n, struct arena *a, struct objs *out)
+{
+    return node_list_holders(((struct eval_run *)ctx)->snap, n, a, out);
+}
+
+static bool may_preempt(const struct eval_run *r)
+{
+    return r->job && r->s->env->command_version >= PREEMPTION_FORMAT &&
+           scheduler_preempts_for(state_scheduler_config(r->snap), r->job->type);
+}
+
 static const struct quota *find_quota(void *ctx, struct quota_use *ret_used)
 {
     const struct eval_run *r = ctx;
@@ -126,12 +138,14 @@ void run_reconcile(void *ctx)
         .forbidden_cb = is_forbidden,
         .version_cb = find_version,
         .free_cb = find_free,
+        .holders_cb = find_holders,
         .quota_cb = find_quota,
         .ctx = r,
         .deployment = state_latest_deployment(r->snap, r->eval->ns, r->eval->job_id),
         .deploys = r->s->env->command_version >= 5,
         .has_format_6 = r->s->env->command_version >= 6,
         .may_resize = r->s->env->command_version >= RESIZE_FORMAT,
+        .may_preempt = may_preempt(r),
         .restored = state_restore_time(r->snap, r->now),
         .now = r->now,
         .seed = {r->seed[0], r->seed[1]},
@@ -179,6 +193,7 @@ void run_place_input(struct eval_run *r)
         .n_stops = r->todo->n_stop,
         .resizes = r->todo->resizes,
         .empty_first = state_scheduler_config(r->snap)->algorithm == SCHEDULER_SPREAD,
+        .may_preempt = may_preempt(r),
         .cancel = r->cancel,
     };
 }
@@ -396,6 +411,8 @@ static void after_place(void *ctx)
         release_claims(r, NULL);
         restart(r);
     } else {
+        if (r->placed->has_missed_victims)
+            scheduling_room_again(r->s);
         propose_plan(r);
     }
 }

@@ -241,8 +241,19 @@ static bool has_shrunk(const struct allocation *old, const struct allocation *no
     return freed.cpu || freed.memory_mb;
 }
 
+/* With preemption, the resources of an allocation that is stopping can be given away already. */
+static bool helps_preemption(const struct allocation *old, const struct allocation *now,
+                             const struct snap *snap)
+{
+    return now && now->alloc_modify_index != old->alloc_modify_index && !alloc_terminal(old) &&
+           (alloc_terminal(now) || now->job->priority < old->job->priority) &&
+           scheduler_preempts(state_scheduler_config(snap));
+}
+
 static const char *class_of_room(const struct store_change *c, const struct snap *snap)
 {
+    if (c->table == TABLE_SCHEDULER_CONFIG) /* Every queue tries a class that it does not know. */
+        return scheduler_preempts(state_scheduler_config(snap)) ? "" : NULL;
     if (c->table == TABLE_VOLUMES || c->table == TABLE_VOLUME_CLAIMS)
         return class_of_volume(c, snap);
     if (c->table == TABLE_NODES) {
@@ -256,8 +267,9 @@ static const char *class_of_room(const struct store_change *c, const struct snap
     }
     if (c->table == TABLE_ALLOCS) {
         const struct allocation *old = state_data(c->old), *now = state_data(c->now);
-        if (!old || ((!alloc_holds_resources(old) || (now && alloc_holds_resources(now))) &&
-                     !lets_go(old, now) && !has_shrunk(old, now)))
+        if (!old ||
+            ((!alloc_holds_resources(old) || (now && alloc_holds_resources(now))) &&
+             !lets_go(old, now) && !has_shrunk(old, now) && !helps_preemption(old, now, snap)))
             return NULL;
         return class_of_node(snap, &old->node_id);
     }

@@ -19,9 +19,11 @@ void scheduling_free(struct scheduling *s, void (*freed_cb)(void *), void *ctx);
 /* `job plan`: what would happen if this (canonical) job were registered; nothing is changed. */
 struct plan_answer {
     struct plan_annotations *annotations;
-    struct omap failed;    /* alloc_metric by group */
-    struct objs created;   /* evaluation: what would be left for later */
-    struct job_diff *diff; /* against the stored job; NULL unless it was asked for */
+    struct omap failed;      /* alloc_metric by group */
+    struct objs created;     /* evaluation: what would be left for later */
+    struct objs placed;      /* These are the allocations that would be created. */
+    struct job_diff *diff;   /* against the stored job; NULL unless it was asked for */
+    const struct snap *snap; /* It is the current state, and valid during the callback. */
     int code;
     struct err err;
 };

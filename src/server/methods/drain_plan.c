@@ -200,13 +200,16 @@ static int plan_job(struct planner *p, const struct resident *residents, size_t 
     cleanup_map struct map entries = {0};
     struct place_request *requests = arena_array(p->a, struct place_request, n);
     struct err err = {0};
-    struct place_input in = {.eval = model_new(&evaluation_schema, p->a),
-                             .job = residents[0].job,
-                             .requests = requests,
-                             .now = p->in->now,
-                             .empty_first =
-                                 state_scheduler_config(p->in->snap)->algorithm == SCHEDULER_SPREAD,
-                             .cancel = p->in->cancel};
+    struct place_input in = {
+        .eval = model_new(&evaluation_schema, p->a),
+        .job = residents[0].job,
+        .requests = requests,
+        .now = p->in->now,
+        .empty_first = state_scheduler_config(p->in->snap)->algorithm == SCHEDULER_SPREAD,
+        .may_preempt =
+            residents[0].job &&
+            scheduler_preempts_for(state_scheduler_config(p->in->snap), residents[0].job->type),
+        .cancel = p->in->cancel};
     if (!requests || !in.eval)
         return -ENOMEM;
     for (const struct resident *r = residents; r < residents + n; r++) {

@@ -51,7 +51,8 @@ static void finish_dry_run(void *ctx)
     struct eval_run *r = ctx;
     struct scheduling *s = r->s;
     struct dry_run *d = container_of(r, struct dry_run, run);
-    struct plan_answer a = {.diff = d->diff, .err = r->err};
+    struct snap *newest = state_pin(s->st);
+    struct plan_answer a = {.diff = d->diff, .snap = newest, .err = r->err};
     const bool is_refused = r->code == -E2BIG || r->code == -ECANCELED;
     a.code = !run_is_current(r) ? 503 : is_refused ? 400 : r->code < 0 ? 500 : 0;
     if (a.code == 503)
@@ -60,14 +61,17 @@ static void finish_dry_run(void *ctx)
         if (r->placed)
             reconcile_take_displaced(r->todo, r->placed);
         a.annotations = reconcile_annotations(r->arena, r->todo);
-        if (r->placed)
+        if (r->placed) {
             a.failed = r->placed->failed;
+            a.placed = r->placed->allocs;
+        }
         if (add_created_evals(r, &a.created) < 0 ||
             (a.diff && job_diff_annotate(r->arena, a.diff, a.annotations) < 0))
             a.code = 503, err_set(&a.err, 0, "out of memory");
     }
     gate_leave(&d->ticket);
     r->plan_cb(r->plan_ctx, &a);
+    state_unpin(newest);
     state_unpin(r->snap);
     free(d); /* The caller owns the arena. */
     scheduling_landed(s);

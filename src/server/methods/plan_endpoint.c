@@ -5,12 +5,42 @@
 #include "model/multiregion.h"
 #include "rpc/messages_node.h"
 #include "rpc/messages_plan.h"
+#include "rpc/messages_stub.h"
 #include "server/controllers/scheduling.h"
+#include "server/methods/alloc_endpoint.h"
 #include "server/methods/drain_plan.h"
 #include "server/methods/job_endpoint.h"
 #include "server/methods/job_submitted.h"
 #include "server/query.h"
 #include "server/server_internal.h"
+
+/* A caller who may not read a victim's job learns only that there is a victim. */
+static struct alloc_stub *victim_stub(const struct rpc_call *call, const struct allocation *x)
+{
+    if (!call->acl || acl_may(call->acl, CAP_READ_JOB, x->ns, NULL))
+        return server_alloc_stub(call->arena, x);
+    return server_alloc_stub(call->arena, &(struct allocation){.id = x->id});
+}
+
+static int annotate_victims(struct rpc_call *call, const struct plan_answer *result)
+{
+    struct plan_annotations *p = result->annotations;
+    OBJS_FOR (const struct allocation, fresh, result->placed)
+        for (size_t i = 0; p && i < fresh->preempted_allocations.n; i++) {
+            const struct uuid *id = &fresh->preempted_allocations.items[i];
+            const struct allocation *x = state_get_alloc(result->snap, id);
+            struct desired_updates *updates = omap_get(&p->desired_tg_updates, fresh->task_group);
+            if (!x)
+                continue;
+            const struct alloc_stub *stub = victim_stub(call, x);
+            void *copy = stub ? model_copy(&alloc_stub_schema, call->arena, stub) : NULL;
+            if (!copy || objs_add(call->arena, &p->preempted_allocs, copy) < 0)
+                return -ENOMEM;
+            if (updates)
+                updates->preemptions++;
+        }
+    return 0;
+}
 
 static void on_job_planned(void *ctx, const struct plan_answer *result)
 {
@@ -18,6 +48,10 @@ static void on_job_planned(void *ctx, const struct plan_answer *result)
     struct job_plan_reply *reply = call->reply;
     if (result->code) {
         rpc_fail(call, result->code, "%s", result->err.text);
+        return;
+    }
+    if (annotate_victims(call, result) < 0) {
+        rpc_fail(call, 503, "out of memory");
         return;
     }
     reply->annotations = result->annotations;

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Chooses the node on which a request that fits nowhere costs other jobs the least. The placer has
+ * one struct preemption for each run, which begins as zeros. docs/preemption.md has the rules. */
+#pragma once
+#include "sched/victims.h"
+
+struct preemption {
+    struct victim_search search;
+    struct slot_estimate *estimates;
+};
+void preemption_clear(struct preemption *p);
+/* Reports that the stop of an allocation on the slot has been claimed. */
+void preemption_note_leaving(struct preemption *p, uint32_t slot);
+
+struct preemption_query {
+    const struct place_request *request;
+    const struct uuid *alloc_id;
+    uint32_t preferred;      /* The request's data is there. It may be SLOT_NONE. */
+    const uint32_t *avoided; /* Earlier attempts have failed on these slots. */
+    size_t n_avoided;
+};
+
+struct placement {
+    uint32_t slot; /* It is SLOT_NONE if no node fits. */
+    struct allocated_resources *resources;
+    struct score_ask credit; /* This much of what is used there will become free. */
+    struct uuids victims;
+    double preemption_score;
+};
+
+/* Leaves `out` alone if no node fits. Nothing is claimed yet. Returns 0 or -ENOMEM. */
+int preemption_choose(struct preemption *p, struct run *r, const struct preemption_query *q,
+                      struct placement *out);
