@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Client agents without tasks: each has a connection, registers, heartbeats, waits for allocations,
  * fetches them and reports that they run. How long the server took for heartbeats is reported.
- *   fleet [-a ATTRIBUTE=VALUE] SERVER NODES [FIRST [BEAT_MS]]
+ *   fleet [-a ATTRIBUTE=VALUE] [-g GPUS] SERVER NODES [FIRST [BEAT_MS]]
  * FIRST: number of the first node, for a second fleet. BEAT_MS: heartbeats are sent so often,
  * whatever the server asks for and whether or not the last was answered. */
 #include <stdio.h>
 
 #include "base/list.h"
 #include "load.h"
+#include "model/device.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_node.h"
 
@@ -27,7 +28,7 @@ struct client {
 static struct load load;
 static struct client *members;
 static size_t n_members, first, next, n_ready, n_watching, n_running, n_errors;
-static uint64_t beat_ms;
+static uint64_t beat_ms, n_gpus;
 static char *attribute_name, *attribute_value;
 static struct load_times times;
 
@@ -244,6 +245,18 @@ static void on_registered(void *ctx, struct rpc_call *call)
         register_one(&members[next++]);
 }
 
+static void add_gpus(struct arena *a, struct node *n)
+{
+    struct device_attribute memory = device_attribute_parse("81920 MiB");
+    struct device_group g = {"nvidia", "gpu", "A100"};
+    omap_set(a, &g.attributes, "memory", &memory);
+    for (size_t i = 0; i < n_gpus; i++) {
+        const struct device_instance x = {arena_printf(a, "GPU-%s-%zu", UUID_Z(&n->id), i), true};
+        objs_add(a, &g.instances, arena_memdup(a, &x, sizeof(x)));
+    }
+    objs_add(a, &n->resources->devices, model_copy(&device_group_schema, a, &g));
+}
+
 static void register_one(struct client *m)
 {
     struct rpc_call *call = load_call(&load, "Node.Register");
@@ -252,6 +265,8 @@ static void register_one(struct client *m)
     args->node = load_node(call->arena, first + (size_t)(m - members));
     if (attribute_value)
         smap_set(call->arena, &args->node->attributes, attribute_name, attribute_value);
+    if (n_gpus)
+        add_gpus(call->arena, args->node);
     m->id = args->node->id;
     if (!m->wire) {
         m->wire = load_wire(&load);
@@ -285,7 +300,13 @@ int main(int argc, char **argv)
         argc -= 2;
         argv += 2;
     }
-    load_check(argc > 2, "usage: fleet [-a ATTRIBUTE=VALUE] SERVER NODES [FIRST [BEAT_MS]]");
+    if (argc > 2 && streq(argv[1], "-g")) {
+        n_gpus = strtoul(argv[2], NULL, 10);
+        argc -= 2;
+        argv += 2;
+    }
+    load_check(argc > 2,
+               "usage: fleet [-a ATTRIBUTE=VALUE] [-g GPUS] SERVER NODES [FIRST [BEAT_MS]]");
     load.server = argv[1];
     load.report = report;
     n_members = strtoul(argv[2], NULL, 10);

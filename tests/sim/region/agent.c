@@ -197,6 +197,18 @@ static void check_predecessors(struct agent *m, const struct alloc_runner *ar)
     }
 }
 
+static void check_victims_have_ended(struct agent *m, const struct alloc_runner *ar)
+{
+    const struct uuids lists[] = {ar->ctx.alloc->preempted_allocations,
+                                  alloc_awaited(ar->ctx.alloc)};
+    for (size_t i = 0; i < ARRAY_LEN(lists) && !m->g->restored_at && !alloc_runner_has_begun(ar);
+         i++)
+        for (size_t k = 0; k < lists[i].n; k++) {
+            const struct allocation victim = {.id = lists[i].items[k], .name = ar->ctx.alloc->name};
+            box_each_task(&m->box, must_have_ended, &(struct overlap){ar, &victim});
+        }
+}
+
 static nsec_t on_task_start(struct box *b, const struct unit_name_parts *task, int *ret_code)
 {
     struct agent *m = agent_of(b);
@@ -217,6 +229,7 @@ static nsec_t on_task_start(struct box *b, const struct unit_name_parts *task, i
     check_done(m, ar);
     check_data(m, ar);
     check_predecessors(m, ar);
+    check_victims_have_ended(m, ar);
     return main_task_lifetime(m, ar, ret_code);
 }
 

@@ -85,6 +85,8 @@ static void on_people(void *ctx)
     (user > 2 ? people_act : user ? people_keep_deployments : people_keep_secrets)(w);
     if (world_resizes && world_decide(w, "resize", 2))
         people_resize_job(w);
+    if (world_preempts && !world_decide(w, "preemption", 6))
+        people_pause_scheduling(w, false);
     w->v.env.timer(&w->v.env, pause, on_people, g);
 }
 
@@ -310,7 +312,9 @@ static bool run_seed(struct seed seed, void *ctx)
 int main(int argc, char **argv)
 {
     const struct seed_flag flags[] = {
-        {"--verbose", &verbose}, {"--trace", &world_tracing}, {"--resize", &world_resizes}, {0}};
+        {"--verbose", &verbose},           {"--trace", &world_tracing},
+        {"--resize", &world_resizes},      {"--preempt", &world_preempts},
+        {"--devices", &world_has_devices}, {0}};
     struct seed_range range = seed_range_parse(argc, argv, flags);
     struct totals t = {0};
     log_set_level(verbose ? LOGL_WARN : LOGL_ERROR + 1);
@@ -319,5 +323,7 @@ int main(int argc, char **argv)
                        "%" PRIu64 " entries, %" PRIu64 " elections, %" PRIu64 " crashes, %" PRIu64
                        " deaths of client agents, %" PRIu64 " calls, %" PRIu64 " of them lost",
                        t.entries, t.elections, t.crashes, t.deaths, t.calls, t.lost);
-    return !seed_range_report("a_region_in_trouble_keeps_its_word_and_recovers", !range.failed);
+    const bool ok =
+        seed_range_report("a_region_in_trouble_keeps_its_word_and_recovers", !range.failed);
+    return !(report_preemptions() && ok);
 }

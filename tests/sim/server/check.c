@@ -435,8 +435,10 @@ void check_entry(struct world *w, const struct command *c, const struct fsm_resu
         world_fail(w, "%llu placements found no room", (unsigned long long)r->no_capacity);
     check_finished(w, snap, c);
     check_quota(w, snap, c);
-    if (c->type == CMD_PLAN)
+    if (c->type == CMD_PLAN) {
         check_planned(w, snap, c);
+        check_preemptions(w, snap, c);
+    }
     if (c->type == CMD_DEPLOYMENT)
         check_promotion(w, snap, c);
     if (c->type == CMD_NODE_PURGE)
@@ -474,8 +476,10 @@ void check_state(struct world *w)
     check_secrets(w, snap);
     check_volumes(w, snap);
     state_iter_all(&it, snap, TABLE_NODES);
-    while ((o = state_next(&it)))
+    while ((o = state_next(&it))) {
         check_node(w, snap, o);
+        check_devices(w, snap, o);
+    }
     state_iter_all(&it, snap, TABLE_JOBS);
     while ((o = state_next(&it)))
         check_job(w, snap, o);

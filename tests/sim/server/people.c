@@ -2,6 +2,7 @@
 /* What users and operators do, by chance. */
 #include <stdio.h>
 
+#include "model/device.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_job.h"
 #include "rpc/messages_node.h"
@@ -165,6 +166,7 @@ static struct task_group *make_group(struct world *w, struct arena *a, const cha
     }
     smap_set(a, &t->env, "V", arena_printf(a, "%lld", (long long)range(w, 0, 2)));
     objs_add(a, &g->tasks, t);
+    people_request_devices(w, a, t);
     add_service(a, g);
     add_helpers(w, a, g);
     if (!venv_roll(&w->v, 3))
@@ -365,6 +367,7 @@ void people_pause_scheduling(struct world *w, bool yes)
     struct rpc_call *call = world_call("Operator.SchedulerSetConfiguration");
     struct scheduler_config *c = model_new(&scheduler_config_schema, call->arena);
     c->pause_eval_broker = yes;
+    c->preemption = people_choose_preemption(w, call->arena);
     ((struct scheduler_config_args *)call->args)->config = c;
     ask(w, call);
 }
@@ -576,8 +579,8 @@ static void fill_rogue(struct world *w, struct arena *a, struct command *c, cons
     }
 }
 
-/* What only a scheduler can do right: give out processors, heed constraints that nobody looks at
- * later, and leave the names of those who may return or are to be replaced. */
+/* What only a scheduler can do right: give out processors and devices, heed constraints that nobody
+ * looks at later, and leave the names of those who may return or are to be replaced. */
 static bool needs_scheduler(const struct snap *snap, const struct job *j)
 {
     const struct task_group *g = j->task_groups.items[0];
@@ -588,7 +591,8 @@ static bool needs_scheduler(const struct snap *snap, const struct job *j)
     while ((a = state_next(&it)))
         wanted |= a->client_status == ALLOC_UNKNOWN ||
                   (a->client_status == ALLOC_FAILED && uuid_is_zero(&a->next_allocation));
-    return wanted || group_cores(g) || (job_runs_everywhere(j) && g->constraints.n);
+    return wanted || group_cores(g) || group_count_device_blocks(g) ||
+           (job_runs_everywhere(j) && g->constraints.n);
 }
 
 /* A plan made by somebody who knows nothing of names and room: the state machine has to refuse what

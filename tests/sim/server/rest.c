@@ -38,29 +38,38 @@ static bool fits(const struct job *j, const struct task_group *g, const struct n
     return ok;
 }
 
-static int64_t free_cores(const struct snap *snap, const struct node *n)
+static int64_t free_cores(struct objs holders)
 {
     uint8_t taken[HOST_CORES] = {0};
-    struct state_iter it;
-    const struct allocation *a;
     int64_t left = 0;
-    state_allocs_by_node(&it, snap, &n->id);
-    while ((a = state_next(&it)))
-        if (alloc_holds_resources(a))
-            cores_taken(a, taken);
+    OBJS_FOR (const struct allocation, a, holders)
+        cores_taken(a, taken);
     for (size_t i = 0; i < HOST_CORES; i++)
         left += !taken[i];
     return left;
 }
 
+/* Allocations that the job may preempt do not count. */
 static bool has_room(const struct snap *snap, const struct job *j, const struct task_group *g,
                      const struct node *n)
 {
-    struct capacity cap = node_capacity(n), ask = group_needs(g);
-    struct node_usage u = state_node_usage(snap, &n->id);
-    return node_is_ready(n) && fits(j, g, n) && u.cpu + ask.cpu <= cap.cpu &&
-           u.memory_mb + ask.memory_mb <= cap.memory_mb && u.disk_mb + ask.disk_mb <= cap.disk_mb &&
-           group_cores(g) <= free_cores(snap, n) && !(distinct(g) && has_member(snap, n, j, g));
+    cleanup_arena struct arena *arena = arena_new(0);
+    struct capacity cap = node_capacity(n), sum = group_needs(g);
+    struct objs holders = {0};
+    struct state_iter it;
+    state_allocs_by_node(&it, snap, &n->id);
+    for (const struct allocation *a; (a = state_next(&it));) {
+        const struct capacity u = alloc_usage(a->resources);
+        if (!alloc_holds_resources(a) || job_may_preempt(snap, j, a))
+            continue;
+        sum = (struct capacity){sum.cpu + u.cpu, sum.memory_mb + u.memory_mb,
+                                sum.disk_mb + u.disk_mb};
+        objs_add(arena, &holders, (void *)a);
+    }
+    return node_is_ready(n) && fits(j, g, n) && sum.cpu <= cap.cpu &&
+           sum.memory_mb <= cap.memory_mb && sum.disk_mb <= cap.disk_mb &&
+           group_cores(g) <= free_cores(holders) && node_has_free_devices(n, holders, g) &&
+           !(distinct(g) && has_member(snap, n, j, g));
 }
 
 static const struct node *find_room(const struct snap *snap, const struct job *j,
@@ -92,6 +101,11 @@ static bool is_held(const struct snap *snap, const struct allocation *a)
     return n && n->held;
 }
 
+static bool has_completed(const struct allocation *a)
+{
+    return a->client_status == ALLOC_COMPLETE && a->desired_status != ALLOC_EVICT;
+}
+
 static bool was_told(const struct allocation *a)
 {
     return a->desired_transition && a->desired_transition->migrate == 1;
@@ -114,7 +128,7 @@ static int64_t good_members(const struct snap *snap, const struct job *j,
         bool ours = a->job_create_index == j->create_index &&
                     (a->job_version == j->version || is_kept) && streq(a->task_group, g->name);
         bool dropped = was_told(a) && a->desired_transition->migrate_disable_placement == 1;
-        bool done = j->type == JOB_BATCH && (dropped || a->client_status == ALLOC_COMPLETE);
+        bool done = j->type == JOB_BATCH && (dropped || has_completed(a));
         bool runs = a->client_status == ALLOC_RUNNING || is_held(snap, a);
         n += ours && (done || (!alloc_terminal(a) && runs));
     }
@@ -217,7 +231,7 @@ static bool is_served(const struct snap *snap, const struct job *j, const struct
     if (!alloc_terminal(last))
         return last->client_status == ALLOC_RUNNING && last->job_version == j->version;
     return last->client_status == ALLOC_FAILED ||
-           (j->type == JOB_SYSBATCH && (last->client_status == ALLOC_COMPLETE || was_told(last)));
+           (j->type == JOB_SYSBATCH && (has_completed(last) || was_told(last)));
 }
 
 /* The new version failed somewhere, and has not found room to try again or has ended its

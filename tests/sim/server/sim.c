@@ -149,6 +149,18 @@ static void resize_job(struct world *w)
         people_resize_job(w);
 }
 
+static void configure_preemption(struct world *w)
+{
+    if (world_preempts)
+        people_pause_scheduling(w, false);
+}
+
+static void toggle_device(struct world *w)
+{
+    if (world_has_devices)
+        host_toggle_device(w)->registered = false;
+}
+
 static void pause_a_while(struct world *w)
 {
     uint64_t longest = venv_roll(&w->v, 3) ? 300 : 5000;
@@ -172,6 +184,8 @@ static const struct {
     {"leader changes", 25, change_leader},
     {"enrollment", 8, enroll_machines},
     {"resizes", 2, resize_job},
+    {"preemption", 8, configure_preemption},
+    {"devices", 6, toggle_device},
 };
 
 static void live(struct world *w, uint64_t scenario, size_t acts)
@@ -371,6 +385,8 @@ int main(int argc, char **argv)
                                       {"--coverage", &coverage},
                                       {"--enroll", &enrolls},
                                       {"--resize", &world_resizes},
+                                      {"--preempt", &world_preempts},
+                                      {"--devices", &world_has_devices},
                                       {"--write", .value = &golden},
                                       {0}};
     struct seed_range range = seed_range_parse(argc, argv, flags);
@@ -386,6 +402,7 @@ int main(int argc, char **argv)
             printf("  %-20s %llu\n", command_kind(i)->text, (unsigned long long)t.entries[i]);
     bool ok =
         seed_range_report("a_server_killed_at_any_entry_goes_on_and_all_rules_hold", !range.failed);
+    ok &= report_preemptions();
     if (coverage)
         ok &= seed_range_report("histories_contain_every_type_of_entry", has_every_type(&t));
     return !ok;

@@ -200,8 +200,10 @@ struct node *host_describe(struct arena *a, const struct host *h)
     n->resources->cpu->reservable_cores.items = arena_array(a, int64_t, HOST_CORES);
     for (int64_t i = 0; i < HOST_CORES; i++)
         n->resources->cpu->reservable_cores.items[n->resources->cpu->reservable_cores.n++] = i;
-    n->resources->memory->mb = 2048;
+    /* The region has so many hosts that preemption would not be needed if all were usable. */
+    n->resources->memory->mb = world_preempts && h->number >= 2 * HOSTS ? 1 : 2048;
     n->resources->disk->mb = 10000;
+    n->resources->devices = host_devices(a, h);
     struct network_resource *bridge = model_new(&network_resource_schema, a);
     bridge->mode = "bridge";
     objs_add(a, &n->resources->networks, bridge);

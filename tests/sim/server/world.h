@@ -20,8 +20,9 @@ struct host {
     struct uuid id, secret;
     unsigned number;
     bool alive, registered, ticking;
-    bool calling;   /* a registration or heartbeat is on its way */
-    bool reporting; /* so are allocations */
+    bool calling;            /* a registration or heartbeat is on its way */
+    bool reporting;          /* so are allocations */
+    unsigned failed_devices; /* It has a bit for each instance. */
     nsec_t next_beat;
     struct random_stream timing;
 };
@@ -125,6 +126,21 @@ void people_lift_quotas(struct world *w);
 /* With --resize, two thirds of the hosts can resize tasks, and users call Job.Resize. */
 extern bool world_resizes;
 void people_resize_job(struct world *w);
+/* devices.c: with --devices, two thirds of the hosts have some, and half of the groups want some.
+ */
+extern bool world_has_devices;
+struct objs host_devices(struct arena *a, const struct host *h);
+struct host *host_toggle_device(struct world *w); /* A device of the result fails or recovers. */
+void people_request_devices(struct world *w, struct arena *a, struct task *t);
+bool node_has_free_devices(const struct node *n, struct objs holders,
+                           const struct task_group *group);
+void check_devices(struct world *w, const struct snap *snap, const struct node *n);
+/* preemption.c: with --preempt, most scheduler configurations enable preemption. */
+extern bool world_preempts;
+bool report_preemptions(void); /* It returns false if --preempt has caused none. */
+struct preemption_config *people_choose_preemption(struct world *w, struct arena *a);
+bool job_may_preempt(const struct snap *snap, const struct job *j, const struct allocation *x);
+void check_preemptions(struct world *w, const struct snap *snap, const struct command *c);
 /* enrollment.c: the CA and join tokens. */
 void people_enroll_machines(struct world *w);
 /* secrets.c: variables, their locks and keys. */

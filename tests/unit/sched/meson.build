@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach t : ['cores', 'disconnect', 'placer', 'ports', 'reconcile', 'system', 'volumes']
+foreach t : ['cores', 'devices', 'disconnect', 'placer', 'ports', 'preemption', 'reconcile', 'system', 'volumes']
   test(
     'sched-' + t,
     executable(

@@ -62,6 +62,7 @@ int place_from(struct world *w, size_t first, bool dry)
         .dry_run = dry,
         .cancel = w->cancel,
         .empty_first = w->empty_first,
+        .may_preempt = w->may_preempt,
     };
     if (first)
         in.failed = w->r->failed;
@@ -113,3 +114,38 @@ void port(struct world *w, struct objs *to, const char *label, int64_t value, in
 }
 
 /* Each match stays within the limit of one regular expression. */
+
+struct device_group *add_gpus(struct world *w, unsigned node, const char *model, size_t n)
+{
+    struct device_group *g = arena_new_of(w->a, struct device_group);
+    *g = (struct device_group){"nvidia", "gpu", model};
+    for (size_t i = 0; i < n; i++) {
+        struct device_instance *x = arena_new_of(w->a, struct device_instance);
+        *x = (struct device_instance){arena_printf(w->a, "%s-%zu", model, i), true};
+        objs_add(w->a, &g->instances, x);
+    }
+    objs_add(w->a, &w->nodes[node]->resources->devices, g);
+    return g;
+}
+
+struct resources *first_task_resources(const struct world *w)
+{
+    return ((struct task *)fx_group(w->job)->tasks.items[0])->resources;
+}
+
+struct requested_device *request_device(struct world *w, const char *name, int64_t count)
+{
+    struct requested_device *d = arena_new_of(w->a, struct requested_device);
+    *d = (struct requested_device){name, count};
+    objs_add(w->a, &first_task_resources(w)->devices, d);
+    return d;
+}
+
+void add_cores(struct world *w, unsigned node, size_t n)
+{
+    struct node_cpu *cpu = w->nodes[node]->resources->cpu;
+    cpu->total_cores = (int64_t)n;
+    cpu->reservable_cores = (struct ints){arena_array(w->a, int64_t, n), n};
+    for (size_t i = 0; i < n; i++)
+        cpu->reservable_cores.items[i] = (int64_t)i;
+}

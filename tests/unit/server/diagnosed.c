@@ -68,13 +68,19 @@ void apply_with_eval(struct command *c, const char *id)
 
 void submit(const char *id, const char *in_job, const char *in_group, int memory)
 {
+    submit_with_resources(id, in_job, in_group, arena_printf(cluster.f->a, "memory = %d", memory));
+}
+
+void submit_with_resources(const char *id, const char *in_job, const char *in_group,
+                           const char *resources)
+{
     struct arena *a = cluster.f->a;
     struct command *c = fx_command(cluster.f, CMD_JOB_REGISTER);
     struct err err;
     const char *text = arena_printf(a,
                                     "job \"%s\" {\n%s\ngroup \"g\" {\n%s\ntask \"t\" {\ndriver = "
-                                    "\"raw_exec\"\nresources {\ncpu = 100\nmemory = %d\n}\n}\n}\n}",
-                                    id, in_job, in_group, memory);
+                                    "\"raw_exec\"\nresources {\ncpu = 100\n%s\n}\n}\n}\n}",
+                                    id, in_job, in_group, resources);
     if (jobspec_parse_hcl(a, "test", str_of(text), &(struct hcl_options){0}, &c->job_register.job,
                           &err) < 0)
         fail_msg("%s", err.text);

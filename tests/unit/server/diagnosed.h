@@ -28,6 +28,8 @@ void set_node_down(unsigned n);
 void drain_node(unsigned n);
 /* Submits a job with group "g" and task "t" of 100 MHz. The texts are HCL. */
 void submit(const char *id, const char *in_job, const char *in_group, int memory);
+void submit_with_resources(const char *id, const char *in_job, const char *in_group,
+                           const char *resources);
 /* Submits such a job, and reports its allocation as healthy. */
 void deploy(const char *id, const char *in_job, const char *in_group);
 /* Dispatches job "web". */

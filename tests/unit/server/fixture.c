@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "model/device.h"
 #include "server/access/access.h"
 #include "tests/unit/server/fixture.h"
 
@@ -189,4 +190,12 @@ void fx_guard(struct server *s, struct rpc_authorizer *gate)
 {
     *gate = (struct rpc_authorizer){.ctx = s, .authorize = admit, .epoch = epoch};
     rpc_set_authorizer(s->rpc, gate);
+}
+
+struct node *fx_with_gpu(struct fx *f, struct node *n, bool is_healthy)
+{
+    struct device_instance instance = {"gpu-0", is_healthy};
+    const struct device_group g = {"acme", "gpu", "x", {(void *[]){&instance}, 1}};
+    objs_add(f->a, &n->resources->devices, model_copy(&device_group_schema, f->a, &g));
+    return n;
 }

@@ -30,6 +30,8 @@ struct uuid fx_id(unsigned kind, unsigned n);
 struct job *fx_job(struct fx *f, const char *id, int64_t count);
 /* Ready, with raw_exec; 1000 MHz, 1024 MB, 1000 MB of disk. */
 struct node *fx_node(struct fx *f, unsigned n);
+/* Gives the node the device "acme/gpu/x" with the ID "gpu-0", and returns the node. */
+struct node *fx_with_gpu(struct fx *f, struct node *n, bool is_healthy);
 struct evaluation *fx_eval(struct fx *f, unsigned n, const char *job);
 /* job.g[index] as the placer would hand it in. */
 struct allocation *fx_alloc(struct fx *f, unsigned n, const char *job, unsigned node, int index);

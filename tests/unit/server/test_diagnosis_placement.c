@@ -187,6 +187,24 @@ static void a_moving_volume_needs_attention_only_if_the_move_fails(void **state)
     assert_matches(why_job("web"), "failing: *cannot move *: node \"node-1\" is down.");
 }
 
+static void each_lack_of_devices_has_its_own_text(void **state)
+{
+    submit_with_resources("web", "", "", "device \"gpu\" {}");
+    assert_matches(why_job("web"), "failing: *device \"gpu\" is missing on*");
+    add_node(fx_with_gpu(cluster.f, fx_node(cluster.f, 1), false));
+    assert_matches(why_job("web"), "failing: *too few devices \"gpu\" are healthy*");
+    add_node(fx_with_gpu(cluster.f, fx_node(cluster.f, 1), true));
+    assert_non_null(newest_alloc("web"));
+    submit_with_resources("second", "", "", "device \"gpu\" {}");
+    assert_matches(why_job("second"), "failing: *too few devices \"gpu\" are free*");
+    submit_with_resources("two", "", "", "device \"gpu\" { count = 2 }");
+    assert_matches(why_job("two"), "failing: *too few suitable devices*needs 2 of one model.");
+    submit_with_resources(
+        "y", "", "",
+        "device \"gpu\" {\nconstraint {\nattribute = \"${device.model}\"\nvalue = \"y\"\n}\n}");
+    assert_matches(why_job("y"), "failing: *meets the constraint \"${device.model} = y\".");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -206,6 +224,7 @@ int main(void)
         CLUSTER_TEST(lost_work_whose_leader_has_finished_is_not_repeated),
         CLUSTER_TEST(a_run_that_can_never_fit_is_not_queued),
         CLUSTER_TEST(a_moving_volume_needs_attention_only_if_the_move_fails),
+        CLUSTER_TEST(each_lack_of_devices_has_its_own_text),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

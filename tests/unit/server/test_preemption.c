@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Tests preemption with the leader's scheduling and the state machine. */
+#include "tests/unit/server/diagnosed.h"
+
+#define KILLED "Started,Killing,Killed"
+
+static void configure(struct preemption_config p)
+{
+    struct command *c = fx_command(cluster.f, CMD_SCHEDULER_CONFIG);
+    c->scheduler_config.config = &(struct scheduler_config){.preemption = &p};
+    c->scheduler_config.replaced_index = UINT64_MAX;
+    apply(c);
+}
+
+/* Two of these do not fit on the node. */
+static void submit_large(const char *id, const char *type, int priority)
+{
+    submit(id, arena_printf(cluster.f->a, "type = \"%s\"\npriority = %d", type, priority), "", 600);
+}
+
+static void end_job(const char *id)
+{
+    stop_job(id, false);
+    send_report(report_of(id, ALLOC_COMPLETE, KILLED, 1));
+}
+
+static void each_type_preempts_once_enabled_and_returns_when_there_is_room(void **state)
+{
+    static const char *const types[] = {"system", "sysbatch", "batch", "service"};
+    for (size_t i = 0; i < ARRAY_LEN(types); i++) {
+        const char *low = types[i], *high = arena_printf(cluster.f->a, "high-%zu", i);
+        configure(
+            (struct preemption_config){i != 0, i != 1, i != 2, i != 3, .former_system = true});
+        submit_large(low, types[i], 40);
+        const struct uuid victim = newest_alloc(low)->id;
+        submit_large(high, types[i], 50);
+        assert_int_equal(newest_alloc(low)->desired_status, ALLOC_RUN);
+
+        configure((struct preemption_config){i == 0, i == 1, i == 2, i == 3});
+        const struct uuid by = newest_alloc(high)->id;
+        assert_int_equal(newest_alloc(low)->desired_status, ALLOC_EVICT);
+        assert_true(uuid_eq(&newest_alloc(low)->preempted_by, &by));
+        send_report(report_of(low, ALLOC_COMPLETE, KILLED, 1));
+        assert_matches(why_job(low),
+                       "failing: Group \"g\" was preempted and cannot be placed*memory*");
+
+        end_job(high);
+        assert_true(uuid_eq(&newest_alloc(low)->previous_allocation, &victim));
+        end_job(low);
+    }
+}
+
+static void a_lowered_priority_wakes_the_job_that_waits(void **state)
+{
+    configure((struct preemption_config){.service = true});
+    submit_large("low", "service", 50);
+    submit_large("high", "service", 50);
+    submit_large("low", "service", 10);
+    assert_int_equal(newest_alloc("low")->desired_status, ALLOC_EVICT);
+}
+
+static void a_preempted_batch_job_outlives_garbage_collection(void **state)
+{
+    configure((struct preemption_config){.service = true});
+    submit_large("low", "batch", 10);
+    submit_large("high", "service", 50);
+    send_report(report_of("low", ALLOC_COMPLETE, KILLED, 1));
+    collect_garbage();
+    end_job("high");
+    assert_int_equal(newest_alloc("low")->client_status, ALLOC_PENDING);
+}
+
+/* Applies a plan of job "high", whose evaluation the scheduler has not seen yet. */
+static bool is_admitted(struct allocation *x)
+{
+    struct command *c = fx_command(cluster.f, CMD_EVAL_UPDATE);
+    const unsigned eval = (unsigned)cluster.v.index;
+    objs_add(cluster.f->a, &c->evals, fx_eval(cluster.f, eval, "high"));
+    leader_apply(&cluster, c);
+    c = fx_plan(cluster.f, eval, "high");
+    objs_add(cluster.f->a, &c->plan.placed, x);
+    leader_apply(&cluster, c);
+    return state_get_alloc(fx_snap(cluster.f), &x->id);
+}
+
+static void the_plan_check_refuses_victims_and_stops_that_do_not_hold(void **state)
+{
+    configure((struct preemption_config){.service = true});
+    submit("equal", "", "", 100);
+    submit("low", "priority = 10", "", 100);
+    submit("high", "", "count = 0", 100);
+    struct uuid equal = newest_alloc("equal")->id, low = newest_alloc("low")->id;
+    struct allocation *x = fx_alloc(cluster.f, 1, "high", 1, 0);
+    x->preempted_allocations = (struct uuids){&equal, 1};
+    assert_false(is_admitted(x));
+    x->preempted_allocations = (struct uuids){&low, 1};
+    x->resources->shared = &(struct allocated_shared){.awaited = {&equal, 1}};
+    assert_false(is_admitted(x));
+    assert_int_equal(newest_alloc("low")->desired_status, ALLOC_RUN);
+    x->resources->shared = NULL;
+    assert_true(is_admitted(x));
+}
+
+static void the_plan_check_refuses_a_device_that_is_taken_or_unhealthy(void **state)
+{
+    add_node(fx_with_gpu(cluster.f, fx_node(cluster.f, 1), true));
+    configure((struct preemption_config){.service = true});
+    submit_with_resources("low", "priority = 10", "", "device \"gpu\" {}");
+    submit("high", "", "count = 0", 100);
+    struct uuid low = newest_alloc("low")->id;
+    struct allocation *x = fx_alloc(cluster.f, 1, "high", 1, 0);
+    x->resources =
+        model_copy(&allocated_resources_schema, cluster.f->a, newest_alloc("low")->resources);
+    assert_false(is_admitted(x));
+    x->preempted_allocations = (struct uuids){&low, 1};
+    for (int is_healthy = 0; is_healthy < 2; is_healthy++) {
+        add_node(fx_with_gpu(cluster.f, fx_node(cluster.f, 1), is_healthy));
+        assert_int_equal(is_admitted(x), is_healthy);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CLUSTER_TEST(each_type_preempts_once_enabled_and_returns_when_there_is_room),
+        CLUSTER_TEST(a_lowered_priority_wakes_the_job_that_waits),
+        CLUSTER_TEST(a_preempted_batch_job_outlives_garbage_collection),
+        CLUSTER_TEST(the_plan_check_refuses_victims_and_stops_that_do_not_hold),
+        CLUSTER_TEST(the_plan_check_refuses_a_device_that_is_taken_or_unhealthy),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
