@@ -22,6 +22,7 @@ static const char *const table_keys[STATE_TABLE_MAX] = {
     [TABLE_DEPLOYMENTS] = "Deployments",
     [TABLE_EVALS] = "Evals",
     [TABLE_JOBS] = "Jobs",
+    [TABLE_JOB_DEPENDENCIES] = "JobDependencies",
     [TABLE_JOB_SCALING] = "ScalingEvents",
     [TABLE_JOB_SUBMISSIONS] = "JobSubmissions",
     [TABLE_JOB_SUMMARIES] = "JobSummaries",

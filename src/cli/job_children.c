@@ -2,6 +2,7 @@
 #include "cli/job_children.h"
 
 #include "calendar/tz.h"
+#include "model/job_wait.h"
 #include "rpc/messages_stub.h"
 
 enum { SHOWN_MAX = 20 };
@@ -62,6 +63,8 @@ static void print_parameters(struct cli *c, const struct parameterized_config *p
     table_row(&t, "Payload", p->payload);
     table_row(&t, "Required Metadata", strs_text(c, &p->meta_required, ", "));
     table_row(&t, "Optional Metadata", strs_text(c, &p->meta_optional, ", "));
+    if (p->max_parallel)
+        table_row(&t, "Max Parallel", number(c, p->max_parallel));
     print_section(c, "Parameterized Job", kv_format(c->arena, &t));
 }
 
@@ -123,6 +126,39 @@ static void print_child_table(struct cli *c, const struct job *j, const struct o
     say("\nLogs of the last run: nomad alloc logs -job %s", j->id);
 }
 
+static int by_queue_order(const void *pa, const void *pb)
+{
+    const struct job_stub *a = *(void *const *)pa, *b = *(void *const *)pb;
+    return a->priority != b->priority ? (a->priority < b->priority ? 1 : -1) : by_age(pb, pa);
+}
+
+/* Prints the queued children, and removes them from the list. */
+static void print_queue(struct cli *c, struct objs *children)
+{
+    const struct objs all = *children;
+    struct objs queue = {0};
+    struct table t = {{0}};
+    children->n = 0;
+    OBJS_FOR (struct job_stub, j, all) {
+        if (j->summary && j->summary->wait && j->summary->wait->state == WAIT_QUEUED)
+            objs_add(c->arena, &queue, j);
+        else
+            children->items[children->n++] = j;
+    }
+    if (!queue.n)
+        return;
+    const size_t shown = flag_on(c, "verbose") ? queue.n : MIN(queue.n, (size_t)SHOWN_MAX);
+    qsort(queue.items, queue.n, sizeof(*queue.items), by_queue_order);
+    table_head(&t, "Position|ID|Priority|Dispatched");
+    for (size_t i = 0; i < shown; i++) {
+        const struct job_stub *j = queue.items[i];
+        table_row(&t, number(c, i + 1), j->id, number(c, j->priority), time_ago(c, j->submit_time));
+    }
+    print_section(c, "Queue", table_format(c->arena, &t));
+    if (shown < queue.n)
+        say("and %zu more, which -verbose shows", queue.n - shown);
+}
+
 int print_children(struct cli *c, const struct job *j)
 {
     struct job_summary *s;
@@ -145,6 +181,7 @@ int print_children(struct cli *c, const struct job *j)
     }
     if (s && s->runs)
         print_runs(c, s->runs);
+    print_queue(c, &children);
     if (children.n)
         print_child_table(c, j, &children);
     else

@@ -2,6 +2,7 @@
 /* Implements `job dispatch` and `job periodic force`. */
 #include "cli/job_children.h"
 #include "cli/verbs.h"
+#include "model/job_wait.h"
 #include "rpc/messages_launch.h"
 #include "rpc/messages_stub.h"
 
@@ -98,6 +99,9 @@ static int wait_for_end(struct cli *c, const char *id)
          api_get_list(c, &alloc_stub_schema, arena_printf(c->arena, "%s/allocations", path),
                       &allocs)))
         return fail_api(c, "reading how the job ended");
+    if (s->wait && s->wait->state == WAIT_FAILED)
+        return fail(c, "Job \"%s\" did not run, because its dependency \"%s\" %s", id,
+                    nonull(s->wait->failed_dependency), nonull(s->wait->failure));
     return report_outcome(c, id, (enum run_outcome)s->outcome, &allocs);
 }
 
@@ -122,6 +126,8 @@ static int read_request(struct cli *c, struct dispatch *d)
         smap_set(c->arena, &d->meta, arena_strndup(c->arena, *m, (size_t)(equals - *m)),
                  equals + 1);
     }
+    for (const char **id = flag_list(c, "depends-on"); *id; id++)
+        strs_add(c->arena, &d->depends_on, *id);
     if (c->n_args > 1 && read_bytes(c, c->args[1], &d->payload) < 0)
         return fail(c, "Error reading input data: %s", c->err.text);
     return 0;
@@ -159,6 +165,8 @@ static const struct flag_def dispatch_flags[] = {
     {"meta", FLAG_LIST, "<key=value>", "Set a metadata key that the job allows; may be repeated"},
     {"count", FLAG_TEXT, "<n>",
      "Run an array of n allocations per group, numbered by NOMAD_ALLOC_INDEX"},
+    {"depends-on", FLAG_LIST, "<job ID>",
+     "Start only after this job has succeeded; may be repeated"},
     {"wait", FLAG_BOOL, NULL, "Wait for the run to finish, and exit with its exit code"},
     DETACH_FLAG,
     {"idempotency-token", FLAG_TEXT, "<token>", "Do not dispatch if a job with this token exists"},

@@ -95,6 +95,10 @@ static void print_basic(struct cli *c, const struct job *j, const struct diagnos
         table_row(&t, "Idempotency Token", j->idempotency_token);
     if (j->periodic && !job_awaits_dispatch(j))
         table_row(&t, "Next Periodic Launch", next_launch_text(c, j));
+    if (j->depends_on.n)
+        table_row(&t, "Depends On", strs_text(c, &j->depends_on, ", "));
+    if (d && d->queue_position)
+        table_row(&t, "Queue Position", number(c, d->queue_position));
     if (d)
         table_row(&t, "Health", enum_text(&diagnosis_health_texts, d->health));
     say("%s", kv_format(c->arena, &t));

@@ -67,3 +67,8 @@ struct cause *launch_failure(struct diagnoser *d, const struct job *child);
 
 /* It is diagnose_job() for a caller who has the view already. */
 struct diagnosis *diagnose_view(struct job_view *v);
+
+/* --- wait.c --- */
+
+/* Returns why a dependency or a queue keeps the job from being placed, or NULL. */
+struct cause *job_wait_cause(struct job_view *v);

@@ -3,6 +3,7 @@
 #include "model/launch.h"
 
 #include "diagnosis/job_view.h"
+#include "state/job_waits.h"
 
 enum { RUN_CAUSES_MAX = 3 };
 /* Dispatches are independent work, so a later success does not make up for a failure. */
@@ -126,7 +127,7 @@ static void examine_runs(struct job_view *v)
     const struct job *j = v->job, *oldest = NULL, *failed = NULL;
     const struct run_record *runs = v->out->runs;
     nsec_t last_launch = MAX(runs->last_success, runs->last_failure);
-    int64_t queued = 0;
+    int64_t queued = 0, beyond_limit = 0;
     struct state_iter it;
     state_iter_id_prefix(&it, d->in.snap, TABLE_JOBS, j->ns, phrase(d, "%s/", j->id));
     for (const struct job *child; (child = state_next(&it));) {
@@ -139,13 +140,17 @@ static void examine_runs(struct job_view *v)
         }
         oldest = !oldest || child->submit_time < oldest->submit_time ? child : oldest;
         /* The first runs of a long queue stand for the others. */
-        if (queued >= RUN_CAUSES_MAX && child->status == JOB_PENDING)
+        const struct job_wait *w =
+            child->status == JOB_PENDING ? state_job_wait(d->in.snap, child) : NULL;
+        if (job_wait_is_pending(w))
+            beyond_limit += w->state == WAIT_QUEUED;
+        else if (queued >= RUN_CAUSES_MAX && child->status == JOB_PENDING)
             queued++;
         else if (v->out->causes.n < RUN_CAUSES_MAX)
             queued += add_active_run(v, child);
     }
-    if (queued)
-        add_queue(v, queued);
+    if (queued + beyond_limit)
+        add_queue(v, queued + beyond_limit);
     if (runs->last_failure > runs->last_success ||
         (runs->failed && job_awaits_dispatch(j) && has_failed_recently(v, failed)))
         add_failed_run(v, failed);

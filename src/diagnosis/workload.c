@@ -121,8 +121,9 @@ struct diagnosis *diagnose_workload(struct job_view *v)
         return NULL;
     if (v->has_open_evals)
         job_read_evals(v);
-    if (v->job->stop) {
-        list_append(d, &out->causes, stopped_cause(v));
+    struct cause *idle = v->job->stop ? stopped_cause(v) : job_wait_cause(v);
+    if (idle) {
+        list_append(d, &out->causes, idle);
     } else {
         diagnose_groups(v);
         diagnose_update(v);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Validates the periodic, parameterized, schedule and action blocks. */
 #include "jobspec/validate.h"
+#include "model/job_wait.h"
 #include "model/launch.h"
 
 static void validate_parameters(struct findings *f, const struct parameterized_config *p)
@@ -30,6 +31,16 @@ void validate_launches(struct findings *f, const struct job *j)
         find(f, "periodic: %s", err.text);
     if (j->parameterized)
         validate_parameters(f, j->parameterized);
+    if (j->periodic && j->parameterized && j->parameterized->max_parallel)
+        find(f, "parameterized.max_parallel cannot be used with a periodic block, whose dispatches "
+                "never end");
+    if (j->depends_on.n && j->type != JOB_BATCH && j->type != JOB_SYSBATCH)
+        find(f, "depends_on can only be used with \"batch\" or \"sysbatch\" scheduler");
+    if (j->depends_on.n && job_is_template(j))
+        find(f, "depends_on cannot be used in a periodic or parameterized job; use `nomad job "
+                "dispatch -depends-on`");
+    if (j->depends_on.n > JOB_DEPENDENCIES_MAX)
+        find(f, "depends_on has too many jobs (the limit is %d)", JOB_DEPENDENCIES_MAX);
 }
 
 void validate_schedule(struct findings *f, const struct task *t)

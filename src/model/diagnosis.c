@@ -56,7 +56,8 @@ MESSAGE(diagnosis_schema, "Diagnosis", F(1, id, "ID", NULL, FT_STR, CHG_NONE),
         F(18, causes, "Causes", NULL, FT_OBJS, CHG_NONE, .flags = FF_OMIT, .sub = &cause_schema),
         F(19, allocations, "Allocations", NULL, FT_INT, CHG_NONE, .flags = FF_OMIT),
         F(20, reserved_cpu, "ReservedCPU", NULL, FT_INT, CHG_NONE, .flags = FF_OMIT),
-        F(21, reserved_memory_mb, "ReservedMemoryMB", NULL, FT_INT, CHG_NONE, .flags = FF_OMIT));
+        F(21, reserved_memory_mb, "ReservedMemoryMB", NULL, FT_INT, CHG_NONE, .flags = FF_OMIT),
+        F(22, queue_position, "QueuePosition", NULL, FT_INT, CHG_NONE, .flags = FF_OMIT));
 #undef S
 
 #define S struct cause_record

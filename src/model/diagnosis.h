@@ -57,6 +57,7 @@ struct diagnosis {
     bool can_promote;
     int64_t revert_version; /* It is INT_UNSET if a revert would not help. */
     nsec_t next_launch;
+    int64_t queue_position; /* It counts from 1. Only a detailed diagnosis has it. */
     const struct run_record *runs;
     struct objs causes; /* The most important one is first. A brief diagnosis has none. */
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "model/eval.h"
 
+#include "model/job_wait.h"
 #include "model/table.h"
 
 #define B CHG_NONE
@@ -170,6 +171,7 @@ static const struct field job_summary_fields[] = {
     F(6, modify_index, "ModifyIndex", NULL, FT_UINT, B),
     F(7, runs, "Runs", NULL, FT_OBJ, B, .flags = FF_OMIT, .sub = &run_record_schema),
     F(8, outcome, "Outcome", NULL, FT_ENUM, B, .flags = FF_OMIT, .texts = &run_outcome_texts),
+    F(9, wait, "Wait", NULL, FT_OBJ, B, .flags = FF_OMIT, .sub = &job_wait_schema),
 };
 SCHEMA(job_summary_schema, "JobSummary", job_summary_fields);
 #undef S

@@ -80,6 +80,7 @@ struct job_summary {
     struct omap summary; /* group_summary by group */
     struct children_summary *children;
     struct run_record *runs; /* NULL: there was none */
+    struct job_wait *wait;   /* It is NULL unless model/job_wait.h applies to the job. */
     int32_t outcome;         /* enum run_outcome */
     uint64_t create_index, modify_index;
 };
@@ -115,6 +116,8 @@ extern const struct schema evaluation_schema, related_eval_schema, deployment_sc
 #define TRIGGER_PERIODIC "periodic-job"
 #define TRIGGER_SCALING "job-scaling"
 #define TRIGGER_PREEMPTION "preemption"
+#define TRIGGER_WAIT_OVER "wait-over"
+#define TRIGGER_REBALANCE "rebalance"
 #define TRIGGER_DEPLOYMENT "deployment-watcher"
 
 static inline bool eval_terminal(const struct evaluation *e)

@@ -175,6 +175,7 @@ static const struct field job_fields[] = {
     F(43, vault_ns, "VaultNamespace", NULL, FT_STR, B, .flags = FF_WIRE | FF_OMIT),
     F(44, resized_from_index, "ResizedFromIndex", NULL, FT_UINT, B, .flags = FF_SERVER | FF_OMIT),
     F(45, actor, "Actor", NULL, FT_STR, B, .flags = FF_SERVER | FF_LOCAL),
+    F(46, depends_on, "DependsOn", "depends_on", FT_STRS, I, .flags = FF_OMIT),
 };
 SCHEMA(job_schema, "Job", job_fields);
 #undef S

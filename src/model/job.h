@@ -76,6 +76,7 @@ struct periodic_config {
 struct parameterized_config {
     const char *payload;
     struct strs meta_required, meta_optional;
+    int64_t max_parallel; /* This many dispatches may run at once. 0 means any number. */
 };
 struct port {
     const char *label;
@@ -319,6 +320,7 @@ struct job {
     struct parameterized_config *parameterized;
     struct ui_config *ui;
     struct multiregion *multiregion; /* model/multiregion.h */
+    struct strs depends_on;          /* These jobs must succeed first (model/job_wait.h). */
     bool dispatched;
     struct str payload;
     const char *idempotency_token; /* of its dispatch */

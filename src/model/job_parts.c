@@ -147,6 +147,7 @@ static const struct field parameterized_fields[] = {
     F(1, payload, "Payload", "payload", FT_STR, I, .def = "optional"),
     F(2, meta_required, "MetaRequired", "meta_required", FT_STRS, I),
     F(3, meta_optional, "MetaOptional", "meta_optional", FT_STRS, I),
+    F(4, max_parallel, "MaxParallel", "max_parallel", FT_INT, I, .flags = FF_OMIT),
 };
 SCHEMA(parameterized_schema, "ParameterizedJobConfig", parameterized_fields);
 #undef S

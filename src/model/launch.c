@@ -5,6 +5,7 @@
 
 #include "base/date.h"
 #include "base/hash.h"
+#include "model/job_wait.h"
 
 int periodic_timetable(struct arena *a, const struct periodic_config *p, struct timetable *ret,
                        struct err *err)
@@ -103,6 +104,10 @@ int dispatch_check(const struct job *j, const struct dispatch *d, struct err *er
                        PAYLOAD_MAX);
     if (d->count && j->type != JOB_BATCH)
         return err_set(err, -EINVAL, "Only a batch job can be dispatched with a count");
+    if (d->depends_on.n && j->periodic)
+        return err_set(err, -EINVAL, "A periodic job cannot depend on other jobs");
+    if (d->depends_on.n > JOB_DEPENDENCIES_MAX)
+        return err_set(err, -EINVAL, "A job can depend on at most %d others", JOB_DEPENDENCIES_MAX);
     return check_meta(j->parameterized, &d->meta, err);
 }
 
@@ -123,6 +128,7 @@ struct job *job_child(struct arena *a, const struct job *parent, const char *id,
     }
     j->dispatched = true;
     j->payload = d->payload;
+    j->depends_on = d->depends_on;
     j->idempotency_token = d->token;
     j->priority = d->priority ? d->priority : j->priority;
     OBJS_FOR (struct task_group, g, j->task_groups)

@@ -41,6 +41,7 @@ struct dispatch {
     /* The idempotency token. */
     const char *token;
     int64_t priority, count; /* 0 keeps the job's own value. */
+    struct strs depends_on;
 };
 /* Returns 0 if the job accepts the dispatch, or -EINVAL. */
 int dispatch_check(const struct job *j, const struct dispatch *d, struct err *err);

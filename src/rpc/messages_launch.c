@@ -13,6 +13,7 @@ static const struct field dispatch_args_fields[] = {
     F(5, with.priority, "Priority", NULL, FT_INT, CHG_NONE),
     F(6, with.token, "IdempotencyToken", NULL, FT_STR, CHG_NONE),
     F(7, with.count, "Count", NULL, FT_INT, CHG_NONE, .flags = FF_OMIT),
+    F(8, with.depends_on, "DependsOn", NULL, FT_STRS, CHG_NONE, .flags = FF_OMIT),
 };
 SCHEMA(dispatch_args_schema, "JobDispatchRequest", dispatch_args_fields);
 #undef S

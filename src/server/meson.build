@@ -23,7 +23,7 @@ server_lib = static_library(
   'methods/status_endpoint.c', 'methods/system_endpoint.c', 'methods/node_event_endpoint.c',
   'metrics.c', 'access/node_claims.c', 'node_limits.c', 'node_path.c', 'access/node_auth.c', 'page.c', 'access/proxy_token.c', 'query.c', 'regions/regions.c', 'regions/replicate.c', 'route.c', 'server.c', 'access/subject.c', 'uv_env.c',
   'write.c', 'regions/fanout.c', 'regions/region_watch.c', 'methods/job_regions.c',
-  'apply/fsm_launch.c', 'controllers/periodic.c', 'methods/launch_endpoint.c',
+  'apply/fsm_dependencies.c', 'apply/fsm_wait.c', 'apply/fsm_launch.c', 'controllers/periodic.c', 'methods/launch_endpoint.c',
   'events/event_feed.c', 'events/event_kinds.c', 'methods/event_endpoint.c',
   'methods/variable_endpoint.c', 'keys/variable_forward.c', 'keys/kek_store.c', 'keys/aead.c', 'variable_rules.c',
   'keys/sha256.c', 'keys/signing.c', 'keys/claims_cache.c', 'apply/volume_rules.c', 'volumes/volume_controller.c', 'volumes/volume_move.c',

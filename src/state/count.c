@@ -6,6 +6,8 @@
 
 #include "model/launch.h"
 #include "model/migration.h"
+#include "model/resize.h"
+#include "state/job_waits.h"
 #include "state/state_impl.h"
 
 static struct node_usage usage_of(const struct allocation *a)
@@ -220,9 +222,17 @@ struct run_record *state_change_runs(struct state *st, const char *ns, const cha
     return s ? s->runs : NULL;
 }
 
+/* A stop is a version of its own. A sysbatch job repeats its work only where it has changed. */
+static bool is_current_work(const struct job *j, const struct allocation *x)
+{
+    return x->job_create_index == j->create_index &&
+           (j->type == JOB_SYSBATCH || x->job_version + j->stop >= j->version ||
+            is_done_before_resize(j, x));
+}
+
 /* A lost allocation whose replacement had to wait for room does not name it: so what counts for a
  * batch job is whether enough have ended well. */
-static enum run_outcome outcome_of_run(const struct state *st, const struct job *j)
+static enum run_outcome outcome_of_run(const struct snap *v, const struct job *j, bool only_current)
 {
     struct state_iter it;
     const struct allocation *x;
@@ -230,8 +240,10 @@ static enum run_outcome outcome_of_run(const struct state *st, const struct job 
     int64_t lacking = 0;
     OBJS_FOR (const struct task_group, g, j->task_groups)
         lacking += g->count;
-    state_allocs_by_job(&it, state_txn(st), j->ns, j->id);
+    state_allocs_by_job(&it, v, j->ns, j->id);
     while ((x = state_next(&it))) {
+        if (only_current && !is_current_work(j, x))
+            continue;
         enum run_outcome o = outcome_of(x->desired_status, x->client_status, x->client_description);
         lacking -= o == RUN_COMPLETE;
         if (!alloc_is_replaced(x) && o > worst)
@@ -242,12 +254,17 @@ static enum run_outcome outcome_of_run(const struct state *st, const struct job 
     return worst > RUN_COMPLETE ? worst : j->stop ? RUN_STOPPED : RUN_FAILED;
 }
 
+enum run_outcome state_outcome_of_version(const struct snap *v, const struct job *j)
+{
+    return outcome_of_run(v, j, true);
+}
+
 void summarise_run(struct state *st, const struct job *child)
 {
     const struct job_summary *old = state_get_job_summary(state_txn(st), child->ns, child->id);
     if (!old || isempty(child->parent_id) || job_is_template(child) || old->outcome == RUN_COMPLETE)
         return;
-    enum run_outcome o = outcome_of_run(st, child);
+    enum run_outcome o = outcome_of_run(state_txn(st), child, false);
     if (old->outcome != RUN_OPEN &&
         o != RUN_COMPLETE) /* a look at a dead job is no second failure */
         return;

@@ -28,8 +28,8 @@ void state_iter_none(struct state_iter *it)
     trie_iter_init(&it->it, &empty, str_of(""));
 }
 
-static void iter_key(struct state_iter *it, const struct snap *v, enum state_table t,
-                     enum state_index index, const struct key *k)
+void iter_key(struct state_iter *it, const struct snap *v, enum state_table t,
+              enum state_index index, const struct key *k)
 {
     if (k->n > STORE_KEY_MAX)
         state_iter_none(it);

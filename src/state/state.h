@@ -41,7 +41,8 @@ enum state_table {
     TABLE_CLUSTER_CA, /* See state/enrollment.h for this table and the next two. */
     TABLE_JOIN_TOKENS,
     TABLE_CLIENT_CERTIFICATES,
-    TABLE_CAUSE_RECORDS, /* See state/cause_records.h. */
+    TABLE_CAUSE_RECORDS,    /* See state/cause_records.h. */
+    TABLE_JOB_DEPENDENCIES, /* See state/job_waits.h. */
 #define KIND(type, NAME, table_name, table, ...) TABLE_##NAME = (table),
 #include "model/kinds.def"
     STATE_TABLE_MAX = NEXT_TABLE
@@ -51,6 +52,9 @@ enum state_index {
     STATE_BY_ID = STORE_PRIMARY,
     NODES_BY_CLASS = 1,  /* computed class */
     JOBS_EVERYWHERE = 1, /* of these, by namespace and id, those that are to run */
+    JOBS_BY_TOKEN,       /* This and the next two are for state/job_waits.h. */
+    SUMMARIES_BY_QUEUE = 1,
+    DEPENDENCIES_BY_WAITING = 1,
     ALLOCS_BY_NODE = 1,
     ALLOCS_BY_JOB,
     ALLOCS_BY_EVAL,

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "state/tables.h"
 
+#include "base/hash.h"
 #include "model/diagnosis.h"
 #include "model/enrollment.h"
+#include "model/job_wait.h"
 #include "model/table.h"
 
 #define S struct node_usage
@@ -139,6 +141,44 @@ static size_t job_everywhere(const struct obj *o, char *out)
     return wanted ? job_by_id(o, out) : STORE_NO_KEY;
 }
 
+struct key key_of_token(const char *ns, const char *parent_id, const char *token)
+{
+    struct key k = key_of_id(ns, parent_id);
+    k.n = key_be64(k.b, k.n, hash_bytes(token, strlen(token), 0));
+    return k;
+}
+
+static size_t job_by_token(const struct obj *o, char *out)
+{
+    const struct job *j = DATA(o, job);
+    if (isempty(j->idempotency_token))
+        return STORE_NO_KEY;
+    const struct key k = key_of_token(j->ns, j->parent_id, j->idempotency_token);
+    return k.n > STORE_KEY_MAX ? STORE_NO_KEY : key_bytes(out, 0, k.b, k.n);
+}
+
+static size_t summary_by_queue(const struct obj *o, char *out)
+{
+    const struct job_wait *w = DATA(o, job_summary)->wait;
+    if (!job_wait_is_in_queue(w))
+        return STORE_NO_KEY;
+    size_t n = key_text(out, key_text(out, 0, DATA(o, job_summary)->ns), w->parent_id);
+    n = key_be64(out, key_be64(out, key_be64(out, n, (uint64_t)w->state), ~(uint64_t)w->priority),
+                 w->age);
+    return n > STORE_KEY_MAX ? STORE_NO_KEY : n;
+}
+
+static size_t dependency_by_awaited(const struct obj *o, char *out)
+{
+    return key_be64(out, key_be64(out, 0, DATA(o, job_dependency)->awaited),
+                    DATA(o, job_dependency)->waiting);
+}
+
+static size_t dependency_by_waiting(const struct obj *o, char *out)
+{
+    return key_be64(out, 0, DATA(o, job_dependency)->waiting);
+}
+
 static size_t alloc_in_turns(const struct obj *o, char *out)
 {
     return DATA(o, allocation)->turn ? alloc_by_job(o, out) : STORE_NO_KEY;
@@ -165,7 +205,10 @@ static size_t the_only_one(const struct obj *o, char *out)
 }
 
 static const struct store_index node_indexes[] = {{"class", node_by_class}};
-static const struct store_index job_indexes[] = {{"everywhere", job_everywhere}};
+static const struct store_index job_indexes[] = {{"everywhere", job_everywhere},
+                                                 {"token", job_by_token}};
+static const struct store_index summary_indexes[] = {{"queue", summary_by_queue}};
+static const struct store_index dependency_indexes[] = {{"waiting", dependency_by_waiting}};
 static const struct store_index alloc_indexes[] = {{"node", alloc_by_node},
                                                    {"job", alloc_by_job},
                                                    {"eval", alloc_by_eval},
@@ -187,7 +230,8 @@ const struct store_table state_tables[STATE_TABLE_MAX] = {
     [TABLE_NODES] = {"nodes", node_by_id, node_indexes, ARRAY_LEN(node_indexes)},
     [TABLE_JOBS] = {"jobs", job_by_id, job_indexes, ARRAY_LEN(job_indexes)},
     [TABLE_JOB_VERSIONS] = {"job_version", version_by_id, NULL, 0},
-    [TABLE_JOB_SUMMARIES] = {"job_summary", summary_by_id, NULL, 0},
+    [TABLE_JOB_SUMMARIES] = {"job_summary", summary_by_id, summary_indexes,
+                             ARRAY_LEN(summary_indexes)},
     [TABLE_ALLOCS] = {"allocs", alloc_by_id, alloc_indexes, ARRAY_LEN(alloc_indexes)},
     [TABLE_EVALS] = {"evals", eval_by_id, eval_indexes, ARRAY_LEN(eval_indexes)},
     [TABLE_DEPLOYMENTS] = {"deployment", deployment_by_id, deployment_indexes,
@@ -214,6 +258,8 @@ const struct store_table state_tables[STATE_TABLE_MAX] = {
     [TABLE_JOIN_TOKENS] = {"join_tokens", join_token_by_id, NULL, 0},
     [TABLE_CLIENT_CERTIFICATES] = {"client_certificates", certificate_by_key, NULL, 0},
     [TABLE_CAUSE_RECORDS] = {"cause_records", causes_by_job, NULL, 0},
+    [TABLE_JOB_DEPENDENCIES] = {"job_dependencies", dependency_by_awaited, dependency_indexes,
+                                ARRAY_LEN(dependency_indexes)},
 #define KIND(type, NAME, table_name, ...) [TABLE_##NAME] = {table_name, type##_by_key},
 #include "model/kinds.def"
     [TABLE_ACL_TOKENS].indexes = token_indexes,
@@ -253,6 +299,7 @@ const struct table_def table_defs[STATE_TABLE_MAX] = {
     [TABLE_JOIN_TOKENS] = {STORED(join_token)},
     [TABLE_CLIENT_CERTIFICATES] = {STORED(client_certificate)},
     [TABLE_CAUSE_RECORDS] = {STORED(cause_record)},
+    [TABLE_JOB_DEPENDENCIES] = {STORED(job_dependency)},
 #define KIND(type, NAME, ...) [TABLE_##NAME] = {STORED(type), &type##_kind},
 #include "model/kinds.def"
 };

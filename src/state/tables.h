@@ -61,3 +61,7 @@ static inline void *table_data(const struct snap *v, enum state_table t, const s
     struct record *r = table_get(v, t, k);
     return r ? r->data : NULL;
 }
+struct key key_of_token(const char *ns, const char *parent_id, const char *token);
+/* Iterates over the objects whose key in the index begins with `k`. */
+void iter_key(struct state_iter *it, const struct snap *v, enum state_table t,
+              enum state_index index, const struct key *k);

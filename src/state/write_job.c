@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Jobs, their versions, and their status, which is derived: running while an allocation is not
- * terminal, pending while an evaluation is not, else dead; system, periodic and parameterized jobs
- * run until stopped. */
+ * terminal, pending while an evaluation is not or the job waits, else dead; system, periodic and
+ * parameterized jobs run until stopped. */
 #include <errno.h>
 
+#include "state/job_waits.h"
 #include "state/state_impl.h"
 
 enum {
@@ -30,6 +31,9 @@ static enum job_status derive_status(const struct state *st, const struct job *j
         return JOB_RUNNING;
     if (s.live_evals)
         return JOB_PENDING;
+    const struct job_wait *w = state_job_wait(state_txn(st), j);
+    if (job_wait_prevents_placement(w))
+        return job_wait_is_pending(w) ? JOB_PENDING : JOB_DEAD;
     return evals_deleted || s.evals || s.allocs ? JOB_DEAD : JOB_PENDING;
 }
 
@@ -60,15 +64,14 @@ void settle_jobs(struct state *st)
 {
     for (size_t i = 0; i < st->dirty.n; i++) {
         const struct dirty_job *d = st->dirty.items[i];
-        struct key k = {.n = d->n};
-        memcpy(k.b, d->key, d->n);
-        const struct job *j = table_data(state_txn(st), TABLE_JOBS, &k);
+        const struct job *j = state_touched_job(st, i);
         if (!j)
             continue;
         enum job_status old = (enum job_status)j->status;
         enum job_status now = derive_status(st, j, d->evals_deleted);
         if (now == old)
             continue;
+        const struct key k = key_of_id(j->ns, j->id);
         struct record *r = own_record(st, TABLE_JOBS, &k);
         struct job *own = r->data;
         own->status = (int32_t)now;

@@ -110,7 +110,8 @@ RECORD(dispatch, LAUNCH, F(20, launch.with.payload, "Payload", NULL, FT_BYTES, B
        F(21, launch.with.meta, "Meta", NULL, FT_SMAP, B),
        F(22, launch.with.token, "Token", NULL, FT_STR, B),
        F(23, launch.with.priority, "Priority", NULL, FT_INT, B),
-       F(24, launch.with.count, "Count", NULL, FT_INT, B));
+       F(24, launch.with.count, "Count", NULL, FT_INT, B),
+       F(25, launch.with.depends_on, "DependsOn", NULL, FT_STRS, B));
 RECORD(node_register, EVALS,
        F(8, node_register.node, "Node", NULL, FT_OBJ, B, .sub = &node_schema));
 RECORD(node_status, EVALS, F(9, node_status.id, "NodeID", NULL, FT_UUID, B),

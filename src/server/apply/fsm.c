@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/apply/fsm.h"
 
-#include "server/apply/fsm_parts.h"
+#include "server/apply/fsm_wait.h"
 
 void fsm_apply(struct state *st, uint64_t index, const struct command *c, struct fsm_result **ret)
 {
@@ -16,6 +16,7 @@ void fsm_apply(struct state *st, uint64_t index, const struct command *c, struct
     const struct command_kind *k = command_kind(c->type);
     if (k->apply)
         k->apply(&f);
+    fsm_advance_waits(&f);
     state_commit(st);
     arena_free(a);
     *ret = r;

@@ -60,7 +60,3 @@ const char *fsm_default_pool(const struct snap *snap, const char *ns);
  * `wanted`, and otherwise -ESTALE. An index of 0 means no job, and a `wanted` of UINT64_MAX matches
  * any. */
 int fsm_check_job_index(uint64_t wanted, uint64_t found, struct err *err);
-/* Returns the child job that was dispatched from job `id` with the idempotency token `token`.
- * Returns NULL if there is none or the token is empty. */
-const struct job *fsm_find_dispatched(struct arena *a, const struct snap *snap, const char *ns,
-                                      const char *id, const char *token);

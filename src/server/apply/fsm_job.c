@@ -2,7 +2,7 @@
 /* Applies the commands that register, stop, tag and scale jobs. */
 #include <errno.h>
 
-#include "server/apply/fsm_parts.h"
+#include "server/apply/fsm_wait.h"
 #include "state/cause_records.h"
 
 /* Stores the source text of the version that was just created. */
@@ -53,7 +53,11 @@ void fsm_job_register(struct fsm_apply *f)
         return;
     }
     struct err err;
-    if (fsm_check_namespace(f->snap, j, &err) < 0) {
+    const int waits = c->version >= JOB_WAIT_FORMAT ? fsm_check_dependencies(f->snap, j, &err) : 0;
+    const bool has_new_limit = job_awaits_dispatch(j) &&
+                               (!old || !old->parameterized ||
+                                old->parameterized->max_parallel != j->parameterized->max_parallel);
+    if (waits < 0 || fsm_check_namespace(f->snap, j, &err) < 0) {
         fsm_refuse(f, 400, "%s", err.text);
         return;
     }
@@ -77,6 +81,10 @@ void fsm_job_register(struct fsm_apply *f)
     }
     const struct job *now = state_get_job(f->snap, j->ns, j->id);
     f->result->job_modify_index = now->job_modify_index;
+    if (waits)
+        fsm_await_dependencies(f, now);
+    if (has_new_limit)
+        fsm_apply_dispatch_limit(f, now);
     if (joint)
         fsm_await_regions(f, now);
     if (c->job_register.event)
@@ -122,7 +130,7 @@ void fsm_job_deregister(struct fsm_apply *f)
         c->version >= 2) /* Older servers would ignore the field. */
         skip_shutdown_delays(f);
     if (c->job_deregister.purge) {
-        state_delete_job(f->st, c->job_deregister.ns, c->job_deregister.job_id);
+        fsm_delete_job(f, old);
         state_delete_cause_record(f->st, c->job_deregister.ns, c->job_deregister.job_id);
     } else if (!old->stop) {
         struct job *j = model_copy(&job_schema, f->arena, old);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Applies the launches of periodic and parameterized jobs. Duplicate launch times, overlapping runs
  * and idempotency tokens are checked here, where no other write can intervene. */
-#include "server/apply/fsm_parts.h"
+#include "server/apply/fsm_wait.h"
 
 static void set_last_launch(struct fsm_apply *f, const struct job *j, nsec_t at)
 {
@@ -43,12 +43,21 @@ static void launch_child(struct fsm_apply *f, const struct job *parent, const st
         abort();
     child->submit_time = f->cmd->now;
     child->actor = NULL;
+    struct err err;
+    const int waits = child->depends_on.n ? fsm_check_dependencies(f->snap, child, &err) : 0;
+    if (waits < 0) {
+        fsm_refuse(f, 400, "%s", err.text);
+        return;
+    }
     if (!state_get_job(f->snap, child->ns, child->id) &&
         state_upsert_job(f->st, child, JOB_NEW_VERSION) < 0) {
         fsm_refuse(f, 400, "job ID is too long");
         return;
     }
-    e->job_modify_index = state_get_job(f->snap, child->ns, child->id)->job_modify_index;
+    const struct job *stored = state_get_job(f->snap, child->ns, child->id);
+    e->job_modify_index = stored->job_modify_index;
+    if (waits)
+        fsm_await_dependencies(f, stored);
     if (job_is_template(child))
         fsm_start_clock(f, child);
     else
@@ -107,24 +116,10 @@ void fsm_periodic(struct fsm_apply *f)
 
 /* --- dispatched jobs --- */
 
-const struct job *fsm_find_dispatched(struct arena *a, const struct snap *snap, const char *ns,
-                                      const char *id, const char *token)
-{
-    struct state_iter it;
-    const struct job *j;
-    if (isempty(token))
-        return NULL;
-    iter_children(&it, a, snap, ns, id);
-    while ((j = state_next(&it)) &&
-           !(streq(j->idempotency_token, token) && streq(j->parent_id, id)))
-        ;
-    return j;
-}
-
 void fsm_dispatch(struct fsm_apply *f)
 {
     const struct dispatch *d = &f->cmd->launch.with;
     const struct job *j = require_parent(f);
-    if (j && f->cmd->evals.n && !fsm_find_dispatched(f->arena, f->snap, j->ns, j->id, d->token))
+    if (j && f->cmd->evals.n && !state_find_dispatched(f->snap, j->ns, j->id, d->token))
         launch_child(f, j, d);
 }

@@ -2,6 +2,7 @@
 /* Forgetting what has ended. What changed since it was judged stays: it may have come to life
  * again. */
 #include "server/apply/fsm_volumes.h"
+#include "server/apply/fsm_wait.h"
 #include "server/apply/references.h"
 #include "state/cause_records.h"
 
@@ -21,7 +22,7 @@ static void reap_jobs(struct fsm_apply *f)
         const struct job *j = state_get_job(f->snap, ref->ns, ref->id);
         if (j && j->status == JOB_DEAD && unchanged(f, j->modify_index) &&
             is_unused(f, TABLE_JOBS, j))
-            state_delete_job(f->st, ref->ns, ref->id);
+            fsm_delete_job(f, j);
     }
 }
 

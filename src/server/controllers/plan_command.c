@@ -6,6 +6,7 @@
 #include "model/resize.h"
 #include "server/apply/command.h"
 #include "server/controllers/scheduling_parts.h"
+#include "state/job_waits.h"
 
 static int add_stop(struct arena *a, struct command *c, const struct uuid *id, const char *text,
                     int32_t client_status)
@@ -145,13 +146,22 @@ static int cancel_seen(struct eval_run *r, struct command *c)
     return 0;
 }
 
+static const char *describe_wait(const struct eval_run *r)
+{
+    const struct job_wait *w = r->job ? state_job_wait(r->snap, r->job) : NULL;
+    if (!job_wait_is_pending(w))
+        return w && w->state == WAIT_FAILED ? "a dependency of the job has not succeeded" : "";
+    return w->state == WAIT_QUEUED ? "the job waits in its parent's queue"
+                                   : "the job waits for its dependencies";
+}
+
 static int add_last(struct eval_run *r, struct command *c)
 {
     struct evaluation *done = model_copy(&evaluation_schema, r->arena, r->eval);
     if (!done || cancel_seen(r, c) < 0)
         return -ENOMEM;
     done->status = EVAL_COMPLETE;
-    done->status_description = "";
+    done->status_description = describe_wait(r);
     done->quota_limit_reached = NULL;
     done->deployment_id = r->todo->deployment_id;
     /* Of this run: a blocked evaluation still holds those of the run before. */

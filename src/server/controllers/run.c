@@ -8,6 +8,7 @@
 #include "sched/resources.h"
 #include "server/apply/fsm_namespace.h"
 #include "server/controllers/scheduling_parts.h"
+#include "state/job_waits.h"
 
 void run_free(struct eval_run *r)
 {
@@ -455,6 +456,8 @@ static void after_reconcile(void *ctx)
         give_up(r, r->err.text, false);
         return;
     }
+    if (r->job && job_wait_prevents_placement(state_job_wait(r->snap, r->job)))
+        r->todo->n_place = 0; /* The end of the wait creates another evaluation. */
     run_place_input(r);
     go_on(r);
 }

@@ -80,6 +80,7 @@ static void describe_job(struct job j, struct buf *out)
 {
     j.id = j.name = j.parent_id = j.idempotency_token = j.status_description = NULL;
     j.payload = (struct str){0};
+    j.depends_on = (struct strs){0};
     j.meta = (struct smap){0};
     j.task_groups = (struct objs){0};
     j.version = j.create_index = j.modify_index = j.job_modify_index = j.follows_index = 0;

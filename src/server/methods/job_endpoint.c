@@ -5,6 +5,7 @@
 #include "jobspec/jobspec.h"
 #include "model/device.h"
 #include "model/diff.h"
+#include "model/job_wait.h"
 #include "model/resize.h"
 #include "rpc/authorize.h"
 #include "rpc/messages_alloc.h"
@@ -46,6 +47,9 @@ static int check_launches(struct server *s, struct arena *a, const struct job *j
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct job *old = j->id ? state_get_job(snap, j->ns, j->id) : NULL;
+    if ((j->depends_on.n || (j->parameterized && j->parameterized->max_parallel)) &&
+        s->env->command_version < JOB_WAIT_FORMAT)
+        return strs_add(a, errors, "dependencies and queues need all servers to be upgraded");
     if ((job_launches_periodically(j) || job_awaits_dispatch(j)) && s->env->command_version < 5)
         return strs_add(a, errors,
                         "periodic and parameterized jobs need all servers to be upgraded");

@@ -10,6 +10,7 @@
 #include "server/query.h"
 #include "server/server_internal.h"
 #include "server/write.h"
+#include "state/job_waits.h"
 
 enum { PREFIX_MAX = 128, ARRAY_MAX = 1000000 };
 
@@ -76,6 +77,9 @@ static int check_limits(const struct server *s, const struct job *j,
     if (args->with.count < 0 || args->with.count > most)
         return err_set(err, -EINVAL, "the count must be between [1, %lld] (server.job_max_count)",
                        (long long)most);
+    if ((args->with.depends_on.n || j->parameterized->max_parallel) &&
+        s->env->command_version < JOB_WAIT_FORMAT)
+        return err_set(err, -EINVAL, "dependencies and queues need all servers to be upgraded");
     for (size_t i = 0; prefix[i]; i++)
         if (i == PREFIX_MAX || (unsigned char)prefix[i] <= ' ' || prefix[i] == 0x7f)
             return err_set(
@@ -97,7 +101,7 @@ static void on_dispatched(struct server *s, struct rpc_call *call, const struct 
     }
     reply->eval_id = (struct uuid){{0}};
     const struct job *first =
-        fsm_find_dispatched(call->arena, snap, args->c.ns, args->job_id, args->with.token);
+        state_find_dispatched(snap, args->c.ns, args->job_id, args->with.token);
     if (!first)
         return;
     reply->job_id = arena_strdup(call->arena, first->id);

@@ -6,6 +6,7 @@
 #include "rpc/messages_node.h"
 #include "rpc/messages_plan.h"
 #include "rpc/messages_stub.h"
+#include "server/apply/fsm_wait.h"
 #include "server/controllers/scheduling.h"
 #include "server/methods/alloc_endpoint.h"
 #include "server/methods/drain_plan.h"
@@ -92,7 +93,8 @@ void handle_plan(void *impl, struct rpc_call *call)
     }
     reply->warnings = nonull(job_warnings_text(call->arena, &warnings));
     struct snap *snap = state_pin(s->state);
-    if (fsm_check_namespace(snap, j, &call->err) < 0) {
+    if (fsm_check_namespace(snap, j, &call->err) < 0 ||
+        fsm_check_dependencies(snap, j, &call->err) < 0) {
         state_unpin(snap);
         call->code = 400;
         rpc_finish(call);

@@ -5,6 +5,7 @@
 #include "model/device.h"
 #include "model/diagnosis.h"
 #include "model/enrollment.h"
+#include "model/job_wait.h"
 #include "model/kinds.h"
 #include "model/cluster.h"
 #include "model/eval.h"
@@ -124,6 +125,8 @@ static const struct schema *const all_schemas[] = {
     &device_instance_schema,
     &device_group_schema,
     &allocated_device_schema,
+    &job_wait_schema,
+    &job_dependency_schema,
     &scheduler_config_schema,
     &preemption_config_schema,
     &namespace_capabilities_schema,

@@ -10,7 +10,8 @@ struct difference {
 
 /* Fields that only we have. Nomad ignores them. */
 static const struct difference ours_alone[] = {
-    {"Job", "Follows FollowsIndex OmittedGroups ResizedFromIndex"},
+    {"Job", "Follows FollowsIndex OmittedGroups ResizedFromIndex DependsOn"},
+    {"ParameterizedJobConfig", "MaxParallel"},
     {"Resources", "Resize"},
     {"AllocatedTaskResources", "ResizeIndex"},
     {"AllocatedMemoryResources", "HeldMemoryMB HeldMemoryMaxMB"},
@@ -20,8 +21,8 @@ static const struct difference ours_alone[] = {
     {"AllocSpecificRequest", "OwnGroupOnly"},
     {"AllocsGetRequest", "OwnGroupOnly"},
     {"Template", "Rolling"},
-    {"JobSummary", "Runs Outcome"},
-    {"JobDispatchRequest", "Count"},
+    {"JobSummary", "Runs Outcome Wait"},
+    {"JobDispatchRequest", "Count DependsOn"},
     {"Allocation", "Turn ChecksFailing CheckFailure"},
     {"AllocListStub", "ChecksFailing ResizeState"},
     {"AllocDeploymentStatus", "Recovered"},
