@@ -7,9 +7,10 @@
 #include "fingerprint/network.h"
 
 static const struct fingerprinter *const all[] = {
-    &fingerprint_arch,    &fingerprint_cpu,    &fingerprint_memory, &fingerprint_storage,
-    &fingerprint_host,    &fingerprint_signal, &fingerprint_dmi,    &fingerprint_network,
-    &fingerprint_systemd, &fingerprint_cgroup, &fingerprint_nomad,  &fingerprint_landlock,
+    &fingerprint_arch,     &fingerprint_cpu,    &fingerprint_memory, &fingerprint_storage,
+    &fingerprint_host,     &fingerprint_signal, &fingerprint_dmi,    &fingerprint_network,
+    &fingerprint_systemd,  &fingerprint_cgroup, &fingerprint_nomad,  &fingerprint_landlock,
+    &fingerprint_pressure,
 };
 
 static bool is_wanted(const struct fingerprint_input *in, const char *name)

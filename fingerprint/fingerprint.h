@@ -24,6 +24,8 @@ struct fingerprint_input {
     const char *version;       /* of Nomad, that programs compare */
     const char *release;       /* ours; NULL: not told */
     const char *http_addr;
+    int64_t pressure_threshold;    /* It is a percentage. 0 turns the report off. */
+    const char *reported_pressure; /* It is the current NODE_PRESSURE_ATTRIBUTE, or NULL. */
 };
 
 struct fingerprinter {
@@ -41,6 +43,6 @@ int fingerprint_run(const struct fingerprint_input *in, bool changes, struct are
                     struct node *n, struct err *err);
 
 extern const struct fingerprinter fingerprint_arch, fingerprint_cgroup, fingerprint_cpu,
-    fingerprint_dmi, fingerprint_host, fingerprint_landlock, fingerprint_memory,
-    fingerprint_network, fingerprint_nomad, fingerprint_signal, fingerprint_storage,
-    fingerprint_systemd;
+    fingerprint_dmi, fingerprint_host, fingerprint_landlock, fingerprint_pressure,
+    fingerprint_memory, fingerprint_network, fingerprint_nomad, fingerprint_signal,
+    fingerprint_storage, fingerprint_systemd;

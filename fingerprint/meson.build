@@ -2,7 +2,7 @@
 fingerprint_deps = [model, systemd, libcgroup, libnl, libnl_route]
 fingerprint_lib = static_library(
   'fingerprint',
-  'arch.c', 'cgroup.c', 'cpu.c', 'dmi.c', 'fingerprint.c', 'host.c', 'landlock.c', 'links.c',
+  'arch.c', 'cgroup.c', 'cpu.c', 'dmi.c', 'fingerprint.c', 'host.c', 'landlock.c', 'links.c', 'pressure.c',
   'memory.c', 'network.c', 'nomad.c', 'signal.c', 'smbios.c', 'storage.c', 'systemd.c',
   'topology.c', 'util.c',
   c_args: '-DHAVE_LIBCGROUP=@0@'.format(libcgroup.found().to_int()),

@@ -98,6 +98,9 @@ static int check_scheduling(const struct agent_config *c, struct err *err)
     if (enum_parse(&scheduler_algorithm_texts, str_of(nonull(*algorithm)), &known) < 0)
         return config_refuse(c, algorithm, err, "\"%s\" is not known (binpack, spread)",
                              nonull(*algorithm));
+    if (c->client.pressure_threshold < 0 || c->client.pressure_threshold > 100)
+        return config_refuse(c, &c->client.pressure_threshold, err,
+                             "is a percentage from 0 to 100");
     if (*priority >= c->server.job_max_priority)
         return config_refuse(c, priority, err, "= %lld is not below server.job_max_priority",
                              (long long)*priority);

@@ -489,6 +489,9 @@ static const struct setting own[] = {
             "`5m`; 0 is until a snapshot is restored or an operator decides (`servers.md`). Nomad "
             "has no such setting",
             .max = 8760 * NSEC_HOUR),
+    SETTING(client.pressure_threshold, "Client.PressureThreshold", FT_INT, NULL, USE_START,
+            "The scheduler avoids the node while processes wait for CPU, memory or I/O for this "
+            "percentage of the time; 0 is off"),
     SETTING(client.node_max_allocs, "Client.NodeMaxAllocs", FT_INT, NULL, USE_START,
             "Maximum number of allocations on the node; 0 is no limit"),
     SETTING(client.names_domain, "Client.NamesDomain", FT_STR, "nomad", USE_START,

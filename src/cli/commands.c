@@ -25,6 +25,7 @@ static const struct cli_command *const tables[] = {
     gossip_commands,
     job_change_commands,
     job_launch_commands,
+    rebalance_commands,
     job_logs_commands,
     job_plan_commands,
     job_resize_commands,

@@ -152,6 +152,7 @@ static int run_get_config(struct cli *c)
     table_row(&t, "Preemption Service Scheduler", yes_no(s->preemption->service));
     table_row(&t, "Preemption Batch Scheduler", yes_no(s->preemption->batch));
     table_row(&t, "Preemption SysBatch Scheduler", yes_no(s->preemption->sysbatch));
+    table_row(&t, "Rebalance On Node Return", yes_no(s->rebalance_on_node_return));
     table_row(&t, "Modify Index", number(c, (int64_t)s->modify_index));
     say("%s", kv_format(c->arena, &t));
     return 0;
@@ -166,6 +167,7 @@ static int merge_config(struct cli *c, struct scheduler_config *s)
         {"memory-oversubscription", &s->memory_oversubscription},
         {"reject-job-registration", &s->reject_job_registration},
         {"pause-eval-broker", &s->pause_eval_broker},
+        {"rebalance-on-node-return", &s->rebalance_on_node_return},
         {"preempt-system-scheduler", &s->preemption->system},
         {"preempt-service-scheduler", &s->preemption->service},
         {"preempt-batch-scheduler", &s->preemption->batch},
@@ -219,6 +221,8 @@ static const struct flag_def set_flags[] = {
     {"memory-oversubscription", FLAG_BOOL, NULL, "Let tasks use memory up to their memory_max"},
     {"reject-job-registration", FLAG_BOOL, NULL, "Reject new jobs and job updates"},
     {"pause-eval-broker", FLAG_BOOL, NULL, "Pause all scheduling"},
+    {"rebalance-on-node-return", FLAG_BOOL, NULL,
+     "Rebalance all services when a node joins or returns"},
     {"preempt-system-scheduler", FLAG_BOOL, NULL,
      "Let system jobs preempt allocations of lower priority"},
     {"preempt-service-scheduler", FLAG_BOOL, NULL,

@@ -10,18 +10,19 @@ extern const struct cli_command acl_auth_method_commands[], acl_binding_rule_com
     alloc_exec_commands[], alloc_fs_commands[], alloc_status_commands[], alloc_commands[],
     client_state_commands[], config_commands[], deployment_commands[], doctor_commands[],
     eval_delete_commands[], eval_list_commands[], fmt_commands[], gossip_commands[],
-    job_change_commands[], job_launch_commands[], job_logs_commands[], job_plan_commands[],
-    job_resize_commands[], job_restart_commands[], job_run_commands[], job_start_commands[],
-    job_status_commands[], why_commands[], job_usage_commands[], job_versions_commands[],
-    login_commands[], monitor_export_commands[], named_commands[], node_drain_commands[],
-    node_identity_commands[], node_meta_commands[], node_orphans_commands[], node_status_commands[],
-    node_commands[], operator_debug_commands[], operator_metrics_commands[], operator_commands[],
-    other_commands[], quota_commands[], raft_dump_commands[], raft_commands[], root_key_commands[],
-    scaling_commands[], service_commands[], setup_consul_commands[], setup_vault_commands[],
-    setup_access_commands[], setup_credential_commands[], setup_join_commands[],
-    setup_server_commands[], snapshot_commands[], system_commands[], tls_commands[],
-    var_lock_commands[], var_put_commands[], var_commands[], volume_claim_commands[],
-    volume_snapshot_commands[], volume_status_commands[], volume_commands[], web_commands[];
+    job_change_commands[], job_launch_commands[], rebalance_commands[], job_logs_commands[],
+    job_plan_commands[], job_resize_commands[], job_restart_commands[], job_run_commands[],
+    job_start_commands[], job_status_commands[], why_commands[], job_usage_commands[],
+    job_versions_commands[], login_commands[], monitor_export_commands[], named_commands[],
+    node_drain_commands[], node_identity_commands[], node_meta_commands[], node_orphans_commands[],
+    node_status_commands[], node_commands[], operator_debug_commands[], operator_metrics_commands[],
+    operator_commands[], other_commands[], quota_commands[], raft_dump_commands[], raft_commands[],
+    root_key_commands[], scaling_commands[], service_commands[], setup_consul_commands[],
+    setup_vault_commands[], setup_access_commands[], setup_credential_commands[],
+    setup_join_commands[], setup_server_commands[], snapshot_commands[], system_commands[],
+    tls_commands[], var_lock_commands[], var_put_commands[], var_commands[],
+    volume_claim_commands[], volume_snapshot_commands[], volume_status_commands[],
+    volume_commands[], web_commands[];
 
 /* alloc_checks.c: as a part of what is said of an allocation; nothing where there are none */
 void alloc_checks_summary(struct cli *c, const struct allocation *a);

@@ -15,7 +15,7 @@ struct client_settings {
     struct strs servers;
     struct join_settings server_join;
     const char *state_dir;
-    int64_t disk_free_mb, node_max_allocs;
+    int64_t disk_free_mb, node_max_allocs, pressure_threshold;
     const char *names_domain, *names_address;
     bool default_ineligible;
     struct smap meta, options, chroot_env;

@@ -5,6 +5,7 @@
 #include "diagnosis/obstacle.h"
 #include "model/deployment.h"
 #include "model/migration.h"
+#include "model/rebalance.h"
 #include "sched/sched.h"
 #include "state/cause_records.h"
 
@@ -151,6 +152,11 @@ struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation
              (x->client_status == ALLOC_LOST && x->desired_status == ALLOC_RUN))
         c = cause_new(d, CAUSE_LOST, "node \"%s\" went down and lost group \"%s\"%s",
                       nonull(x->node_name), nonull(x->task_group), outcome);
+    else if (alloc_should_migrate(x) && alloc_rebalance_target(x))
+        c = cause_new(d, CAUSE_REBALANCED,
+                      "a rebalancing%s stopped the allocation on node \"%s\" of group \"%s\"%s",
+                      phrase_actor(d, x->desired_transition->actor), nonull(x->node_name),
+                      nonull(x->task_group), outcome);
     else if (alloc_should_migrate(x) && was_stopped_by_user(x, n))
         c = cause_new(d, CAUSE_STOPPED,
                       "a request%s stopped the allocation on node \"%s\" of group \"%s\"%s",

@@ -3,6 +3,7 @@
 #include "diagnosis/alloc.h"
 #include "diagnosis/job_view.h"
 #include "model/job_services.h"
+#include "model/rebalance.h"
 
 /* An evaluation that has waited for this long is no longer part of normal operation. */
 #define SCHEDULING_TIMEOUT NSEC_MIN
@@ -88,6 +89,20 @@ static void add_missing_consul(const struct job_view *v)
     }
 }
 
+static void add_rebalancing(const struct job_view *v)
+{
+    int64_t n = 0;
+    OBJS_FOR (const struct allocation, x, v->allocs)
+        n += alloc_rebalance_target(x) && !alloc_terminal(x);
+    if (!n)
+        return;
+    struct cause *c = cause_new(v->d, CAUSE_REBALANCING, "a rebalancing has %s left to move",
+                                phrase_count(v->d, n, "allocation"));
+    c->advice = "Each move waits until the group is healthy enough and its target has room.";
+    cause_suggest(v->d, c, "job rebalance -cancel -dry-run", v->job->ns, v->job->id);
+    list_append(v->d, &v->out->causes, c);
+}
+
 static struct cause *scaled_to_zero_cause(const struct job_view *v)
 {
     const struct job *j = v->job;
@@ -128,6 +143,7 @@ struct diagnosis *diagnose_workload(struct job_view *v)
         diagnose_groups(v);
         diagnose_update(v);
         add_missing_consul(v);
+        add_rebalancing(v);
     }
     struct cause *c = scheduler_cause(v);
     if (c) {

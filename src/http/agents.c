@@ -134,6 +134,7 @@ const struct http_route http_agent_routes[] = {
     {HTTP_GET, "/v1/operator/scheduler/configuration", "Operator.SchedulerGetConfiguration"},
     {HTTP_WRITE, "/v1/operator/scheduler/configuration", "Operator.SchedulerSetConfiguration",
      .prepare = prepare_scheduler},
+    {HTTP_WRITE, "/v1/operator/rebalance", "Operator.Rebalance", .flags = ROUTE_BODY},
     {HTTP_GET, "/v1/operator/raft/configuration", "Operator.RaftGetConfiguration"},
     {HTTP_DELETE, "/v1/operator/raft/peer", "Operator.RaftRemovePeerByID",
      .params = "id=ID address=Address", .flags = ROUTE_NO_ANSWER, .prepare = prepare_peer},

@@ -123,8 +123,8 @@ static int prepare_revert(struct http_request *req, void *args, struct http_resp
     return check_job_id(req, ((struct job_revert_args *)args)->job_id, resp);
 }
 
-static int prepare_resize(struct http_request *req, void *args unused_arg,
-                          struct http_response *resp)
+static int require_same_job(struct http_request *req, void *args unused_arg,
+                            struct http_response *resp)
 {
     return check_job_id(req, req->id, resp);
 }
@@ -248,7 +248,9 @@ const struct http_route http_job_routes[] = {
     {HTTP_WRITE, "/v1/job/*/scale", "Job.Scale", .id = "JobID", .flags = ROUTE_BODY,
      .prepare = prepare_scale},
     {HTTP_WRITE, "/v1/job/*/resize", "Job.Resize", .id = "JobID", .flags = ROUTE_BODY,
-     .prepare = prepare_resize},
+     .prepare = require_same_job},
+    {HTTP_WRITE, "/v1/job/*/rebalance", "Job.Rebalance", .id = "JobID", .flags = ROUTE_BODY,
+     .prepare = require_same_job},
     {HTTP_WRITE, "/v1/job/*/periodic/force", "Periodic.Force", .id = "JobID"},
     {HTTP_WRITE, "/v1/job/*/dispatch", "Job.Dispatch", .id = "JobID",
      .params = "idempotency_token=IdempotencyToken", .flags = ROUTE_BODY | ROUTE_OPTIONAL,

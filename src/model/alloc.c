@@ -200,6 +200,8 @@ static const struct field desired_transition_fields[] = {
     F(5, migrate_disable_placement, "MigrateDisablePlacement", NULL, FT_TRI, B),
     F(6, migrate_mode, "MigrateMode", NULL, FT_INT, B, .flags = FF_LOCAL),
     F(7, actor, "Actor", NULL, FT_STR, B, .flags = FF_LOCAL),
+    F(8, rebalance_node, "RebalanceNodeID", NULL, FT_UUID, B, .flags = FF_OMIT | FF_SERVER),
+    F(9, rebalance_order, "RebalanceOrder", NULL, FT_INT, B, .flags = FF_OMIT | FF_SERVER),
 };
 SCHEMA(desired_transition_schema, "DesiredTransition", desired_transition_fields);
 #undef S

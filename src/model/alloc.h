@@ -127,6 +127,8 @@ struct desired_transition {
     int64_t migrate_mode;             /* enum migrate_mode */
     int8_t migrate_disable_placement; /* of batch work on a drained node: nothing takes its place */
     const char *actor;                /* It names who has asked for it. It is NULL for a drain. */
+    struct uuid rebalance_node;       /* See model/rebalance.h. */
+    int64_t rebalance_order;          /* It is the move's position in its plan. */
 };
 /* Its tasks are to hear of changed templates, which the allocations of a group do in turns. */
 struct alloc_turn {

@@ -31,6 +31,7 @@ static const struct field scheduler_config_fields[] = {
     F(6, create_index, "CreateIndex", NULL, FT_UINT, B, .flags = FF_SERVER),
     F(7, modify_index, "ModifyIndex", NULL, FT_UINT, B),
     F(8, node_limit, "NodeLimitForFeasibilityChecks", NULL, FT_UINT, B),
+    F(9, rebalance_on_node_return, "RebalanceOnNodeReturn", NULL, FT_BOOL, B, .flags = FF_OMIT),
 };
 SCHEMA(scheduler_config_schema, "SchedulerConfiguration", scheduler_config_fields);
 #undef S

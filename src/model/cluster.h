@@ -18,6 +18,7 @@ struct scheduler_config {
     int32_t algorithm; /* enum scheduler_algorithm */
     struct preemption_config *preemption;
     bool memory_oversubscription, reject_job_registration, pause_eval_broker;
+    bool rebalance_on_node_return;
     uint64_t node_limit; /* It is only stored, because the placer always considers all nodes. */
     uint64_t create_index, modify_index;
 };

@@ -76,6 +76,8 @@ struct node_event {
     uint64_t create_index;
     const char *actor; /* It names who has caused the event, or is NULL. */
 };
+/* This attribute lists the resources that are under sustained pressure, such as "cpu,io". */
+#define NODE_PRESSURE_ATTRIBUTE "unique.pressure"
 /* This is the message of an event. */
 #define NODE_MARKED_INELIGIBLE "Node marked as ineligible for scheduling"
 struct host_volume {

@@ -85,10 +85,10 @@ struct ledger *ledger_free(struct ledger *l)
     residents_clear(&l->residents);
     vec_free(&l->free_slots);
     vec_free(&l->class_list);
-    void *arrays[] = {l->cap_cpu,    l->cap_mem, l->cap_disk, l->used_cpu,  l->used_mem,
-                      l->used_disk,  l->rcpu,    l->rmem,     l->unstarted, l->class_id,
-                      l->ready,      l->refs,    l->ids,      l->nodes,     l->allocs,
-                      l->max_allocs, l->stopping};
+    void *arrays[] = {l->cap_cpu,    l->cap_mem,  l->cap_disk, l->used_cpu,  l->used_mem,
+                      l->used_disk,  l->rcpu,     l->rmem,     l->unstarted, l->class_id,
+                      l->ready,      l->refs,     l->ids,      l->nodes,     l->allocs,
+                      l->max_allocs, l->stopping, l->pressured};
     for (size_t i = 0; i < ARRAY_LEN(arrays); i++)
         free(arrays[i]);
     free(l);
@@ -134,7 +134,7 @@ static int ledger_grow(struct ledger *l)
         WIDEN(used_mem) < 0 || WIDEN(used_disk) < 0 || WIDEN(rcpu) < 0 || WIDEN(rmem) < 0 ||
         WIDEN(unstarted) < 0 || WIDEN(class_id) < 0 || WIDEN(ready) < 0 || WIDEN(refs) < 0 ||
         WIDEN(ids) < 0 || WIDEN(nodes) < 0 || WIDEN(allocs) < 0 || WIDEN(max_allocs) < 0 ||
-        WIDEN(stopping) < 0)
+        WIDEN(stopping) < 0 || WIDEN(pressured) < 0)
         return -ENOMEM;
 #undef WIDEN
     for (size_t i = 0; i < N_COUNTABLES; i++)
@@ -298,6 +298,9 @@ int ledger_node(struct ledger *l, const struct uuid *id, const struct node *node
     if (node && (slot_make(l, id, &slot) < 0 || class_of(l, node, &class) < 0))
         return -ENOMEM;
     const struct node *old = l->nodes[slot];
+    l->n_pressured -= l->pressured[slot];
+    l->pressured[slot] = node && smap_get(&node->attributes, NODE_PRESSURE_ATTRIBUTE);
+    l->n_pressured += l->pressured[slot];
     l->n_nodes += (node != NULL) - (size_t)(old != NULL);
     if (node) {
         l->nodes[slot] = node;

@@ -30,6 +30,8 @@ struct ledger {
     float *unstarted;          /* allocations placed here that do not run yet */
     uint32_t *class_id;
     uint8_t *ready;
+    bool *pressured; /* The node has NODE_PRESSURE_ATTRIBUTE. */
+    size_t n_pressured;
     uint32_t *refs; /* allocations and claims that point here */
     struct uuid *ids;
     const struct node **nodes; /* NULL: free, or allocations of an unknown node */

@@ -254,6 +254,8 @@ static struct node_score *node_score(struct run *r, uint32_t slot, const struct 
     kv[s->scores.n++] = (struct nkv){"job-anti-affinity", anti};
     kv[s->scores.n++] = (struct nkv){"node-affinity", run_node_affinity(r, slot)};
     kv[s->scores.n++] = (struct nkv){"node-reschedule-penalty", penalty ? -1 : 0};
+    if (r->l->pressured[slot] && nmap_set(r->a, &s->scores, "node-pressure", SCORE_PRESSURE) < 0)
+        return NULL;
     for (size_t i = 0; r->any_uses & USES_SCORE && i < N_COUNTABLES; i++)
         if (r->uses[i] & USES_SCORE &&
             nmap_set(r->a, &s->scores, countables[i]->score_name, run_row_score(r, i, slot)) < 0)

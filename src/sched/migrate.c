@@ -2,6 +2,7 @@
 /* Moves the allocations that a drain or `alloc stop` has marked for migration, under the condition
  * that each mark states (enum migrate_mode). */
 #include "model/migration.h"
+#include "model/rebalance.h"
 #include "sched/reconcile_impl.h"
 
 static int move_now(struct reconciler *r, struct task_group *g, const struct allocation *x,
@@ -25,7 +26,7 @@ static int move_within_limit(struct reconciler *r, struct task_group *g, const s
     }
     out->updates.migrate++;
     const bool is_last = !v->serving && (s >= STANDING_RELAPSED || !others_live);
-    if (is_last && alloc_migrate_mode(x) == MIGRATE_KEEP_LAST)
+    if ((is_last && alloc_migrate_mode(x) == MIGRATE_KEEP_LAST) || alloc_rebalance_target(x))
         return add_place(r, replacement_of(g, x, STOP_MIGRATING), out);
     return move_now(r, g, x, out);
 }

@@ -4,6 +4,7 @@
 
 #include "model/migration.h"
 #include "model/preemption.h"
+#include "model/rebalance.h"
 #include "model/task_systemd.h"
 #include "sched/cost.h"
 #include "sched/preempt.h"
@@ -225,9 +226,17 @@ static bool takes_over_socket(const struct call *c, const struct place_request *
            group_has_static_socket(q->group);
 }
 
+static bool is_rebalancing(const struct place_request *q)
+{
+    return q->previous && alloc_should_migrate(q->previous) && !alloc_terminal(q->previous) &&
+           alloc_rebalance_target(q->previous);
+}
+
 /* A sticky disk or a socket stays where it is if that node will do. */
 static uint32_t preferred(const struct call *c, const struct place_request *q)
 {
+    if (is_rebalancing(q))
+        return ledger_slot(c->p->l, alloc_rebalance_target(q->previous));
     if (!q->previous || !(disk_is_taken_over(q->group->ephemeral_disk) || takes_over_socket(c, q)))
         return SLOT_NONE;
     return ledger_slot(c->p->l, &q->previous->node_id);
@@ -262,7 +271,7 @@ static int choose_or_preempt(struct call *c, const struct place_request *q,
     if (!q->node && job_runs_everywhere(c->in->job))
         return 0;
     const int e = choose(c, q, x, id, out);
-    if (e < 0 || out->slot != SLOT_NONE || !may_preempt || !c->in->may_preempt)
+    if (e < 0 || out->slot != SLOT_NONE || !may_preempt || !c->in->may_preempt || is_rebalancing(q))
         return e;
     const struct preemption_query query = {q, id, preferred(c, q), x->penalty, x->n_penalty};
     return preemption_choose(&c->preemption, &c->run, &query, out);
@@ -646,11 +655,8 @@ int placer_place(struct placer *p, struct arena *a, const struct place_input *in
     p->x.budget = sched_budget(p->l->n, in->n_requests, a);
     p->x.budget.cancel = in->cancel;
     int e = ok ? place_all(&c) : -ENOMEM;
-    if (p->x.budget.state) {
-        e = budget_error(&p->x.budget, err, -E2BIG);
-        for (size_t i = 0; i < CLASS_MEMOS; i++) /* They may hold wrong results. */
-            p->x.memos[i].used_at = 0;
-    }
+    if (p->x.budget.state)
+        e = scratch_budget_error(&p->x, err);
     if (c.running)
         run_end(&c.run);
     if (e < 0 || in->dry_run)

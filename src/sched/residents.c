@@ -2,6 +2,7 @@
 #include "sched/residents.h"
 
 #include "sched/availability.h"
+#include "sched/resources.h"
 
 struct promise {
     struct uuid id;
@@ -57,7 +58,7 @@ static struct resident describe_resident(const struct allocation *x)
         .min_serving = has_limit ? MAX(g->count - MAX(max_parallel, (int64_t)0), (int64_t)0) : -1,
         .is_stopping = alloc_terminal(x),
         .is_serving = alloc_standing(x, &reachable) >= STANDING_UNPROVEN,
-        .has_local_data = g && (g->volumes.n || disk_is_taken_over(g->ephemeral_disk)),
+        .has_local_data = g && group_has_local_data(g),
     };
 }
 

@@ -117,3 +117,8 @@ int node_list_holders(const struct snap *snap, const struct node *n, struct aren
             return -ENOMEM;
     return 0;
 }
+
+bool group_has_local_data(const struct task_group *g)
+{
+    return g->volumes.n || disk_is_taken_over(g->ephemeral_disk);
+}

@@ -21,3 +21,5 @@ const struct allocation *allocs_find_device_holder(struct objs allocs, const str
 struct snap;
 int node_list_holders(const struct snap *snap, const struct node *n, struct arena *a,
                       struct objs *out);
+/* Returns whether the group has volumes, or a disk that a replacement takes over. */
+bool group_has_local_data(const struct task_group *g);

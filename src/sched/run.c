@@ -60,6 +60,13 @@ void scratch_free(struct scratch *x)
     *x = (struct scratch){0};
 }
 
+int scratch_budget_error(struct scratch *x, struct err *err)
+{
+    for (size_t i = 0; i < CLASS_MEMOS; i++)
+        x->memos[i].used_at = 0;
+    return budget_error(&x->budget, err, -E2BIG);
+}
+
 /* --- values of an attribute --- */
 
 static void values_clear(struct value_counts *v)
@@ -141,6 +148,7 @@ static void targeted_boosts(struct spread_state *s)
     uint32_t rest = 0;
     for (size_t i = 0; i < s->v.counts.n; i++)
         rest += s->want[i] < 0 ? s->v.counts.items[i] : 0;
+    s->n_rest = rest;
     for (size_t i = 0; i < s->v.counts.n; i++) {
         bool named = s->want[i] >= 0;
         double want = named ? s->want[i] : s->want_rest;
@@ -313,6 +321,10 @@ double run_others(const struct run *r, uint32_t slot, int *ret_n)
     *ret_n = 0;
     if (n) {
         sum -= (double)(n + 1) / (double)MAX(r->group->count, (int64_t)1);
+        ++*ret_n;
+    }
+    if (r->l->pressured[slot]) {
+        sum += SCORE_PRESSURE;
         ++*ret_n;
     }
     if (affinity != 0) {
@@ -527,8 +539,8 @@ static int fill_others(struct run *r)
     size_t n = x->touched.n;
     for (size_t i = 0; i < n; i++)
         set_others(r, x->touched.items[i]);
-    for (uint32_t i = 0; x->s.has_affinities && i < r->l->n; i++) {
-        if (x->out[i])
+    for (uint32_t i = 0; (x->s.has_affinities || r->l->n_pressured) && i < r->l->n; i++) {
+        if (x->out[i] || !(x->s.has_affinities || r->l->pressured[i]))
             continue;
         if (touch(r, i) < 0)
             return -ENOMEM;
@@ -590,6 +602,11 @@ int run_prepare_request(struct run *r, const struct place_request *q)
     return 0;
 }
 
+bool run_breaks_distinct(const struct run *r, uint32_t slot)
+{
+    return out_by_members(r, slot);
+}
+
 bool run_lacks_only_resources(const struct run *r, uint32_t slot)
 {
     if ((r->x->out[slot] && r->x->out[slot] < OUT_COUNTABLE) || out_by_members(r, slot))
@@ -621,7 +638,7 @@ static float spread_wish(const struct run *r, uint32_t i, float boost)
 {
     uint16_t n = r->x->count[i];
     float crowd = n ? (float)(n + 1) / (float)MAX(r->group->count, (int64_t)1) : 0;
-    return boost + r->x->s.extra[i] + crowd;
+    return boost + r->x->s.extra[i] + crowd - (r->l->pressured[i] ? SCORE_PRESSURE : 0);
 }
 
 /* Where the wishes are the same, the score decides: it would rather fill nodes, or keep starts

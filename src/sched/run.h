@@ -36,6 +36,7 @@ struct spread_state {
     double weight;    /* share among all spreads */
     double *want;     /* of the count, by value number; below 0: no target names the value */
     double want_rest; /* by the values no target names, together; below 0: none of them may */
+    uint32_t n_rest;  /* Those values have this many allocations. */
     uint32_t *slots, *first; /* the slots by value; where a value's begin, and the last one's end */
     double *boost;           /* by value number; filled by spread_refresh() */
     struct value_best *best; /* likewise; filled when it is due */
@@ -68,6 +69,8 @@ struct scratch {
 };
 int scratch_fit(struct scratch *x, const struct ledger *l);
 void scratch_free(struct scratch *x);
+/* Describes the exhausted budget, and forgets the results that it may have made wrong. */
+int scratch_budget_error(struct scratch *x, struct err *err);
 
 struct run {
     struct ledger *l;
@@ -126,6 +129,7 @@ double run_others(const struct run *r, uint32_t slot, int *ret_n);
 
 /* Excludes and readmits slots if the group's allocations differ in their needs. */
 int run_prepare_request(struct run *r, const struct place_request *q);
+bool run_breaks_distinct(const struct run *r, uint32_t slot);
 /* Returns whether the request could use the slot if other jobs freed their resources. */
 bool run_lacks_only_resources(const struct run *r, uint32_t slot);
 /* Lets an allocation on the slot give up its items to the current request, or ends that (NULL). */

@@ -17,6 +17,7 @@
 #define SCORE_BLOCK 64
 #define SCORE_NONE (-1e30f) /* does not fit, not feasible */
 #define SCORE_UNSTARTED 0.1f
+#define SCORE_PRESSURE (-2.0f) /* It outweighs the best score for packing. */
 
 struct score_ask {
     int32_t cpu, mem, disk;

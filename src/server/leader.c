@@ -7,6 +7,7 @@
 #include "server/controllers/drain.h"
 #include "server/controllers/locks.h"
 #include "server/controllers/periodic.h"
+#include "server/controllers/rebalance.h"
 #include "server/controllers/restart_slots.h"
 #include "server/controllers/scheduling.h"
 #include "server/follow.h"
@@ -16,12 +17,13 @@
 #include "server/volumes/volume_work.h"
 #include "server/write.h"
 
-enum { STATE_CONTROLLERS = 7 };
+enum { STATE_CONTROLLERS = 8 };
 
 struct controllers {
     /* These controllers decide from the state alone (controllers/controller.h). */
     struct controller *reconcilers[STATE_CONTROLLERS];
     struct deployment_options deployment_options;
+    nsec_t rebalanced_until;
     struct region_watch *region_watch;
     size_t n_freed;
     void (*freed_cb)(void *ctx);
@@ -168,6 +170,7 @@ int server_new_controllers(struct server *s)
         {&key_rotation_controller, s->key_rotation},
         {&follow_controller, s},
         {&volume_controller, s},
+        {&rebalance_controller, &c->rebalanced_until},
     };
     c->deployment_options.versions_kept = (uint64_t)s->settings->job_tracked_versions;
     s->key_rotation->ring = s->keys;

@@ -6,6 +6,7 @@ server_lib = static_library(
   'apply/object_rules.c', 'apply/restore.c',
   'cluster.c', 'components.c', 'large_heap.c', 'access/provider_cache.c', 'leader.c', 'access/grant.c', 'access/pending_logins.c',
   'controllers/blocked.c', 'controllers/broker.c', 'controllers/collector.c', 'controllers/deployments.c', 'controllers/drain.c',
+  'controllers/drain_rebalance.c', 'controllers/rebalance.c', 'controllers/rebalance_trigger.c', 'methods/rebalance_endpoint.c',
   'controllers/drain_marks.c', 'controllers/drain_set.c', 'controllers/drain_capacity.c', 'controllers/drain_targets.c',
   'controllers/drain_volumes.c',
   'controllers/controller.c', 'controllers/feed.c', 'controllers/garbage.c', 'controllers/gate.c', 'controllers/heartbeat.c', 'controllers/locks.c',

@@ -6,6 +6,7 @@
 
 #include "model/launch.h"
 #include "model/migration.h"
+#include "model/rebalance.h"
 #include "model/resize.h"
 #include "state/job_waits.h"
 #include "state/state_impl.h"
@@ -68,6 +69,7 @@ static void add_stats(struct state *st, const char *ns, const char *job_id,
     sum->allocs += delta->allocs;
     sum->live_allocs += delta->live_allocs;
     sum->migrating += delta->migrating;
+    sum->rebalancing += delta->rebalancing;
     sum->job_versions += delta->job_versions;
     sum->job_create_indexes += delta->job_create_indexes;
     sum->evals += delta->evals;
@@ -83,6 +85,7 @@ static void add_to_delta(struct job_stats *delta, const struct allocation *a, in
         return;
     delta->live_allocs += sign;
     delta->migrating += (uint64_t)sign * alloc_should_migrate(a);
+    delta->rebalancing += (uint64_t)sign * (alloc_rebalance_target(a) != NULL);
     delta->job_versions += (uint64_t)sign * a->job_version;
     delta->job_create_indexes += (uint64_t)sign * a->job_create_index;
 }

@@ -93,7 +93,7 @@ struct job_stats {
     const char *ns, *job_id;
     int64_t allocs, live_allocs, evals, live_evals; /* live: not terminal */
     /* These are sums over the live allocations, which may wrap around. */
-    uint64_t migrating, job_versions, job_create_indexes;
+    uint64_t migrating, rebalancing, job_versions, job_create_indexes;
 };
 
 struct state;

@@ -33,6 +33,7 @@ static const struct field job_stats_fields[] = {
     F(7, migrating, "Migrating", NULL, FT_UINT, CHG_NONE),
     F(8, job_versions, "JobVersions", NULL, FT_UINT, CHG_NONE),
     F(9, job_create_indexes, "JobCreateIndexes", NULL, FT_UINT, CHG_NONE),
+    F(10, rebalancing, "Rebalancing", NULL, FT_UINT, CHG_NONE),
 };
 SCHEMA(job_stats_schema, "JobStats", job_stats_fields);
 #undef S

@@ -56,6 +56,9 @@ static struct fingerprint_input input_of(const struct client *c)
         .cpu_total = cf->settings->cpu_total_compute,
         .memory_total_mb = cf->settings->memory_total_mb,
         .disk_total_mb = cf->settings->disk_total_mb,
+        .pressure_threshold = cf->settings->pressure_threshold,
+        .reported_pressure =
+            c->env.node ? smap_get(&c->env.node->attributes, NODE_PRESSURE_ATTRIBUTE) : NULL,
         .disk_free_mb = cf->settings->disk_free_mb,
         .reservable_cores = cf->settings->reservable_cores,
         .reserved_cores = cf->settings->reserved.cores,

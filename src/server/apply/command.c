@@ -137,7 +137,8 @@ RECORD(alloc_client, EVALS,
 RECORD(alloc_transition, EVALS, F(15, alloc_transition.ids, "IDs", NULL, FT_UUIDS, B),
        F(17, alloc_transition.transition, "Transition", NULL, FT_OBJ, B,
          .sub = &desired_transition_schema),
-       F(96, alloc_transition.turn_until, "TurnUntil", NULL, FT_TIME, B), ACTOR);
+       F(96, alloc_transition.turn_until, "TurnUntil", NULL, FT_TIME, B),
+       F(97, alloc_transition.targets, "Targets", NULL, FT_UUIDS, B), ACTOR);
 RECORD(plan, F(3, plan.ns, "Namespace", NULL, FT_STR, B),
        F(4, plan.job_id, "JobID", NULL, FT_STR, B), EVALS,
        F(10, plan.eval_id, "EvalID", NULL, FT_UUID, B),

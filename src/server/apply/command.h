@@ -190,6 +190,9 @@ struct command {
             struct desired_transition *transition;
             /* If set, the command only grants restart slots until this time. Since version 5. */
             nsec_t turn_until;
+            /* If set, the command only stores this rebalancing target for each ID. A zero cancels
+             * the move. It exists since version 10. */
+            struct uuids targets;
         } alloc_transition;
         struct {
             struct uuid eval_id;

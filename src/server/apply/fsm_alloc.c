@@ -3,6 +3,7 @@
 #include "model/deployment.h"
 #include "model/diagnosis.h"
 #include "model/migration.h"
+#include "model/rebalance.h"
 #include "model/resize.h"
 #include "model/usage.h"
 #include "server/apply/fsm_parts.h"
@@ -185,10 +186,55 @@ static bool is_stale_mark(const struct fsm_apply *f, const struct allocation *x)
     return !n || !n->drain || (alloc_should_migrate(x) && alloc_migrate_mode(x) == MIGRATE_NOW);
 }
 
+static void store_transition(struct fsm_apply *f, const struct allocation *old,
+                             struct desired_transition *t)
+{
+    struct allocation *a = model_copy(&allocation_schema, f->arena, old);
+    if (!a)
+        abort();
+    a->desired_transition = t;
+    a->modify_time = f->cmd->now;
+    state_upsert_alloc(f->st, a);
+}
+
+/* A plan must not replace the mark of a drain or of `alloc stop`. */
+static void store_rebalance_targets(struct fsm_apply *f)
+{
+    const struct uuids ids = f->cmd->alloc_transition.ids,
+                       targets = f->cmd->alloc_transition.targets;
+    struct desired_transition t = {0};
+    model_init(&desired_transition_schema, &t);
+    t.actor = f->cmd->actor;
+    for (size_t i = 0; i < MIN(ids.n, targets.n); i++) {
+        const struct allocation *x = state_get_alloc(f->snap, &ids.items[i]);
+        const bool cancels = uuid_is_zero(&targets.items[i]);
+        if (!x ||
+            (cancels ? !alloc_awaits_rebalancing(x) : alloc_terminal(x) || alloc_should_migrate(x)))
+            continue;
+        if (alloc_should_migrate(x))
+            fsm_add_eval(f, x->job, TRIGGER_REBALANCE, NULL);
+        t.rebalance_node = targets.items[i];
+        t.rebalance_order = (int64_t)i;
+        store_transition(f, x, cancels ? NULL : &t);
+    }
+}
+
+static void mark_for_rebalancing(struct fsm_apply *f, const struct allocation *x)
+{
+    struct desired_transition t = *x->desired_transition;
+    t.migrate = 1;
+    t.migrate_mode = f->cmd->alloc_transition.transition->migrate_mode;
+    store_transition(f, x, &t);
+}
+
 void fsm_alloc_transition(struct fsm_apply *f)
 {
     if (f->cmd->alloc_transition.turn_until) {
         grant_restart_slots(f);
+        return;
+    }
+    if (f->cmd->alloc_transition.targets.n) {
+        store_rebalance_targets(f);
         return;
     }
     if (f->cmd->version < 2 &&
@@ -199,18 +245,14 @@ void fsm_alloc_transition(struct fsm_apply *f)
     for (size_t i = 0; i < f->cmd->alloc_transition.ids.n; i++) {
         const struct allocation *old =
             state_get_alloc(f->snap, &f->cmd->alloc_transition.ids.items[i]);
-        struct allocation *a;
         if (!old) {
             fsm_refuse(f, 404, "alloc not found");
             return;
         }
-        if (is_stale_mark(f, old))
-            continue;
-        if (!(a = model_copy(&allocation_schema, f->arena, old)))
-            abort();
-        a->desired_transition = f->cmd->alloc_transition.transition;
-        a->modify_time = f->cmd->now;
-        state_upsert_alloc(f->st, a);
+        if (!is_stale_mark(f, old))
+            store_transition(f, old, f->cmd->alloc_transition.transition);
+        else if (alloc_awaits_rebalancing(old))
+            mark_for_rebalancing(f, old);
     }
     fsm_put_evals(f);
 }

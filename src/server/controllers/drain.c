@@ -179,7 +179,11 @@ static int run_drain_pass(struct drain_pass *p)
         if (n->drain)
             r = is_outdated_by_restore(p, n) ? cancel_drain(p, n) : reconcile_node(p, n);
     if (r == 0)
+        r = drain_begin_rebalancing(p);
+    if (r == 0)
         r = drain_mark_services(p);
+    if (r == 0)
+        r = drain_end_rebalancing(p);
     for (size_t mode = 0; r == 0 && mode < ARRAY_LEN(p->move); mode++)
         r = add_transition(p, p->move[mode]);
     if (r == 0)
@@ -206,19 +210,24 @@ static int reconcile_drains(void *ctx, struct arena *a, const struct snap *snap,
     int r = run_drain_pass(&p);
     map_free(&p.services);
     map_free(&p.previews);
+    map_free(&p.rebalancing.targets);
+    map_free(&p.rebalancing.arrivals);
     map_free(&p.follower_ids);
     for (size_t mode = 0; mode < ARRAY_LEN(p.evaluated); mode++)
         map_free(&p.evaluated[mode]);
     return r;
 }
 
-/* Watches draining nodes. During a drain it watches all allocations, because replacements have to
- * become healthy. */
+/* Watches draining nodes and planned moves. Meanwhile it watches all allocations, because
+ * replacements have to become healthy. */
 static bool is_relevant_change(const struct store_change *c, bool busy)
 {
     const struct node *n = c->table == TABLE_NODES ? state_data(c->now) : NULL;
-    return (n && n->drain) || (busy && (n || c->table == TABLE_ALLOCS || c->table == TABLE_JOBS ||
-                                        c->table == TABLE_VOLUMES || c->table == TABLE_EVALS));
+    const struct job_stats *s = c->table == TABLE_JOB_STATS ? state_data(c->now) : NULL;
+    return (n && n->drain) || (s && s->rebalancing) ||
+           (busy &&
+            (c->table == TABLE_NODES || c->table == TABLE_ALLOCS || c->table == TABLE_JOBS ||
+             c->table == TABLE_VOLUMES || c->table == TABLE_EVALS));
 }
 
 const struct controller_ops drain_controller = {is_relevant_change, reconcile_drains};

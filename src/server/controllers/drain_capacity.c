@@ -7,7 +7,7 @@
 #include "model/migration.h"
 #include "server/apply/fsm_volumes.h"
 
-static bool has_pending_evaluation(const struct snap *snap, const struct job *j)
+bool job_has_pending_evaluation(const struct snap *snap, const struct job *j)
 {
     struct state_iter it;
     const struct evaluation *e;
@@ -28,7 +28,7 @@ static bool is_in_transit(const struct snap *snap, const struct allocation *x)
         return false;
     if (alloc_migrate_mode(x) == MIGRATE_WITHIN_LIMIT)
         return !alloc_terminal(x) || state_job_awaits_placement(snap, j);
-    return has_pending_evaluation(snap, j);
+    return job_has_pending_evaluation(snap, j);
 }
 
 int transit_add(struct arena *a, struct transit *t, const struct allocation *x)

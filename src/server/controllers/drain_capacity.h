@@ -44,3 +44,5 @@ bool move_set_held_by_service(const struct snap *snap, const struct move_set *p,
 /* Returns whether the system allocation `x` still mounts a volume although a service has already
  * stopped so that this volume can move. */
 bool drain_volume_waits_for(const struct snap *snap, const struct allocation *x);
+/* Returns whether the job has an evaluation that is due. */
+bool job_has_pending_evaluation(const struct snap *snap, const struct job *j);

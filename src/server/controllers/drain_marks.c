@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "model/migration.h"
+#include "model/rebalance.h"
 #include "sched/availability.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/controllers/drain_capacity.h"
@@ -24,7 +25,8 @@ int drain_add_job(struct drain_pass *p, struct map *to, const char *ns, const ch
 
 int drain_evaluate(struct drain_pass *p, struct command *c, const struct allocation *x)
 {
-    struct evaluation *e = controller_new_eval(p->a, p->seed, x->job, TRIGGER_NODE_DRAIN);
+    struct evaluation *e = controller_new_eval(
+        p->a, p->seed, x->job, alloc_rebalance_target(x) ? TRIGGER_REBALANCE : TRIGGER_NODE_DRAIN);
     return e ? objs_add(p->a, &c->evals, e) : -ENOMEM;
 }
 
@@ -137,6 +139,13 @@ static int mark_followers(struct drain_pass *p)
     return 0;
 }
 
+static bool starts_first(const struct task_group *g, const struct allocation *x, enum standing s)
+{
+    const bool may_serve = s >= STANDING_UNPROVEN || x->healthy_before_update ||
+                           alloc_migrate_mode(x) == MIGRATE_START_FIRST;
+    return g->migrate && g->migrate->start_first == 1 && may_serve && !alloc_wants_data(x);
+}
+
 /* Marks a service's allocation, or updates the mode of its mark. A volume or a disk follows only
  * after the allocation has ended, so its replacement cannot come first. */
 static int mark_service_alloc(struct drain_pass *p, const struct task_group *g,
@@ -148,9 +157,7 @@ static int mark_service_alloc(struct drain_pass *p, const struct task_group *g,
         return -ENOMEM;
     /* Keeping an instance on a machine that is shutting down would only delay its return. */
     enum migrate_mode mode = n->drain->until_start ? MIGRATE_WITHIN_LIMIT : MIGRATE_KEEP_LAST;
-    const bool may_serve = s >= STANDING_UNPROVEN || x->healthy_before_update ||
-                           alloc_migrate_mode(x) == MIGRATE_START_FIRST;
-    if (g->migrate && g->migrate->start_first == 1 && may_serve && !alloc_wants_data(x))
+    if (starts_first(g, x, s))
         mode = MIGRATE_START_FIRST;
     struct follower f = {.alloc = x, .fallback = mode};
     OBJS_FOR (const struct volume_preview, o, *previews) {
@@ -164,7 +171,7 @@ static int mark_service_alloc(struct drain_pass *p, const struct task_group *g,
             f.set = o->set;
         }
     }
-    if (mode == alloc_migrate_mode(x))
+    if (mode == alloc_migrate_mode(x) && !alloc_rebalance_target(x))
         return 0;
     if (f.set && p->supports_modes && !n->drain->until_start) {
         struct follower *later = arena_memdup(p->a, &f, sizeof(f));
@@ -215,6 +222,30 @@ static int by_name(const void *a, const void *b)
                       nonull((*(const struct allocation *const *)b)->name));
 }
 
+/* A rebalancing gets what drains leave of the limit, and moves only allocations that serve. */
+static int mark_planned_moves(struct drain_pass *p, const struct task_group *g, struct objs allocs,
+                              struct availability *v)
+{
+    OBJS_FOR (const struct allocation, x, allocs) {
+        if (!alloc_awaits_rebalancing(x) || alloc_should_migrate(x) || is_draining(p, x))
+            continue;
+        struct availability after = *v;
+        const bool is_within_limit =
+            standing_now(p, x) == STANDING_SERVING &&
+            availability_take(&after, STANDING_SERVING, g->migrate ? g->migrate->max_parallel : 1);
+        int r = drain_may_rebalance(p, g, x, is_within_limit);
+        if (r > 0) {
+            *v = after;
+            r = drain_mark(p, x,
+                           starts_first(g, x, STANDING_SERVING) ? MIGRATE_START_FIRST
+                                                                : MIGRATE_KEEP_LAST);
+        }
+        if (r < 0)
+            return r;
+    }
+    return 0;
+}
+
 static int migrate_group(struct drain_pass *p, const struct job *j, const struct task_group *g,
                          struct objs allocs)
 {
@@ -232,7 +263,7 @@ static int migrate_group(struct drain_pass *p, const struct job *j, const struct
                 mark_service_alloc(p, g, x, s) < 0)
                 return -ENOMEM;
     }
-    return 0;
+    return mark_planned_moves(p, g, allocs, &v);
 }
 
 /* A group that an unfinished update has renamed runs with its last version. Its successor may have

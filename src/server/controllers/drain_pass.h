@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The state of one pass of the drain controller. drain.c walks the draining nodes, and
- * drain_marks.c then chooses the service allocations to migrate. The header is private to those two
- * files. A pass runs on a worker thread, and the functions return 0 or -ENOMEM. */
+ * drain_marks.c then chooses the service allocations to migrate, with drain_rebalance.c for planned
+ * moves. The header is private to those files. A pass runs on a worker thread, and the functions
+ * return 0 or -ENOMEM. */
 #pragma once
 #include "base/hash.h"
 #include "server/controllers/drain_capacity.h"
@@ -26,6 +27,13 @@ struct drain_pass {
     struct map follower_ids;
     struct objs reservations; /* Each is a struct reservation. */
     struct transit transit;
+    struct {
+        struct command *cancel;
+        struct map targets;  /* A marked allocation is about to be placed on these nodes. */
+        struct map arrivals; /* It has a struct arrivals for each target of unmarked moves. */
+        struct objs waiting; /* The targets of these allocations have no room. */
+        bool advances;       /* Some move is under way, or waits only for its group's limit. */
+    } rebalancing;
     bool supports_modes; /* All servers know the modes other than MIGRATE_NOW. */
 };
 
@@ -44,3 +52,10 @@ int drain_evaluate(struct drain_pass *p, struct command *c, const struct allocat
 int drain_mark(struct drain_pass *p, const struct allocation *x, enum migrate_mode mode);
 /* Marks those allocations of p->services that may migrate now. */
 int drain_mark_services(struct drain_pass *p);
+
+/* Adds the jobs with planned moves to p->services. */
+int drain_begin_rebalancing(struct drain_pass *p);
+/* Returns 1 if the caller is to mark an allocation whose move is planned. */
+int drain_may_rebalance(struct drain_pass *p, const struct task_group *g,
+                        const struct allocation *x, bool is_within_limit);
+int drain_end_rebalancing(struct drain_pass *p);

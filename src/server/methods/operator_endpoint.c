@@ -49,9 +49,10 @@ static bool adapt_to_older_servers(struct rpc_call *call, struct scheduler_confi
         reply->warnings = arena_printf(call->arena, "%s. SystemSchedulerEnabled stays false%s%s",
                                        text, reply->warnings ? "\n" : "", nonull(reply->warnings));
     }
-    if (!scheduler_preempts(c))
+    if (!scheduler_preempts(c) && !c->rebalance_on_node_return)
         return true;
-    rpc_fail(call, 400, "%s", text);
+    rpc_fail(call, 400, "%s",
+             scheduler_preempts(c) ? text : "rebalancing needs all servers to be upgraded");
     return false;
 }
 

@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: Apache-2.0
+/* One move can make room for another, so the plan goes over all groups until nothing moves. */
+#include "server/controllers/rebalance.h"
+
+#include "model/deployment.h"
+#include "model/migration.h"
+#include "sched/rebalance.h"
+#include "sched/run.h"
+#include "server/controllers/feed.h"
+#include "state/by_group.h"
+
+enum { ROUNDS_MAX = 32 };
+
+struct movable_group {
+    struct job *job;
+    struct task_group *group;
+    struct objs movers;
+};
+
+struct planner {
+    struct arena *a;
+    const struct rebalance_input *in;
+    struct rebalance_plan *out;
+    struct objs groups;
+    size_t last_order;
+};
+
+bool job_is_deploying(const struct snap *snap, const struct job *j)
+{
+    const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
+    return d && deployment_is_of(d, j) && !deployment_terminal(d);
+}
+
+int rebalance_add_target(struct arena *a, struct command *c, const struct uuid *alloc_id,
+                         const struct uuid *target)
+{
+    const int r = uuids_add(a, &c->alloc_transition.ids, alloc_id);
+    return r < 0
+               ? r
+               : uuids_add(a, &c->alloc_transition.targets, target ? target : &(struct uuid){{0}});
+}
+
+static int add_note(struct planner *p, const struct job *j, const char *text)
+{
+    void *note = arena_memdup(p->a, &(struct rebalance_note){j->ns, j->id, text},
+                              sizeof(struct rebalance_note));
+    return text && note ? objs_add(p->a, &p->out->notes, note) : -ENOMEM;
+}
+
+static int add_move(struct planner *p, const struct allocation *x, const struct uuid *to,
+                    enum rebalance_reason reason, size_t order)
+{
+    const struct node *n = state_get_node(p->in->snap, to);
+    const struct rebalance_move m = {x->id,           x->node_id, *to,          x->ns,
+                                     x->job_id,       x->name,    x->node_name, n ? n->name : NULL,
+                                     (int32_t)reason, order};
+    void *copy = arena_memdup(p->a, &m, sizeof(m));
+    return copy ? objs_add(p->a, &p->out->moves, copy) : -ENOMEM;
+}
+
+/* --- what may move --- */
+
+/* The youngest allocations move first. */
+static int compare_movers(const void *left, const void *right)
+{
+    const struct allocation *a = (*(struct mover *const *)left)->original,
+                            *b = (*(struct mover *const *)right)->original;
+    return a->create_index != b->create_index ? (a->create_index < b->create_index ? 1 : -1)
+                                              : strverscmp(nonull(b->name), nonull(a->name));
+}
+
+static int add_group(struct planner *p, const struct job *j, struct task_group *g,
+                     struct objs allocs)
+{
+    struct movable_group group = {(struct job *)j, g};
+    OBJS_FOR (const struct allocation, x, allocs) {
+        const struct node *n = alloc_terminal(x) ? NULL : state_get_node(p->in->snap, &x->node_id);
+        if (!n || n->status != NODE_READY || n->drain || alloc_is_canary(x))
+            continue;
+        void *m =
+            arena_memdup(p->a, &(struct mover){x, x, REBALANCE_NO_REASON}, sizeof(struct mover));
+        if (!m || objs_add(p->a, &group.movers, m) < 0)
+            return -ENOMEM;
+    }
+    const char *obstacle = group_has_local_data(g) && !p->in->moves_local_data
+                               ? "local data, which only -local-data moves"
+                           : g->migrate && g->migrate->max_parallel < 1 ? "migrate.max_parallel = 0"
+                                                                        : NULL;
+    if (!group.movers.n || obstacle)
+        return group.movers.n
+                   ? add_note(p, j, arena_printf(p->a, "group \"%s\" has %s", g->name, obstacle))
+                   : 0;
+    qsort(group.movers.items, group.movers.n, sizeof(void *), compare_movers);
+    void *copy = arena_memdup(p->a, &group, sizeof(group));
+    return copy ? objs_add(p->a, &p->groups, copy) : -ENOMEM;
+}
+
+static int add_job(struct planner *p, const struct job *j)
+{
+    const struct snap *snap = p->in->snap;
+    const struct job_stats *stats = state_get_job_stats(snap, j->ns, j->id);
+    cleanup_map struct map by_group = {0};
+    struct state_iter it;
+    if (j->type != JOB_SERVICE || j->stop || !stats || !stats->live_allocs)
+        return 0;
+    if (stats->rebalancing || stats->migrating)
+        return add_note(p, j, "some of its allocations are already being moved");
+    if (job_is_deploying(snap, j) || state_has_outgoing_allocs(snap, j))
+        return add_note(p, j, "its latest version is not completely deployed");
+    state_allocs_by_job(&it, snap, j->ns, j->id);
+    int r = allocs_by_group(&it, p->a, &by_group);
+    OBJS_FOR (struct task_group, g, j->task_groups)
+        r = r < 0 ? r : add_group(p, j, g, allocs_of_group(&by_group, g->name));
+    return r;
+}
+
+static int for_each_job(struct planner *p, int (*add)(struct planner *p, const struct job *j))
+{
+    struct state_iter it;
+    int r = 0;
+    if (p->in->job)
+        return add(p, p->in->job);
+    state_iter_all(&it, p->in->snap, TABLE_JOBS);
+    for (const struct job *j; r == 0 && (j = state_next(&it));)
+        r = add(p, j);
+    return r;
+}
+
+/* --- the plan --- */
+
+/* Returns the number of moves. A group that is too expensive is left out from then on. */
+static int move_group(struct planner *p, struct ledger *l, struct scratch *x,
+                      struct movable_group *g, int most)
+{
+    const struct budget_cancel cancel = p->in->cancel;
+    const struct place_input in = {.job = g->job,
+                                   .cancel = cancel,
+                                   .empty_first = state_scheduler_config(p->in->snap)->algorithm ==
+                                                  SCHEDULER_SPREAD};
+    struct err err = {{0}};
+    if (cancel.cancelled && cancel.cancelled(cancel.ctx))
+        return -ECANCELED;
+    const int r = g->movers.n && most > 0
+                      ? rebalance_group(l, x, p->a, &in, g->group, g->movers, most, &err)
+                      : 0;
+    OBJS_FOR (struct mover, m, g->movers)
+        m->order = m->order ? m->order : ++p->last_order;
+    if (r >= 0 || r == -ENOMEM)
+        return r;
+    OBJS_FOR (const struct mover, m, g->movers)
+        if (m->current != m->original && ledger_alloc(l, m->current, m->original) < 0)
+            return -ENOMEM;
+    g->movers.n = 0;
+    return add_note(p, g->job, arena_strdup(p->a, err.text));
+}
+
+static int move_until_stable(struct planner *p)
+{
+    struct ledger *l = ledger_new();
+    struct scratch x = {0};
+    int r = l ? 0 : -ENOMEM, moves = 0;
+    if (l) {
+        feed_fill(l, p->in->snap);
+        ledger_track_residents(l, false);
+    }
+    for (int round = 0, before = -1; r >= 0 && moves > before && round < ROUNDS_MAX; round++) {
+        before = moves;
+        for (size_t i = 0; r >= 0 && i < p->groups.n; i++) {
+            r = move_group(p, l, &x, p->groups.items[i], REBALANCE_MOVES_MAX - moves);
+            moves += MAX(r, 0);
+        }
+    }
+    scratch_free(&x);
+    ledger_free(l);
+    return MIN(r, 0);
+}
+
+static int report_group(struct planner *p, const struct movable_group *g)
+{
+    size_t stranded = 0;
+    OBJS_FOR (const struct mover, m, g->movers) {
+        stranded += m->is_stranded;
+        if (!uuid_eq(&m->current->node_id, &m->original->node_id) &&
+            add_move(p, m->original, &m->current->node_id, m->reason, m->order) < 0)
+            return -ENOMEM;
+    }
+    return !stranded ? 0
+                     : add_note(p, g->job,
+                                arena_printf(p->a,
+                                             "group \"%s\" violates a constraint with %zu of its "
+                                             "allocations, and no suitable node has room",
+                                             g->group->name, stranded));
+}
+
+static int compare_moves(const void *left, const void *right)
+{
+    const struct rebalance_move *a = *(void *const *)left, *b = *(void *const *)right;
+    return (a->order > b->order) - (a->order < b->order);
+}
+
+int rebalance_plan(struct arena *a, const struct rebalance_input *in, struct rebalance_plan *out)
+{
+    struct planner p = {a, in, out};
+    int r = for_each_job(&p, add_job);
+    if (r == 0 && p.groups.n)
+        r = move_until_stable(&p);
+    for (size_t i = 0; r == 0 && i < p.groups.n; i++)
+        r = report_group(&p, p.groups.items[i]);
+    if (out->moves.n)
+        qsort(out->moves.items, out->moves.n, sizeof(void *), compare_moves);
+    return r;
+}
+
+static int add_pending(struct planner *p, const struct job *j)
+{
+    struct state_iter it;
+    state_allocs_by_job(&it, p->in->snap, j->ns, j->id);
+    for (const struct allocation *x;
+         p->out->moves.n < REBALANCE_MOVES_MAX && (x = state_next(&it));)
+        if (alloc_awaits_rebalancing(x) &&
+            add_move(p, x, alloc_rebalance_target(x), REBALANCE_NO_REASON, 0) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+int rebalance_list_pending(struct arena *a, const struct rebalance_input *in,
+                           struct rebalance_plan *out)
+{
+    return for_each_job(&(struct planner){a, in, out}, add_pending);
+}
