@@ -18,7 +18,7 @@ FIELDS = {
     " VolumeEvalID VolumeEvalIndex NextToken SecretsMB"
     " CSIControllerPlugins CSINodePlugins PrecisionGauges",
     "no workload identity is signed": "Identity SigningKeyID IdentitySigningKeyID",
-    "settings that are missing": "NodeLimitForFeasibilityChecks EnableRedundancyZones"
+    "settings that are missing": "EnableRedundancyZones"
     " DisableUpgradeMigration EnableCustomUpgrades CgroupParent",
     "for Nomad's own servers and clients": "Hash LastAllocUpdateIndex LastMissedHeartbeatIndex"
     " Servers PlanAnnotations",

@@ -5,7 +5,8 @@ region_sim = executable(
   'transfer.c', 'trouble.c', 'voter.c',
   host_sources,
   '../server/check.c', '../server/diagnoses.c', '../server/claims.c', '../server/dump.c', '../server/people.c', '../server/quotas.c', '../server/rest.c', '../server/rollouts.c', '../server/secrets.c',
-  '../server/devices.c', '../server/preemption.c', '../server/update_rules.c',
+  '../server/devices.c', '../server/preemption.c', '../server/queues.c', '../server/rebalancing.c',
+  '../server/update_rules.c',
   '../server/usage.c', '../server/tally.c', '../server/world.c',
   dependencies: [client, raft_test, seed_range, server_test],
 )

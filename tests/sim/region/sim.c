@@ -87,6 +87,9 @@ static void on_people(void *ctx)
         people_resize_job(w);
     if (world_preempts && !world_decide(w, "preemption", 6))
         people_pause_scheduling(w, false);
+    if (user % 3 == 0)
+        people_use_queue(w);
+    people_rebalance(w);
     w->v.env.timer(&w->v.env, pause, on_people, g);
 }
 
@@ -311,10 +314,14 @@ static bool run_seed(struct seed seed, void *ctx)
 
 int main(int argc, char **argv)
 {
-    const struct seed_flag flags[] = {
-        {"--verbose", &verbose},           {"--trace", &world_tracing},
-        {"--resize", &world_resizes},      {"--preempt", &world_preempts},
-        {"--devices", &world_has_devices}, {0}};
+    const struct seed_flag flags[] = {{"--verbose", &verbose},
+                                      {"--trace", &world_tracing},
+                                      {"--resize", &world_resizes},
+                                      {"--preempt", &world_preempts},
+                                      {"--devices", &world_has_devices},
+                                      {"--queues", &world_has_queues},
+                                      {"--rebalance", &world_rebalances},
+                                      {0}};
     struct seed_range range = seed_range_parse(argc, argv, flags);
     struct totals t = {0};
     log_set_level(verbose ? LOGL_WARN : LOGL_ERROR + 1);

@@ -402,6 +402,9 @@ static void check_job(struct world *w, const struct snap *snap, const struct job
                  : n.live                                    ? JOB_RUNNING
                  : n.live_evals                              ? JOB_PENDING
                                                              : JOB_DEAD;
+    const struct job_summary *summary = state_get_job_summary(snap, j->ns, j->id);
+    if (!n.live && summary && job_wait_prevents_placement(summary->wait))
+        status = job_wait_is_pending(summary->wait) ? JOB_PENDING : JOB_DEAD;
     if ((n.allocs || n.evals) && j->status != status)
         world_fail(w, "job %s is %s, should be %s", j->id, enum_text(&job_status_texts, j->status),
                    enum_text(&job_status_texts, status));
@@ -435,6 +438,7 @@ void check_entry(struct world *w, const struct command *c, const struct fsm_resu
         world_fail(w, "%llu placements found no room", (unsigned long long)r->no_capacity);
     check_finished(w, snap, c);
     check_quota(w, snap, c);
+    check_queues(w, snap);
     if (c->type == CMD_PLAN) {
         check_planned(w, snap, c);
         check_preemptions(w, snap, c);

@@ -4,29 +4,6 @@
 #include "rpc/messages_launch.h"
 #include "tests/sim/server/world.h"
 
-struct rpc_call *launcher_call(const char *id, const struct periodic_config *p, int64_t count)
-{
-    struct rpc_call *call = world_call("Job.Register");
-    struct arena *a = call->arena;
-    struct job *j = ((struct job_register_args *)call->args)->job = model_new(&job_schema, a);
-    struct task_group *g = model_new(&task_group_schema, a);
-    struct task *t = model_new(&task_schema, a);
-    t->name = "main";
-    t->driver = "raw_exec";
-    g->name = "g";
-    g->count = count;
-    g->reschedule = model_new(&reschedule_policy_schema, a);
-    g->reschedule->unlimited = 1;
-    g->reschedule->attempts = 0;
-    j->id = id;
-    j->type = JOB_BATCH;
-    j->periodic = p ? model_copy(&periodic_schema, a, p) : NULL;
-    j->parameterized = p ? NULL : model_new(&parameterized_schema, a);
-    objs_add(a, &g->tasks, t);
-    objs_add(a, &j->task_groups, g);
-    return call;
-}
-
 static struct rpc_call *new_dispatch_call(struct world *w)
 {
     struct rpc_call *call = world_call("Job.Dispatch");

@@ -4,6 +4,7 @@
 #include "sched/feasible.h"
 #include "server/controllers/scheduling_parts.h"
 #include "model/resize.h"
+#include "state/job_waits.h"
 #include "tests/sim/server/world.h"
 
 static bool distinct(const struct task_group *g)
@@ -406,10 +407,11 @@ void check_rest(struct world *w)
     rest_nodes(w, snap);
     rest_allocs(w, snap);
     rest_resizes(w, snap);
+    rest_rebalancing(w, snap);
     check_diagnoses(w, snap, true);
     state_iter_all(&it, snap, TABLE_JOBS);
     while ((j = state_next(&it))) {
-        if (j->stop || job_is_template(j))
+        if (j->stop || job_is_template(j) || job_wait_prevents_placement(state_job_wait(snap, j)))
             continue;
         void (*rest)(struct world *, const struct snap *, const struct job *,
                      const struct task_group *) =

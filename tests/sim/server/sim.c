@@ -186,6 +186,8 @@ static const struct {
     {"resizes", 2, resize_job},
     {"preemption", 8, configure_preemption},
     {"devices", 6, toggle_device},
+    {"queues", 2, people_use_queue},
+    {"rebalancing", 2, people_rebalance},
 };
 
 static void live(struct world *w, uint64_t scenario, size_t acts)
@@ -387,6 +389,8 @@ int main(int argc, char **argv)
                                       {"--resize", &world_resizes},
                                       {"--preempt", &world_preempts},
                                       {"--devices", &world_has_devices},
+                                      {"--queues", &world_has_queues},
+                                      {"--rebalance", &world_rebalances},
                                       {"--write", .value = &golden},
                                       {0}};
     struct seed_range range = seed_range_parse(argc, argv, flags);

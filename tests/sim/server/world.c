@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "model/resize.h"
+#include "rpc/messages_job.h"
 #include "rpc/messages_node.h"
 #include "server/access/access.h"
 #include "server/endpoints.h"
@@ -78,6 +79,7 @@ struct rpc_table *world_table(void)
     rpc_register_endpoint(the_table, &job_endpoint, NULL);
     rpc_register_endpoint(the_table, &job_change_endpoint, NULL);
     rpc_register_endpoint(the_table, &launch_endpoint, NULL);
+    rpc_register_endpoint(the_table, &rebalance_endpoint, NULL);
     rpc_register_endpoint(the_table, &deployment_change_endpoint, NULL);
     rpc_register_endpoint(the_table, &operator_endpoint, NULL);
     rpc_register_endpoint(the_table, &eval_endpoint, NULL);
@@ -234,4 +236,27 @@ struct allocation *host_report(struct arena *a, const struct uuid *id, int32_t j
         x->deployment_status->healthy = status == ALLOC_RUNNING;
     }
     return x;
+}
+
+struct rpc_call *launcher_call(const char *id, const struct periodic_config *p, int64_t count)
+{
+    struct rpc_call *call = world_call("Job.Register");
+    struct arena *a = call->arena;
+    struct job *j = ((struct job_register_args *)call->args)->job = model_new(&job_schema, a);
+    struct task_group *g = model_new(&task_group_schema, a);
+    struct task *t = model_new(&task_schema, a);
+    t->name = "main";
+    t->driver = "raw_exec";
+    g->name = "g";
+    g->count = count;
+    g->reschedule = model_new(&reschedule_policy_schema, a);
+    g->reschedule->unlimited = 1;
+    g->reschedule->attempts = 0;
+    j->id = id;
+    j->type = JOB_BATCH;
+    j->periodic = p ? model_copy(&periodic_schema, a, p) : NULL;
+    j->parameterized = p ? NULL : model_new(&parameterized_schema, a);
+    objs_add(a, &g->tasks, t);
+    objs_add(a, &j->task_groups, g);
+    return call;
 }

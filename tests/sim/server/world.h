@@ -141,6 +141,12 @@ bool report_preemptions(void); /* It returns false if --preempt has caused none.
 struct preemption_config *people_choose_preemption(struct world *w, struct arena *a);
 bool job_may_preempt(const struct snap *snap, const struct job *j, const struct allocation *x);
 void check_preemptions(struct world *w, const struct snap *snap, const struct command *c);
+/* queues.c and rebalancing.c: these do nothing without --queues and --rebalance. */
+extern bool world_has_queues, world_rebalances;
+void people_use_queue(struct world *w);
+void check_queues(struct world *w, const struct snap *snap);
+void people_rebalance(struct world *w);
+void rest_rebalancing(struct world *w, const struct snap *snap);
 /* enrollment.c: the CA and join tokens. */
 void people_enroll_machines(struct world *w);
 /* secrets.c: variables, their locks and keys. */

@@ -16,7 +16,7 @@
 #include "tests/unit/rpc/nomad_kinds.h"
 #include "tests/unit/rpc/nomad_methods.h"
 
-enum { SCHEMAS_MAX = 400, SHARED_FROM = 101 /* what all messages have */ };
+enum { SCHEMAS_MAX = 500, SHARED_FROM = 101 /* what all messages have */ };
 
 struct fixture {
     uv_loop_t loop;

@@ -220,7 +220,13 @@ void deploy(const char *id, const char *in_job, const char *in_group)
 
 void dispatch(const char *child)
 {
+    dispatch_with(child, (struct dispatch){0});
+}
+
+void dispatch_with(const char *child, struct dispatch with)
+{
     struct command *c = fx_command(cluster.f, CMD_DISPATCH);
+    c->launch.with = with;
     c->launch.ns = "default";
     c->launch.job_id = "web";
     c->launch.job_modify_index =

@@ -34,6 +34,7 @@ void submit_with_resources(const char *id, const char *in_job, const char *in_gr
 void deploy(const char *id, const char *in_job, const char *in_group);
 /* Dispatches job "web". */
 void dispatch(const char *child);
+void dispatch_with(const char *child, struct dispatch with);
 void stop_job(const char *id, bool purge);
 const struct allocation *newest_alloc(const char *id);
 /* Builds a report on the job's newest allocation. `events` lists types such as

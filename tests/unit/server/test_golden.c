@@ -4,6 +4,7 @@
  * clusters that exist, so a new meaning is a new version (server/apply/command.h). Each release
  * adds a pair, `server_sim --seed N --seeds 1 --write tests/golden/<release>`, of a history with
  * entries of every type. */
+#include "model/device.h"
 #include "model/diagnosis.h"
 #include "model/task_systemd.h"
 #include "model/usage.h"
@@ -217,6 +218,31 @@ static void the_cause_records_of_format_9_keep_their_values(void **state)
     drop(st);
 }
 
+static void the_devices_and_victims_of_format_10_keep_their_values(void **state)
+{
+    cleanup_buf struct buf image = {0};
+    read_file("format-10", ".image", &image);
+    struct state *st = load_image("format-10", buf_str(&image));
+    struct snap *snap = state_pin(st);
+    struct state_iter it;
+    size_t devices = 0, preempting = 0, waiting = 0;
+    state_iter_all(&it, snap, TABLE_ALLOCS);
+    for (const struct allocation *a; (a = state_next(&it));) {
+        const struct allocated_task *t = omap_get(&a->resources->tasks, "main");
+        const struct objs groups = node_devices(state_get_node(snap, &a->node_id));
+        for (size_t i = 0; t && i < t->devices.n; i++) {
+            const struct allocated_device *d = t->devices.items[i];
+            devices += streq(d->vendor, "acme") && device_find(groups, d, d->ids.items[0]);
+        }
+        preempting += a->preempted_allocations.n > 0;
+        waiting += alloc_awaited(a).n > 0;
+    }
+    assert_true(devices > 0 && preempting > 0 && waiting > 0);
+    assert_true(scheduler_preempts_for(state_scheduler_config(snap), JOB_SYSTEM));
+    state_unpin(snap);
+    drop(st);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -225,6 +251,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(the_ca_of_format_7_still_signs),
         cmocka_unit_test(the_fields_of_format_8_keep_their_values),
         cmocka_unit_test(the_cause_records_of_format_9_keep_their_values),
+        cmocka_unit_test(the_devices_and_victims_of_format_10_keep_their_values),
     };
     assert(argc > 1);
     folder = argv[1];

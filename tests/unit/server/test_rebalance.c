@@ -1,0 +1,302 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Tests rebalancing with the real scheduler and drain controller. Jobs begin on node 1. */
+#include "server/controllers/drain.h"
+#include "server/controllers/rebalance.h"
+#include "tests/unit/server/diagnosed.h"
+
+#define RULE(block, value) block " {\nattribute = \"${meta.rack}\"\nvalue = \"" value "\"\n}\n"
+#define SPREAD "spread { attribute = \"${meta.rack}\" }\n"
+#define REBALANCE_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+enum { NODES = 4 };
+
+static struct controller *controllers[2];
+static nsec_t handled;
+
+static void add_to_rack(unsigned number, const char *rack)
+{
+    struct node *n = fx_node(cluster.f, number);
+    n->resources->disk->mb = 100000;
+    smap_set(cluster.f->a, &n->meta, "rack", rack);
+    add_node(n);
+}
+
+static int set_up(void **state)
+{
+    cluster_setup(state);
+    handled = 0;
+    for (size_t i = 0; i < ARRAY_LEN(controllers); i++) {
+        controllers[i] = controller_new(&cluster.v.env, cluster.f->st,
+                                        i ? &rebalance_controller : &drain_controller, &handled);
+        controller_start(controllers[i]);
+    }
+    add_to_rack(1, "a");
+    return 0;
+}
+
+static void ignore_cb(void *ctx)
+{
+}
+
+static int tear_down(void **state)
+{
+    for (size_t i = 0; i < ARRAY_LEN(controllers); i++) {
+        controller_stop(controllers[i]);
+        controller_free(controllers[i], ignore_cb, NULL);
+    }
+    pass_seconds(1);
+    return cluster_teardown(state);
+}
+
+/* Ends the allocations that are stopping, and starts new ones. Returns how many it has started. */
+static size_t play_clients(void)
+{
+    struct objs reports = {0};
+    struct state_iter it;
+    size_t started = 0;
+    cleanup_snap struct snap *snap = state_pin(cluster.f->st);
+    state_iter_all(&it, snap, TABLE_ALLOCS);
+    for (const struct allocation *x; (x = state_next(&it));) {
+        if (alloc_terminal(x) ? alloc_client_terminal(x) : x->client_status != ALLOC_PENDING)
+            continue;
+        struct allocation *r =
+            report_of(x->job_id, alloc_terminal(x) ? ALLOC_COMPLETE : ALLOC_RUNNING, "Started", 0);
+        r->id = x->id;
+        started += !alloc_terminal(x);
+        objs_add(cluster.f->a, &reports, r);
+    }
+    OBJS_FOR (struct allocation, r, reports)
+        send_report(r);
+    return started;
+}
+
+static void settle(void)
+{
+    for (int idle = 0; idle < 2;)
+        idle = play_clients() ? 0 : idle + 1;
+}
+
+static void run_job(const char *id, int count, const char *in_group, int memory)
+{
+    submit(id, "", arena_printf(cluster.f->a, "count = %d\n%s", count, in_group), memory);
+    settle();
+}
+
+static void configure(struct scheduler_config config)
+{
+    struct command *c = fx_command(cluster.f, CMD_SCHEDULER_CONFIG);
+    c->scheduler_config.config = &config;
+    c->scheduler_config.replaced_index = UINT64_MAX;
+    apply(c);
+}
+
+/* Stores a plan for all jobs. Only the numbers in the result stay valid. */
+static struct rebalance_plan rebalance(bool moves_local_data)
+{
+    struct rebalance_plan plan = {{0}};
+    struct command *c = fx_command(cluster.f, CMD_ALLOC_TRANSITION);
+    const struct rebalance_input in = {fx_snap(cluster.f), .moves_local_data = moves_local_data};
+    assert_int_equal(rebalance_plan(cluster.f->a, &in, &plan), 0);
+    OBJS_FOR (const struct rebalance_move, m, plan.moves)
+        rebalance_add_target(cluster.f->a, c, &m->alloc_id, &m->to_id);
+    apply(c);
+    return plan;
+}
+
+/* Returns a digit for each node, which counts the allocations that should run there. */
+static const char *layout(void)
+{
+    char *text = arena_alloc(cluster.f->a, NODES + 1);
+    for (unsigned i = 0; i < NODES; i++) {
+        const struct uuid id = fx_id('n', i + 1);
+        text[i] = (char)('0' + state_node_usage(fx_snap(cluster.f), &id).live_allocs);
+    }
+    return text;
+}
+
+static void expect_rebalancing(enum rebalance_reason reason, const char *result)
+{
+    const struct rebalance_plan plan = rebalance(false);
+    assert_true(plan.moves.n > 0);
+    assert_int_equal(((struct rebalance_move *)plan.moves.items[0])->reason, reason);
+    settle();
+    assert_string_equal(layout(), result);
+    assert_int_equal(rebalance(false).moves.n, 0);
+}
+
+static void instances_leave_a_crowded_node_one_at_a_time(void **state)
+{
+    run_job("web", 6, "", 50);
+    add_to_rack(2, "a");
+    add_to_rack(3, "a");
+    assert_int_equal(rebalance(false).moves.n, 4);
+    assert_int_equal(rebalance(false).moves.n, 0);
+    for (int i = 0; i < 4; i++)
+        assert_int_equal(play_clients(), 1);
+    assert_string_equal(layout(), "2220");
+    assert_matches(why_job("web"), "healthy: *Earlier, a rebalancing by token \"ann\"*");
+    assert_int_equal(rebalance(false).moves.n, 0);
+}
+
+static void a_spread_counts_more_than_crowding(void **state)
+{
+    run_job("web", 8, "spread {\nattribute = \"${meta.rack}\"\ntarget \"a\" { percent = 75 }\n}",
+            50);
+    add_to_rack(2, "b");
+    add_to_rack(3, "c");
+    expect_rebalancing(REBALANCE_SPREAD, "6110");
+}
+
+static void an_allocation_leaves_a_node_that_no_longer_suits_it(void **state)
+{
+    run_job("web", 1, RULE("constraint", "a"), 50);
+    add_to_rack(1, "b");
+    assert_int_equal(rebalance(false).notes.n, 1);
+    assert_string_equal(layout(), "1000");
+    add_to_rack(2, "a");
+    expect_rebalancing(REBALANCE_CONSTRAINT, "0100");
+}
+
+static void a_move_waits_for_the_room_that_another_one_frees(void **state)
+{
+    run_job("first", 1, RULE("affinity", "b"), 600);
+    add_to_rack(2, "b");
+    run_job("second", 1, RULE("affinity", "c"), 600);
+    add_to_rack(3, "c");
+    expect_rebalancing(REBALANCE_AFFINITY, "0110");
+}
+
+static void only_the_spread_algorithm_moves_single_instances_apart(void **state)
+{
+    for (int i = 0; i < 4; i++)
+        run_job(arena_printf(cluster.f->a, "job-%d", i), 1, "", 50);
+    add_to_rack(2, "a");
+    assert_int_equal(rebalance(false).moves.n, 0);
+    configure((struct scheduler_config){.algorithm = SCHEDULER_SPREAD});
+    expect_rebalancing(REBALANCE_LOAD, "2200");
+}
+
+static void local_data_stays_unless_it_is_asked_for(void **state)
+{
+    run_job("web", 2, "ephemeral_disk { migrate = true }", 50);
+    add_to_rack(2, "a");
+    assert_int_equal(rebalance(false).moves.n, 0);
+    assert_int_equal(rebalance(true).moves.n, 1);
+    assert_string_equal(layout(), "1100");
+}
+
+static void start_first_keeps_the_old_instance_until_the_new_one_serves(void **state)
+{
+    run_job("web", 2, "migrate { start_first = true }", 50);
+    add_to_rack(2, "a");
+    rebalance(false);
+    assert_string_equal(layout(), "2100");
+    settle();
+    assert_string_equal(layout(), "1100");
+}
+
+static void a_move_is_cancelled_if_its_target_has_filled_up(void **state)
+{
+    run_job("web", 4, "", 200);
+    add_to_rack(2, "a");
+    assert_int_equal(rebalance(false).moves.n, 2);
+    submit("large", "", "", 800);
+    assert_int_equal(play_clients(), 2);
+    assert_int_equal(play_clients(), 0);
+    assert_matches(why_job("web"), "healthy: *");
+}
+
+static void a_returning_node_starts_a_rebalancing_if_that_is_enabled(void **state)
+{
+    run_job("web", 3, "", 50);
+    add_to_rack(2, "a");
+    pass_seconds(3600);
+    configure((struct scheduler_config){.rebalance_on_node_return = true});
+    add_to_rack(3, "a");
+    assert_string_equal(layout(), "3000");
+    pass_seconds(40);
+    settle();
+    assert_string_equal(layout(), "1110");
+}
+
+static void a_node_under_pressure_is_the_last_choice(void **state)
+{
+    struct node *n = fx_node(cluster.f, 2);
+    run_job("web", 2, "", 50);
+    n->resources->memory->mb = 900;
+    n->resources->cpu->shares = 100; /* It would be packed best. */
+    smap_set(cluster.f->a, &n->attributes, NODE_PRESSURE_ATTRIBUTE, "io");
+    add_node(n);
+    assert_int_equal(rebalance(false).moves.n, 0);
+    run_job("first", 1, "", 900);
+    assert_string_equal(layout(), "3000");
+    run_job("second", 1, "", 900);
+    assert_string_equal(layout(), "3100");
+}
+
+static int count_allocs(void)
+{
+    int n = 0;
+    for (const char *digit = layout(); *digit; digit++)
+        n += *digit - '0';
+    return n;
+}
+
+static void a_second_run_moves_nothing_in_random_clusters(void **state)
+{
+    static const char *const rules[] = {
+        "",
+        SPREAD,
+        RULE("affinity", "b"),
+        RULE("constraint", "a"),
+        PORT,
+        SPREAD RULE("affinity", "c"),
+        "constraint { distinct_hosts = true }",
+        "constraint {\ndistinct_property = \"${meta.rack}\"\nvalue = \"2\"\n}"};
+    static const char *const racks[] = {"a", "b", "c"};
+    size_t moves = 0;
+    for (uint64_t seed = 1; seed <= 150; seed++) {
+        struct random_stream r = random_stream_named(seed, "cluster", 0);
+        tear_down(state);
+        set_up(state);
+        configure((struct scheduler_config){.algorithm = (int32_t)(seed % 2)});
+        add_to_rack(2, "b");
+        for (int i = 0; i < 4; i++) {
+            const char *rule = rules[random_stream_below(&r, ARRAY_LEN(rules))];
+            const int count = 1 + (int)random_stream_below(&r, 4);
+            run_job(arena_printf(cluster.f->a, "job-%d", i), count, rule,
+                    100 + 50 * (int)random_stream_below(&r, 5));
+        }
+        for (unsigned i = 1; i <= NODES; i++)
+            add_to_rack(i, racks[random_stream_below(&r, ARRAY_LEN(racks))]);
+        settle();
+        const int before = count_allocs();
+        const struct rebalance_plan first = rebalance(false);
+        moves += first.moves.n;
+        settle();
+        if (count_allocs() > before)
+            continue; /* The moves have made room for a job that was waiting. */
+        const struct rebalance_plan second = rebalance(false);
+        if (second.moves.n)
+            fail_msg("seed %llu needs %zu more moves", (unsigned long long)seed, second.moves.n);
+    }
+    assert_true(moves > 300);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        REBALANCE_TEST(instances_leave_a_crowded_node_one_at_a_time),
+        REBALANCE_TEST(a_spread_counts_more_than_crowding),
+        REBALANCE_TEST(an_allocation_leaves_a_node_that_no_longer_suits_it),
+        REBALANCE_TEST(a_move_waits_for_the_room_that_another_one_frees),
+        REBALANCE_TEST(only_the_spread_algorithm_moves_single_instances_apart),
+        REBALANCE_TEST(local_data_stays_unless_it_is_asked_for),
+        REBALANCE_TEST(start_first_keeps_the_old_instance_until_the_new_one_serves),
+        REBALANCE_TEST(a_move_is_cancelled_if_its_target_has_filled_up),
+        REBALANCE_TEST(a_returning_node_starts_a_rebalancing_if_that_is_enabled),
+        REBALANCE_TEST(a_node_under_pressure_is_the_last_choice),
+        REBALANCE_TEST(a_second_run_moves_nothing_in_random_clusters),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
