@@ -299,10 +299,27 @@ static const struct hcl_expr *parse_paren(struct parser *p, uint32_t start)
     return e;
 }
 
+static bool parse_hexadecimal(struct str text, struct val *ret)
+{
+    enum { PREFIX = 2, DIGITS_MAX = 15 };
+    char digits[DIGITS_MAX + 1] = "";
+    if (!str_has_prefix(text, "0x") || text.n == PREFIX || text.n > PREFIX + DIGITS_MAX)
+        return false;
+    memcpy(digits, text.p + PREFIX, text.n - PREFIX);
+    if (digits[strspn(digits, "0123456789abcdefABCDEF")])
+        return false;
+    *ret = val_int(strtoll(digits, NULL, 16));
+    return true;
+}
+
 static const struct hcl_expr *parse_number(struct parser *p, struct tok t)
 {
     struct val v;
     struct tok after = lex_token(p->src->text, p->pos, false);
+    if (p->hcl1 && parse_hexadecimal(str_n(p->src->text.p + t.start, after.end - t.start), &v)) {
+        p->pos = after.end;
+        return parse_literal(p, t, v);
+    }
     if (after.kind == T_IDENT && after.start == t.end)
         return parser_fail(p, parser_range(p, t.start, after.end),
                            "\"%.*s\" is not a number; put it in quotes if it is a text",
