@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 subdir('support/net')
+subdir('support/nvml')
 subdir('support/raft')
 subdir('support/server')
 subdir('sim')

@@ -6,6 +6,7 @@ fuzzers = {
   'archive': [fetch],
   'artifact': [fetch],
   'calendar': [calendar],
+  'cdi': [device_scan],
   'clock': [base],
   'constraint': [model],
   'cni': [helper],
