@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drivers/cores.h"
 
+#include <stdio.h>
+
 void cores_add(const struct ints *ids, const struct cpuset *but, struct cpuset *to)
 {
     for (size_t i = 0; i < ids->n; i++) {
@@ -44,4 +46,21 @@ void cores_of_task(const struct node_cpu *all, const struct allocated_resources 
     else if (cores_reserved(r, &taken))
         cores_add(&all->reservable_cores, &taken, &set);
     *ret = set;
+}
+
+void cores_find_numa_nodes(const struct smap *attributes, const struct cpuset *cpus,
+                           struct cpuset *ret)
+{
+    *ret = (struct cpuset){0};
+    for (size_t i = 0; i < attributes->n; i++) {
+        const struct skv *kv = &attributes->items[i];
+        struct cpuset own;
+        unsigned id;
+        if (sscanf(kv->key, "numa.node%4u", &id) != 1 || id >= CPUSET_MAX ||
+            !has_suffix(kv->key, ".cores") || cpuset_parse(str_of(nonull(kv->value)), &own) < 0)
+            continue;
+        for (size_t k = 0; k < own.n; k++)
+            if (own.mask[k] & cpus->mask[k])
+                cpuset_add(ret, id);
+    }
 }

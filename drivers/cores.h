@@ -17,3 +17,6 @@ void cores_of_slice(const struct node_cpu *all, const struct cpuset *reserved,
 /* Empty: whatever its slice may use. */
 void cores_of_task(const struct node_cpu *all, const struct allocated_resources *r,
                    const char *task, struct cpuset *ret);
+/* Gives the NUMA nodes that have any of the CPUs, according to a node's attributes. */
+void cores_find_numa_nodes(const struct smap *attributes, const struct cpuset *cpus,
+                           struct cpuset *ret);

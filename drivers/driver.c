@@ -91,6 +91,7 @@ int driver_work(const struct driver *d, driver_method *work, const struct driver
     driver_limits(t->resources, &u.spec.limits);
     u.spec.limits.cpu_weight = driver_weight(t->alloc ? t->alloc->resources : NULL, t->resources);
     u.spec.limits.allowed_cpus = t->cpus;
+    u.spec.limits.memory_nodes = t->memory_nodes;
     const struct driver_host own = driver_host_of(h, d);
     r = work(&own, t, config, a, &u, err);
     if (r == 0)

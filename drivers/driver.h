@@ -4,6 +4,7 @@
  * unit manager do, alike for every driver. All methods are synchronous, thread-compatible and keep
  * no state; memory of what they return is in the arena that comes with the call. */
 #pragma once
+#include "drivers/devices.h"
 #include "drivers/settings.h"
 #include "model/alloc.h"
 #include "model/node.h"
@@ -59,6 +60,8 @@ struct driver_task {
     const struct allocated_task *resources; /* NULL: none */
     const struct node_cpu *node_cpu;        /* of this machine; NULL: not known */
     const char *cpus;                       /* that it runs on, "0-3,7"; NULL: its slice's */
+    const char *memory_nodes; /* The NUMA nodes that its memory must be on, or NULL. */
+    struct driver_devices devices;
     struct val config;
     const char *alloc_dir; /* shared: <root>/<id>/alloc */
     const char *task_dir;  /* <root>/<id>/<task> */

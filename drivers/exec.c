@@ -240,9 +240,9 @@ static int add_binds(const struct driver_host *h, const struct driver_task *t,
                      const struct exec_call *c, struct arena *a, struct launch_sandbox *s)
 {
     const size_t n_more = h->chroot_env ? h->chroot_env->n : 0;
-    struct launch_bind *b =
-        arena_array(a, struct launch_bind,
-                    EXEC_HOST_BINDS + n_more + 3 + EXEC_NAME_BINDS + c->n_binds + t->n_mounts);
+    struct launch_bind *b = arena_array(a, struct launch_bind,
+                                        EXEC_HOST_BINDS + n_more + 3 + EXEC_NAME_BINDS +
+                                            c->n_binds + t->n_mounts + t->devices.files.n);
     if (!b)
         return -ENOMEM;
     size_t n = exec_host_binds(h->chroot_env, b);
@@ -254,6 +254,8 @@ static int add_binds(const struct driver_host *h, const struct driver_task *t,
     n += exec_name_binds(a, h->chroot_env, t->etc_dir, t->own_network, b + n);
     for (size_t i = 0; i < c->n_binds; i++)
         b[n++] = c->binds[i];
+    OBJS_FOR (const struct device_file, f, t->devices.files)
+        b[n++] = driver_devices_bind(a, f);
     for (size_t i = 0; i < t->n_mounts; i++)
         b[n++] = volume_bind(a, t, &t->mounts[i], s->caps);
     for (size_t i = 0; i < n; i++)
@@ -397,6 +399,8 @@ int exec_unit(const struct driver_host *h, const struct driver_task *t, const st
         r = caps_of_task(caps ? caps : default_caps(t), &o->cap_add, &o->cap_drop, &s->caps, err);
     if (r == 0)
         r = add_binds(h, t, c, a, s);
+    if (r == 0)
+        r = driver_devices_allow(a, &t->devices, &ret->spec);
     if (r < 0)
         return r;
     s->root = t->task_dir;

@@ -250,10 +250,10 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
     }
     if (r == 0)
         r = qemu_arguments(c, t, o, kvm, a, &args, err);
-    if (r == 0)
-        r = exec_unit(h, t, &call, a, ret, err);
     if (r == 0 && kvm)
         r = give_kvm(a, group, &ret->spec);
+    if (r == 0)
+        r = exec_unit(h, t, &call, a, ret, err);
     if (r == 0)
         make_room(&ret->spec.limits);
     return r;

@@ -260,6 +260,21 @@ static int add_binds(const struct driver_task *t, const struct raw_exec_options 
     return r;
 }
 
+/* The task sees the host's /dev, so a file cannot be given another path or owner. */
+static int add_devices(const struct driver_task *t, struct arena *a, struct unit_spec *spec,
+                       struct err *err)
+{
+    struct driver_devices devices = t->devices;
+    struct stat st;
+    OBJS_FOR (const struct device_file, f, devices.files)
+        if (!t->command && !streq(f->path, f->host_path) &&
+            (stat(f->path, &st) < 0 || st.st_rdev != f->rdev))
+            return err_set(err, -ENODEV, "raw_exec cannot provide the device file %s as %s",
+                           f->host_path, f->path);
+    const int r = devices.uid == 0 ? 0 : driver_devices_add_groups(a, &devices, false, err);
+    return r < 0 ? r : driver_devices_allow(a, &devices, spec);
+}
+
 static int resize_limits(const struct driver_host *h unused_arg, const struct driver_task *t,
                          const void *config, struct arena *a unused_arg, struct driver_unit *ret,
                          struct err *err)
@@ -297,6 +312,8 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
     }
     ret->launch.cwd = isempty(c->work_dir) ? t->task_dir : c->work_dir;
     r = add_binds(t, o, a, &ret->spec.sandbox, err);
+    if (r == 0)
+        r = add_devices(t, a, &ret->spec, err);
     if (r < 0)
         return r;
     if (!isempty(t->task->user))

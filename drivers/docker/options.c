@@ -108,7 +108,9 @@ static const struct setting rows[] = {
                  "the image of the pause container is built on the node"),
     DRIVER_FIXED("config.infra_image_pull_timeout", NULL,
                  "the image of the pause container is built on the node"),
-    DRIVER_KNOWN("config.nvidia_runtime", USE_LATER, "no devices yet"),
+    DRIVER_SETTING(nvidia_runtime, "GPURuntimeName", FT_STR, "nvidia",
+                   "Runtime of containers that have NVIDIA GPUs (docs/devices.md)",
+                   .legacy_options = "docker.nvidia_runtime"),
     DRIVER_KNOWN("config.oom_score_adj", USE_LATER, "set it in the job's `config`"),
     DRIVER_FIXED(
         "config.container_exists_attempts", NULL,

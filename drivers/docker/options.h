@@ -13,6 +13,7 @@ struct docker_options {
         const char *config, *helper;
     } auth;
     struct strs extra_labels, allow_caps, allow_devices, allow_runtimes;
+    const char *nvidia_runtime;
     struct strs allow_security_opts, allow_logging_drivers;
     struct {
         bool enabled;

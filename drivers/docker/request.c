@@ -202,6 +202,7 @@ static int put_limits(const struct request_env *e, const struct unit_limits *l)
     const struct container_limits own = docker_container_limits(c, l);
     request_put_int(e->w, "CpuShares", own.cpu_shares);
     request_put_str(e->w, "CpusetCpus", isempty(c->cpuset_cpus) ? l->allowed_cpus : c->cpuset_cpus);
+    request_put_str(e->w, "CpusetMems", l->memory_nodes);
     request_put_int(e->w, "CpuPeriod", own.cpu_period);
     request_put_int(e->w, "CpuQuota", own.cpu_quota);
     return put_memory(e, &own);
@@ -262,6 +263,23 @@ static int put_ulimits(const struct request_env *e)
     return 0;
 }
 
+/* A container's device files have the host's owners and modes. */
+static int put_groups(const struct request_env *e)
+{
+    struct driver_devices devices = e->t->devices;
+    const char *user = nonull(e->t->task->user);
+    const struct str name = str_n(user, strcspn(user, ":"));
+    uint64_t uid = 0;
+    if (name.n && !str_eqz(name, "root") && parse_u64(name, &uid) < 0)
+        uid = UINT32_MAX; /* Only the image knows the number. */
+    devices.uid = (uid_t)uid;
+    int r = driver_devices_add_groups(e->a, &devices, true, e->err);
+    for (size_t i = 0; r == 0 && i < e->c->group_add.n; i++)
+        r = strs_add(e->a, &devices.groups, e->c->group_add.items[i]);
+    request_put_strs(e->w, "GroupAdd", &devices.groups);
+    return r;
+}
+
 static int put_host_config(const struct request_env *e, const struct unit_limits *l)
 {
     const struct docker_config *c = e->c;
@@ -283,7 +301,8 @@ static int put_host_config(const struct request_env *e, const struct unit_limits
     if (r == 0)
         r = put_logging(e);
     request_put_true(e->w, "Init", c->init);
-    request_put_strs(e->w, "GroupAdd", &c->group_add);
+    if (r == 0)
+        r = put_groups(e);
     request_put_smap(e->w, "Sysctls", &c->sysctl);
     request_put_smap(e->w, "StorageOpt", &c->storage_opt);
     request_put_int(e->w, "ShmSize", c->shm_size);

@@ -320,6 +320,35 @@ static int check_device(const struct request_env *e, const char **path)
                    *path);
 }
 
+/* A task that uses `device` blocks gets the node's devices from the scheduler only. */
+static int refuse_foreign_device(const struct request_env *e, const char *path)
+{
+    char real[PATH_MAX];
+    if (e->t->devices.own.n == 0)
+        return 0;
+    const struct host_device *d =
+        driver_devices_find_foreign(&e->t->devices, path_resolve(path, 0, real) < 0 ? path : real);
+    return d ? err_set(e->err, -EPERM,
+                       "devices: \"%s\" leads to the device %s, which is not assigned to this task",
+                       path, d->id)
+             : 0;
+}
+
+static const char *container_path_of(const struct docker_device *d)
+{
+    return isempty(d->container_path) ? d->host_path : d->container_path;
+}
+
+static void write_device(struct json_writer *w, const char *host_path, const char *path,
+                         const char *permissions)
+{
+    jw_obj_begin(w);
+    request_put_str(w, "PathOnHost", host_path);
+    request_put_str(w, "PathInContainer", path);
+    request_put_str(w, "CgroupPermissions", permissions);
+    jw_obj_end(w);
+}
+
 static int put_device(const struct request_env *e, const struct docker_device *d)
 {
     if (isempty(d->host_path))
@@ -330,21 +359,25 @@ static int put_device(const struct request_env *e, const struct docker_device *d
                        d->cgroup_permissions);
     const char *path = d->host_path;
     int r = check_device(e, &path);
-    if (r < 0)
-        return r;
-    jw_obj_begin(e->w);
-    request_put_str(e->w, "PathOnHost", path);
-    request_put_str(e->w, "PathInContainer",
-                    isempty(d->container_path) ? d->host_path : d->container_path);
-    request_put_str(e->w, "CgroupPermissions", d->cgroup_permissions);
-    jw_obj_end(e->w);
-    return 0;
+    if (r == 0)
+        r = refuse_foreign_device(e, path);
+    if (r == 0)
+        write_device(e->w, path, container_path_of(d), d->cgroup_permissions);
+    return r;
+}
+
+static bool job_maps_device(const struct request_env *e, const char *path)
+{
+    OBJS_FOR (const struct docker_device, d, e->c->devices)
+        if (streq(container_path_of(d), path))
+            return true;
+    return false;
 }
 
 static int put_devices(const struct request_env *e)
 {
     enum { DEVICES_MAX = 256 };
-    if (e->c->devices.n == 0)
+    if (e->c->devices.n + e->t->devices.files.n == 0)
         return 0;
     if (e->c->devices.n > DEVICES_MAX)
         return err_set(e->err, -EINVAL, "the container has too many devices (the limit is %d)",
@@ -354,6 +387,9 @@ static int put_devices(const struct request_env *e)
     int r = 0;
     for (size_t i = 0; r == 0 && i < e->c->devices.n; i++)
         r = put_device(e, e->c->devices.items[i]);
+    OBJS_FOR (const struct device_file, f, e->t->devices.files)
+        if (!job_maps_device(e, f->path))
+            write_device(e->w, f->host_path, f->path, f->is_read_only ? "r" : "rw");
     jw_arr_end(e->w);
     return r;
 }

@@ -161,9 +161,39 @@ static int check_sysctls(const struct request_env *e)
     return 0;
 }
 
+static bool has_nvidia_gpu(const struct driver_task *t)
+{
+    OBJS_FOR (const struct host_device, d, t->devices.own)
+        if (streq(d->id_variable, DEVICE_NVIDIA_VARIABLE))
+            return true;
+    return false;
+}
+
+/* NVIDIA's runtime adds the driver's libraries to the container. */
+static int check_nvidia_runtime(const struct request_env *e)
+{
+    const char *name = nonull(e->o->nvidia_runtime);
+    const char *known =
+        e->t->driver ? smap_get(&e->t->driver->attributes, "driver.docker.runtimes") : NULL;
+    if (known && !list_has(known, name))
+        return err_set(e->err, -ENOENT,
+                       "requested docker runtime \"%s\" was not found: NVIDIA GPUs need "
+                       "the NVIDIA Container Toolkit",
+                       name);
+    if (!isempty(e->c->runtime) && !streq(e->c->runtime, name))
+        return err_set(e->err, -EINVAL,
+                       "runtime \"%s\" conflicts with \"%s\", which NVIDIA GPUs need",
+                       e->c->runtime, name);
+    return 0;
+}
+
 static int put_runtime(const struct request_env *e)
 {
-    const char *runtime = e->c->runtime;
+    const bool has_gpu = has_nvidia_gpu(e->t);
+    const int r = has_gpu ? check_nvidia_runtime(e) : 0;
+    if (r < 0)
+        return r;
+    const char *runtime = has_gpu ? e->o->nvidia_runtime : e->c->runtime;
     const struct strs *allowed = &e->o->allow_runtimes;
     bool usual = allowed->n == 0 && (streq(runtime, "runc") || streq(runtime, "nvidia"));
     if (!isempty(runtime) && !usual && !strs_has(allowed, runtime))

@@ -169,6 +169,44 @@ static void add_channels(struct qemu_command *k)
     }
 }
 
+static bool args_mention(const struct qemu_command *k, const char *text)
+{
+    for (size_t i = 0; i < k->c->args.n; i++)
+        if (strstr(k->c->args.items[i], text))
+            return true;
+    return false;
+}
+
+static bool is_attached_by_job(const struct qemu_command *k, const struct host_device *d)
+{
+    OBJS_FOR (const struct device_file, f, d->files)
+        if (args_mention(k, f->path))
+            return true;
+    return false;
+}
+
+/* Only for USB is it clear how a device of the host becomes one of the guest. */
+static int add_devices(struct qemu_command *k)
+{
+    bool has_controller = false;
+    OBJS_FOR (const struct host_device, d, k->t->devices.own) {
+        if (d->files.n == 0 || is_attached_by_job(k, d))
+            continue;
+        const struct device_file *f = d->files.items[0];
+        if (!has_prefix(f->host_path, "/dev/bus/usb/"))
+            return err_set(k->err, -EINVAL,
+                           "not supported: passing device %s/%s/%s to a virtual machine, "
+                           "unless `args` attach its file %s",
+                           d->vendor, d->type, d->model, f->path);
+        if (!has_controller)
+            add(k, "-device", "qemu-xhci,id=hostusb,p2=15,p3=15");
+        has_controller = true;
+        add(k, "-device",
+            arena_printf(k->a, "usb-host,bus=hostusb.0,hostdevice=%s", escaped(k->a, f->path)));
+    }
+    return 0;
+}
+
 static int add_own_args(struct qemu_command *k)
 {
     const struct strs *allowed = &k->o->args_allowlist;
@@ -206,6 +244,8 @@ int qemu_arguments(const struct qemu_config *c, const struct driver_task *t,
         r = add_own_args(&k);
     if (r == 0)
         r = add_ports(&k);
+    if (r == 0)
+        r = add_devices(&k);
     if (r == 0 && k.failed)
         r = -ENOMEM;
     if (r == 0)

@@ -3,7 +3,9 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -115,9 +117,32 @@ static void mount_sys(int root, int dev)
     close(sys);
 }
 
-int kernel_fs_mount(int root, bool own_ipc)
+/* Device files do not work in the task's /dev, so this one is covered with a mount where it does.
+ */
+static void create_node(int dev, const struct launch_mount *m)
 {
-    const int dev = mount_dev(root, own_ipc);
+    struct mount_attr usable = {.attr_clr = MOUNT_ATTR_NODEV};
+    char parent[PATH_MAX], *rest;
+    const char *below = m->target + strlen("/dev"), *name = strrchr(m->target, '/') + 1;
+    const mode_t mode = (mode_t)strtoul(m->source, &rest, 8);
+    snprintf(parent, sizeof(parent), "%.*s", (int)(name - below), below);
+    const int dir = mounts_find_target(dev, parent, true);
+    if (dir < 0 || mknodat(dir, name, mode, strtoull(rest, NULL, 10)) < 0 ||
+        fchmodat(dir, name, mode & 0777, 0) < 0)
+        mounts_fail("creating the device file", m->target);
+    const int tree = mounts_clone(dir, name);
+    if (tree < 0 || mount_setattr(tree, "", AT_EMPTY_PATH, &usable, sizeof(usable)) < 0)
+        mounts_fail("mounting", m->target);
+    mounts_attach(tree, dir, name, ATTR_DEVICE);
+    close(dir);
+}
+
+int kernel_fs_mount(int root, const struct launch_input *in)
+{
+    const int dev = mount_dev(root, in->h.flags & LAUNCH_FLAG_OWN_IPC);
+    for (uint32_t i = 0; i < in->h.n_mounts; i++)
+        if (*in->mounts[i].kind == *LAUNCH_MOUNT_NODE)
+            create_node(dev, &in->mounts[i]);
     if (mknodat(dev, EMPTY_FILE, S_IFREG | 0444, 0) < 0)
         mounts_fail("making /dev/", EMPTY_FILE);
     const int proc = mount_proc(root, dev);

@@ -53,7 +53,7 @@ int merge_filtered(int dir, merge_choose_cb choose, const void *user);
 void merge_make_read_only(int top);
 
 /* kernel_fs.c: mounts /dev, /proc and /sys, and returns a descriptor of /proc. */
-int kernel_fs_mount(int root, bool own_ipc);
+int kernel_fs_mount(int root, const struct launch_input *in);
 
 /* hide.c: sets the source of a LAUNCH_MOUNT_HIDE to the host's path without links. */
 void hide_resolve(struct launch_mount *m);

@@ -103,7 +103,7 @@ static void add_mount(int proc, const struct launch_mount *m, const struct launc
 {
     const bool read_only = *m->kind == *LAUNCH_MOUNT_PUBLIC || *m->kind == *LAUNCH_MOUNT_READ ||
                            *m->kind == *LAUNCH_MOUNT_OWN_FILE;
-    if (*m->kind == *LAUNCH_MOUNT_HIDE || hide_covers(m, end))
+    if (*m->kind == *LAUNCH_MOUNT_HIDE || *m->kind == *LAUNCH_MOUNT_NODE || hide_covers(m, end))
         return;
     if (is_volume(m)) {
         add_volume(m);
@@ -162,7 +162,7 @@ void sandbox_enter(const struct launch_input *in)
     for (uint32_t i = 0; i < in->h.n_mounts; i++)
         if (is_volume(&in->mounts[i]))
             make_place(&in->mounts[i]);
-    const int proc = kernel_fs_mount(root, own_ipc);
+    const int proc = kernel_fs_mount(root, in);
     make_run();
     for (uint32_t i = 0; i < in->h.n_mounts; i++)
         add_mount(proc, &in->mounts[i], in->mounts + in->h.n_mounts);

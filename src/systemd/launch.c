@@ -112,8 +112,10 @@ int launch_memfd(const struct launch *l, struct err *err, int *ret_fd)
 void launch_lend(const struct launch_sandbox *s, struct unit_spec *spec)
 {
     uint64_t caps = s->caps | LAUNCH_LENT_CAPS;
-    for (size_t i = 0; i < s->n_binds; i++)
+    for (size_t i = 0; i < s->n_binds; i++) {
         caps |= strchr(s->binds[i].kind, LAUNCH_MOUNT_OWNER) ? LAUNCH_OWNER_CAPS : 0;
+        caps |= *s->binds[i].kind == *LAUNCH_MOUNT_NODE ? LAUNCH_NODE_CAPS : 0;
+    }
     spec->notify = "main";
     spec->sandbox.no_new_privileges = true;
     spec->sandbox.set_cap_bounding = true;

@@ -52,6 +52,9 @@ enum launch_flags {
 #define LAUNCH_MOUNT_OWN_FILE "f"
 #define LAUNCH_MOUNT_WRITE "w"
 #define LAUNCH_MOUNT_DEVICE "d" /* a device file that works there */
+/* A new device file below /dev that belongs to the task's user. The source has its type and mode in
+ * octal, a space and its device number. */
+#define LAUNCH_MOUNT_NODE "n"
 /* This kind has no source, and hides a path in earlier read-only mounts. */
 #define LAUNCH_MOUNT_HIDE "h"
 /* A volume (systemd/volume_open.h), and behind that letter any of the others. */
@@ -66,6 +69,7 @@ enum launch_flags {
 /* What the launcher needs to make a sandbox, and gives up before the task runs: chown... see
  * capabilities(7): dac_override, setpcap, sys_chroot, sys_admin. */
 #define LAUNCH_LENT_CAPS (1ULL << 1 | 1ULL << 8 | 1ULL << 18 | 1ULL << 21)
+#define LAUNCH_NODE_CAPS (1ULL << 27) /* LAUNCH_MOUNT_NODE needs mknod in addition. */
 /* LAUNCH_MOUNT_OWNER needs setgid, setuid and setfcap in addition. */
 #define LAUNCH_OWNER_CAPS (1ULL << 6 | 1ULL << 7 | 1ULL << 31)
 

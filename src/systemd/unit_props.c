@@ -89,6 +89,10 @@ static void add_limits(struct unit_props *p, const struct unit_limits *l)
     if (!isempty(l->allowed_cpus) && cpuset_parse(str_of(l->allowed_cpus), &p->cpus) == 0)
         add(p, "AllowedCPUs",
             (struct unit_prop){.type = PROP_BYTES, .bytes = p->cpus.mask, .u64 = p->cpus.n});
+    if (!isempty(l->memory_nodes) && cpuset_parse(str_of(l->memory_nodes), &p->memory_nodes) == 0)
+        add(p, "AllowedMemoryNodes",
+            (struct unit_prop){
+                .type = PROP_BYTES, .bytes = p->memory_nodes.mask, .u64 = p->memory_nodes.n});
 }
 
 /* Without these there is nothing to read back or to measure, whatever the host's defaults are. */
@@ -160,7 +164,7 @@ static void add_lifecycle(struct unit_props *p, const struct unit_spec *s)
     add_str(p, "Type", isempty(s->type) ? "exec" : s->type);
     if (notifies)
         add_u64(p, "TimeoutStartUSec", UINT64_MAX);
-    add_bool(p, "RemainAfterExit", true);
+    add_bool(p, "RemainAfterExit", !s->vanishes_on_success);
     add_str(p, "CollectMode", "inactive");
     add_str(p, "Restart", "no");
     if (!s->logs_all_levels)

@@ -40,7 +40,8 @@ struct unit_prop {
 struct unit_props {
     VEC(struct unit_prop) list;
     struct cpuset cpus; /* what AllowedCPUs points to */
-    bool failed;        /* out of memory, sticky */
+    struct cpuset memory_nodes;
+    bool failed; /* out of memory, sticky */
 };
 
 void unit_props_free(struct unit_props *p);

@@ -12,6 +12,7 @@ struct unit_limits {
     uint64_t cpu_weight;      /* 1..10000, share under contention */
     uint64_t cpu_quota_usec;  /* CPU time per second; 500000 = half a CPU */
     const char *allowed_cpus; /* "0-3,7" */
+    const char *memory_nodes; /* The NUMA nodes for its memory, in the same form. */
     uint64_t memory_low, memory_high, memory_max, memory_swap_max; /* bytes */
     bool no_swap;                                                  /* memory_swap_max is really 0 */
     uint64_t tasks_max;
@@ -84,6 +85,7 @@ struct unit_spec {
     int nice;
     bool set_oom_score_adjust;
     bool delegate;
+    bool vanishes_on_success; /* Nobody needs to read an exit status of 0, or to reap the unit. */
     bool logs_all_levels; /* Otherwise the journal takes only warnings and errors for the unit. */
     bool limits_best_effort; /* a limit that was not applied is a warning, not a failed start */
     const struct unit_rlimit *rlimits;

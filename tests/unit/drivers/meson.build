@@ -34,3 +34,8 @@ test(
   executable('test-volumes', 'test_volumes.c', dependencies: [drivers, cmocka]),
   suite: 'unit',
 )
+test(
+  'driver-devices',
+  executable('test-driver-devices', 'test_devices.c', dependencies: [drivers, cmocka]),
+  suite: 'unit',
+)
