@@ -221,6 +221,7 @@ static struct client_config client_config_of(struct agent *a)
                    c->client.bridge_network_subnet_ipv6, c->client.bridge_network_source_ports},
         .common_plugin_dir = c->client.common_plugin_dir,
         .helper = agent_helper_path(a->arena),
+        .device_detector = find_helper(a->arena, "src/devices", DEVICE_PROGRAM),
         .dns_responder = find_helper(a->arena, "src/dns", "nomad-dns"),
         .relay = find_helper(a->arena, "src/relay", "nomad-relay"),
         .renderer = find_helper(a->arena, "src/client/render", "nomad-render"),

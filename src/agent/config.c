@@ -190,6 +190,14 @@ static int note_plugin(struct reading *r, struct str name, struct hcl_range rang
     return text ? strs_add(r->d.arena, &r->c->warnings, text) : -ENOMEM;
 }
 
+/* Nomad names the block of a device plugin after its file, so several names are in use. */
+static const char *resolve_plugin_alias(const char *path)
+{
+    return streq(path, "plugin.nvidia-gpu")                ? "plugin.nomad-device-nvidia"
+           : streq(path, "plugin.nomad-usb-device-plugin") ? "plugin.usb"
+                                                           : path;
+}
+
 static int read_body(struct reading *r, const char *group, const struct hcl_body *body);
 
 /* One of them, over what an earlier file said of it. */
@@ -302,7 +310,7 @@ static int read_block(struct reading *r, const char *path, const struct hcl_bloc
     /* `client "meta" { }` is `client { meta { } }`. */
     for (size_t i = 0; i < b->n_labels && !(s && !setting_has_value(s)); i++) {
         const char *group = path;
-        path = arena_printf(r->d.arena, "%s.%s", path, b->labels[i].text.p);
+        path = resolve_plugin_alias(arena_printf(r->d.arena, "%s.%s", path, b->labels[i].text.p));
         if (!find_setting(path) && !is_group(path))
             return streq(group, "plugin")
                        ? note_plugin(r, b->labels[i].text, b->labels[i].range)
@@ -365,8 +373,8 @@ static int resolve(struct reading *r, const char *group, struct str name, struct
         return -ENOMEM;
     for (char *p = path; *p; p++) /* "Server" is "server" in HCL1 */
         *p = (char)tolower((unsigned char)*p);
-    *ret_path = path;
-    if (find_setting(path) || is_group(path))
+    *ret_path = resolve_plugin_alias(path);
+    if (find_setting(*ret_path) || is_group(*ret_path))
         return 0;
     const struct setting *above = find_above(r->d.arena, path);
     bool driver = streq(group, "plugin");

@@ -198,7 +198,7 @@ static int check_headers(const struct agent_config *c, struct err *err)
     return 0;
 }
 
-static int check_drivers(const struct agent_config *c, struct err *err)
+static int check_plugins(const struct agent_config *c, struct err *err)
 {
     size_t n;
     const struct driver *const *all = driver_all(&n);
@@ -207,6 +207,8 @@ static int check_drivers(const struct agent_config *c, struct err *err)
     for (size_t i = 0; i < n; i++)
         if (driver_settings_check(all[i], agent_config_of_driver(c, i), &member, &why) < 0)
             return config_refuse(c, member, err, "%s", why.text);
+    if (device_settings_check(&c->client.devices, &member, &why) < 0)
+        return config_refuse(c, member, err, "%s", why.text);
     return 0;
 }
 
@@ -348,7 +350,7 @@ int agent_config_finish(struct arena *a, struct agent_config *c, struct err *err
         (r = check_scheduling(c, err)) < 0 || (r = check_introduction(c, err)) < 0 ||
         (r = check_ports(c, err)) < 0 || (r = config_check_net(c, err)) < 0 ||
         (r = check_headers(c, err)) < 0 || (r = check_tls(c, err)) < 0 ||
-        (r = check_drivers(c, err)) < 0 || (r = check_options(a, c)) < 0 ||
+        (r = check_plugins(c, err)) < 0 || (r = check_options(a, c)) < 0 ||
         (r = check_sizes(c, err)) < 0 || (r = check_audit(c, err)) < 0 ||
         (r = check_volumes(c, err)) < 0 || (r = check_artifact_paths(a, c, err)) < 0 ||
         (r = check_users(a, c, err)) < 0 || (r = config_check_host(a, c, err)) < 0)

@@ -24,6 +24,12 @@
 /* Blocks with a name, each an object of that schema. */
 #define BLOCKS(PATH, GO, SCHEMA, TEXT)                                                             \
     SETTING(PATH, GO, FT_OMAP, NULL, USE_START, TEXT, .f.sub = &SCHEMA)
+/* A setting of one of Nomad's device plugins, whose member is client.devices.KIND.NAME. */
+#define DEVICE_PLUGIN(PLUGIN, KIND, NAME, GO, TYPE, DEFAULT, TEXT, ...)                            \
+    SETTING(client.devices.KIND.NAME, "Plugins." PLUGIN "." GO, TYPE, DEFAULT, USE_START, TEXT,    \
+            .f.hcl = "plugin." PLUGIN ".config." #NAME, __VA_ARGS__)
+#define NVIDIA(...) DEVICE_PLUGIN("nomad-device-nvidia", nvidia, __VA_ARGS__)
+#define USB(...) DEVICE_PLUGIN("usb", usb, __VA_ARGS__)
 /* Nomad's settings without a member here. */
 #define KNOWN(PATH, USE, TEXT, ...)                                                                \
     {                                                                                              \
@@ -38,6 +44,9 @@ static const char retry_max[] = "Exit if no server has responded within this man
                                 "`retry_interval`; 0 retries indefinitely";
 static const char retry_interval[] =
     "Used only to compute the timeout of `retry_max`. The agent retries at least every 15 seconds";
+static const char device_period[] =
+    "Time between two checks of the devices; a value above `10s` counts as `10s`";
+static const char other_plugin_setting[] = "the built-in detection has no such setting";
 static const char by_size[] = "the size of the log decides when a snapshot is taken";
 static const char one_placer[] = "a single thread creates all plans, so they never conflict";
 static const char no_links[] = "the web UI has no label and no links to other products yet";
@@ -639,12 +648,40 @@ static const struct setting own[] = {
             USE_START,
             "Let jobs run as `nomad-task` although `per_namespace` is set. Nomad has no such "
             "setting"),
+    SETTING(client.devices.listed, "Client.Device", FT_OMAP, NULL, USE_START,
+            "Devices that the node offers, by ID, each with a `name` and `paths`. Nomad has no "
+            "such setting (docs/devices.md)",
+            .f.hcl = "client.device", .f.sub = &listed_device_schema),
+    SETTING(client.devices.drm, "Client.Devices.DRM", FT_BOOL, "true", USE_START,
+            "Offer AMD and Intel GPUs. Nomad has no such setting"),
+    SETTING(client.devices.cdi, "Client.Devices.CDI", FT_BOOL, "true", USE_START,
+            "Offer the devices in `/etc/cdi` and `/run/cdi`. Nomad has no such setting"),
+    SETTING(client.devices.ignored_ids, "Client.Devices.IgnoredIDs", FT_STRS, NULL, USE_START,
+            "IDs of devices that the node does not offer. Nomad has no such setting"),
     KNOWN("client.fingerprint", USE_LATER, "cloud platforms are not detected"),
     KNOWN("client.log_file", USE_IGNORED, monitor_export),
     SETTING(client.default_ineligible, "Client.DefaultIneligible", FT_BOOL, NULL, USE_START,
             "A new node gets no work until `nomad node eligibility -enable`"),
 
     {.text = NULL}, /* here stand those of the drivers */
+    NVIDIA(enabled, "Enabled", FT_BOOL, "true", "Offer NVIDIA GPUs (docs/devices.md)"),
+    NVIDIA(ignored_gpu_ids, "IgnoredGPUIDs", FT_STRS, NULL,
+           "UUIDs of GPUs that the node does not offer"),
+    NVIDIA(fingerprint_period, "FingerprintPeriod", FT_DUR, "10s", device_period,
+           .min = SECONDS(1)),
+    FIXED("plugin.nomad-device-nvidia.*", NULL, other_plugin_setting),
+    USB(enabled, "Enabled", FT_BOOL, NULL,
+        "Offer USB devices, which any job can then request (docs/devices.md)"),
+    USB(included_vendor_ids, "IncludedVendorIDs", FT_STRS, NULL,
+        "The only vendors to offer, such as `0x0403`; all if empty"),
+    USB(excluded_vendor_ids, "ExcludedVendorIDs", FT_STRS, NULL, "Vendors that are never offered"),
+    USB(included_product_ids, "IncludedProductIDs", FT_STRS, NULL,
+        "The only products to offer; all if empty"),
+    USB(excluded_product_ids, "ExcludedProductIDs", FT_STRS, NULL,
+        "Products that are never offered"),
+    USB(fingerprint_period, "FingerprintPeriod", FT_DUR, "10s", device_period, .min = SECONDS(1)),
+    FIXED("plugin.usb.config.mount_dev_nodes", "true", "a task always gets its device files"),
+    FIXED("plugin.usb.*", NULL, other_plugin_setting),
     KNOWN("plugin_dir", USE_NEVER, "external plugins", FLAG("plugin-dir", "<path>")),
 
     SETTING(acl.enabled, "ACL.Enabled", FT_BOOL, NULL, USE_START,

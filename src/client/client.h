@@ -70,6 +70,7 @@ struct client_config {
     struct helper_bridge bridge;   /* of allocations with a network of their own [no such ones] */
     const char *common_plugin_dir; /* programs of the operator's [<data_dir>/common_plugins] */
     const char *helper;            /* absolute path of nomad-helper, likewise: */
+    const char *device_detector;   /* The absolute path of nomad-devices, or NULL. */
     const char *dns_responder;     /* The absolute path of nomad-dns, or NULL. */
     const char *relay;   /* absolute path of nomad-relay, for hosts without the unit file */
     const char *self;    /* absolute path of nomad: artifacts are fetched by it */

@@ -4,6 +4,7 @@
  * (agent/settings.c), and the client reads it through client_config.settings. It does not change
  * while the agent runs. Values that are derived or can be reloaded are in struct client_config. */
 #pragma once
+#include "devices/settings.h"
 #include "model/cluster.h"
 
 struct client_settings {
@@ -27,6 +28,7 @@ struct client_settings {
     const char *cni_path, *cni_config_dir, *common_plugin_dir;
     struct omap host_network; /* struct host_network by name */
     struct omap host_volume;  /* struct volume_config by name */
+    struct device_settings devices;
     bool disable_remote_exec;
     const char *override_host_ports;
     bool unrestricted_checks;

@@ -49,6 +49,7 @@ static const struct field stats_fields[] = {
     F(6, cpu_ticks, "CPUTicksConsumed", NULL, FT_NUM, B),
     F(7, timestamp, "Timestamp", NULL, FT_INT, B),
     F(8, history, "History", NULL, FT_VAL, B, .flags = FF_OMIT),
+    F(9, devices, "DeviceStats", NULL, FT_VAL, B),
 };
 SCHEMA(host_stats_schema, "HostStats", stats_fields);
 #undef S

@@ -23,6 +23,7 @@ struct host_stats {
     uint64_t uptime;                   /* seconds */
     double cpu_ticks;                  /* MHz in use */
     int64_t timestamp;                 /* nanoseconds since 1970 */
+    struct val devices;                /* It is a list of Nomad's DeviceGroupStats. */
     struct val history;                /* It is null unless the request asks for it. */
 };
 

@@ -2,6 +2,7 @@
 client_sources += files(
   'alloc_clock.c',
   'alloc_data.c',
+  'alloc_devices.c',
   'alloc_fsm.c',
   'alloc_health.c',
   'alloc_holder.c',

@@ -82,6 +82,9 @@ struct client_env {
     struct consul *consul;               /* The local Consul agent, or NULL. */
     /* The DNS server for tasks on the bridge. If it is empty, they use the host's servers. */
     char name_server[INET_ADDRSTRLEN];
+    /* The node's host_device objects. They are valid until control returns to the event loop. */
+    struct objs devices;
+    bool awaits_devices; /* A detector has yet to report, so `devices` may be incomplete. */
     const struct env_ops *ops;
     const struct client_call_ops *calls;
     struct client *client; /* The first argument of the functions in `calls`. */

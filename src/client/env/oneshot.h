@@ -23,6 +23,7 @@ struct unit_spec;
 #define ONESHOT_SECRET "secret:"
 #define ONESHOT_USER "user:"
 #define ONESHOT_RESIZE "resize:"
+#define ONESHOT_DEVICES "devices:"
 
 struct oneshot_result {
     /* 0 or a negative errno. -ECONNABORTED means that the program ended without reporting a result,

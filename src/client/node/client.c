@@ -13,6 +13,7 @@
 #include "client/node/client_calls.h"
 #include "client/node/client_consul.h"
 #include "client/node/client_cores.h"
+#include "client/node/client_devices.h"
 #include "client/node/client_dns.h"
 #include "client/node/client_drivers.h"
 #include "client/node/client_gc.h"
@@ -65,6 +66,7 @@ static const struct {
 } components[] = {
     {client_calls_new},
     {client_cores_new},
+    {client_devices_new, client_devices_free},
     {client_dns_new},
     {client_drivers_new, client_drivers_free},
     {client_gc_new},
@@ -133,6 +135,7 @@ static void on_passed(struct allocs *all)
         return;
     allocs_sweep_listeners(all);
     client_consul_pass_done(c);
+    client_devices_pass_done(c);
     check_stopped(c);
 }
 
@@ -272,6 +275,7 @@ static void on_looked(struct alloc_runner *ar)
     services_update(&client_of(ar)->providers, ar);
     restart_slot_update(ar);
     client_volumes_alloc_ended(ar);
+    client_devices_alloc_changed(ar);
 }
 
 static void on_forget(struct alloc_runner *ar)
@@ -281,6 +285,7 @@ static void on_forget(struct alloc_runner *ar)
     registry_forget(client_of(ar)->registry, ar);
     client_forget_cores(ar);
     restart_slot_clear(ar);
+    client_devices_alloc_changed(ar);
 }
 
 static int add_to_record(const struct alloc_runner *ar, struct arena *a, struct alloc_record *rec)
@@ -386,12 +391,20 @@ int client_create(uv_loop_t *loop, struct rpc_table *rpc, const struct client_co
     return 0;
 }
 
+static void on_devices_ready(struct client *c)
+{
+    struct err err = {0};
+    if (client_restore(c, &err) < 0)
+        log_error("client", "%s", err.text);
+}
+
 int client_start(struct client *c, struct err *err)
 {
     c->facts.started = true;
     user_cache_prefetch(&c->env, USER_OF_TASKS);
     user_cache_prefetch(&c->env, "nobody");
     client_on_gc_timer(c);
+    client_devices_start(c, client_look, on_devices_ready);
     client_fingerprint_drivers(c);
     client_adopt_subnet(c);
     client_dns_start(c);
@@ -407,6 +420,7 @@ void client_stop(struct client *c, void (*done_cb)(void *user), void *user)
     c->lifecycle->stopped_user = user;
     client_timers_end(c, TIMER_UNTIL_STOP);
     env_works_cancel(&c->env);
+    client_devices_stop(c);
     if (c->env.config.dev) {
         client_resume_held(c);
         list_for_each_safe (it, &c->allocs.all) {
@@ -437,6 +451,7 @@ struct client *client_free(struct client *c)
     volume_receive_cancel_all(&c->env);
     c->env.volumes = volume_manager_free(c->env.volumes);
     client_plugins_end(c);
+    client_devices_stop(c);
     c->env.cache = artifact_cache_free(c->env.cache);
     c->meter = host_meter_free(c->meter);
     env_works_detach(&c->env);

@@ -37,6 +37,7 @@ struct client {
     struct client_calls *calls;
     struct client_consul *consul;
     struct client_cores *cores;
+    struct client_devices *devices;
     struct client_dns *dns;
     struct client_drivers *drivers;
     struct client_gc *gc;

@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "client/env/listeners.h"
+#include "client/node/client_devices.h"
 #include "client/node/client_peers.h"
 #include "client/node/client_plugins.h"
 #include "client/node/client_servers.h"
@@ -223,6 +224,8 @@ static int look(struct client *c, const struct fingerprint_input *in, struct are
     if (r == 0)
         r = add_drivers(c, a, n);
     if (r == 0)
+        r = client_devices_add(c, a, n);
+    if (r == 0)
         r = add_bridge(c, a, n);
     if (r == 0)
         r = add_systemd_services(c, a, n);
@@ -277,6 +280,7 @@ void client_look(struct client *c)
     cleanup_arena struct arena *a = arena_new(0);
     const struct fingerprint_input in = input_of(c);
     volumes_probe(&c->env, client_look);
+    client_devices_probe(c);
     int r = a ? look(c, &in, a, &n, &err) : -ENOMEM;
     if (r < 0) {
         log_warn("client", "cannot look at the host again: %s", strerror(-r));

@@ -9,6 +9,7 @@
 #include "client/env/listeners.h"
 #include "client/env/oneshot.h"
 #include "client/node/client_cores.h"
+#include "client/node/client_devices.h"
 #include "client/node/client_restore.h"
 #include "client/node/client_servers.h"
 #include "client/node/client_update.h"
@@ -94,6 +95,7 @@ static void handle_stray_unit(struct client *c, const struct unit_item *it)
             has_prefix(it->parts.task, ONESHOT_SECRET) ||
             has_prefix(it->parts.task, ONESHOT_USER) ||
             has_prefix(it->parts.task, ONESHOT_RESIZE) ||
+            has_prefix(it->parts.task, ONESHOT_DEVICES) ||
             has_prefix(it->parts.task, EXEC_UNIT_PREFIX))
             (void)units_reap(c->env.units, it->name, log_cleanup_cb, c);
         else if (c->env.config.dev)
@@ -244,9 +246,10 @@ int client_restore(struct client *c, struct err *err)
             return r;
         c->restore->records_loaded = true;
     }
-    /* The first heartbeat waits for both the volumes and the drivers, so the two waits overlap. */
+    /* The first heartbeat waits for the volumes, drivers and devices, so those waits overlap. */
     if (c->facts.restored || c->restore->listing || !units_is_up(c->env.units) ||
-        !volume_manager_start(c->env.volumes) || !c->facts.drivers_known)
+        !volume_manager_start(c->env.volumes) || !c->facts.drivers_known ||
+        !client_devices_are_ready(c))
         return 0;
     c->restore->listing = units_list(c->env.units, on_units, c) == 0;
     return 0;

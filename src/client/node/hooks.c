@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The hooks of allocations and tasks, in the order in which they run (client/task/hooks.h). */
+#include "client/alloc/alloc_devices.h"
 #include "client/alloc/alloc_holder.h"
 #include "client/consul/task_consul.h"
 #include "client/node/client_internal.h"
@@ -50,5 +51,6 @@ const struct hook *const client_task_hooks[] = {
     &hook_readiness,
     &hook_resize,
     &hook_usage,
+    &hook_devices,
     NULL,
 };

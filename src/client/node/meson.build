@@ -5,6 +5,7 @@ client_sources += files(
   'client_claims.c',
   'client_consul.c',
   'client_cores.c',
+  'client_devices.c',
   'client_drivers.c',
   'client_poll.c',
   'client_gc.c',
@@ -39,5 +40,6 @@ client_sources += files(
   'rpc_snapshot.c',
   'rpc_stats.c',
   'server_list.c',
+  'device_detector.c',
   'hooks.c',
 )

@@ -24,6 +24,7 @@ void client_host_stats(void *impl, struct rpc_call *call)
     }
     /* As the node's attributes call it. */
     s->alloc_dir->device = smap_get(&c->env.node->attributes, "unique.storage.volume");
+    s->devices = host_devices_list_stats(call->arena, c->env.devices);
     if (args->history)
         s->history = host_meter_history(c->meter, call->arena);
     struct host_stats_reply *reply = rpc_reply(call);

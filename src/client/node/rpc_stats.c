@@ -2,6 +2,7 @@
 /* The RPC method Allocations.Stats, which reads the cgroups on demand. */
 #include "client/node/client_internal.h"
 #include "client/node/client_methods.h"
+#include "client/task/task_devices.h"
 #include "client/task/task_usage.h"
 #include "model/json.h"
 #include "rpc/messages_client.h"
@@ -28,6 +29,20 @@ static struct val with_total(struct arena *a, struct val stats, struct task_usag
     return with_member(a, stats, "Usage", usage);
 }
 
+static struct val with_devices(struct arena *a, struct val stats, const struct task_runner *tasks,
+                               size_t n)
+{
+    struct objs devices = {0};
+    for (size_t i = 0; i < n; i++)
+        if (tasks[i].attempt)
+            (void)task_devices_list(&tasks[i], a, &devices);
+    if (devices.n == 0)
+        return stats;
+    const struct val usage = with_member(a, val_at(stats, "ResourceUsage"), "DeviceStats",
+                                         host_devices_list_stats(a, devices));
+    return with_member(a, stats, "ResourceUsage", usage);
+}
+
 static struct val tasks_usage(struct arena *a, struct alloc_runner *ar,
                               const struct alloc_stats_args *args, const struct node_cpu *cpu)
 {
@@ -40,6 +55,7 @@ static struct val tasks_usage(struct arena *a, struct alloc_runner *ar,
             alloc_context_sample(&ar->ctx, task_runner_unit(tr).z, &s) < 0)
             continue;
         struct val stats = stats_reading(a, &s, &tr->api_stats, cpu, "Pids", val_null());
+        stats = with_devices(a, stats, tr, 1);
         if (args->history)
             stats = with_member(a, stats, "History", task_usage_history(tr, a));
         tasks[n++] = (struct val_entry){str_of(arena_strdup(a, tr->task->name)),
@@ -67,5 +83,6 @@ void client_alloc_stats(void *impl, struct rpc_call *call)
     struct alloc_stats_reply *reply = rpc_reply(call);
     struct val tasks = tasks_usage(call->arena, ar, args, cpu);
     reply->stats = stats_reading(call->arena, &all, &ar->api_stats, cpu, "Tasks", tasks);
+    reply->stats = with_devices(call->arena, reply->stats, ar->ctx.tasks, ar->ctx.n_tasks);
     rpc_finish(call);
 }

@@ -7,6 +7,7 @@
 #include "client/env/secrets.h"
 #include "client/task/network_block.h"
 #include "client/task/runtime_dir.h"
+#include "client/task/task_devices.h"
 #include "client/task/task_journal.h"
 #include "drivers/cores.h"
 
@@ -85,6 +86,7 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
     if (task_systemd(tr->task)->credentials.n)
         s.credentials_dir = runtime_dir_path(tr, at->a, own_root, RUNTIME_CREDENTIALS);
     s.process_vars = &at->process_vars;
+    s.device_vars = &at->device_vars;
     int r = task_env_build(at->a, &s, &at->env);
     if (r < 0)
         return r;
@@ -220,15 +222,25 @@ static struct val with_command(struct arena *a, struct val config, const struct 
     return val_map_of(e, n);
 }
 
-static int find_cores(struct arena *a, const struct node_cpu *all,
-                      const struct allocated_resources *res, const char *task, const char **ret)
+static int format_cpuset(struct arena *a, const struct cpuset *set, const char **ret)
 {
-    struct cpuset set;
     cleanup_buf struct buf text = {0};
-    cores_of_task(all, res, task, &set);
-    cpuset_print(&set, &text);
+    cpuset_print(set, &text);
     *ret = text.n > 0 ? arena_strdup(a, text.p) : NULL;
     return text.failed || (text.n > 0 && !*ret) ? -ENOMEM : 0;
+}
+
+/* The affinity "prefer" needs no setting: the kernel prefers the node of the CPU that allocates. */
+static int add_cores(struct arena *a, const struct node *node, struct driver_task *dt)
+{
+    const struct numa *numa = dt->task->resources ? dt->task->resources->numa : NULL;
+    struct cpuset cpus, nodes;
+    cores_of_task(dt->node_cpu, dt->alloc->resources, dt->task->name, &cpus);
+    const int r = format_cpuset(a, &cpus, &dt->cpus);
+    if (r < 0 || !numa || !streq(numa->affinity, "require"))
+        return r;
+    cores_find_numa_nodes(&node->attributes, &cpus, &nodes);
+    return format_cpuset(a, &nodes, &dt->memory_nodes);
 }
 
 /* A volume may be older than the namespace's user, and other namespaces may mount it too. Its files
@@ -249,6 +261,16 @@ static int add_user(const struct task_runner *tr, struct attempt *at, struct dri
     return dt->volume_owner ? 0 : -ENOMEM;
 }
 
+/* Nomad's servers accept such a name, which would give a device's variable a second value. */
+static int check_variable_names(const struct attempt *at, struct err *err)
+{
+    for (size_t i = 0; at->device_vars.n && i < at->env.env.n; i++)
+        if (strchr(at->env.env.items[i].key, '='))
+            return err_set(err, -EINVAL,
+                           "in a task with devices, the name of a variable may not contain \"=\"");
+    return 0;
+}
+
 int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method *work,
                       const struct strs *command, struct err *err)
 {
@@ -263,6 +285,8 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
         return err_set(err, -EINVAL, "driver \"%s\" is not known on this node",
                        nonull(tr->task->driver));
     int r = task_runner_user_ids(tr, &at->user, err);
+    if (r == 0 && (!work || command))
+        r = task_devices_resolve(tr, at->a, &dt, &at->device_vars, err);
     if (r < 0)
         return r;
     r = build_env(tr, at, &dt, d->own_root);
@@ -275,6 +299,10 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
     r = is_holder || (work && work == d->resize)
             ? 0
             : task_resolve_mounts(tr, &at->env, at->a, &dt, d->own_root, err);
+    if (r == 0)
+        r = check_variable_names(at, err);
+    if (r == 0)
+        r = task_devices_add_mounts(at->a, d, &dt);
     if (r == 0)
         r = add_user(tr, at, &dt, err);
     if (r == 0)
@@ -293,7 +321,7 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
         dt.config = with_command(at->a, dt.config, dt.command);
     dt.resources = res ? omap_get(&res->tasks, tr->task->name) : NULL;
     dt.node_cpu = tr->ctx->env->node->resources->cpu;
-    if (dt.node_cpu && find_cores(at->a, dt.node_cpu, res, tr->task->name, &dt.cpus) < 0)
+    if (dt.node_cpu && add_cores(at->a, tr->ctx->env->node, &dt) < 0)
         return -ENOMEM;
     dt.driver = omap_get(&tr->ctx->env->node->drivers, d->name);
     r = driver_work(d, work, &tr->ctx->env->config.host, &dt, at->a, &at->unit, err);

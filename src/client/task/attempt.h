@@ -19,6 +19,7 @@ struct attempt {
     struct unit_name name, slice;
     const char *namespace_path; /* Passed on as driver_task.namespace_path. */
     struct smap process_vars;   /* Passed on as task_env_spec.process_vars. */
+    struct smap device_vars;    /* They override all other variables. */
     int stdin_fd;
     bool terminal;     /* The session has a terminal. */
     bool is_script;    /* The session's command comes from the job, so it is interpolated. */

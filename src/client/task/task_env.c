@@ -327,6 +327,12 @@ static void add_systemd(struct build *b, const struct task_env_spec *s)
         put(b, s->process_vars->items[i].key, s->process_vars->items[i].value);
 }
 
+static void add_devices(struct build *b, const struct task_env_spec *s)
+{
+    for (size_t i = 0; s->device_vars && i < s->device_vars->n; i++)
+        put(b, s->device_vars->items[i].key, s->device_vars->items[i].value);
+}
+
 static void add_own(struct build *b, const struct task_env *e, const struct task_env_spec *s)
 {
     for (size_t i = 0; s->task && i < s->task->env.n && !b->failed; i++) {
@@ -391,9 +397,11 @@ int task_env_build(struct arena *a, const struct task_env_spec *s, struct task_e
     add_port_map(&b, s->port_map);
     add_meta(&b, &e, s);
     add_host(&b, s);
+    add_devices(&b, s); /* The task's own variables may refer to them. */
     add_own(&b, &e, s);
     for (size_t i = 0; s->templates && i < s->templates->n; i++)
         put(&b, s->templates->items[i].key, nonull(s->templates->items[i].value));
+    add_devices(&b, s);
     e.env = take_vars(&b);
     if (b.failed || e.inserted->state != BUDGET_OK)
         return task_env_failure(&e);

@@ -18,6 +18,8 @@ struct task_env_spec {
     const char *credentials_dir; /* The value of CREDENTIALS_DIRECTORY, or NULL. */
     /* The variables that only the main process gets, such as NOTIFY_SOCKET, or NULL. */
     const struct smap *process_vars;
+    /* The variables of the task's devices, or NULL. The job cannot override them. */
+    const struct smap *device_vars;
     /* The host's environment (NULL-terminated), or NULL. It supplies variables that are not set
      * otherwise. */
     const char *const *host_env;

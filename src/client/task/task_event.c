@@ -44,6 +44,7 @@ static const struct note_kind kinds[NOTE_MAX] = {
     [NOTE_RESTORE_FAILED] = {"Failed Restoring Task", "message", "", 0},
     [NOTE_DISK_EXCEEDED] = {"Disk Resources Exceeded", "message", "", 0},
     [NOTE_RESIZED] = {"Resized", "message", "", 0},
+    [NOTE_DEVICE] = {"Device", "message", "", 0},
     [NOTE_RESIZE_FAILED] = {"Resize Failed", "message", "", 0},
     [NOTE_HEALTH] = {"Alloc Unhealthy", "message", "", 0},
     [NOTE_DELAYING] = {"Waiting for shutdown delay", "message", "", 0},
@@ -218,7 +219,8 @@ const char *task_outage_name(enum task_outage kind)
         [OUTAGE_IDENTITY] = "identity",   [OUTAGE_VAULT] = "vault",
         [OUTAGE_CONSUL] = "consul",       [OUTAGE_SECRETS] = "secrets",
         [OUTAGE_TEMPLATES] = "templates", [OUTAGE_SERVICES] = "services",
-        [OUTAGE_NETWORK] = "network",     [OUTAGE_RESIZE] = "resize"};
+        [OUTAGE_NETWORK] = "network",     [OUTAGE_RESIZE] = "resize",
+        [OUTAGE_DEVICES] = "devices"};
     return names[kind];
 }
 

@@ -34,6 +34,7 @@ enum task_note_type {
     NOTE_DISK_EXCEEDED,
     NOTE_RESIZED,
     NOTE_RESIZE_FAILED,
+    NOTE_DEVICE,
     NOTE_HEALTH, /* why an allocation of a deployment is not healthy */
     NOTE_DELAYING,
     NOTE_NOT_DELAYING,
@@ -71,6 +72,7 @@ enum task_outage {
     OUTAGE_SERVICES,
     OUTAGE_NETWORK,
     OUTAGE_RESIZE,
+    OUTAGE_DEVICES,
     OUTAGE_MAX
 };
 const char *task_outage_name(enum task_outage kind);

@@ -2,15 +2,8 @@
 /* The validation hook. It rejects a task that no retry could start, before anything is set up. */
 #include <errno.h>
 
-#include "client/task/task_runner.h"
+#include "client/task/task_devices.h"
 #include "drivers/table.h"
-
-static const char *find_unsupported(const struct task *t, const struct task_group *g)
-{
-    if (t->resources && t->resources->devices.n > 0)
-        return "not supported: device blocks";
-    return NULL;
-}
 
 static int check_ids(const struct driver *d, const struct user_limits *l,
                      const struct user_ids *user, struct err *err)
@@ -84,7 +77,6 @@ static int check_user(struct task_runner *tr, struct err *err)
 static int begin_validation(void *owner, struct hook_failure *f)
 {
     struct task_runner *tr = owner;
-    const char *no = find_unsupported(tr->task, tr->ctx->group);
     f->final = true;
     if (!driver_find(tr->task->driver)) {
         f->note = NOTE_DRIVER_FAILURE;
@@ -92,7 +84,9 @@ static int begin_validation(void *owner, struct hook_failure *f)
                        nonull(tr->task->driver));
     }
     f->note = NOTE_VALIDATION;
-    return no ? err_set(&f->err, -ENOTSUP, "%s", no) : check_user(tr, &f->err);
+    if (tr->task->resources && tr->task->resources->devices.n > task_devices_assigned(tr).n)
+        return err_set(&f->err, -ENODEV, "the servers have not assigned the task's devices");
+    return check_user(tr, &f->err);
 }
 
 const struct hook hook_validate = {.name = "check", .begin = begin_validation};

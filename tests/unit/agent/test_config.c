@@ -853,6 +853,21 @@ static void open_gossip_beside_tls_is_a_warning(void **state)
     }
 }
 
+static void device_plugins_have_several_names_and_take_hexadecimal_ids(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct agent_config *c = agent_config_new(a);
+    assert_null(read_text(a, c,
+                          "plugin \"nomad-usb-device-plugin\" {\n config {\n included_vendor_ids = "
+                          "[0x1CF1, 0, 7]\n}\n}"));
+    assert_null(read_text(a, c, "{\"plugin\":{\"nvidia-gpu\":{\"config\":{\"enabled\":false}}}}"));
+    assert_string_equal(effective(a, c),
+                        "plugin.nomad-device-nvidia.config.enabled = false\n"
+                        "plugin.usb.config.included_vendor_ids = [\"7409\",\"0\",\"7\"]\n");
+    assert_int_equal(c->warnings.n, 0);
+    assert_non_null(strstr(read_text(a, c, "ports { http = 0x1g }"), "is not a number"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -885,6 +900,7 @@ int main(void)
         cmocka_unit_test(both_forms_of_the_join_settings_are_merged),
         cmocka_unit_test(legacy_docker_options_apply_unless_there_is_a_plugin_block),
         cmocka_unit_test(an_address_that_raft_would_truncate_is_refused),
+        cmocka_unit_test(device_plugins_have_several_names_and_take_hexadecimal_ids),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -75,7 +75,6 @@ static const struct difference absent[] = {
     {"Node", "CSIControllerPlugins CSINodePlugins CgroupParent Drain "
              "IdentitySigningKeyID LastAllocUpdateIndex LastMissedHeartbeatIndex"},
     {"NodeResources", "Processors"},
-    {"HostStats", "DeviceStats"},
     {"HostVolume", "Allocations"},
     {"Allocation", "AllocStates Resources Services SharedResources SigningKeyID "
                    "TaskResources"},
