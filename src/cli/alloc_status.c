@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* alloc status. */
+#include "cli/device_status.h"
 #include "cli/usage_text.h"
 #include "cli/verbs.h"
 #include "drivers/cores.h"
@@ -170,6 +171,7 @@ static void print_resources(struct cli *c, const struct allocation *a, const cha
     const struct allocated_task *r = a->resources ? omap_get(&a->resources->tasks, task) : NULL;
     const struct val *cpu = task_usage(stats, task, "CpuStats");
     const struct val *mem = task_usage(stats, task, "MemoryStats");
+    const struct val *devices = task_usage(stats, task, "DeviceStats");
     struct table t = {{0}};
     if (!r)
         return;
@@ -185,10 +187,13 @@ static void print_resources(struct cli *c, const struct allocation *a, const cha
               arena_printf(c->arena, "%lld MiB", disk));
     say("%s", table_format(c->arena, &t));
     print_unfinished_resize(a, task, r);
+    device_print_assigned(c, r->devices, devices ? *devices : val_null());
     if (!flag_on(c, "stats"))
         return;
     print_figures(c, "Memory Stats", mem, memory_figures, ARRAY_LEN(memory_figures));
     print_figures(c, "CPU Stats", cpu, cpu_figures, ARRAY_LEN(cpu_figures));
+    if (devices)
+        device_print_stats(c, *devices);
 }
 
 static void print_usage(struct cli *c, const struct task_usage *u)

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "cli/node_names.h"
+#include "cli/device_status.h"
 #include "cli/drain.h"
 #include "cli/verbs.h"
 #include "model/host_stats.h"
@@ -417,8 +418,11 @@ static void print_long(struct cli *c, const struct node *n, const struct objs *a
     print_usage(c, n, allocs);
     if (s)
         print_host(c, n, s);
-    if (flag_on(c, "stats") && s)
+    device_print_node(c, n, s ? s->devices : val_null());
+    if (flag_on(c, "stats") && s) {
         print_stats(c, s);
+        device_print_stats(c, s->devices);
+    }
 }
 
 int node_detail(struct cli *c, const char *prefix)
@@ -448,6 +452,7 @@ int node_detail(struct cli *c, const char *prefix)
     print_allocs(c, &allocs);
     if (flag_on(c, "verbose")) {
         print_map(c, "Attributes", &n->attributes);
+        device_print_attributes(c, n);
         print_map(c, "Meta", &n->meta);
     }
     return 0;
@@ -482,7 +487,7 @@ static const struct flag_def status_flags[] = {
     {"quiet", FLAG_BOOL, NULL, "List only the node IDs"},
     LIST_FLAGS,
     {"verbose", FLAG_BOOL, NULL, "Show full IDs, attributes, drivers and networks"},
-    {"stats", FLAG_BOOL, NULL, "Show the usage of each CPU and disk"},
+    {"stats", FLAG_BOOL, NULL, "Show the usage of each CPU, disk and device"},
     JSON_FLAGS,
     WEB_FLAG,
     {NULL},
