@@ -47,7 +47,7 @@ BUSY_FILES = [
     "test_costs.py",
 ]
 # Most tests keep only one CPU of a virtual machine busy, so these files get a second machine.
-SECOND_VM_FILES = ["test_power.py", "test_volumes.py"]
+SECOND_VM_FILES = ["test_devices.py", "test_power.py", "test_volumes.py"]
 BENCHMARK_TIMEOUT = 600
 # The caller's PATH comes last: it may have vault, consul or micromamba.
 WIDE_PATH = {"PATH": f"{ENVIRONMENT['PATH']}:{os.environ.get('PATH', '')}"}
@@ -136,7 +136,11 @@ class Layers:
         files = test_files("vm", names)
         if os.uname().machine != "x86_64":
             self.results.skip("vm", "the machine is not x86-64", "tests/run vm")
-        elif self.has_builds_for_hosts() and self.download("VM image", "tests/vm/image"):
+        elif (
+            self.has_builds_for_hosts()
+            and self.download("VM image", "tests/vm/image")
+            and self.download("VM kernel with USB", "tests/vm/usb-kernel")
+        ):
             layer = hosts.Layer(ROOT / "tests/vm", self.host_options, self.results)
             halves = [[f for f in files if (f in SECOND_VM_FILES) == b] for b in (False, True)]
             layer.conclude(layer.run_together([half for half in halves if half], min(CPUS, 2)))

@@ -126,6 +126,9 @@ class VM:
         ports = ["-serial", "chardev:console", "-serial", "chardev:shell"]
         return ["qemu-system-x86_64", "-machine", "q35", *ports]
 
+    def kernel(self, image):
+        return ["-kernel", f"{image}/vmlinuz"]
+
     def boot(self, image, accel, cpu, timeout):
         self.booted = (image, accel, cpu, timeout)
         argv = [
@@ -133,7 +136,7 @@ class VM:
             "-smp", str(self.cpus), "-m", str(self.memory), "-display", "none", "-nodefaults",
             "-no-reboot", "-chardev", f"file,id=console,path={self.work}/console",
             "-chardev", f"socket,id=shell,path={self.work}/shell,server=on,wait=off",
-            "-kernel", f"{image}/vmlinuz",
+            *self.kernel(image),
             "-drive", f"file={image}/root.img,format=raw,if=none,id=d0,snapshot=on,cache=unsafe",
             "-device", "nvme,drive=d0,serial=r0",
             "-drive", f"file={self.work}/stage.img,format=raw,if=none,id=d1,readonly=on",
