@@ -33,7 +33,7 @@ install_data(
   'migrating.md', 'namespaces.md', 'networking.md', 'qemu.md', 'raft.md', 'raw_exec.md',
   'security.md', 'servers.md', 'services.md', 'setup.md', 'templates.md', 'troubleshooting.md', 'updates.md',
   'agent-internals.md', 'client-internals.md', 'server-internals.md', 'source-layout.md',
-  'packages.md', 'logs.md', 'resources.md', 'static-binary.md', 'systemd.md',
+  'packages.md', 'devices.md', 'logs.md', 'resources.md', 'static-binary.md', 'systemd.md',
   'variables.md', 'volumes.md', 'web.md', 'web-ui.png', '../CHANGELOG.md',
   'building.md', 'cli.md', 'rpm.md',
   install_dir: get_option('datadir') / 'doc' / 'nomad',
