@@ -101,6 +101,8 @@ struct countable {
     /* This check is cheap, so assign() may still fail. `previous` is as in struct offer. */
     bool (*has_enough)(const struct run *r, uint32_t slot, const struct allocation *previous);
     int (*assign)(struct run *r, struct offer *o); /* It returns -EBUSY if items are missing. */
+    /* Returns about how many items the slot lacks. Without this method, preemption assumes one. */
+    int64_t (*count_missing)(const struct run *r, uint32_t slot);
     /* Returns how well the free items suit the group, from -1 to 1. */
     double (*score)(const struct run *r, uint32_t slot, const struct allocation *previous);
     const char *score_name;

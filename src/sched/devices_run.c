@@ -138,6 +138,12 @@ static bool devices_has_enough(const struct run *r, uint32_t slot,
     return d && (previous || d->n_free >= r->f->devices.instances);
 }
 
+static int64_t devices_count_missing(const struct run *r, uint32_t slot)
+{
+    const struct slot_devices *d = *devices_on(r->l, slot);
+    return r->f->devices.instances - (d ? d->n_free : 0);
+}
+
 static bool choose_devices(const struct run *r, const struct offer *o, bool with_numa,
                            struct device_choice *out)
 {
@@ -261,6 +267,7 @@ const struct countable devices_countable = {
     .begin = devices_begin,
     .has_enough = devices_has_enough,
     .assign = devices_assign,
+    .count_missing = devices_count_missing,
     .score = devices_score,
     .score_name = "devices",
     .shortage = "devices: no devices match request",

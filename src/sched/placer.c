@@ -94,6 +94,8 @@ static int switch_run(struct call *c, struct job *job, struct task_group *g)
 {
     if (c->running && c->run.group == g)
         return 0;
+    if (preemption_spare_victims(&c->preemption) < 0)
+        return -ENOMEM;
     c->in_of_run = *c->in;
     if (job)
         c->in_of_run.job = job;
@@ -404,6 +406,19 @@ static int fail_group(struct call *c, const struct place_request *q,
     return m->coalesced_failures < FAILURES_EXPLAINED ? run_explain(&c->run, m) : 0;
 }
 
+static int claim_placement(struct call *c, struct allocation *a, uint32_t slot,
+                           const struct exceptions *x)
+{
+    const struct preempting_alloc entry = {a, c->out->allocs.n, slot,
+                                           x->own != slot && !(c->run.any_uses & USES_REQUEST)};
+    /* An exchange with a predecessor may rely on what the victims on its node leave. */
+    const bool matters =
+        alloc_takes_others_resources(a) || (c->preemption.placed.n && x->own == slot);
+    if ((matters && vec_push(&c->preemption.placed, entry) < 0) || vec_push(&c->claims, a->id) < 0)
+        return -ENOMEM;
+    return ledger_claim(c->p->l, a);
+}
+
 /* Only the main attempt records its failure, and a trial does not preempt. */
 enum attempt { ATTEMPT_TRIAL, ATTEMPT_MAIN, ATTEMPT_FALLBACK };
 
@@ -450,7 +465,7 @@ static int place_one(struct call *c, const struct place_request *q, enum attempt
     if (!(a->metrics = metric_of(c, q, &at, &x)))
         return -ENOMEM;
     lift_exceptions(&c->run, &x);
-    if (vec_push(&c->claims, id) < 0 || ledger_claim(c->p->l, a) < 0)
+    if (claim_placement(c, a, slot, &x) < 0)
         return -ENOMEM;
     if (q->previous)
         ledger_note_exchange(c->p->l, q->previous);
@@ -601,7 +616,9 @@ static int sum_up_failures(struct call *c)
 /* A dry run is one piece, because it cannot keep its claims while other jobs are placed. */
 static bool piece_has_room(const struct call *c)
 {
-    return c->in->dry_run || (c->out->allocs.n < SCHED_PIECE_MAX &&
+    const struct budget *b = &c->p->x.budget;
+    const bool is_costly = c->preemption.placed.n && b->steps > b->max.steps / 2;
+    return c->in->dry_run || (c->out->allocs.n < SCHED_PIECE_MAX && !is_costly &&
                               c->piece_bytes + c->alloc_bytes <= SCHED_PIECE_BYTES);
 }
 
@@ -623,6 +640,8 @@ static int place_all(struct call *c)
     size_t i = in->first;
     for (; e == 0 && i < in->n_requests && piece_has_room(c); i++)
         e = place_request(c, &in->requests[i]);
+    if (e == 0)
+        e = preemption_spare_victims(&c->preemption);
     c->out->next = i;
     c->out->has_missed_victims = in->may_preempt && c->out->failed.n &&
                                  ledger_has_claim_up_to(c->p->l, job_preempts_up_to(in->job));

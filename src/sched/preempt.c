@@ -28,6 +28,7 @@ struct ranked_slot {
 void preemption_clear(struct preemption *p)
 {
     vec_free(&p->search.chosen);
+    vec_free(&p->placed);
     free(p->estimates);
     *p = (struct preemption){0};
 }
@@ -144,14 +145,14 @@ static int record_chosen(const struct victim_search *s, struct placement *out)
     return 0;
 }
 
-static int offer_slot(struct preemption *p, const struct preemption_query *q, uint32_t slot,
-                      struct placement *out)
+int preemption_offer(struct preemption *p, const struct uuid *alloc_id, uint32_t slot,
+                     struct placement *out)
 {
     struct run *r = p->search.run;
     int e = victims_release(&p->search, slot);
     if (e <= 0)
         return e;
-    e = run_offer(r, (struct offer){slot, q->alloc_id}, &out->resources);
+    e = run_offer(r, (struct offer){slot, alloc_id}, &out->resources);
     victims_restore(&p->search);
     if (e != 0)
         return MIN(e, 0);
@@ -178,5 +179,7 @@ int preemption_choose(struct preemption *p, struct run *r, const struct preempti
     if ((!p->search.own_key && preemption_begin(p, r) < 0) ||
         (!only && find_best_slot(p, q, &slot) < 0))
         return -ENOMEM;
-    return slot != SLOT_NONE && run_lacks_only_resources(r, slot) ? offer_slot(p, q, slot, out) : 0;
+    return slot != SLOT_NONE && run_lacks_only_resources(r, slot)
+               ? preemption_offer(p, q->alloc_id, slot, out)
+               : 0;
 }

@@ -35,22 +35,36 @@ static float uncovered_share(int64_t lack, int64_t freed)
     return lack > freed && lack > 0 ? (float)(lack - freed) / (float)lack : 0;
 }
 
-/* The smallest candidate that suffices alone is best, and otherwise the one that frees most. */
-static float misfit_of(struct capacity use, struct capacity lack, const struct score_ask *ask)
+struct shortage {
+    struct capacity amounts;
+    size_t row;    /* It is N_COUNTABLES if no items are missing. */
+    int64_t items; /* It is 0 if the row cannot count them. */
+};
+
+static struct shortage shortage_of(struct run *r, uint32_t slot)
 {
-    const float uncovered = uncovered_share(lack.cpu, use.cpu) +
-                            uncovered_share(lack.memory_mb, use.memory_mb) +
-                            uncovered_share(lack.disk_mb, use.disk_mb);
-    return uncovered > 0 ? MISFIT_TOO_SMALL * (1 + uncovered)
-                         : MIN(relative_size(use, ask), (float)MISFIT_TOO_SMALL);
+    struct shortage s = {shortfall_of(r, slot), run_missing_row(r, slot)};
+    if (s.row < N_COUNTABLES && countables[s.row]->count_missing)
+        s.items = MAX(countables[s.row]->count_missing(r, slot), (int64_t)1);
+    return s;
 }
 
-static bool has_item_of(const struct resident *x, size_t row)
+/* The smallest candidate that suffices alone is best, and otherwise the one that frees most. */
+static struct victim_candidate judge_resident(struct resident *x, const struct shortage *lack,
+                                              const struct score_ask *ask)
 {
+    int64_t items = 0;
     for (size_t i = 0; i < x->n_items; i++)
-        if (x->items[i].row == row)
-            return true;
-    return false;
+        items += x->items[i].row == lack->row;
+    const float size =
+        lack->items && items ? (float)items / (float)lack->items : relative_size(x->use, ask);
+    const float uncovered = uncovered_share(lack->amounts.cpu, x->use.cpu) +
+                            uncovered_share(lack->amounts.memory_mb, x->use.memory_mb) +
+                            uncovered_share(lack->amounts.disk_mb, x->use.disk_mb) +
+                            uncovered_share(lack->items, items);
+    const float misfit =
+        uncovered > 0 ? MISFIT_TOO_SMALL * (1 + uncovered) : MIN(size, (float)MISFIT_TOO_SMALL);
+    return (struct victim_candidate){x, !items, .size = size, .misfit = misfit};
 }
 
 /* Of otherwise equal candidates, the youngest loses the least work. */
@@ -98,15 +112,14 @@ static size_t list_candidates(struct victim_search *s, uint32_t slot,
 {
     struct run *r = s->run;
     struct victim_candidate *list = s->chosen.items + s->chosen.n;
-    const struct capacity lack = shortfall_of(r, slot);
-    const size_t missing = run_missing_row(r, slot);
+    const struct shortage lack = shortage_of(r, slot);
     size_t n = 0;
     for (size_t i = 0; i < here->all.n; i++) {
         struct resident *x = here->all.items[i];
         if (!x->is_leaving && x->priority <= job_preempts_up_to(r->in->job) &&
-            !has_prefix(x->group->key, s->own_key))
-            list[n++] = (struct victim_candidate){x, !has_item_of(x, missing),
-                                                  .misfit = misfit_of(x->use, lack, &r->ask)};
+            !has_prefix(x->group->key, s->own_key) &&
+            (!s->allowed || map_get(s->allowed, uuid_key(&x->id))))
+            list[n++] = judge_resident(x, &lack, &r->ask);
     }
     qsort(list, n, sizeof(*list), compare_candidates);
     if (apply_migrate_limits(list, n))
@@ -153,7 +166,7 @@ static struct victim_cost cost_of_chosen(struct victim_search *s)
         cost.excess += c->is_excess;
         cost.harm += c->harm;
         cost.count++;
-        size += relative_size(c->resident->use, &s->run->ask);
+        size += c->size;
     }
     while (size >= (float)(UINT64_C(2) << cost.waste) && cost.waste < 32)
         cost.waste++;

@@ -20,12 +20,14 @@ struct victim_candidate {
     bool is_irrelevant; /* It has no item of the kind that is missing. */
     bool is_excess;
     uint8_t harm;
+    float size; /* It is relative to what is needed. */
     float misfit;
 };
 
 struct victim_search {
     struct run *run;
-    const char *own_key; /* It is the residents_job_key() of the job to be placed. */
+    const char *own_key;       /* It is the residents_job_key() of the job to be placed. */
+    const struct map *allowed; /* Unless it is NULL, only these IDs may become victims. */
     VEC(struct victim_candidate) chosen;
     struct victim_cost cost;
 };

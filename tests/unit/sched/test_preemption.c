@@ -311,9 +311,9 @@ static void victims_are_those_of_an_exhaustive_search(void **state)
         struct model_node nodes[NODES];
         fill_randomly(w, &seed, nodes);
         struct tenant fresh = use_random_job(w, &seed, 20 + draw(&seed, 60), 5);
-        const size_t n = preempt(w, 4);
-        for (size_t i = 0; i < n; i++) {
-            fresh.alloc = placed(w, i);
+        size_t n = 0;
+        for (; n < 4 && preempt(w, 1); n++) {
+            fresh.alloc = placed(w, 0);
             check_placement(nodes, fresh);
             with_several += fresh.alloc->preempted_allocations.n > 1;
             without_any += !fresh.alloc->preempted_allocations.n;
@@ -323,6 +323,51 @@ static void victims_are_those_of_an_exhaustive_search(void **state)
             assert_int_equal(search_exhaustively(nodes, &fresh), IMPOSSIBLE);
     }
     assert_true(with_several > 200 && without_any > 200 && failed > 200);
+}
+
+static void no_victim_of_several_placements_could_have_stayed(void **state)
+{
+    for (uint64_t round = 1, seed = 2; round <= 1000; round++) {
+        WORLD(w, NODES, 1);
+        struct model_node nodes[NODES];
+        struct tenant together[NODES] = {{0}};
+        unsigned gone[NODES] = {0};
+        fill_randomly(w, &seed, nodes);
+        const struct tenant fresh = use_random_job(w, &seed, 40 + draw(&seed, 40), 2);
+        for (size_t i = preempt(w, 8); i-- > 0;) {
+            const unsigned k = node_of(placed(w, i));
+            for (size_t m = 0; m < N_AMOUNTS; m++)
+                together[k].amounts[m] += fresh.amounts[m];
+            for (unsigned t = 0; t < nodes[k].n; t++)
+                if (nodes[k].tenants[t].is_leaving ||
+                    has_id(placed(w, i)->preempted_allocations, nodes[k].tenants[t].alloc))
+                    gone[k] |= 1U << t;
+        }
+        for (unsigned k = 0; k < NODES; k++) {
+            assert_true(fits_without(&nodes[k], gone[k], &together[k]));
+            for (unsigned t = 0; t < nodes[k].n; t++)
+                if (gone[k] >> t & 1 && !nodes[k].tenants[t].is_leaving)
+                    assert_false(fits_without(&nodes[k], gone[k] & ~(1U << t), &together[k]));
+        }
+    }
+}
+
+static void the_victim_has_as_many_devices_as_are_missing(void **state)
+{
+    static const int64_t counts[] = {2, 4, 1, 1};
+    const struct allocation *holders[ARRAY_LEN(counts)];
+    WORLD(w, 1, 1);
+    add_gpus(w, 0, "a", 8);
+    enable_preemption(w);
+    for (size_t i = 0; i < ARRAY_LEN(counts); i++) {
+        use_job(w, arena_printf(w->a, "low-%zu", i), 10, 1, 100);
+        request_device(w, "gpu", counts[i]);
+        holders[i] = occupy(w, 0);
+    }
+    use_job(w, "high", 50, 1, 100);
+    request_device(w, "gpu", 2);
+    assert_int_equal(preempt(w, 1), 1);
+    assert_only(placed(w, 0)->preempted_allocations, holders[0]);
 }
 
 int main(void)
@@ -337,6 +382,8 @@ int main(void)
         cmocka_unit_test(a_placement_that_is_not_applied_yet_causes_a_retry),
         cmocka_unit_test(spread_and_affinity_choose_among_equal_victims),
         cmocka_unit_test(victims_are_those_of_an_exhaustive_search),
+        cmocka_unit_test(no_victim_of_several_placements_could_have_stayed),
+        cmocka_unit_test(the_victim_has_as_many_devices_as_are_missing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
