@@ -13,11 +13,12 @@ static const char *outcome_text(struct cli *c, const struct drain_plan_entry *e)
                                                         [DRAIN_ACTION_FINISH] = "may finish",
                                                         [DRAIN_ACTION_STOP] = "stops",
                                                         [DRAIN_ACTION_STAY] = "stays"};
-    if (e->action == DRAIN_ACTION_MOVE)
-        return arena_printf(c->arena, "%s %s (%s)", verbs[e->action], nonull(e->node_name),
-                            id_short(c, &e->node_id));
-    return isempty(e->reason) ? verbs[e->action]
-                              : arena_printf(c->arena, "%s: %s", verbs[e->action], e->reason);
+    const char *action = e->action != DRAIN_ACTION_MOVE
+                             ? verbs[e->action]
+                             : arena_printf(c->arena, "%s %s (%s)", verbs[e->action],
+                                            nonull(e->node_name), id_short(c, &e->node_id));
+    return isempty(e->reason) ? action
+                              : arena_printf(c->arena, "%s: %s", nonull(action), e->reason);
 }
 
 static void print_entries(struct cli *c, const char *title, struct objs entries)

@@ -31,6 +31,7 @@ struct group_counts {
     int64_t ready;             /* Healthy canaries that are also running now. */
     int64_t relapsed;          /* Allocations that were healthy but are not serving now. */
     nsec_t relapsed_at;        /* The oldest of the relapsed allocations' last reports. */
+    nsec_t room_at;            /* Victims have kept an allocation from starting until then. */
     bool unrecoverable;        /* An unhealthy allocation cannot be replaced. */
     bool incomplete;           /* An allocation is not healthy, or has an older version. */
 };
@@ -45,6 +46,16 @@ static bool may_be_replaced(const struct task_group *g, const struct deployment_
         return false;
     return x->client_status == ALLOC_FAILED ? reschedule_time(x, &at)
                                             : p->unlimited == 1 || p->attempts > 0;
+}
+
+static nsec_t last_end_of(const struct deployment_pass *l, struct uuids ids, nsec_t at_least)
+{
+    for (size_t i = 0; i < ids.n; i++) {
+        const struct allocation *x = state_get_alloc(l->snap, &ids.items[i]);
+        if (x)
+            at_least = MAX(at_least, alloc_client_terminal(x) ? x->modify_time : l->now);
+    }
+    return at_least;
 }
 
 static struct group_counts count_allocs(const struct deployment_pass *l, const struct task_group *g,
@@ -67,6 +78,9 @@ static struct group_counts count_allocs(const struct deployment_pass *l, const s
                    alloc_is_ready_canary(x, state_get_node(l->snap, &x->node_id));
         c.unrecoverable |= ours && health == 0 && !may_be_replaced(g, s, x);
         c.incomplete |= !good;
+        if (ours && health < 0 && !alloc_terminal(x))
+            c.room_at = last_end_of(l, x->preempted_allocations,
+                                    last_end_of(l, alloc_awaited(x), c.room_at));
     }
     return c;
 }
@@ -81,9 +95,15 @@ static nsec_t extend_after_outage(const struct deployment_pass *l, nsec_t deadli
     return since + MIN(MAX(length, CLIENT_REPORT_TIME), INT64_MAX - since);
 }
 
-static nsec_t progress_deadline(const struct deployment_pass *l, const struct deployment_state *s)
+static nsec_t progress_deadline(const struct deployment_pass *l, const struct deployment_state *s,
+                                struct group_counts c)
 {
-    return extend_after_outage(l, s->require_progress_by, s->progress_deadline);
+    nsec_t deadline = s->require_progress_by;
+    if (deadline && c.room_at) {
+        const nsec_t after_wait = c.room_at + MIN(s->progress_deadline, INT64_MAX - c.room_at);
+        deadline = MAX(deadline, after_wait);
+    }
+    return extend_after_outage(l, deadline, s->progress_deadline);
 }
 
 /* If all allocations are healthy and of the new version, the rest may wait for capacity without a
@@ -91,7 +111,7 @@ static nsec_t progress_deadline(const struct deployment_pass *l, const struct de
 static bool missed_deadline(const struct deployment_pass *l, const struct deployment_state *s,
                             struct group_counts c)
 {
-    if (!s->require_progress_by || progress_deadline(l, s) > l->now)
+    if (!s->require_progress_by || progress_deadline(l, s, c) > l->now)
         return false;
     return c.incomplete || (!c.healthy && state_revert_target(l->snap, l->d));
 }
@@ -246,8 +266,8 @@ static int check_deployment(struct deployment_pass *l)
         all &= enough;
         waits |= waits_here;
         promotes &= !waits_here || (c.ready >= s->desired_canaries && s->auto_promote);
-        if (!enough && progress_deadline(l, s) > l->now)
-            schedule_pass(l->out, progress_deadline(l, s));
+        if (!enough && progress_deadline(l, s, c) > l->now)
+            schedule_pass(l->out, progress_deadline(l, s, c));
         if (recover_by > l->now)
             schedule_pass(l->out, recover_by);
     }

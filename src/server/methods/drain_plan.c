@@ -172,6 +172,8 @@ static void record_placements(const struct place_result *placed, const struct ma
         e->action = DRAIN_ACTION_MOVE;
         e->node_id = x->node_id;
         e->node_name = x->node_name;
+        if (x->preempted_allocations.n)
+            e->reason = "it preempts allocations of lower priority there";
     }
 }
 
