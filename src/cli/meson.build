@@ -20,6 +20,7 @@ cli_lib = static_library(
   'setup/plan.c', 'setup/report.c', 'setup/requests.c', 'setup/root_token.c', 'setup/server.c', 'setup/service.c',
   'setup/token_text.c',
   'integration.c', 'setup_consul.c', 'setup_vault.c', 'setup_vault_check.c',
+  c_args: ['-Os'], # Commands spend their time waiting for the agent.
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [agent, doctor, template, jobspec, rpc, net, libcurl, jansson, wslay],
