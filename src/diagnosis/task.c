@@ -270,8 +270,8 @@ static struct cause *dependency_from_events(struct diagnoser *d, struct task_vie
 struct cause *task_dependency_cause(struct diagnoser *d, struct task_view t)
 {
     /* Each of these is needed for the ones that follow it. */
-    static const char *const subjects[] = {"network", "identity", "vault",
-                                           "consul",  "secrets",  "templates"};
+    static const char *const subjects[] = {"network", "identity",  "vault",  "consul",
+                                           "secrets", "templates", "devices"};
     struct cause *c = NULL;
     for (size_t i = 0; !c && t.state->outages.n && i < ARRAY_LEN(subjects); i++) {
         const char *text = smap_get(&t.state->outages, subjects[i]);

@@ -30,6 +30,7 @@ export function allocTone(a, d) {
 export const allocStatus = (a, d) => [
   badge(presentCause(a, d)?.Status ?? a.ClientStatus, allocTone(a, d)),
   a.DeploymentStatus?.Canary && tag("canary"),
+  a.DesiredStatus === "evict" && tag("preempted"),
   isAlive(a) && a.DesiredStatus !== "run" && tag("stopping"),
 ];
 

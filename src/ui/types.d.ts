@@ -140,6 +140,14 @@ interface Capacity {
   Cpu: { CpuShares: number };
   Memory: { MemoryMB: number };
 }
+interface DeviceName {
+  Vendor: string;
+  Type: string;
+  Name: string;
+}
+interface DeviceGroup extends DeviceName {
+  Instances: List<{ ID: string; Healthy: boolean; HealthDescription: string }>;
+}
 interface Alloc extends Named {
   Name: string;
   JobID: string;
@@ -160,7 +168,7 @@ interface Alloc extends Named {
   DeploymentStatus: { Healthy: boolean | null; Canary: boolean; Recovered?: boolean } | null;
   DesiredTransition: { Migrate: boolean | null } | null;
   AllocatedResources: {
-    Tasks: Dict<Capacity>;
+    Tasks: Dict<Capacity & { Devices?: List<DeviceName & { DeviceIDs: List<string> }> }>;
     Shared: { Ports: List<{ Label: string; HostIP: string; Value: number }> };
   } | null;
 }
@@ -234,7 +242,7 @@ interface Machine {
   SchedulingEligibility: string;
   Drain: boolean;
   Rack?: string;
-  NodeResources: Capacity | null;
+  NodeResources: (Capacity & { Devices?: List<DeviceGroup> }) | null;
   ReservedResources: Capacity | null;
   HostVolumes?: Dict<{ Path: string; ReadOnly: boolean; ID?: string }>;
   Drivers?: Dict<{ Detected: boolean; Healthy: boolean }>;

@@ -4,7 +4,7 @@ import { allocTable, isAlive } from "../allocs.js";
 import { send, url } from "../api.js";
 import { diagnoseJobsOf, diagnoseNode, healthBadge } from "../diagnosis.js";
 import { diagnosisPanel } from "../diagnosis_panel.js";
-import { dateOf, entries } from "../format.js";
+import { allocPage, dateOf, entries } from "../format.js";
 import { action, field } from "../forms.js";
 import { allocSource, live } from "../live.js";
 import { resolveNodeId } from "../lookup.js";
@@ -73,6 +73,32 @@ const volumeTable = (n) =>
     },
   });
 
+/** @param {DeviceName} d */
+const deviceName = (d) => `${d.Vendor}/${d.Type}/${d.Name}`;
+
+/** @param {Alloc} a @param {string} name @param {string} id */
+const holdsDevice = (a, name, id) =>
+  isAlive(a) &&
+  entries(a.AllocatedResources?.Tasks).some(([, task]) =>
+    task.Devices?.some((d) => deviceName(d) === name && d.DeviceIDs?.includes(id)),
+  );
+
+/** @param {DeviceGroup[]} groups @param {Alloc[]} allocs */
+const deviceTable = (groups, allocs) =>
+  table({
+    label: "Devices",
+    rows: groups.flatMap((g) => (g.Instances ?? []).map((d) => ({ ...d, name: deviceName(g) }))),
+    columns: {
+      Device: (d) => d.name,
+      ID: (d) => mono(d.ID),
+      Health: (d) => (d.Healthy ? "healthy" : `unhealthy: ${d.HealthDescription}`),
+      Allocation: (d) => {
+        const holder = allocs.find((a) => holdsDevice(a, d.name, d.ID));
+        return holder && link(allocPage(holder.ID), holder.Name);
+      },
+    },
+  });
+
 /** @param {Machine} n */
 const eventTable = (n) =>
   table({
@@ -127,6 +153,8 @@ const view = ({ n, diagnosis, allocs, jobs }) =>
         ? emptyState("Your token needs the read-job capability to show this node's allocations.")
         : allocTable(allocs, jobs, "Job"),
     ),
+    !!n.NodeResources?.Devices?.length &&
+      section("Devices", deviceTable(n.NodeResources.Devices, allocs)),
     entries(n.HostVolumes).length > 0 && section("Host volumes", volumeTable(n)),
     section("Events", eventTable(n)),
     section("Attributes", attributeTable(n)),
