@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures a server's CPU time for 1,000 placements on 5,000 simulated nodes.
 
-  tests/bench/bench_scheduler.py [--peer NOMAD] [--previous NOMAD] [plain|preemption|devices]...
+  tests/bench/bench_scheduler.py [--peer NOMAD] [--previous NOMAD] [plain|preemption|devices|queue]...
 
 The figure covers everything from the job's registration until its allocations run, less what the
-idle server uses in the same time. Each node has two GPUs and capacity for two allocations.
+idle server uses in the same time. Each node has two GPUs and capacity for two allocations. The
+scene `queue` instead runs 1,000 and 10,000 dispatches, ten at a time, and gives the cost of each.
 """
 
 import argparse
@@ -16,7 +17,7 @@ from functools import partial
 from typing import Any
 
 import bench_servers
-from bench_servers import OPTIONS, Load, Server, job, load, row, say
+from bench_servers import OPTIONS, Load, Server, job, load, row, say, wait_until
 
 NODES = 5000
 PLACEMENTS = 1000
@@ -67,7 +68,8 @@ def measure(binary: str, scene: str) -> float:
     idle = (before - before_idle) / IDLE_SECONDS * (time.monotonic() - began)
     used = server.cpu() - before - idle
     server.wait_running("high", PLACEMENTS, 10)
-    victims = sum(len(a["PreemptedAllocations"] or ()) for a in server.get("/v1/job/high/allocations"))
+    placed = server.get("/v1/job/high/allocations")
+    victims = sum(len(a["PreemptedAllocations"] or ()) for a in placed)
     assert victims == (PLACEMENTS if scene == "preemption" else 0), f"there are {victims} victims"
     fleet.stop()
     server.kill()
@@ -81,12 +83,40 @@ def compare(scene: str) -> None:
     rounds = [[measure(binary, scene) for binary in binaries] for _ in range(OPTIONS.rounds)]
     ours, theirs = (statistics.median(r[side] for r in rounds) * 1e3 for side in (0, -1))
     say(f"{scene}; load {load()}")
-    row("CPU time, ms", f"{ours:.0f}", f"other: {theirs:.0f}, {theirs / ours:.2f} times" if other else "")
+    note = f"other: {theirs:.0f}, {theirs / ours:.2f} times" if other else ""
+    row("CPU time, ms", f"{ours:.0f}", note)
+
+
+def measure_queue(count: int) -> None:
+    """Fills the queue before there are nodes, so that it reaches its full length."""
+    server = Server(1).start()
+    server.wait_leader()
+    parent = job("queue", 1)
+    parent["Job"].update(Type="batch", ParameterizedJob={"MaxParallel": 10})
+    server.http("POST", "/v1/jobs", parent)
+    before = server.cpu()
+    for _ in range(count):
+        server.http("POST", "/v1/job/queue/dispatch", {})
+    fleet = Load("fleet", f"{server.address}:4647", 10)
+    summary = "/v1/job/queue/summary"
+    wait_until(lambda: server.get(summary)["Children"]["Dead"] == count, 600, "the runs")
+    used, entries = server.cpu() - before, server.get(summary)["ModifyIndex"]
+    assert server.get(summary)["Runs"]["Succeeded"] == count
+    row(f"each of {count}, CPU ms", f"{used / count * 1e3:.2f}", f"{entries / count:.2f} entries")
+    fleet.stop()
+    server.kill()
+    shutil.rmtree(server.dir)
+
+
+def queue() -> None:
+    say(f"queue; load {load()}")
+    for count in (1000, 10000):
+        measure_queue(count)
 
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--peer", help="a binary of Nomad, for preemption and devices")
     parser.add_argument("--previous", help="the binary of an earlier release, for plain placements")
-    scenes = ("plain", "preemption", "devices")
-    bench_servers.run_scenes(parser, {scene: partial(compare, scene) for scene in scenes})
+    scenes = {scene: partial(compare, scene) for scene in ("plain", "preemption", "devices")}
+    bench_servers.run_scenes(parser, {**scenes, "queue": queue})

@@ -94,6 +94,7 @@ static struct allocation *report_of(struct arena *a, const struct client *m,
     bool ends = x->desired_status != ALLOC_RUN;
     if (ends ? alloc_client_terminal(x) : x->client_status != ALLOC_PENDING)
         return NULL;
+    ends |= x->job && x->job->dispatched; /* A dispatched job succeeds at once. */
     struct allocation *u = model_new(&allocation_schema, a);
     struct task_state *s = model_new(&task_state_schema, a);
     u->id = x->id;

@@ -20,6 +20,8 @@ PROGRAMS = {
     "tasks_sim": "tests/sim/tasks/tasks_sim",
 }
 
+SCHEDULING = ("--preempt", "--devices", "--queues", "--rebalance")
+
 # The soak run: program, build, flags, seeds in a row, and number of rows. A row takes about
 # 15 CPU seconds, and one of server_updates up to a minute.
 SOAK: tuple[tuple[str, str, tuple[str, ...], int, int], ...] = (
@@ -33,6 +35,8 @@ SOAK: tuple[tuple[str, str, tuple[str, ...], int, int], ...] = (
     ("server_sim", "sanitized", ("--no-kills",), 40, 4),
     ("server_sim", "release", ("--no-kills", "--resize"), 180, 2),
     ("region_sim", "release", ("--resize",), 40, 3),
+    ("server_sim", "release", ("--no-kills", *SCHEDULING), 120, 3),
+    ("region_sim", "release", SCHEDULING, 30, 4),
     ("server_anything", "sanitized", (), 40, 5),
     ("server_updates", "release", ("--actions", "3"), 1, 23),
     ("tasks_sim", "release", (), 3, 12),

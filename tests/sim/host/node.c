@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Replaces the parts of client/node that use the network, the hardware and the drivers. */
 #include "client/node/client_calls.h"
+#include "client/node/client_devices.h"
 #include "client/node/client_drivers.h"
 #include "client/node/client_identity.h"
 #include "client/node/client_internal.h"
@@ -107,7 +108,7 @@ int client_node_build(struct client *c, struct err *err)
     if (b->ops->describe)
         b->ops->describe(b, c->arena, n);
     c->env.node = n;
-    return 0;
+    return client_devices_set(c, n->resources->devices);
 }
 
 void client_look(struct client *c)

@@ -89,6 +89,9 @@ static void on_people(void *ctx)
         people_pause_scheduling(w, false);
     if (user % 3 == 0)
         people_use_queue(w);
+    if (world_has_devices && !world_decide(w, "device failure", 10))
+        host_restart_agent(
+            host_toggle_device(w)); /* A simulated agent detects only at its start. */
     people_rebalance(w);
     w->v.env.timer(&w->v.env, pause, on_people, g);
 }

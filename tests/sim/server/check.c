@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What must hold after every entry. */
 #include "base/hash.h"
+#include "model/job_wait.h"
 #include "model/migration.h"
 #include "sched/sched.h"
 #include "state/image.h"

@@ -121,6 +121,20 @@ static void settings_that_cannot_be_read_are_named(void **state)
                      0);
 }
 
+static void pressure_is_reported_until_it_has_halved(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct fingerprint_input in = {0};
+    fake_put("busy", "/proc/pressure/cpu", "some avg10=99.00 avg60=99.00 avg300=19.99 total=1\n");
+    fake_put("busy", "/proc/pressure/io", "some avg10=0.00 avg60=0.00 avg300=40.00 total=1\n");
+    fake_put("busy", "/proc/pressure/memory", "some avg10=0.00 avg60=0.00 avg300=20.00 total=1\n");
+    assert_string_equal(fake_attr(fake_look(a, "busy", in), "unique.pressure"), "");
+    in.pressure_threshold = 40;
+    assert_string_equal(fake_attr(fake_look(a, "busy", in), "unique.pressure"), "io");
+    in.reported_pressure = "cpu,io,memory";
+    assert_string_equal(fake_attr(fake_look(a, "busy", in), "unique.pressure"), "io,memory");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -131,6 +145,7 @@ int main(void)
         cmocka_unit_test(broken_files_stop_nothing),
         cmocka_unit_test(fingerprinters_are_chosen_by_name),
         cmocka_unit_test(settings_that_cannot_be_read_are_named),
+        cmocka_unit_test(pressure_is_reported_until_it_has_halved),
     };
     return cmocka_run_group_tests(tests, fake_set_up, fake_tear_down);
 }

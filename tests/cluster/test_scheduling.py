@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Preemption, queues, dependencies and rebalancing, with real tasks and the manual's commands."""
+
+import fleet
+import pytest
+from cluster import wait_until
+from conftest import need_binary
+from jobs import NO_RETRY, commands, job
+
+PORT = 'network {\n port "http" {\n static = 18080\n }\n }'
+
+
+@pytest.fixture(scope="module")
+def agents(module_hosts):
+    """Returns the server, and the host of the only one of its two clients that is eligible."""
+    need_binary()
+    server, first, _ = fleet.start(module_hosts(3))
+    server.cli("node", "eligibility", "-disable", "h3")
+    return server, first.host
+
+
+def follow(agent, script):
+    return "".join(agent.cli(*line.split()[1:]).stdout for line in script.splitlines())
+
+
+def why(agent, name):
+    return " ".join(agent.cli("job", "why", name, check=False).stdout.split())
+
+
+def test_a_victim_ends_before_its_port_is_used_and_returns_later(agents):
+    agent, host = agents
+    follow(agent, commands("preemption.md", "enable"))
+    script = "trap '' INT; touch /run/trapped; until [ -e /run/may-end ]; do sleep 0.05; done"
+    patient = 'kill_timeout = "30s"'
+    agent.run_job(job("low", script, in_job="priority = 10", in_group=PORT, in_task=patient))
+    (victim,) = agent.wait_allocs("low")
+    wait_until(lambda: host.run("test", "-e", "/run/trapped", check=False).returncode == 0)
+    high = job("high", in_group=PORT)
+    assert victim["ID"][:8] in agent.cli("job", "plan", "-", stdin=high, check=False).stdout
+
+    agent.run_job(high)
+    wait_until(lambda: any(victim["ID"][:8] in str(a["TaskStates"]) for a in agent.allocs("high")))
+    assert agent.allocs("high")[0]["ClientStatus"] == "pending"
+    host.run("touch", "/run/may-end")
+    agent.wait_allocs("high")
+    assert "preempted" in why(agent, "low")
+
+    host.run("rm", "/run/may-end")
+    agent.cli("job", "stop", "-detach", "high")
+    wait_until(lambda: {a["ClientStatus"] for a in agent.allocs("low")} == {"complete", "running"})
+
+
+def test_dispatches_wait_for_a_slot_and_for_each_other(agents):
+    agent, host = agents
+    script = "until [ -e /run/go ]; do sleep 0.05; done; echo $NOMAD_JOB_ID >>/run/order"
+    limit = "parameterized {\n max_parallel = 1\n }"
+    agent.run_job(job("queue", script, kind="batch", in_job=limit, in_group=NO_RETRY))
+
+    def dispatch(*flags):
+        words = agent.cli("job", "dispatch", "-detach", *flags, "queue").stdout.split()
+        return next(word for word in words if word.startswith("queue/"))
+
+    first, plain, urgent = dispatch(), dispatch(), dispatch("-priority", "90")
+    last = dispatch("-priority", "99", "-depends-on", plain)
+    table = agent.cli("job", "status", "queue").stdout.split("\nQueue\n")[1].splitlines()
+    assert [row.split()[:2] for row in table[1:3]] == [["1", urgent], ["2", plain]]
+    assert f'waits for job "{plain}"' in why(agent, last)
+    host.run("touch", "/run/go")
+    agent.wait_allocs(last, "complete")
+    assert host.read("/run/order").split() == [first, urgent, plain, last]
+
+
+def test_a_rebalancing_uses_a_new_node_once(agents):
+    agent, _ = agents
+    healthy = '{\n min_healthy_time = "10ms"\n }\n'
+    agent.run_job(job("web", count=4, in_group=f"update {healthy} migrate {healthy}"))
+    wait_until(lambda: (agent.get("/v1/job/web/deployment") or {}).get("Status") == "successful")
+    agent.cli("node", "eligibility", "-enable", "h3")
+
+    output = follow(agent, commands("rebalancing.md", "rebalance"))
+    assert "2 allocations would move." in output
+    assert output.count('is running on node "h3".') == 2
+    wait_until(lambda: agent.cli("job", "rebalance", "web").stdout == "No allocation is moved.\n")
+    follow(agent, commands("rebalancing.md", "automatic"))
+    config = agent.get("/v1/operator/scheduler/configuration")["SchedulerConfig"]
+    assert config["RebalanceOnNodeReturn"]
