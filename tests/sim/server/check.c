@@ -404,7 +404,7 @@ static void check_job(struct world *w, const struct snap *snap, const struct job
                  : n.live_evals                              ? JOB_PENDING
                                                              : JOB_DEAD;
     const struct job_summary *summary = state_get_job_summary(snap, j->ns, j->id);
-    if (!n.live && summary && job_wait_prevents_placement(summary->wait))
+    if (status == JOB_DEAD && summary && job_wait_prevents_placement(summary->wait))
         status = job_wait_is_pending(summary->wait) ? JOB_PENDING : JOB_DEAD;
     if ((n.allocs || n.evals) && j->status != status)
         world_fail(w, "job %s is %s, should be %s", j->id, enum_text(&job_status_texts, j->status),

@@ -79,7 +79,8 @@ static bool is_replacement(const struct allocation *a, const struct stop_record 
 }
 
 /* A plan first removes what is surplus and then replaces, so this checks one of the two steps. Two
- * allocations with one name are one instance: stopping one of them takes nothing down. */
+ * allocations with one name are one instance: stopping one of them takes nothing down. The
+ * plan cannot know of a failure or a preemption that came after its snapshot. */
 static void check_service_stops(struct world *w, const struct plan_view *p,
                                 const struct task_group *g, bool replaces)
 {
@@ -91,7 +92,7 @@ static void check_service_stops(struct world *w, const struct plan_view *p,
     while ((a = state_next(&it))) {
         const struct stop_record *s = map_get(&p->stops, uuid_key(&a->id));
         if (streq(a->task_group, g->name) && (!s || (!replaces && is_replacement(a, s))) &&
-            (check_serves(p->snap, a) || (a->desired_status == ALLOC_RUN && has_changed(p, a)))) {
+            (check_serves(p->snap, a) || (a->desired_status != ALLOC_STOP && has_changed(p, a)))) {
             serving++;
             map_put(&left, str_of(a->name), w, NULL);
         }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests preemption with the leader's scheduling and the state machine. */
+#include "server/controllers/deployments.h"
 #include "tests/unit/server/diagnosed.h"
 
 #define KILLED "Started,Killing,Killed"
@@ -70,6 +71,30 @@ static void a_preempted_batch_job_outlives_garbage_collection(void **state)
     assert_int_equal(newest_alloc("low")->client_status, ALLOC_PENDING);
 }
 
+static bool deployment_would_fail(void)
+{
+    struct controller_result result = {0};
+    assert_int_equal(deployment_controller.reconcile(&(struct deployment_options){6}, cluster.f->a,
+                                                     fx_snap(cluster.f), cluster.v.now,
+                                                     (uint64_t[]){1, 2}, &result),
+                     0);
+    return result.commands.n > 0;
+}
+
+static void the_progress_deadline_begins_when_the_victim_has_ended(void **state)
+{
+    configure((struct preemption_config){.service = true});
+    submit_large("low", "batch", 10);
+    submit_large("high", "service", 50);
+    pass_seconds(700);
+    assert_false(deployment_would_fail());
+    send_report(report_of("low", ALLOC_COMPLETE, KILLED, 1));
+    pass_seconds(590);
+    assert_false(deployment_would_fail());
+    pass_seconds(20);
+    assert_true(deployment_would_fail());
+}
+
 /* Applies a plan of job "high", whose evaluation the scheduler has not seen yet. */
 static bool is_admitted(struct allocation *x)
 {
@@ -123,6 +148,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(each_type_preempts_once_enabled_and_returns_when_there_is_room),
+        CLUSTER_TEST(the_progress_deadline_begins_when_the_victim_has_ended),
         CLUSTER_TEST(a_lowered_priority_wakes_the_job_that_waits),
         CLUSTER_TEST(a_preempted_batch_job_outlives_garbage_collection),
         CLUSTER_TEST(the_plan_check_refuses_victims_and_stops_that_do_not_hold),
