@@ -47,8 +47,12 @@ static int add_variables(struct arena *a, struct smap *env, const struct host_de
     int r = append_to_variable(a, env, "NOMAD_DEVICE_IDS", x->id);
     if (r == 0 && !isempty(x->id_variable))
         r = append_to_variable(a, env, x->id_variable, x->id);
-    for (size_t i = 0; r == 0 && i < x->env.n; i++)
-        r = smap_set(a, env, x->env.items[i].key, nonull(x->env.items[i].value));
+    for (size_t i = 0; r == 0 && i < x->env.n; i++) {
+        const char *name = x->env.items[i].key, *value = nonull(x->env.items[i].value);
+        const char *earlier = smap_get(env, name);
+        if (!earlier || !(streq(earlier, value) || list_has(earlier, value)))
+            r = append_to_variable(a, env, name, value);
+    }
     OBJS_FOR (const struct device_file, f, x->files)
         if (r == 0 && !f->is_shared)
             r = append_to_variable(a, env, "NOMAD_DEVICE_PATHS", f->path);

@@ -74,6 +74,10 @@ static bool apply_mount(struct editing *e, struct val v)
     if (*m.host_path != '/' || *m.path != '/' || !m.path[strspn(m.path, "/.")] ||
         strstr(m.path, "/.."))
         return false;
+    if (isempty(e->device->problem) &&
+        access(scan_format(e->scan, "%s%s", e->scan->root, m.host_path), F_OK) < 0)
+        e->device->problem =
+            scan_format(e->scan, "the source of its mount %s is missing", m.host_path);
     scan_check(objs_add(a, &e->device->mounts, scan_need(arena_memdup(a, &m, sizeof(m)))));
     return true;
 }

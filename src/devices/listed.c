@@ -14,6 +14,10 @@ static void add_listed(struct scan *s, const char *id, const struct listed_devic
         struct device_attribute *v = scan_need(arena_new_of(s->arena, struct device_attribute));
         *v = device_attribute_parse(nonull(given->value));
         scan_check(omap_set(s->arena, &d->attributes, given->key, v));
+        /* A version such as 1.10, or a serial number such as 007, is not a number. */
+        if (isempty(v->unit) &&
+            !streq(device_attribute_format(v, &(struct device_attribute_text){{0}}), given->value))
+            scan_set_text(s, d, given->key, given->value);
     }
     for (size_t i = 0; i < listed->paths.n; i++)
         (void)scan_add_file(s, d, listed->paths.items[i], 0);

@@ -42,7 +42,8 @@ MESSAGE(host_device_schema, "HostDevice", F(1, vendor, "Vendor", NULL, FT_STR, B
         F(9, mounts, "Mounts", NULL, FT_OBJS, B, .sub = &mount_schema),
         F(10, env, "Env", NULL, FT_SMAP, B), F(11, id_variable, "IDVariable", NULL, FT_STR, B),
         F(12, groups, "Groups", NULL, FT_STRS, B), F(13, unapplied, "Unapplied", NULL, FT_STRS, B),
-        F(14, stats, "Stats", NULL, FT_VAL, B));
+        F(14, stats, "Stats", NULL, FT_VAL, B),
+        F(15, n_missing_files, "MissingFiles", NULL, FT_UINT, B));
 #undef S
 
 #define S struct device_report
@@ -91,15 +92,35 @@ static bool is_same_hardware(const struct host_device *a, const struct host_devi
 {
     const size_t n = count_common_files(a, b);
     return n > 0 && (!streq(a->vendor, b->vendor) || !streq(a->type, b->type) ||
-                     n >= MIN(count_common_files(a, a), count_common_files(b, b)));
+                     n >= MIN(count_common_files(a, a) + a->n_missing_files,
+                              count_common_files(b, b) + b->n_missing_files));
+}
+
+/* The operator shares hardware through devices that have no file of their own. */
+static bool shares_hardware_of(const struct host_device *sharer, const struct host_device *d)
+{
+    if (sharer->n_missing_files || count_common_files(sharer, sharer))
+        return false;
+    OBJS_FOR (const struct device_file, f, sharer->files)
+        if (owns_file(d, f))
+            return true;
+    return false;
 }
 
 bool host_device_is_duplicate(const struct host_device *d, struct objs devices)
 {
     OBJS_FOR (const struct host_device, other, devices)
-        if (is_same_hardware(d, other))
+        if (is_same_hardware(d, other) || shares_hardware_of(other, d))
             return true;
     return host_device_find(devices, d) != NULL;
+}
+
+static bool has_new_number(const struct host_device *now, const struct device_file *old)
+{
+    OBJS_FOR (const struct device_file, f, now->files)
+        if (streq(f->path, old->path))
+            return !device_file_equal(f, old);
+    return false;
 }
 
 /* Only the main file has to stay, because a task may detach the drivers that provide the others. */
@@ -110,6 +131,8 @@ bool host_device_is_renumbered(const struct host_device *old, struct objs device
         !device_file_equal(now->files.items[0], old->files.items[0]))
         return true;
     OBJS_FOR (const struct device_file, f, old->files) {
+        if (now && isempty(now->problem) && has_new_number(now, f))
+            return true;
         if (f->is_shared || (now && owns_file(now, f)))
             continue;
         OBJS_FOR (const struct host_device, other, devices)
@@ -130,13 +153,29 @@ static struct device_group *find_group(struct objs groups, const struct device_g
     return NULL;
 }
 
+/* NVIDIA GPUs of one model differ in their slot's bandwidth or in having a display, and must still
+ * be requested together. As with Nomad's plugin, the first one describes them all. */
+static struct omap attributes_for_group(struct objs devices, const struct host_device *d)
+{
+    const void *memory =
+        streq(d->id_variable, DEVICE_NVIDIA_VARIABLE) ? omap_get(&d->attributes, "memory") : NULL;
+    for (size_t i = 0; memory && i < devices.n; i++) {
+        const struct host_device *first = devices.items[i];
+        const void *other = omap_get(&first->attributes, "memory");
+        if (other && have_same_name(first, d) &&
+            model_equal(&device_attribute_schema, memory, other, true))
+            return first->attributes;
+    }
+    return d->attributes;
+}
+
 int host_devices_group(struct arena *a, struct objs devices, struct objs *ret)
 {
     struct objs groups = {0};
     int n_omitted = 0;
     OBJS_FOR (const struct host_device, d, devices) {
         const struct device_group empty = {d->vendor, d->type, d->model,
-                                           .attributes = d->attributes};
+                                           .attributes = attributes_for_group(devices, d)};
         struct device_group *g = find_group(groups, &empty);
         if (d_i >= DEVICE_INSTANCES_MAX || (!g && groups.n == DEVICE_GROUPS_MAX)) {
             n_omitted++;

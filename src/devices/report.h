@@ -37,10 +37,11 @@ struct host_device {
     struct objs files;                /* Each is a device_file, and the main one is first. */
     struct objs mounts;               /* Each is a device_mount. */
     struct smap env;
-    const char *id_variable; /* If it is set, this variable lists the IDs of a task's devices. */
-    struct strs groups;      /* The task gets these numeric supplementary groups. */
-    struct strs unapplied;   /* These parts of its CDI specification are not supported. */
-    struct val stats;        /* It has the form of Nomad's DeviceStats, or is null. */
+    const char *id_variable;  /* If it is set, this variable lists the IDs of a task's devices. */
+    struct strs groups;       /* The task gets these numeric supplementary groups. */
+    struct strs unapplied;    /* These parts of its CDI specification are not supported. */
+    struct val stats;         /* It has the form of Nomad's DeviceStats, or is null. */
+    uint64_t n_missing_files; /* It counts its own files that are required but not in `files`. */
 };
 
 struct device_report {
@@ -54,8 +55,7 @@ extern const struct schema host_device_schema, device_report_schema;
 bool device_file_equal(const struct device_file *a, const struct device_file *b);
 /* Returns whether `devices` has the same name and ID, or the same hardware under another name. */
 bool host_device_is_duplicate(const struct host_device *d, struct objs devices);
-/* Returns whether the device now has another main file, or another device has one of its old files.
- */
+/* Returns whether a file of the device has a new number, or another device has an old one. */
 bool host_device_is_renumbered(const struct host_device *old, struct objs devices);
 /* Returns the member of `devices` with the vendor, type, model and ID of `key`, or NULL. */
 struct host_device *host_device_find(struct objs devices, const struct host_device *key);

@@ -130,6 +130,7 @@ struct device_file *scan_add_file(struct scan *s, struct host_device *d, const c
         !(S_ISCHR(st.st_mode) || S_ISBLK(st.st_mode))) {
         if (!(flags & FILE_OPTIONAL) && isempty(d->problem))
             d->problem = scan_format(s, "the device file %s is missing", path);
+        d->n_missing_files += !(flags & (FILE_OPTIONAL | FILE_SHARED));
         return NULL;
     }
     struct device_file *f = scan_need(arena_new_of(s->arena, struct device_file));

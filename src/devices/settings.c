@@ -34,6 +34,8 @@ MESSAGE(device_settings_schema, "DeviceSettings", F(1, nvidia.enabled, "NVIDIA",
 int device_usb_id_parse(const char *text)
 {
     char *end;
+    if (has_prefix(text, "0") && text[1] && text[1] != 'x') /* lsusb prints 0x0403 as 0403. */
+        return -EINVAL;
     const long id = strtol(nonull(text), &end, has_prefix(text, "0x") ? 16 : 10);
     return isempty(text) || *end || id < 0 || id > UINT16_MAX ? -EINVAL : (int)id;
 }
@@ -80,8 +82,10 @@ int device_settings_check(const struct device_settings *s, const void **ret_memb
         for (size_t k = 0; k < lists[i]->n; k++)
             if (device_usb_id_parse(lists[i]->items[k]) < 0) {
                 *ret_member = lists[i];
-                return err_set(err, -EINVAL, "wants numbers from 0 to 0xffff, found \"%s\"",
-                               nonull(lists[i]->items[k]));
+                return err_set(
+                    err, -EINVAL,
+                    "wants numbers from 0 to 0xffff, with 0x before hexadecimal ones, found \"%s\"",
+                    nonull(lists[i]->items[k]));
             }
     for (size_t i = 0; i < s->listed.n; i++) {
         const char *mistake = find_mistake(s->listed.items[i].key, s->listed.items[i].value);

@@ -213,7 +213,8 @@ static struct cause *missing_device_cause(struct diagnoser *d, const struct obst
                       nodes, phrase_quote(d, o->constraint->text));
     else
         c = cause_new(d, CAUSE_DEVICE,
-                      "there are too few suitable devices \"%s\" on %s; it needs %lld of one model",
+                      "there are too few suitable devices \"%s\" on %s; it needs %lld of one model "
+                      "with equal attributes",
                       name, nodes, (long long)o->needed);
     c->advice = "Compare the device block with the names and attributes of the node's devices.";
     cause_suggest_for_node(d, c, "node status -verbose", o->node);

@@ -140,3 +140,17 @@ def test_a_task_learns_of_a_failure_and_a_recovery_across_an_agent_restart(agent
     agent.cli("alloc", "restart", alloc["ID"])
     agent.wait_allocs("train", "failed")
     assert len(said(agent, alloc, "[GPU-1] is unhealthy: the GPU has uncorrected")) >= 2
+
+
+def test_a_task_waits_for_a_driver_that_loads_after_the_agent(agent):
+    agent.host.run("rm", "-f", "/run/nvml/ecc")
+    text = exec_job("late", in_group=NO_RETRY)
+    alloc = run(agent, "late", text, "nvidia/gpu", "running", SECOND_GPU)
+    agent.host.write("/run/nvml/lost", "")
+    restart_hard(agent)
+    wait_until(lambda: said(agent, alloc, "does not detect it"), what="the new agent's event")
+    agent.cli("alloc", "restart", alloc["ID"])
+    wait_until(lambda: said(agent, alloc, "still detecting"), what="the wait")
+    agent.host.run("rm", "/run/nvml/lost")
+    wait_until(lambda: said(agent, alloc, "Recovered"), what="the recovery")
+    agent.wait_allocs("late")

@@ -25,13 +25,15 @@ static void report_state(struct task_runner *tr, const char *problem)
         emit_event(tr, problem ? problem : "Recovered: the task's devices are available");
 }
 
+/* Returns -ENOENT for a device that is absent, and -ENODEV for one that has failed. */
 static int check_health(const struct task_runner *tr, struct err *err)
 {
     struct host_device key;
     for (size_t i = 0; task_devices_key(tr, i, &key); i++) {
         const struct host_device *d = host_device_find(tr->ctx->env->devices, &key);
+        const bool is_absent = !d || d->n_missing_files || streq(d->problem, DEVICE_MISSING);
         if (!d || !isempty(d->problem))
-            return describe_device(err, -ENODEV, &key,
+            return describe_device(err, is_absent ? -ENOENT : -ENODEV, &key,
                                    "is unhealthy: ", d ? d->problem : DEVICE_MISSING);
     }
     return 0;
@@ -73,8 +75,11 @@ static int check_holder(const struct task_runner *tr, const struct alloc_runner 
 static int check_availability(const struct task_runner *tr, struct err *err)
 {
     const struct alloc_runner *ar = container_of(tr->ctx, struct alloc_runner, ctx);
-    if (check_health(tr, err) < 0)
-        return tr->ctx->env->awaits_devices
+    const nsec_t started_at = tr->status.head.started_at;
+    const int health = check_health(tr, err);
+    if (health < 0)
+        return tr->ctx->env->awaits_devices || (health == -ENOENT && started_at &&
+                                                started_at < tr->ctx->env->settling_since)
                    ? err_set(err, -EAGAIN, "the node is still detecting its devices")
                    : -ENODEV;
     list_for_each (it, &ar->allocs->all) {

@@ -10,11 +10,15 @@
 /* The first heartbeat waits this long at most, as it does for the drivers. */
 enum { FIRST_REPORT_WAIT_MS = 5000 };
 
+/* After a boot, the kernel's drivers may load later than the agent. */
+#define SETTLE_TIME (90 * NSEC_SEC)
+
 struct client_devices {
     struct device_detector detectors[2];
     struct arena *arena;           /* It owns env.devices and `offered`. */
     struct node_resources offered; /* Only its devices are set. */
     int n_omitted;
+    nsec_t settled_at; /* It is a monotonic time. */
     bool is_stale;
     struct client_timer *start_timer; /* It exists while the registration waits. */
     void (*changed)(struct client *c);
@@ -154,6 +158,13 @@ void client_devices_probe(struct client *c)
     for (size_t i = 0; i < ARRAY_LEN(c->devices->detectors); i++)
         device_detector_start_if_needed(&c->devices->detectors[i]);
     update_awaited(c);
+    if (!c->devices->settled_at) {
+        c->devices->settled_at = now_mono() + SETTLE_TIME;
+        c->env.settling_since = now_wall();
+    } else if (c->env.settling_since && now_mono() >= c->devices->settled_at) {
+        c->env.settling_since = 0;
+        allocs_recheck_devices(&c->allocs);
+    }
 }
 
 void client_devices_start(struct client *c, void (*changed)(struct client *c),

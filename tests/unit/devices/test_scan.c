@@ -196,6 +196,7 @@ static void the_settings_select_usb_devices(void **state)
     settings.usb.excluded_product_ids = (struct strs){products, 1};
     assert_int_equal(count_usb(), 0);
     assert_int_equal(device_settings_check(&settings, &member, NULL), 0);
+    assert_int_equal(device_usb_id_parse("0403"), -EINVAL);
     settings.usb.excluded_product_ids.n++;
     assert_int_equal(device_settings_check(&settings, &member, NULL), -EINVAL);
 }
@@ -223,7 +224,7 @@ static void a_listed_device_follows_its_file(void **state)
 
 static void a_device_is_renumbered_if_its_file_changes_or_goes_to_another(void **state)
 {
-    struct device_file files[] = {{.rdev = 1}, {.rdev = 2}};
+    struct device_file files[] = {{.path = "a", .rdev = 1}, {.path = "b", .rdev = 2}};
     void *both[] = {&files[0], &files[1]};
     const struct host_device old = {.id = "a", .files = {both, 2}};
     struct host_device now = {.id = "a", .files = {both, 1}},
@@ -236,9 +237,44 @@ static void a_device_is_renumbered_if_its_file_changes_or_goes_to_another(void *
     assert_true(host_device_is_renumbered(&old, (struct objs){all, 1}));
 }
 
+static void any_file_with_a_new_number_counts(void **state)
+{
+    struct device_file files[] = {{.path = "a", .rdev = 1},
+                                  {.path = "ctl", .rdev = 2, .is_shared = true},
+                                  {.path = "ctl", .rdev = 3, .is_shared = true}};
+    const struct host_device old = {.id = "a", .files = {(void *[]){files, files + 1}, 2}};
+    void *now = &(struct host_device){.id = "a", .files = {(void *[]){files, files + 2}, 2}};
+    assert_true(host_device_is_renumbered(&old, (struct objs){&now, 1}));
+}
+
+static void a_broken_device_leaves_its_siblings_alone(void **state)
+{
+    put_node("/dev/k1", "/dev/null");
+    put_node("/dev/ctl", "/dev/zero");
+    put_file("/run/cdi/k.yaml",
+             "cdiVersion: 0.7.0\nkind: a.com/k\ndevices:\n"
+             "- {name: 0, containerEdits: {deviceNodes: [{path: /dev/k0}, {path: /dev/ctl}]}}\n"
+             "- {name: 1, containerEdits: {deviceNodes: [{path: /dev/k1}, {path: /dev/ctl}]}}\n"
+             "- {name: 2, containerEdits: {mounts: [{hostPath: /gone, containerPath: /x}]}}");
+    scan_cdi(s);
+    assert_string_equal(listing(), "a.com/k/cdi[0] ctl: the device file /dev/k0 is missing\n"
+                                   "a.com/k/cdi[1] k1 ctl\n"
+                                   "a.com/k/cdi[2]: the source of its mount /gone is missing\n");
+}
+
+static void a_listed_attribute_keeps_its_digits(void **state)
+{
+    struct skv given[] = {{"a", "1.10"}, {"b", "007"}, {"c", "1.50 GHz"}};
+    struct listed_device listed = {"acme/fpga/x1", .attributes = {given, ARRAY_LEN(given)}};
+    scan_check(omap_set(s->arena, &settings.listed, "a", &listed));
+    scan_listed(s);
+    assert_string_equal(attributes(0), "a=1.10;b=007;c=1.5 GHz;");
+}
+
 static void cdi_devices_combine_their_own_edits_with_the_common_ones(void **state)
 {
     put_node("/dev/x0", "/dev/null");
+    put_file("/opt/x", "");
     put_node("/dev/ctl", "/dev/zero");
     put_file("/etc/cdi/old.json", "{\"cdiVersion\":\"0.5.0\",\"kind\":\"a.com/"
                                   "x\",\"devices\":[{\"name\":\"0\"},{\"name\":\"9\"}]}");
@@ -312,6 +348,31 @@ static void nvidia_gpus_have_the_attributes_of_nomads_plugin(void **state)
     assert_string_equal(listing(), FIRST_GPU);
 }
 
+static void a_gpu_that_the_operator_shares_is_not_also_exclusive(void **state)
+{
+    struct listed_device listed = {"acme/gpu/half",
+                                   .shared_paths = {(const char *[]){"/dev/nvidia1"}, 1}};
+    put_nvidia_nodes();
+    scan_check(omap_set(s->arena, &settings.listed, "a", &listed));
+    scan_listed(s);
+    scan_nvidia(s, stand_in, (struct objs){0});
+    assert_string_equal(listing(), "acme/gpu/half[a] +nvidia1\n" FIRST_GPU);
+}
+
+static void nvidia_gpus_of_one_model_and_size_form_one_group(void **state)
+{
+    struct objs groups;
+    for (int i = 0; i < 3; i++) {
+        struct host_device *d = scan_new_device(s, "nvidia", "gpu", "A", scan_format(s, "%d", i));
+        d->id_variable = DEVICE_NVIDIA_VARIABLE;
+        scan_set_number(s, d, "pci_bandwidth", i, "MB/s");
+        scan_set_number(s, d, "memory", i / 2, "GiB");
+        scan_offer(s, d);
+    }
+    assert_int_equal(host_devices_group(s->arena, s->report.devices, &groups), 0);
+    assert_int_equal(groups.n, 2);
+}
+
 static void a_failed_nvidia_gpu_stays_listed_as_unhealthy(void **state)
 {
     put_nvidia_nodes();
@@ -356,6 +417,11 @@ int main(int argc, char **argv)
         TEST(an_invalid_cdi_specification_offers_nothing),
         TEST(nvidia_gpus_have_the_attributes_of_nomads_plugin),
         TEST(a_failed_nvidia_gpu_stays_listed_as_unhealthy),
+        TEST(any_file_with_a_new_number_counts),
+        TEST(a_broken_device_leaves_its_siblings_alone),
+        TEST(a_listed_attribute_keeps_its_digits),
+        TEST(a_gpu_that_the_operator_shares_is_not_also_exclusive),
+        TEST(nvidia_gpus_of_one_model_and_size_form_one_group),
         TEST(mig_instances_replace_their_gpu),
     };
     static char path[4096];

@@ -82,6 +82,17 @@ static void a_container_gets_its_files_and_no_other_device_of_the_node(void **st
     expect(container(",\"devices\":[{\"host_path\":\"/dev/full\"}]"), "PathOnHost");
 }
 
+static void differing_values_of_a_variable_are_joined(void **state)
+{
+    struct host_device first = {.id = "a", .env = {(struct skv[]){{"N", "0"}, {"X", "a,b"}}, 2}},
+                       second = {.id = "b", .env = {(struct skv[]){{"N", "1"}, {"X", "a,b"}}, 2}};
+    struct smap env;
+    t.devices.own = (struct objs){(void *[]){&first, &second}, 2};
+    assert_int_equal(driver_devices_list_env(a, &t.devices, &env), 0);
+    assert_string_equal(smap_get(&env, "N"), "0,1");
+    assert_string_equal(smap_get(&env, "X"), "a,b");
+}
+
 static void a_container_with_an_nvidia_gpu_needs_the_runtime(void **state)
 {
     static struct skv runtimes = {"driver.docker.runtimes", "runc"};
@@ -146,6 +157,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_container_gets_its_files_and_no_other_device_of_the_node),
         TEST(a_container_with_an_nvidia_gpu_needs_the_runtime),
+        TEST(differing_values_of_a_variable_are_joined),
         TEST(a_machine_gets_usb_devices_and_those_that_its_job_attaches),
         TEST(a_unit_keeps_its_rules_and_never_gets_the_group_of_root),
         TEST(memory_stays_on_the_numa_node_of_the_cores),
