@@ -218,7 +218,7 @@ static int run_set_config(struct cli *c)
 static const struct flag_def set_flags[] = {
     {"check-index", FLAG_TEXT, "<n>", "Apply only if the modify index matches"},
     {"scheduler-algorithm", FLAG_TEXT, "<name>", "Algorithm: binpack or spread"},
-    {"memory-oversubscription", FLAG_BOOL, NULL, "Let tasks use memory up to their memory_max"},
+    {"memory-oversubscription", FLAG_BOOL, NULL, "Only stored; a task's memory_max always applies"},
     {"reject-job-registration", FLAG_BOOL, NULL, "Reject new jobs and job updates"},
     {"pause-eval-broker", FLAG_BOOL, NULL, "Pause all scheduling"},
     {"rebalance-on-node-return", FLAG_BOOL, NULL,

@@ -17,7 +17,10 @@ struct preemption_config {
 struct scheduler_config {
     int32_t algorithm; /* enum scheduler_algorithm */
     struct preemption_config *preemption;
-    bool memory_oversubscription, reject_job_registration, pause_eval_broker;
+    /* It is only stored, for tools that compare what they have set. Earlier formats stored the
+     * second member instead, and always reported true. */
+    bool memory_oversubscription, former_oversubscription;
+    bool reject_job_registration, pause_eval_broker;
     bool rebalance_on_node_return;
     uint64_t node_limit; /* It is only stored, because the placer always considers all nodes. */
     uint64_t create_index, modify_index;

@@ -432,8 +432,11 @@ static void keep_scheduler(struct server *s, const struct snap *snap, struct com
                            "all servers are upgraded");
         return;
     }
-    c->scheduler_config.config = (struct scheduler_config *)&s->o->scheduler;
+    struct scheduler_config config = *o;
+    config.memory_oversubscription = true;
+    c->scheduler_config.config = &config;
     (void)server_write_internal(s, c);
+    c->scheduler_config.config = NULL;
 }
 
 /* What the first leader's configuration says becomes everybody's. */

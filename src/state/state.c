@@ -389,7 +389,8 @@ const struct periodic_launch *state_get_launch(const struct snap *v, const char 
 const struct scheduler_config *state_scheduler_config(const struct snap *v)
 {
     static struct preemption_config preemption;
-    static const struct scheduler_config initial = {.preemption = &preemption};
+    static const struct scheduler_config initial = {.preemption = &preemption,
+                                                    .memory_oversubscription = true};
     struct key k = {1, "1"};
     const struct scheduler_config *c = table_data(v, TABLE_SCHEDULER_CONFIG, &k);
     return c ? c : &initial;

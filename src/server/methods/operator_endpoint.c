@@ -15,7 +15,6 @@ static int read_scheduler_config(struct server *s, struct rpc_call *call, const 
         model_copy(&scheduler_config_schema, call->arena, state_scheduler_config(snap));
     if (!c)
         return read_error(call, 503, "out of memory");
-    c->memory_oversubscription = true;
     ((struct scheduler_config_reply *)call->reply)->config = c;
     return 0;
 }
@@ -26,7 +25,7 @@ static void handle_get_config(void *impl, struct rpc_call *call)
 }
 
 #define OVERSUBSCRIPTION                                                                           \
-    "a task's memory_max always holds. MemoryOversubscriptionEnabled stays true"
+    "a task's memory_max always holds. MemoryOversubscriptionEnabled = false has no effect"
 #define NODE_LIMIT "all nodes are evaluated. NodeLimitForFeasibilityChecks has no effect"
 
 /* Tools send these settings along, so they cause a warning and not an error. */
@@ -44,6 +43,7 @@ static bool adapt_to_older_servers(struct rpc_call *call, struct scheduler_confi
     static const char text[] = "preemption needs all servers to be upgraded";
     struct updated_reply *reply = call->reply;
     c->node_limit = 0;
+    c->memory_oversubscription = true;
     if (c->preemption && c->preemption->system) {
         c->preemption->system = false;
         reply->warnings = arena_printf(call->arena, "%s. SystemSchedulerEnabled stays false%s%s",

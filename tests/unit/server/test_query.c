@@ -337,7 +337,7 @@ static void copy_warnings(struct rpc_call *call)
     rpc_call_free(call);
 }
 
-static void the_scheduler_configuration_says_what_holds(void **state)
+static void a_scheduler_setting_without_effect_is_stored_with_a_warning(void **state)
 {
     struct srv *x = *state;
     for (int oversubscription = 0; oversubscription < 2; oversubscription++) {
@@ -354,7 +354,7 @@ static void the_scheduler_configuration_says_what_holds(void **state)
         call->done = copy_config;
         call->ctx = &got;
         rpc_invoke(x->rpc, call);
-        assert_true(got.memory_oversubscription);
+        assert_int_equal(got.memory_oversubscription, oversubscription);
         assert_false(got.preemption && got.preemption->system);
     }
 }
@@ -870,7 +870,7 @@ int main(void)
         T(a_write_answers_with_the_index_it_was_applied_at),
         T(the_end_of_a_job_is_evaluated_with_the_priority_asked_for),
         T(refused_writes_say_why),
-        T(the_scheduler_configuration_says_what_holds),
+        T(a_scheduler_setting_without_effect_is_stored_with_a_warning),
         T(a_refusal_at_apply_reaches_the_caller),
         T(stopping_a_job_that_is_gone_is_no_error_and_has_an_index),
         T(a_job_asks_for_no_more_allocations_than_the_limit),
