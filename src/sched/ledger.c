@@ -5,11 +5,6 @@
 #include "sched/ledger_impl.h"
 #include "sched/sched.h"
 
-struct slot_entry {
-    struct uuid id;
-    uint32_t slot;
-};
-
 struct claim {
     struct uuid id; /* of the allocation */
     bool stop, unstarted;
@@ -144,12 +139,6 @@ static int ledger_grow(struct ledger *l)
     for (size_t i = n; i < cap; i++)
         slot_clear(l, i);
     return 0;
-}
-
-uint32_t ledger_slot(const struct ledger *l, const struct uuid *node_id)
-{
-    const struct slot_entry *e = map_get(&l->by_id, uuid_key(node_id));
-    return e ? e->slot : SLOT_NONE;
 }
 
 static int slot_make(struct ledger *l, const struct uuid *id, uint32_t *ret)

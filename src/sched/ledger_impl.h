@@ -60,7 +60,15 @@ static inline bool ledger_is_crowded(const struct ledger *l, uint32_t slot, int3
 {
     return l->max_allocs[slot] && l->allocs[slot] - own >= l->max_allocs[slot];
 }
-uint32_t ledger_slot(const struct ledger *l, const struct uuid *node_id); /* SLOT_NONE */
+struct slot_entry {
+    struct uuid id;
+    uint32_t slot;
+};
+static inline uint32_t ledger_slot(const struct ledger *l, const struct uuid *node_id)
+{
+    const struct slot_entry *e = map_get(&l->by_id, uuid_key(node_id));
+    return e ? e->slot : SLOT_NONE;
+}
 /* Counts an allocation whose stop was claimed as stopping, because its replacement is placed. A
  * plan stops it only with that placement, so earlier placements cannot rely on its room. */
 void ledger_note_exchange(struct ledger *l, const struct allocation *replaced);

@@ -79,19 +79,6 @@ bool state_job_awaits(const struct snap *v, const struct job *waiting, const str
     return table_data(v, TABLE_JOB_DEPENDENCIES, &k);
 }
 
-/* The summary is replaced and not changed in place, because an index depends on the wait. */
-void state_set_job_wait(struct state *st, const struct job *j, const struct job_wait *w)
-{
-    const struct key k = key_of_id(j->ns, j->id);
-    const struct job_summary *old = table_data(state_txn(st), TABLE_JOB_SUMMARIES, &k);
-    if (!old || (!old->wait && !w))
-        return;
-    struct job_summary s = *old;
-    s.wait = (struct job_wait *)w;
-    must(upsert_plain(st, TABLE_JOB_SUMMARIES, &k, &s), "storing a job's wait");
-    dirty_job(st, j->ns, j->id, false);
-}
-
 void state_add_dependency(struct state *st, const struct job *waiting, const struct job *awaited)
 {
     const struct job_dependency d = {awaited->create_index, waiting->create_index, waiting->ns,

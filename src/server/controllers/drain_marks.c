@@ -13,16 +13,6 @@
 
 /* --- commands --- */
 
-int drain_add_job(struct drain_pass *p, struct map *to, const char *ns, const char *id,
-                  const void *value, bool *ret_new)
-{
-    const char *key = arena_printf(p->a, "%s/%s", ns, id); /* Namespaces contain no slash. */
-    if (!key)
-        return -ENOMEM;
-    *ret_new = !map_get(to, str_of(key));
-    return *ret_new ? map_put(to, str_of(key), (void *)value, NULL) : 0;
-}
-
 int drain_evaluate(struct drain_pass *p, struct command *c, const struct allocation *x)
 {
     struct evaluation *e = controller_new_eval(

@@ -4,6 +4,8 @@
  * moves. The header is private to those files. A pass runs on a worker thread, and the functions
  * return 0 or -ENOMEM. */
 #pragma once
+#include <errno.h>
+
 #include "base/hash.h"
 #include "server/controllers/drain_capacity.h"
 #include "server/controllers/controller.h"
@@ -44,8 +46,15 @@ static inline bool drain_is_expired(const struct drain_strategy *d, nsec_t now)
 }
 
 /* Adds a job to a set of jobs. *ret_new is set if it was not in the set before. */
-int drain_add_job(struct drain_pass *p, struct map *to, const char *ns, const char *id,
-                  const void *value, bool *ret_new);
+static inline int drain_add_job(struct drain_pass *p, struct map *to, const char *ns,
+                                const char *id, const void *value, bool *ret_new)
+{
+    const char *key = arena_printf(p->a, "%s/%s", ns, id); /* Namespaces contain no slash. */
+    if (!key)
+        return -ENOMEM;
+    *ret_new = !map_get(to, str_of(key));
+    return *ret_new ? map_put(to, str_of(key), (void *)value, NULL) : 0;
+}
 /* Adds an evaluation of the allocation's job to the command. */
 int drain_evaluate(struct drain_pass *p, struct command *c, const struct allocation *x);
 /* Marks the allocation for migration under the condition that `mode` states. */
