@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures a server's CPU time for 1,000 placements on 5,000 simulated nodes.
 
-  tests/bench/bench_scheduler.py [--peer NOMAD] [--previous NOMAD] [plain|preemption|devices|queue]...
+  tests/bench/bench_scheduler.py [--peer NOMAD] [--previous NOMAD] [SCENE]...
 
 The figure covers everything from the job's registration until its allocations run, less what the
 idle server uses in the same time. Each node has two GPUs and capacity for two allocations. The

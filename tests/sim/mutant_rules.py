@@ -312,7 +312,7 @@ REGION = [
     (
         "a processor that a task has reserved is its alone",
         "src/sched/cores.c",
-        "if (!held_has(held, n->resources->cpu->reservable_cores.items[i]))",
+        "if (!held_has(cores_on(r->l, o->slot)->held, all.items[i]))",
         "",
     ),
     (
@@ -340,6 +340,39 @@ REGION = [
         "there->status == NODE_READY",
     ),
 ]
+SCHEDULING = [
+    (
+        "scheduling: a queue keeps its limit",
+        "src/server/apply/fsm_wait.c",
+        "used >= limit",
+        "used > limit",
+    ),
+    (
+        "scheduling: the end of a wait causes an evaluation",
+        "src/server/apply/fsm_wait.c",
+        "j->create_index != f->result->index",
+        "false",
+    ),
+    (
+        "scheduling: a victim's job is evaluated",
+        "src/server/apply/fsm_plan.c",
+        "if (newest) /*",
+        "if (false) /*",
+    ),
+    (
+        "scheduling: the ledger counts the holders of a device",
+        "src/sched/devices_run.c",
+        "x->is_healthy && !x->holders",
+        "x->is_healthy",
+    ),
+    (
+        "scheduling: a planned move is made",
+        "src/server/controllers/drain_rebalance.c",
+        "if (!is_its_turn(p, x, target))",
+        "if (is_its_turn(p, x, target))",
+    ),
+]
+
 SERVER = [
     (
         "batch work that ended while it was to be moved is not done again",
@@ -421,8 +454,8 @@ UPDATES = [
     (
         "safety: a drain keeps the last instance",
         "src/sched/migrate.c",
-        "if (is_last && ",
-        "if (!is_last && ",
+        "if ((is_last && ",
+        "if ((!is_last && ",
     ),
     (
         "safety: start_first waits until the replacement serves",
@@ -692,6 +725,7 @@ MUTANTS = [
         ("raft_sim", "", RAFT),
         ("raft_sim", "--check-streams", RAFT_STREAMS),
         ("region_sim", "", REGION),
+        ("region_sim", " ".join(seeds.SCHEDULING), SCHEDULING),
         ("region_sim", "--check-streams", REGION_STREAMS),
         ("server_sim", "--no-kills", SERVER),
         ("server_sim", "--no-kills --lose-drained", SERVER_LOST_NODES),

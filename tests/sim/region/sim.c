@@ -21,7 +21,7 @@ static bool verbose;
 static struct region the_region;
 
 struct totals {
-    uint64_t entries, elections, crashes, deaths, calls, lost;
+    uint64_t entries, elections, crashes, deaths, calls, lost, moves;
 };
 
 void region_note(const struct region *g, const char *fmt, ...)
@@ -288,15 +288,41 @@ static void end(struct region *g)
     box_set_outside(NULL);
 }
 
+/* Jobs seldom come to rest during the faults, so this one is out of balance before they begin. */
+static void crowd_a_job(struct region *g)
+{
+    g->w.quiet = true;
+    for (int version = 0; version < 2; version++) {
+        people_submit_crowded_job(&g->w, version == 0);
+        run(g, 4 * NSEC_SEC);
+    }
+    g->w.quiet = false;
+}
+
+static size_t count_moves(struct region *g)
+{
+    cleanup_snap struct snap *snap = state_pin(visible_state(g, 0));
+    return count_rebalanced(snap);
+}
+
+static bool report_moves(const struct totals *t)
+{
+    printf("%" PRIu64 " allocations were rebalanced\n", t->moves);
+    return seed_range_report("the_seeds_reach_rebalancing", t->moves > 0);
+}
+
 static bool run_seed(struct seed seed, void *ctx)
 {
     struct totals *t = ctx;
     struct region *g = &the_region;
     begin(g, seed);
     run(g, 3 * NSEC_SEC);
+    if (world_rebalances)
+        crowd_a_job(g);
     trouble_start(g);
     on_people(g);
     run(g, CHAOS);
+    t->moves += world_rebalances ? count_moves(g) : 0;
     if (!g->w.failure[0])
         rest(g);
     bool ok = !g->w.failure[0];
@@ -335,5 +361,7 @@ int main(int argc, char **argv)
                        t.entries, t.elections, t.crashes, t.deaths, t.calls, t.lost);
     const bool ok =
         seed_range_report("a_region_in_trouble_keeps_its_word_and_recovers", !range.failed);
-    return !(report_preemptions() && ok);
+    if (range.count < SEEDS_FOR_COVERAGE)
+        return !ok;
+    return !(report_preemptions() && (!world_rebalances || report_moves(&t)) && ok);
 }

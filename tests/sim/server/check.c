@@ -118,13 +118,15 @@ static bool promoted_since(const struct snap *snap, const struct command *c,
     return s && s->promoted && s->desired_canaries && e && d->modify_index > e->snapshot_index;
 }
 
-/* The drain's deadline has ended a handover since the plan was made, so the plan is refused. */
+/* A drain's deadline or a cancelled rebalancing has ended a handover since the plan was made, so
+ * the plan is refused. */
 static bool forced_since(const struct command *c, const struct allocation *a,
                          const struct allocation *placed)
 {
     const struct evaluation *e = c->evals.n ? c->evals.items[0] : NULL;
     const struct task_group *g = job_find_group(a->job, a->task_group);
-    return uuid_eq(&a->id, &placed->previous_allocation) && alloc_should_migrate(a) && g &&
+    return uuid_eq(&a->id, &placed->previous_allocation) &&
+           (alloc_should_migrate(a) || (world_rebalances && !a->desired_transition)) && g &&
            g->migrate && g->migrate->start_first == 1 && e && a->modify_index > e->snapshot_index;
 }
 

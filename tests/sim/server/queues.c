@@ -31,13 +31,7 @@ static struct rpc_call *choose_call(struct world *w, const struct snap *snap)
     const bool stops = !world_decide(w, "queue", 8);
     if (!state_get_job(snap, "default", PARENT)) {
         struct rpc_call *call = launcher_call(PARENT, NULL, 1);
-        static struct val_entry command;
-        const struct job *j = ((struct job_register_args *)call->args)->job;
-        const struct task_group *g = j->task_groups.items[0];
-        command =
-            (struct val_entry){.key = str_of("command"), .value = val_str(str_of("/bin/true"))};
-        ((struct task *)g->tasks.items[0])->config = val_map_of(&command, 1);
-        j->parameterized->max_parallel = LIMIT;
+        job_with_command(call)->parameterized->max_parallel = LIMIT;
         return call;
     }
     struct rpc_call *call = world_call(stops ? "Job.Deregister" : "Job.Dispatch");

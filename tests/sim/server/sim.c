@@ -406,7 +406,7 @@ int main(int argc, char **argv)
             printf("  %-20s %llu\n", command_kind(i)->text, (unsigned long long)t.entries[i]);
     bool ok =
         seed_range_report("a_server_killed_at_any_entry_goes_on_and_all_rules_hold", !range.failed);
-    ok &= report_preemptions();
+    ok &= range.count < SEEDS_FOR_COVERAGE || report_preemptions();
     if (coverage)
         ok &= seed_range_report("histories_contain_every_type_of_entry", has_every_type(&t));
     return !ok;

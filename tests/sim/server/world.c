@@ -260,3 +260,14 @@ struct rpc_call *launcher_call(const char *id, const struct periodic_config *p, 
     objs_add(a, &j->task_groups, g);
     return call;
 }
+
+struct job *job_with_command(struct rpc_call *call)
+{
+    struct job *j = ((struct job_register_args *)call->args)->job;
+    const struct task_group *g = j->task_groups.items[0];
+    struct val_entry *e = arena_new_of(call->arena, struct val_entry);
+    e->key = str_of("command");
+    e->value = val_str(str_of("/bin/true"));
+    ((struct task *)g->tasks.items[0])->config = val_map_of(e, 1);
+    return j;
+}

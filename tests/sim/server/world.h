@@ -137,7 +137,8 @@ bool node_has_free_devices(const struct node *n, struct objs holders,
 void check_devices(struct world *w, const struct snap *snap, const struct node *n);
 /* preemption.c: with --preempt, most scheduler configurations enable preemption. */
 extern bool world_preempts;
-bool report_preemptions(void); /* It returns false if --preempt has caused none. */
+enum { SEEDS_FOR_COVERAGE = 10 }; /* A shorter range need not reach a feature. */
+bool report_preemptions(void);    /* It returns false if --preempt has caused none. */
 struct preemption_config *people_choose_preemption(struct world *w, struct arena *a);
 bool job_may_preempt(const struct snap *snap, const struct job *j, const struct allocation *x);
 void check_preemptions(struct world *w, const struct snap *snap, const struct command *c);
@@ -146,6 +147,9 @@ extern bool world_has_queues, world_rebalances;
 void people_use_queue(struct world *w);
 void check_queues(struct world *w, const struct snap *snap);
 void people_rebalance(struct world *w);
+/* Submits a service that is confined to a few hosts, or the version that is free to leave them. */
+void people_submit_crowded_job(struct world *w, bool is_confined);
+size_t count_rebalanced(const struct snap *snap);
 void rest_rebalancing(struct world *w, const struct snap *snap);
 /* enrollment.c: the CA and join tokens. */
 void people_enroll_machines(struct world *w);
@@ -164,6 +168,8 @@ void people_end_deployments(struct world *w);
 void rest_deployment(struct world *w, const struct snap *snap, const struct job *j);
 /* launches.c: likewise. The call registers a batch job that is periodic; p NULL: parameterized. */
 struct rpc_call *launcher_call(const char *id, const struct periodic_config *p, int64_t count);
+/* Returns the job of such a call, after making it one that a real client can run. */
+struct job *job_with_command(struct rpc_call *call);
 void people_launch(struct world *w);
 void people_end_launches(struct world *w);
 /* What they have stopped goes on. */

@@ -199,7 +199,7 @@ static const struct rule rules[] = {
     {"", "", "resources {\n numa {\n affinity = \"near\"\n}\n}",
      "numa affinity must be one of none, prefer, or require; got \"near\""},
     {"", "", "resources {\n numa {\n affinity = \"require\"\n}\n}", "'cores' must be set"},
-    {"", "", "resources {\n device \"g\" {}\n}", "not supported yet: devices"},
+    {"", "", "resources {\n device \"g\" { count = -1 }\n}", "count must be from 1"},
     {"", "", "resources {\n network {\n port \"a\" {}\n port \"a\" {}\n}\n}",
      "Task main: Port label \"a\" is already in use"},
     {"", "", "logs {\n max_files = 0\n}", "minimum number of log files"},
