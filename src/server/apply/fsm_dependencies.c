@@ -13,7 +13,7 @@ static bool has_given_up(const struct job_wait *w)
 
 static bool can_succeed(const struct job *j)
 {
-    return (j->type == JOB_BATCH || j->type == JOB_SYSBATCH) && !job_is_template(j);
+    return j->type == JOB_BATCH && !job_is_template(j);
 }
 
 /* The job's stored status is updated only when the entry is committed. */
@@ -49,6 +49,15 @@ static const struct job *find_cycle(const struct snap *snap, const struct job *j
     return NULL;
 }
 
+/* Submitting an unchanged job does not repeat its work. */
+static const char *retry_advice(const struct snap *snap, const struct job *j, enum run_outcome o)
+{
+    if (j->stop || has_given_up(state_job_wait(snap, j)))
+        return j->stop ? "`nomad job start`" : "`nomad job run`";
+    return o == RUN_FAILED ? "a changed job file or `nomad job eval -force-reschedule`"
+                           : "a changed job file";
+}
+
 /* `passed` is an earlier version whose missing dependencies have succeeded. It may be NULL. */
 static int check_dependency(const struct snap *snap, const struct job *j, const char *id,
                             const struct job *passed, struct err *err)
@@ -57,8 +66,15 @@ static int check_dependency(const struct snap *snap, const struct job *j, const 
     if (!other)
         return passed && strs_has(&passed->depends_on, id)
                    ? 0
-                   : err_set(err, -EINVAL, "dependency \"%s\" does not exist in namespace \"%s\"",
-                             id, j->ns);
+                   : err_set(
+                         err, -EINVAL,
+                         "dependency \"%s\" does not exist in namespace \"%s\"; submit it first, "
+                         "or remove it from the list if it has succeeded and was garbage collected",
+                         id, j->ns);
+    if (other->type == JOB_SYSBATCH)
+        return err_set(
+            err, -EINVAL,
+            "dependency \"%s\" is a sysbatch job, whose result changes as nodes come and go", id);
     if (!can_succeed(other))
         return err_set(err, -EINVAL,
                        "dependency \"%s\" never ends: name a batch job, or one run of a periodic "
@@ -66,17 +82,27 @@ static int check_dependency(const struct snap *snap, const struct job *j, const 
                        id);
     const enum run_outcome o = outcome_now(snap, other);
     return o > RUN_COMPLETE
-               ? err_set(err, -EINVAL, "dependency \"%s\" %s; run it again first", id, failures[o])
+               ? err_set(err, -EINVAL, "dependency \"%s\" %s; run it again first, with %s", id,
+                         failures[o], retry_advice(snap, other, o))
                : 0;
 }
 
-static int check_started(const struct job *j, const struct job *old, struct err *err)
+static int check_started(const struct snap *snap, const struct job *j, const struct job *old,
+                         struct err *err)
 {
-    for (size_t i = 0; i < j->depends_on.n; i++)
-        if (!strs_has(&old->depends_on, j->depends_on.items[i]))
+    const bool has_new_work = !j->stop && !model_equal(&job_schema, old, j, false);
+    for (size_t i = 0; i < j->depends_on.n; i++) {
+        const char *id = nonull(j->depends_on.items[i]);
+        const struct job *other = has_new_work ? state_get_job(snap, j->ns, id) : NULL;
+        if (!strs_has(&old->depends_on, id))
             return err_set(err, -EINVAL,
-                           "the job has started; stop it before you add dependency \"%s\"",
-                           nonull(j->depends_on.items[i]));
+                           "the job has started; stop it before you add dependency \"%s\"", id);
+        if (other && outcome_now(snap, other) != RUN_COMPLETE)
+            return err_set(err, -EINVAL,
+                           "the job has started, and its dependency \"%s\" has been submitted "
+                           "again and has not succeeded since; stop the job before you change it",
+                           id);
+    }
     return 0;
 }
 
@@ -95,7 +121,7 @@ int fsm_check_dependencies(const struct snap *snap, const struct job *j, struct 
                        "the dependencies would form a cycle, because job \"%s\" depends on \"%s\"",
                        last->id, j->id);
     if (old && ((old->status == JOB_RUNNING && !old->stop && !w) || job_wait_is_in_queue(w)))
-        return check_started(j, old, err);
+        return check_started(snap, j, old, err);
     if (old && !has_given_up(w) && model_equal(&job_schema, old, j, false))
         return 0;
     for (size_t i = 0; i < j->depends_on.n; i++)
@@ -149,6 +175,8 @@ static void fail_dependents(struct fsm_apply *f, const struct job *j, const char
         for (const struct job *waiting; (waiting = take_dependent(f, j));) {
             fsm_forget_dependencies(f, waiting);
             state_set_job_wait(f->st, waiting, &(struct job_wait){WAIT_FAILED, 0, j->id, failure});
+            fsm_add_eval(f, waiting, TRIGGER_WAIT_OVER,
+                         NULL); /* Garbage collection needs its time. */
             if (vec_push(&open, waiting) < 0)
                 abort();
         }

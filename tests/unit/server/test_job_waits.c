@@ -153,6 +153,21 @@ static void a_failure_ends_the_chain_until_it_is_submitted_again(void **state)
     assert_running("b");
 }
 
+static void a_failed_wait_leaves_a_time_for_garbage_collection(void **state)
+{
+    struct state_iter it;
+    nsec_t changed = 0;
+    submit_after("a", "");
+    submit_after("b", "\"a\"");
+    pass_seconds(5 * 3600);
+    const nsec_t failed_at = cluster.v.now;
+    finish("a", ALLOC_FAILED);
+    state_evals_by_job(&it, fx_snap(cluster.f), "default", "b");
+    for (const struct evaluation *e; (e = state_next(&it));)
+        changed = MAX(changed, e->modify_time);
+    assert_true(changed >= failed_at);
+}
+
 static void the_success_of_an_earlier_version_does_not_count(void **state)
 {
     submit_after("a", "");
@@ -182,7 +197,9 @@ static void cycles_and_impossible_dependencies_are_refused(void **state)
         {"b", "d", "*cycle, because job \"c\" depends on \"b\""},
         {"x", "nothing", "*does not exist*"},
         {"x", "web", "*never ends*"},
-        {"x", "broken", "*has failed; run it again first"},
+        {"x", "everywhere", "*sysbatch job*"},
+        {"started", "redone", "the job has started, and its dependency \"redone\"*"},
+        {"x", "broken", "*has failed; run it again first*-force-reschedule*"},
         {"a", "broken", "the job has started*"},
     };
     set_limit(1);
@@ -190,8 +207,14 @@ static void cycles_and_impossible_dependencies_are_refused(void **state)
     submit_after("b", "\"a\"");
     submit_after("c", "\"b\"");
     submit_after("d", "\"c\"");
+    submit("everywhere", "type = \"sysbatch\"", "", 50);
+    finish("everywhere", ALLOC_COMPLETE);
     submit_after("broken", "");
     finish("broken", ALLOC_FAILED);
+    submit_after("redone", "");
+    finish("redone", ALLOC_COMPLETE);
+    submit("started", BATCH "\ndepends_on = [\"redone\"]", "", 60);
+    submit("redone", BATCH, "", 60);
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct command *c = fx_command(cluster.f, CMD_JOB_REGISTER);
         struct job *j = c->job_register.job = model_copy(
@@ -229,6 +252,7 @@ int main(void)
         CLUSTER_TEST(a_failure_ends_the_chain_until_it_is_submitted_again),
         CLUSTER_TEST(the_success_of_an_earlier_version_does_not_count),
         CLUSTER_TEST(a_stopped_or_purged_dependency_is_no_success),
+        CLUSTER_TEST(a_failed_wait_leaves_a_time_for_garbage_collection),
         CLUSTER_TEST(cycles_and_impossible_dependencies_are_refused),
         CLUSTER_TEST(a_dispatch_takes_no_slot_while_it_waits_for_another),
     };
