@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements `job rebalance` and `operator rebalance`. */
 #include "cli/verbs.h"
+#include "model/deployment.h"
 #include "rpc/messages_rebalance.h"
 #include "rpc/messages_stub.h"
 
@@ -50,8 +51,8 @@ static int follow_move(struct cli *c, const struct rebalance_move *m)
     do {
         if (fetch_alloc(c, &m->alloc_id, x ? c->last_index : 0, &x))
             return 1;
-    } while (alloc_rebalance_target(x) && !alloc_terminal(x));
-    if (!alloc_is_replaced(x)) {
+    } while (alloc_awaits_rebalancing(x));
+    if (uuid_is_zero(&x->next_allocation)) {
         say("%s was not moved; the move was cancelled, or the allocation has ended.",
             nonull(m->name));
         return EXIT_INCOMPLETE;
@@ -61,11 +62,12 @@ static int follow_move(struct cli *c, const struct rebalance_move *m)
     do {
         if (fetch_alloc(c, &next, x ? c->last_index : 0, &x))
             return 1;
-    } while (x->client_status == ALLOC_PENDING);
-    say("%s is %s on node \"%s\".", nonull(m->name),
-        enum_text(&alloc_client_texts, x->client_status), nonull(x->node_name));
-    return x->client_status == ALLOC_RUNNING && uuid_eq(&x->node_id, &m->to_id) ? 0
-                                                                                : EXIT_INCOMPLETE;
+    } while (!alloc_terminal(x) && x->client_status != ALLOC_UNKNOWN &&
+             deployment_health_of(x) == TRI_UNSET);
+    const bool is_healthy = !alloc_terminal(x) && deployment_health_of(x) == 1;
+    say("%s %s on node \"%s\".", nonull(m->name),
+        is_healthy ? "is healthy" : "did not become healthy", nonull(x->node_name));
+    return is_healthy && uuid_eq(&x->node_id, &m->to_id) ? 0 : EXIT_INCOMPLETE;
 }
 
 static int request_rebalancing(struct cli *c, const char *path)

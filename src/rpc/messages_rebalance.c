@@ -10,7 +10,7 @@ static const char *const reasons[] = {[REBALANCE_CONSTRAINT] = "constraint",
                                       [REBALANCE_AFFINITY] = "affinity",
                                       [REBALANCE_CROWDING] = "crowding",
                                       [REBALANCE_LOAD] = "load",
-                                      [REBALANCE_NO_REASON] = ""};
+                                      [REBALANCE_NO_REASON] = "cancelled"};
 const struct enum_def rebalance_reason_texts = {reasons, ARRAY_LEN(reasons)};
 
 #define S struct rebalance_args

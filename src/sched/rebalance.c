@@ -56,11 +56,12 @@ static enum rebalance_reason reason_to_move(const struct run *r, const struct si
 {
     if (from->violates)
         return REBALANCE_CONSTRAINT;
-    if (r->l->pressured[to->slot] || to->surplus > from->surplus + SAME ||
-        to->affinity < from->affinity - SAME)
+    if (r->l->pressured[to->slot] || to->surplus > from->surplus + SAME)
         return REBALANCE_NO_REASON;
     if (to->surplus < from->surplus - SAME)
         return REBALANCE_SPREAD;
+    if (to->affinity < from->affinity - SAME)
+        return REBALANCE_NO_REASON;
     /* The placer gives up an affinity to keep a group's allocations apart. */
     if (to->affinity >= from->affinity + AFFINITY_GAIN && to->members <= from->members)
         return REBALANCE_AFFINITY;

@@ -79,8 +79,23 @@ def test_a_rebalancing_uses_a_new_node_once(agents):
 
     output = follow(agent, commands("rebalancing.md", "rebalance"))
     assert "2 allocations would move." in output
-    assert output.count('is running on node "h3".') == 2
+    assert output.count('is healthy on node "h3".') == 2
     wait_until(lambda: agent.cli("job", "rebalance", "web").stdout == "No allocation is moved.\n")
     follow(agent, commands("rebalancing.md", "automatic"))
     config = agent.get("/v1/operator/scheduler/configuration")["SchedulerConfig"]
     assert config["RebalanceOnNodeReturn"]
+    agent.cli("operator", "scheduler", "set-config", "-rebalance-on-node-return=false")
+
+
+def test_a_move_whose_replacement_fails_is_no_success(agents):
+    agent, host = agents
+    host.run("touch", "/run/works-here")
+    rules = f"""{NO_RETRY}
+    update {{\n min_healthy_time = "10ms"\n }}
+    affinity {{\n attribute = "${{node.unique.name}}"\n value = "h3"\n }}"""
+    agent.cli("node", "eligibility", "-disable", "h3")
+    agent.run_job(job("one", "test -e /run/works-here && exec sleep 999; sleep 1", in_group=rules))
+    wait_until(lambda: (agent.get("/v1/job/one/deployment") or {}).get("Status") == "successful")
+    agent.cli("node", "eligibility", "-enable", "h3")
+    result = agent.cli("job", "rebalance", "one", check=False)
+    assert result.returncode == 2 and 'did not become healthy on node "h3"' in result.stdout

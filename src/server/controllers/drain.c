@@ -211,6 +211,7 @@ static int reconcile_drains(void *ctx, struct arena *a, const struct snap *snap,
     map_free(&p.services);
     map_free(&p.previews);
     map_free(&p.rebalancing.targets);
+    map_free(&p.rebalancing.progressing);
     map_free(&p.rebalancing.arrivals);
     map_free(&p.follower_ids);
     for (size_t mode = 0; mode < ARRAY_LEN(p.evaluated); mode++)

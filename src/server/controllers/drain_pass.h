@@ -31,10 +31,11 @@ struct drain_pass {
     struct transit transit;
     struct {
         struct command *cancel;
-        struct map targets;  /* A marked allocation is about to be placed on these nodes. */
-        struct map arrivals; /* It has a struct arrivals for each target of unmarked moves. */
-        struct objs waiting; /* The targets of these allocations have no room. */
-        bool advances;       /* Some move is under way, or waits only for its group's limit. */
+        struct map targets;     /* A marked allocation is about to be placed on these nodes. */
+        struct map arrivals;    /* It has a struct arrivals for each target of unmarked moves. */
+        struct map progressing; /* These jobs, by create index, are about to change their health. */
+        struct objs waiting;    /* The targets of these allocations have no room. */
+        bool advances;          /* Some move is under way, or waits only for its group's limit. */
     } rebalancing;
     bool supports_modes; /* All servers know the modes other than MIGRATE_NOW. */
 };

@@ -6,6 +6,7 @@
 
 #include "diagnosis/obstacle.h"
 #include "model/migration.h"
+#include "sched/availability.h"
 #include "server/controllers/drain_pass.h"
 #include "server/controllers/rebalance.h"
 
@@ -17,9 +18,27 @@ static int cancel_move(struct drain_pass *p, const struct allocation *x)
                : 0;
 }
 
-static int reserve_target(struct drain_pass *p, const struct allocation *x)
+static struct str job_key(const struct allocation *x)
+{
+    return str_n((const char *)&x->job_create_index, sizeof(x->job_create_index));
+}
+
+static int note_progress(struct drain_pass *p, const struct allocation *x)
 {
     p->rebalancing.advances = true;
+    return map_put(&p->rebalancing.progressing, job_key(x), (void *)x, NULL);
+}
+
+static bool awaits_verdict(const struct snap *snap, const struct allocation *x)
+{
+    const enum standing s = alloc_standing(x, state_get_node(snap, &x->node_id));
+    return s == STANDING_STARTING || s == STANDING_UNPROVEN;
+}
+
+static int reserve_target(struct drain_pass *p, const struct allocation *x)
+{
+    if (note_progress(p, x) < 0)
+        return -ENOMEM;
     return map_put(&p->rebalancing.targets, uuid_key(alloc_rebalance_target(x)), (void *)x, NULL);
 }
 
@@ -57,22 +76,19 @@ static bool is_its_turn(const struct drain_pass *p, const struct allocation *x,
                     used.disk_mb + all->sum.disk_mb <= total.disk_mb));
 }
 
-/* The scheduler has seen the job's marks and has found no node. */
-static bool has_failed_to_place(const struct snap *snap, const struct job *j)
-{
-    return !job_has_pending_evaluation(snap, j) && state_job_awaits_placement(snap, j);
-}
-
 static int add_job(struct drain_pass *p, const struct job *j)
 {
     const bool is_over = j->type != JOB_SERVICE || j->stop || job_is_deploying(p->snap, j);
-    const bool is_blocked = has_failed_to_place(p->snap, j);
+    const bool is_evaluated = job_has_pending_evaluation(p->snap, j);
+    /* The scheduler has seen the job's marks and has found no node. */
+    const bool is_blocked = !is_evaluated && state_job_awaits_placement(p->snap, j);
     struct state_iter it;
     bool is_new;
     int r = is_over ? 0 : drain_add_job(p, &p->services, j->ns, j->id, j, &is_new);
     state_allocs_by_job(&it, p->snap, j->ns, j->id);
     for (const struct allocation *x; r == 0 && (x = state_next(&it));) {
-        p->rebalancing.advances |= alloc_is_handing_over(x);
+        if ((is_evaluated || awaits_verdict(p->snap, x)) && note_progress(p, x) < 0)
+            return -ENOMEM;
         if (!alloc_awaits_rebalancing(x))
             continue;
         const struct node *target = state_get_node(p->snap, alloc_rebalance_target(x));
@@ -135,6 +151,8 @@ int drain_may_rebalance(struct drain_pass *p, const struct task_group *g,
                         const struct allocation *x, bool is_within_limit)
 {
     const struct node *target = state_get_node(p->snap, alloc_rebalance_target(x));
+    if (!is_within_limit && !map_get(&p->rebalancing.progressing, job_key(x)))
+        return cancel_move(p, x); /* Unhealthy or missing allocations have used up the limit. */
     /* A target takes one allocation at a time, because only a placement shows in its usage. */
     if (!is_within_limit || !target || map_get(&p->rebalancing.targets, uuid_key(&target->id))) {
         p->rebalancing.advances = true;

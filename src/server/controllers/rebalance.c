@@ -4,6 +4,7 @@
 
 #include "model/deployment.h"
 #include "model/migration.h"
+#include "sched/availability.h"
 #include "sched/rebalance.h"
 #include "sched/run.h"
 #include "server/controllers/feed.h"
@@ -73,10 +74,12 @@ static int add_group(struct planner *p, const struct job *j, struct task_group *
                      struct objs allocs)
 {
     struct movable_group group = {(struct job *)j, g};
+    bool has_unhealthy = false;
     OBJS_FOR (const struct allocation, x, allocs) {
         const struct node *n = alloc_terminal(x) ? NULL : state_get_node(p->in->snap, &x->node_id);
         if (!n || n->status != NODE_READY || n->drain || alloc_is_canary(x))
             continue;
+        has_unhealthy |= alloc_standing(x, n) == STANDING_UNHEALTHY || alloc_has_relapsed(x);
         void *m =
             arena_memdup(p->a, &(struct mover){x, x, REBALANCE_NO_REASON}, sizeof(struct mover));
         if (!m || objs_add(p->a, &group.movers, m) < 0)
@@ -85,7 +88,9 @@ static int add_group(struct planner *p, const struct job *j, struct task_group *
     const char *obstacle = group_has_local_data(g) && !p->in->moves_local_data
                                ? "local data, which only -local-data moves"
                            : g->migrate && g->migrate->max_parallel < 1 ? "migrate.max_parallel = 0"
-                                                                        : NULL;
+                           : has_unhealthy
+                               ? "an unhealthy allocation, which `nomad alloc stop` replaces"
+                               : NULL;
     if (!group.movers.n || obstacle)
         return group.movers.n
                    ? add_note(p, j, arena_printf(p->a, "group \"%s\" has %s", g->name, obstacle))

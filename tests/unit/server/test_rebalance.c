@@ -147,6 +147,28 @@ static void a_spread_counts_more_than_crowding(void **state)
     expect_rebalancing(REBALANCE_SPREAD, "6110");
 }
 
+static void a_spread_counts_more_than_an_affinity(void **state)
+{
+    run_job("web", 6, SPREAD RULE("affinity", "a"), 50);
+    add_to_rack(2, "b");
+    add_to_rack(3, "c");
+    expect_rebalancing(REBALANCE_SPREAD, "2220");
+}
+
+static void an_unhealthy_replacement_cancels_the_remaining_moves(void **state)
+{
+    run_job("web", 4, "", 50);
+    add_to_rack(2, "a");
+    assert_int_equal(rebalance(false).moves.n, 2);
+    struct allocation *report = report_of("web", ALLOC_RUNNING, "Started", 0);
+    report->deployment_status->healthy = 0;
+    send_report(report);
+    settle();
+    assert_string_equal(layout(), "3100");
+    assert_int_equal(state_get_job_stats(fx_snap(cluster.f), "default", "web")->rebalancing, 0);
+    assert_int_equal(rebalance(false).moves.n, 0);
+}
+
 static void an_allocation_leaves_a_node_that_no_longer_suits_it(void **state)
 {
     run_job("web", 1, RULE("constraint", "a"), 50);
@@ -288,6 +310,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         REBALANCE_TEST(instances_leave_a_crowded_node_one_at_a_time),
         REBALANCE_TEST(a_spread_counts_more_than_crowding),
+        REBALANCE_TEST(a_spread_counts_more_than_an_affinity),
+        REBALANCE_TEST(an_unhealthy_replacement_cancels_the_remaining_moves),
         REBALANCE_TEST(an_allocation_leaves_a_node_that_no_longer_suits_it),
         REBALANCE_TEST(a_move_waits_for_the_room_that_another_one_frees),
         REBALANCE_TEST(only_the_spread_algorithm_moves_single_instances_apart),
