@@ -16,6 +16,14 @@ static bool can_succeed(const struct job *j)
     return j->type == JOB_BATCH && !job_is_template(j);
 }
 
+static bool has_work(const struct job *j)
+{
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        if (g->count > 0)
+            return true;
+    return false;
+}
+
 /* The job's stored status is updated only when the entry is committed. */
 static enum run_outcome outcome_now(const struct snap *snap, const struct job *j)
 {
@@ -23,6 +31,8 @@ static enum run_outcome outcome_now(const struct snap *snap, const struct job *j
     const struct job_wait *w = state_job_wait(snap, j);
     if (has_given_up(w) || !can_succeed(j))
         return j->stop ? RUN_STOPPED : RUN_FAILED;
+    if (!has_work(j))
+        return RUN_STOPPED;
     return job_wait_is_pending(w) || (s && (s->live_allocs || s->live_evals))
                ? RUN_OPEN
                : state_outcome_of_version(snap, j);
@@ -52,8 +62,10 @@ static const struct job *find_cycle(const struct snap *snap, const struct job *j
 /* Submitting an unchanged job does not repeat its work. */
 static const char *retry_advice(const struct snap *snap, const struct job *j, enum run_outcome o)
 {
-    if (j->stop || has_given_up(state_job_wait(snap, j)))
-        return j->stop ? "`nomad job start`" : "`nomad job run`";
+    if (j->stop)
+        return "`nomad job start`";
+    if (has_given_up(state_job_wait(snap, j)))
+        return j->dispatched ? "`nomad job stop` and `nomad job start`" : "`nomad job run`";
     return o == RUN_FAILED ? "a changed job file or `nomad job eval -force-reschedule`"
                            : "a changed job file";
 }

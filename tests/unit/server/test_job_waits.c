@@ -168,6 +168,14 @@ static void a_failed_wait_leaves_a_time_for_garbage_collection(void **state)
     assert_true(changed >= failed_at);
 }
 
+static void a_dependency_that_is_scaled_to_zero_is_no_success(void **state)
+{
+    submit_after("a", "");
+    submit_after("b", "\"a\"");
+    submit("a", BATCH, "count = 0", 50);
+    assert_matches(why_job("b"), "failing: *\"a\" was stopped.");
+}
+
 static void the_success_of_an_earlier_version_does_not_count(void **state)
 {
     submit_after("a", "");
@@ -253,6 +261,7 @@ int main(void)
         CLUSTER_TEST(the_success_of_an_earlier_version_does_not_count),
         CLUSTER_TEST(a_stopped_or_purged_dependency_is_no_success),
         CLUSTER_TEST(a_failed_wait_leaves_a_time_for_garbage_collection),
+        CLUSTER_TEST(a_dependency_that_is_scaled_to_zero_is_no_success),
         CLUSTER_TEST(cycles_and_impossible_dependencies_are_refused),
         CLUSTER_TEST(a_dispatch_takes_no_slot_while_it_waits_for_another),
     };
