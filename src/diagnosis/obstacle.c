@@ -216,9 +216,9 @@ static const struct device_ask *find_unmet_ask(const struct fit *fit, const bool
     some.instances = 0;
     for (some.n = 1; some.n < fit->f->devices.n && devices_choose(&some, supply, &choice);)
         some.n++;
-    o->name = some.items[some.n - 1].block->name;
-    o->needed = some.items[some.n - 1].block->count;
-    return &some.items[some.n - 1];
+    o->name = fit->f->devices.items[some.n - 1].block->name;
+    o->needed = fit->f->devices.items[some.n - 1].block->count;
+    return &fit->f->devices.items[some.n - 1];
 }
 
 static bool find_missing_device(const struct fit *fit, struct obstacle *o)
