@@ -88,9 +88,13 @@ static void check_service_stops(struct world *w, const struct plan_view *p,
     struct state_iter it;
     const struct allocation *a;
     int64_t serving = 0;
+    int64_t updated =
+        0; /* A plan migrates first, and then updates within the update's own limit. */
     state_allocs_by_job(&it, p->snap, p->job->ns, p->job->id);
     while ((a = state_next(&it))) {
         const struct stop_record *s = map_get(&p->stops, uuid_key(&a->id));
+        updated += replaces && s && streq(s->description, STOP_UPDATING) &&
+                   streq(a->task_group, g->name) && check_serves(p->snap, a);
         if (streq(a->task_group, g->name) && (!s || (!replaces && is_replacement(a, s))) &&
             (check_serves(p->snap, a) || (a->desired_status != ALLOC_STOP && has_changed(p, a)))) {
             serving++;
@@ -101,7 +105,9 @@ static void check_service_stops(struct world *w, const struct plan_view *p,
         a = state_get_alloc(p->snap, &s->id);
         if (a && streq(a->task_group, g->name) && a->job_create_index == p->job->create_index &&
             is_replacement(a, s) == replaces && check_serves(p->snap, a) && !has_changed(p, a) &&
-            !map_get(&left, str_of(a->name)) && serving < least_serving(p, g, a, s))
+            !map_get(&left, str_of(a->name)) &&
+            serving + (streq(s->description, STOP_MIGRATING) ? updated : 0) <
+                least_serving(p, g, a, s))
             world_fail(w, "safety: %s stops (%s), and %lld of %lld serve", a->name, s->description,
                        (long long)serving, (long long)g->count);
     }
