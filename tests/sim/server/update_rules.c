@@ -88,8 +88,8 @@ static void check_service_stops(struct world *w, const struct plan_view *p,
     struct state_iter it;
     const struct allocation *a;
     int64_t serving = 0;
-    int64_t updated =
-        0; /* A plan migrates first, and then updates within the update's own limit. */
+    /* A plan migrates first, and then updates within the update's own limit. */
+    int64_t updated = 0;
     state_allocs_by_job(&it, p->snap, p->job->ns, p->job->id);
     while ((a = state_next(&it))) {
         const struct stop_record *s = map_get(&p->stops, uuid_key(&a->id));
