@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Device detection in a temporary root. The sysfs trees are not recordings: they are written after
- * the kernel's layout. Device files are links to /dev/null and its like, which needs no privileges.
+/* Device detection in a temporary root. The tests named recorded_* use paths and values from real
+ * machines, and credit their sources. The other sysfs trees are written after the kernel's layout.
+ * Device files are links to /dev/null and its like, which needs no privileges.
  */
 #include <errno.h>
 #include <ftw.h>
@@ -9,6 +10,7 @@
 
 #include "base/dir.h"
 #include "devices/scan.h"
+#include "model/json.h"
 #include "tests/unit/cmocka_all.h"
 
 #define PCI "/sys/devices/pci0000:00/"
@@ -52,7 +54,7 @@ static void put_file(const char *path, const char *text)
     fclose(f);
 }
 
-/* The list has the form "name=value name=value". */
+/* The list has the form "name=value name=value". Use put_file() for a value with spaces. */
 static void put_attributes(const char *dir, const char *list)
 {
     for (char *rest = scan_format(s, "%s", list), *value; (value = strsep(&rest, " "));) {
@@ -199,6 +201,64 @@ static void the_settings_select_usb_devices(void **state)
     assert_int_equal(device_usb_id_parse("0403"), -EINVAL);
     settings.usb.excluded_product_ids.n++;
     assert_int_equal(device_settings_check(&settings, &member, NULL), -EINVAL);
+}
+
+/* The paths and IDs come from the udev database CAPTURE_METADATA in Canonical's Checkbox. */
+static void recorded_intel_and_amd_gpus_of_a_laptop_get_their_own_files(void **state)
+{
+#define INTEL PCI "0000:00:02.0"
+#define AMD PCI "0000:00:1c.0/0000:01:00.0"
+    put_attributes(INTEL, "vendor=0x8086 device=0x5917");
+    put_attributes(AMD, "vendor=0x1002 device=0x6900");
+    put_device(INTEL "/drm/card0", "drm", "/dev/dri/card0", "/dev/null");
+    put_device(INTEL "/drm/renderD128", "drm", "/dev/dri/renderD128", "/dev/zero");
+    put_device(AMD "/drm/card1", "drm", "/dev/dri/card1", "/dev/full");
+    put_device(AMD "/drm/renderD129", "drm", "/dev/dri/renderD129", "/dev/random");
+    scan_drm(s);
+    assert_string_equal(listing(), "intel/gpu/0x5917[0000:00:02.0] dri/renderD128 dri/card0\n"
+                                   "amd/gpu/0x6900[0000:01:00.0] dri/renderD129 dri/card1\n");
+    assert_string_equal(device(1)->locality->pci_bus_id, "0000:01:00.0");
+}
+
+/* The address and values come from the fixtures of Prometheus's procfs, which have no render node.
+ */
+static void recorded_amd_attributes_give_the_memory_and_the_load(void **state)
+{
+    cleanup_buf struct buf stats = {0};
+    put_attributes(PCI "0000:09:00.0",
+                   "vendor=0x1002 device=0x687f numa_node=-1 gpu_busy_percent=4 "
+                   "mem_info_vram_total=8573157376 mem_info_vram_used=1490378752");
+    put_device(PCI "0000:09:00.0/drm/renderD128", "drm", "/dev/dri/renderD128", "/dev/null");
+    scan_drm(s);
+    assert_string_equal(listing(), "amd/gpu/0x687f[0000:09:00.0] dri/renderD128\n");
+    assert_string_equal(attributes(0), "memory=8176 MiB;");
+    val_to_json(device(0)->stats, &stats, 0);
+    assert_non_null(strstr(stats.p, "\"IntNumeratorVal\":1421,"));
+    assert_non_null(strstr(stats.p, "\"IntNumeratorVal\":4,"));
+}
+
+/* The paths and values come from umockdev's recordings fido2 and canon-powershot-sx200. */
+static void recorded_usb_devices_behind_hubs_are_found(void **state)
+{
+#define HUB PCI "0000:00:08.1/0000:05:00.3/usb1/1-2"
+#define CAMERA PCI "0000:00:1a.0/usb1/1-1/1-1.5/1-1.5.2/1-1.5.2.3"
+    put_attributes(HUB, "idVendor=0bda idProduct=5411 bDeviceClass=09 busnum=1 devpath=2");
+    put_attributes(HUB "/1-2.3", "idVendor=1050 idProduct=0120 bDeviceClass=00 busnum=1 "
+                                 "devpath=2.3 speed=12 authorized=1 manufacturer=Yubico");
+    put_file(HUB "/1-2.3/product", "Security Key by Yubico");
+    put_attributes(CAMERA, "idVendor=04a9 idProduct=31c0 bDeviceClass=00 busnum=1 devpath=1.5.2.3 "
+                           "speed=480 authorized=1 serial=C767F1C714174C309255F70E4A7B2EE2");
+    put_device(HUB, "usb", "/dev/bus/usb/001/002", "/dev/null");
+    put_device(HUB "/1-2.3", "usb", "/dev/bus/usb/001/012", "/dev/zero");
+    put_device(HUB "/1-2.3/1-2.3:1.0/0003:1050:0120.000A/hidraw/hidraw5", "hidraw", "/dev/hidraw5",
+               "/dev/full");
+    put_device(CAMERA, "usb", "/dev/bus/usb/001/011", "/dev/random");
+    scan_usb(s);
+    assert_string_equal(listing(),
+                        "4176/usb/288[0000:05:00.3-usb-2.3] bus/usb/001/012 hidraw5\n"
+                        "1193/usb/12736[C767F1C714174C309255F70E4A7B2EE2] bus/usb/001/011\n");
+    assert_non_null(strstr(attributes(0), "description=Security Key by Yubico (Yubico);"));
+    assert_string_equal(device(0)->locality->pci_bus_id, "0000:05:00.3");
 }
 
 static void a_listed_device_follows_its_file(void **state)
@@ -411,6 +471,9 @@ int main(int argc, char **argv)
         TEST(amd_and_intel_gpus_are_found_by_their_render_nodes),
         TEST(a_usb_device_is_identified_by_a_unique_serial_or_by_its_port),
         TEST(the_settings_select_usb_devices),
+        TEST(recorded_intel_and_amd_gpus_of_a_laptop_get_their_own_files),
+        TEST(recorded_amd_attributes_give_the_memory_and_the_load),
+        TEST(recorded_usb_devices_behind_hubs_are_found),
         TEST(a_listed_device_follows_its_file),
         TEST(a_device_is_renumbered_if_its_file_changes_or_goes_to_another),
         TEST(cdi_devices_combine_their_own_edits_with_the_common_ones),
