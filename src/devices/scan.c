@@ -126,10 +126,14 @@ struct device_file *scan_add_file(struct scan *s, struct host_device *d, const c
 {
     char real[PATH_MAX];
     struct stat st;
-    if (!realpath(scan_format(s, "%s%s", s->root, path), real) || stat(real, &st) < 0 ||
-        !(S_ISCHR(st.st_mode) || S_ISBLK(st.st_mode))) {
+    const bool exists =
+        realpath(scan_format(s, "%s%s", s->root, path), real) && stat(real, &st) == 0;
+    if (!exists || !(S_ISCHR(st.st_mode) || S_ISBLK(st.st_mode))) {
         if (!(flags & FILE_OPTIONAL) && isempty(d->problem))
-            d->problem = scan_format(s, "the device file %s is missing", path);
+            d->problem = scan_format(s,
+                                     exists ? "%s is not a character or block device"
+                                            : "the device file %s is missing",
+                                     path);
         d->n_missing_files += !(flags & (FILE_OPTIONAL | FILE_SHARED));
         return NULL;
     }

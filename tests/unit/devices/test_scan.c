@@ -261,6 +261,19 @@ static void recorded_usb_devices_behind_hubs_are_found(void **state)
     assert_string_equal(device(0)->locality->pci_bus_id, "0000:05:00.3");
 }
 
+static void a_directory_or_regular_file_is_not_reported_as_missing(void **state)
+{
+    struct listed_device dir = {"acme/fpga/x1", {(const char *[]){"/dev/x"}, 1}};
+    struct listed_device file = {"acme/fpga/x1", {(const char *[]){"/dev/x/0"}, 1}};
+    put_file("/dev/x/0", "");
+    scan_check(omap_set(s->arena, &settings.listed, "a", &dir));
+    scan_check(omap_set(s->arena, &settings.listed, "b", &file));
+    scan_listed(s);
+    assert_string_equal(listing(),
+                        "acme/fpga/x1[a]: /dev/x is not a character or block device\n"
+                        "acme/fpga/x1[b]: /dev/x/0 is not a character or block device\n");
+}
+
 static void a_listed_device_follows_its_file(void **state)
 {
     const char *paths[] = {"/dev/fpga0"};
@@ -474,6 +487,7 @@ int main(int argc, char **argv)
         TEST(recorded_intel_and_amd_gpus_of_a_laptop_get_their_own_files),
         TEST(recorded_amd_attributes_give_the_memory_and_the_load),
         TEST(recorded_usb_devices_behind_hubs_are_found),
+        TEST(a_directory_or_regular_file_is_not_reported_as_missing),
         TEST(a_listed_device_follows_its_file),
         TEST(a_device_is_renumbered_if_its_file_changes_or_goes_to_another),
         TEST(cdi_devices_combine_their_own_edits_with_the_common_ones),
