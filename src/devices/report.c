@@ -49,7 +49,8 @@ MESSAGE(host_device_schema, "HostDevice", F(1, vendor, "Vendor", NULL, FT_STR, B
 #define S struct device_report
 MESSAGE(device_report_schema, "DeviceReport",
         F(1, devices, "Devices", NULL, FT_OBJS, B, .sub = &host_device_schema),
-        F(2, warnings, "Warnings", NULL, FT_STRS, B));
+        F(2, warnings, "Warnings", NULL, FT_STRS, B),
+        F(3, ignored, "Ignored", NULL, FT_OBJS, B, .sub = &host_device_schema));
 #undef S
 
 bool device_file_equal(const struct device_file *a, const struct device_file *b)
@@ -113,6 +114,12 @@ bool host_device_is_duplicate(const struct host_device *d, struct objs devices)
         if (is_same_hardware(d, other) || shares_hardware_of(other, d))
             return true;
     return host_device_find(devices, d) != NULL;
+}
+
+bool device_report_covers(const struct device_report *report, const struct host_device *d)
+{
+    return host_device_is_duplicate(d, report->devices) ||
+           host_device_is_duplicate(d, report->ignored);
 }
 
 static bool has_new_number(const struct host_device *now, const struct device_file *old)

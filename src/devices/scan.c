@@ -206,5 +206,7 @@ void scan_drop_ignored(struct scan *s)
         if (!strs_has(&s->settings->ignored_ids, d->id) &&
             !strs_has(&s->settings->nvidia.ignored_gpu_ids, d->id))
             s->report.devices.items[n++] = d;
+        else
+            scan_check(objs_add(s->arena, &s->report.ignored, d));
     s->report.devices.n = n;
 }

@@ -75,6 +75,6 @@ void scan_set_stats(struct scan *s, struct host_device *d, const struct device_s
 
 /* Adds the device to the report, unless the same hardware is already there under any name. */
 void scan_offer(struct scan *s, struct host_device *d);
-/* Removes the devices that the settings exclude. Call it last, so that they are not offered under
- * another name. */
+/* Moves the devices that the settings exclude to `report.ignored`. Call it last, so that they are
+ * not offered under another name. */
 void scan_drop_ignored(struct scan *s);

@@ -52,10 +52,10 @@ static int add_vanished(const struct task_runner *tr, struct arena *a, struct ob
 
 static int list_devices(const struct client *c, struct arena *a, struct objs *to)
 {
+    const struct device_report *host = &c->devices->detectors[0].report;
     for (size_t i = 0; i < ARRAY_LEN(c->devices->detectors); i++) {
-        const struct objs earlier = *to;
         OBJS_FOR (const struct host_device, d, c->devices->detectors[i].report.devices)
-            if (!host_device_is_duplicate(d, earlier) && !add_copy(a, to, d))
+            if ((i == 0 || !device_report_covers(host, d)) && !add_copy(a, to, d))
                 return -ENOMEM;
     }
     list_for_each (it, &c->allocs.all) {

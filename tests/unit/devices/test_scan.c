@@ -432,6 +432,22 @@ static void a_gpu_that_the_operator_shares_is_not_also_exclusive(void **state)
     assert_string_equal(listing(), "acme/gpu/half[a] +nvidia1\n" FIRST_GPU);
 }
 
+static void an_ignored_device_still_hides_its_hardware_from_nvml(void **state)
+{
+    struct listed_device listed = {"acme/gpu/x", {(const char *[]){"/dev/nvidia0"}, 1}};
+    put_nvidia_nodes();
+    scan_check(omap_set(s->arena, &settings.listed, "x", &listed));
+    scan_check(strs_add(s->arena, &settings.ignored_ids, "x"));
+    scan_listed(s);
+    scan_drop_ignored(s);
+    assert_string_equal(listing(), "");
+    /* The agent receives only the fields of the schema. */
+    const struct device_report *host = model_copy(&device_report_schema, s->arena, &s->report);
+    scan_nvidia(s, stand_in, start_again());
+    assert_true(device_report_covers(host, device(0)));
+    assert_false(device_report_covers(host, device(1)));
+}
+
 static void nvidia_gpus_of_one_model_and_size_form_one_group(void **state)
 {
     struct objs groups;
@@ -498,6 +514,7 @@ int main(int argc, char **argv)
         TEST(a_broken_device_leaves_its_siblings_alone),
         TEST(a_listed_attribute_keeps_its_digits),
         TEST(a_gpu_that_the_operator_shares_is_not_also_exclusive),
+        TEST(an_ignored_device_still_hides_its_hardware_from_nvml),
         TEST(nvidia_gpus_of_one_model_and_size_form_one_group),
         TEST(mig_instances_replace_their_gpu),
     };
