@@ -364,6 +364,20 @@ static int read_attr(struct reading *r, const char *path, const struct hcl_attr 
     return q < 0 ? q : config_check_range(r->c, s, r->d.err);
 }
 
+/* A mistyped filter would offer every USB device. The error is deferred, because a later file may
+ * enable or disable USB. Nomad allows `args` in every plugin block. */
+static int defer_usb_error(struct reading *r, const char *group, struct str name,
+                           struct hcl_range range)
+{
+    if (r->c->usb_error || !has_prefix(group, "plugin.usb") || str_eqz(name, "args"))
+        return 0;
+    struct err why;
+    struct reading aside = {.d = {.arena = r->d.arena, .err = &why}};
+    (void)unknown(&aside, group, name, range);
+    r->c->usb_error = arena_strdup(r->d.arena, why.text);
+    return r->c->usb_error ? 0 : -ENOMEM;
+}
+
 /* 1: nothing more to do with this name. */
 static int resolve(struct reading *r, const char *group, struct str name, struct hcl_range range,
                    const char **ret_path)
@@ -381,6 +395,8 @@ static int resolve(struct reading *r, const char *group, struct str name, struct
     if (!driver && (!above || setting_has_value(above)))
         return unknown(r, group, name, range);
     int q = driver ? note_plugin(r, name, range) : take_note(r, above, path, range, NULL);
+    if (q >= 0)
+        q = defer_usb_error(r, group, name, range);
     return q < 0 ? q : 1;
 }
 

@@ -207,6 +207,9 @@ static int check_plugins(const struct agent_config *c, struct err *err)
     for (size_t i = 0; i < n; i++)
         if (driver_settings_check(all[i], agent_config_of_driver(c, i), &member, &why) < 0)
             return config_refuse(c, member, err, "%s", why.text);
+    if (c->usb_error && c->client.devices.usb.enabled)
+        return err_set(err, -EINVAL, "%s\nA mistyped filter could offer every USB device to jobs.",
+                       c->usb_error);
     if (device_settings_check(&c->client.devices, &member, &why) < 0)
         return config_refuse(c, member, err, "%s", why.text);
     return 0;

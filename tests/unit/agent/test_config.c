@@ -853,6 +853,31 @@ static void open_gossip_beside_tls_is_a_warning(void **state)
     }
 }
 
+static void an_unknown_usb_setting_is_an_error_if_usb_is_enabled(void **state)
+{
+    static const struct skv rows[] = {
+        {"config { include_vendor_ids = [7] }",
+         "one.hcl:2:10: unknown setting \"include_vendor_ids\" in plugin.usb.config; "
+         "did you mean \"included_vendor_ids\"?"},
+        {"included_vendor_ids = [7]", "one.hcl:2:1: unknown setting \"included_vendor_ids\""},
+        {"args = []", NULL},
+        {"config { mount_dev_nodes = false }", NULL},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        cleanup_arena struct arena *a = arena_new(0);
+        struct agent_config *c = agent_config_new(a);
+        struct err err = {0};
+        assert_null(read_text(a, c, "data_dir = \"/d\"\nserver { enabled = true }"));
+        assert_null(read_text(a, c, arena_printf(a, "plugin \"usb\" {\n%s\n}", rows[i].key)));
+        assert_int_equal(c->warnings.n, 1);
+        assert_int_equal(agent_config_finish(a, c, &err), 0);
+        assert_null(read_text(a, c, "plugin \"usb\" { config { enabled = true } }"));
+        assert_int_equal(agent_config_finish(a, c, &err), rows[i].value ? -EINVAL : 0);
+        if (!strstr(err.text, nonull(rows[i].value)))
+            fail_msg("%s", err.text);
+    }
+}
+
 static void device_plugins_have_several_names_and_take_hexadecimal_ids(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -901,6 +926,7 @@ int main(void)
         cmocka_unit_test(legacy_docker_options_apply_unless_there_is_a_plugin_block),
         cmocka_unit_test(an_address_that_raft_would_truncate_is_refused),
         cmocka_unit_test(device_plugins_have_several_names_and_take_hexadecimal_ids),
+        cmocka_unit_test(an_unknown_usb_setting_is_an_error_if_usb_is_enabled),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
