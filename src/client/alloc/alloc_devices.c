@@ -75,11 +75,12 @@ static int check_holder(const struct task_runner *tr, const struct alloc_runner 
 static int check_availability(const struct task_runner *tr, struct err *err)
 {
     const struct alloc_runner *ar = container_of(tr->ctx, struct alloc_runner, ctx);
-    const nsec_t started_at = tr->status.head.started_at;
+    const struct client_env *env = tr->ctx->env;
+    const bool ran_under_earlier_agent = tr->status.head.started_at && !tr->has_acquired_devices;
     const int health = check_health(tr, err);
     if (health < 0)
-        return tr->ctx->env->awaits_devices || (health == -ENOENT && started_at &&
-                                                started_at < tr->ctx->env->settling_since)
+        return env->awaits_devices ||
+                       (health == -ENOENT && env->awaits_drivers && ran_under_earlier_agent)
                    ? err_set(err, -EAGAIN, "the node is still detecting its devices")
                    : -ENODEV;
     list_for_each (it, &ar->allocs->all) {
@@ -120,6 +121,7 @@ static int acquire_devices(void *owner, struct hook_failure *f)
     f->final = r == -EBUSY;
     if (r < 0 || (r = task_devices_pin(tr)) < 0)
         return r;
+    tr->has_acquired_devices = true;
     report_state(tr, NULL);
     if (!tr->status.head.started_at)
         report_unapplied_edits(tr);

@@ -84,8 +84,8 @@ struct client_env {
     char name_server[INET_ADDRSTRLEN];
     /* The node's host_device objects. They are valid until control returns to the event loop. */
     struct objs devices;
-    bool awaits_devices;   /* A detector has yet to report, so `devices` may be incomplete. */
-    nsec_t settling_since; /* Tasks that ran before then wait for their devices. It ends as 0. */
+    bool awaits_devices; /* A detector has yet to report, so `devices` may be incomplete. */
+    bool awaits_drivers; /* The agent is new, so the kernel may still be loading device drivers. */
     const struct env_ops *ops;
     const struct client_call_ops *calls;
     struct client *client; /* The first argument of the functions in `calls`. */

@@ -160,9 +160,9 @@ void client_devices_probe(struct client *c)
     update_awaited(c);
     if (!c->devices->settled_at) {
         c->devices->settled_at = now_mono() + SETTLE_TIME;
-        c->env.settling_since = now_wall();
-    } else if (c->env.settling_since && now_mono() >= c->devices->settled_at) {
-        c->env.settling_since = 0;
+        c->env.awaits_drivers = true;
+    } else if (c->env.awaits_drivers && now_mono() >= c->devices->settled_at) {
+        c->env.awaits_drivers = false;
         allocs_recheck_devices(&c->allocs);
     }
 }

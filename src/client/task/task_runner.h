@@ -47,7 +47,8 @@ struct task_runner {
     uint8_t invocation_id[16];
     bool has_invocation, stop_requested, unit_started;
     enum restart_due restart_due;
-    bool lost; /* The host has rebooted since the task ran. */
+    bool has_acquired_devices; /* This is not stored, so it refers to the running agent. */
+    bool lost;                 /* The host has rebooted since the task ran. */
     /* The allocation's OOM count (memory.events) that the task is known to have survived. */
     uint64_t ooms;
     struct unit_watch *watch;
