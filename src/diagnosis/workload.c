@@ -93,7 +93,7 @@ static void add_rebalancing(const struct job_view *v)
 {
     int64_t n = 0;
     OBJS_FOR (const struct allocation, x, v->allocs)
-        n += alloc_rebalance_target(x) && !alloc_terminal(x);
+        n += alloc_is_being_rebalanced(x);
     if (!n)
         return;
     struct cause *c = cause_new(v->d, CAUSE_REBALANCING, "a rebalancing has %s left to move",

@@ -38,9 +38,13 @@ static inline const struct uuid *alloc_rebalance_target(const struct allocation 
     return t && !uuid_is_zero(&t->rebalance_node) ? &t->rebalance_node : NULL;
 }
 
-/* Returns whether a move is planned and has no replacement yet, so that it can be cancelled. */
+static inline bool alloc_is_being_rebalanced(const struct allocation *a)
+{
+    return alloc_rebalance_target(a) && !alloc_terminal(a);
+}
+
+/* Returns whether a move is planned and has no replacement yet. */
 static inline bool alloc_awaits_rebalancing(const struct allocation *a)
 {
-    return alloc_rebalance_target(a) && !alloc_terminal(a) &&
-           (a->desired_transition->migrate != 1 || uuid_is_zero(&a->next_allocation));
+    return alloc_is_being_rebalanced(a) && uuid_is_zero(&a->next_allocation);
 }

@@ -9,6 +9,7 @@
 #include "sched/availability.h"
 #include "server/controllers/drain_pass.h"
 #include "server/controllers/rebalance.h"
+#include "model/deployment.h"
 
 static int cancel_move(struct drain_pass *p, const struct allocation *x)
 {
@@ -76,24 +77,44 @@ static bool is_its_turn(const struct drain_pass *p, const struct allocation *x,
                     used.disk_mb + all->sum.disk_mb <= total.disk_mb));
 }
 
+/* Unlike a drain, a rebalancing does not have to go on until some replacement works. */
+static bool has_failed_handover(const struct snap *snap, const struct allocation *x)
+{
+    if (!alloc_is_being_rebalanced(x) || alloc_awaits_rebalancing(x))
+        return false;
+    const struct allocation *next = state_get_alloc(snap, &x->next_allocation);
+    return !next || alloc_terminal(next) || health_is_bad(next->deployment_status);
+}
+
+static bool job_has_failed_handover(const struct snap *snap, const struct job *j)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    state_allocs_by_job(&it, snap, j->ns, j->id);
+    while ((x = state_next(&it)) && !has_failed_handover(snap, x))
+        ;
+    return x;
+}
+
 static int add_job(struct drain_pass *p, const struct job *j)
 {
     const bool is_over = j->type != JOB_SERVICE || j->stop || job_is_deploying(p->snap, j);
     const bool is_evaluated = job_has_pending_evaluation(p->snap, j);
     /* The scheduler has seen the job's marks and has found no node. */
     const bool is_blocked = !is_evaluated && state_job_awaits_placement(p->snap, j);
+    const bool gives_up = !is_over && job_has_failed_handover(p->snap, j);
     struct state_iter it;
     bool is_new;
-    int r = is_over ? 0 : drain_add_job(p, &p->services, j->ns, j->id, j, &is_new);
+    int r = is_over || gives_up ? 0 : drain_add_job(p, &p->services, j->ns, j->id, j, &is_new);
     state_allocs_by_job(&it, p->snap, j->ns, j->id);
     for (const struct allocation *x; r == 0 && (x = state_next(&it));) {
         if ((is_evaluated || awaits_verdict(p->snap, x)) && note_progress(p, x) < 0)
             return -ENOMEM;
-        if (!alloc_awaits_rebalancing(x))
+        if (!alloc_awaits_rebalancing(x) && !(gives_up && has_failed_handover(p->snap, x)))
             continue;
         const struct node *target = state_get_node(p->snap, alloc_rebalance_target(x));
-        if (is_over || x->job_version != j->version || !target || !node_is_ready(target) ||
-            (is_blocked && alloc_should_migrate(x)))
+        if (is_over || gives_up || x->job_version != j->version || !target ||
+            !node_is_ready(target) || (is_blocked && alloc_should_migrate(x)))
             r = cancel_move(p, x);
         else
             r = alloc_should_migrate(x) ? reserve_target(p, x) : add_arrival(p, x);
@@ -124,8 +145,9 @@ static bool target_has_room(const struct drain_pass *p, const struct allocation 
     struct state_iter it;
     if (!d)
         return false;
+    const bool needs_others = asks_distinct(x->job, g);
     state_allocs_by_job(&it, p->snap, x->ns, x->job_id);
-    for (const struct allocation *other; asks_distinct(x->job, g) && (other = state_next(&it));)
+    for (const struct allocation *other; needs_others && (other = state_next(&it));)
         if (other != x && objs_add(a, &others, (void *)other) < 0)
             return false;
     cleanup_fit struct fit fit = {0};

@@ -41,6 +41,14 @@ int rebalance_add_target(struct arena *a, struct command *c, const struct uuid *
                : uuids_add(a, &c->alloc_transition.targets, target ? target : &(struct uuid){{0}});
 }
 
+int rebalance_add_moves(struct arena *a, struct command *c, struct objs moves, bool cancels)
+{
+    OBJS_FOR (const struct rebalance_move, m, moves)
+        if (rebalance_add_target(a, c, &m->alloc_id, cancels ? NULL : &m->to_id) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
 static int add_note(struct planner *p, const struct job *j, const char *text)
 {
     void *note = arena_memdup(p->a, &(struct rebalance_note){j->ns, j->id, text},

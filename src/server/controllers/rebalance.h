@@ -20,6 +20,7 @@ int rebalance_list_pending(struct arena *a, const struct rebalance_input *in,
 /* Adds a move to a CMD_ALLOC_TRANSITION. Without a target, it cancels the move. */
 int rebalance_add_target(struct arena *a, struct command *c, const struct uuid *alloc_id,
                          const struct uuid *target);
+int rebalance_add_moves(struct arena *a, struct command *c, struct objs moves, bool cancels);
 bool job_is_deploying(const struct snap *snap, const struct job *j);
 
 /* Rebalances all services after a node has returned, if the scheduler's configuration asks for it.

@@ -5,8 +5,7 @@
 #include "server/controllers/rebalance.h"
 
 #define CALM_TIME (30 * NSEC_SEC)
-/* A new leader does not know whether the last one has handled a return. A needless plan is empty.
- */
+/* A new leader handles the returns of this period again. A needless plan is empty. */
 #define LOOKBACK (10 * NSEC_MIN)
 
 static nsec_t time_of_return(const struct node *n)
@@ -33,8 +32,8 @@ static int propose_plan(struct arena *a, const struct snap *snap, struct control
     struct rebalance_plan plan = {{0}};
     struct command *c = command_new(a, CMD_ALLOC_TRANSITION);
     int r = c ? rebalance_plan(a, &(struct rebalance_input){snap}, &plan) : -ENOMEM;
-    OBJS_FOR (const struct rebalance_move, m, plan.moves)
-        r = r < 0 ? r : rebalance_add_target(a, c, &m->alloc_id, &m->to_id);
+    if (r == 0)
+        r = rebalance_add_moves(a, c, plan.moves, false);
     return r < 0 || !plan.moves.n ? r : objs_add(a, &ret->commands, c);
 }
 

@@ -21,11 +21,7 @@ static int make_plan(void *ctx)
     struct rebalance_reply *reply = run->call->reply;
     struct arena *a = run->call->arena;
     int r = (args->cancel ? rebalance_list_pending : rebalance_plan)(a, &run->in, &reply->plan);
-    OBJS_FOR (const struct rebalance_move, m, reply->plan.moves)
-        r = r < 0 ? r
-                  : rebalance_add_target(a, run->command, &m->alloc_id,
-                                         args->cancel ? NULL : &m->to_id);
-    return r;
+    return r < 0 ? r : rebalance_add_moves(a, run->command, reply->plan.moves, args->cancel);
 }
 
 static void hide_unreadable(const struct rpc_call *call, struct rebalance_reply *reply)

@@ -97,8 +97,7 @@ static struct rebalance_plan rebalance(bool moves_local_data)
     struct command *c = fx_command(cluster.f, CMD_ALLOC_TRANSITION);
     const struct rebalance_input in = {fx_snap(cluster.f), .moves_local_data = moves_local_data};
     assert_int_equal(rebalance_plan(cluster.f->a, &in, &plan), 0);
-    OBJS_FOR (const struct rebalance_move, m, plan.moves)
-        rebalance_add_target(cluster.f->a, c, &m->alloc_id, &m->to_id);
+    rebalance_add_moves(cluster.f->a, c, plan.moves, false);
     apply(c);
     return plan;
 }
@@ -217,6 +216,25 @@ static void start_first_keeps_the_old_instance_until_the_new_one_serves(void **s
     assert_string_equal(layout(), "1100");
 }
 
+static void start_first_gives_up_if_the_replacement_does_not_work(void **state)
+{
+    run_job("web", 4, "migrate { start_first = true }", 50);
+    add_to_rack(2, "a");
+    for (int has_exited = 0; has_exited <= 1; has_exited++) {
+        assert_int_equal(rebalance(false).moves.n, 2);
+        assert_string_equal(layout(), "4100");
+        struct allocation *report = report_of("web", ALLOC_RUNNING, "Started", 0);
+        report->client_status = has_exited ? ALLOC_FAILED : ALLOC_RUNNING;
+        report->deployment_status->healthy = 0;
+        send_report(report);
+        pass_seconds(600);
+        assert_int_equal(play_clients(), 0);
+        assert_string_equal(layout(), "4000");
+        assert_matches(why_job("web"), "healthy: *");
+    }
+    expect_rebalancing(REBALANCE_CROWDING, "2200");
+}
+
 static void a_move_is_cancelled_if_its_target_has_filled_up(void **state)
 {
     run_job("web", 4, "", 200);
@@ -317,6 +335,7 @@ int main(void)
         REBALANCE_TEST(only_the_spread_algorithm_moves_single_instances_apart),
         REBALANCE_TEST(local_data_stays_unless_it_is_asked_for),
         REBALANCE_TEST(start_first_keeps_the_old_instance_until_the_new_one_serves),
+        REBALANCE_TEST(start_first_gives_up_if_the_replacement_does_not_work),
         REBALANCE_TEST(a_move_is_cancelled_if_its_target_has_filled_up),
         REBALANCE_TEST(a_returning_node_starts_a_rebalancing_if_that_is_enabled),
         REBALANCE_TEST(a_node_under_pressure_is_the_last_choice),
