@@ -90,9 +90,10 @@ static bool has_no_leader(const struct rpc_call *call)
 
 static bool may_repeat(const struct rpc_call *call, int r)
 {
+    const bool is_read = !(call->method->flags & RPC_WRITE);
     if (r == 0)
-        return has_no_leader(call);
-    return r == -ENOTCONN || !(call->method->flags & RPC_WRITE);
+        return has_no_leader(call) || (is_read && rpc_failed_with(call, "agent is shutting down"));
+    return r == -ENOTCONN || is_read;
 }
 
 /* A server of Nomad that knows the method by its other name has done nothing yet. */

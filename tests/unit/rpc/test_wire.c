@@ -870,6 +870,27 @@ static void test_one_that_knows_no_leader_is_not_asked_again_at_once(void **stat
     drop(&a);
 }
 
+static void test_only_a_read_is_repeated_after_a_server_shuts_down(void **state)
+{
+    struct world *w = *state;
+    struct choice c = {.where = RPC_SERVER, .failed = 1};
+    struct rpc_router r = {.ctx = &c};
+    for (int is_read = 0; is_read <= 1; is_read++) {
+        struct asked a;
+        invoke(w, &a, &r, is_read ? "T.Wait" : "T.SlowWrite");
+        rig_wait(&w->rig, w->server.held);
+        w->server.held->cancel = NULL;
+        rpc_fail(take_ptr(w->server.held), 503, "agent is shutting down");
+        rig_wait(&w->rig, a.done || w->server.held);
+        assert_int_equal(a.done, !is_read);
+        if (is_read) {
+            rpc_cancel(a.call);
+            rig_wait(&w->rig, w->server.given_up);
+        }
+        drop(&a);
+    }
+}
+
 static void test_a_routed_call_that_is_given_up_is_given_up_there_too(void **state)
 {
     struct world *w = *state;
@@ -1096,6 +1117,7 @@ int main(void)
         T(test_only_a_call_that_stays_in_its_region_counts_as_sent_on),
         T(test_a_lost_read_is_asked_again_and_a_lost_write_is_not),
         T(test_one_that_knows_no_leader_is_not_asked_again_at_once),
+        T(test_only_a_read_is_repeated_after_a_server_shuts_down),
         T(test_a_routed_call_that_is_given_up_is_given_up_there_too),
         T(test_a_ping_of_nomads_client_is_answered_as_its_server_does),
         T(test_calls_without_a_session_are_answered_too),
