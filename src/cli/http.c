@@ -310,6 +310,19 @@ int api_get(struct cli *c, const struct schema *s, const char *path, void **ret)
     return api_send(c, "GET", path, NULL, s, ret);
 }
 
+int api_get_retrying(struct cli *c, const struct schema *s, const char *path, void **ret)
+{
+    int r = api_get(c, s, path, ret);
+    const nsec_t deadline = now_mono() + NSEC_MIN;
+    if (r && c->unavailable)
+        (void)fail(c, "Connection lost, retrying: %s", c->err.text);
+    while (r && c->unavailable && now_mono() < deadline) {
+        sleep(1);
+        r = api_get(c, s, path, ret);
+    }
+    return r;
+}
+
 int api_get_list(struct cli *c, const struct schema *s, const char *path, struct objs *ret)
 {
     struct answer a = api_call(c, "GET", path, NULL);

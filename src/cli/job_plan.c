@@ -117,6 +117,9 @@ static int plan(struct cli *c, const struct job *j)
     if (p->next_periodic_launch && j->periodic)
         say("- If submitted now, next periodic launch would be at %s.\n",
             launch_time_text(c, j, p->next_periodic_launch));
+    if (j->depends_on.n)
+        say("- The job is placed only once these jobs have succeeded: %s.\n",
+            strs_join(c->arena, &j->depends_on));
     say_warnings(c, p->warnings);
     if (p->annotations && p->annotations->preempted_allocs.n)
         print_victims(c, p->annotations->preempted_allocs);

@@ -36,9 +36,9 @@ static void print_plan(struct cli *c, const struct rebalance_args *args,
 static int fetch_alloc(struct cli *c, const struct uuid *id, uint64_t index,
                        struct allocation **ret)
 {
-    const char *path = arena_printf(c->arena, "/v1/allocation/%s?index=%llu&wait=5m", UUID_Z(id),
+    const char *path = arena_printf(c->arena, "/v1/allocation/%s?index=%llu&wait=30s", UUID_Z(id),
                                     (unsigned long long)index);
-    return api_get(c, &allocation_schema, path, (void **)ret) || !*ret
+    return api_get_retrying(c, &allocation_schema, path, (void **)ret) || !*ret
                ? fail_api(c, "following a move")
                : 0;
 }

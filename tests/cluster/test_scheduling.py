@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Preemption, queues, dependencies and rebalancing, with real tasks and the manual's commands."""
 
+import signal
+from concurrent.futures import ThreadPoolExecutor
+
 import fleet
 import pytest
 from cluster import wait_until
@@ -65,6 +68,8 @@ def test_dispatches_wait_for_a_slot_and_for_each_other(agents):
     table = agent.cli("job", "status", "queue").stdout.split("\nQueue\n")[1].splitlines()
     assert [row.split()[:2] for row in table[1:3]] == [["1", urgent], ["2", plain]]
     assert f'waits for job "{plain}"' in why(agent, last)
+    after = job("after", kind="batch", in_job=f'depends_on = ["{last}"]')
+    assert f"succeeded: {last}." in agent.cli("job", "plan", "-", stdin=after, check=False).stdout
     host.run("touch", "/run/go")
     agent.wait_allocs(last, "complete")
     assert host.read("/run/order").split() == [first, urgent, plain, last]
@@ -99,3 +104,17 @@ def test_a_move_whose_replacement_fails_is_no_success(agents):
     agent.cli("node", "eligibility", "-enable", "h3")
     result = agent.cli("job", "rebalance", "one", check=False)
     assert result.returncode == 2 and 'did not become healthy on node "h3"' in result.stdout
+
+
+def test_a_wait_for_a_dispatch_outlasts_a_restart_of_the_server(agents):
+    agent, _ = agents
+    held = 'constraint {\n attribute = "${meta.open}"\n value = "yes"\n }\n parameterized {}'
+    agent.run_job(job("held", "exit 7", kind="batch", in_job=held, in_group=NO_RETRY))
+    with ThreadPoolExecutor() as pool:
+        waiting = pool.submit(agent.cli, "job", "dispatch", "-wait", "held", check=False)
+        wait_until(lambda: "constraint" in why(agent, "held"), what="the blocked run")
+        agent.kill(signal.SIGTERM)
+        agent.start()
+        opening = ("node", "meta", "apply", "-node-id", "h3", "open=yes")
+        wait_until(lambda: agent.cli(*opening, check=False).returncode == 0, what="the node")
+        assert waiting.result().returncode == 7, waiting.result().stderr
