@@ -217,7 +217,9 @@ static const struct device_ask *find_unmet_ask(const struct fit *fit, const bool
     for (some.n = 1; some.n < fit->f->devices.n && devices_choose(&some, supply, &choice);)
         some.n++;
     o->name = fit->f->devices.items[some.n - 1].block->name;
-    o->needed = fit->f->devices.items[some.n - 1].block->count;
+    o->needed = 0;
+    for (size_t i = 0; i < fit->f->devices.n; i++)
+        o->needed += streq(some.items[i].block->name, o->name) ? some.items[i].block->count : 0;
     return &fit->f->devices.items[some.n - 1];
 }
 
@@ -228,7 +230,10 @@ static bool find_missing_device(const struct fit *fit, struct obstacle *o)
         if (!device_names_overlap(ask->name, device_group_name(g)))
             continue;
         const struct compiled *refusal = device_ask_refusal(ask, g);
-        o->constraint = refusal ? refusal : o->constraint;
+        if (refusal) {
+            o->constraint = refusal;
+            o->refused = g;
+        }
         o->passed = MAX(o->passed, (size_t)(refusal ? DEVICE_IS_REFUSED : DEVICE_IS_SCARCE));
     }
     return ask;

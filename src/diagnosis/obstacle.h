@@ -49,6 +49,7 @@ struct obstacle {
     const struct allocation *holder; /* It has the port, volume or device, or is NULL. */
     int64_t needed, available;       /* These are amounts of a resource. */
     int64_t port;
+    const struct device_group *refused;      /* It fails the constraint. */
     const struct device_instance *unhealthy; /* It would be suitable. It may be NULL. */
     size_t passed; /* The node has passed this many checks of the same kind. */
 };

@@ -30,6 +30,14 @@ static struct cause *location_cause(const struct fit *fit, const struct obstacle
     return c;
 }
 
+static void add_actual_value(struct diagnoser *d, struct cause *c, const struct node *n,
+                             const char *value)
+{
+    if (d->may_read_nodes && d->in.is_detailed)
+        cause_add_evidence(d, c, "on %s, the value is %s", phrase_node(d, n),
+                           value ? phrase(d, "\"%s\"", phrase_quote(d, value)) : "not set");
+}
+
 static struct cause *constraint_cause(struct diagnoser *d, const struct obstacle *o,
                                       const char *nodes)
 {
@@ -38,10 +46,7 @@ static struct cause *constraint_cause(struct diagnoser *d, const struct obstacle
     struct cause *c =
         cause_new(d, CAUSE_CONSTRAINT, "%sthe constraint \"%s\" excludes %s",
                   needs_vault ? "the job needs Vault, and " : "", phrase_quote(d, o->name), nodes);
-    const char *value = target_value(&o->constraint->l, o->node, &scratch);
-    if (d->may_read_nodes && d->in.is_detailed)
-        cause_add_evidence(d, c, "on %s, the value is %s", phrase_node(d, o->node),
-                           value ? phrase(d, "\"%s\"", phrase_quote(d, value)) : "not set");
+    add_actual_value(d, c, o->node, target_value(&o->constraint->l, o->node, &scratch));
     c->advice = needs_vault ? "Check the vault block of the nodes, and that they reach Vault."
                             : "Correct the constraint, or give a node that value.";
     cause_suggest_for_node(d, c, "node status -verbose", o->node);
@@ -205,6 +210,7 @@ static struct cause *missing_device_cause(struct diagnoser *d, const struct obst
                                           const char *nodes)
 {
     const char *name = phrase_quote(d, o->name);
+    struct device_attribute_text scratch;
     struct cause *c;
     if (o->passed == DEVICE_IS_ABSENT)
         c = cause_new(d, CAUSE_DEVICE, "device \"%s\" is missing on %s", name, nodes);
@@ -213,9 +219,12 @@ static struct cause *missing_device_cause(struct diagnoser *d, const struct obst
                       nodes, phrase_quote(d, o->constraint->text));
     else
         c = cause_new(d, CAUSE_DEVICE,
-                      "there are too few suitable devices \"%s\" on %s; it needs %lld of one model "
-                      "with equal attributes",
+                      "there are too few suitable devices \"%s\" on %s; it needs %lld, and those "
+                      "of a block must have the same model and attributes",
                       name, nodes, (long long)o->needed);
+    if (o->passed == DEVICE_IS_REFUSED && o->constraint->l.kind != TGT_DEVICE_IDS)
+        add_actual_value(d, c, o->node,
+                         device_target_value(&o->constraint->l, o->refused, &scratch));
     c->advice = "Compare the device block with the names and attributes of the node's devices.";
     cause_suggest_for_node(d, c, "node status -verbose", o->node);
     return c;

@@ -39,6 +39,9 @@ int device_asks_compile(struct arena *a, struct budget *budget, const struct tas
                         struct device_asks *asks);
 void device_asks_clear(struct device_asks *asks);
 
+/* Returns the group's value of one side of a rule, or NULL if it has none. */
+const char *device_target_value(const struct target *t, const struct device_group *g,
+                                struct device_attribute_text *scratch);
 /* Returns the first constraint that excludes the group, or NULL. The name is not checked. */
 const struct compiled *device_ask_refusal(const struct device_ask *ask,
                                           const struct device_group *g);

@@ -106,6 +106,13 @@ static struct operand resolve_operand(const struct target *t, const struct devic
     }
 }
 
+const char *device_target_value(const struct target *t, const struct device_group *g,
+                                struct device_attribute_text *scratch)
+{
+    const struct operand o = resolve_operand(t, g, NULL);
+    return o.quantity ? device_attribute_format(o.quantity, scratch) : o.text;
+}
+
 /* Values that cannot be compared, such as bytes and watts, are neither equal nor unequal. */
 static bool compare_quantities(const struct compiled *c, struct operand l, struct operand r)
 {

@@ -185,6 +185,10 @@ def ready(agent):
     return agent
 
 
+def with_device(text, device, block=""):
+    return text.replace("resources {", f'resources {{\n device "{device}" {{\n{block}\n}}')
+
+
 def restart_hard(agent):
     """kill -9 and a new start, back when the node is ready again."""
     agent.kill()

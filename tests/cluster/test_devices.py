@@ -8,7 +8,18 @@ from cluster import wait_until
 from conftest import drop
 from dockerd import docker_host, docker_job, output
 from installation import BUILD
-from jobs import CONFIG, NO_RETRY, alloc_path, exec_job, job, purge, ready, restart_hard, said
+from jobs import (
+    CONFIG,
+    NO_RETRY,
+    alloc_path,
+    exec_job,
+    job,
+    purge,
+    ready,
+    restart_hard,
+    said,
+    with_device,
+)
 
 PREPARE = f"""
 cp {BUILD}/tests/support/nvml/nvml-stand-in.so /usr/lib/libnvidia-ml.so.1
@@ -56,7 +67,7 @@ def agent():
 
 
 def run(agent, name, text, device, status, block=""):
-    agent.run_job(text.replace("resources {", f'resources {{\n device "{device}" {{\n{block}\n}}'))
+    agent.run_job(with_device(text, device, block))
     wanted = (status, "failed")
     alloc, *_ = wait_until(lambda: [a for a in agent.allocs(name) if a["ClientStatus"] in wanted])
     assert alloc["ClientStatus"] == status, said(agent, alloc, "")
@@ -77,6 +88,14 @@ def test_node_status_shows_devices_with_their_statistics(agent):
     assert "nvidia/gpu/NVIDIA A30[GPU-1] 100 / 24576 MiB healthy" in shown
     assert "Device Stats Device = nvidia/gpu/NVIDIA A30[GPU-0] BAR1 buffer state = N/A" in shown
     assert "Device Group = nvidia/gpu/NVIDIA A30 cores_clock = 1440 MHz" in shown
+
+
+def test_job_why_shows_the_attribute_that_fails_a_constraint(agent):
+    rule = 'constraint {\n attribute = "${device.attr.memory}"\n value = "80 GiB"\n }'
+    agent.run_job(with_device(job("large"), "gpu", rule))
+    shown = 'the value is "24576 MiB"'
+    wait_until(lambda: shown in agent.cli("job", "why", "large", check=False).stdout)
+    purge(agent, "large")
 
 
 @pytest.mark.parametrize("driver", JOBS)

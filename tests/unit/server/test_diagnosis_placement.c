@@ -198,7 +198,9 @@ static void each_lack_of_devices_has_its_own_text(void **state)
     submit_with_resources("second", "", "", "device \"gpu\" {}");
     assert_matches(why_job("second"), "failing: *too few devices \"gpu\" are free*");
     submit_with_resources("two", "", "", "device \"gpu\" { count = 2 }");
-    assert_matches(why_job("two"), "failing: *too few suitable devices*needs 2 of one model*");
+    assert_matches(why_job("two"), "failing: *too few suitable devices*needs 2,*");
+    submit_with_resources("blocks", "", "", "device \"gpu\" {}\ndevice \"gpu\" {}");
+    assert_matches(why_job("blocks"), "failing: *too few suitable devices*needs 2,*");
     submit_with_resources(
         "y", "", "",
         "device \"gpu\" {\nconstraint {\nattribute = \"${device.model}\"\nvalue = \"y\"\n}\n}");
