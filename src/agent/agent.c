@@ -306,6 +306,7 @@ static int fill_scheduler(struct arena *a, const struct agent_config *c,
                      &ret->algorithm);
     ret->reject_job_registration = c->server.default_scheduler_config.reject_job_registration;
     ret->pause_eval_broker = c->server.default_scheduler_config.pause_eval_broker;
+    ret->memory_oversubscription = true;
     ret->preemption = arena_memdup(a, &preemption, sizeof(preemption));
     return ret->preemption ? 0 : -ENOMEM;
 }

@@ -110,8 +110,8 @@ struct agent_config {
     struct strs loaded;          /* the files read, in order */
     struct strs warnings;        /* what was read and has no effect, with its place */
     struct config_place *places; /* where each setting was set */
-    const char
-        *usb_error; /* It reports an unknown USB setting, which is fatal if USB is enabled. */
+    /* This reports an unknown USB setting, which is fatal if USB is enabled. */
+    const char *usb_error;
     /* What drivers say of themselves is behind it: agent_config_of_driver(). */
 };
 

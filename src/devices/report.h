@@ -56,8 +56,7 @@ extern const struct schema host_device_schema, device_report_schema;
 bool device_file_equal(const struct device_file *a, const struct device_file *b);
 /* Returns whether `devices` has the same name and ID, or the same hardware under another name. */
 bool host_device_is_duplicate(const struct host_device *d, struct objs devices);
-/* Returns whether the report offers or ignores the hardware, so that a later source must omit it.
- */
+/* Returns whether the report offers or ignores the hardware, which later sources then omit. */
 bool device_report_covers(const struct device_report *report, const struct host_device *d);
 /* Returns whether a file of the device has a new number, or another device has an old one. */
 bool host_device_is_renumbered(const struct host_device *old, struct objs devices);

@@ -422,7 +422,7 @@ static void keep_autopilot(struct server *s, const struct snap *snap, struct com
 
 static void keep_scheduler(struct server *s, const struct snap *snap, struct command *c)
 {
-    const struct scheduler_config *o = (struct scheduler_config *)&s->o->scheduler;
+    const struct scheduler_config *o = &s->o->scheduler;
     if (state_scheduler_config(snap)->modify_index ||
         (!o->algorithm && !o->reject_job_registration && !o->pause_eval_broker &&
          !scheduler_preempts(o)))
@@ -433,7 +433,6 @@ static void keep_scheduler(struct server *s, const struct snap *snap, struct com
         return;
     }
     struct scheduler_config config = *o;
-    config.memory_oversubscription = true;
     c->scheduler_config.config = &config;
     (void)server_write_internal(s, c);
     c->scheduler_config.config = NULL;
