@@ -139,6 +139,18 @@ bool group_fits(struct reconciler *r, const struct task_group *g, const struct n
     return fits;
 }
 
+/* What a reserved core counts for depends on the node. */
+static struct capacity size_on_node(const struct reconciler *r, const struct node *n)
+{
+    const int64_t most = 1 << 20; /* It prevents an overflow. */
+    const int64_t mhz = MIN(MAX(node_core_mhz(n), (int64_t)0), most);
+    struct capacity size = r->group_size;
+    OBJS_FOR (const struct task, t, r->sized_group->tasks)
+        if (t->resources && t->resources->cores > 0)
+            size.cpu += MIN(t->resources->cores, most) * mhz;
+    return size;
+}
+
 /* The node's sums show neither its devices nor the allocations that could be preempted. */
 static bool fits_beside_holders(struct reconciler *r, const struct task_group *g,
                                 const struct node *n, const struct allocation *leaving)
@@ -160,8 +172,9 @@ static bool fits_beside_holders(struct reconciler *r, const struct task_group *g
                                  left.disk_mb - u.disk_mb};
         staying.items[staying.n++] = x;
     }
-    return r->group_size.cpu <= left.cpu && r->group_size.memory_mb <= left.memory_mb &&
-           r->group_size.disk_mb <= left.disk_mb && devices_are_free(&f->devices, n, staying);
+    const struct capacity needed = size_on_node(r, n);
+    return needed.cpu <= left.cpu && needed.memory_mb <= left.memory_mb &&
+           needed.disk_mb <= left.disk_mb && devices_are_free(&f->devices, n, staying);
 }
 
 bool group_has_capacity(struct reconciler *r, const struct task_group *g, const struct node *n,
@@ -176,7 +189,7 @@ bool group_has_capacity(struct reconciler *r, const struct task_group *g, const 
     }
     if (r->in->holders_cb && (r->in->may_preempt || group_count_device_blocks(g)))
         return fits_beside_holders(r, g, n, leaving);
-    const struct capacity left = r->in->free_cb(r->in->ctx, n), needed = r->group_size;
+    const struct capacity left = r->in->free_cb(r->in->ctx, n), needed = size_on_node(r, n);
     const struct capacity own = leaving && !alloc_terminal(leaving)
                                     ? alloc_usage(leaving->resources)
                                     : (struct capacity){0};

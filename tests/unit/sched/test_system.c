@@ -14,7 +14,7 @@ struct world {
     struct node *nodes[NODES];
     uint64_t seed;
     const char *trigger;
-    const struct node *full; /* This node has no capacity left. */
+    const struct node *full; /* This node has no CPU time left. */
     struct reconcile_result *r;
 };
 
@@ -45,7 +45,10 @@ static const struct node *find_node(void *ctx, const struct uuid *id)
 
 static struct capacity find_free(void *ctx, const struct node *n)
 {
-    return ((const struct world *)ctx)->full == n ? (struct capacity){0} : node_capacity(n);
+    struct capacity left = node_capacity(n);
+    if (((const struct world *)ctx)->full == n)
+        left.cpu = 0;
+    return left;
 }
 
 static bool is_open(void *ctx, const struct uuid *eval_id)
@@ -296,6 +299,11 @@ static void an_allocation_that_failed_before_the_update_counts_against_its_limit
     fx_group(w.job)->update = &u;
     expect(run(&w), (struct desired_updates){.place = 1, .ignore = 3});
     w.full = w.nodes[0]; /* It could hold up every update for ever. */
+    expect(run(&w), (struct desired_updates){.place = 1, .destructive = 1, .ignore = 2});
+    struct task *t = fx_group(w.job)->tasks.items[0];
+    t->resources->cpu = 0;
+    t->resources->cores = 1;
+    w.nodes[0]->resources->cpu->total_cores = 4;
     expect(run(&w), (struct desired_updates){.place = 1, .destructive = 1, .ignore = 2});
 }
 
