@@ -41,6 +41,7 @@ BUSY_FILES = [
     "test_walk.py",
     "test_ui.py",
     "test_ui_access.py",
+    "test_ui_scheduling.py",
     "test_why.py",
     "test_networks.py",
     "test_rpm.py",
