@@ -35,9 +35,20 @@ static bool awaits_main_task(const struct allocation *x)
     return false;
 }
 
+static bool has_failed_device(const struct allocation *x)
+{
+    for (size_t i = 0; i < x->task_states.n; i++) {
+        const struct task_state *s = x->task_states.items[i].value;
+        if (s->outages.n && s->state == TASK_RUNNING && smap_get(&s->outages, "devices"))
+            return true;
+    }
+    return false;
+}
+
 bool alloc_has_relapsed(const struct allocation *x)
 {
-    return !alloc_terminal(x) && alloc_was_healthy(x) && (x->checks_failing || awaits_main_task(x));
+    return !alloc_terminal(x) && alloc_was_healthy(x) &&
+           (x->checks_failing || awaits_main_task(x) || has_failed_device(x));
 }
 
 bool alloc_is_stuck(const struct allocation *x)
@@ -101,25 +112,4 @@ bool availability_take(struct availability *v, enum standing s, int64_t max_para
         v->idle--;
     v->starting++;
     return true;
-}
-
-bool alloc_was_interrupted(const struct allocation *x)
-{
-    const struct task_group *g = job_find_group(x->job, x->task_group);
-    for (size_t i = 0; g && i < g->tasks.n; i++) {
-        const struct task *t = g->tasks.items[i];
-        const struct task_state *s = omap_get(&x->task_states, nonull(t->name));
-        if (!s || t->lifecycle)
-            continue;
-        for (size_t k = 0; k < s->events.n; k++) {
-            const struct task_event *e = s->events.items[k];
-            if (!e)
-                continue;
-            if (streq(e->type, "Leader Task Dead"))
-                break; /* The leader's own events decide. */
-            if (streq(e->type, "Killing"))
-                return true;
-        }
-    }
-    return !alloc_has_started(x);
 }

@@ -24,14 +24,12 @@ bool group_awaits_main_task(const struct task_group *g, const struct omap *task_
 /* Returns whether the last verdict on the allocation was "healthy", or it has recovered since. A
  * verdict counts beyond an in-place update, until the next one arrives. */
 bool alloc_was_healthy(const struct allocation *x);
-/* Returns whether an allocation that was found healthy is restarting a main task or fails a check.
- */
+/* Returns whether an allocation that was found healthy is restarting a main task, fails a check or
+ * has an unhealthy device. */
 bool alloc_has_relapsed(const struct allocation *x);
 /* Returns whether an unhealthy allocation waits for the start or the restart of a main task. It may
  * do so for ever without failing, for example if a template reads a variable that is missing. */
 bool alloc_is_stuck(const struct allocation *x);
-/* Returns whether the node has ended a main task, which otherwise has finished by itself. */
-bool alloc_was_interrupted(const struct allocation *x);
 /* Returns the allocation's standing. `node` is its node, or NULL if that no longer exists. An
  * unpromoted canary of a service job is at most STANDING_UNPROVEN. */
 enum standing alloc_standing(const struct allocation *x, const struct node *node);

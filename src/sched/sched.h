@@ -16,12 +16,12 @@
 #include "base/err.h"
 #include "model/eval.h"
 #include "model/quota.h"
+#include "model/launch.h"
 
 /* desired_description of stopped allocations */
 #define STOP_NOT_NEEDED "alloc not needed due to job update"
 #define STOP_MIGRATING "alloc is being migrated"
 #define STOP_UPDATING "alloc is being updated due to job update"
-#define STOP_LOST "alloc is lost since its node is down"
 #define STOP_RESCHEDULED "alloc was rescheduled because it failed"
 #define STOP_FALLING_BACK "alloc failed and was replaced by an earlier version of the job"
 

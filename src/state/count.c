@@ -10,6 +10,7 @@
 #include "model/resize.h"
 #include "state/job_waits.h"
 #include "state/state_impl.h"
+#include "model/job_wait.h"
 
 static struct node_usage usage_of(const struct allocation *a)
 {
@@ -234,21 +235,31 @@ static bool is_current_work(const struct job *j, const struct allocation *x)
 }
 
 /* A lost allocation whose replacement had to wait for room does not name it: so what counts for a
- * batch job is whether enough have ended well. */
-static enum run_outcome outcome_of_run(const struct snap *v, const struct job *j, bool only_current)
+ * batch job is whether enough have ended well. Entries before JOB_WAIT_FORMAT are not `exact`: they
+ * count every allocation of every version. */
+static enum run_outcome outcome_of_run(const struct snap *v, const struct job *j, bool exact)
 {
+    cleanup_map struct map completed = {0};
     struct state_iter it;
     const struct allocation *x;
     enum run_outcome worst = RUN_OPEN;
     int64_t lacking = 0;
     OBJS_FOR (const struct task_group, g, j->task_groups)
         lacking += g->count;
+    if (exact && !lacking && j->version > 0)
+        return RUN_STOPPED; /* It was scaled to 0. */
     state_allocs_by_job(&it, v, j->ns, j->id);
     while ((x = state_next(&it))) {
-        if (only_current && !is_current_work(j, x))
+        if (exact && !is_current_work(j, x))
             continue;
-        enum run_outcome o = outcome_of(x->desired_status, x->client_status, x->client_description);
-        lacking -= o == RUN_COMPLETE;
+        const enum run_outcome o =
+            exact ? alloc_outcome(x)
+                  : outcome_of(x->desired_status, x->client_status, x->client_description);
+        void *same_name = NULL;
+        if (exact && o == RUN_COMPLETE)
+            must(map_put(&completed, str_of(nonull(x->name)), (void *)x, &same_name),
+                 "counting a run");
+        lacking -= o == RUN_COMPLETE && !same_name;
         if (!alloc_is_replaced(x) && o > worst)
             worst = o;
     }
@@ -267,7 +278,8 @@ void summarise_run(struct state *st, const struct job *child)
     const struct job_summary *old = state_get_job_summary(state_txn(st), child->ns, child->id);
     if (!old || isempty(child->parent_id) || job_is_template(child) || old->outcome == RUN_COMPLETE)
         return;
-    enum run_outcome o = outcome_of_run(state_txn(st), child, false);
+    enum run_outcome o =
+        outcome_of_run(state_txn(st), child, snap_entry_version(state_txn(st)) >= JOB_WAIT_FORMAT);
     if (old->outcome != RUN_OPEN &&
         o != RUN_COMPLETE) /* a look at a dead job is no second failure */
         return;

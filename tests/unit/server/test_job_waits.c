@@ -186,6 +186,46 @@ static void the_success_of_an_earlier_version_does_not_count(void **state)
     assert_matches(why_job("b"), "failing: *\"a\" has failed.");
 }
 
+static void a_dependency_may_succeed_while_its_node_seems_lost(void **state)
+{
+    submit_after("a", "");
+    submit_after("b", "\"a\"");
+    submit_after("cut-short", "");
+    submit_after("c", "\"cut-short\"");
+    set_node_down(1);
+    finish("a", ALLOC_COMPLETE);
+    send_report(report_of("cut-short", ALLOC_COMPLETE, "Started,Killing,Killed", 1));
+    add_node(fx_node(cluster.f, 1));
+    assert_running("b, cut-short");
+}
+
+static void a_scaled_run_counts_each_index_once(void **state)
+{
+    set_limit(0);
+    dispatch_with("web/a", (struct dispatch){.count = 2});
+    finish("web/a", ALLOC_COMPLETE);
+    struct command *c = fx_command(cluster.f, CMD_JOB_REGISTER);
+    c->job_register.job = model_copy(&job_schema, cluster.f->a,
+                                     state_get_job(fx_snap(cluster.f), "default", "web/a"));
+    job_find_group(c->job_register.job, "g")->count = 3;
+    apply_with_eval(c, "web/a");
+    cleanup_snap struct snap *scaled = state_pin(cluster.f->st);
+    struct state_iter it;
+    int ended = 0;
+    state_allocs_by_job(&it, scaled, "default", "web/a");
+    for (const struct allocation *x; (x = state_next(&it));) {
+        if (alloc_terminal(x))
+            continue;
+        struct allocation *report =
+            report_of("web/a", ended++ ? ALLOC_COMPLETE : ALLOC_FAILED, "Started,Terminated", 1);
+        report->id = x->id;
+        send_report(report);
+    }
+    assert_int_equal(ended, 3);
+    assert_int_equal(state_get_job_summary(fx_snap(cluster.f), "default", "web/a")->outcome,
+                     RUN_FAILED);
+}
+
 static void a_stopped_or_purged_dependency_is_no_success(void **state)
 {
     submit_after("a", "");
@@ -259,6 +299,8 @@ int main(void)
         CLUSTER_TEST(a_job_starts_when_all_its_dependencies_have_succeeded),
         CLUSTER_TEST(a_failure_ends_the_chain_until_it_is_submitted_again),
         CLUSTER_TEST(the_success_of_an_earlier_version_does_not_count),
+        CLUSTER_TEST(a_dependency_may_succeed_while_its_node_seems_lost),
+        CLUSTER_TEST(a_scaled_run_counts_each_index_once),
         CLUSTER_TEST(a_stopped_or_purged_dependency_is_no_success),
         CLUSTER_TEST(a_failed_wait_leaves_a_time_for_garbage_collection),
         CLUSTER_TEST(a_dependency_that_is_scaled_to_zero_is_no_success),
