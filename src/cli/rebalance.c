@@ -38,9 +38,12 @@ static int fetch_alloc(struct cli *c, const struct uuid *id, uint64_t index,
 {
     const char *path = arena_printf(c->arena, "/v1/allocation/%s?index=%llu&wait=30s", UUID_Z(id),
                                     (unsigned long long)index);
-    return api_get_retrying(c, &allocation_schema, path, (void **)ret) || !*ret
-               ? fail_api(c, "following a move")
-               : 0;
+    const int r = api_get_retrying(c, &allocation_schema, path, (void **)ret);
+    if (r != 404)
+        return r || !*ret ? fail_api(c, "following a move") : 0;
+    say("Allocation %s was garbage collected, so the result of its move is unknown.",
+        id_short(c, id));
+    return EXIT_INCOMPLETE;
 }
 
 static int follow_move(struct cli *c, const struct rebalance_move *m)
@@ -49,8 +52,9 @@ static int follow_move(struct cli *c, const struct rebalance_move *m)
     c->ns = m->ns;
     fflush(stdout);
     do {
-        if (fetch_alloc(c, &m->alloc_id, x ? c->last_index : 0, &x))
-            return 1;
+        const int code = fetch_alloc(c, &m->alloc_id, x ? c->last_index : 0, &x);
+        if (code)
+            return code;
     } while (alloc_awaits_rebalancing(x));
     if (uuid_is_zero(&x->next_allocation)) {
         say("%s was not moved; the move was cancelled, or the allocation has ended.",
@@ -60,8 +64,9 @@ static int follow_move(struct cli *c, const struct rebalance_move *m)
     const struct uuid next = x->next_allocation;
     x = NULL;
     do {
-        if (fetch_alloc(c, &next, x ? c->last_index : 0, &x))
-            return 1;
+        const int code = fetch_alloc(c, &next, x ? c->last_index : 0, &x);
+        if (code)
+            return code;
     } while (!alloc_terminal(x) && x->client_status != ALLOC_UNKNOWN &&
              deployment_health_of(x) == TRI_UNSET);
     const bool is_healthy = !alloc_terminal(x) && deployment_health_of(x) == 1;

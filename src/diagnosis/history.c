@@ -165,10 +165,10 @@ struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation
     else if (alloc_should_migrate(x))
         c = drained_cause(d, x, n, outcome);
     else if (streq(x->desired_description, STOP_RECONNECTED))
-        c = cause_new(
-            d, CAUSE_RECONNECTED,
-            "group \"%s\" was stopped on node \"%s\", because a disconnected node came back",
-            nonull(x->task_group), nonull(x->node_name));
+        c = cause_new(d, CAUSE_RECONNECTED,
+                      "group \"%s\" was stopped on node \"%s\", because it ran twice after a "
+                      "reconnect or an abandoned move",
+                      nonull(x->task_group), nonull(x->node_name));
     else if (streq(x->desired_description, STOP_UPDATING) ||
              streq(x->desired_description, STOP_NOT_NEEDED))
         c = updated_cause(v, x, next);

@@ -90,13 +90,29 @@ static int place_lost(struct reconciler *r, struct task_group *g, struct alloc_l
     return 0;
 }
 
+/* An allocation that has outlived its replacements had the name until its own stop. `preceding`
+ * has the IDs that others name as their predecessor. */
+static uint64_t index_of_tenure(const struct map *preceding, const struct allocation *x)
+{
+    return uuid_is_zero(&x->next_allocation) && map_get(preceding, uuid_key(&x->id))
+               ? x->alloc_modify_index
+               : x->create_index;
+}
+
 /* A canary shares its name with another allocation, but neither its version nor its disk. */
 static int index_newest(struct reconciler *r)
 {
+    cleanup_map struct map preceding = {0};
+    for (size_t i = 0; i < r->in->n_allocs; i++) {
+        const struct uuid *id = &r->in->allocs[i]->previous_allocation;
+        if (!uuid_is_zero(id) && map_put(&preceding, uuid_key(id), r, NULL) < 0)
+            return -ENOMEM;
+    }
     for (size_t i = 0; i < r->in->n_allocs; i++) {
         const struct allocation *x = r->in->allocs[i];
         const struct allocation *other = map_get(&r->newest, str_of(x->name));
-        if (!alloc_is_canary(x) && (!other || other->create_index < x->create_index) &&
+        if (!alloc_is_canary(x) &&
+            (!other || index_of_tenure(&preceding, other) < index_of_tenure(&preceding, x)) &&
             map_put(&r->newest, str_of(x->name), (void *)x, NULL) < 0)
             return -ENOMEM;
     }

@@ -2,6 +2,9 @@
 #include <errno.h>
 
 #include "state/alloc_record.h"
+#include "model/deployment.h"
+#include "model/migration.h"
+#include "model/rebalance.h"
 
 static bool is_job_of(const struct job *j, const struct allocation *a)
 {
@@ -39,6 +42,28 @@ static void link_previous(struct state *st, const struct allocation *a)
     previous->modify_index = txn_index(st);
 }
 
+/* Returns whether the allocation has kept its place, and all its replacements have been stopped.
+ * That happens after a reconnect or an abandoned handover. It must then not end as a replaced one.
+ */
+static bool has_outlived_replacements(const struct snap *v, const struct allocation *a)
+{
+    if (uuid_is_zero(&a->next_allocation) || alloc_is_replaced(a) || alloc_is_handing_over(a) ||
+        snap_entry_version(v) < REBALANCE_FORMAT)
+        return false;
+    const struct allocation *x = state_get_alloc(v, &a->next_allocation);
+    struct state_iter it;
+    if (x && !alloc_terminal(x))
+        return false;
+    /* Garbage collection may have broken the chain of replacements. */
+    state_allocs_by_job(&it, v, a->ns, a->job_id);
+    while ((x = state_next(&it)))
+        if (x->create_index > a->create_index && x->desired_status == ALLOC_RUN &&
+            streq(x->name, a->name) && !alloc_is_canary(x) &&
+            (!alloc_terminal(x) || uuid_is_zero(&x->next_allocation)))
+            return false;
+    return true;
+}
+
 /* The indexes of an allocation about to be stored over `old`, which may be NULL. */
 static void number_alloc(const struct state *st, struct allocation *a, const struct allocation *old,
                          bool by_client)
@@ -64,6 +89,8 @@ static int put_alloc(struct state *st, const struct allocation *given, bool by_c
     struct allocation *a = r->data;
     a->job_create_index = job->create_index;
     number_alloc(st, a, old, by_client);
+    if (old && a->client_status != ALLOC_UNKNOWN && has_outlived_replacements(state_txn(st), old))
+        a->next_allocation = (struct uuid){{0}};
     deploy_alloc(st, old, a);
     int q = put_record(st, TABLE_ALLOCS, r);
     if (q == 0) {

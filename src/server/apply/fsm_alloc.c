@@ -194,21 +194,10 @@ static void store_transition(struct fsm_apply *f, const struct allocation *old,
         abort();
     a->desired_transition = t;
     a->modify_time = f->cmd->now;
-    if (alloc_rebalance_target(a)) /* It may have outlived an earlier replacement. */
-        a->next_allocation = (struct uuid){{0}};
     state_upsert_alloc(f->st, a);
 }
 
-/* A plan must not replace the mark of a drain or of `alloc stop`. If the allocation runs beside a
- * replacement, the scheduler is about to stop one of them. */
-static bool may_be_rebalanced(const struct snap *snap, const struct allocation *x)
-{
-    const struct allocation *next = x;
-    while ((next = state_get_alloc(snap, &next->next_allocation)) && alloc_terminal(next))
-        ;
-    return !next && !alloc_terminal(x) && !alloc_should_migrate(x);
-}
-
+/* A plan must not replace the mark of a drain or of `alloc stop`. */
 static void store_rebalance_targets(struct fsm_apply *f)
 {
     const struct uuids ids = f->cmd->alloc_transition.ids,
@@ -219,7 +208,8 @@ static void store_rebalance_targets(struct fsm_apply *f)
     for (size_t i = 0; i < MIN(ids.n, targets.n); i++) {
         const struct allocation *x = state_get_alloc(f->snap, &ids.items[i]);
         const bool cancels = uuid_is_zero(&targets.items[i]);
-        if (!x || !(cancels ? alloc_is_being_rebalanced(x) : may_be_rebalanced(f->snap, x)))
+        if (!x || (cancels ? !alloc_is_being_rebalanced(x)
+                           : alloc_terminal(x) || alloc_should_migrate(x)))
             continue;
         if (alloc_should_migrate(x))
             fsm_add_eval(f, x->job, TRIGGER_REBALANCE, NULL);

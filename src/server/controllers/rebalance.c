@@ -84,6 +84,7 @@ static int add_group(struct planner *p, const struct job *j, struct task_group *
     struct movable_group group = {(struct job *)j, g};
     bool has_unhealthy = false;
     OBJS_FOR (const struct allocation, x, allocs) {
+        has_unhealthy |= x->client_status == ALLOC_FAILED && sched_needs_ended(j, x);
         const struct node *n = alloc_terminal(x) ? NULL : state_get_node(p->in->snap, &x->node_id);
         if (!n || n->status != NODE_READY || n->drain || alloc_is_canary(x))
             continue;

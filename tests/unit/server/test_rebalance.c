@@ -235,6 +235,50 @@ static void start_first_gives_up_if_the_replacement_does_not_work(void **state)
     expect_rebalancing(REBALANCE_CROWDING, "2200");
 }
 
+/* Returns the ID of the only allocation of "web", which is on node 1 and suits no other node. */
+static struct uuid survive_failed_move(void)
+{
+    run_job("web", 1, RULE("constraint", "a") "migrate { start_first = true }", 50);
+    const struct uuid survivor = newest_alloc("web")->id;
+    add_to_rack(1, "b");
+    add_to_rack(2, "a");
+    rebalance(false);
+    send_report(report_of("web", ALLOC_FAILED, LAST_CRASH, 1));
+    add_to_rack(1, "a");
+    add_to_rack(2, "b");
+    assert_string_equal(layout(), "1000");
+    return survivor;
+}
+
+static void the_survivor_of_a_failed_move_is_rescheduled_by_its_policy(void **state)
+{
+    const struct uuid survivor = survive_failed_move();
+    struct allocation *report = report_of("web", ALLOC_FAILED, LAST_CRASH, 1);
+    report->id = survivor;
+    send_report(report);
+    assert_string_equal(layout(), "0000");
+    pass_seconds(60);
+    assert_string_equal(layout(), "1000");
+    assert_true(uuid_eq(&newest_alloc("web")->previous_allocation, &survivor));
+}
+
+static void the_survivor_of_a_failed_move_precedes_a_late_replacement(void **state)
+{
+    const struct uuid survivor = survive_failed_move();
+    set_node_down(1);
+    add_to_rack(3, "a");
+    assert_string_equal(layout(), "0010");
+    assert_true(uuid_eq(&newest_alloc("web")->previous_allocation, &survivor));
+}
+
+static void a_group_that_awaits_a_rescheduling_is_skipped(void **state)
+{
+    run_job("web", 4, "", 50);
+    add_to_rack(2, "a");
+    send_report(report_of("web", ALLOC_FAILED, LAST_CRASH, 1));
+    assert_int_equal(rebalance(false).moves.n, 0);
+}
+
 static void a_move_is_cancelled_if_its_target_has_filled_up(void **state)
 {
     run_job("web", 4, "", 200);
@@ -336,6 +380,9 @@ int main(void)
         REBALANCE_TEST(local_data_stays_unless_it_is_asked_for),
         REBALANCE_TEST(start_first_keeps_the_old_instance_until_the_new_one_serves),
         REBALANCE_TEST(start_first_gives_up_if_the_replacement_does_not_work),
+        REBALANCE_TEST(the_survivor_of_a_failed_move_is_rescheduled_by_its_policy),
+        REBALANCE_TEST(the_survivor_of_a_failed_move_precedes_a_late_replacement),
+        REBALANCE_TEST(a_group_that_awaits_a_rescheduling_is_skipped),
         REBALANCE_TEST(a_move_is_cancelled_if_its_target_has_filled_up),
         REBALANCE_TEST(a_returning_node_starts_a_rebalancing_if_that_is_enabled),
         REBALANCE_TEST(a_node_under_pressure_is_the_last_choice),
