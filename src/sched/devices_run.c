@@ -144,6 +144,20 @@ static int64_t devices_count_missing(const struct run *r, uint32_t slot)
     return r->f->devices.instances - (d ? d->n_free : 0);
 }
 
+/* Marks the instances of the previous allocation that at most so many allocations hold. */
+static void mark_inherited(const struct run *r, const struct offer *o, int32_t holders,
+                           bool *is_free)
+{
+    const struct slot_devices *d = *devices_on(r->l, o->slot);
+    size_t position = 0;
+    OBJS_FOR (const struct device_group, g, node_devices(r->l->nodes[o->slot]))
+        OBJS_FOR (const struct device_instance, instance, g->instances) {
+            const struct known_device *x = d->listed.items[position];
+            is_free[position++] |= x->is_healthy && x->holders <= holders &&
+                                   resources_have_device(o->previous->resources, g, instance->id);
+        }
+}
+
 static bool choose_devices(const struct run *r, const struct offer *o, bool with_numa,
                            struct device_choice *out)
 {
@@ -151,21 +165,22 @@ static bool choose_devices(const struct run *r, const struct offer *o, bool with
     bool is_free[DEVICE_INSTANCES_MAX];
     struct numa_supply numa;
     struct device_supply supply = {node_devices(r->l->nodes[o->slot]), is_free};
-    size_t position = 0;
     if (!devices_has_enough(r, o->slot, o->previous) || d->listed.n > ARRAY_LEN(is_free) ||
         !budget_step(&r->x->budget,
                      o->previous ? d->listed.n * (size_t)r->f->devices.instances / 4 : 0))
         return false;
-    OBJS_FOR (const struct device_group, g, supply.groups)
-        OBJS_FOR (const struct device_instance, instance, g->instances) {
-            const struct known_device *x = d->listed.items[position];
-            is_free[position++] =
-                is_available(x) || (x->is_healthy && o->previous &&
-                                    resources_have_device(o->previous->resources, g, instance->id));
-        }
+    for (size_t i = 0; i < d->listed.n; i++)
+        is_free[i] = is_available(d->listed.items[i]);
     if (with_numa && r->f->devices.uses_numa) {
         run_numa_supply(r, o, &numa);
         supply.numa = &numa;
+    }
+    if (o->previous) {
+        /* An instance for which the previous allocation is itself waiting is the last choice. */
+        mark_inherited(r, o, 1, is_free);
+        if (devices_choose(&r->f->devices, supply, out))
+            return true;
+        mark_inherited(r, o, INT32_MAX, is_free);
     }
     return devices_choose(&r->f->devices, supply, out);
 }

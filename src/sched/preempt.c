@@ -171,6 +171,17 @@ static int preemption_begin(struct preemption *p, struct run *r)
     return p->search.own_key ? 0 : -ENOMEM;
 }
 
+/* Without victims, the placement would only reserve what others are about to free. That is not
+ * worth stopping a running predecessor early, and their end wakes the evaluation. */
+static bool is_premature(const struct place_request *q, const struct placement *at)
+{
+    if (at->victims.n || !q->stop_description || !q->previous ||
+        q->previous->client_status != ALLOC_RUNNING)
+        return false;
+    const struct uuids awaited = at->resources->shared->awaited;
+    return awaited.n > 1 || (awaited.n && !uuid_eq(&awaited.items[0], &q->previous->id));
+}
+
 int preemption_choose(struct preemption *p, struct run *r, const struct preemption_query *q,
                       struct placement *out)
 {
@@ -179,7 +190,11 @@ int preemption_choose(struct preemption *p, struct run *r, const struct preempti
     if ((!p->search.own_key && preemption_begin(p, r) < 0) ||
         (!only && find_best_slot(p, q, &slot) < 0))
         return -ENOMEM;
-    return slot != SLOT_NONE && run_lacks_only_resources(r, slot)
-               ? preemption_offer(p, q->alloc_id, slot, out)
-               : 0;
+    if (slot == SLOT_NONE || !run_lacks_only_resources(r, slot))
+        return 0;
+    struct placement offered = {SLOT_NONE};
+    const int e = preemption_offer(p, q->alloc_id, slot, &offered);
+    if (e == 0 && offered.slot != SLOT_NONE && !is_premature(q->request, &offered))
+        *out = offered;
+    return e;
 }

@@ -135,6 +135,36 @@ def test_a_task_waits_until_a_lost_one_has_released_the_device(agent):
     purge(agent, "new")
 
 
+def test_a_revert_does_not_wait_for_the_victim_of_the_update(agent):
+    agent.cli("operator", "scheduler", "set-config", "-preempt-service-scheduler=true")
+    script = "until [ -e $NOMAD_ALLOC_DIR/end ]; do sleep .1; done"
+    slow = job("slow", script, in_job="priority = 10", in_task='shutdown_delay = "1h"')
+    victim = run(agent, "slow", slow, "nvidia/gpu", "running")
+    run(agent, "web", job("web"), "nvidia/gpu", "running")
+    grown = run(agent, "web", job("web"), "nvidia/gpu", "pending", "count = 2")
+    wait_until(lambda: said(agent, grown, victim["ID"][:8]), what="the wait")
+    agent.cli("job", "revert", "-detach", "web", "0")
+    assert agent.wait_allocs("web")[0]["JobVersion"] == 2
+    agent.cli("operator", "scheduler", "set-config", "-preempt-service-scheduler=false")
+    agent.host.write(alloc_path(agent, victim, "alloc/end"), "")
+    purge(agent, "slow", "web")
+
+
+def test_scaling_down_keeps_the_instance_whose_device_works(agent):
+    text = job("pair", count=2, in_group='update {\n min_healthy_time = "10ms"\n }')
+    run(agent, "pair", text, "nvidia/gpu", "running")
+    wait_until(lambda: agent.get("/v1/job/pair/deployment")["Status"] == "successful")
+    first = min(agent.allocs("pair"), key=lambda alloc: alloc["Name"])
+    agent.host.run("mv", "/dev/nvidia0", "/dev/unplugged")
+    wait_until(lambda: said(agent, first, "is unhealthy"), what="the failure")
+    agent.cli("job", "scale", "-detach", "pair", "1")
+    (ended,) = agent.wait_allocs("pair", "complete")
+    agent.host.run("mv", "/dev/unplugged", "/dev/nvidia0")
+    purge(agent, "pair")
+    wait_until(lambda: health(agent)["GPU-0"], what="the recovery")
+    assert ended["ID"] == first["ID"]
+
+
 def test_a_task_learns_of_a_failure_and_a_recovery_across_an_agent_restart(agent):
     text = exec_job("train", in_group=NO_RETRY)
     alloc = run(agent, "train", text, "nvidia/gpu", "running", SECOND_GPU)

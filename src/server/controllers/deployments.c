@@ -78,7 +78,8 @@ static struct group_counts count_allocs(const struct deployment_pass *l, const s
                    alloc_is_ready_canary(x, state_get_node(l->snap, &x->node_id));
         c.unrecoverable |= ours && health == 0 && !may_be_replaced(g, s, x);
         c.incomplete |= !good;
-        if (ours && health < 0 && !alloc_terminal(x))
+        /* A replacement leaves a gap while it waits, which the deadline has to limit. */
+        if (ours && health < 0 && !alloc_terminal(x) && uuid_is_zero(&x->previous_allocation))
             c.room_at = last_end_of(l, x->preempted_allocations,
                                     last_end_of(l, alloc_awaited(x), c.room_at));
     }

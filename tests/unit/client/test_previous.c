@@ -514,6 +514,32 @@ static void a_chain_leads_back_to_this_node_whatever_the_servers_believe(void **
     assert_waits_for_local_a(a, c);
 }
 
+static void the_victim_of_a_predecessor_is_awaited_only_while_its_room_is_needed(void **state)
+{
+    struct allocated_resources size = {.shared = &(struct allocated_shared){.disk_mb = 100}};
+    struct node_disk disk = {.mb = 199};
+    w.env.node = &(struct node){.resources = &(struct node_resources){.disk = &disk}};
+    struct alloc_runner *runners[ALLOCS_MAX];
+    for (unsigned i = A; i <= C; i++) {
+        struct allocation *x = store(i, i == B ? ALLOC_STOP : ALLOC_RUN, ALLOC_PENDING);
+        x->name = i == A ? "victim" : "web";
+        x->resources = &size;
+        if (i == B) {
+            x->previous_allocation = (struct uuid){{0}};
+            x->preempted_allocations = (struct uuids){&w.stored[A]->id, 1};
+        }
+        assert_int_equal(alloc_runner_new(&w.allocs, x, &runners[i]), 0);
+        allocs_schedule(&w.allocs, runners[i]);
+        pass(2 * NSEC_SEC);
+    }
+    assert_true(alloc_runner_awaits_setup(runners[C]));
+    disk.mb = 200;
+    hooks_retry(&runners[C]->hooks);
+    pass(NSEC_SEC);
+    w.env.node = NULL;
+    assert_false(alloc_runner_awaits_setup(runners[C]));
+}
+
 static void a_local_predecessor_is_awaited_before_its_stop_has_arrived(void **state)
 {
     struct alloc_runner *a = run_slow_predecessor_here();
@@ -592,6 +618,7 @@ int main(void)
         TEST(the_wait_continues_past_a_local_predecessor_that_never_started),
         TEST(a_local_predecessor_is_awaited_without_the_servers),
         TEST(a_chain_leads_back_to_this_node_whatever_the_servers_believe),
+        TEST(the_victim_of_a_predecessor_is_awaited_only_while_its_room_is_needed),
         TEST(a_local_predecessor_is_awaited_before_its_stop_has_arrived),
         TEST(a_local_predecessor_that_is_to_run_on_is_not_awaited),
         TEST(a_sticky_disk_is_not_taken_from_an_allocation_that_runs_on),

@@ -81,6 +81,36 @@ static bool deployment_would_fail(void)
     return result.commands.n > 0;
 }
 
+static void run_web_beside_low(void)
+{
+    configure((struct preemption_config){.service = true});
+    submit("web", "", "", 100);
+    send_report(report_of("web", ALLOC_RUNNING, "Started", 0));
+    submit_large("low", "batch", 10);
+}
+
+static void an_update_does_not_stop_an_instance_only_to_wait_for_a_stopping_job(void **state)
+{
+    run_web_beside_low();
+    stop_job("low", false);
+    submit("web", "", PORT, 600);
+    assert_int_equal(newest_alloc("web")->job_version, 0);
+    assert_int_equal(newest_alloc("web")->desired_status, ALLOC_RUN);
+    send_report(report_of("low", ALLOC_COMPLETE, KILLED, 1));
+    assert_int_equal(newest_alloc("web")->job_version, 1);
+}
+
+static void the_progress_deadline_limits_the_wait_of_a_replacement(void **state)
+{
+    run_web_beside_low();
+    submit("web", "", PORT, 600);
+    assert_int_equal(newest_alloc("low")->desired_status, ALLOC_EVICT);
+    pass_seconds(590);
+    assert_false(deployment_would_fail());
+    pass_seconds(20);
+    assert_true(deployment_would_fail());
+}
+
 static void the_progress_deadline_begins_when_the_victim_has_ended(void **state)
 {
     configure((struct preemption_config){.service = true});
@@ -148,6 +178,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(each_type_preempts_once_enabled_and_returns_when_there_is_room),
+        CLUSTER_TEST(an_update_does_not_stop_an_instance_only_to_wait_for_a_stopping_job),
+        CLUSTER_TEST(the_progress_deadline_limits_the_wait_of_a_replacement),
         CLUSTER_TEST(the_progress_deadline_begins_when_the_victim_has_ended),
         CLUSTER_TEST(a_lowered_priority_wakes_the_job_that_waits),
         CLUSTER_TEST(a_preempted_batch_job_outlives_garbage_collection),
