@@ -22,8 +22,10 @@ from bench_servers import OPTIONS, Load, Server, job, load, row, say, wait_until
 NODES = 5000
 PLACEMENTS = 1000
 IDLE_SECONDS = 5
-# The server continues to work after the nodes have their responses.
-AFTERMATH = 0.5
+# Nomad abandons an evaluation after a minute, which is too short for 1,000 preemptions.
+PREEMPTING_JOBS = 10
+# Two of our releases differ by less than the noise of one round.
+PLAIN_ROUNDS_MIN = 15
 GPU = {
     "Name": "nvidia/gpu",
     "Constraints": [{"LTarget": "${device.attr.memory}", "Operand": ">=", "RTarget": "40 GiB"}],
@@ -39,14 +41,22 @@ def half_node_job(name: str, count: int, has_gpu: bool, **fields: Any) -> dict[s
     return body
 
 
-def fill_nodes(server: Server, fleet: Load, scene: str) -> int:
+def run_job(server: Server, fleet: Load, body: dict[str, Any]) -> None:
+    """Returns when the allocations run and all resulting evaluations have been processed."""
+    count = body["Job"]["TaskGroups"][0]["Count"]
+    running = fleet.report()["running"]
+    server.http("POST", "/v1/jobs", body)
+    fleet.wait("running", running + count)
+    server.wait_running(body["Job"]["ID"], count)
+    pending = "/v1/evaluations?status=pending&per_page=1"
+    wait_until(lambda: not server.get(pending), 600, "end of the evaluations")
+
+
+def fill_nodes(server: Server, fleet: Load, scene: str) -> None:
     """Leaves no capacity for preemption, and otherwise exactly what the measured job needs."""
-    count = 2 * NODES - (0 if scene == "preemption" else PLACEMENTS)
-    for done in range(0, count, PLACEMENTS):
-        filler = half_node_job(f"low-{done}", PLACEMENTS, scene == "devices", Priority=10)
-        server.http("POST", "/v1/jobs", filler)
-        fleet.wait("running", done + PLACEMENTS)
-    return count
+    for i in range(2 * NODES // PLACEMENTS - (scene != "preemption")):
+        filler = half_node_job(f"low-{i}", PLACEMENTS, scene == "devices", Priority=10)
+        run_job(server, fleet, filler)
 
 
 def measure(binary: str, scene: str) -> float:
@@ -57,18 +67,16 @@ def measure(binary: str, scene: str) -> float:
     server.start().wait_leader()
     fleet = Load("fleet", "-g", 2 * (scene == "devices"), f"{server.address}:4647", NODES)
     fleet.wait("ready", NODES)
-    running = fill_nodes(server, fleet, scene)
-    time.sleep(AFTERMATH)
+    fill_nodes(server, fleet, scene)
+    names = [f"high-{i}" for i in range(PREEMPTING_JOBS if scene == "preemption" else 1)]
     before_idle = server.cpu()
     time.sleep(IDLE_SECONDS)
     before, began = server.cpu(), time.monotonic()
-    server.http("POST", "/v1/jobs", half_node_job("high", PLACEMENTS, scene == "devices"))
-    fleet.wait("running", running + PLACEMENTS, 1800)
-    time.sleep(AFTERMATH)
+    for name in names:
+        run_job(server, fleet, half_node_job(name, PLACEMENTS // len(names), scene == "devices"))
     idle = (before - before_idle) / IDLE_SECONDS * (time.monotonic() - began)
     used = server.cpu() - before - idle
-    server.wait_running("high", PLACEMENTS, 10)
-    placed = server.get("/v1/job/high/allocations")
+    placed = [a for name in names for a in server.get(f"/v1/job/{name}/allocations")]
     victims = sum(len(a["PreemptedAllocations"] or ()) for a in placed)
     assert victims == (PLACEMENTS if scene == "preemption" else 0), f"there are {victims} victims"
     fleet.stop()
@@ -80,10 +88,13 @@ def measure(binary: str, scene: str) -> float:
 def compare(scene: str) -> None:
     other = OPTIONS.previous if scene == "plain" else OPTIONS.peer
     binaries = [binary for binary in (f"{OPTIONS.build}/nomad", other) if binary]
-    rounds = [[measure(binary, scene) for binary in binaries] for _ in range(OPTIONS.rounds)]
+    count = max(OPTIONS.rounds, PLAIN_ROUNDS_MIN if scene == "plain" and other else 0)
+    rounds = [[measure(binary, scene) for binary in binaries] for _ in range(count)]
+    ratios = sorted(r[-1] / r[0] for r in rounds)
     ours, theirs = (statistics.median(r[side] for r in rounds) * 1e3 for side in (0, -1))
     say(f"{scene}; load {load()}")
-    note = f"other: {theirs:.0f}, {theirs / ours:.2f} times" if other else ""
+    ratio = f"{statistics.median(ratios):.2f} times ({ratios[0]:.2f} to {ratios[-1]:.2f})"
+    note = f"other: {theirs:.0f}, {ratio}" if other else ""
     row("CPU time, ms", f"{ours:.0f}", note)
 
 
