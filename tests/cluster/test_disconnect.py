@@ -125,6 +125,20 @@ def test_a_client_without_servers_ends_what_is_started_elsewhere(agents):
     assert server.wait_allocs("web")[0]["ID"] == second["ID"]
 
 
+def test_a_connected_client_sends_heartbeats_in_time_for_stop_on_client_after(hosts):
+    need_binary()
+    made = hosts(2)
+    server = fleet.server(made[0], in_server='min_heartbeat_ttl = "60s"').start()
+    server.wait_leader()
+    fleet.client(made[1], made[:1]).start()
+    server.wait_nodes(1)
+    rules = 'disconnect {\n stop_on_client_after = "9s"\n }'
+    server.run_job(job("work", "sleep 12", kind="batch", in_group=rules))
+    (alloc,) = server.wait_allocs("work")
+    wait_until(lambda: task_state(server, alloc)["State"] == "dead", what="the task's end")
+    assert not task_state(server, alloc)["Failed"]
+
+
 def test_work_stays_where_most_nodes_vanish_at_once(hosts):
     """A fault of the network, not of four machines: nothing is started anew."""
     need_binary()

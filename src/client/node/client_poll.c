@@ -10,7 +10,6 @@
 #include "client/node/client_poll.h"
 #include "client/node/client_restore.h"
 #include "client/node/client_servers.h"
-#include "client/node/client_silence.h"
 #include "client/node/client_update.h"
 #include "client/node/listing.h"
 #include "client/task/tokens.h"
@@ -249,7 +248,7 @@ static void on_allocs(struct client *c, struct rpc_call *call, void *user unused
     }
     c->poll->at_once = false;
     finish_list(c, c->poll->pull.list_index);
-    client_watch_silence(c);
+    client_adapt_heartbeats(c);
     client_gc(c);
     if (c->poll->pull.all_taken)
         send_poll(c);

@@ -24,6 +24,7 @@ struct client_servers {
     unsigned registrations;      /* Successful registrations since the agent started. */
     nsec_t last_heartbeat;       /* 0 before the first one. */
     nsec_t heartbeat_ttl; /* As last set by the servers. 0 until they have accepted this agent. */
+    uint64_t interval_ms; /* The next heartbeat is due this long after the last one. */
     char last_error[256]; /* The error of the last heartbeat, or "". */
 };
 
@@ -109,7 +110,8 @@ static void apply_heartbeat_reply(struct client *c, const struct node_update_rep
     c->servers->last_error[0] = '\0';
     client_watch_silence(c);
     /* Send the next one shortly before the TTL ends, without relying on the grace period. */
-    uint64_t ms = (uint64_t)(ttl / NSEC_MSEC * 9 / 10);
+    uint64_t ms = MIN((uint64_t)(ttl / NSEC_MSEC * 9 / 10), client_silence_heartbeat_ms(c));
+    c->servers->interval_ms = ms;
     /* A new region has no signing key for a moment. Old servers never sign, so this ends. */
     enum { EARLY_HEARTBEATS = 12, EARLY_STEP_MS = 50 };
     if (!c->credentials->identity &&
@@ -240,6 +242,13 @@ void client_register_again(struct client *c)
 {
     c->servers->node_changed = true;
     if (needs_registration(c) && c->servers->last_heartbeat > 0 && !c->servers->in_flight)
+        start_timer(c, c->servers->timer, client_on_heartbeat_timer, 0);
+}
+
+void client_adapt_heartbeats(struct client *c)
+{
+    client_watch_silence(c);
+    if (!c->servers->in_flight && client_silence_heartbeat_ms(c) < c->servers->interval_ms)
         start_timer(c, c->servers->timer, client_on_heartbeat_timer, 0);
 }
 

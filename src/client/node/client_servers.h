@@ -16,5 +16,7 @@ void client_servers_start(struct client *c);
 uint64_t client_retry_ms(struct client *c);
 /* Registers the node again as soon as possible. Call it when c->env.node has changed. */
 void client_register_again(struct client *c);
+/* Applies the stop_on_client_after of allocations that have just arrived. */
+void client_adapt_heartbeats(struct client *c);
 /* The timer callback: sends a heartbeat, or a registration if one is due. `user` is the client. */
 void client_on_heartbeat_timer(void *user);

@@ -61,3 +61,14 @@ void client_watch_silence(struct client *c)
     else
         env_timer_stop(c->silence->timer);
 }
+
+uint64_t client_silence_heartbeat_ms(const struct client *c)
+{
+    uint64_t ms = UINT64_MAX;
+    list_for_each (it, &c->allocs.all) {
+        const nsec_t limit = patience(list_item(it, struct alloc_runner, node));
+        if (limit)
+            ms = MIN(ms, (uint64_t)(MAX(limit / 3, NSEC_SEC / 2) / NSEC_MSEC));
+    }
+    return ms;
+}

@@ -10,3 +10,5 @@ bool client_silence_new(struct client *c);
 /* Sets the timer for stop_on_client_after. Call it after each contact with the
  * servers, and when an allocation has arrived. */
 void client_watch_silence(struct client *c);
+/* Returns the longest time between heartbeats that keeps all allocations running, or UINT64_MAX. */
+uint64_t client_silence_heartbeat_ms(const struct client *c);
