@@ -155,7 +155,8 @@ bool alloc_was_interrupted(const struct allocation *x)
     for (size_t i = 0; g && i < g->tasks.n; i++) {
         const struct task *t = g->tasks.items[i];
         const struct task_state *s = omap_get(&x->task_states, nonull(t->name));
-        if (!s || t->lifecycle)
+        if (!s ||
+            (t->lifecycle && (t->lifecycle->sidecar || !streq(t->lifecycle->hook, "poststart"))))
             continue;
         for (size_t k = 0; k < s->events.n; k++) {
             const struct task_event *e = s->events.items[k];

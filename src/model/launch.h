@@ -54,7 +54,7 @@ struct job *job_child(struct arena *a, const struct job *parent, const char *id,
 /* Returns the outcome of a run, given the statuses of a terminal allocation that was not
  * replaced. */
 enum run_outcome outcome_of(int32_t desired, int32_t client, const char *client_description);
-/* Returns whether the node has ended a main task, which otherwise has finished by itself. */
+/* Returns whether the node has ended a main or poststart task before it had finished. */
 bool alloc_was_interrupted(const struct allocation *x);
 /* This is outcome_of(), except that work counts which has finished while its node seemed lost. */
 enum run_outcome alloc_outcome(const struct allocation *x);

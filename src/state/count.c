@@ -234,6 +234,27 @@ static bool is_current_work(const struct job *j, const struct allocation *x)
             is_done_before_resize(j, x));
 }
 
+static bool is_beyond_count(const struct job *j, const struct allocation *x)
+{
+    const struct task_group *g = job_find_group(j, x->task_group);
+    return !g || alloc_name_index(x->name) >= g->count;
+}
+
+/* A job that is scaled down keeps running work whatever its index, and does not repeat the work
+ * that this stands in for. Returns how many indexes within the count have succeeded in any version.
+ */
+static int64_t count_done_indexes(const struct snap *v, const struct job *j)
+{
+    cleanup_map struct map done = {0};
+    struct state_iter it;
+    state_allocs_by_job(&it, v, j->ns, j->id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (x->job_create_index == j->create_index && alloc_outcome(x) == RUN_COMPLETE &&
+            !is_beyond_count(j, x))
+            must(map_put(&done, str_of(nonull(x->name)), (void *)x, NULL), "counting a run");
+    return (int64_t)done.n;
+}
+
 /* A lost allocation whose replacement had to wait for room does not name it: so what counts for a
  * batch job is whether enough have ended well. Entries before JOB_WAIT_FORMAT are not `exact`: they
  * count every allocation of every version. */
@@ -246,7 +267,8 @@ static enum run_outcome outcome_of_run(const struct snap *v, const struct job *j
     int64_t lacking = 0;
     OBJS_FOR (const struct task_group, g, j->task_groups)
         lacking += g->count;
-    if (exact && !lacking && j->version > 0)
+    const int64_t wanted = lacking;
+    if (exact && !wanted && j->version > 0)
         return RUN_STOPPED; /* It was scaled to 0. */
     state_allocs_by_job(&it, v, j->ns, j->id);
     while ((x = state_next(&it))) {
@@ -263,6 +285,8 @@ static enum run_outcome outcome_of_run(const struct snap *v, const struct job *j
         if (!alloc_is_replaced(x) && o > worst)
             worst = o;
     }
+    if (exact && lacking <= 0 && j->version > 0)
+        lacking = wanted - count_done_indexes(v, j);
     if (j->type == JOB_BATCH ? lacking <= 0 : worst == RUN_COMPLETE)
         return RUN_COMPLETE;
     return worst > RUN_COMPLETE ? worst : j->stop ? RUN_STOPPED : RUN_FAILED;

@@ -199,31 +199,69 @@ static void a_dependency_may_succeed_while_its_node_seems_lost(void **state)
     assert_running("b, cut-short");
 }
 
-static void a_scaled_run_counts_each_index_once(void **state)
+static void finish_index(int index, enum alloc_client status)
+{
+    struct allocation *report = report_of("web/a", status, "Started,Terminated", 1);
+    struct state_iter it;
+    const struct allocation *x;
+    state_allocs_by_job(&it, fx_snap(cluster.f), "default", "web/a");
+    while ((x = state_next(&it)) && (alloc_terminal(x) || alloc_name_index(x->name) != index))
+        ;
+    report->id = x ? x->id : (struct uuid){{0}};
+    assert_non_null(x);
+    send_report(report);
+}
+
+/* Ends index 0 of a new run with `first`, scales the run, and lets indexes 1 and 2 succeed. */
+static void run_scaled(int from, int to, enum alloc_client first)
 {
     set_limit(0);
-    dispatch_with("web/a", (struct dispatch){.count = 2});
-    finish("web/a", ALLOC_COMPLETE);
+    dispatch_with("web/a", (struct dispatch){.count = from});
+    finish_index(0, first);
     struct command *c = fx_command(cluster.f, CMD_JOB_REGISTER);
     c->job_register.job = model_copy(&job_schema, cluster.f->a,
                                      state_get_job(fx_snap(cluster.f), "default", "web/a"));
-    job_find_group(c->job_register.job, "g")->count = 3;
+    job_find_group(c->job_register.job, "g")->count = to;
     apply_with_eval(c, "web/a");
-    cleanup_snap struct snap *scaled = state_pin(cluster.f->st);
-    struct state_iter it;
-    int ended = 0;
-    state_allocs_by_job(&it, scaled, "default", "web/a");
-    for (const struct allocation *x; (x = state_next(&it));) {
-        if (alloc_terminal(x))
-            continue;
-        struct allocation *report =
-            report_of("web/a", ended++ ? ALLOC_COMPLETE : ALLOC_FAILED, "Started,Terminated", 1);
-        report->id = x->id;
-        send_report(report);
-    }
-    assert_int_equal(ended, 3);
-    assert_int_equal(state_get_job_summary(fx_snap(cluster.f), "default", "web/a")->outcome,
-                     RUN_FAILED);
+    finish_index(1, ALLOC_COMPLETE);
+    finish_index(2, ALLOC_COMPLETE);
+}
+
+#define assert_outcome(expected)                                                                   \
+    assert_int_equal(state_get_job_summary(fx_snap(cluster.f), "default", "web/a")->outcome,       \
+                     expected)
+
+static void a_scaled_run_counts_each_index_once(void **state)
+{
+    run_scaled(2, 3, ALLOC_COMPLETE);
+    finish_index(0, ALLOC_FAILED);
+    assert_outcome(RUN_FAILED);
+}
+
+static void an_index_beyond_the_count_does_not_make_up_for_a_failed_one(void **state)
+{
+    run_scaled(3, 2, ALLOC_FAILED);
+    assert_outcome(RUN_FAILED);
+}
+
+static void a_run_that_is_scaled_down_can_succeed(void **state)
+{
+    run_scaled(3, 2, ALLOC_COMPLETE);
+    assert_outcome(RUN_COMPLETE);
+}
+
+static void work_whose_poststart_task_was_killed_is_repeated(void **state)
+{
+    submit("a", BATCH,
+           "task \"after\" {\ndriver = \"raw_exec\"\nlifecycle { hook = \"poststart\" }\n}", 50);
+    submit_after("b", "\"a\"");
+    set_node_down(1);
+    struct allocation *report = report_of("a", ALLOC_COMPLETE, "Started,Terminated", 1);
+    const struct allocation *killed = report_of("a", ALLOC_COMPLETE, "Started,Killing,Killed", 1);
+    omap_set(cluster.f->a, &report->task_states, "after", omap_get(&killed->task_states, "t"));
+    send_report(report);
+    add_node(fx_node(cluster.f, 1));
+    assert_running("a");
 }
 
 static void a_stopped_or_purged_dependency_is_no_success(void **state)
@@ -301,6 +339,9 @@ int main(void)
         CLUSTER_TEST(the_success_of_an_earlier_version_does_not_count),
         CLUSTER_TEST(a_dependency_may_succeed_while_its_node_seems_lost),
         CLUSTER_TEST(a_scaled_run_counts_each_index_once),
+        CLUSTER_TEST(an_index_beyond_the_count_does_not_make_up_for_a_failed_one),
+        CLUSTER_TEST(a_run_that_is_scaled_down_can_succeed),
+        CLUSTER_TEST(work_whose_poststart_task_was_killed_is_repeated),
         CLUSTER_TEST(a_stopped_or_purged_dependency_is_no_success),
         CLUSTER_TEST(a_failed_wait_leaves_a_time_for_garbage_collection),
         CLUSTER_TEST(a_dependency_that_is_scaled_to_zero_is_no_success),
