@@ -171,12 +171,16 @@ static int preemption_begin(struct preemption *p, struct run *r)
     return p->search.own_key ? 0 : -ENOMEM;
 }
 
-/* Without victims, the placement would only reserve what others are about to free. That is not
- * worth stopping a running predecessor early, and their end wakes the evaluation. */
+/* Without victims, the placement would only reserve what others are about to free, and their end
+ * wakes the evaluation anyway. That is not worth stopping a running predecessor early, or counting
+ * a victim twice on its node. */
 static bool is_premature(const struct place_request *q, const struct placement *at)
 {
-    if (at->victims.n || !q->stop_description || !q->previous ||
-        q->previous->client_status != ALLOC_RUNNING)
+    if (at->victims.n || !q->previous)
+        return false;
+    if (q->previous->desired_status == ALLOC_EVICT)
+        return alloc_holds_resources(q->previous);
+    if (!q->stop_description || q->previous->client_status != ALLOC_RUNNING)
         return false;
     const struct uuids awaited = at->resources->shared->awaited;
     return awaited.n > 1 || (awaited.n && !uuid_eq(&awaited.items[0], &q->previous->id));

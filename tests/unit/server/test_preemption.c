@@ -111,6 +111,18 @@ static void the_progress_deadline_limits_the_wait_of_a_replacement(void **state)
     assert_true(deployment_would_fail());
 }
 
+static void a_victim_does_not_take_its_room_twice_while_it_stops(void **state)
+{
+    configure((struct preemption_config){.service = true});
+    submit_large("low", "service", 10);
+    submit_large("high", "service", 50);
+    end_job("high");
+    submit("small", "", "", 100);
+    assert_int_equal(alloc_awaited(newest_alloc("small")).n, 0);
+    send_report(report_of("low", ALLOC_COMPLETE, KILLED, 1));
+    assert_int_equal(newest_alloc("low")->desired_status, ALLOC_RUN);
+}
+
 static void the_progress_deadline_begins_when_the_victim_has_ended(void **state)
 {
     configure((struct preemption_config){.service = true});
@@ -180,6 +192,7 @@ int main(void)
         CLUSTER_TEST(each_type_preempts_once_enabled_and_returns_when_there_is_room),
         CLUSTER_TEST(an_update_does_not_stop_an_instance_only_to_wait_for_a_stopping_job),
         CLUSTER_TEST(the_progress_deadline_limits_the_wait_of_a_replacement),
+        CLUSTER_TEST(a_victim_does_not_take_its_room_twice_while_it_stops),
         CLUSTER_TEST(the_progress_deadline_begins_when_the_victim_has_ended),
         CLUSTER_TEST(a_lowered_priority_wakes_the_job_that_waits),
         CLUSTER_TEST(a_preempted_batch_job_outlives_garbage_collection),
