@@ -15,8 +15,11 @@ from cluster import wait_until
 from conftest import boot, drop, need_binary
 from peer_servers import Consul, Vault, require
 
-pytest.register_assert_rewrite("walk", "walk_base", "walk_jobs", "walk_features", "walk_agent")
+pytest.register_assert_rewrite(
+    "walk", "walk_base", "walk_jobs", "walk_features", "walk_scheduling", "walk_agent"
+)
 import walk  # noqa: E402
+import walk_scheduling  # noqa: E402
 from walk_base import Walk  # noqa: E402
 from walk_features import template  # noqa: E402
 
@@ -68,7 +71,8 @@ def finished(host):
         servers["vault"] = Vault(host).start()
     if peers.find("consul"):
         servers["consul"] = Consul(host).start("root")
-    config = jobs.CONFIG + "".join(walk.PEER_CONFIG[name] for name in servers)
+    config = jobs.CONFIG + walk_scheduling.CONFIG
+    config += "".join(walk.PEER_CONFIG[name] for name in servers)
     one = Walk(start_agent(host, config), SEED, servers)
     try:
         walk.go(one, ROUNDS)

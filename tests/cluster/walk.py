@@ -10,12 +10,14 @@ import time
 import walk_agent
 import walk_features
 import walk_jobs
+import walk_scheduling
 from cluster import wait_until
 from walk_agent import end_drain, save
 from walk_base import PEER_OF_STEP, STEPS
 from walk_jobs import add_namespace
 
-STEP_MODULES = (walk_jobs, walk_features, walk_agent)  # Importing them registers their steps.
+# Importing these modules registers their steps.
+STEP_MODULES = (walk_jobs, walk_features, walk_scheduling, walk_agent)
 # The agent configuration that the steps of each peer require.
 PEER_CONFIG = {
     "vault": """
@@ -75,7 +77,10 @@ def clean_up(walk):
     end_drain(walk)
     for job in walk.request("GET", "/v1/jobs?namespace=*"):
         walk.request("DELETE", walk.job(job["ID"], query="&purge=true"))
-    wait_until(lambda: not walk.agent.host.units("nomad-*-*.service"), 120, "no unit of a task")
+    units = walk.agent.host.units
+    detectors = units("nomad-*devices*detect*.service")
+    assert len(detectors) == 1, detectors
+    wait_until(lambda: units("nomad-*-*.service") == detectors, 120, "no unit of a task")
     walk.end()
 
 
