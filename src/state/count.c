@@ -241,18 +241,26 @@ static bool is_beyond_count(const struct job *j, const struct allocation *x)
 }
 
 /* A job that is scaled down keeps running work whatever its index, and does not repeat the work
- * that this stands in for. Returns how many indexes within the count have succeeded in any version.
+ * that this stands in for. Returns how many indexes within the count have succeeded in their latest
+ * version.
  */
 static int64_t count_done_indexes(const struct snap *v, const struct job *j)
 {
-    cleanup_map struct map done = {0};
+    cleanup_map struct map latest = {0};
     struct state_iter it;
+    int64_t done = 0;
     state_allocs_by_job(&it, v, j->ns, j->id);
-    for (const struct allocation *x; (x = state_next(&it));)
-        if (x->job_create_index == j->create_index && alloc_outcome(x) == RUN_COMPLETE &&
-            !is_beyond_count(j, x))
-            must(map_put(&done, str_of(nonull(x->name)), (void *)x, NULL), "counting a run");
-    return (int64_t)done.n;
+    for (const struct allocation *x; (x = state_next(&it));) {
+        const struct allocation *other = map_get(&latest, str_of(nonull(x->name)));
+        const bool was_done = other && alloc_outcome(other) == RUN_COMPLETE;
+        if (x->job_create_index != j->create_index || is_beyond_count(j, x) ||
+            (other && x->job_version < other->job_version) ||
+            (was_done && x->job_version == other->job_version))
+            continue;
+        must(map_put(&latest, str_of(nonull(x->name)), (void *)x, NULL), "counting a run");
+        done += (alloc_outcome(x) == RUN_COMPLETE) - was_done;
+    }
+    return done;
 }
 
 /* A lost allocation whose replacement had to wait for room does not name it: so what counts for a

@@ -264,6 +264,18 @@ static void work_whose_poststart_task_was_killed_is_repeated(void **state)
     assert_running("a");
 }
 
+static void an_earlier_success_of_an_index_does_not_hide_its_failure(void **state)
+{
+    submit("web/a", BATCH, NO_RESCHEDULE, 50);
+    finish_index(0, ALLOC_COMPLETE);
+    submit("web/a", BATCH, "count = 2\n" NO_RESCHEDULE, 60);
+    submit_after("b", "\"web/a\"");
+    finish_index(0, ALLOC_FAILED);
+    submit("web/a", BATCH, NO_RESCHEDULE, 60);
+    finish_index(1, ALLOC_COMPLETE);
+    assert_matches(why_job("b"), "failing: *\"web/a\" has failed.");
+}
+
 static void a_stopped_or_purged_dependency_is_no_success(void **state)
 {
     submit_after("a", "");
@@ -342,6 +354,7 @@ int main(void)
         CLUSTER_TEST(an_index_beyond_the_count_does_not_make_up_for_a_failed_one),
         CLUSTER_TEST(a_run_that_is_scaled_down_can_succeed),
         CLUSTER_TEST(work_whose_poststart_task_was_killed_is_repeated),
+        CLUSTER_TEST(an_earlier_success_of_an_index_does_not_hide_its_failure),
         CLUSTER_TEST(a_stopped_or_purged_dependency_is_no_success),
         CLUSTER_TEST(a_failed_wait_leaves_a_time_for_garbage_collection),
         CLUSTER_TEST(a_dependency_that_is_scaled_to_zero_is_no_success),
