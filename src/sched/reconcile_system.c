@@ -207,7 +207,8 @@ static int see_missing(struct everywhere *e, const struct host *h, const char *n
         return note_vacated(e, h, last);
     }
     bool failed = last && last->client_status == ALLOC_FAILED && is_newest(e, last);
-    if (failed && rollout_has(e->r, last) && deployment_runs(e->r->deployment)) {
+    if (failed && last->desired_status == ALLOC_RUN && rollout_has(e->r, last) &&
+        deployment_runs(e->r->deployment)) {
         e->out->updates.ignore++; /* the deployment is to fail by it */
         return alloc_list_add(e->r->a, &e->sets.keep, last);
     }

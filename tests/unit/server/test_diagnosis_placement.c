@@ -187,6 +187,15 @@ static void a_moving_volume_needs_attention_only_if_the_move_fails(void **state)
     assert_matches(why_job("web"), "failing: *cannot move *: node \"node-1\" is down.");
 }
 
+static void a_system_job_returns_to_a_node_on_which_it_failed_while_lost(void **state)
+{
+    submit("web", SYSTEM, "", 50);
+    set_node_down(1);
+    send_report(report_of("web", ALLOC_FAILED, "Started,Killing,Killed", 1));
+    add_node(fx_node(cluster.f, 1));
+    assert_int_equal(newest_alloc("web")->client_status, ALLOC_PENDING);
+}
+
 static void each_lack_of_devices_has_its_own_text(void **state)
 {
     submit_with_resources("web", "", "", "device \"gpu\" {}");
@@ -226,6 +235,7 @@ int main(void)
         CLUSTER_TEST(lost_work_whose_leader_has_finished_is_not_repeated),
         CLUSTER_TEST(a_run_that_can_never_fit_is_not_queued),
         CLUSTER_TEST(a_moving_volume_needs_attention_only_if_the_move_fails),
+        CLUSTER_TEST(a_system_job_returns_to_a_node_on_which_it_failed_while_lost),
         CLUSTER_TEST(each_lack_of_devices_has_its_own_text),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
