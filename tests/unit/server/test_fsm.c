@@ -607,7 +607,9 @@ static void one_complete(struct fx *f)
     x->resources = usual->resources;
     x->desired_status = ALLOC_RUN;
     x->job_version = x->job_create_index = 0;
+    x->next_allocation = fx_id('a', 2); /* A link to an allocation that has gone is removed. */
     objs_add(f->a, &c->plan.placed, x);
+    objs_add(f->a, &c->plan.placed, fx_alloc(f, 2, "web", 1, 1));
     assert_int_equal(fx_apply(f, c)->dropped, 0);
 }
 
