@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Preemption, queues, dependencies and rebalancing, with real tasks and the manual's commands."""
 
+import re
 import signal
 from concurrent.futures import ThreadPoolExecutor
 
@@ -51,6 +52,25 @@ def test_a_victim_ends_before_its_port_is_used_and_returns_later(agents):
     host.run("rm", "/run/may-end")
     agent.cli("job", "stop", "-detach", "high")
     wait_until(lambda: {a["ClientStatus"] for a in agent.allocs("low")} == {"complete", "running"})
+
+
+def test_a_small_job_starts_while_a_large_one_waits_for_its_victim(agents):
+    agent, host = agents
+    follow(agent, commands("preemption.md", "enable"))
+    node = agent.get("/v1/node/" + agent.get("/v1/nodes")[0]["ID"])
+    large = f'memory = {node["NodeResources"]["Memory"]["MemoryMB"] * 6 // 10}'
+    script = "until [ -e /run/slow-ends ]; do sleep 0.05; done"
+    slow = job("slow", script, in_job="priority = 5", in_task='shutdown_delay = "1h"')
+    agent.run_job(re.sub(r"memory += \d+", large, slow))
+    agent.wait_allocs("slow")
+    agent.run_job(re.sub(r"memory += \d+", large, job("large")))
+    wait_until(lambda: "free its resources" in str(agent.allocs("large")), what="the wait")
+    agent.run_job(job("small"))
+    agent.wait_allocs("small")
+    assert agent.allocs("large")[0]["ClientStatus"] == "pending"
+    host.run("touch", "/run/slow-ends")
+    agent.wait_allocs("large")
+    agent.cli("job", "stop", "-detach", "-yes", "slow", "large", "small")
 
 
 def test_dispatches_wait_for_a_slot_and_for_each_other(agents):

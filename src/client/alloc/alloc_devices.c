@@ -51,6 +51,16 @@ static bool find_common_device(const struct task_runner *a, const struct task_ru
     return false;
 }
 
+bool allocs_have_common_device(const struct alloc_runner *a, const struct alloc_runner *b)
+{
+    struct host_device key;
+    for (size_t i = 0; i < a->ctx.n_tasks; i++)
+        for (size_t k = 0; task_devices_assigned(&a->ctx.tasks[i]).n && k < b->ctx.n_tasks; k++)
+            if (find_common_device(&a->ctx.tasks[i], &b->ctx.tasks[k], &key))
+                return true;
+    return false;
+}
+
 /* A stopping allocation keeps the devices of its poststop tasks from its successor. In return it
  * never waits for an allocation that keeps running. */
 static int check_holder(const struct task_runner *tr, const struct alloc_runner *other,

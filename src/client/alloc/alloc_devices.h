@@ -10,3 +10,4 @@ extern const struct hook hook_devices;
 
 /* Call this after a change of client_env.devices or of a task that has devices. */
 void allocs_recheck_devices(struct allocs *all);
+bool allocs_have_common_device(const struct alloc_runner *a, const struct alloc_runner *b);

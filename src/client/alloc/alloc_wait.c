@@ -9,9 +9,9 @@
 
 #include "base/log.h"
 #include "client/alloc/alloc_data.h"
+#include "client/alloc/alloc_room.h"
 #include "client/alloc/alloc_watch.h"
 #include "model/migration.h"
-#include "drivers/cores.h"
 
 /* Most allocations of this node stop sooner, and an event for each of them would be noise. */
 #define LOCAL_EVENT_DELAY_MS 1000
@@ -97,40 +97,11 @@ static void remember_disk(struct alloc_wait *w, const struct alloc_runner *befor
         w->earlier_disk = before->ctx.id;
 }
 
-/* The allocation's predecessors do not count, because it waits for them anyway. */
-static bool fits_on_node_now(const struct alloc_runner *ar)
+static bool is_waiting(const struct alloc_runner *ar)
 {
-    const struct allocation *own = ar->ctx.alloc;
-    struct capacity left = node_capacity(ar->ctx.env->node);
-    list_for_each (it, &ar->allocs->all) {
-        const struct alloc_runner *other = list_item(it, struct alloc_runner, node);
-        const struct allocation *x = other->ctx.alloc;
-        if (other != ar && (alloc_runner_is_gone(other) || alloc_runner_is_held_back(other) ||
-                            (streq(x->name, own->name) && streq(x->ns, own->ns))))
-            continue;
-        const struct capacity use = alloc_usage(x->resources);
-        left = (struct capacity){left.cpu - use.cpu, left.memory_mb - use.memory_mb,
-                                 left.disk_mb - use.disk_mb};
-    }
-    return left.cpu >= 0 && left.memory_mb >= 0 && left.disk_mb >= 0;
-}
-
-static bool have_common_core(const struct allocation *a, const struct allocation *b)
-{
-    struct cpuset first = {0}, second = {0};
-    (void)cores_reserved(a->resources, &first);
-    (void)cores_reserved(b->resources, &second);
-    for (size_t i = 0; i < first.n; i++)
-        if (first.mask[i] & second.mask[i])
-            return true;
-    return false;
-}
-
-/* A replacement can inherit what its predecessor was waiting for, but may well need less, as after
- * a revert. The hooks for ports and devices wait by themselves. */
-static bool inherits_wait_for(const struct alloc_runner *ar, const struct alloc_runner *occupant)
-{
-    return have_common_core(ar->ctx.alloc, occupant->ctx.alloc) || !fits_on_node_now(ar);
+    const struct alloc_wait *w = hooks_state(&ar->hooks, &state_key);
+    return w && alloc_runner_is_held_back(ar) &&
+           !(uuid_is_zero(&w->awaited) && uuid_is_zero(&w->occupant));
 }
 
 /* Returns whether resources that were given to `x` are still in use. A restore can undo both the
@@ -142,8 +113,9 @@ static bool await_occupants(struct alloc_wait *w, const struct allocation *x)
     for (size_t i = 0; i < ARRAY_LEN(lists) && !ar->removed; i++)
         for (size_t k = 0; k < lists[i].n; k++) {
             const struct alloc_runner *local = allocs_find(ar->allocs, &lists[i].items[k]);
+            const bool is_own_victim = i == 0 && x == ar->ctx.alloc;
             if (!local || alloc_runner_is_gone(local) ||
-                (x != ar->ctx.alloc && !inherits_wait_for(ar, local)))
+                (!is_own_victim && !alloc_room_depends_on(ar, local, is_waiting)))
                 continue;
             w->occupant = local->ctx.id;
             await_local(w);

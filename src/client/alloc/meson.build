@@ -13,6 +13,7 @@ client_sources += files(
   'alloc_network.c',
   'alloc_owner.c',
   'alloc_ports.c',
+  'alloc_room.c',
   'alloc_runner.c',
   'alloc_secrets.c',
   'alloc_hooks.c',

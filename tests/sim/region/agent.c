@@ -197,10 +197,35 @@ static void check_predecessors(struct agent *m, const struct alloc_runner *ar)
     }
 }
 
+static void note_running(struct box *b, const struct unit_name_parts *task, void *running)
+{
+    struct alloc_runner *ar = runner_of(agent_of(b), &task->alloc);
+    if (ar && map_put(running, uuid_key(&ar->ctx.id), ar, NULL) < 0)
+        abort();
+}
+
+static bool fits_beside_running_tasks(struct agent *m, const struct alloc_runner *ar)
+{
+    cleanup_map struct map running = {0};
+    struct capacity left = node_capacity(ar->ctx.env->node);
+    struct map_slot *slot;
+    note_running(&m->box, &(struct unit_name_parts){.alloc = ar->ctx.id}, &running);
+    box_each_task(&m->box, note_running, &running);
+    for (size_t i = 0; (slot = map_next(&running, &i));) {
+        const struct capacity use =
+            alloc_usage(((struct alloc_runner *)slot->value)->ctx.alloc->resources);
+        left = (struct capacity){left.cpu - use.cpu, left.memory_mb - use.memory_mb,
+                                 left.disk_mb - use.disk_mb};
+    }
+    return left.cpu >= 0 && left.memory_mb >= 0 && left.disk_mb >= 0;
+}
+
+/* Other awaited allocations than victims may still run if the node has room for all. */
 static void check_victims_have_ended(struct agent *m, const struct alloc_runner *ar)
 {
     const struct uuids lists[] = {ar->ctx.alloc->preempted_allocations,
-                                  alloc_awaited(ar->ctx.alloc)};
+                                  fits_beside_running_tasks(m, ar) ? (struct uuids){0}
+                                                                   : alloc_awaited(ar->ctx.alloc)};
     for (size_t i = 0; i < ARRAY_LEN(lists) && !m->g->restored_at && !alloc_runner_has_begun(ar);
          i++)
         for (size_t k = 0; k < lists[i].n; k++) {

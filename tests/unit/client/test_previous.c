@@ -12,7 +12,7 @@
 
 static const struct client_settings settings;
 
-enum { A = 1, B, C, ALLOCS_MAX };
+enum { A = 1, B, C, D, ALLOCS_MAX };
 
 static struct world {
     struct venv clock;
@@ -540,6 +540,32 @@ static void the_victim_of_a_predecessor_is_awaited_only_while_its_room_is_needed
     assert_false(alloc_runner_awaits_setup(runners[C]));
 }
 
+static void an_allocation_that_fits_before_and_after_an_exchange_does_not_wait_for_it(void **state)
+{
+    /* D would fit now, but not if B grows into the room of A. */
+    static const struct {
+        int64_t disk_mb;
+        bool waits;
+    } rows[] = {[A] = {600, false}, [B] = {700, true}, [C] = {200, false}, [D] = {150, true}};
+    static struct node_disk disk = {.mb = 1000};
+    static struct node_resources capacity = {.disk = &disk};
+    static struct node node = {.resources = &capacity};
+    w.env.node = &node;
+    for (unsigned i = A; i <= D; i++) {
+        struct allocation *x = store(i, ALLOC_RUN, ALLOC_PENDING);
+        struct allocated_shared shared = {.disk_mb = rows[i].disk_mb,
+                                          .awaited = {&w.stored[A]->id, i != A}};
+        struct alloc_runner *runner;
+        x->previous_allocation = (struct uuid){{0}};
+        x->resources = model_copy(&allocated_resources_schema, w.arena,
+                                  &(struct allocated_resources){.shared = &shared});
+        assert_int_equal(alloc_runner_new(&w.allocs, x, &runner), 0);
+        allocs_schedule(&w.allocs, runner);
+        pass(2 * NSEC_SEC);
+        assert_int_equal(alloc_runner_awaits_setup(runner), rows[i].waits);
+    }
+}
+
 static void a_local_predecessor_is_awaited_before_its_stop_has_arrived(void **state)
 {
     struct alloc_runner *a = run_slow_predecessor_here();
@@ -619,6 +645,7 @@ int main(void)
         TEST(a_local_predecessor_is_awaited_without_the_servers),
         TEST(a_chain_leads_back_to_this_node_whatever_the_servers_believe),
         TEST(the_victim_of_a_predecessor_is_awaited_only_while_its_room_is_needed),
+        TEST(an_allocation_that_fits_before_and_after_an_exchange_does_not_wait_for_it),
         TEST(a_local_predecessor_is_awaited_before_its_stop_has_arrived),
         TEST(a_local_predecessor_that_is_to_run_on_is_not_awaited),
         TEST(a_sticky_disk_is_not_taken_from_an_allocation_that_runs_on),
