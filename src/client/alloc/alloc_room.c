@@ -4,36 +4,57 @@
 #include "client/alloc/alloc_devices.h"
 #include "drivers/cores.h"
 
-/* An allocation's stopping predecessors do not count, because it waits for them anyway. */
+/* The wait for a predecessor that never started continues with the allocation before it. */
+static bool is_awaited_predecessor(const struct alloc_runner *ar, const struct alloc_runner *other)
+{
+    do
+        ar = allocs_find(ar->allocs, &ar->ctx.alloc->previous_allocation);
+    while (ar && ar != other && !alloc_runner_has_begun(ar));
+    return ar == other;
+}
+
 static bool competes_with(const struct alloc_runner *ar, const struct alloc_runner *other)
 {
-    const struct allocation *own = ar->ctx.alloc, *x = other->ctx.alloc;
-    const bool has_same_name = streq(x->name, own->name) && streq(x->ns, own->ns);
-    return !alloc_runner_is_gone(other) && !(alloc_runner_is_stopping(other) &&
-                                             (has_same_name || alloc_runner_is_held_back(other)));
+    return !alloc_runner_is_gone(other) &&
+           !(alloc_runner_is_stopping(other) &&
+             (alloc_runner_is_held_back(other) || is_awaited_predecessor(ar, other)));
 }
 
-static struct capacity subtract_usage(struct capacity from, struct capacity use)
+static void set_off(int64_t *needed, int64_t *unclaimed)
 {
-    return (struct capacity){from.cpu - MAX(use.cpu, (int64_t)0),
-                             from.memory_mb - MAX(use.memory_mb, (int64_t)0),
-                             from.disk_mb - MAX(use.disk_mb, (int64_t)0)};
+    const int64_t amount = MIN(*needed, *unclaimed);
+    *needed -= amount;
+    *unclaimed -= amount;
 }
 
-/* Returns what `waiter` needs beyond the allocations that end before its start. `credited` has
- * those that have been set off against another waiter. */
+/* Returns what no waiter has claimed of an allocation's resources, or NULL if memory is short. */
+static struct capacity *find_unclaimed(struct map *unclaimed, const struct alloc_runner *ending)
+{
+    struct capacity *known = map_get(unclaimed, uuid_key(&ending->ctx.id));
+    cleanup_free struct capacity *all = known ? NULL : malloc(sizeof(*all));
+    if (!all)
+        return known;
+    *all = alloc_usage(ending->ctx.alloc->resources);
+    return map_put(unclaimed, uuid_key(&ending->ctx.id), all, NULL) < 0 ? NULL : take_ptr(all);
+}
+
+/* Returns what `waiter` needs beyond its share of the allocations that end before its start. */
 static struct capacity growth_of(const struct alloc_runner *ar, const struct allocation *waiter,
-                                 struct map *credited)
+                                 struct map *unclaimed)
 {
     const struct uuids lists[] = {waiter->preempted_allocations, alloc_awaited(waiter)};
     struct capacity growth = alloc_usage(waiter->resources);
     for (size_t i = 0; i < ARRAY_LEN(lists); i++)
         for (size_t k = 0; k < lists[i].n; k++) {
-            struct alloc_runner *ending = allocs_find(ar->allocs, &lists[i].items[k]);
-            void *earlier = NULL;
-            if (ending && competes_with(ar, ending) && !alloc_runner_is_held_back(ending) &&
-                map_put(credited, uuid_key(&ending->ctx.id), ending, &earlier) == 0 && !earlier)
-                growth = subtract_usage(growth, alloc_usage(ending->ctx.alloc->resources));
+            const struct alloc_runner *ending = allocs_find(ar->allocs, &lists[i].items[k]);
+            const bool is_counted =
+                ending && competes_with(ar, ending) && !alloc_runner_is_held_back(ending);
+            struct capacity *rest = is_counted ? find_unclaimed(unclaimed, ending) : NULL;
+            if (!rest)
+                continue;
+            set_off(&growth.cpu, &rest->cpu);
+            set_off(&growth.memory_mb, &rest->memory_mb);
+            set_off(&growth.disk_mb, &rest->disk_mb);
         }
     return growth;
 }
@@ -41,7 +62,7 @@ static struct capacity growth_of(const struct alloc_runner *ar, const struct all
 static bool fits_on_node(const struct alloc_runner *ar, alloc_waiting_cb *is_waiting)
 {
     const struct node *node = ar->ctx.env->node;
-    cleanup_map struct map credited = {0};
+    cleanup_with(map_free_with_values) struct map unclaimed = {0};
     struct capacity left = node_capacity(node);
     int64_t count = 0;
     list_for_each (it, &ar->allocs->all) {
@@ -49,9 +70,11 @@ static bool fits_on_node(const struct alloc_runner *ar, alloc_waiting_cb *is_wai
         if (other != ar && !competes_with(ar, other))
             continue;
         count++;
-        left = subtract_usage(left, other != ar && is_waiting(other)
-                                        ? growth_of(ar, other->ctx.alloc, &credited)
-                                        : alloc_usage(other->ctx.alloc->resources));
+        const struct capacity use = other != ar && is_waiting(other)
+                                        ? growth_of(ar, other->ctx.alloc, &unclaimed)
+                                        : alloc_usage(other->ctx.alloc->resources);
+        left = (struct capacity){left.cpu - use.cpu, left.memory_mb - use.memory_mb,
+                                 left.disk_mb - use.disk_mb};
     }
     return left.cpu >= 0 && left.memory_mb >= 0 && left.disk_mb >= 0 &&
            (!node->max_allocs || count <= node->max_allocs);

@@ -540,30 +540,48 @@ static void the_victim_of_a_predecessor_is_awaited_only_while_its_room_is_needed
     assert_false(alloc_runner_awaits_setup(runners[C]));
 }
 
-static void an_allocation_that_fits_before_and_after_an_exchange_does_not_wait_for_it(void **state)
+/* Runs an allocation without a predecessor on a node with 1,000 MB of disk space. All have the same
+ * name, and all but A were given the room of A, which is slow to stop. Returns whether it waits. */
+static bool waits_for_room(unsigned number, int64_t disk_mb)
 {
-    /* D would fit now, but not if B grows into the room of A. */
-    static const struct {
-        int64_t disk_mb;
-        bool waits;
-    } rows[] = {[A] = {600, false}, [B] = {700, true}, [C] = {200, false}, [D] = {150, true}};
     static struct node_disk disk = {.mb = 1000};
     static struct node_resources capacity = {.disk = &disk};
     static struct node node = {.resources = &capacity};
+    struct allocation *x = store(number, ALLOC_RUN, ALLOC_PENDING);
+    struct allocated_shared shared = {.disk_mb = disk_mb,
+                                      .awaited = {&w.stored[A]->id, number != A}};
+    struct alloc_runner *runner;
     w.env.node = &node;
-    for (unsigned i = A; i <= D; i++) {
-        struct allocation *x = store(i, ALLOC_RUN, ALLOC_PENDING);
-        struct allocated_shared shared = {.disk_mb = rows[i].disk_mb,
-                                          .awaited = {&w.stored[A]->id, i != A}};
-        struct alloc_runner *runner;
-        x->previous_allocation = (struct uuid){{0}};
-        x->resources = model_copy(&allocated_resources_schema, w.arena,
-                                  &(struct allocated_resources){.shared = &shared});
-        assert_int_equal(alloc_runner_new(&w.allocs, x, &runner), 0);
-        allocs_schedule(&w.allocs, runner);
-        pass(2 * NSEC_SEC);
-        assert_int_equal(alloc_runner_awaits_setup(runner), rows[i].waits);
+    x->previous_allocation = (struct uuid){{0}};
+    x->resources = model_copy(&allocated_resources_schema, w.arena,
+                              &(struct allocated_resources){.shared = &shared});
+    assert_int_equal(alloc_runner_new(&w.allocs, x, &runner), 0);
+    allocs_schedule(&w.allocs, runner);
+    pass(2 * NSEC_SEC);
+    if (number == A) {
+        w.slow = runner;
+        x->desired_status = ALLOC_STOP;
+        x->modify_index = x->alloc_modify_index = ++w.index;
+        alloc_runner_update(runner, x);
+        pass(NSEC_SEC);
     }
+    return alloc_runner_awaits_setup(runner);
+}
+
+static void an_allocation_that_fits_before_and_after_an_exchange_does_not_wait_for_it(void **state)
+{
+    assert_false(waits_for_room(A, 600));
+    assert_true(waits_for_room(B, 700));
+    assert_false(waits_for_room(C, 200));
+    assert_true(waits_for_room(D, 150)); /* It fits now, but not once B has started. */
+}
+
+static void several_allocations_share_the_room_that_they_wait_for(void **state)
+{
+    assert_false(waits_for_room(A, 800));
+    assert_true(waits_for_room(B, 400));
+    assert_true(waits_for_room(C, 400));
+    assert_false(waits_for_room(D, 200));
 }
 
 static void a_local_predecessor_is_awaited_before_its_stop_has_arrived(void **state)
@@ -646,6 +664,7 @@ int main(void)
         TEST(a_chain_leads_back_to_this_node_whatever_the_servers_believe),
         TEST(the_victim_of_a_predecessor_is_awaited_only_while_its_room_is_needed),
         TEST(an_allocation_that_fits_before_and_after_an_exchange_does_not_wait_for_it),
+        TEST(several_allocations_share_the_room_that_they_wait_for),
         TEST(a_local_predecessor_is_awaited_before_its_stop_has_arrived),
         TEST(a_local_predecessor_that_is_to_run_on_is_not_awaited),
         TEST(a_sticky_disk_is_not_taken_from_an_allocation_that_runs_on),
