@@ -146,6 +146,7 @@ def test_a_revert_does_not_wait_for_the_victim_of_the_update(agent):
     agent.cli("job", "revert", "-detach", "web", "0")
     assert agent.wait_allocs("web")[0]["JobVersion"] == 2
     agent.cli("operator", "scheduler", "set-config", "-preempt-service-scheduler=false")
+    agent.cli("job", "stop", "-detach", "slow")  # A replacement would keep the device for an hour.
     agent.host.write(alloc_path(agent, victim, "alloc/end"), "")
     purge(agent, "slow", "web")
 
