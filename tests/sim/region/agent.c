@@ -224,10 +224,9 @@ static bool fits_beside_running_tasks(struct agent *m, const struct alloc_runner
 static void check_victims_have_ended(struct agent *m, const struct alloc_runner *ar)
 {
     const struct uuids lists[] = {ar->ctx.alloc->preempted_allocations,
-                                  fits_beside_running_tasks(m, ar) ? (struct uuids){0}
-                                                                   : alloc_awaited(ar->ctx.alloc)};
-    for (size_t i = 0; i < ARRAY_LEN(lists) && !m->g->restored_at && !alloc_runner_has_begun(ar);
-         i++)
+                                  alloc_awaited(ar->ctx.alloc)};
+    const size_t n_lists = lists[1].n && !fits_beside_running_tasks(m, ar) ? 2 : 1;
+    for (size_t i = 0; i < n_lists && !m->g->restored_at && !alloc_runner_has_begun(ar); i++)
         for (size_t k = 0; k < lists[i].n; k++) {
             const struct allocation victim = {.id = lists[i].items[k], .name = ar->ctx.alloc->name};
             box_each_task(&m->box, must_have_ended, &(struct overlap){ar, &victim});
