@@ -165,6 +165,16 @@ struct capacity {
     int64_t cpu, memory_mb, disk_mb;
 };
 struct capacity node_capacity(const struct node *n);
+static inline void capacity_add(struct capacity *sum, struct capacity more)
+{
+    sum->cpu += more.cpu;
+    sum->memory_mb += more.memory_mb;
+    sum->disk_mb += more.disk_mb;
+}
+static inline bool capacity_fits(struct capacity used, struct capacity all)
+{
+    return used.cpu <= all.cpu && used.memory_mb <= all.memory_mb && used.disk_mb <= all.disk_mb;
+}
 /* What one of its processors is worth on average; 0: not known. */
 int64_t node_core_mhz(const struct node *n);
 /* Appends the datacenter, pool, class, attributes, meta, drivers, volume names and device groups,

@@ -196,11 +196,9 @@ static int find_exceptions(struct call *c, const struct place_request *q, struct
     bool yields = makes_way(q) && alloc_holds_resources(prev) &&
                   !residents_is_promised(&c->p->l->residents, &prev->id);
     if (yields && alloc_is_member(prev))
-        stopping = (struct capacity){stopping.cpu + u.cpu, stopping.memory_mb + u.memory_mb,
-                                     stopping.disk_mb + u.disk_mb};
+        capacity_add(&stopping, u);
     /* If less is stopping there, it has ended since the evaluation read it. */
-    yields &=
-        stopping.cpu >= u.cpu && stopping.memory_mb >= u.memory_mb && stopping.disk_mb >= u.disk_mb;
+    yields &= capacity_fits(u, stopping);
     /* A disk's data matter more than an excess that lasts only until others have stopped. */
     const bool keeps_disk = disk_is_taken_over(q->group->ephemeral_disk) && !q->node;
     if (!keeps_disk && !yields)

@@ -157,24 +157,20 @@ static bool fits_beside_holders(struct reconciler *r, const struct task_group *g
 {
     const struct feasible *f = group_checker(r, g);
     cleanup_arena struct arena *a = arena_new(0);
-    struct capacity left = node_capacity(n);
+    struct capacity used = size_on_node(r, n);
     struct objs all = {0};
     if (!f || !a || r->in->holders_cb(r->in->ctx, n, a, &all) < 0 ||
         !budget_step(&r->budget, all.n))
         return true;
     struct objs staying = {all.items};
     OBJS_FOR (struct allocation, x, all) {
-        const struct capacity u = alloc_usage(x->resources);
         if ((x == leaving && !alloc_terminal(x)) ||
             (r->in->may_preempt && (alloc_terminal(x) || job_can_preempt(r->in->job, x))))
             continue;
-        left = (struct capacity){left.cpu - u.cpu, left.memory_mb - u.memory_mb,
-                                 left.disk_mb - u.disk_mb};
+        capacity_add(&used, alloc_usage(x->resources));
         staying.items[staying.n++] = x;
     }
-    const struct capacity needed = size_on_node(r, n);
-    return needed.cpu <= left.cpu && needed.memory_mb <= left.memory_mb &&
-           needed.disk_mb <= left.disk_mb && devices_are_free(&f->devices, n, staying);
+    return capacity_fits(used, node_capacity(n)) && devices_are_free(&f->devices, n, staying);
 }
 
 bool group_has_capacity(struct reconciler *r, const struct task_group *g, const struct node *n,

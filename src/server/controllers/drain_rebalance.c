@@ -57,9 +57,7 @@ static int add_arrival(struct drain_pass *p, const struct allocation *x)
                  map_put(&p->rebalancing.arrivals, key, all, NULL) < 0))
         return -ENOMEM;
     all->first_order = MIN(all->first_order, x->desired_transition->rebalance_order);
-    all->sum.cpu += use.cpu;
-    all->sum.memory_mb += use.memory_mb;
-    all->sum.disk_mb += use.disk_mb;
+    capacity_add(&all->sum, use);
     return 0;
 }
 
