@@ -4,20 +4,19 @@
 #include "client/alloc/alloc_devices.h"
 #include "drivers/cores.h"
 
-/* The wait for a predecessor that never started continues with the allocation before it. */
-static bool is_awaited_predecessor(const struct alloc_runner *ar, const struct alloc_runner *other)
+static const struct alloc_runner *find_holder(const struct alloc_runner *ar, const struct uuid *id)
 {
-    do
-        ar = allocs_find(ar->allocs, &ar->ctx.alloc->previous_allocation);
-    while (ar && ar != other && !alloc_runner_has_begun(ar));
-    return ar == other;
+    const struct alloc_runner *other = allocs_find(ar->allocs, id);
+    return other && !alloc_runner_is_gone(other) ? other : NULL;
 }
 
-static bool competes_with(const struct alloc_runner *ar, const struct alloc_runner *other)
+/* An allocation inherits the waits of a local predecessor that has ended without starting. */
+static const struct alloc_runner *skipped_predecessor(const struct alloc_runner *ar)
 {
-    return !alloc_runner_is_gone(other) &&
-           !(alloc_runner_is_stopping(other) &&
-             (alloc_runner_is_held_back(other) || is_awaited_predecessor(ar, other)));
+    const struct alloc_runner *before =
+        allocs_find(ar->allocs, &ar->ctx.alloc->previous_allocation);
+    return before && alloc_runner_is_gone(before) && !alloc_runner_has_begun(before) ? before
+                                                                                     : NULL;
 }
 
 static void set_off(int64_t *needed, int64_t *unclaimed)
@@ -38,24 +37,32 @@ static struct capacity *find_unclaimed(struct map *unclaimed, const struct alloc
     return map_put(unclaimed, uuid_key(&ending->ctx.id), all, NULL) < 0 ? NULL : take_ptr(all);
 }
 
-/* Returns what `waiter` needs beyond its share of the allocations that end before its start. */
-static struct capacity growth_of(const struct alloc_runner *ar, const struct allocation *waiter,
-                                 struct map *unclaimed)
+static void claim_from(const struct alloc_runner *ending, struct capacity *needed,
+                       struct map *unclaimed)
 {
-    const struct uuids lists[] = {waiter->preempted_allocations, alloc_awaited(waiter)};
-    struct capacity growth = alloc_usage(waiter->resources);
-    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
-        for (size_t k = 0; k < lists[i].n; k++) {
-            const struct alloc_runner *ending = allocs_find(ar->allocs, &lists[i].items[k]);
-            const bool is_counted =
-                ending && competes_with(ar, ending) && !alloc_runner_is_held_back(ending);
-            struct capacity *rest = is_counted ? find_unclaimed(unclaimed, ending) : NULL;
-            if (!rest)
-                continue;
-            set_off(&growth.cpu, &rest->cpu);
-            set_off(&growth.memory_mb, &rest->memory_mb);
-            set_off(&growth.disk_mb, &rest->disk_mb);
-        }
+    struct capacity *rest =
+        ending && !alloc_runner_is_held_back(ending) ? find_unclaimed(unclaimed, ending) : NULL;
+    if (!rest)
+        return;
+    set_off(&needed->cpu, &rest->cpu);
+    set_off(&needed->memory_mb, &rest->memory_mb);
+    set_off(&needed->disk_mb, &rest->disk_mb);
+}
+
+/* Returns what `waiter` needs beyond its share of the allocations that end before its start. */
+static struct capacity growth_of(const struct alloc_runner *waiter, struct map *unclaimed)
+{
+    struct capacity growth = alloc_usage(waiter->ctx.alloc->resources);
+    for (const struct alloc_runner *at = waiter; at; at = skipped_predecessor(at)) {
+        const struct allocation *x = at->ctx.alloc;
+        const struct uuids lists[] = {x->preempted_allocations, alloc_awaited(x)};
+        const struct alloc_runner *before = find_holder(at, &x->previous_allocation);
+        if (before && alloc_runner_is_stopping(before))
+            claim_from(before, &growth, unclaimed);
+        for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+            for (size_t k = 0; k < lists[i].n; k++)
+                claim_from(find_holder(at, &lists[i].items[k]), &growth, unclaimed);
+    }
     return growth;
 }
 
@@ -63,20 +70,20 @@ static bool fits_on_node(const struct alloc_runner *ar, alloc_waiting_cb *is_wai
 {
     const struct node *node = ar->ctx.env->node;
     cleanup_with(map_free_with_values) struct map unclaimed = {0};
-    struct capacity left = node_capacity(node);
+    struct capacity used = {0};
     int64_t count = 0;
     list_for_each (it, &ar->allocs->all) {
         const struct alloc_runner *other = list_item(it, struct alloc_runner, node);
-        if (other != ar && !competes_with(ar, other))
+        const size_t n_claimed = unclaimed.n;
+        if (alloc_runner_is_gone(other))
             continue;
-        count++;
-        const struct capacity use = other != ar && is_waiting(other)
-                                        ? growth_of(ar, other->ctx.alloc, &unclaimed)
-                                        : alloc_usage(other->ctx.alloc->resources);
-        left = (struct capacity){left.cpu - use.cpu, left.memory_mb - use.memory_mb,
-                                 left.disk_mb - use.disk_mb};
+        capacity_add(&used, other != ar && is_waiting(other)
+                                ? growth_of(other, &unclaimed)
+                                : alloc_usage(other->ctx.alloc->resources));
+        /* The first that waits for an allocation takes its place in the count. */
+        count += unclaimed.n == n_claimed;
     }
-    return left.cpu >= 0 && left.memory_mb >= 0 && left.disk_mb >= 0 &&
+    return capacity_fits(used, node_capacity(node)) &&
            (!node->max_allocs || count <= node->max_allocs);
 }
 
@@ -105,10 +112,27 @@ static bool have_common_port(const struct allocation *a, const struct allocation
     return network_ports_find_shared(&first, &second) != 0;
 }
 
-bool alloc_room_depends_on(const struct alloc_runner *ar, const struct alloc_runner *occupant,
-                           alloc_waiting_cb *is_waiting)
+static bool have_common_item(const struct alloc_runner *a, const struct alloc_runner *b)
 {
-    return have_common_core(ar->ctx.alloc, occupant->ctx.alloc) ||
-           have_common_port(ar->ctx.alloc, occupant->ctx.alloc) ||
-           allocs_have_common_device(ar, occupant) || !fits_on_node(ar, is_waiting);
+    return have_common_core(a->ctx.alloc, b->ctx.alloc) ||
+           have_common_port(a->ctx.alloc, b->ctx.alloc) || allocs_have_common_device(a, b);
+}
+
+const struct alloc_runner *alloc_room_find_occupant(const struct alloc_runner *ar,
+                                                    alloc_waiting_cb *is_waiting)
+{
+    const struct alloc_runner *first = NULL;
+    for (const struct alloc_runner *at = ar; at; at = skipped_predecessor(at)) {
+        const struct allocation *x = at->ctx.alloc;
+        const struct uuids lists[] = {x->preempted_allocations, alloc_awaited(x)};
+        for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+            for (size_t k = 0; k < lists[i].n; k++) {
+                const struct alloc_runner *other = find_holder(ar, &lists[i].items[k]);
+                const bool is_own_victim = i == 0 && at == ar;
+                if (other && (is_own_victim || have_common_item(ar, other)))
+                    return other;
+                first = first ? first : other;
+            }
+    }
+    return first && !fits_on_node(ar, is_waiting) ? first : NULL;
 }

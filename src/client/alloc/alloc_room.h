@@ -9,6 +9,8 @@
 /* Returns whether an allocation is known to wait for the end of another. */
 typedef bool alloc_waiting_cb(const struct alloc_runner *ar);
 
-/* Returns false if `ar` can start beside `occupant`, in whichever order the other waits end. */
-bool alloc_room_depends_on(const struct alloc_runner *ar, const struct alloc_runner *occupant,
-                           alloc_waiting_cb *is_waiting);
+/* Returns an allocation that still has resources which `ar` was given and needs. Returns NULL if
+ * `ar` can start now, in whichever order the other waits end. Call it once the predecessor has
+ * ended. */
+const struct alloc_runner *alloc_room_find_occupant(const struct alloc_runner *ar,
+                                                    alloc_waiting_cb *is_waiting);

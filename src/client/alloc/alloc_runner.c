@@ -685,6 +685,9 @@ void alloc_runner_reconcile(struct alloc_runner *ar)
     resume_tasks(ar);
     if (ar->ports_revoked)
         alloc_runner_end_without_delay(ar, "Another allocation is waiting for a port of this one");
+    if (alloc_wait_is_pointless(ar))
+        alloc_runner_end_without_delay(ar, "The allocation was stopped while it waited for others, "
+                                           "so any poststop tasks are skipped");
     restart_sidecars(ar);
     nsec_t again = alloc_runner_check_clock(ar);
     if (again)

@@ -327,12 +327,14 @@ extern const struct hook hook_alloc_ports;
 
 typedef void (*alloc_wait_cb)(struct allocs *allocs, struct alloc_runner *ar);
 /* Waits for the predecessor to end (alloc_wait.c). Returns 0 once the wait is over, or -ENOMEM.
- * After HOOK_WAITS, `changed_cb` is called when a response from the servers may have changed the
- * result. */
+ * After HOOK_WAITS, `changed_cb` is called when the result may have changed. */
 int alloc_wait_for_previous(struct alloc_runner *ar, alloc_wait_cb changed_cb);
 void alloc_wait_cancel(struct alloc_runner *ar); /* Does nothing if there is no wait. */
-/* Returns whether `ar` is waiting for the allocation `id` to end. */
+/* Returns whether the end of allocation `id` may end the wait of `ar`. */
 bool alloc_wait_is_for(const struct alloc_runner *ar, const struct uuid *id);
+/* Returns whether `ar` was stopped during its wait, and has no room of its own for poststop tasks.
+ */
+bool alloc_wait_is_pointless(const struct alloc_runner *ar);
 /* Returns the first local predecessor with a disk that the wait has come across, or NULL. */
 struct alloc_runner *alloc_wait_earlier_disk(const struct alloc_runner *ar);
 

@@ -104,27 +104,21 @@ static bool is_waiting(const struct alloc_runner *ar)
            !(uuid_is_zero(&w->awaited) && uuid_is_zero(&w->occupant));
 }
 
-/* Returns whether resources that were given to `x` are still in use. A restore can undo both the
- * placement and the stops, and then nothing would end the wait. */
-static bool await_occupants(struct alloc_wait *w, const struct allocation *x)
+/* Returns whether resources that the allocation was given are still in use. */
+static bool await_occupants(struct alloc_wait *w)
 {
-    const struct alloc_runner *ar = w->watch.ar;
-    const struct uuids lists[] = {x->preempted_allocations, alloc_awaited(x)};
-    for (size_t i = 0; i < ARRAY_LEN(lists) && !ar->removed; i++)
-        for (size_t k = 0; k < lists[i].n; k++) {
-            const struct alloc_runner *local = allocs_find(ar->allocs, &lists[i].items[k]);
-            const bool is_own_victim = i == 0 && x == ar->ctx.alloc;
-            if (!local || alloc_runner_is_gone(local) ||
-                (!is_own_victim && !alloc_room_depends_on(ar, local, is_waiting)))
-                continue;
-            w->occupant = local->ctx.id;
-            await_local(w);
-            return true;
-        }
-    if (!uuid_is_zero(&w->occupant))
+    struct alloc_runner *ar = w->watch.ar;
+    const struct alloc_runner *occupant = alloc_room_find_occupant(ar, is_waiting);
+    const bool is_new = occupant && uuid_is_zero(&w->occupant);
+    w->occupant = occupant ? occupant->ctx.id : (struct uuid){0};
+    if (occupant)
+        await_local(w);
+    else
         env_timer_stop(w->event_timer);
-    w->occupant = (struct uuid){0};
-    return false;
+    if (is_new) /* The next pass sees a pointless wait, and the waits of allocations that came
+                   along. */
+        w->changed_cb(ar->allocs, ar);
+    return occupant;
 }
 
 /* Returns whether the wait is over. */
@@ -134,12 +128,12 @@ static bool advance_wait(struct alloc_wait *w)
     while (!uuid_is_zero(&w->awaited)) {
         const struct alloc_runner *local = allocs_find(ar->allocs, &w->awaited);
         /* The servers show a node nothing on behalf of an allocation that they have forgotten. */
-        if (!local && ar->removed)
-            return true;
+        if (!local && ar->removed) {
+            await_next(w, NULL);
+            break;
+        }
         if (local && alloc_runner_is_gone(local)) {
             const bool has_begun = alloc_runner_has_begun(local);
-            if (!has_begun && await_occupants(w, local->ctx.alloc))
-                return false;
             remember_disk(w, local);
             await_next(w, has_begun ? NULL : &local->ctx.alloc->previous_allocation);
         } else if (local && (w->stops_here || alloc_runner_is_done(local) ||
@@ -153,13 +147,22 @@ static bool advance_wait(struct alloc_wait *w)
             return false;
         }
     }
-    return !await_occupants(w, ar->ctx.alloc);
+    return !await_occupants(w);
 }
 
 bool alloc_wait_is_for(const struct alloc_runner *ar, const struct uuid *id)
 {
     const struct alloc_wait *w = hooks_state(&ar->hooks, &state_key);
-    return w && (uuid_eq(&w->awaited, id) || uuid_eq(&w->occupant, id));
+    return w && (uuid_eq(&w->awaited, id) || !uuid_is_zero(&w->occupant));
+}
+
+bool alloc_wait_is_pointless(const struct alloc_runner *ar)
+{
+    if (!alloc_runner_is_stopping(ar) || !alloc_runner_is_held_back(ar))
+        return false;
+    const struct alloc_wait *w = hooks_state(&ar->hooks, &state_key);
+    return ar->ctx.alloc->desired_status == ALLOC_EVICT ||
+           alloc_takes_others_resources(ar->ctx.alloc) || (w && !uuid_is_zero(&w->occupant));
 }
 
 struct alloc_runner *alloc_wait_earlier_disk(const struct alloc_runner *ar)

@@ -207,17 +207,14 @@ static void note_running(struct box *b, const struct unit_name_parts *task, void
 static bool fits_beside_running_tasks(struct agent *m, const struct alloc_runner *ar)
 {
     cleanup_map struct map running = {0};
-    struct capacity left = node_capacity(ar->ctx.env->node);
+    struct capacity used = {0};
     struct map_slot *slot;
     note_running(&m->box, &(struct unit_name_parts){.alloc = ar->ctx.id}, &running);
     box_each_task(&m->box, note_running, &running);
-    for (size_t i = 0; (slot = map_next(&running, &i));) {
-        const struct capacity use =
-            alloc_usage(((struct alloc_runner *)slot->value)->ctx.alloc->resources);
-        left = (struct capacity){left.cpu - use.cpu, left.memory_mb - use.memory_mb,
-                                 left.disk_mb - use.disk_mb};
-    }
-    return left.cpu >= 0 && left.memory_mb >= 0 && left.disk_mb >= 0;
+    for (size_t i = 0; (slot = map_next(&running, &i));)
+        capacity_add(&used,
+                     alloc_usage(((struct alloc_runner *)slot->value)->ctx.alloc->resources));
+    return capacity_fits(used, node_capacity(ar->ctx.env->node));
 }
 
 /* Other awaited allocations than victims may still run if the node has room for all. */
@@ -243,6 +240,7 @@ static nsec_t on_task_start(struct box *b, const struct unit_name_parts *task, i
                    ar->ctx.alloc->name);
     enum alloc_task_role role = alloc_task_role(alloc_context_task(&ar->ctx, task->task)->task);
     *ret_code = 0;
+    check_victims_have_ended(m, ar);
     if (alloc_task_is_sidecar(role))
         return 0;
     if (role != ROLE_MAIN)
@@ -253,7 +251,6 @@ static nsec_t on_task_start(struct box *b, const struct unit_name_parts *task, i
     check_done(m, ar);
     check_data(m, ar);
     check_predecessors(m, ar);
-    check_victims_have_ended(m, ar);
     return main_task_lifetime(m, ar, ret_code);
 }
 

@@ -29,12 +29,13 @@ foreach name : [
     suite: 'unit',
   )
 endforeach
-foreach name : ['alloc_removal', 'previous', 'service_resync']
+foreach name : ['alloc_removal', 'previous', 'room', 'service_resync']
   test(
     'client-' + name,
     executable(
       'test-client-' + name,
       'test_' + name + '.c',
+      name in ['previous', 'room'] ? 'waiting_node.c' : [],
       '../../sim/host/box.c', '../../sim/host/disk.c', '../../sim/host/helper.c', '../../sim/host/systemd.c',
       dependencies: [client, server_test, cmocka],
     ),

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+/* This fixture is a node whose allocations wait for others. The machine is simulated, and the
+ * servers are a mock that knows a few allocations and one other node. */
+#pragma once
+#include "client/alloc/alloc_runner.h"
+#include "tests/sim/host/box.h"
+#include "tests/support/server/venv.h"
+#include "tests/unit/cmocka_all.h"
+
+enum { A = 1, B, C, D, ALLOCS_MAX = 64 };
+
+struct waiting_node {
+    struct venv clock;
+    struct box box;
+    struct client_env env;
+    struct allocs allocs;
+    struct arena *arena;
+    struct job *job;
+    struct task_group *group;
+    /* The servers' side: */
+    struct allocation *stored[ALLOCS_MAX];
+    struct node *other_node;
+    uint64_t index;
+    int error; /* Every query fails with this code, unless it is 0. */
+    struct rpc_call *call;
+    client_call_cb cb;
+    void *user;
+    nsec_t call_ends_at;
+    unsigned queries, blocking_queries;
+    /* This allocation's teardown waits until the test ends it. */
+    const struct alloc_runner *slow;
+};
+extern struct waiting_node w;
+
+int set_up(void **state);
+int tear_down(void **state);
+
+void pass(nsec_t time);
+/* Stores an allocation that replaces the one with the number before it. */
+struct allocation *store(unsigned number, int32_t desired, int32_t status);
+struct alloc_runner *run_here(unsigned number);
+void stop_here(struct alloc_runner *runner, int32_t status);
+/* Returns A, which has started on this node and whose teardown lasts until hooks_complete(). */
+struct alloc_runner *run_slow_predecessor_here(void);
+size_t count_events(struct alloc_runner *runner, const char *text);
