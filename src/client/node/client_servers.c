@@ -108,9 +108,9 @@ static void apply_heartbeat_reply(struct client *c, const struct node_update_rep
     c->servers->heartbeat_ttl = ttl;
     c->facts.last_contact = c->servers->last_heartbeat;
     c->servers->last_error[0] = '\0';
-    client_watch_silence(c);
+    const uint64_t longest_ms = client_watch_silence(c);
     /* Send the next one shortly before the TTL ends, without relying on the grace period. */
-    uint64_t ms = MIN((uint64_t)(ttl / NSEC_MSEC * 9 / 10), client_silence_heartbeat_ms(c));
+    uint64_t ms = MIN((uint64_t)(ttl / NSEC_MSEC * 9 / 10), longest_ms);
     c->servers->interval_ms = ms;
     /* A new region has no signing key for a moment. Old servers never sign, so this ends. */
     enum { EARLY_HEARTBEATS = 12, EARLY_STEP_MS = 50 };
@@ -233,8 +233,7 @@ void client_on_heartbeat_timer(void *user)
 
 void client_servers_start(struct client *c)
 {
-    c->facts.last_contact = now_mono();
-    client_watch_silence(c);
+    client_silence_start(c);
     send_heartbeat(c);
 }
 
@@ -247,8 +246,7 @@ void client_register_again(struct client *c)
 
 void client_adapt_heartbeats(struct client *c)
 {
-    client_watch_silence(c);
-    if (!c->servers->in_flight && client_silence_heartbeat_ms(c) < c->servers->interval_ms)
+    if (client_watch_silence(c) < c->servers->interval_ms && !c->servers->in_flight)
         start_timer(c, c->servers->timer, client_on_heartbeat_timer, 0);
 }
 

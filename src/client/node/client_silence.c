@@ -1,11 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A client that does not reach its servers ends the allocations whose group says so
  * (stop_on_client_after): they are started elsewhere by then. */
+#include <stdio.h>
+
 #include "base/log.h"
+#include "client/env/alloc_file.h"
+#include "client/node/client_identity.h"
 #include "client/node/client_silence.h"
+
+/* A restarted agent has this long to reach the servers, even if the time has run out. */
+#define RESTART_GRACE (5 * NSEC_SEC)
 
 struct client_silence {
     struct client_timer *timer;
+    /* This file has the monotonic time of the last contact. It does not survive a reboot. */
+    const char *path;
+    nsec_t saved_contact;
+    nsec_t started_at, inherited; /* Earlier agents had been without contact for this long. */
 };
 
 bool client_silence_new(struct client *c)
@@ -35,40 +46,76 @@ static void give_up(struct alloc_runner *ar)
             task_runner_kill(&ar->ctx.tasks[i], &why, 0);
 }
 
+static nsec_t deadline_for(const struct client *c, nsec_t limit)
+{
+    const struct client_silence *self = c->silence;
+    const nsec_t spent = c->facts.last_contact == self->started_at ? self->inherited : 0;
+    const nsec_t left = MAX(limit - spent, MIN(limit, RESTART_GRACE));
+    return c->facts.last_contact + MIN(left, INT64_MAX - c->facts.last_contact);
+}
+
 static void on_silence(void *user)
 {
     struct client *c = user;
-    nsec_t silent = now_mono() - c->facts.last_contact;
+    nsec_t now = now_mono();
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         nsec_t max = patience(ar);
-        if (max && silent >= max)
+        if (max && now >= deadline_for(c, max))
             give_up(ar);
     }
     client_watch_silence(c);
 }
 
-void client_watch_silence(struct client *c)
+static void save_contact(struct client *c)
 {
-    nsec_t silent = now_mono() - c->facts.last_contact, next = 0;
-    list_for_each (it, &c->allocs.all) {
-        nsec_t max = patience(list_item(it, struct alloc_runner, node));
-        if (max > silent && (!next || max < next))
-            next = max;
-    }
-    if (next && !c->env.stopping)
-        env_timer_start(c->silence->timer, on_silence, (uint64_t)((next - silent) / NSEC_MSEC) + 1);
-    else
-        env_timer_stop(c->silence->timer);
+    struct client_silence *self = c->silence;
+    char text[24];
+    struct err err;
+    if (!self->path || self->saved_contact == c->facts.last_contact)
+        return;
+    self->saved_contact = c->facts.last_contact;
+    snprintf(text, sizeof(text), "%lld", (long long)self->saved_contact);
+    if (client_write_text(c->env.config.run_dir, self->path, text, &err) < 0)
+        log_warn("client", "%s", err.text);
 }
 
-uint64_t client_silence_heartbeat_ms(const struct client *c)
+uint64_t client_watch_silence(struct client *c)
 {
-    uint64_t ms = UINT64_MAX;
+    nsec_t now = now_mono(), next = INT64_MAX, shortest = INT64_MAX;
     list_for_each (it, &c->allocs.all) {
-        const nsec_t limit = patience(list_item(it, struct alloc_runner, node));
-        if (limit)
-            ms = MIN(ms, (uint64_t)(MAX(limit / 3, NSEC_SEC / 2) / NSEC_MSEC));
+        nsec_t max = patience(list_item(it, struct alloc_runner, node));
+        if (!max)
+            continue;
+        shortest = MIN(shortest, max);
+        if (deadline_for(c, max) > now)
+            next = MIN(next, deadline_for(c, max));
     }
-    return ms;
+    if (next < INT64_MAX && !c->env.stopping)
+        env_timer_start(c->silence->timer, on_silence, (uint64_t)((next - now) / NSEC_MSEC) + 1);
+    else
+        env_timer_stop(c->silence->timer);
+    if (shortest == INT64_MAX) {
+        c->silence->inherited = 0; /* The file is kept current only while an allocation needs it. */
+        return UINT64_MAX;
+    }
+    save_contact(c);
+    return (uint64_t)(MAX(shortest / 3, NSEC_SEC / 2) / NSEC_MSEC);
+}
+
+void client_silence_start(struct client *c)
+{
+    struct client_silence *self = c->silence;
+    cleanup_buf struct buf text = {0};
+    nsec_t earlier;
+    self->started_at = c->facts.last_contact = now_mono();
+    if (!c->env.config.dev)
+        self->path = arena_printf(c->arena, "%s/last-contact-%s", c->env.config.run_dir,
+                                  UUID_Z(&c->env.node_id));
+    if (self->path && plain_file_read(self->path, 24, &text, NULL) == 0 &&
+        parse_i64(buf_str(&text), &earlier) == 0 && earlier > 0 && earlier <= self->started_at) {
+        self->inherited = self->started_at - earlier;
+        self->saved_contact = self->started_at;
+    }
+    client_watch_silence(c);
 }

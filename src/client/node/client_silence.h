@@ -7,8 +7,9 @@
 /* Creates c->silence. Returns false if memory is short. */
 bool client_silence_new(struct client *c);
 
-/* Sets the timer for stop_on_client_after. Call it after each contact with the
- * servers, and when an allocation has arrived. */
-void client_watch_silence(struct client *c);
-/* Returns the longest time between heartbeats that keeps all allocations running, or UINT64_MAX. */
-uint64_t client_silence_heartbeat_ms(const struct client *c);
+/* Begins to count the time, or continues the count of the previous agent. */
+void client_silence_start(struct client *c);
+/* Sets the timer for stop_on_client_after. Call it after each contact with the servers, and when an
+ * allocation has arrived. Returns the longest time between heartbeats, in milliseconds, that keeps
+ * all allocations running, or UINT64_MAX. */
+uint64_t client_watch_silence(struct client *c);

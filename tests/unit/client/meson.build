@@ -13,7 +13,7 @@ foreach name : [
   'pass', 'plugin',
   'record_store', 'redact',
   'servers', 'alloc_services', 'services',
-  'slot',
+  'silence', 'slot',
   'hooks',
   'sources',
   'stream',

@@ -72,12 +72,12 @@ void dns_manager_servers_up(struct dns_manager *n)
 {
 }
 
-uint64_t client_silence_heartbeat_ms(const struct client *c)
+uint64_t client_watch_silence(struct client *c)
 {
     return UINT64_MAX;
 }
 
-void client_watch_silence(struct client *c)
+void client_silence_start(struct client *c)
 {
 }
 
