@@ -3,6 +3,7 @@
  * not healthy. */
 #include "base/hash.h"
 #include "diagnosis/alloc.h"
+#include "diagnosis/failure.h"
 #include "diagnosis/job_view.h"
 #include "model/deployment.h"
 #include "model/launch.h"
@@ -80,12 +81,22 @@ static struct cause *cause_of(struct group_view *w, const struct allocation *x)
     if (x->client_status == ALLOC_COMPLETE &&
         (x->desired_status == ALLOC_RUN || !alloc_was_interrupted(x))) {
         v->completed++;
+        v->has_surplus_work |= alloc_name_index(x->name) >= w->g->count;
         return NULL;
     }
     struct cause *c =
         cause_wrap(v->d, CAUSE_INTERRUPTED, "the work did not finish", alloc_stop_cause(v, x));
     cause_set_alloc(c, x);
     return c;
+}
+
+/* A task goes on working during an outage of a service, but not without its device. */
+static bool runs_with_its_devices(const struct allocation *x)
+{
+    for (size_t i = 0; i < x->task_states.n; i++)
+        if (smap_get(&task_at(x, i).state->outages, "devices"))
+            return false;
+    return x->client_status == ALLOC_RUNNING;
 }
 
 static void count_alloc(struct group_view *w, const struct allocation *x)
@@ -95,7 +106,7 @@ static void count_alloc(struct group_view *w, const struct allocation *x)
     const bool is_canary =
         alloc_is_canary(x) && v->deployment && uuid_eq(&x->deployment_id, &v->deployment->id);
     const bool is_fine = !c || c->health == DIAGNOSIS_INACTIVE ||
-                         (cause_is(c, CAUSE_OUTAGE) && x->client_status == ALLOC_RUNNING);
+                         (cause_is(c, CAUSE_OUTAGE) && runs_with_its_devices(x));
     w->present++;
     w->superseded += alloc_terminal(x) && x->job_version != v->job->version;
     w->leaving += !alloc_terminal(x) && alloc_should_migrate(x);

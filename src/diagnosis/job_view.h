@@ -11,8 +11,9 @@ struct job_view {
     struct objs allocs;                  /* Those of a purged job with the same ID are left out. */
     bool has_open_evals;
     struct diagnosis *out;
-    int64_t outdated;  /* This many allocations of earlier versions should be running. */
-    int64_t completed; /* This many allocations of a batch job have succeeded. */
+    int64_t outdated;      /* This many allocations of earlier versions should be running. */
+    int64_t completed;     /* This many allocations of a batch job have succeeded. */
+    bool has_surplus_work; /* One of those has an index beyond the count of its group. */
     int64_t paused;
     struct cause *failed_run; /* job_history() includes this event, unless it is NULL. */
     bool needs_promotion, lacks_canaries;

@@ -4,6 +4,7 @@
 #include "diagnosis/job_view.h"
 #include "model/job_services.h"
 #include "model/rebalance.h"
+#include "state/job_waits.h"
 
 /* An evaluation that has waited for this long is no longer part of normal operation. */
 #define SCHEDULING_TIMEOUT NSEC_MIN
@@ -103,6 +104,21 @@ static void add_rebalancing(const struct job_view *v)
     list_append(v->d, &v->out->causes, c);
 }
 
+/* The scheduler lets running work with any index fill the count of a job that is scaled down. */
+static void add_skipped_indexes(const struct job_view *v)
+{
+    const struct job *j = v->job;
+    if (j->type != JOB_BATCH || !v->has_surplus_work || v->completed < v->out->desired ||
+        state_outcome_of_version(v->d->in.snap, j) == RUN_COMPLETE)
+        return;
+    struct cause *c = cause_new(
+        v->d, CAUSE_FAILED,
+        "the job was scaled down, and an index within its count has no successful allocation");
+    c->advice = "Run a new version of the job, or dispatch it again.";
+    cause_suggest(v->d, c, "job allocs", j->ns, j->id);
+    list_append(v->d, &v->out->causes, c);
+}
+
 static struct cause *scaled_to_zero_cause(const struct job_view *v)
 {
     const struct job *j = v->job;
@@ -144,6 +160,7 @@ struct diagnosis *diagnose_workload(struct job_view *v)
         diagnose_update(v);
         add_missing_consul(v);
         add_rebalancing(v);
+        add_skipped_indexes(v);
     }
     struct cause *c = scheduler_cause(v);
     if (c) {

@@ -103,6 +103,17 @@ static void a_missing_token_explains_a_waiting_template(void **state)
     assert_matches(why_job("web"), "failing: Task \"t\" cannot start: Vault is sealed.");
 }
 
+static void an_allocation_whose_device_has_failed_is_not_healthy(void **state)
+{
+    deploy("web", "", "");
+    struct allocation *report = report_of("web", ALLOC_RUNNING, "Started", 0);
+    smap_set(cluster.f->a, &task_of(report)->outages, "devices", "device a is unhealthy");
+    send_report(report);
+    assert_matches(why_job("web"), "degraded: *device a is unhealthy.");
+    struct diagnoser *d = diagnoser();
+    assert_int_equal(diagnose_job(d, state_get_job(d->in.snap, "default", "web"))->healthy, 0);
+}
+
 static void a_start_that_takes_minutes_needs_attention(void **state)
 {
     submit("web", BATCH, "", 100);
@@ -351,6 +362,7 @@ int main(void)
         CLUSTER_TEST(an_oom_kill_names_the_limit_even_if_the_client_does_not),
         CLUSTER_TEST(a_check_may_fail_while_its_task_initializes),
         CLUSTER_TEST(a_missing_token_explains_a_waiting_template),
+        CLUSTER_TEST(an_allocation_whose_device_has_failed_is_not_healthy),
         CLUSTER_TEST(a_start_that_takes_minutes_needs_attention),
         CLUSTER_TEST(urls_lose_their_credentials_and_queries),
         CLUSTER_TEST(a_late_allocation_explains_its_failed_update),

@@ -242,12 +242,14 @@ static void an_index_beyond_the_count_does_not_make_up_for_a_failed_one(void **s
 {
     run_scaled(3, 2, ALLOC_FAILED);
     assert_outcome(RUN_FAILED);
+    assert_matches(why_job("web/a"), "failing: The job was scaled down*");
 }
 
 static void a_run_that_is_scaled_down_can_succeed(void **state)
 {
     run_scaled(3, 2, ALLOC_COMPLETE);
     assert_outcome(RUN_COMPLETE);
+    assert_matches(why_job("web/a"), "inactive: *completed successfully.");
 }
 
 static void work_whose_poststart_task_was_killed_is_repeated(void **state)
