@@ -85,7 +85,7 @@ static bool is_better_target(const struct run *r, const struct site *a, const st
     return a->load_with != b->load_with && (a->load_with < b->load_with) == r->in->empty_first;
 }
 
-static struct site find_target(struct run *r, const struct site *from)
+static struct site find_target(struct run *r, const struct site *from, bool *lacks_room)
 {
     struct site best = {SLOT_NONE};
     const bool may_improve = from->violates || from->members || r->n_spreads ||
@@ -93,11 +93,15 @@ static struct site find_target(struct run *r, const struct site *from)
     if (!may_improve || !budget_step(&r->x->budget, r->l->n * (2 + r->n_spreads) / 4))
         return best;
     for (uint32_t i = 0; i < r->l->n; i++) {
-        if (i == from->slot || r->x->s.key[i] < SCORE_NONE / 10)
+        const bool fits = r->x->s.key[i] >= SCORE_NONE / 10;
+        if (i == from->slot || (!fits && (*lacks_room || !run_lacks_only_resources(r, i))))
             continue;
         const struct site to = describe_site(r, i);
-        if (reason_to_move(r, from, &to) != REBALANCE_NO_REASON &&
-            (best.slot == SLOT_NONE || is_better_target(r, &to, &best)))
+        const enum rebalance_reason reason = reason_to_move(r, from, &to);
+        if (!fits)
+            *lacks_room = reason < REBALANCE_LOAD;
+        else if (reason != REBALANCE_NO_REASON &&
+                 (best.slot == SLOT_NONE || is_better_target(r, &to, &best)))
             best = to;
     }
     return best;
@@ -109,7 +113,8 @@ static int relocate(struct run *r, struct mover *m, uint32_t slot)
     struct site from = describe_site(r, slot);
     from.violates = m->is_stranded =
         !feasible_here(r->f, r->l->nodes[slot]) || run_breaks_distinct(r, slot);
-    for (struct site to; (to = find_target(r, &from)).slot != SLOT_NONE;) {
+    m->lacks_room = false;
+    for (struct site to; (to = find_target(r, &from, &m->lacks_room)).slot != SLOT_NONE;) {
         struct allocated_resources *resources = NULL;
         const int why = run_offer(r, (struct offer){to.slot, &m->original->id}, &resources);
         if (why > 0) {

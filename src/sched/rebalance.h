@@ -11,6 +11,7 @@ struct mover {
     const struct allocation *current; /* This is what the ledger has. */
     enum rebalance_reason reason;     /* It is the strongest reason of its moves so far. */
     bool is_stranded;                 /* It violates a constraint, and no node has room for it. */
+    bool lacks_room;                  /* A node would be better for it, but is too full. */
     size_t order;                     /* Each move resets it to 0, and the caller sets it. */
 };
 

@@ -192,12 +192,19 @@ static int move_until_stable(struct planner *p)
 static int report_group(struct planner *p, const struct movable_group *g)
 {
     size_t stranded = 0;
+    bool lacks_room = false;
     OBJS_FOR (const struct mover, m, g->movers) {
         stranded += m->is_stranded;
+        lacks_room |= m->lacks_room;
         if (!uuid_eq(&m->current->node_id, &m->original->node_id) &&
             add_move(p, m->original, &m->current->node_id, m->reason, m->order) < 0)
             return -ENOMEM;
     }
+    if (lacks_room && !stranded)
+        return add_note(
+            p, g->job,
+            arena_printf(p->a, "a node that would be better for group \"%s\" has no room for it",
+                         g->group->name));
     return !stranded ? 0
                      : add_note(p, g->job,
                                 arena_printf(p->a,

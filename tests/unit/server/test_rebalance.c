@@ -187,6 +187,18 @@ static void a_move_waits_for_the_room_that_another_one_frees(void **state)
     expect_rebalancing(REBALANCE_AFFINITY, "0110");
 }
 
+static void a_note_says_that_the_better_node_is_full(void **state)
+{
+    run_job("web", 2, "", 400);
+    assert_int_equal(rebalance(false).notes.n, 0);
+    add_to_rack(2, "a");
+    run_job("large", 1, "", 900);
+    const struct rebalance_plan plan = rebalance(false);
+    assert_int_equal(plan.moves.n, 0);
+    assert_int_equal(plan.notes.n, 1);
+    assert_matches(((struct rebalance_note *)plan.notes.items[0])->text, "*has no room*");
+}
+
 static void only_the_spread_algorithm_moves_single_instances_apart(void **state)
 {
     for (int i = 0; i < 4; i++)
@@ -376,6 +388,7 @@ int main(void)
         REBALANCE_TEST(an_unhealthy_replacement_cancels_the_remaining_moves),
         REBALANCE_TEST(an_allocation_leaves_a_node_that_no_longer_suits_it),
         REBALANCE_TEST(a_move_waits_for_the_room_that_another_one_frees),
+        REBALANCE_TEST(a_note_says_that_the_better_node_is_full),
         REBALANCE_TEST(only_the_spread_algorithm_moves_single_instances_apart),
         REBALANCE_TEST(local_data_stays_unless_it_is_asked_for),
         REBALANCE_TEST(start_first_keeps_the_old_instance_until_the_new_one_serves),
