@@ -310,16 +310,22 @@ int api_get(struct cli *c, const struct schema *s, const char *path, void **ret)
     return api_send(c, "GET", path, NULL, s, ret);
 }
 
+bool api_pause_for_retry(const struct cli *c, nsec_t deadline)
+{
+    if (!c->unavailable || now_mono() >= deadline)
+        return false;
+    sleep(1);
+    return true;
+}
+
 int api_get_retrying(struct cli *c, const struct schema *s, const char *path, void **ret)
 {
     int r = api_get(c, s, path, ret);
     const nsec_t deadline = now_mono() + NSEC_MIN;
     if (r && c->unavailable)
         (void)fail(c, "Connection lost, retrying: %s", c->err.text);
-    while (r && c->unavailable && now_mono() < deadline) {
-        sleep(1);
+    while (r && api_pause_for_retry(c, deadline))
         r = api_get(c, s, path, ret);
-    }
     return r;
 }
 

@@ -169,6 +169,9 @@ struct answer api_call_bytes(struct cli *c, const char *method, const char *path
 /* GET and decode. 0; or the HTTP status (negative errno without one) with c->err set. *ret is NULL
  * for JSON null. */
 int api_get(struct cli *c, const struct schema *s, const char *path, void **ret);
+/* Returns true, after a pause, if a request that has failed is worth repeating before `deadline`.
+ */
+bool api_pause_for_retry(const struct cli *c, nsec_t deadline);
 /* This is api_get() for long waits. It retries for a minute while the agent is unavailable. */
 int api_get_retrying(struct cli *c, const struct schema *s, const char *path, void **ret);
 int api_value(struct cli *c, const char *path, struct val *ret); /* GET, of no schema */

@@ -88,10 +88,10 @@ static int request_certificate(struct setup *s, const struct setup_join_args *ar
 {
     const nsec_t deadline = now_mono() + s->timeout;
     int r;
-    while ((r = setup_put(s->cli, "/v1/setup/join", &setup_join_args_schema, args,
-                          &setup_join_reply_schema, ret)) &&
-           s->cli->unavailable && now_mono() < deadline)
-        sleep(1);
+    do
+        r = setup_put(s->cli, "/v1/setup/join", &setup_join_args_schema, args,
+                      &setup_join_reply_schema, ret);
+    while (r && api_pause_for_retry(s->cli, deadline));
     /* The server's reason is a whole message, so the HTTP status around it is dropped. */
     const struct err cause = s->cli->err;
     const char *reason =
