@@ -138,3 +138,22 @@ def test_a_wait_for_a_dispatch_outlasts_a_restart_of_the_server(agents):
         opening = ("node", "meta", "apply", "-node-id", "h3", "open=yes")
         wait_until(lambda: agent.cli(*opening, check=False).returncode == 0, what="the node")
         assert waiting.result().returncode == 7, waiting.result().stderr
+
+
+def test_a_victim_keeps_its_sticky_disk_on_a_busy_node(hosts):
+    need_binary()
+    agent, client = fleet.start(hosts(2), more="client {\n gc_max_allocs = 1\n}")
+    follow(agent, commands("preemption.md", "enable"))
+    script = "cd $NOMAD_ALLOC_DIR/data; echo run >>runs; cat runs >>/run/seen; exec sleep infinity"
+    sticky = PORT + "\n ephemeral_disk { sticky = true }"
+    client.host.write("/run/seen", "")
+    agent.run_job(job("low", script, in_job="priority = 10", in_group=sticky))
+    wait_until(lambda: client.host.read("/run/seen"))
+    agent.run_job(job("high", in_group=PORT))
+    agent.wait_allocs("high")
+    agent.run_job(job("other", "true", kind="batch"))
+    (other,) = agent.wait_allocs("other", "complete")
+    wait_until(lambda: f"collecting allocation: alloc_id={other['ID']}" in client.host.journal())
+    agent.cli("job", "stop", "-detach", "high")
+    wait_until(lambda: client.host.read("/run/seen") != "run\n")
+    assert client.host.read("/run/seen") == "run\n" * 3

@@ -54,29 +54,42 @@ static bool has_ended(const struct alloc_runner *ar)
     return alloc_runner_is_done(ar) && !ar->removed && ar->sent_version >= ar->version;
 }
 
+static bool may_be_replaced(const struct alloc_runner *ar)
+{
+    const struct allocation *a = ar->ctx.alloc;
+    return a->desired_status == ALLOC_RUN
+               ? ar->client_status == ALLOC_FAILED
+               : !streq(nonull(a->desired_description), "alloc not needed due to job update");
+}
+
 /* A node is not told when another one has taken a disk over, so it keeps the disk for a while.
  * A forced collection takes it only if the job was stopped or scaled down, or has finished. */
 static bool may_still_migrate(const struct alloc_runner *ar, bool is_forced)
 {
-    const struct allocation *a = ar->ctx.alloc;
-    const bool may_be_replaced =
-        a->desired_status == ALLOC_RUN
-            ? ar->client_status == ALLOC_FAILED
-            : !streq(nonull(a->desired_description), "alloc not needed due to job update");
-    return alloc_wants_data(a) && !ar->data_taken && (!is_forced || may_be_replaced) &&
+    return alloc_wants_data(ar->ctx.alloc) && !ar->data_taken &&
+           (!is_forced || may_be_replaced(ar)) &&
            now_wall() < alloc_runner_ended_at(ar) + NSEC_HOUR;
 }
 
+/* A replacement can wait for room for any time. The servers forget the allocation when none does.
+ */
+static bool has_wanted_disk(const struct alloc_runner *ar)
+{
+    return alloc_runner_takes_data(ar) && !ar->data_taken && may_be_replaced(ar);
+}
+
 /* The first to end after that time. */
-static struct alloc_runner *next_ended(const struct client *c, nsec_t after)
+static struct alloc_runner *next_ended(const struct client *c, nsec_t after, bool spares_disks)
 {
     struct alloc_runner *found = NULL;
     nsec_t first = 0;
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         nsec_t ended = alloc_runner_ended_at(ar);
+        const bool is_forced = ended <= c->gc->all_before;
         if (has_ended(ar) && ended > after && (!found || ended < first) &&
-            !may_still_migrate(ar, ended <= c->gc->all_before)) {
+            !may_still_migrate(ar, is_forced) &&
+            (is_forced || !spares_disks || !has_wanted_disk(ar))) {
             found = ar;
             first = ended;
         }
@@ -84,11 +97,11 @@ static struct alloc_runner *next_ended(const struct client *c, nsec_t after)
     return found;
 }
 
-static struct alloc_runner *oldest(const struct client *c)
+static struct alloc_runner *oldest(const struct client *c, bool spares_disks)
 {
-    struct alloc_runner *ar = next_ended(c, -1);
+    struct alloc_runner *ar = next_ended(c, -1, spares_disks);
     while (ar && alloc_runner_is_needed(ar))
-        ar = next_ended(c, alloc_runner_ended_at(ar));
+        ar = next_ended(c, alloc_runner_ended_at(ar), spares_disks);
     return ar;
 }
 
@@ -102,10 +115,21 @@ static size_t count_removed(const struct client *c)
     return n;
 }
 
+/* Disks that are kept for an unlimited time must not push out the logs of all others. */
+static size_t count_spared(const struct client *c)
+{
+    size_t n = 0;
+    list_for_each (it, &c->allocs.all) {
+        const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
+        n += has_ended(ar) && has_wanted_disk(ar) && !may_still_migrate(ar, false);
+    }
+    return n;
+}
+
 static struct gc_usage usage_of(const struct client *c, size_t removed)
 {
     struct statvfs v;
-    struct gc_usage u = {.n_allocs = c->allocs.by_id.n - removed};
+    struct gc_usage u = {.n_allocs = c->allocs.by_id.n - removed - count_spared(c)};
     if (statvfs(c->env.config.alloc_dir, &v) < 0 && statvfs(c->env.config.data_dir, &v) < 0)
         return u;
     if (v.f_blocks > 0)
@@ -131,6 +155,13 @@ static bool shrink_cache(struct client *c)
     return artifact_cache_bytes(c->env.cache) < before;
 }
 
+static bool lacks_space(const struct gc_limits *l, struct gc_usage u)
+{
+    char text[128];
+    u.n_allocs = 0;
+    return gc_reason(l, &u, text);
+}
+
 /* One step, or none. True: there may be more to do at once. */
 static bool gc_step(struct client *c)
 {
@@ -145,7 +176,10 @@ static bool gc_step(struct client *c)
         return false; /* asked again when one is gone */
     if (reason && (int64_t)u.n_allocs <= l->max_allocs && shrink_cache(c))
         return false;
-    struct alloc_runner *ar = oldest(c);
+    struct alloc_runner *ar = oldest(c, true);
+    /* A removal that is under way may free enough space. */
+    if (!ar && !removed && lacks_space(l, u) && !shrink_cache(c))
+        ar = oldest(c, false);
     if (!reason && (!ar || alloc_runner_ended_at(ar) > c->gc->all_before)) {
         c->gc->all_before = 0;
         return false;
