@@ -110,7 +110,7 @@ def test_a_client_without_servers_ends_what_is_started_elsewhere(agents):
     """stop_on_client_after: nothing runs twice, though nobody can tell the client to stop."""
     server = agents[0]
     rules = 'disconnect {\n stop_on_client_after = "8s"\n }'
-    server.run_job(job("web", in_group=rules))
+    server.run_job(job("web", in_group=rules, in_task='shutdown_delay = "1h"'))
     first = server.wait_allocs("web")[0]
     away, other = split(agents, first)
     away.host.cut()
@@ -123,6 +123,22 @@ def test_a_client_without_servers_ends_what_is_started_elsewhere(agents):
     wait_until(lambda: task_state(server, first)["State"] == "dead", 60, "its end to be told")
     assert task_state(server, first)["FinishedAt"] < task_state(server, second)["StartedAt"]
     assert server.wait_allocs("web")[0]["ID"] == second["ID"]
+
+
+def test_an_agent_that_returns_after_stop_on_client_after_starts_no_task(agents):
+    server = agents[0]
+    rules = 'disconnect {\n stop_on_client_after = "6s"\n }\n restart {\n delay = "10ms"\n }'
+    script = "echo start >>/run/starts; exec sleep infinity"
+    server.run_job(job("web", script, in_group=rules, in_task='kill_timeout = "1s"'))
+    first = server.wait_allocs("web")[0]
+    away, _ = split(agents, first)
+    away.host.cut()
+    away.stop()
+    wait_until(lambda: len(server.allocs("web")) == 2, 60, "the replacement")
+    away.host.run("kill", "-9", str(main_pid(away, first)))
+    away.start()
+    wait_until(lambda: "no server was reached" in away.host.journal(), what="the allocation's end")
+    assert away.host.read("/run/starts") == "start\n"
 
 
 def test_a_connected_client_sends_heartbeats_in_time_for_stop_on_client_after(hosts):

@@ -321,7 +321,9 @@ static int await_allocation(void *owner, struct hook_failure *f)
     f->final = true;
     if (ar->setup == SETUP_FAILED)
         return err_set(&f->err, -EIO, "%s", nonull(ar->setup_error));
-    return ar->setup == SETUP_DONE && !awaits_earlier_task(ar, tr) ? 0 : HOOK_WAITS;
+    return ar->setup == SETUP_DONE && !ar->awaits_contact && !awaits_earlier_task(ar, tr)
+               ? 0
+               : HOOK_WAITS;
 }
 
 static void stop_awaiting(void *owner unused_arg)

@@ -133,6 +133,7 @@ struct alloc_runner {
     bool removed; /* The servers have forgotten it, so it is destroyed once all tasks are dead. */
     /* The wait for the predecessor ended at an allocation whose disk is deleted. */
     bool previous_is_gone;
+    bool awaits_contact;    /* stop_on_client_after has expired, so no task may start. */
     bool data_taken;        /* A replacement on this node has its ephemeral disk. */
     nsec_t disk_kept_until; /* By the wall clock, or 0; see alloc_kept_disk.c. */
     /* The client_allocs_reply.epoch of the last list that had the allocation, or 0. */

@@ -12,6 +12,7 @@
 #include "client/node/client_devices.h"
 #include "client/node/client_restore.h"
 #include "client/node/client_servers.h"
+#include "client/node/client_silence.h"
 #include "client/node/client_update.h"
 #include "client/session/exec_session.h"
 #include "client/volume/volume_manager.h"
@@ -229,6 +230,7 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
         handle_stray_unit(c, &items[i]);
     report_foreign_tasks(c, items, n);
     listeners_restore(&c->env, items, n);
+    client_silence_start(c);
     list_for_each_safe (it, &c->allocs.all)
         resume_allocation(list_item(it, struct alloc_runner, node), items, n);
     client_recheck_limits(c);

@@ -233,7 +233,6 @@ void client_on_heartbeat_timer(void *user)
 
 void client_servers_start(struct client *c)
 {
-    client_silence_start(c);
     send_heartbeat(c);
 }
 

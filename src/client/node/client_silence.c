@@ -42,16 +42,28 @@ static void give_up(struct alloc_runner *ar)
     log_warn("client", "allocation %s ends: no server was reached for too long",
              UUID_Z(&ar->ctx.id));
     for (size_t i = 0; i < ar->ctx.n_tasks; i++)
-        if (ar->ctx.tasks[i].fsm.state != TFS_DEAD && !ar->ctx.tasks[i].fsm.killed)
-            task_runner_kill(&ar->ctx.tasks[i], &why, 0);
+        if (ar->ctx.tasks[i].fsm.state != TFS_DEAD)
+            task_runner_kill(&ar->ctx.tasks[i], &why, -1);
+}
+
+static nsec_t inherited_silence(const struct client *c)
+{
+    return c->facts.last_contact == c->silence->started_at ? c->silence->inherited : 0;
 }
 
 static nsec_t deadline_for(const struct client *c, nsec_t limit)
 {
-    const struct client_silence *self = c->silence;
-    const nsec_t spent = c->facts.last_contact == self->started_at ? self->inherited : 0;
-    const nsec_t left = MAX(limit - spent, MIN(limit, RESTART_GRACE));
+    const nsec_t left = MAX(limit - inherited_silence(c), MIN(limit, RESTART_GRACE));
     return c->facts.last_contact + MIN(left, INT64_MAX - c->facts.last_contact);
+}
+
+/* The grace period spares running tasks, but must not start any beside their replacements. */
+static void hold_starts_if_overdue(struct client *c, struct alloc_runner *ar, nsec_t limit)
+{
+    const bool is_overdue = limit && inherited_silence(c) >= limit;
+    if (ar->awaits_contact && !is_overdue)
+        allocs_schedule(&c->allocs, ar);
+    ar->awaits_contact = is_overdue;
 }
 
 static void on_silence(void *user)
@@ -84,7 +96,9 @@ uint64_t client_watch_silence(struct client *c)
 {
     nsec_t now = now_mono(), next = INT64_MAX, shortest = INT64_MAX;
     list_for_each (it, &c->allocs.all) {
-        nsec_t max = patience(list_item(it, struct alloc_runner, node));
+        struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
+        nsec_t max = patience(ar);
+        hold_starts_if_overdue(c, ar, max);
         if (!max)
             continue;
         shortest = MIN(shortest, max);

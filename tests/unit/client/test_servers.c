@@ -77,10 +77,6 @@ uint64_t client_watch_silence(struct client *c)
     return UINT64_MAX;
 }
 
-void client_silence_start(struct client *c)
-{
-}
-
 void client_update_all(struct client *c)
 {
 }

@@ -12,6 +12,7 @@ static struct world {
     char dir[32];
     nsec_t now;
     uint64_t due_s;
+    bool is_woken;
 } w;
 
 nsec_t now_mono(void)
@@ -42,6 +43,11 @@ void env_timer_start(struct client_timer *t, client_timer_cb cb, uint64_t ms)
 void env_timer_stop(struct client_timer *t)
 {
     w.due_s = 0;
+}
+
+void allocs_schedule(struct allocs *all, struct alloc_runner *ar)
+{
+    w.is_woken = true;
 }
 
 void task_runner_kill(struct task_runner *tr, const struct task_note *why, nsec_t delay)
@@ -84,9 +90,12 @@ static void each_agent_continues_the_count_until_one_reaches_the_servers(void **
 {
     assert_int_equal(restart_after(20), 40);
     assert_int_equal(restart_after(20), 20);
+    assert_false(w.runner.awaits_contact);
     assert_int_equal(restart_after(600), 5);
+    assert_true(w.runner.awaits_contact);
     w.c.facts.last_contact = w.now += NSEC_SEC;
     assert_int_equal(client_watch_silence(&w.c), 20000);
+    assert_true(w.is_woken && !w.runner.awaits_contact);
     assert_int_equal(w.due_s, 60);
     assert_int_equal(restart_after(10), 50);
 }
