@@ -10,6 +10,8 @@
 #include "sched/sched.h"
 #include "server/apply/references.h"
 
+enum { SUCCESSORS_MAX = 64 };
+
 struct ended {
     const char *ns;
     nsec_t changed;
@@ -36,6 +38,7 @@ struct walk {
     nsec_t count_cutoff;       /* The cutoff for all namespaces. */
     struct ended_list cutoffs; /* The cutoffs of the namespaces that use too much memory. */
     bool awaits_placement;     /* The current job has a pending or blocked evaluation. */
+    bool keeps_results;        /* See has_surplus_work(). */
 };
 
 static bool is_batch(int32_t type)
@@ -84,7 +87,6 @@ static bool awaits_replacement(const struct walk *w, const struct allocation *x)
 /* A node deletes the directory of an allocation that the servers have forgotten. */
 static bool has_disk_to_migrate(const struct walk *w, const struct allocation *x)
 {
-    enum { SUCCESSORS_MAX = 64 };
     const struct allocation *last = state_last_passing_data(w->snap, x, SUCCESSORS_MAX);
     const struct allocation *next = state_get_alloc(w->snap, &last->next_allocation);
     if (next)
@@ -109,7 +111,7 @@ static bool leads_to_data(const struct walk *w, const struct job *j, const struc
     const struct task_group *g = alloc_latest_group(j, x);
     return (alloc_wants_data(x) && has_disk_to_migrate(w, x)) ||
            (g && (g->volumes.n || disk_is_taken_over(g->ephemeral_disk)) &&
-            awaits_replacement(w, x));
+            awaits_replacement(w, state_last_passing_data(w->snap, x, SUCCESSORS_MAX)));
 }
 
 /* A replacement follows allocations that never started back to the one that is still stopping. */
@@ -131,9 +133,26 @@ static bool halts_update(const struct walk *w, const struct job *j, const struct
     return d && !deployment_terminal(d);
 }
 
+/* A batch job that is scaled down lets work with a higher index fill its count. Its outcome then
+ * depends on the allocations of earlier versions. */
+static bool has_surplus_work(const struct walk *w, const struct job *j)
+{
+    struct state_iter it;
+    if (!j || j->type != JOB_BATCH || !j->version)
+        return false;
+    state_allocs_by_job(&it, w->snap, j->ns, j->id);
+    for (const struct allocation *x; (x = state_next(&it));) {
+        const struct task_group *g = job_find_group(j, x->task_group);
+        if (g && alloc_name_index(x->name) >= g->count &&
+            (!alloc_terminal(x) || x->job_version == j->version))
+            return true;
+    }
+    return false;
+}
+
 static bool can_collect_alloc(const struct walk *w, const struct job *j, const struct allocation *x)
 {
-    return alloc_client_terminal(x) && !is_needed(w, j, x) &&
+    return alloc_client_terminal(x) && !w->keeps_results && !is_needed(w, j, x) &&
            is_old(w, x->modify_time, eval_threshold(w, x->job->type)) && !leads_to_data(w, j, x) &&
            !links_to_stopping(w, x) && !halts_update(w, j, x);
 }
@@ -273,6 +292,7 @@ static int collect_job_history(struct walk *w, const struct job *j, const char *
     nsec_t changed;
     int r = 0;
     w->awaits_placement = j && state_job_awaits_placement(w->snap, j);
+    w->keeps_results = has_surplus_work(w, j);
     state_allocs_by_job(&it, w->snap, ns, id);
     while (r == 0 && (x = state_next(&it)))
         if (can_collect_alloc(w, j, x))

@@ -223,6 +223,7 @@ static void run_scaled(int from, int to, enum alloc_client first)
                                      state_get_job(fx_snap(cluster.f), "default", "web/a"));
     job_find_group(c->job_register.job, "g")->count = to;
     apply_with_eval(c, "web/a");
+    collect_garbage();
     finish_index(1, ALLOC_COMPLETE);
     finish_index(2, ALLOC_COMPLETE);
 }

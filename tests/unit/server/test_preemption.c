@@ -60,6 +60,32 @@ static void a_lowered_priority_wakes_the_job_that_waits(void **state)
     assert_int_equal(newest_alloc("low")->desired_status, ALLOC_EVICT);
 }
 
+static void the_way_to_a_victims_sticky_disk_outlives_garbage_collection(void **state)
+{
+    static const char *const types[] = {"system", "sysbatch", "batch", "service"};
+    configure((struct preemption_config){.service = true});
+    for (size_t i = 0; i < ARRAY_LEN(types); i++) {
+        const char *low = types[i], *high = arena_printf(cluster.f->a, "high-%zu", i);
+        submit(low, arena_printf(cluster.f->a, "type = \"%s\"\npriority = 10", low),
+               "ephemeral_disk { sticky = true }", 600);
+        const struct uuid owner = newest_alloc(low)->id;
+        /* The second victim has not started, so the first one still has the disk. */
+        for (int round = 0; round < 2; round++) {
+            const struct uuid victim = newest_alloc(low)->id;
+            submit_large(high, "service", 50);
+            struct allocation *report = report_of(low, ALLOC_COMPLETE, KILLED, 1);
+            ((struct task_state *)omap_get(&report->task_states, "t"))->started_at = round == 0;
+            send_report(report);
+            collect_garbage();
+            if (!state_get_alloc(fx_snap(cluster.f), &owner))
+                fail_msg("the disk of a %s job is lost in round %d", low, round);
+            end_job(high);
+            assert_true(uuid_eq(&newest_alloc(low)->previous_allocation, &victim));
+        }
+        end_job(low);
+    }
+}
+
 static void a_preempted_batch_job_outlives_garbage_collection(void **state)
 {
     configure((struct preemption_config){.service = true});
@@ -195,6 +221,7 @@ int main(void)
         CLUSTER_TEST(a_victim_does_not_take_its_room_twice_while_it_stops),
         CLUSTER_TEST(the_progress_deadline_begins_when_the_victim_has_ended),
         CLUSTER_TEST(a_lowered_priority_wakes_the_job_that_waits),
+        CLUSTER_TEST(the_way_to_a_victims_sticky_disk_outlives_garbage_collection),
         CLUSTER_TEST(a_preempted_batch_job_outlives_garbage_collection),
         CLUSTER_TEST(the_plan_check_refuses_victims_and_stops_that_do_not_hold),
         CLUSTER_TEST(the_plan_check_refuses_a_device_that_is_taken_or_unhealthy),
