@@ -2,6 +2,7 @@
 /* Allocations whose node is not heard of but may return, and those that have returned beside their
  * replacement. */
 #include "model/migration.h"
+#include "model/rebalance.h"
 #include "sched/reconcile_impl.h"
 
 struct absence {
@@ -55,7 +56,7 @@ int see_absent(struct reconciler *r, const struct allocation *x, enum absent *re
 {
     const struct node *n = r->in->node_cb(r->in->ctx, &x->node_id);
     struct absence a = absence_of(x);
-    bool asked = alloc_should_migrate(x);
+    bool asked = alloc_should_migrate(x) && !alloc_rebalance_target(x);
     bool replaced = !uuid_is_zero(&x->next_allocation);
     /* An allocation that never started must not return to displace its replacement, and a
      * deployment cannot wait for a service's canary. */
@@ -72,6 +73,9 @@ int see_absent(struct reconciler *r, const struct allocation *x, enum absent *re
         *ret = replaced ? ABSENT_OVER : ABSENT_LOST;
         return 0;
     }
+    /* An interrupted handover has a replacement even if the group asks for none. */
+    a.replace |=
+        replaced && (map_get(&r->living, str_of(x->name)) || map_get(&r->held, str_of(x->name)));
     *ret = !a.replace ? ABSENT_STAYS : replaced ? ABSENT_REPLACED : ABSENT_REPLACE;
     if (x->client_status != ALLOC_UNKNOWN &&
         arena_push(r->a, r->out->unknown, r->out->n_unknown, r->cap_unknown, x) < 0)

@@ -5,11 +5,11 @@
 #include <errno.h>
 
 #include "diagnosis/obstacle.h"
+#include "model/deployment.h"
 #include "model/migration.h"
 #include "sched/availability.h"
 #include "server/controllers/drain_pass.h"
 #include "server/controllers/rebalance.h"
-#include "model/deployment.h"
 
 static int cancel_move(struct drain_pass *p, const struct allocation *x)
 {
@@ -30,10 +30,11 @@ static int note_progress(struct drain_pass *p, const struct allocation *x)
     return map_put(&p->rebalancing.progressing, job_key(x), (void *)x, NULL);
 }
 
+/* No deadline limits the wait for one that was healthy, and is now paused or waits to restart. */
 static bool awaits_verdict(const struct snap *snap, const struct allocation *x)
 {
     const enum standing s = alloc_standing(x, state_get_node(snap, &x->node_id));
-    return s == STANDING_STARTING || s == STANDING_UNPROVEN;
+    return (s == STANDING_STARTING && !alloc_was_healthy(x)) || s == STANDING_UNPROVEN;
 }
 
 static int reserve_target(struct drain_pass *p, const struct allocation *x)
@@ -78,10 +79,15 @@ static bool is_its_turn(const struct drain_pass *p, const struct allocation *x,
 /* Unlike a drain, a rebalancing does not have to go on until some replacement works. */
 static bool has_failed_handover(const struct snap *snap, const struct allocation *x)
 {
-    if (!alloc_is_being_rebalanced(x) || alloc_awaits_rebalancing(x))
+    if (!alloc_is_being_rebalanced(x))
+        return false;
+    if (x->client_status == ALLOC_UNKNOWN)
+        return true;
+    if (alloc_awaits_rebalancing(x))
         return false;
     const struct allocation *next = state_get_alloc(snap, &x->next_allocation);
-    return !next || alloc_terminal(next) || health_is_bad(next->deployment_status);
+    return !next || alloc_terminal(next) || next->client_status == ALLOC_UNKNOWN ||
+           health_is_bad(next->deployment_status);
 }
 
 static bool job_has_failed_handover(const struct snap *snap, const struct job *j)

@@ -11,6 +11,7 @@
 #include "state/by_group.h"
 
 enum { ROUNDS_MAX = 32 };
+#define UNHEALTHY_MEMBER "an unhealthy allocation, which `nomad alloc stop` replaces"
 
 struct movable_group {
     struct job *job;
@@ -78,28 +79,42 @@ static int compare_movers(const void *left, const void *right)
                                               : strverscmp(nonull(b->name), nonull(a->name));
 }
 
+/* Returns why this allocation keeps its group from being moved, or NULL. */
+static const char *find_obstacle(const struct planner *p, const struct task_group *g,
+                                 const struct allocation *x, const struct node *n)
+{
+    const enum standing standing = alloc_standing(x, n);
+    const struct admission second = {p->in->snap, .job = x->job, .alloc = x};
+    if (group_has_local_data(g) && !p->in->moves_local_data)
+        return "local data, which only -local-data moves";
+    if (g->migrate && g->migrate->max_parallel < 1)
+        return "migrate.max_parallel = 0";
+    if (g->migrate && g->migrate->start_first == 1 && !quotas_countable.admits(&second))
+        return "migrate.start_first, and its quota has no room for another instance";
+    if (standing == STANDING_STARTING && alloc_was_healthy(x))
+        return "an allocation that is paused or waits to restart";
+    return standing == STANDING_UNHEALTHY || alloc_has_relapsed(x) ? UNHEALTHY_MEMBER : NULL;
+}
+
 static int add_group(struct planner *p, const struct job *j, struct task_group *g,
                      struct objs allocs)
 {
     struct movable_group group = {(struct job *)j, g};
-    bool has_unhealthy = false;
+    const char *obstacle = NULL;
+    bool has_failed = false;
     OBJS_FOR (const struct allocation, x, allocs) {
-        has_unhealthy |= x->client_status == ALLOC_FAILED && sched_needs_ended(j, x);
+        has_failed |= x->client_status == ALLOC_FAILED && sched_needs_ended(j, x);
         const struct node *n = alloc_terminal(x) ? NULL : state_get_node(p->in->snap, &x->node_id);
         if (!n || n->status != NODE_READY || n->drain || alloc_is_canary(x))
             continue;
-        has_unhealthy |= alloc_standing(x, n) == STANDING_UNHEALTHY || alloc_has_relapsed(x);
+        obstacle = obstacle ? obstacle : find_obstacle(p, g, x, n);
         void *m =
             arena_memdup(p->a, &(struct mover){x, x, REBALANCE_NO_REASON}, sizeof(struct mover));
         if (!m || objs_add(p->a, &group.movers, m) < 0)
             return -ENOMEM;
     }
-    const char *obstacle = group_has_local_data(g) && !p->in->moves_local_data
-                               ? "local data, which only -local-data moves"
-                           : g->migrate && g->migrate->max_parallel < 1 ? "migrate.max_parallel = 0"
-                           : has_unhealthy
-                               ? "an unhealthy allocation, which `nomad alloc stop` replaces"
-                               : NULL;
+    if (!obstacle && has_failed)
+        obstacle = UNHEALTHY_MEMBER;
     if (!group.movers.n || obstacle)
         return group.movers.n
                    ? add_note(p, j, arena_printf(p->a, "group \"%s\" has %s", g->name, obstacle))

@@ -283,6 +283,95 @@ static void the_survivor_of_a_failed_move_precedes_a_late_replacement(void **sta
     assert_true(uuid_eq(&newest_alloc("web")->previous_allocation, &survivor));
 }
 
+static void report_health(const struct uuid *id, bool is_healthy)
+{
+    struct allocation *report = report_of("web", ALLOC_RUNNING, "Started", 0);
+    report->id = *id;
+    report->deployment_status->healthy = is_healthy;
+    send_report(report);
+}
+
+enum { CUT_SOURCE = 1, CUT_TARGET = 2, MAY_REPLACE = 4, NEW_IS_HEALTHY = 8, PARTITION_CASES = 16 };
+
+static void partition_during_handover(unsigned flags)
+{
+    run_job("web", 1,
+            arena_printf(
+                cluster.f->a,
+                "%smigrate { start_first = true }\n"
+                "disconnect {\nlost_after = \"1h\"\nreconcile = \"keep_original\"\nreplace = %s\n}",
+                RULE("affinity", "b"), flags & MAY_REPLACE ? "true" : "false"),
+            50);
+    const struct uuid original = newest_alloc("web")->id;
+    add_to_rack(2, "b");
+    rebalance(false);
+    assert_string_equal(layout(), "1100");
+    struct allocation *started = report_of("web", ALLOC_RUNNING, "Started", 0);
+    started->deployment_status = NULL;
+    send_report(started);
+    if (flags & CUT_SOURCE)
+        set_node_down(1);
+    if (flags & CUT_TARGET)
+        set_node_down(2);
+    else
+        report_health(&started->id, flags & NEW_IS_HEALTHY);
+    pass_seconds(60);
+    add_to_rack(1, "a");
+    report_health(&original, true);
+    settle();
+    if (alloc_terminal(state_get_alloc(fx_snap(cluster.f), &original)))
+        fail_msg("case %u has stopped the original", flags);
+    assert_int_equal(state_get_job_stats(fx_snap(cluster.f), "default", "web")->rebalancing, 0);
+    add_to_rack(2, "b");
+    report_health(&started->id, flags & NEW_IS_HEALTHY);
+    settle();
+    assert_string_equal(layout(), "1000");
+    assert_matches(why_job("web"), "healthy: *");
+}
+
+static void a_partition_ends_a_move_and_the_disconnect_block_decides(void **state)
+{
+    for (unsigned flags = 0; flags < PARTITION_CASES; flags++) {
+        if (flags & (CUT_SOURCE | CUT_TARGET))
+            partition_during_handover(flags);
+        tear_down(state);
+        set_up(state);
+    }
+}
+
+static void start_first_needs_room_in_the_quota(void **state)
+{
+    struct quota_resources r = {.limit.of[QUOTA_MEMORY] = 100};
+    void *limits[] = {&(struct quota_limit){.region = "global", .region_limit = &r}};
+    struct command *q = fx_command(cluster.f, CMD_QUOTAS),
+                   *n = fx_command(cluster.f, CMD_NAMESPACES);
+    objs_add(cluster.f->a, &q->objects.stored, &(struct quota){.name = "q", .limits = {limits, 1}});
+    objs_add(cluster.f->a, &n->objects.stored,
+             &(struct namespace){.name = "default", .quota = "q"});
+    apply(q);
+    apply(n);
+    run_job("web", 2, "migrate { start_first = true }", 50);
+    add_to_rack(2, "a");
+    const struct rebalance_plan plan = rebalance(false);
+    assert_int_equal(plan.moves.n, 0);
+    assert_matches(((struct rebalance_note *)plan.notes.items[0])->text, "*quota has no room*");
+}
+
+static void a_paused_allocation_is_not_waited_for(void **state)
+{
+    run_job("web", 4, "", 50);
+    add_to_rack(2, "a");
+    assert_int_equal(rebalance(false).moves.n, 2);
+    struct allocation *report = report_of("web", ALLOC_PENDING, "Received", 0);
+    report->deployment_status = &(struct alloc_deployment_status){.healthy = 1};
+    ((struct task_state *)omap_get(&report->task_states, "t"))->paused = PAUSE_SCHEDULED;
+    send_report(report);
+    pass_seconds(60);
+    const struct rebalance_plan plan = rebalance(false);
+    assert_int_equal(plan.moves.n, 0);
+    assert_matches(((struct rebalance_note *)plan.notes.items[0])->text, "*is paused*");
+}
+
 static void a_group_that_awaits_a_rescheduling_is_skipped(void **state)
 {
     run_job("web", 4, "", 50);
@@ -395,6 +484,9 @@ int main(void)
         REBALANCE_TEST(start_first_gives_up_if_the_replacement_does_not_work),
         REBALANCE_TEST(the_survivor_of_a_failed_move_is_rescheduled_by_its_policy),
         REBALANCE_TEST(the_survivor_of_a_failed_move_precedes_a_late_replacement),
+        REBALANCE_TEST(a_partition_ends_a_move_and_the_disconnect_block_decides),
+        REBALANCE_TEST(start_first_needs_room_in_the_quota),
+        REBALANCE_TEST(a_paused_allocation_is_not_waited_for),
         REBALANCE_TEST(a_group_that_awaits_a_rescheduling_is_skipped),
         REBALANCE_TEST(a_move_is_cancelled_if_its_target_has_filled_up),
         REBALANCE_TEST(a_returning_node_starts_a_rebalancing_if_that_is_enabled),
