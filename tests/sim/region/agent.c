@@ -602,7 +602,8 @@ void agents_rest(struct region *g)
         box_each_task(&m->box, match_alloc, &s);
         if (a->desired_status == ALLOC_RUN && a->client_status == ALLOC_COMPLETE &&
             find_interrupted(m, &a->id))
-            world_fail(&g->w, "at rest: %s was stopped, and counts as done", a->name);
+            world_fail(&g->w, "at rest: %s (%.8s) was stopped, and counts as done", a->name,
+                       UUID_Z(&a->id));
         if (a->client_status == ALLOC_RUNNING && m->h->alive && !s.found)
             world_fail(&g->w, "at rest: %s does not run on host %u", a->name, m->h->number);
     }
