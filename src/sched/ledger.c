@@ -629,7 +629,9 @@ int ledger_release_stops(struct ledger *l, const char *ns, const char *job_id)
 void ledger_note_exchange(struct ledger *l, const struct allocation *replaced)
 {
     struct claim *c = map_get(&l->claims, uuid_key(&replaced->id));
-    if (!c || !c->stop)
+    const struct resident *x = map_get(&l->residents.by_id, uuid_key(&replaced->id));
+    /* It may have been preempted since its evaluation read it, and is then counted already. */
+    if (!c || !c->stop || (l->residents.are_tracked && (!x || x->is_stopping)))
         return;
     count_stopping(l, c->slot, c->use, -1);
     c->use = alloc_usage(replaced->resources);
