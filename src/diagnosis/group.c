@@ -8,6 +8,7 @@
 #include "model/deployment.h"
 #include "model/launch.h"
 #include "model/migration.h"
+#include "model/preemption.h"
 #include "sched/availability.h"
 #include "sched/feasible.h"
 #include "sched/sched.h"
@@ -69,6 +70,12 @@ static bool holds_place(const struct job_view *v, const struct allocation *x)
     /* No other node does the work that a sysbatch job has lost. */
     if (v->job->type == JOB_SYSBATCH && streq(x->desired_description, STOP_LOST))
         return uuid_is_zero(&x->next_allocation) && x->job_version == v->job->version;
+    /* While the scheduler tries to place it again, it counts as missing instead. */
+    if (is_unfinished_sysbatch_victim(v->job, x)) {
+        const struct node *n = node_of(v->d, x);
+        return !n || !node_is_ready(n) ||
+               (v->job->status == JOB_DEAD && x->job_version == v->job->version);
+    }
     return sched_needs_ended(v->job, x);
 }
 

@@ -7,10 +7,9 @@
 #include "base/vec.h"
 #include "model/deployment.h"
 #include "model/migration.h"
+#include "model/preemption.h"
 #include "sched/sched.h"
 #include "server/apply/references.h"
-
-enum { SUCCESSORS_MAX = 64 };
 
 struct ended {
     const char *ns;
@@ -66,7 +65,7 @@ static bool is_unused(const struct walk *w, enum state_table table, const void *
 /* A system job needs its ended allocation only as long as the node exists. */
 static bool is_needed(const struct walk *w, const struct job *j, const struct allocation *x)
 {
-    return sched_needs_ended(j, x) &&
+    return (sched_needs_ended(j, x) || is_unfinished_sysbatch_victim(j, x)) &&
            (!job_runs_everywhere(j) || state_get_node(w->snap, &x->node_id));
 }
 
@@ -78,15 +77,16 @@ static bool awaits_replacement(const struct walk *w, const struct allocation *x)
                            x->client_status == ALLOC_COMPLETE;
     const struct node *n = state_get_node(w->snap, &x->node_id);
     /* A system job has no evaluation while it waits for its node. */
-    return n && (w->awaits_placement || (x->job->type == JOB_SYSTEM && !node_is_ready(n))) &&
+    return n && (w->awaits_placement || (job_runs_everywhere(x->job) && !node_is_ready(n))) &&
            (alloc_should_migrate(x) || is_undone || x->client_status == ALLOC_LOST ||
             x->desired_status == ALLOC_EVICT) &&
            uuid_is_zero(&x->next_allocation);
 }
 
 /* A node deletes the directory of an allocation that the servers have forgotten. */
-static bool has_disk_to_migrate(const struct walk *w, const struct allocation *x)
+static bool has_disk_to_pass_on(const struct walk *w, const struct allocation *x)
 {
+    enum { SUCCESSORS_MAX = 64 };
     const struct allocation *last = state_last_passing_data(w->snap, x, SUCCESSORS_MAX);
     const struct allocation *next = state_get_alloc(w->snap, &last->next_allocation);
     if (next)
@@ -99,7 +99,7 @@ static bool has_disk_to_migrate(const struct walk *w, const struct allocation *x
     if (alloc_never_ran(last) && !uuid_is_zero(&last->previous_allocation) && w->awaits_placement)
         return true;
     const struct node *n = state_get_node(w->snap, &x->node_id);
-    return (n && n->drain) || awaits_replacement(w, x);
+    return (n && n->drain) || awaits_replacement(w, last);
 }
 
 /* Only an ended allocation says where the job's ephemeral disk is, and that the job waits for the
@@ -109,9 +109,9 @@ static bool leads_to_data(const struct walk *w, const struct job *j, const struc
     if (!j || j->stop)
         return false;
     const struct task_group *g = alloc_latest_group(j, x);
-    return (alloc_wants_data(x) && has_disk_to_migrate(w, x)) ||
-           (g && (g->volumes.n || disk_is_taken_over(g->ephemeral_disk)) &&
-            awaits_replacement(w, state_last_passing_data(w->snap, x, SUCCESSORS_MAX)));
+    const bool has_disk = alloc_wants_data(x) || (g && disk_is_taken_over(g->ephemeral_disk));
+    return (has_disk && has_disk_to_pass_on(w, x)) ||
+           (g && g->volumes.n && awaits_replacement(w, x));
 }
 
 /* A replacement follows allocations that never started back to the one that is still stopping. */
@@ -190,6 +190,14 @@ static bool job_is_finished(const struct job *j)
     return j && j->status == JOB_DEAD && (j->stop || is_batch(j->type));
 }
 
+/* Such a job counts as dead meanwhile. A launched run does not follow the changes of nodes. */
+static bool awaits_node(const struct walk *w, const struct job *j, const struct allocation *x)
+{
+    const struct node *n =
+        is_unfinished_sysbatch_victim(j, x) ? state_get_node(w->snap, &x->node_id) : NULL;
+    return n && !node_is_ready(n) && isempty(j->parent_id);
+}
+
 /* Returns whether the job can be collected together with all its allocations and evaluations. */
 static bool can_collect_job(const struct walk *w, const struct job *j, nsec_t *ret_changed)
 {
@@ -201,7 +209,7 @@ static bool can_collect_job(const struct walk *w, const struct job *j, nsec_t *r
         return false;
     state_allocs_by_job(&it, w->snap, j->ns, j->id);
     while ((x = state_next(&it))) {
-        if (!alloc_client_terminal(x))
+        if (!alloc_client_terminal(x) || awaits_node(w, j, x))
             return false;
         changed = MAX(changed, x->modify_time);
     }

@@ -247,7 +247,7 @@ static void old_versions_of_batch_work_go_after_a_day(void **state)
     struct fx *f = *state;
     run_job(f, JOB_BATCH, "sum", 1);
     client_says(f, 1, ALLOC_COMPLETE);
-    struct job *j = fx_job(f, "sum", 2);
+    struct job *j = fx_job(f, "sum", 3); /* The second allocation has the index 2. */
     j->type = JOB_BATCH;
     fx_add_job(f, j, 2);
     place(f, "sum", 2, 0);

@@ -80,10 +80,42 @@ static void the_way_to_a_victims_sticky_disk_outlives_garbage_collection(void **
             if (!state_get_alloc(fx_snap(cluster.f), &owner))
                 fail_msg("the disk of a %s job is lost in round %d", low, round);
             end_job(high);
+            collect_garbage();
             assert_true(uuid_eq(&newest_alloc(low)->previous_allocation, &victim));
         }
         end_job(low);
     }
+}
+
+static void set_eligibility(int32_t eligibility)
+{
+    struct command *c = fx_command(cluster.f, CMD_NODE_ELIGIBILITY);
+    c->node_eligibility.id = fx_id('n', 1);
+    c->node_eligibility.eligibility = eligibility;
+    apply(c);
+}
+
+static void a_sysbatch_victim_is_unfinished_until_its_node_returns(void **state)
+{
+    configure((struct preemption_config){.service = true});
+    submit_large("low", "sysbatch", 10);
+    const struct uuid victim = newest_alloc("low")->id;
+    submit_large("high", "service", 50);
+    send_report(report_of("low", ALLOC_COMPLETE, KILLED, 1));
+    add_node(fx_node(cluster.f, 2));
+    send_report(report_of("low", ALLOC_COMPLETE, "Started,Terminated", 1));
+    set_eligibility(NODE_INELIGIBLE);
+    end_job("high");
+    for (int i = 0; i < 2; i++) {
+        assert_matches(why_job("low"), "failing: The work did not finish*");
+        collect_garbage();
+    }
+    set_eligibility(NODE_ELIGIBLE);
+    assert_true(uuid_eq(&newest_alloc("low")->previous_allocation, &victim));
+    send_report(report_of("low", ALLOC_COMPLETE, "Started,Terminated", 1));
+    assert_matches(why_job("low"), "inactive: *completed successfully.");
+    collect_garbage();
+    assert_null(state_get_job(fx_snap(cluster.f), "default", "low"));
 }
 
 static void a_preempted_batch_job_outlives_garbage_collection(void **state)
@@ -222,6 +254,7 @@ int main(void)
         CLUSTER_TEST(the_progress_deadline_begins_when_the_victim_has_ended),
         CLUSTER_TEST(a_lowered_priority_wakes_the_job_that_waits),
         CLUSTER_TEST(the_way_to_a_victims_sticky_disk_outlives_garbage_collection),
+        CLUSTER_TEST(a_sysbatch_victim_is_unfinished_until_its_node_returns),
         CLUSTER_TEST(a_preempted_batch_job_outlives_garbage_collection),
         CLUSTER_TEST(the_plan_check_refuses_victims_and_stops_that_do_not_hold),
         CLUSTER_TEST(the_plan_check_refuses_a_device_that_is_taken_or_unhealthy),
