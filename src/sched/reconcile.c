@@ -166,6 +166,18 @@ static bool is_needless(const struct reconciler *r, const struct allocation *x)
     return other && alloc_terminal(other);
 }
 
+/* A run in a queue keeps its slot for as long as the allocation may return. */
+static int stop_duplicate_work(struct reconciler *r, const struct allocation *x)
+{
+    const struct job *j = r->in->job;
+    enum absent a = ABSENT_OVER;
+    if (!node_lost(r, x))
+        return add_stop(r, x, STOP_RECONNECTED, -1);
+    if (j->parameterized && j->parameterized->max_parallel > 0 && see_absent(r, x, &a) < 0)
+        return -ENOMEM;
+    return a > ABSENT_OVER ? 0 : add_stop(r, x, STOP_LOST, ALLOC_LOST);
+}
+
 static int classify(struct reconciler *r, struct group_sets *s, const struct allocation *x)
 {
     const struct job *j = r->in->job;
@@ -176,8 +188,7 @@ static int classify(struct reconciler *r, struct group_sets *s, const struct all
     if (alloc_terminal(x))
         return classify_terminal(r, s, x);
     if (is_needless(r, x))
-        return node_lost(r, x) ? add_stop(r, x, STOP_LOST, ALLOC_LOST)
-                               : add_stop(r, x, STOP_RECONNECTED, -1);
+        return stop_duplicate_work(r, x);
     if (is_dropped(r->in->job, x) && uuid_is_zero(&x->next_allocation))
         return alloc_list_add(r->a, &s->migrate, x);
     if (node_lost(r, x))

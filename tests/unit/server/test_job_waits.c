@@ -232,6 +232,27 @@ static void run_scaled(int from, int to, enum alloc_client first)
     assert_int_equal(state_get_job_summary(fx_snap(cluster.f), "default", "web/a")->outcome,       \
                      expected)
 
+static void
+a_disconnected_allocation_keeps_the_slot_after_its_replacement_has_finished(void **state)
+{
+    submit("web", BATCH "\nparameterized { max_parallel = 1 }",
+           "disconnect { lost_after = \"1h\" }", 50);
+    dispatch("web/a");
+    dispatch("web/b");
+    struct allocation *original = report_of("web/a", ALLOC_RUNNING, "Started", 0);
+    send_report(original);
+    add_node(fx_node(cluster.f, 2));
+    set_node_down(1);
+    finish("web/a", ALLOC_COMPLETE);
+    apply_with_eval(fx_command(cluster.f, CMD_EVAL_UPDATE), "web/a");
+    add_node(fx_node(cluster.f, 1));
+    send_report(original);
+    assert_matches(why_job("web/b"), "*number 1 in the queue*");
+    original->client_status = ALLOC_COMPLETE;
+    send_report(original);
+    assert_running("web/b");
+}
+
 static void a_scaled_run_counts_each_index_once(void **state)
 {
     run_scaled(2, 3, ALLOC_COMPLETE);
@@ -353,6 +374,7 @@ int main(void)
         CLUSTER_TEST(a_failure_ends_the_chain_until_it_is_submitted_again),
         CLUSTER_TEST(the_success_of_an_earlier_version_does_not_count),
         CLUSTER_TEST(a_dependency_may_succeed_while_its_node_seems_lost),
+        CLUSTER_TEST(a_disconnected_allocation_keeps_the_slot_after_its_replacement_has_finished),
         CLUSTER_TEST(a_scaled_run_counts_each_index_once),
         CLUSTER_TEST(an_index_beyond_the_count_does_not_make_up_for_a_failed_one),
         CLUSTER_TEST(a_run_that_is_scaled_down_can_succeed),
