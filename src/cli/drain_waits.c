@@ -266,7 +266,7 @@ static void add_volumes_left(struct cli *c, const struct node *n, struct strs *o
     *ret_failed = e && smap_get(&e->details, DRAIN_FAILED);
 }
 
-static bool started_without_data(const struct allocation *next, nsec_t since, const char **ret)
+bool started_without_data(const struct allocation *next, nsec_t since, const char **ret)
 {
     const struct task_state *t = next->task_states.n ? next->task_states.items[0].value : NULL;
     for (size_t i = 0; t && i < t->events.n; i++) {

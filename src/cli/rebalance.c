@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements `job rebalance` and `operator rebalance`. */
+#include "cli/drain.h"
 #include "cli/verbs.h"
 #include "model/deployment.h"
 #include "rpc/messages_rebalance.h"
@@ -55,10 +56,15 @@ static int follow_move(struct cli *c, const struct rebalance_move *m)
         const int code = fetch_alloc(c, &m->alloc_id, x ? c->last_index : 0, &x);
         if (code)
             return code;
-    } while (alloc_awaits_rebalancing(x));
+    } while (alloc_is_being_rebalanced(x));
     if (uuid_is_zero(&x->next_allocation)) {
         say("%s was not moved; the move was cancelled, or the allocation has ended.",
             nonull(m->name));
+        return EXIT_INCOMPLETE;
+    }
+    if (!alloc_rebalance_target(x)) {
+        say("The move of %s was given up; see `nomad alloc status %s`.", nonull(m->name),
+            id_short(c, &x->next_allocation));
         return EXIT_INCOMPLETE;
     }
     const struct uuid next = x->next_allocation;
@@ -69,9 +75,15 @@ static int follow_move(struct cli *c, const struct rebalance_move *m)
             return code;
     } while (!alloc_terminal(x) && x->client_status != ALLOC_UNKNOWN &&
              deployment_health_of(x) == TRI_UNSET);
-    const bool is_healthy = !alloc_terminal(x) && deployment_health_of(x) == 1;
+    const bool is_healthy =
+        !alloc_terminal(x) && x->client_status == ALLOC_RUNNING && deployment_health_of(x) == 1;
     say("%s %s on node \"%s\".", nonull(m->name),
         is_healthy ? "is healthy" : "did not become healthy", nonull(x->node_name));
+    const char *loss;
+    if (started_without_data(x, 0, &loss)) {
+        say("%s: %s", nonull(m->name), one_line(c->arena, loss));
+        return EXIT_INCOMPLETE;
+    }
     return is_healthy && uuid_eq(&x->node_id, &m->to_id) ? 0 : EXIT_INCOMPLETE;
 }
 

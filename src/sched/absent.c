@@ -32,6 +32,11 @@ bool sched_may_return(const struct allocation *x)
     return !alloc_terminal(x) && absence_of(x).wait > 0;
 }
 
+bool sched_forbids_duplicate(const struct allocation *x)
+{
+    return !absence_of(x).replace;
+}
+
 /* --- those that are away --- */
 
 /* The time may have moved since it was planned for: a node that came back for a moment is away
@@ -50,6 +55,18 @@ static int look_again(struct reconciler *r, nsec_t at)
     struct evaluation *e = new_followup(r, at, TRIGGER_DISCONNECT_TIMEOUT, EVAL_DISCONNECT_DESC);
     return e ? arena_push(r->a, r->out->followups, r->out->n_followups, r->cap_followups, e)
              : -ENOMEM;
+}
+
+/* An interrupted handover has a replacement even if the group asks for none. */
+static bool has_live_successor(const struct reconciler *r, const struct allocation *x)
+{
+    for (size_t i = 0; !r->everywhere && i < r->in->n_allocs; i++) {
+        const struct allocation *other = r->in->allocs[i];
+        if (other->create_index > x->create_index && !alloc_terminal(other) &&
+            !alloc_is_canary(other) && streq(other->name, x->name))
+            return true;
+    }
+    return false;
 }
 
 int see_absent(struct reconciler *r, const struct allocation *x, enum absent *ret)
@@ -73,9 +90,7 @@ int see_absent(struct reconciler *r, const struct allocation *x, enum absent *re
         *ret = replaced ? ABSENT_OVER : ABSENT_LOST;
         return 0;
     }
-    /* An interrupted handover has a replacement even if the group asks for none. */
-    a.replace |=
-        replaced && (map_get(&r->living, str_of(x->name)) || map_get(&r->held, str_of(x->name)));
+    a.replace = a.replace || (replaced && has_live_successor(r, x));
     *ret = !a.replace ? ABSENT_STAYS : replaced ? ABSENT_REPLACED : ABSENT_REPLACE;
     if (x->client_status != ALLOC_UNKNOWN &&
         arena_push(r->a, r->out->unknown, r->out->n_unknown, r->cap_unknown, x) < 0)

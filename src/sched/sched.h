@@ -194,6 +194,8 @@ bool sched_needs_ended(const struct job *job, const struct allocation *x);
 /* May a living allocation go on when its node is not heard of for a while (group's `disconnect`)?
  */
 bool sched_may_return(const struct allocation *x);
+/* Returns whether that block holds back a replacement while the allocation may still run. */
+bool sched_forbids_duplicate(const struct allocation *x);
 
 /* The blocked evaluation of `eval`'s failed placements: status blocked, trigger queued-allocs,
  * class eligibility. NULL when memory is short. */

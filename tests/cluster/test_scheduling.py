@@ -126,6 +126,23 @@ def test_a_move_whose_replacement_fails_is_no_success(agents):
     assert result.returncode == 2 and 'did not become healthy on node "h3"' in result.stdout
 
 
+def test_a_move_whose_replacement_is_paused_is_no_success(agents):
+    agent, _ = agents
+    rules = """update {\n min_healthy_time = "10ms"\n }
+    migrate {\n start_first = true\n min_healthy_time = "10s"\n }
+    affinity {\n attribute = "${node.unique.name}"\n value = "h3"\n }"""
+    agent.cli("node", "eligibility", "-disable", "h3")
+    agent.run_job(job("two", in_group=rules))
+    wait_until(lambda: (agent.get("/v1/job/two/deployment") or {}).get("Status") == "successful")
+    agent.cli("node", "eligibility", "-enable", "h3")
+    with ThreadPoolExecutor() as pool:
+        moving = pool.submit(agent.cli, "job", "rebalance", "two", check=False)
+        (new,) = [a for a in agent.wait_allocs("two", count=2) if a["NodeName"] == "h3"]
+        agent.cli("alloc", "pause", new["ID"])
+        assert moving.result().returncode == 2
+    assert agent.wait_allocs("two")[0]["NodeName"] == "h2"
+
+
 def test_a_wait_for_a_dispatch_outlasts_a_restart_of_the_server(agents):
     agent, _ = agents
     held = 'constraint {\n attribute = "${meta.open}"\n value = "yes"\n }\n parameterized {}'

@@ -30,11 +30,10 @@ static int note_progress(struct drain_pass *p, const struct allocation *x)
     return map_put(&p->rebalancing.progressing, job_key(x), (void *)x, NULL);
 }
 
-/* No deadline limits the wait for one that was healthy, and is now paused or waits to restart. */
 static bool awaits_verdict(const struct snap *snap, const struct allocation *x)
 {
     const enum standing s = alloc_standing(x, state_get_node(snap, &x->node_id));
-    return (s == STANDING_STARTING && !alloc_was_healthy(x)) || s == STANDING_UNPROVEN;
+    return (s == STANDING_STARTING && !alloc_is_suspended(snap, x)) || s == STANDING_UNPROVEN;
 }
 
 static int reserve_target(struct drain_pass *p, const struct allocation *x)
@@ -87,7 +86,7 @@ static bool has_failed_handover(const struct snap *snap, const struct allocation
         return false;
     const struct allocation *next = state_get_alloc(snap, &x->next_allocation);
     return !next || alloc_terminal(next) || next->client_status == ALLOC_UNKNOWN ||
-           health_is_bad(next->deployment_status);
+           health_is_bad(next->deployment_status) || alloc_is_suspended(snap, next);
 }
 
 static bool job_has_failed_handover(const struct snap *snap, const struct job *j)

@@ -33,6 +33,12 @@ bool job_is_deploying(const struct snap *snap, const struct job *j)
     return d && deployment_is_of(d, j) && !deployment_terminal(d);
 }
 
+bool alloc_is_suspended(const struct snap *snap, const struct allocation *x)
+{
+    return alloc_was_healthy(x) &&
+           alloc_standing(x, state_get_node(snap, &x->node_id)) == STANDING_STARTING;
+}
+
 int rebalance_add_target(struct arena *a, struct command *c, const struct uuid *alloc_id,
                          const struct uuid *target)
 {
@@ -83,17 +89,24 @@ static int compare_movers(const void *left, const void *right)
 static const char *find_obstacle(const struct planner *p, const struct task_group *g,
                                  const struct allocation *x, const struct node *n)
 {
-    const enum standing standing = alloc_standing(x, n);
     const struct admission second = {p->in->snap, .job = x->job, .alloc = x};
+    const struct allocation *next = state_get_alloc(p->in->snap, &x->next_allocation);
+    const bool starts_first = g->migrate && g->migrate->start_first == 1;
     if (group_has_local_data(g) && !p->in->moves_local_data)
         return "local data, which only -local-data moves";
     if (g->migrate && g->migrate->max_parallel < 1)
         return "migrate.max_parallel = 0";
-    if (g->migrate && g->migrate->start_first == 1 && !quotas_countable.admits(&second))
+    if (!starts_first && sched_forbids_duplicate(x))
+        return "a disconnect block that forbids a second instance, which a partition during a move "
+               "could cause";
+    if (next && !alloc_terminal(next))
+        return "an allocation whose earlier replacement has not ended";
+    if (starts_first && !quotas_countable.admits(&second))
         return "migrate.start_first, and its quota has no room for another instance";
-    if (standing == STANDING_STARTING && alloc_was_healthy(x))
+    if (alloc_is_suspended(p->in->snap, x))
         return "an allocation that is paused or waits to restart";
-    return standing == STANDING_UNHEALTHY || alloc_has_relapsed(x) ? UNHEALTHY_MEMBER : NULL;
+    return alloc_standing(x, n) == STANDING_UNHEALTHY || alloc_has_relapsed(x) ? UNHEALTHY_MEMBER
+                                                                               : NULL;
 }
 
 static int add_group(struct planner *p, const struct job *j, struct task_group *g,

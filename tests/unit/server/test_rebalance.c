@@ -187,16 +187,21 @@ static void a_move_waits_for_the_room_that_another_one_frees(void **state)
     expect_rebalancing(REBALANCE_AFFINITY, "0110");
 }
 
+static void expect_only_note(const char *pattern)
+{
+    const struct rebalance_plan plan = rebalance(false);
+    assert_int_equal(plan.moves.n, 0);
+    assert_int_equal(plan.notes.n, 1);
+    assert_matches(((struct rebalance_note *)plan.notes.items[0])->text, pattern);
+}
+
 static void a_note_says_that_the_better_node_is_full(void **state)
 {
     run_job("web", 2, "", 400);
     assert_int_equal(rebalance(false).notes.n, 0);
     add_to_rack(2, "a");
     run_job("large", 1, "", 900);
-    const struct rebalance_plan plan = rebalance(false);
-    assert_int_equal(plan.moves.n, 0);
-    assert_int_equal(plan.notes.n, 1);
-    assert_matches(((struct rebalance_note *)plan.notes.items[0])->text, "*has no room*");
+    expect_only_note("*has no room*");
 }
 
 static void only_the_spread_algorithm_moves_single_instances_apart(void **state)
@@ -352,9 +357,55 @@ static void start_first_needs_room_in_the_quota(void **state)
     apply(n);
     run_job("web", 2, "migrate { start_first = true }", 50);
     add_to_rack(2, "a");
-    const struct rebalance_plan plan = rebalance(false);
-    assert_int_equal(plan.moves.n, 0);
-    assert_matches(((struct rebalance_note *)plan.notes.items[0])->text, "*quota has no room*");
+    expect_only_note("*quota has no room*");
+}
+
+static void report_paused(void)
+{
+    struct allocation *report = report_of("web", ALLOC_PENDING, "Received", 0);
+    report->deployment_status = &(struct alloc_deployment_status){.healthy = 1};
+    ((struct task_state *)omap_get(&report->task_states, "t"))->paused = PAUSE_SCHEDULED;
+    send_report(report);
+}
+
+static void a_paused_replacement_does_not_take_over(void **state)
+{
+    run_job("web", 2, "migrate { start_first = true }", 50);
+    add_to_rack(2, "a");
+    rebalance(false);
+    report_paused();
+    assert_string_equal(layout(), "2000");
+}
+
+static void a_group_that_must_never_run_twice_stays(void **state)
+{
+    run_job("web", 2, "disconnect { replace = false }", 50);
+    add_to_rack(2, "a");
+    expect_only_note("*disconnect block*");
+    stop_job("web", true);
+    run_job("db", 2, "disconnect { stop_on_client_after = \"1m\" }", 50);
+    expect_only_note("*disconnect block*");
+}
+
+static void interrupt_handover(unsigned lost_node)
+{
+    run_job("web", 1,
+            RULE("constraint", "a") "migrate { start_first = true }\ndisconnect {\nlost_after = "
+                                    "\"1h\"\nreplace = false\n}",
+            50);
+    add_to_rack(1, "b");
+    add_to_rack(2, "a");
+    rebalance(false);
+    set_node_down(lost_node);
+    settle();
+}
+
+static void the_replacement_of_a_disconnected_original_can_move_on(void **state)
+{
+    interrupt_handover(1);
+    add_to_rack(2, "b");
+    add_to_rack(3, "a");
+    expect_rebalancing(REBALANCE_CONSTRAINT, "1010");
 }
 
 static void a_paused_allocation_is_not_waited_for(void **state)
@@ -362,14 +413,9 @@ static void a_paused_allocation_is_not_waited_for(void **state)
     run_job("web", 4, "", 50);
     add_to_rack(2, "a");
     assert_int_equal(rebalance(false).moves.n, 2);
-    struct allocation *report = report_of("web", ALLOC_PENDING, "Received", 0);
-    report->deployment_status = &(struct alloc_deployment_status){.healthy = 1};
-    ((struct task_state *)omap_get(&report->task_states, "t"))->paused = PAUSE_SCHEDULED;
-    send_report(report);
+    report_paused();
     pass_seconds(60);
-    const struct rebalance_plan plan = rebalance(false);
-    assert_int_equal(plan.moves.n, 0);
-    assert_matches(((struct rebalance_note *)plan.notes.items[0])->text, "*is paused*");
+    expect_only_note("*is paused*");
 }
 
 static void a_group_that_awaits_a_rescheduling_is_skipped(void **state)
@@ -486,6 +532,9 @@ int main(void)
         REBALANCE_TEST(the_survivor_of_a_failed_move_precedes_a_late_replacement),
         REBALANCE_TEST(a_partition_ends_a_move_and_the_disconnect_block_decides),
         REBALANCE_TEST(start_first_needs_room_in_the_quota),
+        REBALANCE_TEST(a_paused_replacement_does_not_take_over),
+        REBALANCE_TEST(a_group_that_must_never_run_twice_stays),
+        REBALANCE_TEST(the_replacement_of_a_disconnected_original_can_move_on),
         REBALANCE_TEST(a_paused_allocation_is_not_waited_for),
         REBALANCE_TEST(a_group_that_awaits_a_rescheduling_is_skipped),
         REBALANCE_TEST(a_move_is_cancelled_if_its_target_has_filled_up),
