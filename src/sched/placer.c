@@ -273,6 +273,9 @@ static int choose_or_preempt(struct call *c, const struct place_request *q,
     const int e = choose(c, q, x, id, out);
     if (e < 0 || out->slot != SLOT_NONE || !may_preempt || !c->in->may_preempt || is_rebalancing(q))
         return e;
+    /* Its update would lower the priority, and the two jobs would preempt each other for ever. */
+    if (q->job && q->job->priority > c->in->job->priority)
+        return 0;
     const struct preemption_query query = {q, id, preferred(c, q), x->penalty, x->n_penalty};
     return preemption_choose(&c->preemption, &c->run, &query, out);
 }

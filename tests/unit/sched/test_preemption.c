@@ -76,6 +76,21 @@ static void the_priority_must_be_higher_by_ten(void **state)
     assert_only(placed(w, 0)->preempted_allocations, low);
 }
 
+static void an_earlier_version_does_not_use_a_priority_that_the_job_has_given_up(void **state)
+{
+    WORLD(w, 1, 1);
+    enable_preemption(w);
+    run_alone(w, 0, "middle", 50, 4000);
+    struct job *earlier = use_job(w, "web", 90, 1, 1000);
+    for (int priority = 10; priority <= 90; priority += 80) {
+        use_job(w, "web", priority, 1, 1000)->version = 1;
+        struct place_request *q = ask(w, "old");
+        q->job = earlier;
+        q->group = earlier->task_groups.items[0];
+        assert_int_equal(preempt(w, 0), priority == 90);
+    }
+}
+
 static void one_small_victim_is_better_than_several_or_a_large_one(void **state)
 {
     WORLD(w, 2, 1);
@@ -374,6 +389,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_priority_must_be_higher_by_ten),
+        cmocka_unit_test(an_earlier_version_does_not_use_a_priority_that_the_job_has_given_up),
         cmocka_unit_test(one_small_victim_is_better_than_several_or_a_large_one),
         cmocka_unit_test(what_a_victim_leaves_over_is_used_before_the_next_victim),
         cmocka_unit_test(victims_stay_within_their_migrate_limits_if_there_is_a_choice),
