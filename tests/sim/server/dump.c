@@ -78,11 +78,16 @@ static void trace_plan(const struct world *w, const struct command *c)
            UUID_Z(&c->plan.eval_id));
     OBJS_FOR (const struct stop_record, s, c->plan.stops)
         printf("; stop %.8s (%s)", UUID_Z(&s->id), nonull(s->description));
-    OBJS_FOR (const struct allocation, a, c->plan.placed)
+    OBJS_FOR (const struct allocation, a, c->plan.placed) {
         printf("; place %.8s %s on host %zu after %.8s%s%s", UUID_Z(&a->id), a->name,
                host_number(w, &a->node_id), UUID_Z(&a->previous_allocation),
                alloc_is_canary(a) ? " as a canary" : "",
                streq(a->node_name, ROGUE) ? " (rogue)" : "");
+        for (size_t i = 0; i < a->preempted_allocations.n; i++)
+            printf(", preempting %.8s", UUID_Z(&a->preempted_allocations.items[i]));
+        for (size_t i = 0; i < alloc_awaited(a).n; i++)
+            printf(", awaiting %.8s", UUID_Z(&alloc_awaited(a).items[i]));
+    }
     for (size_t i = 0; i < c->plan.inplace.n; i++)
         printf("; update %.8s in place", UUID_Z(&c->plan.inplace.items[i]));
     for (size_t i = 0; i < c->plan.unknown.n; i++)
