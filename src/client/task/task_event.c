@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/text.h"
+#include "model/migration.h"
 
 /* The field and the detail that carry a type's text, and the display text without one. */
 struct note_kind {
@@ -349,6 +350,10 @@ int task_status_note(struct task_status *s, const struct task_note *n, nsec_t no
         return 0;
     if (st->events.n >= TASK_EVENTS_MAX) {
         size_t drop = st->events.n - TASK_EVENTS_MAX + 1;
+        const struct task_event *oldest = st->events.items[0];
+        /* Nothing else records that the disk was lost. */
+        if (has_prefix(nonull(oldest->display_message), ALLOC_WITHOUT_DATA))
+            st->events.items[drop] = st->events.items[0];
         st->events.items += drop;
         st->events.n -= drop;
     }

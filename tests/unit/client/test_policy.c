@@ -9,6 +9,7 @@
 #include "client/task/stats.h"
 #include "client/task/task_runner.h"
 #include "tests/unit/cmocka_all.h"
+#include "model/migration.h"
 
 static const struct restart_policy two_in_a_minute = {
     .attempts = 2, .interval = NSEC_MIN, .delay = 4 * NSEC_SEC, .mode = "fail"};
@@ -135,6 +136,23 @@ static void events_say_what_nomad_says(void **state)
         assert_string_equal(e->display_message, rows[i].shown);
         assert_int_equal(e->time, 5);
     }
+}
+
+static void the_loss_of_a_disk_outlasts_later_events(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct task_status s;
+    assert_int_equal(task_status_init(&s, NULL), 0);
+    for (int i = 0; i < 30; i++)
+        task_status_note(&s,
+                         &(struct task_note){.type = NOTE_HOOK_MESSAGE,
+                                             .text = i == 2 ? ALLOC_WITHOUT_DATA : "other"},
+                         i);
+    const struct objs events = task_status_copy(&s, a)->events;
+    task_status_free(&s);
+    assert_int_equal(events.n, 10);
+    assert_int_equal(((struct task_event *)events.items[0])->time, 2);
+    assert_int_equal(((struct task_event *)events.items[1])->time, 21);
 }
 
 static void the_last_ten_events_are_kept(void **state)
@@ -702,6 +720,7 @@ int main(void)
         cmocka_unit_test(success_kill_and_hopeless_errors_end_a_task),
         cmocka_unit_test(lifecycle_decides_whether_success_restarts),
         cmocka_unit_test(events_say_what_nomad_says),
+        cmocka_unit_test(the_loss_of_a_disk_outlasts_later_events),
         cmocka_unit_test(the_last_ten_events_are_kept),
         cmocka_unit_test(what_a_task_waits_for_is_told_once),
         cmocka_unit_test(an_exit_is_told_and_the_policy_asked),
