@@ -11,6 +11,9 @@
 #include "sched/sched.h"
 #include "server/apply/references.h"
 
+/* A node that is down is kept at least this long if a victim of preemption needs it. */
+#define VICTIM_WAIT_TIME (24 * NSEC_HOUR)
+
 struct ended {
     const char *ns;
     nsec_t changed;
@@ -77,7 +80,9 @@ static bool awaits_replacement(const struct walk *w, const struct allocation *x)
                            x->client_status == ALLOC_COMPLETE;
     const struct node *n = state_get_node(w->snap, &x->node_id);
     /* A system job has no evaluation while it waits for its node. */
-    return n && (w->awaits_placement || (job_runs_everywhere(x->job) && !node_is_ready(n))) &&
+    const bool awaits_own_node =
+        n && job_runs_everywhere(x->job) && (!node_is_ready(n) || x->desired_status == ALLOC_EVICT);
+    return n && (w->awaits_placement || awaits_own_node) &&
            (alloc_should_migrate(x) || is_undone || x->client_status == ALLOC_LOST ||
             x->desired_status == ALLOC_EVICT) &&
            uuid_is_zero(&x->next_allocation);
@@ -195,7 +200,7 @@ static bool awaits_node(const struct walk *w, const struct job *j, const struct 
 {
     const struct node *n =
         is_unfinished_sysbatch_victim(j, x) ? state_get_node(w->snap, &x->node_id) : NULL;
-    return n && !node_is_ready(n) && isempty(j->parent_id);
+    return n && (!node_is_ready(n) || x->job_version == j->version) && isempty(j->parent_id);
 }
 
 /* Returns whether the job can be collected together with all its allocations and evaluations. */
@@ -437,6 +442,25 @@ static int find_cutoffs(struct walk *w)
     return r;
 }
 
+/* A victim has ended, so its node would not keep the disk as it does for a running allocation that
+ * the servers have forgotten. */
+static bool has_waiting_victim(const struct walk *w, const struct node *n)
+{
+    struct state_iter it;
+    if (w->now - n->status_updated_at * NSEC_SEC > VICTIM_WAIT_TIME)
+        return false;
+    state_allocs_by_node(&it, w->snap, &n->id);
+    for (const struct allocation *x; (x = state_next(&it));) {
+        const struct job *j =
+            x->desired_status == ALLOC_EVICT ? state_get_job(w->snap, x->ns, x->job_id) : NULL;
+        struct walk of_job = *w;
+        of_job.awaits_placement = j && state_job_awaits_placement(w->snap, j);
+        if (leads_to_data(&of_job, j, x) || awaits_node(w, j, x))
+            return true;
+    }
+    return false;
+}
+
 static int walk_nodes(struct walk *w)
 {
     struct state_iter it;
@@ -445,7 +469,7 @@ static int walk_nodes(struct walk *w)
     state_iter_all(&it, w->snap, TABLE_NODES);
     while (r == 0 && (n = state_next(&it)))
         if (node_is_away(n) && w->now - n->status_updated_at * NSEC_SEC > w->o->node_threshold &&
-            is_unused(w, TABLE_NODES, n))
+            is_unused(w, TABLE_NODES, n) && !has_waiting_victim(w, n))
             r = uuids_add(w->a, &w->out->nodes, &n->id);
     return r;
 }
