@@ -73,8 +73,7 @@ static bool holds_place(const struct job_view *v, const struct allocation *x)
     /* While the scheduler tries to place it again, it counts as missing instead. */
     if (is_unfinished_sysbatch_victim(v->job, x)) {
         const struct node *n = node_of(v->d, x);
-        return !n || !node_is_ready(n) ||
-               (v->job->status == JOB_DEAD && x->job_version == v->job->version);
+        return !n || !node_is_ready(n) || v->job->status == JOB_DEAD;
     }
     return sched_needs_ended(v->job, x);
 }

@@ -32,6 +32,11 @@ bool sched_may_return(const struct allocation *x)
     return !alloc_terminal(x) && absence_of(x).wait > 0;
 }
 
+bool sched_was_lost(const struct allocation *x)
+{
+    return x->client_status == ALLOC_LOST || streq(x->desired_description, STOP_LOST);
+}
+
 bool sched_forbids_duplicate(const struct allocation *x)
 {
     return !absence_of(x).replace;

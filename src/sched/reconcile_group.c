@@ -132,11 +132,10 @@ static int find_predecessor(struct reconciler *r, struct place_request *p)
         p->previous = x; /* It has made way for another group. */
     if (!x || !uuid_is_zero(&x->next_allocation) || x->job_create_index != r->in->job->create_index)
         return 0;
-    if (x->desired_status != ALLOC_RUN
-            ? streq(x->desired_description, STOP_MIGRATING) || x->client_status == ALLOC_LOST ||
-                  x->desired_status == ALLOC_EVICT
-            : !r->batch && x->client_status == ALLOC_COMPLETE &&
-                  disk_is_taken_over(p->group->ephemeral_disk))
+    if (x->desired_status != ALLOC_RUN ? streq(x->desired_description, STOP_MIGRATING) ||
+                                             sched_was_lost(x) || x->desired_status == ALLOC_EVICT
+                                       : !r->batch && x->client_status == ALLOC_COMPLETE &&
+                                             disk_is_taken_over(p->group->ephemeral_disk))
         p->previous = x;
     return 0;
 }

@@ -196,6 +196,8 @@ bool sched_needs_ended(const struct job *job, const struct allocation *x);
 bool sched_may_return(const struct allocation *x);
 /* Returns whether that block holds back a replacement while the allocation may still run. */
 bool sched_forbids_duplicate(const struct allocation *x);
+/* Returns whether it was given up with its node, which may have reported its end since. */
+bool sched_was_lost(const struct allocation *x);
 
 /* The blocked evaluation of `eval`'s failed placements: status blocked, trigger queued-allocs,
  * class eligibility. NULL when memory is short. */

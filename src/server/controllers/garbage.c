@@ -83,7 +83,7 @@ static bool awaits_replacement(const struct walk *w, const struct allocation *x)
     const bool awaits_own_node =
         n && job_runs_everywhere(x->job) && (!node_is_ready(n) || x->desired_status == ALLOC_EVICT);
     return n && (w->awaits_placement || awaits_own_node) &&
-           (alloc_should_migrate(x) || is_undone || x->client_status == ALLOC_LOST ||
+           (alloc_should_migrate(x) || is_undone || sched_was_lost(x) ||
             x->desired_status == ALLOC_EVICT) &&
            uuid_is_zero(&x->next_allocation);
 }
@@ -198,9 +198,8 @@ static bool job_is_finished(const struct job *j)
 /* Such a job counts as dead meanwhile. A launched run does not follow the changes of nodes. */
 static bool awaits_node(const struct walk *w, const struct job *j, const struct allocation *x)
 {
-    const struct node *n =
-        is_unfinished_sysbatch_victim(j, x) ? state_get_node(w->snap, &x->node_id) : NULL;
-    return n && (!node_is_ready(n) || x->job_version == j->version) && isempty(j->parent_id);
+    return is_unfinished_sysbatch_victim(j, x) && isempty(j->parent_id) &&
+           state_get_node(w->snap, &x->node_id);
 }
 
 /* Returns whether the job can be collected together with all its allocations and evaluations. */

@@ -121,21 +121,22 @@ static void a_sysbatch_victim_is_unfinished_until_its_node_returns(void **state)
 static void a_victim_is_kept_while_its_node_is_unsuitable_or_down(void **state)
 {
     static const char *const types[] = {"system", "sysbatch", "batch", "service"};
+    const char *rules =
+        "ephemeral_disk { sticky = true }\nconstraint {\nattribute = \"${meta.k}\"\nvalue = "
+        "\"1\"\n}";
     struct node *suitable = fx_node(cluster.f, 1);
     smap_set(cluster.f->a, &suitable->meta, "k", "1");
     configure((struct preemption_config){.service = true});
     for (size_t i = 0; i < ARRAY_LEN(types); i++) {
         const char *low = types[i], *high = arena_printf(cluster.f->a, "high-%zu", i);
         add_node(suitable);
-        submit(low, arena_printf(cluster.f->a, "type = \"%s\"\npriority = 10", low),
-               "ephemeral_disk { sticky = true }\nconstraint {\nattribute = \"${meta.k}\"\nvalue = "
-               "\"1\"\n}",
-               600);
+        submit(low, arena_printf(cluster.f->a, "type = \"%s\"\npriority = 10", low), rules, 600);
         const struct uuid victim = newest_alloc(low)->id;
         submit_large(high, "service", 50);
         send_report(report_of(low, ALLOC_COMPLETE, KILLED, 1));
         add_node(fx_node(cluster.f, 1));
         end_job(high);
+        submit(low, arena_printf(cluster.f->a, "type = \"%s\"\npriority = 20", low), rules, 600);
         collect_garbage();
         assert_non_null(state_get_alloc(fx_snap(cluster.f), &victim));
         set_node_down(1);
@@ -147,6 +148,25 @@ static void a_victim_is_kept_while_its_node_is_unsuitable_or_down(void **state)
         collect_garbage();
         assert_null(state_get_node(fx_snap(cluster.f), &suitable->id));
         stop_job(low, true);
+    }
+}
+
+static void a_lost_allocation_passes_on_its_disk_after_it_has_reported_its_end(void **state)
+{
+    static const char *const types[] = {"system", "batch", "service"};
+    for (size_t i = 0; i < ARRAY_LEN(types); i++) {
+        const char *id = types[i];
+        submit(id, arena_printf(cluster.f->a, "type = \"%s\"", id),
+               "ephemeral_disk { sticky = true }", 600);
+        const struct uuid lost = newest_alloc(id)->id;
+        set_node_down(1);
+        send_report(report_of(id, ALLOC_COMPLETE, KILLED, 1));
+        set_eligibility(NODE_INELIGIBLE);
+        add_node(fx_node(cluster.f, 1));
+        collect_garbage();
+        set_eligibility(NODE_ELIGIBLE);
+        assert_true(uuid_eq(&newest_alloc(id)->previous_allocation, &lost));
+        end_job(id);
     }
 }
 
@@ -288,6 +308,7 @@ int main(void)
         CLUSTER_TEST(the_way_to_a_victims_sticky_disk_outlives_garbage_collection),
         CLUSTER_TEST(a_sysbatch_victim_is_unfinished_until_its_node_returns),
         CLUSTER_TEST(a_victim_is_kept_while_its_node_is_unsuitable_or_down),
+        CLUSTER_TEST(a_lost_allocation_passes_on_its_disk_after_it_has_reported_its_end),
         CLUSTER_TEST(a_preempted_batch_job_outlives_garbage_collection),
         CLUSTER_TEST(the_plan_check_refuses_victims_and_stops_that_do_not_hold),
         CLUSTER_TEST(the_plan_check_refuses_a_device_that_is_taken_or_unhealthy),
