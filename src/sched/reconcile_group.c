@@ -140,9 +140,26 @@ static int find_predecessor(struct reconciler *r, struct place_request *p)
     return 0;
 }
 
+/* If there is room for only some instances, none may take the node that has another one's disk. */
+static void put_disk_owners_first(struct reconciler *r, const struct task_group *g, size_t first)
+{
+    struct place_request *all = r->out->place;
+    for (size_t i = first; i < r->out->n_place; i++) {
+        const struct place_request p = all[i];
+        const struct node *n = p.previous && disk_is_taken_over(p.group->ephemeral_disk)
+                                   ? r->in->node_cb(r->in->ctx, &p.previous->node_id)
+                                   : NULL;
+        if (!n || !node_is_ready(n) || !group_has_capacity(r, g, n, p.previous))
+            continue;
+        all[i] = all[first];
+        all[first++] = p;
+    }
+}
+
 static int place_new(struct reconciler *r, struct task_group *g, struct name_index *names,
                      int64_t existing, struct reconcile_group *out)
 {
+    const size_t first = r->out->n_place;
     for (; existing < g->count; existing++) {
         int64_t i = name_index_next(names);
         if (i < 0)
@@ -152,6 +169,7 @@ static int place_new(struct reconciler *r, struct task_group *g, struct name_ind
             return -ENOMEM;
         out->updates.place++;
     }
+    put_disk_owners_first(r, g, first);
     return 0;
 }
 

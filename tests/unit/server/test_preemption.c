@@ -170,6 +170,30 @@ static void a_lost_allocation_passes_on_its_disk_after_it_has_reported_its_end(v
     }
 }
 
+static void a_freed_node_goes_to_the_victim_whose_disk_it_has(void **state)
+{
+    add_node(fx_node(cluster.f, 2));
+    configure((struct preemption_config){.service = true});
+    submit("low", BATCH "\npriority = 10", "count = 2\nephemeral_disk { sticky = true }", 600);
+    submit_large("high-0", "service", 50);
+    submit_large("high-1", "service", 50);
+    const char *later = NULL;
+    struct uuid owner = {{0}};
+    for (int i = 0; i < 2; i++) {
+        const char *high = arena_printf(cluster.f->a, "high-%d", i);
+        struct allocation *report = report_of("low", ALLOC_COMPLETE, KILLED, 1);
+        report->id = newest_alloc(high)->preempted_allocations.items[0];
+        if (streq(state_get_alloc(fx_snap(cluster.f), &report->id)->name, "low.g[1]")) {
+            later = high;
+            owner = report->id;
+        }
+        send_report(report);
+    }
+    assert_non_null(later);
+    end_job(later);
+    assert_true(uuid_eq(&newest_alloc("low")->previous_allocation, &owner));
+}
+
 static void a_preempted_batch_job_outlives_garbage_collection(void **state)
 {
     configure((struct preemption_config){.service = true});
@@ -309,6 +333,7 @@ int main(void)
         CLUSTER_TEST(a_sysbatch_victim_is_unfinished_until_its_node_returns),
         CLUSTER_TEST(a_victim_is_kept_while_its_node_is_unsuitable_or_down),
         CLUSTER_TEST(a_lost_allocation_passes_on_its_disk_after_it_has_reported_its_end),
+        CLUSTER_TEST(a_freed_node_goes_to_the_victim_whose_disk_it_has),
         CLUSTER_TEST(a_preempted_batch_job_outlives_garbage_collection),
         CLUSTER_TEST(the_plan_check_refuses_victims_and_stops_that_do_not_hold),
         CLUSTER_TEST(the_plan_check_refuses_a_device_that_is_taken_or_unhealthy),
