@@ -162,8 +162,8 @@ static void a_replacement_that_had_to_wait_takes_the_disk_over(void **state)
         nth(&w, i)->desired_description = i ? STOP_MIGRATING : STOP_NOT_NEEDED;
     }
     expect(run(&w), (struct desired_updates){.place = 2});
-    assert_null(w.r->place[0].previous);
-    assert_ptr_equal(w.r->place[1].previous, w.allocs[1]);
+    assert_ptr_equal(w.r->place[0].previous, w.allocs[1]); /* The disk's owner chooses first. */
+    assert_null(w.r->place[1].previous);
 }
 
 /* The replacement has to wait until its predecessor has ended. */
