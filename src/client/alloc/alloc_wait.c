@@ -115,8 +115,8 @@ static bool await_occupants(struct alloc_wait *w)
         await_local(w);
     else
         env_timer_stop(w->event_timer);
-    if (is_new) /* The next pass sees a pointless wait, and the waits of allocations that came
-                   along. */
+    /* The next pass ends a pointless wait, and sees the waits that have begun in this one. */
+    if (is_new)
         w->changed_cb(ar->allocs, ar);
     return occupant;
 }

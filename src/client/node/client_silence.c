@@ -102,8 +102,9 @@ uint64_t client_watch_silence(struct client *c)
         if (!max)
             continue;
         shortest = MIN(shortest, max);
-        if (deadline_for(c, max) > now)
-            next = MIN(next, deadline_for(c, max));
+        const nsec_t deadline = deadline_for(c, max);
+        if (deadline > now)
+            next = MIN(next, deadline);
     }
     if (next < INT64_MAX && !c->env.stopping)
         env_timer_start(c->silence->timer, on_silence, (uint64_t)((next - now) / NSEC_MSEC) + 1);
