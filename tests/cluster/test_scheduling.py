@@ -129,7 +129,7 @@ def test_a_move_whose_replacement_fails_is_no_success(agents):
 def test_a_move_whose_replacement_is_paused_is_no_success(agents):
     agent, _ = agents
     rules = """update {\n min_healthy_time = "10ms"\n }
-    migrate {\n start_first = true\n min_healthy_time = "10s"\n }
+    migrate {\n start_first = true\n min_healthy_time = "4m"\n }
     affinity {\n attribute = "${node.unique.name}"\n value = "h3"\n }"""
     agent.cli("node", "eligibility", "-disable", "h3")
     agent.run_job(job("two", in_group=rules))
@@ -159,7 +159,8 @@ def test_a_wait_for_a_dispatch_outlasts_a_restart_of_the_server(agents):
 
 def test_a_victim_keeps_its_sticky_disk_on_a_busy_node(hosts):
     need_binary()
-    agent, client = fleet.start(hosts(2), more="client {\n gc_max_allocs = 1\n}")
+    limits = "client {\n gc_max_allocs = 1\n gc_disk_usage_threshold = 100\n}"
+    agent, client = fleet.start(hosts(2), more=limits)
     follow(agent, commands("preemption.md", "enable"))
     script = "cd $NOMAD_ALLOC_DIR/data; echo run >>runs; cat runs >>/run/seen; exec sleep infinity"
     sticky = PORT + "\n ephemeral_disk { sticky = true }"

@@ -387,7 +387,7 @@ static void a_group_that_must_never_run_twice_stays(void **state)
     expect_only_note("*disconnect block*");
 }
 
-static void interrupt_handover(unsigned lost_node)
+static void the_replacement_of_a_disconnected_original_can_move_on(void **state)
 {
     run_job("web", 1,
             RULE("constraint", "a") "migrate { start_first = true }\ndisconnect {\nlost_after = "
@@ -396,13 +396,8 @@ static void interrupt_handover(unsigned lost_node)
     add_to_rack(1, "b");
     add_to_rack(2, "a");
     rebalance(false);
-    set_node_down(lost_node);
+    set_node_down(1);
     settle();
-}
-
-static void the_replacement_of_a_disconnected_original_can_move_on(void **state)
-{
-    interrupt_handover(1);
     add_to_rack(2, "b");
     add_to_rack(3, "a");
     expect_rebalancing(REBALANCE_CONSTRAINT, "1010");
