@@ -397,14 +397,40 @@ static int session(const struct driver_host *h, const struct driver_task *t,
     return ret->launch.env ? 0 : -ENOMEM;
 }
 
+static enum network_kind find_network(const struct task *t, bool group_has_network)
+{
+    const char *mode = val_text_at(t->config, "network_mode");
+    if (!*mode && group_has_network)
+        return DRIVER_NETWORK_GROUP;
+    if (streq(mode, "host"))
+        return DRIVER_NETWORK_HOST;
+    return streq(mode, "none") ? DRIVER_NETWORK_NONE : DRIVER_NETWORK_ENGINE;
+}
+
+static bool needs_holder(const struct driver_host *h unused_arg, const struct task *t unused_arg)
+{
+    return true;
+}
+
+static bool maps_users(const struct driver_host *h unused_arg, const struct task *t unused_arg)
+{
+    return false;
+}
+
+static const char *const network_options[] = {"port_map",     "mac_address",  "network_aliases",
+                                              "ipv4_address", "ipv6_address", NULL};
+static const struct container_ops container_ops = {.find_network = find_network,
+                                                   .needs_holder = needs_holder,
+                                                   .maps_users = maps_users,
+                                                   .network_options = network_options};
+
 static const char *const required[] = {"image", NULL};
 
 const struct driver docker_driver = {
     .name = "docker",
     .services = DRIVER_RUNTIME_DIR,
     .own_root = true,
-    .own_image = true,
-    .has_daemon = true,
+    .container = &container_ops,
     .config = &docker_config_schema,
     .required = required,
     .settings = &docker_settings,

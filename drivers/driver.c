@@ -71,7 +71,7 @@ static const char *why_not(const struct driver *d, const struct driver_host *h,
         return DRIVER_DENIED;
     if (!info)
         return "disabled";
-    return info->detected || d->has_daemon ? NULL : nonull(info->health_description);
+    return info->detected || d->container ? NULL : nonull(info->health_description);
 }
 
 int driver_work(const struct driver *d, driver_method *work, const struct driver_host *h,

@@ -71,9 +71,8 @@ struct driver_task {
     const char *const *env;  /* NULL-terminated "NAME=value" */
     bool own_network;        /* its allocation has one: struct driver's `network` */
     const char *etc_dir;     /* It has the task's `hosts` and `resolv.conf`, or it is NULL. */
-    const char
-        *namespace_path;  /* A new holder of the network should enter this, unless it is NULL. */
-    const char *hostname; /* From the group's `network` block, interpolated; or NULL. */
+    const char *namespace_path;   /* The task or holder should enter this network, unless NULL. */
+    const char *hostname;         /* From the group's `network` block, interpolated; or NULL. */
     const struct dns_config *dns; /* From the same block, interpolated; or NULL. */
     const struct driver_mount *mounts;
     size_t n_mounts;
@@ -85,7 +84,7 @@ struct driver_task {
 /* <run_dir>/<this>/<unit> is a link with the path of the cgroup that has the task's processes,
  * where that is not the unit's own: statistics are read there. */
 #define DRIVER_CGROUPS "cgroups"
-/* For a driver with `network`, <run_dir>/<this>/<unit> is a link whose text is one of the following
+/* For a driver with a shim, <run_dir>/<this>/<unit> is a link whose text is one of the following
  * characters and the task's own IP address, if it has one. It exists once the unit has started. */
 #define DRIVER_ADDRESSES "addresses"
 enum { DRIVER_ADDRESS_PRIVATE = '-', DRIVER_ADDRESS_ADVERTISED = '+' };
@@ -118,20 +117,40 @@ enum {
 /* A task with its own root sees driver_task.runtime_dir at this path, read-only. */
 #define DRIVER_RUNTIME_MOUNT "/run/nomad-task"
 
+enum network_kind {
+    DRIVER_NETWORK_GROUP, /* The task is in the network namespace of its allocation. */
+    DRIVER_NETWORK_HOST,
+    DRIVER_NETWORK_NONE,
+    DRIVER_NETWORK_ENGINE, /* The container engine provides the network. */
+};
+
+/* The methods of a driver whose tasks are containers. They read the config as the job has it,
+ * before interpolation. Code outside of drivers/ uses them through traits.h, which describes them.
+ */
+struct container_ops {
+    enum network_kind (*find_network)(const struct task *t, bool group_has_network);
+    bool (*needs_holder)(const struct driver_host *h, const struct task *t);
+    /* Returns whether the container's user IDs may differ from the host's. */
+    bool (*maps_users)(const struct driver_host *h, const struct task *t);
+    /* Describes a download that `prepare` needs, if there is one. It may be NULL. */
+    bool (*find_artifact)(const struct task *t, struct artifact *ret);
+    /* These options have no effect in the group's network. The list ends with NULL. */
+    const char *const *network_options;
+};
+
 struct driver {
     const char *name;
     const char *default_user; /* for tasks without `user`; NULL: root */
     bool own_user;            /* ... is only the last resort: the client has one made for tasks */
     bool own_root;            /* the task sees its directories as /alloc, /local and /secrets */
-    bool own_image;           /* its users and its PATH are not the host's either */
-    bool has_daemon;          /* that may be away for a while: a start waits for it */
-    unsigned services;        /* The DRIVER_* parts of a `systemd` block that its tasks can use. */
+    const struct container_ops *container; /* It is NULL unless an engine runs the tasks. */
+    unsigned services; /* The DRIVER_* parts of a `systemd` block that its tasks can use. */
     /* The task's `config` block, described by a field table (HCL names) with its object's size. */
     const struct schema *config;
     /* NULL-terminated HCL names that must be set. */
     const char *const *required;
     const struct driver_settings *settings; /* of the agent; NULL: none */
-    const char *program; /* that runs beside its tasks, built in drivers/<name>/; NULL: none */
+    const char *program; /* Its shim "nomad-<x>" is built in drivers/<x>/. It may be NULL. */
 
     /* Is it usable on this host, and what should the node say about it: detected, healthy, health
      * description and the attributes "driver.<name>" and "driver.<name>.*". Never fails: what
@@ -167,9 +186,9 @@ struct driver {
      * nothing. */
     driver_method *prepare;
 
-    /* The unit that holds the network of a group with tasks of this driver, since they cannot join
-     * one by its path: the network is that of the processes in its cgroup (DRIVER_CGROUPS). Asked
-     * of the first such task. NULL: they can. The unit's /etc/hostname is that of those tasks. Its
+    /* The unit that holds the network of a group whose tasks cannot join one by its path; see
+     * driver_needs_holder(). The network is that of the processes in its cgroup (DRIVER_CGROUPS).
+     * It is called for the first such task. The unit's /etc/hostname is that of those tasks. Its
      * start fails with -EHOSTDOWN while a daemon is away. */
     driver_method *network;
 
@@ -200,12 +219,6 @@ static inline const char *driver_resolv_conf(struct arena *a)
 {
     char path[4096];
     return realpath("/etc/resolv.conf", path) ? arena_strdup(a, path) : "/etc/resolv.conf";
-}
-
-/* Whether the driver's tasks run in the launcher's sandbox. */
-static inline bool driver_is_sandboxed(const struct driver *d)
-{
-    return d && d->own_root && !d->own_image;
 }
 
 /* For the unit. */

@@ -7,7 +7,7 @@ drivers_lib = static_library(
   'docker/request.c', 'docker/request_files.c', 'docker/request_holder.c', 'docker/request_logging.c', 'docker/request_network.c',
   'docker/warnings.c',
   'docker/request_rights.c', 'driver.c', 'exec.c', 'java.c', 'limit_options.c', 'limits.c', 'mock.c', 'program.c', 'qemu.c',
-  'devices.c', 'path_open.c', 'qemu/command.c', 'raw_exec.c', 'secrets_tree.c', 'table.c',
+  'devices.c', 'path_open.c', 'qemu/command.c', 'raw_exec.c', 'secrets_tree.c', 'table.c', 'traits.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [systemd, model, devices, docker],

@@ -86,7 +86,8 @@ static const struct driver_own *drivers_own(struct arena *a, const struct agent_
     const struct driver *const *all = driver_all(&n);
     struct driver_own *own = arena_array(a, struct driver_own, n);
     for (size_t i = 0; own && i < n; i++) {
-        const char *dir = arena_printf(a, "drivers/%s", all[i]->name);
+        const char *suffix = strchr(nonull(all[i]->program), '-');
+        const char *dir = arena_printf(a, "drivers/%s", suffix ? suffix + 1 : "");
         own[i].settings = agent_config_of_driver(c, i);
         own[i].program = all[i]->program ? find_helper(a, nonull(dir), all[i]->program) : NULL;
     }

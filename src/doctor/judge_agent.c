@@ -4,6 +4,7 @@
 
 #include "doctor/judge.h"
 #include "server/keys/own_certificate.h"
+#include "drivers/traits.h"
 
 void judge_config(struct doctor_report *r, const struct config_facts *f)
 {
@@ -110,8 +111,9 @@ void judge_driver(struct doctor_report *r, const struct driver *d, const struct 
     const char *version =
         smap_get(&info->attributes, arena_printf(r->arena, "driver.%s.version", d->name));
     /* A refused connection is normal, because the daemon need not be installed. */
-    const bool is_absent = d->has_daemon && strstr(why, strerror(ECONNREFUSED));
-    const bool is_broken = info->detected || (d->has_daemon && strstr(why, strerror(ETIMEDOUT)));
+    const bool is_absent = driver_uses_daemon(d) && strstr(why, strerror(ECONNREFUSED));
+    const bool is_broken =
+        info->detected || (driver_uses_daemon(d) && strstr(why, strerror(ETIMEDOUT)));
     if (info->healthy) {
         doctor_add(r, "driver", DOCTOR_OK, "%s%s%s is available", d->name, version ? " " : "",
                    nonull(version));
@@ -120,8 +122,8 @@ void judge_driver(struct doctor_report *r, const struct driver *d, const struct 
     } else if (is_broken) {
         doctor_add(r, "driver", DOCTOR_WARNING, "%s is unhealthy: %s", d->name, why);
         doctor_set_fix(r, "%s The agent detects the change by itself.",
-                       d->has_daemon ? "Correct the cause, and restart the daemon."
-                                     : "Correct the cause.");
+                       driver_uses_daemon(d) ? "Correct the cause, and restart the daemon."
+                                             : "Correct the cause.");
     } else {
         doctor_add(r, "driver", DOCTOR_SKIPPED, "%s is unavailable: %s%s", d->name, why,
                    is_absent ? " (not installed, or stopped)" : "");

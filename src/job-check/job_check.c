@@ -6,8 +6,7 @@
 #include "base/hash.h"
 #include "client/fetch/fetch.h"
 #include "drivers/command.h"
-#include "drivers/container_user.h"
-#include "drivers/driver.h"
+#include "drivers/traits.h"
 #include "model/resize.h"
 #include "model/task_systemd.h"
 
@@ -94,30 +93,24 @@ static struct str top_directory(const char *path)
     return depth ? top : (struct str){0};
 }
 
-/* A container sees only the task's local, secrets and alloc directories. Other drivers with their
- * own root see the whole task directory, except where /dev, /proc and /sys cover it. */
 static int warn_unseen(struct arena *a, const struct task_group *g, const struct task *t,
                        const struct artifact *x, struct strs *warnings)
 {
-    static const char *const shared[] = {"local", "secrets", "alloc", NULL}, *const covered[] = {
-                                                                                 "dev", "proc",
-                                                                                 "sys", NULL};
-    const struct driver *d = driver_find(t->driver);
-    struct str top = top_directory(x->destination);
-    if (!d || !d->own_root || !top.n ||
-        str_in_list(top, d->own_image ? shared : covered) == d->own_image)
+    const struct str top = top_directory(x->destination);
+    const char *remark = top.n ? driver_hides_directory(driver_find(t->driver), top) : NULL;
+    if (!remark)
         return 0;
-    return add_message(a, warnings, g, t,
-                       arena_printf(a, "it does not see artifacts in \"%s\"%s", x->destination,
-                                    d->own_image ? ", only in local, secrets and alloc" : ""));
+    return add_message(
+        a, warnings, g, t,
+        arena_printf(a, "it does not see artifacts in \"%s\"%s", x->destination, remark));
 }
 
 static int warn_unknown_owner(struct arena *a, const struct task_group *g, const struct task *t,
                               const struct artifact *x, struct strs *warnings)
 {
-    const struct driver *d = driver_find(t->driver);
-    uid_t uid;
-    if (!x->chown || !d || !d->own_image || container_uid(t->user, &uid))
+    uid_t uid = 0;
+    gid_t gid = 0;
+    if (!x->chown || driver_find_owner(NULL, t, &uid, &gid))
         return 0;
     return add_message(
         a, warnings, g, t,
@@ -125,22 +118,15 @@ static int warn_unknown_owner(struct arena *a, const struct task_group *g, const
         "set the task's user to a number");
 }
 
-/* A container joins its group's network, unless it names another one. */
 static int warn_own_network(struct arena *a, const struct task_group *g, const struct task *t,
                             struct strs *warnings)
 {
-    static const char *const options[] = {"port_map", "mac_address", "network_aliases",
-                                          "ipv4_address", "ipv6_address"};
-    const struct driver *d = driver_find(t->driver);
-    const struct network_resource *n = g->networks.n ? g->networks.items[0] : NULL;
-    int r = 0;
-    if (!d || !d->own_image || !n || isempty(n->mode) || streq(n->mode, "host") ||
-        *val_text_at(t->config, "network_mode"))
-        return 0;
-    for (size_t i = 0; r == 0 && i < ARRAY_LEN(options); i++)
-        if (val_at(t->config, options[i]).type != VAL_NULL)
-            r = add_message(a, warnings, g, t,
-                            arena_printf(a, "%s has no effect in the group's network", options[i]));
+    struct strs options = {0};
+    int r = driver_list_overridden_options(a, g, t, &options);
+    for (size_t i = 0; r == 0 && i < options.n; i++)
+        r = add_message(
+            a, warnings, g, t,
+            arena_printf(a, "%s has no effect in the group's network", options.items[i]));
     return r;
 }
 

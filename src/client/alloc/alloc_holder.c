@@ -9,6 +9,7 @@
 #include "base/retry.h"
 #include "client/env/proc_read.h"
 #include "client/task/attempt.h"
+#include "drivers/traits.h"
 
 /* After this many errors, a new holder gives up entering the namespace, and an initial setup fails.
  * After twice as many, the waiting tasks fail. An unreachable daemon does not count as an error. */
@@ -43,8 +44,8 @@ static struct holder *holder_of(const struct alloc_runner *ar)
 
 static bool needs_holder(const struct task_runner *tr)
 {
-    const struct driver *d = driver_find(tr->task->driver);
-    return d && d->network && !streq(network_mode_of(tr->ctx->group), "host");
+    return !streq(network_mode_of(tr->ctx->group), "host") &&
+           driver_needs_holder(&tr->ctx->env->config.host, tr->task);
 }
 
 static struct task_runner *find_task(const struct alloc_runner *ar)

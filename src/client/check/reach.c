@@ -6,6 +6,7 @@
 
 #include "drivers/table.h"
 #include "helper/cni_dir.h"
+#include "drivers/traits.h"
 
 /* ---- the reach of an allocation ---- */
 
@@ -20,19 +21,12 @@ static bool shares_host_network(const struct task_group *g, const struct task *t
     return false;
 }
 
-static bool has_no_network(const struct task *t)
-{
-    const struct driver *d = driver_find(t->driver);
-    const struct val *mode = d && d->network ? val_get(t->config, str_of("network_mode")) : NULL;
-    return mode && mode->type == VAL_STR && str_eqz(mode->s, "none");
-}
-
 static bool has_routes(const struct task_group *g, const struct task *task)
 {
     if (task)
-        return !has_no_network(task);
+        return driver_task_network(g, task) != DRIVER_NETWORK_NONE;
     OBJS_FOR (const struct task, t, g->tasks)
-        if (!has_no_network(t))
+        if (driver_task_network(g, t) != DRIVER_NETWORK_NONE)
             return true;
     return false;
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/env/network.h"
+#include "drivers/traits.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -46,11 +47,7 @@ const char *network_mode_of(const struct task_group *g)
 
 bool network_is_host(const struct task_group *g, const struct task *t)
 {
-    const struct driver *d = driver_find(t->driver);
-    const struct val *mode = val_get(t->config, str_of("network_mode"));
-    if (!d || !d->network)
-        return streq(network_mode_of(g), "host");
-    return mode && mode->type == VAL_STR && str_eqz(mode->s, "host");
+    return driver_task_network(g, t) == DRIVER_NETWORK_HOST;
 }
 
 bool network_has_files(const struct task_group *g)

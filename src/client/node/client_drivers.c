@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "client/node/client_drivers.h"
 #include "client/node/client_restore.h"
+#include "drivers/traits.h"
 
 struct client_drivers {
     struct arena *arena; /* Owns facts.drivers. */
@@ -142,7 +143,7 @@ static bool is_news(const struct client *c, const char *driver, struct driver_in
 {
     const struct driver_info *before = omap_get(&c->facts.drivers, driver);
     /* As in Nomad, a daemon that has stopped responding is unhealthy, not absent. */
-    now->detected |= before && before->detected && driver_find(driver)->has_daemon;
+    now->detected |= before && before->detected && driver_uses_daemon(driver_find(driver));
     now->update_time = before ? before->update_time : 0;
     if (before && model_equal(&driver_info_schema, before, now, true))
         return false;

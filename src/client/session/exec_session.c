@@ -13,6 +13,7 @@
 #include "client/session/exec_streams.h"
 #include "client/session/namespaces.h"
 #include "drivers/limits.h"
+#include "drivers/traits.h"
 
 #define RETRY_MS 20 /* until a task that has just been started is in its sandbox */
 #define RETRIES 250
@@ -244,7 +245,7 @@ static void ask_for_task(struct exec_session *s)
 static void enter(struct exec_session *s)
 {
     const struct driver *d = driver_find(s->tr->task->driver);
-    if (d->own_root && !d->own_image)
+    if (driver_is_sandboxed(d))
         ask_for_task(s);
     else
         start(s);

@@ -10,6 +10,7 @@
 #include "client/task/task_devices.h"
 #include "client/task/task_journal.h"
 #include "drivers/cores.h"
+#include "drivers/traits.h"
 
 static const char *const env_denylist[] = {
     "AWS_ACCESS_KEY_ID",
@@ -72,7 +73,7 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
         .local_dir = own_root ? "/local" : dt->local_dir,
         .secrets_dir =
             own_root ? "/secrets" : arena_printf(at->a, "%s/secrets", nonull(dt->task_dir)),
-        .host_env = d && d->own_image ? NULL : (const char *const *)environ,
+        .host_env = driver_inherited_env(d),
         .denylist = denied_env(ac->env, at->a),
         .user = at->user.name,
         .home = at->user.home,
@@ -81,7 +82,7 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
         .secrets = at->omitted & OMIT_SECRETS ? NULL : &tr->secrets.map,
         .templates = at->omitted & OMIT_TEMPLATES ? NULL : &tr->template_env.map,
         .node_values = task_fsm_has_unit(&tr->fsm) && !at->omitted ? &tr->node_values.map : NULL,
-        .port_map = d && d->own_image ? val_get(tr->task->config, str_of("port_map")) : NULL,
+        .port_map = driver_port_map(tr->task),
     };
     if (task_systemd(tr->task)->credentials.n)
         s.credentials_dir = runtime_dir_path(tr, at->a, own_root, RUNTIME_CREDENTIALS);
@@ -171,7 +172,8 @@ static int add_network(struct task_runner *tr, struct attempt *at, struct driver
         return r;
     dt->hostname = b->network.hostname;
     dt->dns = b->network.dns;
-    dt->namespace_path = at->namespace_path;
+    dt->namespace_path =
+        is_holder || !ac->network ? at->namespace_path : ac->network->namespace_path;
     dt->etc_dir = network_files_dir(ac->env, at->a, &ac->id, tr->task->name, is_start);
     return dt->etc_dir ? 0 : -ENOMEM;
 }
@@ -189,7 +191,8 @@ static int write_network_files(struct task_runner *tr, struct attempt *at, const
                                         .block = &b->network,
                                         .network = ac->network,
                                         .names = &at->unit.names,
-                                        .hostname = d->network ? nonull(ac->holder_name) : NULL,
+                                        .hostname =
+                                            driver_uses_daemon(d) ? nonull(ac->holder_name) : NULL,
                                         .cgroup = cgroup.p};
     const int r = network_files_write(ac->env, &files, err);
     if (b->left_out)
@@ -369,7 +372,7 @@ int attempt_complete(struct task_runner *tr, struct attempt *at, struct err *err
     s->kill_timeout = task_runner_kill_timeout(tr);
     s->main_first = true;
     s->limits_best_effort = true;
-    if (tr->ctx->network && !driver_find(tr->task->driver)->network)
+    if (tr->ctx->network && !driver_uses_daemon(driver_find(tr->task->driver)))
         s->sandbox.network_namespace_path = tr->ctx->network->namespace_path;
     s->stdin_fd = at->stdin_fd;
     s->log_fields = unit_log_fields(tr, at->a);

@@ -8,6 +8,7 @@
 #include "client/env/alloc_file.h"
 #include "client/task/attempt.h"
 #include "client/task/runtime_dir.h"
+#include "drivers/traits.h"
 
 struct delivery {
     struct task_runner *tr;
@@ -46,7 +47,7 @@ static int read_value_source(struct delivery *d, const char *value, struct buf *
 /* Only the image knows a container's user, but nobody outside of it can reach the file. */
 static int deliver_credential(struct delivery *d, const struct task_credential *c, struct err *err)
 {
-    const bool is_for_all = driver_find(d->tr->task->driver)->own_image;
+    const bool is_for_all = !driver_has_host_users(driver_find(d->tr->task->driver));
     const struct atomic_write how = {".new",
                                      O_TRUNC | O_NOFOLLOW,
                                      .set_owner = true,

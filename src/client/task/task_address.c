@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "client/task/task_runner.h"
+#include "drivers/traits.h"
 
 enum { POLL_MS = 500 };
 
@@ -45,7 +46,7 @@ static void on_started(void *owner)
     struct task_runner *tr = owner;
     const struct driver *d = driver_find(tr->task->driver);
     struct address_state *s =
-        d && d->network ? hooks_make_state(&tr->hooks, &hook_address, sizeof(*s)) : NULL;
+        driver_uses_daemon(d) ? hooks_make_state(&tr->hooks, &hook_address, sizeof(*s)) : NULL;
     if (!s)
         return;
     s->is_awaited = tr->fsm.state == TFS_STARTING && !tr->unit_started;

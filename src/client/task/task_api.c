@@ -13,6 +13,7 @@
 #include "client/env/user.h"
 #include "client/task/task_runner.h"
 #include "client/task/tokens.h"
+#include "drivers/traits.h"
 
 /* The state of the hook only points to this, because closing the handle outlasts the hook. */
 struct task_api {
@@ -118,7 +119,8 @@ static int start_listening(struct task_runner *tr, struct err *err)
     struct task_api *api = state ? calloc(1, sizeof(*api)) : NULL;
     struct client_timer *timer = api ? env_timer_new(tr->ctx->env, api) : NULL;
     cleanup_fd int fd =
-        timer ? listen_in(dir, &user, driver_find(tr->task->driver)->own_image) : -ENOMEM;
+        timer ? listen_in(dir, &user, !driver_has_host_users(driver_find(tr->task->driver)))
+              : -ENOMEM;
     r = fd < 0 ? fd : uv_poll_init(tr->ctx->env->loop, &api->poll, fd);
     if (r < 0) {
         env_timer_free(timer);

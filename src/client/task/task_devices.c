@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/task/task_devices.h"
+#include "drivers/traits.h"
 
 #include <errno.h>
-
-#include "drivers/exec.h"
 
 static const char state_key[] = "devices";
 
@@ -110,8 +109,7 @@ static bool needs_mount(const struct driver *d, const struct driver_task *t,
     for (size_t i = 0; i < t->n_mounts; i++)
         if (streq(t->mounts[i].target, m->path))
             return false;
-    return d->own_image || !streq(m->host_path, m->path) ||
-           (d->own_root && !exec_is_host_path(m->path));
+    return !streq(m->host_path, m->path) || !driver_sees_host_path(d, m->path);
 }
 
 int task_devices_add_mounts(struct arena *a, const struct driver *d, struct driver_task *t)

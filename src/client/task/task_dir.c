@@ -6,6 +6,7 @@
 #include "client/env/alloc_file.h"
 #include "client/env/user.h"
 #include "client/task/task_runner.h"
+#include "drivers/traits.h"
 
 int task_runner_make_directory(struct task_runner *tr, struct err *err)
 {
@@ -14,7 +15,7 @@ int task_runner_make_directory(struct task_runner *tr, struct err *err)
     if (r < 0)
         return r;
     r = alloc_dir_make_task(&tr->ctx->dir, tr->task->name, ids.uid, ids.gid, err);
-    return r == 0 && driver_find(tr->task->driver)->own_image
+    return r == 0 && !driver_has_host_users(driver_find(tr->task->driver))
                ? alloc_dir_close_task(&tr->ctx->dir, tr->task->name, err)
                : r;
 }

@@ -16,8 +16,8 @@
 #include "client/env/user.h"
 #include "client/task/task_env.h"
 #include "client/task/task_runner.h"
-#include "drivers/container_user.h"
 #include "drivers/secrets_tree.h"
+#include "drivers/traits.h"
 
 #define PARALLEL_MAX 3
 #define PROGRESS_INTERVAL (30 * NSEC_SEC)
@@ -123,11 +123,11 @@ static void hide_secrets(const struct task_runner *tr, char *text)
 static void fail_download(struct download *o, int error, const char *text)
 {
     struct task_fetch *f = o->f;
-    const struct artifact *raw = f->tr->task->artifacts.items[o->index];
+    const struct artifact raw = driver_artifact_at(f->tr->task, o->index);
     if (*f->text)
         return;
     /* A source that was refused may be no URL, so redact_urls() would not find its parameters. */
-    const char *source = nonull(raw->source);
+    const char *source = nonull(raw.source);
     cleanup_free char *url =
         isempty(o->spec.url) ? strndup(source, strcspn(source, "?")) : strdup(o->spec.url);
     cleanup_free char *why = strdup(isempty(text) ? strerror(-error) : text);
@@ -229,10 +229,9 @@ static int start_placement(struct task_fetch *f, struct download *o)
         .gid = f->user.gid,
         .memory_mb = o->memory_mb};
     const struct task *t = f->tr->task;
-    const struct artifact *artifact = t->artifacts.items[o->index];
-    if (artifact->chown && driver_find(t->driver)->own_image && container_uid(t->user, &p->uid))
-        (void)container_gid(t->user, &p->gid);
     const struct client_config *cf = &ac->env->config;
+    if (driver_artifact_at(t, o->index).chown)
+        (void)driver_find_owner(&cf->host, t, &p->uid, &p->gid);
     if (alloc_dir_of(cf->alloc_dir, cf->run_dir, &ac->id, &p->root) < 0 || !p->from || !p->rel ||
         !p->subdir) {
         placement_free(p);
@@ -381,8 +380,8 @@ static int make_spec(struct download *o, struct err *err)
     struct fetch_spec *s = &o->spec;
     const struct task_root root = task_runner_root(tr);
     struct artifact art;
-    const struct artifact *raw = tr->task->artifacts.items[o->index];
-    int r = task_env_explain(task_runner_artifact(tr, o->a, raw, &art), err);
+    const struct artifact raw = driver_artifact_at(tr->task, o->index);
+    int r = task_env_explain(task_runner_artifact(tr, o->a, &raw, &art), err);
     if (r == 0)
         r = fetch_spec_of(o->a, &art, s, err);
     if (r == 0)
@@ -576,13 +575,14 @@ static bool goes_to_secrets(struct task_runner *tr, size_t index)
     const struct task_root root = task_runner_root(tr);
     struct artifact art;
     const char *rel;
-    return !a || task_runner_artifact(tr, a, tr->task->artifacts.items[index], &art) < 0 ||
+    const struct artifact raw = driver_artifact_at(tr->task, index);
+    return !a || task_runner_artifact(tr, a, &raw, &art) < 0 ||
            task_path(&root, a, nonull(art.destination), &rel) < 0 || secrets_prefix_length(rel);
 }
 
 static struct task_fetch *fetch_new(struct task_runner *tr)
 {
-    size_t n = tr->task->artifacts.n;
+    size_t n = driver_count_artifacts(tr->task);
     struct artifacts_state *state = hooks_make_state(&tr->hooks, &hook_artifacts, sizeof(*state));
     struct task_fetch *f = calloc(1, sizeof(*f));
     struct download *items = calloc(n, sizeof(*items));
@@ -606,7 +606,7 @@ static int begin_artifacts(void *owner, struct hook_failure *why)
 {
     struct task_runner *tr = owner;
     struct user_ids user;
-    if (!tr->task->artifacts.n)
+    if (!driver_count_artifacts(tr->task))
         return 0;
     why->note = NOTE_DOWNLOAD_FAILED;
     int r = task_runner_user_ids(tr, &user, &why->err);

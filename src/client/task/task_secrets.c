@@ -8,12 +8,13 @@
 #include "client/env/user.h"
 #include "client/task/task_runner.h"
 #include "client/task/tokens.h"
+#include "drivers/traits.h"
 
 #define RETRY_INTERVAL NSEC_MIN
 
 static bool is_for_all(const struct task_runner *tr)
 {
-    return driver_find(tr->task->driver)->own_image;
+    return !driver_has_host_users(driver_find(tr->task->driver));
 }
 
 /* ---- the task's own mount ---- */

@@ -9,6 +9,7 @@
 #include "client/task/task_usage.h"
 #include "client/env/proc_read.h"
 #include "base/signals.h"
+#include "drivers/traits.h"
 
 static void on_reaped(void *user unused_arg, int r, const struct err *err)
 {
@@ -142,7 +143,7 @@ static void on_stopped(void *user, int r, const struct err *err)
 void task_runner_abort_start(struct task_runner *tr)
 {
     const struct driver *d = driver_find(tr->task->driver);
-    if (d && d->has_daemon && tr->attempt)
+    if (driver_uses_daemon(d) && tr->attempt)
         (void)units_stop(tr->ctx->env->units, task_runner_unit(tr).z, on_stopped, tr);
 }
 

@@ -5,6 +5,7 @@
 
 #include "client/task/usage_history.h"
 #include "client/task/usage_meter.h"
+#include "drivers/traits.h"
 
 /* A baseline needs a reading of every running task, so its cost is quadratic. */
 #define BASELINE_TASKS_MAX 16
@@ -70,7 +71,7 @@ static bool read_task(struct task_runner *tr, struct cgstat_sample *ret)
 {
     const struct driver *d = driver_find(tr->task->driver);
     const struct unit_name unit = task_runner_unit(tr);
-    if (d && d->has_daemon) {
+    if (driver_uses_daemon(d)) {
         cleanup_buf struct buf path = {0};
         alloc_context_cgroup(tr->ctx, unit.z, &path);
         if (path.failed || has_suffix(path.p, unit.z))

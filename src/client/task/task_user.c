@@ -6,6 +6,7 @@
 
 #include "client/task/task_runner.h"
 #include "drivers/table.h"
+#include "drivers/traits.h"
 
 static bool has_own_user(const struct task *t)
 {
@@ -64,7 +65,8 @@ static const char *user_without_namespaces(const struct task_runner *tr)
     const struct driver *d = driver_find(tr->task->driver);
     if (has_own_user(tr->task))
         return alloc_context_shared_user(tr->ctx);
-    return d && (d->own_image || isempty(tr->task->user)) ? d->default_user : tr->task->user;
+    return d && (!driver_has_host_users(d) || isempty(tr->task->user)) ? d->default_user
+                                                                       : tr->task->user;
 }
 
 static bool has_namespace_user(const struct task_runner *tr)

@@ -4,6 +4,7 @@
 
 #include "client/task/task_devices.h"
 #include "drivers/table.h"
+#include "drivers/traits.h"
 
 static int check_ids(const struct driver *d, const struct user_limits *l,
                      const struct user_ids *user, struct err *err)
@@ -26,7 +27,7 @@ static int check_named_user(const struct task_runner *tr, struct err *err)
     char own[USER_NAME_SIZE];
     struct user_ids user;
     uint64_t id;
-    if (isempty(named) || driver_find(tr->task->driver)->own_image)
+    if (isempty(named) || !driver_has_host_users(driver_find(tr->task->driver)))
         return 0;
     const bool exists = task_runner_user_ids(tr, &user, NULL) == 0;
     const bool reserved = !exists && cf->per_namespace && parse_u64(str_of(named), &id) == 0 &&

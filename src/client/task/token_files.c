@@ -7,7 +7,7 @@
 #include "client/env/user.h"
 #include "client/task/task_runner.h"
 #include "client/task/tokens.h"
-#include "drivers/container_user.h"
+#include "drivers/traits.h"
 
 static const char *token_path(struct arena *a, const struct identity *i)
 {
@@ -43,7 +43,7 @@ int token_write_identity(struct task_runner *tr, const struct identity *i, const
     struct user_ids user = {0};
     int r = task_runner_user_ids(tr, &user, err);
     const bool for_all =
-        driver_find(tr->task->driver)->own_image && !container_uid(tr->task->user, &user.uid);
+        !driver_find_owner(&tr->ctx->env->config.host, tr->task, &user.uid, &user.gid);
     return r < 0 ? r : token_write(tr->ctx, tr->task->name, i, jwt, &user, for_all, err);
 }
 

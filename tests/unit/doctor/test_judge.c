@@ -242,7 +242,8 @@ static void a_slow_response_is_not_skew(void **state)
 
 static void a_missing_daemon_is_not_a_warning(void **state)
 {
-    const struct driver d = {"x", .has_daemon = true};
+    static const struct container_ops ops;
+    const struct driver d = {"x", .container = &ops};
     judge_driver(&report, &d, &(struct driver_info){.health_description = strerror(ECONNREFUSED)},
                  true);
     expect(DOCTOR_SKIPPED, "not installed");
