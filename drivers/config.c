@@ -156,6 +156,9 @@ static int decode_field(const struct decode *c, const struct field *f, const cha
     case FT_SMAP:
         return decode_smap(c->a, v, p) < 0 ? wrong_type(c, in, f, v, "a map of strings")
                                            : map_sort(c->a, p);
+    case FT_VAL:
+        *(struct val *)p = v;
+        return 0;
     case FT_OBJ:
     case FT_OBJS:
         return decode_blocks(c, f, in, v, obj);

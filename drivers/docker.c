@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /* docker: a container, beside which nomad-docker runs as the task's unit (drivers/docker/). */
-#include <arpa/inet.h>
 #include <errno.h>
 #include <signal.h>
 
@@ -18,118 +17,43 @@
 #include "drivers/docker/tidy.h"
 #include "drivers/docker/warnings.h"
 #include "drivers/table.h"
-#include "model/json.h"
 #include "systemd/units_loaded.h"
-
-static struct val ask(struct engine *e, struct arena *a, const char *path, struct err *err)
-{
-    struct val v = val_null();
-    cleanup_buf struct buf b = {0};
-    if (engine_call(e, "GET", path, (struct str){0}, &b, err) == 200)
-        (void)val_from_json(a, buf_str(&b), &v, err);
-    return v;
-}
-
-static void set(struct arena *a, struct driver_info *ret, const char *name, const char *value)
-{
-    if (!isempty(value))
-        smap_set(a, &ret->attributes, name, value);
-}
-
-static void set_runtimes(struct arena *a, struct driver_info *ret, struct val info)
-{
-    cleanup_buf struct buf b = {0};
-    const struct val *all = val_get(info, str_of("Runtimes"));
-    for (size_t i = 0; all && all->type == VAL_MAP && i < all->map.n; i++)
-        buf_printf(&b, "%s%s", i ? "," : "", all->map.entries[i].key.p);
-    set(a, ret, "driver.docker.runtimes", arena_strdup(a, b.p));
-}
-
-static void set_bridge(struct engine *e, struct arena *a, struct driver_info *ret)
-{
-    struct val bridge = ask(e, a, "/networks/bridge", NULL);
-    const struct val *ipam = val_get(bridge, str_of("IPAM")),
-                     *config = ipam ? val_get(*ipam, str_of("Config")) : NULL;
-    if (!config || config->type != VAL_LIST || config->list.n == 0)
-        return;
-    const char *gateway = val_text_at(config->list.items[0], "Gateway");
-    const char *subnet = nonull(val_text_at(config->list.items[0], "Subnet"));
-    const char *base = arena_strndup(a, subnet, strcspn(subnet, "/"));
-    struct in_addr first;
-    char text[INET_ADDRSTRLEN];
-    /* During its first run, dockerd does not say that it has taken the subnet's first address. */
-    if (isempty(gateway) && inet_pton(AF_INET, nonull(base), &first) == 1) {
-        first.s_addr = htonl(ntohl(first.s_addr) + 1);
-        gateway = arena_strdup(a, inet_ntop(AF_INET, &first, text, sizeof(text)));
-    }
-    set(a, ret, "driver.docker.bridge_ip", gateway);
-}
+#include "base/hash.h"
+#include "drivers/docker/fingerprint.h"
 
 static const struct docker_options *options(const struct driver_host *h)
 {
     return h->own.settings;
 }
 
-static int find_dockerd(const struct driver_host *h, struct arena *a, const char **ret,
-                        struct err *err)
+static int find_engine(const struct driver_host *h, struct arena *a, const char **ret,
+                       struct err *err)
 {
-    const struct docker_options *o = options(h);
-    const struct dial_target t = {o->endpoint, o->tls.ca, o->tls.cert, o->tls.key, h->own.program};
-    return dial_address(&t, a, ret, err);
+    return docker_find_engine(options(h), h->own.program, a, ret, err);
 }
 
-/* For its full answer dockerd runs programs. */
-static bool is_well(const struct driver_host *h)
+/* Each engine has its own images, and so its own records of them. */
+static const char *records_dir(const struct driver_host *h, const char *name, struct arena *a)
 {
-    cleanup_arena struct arena *a = arena_new(0);
-    struct engine e = {.timeout = 5 * NSEC_SEC, .stop_fd = h->stop_fd};
-    return a && find_dockerd(h, a, &e.socket, NULL) == 0 &&
-           engine_call(&e, "GET", "/_ping", (struct str){0}, NULL, NULL) == 200;
+    if (!docker_uses_podman(options(h)))
+        return arena_printf(a, "%s/docker-%s", h->state_dir, name);
+    const char *socket = docker_podman_socket(options(h));
+    return arena_printf(a, "%s/podman-%08x-%s", h->state_dir, crc32c(0, socket, strlen(socket)),
+                        name);
 }
 
-static void fingerprint(const struct driver_host *h, struct arena *a, struct driver_info *ret)
+/* The names that the podman driver gives to the images of archives are always removed. */
+static const char *image_dir(const struct driver_host *h, const struct docker_config *c,
+                             struct arena *a)
 {
-    struct err err = {0};
-    const nsec_t timeout = h->probe_timeout ? h->probe_timeout : 10 * NSEC_SEC;
-    const nsec_t deadline = now_mono() + timeout;
-    struct engine e = {.timeout = timeout, .stop_fd = h->stop_fd};
-    if (!h->systemd || !h->is_root || !h->own.program) {
-        ret->health_description = !h->systemd   ? "systemd is not the first process of this host"
-                                  : !h->is_root ? "docker needs an agent that runs as root"
-                                                : "the program " DOCKER_PROGRAM " is not installed";
-        return;
-    }
-    int r = find_dockerd(h, a, &e.socket, &err);
-    struct val info = r == 0 ? ask(&e, a, "/info", &err) : val_null();
-    if (info.type != VAL_MAP) {
-        ret->health_description = arena_strdup(a, err.text);
-        return;
-    }
-    ret->detected = true;
-    ret->healthy = streq(val_text_at(info, "CgroupDriver"), "systemd");
-    ret->health_description =
-        ret->healthy ? "Healthy"
-                     : "dockerd does not leave cgroups to systemd; its configuration needs "
-                       "\"exec-opts\": [\"native.cgroupdriver=systemd\"]";
-    set(a, ret, "driver.docker", "1");
-    set(a, ret, "driver.docker.version", val_text_at(info, "ServerVersion"));
-    set(a, ret, "driver.docker.os_type", val_text_at(info, "OSType"));
-    set(a, ret, "driver.docker.volumes.enabled", options(h)->volumes.enabled ? "true" : NULL);
-    set(a, ret, "driver.docker.privileged.enabled", options(h)->allow_privileged ? "true" : NULL);
-    set_runtimes(a, ret, info);
-    if (h->probe_timeout) /* It covers both requests. */
-        e.timeout = MAX(deadline - now_mono(), NSEC_MSEC);
-    set_bridge(&e, a, ret);
-}
-
-static const char *image_dir(const struct driver_host *h, struct arena *a)
-{
-    return options(h)->gc.image ? arena_printf(a, "%s/docker-images", h->state_dir) : NULL;
+    if (c && c->podman.is_native && !isempty(c->load))
+        return records_dir(h, "archives", a);
+    return options(h)->gc.image ? records_dir(h, "images", a) : NULL;
 }
 
 static const char *access_dir(const struct driver_host *h, struct arena *a)
 {
-    return arena_printf(a, "%s/docker-image-access", h->state_dir);
+    return records_dir(h, "image-access", a);
 }
 
 /* Asked once a round, and only if there is a container to ask for. */
@@ -160,12 +84,13 @@ static void tidy(const struct driver_host *h)
                                      .has_unit = has_unit,
                                      .user = &units};
     cleanup_arena struct arena *a = arena_new(0);
-    if (!a || find_dockerd(h, a, &e.socket, NULL) < 0)
+    if (!a || find_engine(h, a, &e.socket, NULL) < 0)
         return;
     if (o->gc.dangling_containers.enabled)
         containers_tidy(&e, &t);
     units_loaded_free(units.list);
-    images_tidy(&e, image_dir(h, a), o->gc.image_delay);
+    images_tidy(&e, image_dir(h, NULL, a), o->gc.image_delay);
+    images_tidy(&e, records_dir(h, "archives", a), o->gc.image_delay);
     image_access_prune(&e, access_dir(h, a));
     image_locks_prune(h->run_dir);
 }
@@ -203,6 +128,11 @@ static int encode(const struct schema *s, const void *order, struct arena *a, st
 
 static int check_load(const struct driver_host *h, const struct docker_config *c, struct err *err)
 {
+    if (c->podman.is_native && has_prefix(c->load, "/") && !options(h)->volumes.enabled)
+        return err_set(err, -EPERM,
+                       "volumes are not enabled; cannot load the host's file \"%s\" "
+                       "(volumes.enabled in the agent's configuration of the driver)",
+                       c->load);
     if (isempty(c->load) || !h->acl || options(h)->allow_load || docker_trusts_jobs(options(h)))
         return 0;
     return err_set(err, -EPERM,
@@ -225,6 +155,27 @@ static int add_volumes(const struct driver_task *t, struct arena *a, struct dock
     return r;
 }
 
+/* When the host shuts down, these units stop after the shim. podman.service is not among them,
+ * because its socket could then not start it while a shim stops and waits for it. */
+static const char *const *engine_units(const struct docker_options *o, struct arena *a)
+{
+    static const char *const of_docker[] = {"docker.service", "containerd.service", NULL};
+    if (!docker_uses_podman(o))
+        return of_docker;
+    const uid_t user = dial_expected_user(docker_podman_socket(o));
+    const char *const units[] = {user ? arena_printf(a, "user@%u.service", user) : NULL, NULL};
+    return arena_memdup(a, units, sizeof(units));
+}
+
+static int find_image(const struct driver_host *h, const struct docker_config *c, struct arena *a,
+                      struct image_ref *ret, struct err *err)
+{
+    const int r = image_ref_parse(a, c->image, ret, err);
+    return r == 0 && docker_uses_podman(options(h)) && !c->podman.is_native
+               ? image_ref_qualify(a, ret)
+               : r;
+}
+
 static bool always_restarts(const struct driver_task *t)
 {
     const struct job *j = t->alloc->job;
@@ -237,7 +188,6 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
 {
     static const char *const run[] = {DOCKER_PROGRAM, "run", NULL};
     static const char *const remove[] = {DOCKER_PROGRAM, "remove", NULL};
-    static const char *const after[] = {"docker.service", "containerd.service", NULL};
     const struct docker_config *c = config;
     struct docker_request q;
     struct image_ref image;
@@ -246,30 +196,33 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
                              .alloc = arena_strdup(a, UUID_Z(&t->alloc->id)),
                              .stop_signal = t->task->kill_signal,
                              .run_dir = h->run_dir,
-                             .image_dir = image_dir(h, a),
+                             .image_dir = image_dir(h, c, a),
                              .ns = t->alloc->ns,
                              .access_dir = isempty(c->load) ? access_dir(h, a) : "",
                              .advertise_ipv6 = c->advertise_ipv6_address,
                              .restarts = always_restarts(t),
                              .tty = c->tty,
+                             .is_native = c->podman.is_native,
                              .no_logs = options(h)->disable_log_collection,
                              .keep = !options(h)->gc.container};
     const struct limit_options limits = {.cpu_hard_limit = c->cpu_hard_limit};
     int r = o.access_dir ? check_load(h, c, err) : -ENOMEM;
     if (r == 0)
-        r = find_dockerd(h, a, &o.socket, err);
+        r = find_engine(h, a, &o.socket, err);
     if (r == 0)
         r = limit_options_apply(&limits, t, &ret->spec.limits, err);
     if (r == 0)
         r = docker_request(h, t, &ret->spec.limits, c, a, &q, err);
     if (r == 0)
-        r = docker_names(t, c, a, &ret->names, err);
+        r = docker_names(options(h), t, c, a, &ret->names, err);
     if (r < 0)
         return r;
-    r = image_ref_parse(a, c->image, &image, err);
+    r = find_image(h, c, a, &image, err);
     if (r < 0)
         return r;
     o.image = image.name;
+    o.local_image = image.local_name;
+    o.own_paths = q.own_paths;
     o.create = q.create;
     o.sources = q.sources;
     r = add_volumes(t, a, &o);
@@ -279,7 +232,7 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
     ret->spec.exec = h->own.program;
     ret->spec.argv = run;
     ret->spec.stop_post = remove;
-    ret->spec.after = after;
+    ret->spec.after = engine_units(options(h), a);
     ret->spec.type = "notify";
     ret->spec.kill_signal = DOCKER_STOP_SIGNAL;
     ret->spec.limits = (struct unit_limits){0}; /* they are the container's */
@@ -292,21 +245,20 @@ static int hold_network(const struct driver_host *h, const struct driver_task *t
 {
     static const char *const hold[] = {DOCKER_PROGRAM, "hold", NULL};
     static const char *const remove[] = {DOCKER_PROGRAM, "remove", NULL};
-    static const char *const after[] = {"docker.service", "containerd.service", NULL};
     struct docker_order o = {.name = docker_holder_name(a, t),
                              .unit = t->unit,
                              .alloc = arena_strdup(a, UUID_Z(&t->alloc->id)),
                              .run_dir = h->run_dir,
                              .restarts = true,
                              .no_logs = true};
-    int r = find_dockerd(h, a, &o.socket, err);
-    o.create = docker_holder_request(h, t, config, a);
+    int r = find_engine(h, a, &o.socket, err);
+    o.create = docker_holder_request(h, t, config, a, &o.own_paths);
     if (r < 0 || !o.create || !o.name)
         return r < 0 ? r : -ENOMEM;
     ret->spec.exec = h->own.program;
     ret->spec.argv = hold;
     ret->spec.stop_post = remove;
-    ret->spec.after = after;
+    ret->spec.after = engine_units(options(h), a);
     ret->spec.type = "notify";
     ret->spec.kill_signal = DOCKER_STOP_SIGNAL;
     return encode(&docker_order_schema, &o, a, &ret->order);
@@ -321,7 +273,7 @@ static int prepare(const struct driver_host *h, const struct driver_task *t, con
                             .load = c->load,
                             .dir = t->local_dir,
                             .lock_dir = h->run_dir,
-                            .image_dir = image_dir(h, a),
+                            .image_dir = image_dir(h, c, a),
                             .force = c->force_pull,
                             .timeout = c->image_pull_timeout,
                             .activity_timeout = options(h)->pull_activity_timeout,
@@ -330,10 +282,15 @@ static int prepare(const struct driver_host *h, const struct driver_task *t, con
                             .auth_helper = options(h)->auth.helper,
                             .auth_soft_fail = c->auth_soft_fail,
                             .ns = t->alloc->ns,
-                            .access_dir = access_dir(h, a)};
+                            .access_dir = access_dir(h, a),
+                            .is_native = c->podman.is_native,
+                            .skips_tls_verify = c->podman.skips_tls_verify,
+                            .arch = c->podman.arch,
+                            .os = c->podman.os,
+                            .variant = c->podman.variant};
     int r = o.access_dir ? check_load(h, c, err) : -ENOMEM;
     if (r == 0)
-        r = find_dockerd(h, a, &o.socket, err);
+        r = find_engine(h, a, &o.socket, err);
     if (r < 0)
         return r;
     ret->spec.exec = h->own.program;
@@ -348,17 +305,20 @@ static int resize_container(const struct driver_host *h, const struct driver_tas
     static const char *const resize[] = {DOCKER_PROGRAM, "resize", NULL};
     const struct docker_config *c = config;
     struct unit_limits *l = &ret->spec.limits;
-    struct docker_resize o = {
-        .name = docker_container_name(a, t), .unit = t->unit, .keeps_memory = t->keeps_memory};
+    struct docker_resize o = {.name = docker_container_name(a, t),
+                              .unit = t->unit,
+                              .run_dir = h->run_dir,
+                              .keeps_memory = t->keeps_memory};
     int r = limit_options_apply(&(struct limit_options){.cpu_hard_limit = c->cpu_hard_limit}, t, l,
                                 err);
     if (r == 0)
-        r = find_dockerd(h, a, &o.socket, err);
+        r = find_engine(h, a, &o.socket, err);
     if (r < 0)
         return r;
     o.limits = docker_container_limits(c, l);
     l->memory_max = o.limits.memory ? (uint64_t)o.limits.memory : UNIT_LIMIT_NONE;
     l->memory_low = (uint64_t)o.limits.reservation;
+    l->no_swap &= !c->podman.swap;
     ret->spec.exec = h->own.program;
     ret->spec.argv = resize;
     return encode(&docker_resize_schema, &o, a, &ret->order);
@@ -384,7 +344,7 @@ static int session(const struct driver_host *h, const struct driver_task *t,
 {
     const char *socket;
     const char **argv = arena_array(a, const char *, t->command->n + 6);
-    int r = argv ? find_dockerd(h, a, &socket, err) : -ENOMEM;
+    int r = argv ? find_engine(h, a, &socket, err) : -ENOMEM;
     if (r < 0)
         return r;
     const char *const own[] = {DOCKER_PROGRAM, "exec", socket, docker_container_name(a, t),
@@ -407,14 +367,15 @@ static enum network_kind find_network(const struct task *t, bool group_has_netwo
     return streq(mode, "none") ? DRIVER_NETWORK_NONE : DRIVER_NETWORK_ENGINE;
 }
 
-static bool needs_holder(const struct driver_host *h unused_arg, const struct task *t unused_arg)
+/* Only root's podman can join a network namespace that the root helper has created. */
+static bool needs_holder(const struct driver_host *h, const struct task *t unused_arg)
 {
-    return true;
+    return !docker_uses_podman(options(h)) || docker_may_be_rootless(options(h));
 }
 
-static bool maps_users(const struct driver_host *h unused_arg, const struct task *t unused_arg)
+static bool maps_users(const struct driver_host *h, const struct task *t unused_arg)
 {
-    return false;
+    return docker_may_be_rootless(options(h));
 }
 
 static const char *const network_options[] = {"port_map",     "mac_address",  "network_aliases",
@@ -435,8 +396,8 @@ const struct driver docker_driver = {
     .required = required,
     .settings = &docker_settings,
     .program = DOCKER_PROGRAM,
-    .fingerprint = fingerprint,
-    .is_well = is_well,
+    .fingerprint = docker_fingerprint,
+    .is_well = docker_is_well,
     .tidy = tidy,
     .validate = validate,
     .warn = docker_warn,

@@ -2,6 +2,8 @@
 #include "drivers/limits.h"
 
 #include "model/resize.h"
+#include "drivers/traits.h"
+#include "drivers/podman/size.h"
 
 #define MB (UINT64_C(1) << 20)
 
@@ -94,7 +96,7 @@ static uint64_t slice_memory_max(const struct allocated_resources *r, const stru
         if (!mb || mb >= UINT32_MAX)
             return 0;
         tasks_mb += mb;
-        downloads += t && (t->artifacts.n || streq(t->driver, "docker"));
+        downloads += t && (t->artifacts.n || driver_uses_daemon(driver_find(t->driver)));
     }
     downloads = MIN(MAX(downloads, moves), (uint64_t)DOWNLOADS_AT_ONCE);
     return tasks_mb ? (2 * tasks_mb + HELPERS_MB + downloads * FETCHER_MB) * MB : 0;
@@ -110,13 +112,19 @@ void driver_slice_share(const struct allocated_resources *r, const struct task_g
         const struct task *t = g ? group_find_task(g, r->tasks.items[i].key) : NULL;
         const struct allocated_task *own = r->tasks.items[i].value;
         struct unit_limits l;
+        int64_t reservation;
         uint64_t io = option(t, "io_weight");
         driver_limits(own, &l);
         ret->io += io ? io : IO_WEIGHT_DEFAULT;
+        ret->may_swap |= t && val_get(t->config, str_of("memory_swap"));
         ret->io_asked |= io > 0;
         ret->is_resized |= own->resize_index != 0;
         if (l.memory_max && option(t, "memory_hard_limit")) /* docker's memory_max */
             ret->memory_low += (uint64_t)own->memory->mb * MB;
+        else if (t &&
+                 podman_parse_size(val_text_at(t->config, "memory_reservation"), &reservation) == 0)
+            ret->memory_low +=
+                MIN((uint64_t)reservation, l.memory_low ? l.memory_low : l.memory_max);
         else
             ret->memory_low += l.memory_low;
     }

@@ -31,6 +31,7 @@ struct slice_share {
     uint64_t memory_low; /* bytes */
     uint64_t memory_max; /* In bytes, or 0 if a task has no limit. */
     bool io_asked;       /* a task has an io_weight of its own */
+    bool may_swap;       /* A task has a limit of its own for swap space. */
     bool is_resized;     /* The slice may still have limits that the tasks no longer request. */
 };
 void driver_slice_share(const struct allocated_resources *r, const struct task_group *g,

@@ -65,6 +65,9 @@ struct driver_settings {
      * `*ret_member` at the invalid member, and sets a message that follows the setting's name:
      * "must be ...". */
     int (*check)(const void *settings, const void **ret_member, struct err *err);
+    /* Optional. It is called for the plugin block and for each block and setting in it, with the
+     * full path, so that defaults can depend on what the configuration mentions. */
+    void (*on_read)(void *settings, const char *path);
 };
 /* Initializes a driver_settings from the array TABLE. Further arguments are designated
  * initializers. */

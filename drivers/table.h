@@ -11,7 +11,8 @@
     ROW(java_driver)                                                                               \
     ROW(mock_driver)                                                                               \
     ROW(qemu_driver)                                                                               \
-    ROW(docker_driver)
+    ROW(docker_driver)                                                                             \
+    ROW(podman_driver)
 
 #define DRIVER_DECLARED(NAME) extern const struct driver NAME;
 DRIVERS(DRIVER_DECLARED)

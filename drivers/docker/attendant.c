@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 
 #include "base/signals.h"
-#include "drivers/docker/container.h"
+#include "drivers/docker/backend.h"
 #include "drivers/docker/image_access.h"
 #include "drivers/docker/mounts.h"
 #include "drivers/docker/output.h"
@@ -40,6 +40,8 @@ struct attendant {
     int pidfd;
     struct output out;
     char events[512]; /* memory.events of the allocation's cgroup */
+    char cgroup[512]; /* of the container, once it is known */
+    bool was_spared;  /* Its own cgroup has counted no OOM kill. */
     long kills, ooms; /* its oom_kill and oom before the container started */
     nsec_t ended;     /* when its process was seen to have ended */
     bool open;        /* the output was still connected as from the start */
@@ -126,7 +128,7 @@ static long count_ooms(const struct attendant *t)
 static void begin_to_count(struct attendant *t)
 {
     char cgroup[4096];
-    if (!scope_of_allocation(cgroup))
+    if (!scope_of_allocation(t->e.user, cgroup))
         return;
     snprintf(t->events, sizeof(t->events), "/sys/fs/cgroup%s/memory.events", cgroup);
     t->kills = count_kills(t);
@@ -161,7 +163,7 @@ static int take_over(struct attendant *t, struct err *err)
     if (!streq(smap_get(&c->config->labels, LABEL_ALLOC), o->alloc))
         return err_set(err, -EEXIST,
                        "there is a container \"%s\" already, and it is not this task's", o->name);
-    r = container_remove(&t->e, c->id, err);
+    r = backend_of(&t->e)->discard(&t->e, c->id, o, err);
     return r == -EBUSY ? -EAGAIN : r < 0 ? r : 1;
 }
 
@@ -169,22 +171,20 @@ static int take_id(struct attendant *t, struct buf *answer, struct err *err)
 {
     const char *id = answer->n ? strstr(answer->p, "\"Id\":\"") : NULL;
     if (!id || sscanf(id + 6, "%79[0-9a-f]", t->id) != 1)
-        return err_set(err, -EBADMSG, "dockerd's answer names no container");
+        return err_set(err, -EBADMSG, "%s's answer names no container", engine_name(&t->e));
     return 0;
 }
 
 static int try_create(struct attendant *t, struct err *err)
 {
-    char path[512];
     cleanup_buf struct buf answer = {0};
-    snprintf(path, sizeof(path), "/containers/create?name=%s", t->order->name);
-    int r = engine_call(&t->e, "POST", path, str_of(t->order->create), &answer, err);
+    int r = backend_of(&t->e)->create(&t->e, t->order, &answer, err);
     if (r == 201)
         return take_id(t, &answer, err);
     if (r == 409)
         return take_over(t, err);
     /* An image that is not there was there a moment ago: another try fetches it. */
-    return r < 0 ? r : err_wrap(err, r == 400 ? -EINVAL : -EIO, "dockerd");
+    return r < 0 ? r : err_wrap(err, r == 400 ? -EINVAL : -EIO, "%s", engine_name(&t->e));
 }
 
 /* The pull has checked a name, but a template or another pull may since have changed which image
@@ -208,21 +208,14 @@ static int check_image(struct attendant *t, struct err *err)
 
 static int start(struct attendant *t, struct err *err)
 {
-    char path[512];
-    int a = check_image(t, err);
-    if (a == 0)
-        a = output_attach(&t->out, err);
-    if (a < 0)
-        return a;
-    snprintf(path, sizeof(path), "/containers/%s/start", t->id);
-    int r = engine_call(&t->e, "POST", path, (struct str){0}, NULL, err);
-    if (r == 304) /* by an earlier request, whose answer got lost */
-        output_missed(&t->out);
+    int r = check_image(t, err);
+    if (r == 0)
+        r = backend_of(&t->e)->start(&t->out, err);
     if (r < 0 || r == 204 || r == 304)
         return MIN(r, 0);
     /* 400, 404: its command, or what it mounts. A holder that has just ended is replaced. */
     const bool is_final = (r == 400 || r == 404) && !strstr(err->text, DOCKER_HOLDER_PREFIX);
-    return err_wrap(err, is_final ? -ENOENT : -EIO, "dockerd");
+    return err_wrap(err, is_final ? -ENOENT : -EIO, "%s", engine_name(&t->e));
 }
 
 /* dockerd went away during the start, and what it had begun is in the way of another. 1: that is
@@ -230,10 +223,14 @@ static int start(struct attendant *t, struct err *err)
 static int start_over(struct attendant *t, struct err *err)
 {
     struct err unused;
+    /* podman may have got the request to start, and removes the evidence with the container. */
+    const bool may_have_run = engine_is_podman(&t->e) && t->out.attached;
     (void)container_remove(&t->e, t->id, &unused);
-    if (!scope_kill_half_started(t->id))
+    if (!scope_kill_half_started(t->e.user, backend_of(&t->e)->scope_prefix, t->id) &&
+        !may_have_run)
         return 1;
-    return err_set(err, -EIO, "dockerd went away while the container started, which was ended");
+    return err_set(err, -EIO, "%s went away while the container started, which was ended",
+                   engine_name(&t->e));
 }
 
 static int try_all(struct attendant *t, nsec_t end, struct err *err)
@@ -254,8 +251,14 @@ static void begin(struct attendant *t)
 {
     struct err err = {0};
     nsec_t end = now_mono() + GRACE;
+    int r;
+    do
+        r = engine_greet(&t->e, &err);
+    while (comes_back(r, end));
+    if (r < 0)
+        report_never_ran(engine_is_away(r) ? -EHOSTDOWN : r, err.text);
     begin_to_count(t);
-    int r = mounts_make(t->order, &err);
+    r = mounts_make(t->order, t->e.user, &err);
     if (r < 0)
         report_never_ran(r, err.text);
     do
@@ -269,12 +272,9 @@ static void begin(struct attendant *t)
 
 /* ---- its process ---- */
 
-/* `dir` is DRIVER_CGROUPS or DRIVER_ADDRESSES. */
 static void link_path(const struct docker_order *o, const char *dir, char ret[4096])
 {
-    snprintf(ret, 4096, "%s/%s", o->run_dir, dir);
-    (void)mkdir(ret, 0755);
-    snprintf(ret, 4096, "%s/%s/%s", o->run_dir, dir, o->unit);
+    docker_link_path(o->run_dir, dir, o->unit, ret);
 }
 
 static void publish_address(const struct attendant *t, const struct container *c)
@@ -282,6 +282,7 @@ static void publish_address(const struct attendant *t, const struct container *c
     char link[4096], text[80];
     bool is_advertised;
     const char *address = container_address(c, t->order->advertise_ipv6, &is_advertised);
+    is_advertised |= t->order->is_native && *address; /* Nomad's podman driver always does. */
     snprintf(text, sizeof(text), "%c%s",
              is_advertised ? DRIVER_ADDRESS_ADVERTISED : DRIVER_ADDRESS_PRIVATE, address);
     link_path(t->order, DRIVER_ADDRESSES, link);
@@ -299,10 +300,14 @@ static void await_namespace(const struct attendant *t)
         poll(NULL, 0, 1);
 }
 
-static void find_cgroup(const struct attendant *t, char *cgroup)
+/* crun, and systemd in a container, put the process into a cgroup below the container's. */
+static void find_cgroup(struct attendant *t, char *cgroup)
 {
-    char link[4096];
+    char link[4096], *id = strstr(cgroup, t->id);
     cgroup[strcspn(cgroup, "\n")] = '\0';
+    if (id)
+        *strchrnul(id, '/') = '\0';
+    snprintf(t->cgroup, sizeof(t->cgroup), "%s", cgroup);
     link_path(t->order, DRIVER_CGROUPS, link);
     (void)!symlink(cgroup, link);
 }
@@ -315,6 +320,11 @@ static bool is_process_of(struct attendant *t, pid_t pid)
     if (read_file(path, text, sizeof(text)) == 0 || !strstr(text, t->id))
         return false;
     char *cgroup = strstr(text, "0::/");
+    char manager[SCOPE_MANAGER_MAX]; /* A rootless podman may name only its user's processes. */
+    scope_of_manager(t->e.user, manager);
+    if (t->e.user &&
+        (!cgroup || !has_prefix(cgroup + strlen("0::"), manager) || strstr(manager, t->id)))
+        return false;
     if (cgroup && strchr(cgroup + strlen("0::/"), '/'))
         find_cgroup(t, cgroup + strlen("0::/"));
     return true;
@@ -341,6 +351,15 @@ static bool find_process(struct attendant *t, const struct container *c)
     return true;
 }
 
+/* The slice also counts the kills of other containers. The container's own cgroup usually outlasts
+ * its process for a moment. */
+static bool was_spared(const struct attendant *t)
+{
+    char path[600], text[1024];
+    snprintf(path, sizeof(path), "/sys/fs/cgroup/%s/memory.events", t->cgroup);
+    return *t->cgroup && read_file(path, text, sizeof(text)) && strstr(text, "\noom_kill 0\n");
+}
+
 /* Until the process has ended. */
 static void follow(struct attendant *t)
 {
@@ -351,10 +370,12 @@ static void follow(struct attendant *t)
         int n = poll(p, 2, wait);
         end_the_deaf(t);
         if (n > 0 && p[0].revents) {
+            t->was_spared = was_spared(t);
             report_takes(GRACE); /* until dockerd says how */
             t->ended = now_mono();
             t->away = false;
             t->open = t->out.attached && t->out.s.fd >= 0;
+            output_drain(&t->out);
             return;
         }
     }
@@ -378,7 +399,7 @@ static int ask_exit_code(int pidfd)
 /* A newer dockerd that was away when the process ended says 255, whatever it was. */
 static void correct_exit_code(const struct attendant *t, const struct container *c)
 {
-    if (c->state->exit_code != 255 || !t->ended || t->open)
+    if (c->state->exit_code != 255 || !t->ended || t->open || engine_is_podman(&t->e))
         return;
     int code = ask_exit_code(t->pidfd);
     if (code < 0)
@@ -392,11 +413,19 @@ static void correct_exit_code(const struct attendant *t, const struct container 
 static void end_by_dockerd(struct attendant *t, const struct container *c)
 {
     bool late = t->away || now_mono() - t->ended > RESTART_TIME || !t->open;
-    if (!t->ended || !late || asked_to_end || !container_was_ended(&t->e, t->id, t->open))
+    const struct backend *b = backend_of(&t->e);
+    if (!b->was_ended || !t->ended || !late || asked_to_end || !b->was_ended(&t->e, t->id, t->open))
         return;
     report_why(-ECONNABORTED, "dockerd was restarted and has ended the container, as it does "
                               "without \"live-restore\" in its configuration");
     _exit(c->state->exit_code ? (int)c->state->exit_code : 128 + SIGTERM);
+}
+
+static long long find_memory_limit(const struct attendant *t, const struct container *c)
+{
+    char link[4096], text[24] = "";
+    link_path(t->order, DOCKER_RESIZED, link);
+    return readlink(link, text, sizeof(text) - 1) > 0 ? atoll(text) : c->host->memory;
 }
 
 /* dockerd hears of a lack of memory by an event that may come too late. */
@@ -406,12 +435,12 @@ static _Noreturn void end(struct attendant *t, const struct container *c)
     output_finish(&t->out);
     correct_exit_code(t, c);
     end_by_dockerd(t, c);
-    bool killed = c->state->exit_code == 128 + SIGKILL;
+    bool killed = c->state->exit_code == 128 + SIGKILL && !t->was_spared;
+    const long long limit = find_memory_limit(t, c);
     if (*t->events && count_ooms(t) <= t->ooms)
         snprintf(text, sizeof(text), "OOM Killed: the machine was out of memory");
-    else if (c->host->memory > 0)
-        snprintf(text, sizeof(text), "OOM Killed: memory limit %lld MiB",
-                 (long long)c->host->memory >> 20);
+    else if (limit > 0)
+        snprintf(text, sizeof(text), "OOM Killed: memory limit %lld MiB", limit >> 20);
     if (c->state->oom_killed || (killed && count_kills(t) > t->kills))
         report_why(-ENOMEM, text);
     _exit((int)c->state->exit_code);
@@ -422,14 +451,17 @@ static struct container *look(struct attendant *t, struct arena *a)
 {
     struct err err = {0};
     struct container *c = NULL;
-    nsec_t until = now_mono() + (t->ended && t->order->restarts ? SHORT_GRACE : GRACE);
+    /* During a shutdown of the host, podman may have stopped first. */
+    const bool hurries = t->order->restarts || (asked_to_end && engine_is_podman(&t->e));
+    nsec_t until = now_mono() + (t->ended && hurries ? SHORT_GRACE : GRACE);
     int r;
     while (comes_back(r = container_get(&t->e, a, t->id, &c, &err), until))
         t->away = true;
     if (r < 0) {
         char text[ERR_TEXT_MAX];
-        snprintf(text, sizeof(text), "%s, how the container ended is not known: %.900s",
-                 engine_is_away(r) ? "dockerd is away" : "the container is gone", err.text);
+        snprintf(text, sizeof(text), "%s is %s, how the container ended is not known: %.900s",
+                 engine_is_away(r) ? engine_name(&t->e) : "the container",
+                 engine_is_away(r) ? "away" : "gone", err.text);
         report_why(engine_is_away(r) ? -ECONNABORTED : r, text);
         _exit(EXIT_FAILURE);
     }
@@ -439,9 +471,8 @@ static struct container *look(struct attendant *t, struct arena *a)
 /* Its process is gone, which dockerd has yet to notice. */
 static void wait_end(struct attendant *t)
 {
-    char path[512];
-    snprintf(path, sizeof(path), "/containers/%s/wait", t->id);
-    (void)engine_call(&t->e, "POST", path, (struct str){0}, NULL, NULL);
+    output_drain(&t->out);
+    (void)container_post(&t->e, "", t->id, "wait", NULL, NULL);
 }
 
 int attendant_run(const void *order)
@@ -486,6 +517,8 @@ int attendant_remove(const void *order)
     mounts_drop(o); /* where the start has failed */
     link_path(o, DRIVER_ADDRESSES, link);
     (void)unlink(link);
+    link_path(o, DOCKER_RESIZED, link);
+    (void)unlink(link);
     link_path(o, DRIVER_CGROUPS, link);
     ssize_t n = readlink(link, cgroup + 1, sizeof(cgroup) - 2);
     cgroup[MAX(n, 0) + 1] = '\0';
@@ -499,9 +532,6 @@ int attendant_remove(const void *order)
         scope_kill(cgroup);
     if (r < 0 || !streq(smap_get(&c->config->labels, LABEL_UNIT), o->unit))
         return 0;
-    if (!o->keep)
-        return container_remove(&e, c->id, &err);
-    char path[512];
-    snprintf(path, sizeof(path), "/containers/%s/kill", c->id);
-    return engine_call(&e, "POST", path, (struct str){0}, NULL, &err);
+    return o->keep ? container_post(&e, "", c->id, "kill", NULL, &err)
+                   : backend_of(&e)->discard(&e, c->id, o, &err);
 }

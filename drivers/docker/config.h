@@ -65,5 +65,14 @@ struct docker_config {
     const char *cpuset_cpus;
     struct docker_logging *logging;
     struct docker_healthchecks *healthchecks;
+
+    /* Only the podman driver sets these; see podman/config.h. */
+    struct podman_extras {
+        bool is_native; /* The task expects podman's conventions instead of Docker's. */
+        bool skips_tls_verify;
+        const char *arch, *os, *variant, *init_path, *rootless_network;
+        struct strs tmpfs, static_ips, cdi_devices;
+        int64_t reservation, swap; /* In bytes. The latter includes the memory; -1 is unlimited. */
+    } podman;
 };
 extern const struct schema docker_config_schema;

@@ -73,7 +73,8 @@ int container_get(struct engine *e, struct arena *a, const char *name, struct co
         return r;
     const struct container *found = c;
     if (isempty(found->id) || !found->state || !found->config || !found->host)
-        return err_set(err, -EBADMSG, "dockerd's answer about container %s is incomplete", name);
+        return err_set(err, -EBADMSG, "%s's answer about container %s is incomplete",
+                       engine_name(e), name);
     *ret = c;
     return 0;
 }
@@ -86,7 +87,7 @@ const char *container_address(const struct container *c, bool prefers_ipv6, bool
         if (!e || (isempty(e->address) && isempty(e->address6)))
             continue;
         const bool is_ipv6 = !isempty(e->address6) && (prefers_ipv6 || isempty(e->address));
-        *ret_advertised = is_ipv6 || !streq(c->networks->by_name.items[i].key, "bridge");
+        *ret_advertised = is_ipv6 || !list_has("bridge, podman", c->networks->by_name.items[i].key);
         return is_ipv6 ? e->address6 : e->address;
     }
     return "";
@@ -110,7 +111,18 @@ bool container_was_ended(struct engine *e, const char *id, bool open)
 int container_remove(struct engine *e, const char *id, struct err *err)
 {
     char path[512];
-    snprintf(path, sizeof(path), "/containers/%s?v=1&force=1", id);
+    if (engine_is_podman(e))
+        snprintf(path, sizeof(path), "/libpod/containers/%s?volumes=1&force=1&timeout=0", id);
+    else
+        snprintf(path, sizeof(path), "/containers/%s?v=1&force=1", id);
     int r = engine_call(e, "DELETE", path, (struct str){0}, NULL, err);
-    return r < 0 ? r : r == 204 || r == 404 ? 0 : r == 409 ? -EBUSY : -EIO;
+    return r < 0 ? r : r == 200 || r == 204 || r == 404 ? 0 : r == 409 ? -EBUSY : -EIO;
+}
+
+int container_post(struct engine *e, const char *api, const char *id, const char *action,
+                   const char *body, struct err *err)
+{
+    char path[512];
+    snprintf(path, sizeof(path), "%s/containers/%s/%s", api, id, action);
+    return engine_call(e, "POST", path, str_of(body), NULL, err);
 }

@@ -39,7 +39,7 @@ struct container {
 };
 
 /* Returns the container's own address, or "". As in Nomad, services use it by default unless it is
- * an IPv4 address on dockerd's default bridge. */
+ * an IPv4 address on the engine's default bridge. */
 const char *container_address(const struct container *c, bool prefers_ipv6, bool *ret_advertised);
 
 /* What dockerd knows of a container by name or id. -ENOENT: there is none. */
@@ -51,3 +51,7 @@ int container_get(struct engine *e, struct arena *a, const char *name, struct co
 bool container_was_ended(struct engine *e, const char *id, bool open);
 /* It ends at once, with what it wrote to anonymous volumes. Gone already is fine. */
 int container_remove(struct engine *e, const char *id, struct err *err);
+/* Posts to <api>/containers/<id>/<action>, where `api` is "" or "/libpod". `body` may be NULL.
+ * Returns as engine_call(). */
+int container_post(struct engine *e, const char *api, const char *id, const char *action,
+                   const char *body, struct err *err);

@@ -59,6 +59,8 @@ int dial_address(const struct dial_target *t, struct arena *a, const char **ret,
 const char *dial_name(const char *address, char *buf, size_t n)
 {
     const char *line = strchr(address, '\n');
+    if (has_prefix(address, DIAL_PODMAN))
+        return address + strlen(DIAL_PODMAN);
     if (!line)
         return address;
     snprintf(buf, n, TCP "%.*s", (int)strcspn(line + 1, "\n"), line + 1);
@@ -74,6 +76,32 @@ static int dial_unix(const char *path)
     cleanup_fd int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0 || connect(fd, (struct sockaddr *)&un, sizeof(un)) < 0)
         return errno == ENOENT ? -ECONNREFUSED : -errno;
+    return take_fd(&fd);
+}
+
+uid_t dial_expected_user(const char *path)
+{
+    static const char dir[] = "/run/user/";
+    return has_prefix(path, dir) ? (uid_t)strtoul(path + strlen(dir), NULL, 10) : 0;
+}
+
+int dial_peer_user(int fd, uid_t *ret)
+{
+    struct ucred peer;
+    socklen_t size = sizeof(peer);
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) < 0)
+        return -errno;
+    *ret = peer.uid;
+    return 0;
+}
+
+static int dial_podman(const char *path)
+{
+    const uid_t expected = dial_expected_user(path);
+    uid_t user = 0;
+    cleanup_fd int fd = dial_unix(path);
+    if (fd >= 0 && expected && (dial_peer_user(fd, &user) < 0 || user != expected))
+        return -EPERM;
     return take_fd(&fd);
 }
 
@@ -154,6 +182,8 @@ static int dial_tls(const char *address, int timeout_ms)
 
 int dial(const char *address, int timeout_ms)
 {
+    if (has_prefix(address, DIAL_PODMAN))
+        return dial_podman(address + strlen(DIAL_PODMAN));
     if (strchr(address, '\n'))
         return dial_tls(address, timeout_ms);
     return has_prefix(address, TCP) ? dial_tcp(address + strlen(TCP), timeout_ms)

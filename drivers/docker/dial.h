@@ -2,12 +2,15 @@
 /* Connects to dockerd. dial_address() turns the driver's settings into one address string, which is
  * also passed to the containers' shims, and dial() connects to it. The string is the path of a Unix
  * socket, "tcp://host:port", or for TLS the command line of a proxy (tls_main.c) with one argument
- * per line. Connecting may block. */
+ * per line. For podman it is DIAL_PODMAN and a path. Connecting may block. */
 #pragma once
+#include <sys/types.h>
+
 #include "base/arena.h"
 #include "base/err.h"
 
 #define DIAL_SOCKET "/var/run/docker.sock"
+#define DIAL_PODMAN "podman:"
 #define DIAL_TLS_PROGRAM "nomad-docker-tls"
 
 /* The connection settings from the agent's configuration. */
@@ -31,3 +34,8 @@ int dial_tcp(const char *host_port, int timeout_ms);
 /* Connects within `timeout_ms` and returns a non-blocking descriptor or a negative errno:
  * -ECONNREFUSED if nothing listens, or -EPROTO if TLS fails, with the reason in the journal. */
 int dial(const char *address, int timeout_ms);
+/* Returns the user whose runtime directory contains the socket, or 0. dial() fails with -EPERM if
+ * another user listens there, so that a link cannot turn a rootless podman into root's. */
+uid_t dial_expected_user(const char *path);
+/* Gives the user that listens on the other side of a Unix socket. Returns a negative errno. */
+int dial_peer_user(int fd, uid_t *ret);

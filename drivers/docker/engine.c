@@ -19,6 +19,16 @@ bool engine_is_away(int r)
     return r == -ECONNREFUSED || r == -ECONNRESET || r == -EPIPE || r == -ETIMEDOUT || r == -EAGAIN;
 }
 
+bool engine_is_podman(const struct engine *e)
+{
+    return has_prefix(e->socket, DIAL_PODMAN);
+}
+
+const char *engine_name(const struct engine *e)
+{
+    return engine_is_podman(e) ? "podman" : "dockerd";
+}
+
 /* ---- bytes ---- */
 
 /* Signals do not count: whoever handles them has done so. */
@@ -99,7 +109,9 @@ static int send_request(const struct engine *e, int fd, const struct engine_requ
 {
     cleanup_buf struct buf b = {0};
     buf_printf(&b, "%s ", q->method);
-    if (e->api)
+    if (has_prefix(q->path, "/libpod/"))
+        buf_addz(&b, "/v4.0.0");
+    else if (e->api)
         buf_printf(&b, "/v1.%d", e->api);
     buf_printf(&b, "%s HTTP/1.1\r\nHost: docker\r\nContent-Length: %lld\r\n", q->path,
                (long long)body_size(q));
@@ -124,7 +136,7 @@ static void take_message(const struct buf *b, struct err *err, int status)
     if (*text)
         err_set(err, 0, "%s", text);
     else
-        err_set(err, 0, "dockerd answered with status %d", status);
+        err_set(err, 0, "the container engine answered with status %d", status);
 }
 
 static int read_rest(struct engine *e, struct engine_stream *s, struct buf *to)
@@ -163,14 +175,16 @@ static int open_stream(struct engine *e, const struct engine_request *q, struct 
 {
     char at[300];
     *s = (struct engine_stream){.fd = connect_to(e)};
-    int r = s->fd < 0 ? s->fd : send_request(e, s->fd, q);
+    int r = s->fd >= 0 && engine_is_podman(e) ? dial_peer_user(s->fd, &e->user) : MIN(s->fd, 0);
+    if (r == 0)
+        r = send_request(e, s->fd, q);
     if (s->fd >= 0 && (r == 0 || r == -EPIPE || r == -ECONNRESET)) {
         int e2 = read_head(e, s); /* who refuses a body may say why before it has come */
         r = r == 0 || e2 == 0 ? e2 : r;
     }
     if (r < 0) {
         engine_close(s);
-        return err_errno(err, r, "dockerd at %s", dial_name(e->socket, at, sizeof(at)));
+        return err_errno(err, r, "%s at %s", engine_name(e), dial_name(e->socket, at, sizeof(at)));
     }
     if (s->answer.status >= 400) {
         cleanup_buf struct buf b = {0};
@@ -181,7 +195,7 @@ static int open_stream(struct engine *e, const struct engine_request *q, struct 
 }
 
 /* Both sides know it: the older of their newest. */
-static int agree(struct engine *e, struct err *err)
+int engine_greet(struct engine *e, struct err *err)
 {
     struct engine_stream s;
     int major = 0, minor = 0;
@@ -204,7 +218,7 @@ static int agree(struct engine *e, struct err *err)
 int engine_open(struct engine *e, const struct engine_request *q, struct engine_stream *ret,
                 struct err *err)
 {
-    int r = e->api ? 0 : agree(e, err);
+    int r = e->api || engine_is_podman(e) ? 0 : engine_greet(e, err);
     ret->fd = -1;
     return r < 0 ? r : open_stream(e, q, ret, err);
 }
@@ -230,17 +244,36 @@ void engine_close(struct engine_stream *s)
     s->fd = -1;
 }
 
-int engine_call(struct engine *e, const char *method, const char *path, struct str body,
-                struct buf *answer, struct err *err)
+int engine_send(struct engine *e, const struct engine_request *q, struct buf *answer,
+                struct err *err)
 {
     char at[300];
     struct engine_stream s;
-    const struct engine_request q = {.method = method, .path = path, .body = body};
-    int status = engine_open(e, &q, &s, err);
+    int status = engine_open(e, q, &s, err);
     int r = status < 0 || status >= 400 ? status : read_rest(e, &s, answer);
     engine_close(&s);
-    return r < 0 ? status < 0
-                       ? r
-                       : err_errno(err, r, "dockerd at %s", dial_name(e->socket, at, sizeof(at)))
+    return r < 0 ? status < 0 ? r
+                              : err_errno(err, r, "%s at %s", engine_name(e),
+                                          dial_name(e->socket, at, sizeof(at)))
                  : status;
+}
+
+int engine_call(struct engine *e, const char *method, const char *path, struct str body,
+                struct buf *answer, struct err *err)
+{
+    const struct engine_request q = {.method = method, .path = path, .body = body};
+    return engine_send(e, &q, answer, err);
+}
+
+int engine_get_json(struct engine *e, const char *path, struct arena *a, struct val *ret,
+                    struct err *err)
+{
+    cleanup_buf struct buf b = {0};
+    const int status = path ? engine_call(e, "GET", path, (struct str){0}, &b, err) : -ENOMEM;
+    if (status != 200)
+        return status < 0 ? status : status == 404 ? -ENOENT : -EIO;
+    const int r = val_from_json_exact(a, buf_str(&b), ret, err);
+    return r < 0 || ret->type == VAL_MAP
+               ? r
+               : err_set(err, -EBADMSG, "%s's response to %s is no object", engine_name(e), path);
 }

@@ -81,7 +81,7 @@ static int create(struct exec *x, const char *container, char **command, struct 
     r = val_from_json(x->a, buf_str(&answer), &v, err);
     const struct val *id = r == 0 ? val_get(v, str_of("Id")) : NULL;
     if (!id || id->type != VAL_STR)
-        return err_set(err, -EBADMSG, "dockerd's answer has no id");
+        return err_set(err, -EBADMSG, "%s's answer has no id", engine_name(&x->e));
     snprintf(x->id, sizeof(x->id), "%s", id->s.p);
     return 0;
 }
@@ -169,6 +169,9 @@ static void pass(struct exec *x)
 static int finish(struct exec *x)
 {
     struct val v;
+    /* The PID comes from a rootless podman, so it is signalled with that user's rights. */
+    if (x->e.user && setuid(x->e.user) < 0)
+        return NO_EXIT_CODE;
     for (int tries = 0; tries < 100; tries++) {
         if (call(x, "GET", "json", (struct str){0}, &v, NULL) != 0)
             break;

@@ -10,7 +10,7 @@
 
 #include "base/read.h"
 #include "drivers/docker/attendant.h"
-#include "drivers/docker/engine.h"
+#include "drivers/docker/backend.h"
 
 #define BLOCK 512 /* The block size of a tar archive. */
 
@@ -57,19 +57,19 @@ static int import_pause_image(const char *socket, struct err *err)
     cleanup_buf struct buf program = {0}, archive = {0};
     struct engine_stream s;
     struct str piece;
-    int r =
-        engine_call(&e, "GET", "/images/" DOCKER_PAUSE_IMAGE "/json", (struct str){0}, NULL, err);
+    const char *repository = backend_of(&e)->pause_repository;
+    char path[128];
+    snprintf(path, sizeof(path), "/images/%s:" DOCKER_PAUSE_TAG "/json", repository);
+    int r = engine_call(&e, "GET", path, (struct str){0}, NULL, err);
     if (r != 404)
         return MIN(r, 0);
     r = read_program(&program, err);
     if (r < 0)
         return r;
     add_archive(&archive, buf_str(&program));
-    const struct engine_request q = {.method = "POST",
-                                     .path = "/images/create?fromSrc=-&repo=" DOCKER_PAUSE
-                                             "&tag=" DOCKER_PAUSE_TAG,
-                                     .type = "application/x-tar",
-                                     .body = buf_str(&archive)};
+    snprintf(path, sizeof(path), "/images/create?fromSrc=-&repo=%s:" DOCKER_PAUSE_TAG, repository);
+    const struct engine_request q = {
+        .method = "POST", .path = path, .type = "application/x-tar", .body = buf_str(&archive)};
     r = archive.failed ? -ENOMEM : engine_open(&e, &q, &s, err);
     if (r < 0)
         return r;

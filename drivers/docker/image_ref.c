@@ -36,6 +36,18 @@ int image_ref_parse(struct arena *a, const char *text, struct image_ref *ret, st
     bool bare = !tag && !strchr(name, '@');
     ret->latest = bare || (streq(tag, ":latest") && !strchr(name, '@'));
     ret->name = arena_printf(a, "%s%s", name, bare ? ":latest" : "");
+    ret->local_name = NULL;
     ret->registry = registry_of(a, name);
     return ret->name && ret->registry ? 0 : -ENOMEM;
+}
+
+int image_ref_qualify(struct arena *a, struct image_ref *image)
+{
+    const char *name = image->name;
+    if (!streq(image->registry, "docker.io") || has_prefix(name, "docker.io/") ||
+        has_prefix(name, "index.docker.io/") || has_prefix(name, "sha256:"))
+        return 0;
+    image->name = arena_printf(a, "docker.io/%s%s", strchr(name, '/') ? "" : "library/", name);
+    image->local_name = arena_printf(a, "localhost/%s", name);
+    return image->name && image->local_name ? 0 : -ENOMEM;
 }

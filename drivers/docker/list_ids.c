@@ -49,5 +49,6 @@ int engine_list_ids(struct engine *e, const char *path, struct buf *out, struct 
     while (status == 200 && (r = engine_read(e, &s, &piece)) > 0)
         scan_chunk(&scanner, piece, out);
     engine_close(&s);
-    return r < 0 ? err_errno(err, r, "cannot read dockerd's answer to %s", path) : status;
+    return r < 0 ? err_errno(err, r, "cannot read %s's answer to %s", engine_name(e), path)
+                 : status;
 }

@@ -4,6 +4,8 @@ docker_lib = static_library(
   'docker',
   'container.c', 'dial.c', 'engine.c', 'frames.c', 'http.c', 'image_access.c', 'image_lock.c', 'image_ref.c', 'list_ids.c',
   'log_frames.c', 'order.c', 'pull_status.c', 'registry_auth.c', 'tidy.c',
+  '../podman/images.c', '../podman/size.c', '../podman/spec.c', '../podman/spec_limits.c', '../podman/spec_mounts.c',
+  '../podman/spec_network.c', '../podman/spec_security.c', '../podman/spec_writer.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [model],
@@ -12,6 +14,7 @@ docker = declare_dependency(link_with: docker_lib, dependencies: [model])
 executable(
   'nomad-docker',
   'attendant.c', 'exec.c', 'hold.c', 'main.c', 'mounts.c', 'output.c', 'pull.c', 'report.c',
+  'dockerd.c', '../podman/backend.c', '../podman/conmon.c',
   'resize.c', 'scope.c', '../secrets_tree.c', '../../src/systemd/volume_open.c',
   include_directories: root_inc,
   implicit_include_directories: false,

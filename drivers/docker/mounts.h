@@ -6,7 +6,8 @@
 #include "base/err.h"
 #include "drivers/docker/order.h"
 
-/* What is not there becomes a directory. -EXDEV: it leads out of the allocation. */
-int mounts_make(const struct docker_order *o, struct err *err);
+/* What is not there becomes a directory. -EXDEV: it leads out of the allocation. A `user` other
+ * than root is that of a rootless podman: it reaches the mounts too, and owns new directories. */
+int mounts_make(const struct docker_order *o, uid_t user, struct err *err);
 /* Those that are there. */
 void mounts_drop(const struct docker_order *o);

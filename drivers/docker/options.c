@@ -2,10 +2,64 @@
 /* The table of the Docker driver's settings in the agent's configuration. */
 #include "drivers/docker/options.h"
 
+#include <errno.h>
+#include <sys/un.h>
+
+#include "drivers/docker/dial.h"
+
+#define PODMAN_SYSTEM_SOCKET "/run/podman/podman.sock"
+
+/* Nomad's podman driver accepts any number of slashes after "unix:". */
+const char *docker_podman_socket(const struct docker_options *o)
+{
+    const char *path = o->endpoint;
+    if (isempty(path) || streq(path, DOCKER_ENDPOINT))
+        return PODMAN_SYSTEM_SOCKET;
+    if (has_prefix(path, "unix:"))
+        path += strlen("unix:");
+    while (has_prefix(path, "//"))
+        path++;
+    return has_prefix(path, "/var/run/") ? path + strlen("/var") : path;
+}
+
+bool docker_may_be_rootless(const struct docker_options *o)
+{
+    return docker_uses_podman(o) && !streq(docker_podman_socket(o), PODMAN_SYSTEM_SOCKET);
+}
+
+int docker_find_engine(const struct docker_options *o, const char *program, struct arena *a,
+                       const char **ret, struct err *err)
+{
+    const struct dial_target t = {o->endpoint, o->tls.ca, o->tls.cert, o->tls.key, program};
+    struct sockaddr_un un;
+    if (!docker_uses_podman(o))
+        return dial_address(&t, a, ret, err);
+    const char *path = docker_podman_socket(o);
+    if (*path != '/' || strlen(path) >= sizeof(un.sun_path))
+        return err_set(err, -EINVAL,
+                       "not supported: podman at \"%s\"; name its Unix socket, such as "
+                       "\"unix://" PODMAN_SYSTEM_SOCKET "\"",
+                       o->endpoint);
+    *ret = arena_printf(a, DIAL_PODMAN "%s", path);
+    return *ret ? 0 : -ENOMEM;
+}
+
+static int check_options(const void *settings, const void **ret_member, struct err *err)
+{
+    const struct docker_options *o = settings;
+    if (docker_uses_podman(o) || streq(o->engine, "docker"))
+        return 0;
+    *ret_member = &o->engine;
+    return err_set(err, -EINVAL, "must be \"docker\" or \"podman\", not \"%s\"", nonull(o->engine));
+}
+
 #define S struct docker_options
 #define DRIVER "docker"
 static const struct setting rows[] = {
-    DRIVER_SETTING(endpoint, "Endpoint", FT_STR, "unix:///var/run/docker.sock",
+    DRIVER_SETTING(engine, "Engine", FT_STR, "docker",
+                   "With `podman`, podman runs the tasks instead of dockerd, and `endpoint` "
+                   "defaults to its socket (docs/podman.md). Nomad has no such setting"),
+    DRIVER_SETTING(endpoint, "Endpoint", FT_STR, DOCKER_ENDPOINT,
                    "The dockerd on this host that runs the tasks: its Unix socket, or an address "
                    "such as `tcp://127.0.0.1:2376`",
                    .legacy_options = "docker.endpoint"),
@@ -118,4 +172,4 @@ static const struct setting rows[] = {
     DRIVER_KNOWN("config.windows_allow_insecure_container_admin", USE_IGNORED, "Windows"),
     DRIVER_ARGS,
 };
-const struct driver_settings docker_settings = DRIVER_SETTINGS(rows);
+const struct driver_settings docker_settings = DRIVER_SETTINGS(rows, .check = check_options);

@@ -4,7 +4,10 @@
 #include "base/clock.h"
 #include "drivers/settings.h"
 
+#define DOCKER_ENDPOINT "unix:///var/run/docker.sock"
+
 struct docker_options {
+    const char *engine;   /* It is "podman", or else dockerd runs the containers. */
     const char *endpoint; /* "unix:///var/run/docker.sock"; empty: that one */
     struct {
         const char *ca, *cert, *key;
@@ -46,3 +49,18 @@ static inline bool docker_trusts_jobs(const struct docker_options *o)
 {
     return o->volumes.enabled || o->allow_privileged;
 }
+
+static inline bool docker_uses_podman(const struct docker_options *o)
+{
+    return streq(o->engine, "podman");
+}
+
+/* Returns the path of podman's socket. It has no leading slash if the endpoint is no Unix socket.
+ */
+const char *docker_podman_socket(const struct docker_options *o);
+/* Only the system's socket is known to be root's. This does not depend on a running podman, so it
+ * stays the same throughout the life of an allocation. */
+bool docker_may_be_rootless(const struct docker_options *o);
+/* Gives the address for struct engine. `program` is the path of the shim. */
+int docker_find_engine(const struct docker_options *o, const char *program, struct arena *a,
+                       const char **ret, struct err *err);

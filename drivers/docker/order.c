@@ -2,6 +2,7 @@
 #include "drivers/docker/order.h"
 
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "model/table.h"
 
@@ -27,6 +28,9 @@ static const struct field fields[] = {
     F(18, access_dir, "access_dir", NULL, FT_STR, CHG_NONE),
     F(19, advertise_ipv6, "advertise_ipv6", NULL, FT_BOOL, CHG_NONE),
     F(20, restarts, "restarts", NULL, FT_BOOL, CHG_NONE),
+    F(21, local_image, "local_image", NULL, FT_STR, CHG_NONE),
+    F(22, own_paths, "own_paths", NULL, FT_STRS, CHG_NONE),
+    F(23, is_native, "is_native", NULL, FT_BOOL, CHG_NONE),
 };
 SCHEMA(docker_order_schema, "docker_order", fields);
 #undef S
@@ -48,6 +52,11 @@ static const struct field pull_fields[] = {
     F(13, image_dir, "image_dir", NULL, FT_STR, CHG_NONE),
     F(14, ns, "ns", NULL, FT_STR, CHG_NONE),
     F(15, access_dir, "access_dir", NULL, FT_STR, CHG_NONE),
+    F(16, is_native, "is_native", NULL, FT_BOOL, CHG_NONE),
+    F(17, skips_tls_verify, "skips_tls_verify", NULL, FT_BOOL, CHG_NONE),
+    F(18, arch, "arch", NULL, FT_STR, CHG_NONE),
+    F(19, os, "os", NULL, FT_STR, CHG_NONE),
+    F(20, variant, "variant", NULL, FT_STR, CHG_NONE),
 };
 SCHEMA(docker_pull_schema, "docker_pull", pull_fields);
 #undef S
@@ -63,6 +72,8 @@ static const struct field resize_fields[] = {
     F(7, limits.cpu_period, "cpu_period", NULL, FT_INT, CHG_NONE),
     F(8, limits.cpu_quota, "cpu_quota", NULL, FT_INT, CHG_NONE),
     F(9, keeps_memory, "keeps_memory", NULL, FT_BOOL, CHG_NONE),
+    F(10, limits.memory_swap, "memory_swap", NULL, FT_INT, CHG_NONE),
+    F(11, run_dir, "run_dir", NULL, FT_STR, CHG_NONE),
 };
 SCHEMA(docker_resize_schema, "docker_resize", resize_fields);
 #undef S
@@ -84,4 +95,16 @@ void docker_mount_path(const char *run_dir, const char *unit, size_t i, char ret
 void docker_volume_path(const char *run_dir, const char *unit, size_t i, char ret[4096])
 {
     mount_path(run_dir, unit, "volume", i, ret);
+}
+
+void docker_own_path(const char *run_dir, const char *unit, size_t i, char ret[4096])
+{
+    mount_path(run_dir, unit, "own", i, ret);
+}
+
+void docker_link_path(const char *run_dir, const char *dir, const char *unit, char ret[4096])
+{
+    snprintf(ret, 4096, "%s/%s", run_dir, dir);
+    (void)mkdir(ret, 0755);
+    snprintf(ret, 4096, "%s/%s/%s", run_dir, dir, unit);
 }

@@ -28,6 +28,10 @@ struct docker_order {
     const char *run_dir;
     const char *ns, *access_dir;   /* for image_access.h; "": the image is not checked */
     const char *image, *image_dir; /* its name, and where its use is recorded: tidy.h */
+    const char *local_image;       /* See image_ref_qualify(). */
+    /* These paths of the agent are mounted where a rootless podman can reach them. */
+    struct strs own_paths;
+    bool is_native; /* See struct podman_extras. */
     bool advertise_ipv6;
     bool restarts;           /* The task is started again whatever its exit code is. */
     bool tty, no_logs, keep; /* keep: it stays when it has ended */
@@ -36,6 +40,12 @@ extern const struct schema docker_order_schema;
 /* Where the i-th source or volume is mounted: mounts.h. */
 void docker_mount_path(const char *run_dir, const char *unit, size_t i, char ret[4096]);
 void docker_volume_path(const char *run_dir, const char *unit, size_t i, char ret[4096]);
+void docker_own_path(const char *run_dir, const char *unit, size_t i, char ret[4096]);
+/* <run_dir>/<this>/<unit> is a link whose text is the memory limit after a resize, in bytes. */
+#define DOCKER_RESIZED "resized"
+/* Gives the path of such a link, and creates its directory. `dir` may also be DRIVER_CGROUPS or
+ * DRIVER_ADDRESSES. */
+void docker_link_path(const char *run_dir, const char *dir, const char *unit, char ret[4096]);
 
 /* For the errand that brings an image. */
 struct docker_pull {
@@ -50,16 +60,20 @@ struct docker_pull {
     bool auth_soft_fail; /* go on without, if there is none */
     const char *image_dir;
     const char *ns, *access_dir; /* The task's namespace, and the directory of image_access.h. */
+    /* The remaining members are those of struct podman_extras. */
+    bool is_native, skips_tls_verify;
+    const char *arch, *os, *variant;
 };
 extern const struct schema docker_pull_schema;
 
 /* These are members of dockerd's HostConfig. 0 means that there is no such limit. */
 struct container_limits {
     int64_t memory, reservation, cpu_shares, cpu_period, cpu_quota;
+    int64_t memory_swap; /* It includes the memory, and -1 is unlimited. */
 };
 /* The request of the one-shot unit that reports new limits to dockerd. */
 struct docker_resize {
-    const char *socket, *name, *unit; /* See struct docker_order. */
+    const char *socket, *name, *unit, *run_dir; /* See struct docker_order. */
     struct container_limits limits;
     bool keeps_memory;
 };

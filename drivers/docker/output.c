@@ -5,8 +5,10 @@
 #include <stdio.h>
 
 #include "base/write.h"
+#include "drivers/podman/conmon.h"
 
 #define RETRY_MS 250
+#define DRAIN_MS 60000
 #define LAST_WORDS (2 * NSEC_SEC) /* silence of a connection whose container has ended */
 #define OVERLAP (2 * NSEC_SEC)    /* of the log with what was heard */
 #define CLOCKS (NSEC_SEC / 2)     /* that the log's time of a line may be after our hearing it */
@@ -136,8 +138,24 @@ static void reopen(struct output *o)
     o->next = now_mono() + RETRY_MS * NSEC_MSEC;
 }
 
+static void copy_from_conmon(struct output *o, int timeout_ms)
+{
+    if (o->s.fd >= 0 && !conmon_copy_output(o->s.fd, timeout_ms))
+        engine_close(&o->s);
+}
+
+void output_drain(struct output *o)
+{
+    if (engine_is_podman(o->e))
+        copy_from_conmon(o, DRAIN_MS);
+}
+
 int output_copy(struct output *o)
 {
+    if (engine_is_podman(o->e)) {
+        copy_from_conmon(o, 0);
+        return -1;
+    }
     copy(o, 1);
     if (!o->none && o->s.fd < 0 && now_mono() >= o->next) {
         reopen(o);
@@ -148,6 +166,10 @@ int output_copy(struct output *o)
 
 void output_finish(struct output *o)
 {
+    if (engine_is_podman(o->e)) {
+        copy_from_conmon(o, 0);
+        return;
+    }
     bool broken = o->s.fd < 0 || !o->attached;
     copy(o, LAST_WORDS);
     if (o->none || !broken)

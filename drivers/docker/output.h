@@ -3,7 +3,8 @@
  *
  * The connection made before the start loses nothing, however much a task writes, and holds the
  * task up if nobody reads. When dockerd went away, its log has what was written since, which is
- * read by time from then on: a log that is rotated, so it would not do from the start. */
+ * read by time from then on: a log that is rotated, so it would not do from the start.
+ * podman's containers are read from conmon instead; see podman/conmon.h. */
 #pragma once
 #include "drivers/docker/engine.h"
 #include "drivers/docker/log_frames.h"
@@ -36,3 +37,6 @@ void output_missed(struct output *o);
 int output_copy(struct output *o);
 /* The container has ended: what is still on its way. */
 void output_finish(struct output *o);
+/* Call this when the container's process has ended: conmon reports the exit only after its output
+ * has been read. */
+void output_drain(struct output *o);

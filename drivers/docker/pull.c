@@ -16,6 +16,7 @@
 #include "drivers/docker/pull_status.h"
 #include "drivers/docker/tidy.h"
 #include "model/json.h"
+#include "drivers/podman/images.h"
 
 #define RETRY_MS 250
 #define SAY_EVERY NSEC_SEC
@@ -60,15 +61,15 @@ static int take_image(struct pull *p, struct str json, struct err *err)
     (void)val_from_json(p->a, json, &image, NULL);
     const struct val *id = val_get(image, str_of("Id"));
     if (!id || id->type != VAL_STR || !id->s.n || strchr(id->s.p, '/'))
-        return err_set(err, -EBADMSG, "dockerd's answer about the image has no ID");
+        return err_set(err, -EBADMSG, "%s's answer about the image has no ID", engine_name(&p->e));
     p->id = id->s.p;
     return 1;
 }
 
 /* 1: there. A daemon that is away is waited for. */
-static int is_here(struct pull *p, struct err *err)
+static int find_by_name(struct pull *p, const char *name, struct err *err)
 {
-    const char *path = arena_printf(p->a, "/images/%s/json", p->image.name);
+    const char *path = arena_printf(p->a, "/images/%s/json", name);
     cleanup_buf struct buf b = {0};
     int r;
     while (engine_is_away(r = engine_call(&p->e, "GET", path, (struct str){0}, &b, err)) &&
@@ -77,6 +78,12 @@ static int is_here(struct pull *p, struct err *err)
         poll(NULL, 0, RETRY_MS);
     }
     return r < 0 ? r : r == 200 ? take_image(p, buf_str(&b), err) : r == 404 ? 0 : -EIO;
+}
+
+static int is_here(struct pull *p, struct err *err)
+{
+    const int r = find_by_name(p, p->image.name, err);
+    return r == 0 && p->image.local_name ? find_by_name(p, p->image.local_name, err) : r;
 }
 
 /* 1: the image is there, and the task's namespace may use it without asking the registry. */
@@ -89,7 +96,9 @@ static int is_usable(struct pull *p, struct err *err)
 /* However it goes, it ends with image_pull_timeout. */
 static void set_timeout(struct pull *p)
 {
-    p->e.timeout = MAX(MIN(p->o->activity_timeout, p->end - now_mono()), 1);
+    /* podman reports no progress within a layer. */
+    const nsec_t silence = engine_is_podman(&p->e) ? p->o->timeout : p->o->activity_timeout;
+    p->e.timeout = MAX(MIN(silence, p->end - now_mono()), 1);
 }
 
 /* A status of 400 and more, or what comes inside of an answer of 200. */
@@ -108,8 +117,8 @@ static int follow(struct pull *p, const struct engine_request *q, struct err *er
     }
     if (r == -ETIMEDOUT)
         err_set(err, r,
-                now_mono() >= p->end ? "it took longer than image_pull_timeout"
-                                     : "the registry says nothing any more");
+                now_mono() + NSEC_MSEC >= p->end ? "it took longer than image_pull_timeout"
+                                                 : "the registry says nothing any more");
     engine_close(&s);
     buf_free(&p->status.line);
     return r == -EIO && pull_error_is_final(err->text) ? -ENOENT : r;
@@ -120,11 +129,13 @@ static int load(struct pull *p, struct err *err)
     /* The task's directory is the task's: no link of it leads out. */
     const struct open_how how = {.flags = O_PATH | O_CLOEXEC,
                                  .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS};
-    cleanup_fd int dir = open(p->o->dir, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC),
-                   fd = (int)syscall(SYS_openat2, dir, p->o->load, &how, sizeof(how));
+    cleanup_fd int dir = open(p->o->dir, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    const bool is_on_host = p->o->is_native && *p->o->load == '/';
+    cleanup_fd int fd = is_on_host ? open(p->o->load, O_PATH | O_CLOEXEC)
+                                   : (int)syscall(SYS_openat2, dir, p->o->load, &how, sizeof(how));
     if (fd < 0 && errno == EXDEV)
         return err_set(err, -EXDEV, "load: %s is not below the task's local directory", p->o->load);
-    if (fd < 0 && errno == ENOENT)
+    if (fd < 0 && errno == ENOENT && !is_on_host)
         return err_set(err, -ENOENT,
                        "load: there is no /local/%s; an artifact stays an archive only with "
                        "options { archive = false }",
@@ -135,6 +146,9 @@ static int load(struct pull *p, struct err *err)
         return err_set(err, file, "load: %s is not a regular file", p->o->load);
     if (file < 0)
         return err_errno(err, file, "load: %s", p->o->load);
+    set_timeout(p);
+    if (p->o->is_native)
+        return podman_load_archive(&p->e, file, p->image.name, err);
     const struct engine_request q = {.method = "POST",
                                      .path = "/images/load?quiet=1",
                                      .type = "application/x-tar",
@@ -158,7 +172,11 @@ static int auth_header(struct pull *p, struct buf *to, struct err *err)
             return r;
         auth = r > 0 ? &found : NULL;
     }
-    if (auth)
+    /* podman may look for a short name in several registries, which must not all get the agent's
+     * credentials. */
+    if (auth == &found && o->is_native && streq(p->image.registry, "docker.io"))
+        registry_auth_header_for(auth, p->image.registry, to);
+    else if (auth)
         registry_auth_header(auth, to);
     return to->failed ? -ENOMEM : 0;
 }
@@ -183,7 +201,7 @@ static int record_access(struct pull *p, const char *auth, struct err *err)
     int r = is_usable(p, err);
     if (r != 0 || !p->id)
         return MIN(r, 0);
-    if (strchr(p->image.name, '@'))
+    if (strchr(p->image.name, '@') && !engine_is_podman(&p->e))
         r = confirm_access(p, auth, err);
     return r < 0 ? r : image_access_grant(p->o->access_dir, p->id, nonull(p->o->ns), err);
 }
@@ -202,7 +220,9 @@ static int fetch(struct pull *p, struct err *err)
     int r = auth_header(p, &auth, err);
     const struct engine_request q = {
         .method = "POST",
-        .path = arena_printf(p->a, "/images/create?fromImage=%s", p->image.name),
+        .path = engine_is_podman(&p->e)
+                    ? podman_pull_path(p->o, &p->image, p->a)
+                    : arena_printf(p->a, "/images/create?fromImage=%s", p->image.name),
         .auth = auth.p};
     if (r == 0)
         r = download(p, &q, err);
@@ -220,7 +240,9 @@ static int bring(struct pull *p, struct err *err)
 {
     const struct docker_pull *o = p->o;
     int r = image_ref_parse(p->a, o->image, &p->image, err);
-    bool ask = o->force || p->image.latest;
+    if (r == 0 && engine_is_podman(&p->e) && !o->is_native)
+        r = image_ref_qualify(p->a, &p->image);
+    bool ask = o->force || (p->image.latest && !o->is_native);
     if (r == 0 && !ask)
         r = is_usable(p, err);
     if (r != 0)
@@ -244,15 +266,15 @@ int pull_run(const void *order)
     const struct docker_pull *o = order;
     static struct pull p;
     struct err err = {0};
-    p = (struct pull){.o = o,
-                      .a = arena_new(0),
-                      .e = {.socket = o->socket, .timeout = o->activity_timeout},
-                      .end = now_mono() + o->timeout};
+    p = (struct pull){
+        .o = o, .a = arena_new(0), .e = {.socket = o->socket}, .end = now_mono() + o->timeout};
+    set_timeout(&p);
     int r = p.a ? bring(&p, &err) : -ENOMEM;
     for (char *z = err.text; *z; z++)
         *z = *z == '\n' ? ' ' : *z;
     if (r < 0)
-        printf("FAIL %d Failed to pull `%s`: %s\n", -r, o->image,
+        printf("FAIL %d Failed to pull `%s`: %s\n", -r,
+               o->is_native && !isempty(o->load) ? o->load : o->image,
                isempty(err.text) ? strerror(-r) : err.text);
     else
         printf("OK %lld\n", (long long)p.status.total);

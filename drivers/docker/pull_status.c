@@ -63,9 +63,15 @@ int pull_status_feed(struct pull_status *s, struct str bytes, struct err *err)
 
 bool pull_error_is_final(const char *text)
 {
-    static const char *const words[] = {
-        "not found", "manifest unknown", "no matching manifest", "does not exist",
-        "denied",    "unauthorized",     "no basic auth",        "invalid reference"};
+    static const char *const words[] = {"not found",
+                                        "manifest unknown",
+                                        "no matching manifest",
+                                        "does not exist",
+                                        "denied",
+                                        "unauthorized",
+                                        "no basic auth",
+                                        "invalid reference",
+                                        "did not resolve to an alias"};
     for (size_t i = 0; i < ARRAY_LEN(words); i++)
         if (strcasestr(text, words[i]))
             return true;

@@ -101,14 +101,30 @@ int registry_auth_of_helper(struct arena *a, struct str json, struct registry_au
     return 1;
 }
 
+static void encode_header(const struct buf *json, struct buf *out)
+{
+    size_t start = out->n;
+    base64_encode(out, buf_str(json));
+    for (size_t i = start; i < out->n; i++)
+        out->p[i] = out->p[i] == '+' ? '-' : out->p[i] == '/' ? '_' : out->p[i];
+}
+
 void registry_auth_header(const struct registry_auth *a, struct buf *out)
 {
     cleanup_buf struct buf b = {0};
     model_json(&registry_auth_schema, a, &b, JSONF_SECRETS);
-    size_t start = out->n;
-    base64_encode(out, buf_str(&b));
-    for (size_t i = start; i < out->n; i++)
-        out->p[i] = out->p[i] == '+' ? '-' : out->p[i] == '/' ? '_' : out->p[i];
+    encode_header(&b, out);
+}
+
+void registry_auth_header_for(const struct registry_auth *a, const char *registry, struct buf *out)
+{
+    cleanup_buf struct buf b = {0};
+    struct json_writer w = json_writer(&b, JSONF_SECRETS);
+    jw_obj_begin(&w);
+    jw_key(&w, registry);
+    jw_obj(&w, &registry_auth_schema, a);
+    jw_obj_end(&w);
+    encode_header(&b, out);
 }
 
 /* ---- files and programs ---- */

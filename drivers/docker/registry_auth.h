@@ -25,6 +25,8 @@ int registry_auth_of_helper(struct arena *a, struct str json, struct registry_au
                             struct err *err);
 /* As dockerd wants it in X-Registry-Auth. Pure. */
 void registry_auth_header(const struct registry_auth *a, struct buf *out);
+/* With this form of the header, podman sends the credentials to that registry only. */
+void registry_auth_header_for(const struct registry_auth *a, const char *registry, struct buf *out);
 
 /* The first of: the file, if any, and the helper, if any. 1: found; 0: nothing. */
 int registry_auth_find(struct arena *a, const char *file, const char *helper, const char *registry,

@@ -166,22 +166,39 @@ struct container_limits docker_container_limits(const struct docker_config *c,
         reserved = reserved ? reserved : most;
         most = hard;
     }
-    return (struct container_limits){.memory = most,
-                                     .reservation = reserved,
-                                     .cpu_shares = shares_of(l->cpu_weight),
-                                     .cpu_period = l->cpu_quota_usec ? c->cpu_cfs_period : 0,
-                                     .cpu_quota =
-                                         (int64_t)l->cpu_quota_usec * c->cpu_cfs_period / 1000000};
+    if (c->podman.reservation > 0)
+        reserved = MIN(c->podman.reservation, reserved ? reserved : most);
+    return (struct container_limits){
+        .memory = most,
+        .memory_swap = most && c->podman.swap >= 0 ? MAX(most, c->podman.swap) : -1,
+        .reservation = reserved,
+        .cpu_shares = shares_of(l->cpu_weight),
+        .cpu_period = l->cpu_quota_usec ? c->cpu_cfs_period : 0,
+        .cpu_quota = (int64_t)l->cpu_quota_usec * c->cpu_cfs_period / 1000000};
 }
 
 static int put_memory(const struct request_env *e, const struct container_limits *l)
 {
     request_put_int(e->w, "Memory", l->memory);
-    request_put_int(e->w, "MemorySwap", l->memory ? l->memory : -1); /* as much: no swap */
+    request_put_int(e->w, "MemorySwap", l->memory_swap);
     request_put_int(e->w, "MemoryReservation", l->reservation);
     return e->c->memory_hard_limit < 0
                ? err_set(e->err, -EINVAL, "memory_hard_limit must not be negative")
                : 0;
+}
+
+/* The scheduler does not account for swap space. As much of it as memory is podman's default. */
+static int check_memory_privileges(const struct request_env *e, const struct container_limits *l)
+{
+    const int64_t swap = e->c->podman.swap;
+    const bool is_protected = e->c->oom_score_adj < 0;
+    if (docker_trusts_jobs(e->o) || !(is_protected || swap < 0 || swap / 2 > l->memory))
+        return 0;
+    return err_set(e->err, -EPERM,
+                   "%s is not allowed on this node (volumes.enabled or allow_privileged in the "
+                   "agent's configuration of the driver)",
+                   is_protected ? "a negative oom_score_adj"
+                                : "a memory_swap of more than twice the memory limit");
 }
 
 static int put_limits(const struct request_env *e, const struct unit_limits *l)
@@ -195,8 +212,9 @@ static int put_limits(const struct request_env *e, const struct unit_limits *l)
                        (long long)most);
     if (c->cpu_cfs_period < 1000 || c->cpu_cfs_period > 1000000)
         return err_set(e->err, -EINVAL, "cpu_cfs_period must be between 1000 and 1000000");
-    if (c->oom_score_adj < 0 || c->oom_score_adj > 1000)
-        return err_set(e->err, -EINVAL, "oom_score_adj must be between 0 and 1000");
+    const int least = c->podman.is_native ? -1000 : 0;
+    if (c->oom_score_adj < least || c->oom_score_adj > 1000)
+        return err_set(e->err, -EINVAL, "oom_score_adj must be between %d and 1000", least);
     request_put_int(e->w, "PidsLimit", pids);
     request_put_int(e->w, "OomScoreAdj", c->oom_score_adj);
     const struct container_limits own = docker_container_limits(c, l);
@@ -205,7 +223,8 @@ static int put_limits(const struct request_env *e, const struct unit_limits *l)
     request_put_str(e->w, "CpusetMems", l->memory_nodes);
     request_put_int(e->w, "CpuPeriod", own.cpu_period);
     request_put_int(e->w, "CpuQuota", own.cpu_quota);
-    return put_memory(e, &own);
+    const int r = check_memory_privileges(e, &own);
+    return r < 0 ? r : put_memory(e, &own);
 }
 
 /* ---- the rest of HostConfig ---- */
@@ -321,7 +340,7 @@ static int put_all(const struct request_env *e, const struct unit_limits *l)
     request_put_str(e->w, "User", e->t->task->user);
     request_put_str(e->w, "WorkingDir", c->work_dir);
     bool joins = isempty(c->network_mode) && e->t->own_network; /* and has its names from there */
-    request_put_str(e->w, "Hostname", joins ? NULL : c->hostname);
+    request_put_str(e->w, "Hostname", request_hostname(e));
     request_put_str(e->w, "MacAddress", joins ? NULL : c->mac_address);
     request_put_true(e->w, "Tty", c->tty);
     request_put_true(e->w, "OpenStdin", c->interactive);
@@ -342,7 +361,7 @@ int docker_request(const struct driver_host *h, const struct driver_task *t,
     cleanup_buf struct buf b = {0};
     struct json_writer w = json_writer(&b, 0);
     struct docker_request q = {0};
-    const struct request_env e = {h->own.settings, h, t, c, a, &w, &q.sources, err};
+    const struct request_env e = {h->own.settings, h, t, c, a, &w, &q.sources, &q.own_paths, err};
     if (!isempty(c->isolation))
         return err_set(err, -EINVAL, "cannot use isolation mode \"%s\" on linux", c->isolation);
     int r = put_all(&e, limits);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A task's config as the request that creates its container, by the rules of the agent's options.
- * Pure, but for a seccomp profile, which is a file. */
+ * Pure, but for a seccomp profile, which is a file. For podman, the request has some further
+ * members, and the shim translates it (podman/spec.h). */
 #pragma once
 #include "drivers/docker/config.h"
 #include "drivers/docker/options.h"
@@ -15,6 +16,7 @@ struct docker_request {
     /* What is mounted of the allocation's directory, by the paths there: the request names them by
      * docker_mount_path(), see mounts.h. */
     struct strs sources;
+    struct strs own_paths; /* See struct docker_order. */
 };
 
 /* What its parts share. */
@@ -25,7 +27,7 @@ struct request_env {
     const struct docker_config *c;
     struct arena *a;
     struct json_writer *w;
-    struct strs *sources;
+    struct strs *sources, *own_paths;
     struct err *err;
 };
 
@@ -36,10 +38,12 @@ const char *docker_container_name(struct arena *a, const struct driver_task *t);
  * when memory is short. */
 const char *docker_holder_name(struct arena *a, const struct driver_task *t);
 const char *docker_holder_request(const struct driver_host *h, const struct driver_task *t,
-                                  const struct docker_config *c, struct arena *a);
+                                  const struct docker_config *c, struct arena *a,
+                                  struct strs *own_paths);
 /* Gives what the config adds to the name files of a container in its group's network. */
-int docker_names(const struct driver_task *t, const struct docker_config *c, struct arena *a,
-                 struct driver_names *ret, struct err *err);
+int docker_names(const struct docker_options *o, const struct driver_task *t,
+                 const struct docker_config *c, struct arena *a, struct driver_names *ret,
+                 struct err *err);
 /* limits: of the task, with the processors' quota. -EINVAL: what the job asks for cannot be;
  * -EPERM: it is not allowed on this node. */
 int docker_request(const struct driver_host *h, const struct driver_task *t,
@@ -57,6 +61,12 @@ int request_put_network(const struct request_env *e); /* request_network.c */
 int request_put_exposed(const struct request_env *e); /* likewise */
 int request_put_rights(const struct request_env *e);  /* request_rights.c */
 bool request_may_mount(const struct request_env *e);  /* See caps_may_mount(). */
+/* Returns whether a namespace mode names a container of the same allocation. */
+bool request_joins_sibling(const struct request_env *e, const char *mode);
+/* Returns the host name to give to the container, or NULL. */
+const char *request_hostname(const struct request_env *e);
+/* Returns where the engine finds a file of the agent, or NULL if memory is short. */
+const char *request_expose_path(const struct request_env *e, const char *path);
 
 /* Left out where there is nothing. */
 void request_put_str(struct json_writer *w, const char *key, const char *z);

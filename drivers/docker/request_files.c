@@ -56,8 +56,8 @@ static int put_volume(const struct request_env *e, const char *volume)
 {
     const char *source, *target = strchr(volume, ':'), *label = e->o->volumes.selinuxlabel;
     if (!target || target == volume || target[1] != '/')
-        return err_set(e->err, -EINVAL,
-                       "invalid docker volume \"%s\": it should be \"source:/target\"", volume);
+        return err_set(e->err, -EINVAL, "invalid %s volume \"%s\": it should be \"source:/target\"",
+                       e->c->podman.is_native ? "podman" : "docker", volume);
     const char *from = arena_strndup(e->a, volume, (size_t)(target - volume));
     if (!isempty(e->c->volume_driver))
         source = from;
@@ -75,6 +75,25 @@ static int put_volume(const struct request_env *e, const char *volume)
                                      : *mode        ? ","
                                                     : ":",
                                      nonull(label))));
+    return 0;
+}
+
+const char *request_expose_path(const struct request_env *e, const char *path)
+{
+    char at[4096];
+    if (!path || !docker_may_be_rootless(e->o))
+        return path;
+    docker_own_path(e->host->run_dir, e->t->unit, e->own_paths->n, at);
+    return strs_add(e->a, e->own_paths, path) < 0 ? NULL : arena_strdup(e->a, at);
+}
+
+static int put_read_only(const struct request_env *e, const char *path, const char *target)
+{
+    const char *label = e->o->volumes.selinuxlabel, *source = request_expose_path(e, path);
+    if (!source)
+        return -ENOMEM;
+    jw_str(e->w, nonull(arena_printf(e->a, "%s:%s:ro%s%s", source, target,
+                                     isempty(label) ? "" : ",", nonull(label))));
     return 0;
 }
 
@@ -106,14 +125,14 @@ static int put_own(const struct request_env *e)
         /* A colon is of the task's name; dockerd would end the path there. */
         if (replaceable || strchr(source, ':'))
             r = find_source(e, source == e->t->secrets_dir ? "secrets" : source, &source);
+        else if (!(source = request_expose_path(e, source)))
+            r = -ENOMEM;
         if (r == 0)
             jw_str(e->w, nonull(arena_printf(e->a, "%s:%s%s%s", source, own[i][1],
                                              isempty(label) ? "" : ":", nonull(label))));
     }
     if (r == 0 && e->t->runtime_dir)
-        jw_str(e->w,
-               nonull(arena_printf(e->a, "%s:" DRIVER_RUNTIME_MOUNT ":ro%s%s", e->t->runtime_dir,
-                                   isempty(label) ? "" : ",", nonull(label))));
+        r = put_read_only(e, e->t->runtime_dir, DRIVER_RUNTIME_MOUNT);
     return r;
 }
 
@@ -138,15 +157,17 @@ static bool job_mounts(const struct request_env *e, const char *path)
 }
 
 /* Outside the group's network, dockerd writes these files. */
-static void put_names(const struct request_env *e)
+static int put_names(const struct request_env *e)
 {
     static const char *const files[] = {"/etc/hosts", "/etc/resolv.conf"};
+    int r = 0;
     if (!e->t->etc_dir || !e->t->own_network || !isempty(e->c->network_mode))
-        return;
-    for (size_t i = 0; i < ARRAY_LEN(files); i++)
+        return 0;
+    for (size_t i = 0; r == 0 && i < ARRAY_LEN(files); i++)
         if (!job_mounts(e, files[i]))
-            jw_str(e->w, nonull(arena_printf(e->a, "%s%s:%s:ro", e->t->etc_dir,
-                                             strrchr(files[i], '/'), files[i])));
+            r = put_read_only(e, arena_printf(e->a, "%s%s", e->t->etc_dir, strrchr(files[i], '/')),
+                              files[i]);
+    return r;
 }
 
 /* Beside the path a colon begins the options. */
@@ -156,7 +177,7 @@ static int put_job_volume(const struct request_env *e, size_t i)
     const char *label = isempty(m->selinux_label) ? e->o->volumes.selinuxlabel : m->selinux_label;
     char at[4096];
     if (strchr(m->target, ':'))
-        return err_set(e->err, -EINVAL, "volume_mount: dockerd takes no \":\" in \"%s\"",
+        return err_set(e->err, -EINVAL, "volume_mount: a container takes no \":\" in \"%s\"",
                        m->target);
     const char *propagation = streq(m->propagation, "host-to-task")     ? "rslave"
                               : !streq(m->propagation, "bidirectional") ? "rprivate"
@@ -180,7 +201,8 @@ static int put_binds(const struct request_env *e)
     jw_key(e->w, "Binds");
     jw_arr_begin(e->w);
     int r = put_own(e);
-    put_names(e);
+    if (r == 0)
+        r = put_names(e);
     for (size_t i = 0; r == 0 && i < c->volumes.n; i++)
         r = put_volume(e, c->volumes.items[i]);
     for (size_t i = 0; r == 0 && i < e->t->n_mounts; i++)
@@ -294,6 +316,14 @@ static const char *harmless_devices[] = {
     "/dev/dri",     "/dev/nvidia*", "/dev/ttyUSB*", "/dev/kfd", "/dev/ttyACM*",
 };
 
+static int refuse_device(const struct request_env *e, const char *name)
+{
+    return err_set(e->err, -EPERM,
+                   "device \"%s\" is not allowed on this node (allow_devices or volumes.enabled in "
+                   "the agent's configuration of the driver)",
+                   name);
+}
+
 /* dockerd follows links, which a task may have put there: it gets the device that was looked at. */
 static int check_device(const struct request_env *e, const char **path)
 {
@@ -314,10 +344,7 @@ static int check_device(const struct request_env *e, const char **path)
     for (size_t i = 0; i < allowed->n; i++)
         if (glob_matches(allowed->items[i], real) || path_is_below(real, allowed->items[i]))
             return (*path = arena_strdup(e->a, real)) ? 0 : -ENOMEM;
-    return err_set(e->err, -EPERM,
-                   "device \"%s\" is not allowed on this node (allow_devices or volumes.enabled in "
-                   "the agent's configuration of the driver)",
-                   *path);
+    return refuse_device(e, *path);
 }
 
 /* A task that uses `device` blocks gets the node's devices from the scheduler only. */
@@ -394,10 +421,43 @@ static int put_devices(const struct request_env *e)
     return r;
 }
 
+/* NVIDIA's CDI specification adds the driver's libraries, as its runtime does for dockerd. */
+static int put_cdi_devices(const struct request_env *e)
+{
+    const struct strs *named = &e->c->podman.cdi_devices;
+    struct strs all = {0};
+    for (size_t i = 0; i < named->n; i++) {
+        if (e->t->devices.own.n)
+            return err_set(e->err, -EPERM,
+                           "devices: a task with a device block cannot also name \"%s\"",
+                           named->items[i]);
+        if (!e->o->volumes.enabled && (strstr(named->items[i], "..") ||
+                                       !glob_matches_any(&e->o->allow_devices, named->items[i])))
+            return refuse_device(e, named->items[i]);
+    }
+    OBJS_FOR (const struct host_device, d, e->t->devices.own)
+        if (streq(d->id_variable, DEVICE_NVIDIA_VARIABLE) &&
+            strs_add(e->a, &all, nonull(arena_printf(e->a, "nvidia.com/gpu=%s", d->id))) < 0)
+            return -ENOMEM;
+    request_put_strs(e->w, "CdiDevices", named->n ? named : &all);
+    return 0;
+}
+
+/* podman mounts the file `init_path` of the host in the container. */
+static int put_podman_files(const struct request_env *e)
+{
+    const struct podman_extras *x = &e->c->podman;
+    if (!isempty(x->init_path) && !e->o->volumes.enabled)
+        return err_set(e->err, -EPERM, "volumes are not enabled; cannot use init_path" WHERE);
+    request_put_str(e->w, "InitPath", x->init_path);
+    request_put_strs(e->w, "TmpfsMounts", &x->tmpfs);
+    return put_cdi_devices(e);
+}
+
 int request_put_files(const struct request_env *e)
 {
     enum { MOUNTS_MAX = 256 }; /* systemd reads the whole mount table for each mount. */
-    if (e->c->volumes.n + e->c->mount.n + e->c->mounts.n > MOUNTS_MAX)
+    if (e->c->volumes.n + e->c->mount.n + e->c->mounts.n + e->c->podman.tmpfs.n > MOUNTS_MAX)
         return err_set(e->err, -EINVAL, "too many volumes and mounts (the limit is %d)",
                        MOUNTS_MAX);
     int r = put_binds(e);
@@ -405,6 +465,8 @@ int request_put_files(const struct request_env *e)
         r = put_mounts(e);
     if (r == 0)
         r = put_devices(e);
+    if (r == 0 && docker_uses_podman(e->o))
+        r = put_podman_files(e);
     request_put_true(e->w, "ReadonlyRootfs", e->c->readonly_rootfs);
     return r;
 }

@@ -35,15 +35,18 @@ static const char *hostname_of(const struct driver_task *t, const struct docker_
 static int put_namespace(struct json_writer *w, const char *path, struct arena *a)
 {
     static const char *needed[] = {"SYS_ADMIN"};
-    const char *bind = arena_printf(a, "%s:" PAUSE_NAMESPACE ":ro", path);
+    const char *bind = path ? arena_printf(a, "%s:" PAUSE_NAMESPACE ":ro", path) : NULL;
     request_put_strs(w, "CapAdd", &(struct strs){needed, 1});
     request_put_strs(w, "Binds", &(struct strs){&bind, bind != NULL});
     return bind ? 0 : -ENOMEM;
 }
 
 const char *docker_holder_request(const struct driver_host *h, const struct driver_task *t,
-                                  const struct docker_config *c, struct arena *a)
+                                  const struct docker_config *c, struct arena *a,
+                                  struct strs *own_paths)
 {
+    const struct request_env e = {
+        .o = h->own.settings, .host = h, .t = t, .a = a, .own_paths = own_paths};
     static const char *paths[] = {"/pause"}, *all[] = {"ALL"};
     const struct strs entry = {paths, 1}, caps = {all, 1};
     struct unit_name slice = unit_name_slice(&t->alloc->id);
@@ -61,7 +64,7 @@ const char *docker_holder_request(const struct driver_host *h, const struct driv
     request_put_strs(&w, "CapDrop", &caps);
     request_put_true(&w, "ReadonlyRootfs", true);
     if (r == 0 && t->namespace_path)
-        r = put_namespace(&w, t->namespace_path, a);
+        r = put_namespace(&w, request_expose_path(&e, t->namespace_path), a);
     jw_key(&w, "LogConfig");
     jw_obj_begin(&w);
     request_put_str(&w, "Type", "none");

@@ -39,7 +39,7 @@ int request_check_logging(const struct request_env *e, const char *type, const s
             e->err, -EPERM,
             "a logging tag may have only 1024 bytes of text and fields such as {{.Name}} on this "
             "node (allow_logging_drivers in the agent's configuration of the driver)");
-    if (list_has(LOCAL_DRIVERS, type))
+    if (list_has(LOCAL_DRIVERS, type) || docker_uses_podman(e->o))
         return 0;
     bool allowed = !*type || list_has(HOST_DRIVERS, type) || streq(type, e->o->logging.type);
     for (size_t i = 0; allowed && i < config->n; i++)

@@ -16,51 +16,107 @@ const char *docker_holder_name(struct arena *a, const struct driver_task *t)
     return arena_printf(a, DOCKER_HOLDER_PREFIX "%s", UUID_Z(&t->alloc->id));
 }
 
-/* What the task says itself comes first. */
-static void put_names(struct json_writer *w, const struct driver_task *t,
-                      const struct docker_config *c)
+static const char *find_bridge_address(const struct driver_task *t, struct arena *a)
 {
-    static const struct dns_config none;
-    const struct dns_config *d = t->dns ? t->dns : &none;
-    request_put_strs(w, "Dns", c->dns_servers.n ? &c->dns_servers : &d->servers);
-    request_put_strs(w, "DnsSearch",
-                     c->dns_search_domains.n ? &c->dns_search_domains : &d->searches);
-    request_put_strs(w, "DnsOptions", c->dns_options.n ? &c->dns_options : &d->options);
-    request_put_strs(w, "ExtraHosts", &c->extra_hosts);
+    const char *name = arena_printf(a, "driver.%s.bridge_ip",
+                                    streq(t->task->driver, "podman") ? "podman" : "docker");
+    return t->driver && name ? nonull(smap_get(&t->driver->attributes, name)) : "";
 }
 
-/* An entry is "NAME:ADDRESS" or "NAME=ADDRESS". dockerd knows "host-gateway" as an address too. */
-static int add_extra_host(const struct driver_task *t, const char *entry, struct arena *a,
-                          struct smap *hosts, struct err *err)
+/* An entry is "NAME:ADDRESS" or "NAME=ADDRESS". dockerd knows "host-gateway" as an address too. The
+ * result's key is the address. */
+static int parse_extra_host(const struct driver_task *t, const char *entry, struct arena *a,
+                            struct skv *ret, struct err *err)
 {
     struct in6_addr ip;
-    const int length = (int)strcspn(entry, ":= \t\r\n#");
+    const size_t length = strcspn(entry, ":= \t\r\n#");
     const char *rest = length && strspn(entry + length, ":=") ? entry + length + 1 : "";
     const bool has_brackets = *rest == '[' && has_suffix(rest, "]");
     const char *address =
         streq(rest, "host-gateway") && t->driver
-            ? nonull(smap_get(&t->driver->attributes, "driver.docker.bridge_ip"))
+            ? find_bridge_address(t, a)
             : arena_strndup(a, rest + has_brackets, strlen(rest) - 2 * (size_t)has_brackets);
     if (address && !*address && *rest && !has_brackets)
-        return err_set(err, -EIO,
-                       "extra_hosts: the address of dockerd's bridge is not known for \"%.200s\"",
-                       entry);
+        return err_set(
+            err, -EIO,
+            "extra_hosts: the address of the engine's bridge is not known for \"%.200s\"", entry);
     if (address && inet_pton(AF_INET, address, &ip) != 1 && inet_pton(AF_INET6, address, &ip) != 1)
         return err_set(err, -EINVAL, "extra_hosts: \"%.200s\" is not of the form \"name:address\"",
                        entry);
-    const char *before = address ? smap_get(hosts, address) : NULL;
-    const char *names =
-        arena_printf(a, "%s%s%.*s", nonull(before), before ? " " : "", length, entry);
-    return address && names ? smap_set(a, hosts, address, names) : -ENOMEM;
+    *ret = (struct skv){address, arena_strndup(a, entry, length)};
+    return ret->key && ret->value ? 0 : -ENOMEM;
 }
 
-int docker_names(const struct driver_task *t, const struct docker_config *c, struct arena *a,
-                 struct driver_names *ret, struct err *err)
+static int add_extra_host(const struct driver_task *t, const char *entry, struct arena *a,
+                          struct smap *hosts, struct err *err)
 {
+    struct skv host = {0};
+    const int r = parse_extra_host(t, entry, a, &host, err);
+    if (r < 0)
+        return r;
+    const char *before = smap_get(hosts, host.key);
+    const char *names = arena_printf(a, "%s%s%s", nonull(before), before ? " " : "", host.value);
+    return names ? smap_set(a, hosts, host.key, names) : -ENOMEM;
+}
+
+/* podman 4 knows only "NAME:ADDRESS". A rootless one has no bridge, and finds the host itself. */
+static int normalize_extra_hosts(const struct request_env *e, struct strs *ret)
+{
+    for (size_t i = 0; i < e->c->extra_hosts.n; i++) {
+        const char *entry = e->c->extra_hosts.items[i];
+        struct skv host = {0};
+        if (!docker_may_be_rootless(e->o) || !has_suffix(entry, ":host-gateway")) {
+            const int r = parse_extra_host(e->t, entry, e->a, &host, e->err);
+            if (r < 0)
+                return r;
+            entry = arena_printf(e->a, "%s:%s", host.value, host.key);
+        }
+        if (!entry || strs_add(e->a, ret, entry) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+/* What the task says itself comes first. */
+static int put_names(const struct request_env *e)
+{
+    static const struct dns_config none;
+    const struct docker_config *c = e->c;
+    const struct dns_config *d = e->t->dns ? e->t->dns : &none;
+    struct strs hosts = {0};
+    request_put_strs(e->w, "Dns", c->dns_servers.n ? &c->dns_servers : &d->servers);
+    request_put_strs(e->w, "DnsSearch",
+                     c->dns_search_domains.n ? &c->dns_search_domains : &d->searches);
+    request_put_strs(e->w, "DnsOptions", c->dns_options.n ? &c->dns_options : &d->options);
+    const int r = docker_uses_podman(e->o) ? normalize_extra_hosts(e, &hosts) : 0;
+    request_put_strs(e->w, "ExtraHosts", hosts.n ? &hosts : &c->extra_hosts);
+    return r;
+}
+
+/* In the group's network, dockerd's containers inherit the holder's name. podman's need one that
+ * is in the task's hosts file. */
+const char *request_hostname(const struct request_env *e)
+{
+    const struct docker_config *c = e->c;
+    if (!isempty(c->network_mode) || !e->t->own_network)
+        return c->hostname;
+    if (!docker_uses_podman(e->o) || streq(c->uts_mode, "host"))
+        return NULL;
+    if (!isempty(c->hostname) && (c->podman.is_native || isempty(e->t->hostname)))
+        return c->hostname;
+    return isempty(e->t->hostname) ? arena_strndup(e->a, UUID_Z(&e->t->alloc->id), 8)
+                                   : e->t->hostname;
+}
+
+int docker_names(const struct docker_options *o, const struct driver_task *t,
+                 const struct docker_config *c, struct arena *a, struct driver_names *ret,
+                 struct err *err)
+{
+    const struct request_env e = {.o = o, .t = t, .c = c, .a = a};
     int r = 0;
     if (!isempty(c->network_mode) || !t->own_network)
         return 0;
-    ret->hostname = c->hostname;
+    ret->hostname = isempty(c->hostname) ? request_hostname(&e) : c->hostname;
     ret->dns = (struct dns_config){c->dns_servers, c->dns_search_domains, c->dns_options};
     for (size_t i = 0; r == 0 && i < c->extra_hosts.n; i++)
         r = add_extra_host(t, c->extra_hosts.items[i], a, &ret->hosts, err);
@@ -184,9 +240,13 @@ static void put_binding(const struct request_env *e, const struct port_mapping *
 
 static const char *mode_of(const struct request_env *e)
 {
-    if (isempty(e->c->network_mode) && e->t->own_network)
-        return arena_printf(e->a, "container:%s", nonull(docker_holder_name(e->a, e->t)));
-    return isempty(e->c->network_mode) ? "default" : e->c->network_mode;
+    if (!isempty(e->c->network_mode))
+        return e->c->network_mode;
+    if (!e->t->own_network)
+        return "default";
+    if (docker_uses_podman(e->o) && !docker_may_be_rootless(e->o))
+        return arena_printf(e->a, "ns:%s", nonull(e->t->namespace_path));
+    return arena_printf(e->a, "container:%s", nonull(docker_holder_name(e->a, e->t)));
 }
 
 /* Names and addresses are those in one network. */
@@ -235,12 +295,18 @@ static bool is_own_container(const struct request_env *e, const char *name)
     return streq(name, docker_holder_name(e->a, t));
 }
 
+bool request_joins_sibling(const struct request_env *e, const char *mode)
+{
+    return has_prefix(mode, "container:") && is_own_container(e, mode + strlen("container:"));
+}
+
 /* Who joins a container's network reaches its loopback, and can take its ports. */
 static int check_mode(const struct request_env *e)
 {
     const char *mode = nonull(e->c->network_mode);
-    if (!has_prefix(mode, "container:") || is_own_container(e, mode + strlen("container:")) ||
-        glob_matches_any(&e->o->allowed_modes.network, mode))
+    const bool joins = has_prefix(mode, "container:") || has_prefix(mode, "ns:");
+    if (!joins || request_joins_sibling(e, mode) ||
+        (!strstr(mode, "/../") && glob_matches_any(&e->o->allowed_modes.network, mode)))
         return 0;
     return err_set(
         e->err, -EPERM,
@@ -263,7 +329,11 @@ int request_put_network(const struct request_env *e)
         return r;
     request_put_str(e->w, "NetworkMode", mode_of(e));
     if (!isempty(c->network_mode) || !e->t->own_network)
-        put_names(e->w, e->t, c);
+        r = put_names(e);
+    if (r < 0)
+        return r;
+    request_put_strs(e->w, "StaticIps", &c->podman.static_ips);
+    request_put_str(e->w, "RootlessNetworkMode", c->podman.rootless_network);
     jw_key(e->w, "PortBindings");
     jw_obj_begin(e->w);
     r = for_ports(e, put_binding);

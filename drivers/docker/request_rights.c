@@ -30,21 +30,32 @@ bool request_may_mount(const struct request_env *e)
     return e->c->privileged || (find_caps(e, &caps, NULL) == 0 && caps_may_mount(caps));
 }
 
-/* Exactly these, whatever dockerd's own default is. */
-static int put_caps(const struct request_env *e)
+static void put_cap_names(const struct request_env *e, const char *key, uint64_t caps)
 {
-    static const char *all[] = {"ALL"};
-    uint64_t caps;
-    int r = find_caps(e, &caps, e->err);
-    if (r < 0)
-        return r;
-    request_put_strs(e->w, "CapDrop", &(struct strs){all, 1});
-    jw_key(e->w, "CapAdd");
+    jw_key(e->w, key);
     jw_arr_begin(e->w);
     for (unsigned i = 0; caps_name(i); i++)
         if (caps >> i & 1)
             jw_str(e->w, nonull(arena_printf(e->a, "CAP_%s", caps_name(i))));
     jw_arr_end(e->w);
+}
+
+/* dockerd gets exactly the task's set, whatever its own default is. podman gives the added
+ * capabilities to users other than root too, so only those that the job names may be added. */
+static int put_caps(const struct request_env *e)
+{
+    static const char *all[] = {"ALL"};
+    uint64_t caps, added;
+    int r = find_caps(e, &caps, e->err);
+    if (r == 0)
+        r = caps_parse(&e->c->cap_add, "cap_add", &added, e->err);
+    if (r < 0)
+        return r;
+    if (docker_uses_podman(e->o))
+        put_cap_names(e, "CapDrop", ~caps);
+    else
+        request_put_strs(e->w, "CapDrop", &(struct strs){all, 1});
+    put_cap_names(e, "CapAdd", docker_uses_podman(e->o) ? added : caps);
     return 0;
 }
 
@@ -62,6 +73,17 @@ static int put_cgroupns(const struct request_env *e)
     return 0;
 }
 
+/* These modes of the podman driver reach nothing outside of the allocation. */
+static bool is_confined_mode(const struct request_env *e, const char *option, const char *mode)
+{
+    static const char *const mappings[] = {"auto", "keep-id", "nomap", NULL};
+    if (!e->c->podman.is_native)
+        return false;
+    if (streq(option, "ipc_mode"))
+        return request_joins_sibling(e, mode);
+    return str_in_list(str_n(mode, strcspn(mode, ":")), mappings) && !strstr(mode, "mapping");
+}
+
 static int put_modes(const struct request_env *e)
 {
     const struct docker_config *c = e->c;
@@ -72,12 +94,15 @@ static int put_modes(const struct request_env *e)
         {"pid_mode", "PidMode", c->pid_mode, "private", &e->o->allowed_modes.pid},
         {"ipc_mode", "IpcMode", c->ipc_mode, "private, none, shareable", &e->o->allowed_modes.ipc},
         {"uts_mode", "UTSMode", c->uts_mode, "private", &e->o->allowed_modes.uts},
-        {"userns_mode", "UsernsMode", c->userns_mode, "private", &e->o->allowed_modes.userns},
+        {c->podman.is_native ? "userns" : "userns_mode", "UsernsMode", c->userns_mode, "private",
+         &e->o->allowed_modes.userns},
     };
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         if (isempty(rows[i].mode))
             continue;
-        if (!list_has(rows[i].harmless, rows[i].mode) && !strs_has(rows[i].allowed, rows[i].mode))
+        if (!list_has(rows[i].harmless, rows[i].mode) &&
+            !glob_matches_any(rows[i].allowed, rows[i].mode) &&
+            !is_confined_mode(e, rows[i].option, rows[i].mode))
             return err_set(e->err, -EPERM,
                            "%s \"%s\" is not allowed on this node (allowed_modes in the agent's "
                            "configuration of the driver)",
@@ -130,7 +155,8 @@ static int put_security(const struct request_env *e)
         if (!value && !streq(opt, "no-new-privileges"))
             return err_set(e->err, -EINVAL, "invalid security_opt: \"%s\"", opt);
         r = check_security_opt(e, opt);
-        if (r == 0 && has_prefix(opt, "seccomp") && value && value[1] == '/')
+        if (r == 0 && has_prefix(opt, "seccomp") && value && value[1] == '/' &&
+            !docker_uses_podman(e->o))
             r = read_profile(e, value + 1, &opt);
         if (r == 0)
             r = strs_add(e->a, &all, opt);
@@ -150,6 +176,12 @@ static int check_sysctls(const struct request_env *e)
         return 0;
     for (size_t i = 0; i < e->c->sysctl.n; i++) {
         const char *name = e->c->sysctl.items[i].key;
+        /* The other container may be in the host's network, which crun does not notice. */
+        if (docker_uses_podman(e->o) && has_prefix(name, "net") &&
+            has_prefix(e->c->network_mode, "container:"))
+            return err_set(e->err, -EPERM,
+                           "sysctl \"%.200s\" belongs in the task whose network this one joins",
+                           name);
         if ((strstr(name, "proxy_arp") || strstr(name, "proxy_ndp") ||
              strstr(name, "route_localnet")) &&
             !streq(e->c->sysctl.items[i].value, "0"))
@@ -189,7 +221,7 @@ static int check_nvidia_runtime(const struct request_env *e)
 
 static int put_runtime(const struct request_env *e)
 {
-    const bool has_gpu = has_nvidia_gpu(e->t);
+    const bool has_gpu = has_nvidia_gpu(e->t) && !docker_uses_podman(e->o);
     const int r = has_gpu ? check_nvidia_runtime(e) : 0;
     if (r < 0)
         return r;
@@ -209,8 +241,9 @@ int request_put_rights(const struct request_env *e)
 {
     if (e->c->privileged && !e->o->allow_privileged)
         return err_set(e->err, -EPERM,
-                       "Docker privileged mode is disabled on this node (allow_privileged in the "
-                       "agent's configuration of the driver)");
+                       "%s privileged mode is disabled on this node (allow_privileged in the "
+                       "agent's configuration of the driver)",
+                       e->c->podman.is_native ? "Podman" : "Docker");
     request_put_true(e->w, "Privileged", e->c->privileged);
     int r = e->c->privileged ? 0 : put_caps(e);
     if (r == 0)

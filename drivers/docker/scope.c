@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/str.h"
+#include "systemd/unit_name.h"
 
 #define ROOT "/sys/fs/cgroup"
 
@@ -17,9 +18,21 @@ void scope_kill(const char *cgroup)
         (void)!write(fd, "1", 1);
 }
 
-bool scope_of_allocation(char ret[4096])
+void scope_of_manager(uid_t user, char ret[SCOPE_MANAGER_MAX])
+{
+    *ret = '\0';
+    if (user)
+        snprintf(ret, SCOPE_MANAGER_MAX, "/user.slice/user-%u.slice/user@%u.service", user, user);
+}
+
+bool scope_of_allocation(uid_t user, char ret[4096])
 {
     char line[4096];
+    if (user) {
+        scope_of_manager(user, ret);
+        strcat(ret, "/" UNIT_ROOT_SLICE);
+        return true;
+    }
     FILE *f = fopen("/proc/self/cgroup", "re");
     bool found = false;
     while (f && !found && fgets(line, sizeof(line), f))
@@ -45,14 +58,14 @@ static bool has_begun(long pid)
     return begun;
 }
 
-bool scope_kill_half_started(const char *id)
+bool scope_kill_half_started(uid_t user, const char *prefix, const char *id)
 {
     char above[4096], scope[4200], path[4400];
     bool begun = false;
     long pid;
-    if (!scope_of_allocation(above))
+    if (!scope_of_allocation(user, above))
         return false;
-    snprintf(scope, sizeof(scope), "%s/docker-%s.scope", above, id);
+    snprintf(scope, sizeof(scope), "%s/%s-%s.scope", above, prefix, id);
     snprintf(path, sizeof(path), ROOT "%s/cgroup.procs", scope);
     FILE *f = fopen(path, "re");
     while (f && fscanf(f, "%ld", &pid) == 1)

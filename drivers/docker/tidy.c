@@ -84,10 +84,6 @@ static bool is_dangling(const struct container_tidy *t, const struct val *c)
            !t->has_unit(t->user, unit);
 }
 
-/* The list with the filter {"KEY":["VALUE"]} is at LIST_BY(KEY) VALUE LIST_END. */
-#define LIST_BY(key) "/containers/json?all=1&filters=%7B%22" key "%22%3A%5B%22"
-#define LIST_END "%22%5D%7D"
-
 /* Returns -EMSGSIZE if the list is too large to read. */
 static int tidy_listed(struct engine *e, const char *path, const struct container_tidy *t)
 {

@@ -13,6 +13,7 @@
 #include "base/read.h"
 #include "base/text_file.h"
 #include "jobspec/decode.h"
+#include "drivers/driver.h"
 
 struct agent_config *agent_config_new(struct arena *a)
 {
@@ -190,12 +191,38 @@ static int note_plugin(struct reading *r, struct str name, struct hcl_range rang
     return text ? strs_add(r->d.arena, &r->c->warnings, text) : -ENOMEM;
 }
 
-/* Nomad names the block of a device plugin after its file, so several names are in use. */
-static const char *resolve_plugin_alias(const char *path)
+/* Nomad names the block of an external plugin after its file, so several names are in use. */
+static const char *resolve_plugin_alias(struct arena *a, const char *path)
 {
+    static const char external[] = "plugin.nomad-driver-";
+    if (has_prefix(path, external))
+        return nonull(arena_printf(a, "plugin.%s", path + strlen(external)));
     return streq(path, "plugin.nvidia-gpu")                ? "plugin.nomad-device-nvidia"
            : streq(path, "plugin.nomad-usb-device-plugin") ? "plugin.usb"
                                                            : path;
+}
+
+static void notify_driver(struct reading *r, const char *path)
+{
+    size_t n;
+    const struct driver *const *all = driver_all(&n);
+    const char *name = has_prefix(path, "plugin.") ? path + strlen("plugin.") : "";
+    for (size_t i = 0; i < n; i++)
+        if (all[i]->settings && all[i]->settings->on_read &&
+            str_eqz(str_n(name, strcspn(name, ".")), all[i]->name))
+            all[i]->settings->on_read((char *)r->c + agent_config_driver_offset(i), path);
+}
+
+/* Each block without a label adds an item to a list. */
+static int read_list_item(struct reading *r, const struct setting *s, const struct hcl_block *b)
+{
+    void *item = model_new(s->f.sub, r->d.arena);
+    if (b->n_labels > 0)
+        return hcl_error(r->d.err, b->labels[0].range, "%.*s takes no label", STR_ARG(b->type));
+    if (!item || objs_add(r->d.arena, field_ptr(&s->f, r->c), item) < 0)
+        return -ENOMEM;
+    set_place(r->c, s, b->def_range, NULL);
+    return decode_body(&r->d, s->f.sub, b->body, item);
 }
 
 static int read_body(struct reading *r, const char *group, const struct hcl_body *body);
@@ -307,16 +334,20 @@ static int read_block(struct reading *r, const char *path, const struct hcl_bloc
     const struct setting *s = find_setting(path);
     if (s && s->f.type == FT_OMAP)
         return read_named(r, s, b);
+    if (s && s->f.type == FT_OBJS)
+        return read_list_item(r, s, b);
     /* `client "meta" { }` is `client { meta { } }`. */
     for (size_t i = 0; i < b->n_labels && !(s && !setting_has_value(s)); i++) {
         const char *group = path;
-        path = resolve_plugin_alias(arena_printf(r->d.arena, "%s.%s", path, b->labels[i].text.p));
+        path = resolve_plugin_alias(r->d.arena,
+                                    arena_printf(r->d.arena, "%s.%s", path, b->labels[i].text.p));
         if (!find_setting(path) && !is_group(path))
             return streq(group, "plugin")
                        ? note_plugin(r, b->labels[i].text, b->labels[i].range)
                        : unknown(r, group, b->labels[i].text, b->labels[i].range);
         s = find_setting(path);
     }
+    notify_driver(r, path);
     if (streq(path, "consul"))
         return read_consul(r, b->body);
     if (streq(path, "vault"))
@@ -349,12 +380,13 @@ static int read_attr(struct reading *r, const char *path, const struct hcl_attr 
 {
     const struct setting *s = find_setting(path);
     bool done = false;
-    int q = is_group(path) || s->f.type == FT_SMAP || s->f.type == FT_OMAP
+    notify_driver(r, path);
+    int q = is_group(path) || s->f.type == FT_SMAP || s->f.type == FT_OMAP || s->f.type == FT_OBJS
                 ? read_objects(r, path, at, &done)
                 : 0;
     if (q < 0 || done)
         return q;
-    if (is_group(path))
+    if (is_group(path) || s->f.type == FT_OBJS)
         return hcl_error(r->d.err, at->name_range, "%.*s is a block: write \"%.*s { … }\"",
                          STR_ARG(at->name), STR_ARG(at->name));
     if (!setting_has_value(s))
@@ -387,7 +419,7 @@ static int resolve(struct reading *r, const char *group, struct str name, struct
         return -ENOMEM;
     for (char *p = path; *p; p++) /* "Server" is "server" in HCL1 */
         *p = (char)tolower((unsigned char)*p);
-    *ret_path = resolve_plugin_alias(path);
+    *ret_path = resolve_plugin_alias(r->d.arena, path);
     if (find_setting(*ret_path) || is_group(*ret_path))
         return 0;
     const struct setting *above = find_above(r->d.arena, path);

@@ -101,6 +101,8 @@ static const char *type_name(const struct setting *s)
         return "duration";
     case FT_SMAP:
         return "map of strings";
+    case FT_OBJS:
+        return "blocks";
     case FT_OMAP:
         return "named blocks";
     case FT_STRS:

@@ -944,7 +944,7 @@ const struct setting *settings;
 size_t n_settings;
 
 /* In bytes behind the start of struct agent_config. */
-static size_t place_of_driver(size_t i)
+size_t agent_config_driver_offset(size_t i)
 {
     size_t n, at = sizeof(struct agent_config);
     const struct driver *const *all = driver_all(&n);
@@ -956,14 +956,14 @@ static size_t place_of_driver(size_t i)
 const void *agent_config_of_driver(const struct agent_config *c, size_t i)
 {
     size_t n;
-    return driver_all(&n)[i]->settings ? (const char *)c + place_of_driver(i) : NULL;
+    return driver_all(&n)[i]->settings ? (const char *)c + agent_config_driver_offset(i) : NULL;
 }
 
 size_t agent_config_size(void)
 {
     size_t n;
     driver_all(&n);
-    return place_of_driver(n);
+    return agent_config_driver_offset(n);
 }
 
 /* Their rows, to `to` if that is not NULL. */
@@ -977,7 +977,7 @@ static size_t add_drivers(struct setting *to)
             if (!to)
                 continue;
             to[n_rows] = s->rows[k];
-            to[n_rows].f.offset += (uint32_t)place_of_driver(i);
+            to[n_rows].f.offset += (uint32_t)agent_config_driver_offset(i);
         }
     }
     return n_rows;

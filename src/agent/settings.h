@@ -36,3 +36,5 @@ void usage_add_option(struct buf *out, const char *name, const char *arg, const 
     "Runs a server, a client or both until it is stopped. Tasks are systemd units and keep "       \
     "running without the agent, except with -dev. SIGHUP reloads the configuration."
 #define AGENT_EXAMPLE "nomad agent -config=/etc/nomad.d"
+/* Returns where the settings of the i-th driver begin in a configuration. */
+size_t agent_config_driver_offset(size_t i);

@@ -163,7 +163,8 @@ static int resolve_field(struct resolver *l, const char *field, const char **tex
 static const struct val *image_of(const struct task *t)
 {
     const struct val *image = val_get(t->config, str_of("image"));
-    return streq(t->driver, "docker") && image && image->type == VAL_STR ? image : NULL;
+    return list_has("docker, podman", nonull(t->driver)) && image && image->type == VAL_STR ? image
+                                                                                            : NULL;
 }
 
 static int resolve_image(struct resolver *l, struct task *t)

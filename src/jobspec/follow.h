@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Lets a job take its software version from a Nomad variable. A job "follows" a variable by naming
- * it in Docker's `image` or in an artifact's `source`; in other fields, {{…}} is plain text:
+ * it in a container's `image` or in an artifact's `source`; in other fields, {{…}} is plain text:
  *
  *   image = "web:{{ deployments/web }}"
  *

@@ -6,10 +6,14 @@
 
 #include "base/str.h"
 
+/* Rootless containers are in a slice of the same name, below their user's service manager. */
 static bool is_task(const struct local_policy *policy, const struct net_owner *o)
 {
+    const char *manager =
+        has_prefix(o->cgroup, "/user.slice/") ? strstr(o->cgroup, "/user@") : NULL;
+    const char *path = manager ? strchrnul(manager + 1, '/') : o->cgroup;
     size_t n = strlen(policy->task_cgroup);
-    return has_prefix(o->cgroup, policy->task_cgroup) && (o->cgroup[n] == '/' || !o->cgroup[n]);
+    return has_prefix(path, policy->task_cgroup) && (path[n] == '/' || !path[n]);
 }
 
 static int deny_caller(struct err *err, const char *who, const char *remedy)

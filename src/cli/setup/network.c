@@ -17,7 +17,7 @@ const char *setup_default_address(struct cli *c)
     (void)links_read(c->arena, &links, NULL);
     for (size_t i = 0; i < links.n; i++) {
         const struct link *link = &links.items[i];
-        if (link->loopback || list_has("nomad, docker0", link->name))
+        if (link->loopback || list_has("nomad, docker0, podman0, cni-podman0", link->name))
             continue;
         for (size_t k = 0; k < link->n_addresses; k++) {
             const struct link_address *address = &link->addresses[k];

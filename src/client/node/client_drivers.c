@@ -94,9 +94,11 @@ static struct driver_info *ask(const struct driver_look *l, const struct driver 
     struct driver_info *info = omap_get(&l->before, d->name);
     if (info && info->healthy && !l->fully && d->is_well && d->is_well(h))
         return info;
+    struct driver_host again = *h;
+    again.previous = l->fully ? NULL : info;
     info = model_new(&driver_info_schema, l->a);
     if (info)
-        d->fingerprint(h, l->a, info);
+        d->fingerprint(&again, l->a, info);
     return info;
 }
 

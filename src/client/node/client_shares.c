@@ -45,7 +45,7 @@ void client_share_of(const struct alloc_runner *ar, struct unit_limits *ret)
     ret->memory_low = ar->share.memory_low;
     ret->no_memory_low = ar->share.is_resized && !ret->memory_low;
     ret->memory_max = ar->share.is_resized ? resized_memory_max(ar) : ar->share.memory_max;
-    ret->no_swap = ar->share.memory_max > 0;
+    ret->no_swap = ar->share.memory_max > 0 && !ar->share.may_swap;
 }
 
 bool client_slice_has_limits(const char *slice, const struct unit_limits *l)

@@ -92,6 +92,8 @@ static void keep_limits(const char *cgroup, struct unit_limits *l)
 
 const char *cgroup_unit(const char *cgroup)
 {
+    if (strstr(cgroup, "/user.slice/")) /* The unit belongs to a user's service manager. */
+        return NULL;
     return has_suffix(cgroup, ".service") || has_suffix(cgroup, ".scope") ? strrchr(cgroup, '/') + 1
                                                                           : NULL;
 }

@@ -51,24 +51,26 @@ static int check_capabilities(struct arena *a, const struct namespace_capabiliti
 }
 
 /* A container's mode may stand for the host's network without saying "host": by joining another
- * container, by the ID of a network, or by text that a node interpolates. */
+ * container, by the ID of a network, by a user-mode network stack, or by text that a node
+ * interpolates. */
 static bool may_mean_host(const char *mode)
 {
-    return !name_is_valid(str_of(mode), "._-") || !mode[strspn(mode, "0123456789abcdef")];
+    return !name_is_valid(str_of(mode), "._-") || !mode[strspn(mode, "0123456789abcdef")] ||
+           list_has("slirp4netns, pasta", mode);
 }
 
 static bool container_mode_allowed(const struct namespace_capabilities *c, const char *mode)
 {
     const struct strs *enabled = &c->enabled_network_modes, *disabled = &c->disabled_network_modes;
-    const bool is_dockers_bridge = streq(mode, "bridge") || streq(mode, "default");
+    const bool is_dockers_bridge = list_has("bridge, default, podman", mode);
     if (strs_has(disabled, mode) || (is_dockers_bridge && strs_has(disabled, "docker/bridge")))
         return false;
     if (strs_has(enabled, mode) || streq(mode, "none"))
         return true;
     return is_allowed(enabled, disabled,
-                      streq(mode, "default") ? "bridge"
-                      : may_mean_host(mode)  ? "host"
-                                             : mode);
+                      is_dockers_bridge     ? "bridge"
+                      : may_mean_host(mode) ? "host"
+                                            : mode);
 }
 
 static int add_mode_error(struct arena *a, const char *use, const char *ns, struct strs *errors)

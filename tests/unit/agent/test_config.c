@@ -252,8 +252,8 @@ static void what_has_no_effect_is_said(void **state)
          "one.hcl:1:8: there is no driver \"raw_exce\" here: its plugin block has no effect; did "
          "you "
          "mean \"raw_exec\"?"},
-        {"{\"plugin\": {\"nomad-driver-podman\": {\"config\": {}}}}",
-         "there is no driver \"nomad-driver-podman\" here"},
+        {"{\"plugin\": {\"nomad-driver-nspawn\": {\"config\": {}}}}",
+         "there is no driver \"nomad-driver-nspawn\" here"},
         {"{\"vault\": {\"default_identity\": {\"extra_claims\": {\"a\": \"b\"}}}}",
          "vault.default_identity.extra_claims has no effect yet"},
         {"client {\n template {\n max_stale = \"5s\"\n }\n}\n", "max_stale has no effect yet"},

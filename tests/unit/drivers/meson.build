@@ -39,3 +39,8 @@ test(
   executable('test-driver-devices', 'test_devices.c', dependencies: [drivers, cmocka]),
   suite: 'unit',
 )
+test(
+  'podman',
+  executable('test-podman', 'test_podman.c', dependencies: [drivers, cmocka]),
+  suite: 'unit',
+)

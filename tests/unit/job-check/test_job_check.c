@@ -115,7 +115,7 @@ static void settings_that_do_not_work_as_they_seem_are_warnings(void **state)
 static void a_driver_that_another_agent_may_have_is_a_warning(void **state)
 {
     static const char *const cases[][2] = {
-        {"podman", "driver \"podman\" is not supported yet: only a node with Nomad's own agent can "
+        {"nspawn", "driver \"nspawn\" is not supported yet: only a node with Nomad's own agent can "
                    "have it"},
         {"raw_exce", "driver \"raw_exce\" is not known; did you mean \"raw_exec\"?"},
         {"Docker", "driver \"Docker\" is not known; did you mean \"docker\"?"},

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The requests with which podman downloads and loads images. */
+#pragma once
+#include "drivers/docker/engine.h"
+#include "drivers/docker/image_ref.h"
+#include "drivers/docker/order.h"
+
+/* Returns the path of the request that pulls the image, or NULL if memory is short. It is pure. */
+const char *podman_pull_path(const struct docker_pull *o, const struct image_ref *image,
+                             struct arena *a);
+/* Loads an OCI or Docker archive, and gives its first image the further name `name`, which has a
+ * tag. The call blocks. */
+int podman_load_archive(struct engine *e, int file, const char *name, struct err *err);
