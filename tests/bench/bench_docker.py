@@ -96,10 +96,10 @@ class Plain:
 
 
 class Job:
-    def __init__(self, host):
-        self.host = host
+    def __init__(self, host, driver="docker"):
+        self.host, self.driver = host, driver
         args = ["-dev", "-bind", host.address]
-        self.agent = cluster.Agent(host, args, config=CONFIG).start()
+        self.agent = cluster.Agent(host, args, config=CONFIG.replace("docker", driver)).start()
         self.agent.wait_leader()
         self.agent.wait_nodes()
 
@@ -107,7 +107,7 @@ class Job:
         volume = f'volumes = ["{READY}:/ready"]'
         disk = "ephemeral_disk {\n size = 110\n }"
         text = dockerd.docker_job(
-            "bench", SCRIPT, config=volume, count=count, cpu=1, in_group=disk
+            "bench", SCRIPT, config=volume, count=count, cpu=1, in_group=disk, driver=self.driver
         )
         self.agent.run_job(text)
 

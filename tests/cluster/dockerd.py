@@ -40,13 +40,15 @@ done
 exec runc "$@"
 """
 # A root file system of one program.
-IMAGE = """
+ROOT_FILES = """
 set -e
 mkdir -p /tmp/root/bin /tmp/root/tmp /tmp/root/etc
 echo nobody:x:65534:65534::/:/bin/sh >/tmp/root/etc/passwd
 cp /bin/busybox /tmp/root/bin/
 for name in $(/bin/busybox --list | grep -vx busybox); do ln -sf busybox /tmp/root/bin/$name; done
 tar -C /tmp/root -cf /tmp/root.tar .
+"""
+IMAGE = ROOT_FILES + """
 curl -sf --unix-socket %s -X POST --data-binary @/tmp/root.tar \\
     -H 'Content-Type: application/x-tar' 'http://d/images/create?fromSrc=-&repo=box&tag=1'
 """
@@ -108,11 +110,12 @@ for port in (5000, *names):
 
 
 def api(host, path, method="GET", body=None):
-    argv = ["curl", "-s", "-X", method, "--unix-socket", SOCKET, f"http://d{path}"]
+    socket = getattr(host, "socket", SOCKET)
+    argv = ["curl", "-s", "-X", method, "--unix-socket", socket, f"http://d{path}"]
     if body is not None:
         argv += ["-H", "Content-Type: application/json", "-d", "@-"]
     out = host.run(*argv, stdin="" if body is None else json.dumps(body)).stdout
-    return json.loads(out) if out else None
+    return json.loads(out) if out.strip() else None
 
 
 def docker_host(label, before="true", options="", net="private"):
@@ -121,6 +124,7 @@ def docker_host(label, before="true", options="", net="private"):
     if not OTHER and not shutil.which("dockerd"):
         pytest.skip("dockerd is not installed (dist/deps test)")
     host = boot(label, net, containers=True)
+    host.engine, host.socket = "dockerd", SOCKET
     host.write("/etc/systemd/system/dockerd.service", DOCKERD.replace("--log", f"{options} --log"))
     host.run("sh", "-ec", before)
     host.write("/usr/local/bin/slow-runc", SLOW_RUNC, "0755")
@@ -131,12 +135,19 @@ def docker_host(label, before="true", options="", net="private"):
 
 def start_dockerd(host):
     """A start does nothing while a killed dockerd is still exiting, so it is repeated."""
-    start = ("systemctl", "start", "dockerd")
+    start = ("systemctl", "start", getattr(host, "engine", "dockerd"))
     wait_until(lambda: host.run(*start) and api(host, "/version"), 30, "dockerd")
 
 
-def docker_job(name, script=SLEEP, config="", image="box:1", network="host", **more):
-    text = job(name, script, **more).replace('"raw_exec"', '"docker"')
+def kill_engine(host):
+    """podman's socket would start the service again at once."""
+    host.run("systemctl", "kill", "--kill-whom=main", "--signal=KILL", host.engine)
+    if host.engine == "podman":
+        host.run("systemctl", "stop", "podman.socket")
+
+
+def docker_job(name, script=SLEEP, config="", image="box:1", network="host", driver="docker", **more):
+    text = job(name, script, **more).replace('"raw_exec"', f'"{driver}"')
     options = f'image = "{image}"\n network_mode = "{network}"\n {config}\n'
     return text.replace("config {", "config {\n" + options)
 

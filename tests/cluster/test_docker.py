@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Containers as tasks, with a real dockerd: they live and die with their units, whoever is killed."""
+"""Containers as tasks, with dockerd and podman: they live and die with their units, whoever is killed."""
 
 import json
 import os
@@ -16,8 +16,8 @@ from dockerd import (
     SLEEP,
     api,
     containers,
-    docker_host,
     docker_job,
+    kill_engine,
     messages,
     output,
     run,
@@ -41,6 +41,7 @@ from jobs import (
     task,
     units,
 )
+from podman_host import ENGINES, engine_config, engine_host, only_dockerd
 from test_alloc_exec import Terminal
 from test_checks import SERVICE, check, wait_status
 
@@ -61,10 +62,11 @@ NO_MOVE = """
 """
 
 
-@pytest.fixture(scope="module")
-def agent():
-    host = docker_host("docker")
-    yield ready(cluster.Agent(host, args=[], config=CONFIG + RUNTIMES).start())
+@pytest.fixture(scope="module", params=ENGINES)
+def agent(request):
+    host = engine_host(request.param, "docker")
+    config = CONFIG + RUNTIMES + engine_config(request.param)
+    yield ready(cluster.Agent(host, args=[], config=config).start())
     drop(host)
 
 
@@ -142,6 +144,7 @@ def test_the_guides_example_runs(agent):
     purge(agent, "hello")
 
 
+@only_dockerd
 def test_a_container_may_be_started_by_a_program(agent):
     """The monitoring agent of the guide to raw_exec, without rights that this host lacks: none is left over,
     nor in the way of the next one."""
@@ -168,7 +171,7 @@ def test_a_container_and_a_process_share_one_fate(agent):
     agent.run_job(re.sub(r"( *task \"t\")", lambda found: side + found[1], text))
     (alloc,) = agent.wait_allocs("pair")
     group = f"/sys/fs/cgroup/nomad.slice/nomad-{hexid(alloc)}.slice"
-    wait_until(lambda: "docker-" in agent.host.run("ls", group).stdout, 20, "the container")
+    wait_until(lambda: ".scope" in agent.host.run("ls", group).stdout, 20, "the container")
     assert len(units(agent, alloc)) == 2
     agent.host.run("touch", alloc_path(agent, alloc, "alloc/data/end"))
     agent.wait_allocs("pair", status="complete")
@@ -264,7 +267,7 @@ def test_dockerd_may_go_away_and_come_back(agent):
     is placed here meanwhile."""
     alloc = run(agent, "patient", COUNT)
     wait_until(lambda: output(agent, alloc), 20, "its output")
-    agent.host.run("systemctl", "kill", "--kill-whom=main", "--signal=KILL", "dockerd")
+    kill_engine(agent.host)
 
     def driver():
         return agent.get(f"/v1/node/{alloc['NodeID']}")["Drivers"]["docker"]
@@ -284,6 +287,7 @@ def test_dockerd_may_go_away_and_come_back(agent):
 
 
 @pytest.mark.parametrize("step", ["create", "start"])
+@only_dockerd
 def test_dockerd_dies_while_a_container_starts(agent, step):
     """The next one has half of a container, of which it knows nothing, in its way."""
     host = agent.host
@@ -302,6 +306,7 @@ def test_dockerd_dies_while_a_container_starts(agent, step):
     purge(agent, step)
 
 
+@only_dockerd
 def test_a_slow_dockerd_is_waited_for_at_the_end(agent):
     """It takes longer than the task has for its end, as with many at once: the exit code is the
     task's own, and the container is removed."""
@@ -317,6 +322,7 @@ def test_a_slow_dockerd_is_waited_for_at_the_end(agent):
     purge(agent, "slow")
 
 
+@only_dockerd
 def test_work_that_dockerd_has_ended_is_not_done(agent):
     """Without live-restore it ends its containers when it is stopped, or when it starts again."""
     host, unit = agent.host, "/etc/systemd/system/dockerd.service"
@@ -343,7 +349,7 @@ def test_work_that_dockerd_has_ended_is_not_done(agent):
 def test_a_task_ends_without_dockerd(agent):
     alloc = run(agent, "alone", "trap 'exit 0' TERM; echo up; while :; do sleep .1; done", in_task=PATIENT)
     wait_until(lambda: output(agent, alloc), 20, "its handler")
-    agent.host.run("systemctl", "kill", "--kill-whom=main", "--signal=KILL", "dockerd")
+    kill_engine(agent.host)
     agent.cli("job", "stop", "-detach", "alone")
     start_dockerd(agent.host)
     agent.wait_allocs("alone", status="complete")
@@ -469,14 +475,14 @@ def test_its_processor_time_is_the_containers(agent):
 
 def test_a_dockerd_that_hangs_holds_up_nobody(agent):
     """Neither the end of a task that waits for it, nor another driver's start."""
-    agent.host.run("systemctl", "kill", "--kill-whom=main", "--signal=STOP", "dockerd")
+    agent.host.run("systemctl", "kill", "--kill-whom=main", "--signal=STOP", agent.host.engine)
     agent.run_job(docker_job("stuck"))
     wait_until(lambda: agent.allocs("stuck") or waits(agent, "stuck"), 20, "its allocation")
     agent.run_job(job("free"))
     agent.wait_allocs("free")
     agent.cli("job", "stop", "-detach", "stuck")
     agent.wait_allocs("stuck", status="complete", count=len(agent.allocs("stuck")))
-    agent.host.run("systemctl", "kill", "--kill-whom=main", "--signal=CONT", "dockerd")
+    agent.host.run("systemctl", "kill", "--kill-whom=main", "--signal=CONT", agent.host.engine)
     purge(agent, "stuck", "free")
 
 

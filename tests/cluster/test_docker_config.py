@@ -13,27 +13,34 @@ from dockerd import (
     SLEEP,
     api,
     containers,
-    docker_host,
     docker_job,
     inspect,
+    kill_engine,
     messages,
     output,
     run,
     start_dockerd,
 )
 from jobs import CONFIG, LIFE, NO_RETRY, events, purge, ready, restart_hard, task
+from podman_host import ENGINES, engine_config, engine_host
 
-AGENT = """
+ENDPOINT = """
 plugin "docker" {
   config {
-    endpoint   = "tcp://127.0.0.1:2376"
-    allow_caps = ["all"]
+    endpoint = "tcp://127.0.0.1:2376"
 
     tls {
       ca   = "/run/tls/nomad-agent-ca.pem"
       cert = "/run/tls/global-cli-nomad.pem"
       key  = "/run/tls/global-cli-nomad-key.pem"
     }
+  }
+}
+"""
+AGENT = """
+plugin "docker" {
+  config {
+    allow_caps = ["all"]
 
     auth {
       config = "/etc/registries.json"
@@ -72,13 +79,23 @@ echo "{\\"ServerURL\\": \\"$server\\", \\"Username\\": \\"$name\\", \\"Secret\\"
 """
 
 
-@pytest.fixture(scope="module")
-def agent():
-    host = docker_host("docker-config", CERTIFICATES, OVER_TLS)
+def config_of(host):
+    return AGENT + (engine_config(host.engine) or ENDPOINT)
+
+
+def access_records(agent):
+    """The name of podman's directory has the checksum of its socket's path."""
+    prefix = "docker" if agent.host.engine == "dockerd" else "podman-1ef7d769"
+    return f"{agent.data_dir}/client/{prefix}-image-access"
+
+
+@pytest.fixture(scope="module", params=ENGINES)
+def agent(request):
+    host = engine_host(request.param, "docker-config", CERTIFICATES, options=OVER_TLS)
     login = base64.b64encode(b"file:secret").decode()
     host.write("/etc/registries.json", json.dumps({"auths": {"127.0.0.1:5002": {"auth": login}}}))
     host.write("/usr/local/bin/docker-credential-test", HELPER, "0755")
-    yield ready(cluster.Agent(host, args=[], config=AGENT).start())
+    yield ready(cluster.Agent(host, args=[], config=config_of(host)).start())
     drop(host)
 
 
@@ -115,7 +132,7 @@ def test_a_registry_wants_to_know_who_asks(agent, registry):
 
 def remove_pulled_images(host):
     for one in api(host, "/images/json"):
-        if "box:1" not in (one["RepoTags"] or []):
+        if not {"box:1", "localhost/box:1"} & set(one["RepoTags"] or []):
             api(host, f"/images/{one['Id']}?force=1", "DELETE")
 
 
@@ -138,7 +155,7 @@ def test_an_image_that_came_with_a_jobs_credentials_is_its_namespaces(agent, reg
     assert outcome_in_other_namespace(agent, "pinned", "", pinned) == {"failed"}
     assert outcome_in_other_namespace(agent, "pinned-with", auth, pinned) == {"complete"}
     image_id = api(agent.host, f"/images/{image}/json")["Id"]
-    agent.host.write(f"{agent.data_dir}/client/docker-image-access/{image_id}", "default\n")
+    agent.host.write(f"{access_records(agent)}/{image_id}", "default\n")
     assert outcome_in_other_namespace(agent, "with", auth, image) == {"complete"}
     purge(agent, "owner")
     api(agent.host, f"/images/{image}", "DELETE")
@@ -148,7 +165,7 @@ def test_an_image_that_came_with_a_jobs_credentials_is_its_namespaces(agent, reg
 def test_an_image_is_private_whatever_happens_during_its_pull(agent, registry, event):
     host, image = agent.host, "127.0.0.1:5001/slow/box:1"
     remove_pulled_images(host)
-    records = f"{agent.data_dir}/client/docker-image-access"
+    records = access_records(agent)
     host.run("rm", "-rf", "/run/asked", "/run/answer", records)
     agent.put("/v1/namespace/other", {"Name": "other"})
     auth = 'auth {\n username = "job"\n password = "secret"\n }'
@@ -184,7 +201,7 @@ def test_an_image_name_that_changes_during_the_download_is_checked_again(agent, 
     """A template turns the name into that of another namespace's private image."""
     host, private, slow = agent.host, "box:1", f"{registry}/slow/box:9"
     image_id = api(host, f"/images/{private}/json")["Id"]
-    access = f"{agent.data_dir}/client/docker-image-access/{image_id}"
+    access = f"{access_records(agent)}/{image_id}"
     host.write(access, "default\n")  # The registry has no second image to make private.
     agent.put("/v1/namespace/other", {"Name": "other"})
     variable = "/v1/var/nomad/jobs/turns?namespace=other"
@@ -225,7 +242,7 @@ def test_dockerd_dies_while_it_downloads(agent, registry):
     host = agent.host
     agent.run_job(docker_job("rest", image=f"{registry}/slow/box:2", in_group=NO_RETRY))
     wait_until(lambda: host.run("test", "-e", "/run/asked"), what="the download")
-    host.run("systemctl", "kill", "--kill-whom=main", "--signal=KILL", "dockerd")
+    kill_engine(host)
     host.run("touch", "/run/answer")
     start_dockerd(host)
     agent.wait_allocs("rest")
@@ -303,7 +320,7 @@ def test_what_nobody_needs_is_removed(agent, registry):
         api(agent.host, f"/containers/create?name={name}", "POST", body)
     agent.run_job(docker_job("long").replace('task "t"', f'task "{42 * "名"}"'))  # listed before the lost
     (long,) = agent.wait_allocs("long")
-    agent.config = AGENT.replace("config {", "config {" + TIDY, 1)
+    agent.config = config_of(agent.host).replace("config {", "config {" + TIDY, 1)
     restart_hard(agent)
     wait_until(lambda: "lost" not in containers(agent.host), 20, "the lost container's removal")
     assert containers(agent.host).keys() - containers(agent.host, long).keys() == others.keys()
@@ -314,10 +331,10 @@ def test_what_nobody_needs_is_removed(agent, registry):
         return {tag for one in api(agent.host, "/images/json") for tag in one["RepoTags"]}
 
     wait_until(lambda: image not in images(), 20, "the image's removal")
-    assert "box:1" in images()
+    assert {"box:1", "localhost/box:1"} & images()
     locks = ("find", "/run/nomad", "-maxdepth", "1", "-name", "image-*.lock")
     wait_until(lambda: not agent.host.run(*locks).stdout, 20, "the removal of the images' locks")
-    agent.config = AGENT
+    agent.config = config_of(agent.host)
     for name in others:
         api(agent.host, f"/containers/{name}", "DELETE")
     restart_hard(agent)
@@ -331,10 +348,10 @@ def test_large_labels_do_not_prevent_the_removal_of_containers(agent):
         body = {"Image": "box:1", "Cmd": ["true"], "Labels": {**labels, "more": "x" * size}}
         api(agent.host, f"/containers/create?name={name}", "POST", body)
     assert sizes.keys() <= containers(agent.host).keys()
-    agent.config = AGENT.replace("config {", "config {" + TIDY, 1)
+    agent.config = config_of(agent.host).replace("config {", "config {" + TIDY, 1)
     restart_hard(agent)
     wait_until(lambda: not sizes.keys() & containers(agent.host).keys(), 30, "their removal")
-    agent.config = AGENT
+    agent.config = config_of(agent.host)
     restart_hard(agent)
 
 
@@ -342,7 +359,7 @@ def test_an_image_comes_from_an_archive(agent, registry):
     """Such as an artifact: what `docker save` writes."""
     host = agent.host
     api(host, "/images/box:1/tag?repo=packed&tag=2", "POST")
-    fetch = f"curl -sf --unix-socket /run/docker.sock -o /srv/packed.tar http://d/images/packed:2/get"
+    fetch = f"curl -sf --unix-socket {host.socket} -o /srv/packed.tar http://d/images/packed:2/get"
     host.run("sh", "-c", fetch)
     api(host, "/images/packed:2", "DELETE")
     host.start_unit("files", "/usr/bin/python3", "-m", "http.server", "-d", "/srv", "5080")
@@ -398,17 +415,18 @@ def test_every_network_mode(agent):
     look = "cat /proc/net/dev /etc/hosts; ip -4 addr; exec sleep 100000"
     shop = 'network_aliases = ["till"]\n ipv4_address = "10.77.0.9"\n mac_address = "02:00:00:00:00:07"'
     seen = {}
-    for mode, config in (("none", ""), ("host", ""), ("bridge", ""), ("shop", shop)):
+    for mode, config in (("bridge", ""), ("none", ""), ("host", ""), ("shop", shop)):
         alloc = run(agent, mode, look, network=mode, config=config)
         seen[mode] = output(agent, alloc)
         networks = inspect(agent.host, alloc)["NetworkSettings"]["Networks"]
-        assert list(networks) == [mode]
+        assert agent.host.engine == "podman" or list(networks) == [mode]
         if mode == "shop":
             assert "till" in networks["shop"]["Aliases"]
             assert networks["shop"]["MacAddress"] == "02:00:00:00:00:07"
-    assert "eth0" not in seen["none"] and "docker0" not in seen["none"]
-    assert "docker0" in seen["host"]
-    assert "eth0" in seen["bridge"] and "docker0" not in seen["bridge"]
+    bridge = "docker0" if agent.host.engine == "dockerd" else "podman0"
+    assert "eth0" not in seen["none"] and bridge not in seen["none"]
+    assert bridge in seen["host"]
+    assert "eth0" in seen["bridge"] and bridge not in seen["bridge"]
     assert "10.77.0.9/24" in seen["shop"]
     purge(agent, "none", "host", "bridge", "shop")
 
@@ -550,6 +568,7 @@ ARRIVES = {
         ],
     },
 }
+ONLY_DOCKERD_REPORTS = {"Init", "Runtime", "CgroupnsMode", "Sysctls", "LogConfig", "Devices"}
 # What the container itself sees of it.
 INSIDE = """
 pwd; hostname; ulimit -n; ulimit -Hn; cat /proc/sys/net/core/somaxconn; id -G
@@ -583,11 +602,14 @@ def test_every_option_arrives(agent):
     options = OPTIONS % 'labels {\n a = "b"\n }'
     alloc = run(agent, "options", INSIDE, network="bridge", config=options)
     found = inspect(agent.host, alloc)
+    is_dockerd = agent.host.engine == "dockerd"
     for part, wanted in ARRIVES.items():
+        wanted = {k: v for k, v in wanted.items() if is_dockerd or k not in ONLY_DOCKERD_REPORTS}
         assert {key: found[part].get(key) for key in wanted} == wanted
     assert found["Config"]["Labels"]["a"] == "b"
     wait_until(lambda: "over" in output(agent, alloc), what="all of its output")
-    assert output(agent, alloc).replace("\r", "") == SEEN
+    seen = SEEN if is_dockerd else SEEN.replace("a80425fa", "800425fa")  # no mknod, audit_write
+    assert output(agent, alloc).replace("\r", "") == seen
     purge(agent, "options")
 
 
@@ -597,6 +619,7 @@ def test_the_hosts_names_and_users(agent):
     for labels in ('labels = {\n a = "b"\n }', 'labels = [{\n a = "b"\n }]'):
         alloc = run(agent, "open", config=modes + labels)
         found = inspect(agent.host, alloc)
-        assert found["HostConfig"]["UTSMode"] == found["HostConfig"]["UsernsMode"] == "host"
+        assert found["HostConfig"]["UTSMode"] == "host"
+        assert found["HostConfig"]["UsernsMode"] == {"dockerd": "host", "podman": ""}[agent.host.engine]
         assert found["Config"]["Labels"]["a"] == "b"
         purge(agent, "open")

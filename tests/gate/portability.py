@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The soak parts for other distributions: RHEL 9's libraries, RPM and `meson install`."""
+"""The soak parts for other distributions: RHEL 9's libraries, podman 5, RPM and installs."""
 
 import tempfile
 from dataclasses import replace
@@ -9,6 +9,8 @@ from gate.layers import WIDE_PATH, Layers
 from gate.process import CPUS, ROOT, run
 from gate.programs import run_programs
 
+PODMAN_VERSION = "5.8.2"
+PODMAN_FILES = ["test_podman.py", "test_docker.py", "test_docker_config.py"]
 SYSROOT = "tests/portability/rhel9-sysroot"
 BUILD_TIMEOUT = 3600
 # These files depend most on libcurl, libmicrohttpd, ldns, libarchive and the wrappers of glibc.
@@ -45,6 +47,16 @@ def rhel9(layers: Layers) -> None:
             # Only the version of Meson that made a build can install it.
             env["PATH"] = f"{run([SYSROOT]).output.strip()}/bin:{WIDE_PATH['PATH']}"
             run_files(layers, "rhel9", "cluster", RHEL9_FILES, env)
+
+
+def podman5(layers: Layers) -> None:
+    """Repeats the tests of containers with a current podman from conda-forge."""
+    prefix = f"/var/cache/nomad-tests/podman-{PODMAN_VERSION}"
+    install = ["micromamba", "create", "--yes", "--quiet", "--prefix", prefix]
+    install += ["--override-channels", "--channel", "conda-forge", f"podman={PODMAN_VERSION}"]
+    if layers.download("podman 5", *install) and layers.builds.get("release"):
+        env = {"NOMAD_TEST_PODMAN": prefix, "PYTEST_ADDOPTS": "-k podman"}
+        run_files(layers, "podman", "cluster", PODMAN_FILES, env)
 
 
 def rpm(layers: Layers) -> None:

@@ -21,6 +21,7 @@ CLUSTER_FILES = {
     "dist/": "test_package.py",
     "units/": "test_package.py",
     "drivers/docker": "test_docker.py",
+    "drivers/podman": "test_podman.py",
     "drivers/": "test_exec_driver.py",
     "fingerprint/": "test_node.py",
     "src/acl/": "test_access.py",

@@ -51,6 +51,7 @@ class Soak:
             "lint": lambda: self.layers.lint(["all"]),
             "gcc": self.gcc,
             "rhel9": lambda: portability.rhel9(self.layers),
+            "podman": lambda: portability.podman5(self.layers),
             "rpm": lambda: portability.rpm(self.layers),
             "install": lambda: portability.install(self.layers),
             "sim": lambda: simulations.run_rows(seeds.fresh(self.seed), self.builds, self.results),
@@ -68,7 +69,8 @@ class Soak:
 
     def resize(self) -> None:
         if self.builds.get("release") and self.layers.download("VM image", "tests/vm/image"):
-            packaging.run_file(self.layers, "resize", ROOT / "tests/vm/soak/test_resize.py")
+            for name in ("test_resize.py", "test_podman_rootless.py"):
+                packaging.run_file(self.layers, "resize", ROOT / "tests/vm/soak" / name)
 
     def churn(self) -> None:
         """Builds the test's own agent, which the gate does not need, and shows the test's table."""

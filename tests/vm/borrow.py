@@ -12,12 +12,23 @@ PROGRAMS = (
     "/usr/bin/containerd",
     "/usr/bin/containerd-shim-runc-v2",
     "/usr/sbin/runc",
+    "/usr/bin/podman",
+    "/usr/bin/conmon",
+    "/usr/bin/crun",
+    "/usr/bin/newuidmap",
+    "/usr/bin/newgidmap",
+    "/usr/lib/podman/netavark",
     "/usr/bin/qemu-system-x86_64",
     "/usr/sbin/mkfs.xfs",
 )
 DATA = (
     "/usr/lib/x86_64-linux-gnu/qemu",
     "/usr/lib/ipxe",
+    *(
+        f"/usr/lib/systemd/{unit}.{kind}"
+        for unit in ("system/podman", "user/podman", "user/dbus")
+        for kind in ("service", "socket")
+    ),
     "/usr/share/qemu",
     "/usr/share/seabios",
 )
