@@ -171,7 +171,7 @@ static int find_image(const struct driver_host *h, const struct docker_config *c
                       struct image_ref *ret, struct err *err)
 {
     const int r = image_ref_parse(a, c->image, ret, err);
-    return r == 0 && docker_uses_podman(options(h)) && !c->podman.is_native
+    return r == 0 && docker_uses_podman(options(h)) && !c->podman.has_short_names
                ? image_ref_qualify(a, ret)
                : r;
 }
@@ -284,6 +284,7 @@ static int prepare(const struct driver_host *h, const struct driver_task *t, con
                             .ns = t->alloc->ns,
                             .access_dir = access_dir(h, a),
                             .is_native = c->podman.is_native,
+                            .has_short_names = c->podman.has_short_names,
                             .skips_tls_verify = c->podman.skips_tls_verify,
                             .arch = c->podman.arch,
                             .os = c->podman.os,

@@ -45,7 +45,8 @@ static int describe_socket(const struct driver_host *h, size_t index, struct are
     const char *prefix = nonull(attribute_prefix(o, index, a));
     struct socket_host s;
     select_socket(h, index, &s);
-    s.host.probe_timeout /= (nsec_t)podman_count_sockets(o);
+    /* All sockets together take less than twice the time. */
+    s.host.probe_timeout = 2 * h->probe_timeout / ((nsec_t)podman_count_sockets(o) + 1);
     const int r = docker_describe_engine(&s.host, prefix, a, ret, err);
     const struct skv own[] = {
         {"health", r < 0 ? "unhealthy" : "healthy"},

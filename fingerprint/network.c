@@ -48,7 +48,8 @@ static const struct link *choose(const struct fingerprint_input *in, const struc
     for (size_t i = 0; i < links->n; i++) {
         const struct link *l = &links->items[i];
         if (name ? streq(l->name, name)
-                 : best_rank(l) < 2 && !streq(l->name, in->own_bridge) && (!any || any->loopback))
+                 : best_rank(l) < 2 && !streq(l->name, in->own_bridge) &&
+                       !has_prefix(l->name, "podman") && (!any || any->loopback))
             any = l;
     }
     return any;

@@ -22,6 +22,7 @@
 #include "drivers/docker/tidy.h"
 #include "drivers/driver.h"
 #include "base/pidfd.h"
+#include "drivers/podman/shutdown.h"
 
 #define CALL_TIMEOUT (5 * NSEC_MIN) /* of a dockerd that is busy */
 #define PING_TIMEOUT (10 * NSEC_SEC)
@@ -29,6 +30,8 @@
 #define GRACE (2 * NSEC_MIN)          /* for one that went away */
 /* While dockerd is awaited, a container that has ended counts as running and keeps its services. */
 #define SHORT_GRACE (10 * NSEC_SEC)
+#define END_TIMEOUT                                                                                \
+    NSEC_MIN /* An engine that hangs must not hide the end of a service for longer. */
 #define RETRY_MS 250
 #define RESTART_TIME NSEC_SEC /* a dockerd that tells of an end sooner was not restarted */
 
@@ -39,13 +42,14 @@ struct attendant {
     pid_t pid;
     int pidfd;
     struct output out;
-    char events[512]; /* memory.events of the allocation's cgroup */
-    char cgroup[512]; /* of the container, once it is known */
-    bool was_spared;  /* Its own cgroup has counted no OOM kill. */
-    long kills, ooms; /* its oom_kill and oom before the container started */
-    nsec_t ended;     /* when its process was seen to have ended */
-    bool open;        /* the output was still connected as from the start */
-    bool away;        /* dockerd has not answered since */
+    char events[512];   /* memory.events of the allocation's cgroup */
+    char cgroup[512];   /* of the container, once it is known */
+    bool was_spared;    /* Its own cgroup has counted no OOM kill. */
+    long kills, ooms;   /* its oom_kill and oom before the container started */
+    nsec_t ended;       /* when its process was seen to have ended */
+    nsec_t noticed_end; /* when podman first reported a process that is gone */
+    bool open;          /* the output was still connected as from the start */
+    bool away;          /* dockerd has not answered since */
 };
 
 /* ---- signals ---- */
@@ -360,14 +364,37 @@ static bool was_spared(const struct attendant *t)
     return *t->cgroup && read_file(path, text, sizeof(text)) && strstr(text, "\noom_kill 0\n");
 }
 
+/* Ends the task as failed, whatever its exit code. The unit's last step removes the container. */
+static _Noreturn void abort_task(struct attendant *t, const char *text)
+{
+    output_finish(&t->out);
+    report_why(-ECONNABORTED, text);
+    _exit(EXIT_FAILURE);
+}
+
+/* A task that handles the manager's SIGTERM may exit with 0, which would pass for finished work. */
+static void check_user_manager(struct attendant *t)
+{
+    char text[80];
+    if (t->e.user == 0 || asked_to_end || !shutdown_of_user_has_begun(t->e.user))
+        return;
+    snprintf(text, sizeof(text), "user@%u.service was stopped, and has ended the container",
+             t->e.user);
+    output_drain(&t->out);
+    abort_task(t, text);
+}
+
 /* Until the process has ended. */
 static void follow(struct attendant *t)
 {
     for (;;) {
         int wait = output_copy(&t->out);
         struct pollfd p[] = {{.fd = t->pidfd, .events = POLLIN},
-                             {.fd = t->out.s.fd, .events = POLLIN}};
-        int n = poll(p, 2, wait);
+                             {.fd = t->out.s.fd, .events = POLLIN},
+                             {.fd = t->out.conmon, .events = POLLIN}};
+        int n = poll(p, ARRAY_LEN(p), wait);
+        if (n > 0 && p[2].revents && poll(p, 1, 0) == 0)
+            abort_task(t, "conmon has died, which passes on the container's output and exit code");
         end_the_deaf(t);
         if (n > 0 && p[0].revents) {
             t->was_spared = was_spared(t);
@@ -375,6 +402,7 @@ static void follow(struct attendant *t)
             t->ended = now_mono();
             t->away = false;
             t->open = t->out.attached && t->out.s.fd >= 0;
+            check_user_manager(t);
             output_drain(&t->out);
             return;
         }
@@ -455,6 +483,8 @@ static struct container *look(struct attendant *t, struct arena *a)
     const bool hurries = t->order->restarts || (asked_to_end && engine_is_podman(&t->e));
     nsec_t until = now_mono() + (t->ended && hurries ? SHORT_GRACE : GRACE);
     int r;
+    if (t->ended && hurries)
+        t->e.timeout = END_TIMEOUT;
     while (comes_back(r = container_get(&t->e, a, t->id, &c, &err), until))
         t->away = true;
     if (r < 0) {
@@ -472,7 +502,16 @@ static struct container *look(struct attendant *t, struct arena *a)
 static void wait_end(struct attendant *t)
 {
     output_drain(&t->out);
-    (void)container_post(&t->e, "", t->id, "wait", NULL, NULL);
+    if (!engine_is_podman(&t->e)) {
+        (void)container_post(&t->e, "", t->id, "wait", NULL, NULL);
+        return;
+    }
+    /* If conmon has died or hangs, podman never notices, and spins while a request waits. */
+    if (!t->noticed_end)
+        t->noticed_end = now_mono();
+    if (now_mono() > t->noticed_end + END_TIMEOUT)
+        abort_task(t, "the container has ended, but conmon has not reported its exit code");
+    poll(NULL, 0, RETRY_MS);
 }
 
 int attendant_run(const void *order)
@@ -480,7 +519,8 @@ int attendant_run(const void *order)
     const struct docker_order *o = order;
     struct attendant t = {
         .e = {.socket = o->socket, .timeout = CALL_TIMEOUT}, .order = o, .pidfd = -1};
-    t.out = (struct output){.e = &t.e, .id = t.id, .tty = o->tty, .none = o->no_logs, .s.fd = -1};
+    t.out = (struct output){
+        .e = &t.e, .id = t.id, .tty = o->tty, .none = o->no_logs, .s.fd = -1, .conmon = -1};
     bool ready = false;
     begin(&t);
     for (;;) {
@@ -491,6 +531,8 @@ int attendant_run(const void *order)
             forward_signals();
         if (!ready && runs && isempty(o->image)) /* It holds a network. */
             await_namespace(&t);
+        if (!ready && runs && engine_is_podman(&t.e) && t.e.user == 0)
+            shutdown_order_conmon(o->unit, t.id);
         if (!ready) {
             publish_address(&t, c);
             report_ready();
@@ -523,13 +565,13 @@ int attendant_remove(const void *order)
     ssize_t n = readlink(link, cgroup + 1, sizeof(cgroup) - 2);
     cgroup[MAX(n, 0) + 1] = '\0';
     (void)unlink(link);
+    if (n > 0) /* The engine may be away or slow. */
+        scope_kill(cgroup);
     image_used(o->image_dir, o->image);
     int r = engine_call(&e, "GET", "/_ping", (struct str){0}, NULL, &err);
     e.timeout = REMOVE_TIMEOUT;
     if (r > 0)
         r = container_get(&e, a, o->name, &c, &err);
-    if (engine_is_away(r) && n > 0)
-        scope_kill(cgroup);
     if (r < 0 || !streq(smap_get(&c->config->labels, LABEL_UNIT), o->unit))
         return 0;
     return o->keep ? container_post(&e, "", c->id, "kill", NULL, &err)

@@ -70,6 +70,8 @@ struct docker_config {
     struct podman_extras {
         bool is_native; /* The task expects podman's conventions instead of Docker's. */
         bool skips_tls_verify;
+        bool has_short_names; /* podman resolves an image without a registry; see
+                                 image_ref_qualify(). */
         const char *arch, *os, *variant, *init_path, *rootless_network;
         struct strs tmpfs, static_ips, cdi_devices;
         int64_t reservation, swap; /* In bytes. The latter includes the memory; -1 is unlimited. */

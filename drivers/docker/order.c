@@ -57,6 +57,7 @@ static const struct field pull_fields[] = {
     F(18, arch, "arch", NULL, FT_STR, CHG_NONE),
     F(19, os, "os", NULL, FT_STR, CHG_NONE),
     F(20, variant, "variant", NULL, FT_STR, CHG_NONE),
+    F(21, has_short_names, "has_short_names", NULL, FT_BOOL, CHG_NONE),
 };
 SCHEMA(docker_pull_schema, "docker_pull", pull_fields);
 #undef S

@@ -61,7 +61,7 @@ struct docker_pull {
     const char *image_dir;
     const char *ns, *access_dir; /* The task's namespace, and the directory of image_access.h. */
     /* The remaining members are those of struct podman_extras. */
-    bool is_native, skips_tls_verify;
+    bool is_native, has_short_names, skips_tls_verify;
     const char *arch, *os, *variant;
 };
 extern const struct schema docker_pull_schema;

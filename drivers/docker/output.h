@@ -17,6 +17,7 @@ struct output {
     bool tty;
     bool none;              /* nobody wants it, or it cannot be had */
     struct engine_stream s; /* fd -1: no connection */
+    int conmon;             /* It is a pidfd, or -1 with dockerd. */
     nsec_t next;            /* when to try again to have one */
     bool attached;          /* it is that of the start: */
     struct frames frames;

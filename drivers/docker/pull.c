@@ -29,6 +29,7 @@ struct pull {
     nsec_t end, said;
     struct pull_status status;
     const char *id;   /* Of the image that is_here() found last. */
+    bool is_foreign;  /* That image is for another architecture. */
     bool has_arrived; /* The image has to be collected later, even if the job may not use it. */
 };
 
@@ -63,6 +64,8 @@ static int take_image(struct pull *p, struct str json, struct err *err)
     if (!id || id->type != VAL_STR || !id->s.n || strchr(id->s.p, '/'))
         return err_set(err, -EBADMSG, "%s's answer about the image has no ID", engine_name(&p->e));
     p->id = id->s.p;
+    p->is_foreign = engine_is_podman(&p->e) &&
+                    podman_is_foreign_architecture(val_text_at(image, "Architecture"));
     return 1;
 }
 
@@ -166,15 +169,17 @@ static int auth_header(struct pull *p, struct buf *to, struct err *err)
     struct registry_auth found = {0};
     const struct registry_auth *auth = o->auth;
     if (!registry_auth_is_set(auth)) {
-        int r =
-            registry_auth_find(p->a, o->auth_file, o->auth_helper, p->image.registry, &found, err);
+        const char *name = p->image.name, *registry = p->image.registry;
+        const bool is_qualified = str_eqz(str_n(name, strcspn(name, "/")), registry);
+        int r = registry_auth_find(p->a, o->auth_file, o->auth_helper,
+                                   is_qualified ? name : registry, &found, err);
         if (r < 0 && !o->auth_soft_fail)
             return r;
         auth = r > 0 ? &found : NULL;
     }
     /* podman may look for a short name in several registries, which must not all get the agent's
      * credentials. */
-    if (auth == &found && o->is_native && streq(p->image.registry, "docker.io"))
+    if (auth == &found && o->has_short_names && streq(p->image.registry, "docker.io"))
         registry_auth_header_for(auth, p->image.registry, to);
     else if (auth)
         registry_auth_header(auth, to);
@@ -240,11 +245,15 @@ static int bring(struct pull *p, struct err *err)
 {
     const struct docker_pull *o = p->o;
     int r = image_ref_parse(p->a, o->image, &p->image, err);
-    if (r == 0 && engine_is_podman(&p->e) && !o->is_native)
+    if (r == 0 && engine_is_podman(&p->e) && !o->has_short_names)
         r = image_ref_qualify(p->a, &p->image);
     bool ask = o->force || (p->image.latest && !o->is_native);
     if (r == 0 && !ask)
         r = is_usable(p, err);
+    /* Another job's `arch` may have taken the name. If this fails, the node may still emulate it.
+     */
+    if (r == 1 && p->is_foreign && isempty(o->load) && lock(p, err) == 0)
+        (void)fetch(p, err);
     if (r != 0)
         return MIN(r, 0);
     say(p);

@@ -48,6 +48,17 @@ static struct val find_registry(struct val map, const char *registry)
     return val_null();
 }
 
+/* containers-auth.json(5) allows keys with a path, of which the longest match counts. */
+static struct val find_credentials(struct val map, const char *image, const char *registry)
+{
+    for (size_t n = strlen(image); n > strlen(registry); n--) {
+        const struct val *found = strchr("/:@", image[n]) ? val_get(map, str_n(image, n)) : NULL;
+        if (found)
+            return *found;
+    }
+    return find_registry(map, registry);
+}
+
 /* base64 of "user:password" */
 static int split_auth(struct arena *a, const char *auth, struct registry_auth *ret, struct err *err)
 {
@@ -61,15 +72,16 @@ static int split_auth(struct arena *a, const char *auth, struct registry_auth *r
     return 0;
 }
 
-int registry_auth_of_file(struct arena *a, struct str json, const char *registry,
+int registry_auth_of_file(struct arena *a, struct str json, const char *image,
                           struct registry_auth *ret, const char **ret_helper, struct err *err)
 {
+    const char *registry = nonull(arena_strndup(a, image, strcspn(image, "/")));
     struct val all;
     int r = val_from_json(a, json, &all, err);
     if (r < 0)
         return -EBADMSG;
     const struct val helper = find_registry(val_at(all, "credHelpers"), registry);
-    const struct val found = find_registry(val_at(all, "auths"), registry);
+    const struct val found = find_credentials(val_at(all, "auths"), image, registry);
     *ret = (struct registry_auth){.server_address = registry};
     *ret_helper = helper.type == VAL_STR ? helper.s.p : val_text_or_null(all, "credsStore");
     ret->username = val_text_or_null(found, "username");
@@ -150,9 +162,10 @@ static int ask_helper(struct arena *a, const char *helper, const char *registry,
     return r < 0 ? err_wrap(err, r, "%s", program) : r;
 }
 
-int registry_auth_find(struct arena *a, const char *file, const char *helper, const char *registry,
+int registry_auth_find(struct arena *a, const char *file, const char *helper, const char *image,
                        struct registry_auth *ret, struct err *err)
 {
+    const char *registry = nonull(arena_strndup(a, image, strcspn(image, "/")));
     int r = 0;
     if (!isempty(file)) {
         cleanup_buf struct buf b = {0};
@@ -161,7 +174,7 @@ int registry_auth_find(struct arena *a, const char *file, const char *helper, co
         r = fd < 0 ? -errno : read_whole_fd(fd, FILE_MAX, &b);
         if (r < 0)
             return err_errno(err, r, "%s", file);
-        r = registry_auth_of_file(a, buf_str(&b), registry, ret, &named, err);
+        r = registry_auth_of_file(a, buf_str(&b), image, ret, &named, err);
         if (r == 0 && !isempty(named)) /* it has no credentials itself */
             r = ask_helper(a, named, registry, ret, err);
     }

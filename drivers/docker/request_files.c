@@ -51,10 +51,17 @@ static const char *limit_propagation(const struct request_env *e, const char *op
     return b.failed ? NULL : arena_printf(e->a, "%s%s", b.p, options);
 }
 
+/* Nomad's podman driver relabels nothing for a privileged container, nor the paths in `volumes`. */
+static const char *default_label(const struct request_env *e)
+{
+    return e->c->podman.is_native && e->c->privileged ? NULL : e->o->volumes.selinuxlabel;
+}
+
 /* "source:/target" or "source:/target:mode" */
 static int put_volume(const struct request_env *e, const char *volume)
 {
-    const char *source, *target = strchr(volume, ':'), *label = e->o->volumes.selinuxlabel;
+    const char *source, *target = strchr(volume, ':');
+    const char *label = e->c->podman.is_native ? NULL : default_label(e);
     if (!target || target == volume || target[1] != '/')
         return err_set(e->err, -EINVAL, "invalid %s volume \"%s\": it should be \"source:/target\"",
                        e->c->podman.is_native ? "podman" : "docker", volume);
@@ -89,7 +96,7 @@ const char *request_expose_path(const struct request_env *e, const char *path)
 
 static int put_read_only(const struct request_env *e, const char *path, const char *target)
 {
-    const char *label = e->o->volumes.selinuxlabel, *source = request_expose_path(e, path);
+    const char *label = default_label(e), *source = request_expose_path(e, path);
     if (!source)
         return -ENOMEM;
     jw_str(e->w, nonull(arena_printf(e->a, "%s:%s:ro%s%s", source, target,
@@ -116,7 +123,7 @@ static int put_own(const struct request_env *e)
 {
     const char *const own[][2] = {
         {e->t->alloc_dir, "/alloc"}, {e->t->local_dir, "/local"}, {e->t->secrets_dir, "/secrets"}};
-    const char *label = e->o->volumes.selinuxlabel;
+    const char *label = default_label(e);
     int r = 0;
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(own); i++) {
         const char *source = own[i][0];
@@ -174,7 +181,7 @@ static int put_names(const struct request_env *e)
 static int put_job_volume(const struct request_env *e, size_t i)
 {
     const struct driver_mount *m = &e->t->mounts[i];
-    const char *label = isempty(m->selinux_label) ? e->o->volumes.selinuxlabel : m->selinux_label;
+    const char *label = isempty(m->selinux_label) ? default_label(e) : m->selinux_label;
     char at[4096];
     if (strchr(m->target, ':'))
         return err_set(e->err, -EINVAL, "volume_mount: a container takes no \":\" in \"%s\"",

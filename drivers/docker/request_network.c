@@ -133,12 +133,13 @@ bool request_joins(const struct request_env *e)
                                        : has_prefix(e->c->network_mode, "container:");
 }
 
-typedef void put_port(const struct request_env *e, const struct port_mapping *p, const char *key);
-
 struct known_port {
     struct port_mapping mapping;
-    bool is_put;
+    int64_t inside;          /* It is 0 unless the port is published. */
+    struct known_port *next; /* The next published port with the same number inside. */
+    bool is_first;           /* The port begins such a list. */
 };
+typedef void put_port(const struct request_env *e, const struct known_port *p, const char *key);
 
 static int add_port(const struct request_env *e, struct map *by_label, struct port_mapping p)
 {
@@ -183,21 +184,36 @@ static int inside(const struct request_env *e, const struct port_mapping *p, int
     return 0;
 }
 
-/* Puts a port once, however often it is named. */
-static int put_one(const struct request_env *e, const struct map *by_label, const char *label,
-                   put_port *put)
+/* Selects a port once, however often it is named. */
+static int select_port(const struct request_env *e, const struct map *by_label, const char *label,
+                       struct objs *selected)
 {
     struct known_port *p = map_get(by_label, str_of(label));
-    int64_t port;
     if (!p)
         return err_set(e->err, -EINVAL, "Port \"%s\" not found, check network block", label);
-    if (p->is_put)
+    if (p->inside)
         return 0;
-    p->is_put = true;
-    int r = inside(e, &p->mapping, &port);
-    for (size_t k = 0; r == 0 && k < ARRAY_LEN(protocols); k++)
-        put(e, &p->mapping, nonull(arena_printf(e->a, "%lld/%s", (long long)port, protocols[k])));
-    return r;
+    const int r = inside(e, &p->mapping, &p->inside);
+    return r < 0 ? r : objs_add(e->a, selected, p);
+}
+
+/* Several ports of the host can lead to one of the container, which is one key of the request. */
+static int put_selected(const struct request_env *e, const struct objs *selected, put_port *put)
+{
+    cleanup_map struct map last = {0};
+    OBJS_FOR (struct known_port, p, *selected) {
+        const struct str key = str_n((const char *)&p->inside, sizeof(p->inside));
+        struct known_port *before = map_get(&last, key);
+        p->is_first = !before;
+        if (before)
+            before->next = p;
+        if (map_put(&last, key, p, NULL) < 0)
+            return -ENOMEM;
+    }
+    OBJS_FOR (const struct known_port, p, *selected)
+        for (size_t k = 0; p->is_first && k < ARRAY_LEN(protocols); k++)
+            put(e, p, nonull(arena_printf(e->a, "%lld/%s", (long long)p->inside, protocols[k])));
+    return 0;
 }
 
 /* Those of `ports`, then those that only port_map names, then what else the task has alone. */
@@ -206,20 +222,21 @@ static int for_ports(const struct request_env *e, put_port *put)
     const struct strs *named = &e->c->ports;
     const struct smap *map = &e->c->port_map;
     cleanup_map struct map by_label = {0};
+    struct objs selected = {0};
     struct strs own = {0};
     if (request_joins(e)) /* another container, which has its own */
         return 0;
     int r = index_ports(e, &by_label, &own);
     for (size_t i = 0; r == 0 && i < named->n; i++)
-        r = put_one(e, &by_label, named->items[i], put);
+        r = select_port(e, &by_label, named->items[i], &selected);
     for (size_t i = 0; r == 0 && i < map->n; i++)
-        r = put_one(e, &by_label, map->items[i].key, put);
+        r = select_port(e, &by_label, map->items[i].key, &selected);
     for (size_t i = 0; r == 0 && named->n == 0 && i < own.n; i++)
-        r = put_one(e, &by_label, own.items[i], put);
-    return r;
+        r = select_port(e, &by_label, own.items[i], &selected);
+    return r < 0 ? r : put_selected(e, &selected, put);
 }
 
-static void put_exposed(const struct request_env *e, const struct port_mapping *p unused_arg,
+static void put_exposed(const struct request_env *e, const struct known_port *p unused_arg,
                         const char *key)
 {
     jw_key(e->w, key);
@@ -227,14 +244,16 @@ static void put_exposed(const struct request_env *e, const struct port_mapping *
     jw_obj_end(e->w);
 }
 
-static void put_binding(const struct request_env *e, const struct port_mapping *p, const char *key)
+static void put_binding(const struct request_env *e, const struct known_port *p, const char *key)
 {
     jw_key(e->w, key);
     jw_arr_begin(e->w);
-    jw_obj_begin(e->w);
-    request_put_str(e->w, "HostIp", p->host_ip);
-    request_put_str(e->w, "HostPort", arena_printf(e->a, "%lld", (long long)p->value));
-    jw_obj_end(e->w);
+    for (; p; p = p->next) {
+        jw_obj_begin(e->w);
+        request_put_str(e->w, "HostIp", p->mapping.host_ip);
+        request_put_str(e->w, "HostPort", arena_printf(e->a, "%lld", (long long)p->mapping.value));
+        jw_obj_end(e->w);
+    }
     jw_arr_end(e->w);
 }
 

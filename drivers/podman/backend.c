@@ -14,6 +14,7 @@
 #include "drivers/docker/scope.h"
 #include "drivers/podman/conmon.h"
 #include "drivers/podman/spec.h"
+#include "base/pidfd.h"
 
 #define API "/libpod"
 #define PAUSE_REPOSITORY "localhost/" DOCKER_PAUSE
@@ -33,7 +34,8 @@ static struct podman_host describe_host(const struct engine *e, struct arena *a)
 {
     char manager[SCOPE_MANAGER_MAX];
     scope_of_manager(e->user, manager);
-    return (struct podman_host){e->user, read_controllers("", a), read_controllers(manager, a)};
+    return (struct podman_host){e->user, read_controllers("", a), read_controllers(manager, a),
+                                e->api > ENGINE_API_MIN};
 }
 
 /* podman responds with 500 to nearly every error, even if another attempt cannot help. */
@@ -122,6 +124,9 @@ static int connect_output(struct output *out, struct val container, struct arena
                           struct err *err)
 {
     char *config = arena_strdup(a, val_text_at(container, "OCIConfigPath"));
+    const struct val pid = val_at(val_at(container, "State"), "ConmonPid");
+    if (out->conmon < 0 && pid.type == VAL_INT)
+        out->conmon = pidfd_open((pid_t)pid.i, 0);
     if (out->none || out->s.fd >= 0)
         return 0;
     const int fd = config ? conmon_connect(dirname(config), out->e->user) : -ENOMEM;
@@ -188,6 +193,9 @@ static int discard_container(struct engine *e, const char *id, const struct dock
 {
     char action[128];
     int r = container_remove(e, id, err);
+    /* The first attempt makes podman notice that conmon has died. */
+    if (r == -EIO && !strstr(err->text, "dependent containers"))
+        r = container_remove(e, id, err);
     const bool is_joined = r < 0 && strstr(err->text, "dependent containers");
     if (is_joined) {
         snprintf(action, sizeof(action), "rename?name=" ENDED_PREFIX "%s_%.12s", o->alloc, id);

@@ -116,6 +116,11 @@ const char *podman_archive_url(const char *image)
 static int translate_archive(struct translation *x, const char *location)
 {
     const char *path = location + has_prefix(location, "/local/");
+    if (podman_archive_url(x->to.image) && x->t &&
+        !podman_archive_url(val_text_at(x->t->task->config, "image")))
+        return err_set(x->err, -EINVAL,
+                       "not supported: an image whose \"-archive:http\" comes from a variable of "
+                       "the node or task; only the rest of the URL may");
     if (podman_archive_url(x->to.image))
         path = PODMAN_ARCHIVE_FILE;
     else if (has_prefix(path, "local/"))
@@ -136,8 +141,12 @@ static int translate_image(struct translation *x)
     const char *location = archive_location(x->to.image);
     if (location)
         return translate_archive(x, location);
-    if (has_prefix(x->to.image, "docker://"))
+    extras->has_short_names = !has_prefix(x->to.image, "docker://");
+    if (!extras->has_short_names)
         x->to.image += strlen("docker://");
+    if (strlen(x->to.image) == 64 && strspn(x->to.image, "0123456789abcdef") == 64 &&
+        !(x->to.image = arena_printf(x->a, "sha256:%s", x->to.image)))
+        return -ENOMEM;
     x->to.auth = x->from->auth ? &x->from->auth->login : NULL;
     extras->skips_tls_verify = x->from->auth && !x->from->auth->tls_verify;
     /* The name of a local image says nothing about its platform. */
@@ -283,6 +292,12 @@ static int translate_ipc_mode(struct translation *x)
 /* Unlike with Docker, the network of the group takes precedence. */
 static int translate_network_mode(struct translation *x)
 {
+    const char *mac = x->to.mac_address;
+    if (has_final_value(x, mac) &&
+        (strlen(mac) < 14 || mac[strspn(mac, "0123456789abcdefABCDEF:-.")]))
+        return err_set(
+            x->err, -EINVAL,
+            "static_mac must be an address such as \"02:00:00:00:00:01\", not \"%.100s\"", mac);
     if (x->t && x->t->own_network)
         x->to.network_mode = NULL;
     return resolve_sibling(x, "network_mode", &x->to.network_mode);

@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <sys/utsname.h>
 
 #include "base/percent.h"
 #include "model/json.h"
@@ -70,4 +71,14 @@ int podman_load_archive(struct engine *e, int file, const char *name, struct err
     if (names.type != VAL_LIST || names.list.n == 0 || names.list.items[0].type != VAL_STR)
         return err_set(err, -ENOENT, "the archive has no image");
     return tag_image(e, names.list.items[0].s.p, name, err);
+}
+
+bool podman_is_foreign_architecture(const char *name)
+{
+    static const struct skv names[] = {{"x86_64", "amd64"}, {"aarch64", "arm64"}};
+    struct utsname host;
+    for (size_t i = 0; *name && i < ARRAY_LEN(names); i++)
+        if (uname(&host) == 0 && streq(host.machine, names[i].key))
+            return !streq(name, names[i].value);
+    return false;
 }

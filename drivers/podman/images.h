@@ -11,3 +11,5 @@ const char *podman_pull_path(const struct docker_pull *o, const struct image_ref
 /* Loads an OCI or Docker archive, and gives its first image the further name `name`, which has a
  * tag. The call blocks. */
 int podman_load_archive(struct engine *e, int file, const char *name, struct err *err);
+/* Returns whether an image's architecture is known to differ from the node's. */
+bool podman_is_foreign_architecture(const char *name);

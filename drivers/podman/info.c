@@ -58,6 +58,10 @@ static int query_attributes(struct engine *e, const char *prefix, struct arena *
     if (r == -ENOENT)
         return err_set(err, r, "%s is not a socket of podman", e->socket + strlen(DIAL_PODMAN));
     e->timeout = MAX(deadline - now_mono(), NSEC_SEC / 2);
+    if (r == -ETIMEDOUT && podman_ping(e, NULL) == 0)
+        return err_set(err, r,
+                       "podman at %s responds, but `podman info` was too slow for this probe",
+                       e->socket + strlen(DIAL_PODMAN));
     return r < 0 ? r : add_attributes(info, find_gateway(e, a), prefix, a, attributes);
 }
 

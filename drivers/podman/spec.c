@@ -85,7 +85,11 @@ static int put_logging(struct spec_writer *s)
                        type);
     spec_open_object(s->w, "log_configuration");
     spec_put_text(s->w, "driver", driver);
-    if (podman_parse_size(val_text_at(options, "max-size"), &size) == 0)
+    const char *limit = val_text_at(options, "max-size");
+    if (*limit && podman_parse_size(limit, &size) < 0 && parse_size(str_of(limit), &size) < 0)
+        return err_set(s->err, -EINVAL,
+                       "logging: max-size must be a size such as \"10m\", not \"%.50s\"", limit);
+    if (size)
         spec_put_value(s->w, "size", val_int(size));
     spec_open_object(s->w, "options");
     if (streq(driver, "journald"))
@@ -105,6 +109,9 @@ static int put_cgroup(struct spec_writer *s)
     spec_open_object(s->w, "annotations");
     /* Without this, a shutdown would end the container before the agent has drained the node. */
     spec_put_text(s->w, "org.systemd.property.DefaultDependencies", "false");
+    /* The scope stops together with the shim, which sends the task's own signal. */
+    if (s->host->user == 0)
+        spec_put_text(s->w, "org.systemd.property.KillMode", "'none'");
     /* crun puts the container below its scope, and the protection needs every level. */
     if (low && s->host->user == 0)
         spec_put_text(s->w, "org.systemd.property.MemoryLow",

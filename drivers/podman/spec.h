@@ -15,6 +15,8 @@ struct podman_host {
     uid_t user;              /* It is 0 unless podman is rootless. */
     const char *controllers; /* The cgroup controllers of the host, separated by spaces. */
     const char *delegated;   /* Those of them that podman's user may use. */
+    /* Its OCI runtime may be as new as runc 1.4, for which a process limit of 0 is a limit. */
+    bool is_recent;
 };
 
 struct podman_spec {

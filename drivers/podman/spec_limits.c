@@ -68,10 +68,22 @@ static void put_ulimits(struct spec_writer *s)
     jw_arr_end(s->w);
 }
 
+/* If the member is missing, podman sets the pids_limit of containers.conf, which is 2,048. */
+static void put_pids(struct spec_writer *s)
+{
+    const int64_t limit = spec_number_at(s->host_config, "PidsLimit");
+    const bool has_controller = list_has(s->host->delegated, "pids");
+    if (!has_controller && s->host->is_recent)
+        return;
+    spec_open_object(s->w, "pids");
+    if (has_controller)
+        put_number(s->w, "limit", limit > 0 ? limit : -1);
+    jw_obj_end(s->w);
+}
+
 int spec_put_limits(struct spec_writer *s)
 {
     const struct val c = s->host_config;
-    const int64_t pids = spec_number_at(c, "PidsLimit");
     const struct container_limits l = {.memory = spec_number_at(c, "Memory"),
                                        .memory_swap = spec_number_at(c, "MemorySwap"),
                                        .reservation = spec_number_at(c, "MemoryReservation"),
@@ -88,10 +100,7 @@ int spec_put_limits(struct spec_writer *s)
         spec_put_text(s->w, "mems", val_text_at(c, "CpusetMems"));
     }
     jw_obj_end(s->w);
-    spec_open_object(s->w, "pids"); /* Without this, podman would allow 2,048. */
-    if (list_has(s->host->delegated, "pids"))
-        put_number(s->w, "limit", pids > 0 ? pids : -1);
-    jw_obj_end(s->w);
+    put_pids(s);
     jw_obj_end(s->w);
     return check_delegation(s);
 }

@@ -33,6 +33,8 @@ podman import --quiet /tmp/root.tar box:1
 USE_OTHER = f"""
 ln -sf {OTHER}/bin/podman /usr/bin/podman
 cat >{OTHER}/share/containers/containers.conf <<END
+[containers]
+pids_limit = 0
 [engine]
 cgroup_manager = "systemd"
 runtime = "runc"
@@ -54,7 +56,7 @@ mkdir -p .config/containers
 printf '[engine]\\nruntime = "{"runc" if OTHER else "crun"}"\\n' >.config/containers/containers.conf
 chown -R app .config
 systemctl start user@{UID}
-{" ".join(AS_USER)} systemctl --user start podman.socket
+{" ".join(AS_USER)} systemctl --user enable --now podman.socket
 {" ".join(AS_USER)} podman import --quiet /tmp/root.tar box:1
 """
 

@@ -13,7 +13,7 @@ from cluster import wait_until
 from conftest import drop
 from dockerd import REGISTRY, SLEEP, api, containers, inspect, messages, output
 from jobs import CONFIG, LIFE, NO_RETRY, events, example, exits, purge, ready, restart_hard, task
-from podman_host import SOCKET, UID, USER_SOCKET, podman_host
+from podman_host import OTHER, SOCKET, UID, USER_SOCKET, podman_host
 
 PLUGIN = f"""
 plugin "nomad-driver-podman" {{
@@ -58,9 +58,9 @@ def wait_status(agent, name, status):
         return [a for a in agent.allocs(name) if a["ClientStatus"] in (status, "failed")]
 
     (alloc,) = wait_until(reached, what=f"a {status} allocation")
-    assert alloc["ClientStatus"] == status, [
+    assert alloc["ClientStatus"] == status, "\n".join(
         e["DisplayMessage"] for state in alloc["TaskStates"].values() for e in state["Events"]
-    ]
+    )
     return alloc
 
 
@@ -201,13 +201,15 @@ def test_the_options_take_effect(agent, socket):
 def test_a_named_network_has_static_addresses_that_services_advertise(agent):
     agent.host.run("podman", "network", "create", "--disable-dns", "--subnet=10.77.0.0/24", "shop")
     config = 'static_ips = ["10.77.0.9"]\n static_mac = "02:00:00:00:00:07"\n labels = { a = "b" }'
-    config += '\n logging = {\n driver = "journald"\n options = [{ tag = "till" }]\n}'
+    if not OTHER:  # The conmon of conda-forge is built without journald.
+        config += '\n logging = {\n driver = "journald"\n options = [{ tag = "till" }]\n}'
     service = 'service {\n name = "till"\n provider = "nomad"\n}'
     script = f"cat /sys/class/net/eth0/address; {SLEEP}"
     alloc = run(agent, "named", script, config, network="shop", in_task=service)
     assert wait_until(lambda: output(agent, alloc)) == "02:00:00:00:00:07\n"
     assert wait_until(lambda: agent.get("/v1/service/till"))[0]["Address"] == "10.77.0.9"
-    wait_until(lambda: "00:07" in agent.host.run("journalctl", "-ocat", "-t", "till").stdout)
+    if not OTHER:
+        wait_until(lambda: "00:07" in agent.host.run("journalctl", "-ocat", "-t", "till").stdout)
     labels = inspect(agent.host, alloc)["Config"]["Labels"]
     assert (labels["a"], labels["com.hashicorp.nomad.task_name"]) == ("b", "t")
     purge(agent, "named")
@@ -259,6 +261,13 @@ def test_an_image_without_a_tag_is_pulled_only_once(agent, socket):
         purge(agent, "pull")
 
 
+def test_an_image_of_another_platform_is_pulled_again(agent):
+    """Another job's `arch` can have left it under the same name."""
+    image = "127.0.0.1:5000/any/box:2"
+    agent.host.run("podman", "import", "--arch=s390x", "-cENV=FOREIGN=1", "/tmp/root.tar", image)
+    assert print_once(agent, "echo x$FOREIGN", image=image) == ["x"]
+
+
 @pytest.mark.parametrize(
     "kind, place", [("oci-archive", "http://127.0.0.1:5080"), ("docker-archive", "/srv")]
 )
@@ -292,6 +301,28 @@ def test_a_failed_start_names_its_cause_and_leaves_no_container(agent, more, cau
     purge(agent, "fails")
 
 
+def test_a_task_restarts_when_its_conmon_is_killed(agent, socket):
+    """podman would report it as running for ever, and its output would be lost."""
+    alloc = run(agent, "conmon", f"echo up; {SLEEP}", socket=socket, in_group=RESTARTS)
+    wait_until(lambda: output(agent, alloc), what="its output")
+    state = api(agent.host, f"/v4.0.0/libpod/containers/t-{alloc['ID']}/json")["State"]
+    agent.host.run("kill", "-KILL", str(state["ConmonPid"]))
+    wait_until(lambda: output(agent, alloc) == "up\nup\n", 40, "the second attempt")
+    assert "conmon" in events(agent, alloc, "Terminated")[0]["DisplayMessage"]
+    assert not events(agent, alloc, "Driver Failure")
+    purge(agent, "conmon")
+
+
+def test_work_that_the_users_service_manager_has_ended_is_not_done(agent):
+    script = "trap 'exit 0' TERM; echo up; while :; do sleep .1; done"
+    alloc = run(agent, "ended", script, socket="app-1", **ONCE)
+    wait_until(lambda: output(agent, alloc), what="its handler")
+    agent.host.run("systemctl", "restart", f"user@{UID}")
+    (ended,) = wait_until(lambda: events(agent, alloc, "Terminated"), what="its end")
+    assert ended["ExitCode"] != 0 and f"user@{UID}.service" in ended["DisplayMessage"]
+    purge(agent, "ended")
+
+
 def test_a_user_cannot_pass_off_roots_socket_as_its_own(agent):
     path = f"/v1/node/{agent.get('/v1/nodes')[0]['ID']}"
     agent.host.run("ln", "-sb", SOCKET, USER_SOCKET)
@@ -299,3 +330,22 @@ def test_a_user_cannot_pass_off_roots_socket_as_its_own(agent):
     wait_until(lambda: agent.get(path)["Drivers"]["podman"]["HealthDescription"] == wanted)
     agent.host.run("mv", f"{USER_SOCKET}~", USER_SOCKET)
     wait_until(lambda: agent.get(path)["Drivers"]["podman"]["Healthy"], what="a healthy driver")
+
+
+def test_a_shutdown_sends_only_the_tasks_own_signal(agent, socket):
+    """systemd would stop the container's scope at the same time, with SIGTERM for every process."""
+    script = "trap 'echo term' TERM; trap 'sleep 1 && echo clean; exit' INT; echo up"
+    script += "; while :; do sleep .1; done"
+    more = 'kill_signal = "SIGINT"\n kill_timeout = "30s"'
+    one = container("a b", socket, f"exec >>/alloc/said; {script}", more)
+    alloc = run_group(agent, "down", RESTARTS, one)
+    path = f"{agent.data_dir}/alloc/{alloc['ID']}/alloc/said"
+    wait_until(lambda: agent.host.read(path), what="its handlers")
+    agent.stop()
+    agent.host.run("systemctl", "stop", "nomad.slice")
+    said = agent.host.read(path)
+    ready(agent.start())
+    wait_until(lambda: len(events(agent, alloc, "Started", task="a b")) == 2, what="its restart")
+    assert said == "up\nclean\n"
+    purge(agent, "down")
+    wait_until(lambda: not agent.host.units("*-order-*"), what="no unit that orders the stop")

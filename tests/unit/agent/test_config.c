@@ -13,6 +13,8 @@
 #include "model/json.h"
 #include "template/address_template.h"
 #include "tests/unit/cmocka_all.h"
+#include "drivers/podman/options.h"
+#include "drivers/table.h"
 
 static char dir[64];
 
@@ -213,6 +215,47 @@ static const char *as_blocks(struct arena *a, const char *path, const char *valu
     if (!dot)
         return arena_printf(a, "%s = %s\n", path, value);
     return arena_printf(a, "%.*s {\n%s}\n", (int)(dot - path), path, as_blocks(a, dot + 1, value));
+}
+
+static void podmans_defaults_depend_on_its_block(void **state)
+{
+#define PODMAN(BODY) "plugin \"nomad-driver-podman\" {\n config {\n" BODY "\n}\n}\n"
+#define SOCKET "socket {\n socket_path = \"unix:///x\"\n}\n"
+    static const struct {
+        const char *text;
+        bool is_open;
+        const char *error;
+    } rows[] = {
+        {"region = \"eu\"", false},
+        {"plugin \"podman\" {}", true},
+        {"{\"plugin\": [{\"nomad-driver-podman\": {\"config\": {}}}]}", true},
+        {PODMAN(SOCKET "volumes {\n enabled = true\n}"), true},
+        {PODMAN("volumes {\n enabled = false\n}"), false},
+        {PODMAN("allow_privileged = false"), false},
+        {PODMAN("allowed_modes {\n ipc = []\n}"), false},
+        {PODMAN(SOCKET SOCKET), true, "\"default\" is defined twice"},
+        {PODMAN(SOCKET "socket_path = \"unix:///y\""), true, "cannot be combined"},
+        {PODMAN("socket {}"), true, "has no socket_path"},
+        {PODMAN("dns_servers = [\"ns\"]"), true, "is not an IP address"},
+    };
+#undef SOCKET
+#undef PODMAN
+    cleanup_arena struct arena *a = arena_new(0);
+    size_t index = 0;
+    while (driver_table[index] != &podman_driver)
+        index++;
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct agent_config *c = agent_config_new(a);
+        struct err err = {0};
+        const void *member, *own = agent_config_of_driver(c, index);
+        assert_null(read_text(a, c, rows[i].text));
+        const struct docker_options o = podman_options_for(own, 0);
+        assert_int_equal(o.allow_privileged, rows[i].is_open);
+        assert_int_equal(o.volumes.enabled, rows[i].is_open);
+        assert_int_equal(driver_settings_check(&podman_driver, own, &member, &err) < 0,
+                         rows[i].error != NULL);
+        assert_non_null(strstr(err.text, nonull(rows[i].error)));
+    }
 }
 
 /* Whatever setting it is: none means anything below zero. */
@@ -901,6 +944,7 @@ int main(void)
         cmocka_unit_test(a_partial_file_changes_what_it_names_and_nothing_else),
         cmocka_unit_test(a_directory_is_read_in_lexical_order),
         cmocka_unit_test(what_is_wrong_is_refused_with_its_place),
+        cmocka_unit_test(podmans_defaults_depend_on_its_block),
         cmocka_unit_test(no_number_may_be_negative),
         cmocka_unit_test(what_has_no_effect_is_said),
         cmocka_unit_test(a_range_of_users_alone_switches_nothing),

@@ -55,9 +55,10 @@ static struct val parse_config(struct arena *a, const char *config)
 static const char *translate(const struct node_setup *n, struct arena *a, const char *config)
 {
     static const char *env[] = {"A=1=2", NULL};
-    static struct port_mapping http = {"http", "10.0.0.1", 21000, 80};
-    static void *ports[] = {&http};
-    static struct allocated_shared shared = {.ports = {ports, 1}};
+    static struct port_mapping http = {"http", "10.0.0.1", 21000, 80},
+                               other = {"other", "10.0.0.2", 22000, 80};
+    static void *ports[] = {&http, &other};
+    static struct allocated_shared shared = {.ports = {ports, 2}};
     static struct allocated_resources resources = {.shared = &shared};
     static struct allocated_memory memory = {.mb = 64};
     static struct task task = {.name = "web"}, sibling = {.name = "db"};
@@ -115,7 +116,10 @@ static void options_reach_podman(void **state)
     expect(&n, "", "'memory':{'limit':67108864,'swap':67108864}");
     expect(&n, "", "'cap_add':[]");
     expect(&n, "", "'cgroup_parent':'nomad-11111111222233334444555555555555.slice'");
-    expect(&n, "'image':'docker://redis'", "'image':'redis:latest'");
+    expect(&n, "'image':'docker://redis'", "'image':'docker.io/library/redis:latest'");
+    expect(&n, "'image':'redis'", "'image':'redis:latest'");
+    expect(&n, "'ports':['http','other']", "'host_port':21000");
+    expect(&n, "'ports':['http','other']", "'host_port':22000");
     expect(&n, "'entrypoint':'a b'", "'entrypoint':['a b']");
     expect(&n, "'entrypoint':['a',1]", "'entrypoint':['a','1']");
     expect(&n, "'memory_swap':'100m','memory_reservation':'1G'",
@@ -151,6 +155,7 @@ static void invalid_options_are_named(void **state)
     expect(&n, "'userns':'auto:uidmapping=1:2'", "auto takes");
     expect(&n, "'extra_hosts':['db']", "is not of the form");
     expect(&n, "'image':'oci-archive:'", "names no file");
+    expect(&n, "'static_mac':'zz'", "static_mac must be");
 }
 
 static void only_a_block_that_was_written_for_nomad_allows_everything(void **state)
@@ -194,6 +199,16 @@ static void only_a_block_that_was_written_for_nomad_allows_everything(void **sta
     }
 }
 
+static void the_agents_selinux_label_spares_the_paths_that_a_job_names(void **state)
+{
+    struct podman_options o = like_nomad;
+    o.shared.volumes.selinuxlabel = "z";
+    const struct node_setup n = root_with(&o);
+    expect(&n, "", "'/local','options':['z']");
+    expect(&n, "'volumes':['/var/log:/x:ro']", "'/x','options':['ro']}");
+    expect(&n, "'privileged':true", "!'z'");
+}
+
 static void the_groups_network_takes_precedence(void **state)
 {
     struct node_setup n = root_with(&unconfigured);
@@ -225,6 +240,8 @@ static void docker_jobs_keep_their_meaning(void **state)
     expect(&n, "'image':'team/app'", "'image':'docker.io/team/app:latest'");
     expect(&n, "'image':'quay.io/app:1'", "'image':'quay.io/app:1'");
     expect(&n, "", "'driver':'k8s-file','size':2097152");
+    expect(&n, "'logging':{'config':{'max-size':'10MB'}}", "'size':10000000");
+    expect(&n, "'logging':{'config':{'max-size':'much'}}", "max-size must be");
     expect(&n, "", "'net.ipv4.ip_unprivileged_port_start':'0'");
     expect(&n, "'network_mode':'host'", "!ip_unprivileged_port_start");
     expect(&n, "'extra_hosts':['db=[fd00::1]']", "'hostadd':['db:fd00::1']");
@@ -234,6 +251,23 @@ static void docker_jobs_keep_their_meaning(void **state)
     expect(&n, "'logging':{'type':'fluentd'}", "not supported: the logging driver 'fluentd'");
     expect(&n, "'network_mode':'ns:/proc/1/ns/net'", "allowed_modes.network");
     expect(&n, "'userns_mode':'auto'", "allowed_modes");
+}
+
+static void the_credentials_with_the_longest_matching_path_are_used(void **state)
+{
+    static const struct skv rows[] = {
+        {"r.io/a/x:1", "a"}, {"r.io/b/x:1", "b"}, {"r.io/b:1", "b"}, {"r.io/bb/x:1", "all"}};
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *file = replace_quotes(a, "{'auths':{'r.io':{'username':'all'},'r.io/"
+                                         "a':{'username':'a'},'r.io/b':{'username':'b'}}}");
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct registry_auth auth;
+        const char *helper;
+        assert_int_equal(registry_auth_of_file(a, str_of(file), rows[i].key, &auth, &helper, NULL),
+                         1);
+        assert_string_equal(auth.username, rows[i].value);
+        assert_string_equal(auth.server_address, "r.io");
+    }
 }
 
 static void certificates_are_verified_beyond_loopback(void **state)
@@ -293,9 +327,11 @@ int main(void)
         cmocka_unit_test(options_reach_podman),
         cmocka_unit_test(invalid_options_are_named),
         cmocka_unit_test(only_a_block_that_was_written_for_nomad_allows_everything),
+        cmocka_unit_test(the_agents_selinux_label_spares_the_paths_that_a_job_names),
         cmocka_unit_test(the_groups_network_takes_precedence),
         cmocka_unit_test(a_rootless_container_gets_the_limits_that_are_delegated),
         cmocka_unit_test(docker_jobs_keep_their_meaning),
+        cmocka_unit_test(the_credentials_with_the_longest_matching_path_are_used),
         cmocka_unit_test(certificates_are_verified_beyond_loopback),
         cmocka_unit_test(the_owner_of_files_is_unknown_if_ids_may_be_mapped),
         cmocka_unit_test(the_slice_does_not_undo_swap_or_a_reservation),

@@ -257,7 +257,8 @@ static void network_modes_hold_without_a_network_block_and_for_containers(void *
 {
     struct srv *x = *state;
     const char *host[] = {"host"}, *listed[] = {"bridge", "backend"};
-    const char *to_host[] = {"host", "container:other", "${meta.mode}", "3f9a1c"};
+    const char *to_host[] = {"pasta",           "slirp4netns",  "host",
+                             "container:other", "${meta.mode}", "3f9a1c"};
     struct namespace_capabilities disabled = {.disabled_network_modes = {host, 1}},
                                   enabled = {.enabled_network_modes = {listed, 2}}, all = {0};
     struct namespace_capabilities *limits[] = {&disabled, &enabled};
@@ -278,6 +279,9 @@ static void network_modes_hold_without_a_network_block_and_for_containers(void *
     assert_null(implied_network_error(x, "bridge", ""));
     assert_non_null(implied_network_error(x, "bridge", "bridge"));
     assert_non_null(implied_network_error(x, "bridge", "default"));
+    enabled.enabled_network_modes = (struct strs){0};
+    assert_int_equal(put_rules(x, &enabled, NULL, NULL), 0);
+    assert_non_null(implied_network_error(x, "bridge", "podman"));
     assert_int_equal(put_rules(x, &all, NULL, NULL), 0);
     assert_null(implied_network_error(x, NULL, "container:other"));
 }

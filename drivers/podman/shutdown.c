@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "drivers/podman/shutdown.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "base/child.h"
+
+static int run_command(const char *const *argv, struct buf *output)
+{
+    const struct child_spec spec = {.argv = argv,
+                                    .env = (const char *[]){NULL},
+                                    .output_max = 4096,
+                                    .stderr_mode = CHILD_STDERR_MERGE,
+                                    .timeout = NSEC_MIN};
+    return child_run(&spec, output, NULL, NULL);
+}
+
+/* A running unit cannot get new dependencies, so a third unit has them. It ends with the scope, and
+ * fails to start if the container has already ended. */
+void shutdown_order_conmon(const char *unit, const char *id)
+{
+    char name[48], bond[128], after[128];
+    cleanup_buf struct buf output = {0}, before = {0};
+    snprintf(name, sizeof(name), "--unit=libpod-order-%.12s", id);
+    snprintf(bond, sizeof(bond), "-pBindsTo=libpod-conmon-%.64s.scope", id);
+    snprintf(after, sizeof(after), "-pAfter=libpod-conmon-%.64s.scope", id);
+    buf_addz(&before, "-pBefore=");
+    for (const char *p = unit; *p; p++) { /* systemd-run removes one level of backslashes. */
+        if (*p == '\\')
+            buf_addc(&before, *p);
+        buf_addc(&before, *p);
+    }
+    const char *const argv[] = {"systemd-run",
+                                "--no-block",
+                                "--collect",
+                                "--remain-after-exit",
+                                "--description=nomad stop order of a container",
+                                "-pDefaultDependencies=no",
+                                name,
+                                bond,
+                                after,
+                                before.p,
+                                "true",
+                                NULL};
+    (void)run_command(argv, &output);
+}
+
+bool shutdown_of_user_has_begun(uid_t user)
+{
+    char unit[40];
+    cleanup_buf struct buf state = {0};
+    snprintf(unit, sizeof(unit), "user@%u.service", user);
+    /* The states are "inactive", "activating" and "deactivating". */
+    return run_command((const char *[]){"systemctl", "is-active", unit, NULL}, &state) == -EIO &&
+           (strstr(nonull(state.p), "activ") || has_prefix(state.p, "failed"));
+}
