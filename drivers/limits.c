@@ -2,7 +2,6 @@
 #include "drivers/limits.h"
 
 #include "model/resize.h"
-#include "drivers/traits.h"
 #include "drivers/podman/size.h"
 
 #define MB (UINT64_C(1) << 20)
@@ -96,7 +95,7 @@ static uint64_t slice_memory_max(const struct allocated_resources *r, const stru
         if (!mb || mb >= UINT32_MAX)
             return 0;
         tasks_mb += mb;
-        downloads += t && (t->artifacts.n || driver_uses_daemon(driver_find(t->driver)));
+        downloads += t && (t->artifacts.n || val_get(t->config, str_of("image")));
     }
     downloads = MIN(MAX(downloads, moves), (uint64_t)DOWNLOADS_AT_ONCE);
     return tasks_mb ? (2 * tasks_mb + HELPERS_MB + downloads * FETCHER_MB) * MB : 0;

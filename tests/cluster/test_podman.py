@@ -4,6 +4,7 @@
 test_docker.py and test_docker_config.py test the code that it shares with the Docker driver.
 """
 
+import itertools
 import json
 
 import cluster
@@ -31,6 +32,7 @@ plugin "nomad-driver-podman" {{
 }}
 """
 SOCKETS = {"default": SOCKET, "app-1": USER_SOCKET}
+SERIAL = itertools.count()
 ONCE = {"kind": "batch", "in_group": NO_RETRY}
 RESTARTS = 'restart {\n attempts = 5\n delay = "1ms"\n interval = "1h"\n mode = "fail"\n}'
 
@@ -73,10 +75,11 @@ def run(agent, name, script=SLEEP, config="", socket="default", status="running"
 
 def print_once(agent, script, *args, **more):
     """Returns the lines of a container's output."""
-    alloc = run(agent, "once", f"exec 2>&1; {script}; echo end", *args, status="complete", **ONCE, **more)
+    name, script = f"once-{next(SERIAL)}", f"exec 2>&1; {script}; echo end"
+    alloc = run(agent, name, script, *args, status="complete", **ONCE, **more)
     wait_until(lambda: output(agent, alloc).endswith("end\n"), what="the output")
     lines = output(agent, alloc).splitlines()[:-1]
-    purge(agent, "once")
+    purge(agent, name)
     return lines
 
 

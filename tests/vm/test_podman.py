@@ -61,7 +61,7 @@ def agent(vm):
     vm.sh(PREPARE, timeout=300)
     start_agent(vm, "-dev", f"-alloc-dir={KEPT}/alloc-podman", f"-config={CONFIG}")
     yield vm
-    vm.sh(f"for unit in {UNITS}; do systemctl stop $unit; done; systemctl reset-failed", check=False)
+    vm.sh(f"for u in {UNITS}; do systemctl stop $u; done; systemctl reset-failed", check=False)
 
 
 def read_limits(vm, scope):
