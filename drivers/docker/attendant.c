@@ -48,6 +48,7 @@ struct attendant {
     long kills, ooms;   /* its oom_kill and oom before the container started */
     nsec_t ended;       /* when its process was seen to have ended */
     nsec_t noticed_end; /* when podman first reported a process that is gone */
+    bool lacks_conmon;  /* conmon had exited before podman was last queried. */
     bool open;          /* the output was still connected as from the start */
     bool away;          /* dockerd has not answered since */
 };
@@ -76,12 +77,22 @@ static bool is_own(int sig)
     return false;
 }
 
+/* From the request to start until its process is known, a stop must wait for the container. */
+static void mask_stop_signal(int how)
+{
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, DOCKER_STOP_SIGNAL);
+    (void)sigprocmask(how, &set, NULL);
+}
+
 static void forward_signals(void)
 {
     const struct sigaction s = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
     for (int sig = 1; sig <= SIGRTMAX; sig++)
         if (!is_own(sig))
             (void)sigaction(sig, &s, NULL);
+    mask_stop_signal(SIG_UNBLOCK);
 }
 
 static size_t read_file(const char *path, char *to, size_t size)
@@ -212,6 +223,7 @@ static int check_image(struct attendant *t, struct err *err)
 
 static int start(struct attendant *t, struct err *err)
 {
+    mask_stop_signal(SIG_BLOCK);
     int r = check_image(t, err);
     if (r == 0)
         r = backend_of(&t->e)->start(&t->out, err);
@@ -392,10 +404,10 @@ static void follow(struct attendant *t)
         struct pollfd p[] = {{.fd = t->pidfd, .events = POLLIN},
                              {.fd = t->out.s.fd, .events = POLLIN},
                              {.fd = t->out.conmon, .events = POLLIN}};
+        end_the_deaf(t);
         int n = poll(p, ARRAY_LEN(p), wait);
         if (n > 0 && p[2].revents && poll(p, 1, 0) == 0)
             abort_task(t, "conmon has died, which passes on the container's output and exit code");
-        end_the_deaf(t);
         if (n > 0 && p[0].revents) {
             t->was_spared = was_spared(t);
             report_takes(GRACE); /* until dockerd says how */
@@ -485,8 +497,10 @@ static struct container *look(struct attendant *t, struct arena *a)
     int r;
     if (t->ended && hurries)
         t->e.timeout = END_TIMEOUT;
-    while (comes_back(r = container_get(&t->e, a, t->id, &c, &err), until))
+    while (comes_back(r = container_get(&t->e, a, t->id, &c, &err), until)) {
         t->away = true;
+        check_user_manager(t);
+    }
     if (r < 0) {
         char text[ERR_TEXT_MAX];
         snprintf(text, sizeof(text), "%s is %s, how the container ended is not known: %.900s",
@@ -509,9 +523,10 @@ static void wait_end(struct attendant *t)
     /* If conmon has died or hangs, podman never notices, and spins while a request waits. */
     if (!t->noticed_end)
         t->noticed_end = now_mono();
-    if (now_mono() > t->noticed_end + END_TIMEOUT)
+    if (t->lacks_conmon || now_mono() > t->noticed_end + END_TIMEOUT)
         abort_task(t, "the container has ended, but conmon has not reported its exit code");
-    poll(NULL, 0, RETRY_MS);
+    t->lacks_conmon =
+        poll(&(struct pollfd){.fd = t->out.conmon, .events = POLLIN}, 1, RETRY_MS) > 0;
 }
 
 int attendant_run(const void *order)

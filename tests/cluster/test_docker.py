@@ -307,6 +307,24 @@ def test_dockerd_dies_while_a_container_starts(agent, step):
 
 
 @only_dockerd
+def test_a_stop_during_the_start_goes_to_the_container(agent):
+    host = agent.host
+    host.run("rm", "-f", f"{BLOCK}ed")
+    host.write(BLOCK, "start")
+    more = f'kill_signal = "SIGKILL"\n{PATIENT}'
+    agent.run_job(docker_job("early", config='runtime = "slow"', in_task=more))
+    wait_until(lambda: host.run("rm", f"{BLOCK}ed"), what="the start")
+    (alloc,) = agent.allocs("early")
+    (unit,) = host.units(f"nomad-{hexid(alloc)}-t-*")
+    agent.cli("job", "stop", "-detach", "early")
+    wait_until(lambda: host.unit(unit, "ActiveState")["ActiveState"] != "activating")
+    host.run("rm", BLOCK)
+    agent.wait_allocs("early", status="complete")
+    assert exits(agent, alloc) == [(137, 0)]
+    purge(agent, "early")
+
+
+@only_dockerd
 def test_a_slow_dockerd_is_waited_for_at_the_end(agent):
     """It takes longer than the task has for its end, as with many at once: the exit code is the
     task's own, and the container is removed."""
