@@ -56,6 +56,19 @@ static const struct field fields[] = {
 static SCHEMA(schema, "Container", fields);
 #undef S
 
+/* podman responds with 500 instead of 404 if the container is removed during the request. */
+static int call_container(struct engine *e, const char *method, const char *path,
+                          struct buf *answer, struct err *err)
+{
+    struct err why = {0};
+    const int r = engine_call(e, method, path, (struct str){0}, answer, &why);
+    if (err && (r < 0 || r >= 400))
+        *err = why;
+    const bool is_gone = has_suffix(why.text, "no such container") ||
+                         has_suffix(why.text, "has already been removed");
+    return r == 500 && is_gone ? 404 : r;
+}
+
 int container_get(struct engine *e, struct arena *a, const char *name, struct container **ret,
                   struct err *err)
 {
@@ -63,7 +76,7 @@ int container_get(struct engine *e, struct arena *a, const char *name, struct co
     cleanup_buf struct buf b = {0};
     void *c = NULL;
     snprintf(path, sizeof(path), "/containers/%s/json", name);
-    int r = engine_call(e, "GET", path, (struct str){0}, &b, err);
+    int r = call_container(e, "GET", path, &b, err);
     if (r < 0)
         return r;
     if (r != 200)
@@ -115,7 +128,7 @@ int container_remove(struct engine *e, const char *id, struct err *err)
         snprintf(path, sizeof(path), "/libpod/containers/%s?volumes=1&force=1&timeout=0", id);
     else
         snprintf(path, sizeof(path), "/containers/%s?v=1&force=1", id);
-    int r = engine_call(e, "DELETE", path, (struct str){0}, NULL, err);
+    int r = call_container(e, "DELETE", path, NULL, err);
     return r < 0 ? r : r == 200 || r == 204 || r == 404 ? 0 : r == 409 ? -EBUSY : -EIO;
 }
 
