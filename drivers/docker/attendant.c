@@ -30,8 +30,8 @@
 #define GRACE (2 * NSEC_MIN)          /* for one that went away */
 /* While dockerd is awaited, a container that has ended counts as running and keeps its services. */
 #define SHORT_GRACE (10 * NSEC_SEC)
-#define END_TIMEOUT                                                                                \
-    NSEC_MIN /* An engine that hangs must not hide the end of a service for longer. */
+/* An engine that hangs must not hide the end of a service for longer. */
+#define END_TIMEOUT NSEC_MIN
 #define RETRY_MS 250
 #define RESTART_TIME NSEC_SEC /* a dockerd that tells of an end sooner was not restarted */
 

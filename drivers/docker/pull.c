@@ -250,8 +250,7 @@ static int bring(struct pull *p, struct err *err)
     bool ask = o->force || (p->image.latest && !o->is_native);
     if (r == 0 && !ask)
         r = is_usable(p, err);
-    /* Another job's `arch` may have taken the name. If this fails, the node may still emulate it.
-     */
+    /* Another job's `arch` may have taken the name. After a failure, the node may emulate it. */
     if (r == 1 && p->is_foreign && isempty(o->load) && lock(p, err) == 0)
         (void)fetch(p, err);
     if (r != 0)

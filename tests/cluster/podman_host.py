@@ -22,7 +22,7 @@ ENGINES = ["dockerd", "podman"]
 only_dockerd = pytest.mark.parametrize("agent", ["dockerd"], indirect=True)
 
 # An overlay cannot be stacked on the host's own. As root, crun needs BPF rights that a throwaway
-# host lacks, so it runs only the rootless containers here; tests/vm has it for root.
+# host lacks, so it runs only the rootless containers here; tests/vm/soak has it for root.
 SETUP = """
 mkdir -p /var/lib/containers
 mount -t tmpfs -o mode=755 tmpfs /var/lib/containers

@@ -69,7 +69,7 @@ class Soak:
 
     def resize(self) -> None:
         if self.builds.get("release") and self.layers.download("VM image", "tests/vm/image"):
-            for name in ("test_resize.py", "test_podman_rootless.py"):
+            for name in ("test_resize.py", "test_podman_limits.py"):
                 packaging.run_file(self.layers, "resize", ROOT / "tests/vm/soak" / name)
 
     def churn(self) -> None:

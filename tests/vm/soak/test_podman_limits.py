@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The limits of podman's containers, which crun puts on two cgroups. The soak run adds rootless."""
+"""The limits of podman's containers, as root and rootless. crun puts them on two cgroups."""
 
 import os
 from unittest.mock import ANY
@@ -72,7 +72,8 @@ def read_limits(vm, scope):
     return [*map(min, values[::2], values[1::2]), int(vm.sh(f"cat {scope}/cpu.weight"))]
 
 
-def resize_until_an_oom_kill(agent, socket):
+@pytest.mark.parametrize("socket", SCOPES)
+def test_limits_hold_through_resizes_until_an_oom_kill(agent, socket):
     agent.sh(IMPORT % ("/run" if socket == "root" else USER_DIR))
     config = alike.runs("docker", SCRIPT, socket=socket, cpu_hard_limit=True, pids_limit=64)
     resources = "cpu = 1200\n memory = 40\n memory_max = 50"
@@ -86,7 +87,8 @@ def resize_until_an_oom_kill(agent, socket):
     def check(most, low, mhz):
         quota = pytest.approx(100_000 * mhz / cpu["CpuShares"] * cpu["TotalCpuCores"], abs=1000)
         protected = low * MIB if socket == "root" else ANY  # user.slice has no protection.
-        wanted = [most * MIB, protected, 0, 64, quota, pytest.approx(mhz, abs=1)]
+        swap = ANY if most == float("inf") else 0  # The engine limits both together or neither.
+        wanted = [most * MIB, protected, swap, 64, quota, pytest.approx(mhz, abs=1)]
         assert read_limits(agent, SCOPES[socket]) == wanted
 
     check(50, 40, 1200)
@@ -102,7 +104,3 @@ def resize_until_an_oom_kill(agent, socket):
     event = ended(get(agent, path)[0])
     assert (event["ExitCode"], event["Details"]["oom_killed"]) == (137, "true")
     assert "OOM Killed: memory limit 32 MiB" in event["DisplayMessage"]
-
-
-def test_limits_hold_through_resizes_until_an_oom_kill(agent):
-    resize_until_an_oom_kill(agent, "root")
