@@ -95,7 +95,7 @@ static uint64_t slice_memory_max(const struct allocated_resources *r, const stru
         if (!mb || mb >= UINT32_MAX)
             return 0;
         tasks_mb += mb;
-        downloads += t && (t->artifacts.n || val_get(t->config, str_of("image")));
+        downloads += t && (t->artifacts.n || list_has("docker, podman", nonull(t->driver)));
     }
     downloads = MIN(MAX(downloads, moves), (uint64_t)DOWNLOADS_AT_ONCE);
     return tasks_mb ? (2 * tasks_mb + HELPERS_MB + downloads * FETCHER_MB) * MB : 0;

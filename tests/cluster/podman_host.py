@@ -10,7 +10,6 @@ import shutil
 import pytest
 from conftest import boot, need_binary
 from dockerd import ROOT_FILES, docker_host
-from jobs import commands
 
 SOCKET = "/run/podman/podman.sock"
 UID = 4000
@@ -28,6 +27,7 @@ mkdir -p /var/lib/containers
 mount -t tmpfs -o mode=755 tmpfs /var/lib/containers
 printf '[engine]\\nruntime = "runc"\\n' >/etc/containers/containers.conf
 echo containers:2000000:1000000 | tee /etc/subuid >/etc/subgid
+systemctl start podman.socket
 podman import --quiet /tmp/root.tar box:1
 """
 USE_OTHER = f"""
@@ -70,7 +70,6 @@ def podman_host(label, before="true", rootless=False):
     host.engine, host.socket = "podman", SOCKET
     host.run("sh", "-ec", before)
     host.run("sh", "-ec", ROOT_FILES + (OTHER and USE_OTHER) + SETUP + rootless * ROOTLESS)
-    host.run("sh", "-ec", commands("podman.md", "socket"))
     return host
 
 

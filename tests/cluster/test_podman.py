@@ -13,7 +13,8 @@ import pytest
 from cluster import wait_until
 from conftest import drop
 from dockerd import REGISTRY, SLEEP, api, containers, inspect, messages, output
-from jobs import CONFIG, LIFE, NO_RETRY, events, example, exits, purge, ready, restart_hard, task
+from jobs import CONFIG, LIFE, NO_RETRY, commands, events, example, exits, purge, ready
+from jobs import restart_hard, task
 from podman_host import OTHER, SOCKET, UID, USER_SOCKET, podman_host
 
 PLUGIN = f"""
@@ -40,6 +41,8 @@ RESTARTS = 'restart {\n attempts = 5\n delay = "1ms"\n interval = "1h"\n mode = 
 @pytest.fixture(scope="module")
 def agent():
     host = podman_host("podman", rootless=True)
+    host.run("systemctl", "stop", "podman.socket")
+    host.run("sh", "-ec", commands("podman.md", "socket"))
     host.write("/tmp/registry.py", REGISTRY)
     host.start_unit("registry", "/usr/bin/python3", "/tmp/registry.py")
     host.start_unit("files", "/usr/bin/python3", "-m", "http.server", "-d", "/srv", "5080")
