@@ -9,6 +9,7 @@ import ctypes
 import http.client
 import json
 import os
+import select
 import shlex
 import signal
 import socket
@@ -52,6 +53,15 @@ BRIDGE = f"ct{MARK}"
 CLONE_NEWNET = 0x40000000
 # Seconds. A machine may be slow, or stand still for a while; where all is well nobody waits so long.
 PATIENCE = 60
+# Host.run() enters a host as `dist/host exec` does. That script costs more than most commands.
+NSENTER = ["/usr/bin/nsenter", "-m", "-u", "-i", "-n", "-p", "-C", "-r", "-t"]
+HOST_ENVIRONMENT = {
+    "HOME": "/root",
+    "USER": "root",
+    "LANG": "C.UTF-8",
+    "PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+    "TERM": os.environ.get("TERM", "dumb"),
+}
 LIBC = ctypes.CDLL(None, use_errno=True)
 
 
@@ -61,6 +71,7 @@ def wait_until(condition, timeout=PATIENCE, what=None):
     timeout = max(timeout, PATIENCE)
     end = time.monotonic() + timeout
     while True:
+        began = time.monotonic()
         try:
             last = condition()
             if last:
@@ -69,7 +80,8 @@ def wait_until(condition, timeout=PATIENCE, what=None):
             last = error
         if time.monotonic() > end:
             raise TimeoutError(f"{what or 'condition'} not seen in {timeout} s; last: {last!r}")
-        time.sleep(0.05)
+        # An expensive condition must leave the processors to the work that it waits for.
+        time.sleep(min(0.05 + 3 * (time.monotonic() - began), 0.4))
 
 
 class Namespace:
@@ -106,6 +118,7 @@ class Host:
         self.binds = list(binds)
         self.address = net.split("=")[1].split("/")[0] if "=" in net else "127.0.0.1"
         self.leader = None
+        self.leader_fd = None  # A pidfd, because another process may get the leader's PID.
         self.drop_in = None  # The text of DROP_IN, or None while the package is not installed.
 
     def up(self):
@@ -118,13 +131,33 @@ class Host:
         done = subprocess.run(argv, capture_output=True, text=True, timeout=240)
         if done.returncode != 0:
             raise RuntimeError(f"host {self.label} did not boot:\n{done.stderr}")
+        self.find_leader()
+        return self
+
+    def find_leader(self):
+        self.forget_leader()
         found = subprocess.run([DIST_HOST, "leader", self.name], capture_output=True, text=True)
         self.leader = int(found.stdout)
-        return self
+        self.leader_fd = os.pidfd_open(self.leader)
+
+    def forget_leader(self):
+        descriptor, self.leader, self.leader_fd = self.leader_fd, None, None
+        if descriptor is not None:
+            os.close(descriptor)
+
+    def command_prefix(self):
+        """Without a living leader, dist/host finds the new one or says that the host is down."""
+        leader, descriptor, ended = self.leader, self.leader_fd, select.poll()
+        if leader and descriptor is not None and os.geteuid() == 0:
+            ended.register(descriptor)
+            if not ended.poll(0):
+                return [*NSENTER, str(leader), "--"]
+        return [DIST_HOST, "exec", self.name]
 
     def down(self):
         subprocess.run([DIST_HOST, "down", self.name], check=True, timeout=120)
-        self.leader = self.drop_in = None
+        self.forget_leader()
+        self.drop_in = None
 
     def reboot(self):
         """A power cut: everything in memory, disk of this host included, is gone."""
@@ -134,8 +167,7 @@ class Host:
     def restart(self):
         """In good order: its disk stays."""
         subprocess.run([DIST_HOST, "reboot", self.name], check=True, timeout=240)
-        found = subprocess.run([DIST_HOST, "leader", self.name], capture_output=True, text=True)
-        self.leader = int(found.stdout)
+        self.find_leader()
 
     def cut(self):
         subprocess.run([DIST_HOST, "cut", self.name], check=True)
@@ -154,7 +186,8 @@ class Host:
 
     def run(self, *argv, check=True, stdin="", timeout=180):
         done = subprocess.run(
-            [DIST_HOST, "exec", self.name, *argv],
+            [*self.command_prefix(), *argv],
+            env=HOST_ENVIRONMENT,
             input=stdin,
             capture_output=True,
             text=True,

@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from cluster import DIST_HOST, ROOT, wait_until
+from cluster import ROOT, wait_until
 from deb import install, installed_version
 from jobs import blocks_of, commands
 
@@ -225,9 +225,7 @@ def test_an_upgrade_keeps_what_the_administrator_has_decided(installed):
 
 def test_after_a_reboot_the_job_runs_again_once(installed):
     installed.run("systemctl", "set-default", "multi-user.target")
-    subprocess.run([DIST_HOST, "reboot", installed.name], check=True, timeout=240)
-    found = subprocess.run([DIST_HOST, "leader", installed.name], capture_output=True, text=True)
-    installed.leader = int(found.stdout)
+    installed.restart()
     wait_until(lambda: main_pid(installed), 60, "the task after the reboot")
 
     def told():
