@@ -242,6 +242,8 @@ def test_while_dockerd_is_away_nothing_counts_as_running_that_does_not(agent):
 def test_a_cni_address_is_released_if_its_job_was_stopped_during_a_reboot(agent):
     alloc = run(agent, "away", 'network { mode = "cni/named" }', EXEC)
     lease = f"/var/lib/cni/networks/named/{alloc['NetworkStatus']['Address']}"
+    # The podman package deletes all leases at every boot.
+    agent.host.write("/etc/tmpfiles.d/podman.conf", "")
     agent.host.restart()
     dockerd.start_dockerd(agent.host)
     config = agent.config
