@@ -263,6 +263,11 @@ static int try_all(struct attendant *t, nsec_t end, struct err *err)
     return r < 0 && broken && !engine_is_away(r) ? start_over(t, err) : r;
 }
 
+static bool has_conmon_in_slice(const struct engine *e)
+{
+    return engine_is_podman(e) && e->user == 0;
+}
+
 static void begin(struct attendant *t)
 {
     struct err err = {0};
@@ -280,6 +285,8 @@ static void begin(struct attendant *t)
     do
         r = try_all(t, end, &err);
     while (r == 1);
+    if (*t->id && has_conmon_in_slice(&t->e))
+        shutdown_order_conmon(t->order->unit, t->id);
     if (r < 0)
         report_never_ran(engine_is_away(r) ? -EHOSTDOWN : r, err.text);
     mounts_drop(t->order);
@@ -546,8 +553,6 @@ int attendant_run(const void *order)
             forward_signals();
         if (!ready && runs && isempty(o->image)) /* It holds a network. */
             await_namespace(&t);
-        if (!ready && runs && engine_is_podman(&t.e) && t.e.user == 0)
-            shutdown_order_conmon(o->unit, t.id);
         if (!ready) {
             publish_address(&t, c);
             report_ready();
@@ -589,6 +594,9 @@ int attendant_remove(const void *order)
         r = container_get(&e, a, o->name, &c, &err);
     if (r < 0 || !streq(smap_get(&c->config->labels, LABEL_UNIT), o->unit))
         return 0;
-    return o->keep ? container_post(&e, "", c->id, "kill", NULL, &err)
-                   : backend_of(&e)->discard(&e, c->id, o, &err);
+    r = o->keep ? container_post(&e, "", c->id, "kill", NULL, &err)
+                : backend_of(&e)->discard(&e, c->id, o, &err);
+    if (has_conmon_in_slice(&e))
+        shutdown_await_conmon(c->id);
+    return r;
 }

@@ -2,9 +2,14 @@
 #include "drivers/podman/shutdown.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 
 #include "base/child.h"
+#include "drivers/docker/scope.h"
+
+#define CLEANUP_TIMEOUT (30 * NSEC_SEC)
 
 static int run_command(const char *const *argv, struct buf *output)
 {
@@ -17,7 +22,7 @@ static int run_command(const char *const *argv, struct buf *output)
 }
 
 /* A running unit cannot get new dependencies, so a third unit has them. It ends with the scope, and
- * fails to start if the container has already ended. */
+ * fails to start if conmon has already ended. */
 void shutdown_order_conmon(const char *unit, const char *id)
 {
     char name[48], bond[128], after[128];
@@ -44,6 +49,25 @@ void shutdown_order_conmon(const char *unit, const char *id)
                                 "true",
                                 NULL};
     (void)run_command(argv, &output);
+}
+
+static bool is_populated(int events_fd)
+{
+    char text[64] = "";
+    return pread(events_fd, text, sizeof(text) - 1, 0) > 0 && strstr(text, "populated 1");
+}
+
+void shutdown_await_conmon(const char *id)
+{
+    char slice[4096], path[4300];
+    const nsec_t end = now_mono() + CLEANUP_TIMEOUT;
+    if (!scope_of_allocation(0, slice))
+        return;
+    snprintf(path, sizeof(path), "/sys/fs/cgroup%s/libpod-conmon-%.64s.scope/cgroup.events", slice,
+             id);
+    cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
+    while (fd >= 0 && is_populated(fd) && now_mono() < end)
+        (void)poll(&(struct pollfd){.fd = fd, .events = POLLPRI}, 1, 100);
 }
 
 bool shutdown_of_user_has_begun(uid_t user)

@@ -319,6 +319,28 @@ def test_a_task_restarts_when_its_conmon_is_killed(agent, socket):
     purge(agent, "conmon")
 
 
+@pytest.fixture
+def slow_cleanup(agent):
+    """conmon's exit command takes a second longer, and then creates /tmp/cleaned."""
+    host, conmon = agent.host, f"{OTHER or '/usr'}/bin/conmon"
+    host.write("/tmp/cleanup", '#!/bin/sh\npodman "$@"; sleep 1; touch /tmp/cleaned', "0755")
+    wrapper = f'#!/bin/sh\nexec {conmon}~ "$@" --exit-command /tmp/cleanup'
+    host.write("/tmp/conmon", wrapper, "0755")
+    host.run("mv", "--backup=simple", "/tmp/conmon", conmon)
+    yield
+    host.run("mv", f"{conmon}~", conmon)
+
+
+@pytest.mark.parametrize("script, status", [(SLEEP, "running"), ("true", "complete")])
+def test_the_end_of_an_allocation_lets_podman_clean_up(agent, slow_cleanup, script, status):
+    """podman 4.3 can start no more containers if its cleanup is killed at the wrong moment."""
+    alloc = run(agent, "cleanup", script, status=status, **ONCE)
+    purge(agent, "cleanup")
+    cgroup = f"/sys/fs/cgroup/nomad.slice/nomad-{alloc['ID'].replace('-', '')}.slice"
+    wait_until(lambda: agent.host.run("test", "!", "-e", cgroup), what="the end of the slice")
+    agent.host.run("rm", "/tmp/cleaned")
+
+
 def test_work_that_the_users_service_manager_has_ended_is_not_done(agent):
     script = "trap 'exit 0' TERM; echo up; while :; do sleep .1; done"
     alloc = run(agent, "ended", script, socket="app-1", **ONCE)
