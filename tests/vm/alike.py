@@ -53,6 +53,7 @@ BOX = """
 mkdir -p /tmp/root/bin
 cp /bin/busybox /tmp/root/bin
 for name in grep sh sleep sync tail; do ln -sf busybox /tmp/root/bin/$name; done
+until [ -S /run/docker.sock ]; do sleep 1; done
 until curl -s --unix-socket /run/docker.sock http://d/_ping; do sleep 0.5; done
 tar -C /tmp/root -c . | curl -sf --unix-socket /run/docker.sock --data-binary @- \\
     -H 'Content-Type: application/x-tar' 'http://d/images/create?fromSrc=-&repo=box&tag=1'

@@ -37,6 +37,18 @@ def vm():
         machine.down()
 
 
+@pytest.hookimpl(trylast=True)
+def pytest_collection_modifyitems(items):
+    """Groups the tests of volumes by their disk, because each change of disk starts a new agent."""
+    files = [item.path for item in items]
+
+    def order(item):
+        parameters = item.callspec.params if hasattr(item, "callspec") else {}
+        return files.index(item.path), parameters.get("plugin", "")
+
+    items.sort(key=order)
+
+
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item, call):
     outcome = yield

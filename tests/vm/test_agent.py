@@ -4,6 +4,8 @@
 import json
 import os
 import re
+import subprocess
+import time
 
 import pytest
 import sandbox
@@ -50,16 +52,25 @@ job "{name}" {{
 """
 
 
+def fulfils(text, condition):
+    """jq runs outside the VM, where it starts thirty times faster."""
+    done = subprocess.run(["jq", "-e", condition], input=text, text=True, capture_output=True)
+    return done.returncode == 0
+
+
 def until(vm, path, condition):
-    """Waits until the agent's answer at /v1/<path> fulfils a condition in jq's language."""
+    """Returns the agent's answer at /v1/<path> once it fulfils a condition in jq's language."""
     separator = "&" if "?" in path else "?"
-    vm.sh(f"""
-until curl -sf -D /tmp/head "localhost:4646/v1/{path}{separator}index=${{index:-0}}&wait=5s" >/tmp/body &&
-    jq -e '{condition}' /tmp/body >/dev/null; do
-    [ -s /tmp/body ] || systemctl is-active -q nomad-agent || exit 1
-    index=$(sed -n 's/^x-nomad-index: *\\([0-9]*\\).*/\\1/Ip' /tmp/head)
-    sleep 0.2
-done""", timeout=180)  # fmt: skip
+    index, end = "0", time.monotonic() + 180
+    while True:
+        header, body = vm.request(f"{path}{separator}index={index}&wait=5s")
+        if not body:
+            vm.run("systemctl", "is-active", "nomad-agent")
+        elif fulfils(body, condition):
+            return json.loads(body)
+        assert time.monotonic() < end, f"{path} does not fulfil {condition}: {body or header}"
+        index = "".join(re.findall(r"(?im)^x-nomad-index: *(\d+)", header)) or "0"
+        time.sleep(0.5)
 
 
 def start_agent(vm, *options):
@@ -87,7 +98,7 @@ def run_job(agent):
         agent.run(NOMAD, "job", "run", "-detach", f"/tmp/{name}.hcl")
         wanted = "|".join(statuses)
         until(agent, f"job/{name}/allocations", f'any(.ClientStatus | test("^({wanted})$"))')
-        return json.loads(agent.sh(f"curl -sf localhost:4646/v1/job/{name}/allocations"))[0]
+        return agent.get(f"job/{name}/allocations")[0]
 
     yield run
     for name in names:
@@ -137,7 +148,7 @@ def test_usage_is_measured(agent, run_job):
     agent.sh(f"until [ -e {ready} ]; do sleep 0.1; done")
     path = f"client/allocation/{alloc['ID']}/stats"
     until(agent, path, ".ResourceUsage.CpuStats.Percent > 10")
-    stats = json.loads(agent.sh(f"curl -sf localhost:4646/v1/{path}"))
+    stats = agent.get(f"{path}")
     for usage in (stats["ResourceUsage"], stats["Tasks"]["t"]["ResourceUsage"]):
         memory = usage["MemoryStats"]
         assert 20_000_000 < memory["MaxUsage"] <= 41 << 20 and not memory["MaxUsageSampled"]
@@ -204,7 +215,7 @@ def test_limits_of_processor_and_disk_hold(agent, run_job):
     agent.sh(f"cd {group_of(alloc)}/nomad-*.service; until grep -q 'nr_throttled [1-9]' cpu.stat &&"
              " grep -q 'wbytes=[1-9]' io.stat; do sleep 0.2; done")  # fmt: skip
     first = counters(agent, alloc)
-    node = json.loads(agent.sh("curl -sf localhost:4646/v1/nodes?resources=true"))[0]
+    node = agent.get("nodes?resources=true")[0]
     cpu = node["NodeResources"]["Cpu"]
     share = 1300 / cpu["CpuShares"] * cpu["TotalCpuCores"]
     assert first["quota"] == pytest.approx(100_000 * share, rel=0.02)
@@ -249,7 +260,7 @@ def test_a_task_cannot_have_more_processes_than_its_limit(agent, run_job):
     assert text[-1] == "gone" or int(text[-1]) <= 6
     if text[-1] == "gone":
         until(agent, "job/forks/allocations", 'any(.ClientStatus == "failed")')
-        alloc = json.loads(agent.sh("curl -sf localhost:4646/v1/job/forks/allocations"))[0]
+        alloc = agent.get("job/forks/allocations")[0]
         assert ended(alloc)["ExitCode"] != 0
 
 

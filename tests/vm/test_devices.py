@@ -88,8 +88,7 @@ def start(vm, name, **options):
     """Returns the ID of the running allocation."""
     text = job_text(name, "/bin/sh", "-c", f"{PROBE}; echo end; exec sleep 1000", **options)
     vm.sh(f"{NOMAD} job run -detach - <<'END'\n{text}\nEND")
-    until(vm, f"job/{name}/allocations", 'any(.ClientStatus != "pending")')
-    (alloc,) = json.loads(vm.run("cat", "/tmp/body"))
+    (alloc,) = until(vm, f"job/{name}/allocations", 'any(.ClientStatus != "pending")')
     assert alloc["ClientStatus"] == "running", alloc["TaskStates"]
     return alloc["ID"]
 

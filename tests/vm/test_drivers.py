@@ -31,7 +31,7 @@ def run(vm, status, name, *job, **more):
     until(vm, f"job/{name}/allocations",
           f'(map(select(.ClientStatus | test("{wanted}")) | .TaskGroup) | unique | length) =='
           f" {len(alike.DRIVERS)}")  # fmt: skip
-    allocs = json.loads(vm.sh(f"curl -sf localhost:4646/v1/job/{name}/allocations"))
+    allocs = vm.get(f"job/{name}/allocations")
     return {a["TaskGroup"]: a for a in allocs if re.fullmatch(wanted, a["ClientStatus"])}
 
 
@@ -75,7 +75,7 @@ def test_limits_are_where_the_tasks_processes_are(agent, limited, driver):
     names = ["memory.max", "memory.low", "memory.swap.max", "pids.max", "cpu.weight", "cpu.max", "io.max"]
     files = dict(zip(names, agent.sh(f"cd {where}; for f in {' '.join(names)}; do"
                                      " cat $f | tr '\\n' ' '; echo; done").split("\n")))  # fmt: skip
-    node = json.loads(agent.sh("curl -sf localhost:4646/v1/nodes?resources=true"))[0]
+    node = agent.get("nodes?resources=true")[0]
     cpu = node["NodeResources"]["Cpu"]
     share = 600 / cpu["CpuShares"] * cpu["TotalCpuCores"]
     most = 80 + EMULATOR if driver == "qemu" else 100
@@ -147,7 +147,7 @@ def neighbour(agent):
     agent.sh(f"cat >/tmp/any.hcl <<'END'\n{job_text('any', 'sleep', '1000', cpu=20)}\nEND")
     agent.run(NOMAD, "job", "run", "-detach", "/tmp/any.hcl")
     until(agent, "job/any/allocations", 'any(.ClientStatus == "running")')
-    yield json.loads(agent.sh("curl -sf localhost:4646/v1/job/any/allocations"))[0]
+    yield agent.get("job/any/allocations")[0]
     agent.run(NOMAD, "job", "stop", "-purge", "-detach", "any", check=False)
 
 

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The power fails while an agent is at work: what it had promised holds when the machine is back."""
 
-import json
 import re
 
 import alike
@@ -55,10 +54,6 @@ def drivers(vm):
     vm.run("rm", "-r", DATA, check=False)
 
 
-def get(vm, path):
-    return json.loads(vm.sh(f"curl -sf localhost:4646/v1/{path}"))
-
-
 def start_jobs(vm):
     """Of "long" one task runs for each driver, one with a volume; "short" is to come many times."""
     run = "echo ran >>$NOMAD_ALLOC_DIR/data/runs; sync; "
@@ -80,9 +75,9 @@ done 2>/dev/null""", timeout=180)  # fmt: skip
 
 def check_accepted(vm, accepted, ended):
     """Every accepted job is there; what had ended does not run again."""
-    assert accepted <= {job["ID"] for job in get(vm, "jobs")}
+    assert accepted <= {job["ID"] for job in vm.get("jobs")}
     until(vm, "jobs", 'all(.ID == "long" or .Status == "dead")')
-    allocs = [a for a in get(vm, "allocations") if a["JobID"] != "long"]
+    allocs = [a for a in vm.get("allocations") if a["JobID"] != "long"]
     assert {a["JobID"] for a in allocs} >= accepted
     assert {a["ClientStatus"] for a in allocs} == {"complete"}
     assert len({a["JobID"] for a in allocs}) == len(allocs)
@@ -97,7 +92,7 @@ def check_long(vm, before):
             runs = f"{DATA}/alloc/{alloc}/alloc/data/runs"
             vm.sh(f"until [ $(grep -c ran {runs}) = 2 ]; do sleep 0.5; done")
     until(vm, "job/long/allocations", 'all(.ClientStatus == "running")')
-    assert {a["TaskGroup"]: a["ID"] for a in get(vm, "job/long/allocations")} == before
+    assert {a["TaskGroup"]: a["ID"] for a in vm.get("job/long/allocations")} == before
     units = vm.sh("systemctl list-units --no-legend --plain 'nomad-*-t-*.service'").splitlines()
     assert len(units) == len(before) and all(" running " in unit for unit in units), units
     assert vm.sh(CONTAINERS).split() == ["running"]
@@ -106,8 +101,8 @@ def check_long(vm, before):
 def test_what_was_promised_outlives_a_power_cut(drivers):
     vm = drivers
     start_jobs(vm)
-    node = get(vm, "nodes")[0]["ID"]
-    before = {a["TaskGroup"]: a["ID"] for a in get(vm, "job/long/allocations")}
+    node = vm.get("nodes")[0]["ID"]
+    before = {a["TaskGroup"]: a["ID"] for a in vm.get("job/long/allocations")}
 
     said = vm.cut_power(LOAD, rb"(?s)ended.*accepted short-[5-9]\r?\n")
     accepted = set(re.findall(r"accepted (.*)", said))
@@ -115,7 +110,7 @@ def test_what_was_promised_outlives_a_power_cut(drivers):
 
     vm.sh(KEEP_HOST_KEY + alike.FILES + alike.DOCKER + thin.PREPARE)
     start_agent(vm, *AGENT)
-    assert [n["ID"] for n in get(vm, "nodes")] == [node]
+    assert [n["ID"] for n in vm.get("nodes")] == [node]
     check_accepted(vm, accepted, ended)
     check_long(vm, before)
     assert vm.sh(f"ls {DATA}/client/allocs | grep -v -x -E '[0-9a-f-]{{36}}' || true") == ""
@@ -124,6 +119,6 @@ def test_what_was_promised_outlives_a_power_cut(drivers):
     vm.run(NOMAD, "job", "stop", "-detach", "long")
     until(vm, "job/long/allocations", 'all(.ClientStatus == "complete")')
     assert vm.sh(CONTAINERS) == ""
-    vm.run(NOMAD, "volume", "delete", "-type=host", get(vm, "volumes?type=host")[0]["ID"])
+    vm.run(NOMAD, "volume", "delete", "-type=host", vm.get("volumes?type=host")[0]["ID"])
     assert thin.volumes(vm) == []
     assert vm.sh(f"grep -E '{DATA}|overlay2' /proc/mounts || true") == ""

@@ -22,13 +22,9 @@ def agent(vm):
     vm.sh(f"systemctl stop nomad-agent nomad.slice; rm -f {FIFO}* /dev/shm/held", check=False)
 
 
-def get(vm, path):
-    return json.loads(vm.run("curl", "-sf", f"localhost:4646/v1/{path}"))
-
-
 def wait_for(vm, name, condition):
     until(vm, f"job/{name}/allocations", f"any({condition})")
-    (alloc,) = get(vm, f"job/{name}/allocations")
+    (alloc,) = vm.get(f"job/{name}/allocations")
     return alloc
 
 
@@ -78,7 +74,7 @@ def test_a_refused_shrink_fails_its_deployment_and_is_reverted_in_place(agent):
     until(agent, "job/reverts", ".Stable")
     assert agent.run(NOMAD, "job", "resize", "-memory=12", "reverts", check=False)[1] == 1
     until(agent, "job/reverts", ".Stable and .Version == 2")
-    (alloc,) = get(agent, "job/reverts/allocations")
+    (alloc,) = agent.get("job/reverts/allocations")
     assert "ResizeState" not in alloc and "Outages" not in alloc["TaskStates"]["t"]
     assert read_limits(agent, alloc)[0] == str(40 * MIB)
     agent.run(NOMAD, "job", "stop", "-detach", "reverts")

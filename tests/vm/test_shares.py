@@ -44,7 +44,7 @@ def run(vm, name, *words, status="running", **more):
     vm.sh(f"cat >/tmp/{name}.hcl <<'END'\n{job_text(name, *words, **more)}\nEND")
     vm.run(NOMAD, "job", "run", "-detach", f"/tmp/{name}.hcl")
     until(vm, f"job/{name}/allocations", f'any(.ClientStatus | test("{status}|failed"))')
-    return json.loads(vm.sh(f"curl -sf localhost:4646/v1/job/{name}/allocations"))[0]
+    return vm.get(f"job/{name}/allocations")[0]
 
 
 def wait_value(vm, path, value):
@@ -101,7 +101,7 @@ def test_a_host_oom_kill_is_not_blamed_on_the_tasks_limit(agent):
     run(agent, "victim", "sleep", "1000", config="oom_score_adj = 1000")
     agent.sh("echo f >/proc/sysrq-trigger")
     until(agent, "job/victim/allocations", 'any(.ClientStatus == "failed")')
-    (alloc,) = json.loads(agent.sh("curl -sf localhost:4646/v1/job/victim/allocations"))
+    (alloc,) = agent.get("job/victim/allocations")
     event = ended(alloc)
     assert event["Details"]["oom_killed"] == "true", json.dumps(event)
     assert "OOM Killed: the machine was out of memory" in event["DisplayMessage"], json.dumps(event)

@@ -8,6 +8,7 @@ test mounts itself.
 """
 
 import ctypes
+import json
 import os
 import re
 import shlex
@@ -23,8 +24,11 @@ from borrow import borrow
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 APPEND = (
     "root=/dev/nvme0n1 rw console=ttyS0 quiet systemd.show_status=0 apparmor=0 mitigations=off "
-    "systemd.unified_cgroup_hierarchy=1"
+    "systemd.unified_cgroup_hierarchy=1 norandmaps init_on_alloc=0"
 )
+# Without KVM these features are slower than their alternatives. For the same reason APPEND fixes
+# the addresses of programs, so that QEMU can reuse their translated code.
+EMULATED_CPU = "max,-erms,-la57,-avx,-avx2,-smap,-pku"
 
 
 STAGED = ("dist", "units", "tests/vm", "meson.build")
@@ -100,7 +104,7 @@ class VM:
                 self.stop()
                 with open(NO_KVM, "w", encoding="utf-8"):
                     pass
-        return self.boot(image, "tcg,thread=multi", "max", timeout)
+        return self.boot(image, "tcg,thread=multi", EMULATED_CPU, timeout)
 
     def fill_stage(self, tree):
         for name in [*STAGED, *programs(), *TOOLS]:
@@ -240,6 +244,21 @@ class VM:
 
     def run(self, *argv, check=True, timeout=120):
         return self.sh(shlex.join(argv), check, timeout)
+
+    def request(self, path):
+        """Returns the header and the body of the agent's response to GET /v1/<path>, or the error
+        and None. The shell sends the request, because an emulated curl takes a second to start."""
+        line = shlex.quote(f"GET /v1/{path} HTTP/1.0")
+        script = "exec 3<>/dev/tcp/127.0.0.1/4646 && "
+        script += f"printf '%s\\r\\n' {line} 'Host: localhost:4646' '' >&3 && cat <&3"
+        text, code = self.sh(script, check=False)
+        header, _, body = text.partition("\n\n")
+        return (header, body) if code == 0 and header.split()[1:2] == ["200"] else (text, None)
+
+    def get(self, path):
+        header, body = self.request(path)
+        assert body is not None, f"GET /v1/{path}: {header}"
+        return json.loads(body)
 
     def unit(self, unit, *names):
         out = self.run("systemctl", "show", unit, "-p", ",".join(names))

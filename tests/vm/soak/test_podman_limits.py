@@ -8,7 +8,7 @@ import alike
 import pytest
 from borrow import PROGRAMS
 from test_agent import NOMAD, ended, start_agent, until
-from test_resources import MIB, get, submit
+from test_resources import MIB, submit
 from vm import KEPT
 
 USER_DIR = "/run/user/4000"
@@ -80,9 +80,9 @@ def test_limits_hold_through_resizes_until_an_oom_kill(agent, socket):
     submit(agent, alike.job_text(socket, {"podman": config}, resources, "batch"))
     path = f"job/{socket}/allocations"
     until(agent, path, 'any(.ClientStatus != "pending")')
-    (alloc,) = get(agent, path)
+    (alloc,) = agent.get(path)
     assert alloc["ClientStatus"] == "running", alloc["TaskStates"]["t"]["Events"]
-    cpu = get(agent, "nodes?resources=true")[0]["NodeResources"]["Cpu"]
+    cpu = agent.get("nodes?resources=true")[0]["NodeResources"]["Cpu"]
 
     def check(most, low, mhz):
         quota = pytest.approx(100_000 * mhz / cpu["CpuShares"] * cpu["TotalCpuCores"], abs=1000)
@@ -101,6 +101,6 @@ def test_limits_hold_through_resizes_until_an_oom_kill(agent, socket):
 
     agent.run(NOMAD, "alloc", "signal", "-s", "SIGHUP", alloc["ID"])
     until(agent, path, 'all(.ClientStatus == "failed")')
-    event = ended(get(agent, path)[0])
+    event = ended(agent.get(path)[0])
     assert (event["ExitCode"], event["Details"]["oom_killed"]) == (137, "true")
     assert "OOM Killed: memory limit 32 MiB" in event["DisplayMessage"]

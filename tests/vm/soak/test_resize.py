@@ -6,7 +6,7 @@ import json
 import alike
 import pytest
 from test_agent import NOMAD, group_of, start_agent, until
-from test_resources import MIB, get, submit, wait_for
+from test_resources import MIB, submit, wait_for
 from vm import KEPT
 
 RUNNING = '.ClientStatus == "running"'
@@ -85,4 +85,4 @@ def test_a_virtual_machine_is_replaced(agent):
     run_task(agent, "machine", "qemu", "")
     assert resize(agent, "machine", "-memory=96")[1] == 0
     until(agent, "job/machine/allocations", f"any(.JobVersion == 1 and {RUNNING})")
-    assert len(get(agent, "job/machine/allocations")) == 2
+    assert len(agent.get("job/machine/allocations")) == 2
