@@ -71,7 +71,6 @@ static void remount_file(int ns, int host_ns, const char *source, const char *ta
         return;
     }
     cleanup_fd int at = open_target(target, &of_host);
-    /* systemd makes a unit's mounts slaves of the host's, so this one does not propagate there. */
     if (at >= 0)
         (void)move_mount(tree, "", at, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH);
     if (setns(host_ns, CLONE_NEWNS) < 0)
@@ -84,6 +83,37 @@ static bool is_same_namespace(int a, int b)
     return fstat(a, &of_a) == 0 && fstat(b, &of_b) == 0 && is_same_file(&of_a, &of_b);
 }
 
+/* Returns the peer group of a process's root mount, 0 if that is not shared, or -1 on error. */
+static long read_root_peer_group(long pid)
+{
+    char path[64], point[3];
+    cleanup_free char *line = NULL;
+    size_t size = 0;
+    long group = 0;
+    snprintf(path, sizeof(path), "/proc/%ld/mountinfo", pid);
+    FILE *f = fopen(path, "re");
+    if (!f)
+        return -1;
+    while (getline(&line, &size, f) > 0) {
+        if (sscanf(line, "%*s %*s %*s %*s %2s", point) != 1 || !streq(point, "/"))
+            continue;
+        const char *tag = strstr(line, " shared:");
+        group = tag ? strtol(tag + strlen(" shared:"), NULL, 10) : 0;
+        break;
+    }
+    fclose(f);
+    return group;
+}
+
+/* systemd first creates a unit's namespace, and then makes its mounts slaves of the host's. A mount
+ * between these steps would cover the host's own file. It is not needed either, because systemd has
+ * yet to mount the task's files. */
+static bool may_propagate_to_host(long pid)
+{
+    const long group = read_root_peer_group(pid), of_host = read_root_peer_group(getpid());
+    return group < 0 || of_host < 0 || (group > 0 && group == of_host);
+}
+
 /* The task's namespace is that of its first process, unless that has entered the host's. */
 static int open_task_namespace(const char *cgroup, int host_ns)
 {
@@ -92,9 +122,10 @@ static int open_task_namespace(const char *cgroup, int host_ns)
     cleanup_fd int processes = open(path, O_RDONLY | O_CLOEXEC);
     if (processes < 0 || read(processes, text, sizeof(text) - 1) <= 0)
         return -1;
-    snprintf(path, sizeof(path), "/proc/%ld/ns/mnt", strtol(text, NULL, 10));
+    const long pid = strtol(text, NULL, 10);
+    snprintf(path, sizeof(path), "/proc/%ld/ns/mnt", pid);
     cleanup_fd int ns = open(path, O_RDONLY | O_CLOEXEC);
-    return is_same_namespace(ns, host_ns) ? -1 : take_fd(&ns);
+    return is_same_namespace(ns, host_ns) || may_propagate_to_host(pid) ? -1 : take_fd(&ns);
 }
 
 /* The files are beside the link to the task's cgroup. */

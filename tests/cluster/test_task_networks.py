@@ -106,6 +106,26 @@ def test_tasks_keep_their_files_when_the_machines_are_replaced(agent, link):
     purge(ready(agent.start()), "kept")
 
 
+def test_the_files_of_a_task_that_is_starting_do_not_cover_the_machines(agent):
+    """The unit "early" stays where systemd has created a namespace but not yet made it a slave."""
+    host, pids = agent.host, {}
+    for unit, propagation in (("early", "unchanged"), ("late", "slave")):
+        host.start_unit(unit, "unshare", "--mount", f"--propagation={propagation}", "sleep", "1000")
+        pids[unit] = host.unit(unit, "MainPID")["MainPID"]
+        wait_until(lambda: host.read(f"/proc/{pids[unit]}/comm") == "sleep\n", what="its namespace")
+        files = f"/run/nomad/etc/starting/{unit}"
+        host.write(f"{files}/hosts", unit)
+        host.run("ln", "-s", f"/sys/fs/cgroup/system.slice/{unit}.service", f"{files}/cgroup")
+    before = host.read("/etc/hosts")
+    host.run("systemctl", "restart", "nomad-helper")
+    wait_until(lambda: host.read(f"/proc/{pids['late']}/root/etc/hosts") != before, what="a mount")
+    run(agent, "next", BRIDGE, EXEC)  # The helper serves this after it has visited both units.
+    assert host.read("/etc/hosts") == before
+    host.run("systemctl", "stop", *pids)
+    host.run("rm", "-rf", "/run/nomad/etc/starting")
+    purge(agent, "next")
+
+
 def test_a_sandbox_has_the_machines_resolv_conf_wherever_it_leads(agent):
     agent.host.write("/run/manager/resolv.conf", "nameserver 127.0.0.1\n")
     agent.host.write("/run/manager/secret", "")
