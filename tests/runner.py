@@ -101,7 +101,8 @@ def host_options(options: argparse.Namespace, groups: dict[str, list[str]]) -> h
         for_pytest += () if groups["cluster"] else ("-m", "like_nomad")
     if "soak" in groups:
         env = soak.host_environment(options.seed) | env
-    return hosts.Options(not ("soak" in groups or options.peer), env, for_pytest, for_repeat)
+    rerun = not ("soak" in groups or options.peer)
+    return hosts.Options(rerun, env, for_pytest, for_repeat, heavy=bool(options.words))
 
 
 def changed_files(since: str | None) -> list[str]:

@@ -18,6 +18,7 @@ cluster.USE_PACKAGE = cluster.NOMAD == cluster.RELEASE
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "like_nomad: passes against Nomad too, see --peer")
+    config.addinivalue_line("markers", "heavy: a load test that the gate leaves to the soak run")
 
 
 def interrupted(*_):

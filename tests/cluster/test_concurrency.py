@@ -177,6 +177,7 @@ def test_a_change_script_waits_longer_than_its_timeout(agent):
     purge(agent, "changes")
 
 
+@pytest.mark.heavy
 def test_a_rendering_that_waits_holds_no_copy_of_its_values(agent):
     service = 'service {\n name = "big"\n provider = "nomad"\n address = "::1"\n tags = ["%s"]\n}'
     agent.run_job(job("big", in_group=service % ("x" * 500000)))
@@ -186,7 +187,7 @@ def test_a_rendering_that_waits_holds_no_copy_of_its_values(agent):
     peak_mib(agent)
     before = peak_mib(agent)
     agent.run_job(group("reads", *(task(f"t{i}", "raw_exec", "true", template) for i in range(40))))
-    agent.wait_allocs("reads", "complete")
+    agent.wait_allocs("reads", "complete", timeout=240)
     grown = peak_mib(agent) - before
     purge(agent, "big", "reads")
     assert grown < 200  # The copies of all tasks would take 320 MB.

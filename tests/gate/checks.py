@@ -14,7 +14,7 @@ from gate.builds import Builds
 from gate.changes import Graph, changed_since, git
 from gate.includes import forbidden_includes
 from gate.manual import broken_links, unlisted_pages, untested_commands
-from gate.process import PYTHON, ROOT, run
+from gate.process import PYTHON, ROOT, in_parallel, run
 from gate.programs import list_programs
 from gate.results import Results, say, say_time
 
@@ -147,8 +147,16 @@ def c_findings(changed: list[str] | None, sanitized: Path, cppcheck: bool) -> li
 
 def run_checks(builds: Builds, results: Results, changed: list[str] | None) -> None:
     """The C linters read the changed files and the users of changed headers; with None, all."""
+    queued: list[Callable[[], None]] = []
 
     def check(name: str, find: Callable[..., list[str] | None], *arguments: object) -> None:
+        queued.append(lambda: run_check(name, find, *arguments))
+
+    def run_queued() -> None:
+        in_parallel(lambda call: call(), queued)
+        queued.clear()
+
+    def run_check(name: str, find: Callable[..., list[str] | None], *arguments: object) -> None:
         began = time.monotonic()
         findings = find(*arguments)
         say_time(name, time.monotonic() - began)
@@ -176,6 +184,7 @@ def run_checks(builds: Builds, results: Results, changed: list[str] | None) -> N
     check("Python linter", python_findings)
     check("Python types", lint.type_findings)
     check("tests of the runner", runner_test_failures)
+    run_queued()
     if release := builds.get("release"):
         check("binary size", oversized_binary, release)
         check("manual pages", manual_page_warnings, release)
@@ -184,3 +193,4 @@ def run_checks(builds: Builds, results: Results, changed: list[str] | None) -> N
         check("unread fields", unread_fields.findings, sanitized)
         check("call cycles", cycles.problems, sanitized.name)
         check("C linters", c_findings, changed, sanitized, is_pinned_version("cppcheck", results))
+    run_queued()

@@ -44,6 +44,7 @@ class Options:
     pytest_arguments: tuple[str, ...] = ()
     repeat_arguments: tuple[str, ...] = ()  # The options of tests/run that led to these.
     soak_part: str = ""  # If set, only this part of the soak run can repeat the tests.
+    heavy: bool = True  # Whether the tests with the marker "heavy" run.
 
 
 def read_report(report: Path, log: Path) -> tuple[list[Case], dict[str, float]]:
@@ -85,6 +86,7 @@ class Layer:
         argv += [f"--junitxml={report}", "--durations=10"]
         if self.options.rerun and attempt == 1 and len(files) == 1:
             argv.append("--exitfirst")
+        argv += [] if self.options.heavy else ["-m", "not heavy"]
         argv += [*self.options.pytest_arguments, *(str(self.directory / file) for file in files)]
         scale = int(env.get("NOMAD_TEST_SCALE") or 1)
         done = run(as_root(argv, env), TIMEOUT_PER_FILE * min(len(files), 3) * scale, env)

@@ -20,6 +20,7 @@ from sim import seeds
 CLUSTER_WORKERS = min(2 * CPUS, 8)
 # These files take longest. They start first, so that no worker is left alone with one at the end.
 LONG_FILES = [
+    "test_docker_config.py",
     "test_setup_cluster.py",
     "test_setup_machine.py",
     "test_drain.py",
@@ -48,7 +49,7 @@ BUSY_FILES = [
     "test_costs.py",
 ]
 # Most tests keep only one CPU of a virtual machine busy, so these files get a second machine.
-SECOND_VM_FILES = ["test_devices.py", "test_power.py", "test_volumes.py"]
+SECOND_VM_FILES = ["test_power.py", "test_volumes.py"]
 BENCHMARK_TIMEOUT = 600
 # The caller's PATH comes last: it may have vault, consul or micromamba.
 WIDE_PATH = {"PATH": f"{ENVIRONMENT['PATH']}:{os.environ.get('PATH', '')}"}

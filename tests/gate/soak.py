@@ -54,7 +54,7 @@ class Soak:
             "podman": lambda: portability.podman5(self.layers),
             "rpm": lambda: portability.rpm(self.layers),
             "install": lambda: portability.install(self.layers),
-            "sim": lambda: simulations.run_rows(seeds.fresh(self.seed), self.builds, self.results),
+            "sim": self.sim,
             "mutants": self.mutants,
             "fuzz": self.fuzz,
             "cluster": lambda: self.layers.cluster([]),
@@ -66,6 +66,9 @@ class Soak:
             "arm64": lambda: packaging.test_arm64(self.layers),
             "cross": lambda: packaging.test_cross_builds(self.layers, RELEASES),
         }
+
+    def sim(self) -> None:
+        simulations.run_rows(seeds.for_soak(self.seed), self.builds, self.results)
 
     def resize(self) -> None:
         if self.builds.get("release") and self.layers.download("VM image", "tests/vm/image"):

@@ -21,10 +21,10 @@ def outcome(tmp_path, monkeypatch):
     monkeypatch.setattr(hosts, "LOGS", tmp_path / "logs")
     monkeypatch.setattr(hosts, "as_root", lambda argv, env: argv)
 
-    def of(text, rerun=True, arguments=(), beside=()):
+    def of(text, rerun=True, arguments=(), beside=(), **options):
         (tmp_path / "test_x.py").write_text(HEAD + text)
         results = Results()
-        layer = hosts.Layer(tmp_path, hosts.Options(rerun, {}, arguments), results)
+        layer = hosts.Layer(tmp_path, hosts.Options(rerun, {}, arguments, **options), results)
         layer.conclude(layer.run_together([["test_x.py", *beside]], 1))
         return results, len((tmp_path / "test_x.count").read_text())
 
@@ -50,6 +50,12 @@ def test_only_a_test_that_passes_the_second_time_is_flaky(outcome, tmp_path):
     with open(results.flaky[0].why.split()[-1], encoding="utf-8") as log:
         assert "the first reason" in log.read()
     assert results.failed[0].repeat == f"tests/run {tmp_path.name} test_x.py"
+
+
+@pytest.mark.parametrize("options, passed", [({}, 2), ({"heavy": False}, 1)])
+def test_a_heavy_test_runs_unless_it_is_left_out(outcome, options, passed):
+    results, _ = outcome("@pytest.mark.heavy\ndef test_heavy(): pass\n", **options)
+    assert (results.passed, results.failed, results.skipped) == (passed, [], [])
 
 
 def test_without_reruns_a_flaky_test_fails(outcome):

@@ -8,6 +8,7 @@ import re
 SEEDS_FILE = pathlib.Path(__file__).with_name("seeds.txt")
 BUILDS = ("sanitized", "release")
 MUTANT_PREFIX = "mutant: "
+SOAK_PREFIX = "soak: "
 
 # The seeded programs by name, with their paths below a build directory.
 PROGRAMS = {
@@ -100,8 +101,12 @@ def load(path: pathlib.Path = SEEDS_FILE) -> list[Row]:
 
 
 def for_gate() -> list[Row]:
-    """Leaves out the seeds of mutants, which mutants.py runs with and without the mutation."""
-    return [row for row in load() if not row.reason.startswith(MUTANT_PREFIX)]
+    """Leaves out the seeds of the soak run, and those that mutants.py runs."""
+    return [row for row in load() if not row.reason.startswith((MUTANT_PREFIX, SOAK_PREFIX))]
+
+
+def for_soak(first_seed: int) -> list[Row]:
+    return [row for row in load() if row.reason.startswith(SOAK_PREFIX)] + fresh(first_seed)
 
 
 def fresh(first_seed: int) -> list[Row]:
