@@ -235,6 +235,13 @@ static int filter_rows(struct fixture *x, const char *text, size_t rows)
     return r;
 }
 
+/* These tests count steps. The time of a match would mostly be that of the sanitizer's malloc(). */
+bool __wrap_budget_charge_time(struct budget *b);
+bool __wrap_budget_charge_time(struct budget *b)
+{
+    return budget_step(b, 0);
+}
+
 static const char *nested(struct fixture *x, const char *each, const char *inner, size_t n)
 {
     return arena_printf(x->a, "%s%s%s", repeated(x->a, each, n), inner, repeated(x->a, "}", n));
