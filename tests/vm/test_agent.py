@@ -53,7 +53,7 @@ job "{name}" {{
 
 
 def fulfils(text, condition):
-    """jq runs outside the VM, where it starts thirty times faster."""
+    """jq runs outside the VM, because an emulated one takes over a second to start."""
     done = subprocess.run(["jq", "-e", condition], input=text, text=True, capture_output=True)
     return done.returncode == 0
 
@@ -70,7 +70,7 @@ def until(vm, path, condition):
             return json.loads(body)
         assert time.monotonic() < end, f"{path} does not fulfil {condition}: {body or header}"
         index = "".join(re.findall(r"(?im)^x-nomad-index: *(\d+)", header)) or "0"
-        time.sleep(0.5)
+        time.sleep(0.5)  # Errors and statistics do not block, so the polls need a pause.
 
 
 def start_agent(vm, *options):
@@ -148,7 +148,7 @@ def test_usage_is_measured(agent, run_job):
     agent.sh(f"until [ -e {ready} ]; do sleep 0.1; done")
     path = f"client/allocation/{alloc['ID']}/stats"
     until(agent, path, ".ResourceUsage.CpuStats.Percent > 10")
-    stats = agent.get(f"{path}")
+    stats = agent.get(path)
     for usage in (stats["ResourceUsage"], stats["Tasks"]["t"]["ResourceUsage"]):
         memory = usage["MemoryStats"]
         assert 20_000_000 < memory["MaxUsage"] <= 41 << 20 and not memory["MaxUsageSampled"]
