@@ -4,6 +4,7 @@
 
 #include <errno.h>
 
+#include "model/csi.h"
 #include "model/job_services.h"
 #include "model/multiregion.h"
 #include "model/table.h"
@@ -69,6 +70,8 @@ static const struct field task_fields[] = {
       .sub = &task_schedule_schema),
     F(31, systemd, "Systemd", "systemd", FT_OBJ, N, .flags = FF_BLOCK | FF_OMIT,
       .sub = &task_systemd_schema),
+    F(32, csi_plugin, "CSIPluginConfig", "csi_plugin", FT_OBJ, N, .flags = FF_BLOCK | FF_OMIT,
+      .sub = &csi_plugin_config_schema),
 };
 SCHEMA(task_schema, "Task", task_fields);
 #undef S

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The job: what the user asks for. Field names, defaults and meaning are Nomad's (job
- * specification of 1.0.18 and 2.0.5) without Connect and CSI plugins. Durations
+ * specification of 1.0.18 and 2.0.5) without Connect. Durations
  * are nanoseconds, sizes MB, cpu MHz, as there. A job object is one arena; it is shared by
  * reference between the state's tables and all its allocations and never changes. */
 #pragma once
@@ -273,7 +273,8 @@ struct task {
     bool leader;
     struct consul_access *consul; /* NULL: its group's */
     struct task_schedule *schedule;
-    struct task_systemd *systemd; /* model/task_systemd.h */
+    struct task_systemd *systemd;         /* model/task_systemd.h */
+    struct csi_plugin_config *csi_plugin; /* model/csi.h */
 };
 
 struct task_group {

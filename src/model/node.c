@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/hash.h"
+#include "model/csi.h"
 #include "model/table.h"
 
 #define B CHG_NONE
@@ -229,6 +230,11 @@ static const struct field node_fields[] = {
       .sub = &volume_report_schema),
     F(34, outdated, "Outdated", NULL, FT_BOOL, B, .flags = FF_SERVER | FF_OMIT),
     F(35, is_overdue, "HeartbeatOverdue", NULL, FT_BOOL, B, .flags = FF_SERVER | FF_OMIT),
+    F(36, csi_nodes, "CSINodePlugins", NULL, FT_OMAP, B, .flags = FF_THERE,
+      .sub = &csi_instance_schema),
+    F(37, csi_controllers, "CSIControllerPlugins", NULL, FT_OMAP, B, .flags = FF_THERE,
+      .sub = &csi_instance_schema),
+    F(38, csi_mounts, "CSIMounts", NULL, FT_OBJS, B, .flags = FF_OMIT, .sub = &csi_claim_schema),
     F(28, last_drain, "LastDrain", NULL, FT_OBJ, B, .sub = &drain_metadata_schema,
       .flags = FF_SERVER),
 };

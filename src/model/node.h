@@ -113,14 +113,17 @@ struct node {
     bool held;           /* down with too many others: its work stays its own (heartbeat.h) */
     bool is_overdue;     /* A new leader misses its heartbeat, but has not marked it down yet. */
     const char *status_description;
-    int64_t status_updated_at;  /* seconds since 1970 */
-    struct objs events;         /* node_event, the last ten */
-    struct omap drivers;        /* driver_info by name */
-    struct omap host_volumes;   /* host_volume by name */
-    struct omap host_networks;  /* host_network by name */
-    int64_t max_allocs;         /* it may have at a time; 0: any number */
-    bool gc_volumes;            /* those made on it are forgotten with it */
-    struct objs volume_reports; /* volume_report */
+    int64_t status_updated_at;              /* seconds since 1970 */
+    struct objs events;                     /* node_event, the last ten */
+    struct omap drivers;                    /* driver_info by name */
+    struct omap host_volumes;               /* host_volume by name */
+    struct omap host_networks;              /* host_network by name */
+    int64_t max_allocs;                     /* it may have at a time; 0: any number */
+    bool gc_volumes;                        /* those made on it are forgotten with it */
+    struct objs volume_reports;             /* volume_report */
+    struct omap csi_nodes, csi_controllers; /* These have a csi_instance by plugin ID. */
+    /* A registration lists the csi_claim of each volume that may be mounted. It is not stored. */
+    struct objs csi_mounts;
     bool outdated; /* This record is from a snapshot, and the node has not registered since. */
     uint64_t create_index, modify_index;
     struct val legacy_resources, legacy_reserved; /* only on the wire, for Nomad 1.0 */

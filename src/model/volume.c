@@ -52,7 +52,7 @@ static const char *per_alloc_suffix(const struct volume_request *q, const char *
 bool volume_source_is(const struct volume_request *q, const char *alloc_name, const char *name)
 {
     const size_t n = strlen(nonull(q->source));
-    return strncmp(name, nonull(q->source), n) == 0 &&
+    return !volume_is_csi(q) && strncmp(name, nonull(q->source), n) == 0 &&
            streq(name + n, nonull(per_alloc_suffix(q, alloc_name)));
 }
 
@@ -106,6 +106,14 @@ bool volume_has_copy_on(const struct volume *v, const struct uuid *node)
     while (i < v->copies.n && !uuid_eq(&v->copies.items[i], node))
         i++;
     return i < v->copies.n;
+}
+
+bool group_has_host_volume(const struct task_group *g)
+{
+    for (size_t i = 0; g && i < g->volumes.n; i++)
+        if (!volume_is_csi(g->volumes.items[i].value))
+            return true;
+    return false;
 }
 
 bool volume_is_exclusive(const struct volume_request *q)

@@ -129,8 +129,14 @@ void volume_parameters_json(const struct smap *parameters, struct buf *out);
  * allocation's index, as in "data[3]". The result is borrowed from `q` or allocated in `a`, and is
  * NULL if out of memory. */
 const char *volume_source(struct arena *a, const struct volume_request *q, const char *alloc_name);
-/* Compares volume_source() with `name`, without building it. */
+/* Returns whether the request is for the host volume `name`, without building volume_source(). */
 bool volume_source_is(const struct volume_request *q, const char *alloc_name, const char *name);
+
+static inline bool volume_is_csi(const struct volume_request *q)
+{
+    return streq(q->type, "csi");
+}
+bool group_has_host_volume(const struct task_group *g); /* It accepts NULL. */
 
 /* Returns NULL if the volume can satisfy the request, or else the reason for users. */
 const char *volume_refusal(const struct volume *v, const struct volume_request *q);

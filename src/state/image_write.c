@@ -2,6 +2,7 @@
 #include <errno.h>
 
 #include "base/hash.h"
+#include "model/csi.h"
 #include "model/diagnosis.h"
 #include "model/job_wait.h"
 #include "state/enrollment.h"
@@ -155,9 +156,10 @@ static int write_end(struct writer *w)
 static bool is_written(const struct snap *v, size_t i)
 {
     enum state_table t = image_table(i);
-    const unsigned since = t >= TABLE_JOB_DEPENDENCIES ? JOB_WAIT_FORMAT
-                           : t >= TABLE_CAUSE_RECORDS  ? DIAGNOSIS_FORMAT
-                                                       : ENROLLMENT_FORMAT;
+    const unsigned since = t >= TABLE_CSI_PLUGINS        ? CSI_FORMAT
+                           : t >= TABLE_JOB_DEPENDENCIES ? JOB_WAIT_FORMAT
+                           : t >= TABLE_CAUSE_RECORDS    ? DIAGNOSIS_FORMAT
+                                                         : ENROLLMENT_FORMAT;
     if (t >= TABLE_CLUSTER_CA && snap_entry_version(v) < since && !snap_count(v, t))
         return false;
     return table_defs[t].schema && !table_defs[t].derived &&

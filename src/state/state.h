@@ -43,6 +43,9 @@ enum state_table {
     TABLE_CLIENT_CERTIFICATES,
     TABLE_CAUSE_RECORDS,    /* See state/cause_records.h. */
     TABLE_JOB_DEPENDENCIES, /* See state/job_waits.h. */
+    TABLE_CSI_PLUGINS,      /* See state/csi.h for this table and the next two. */
+    TABLE_CSI_VOLUMES,
+    TABLE_CSI_CLAIMS,
 #define KIND(type, NAME, table_name, table, ...) TABLE_##NAME = (table),
 #include "model/kinds.def"
     STATE_TABLE_MAX = NEXT_TABLE
@@ -72,6 +75,12 @@ enum state_index {
     VOLUMES_BY_NODE = 1,
     CLAIMS_BY_JOB = 1,
     CLAIMS_BY_VOLUME,
+    NODES_WITH_CSI_PLUGINS = NODES_BY_CLASS + 1, /* The rest are for state/csi.h. */
+    JOBS_WITH_CSI_PLUGINS = JOBS_BY_TOKEN + 1,
+    CSI_CLAIMS_BY_VOLUME = 1,
+    CSI_CLAIMS_BY_ALLOC,
+    CSI_CLAIMS_BY_NODE,
+    CSI_CLAIMS_BY_CONTROLLER,
 };
 
 /* Sums over the node's allocations: those that hold resources (alloc_holds_resources), and of these

@@ -2,6 +2,7 @@
 #include "state/tables.h"
 
 #include "base/hash.h"
+#include "model/csi.h"
 #include "model/diagnosis.h"
 #include "model/enrollment.h"
 #include "model/job_wait.h"
@@ -117,6 +118,13 @@ KEY_UUID(claim_by_volume, volume_claim, volume_id)
 KEY_UUID(join_token_by_id, join_token, id)
 KEY_UUID(certificate_by_key, client_certificate, key_id)
 KEY_ID(causes_by_job, cause_record, job_id)
+KEY_TEXT(csi_plugin_by_id, csi_plugin, id)
+KEY_ID(csi_volume_by_id, csi_volume, id)
+KEY_UUID(csi_claim_by_id, csi_claim, id)
+KEY_ID(csi_claim_by_volume, csi_claim, volume_id)
+KEY_UUID(csi_claim_by_alloc, csi_claim, alloc_id)
+KEY_UUID(csi_claim_by_node, csi_claim, node_id)
+KEY_UUID(csi_claim_by_controller, csi_claim, controller_id)
 
 static size_t object_by_key(const struct object_kind *kind, const struct obj *o, char *out)
 {
@@ -140,6 +148,17 @@ static size_t job_everywhere(const struct obj *o, char *out)
     bool launched = j->type == JOB_SYSBATCH && !isempty(j->parent_id);
     bool wanted = job_runs_everywhere(j) && !j->stop && !job_is_template(j) && !launched;
     return wanted ? job_by_id(o, out) : STORE_NO_KEY;
+}
+
+static size_t node_with_csi_plugins(const struct obj *o, char *out)
+{
+    const struct node *n = DATA(o, node);
+    return n->csi_nodes.n || n->csi_controllers.n ? node_by_id(o, out) : STORE_NO_KEY;
+}
+
+static size_t job_with_csi_plugins(const struct obj *o, char *out)
+{
+    return job_has_csi_plugin(DATA(o, job)) ? job_by_id(o, out) : STORE_NO_KEY;
 }
 
 struct key key_of_token(const char *ns, const char *parent_id, const char *token)
@@ -205,9 +224,10 @@ static size_t the_only_one(const struct obj *o, char *out)
     return key_bytes(out, 0, "1", 1);
 }
 
-static const struct store_index node_indexes[] = {{"class", node_by_class}};
-static const struct store_index job_indexes[] = {{"everywhere", job_everywhere},
-                                                 {"token", job_by_token}};
+static const struct store_index node_indexes[] = {{"class", node_by_class},
+                                                  {"csi", node_with_csi_plugins}};
+static const struct store_index job_indexes[] = {
+    {"everywhere", job_everywhere}, {"token", job_by_token}, {"csi", job_with_csi_plugins}};
 static const struct store_index summary_indexes[] = {{"queue", summary_by_queue}};
 static const struct store_index dependency_indexes[] = {{"waiting", dependency_by_waiting}};
 static const struct store_index alloc_indexes[] = {{"node", alloc_by_node},
@@ -226,6 +246,10 @@ static const struct store_index role_indexes[] = {{"name", role_by_name}};
 static const struct store_index volume_indexes[] = {{"node", volume_by_node}};
 static const struct store_index claim_indexes[] = {{"job", claim_by_job},
                                                    {"volume", claim_by_volume}};
+static const struct store_index csi_claim_indexes[] = {{"volume", csi_claim_by_volume},
+                                                       {"alloc", csi_claim_by_alloc},
+                                                       {"node", csi_claim_by_node},
+                                                       {"controller", csi_claim_by_controller}};
 
 const struct store_table state_tables[STATE_TABLE_MAX] = {
     [TABLE_NODES] = {"nodes", node_by_id, node_indexes, ARRAY_LEN(node_indexes)},
@@ -261,6 +285,10 @@ const struct store_table state_tables[STATE_TABLE_MAX] = {
     [TABLE_CAUSE_RECORDS] = {"cause_records", causes_by_job, NULL, 0},
     [TABLE_JOB_DEPENDENCIES] = {"job_dependencies", dependency_by_awaited, dependency_indexes,
                                 ARRAY_LEN(dependency_indexes)},
+    [TABLE_CSI_PLUGINS] = {"csi_plugins", csi_plugin_by_id, NULL, 0},
+    [TABLE_CSI_VOLUMES] = {"csi_volumes", csi_volume_by_id, NULL, 0},
+    [TABLE_CSI_CLAIMS] = {"csi_claims", csi_claim_by_id, csi_claim_indexes,
+                          ARRAY_LEN(csi_claim_indexes)},
 #define KIND(type, NAME, table_name, ...) [TABLE_##NAME] = {table_name, type##_by_key},
 #include "model/kinds.def"
     [TABLE_ACL_TOKENS].indexes = token_indexes,
@@ -301,6 +329,9 @@ const struct table_def table_defs[STATE_TABLE_MAX] = {
     [TABLE_CLIENT_CERTIFICATES] = {STORED(client_certificate)},
     [TABLE_CAUSE_RECORDS] = {STORED(cause_record)},
     [TABLE_JOB_DEPENDENCIES] = {STORED(job_dependency)},
+    [TABLE_CSI_PLUGINS] = {STORED(csi_plugin)},
+    [TABLE_CSI_VOLUMES] = {STORED(csi_volume)},
+    [TABLE_CSI_CLAIMS] = {STORED(csi_claim)},
 #define KIND(type, NAME, ...) [TABLE_##NAME] = {STORED(type), &type##_kind},
 #include "model/kinds.def"
 };
