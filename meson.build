@@ -94,6 +94,9 @@ libyaml = dependency('yaml-0.1')
 snappy = cc.find_library('snappy', has_headers: 'snappy-c.h')
 libcrypt = dependency('libcrypt')
 ldns = dependency('ldns')
+nghttp2 = dependency('libnghttp2')
+protobuf_c = dependency('libprotobuf-c')
+protoc_c = find_program('protoc-c', native: true)
 cmocka = dependency('cmocka', required: get_option('tests') or get_option('simulators'))
 
 # Each directory is a static library that may include only the ones it names: the table in

@@ -41,11 +41,13 @@ BuildRequires:  pkgconfig(libcrypt)
 BuildRequires:  pkgconfig(libcurl)
 BuildRequires:  pkgconfig(libmicrohttpd)
 BuildRequires:  pkgconfig(libnftables)
+BuildRequires:  pkgconfig(libnghttp2)
 BuildRequires:  pkgconfig(libnl-3.0)
 BuildRequires:  pkgconfig(libnl-nf-3.0)
 BuildRequires:  pkgconfig(libnl-route-3.0)
 BuildRequires:  pkgconfig(libpcre2-32)
 BuildRequires:  pkgconfig(libpcre2-8)
+BuildRequires:  pkgconfig(libprotobuf-c)
 BuildRequires:  pkgconfig(libseccomp)
 BuildRequires:  pkgconfig(libsystemd)
 BuildRequires:  pkgconfig(libuv)
@@ -54,6 +56,7 @@ BuildRequires:  pkgconfig(libzstd)
 BuildRequires:  pkgconfig(openssl)
 BuildRequires:  pkgconfig(yaml-0.1)
 BuildRequires:  pkgconfig(zlib)
+BuildRequires:  protobuf-c-compiler
 BuildRequires:  selinux-policy-devel
 BuildRequires:  snappy-devel
 BuildRequires:  systemd-rpm-macros
