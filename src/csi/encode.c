@@ -41,7 +41,7 @@ static void *copy_message(struct encoder *e, const void *message,
 
 /* Allocates a message. protobuf-c spells its name in two ways. */
 #define NEW(e, Type, type, ...)                                                                    \
-    copy_message(e, &(Pb__##Type){__VA_ARGS__}, &pb__##type##__descriptor)
+    copy_message(e, &(struct Pb__##Type){__VA_ARGS__}, &pb__##type##__descriptor)
 /* These initialize a field. As in proto3, a zero is not sent. */
 #define SCALAR(field, value) .has_##field = (value) != 0, .field = (value)
 #define MAP(e, field, map) .n_##field = (map).n, .field = encode_map(e, &(map))

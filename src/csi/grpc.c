@@ -335,7 +335,7 @@ static void session_transfer(struct session *s)
         session_close(s, "the plugin closed the connection before it responded");
     else if (r < 0 ||
              (!nghttp2_session_want_read(s->http2) && !nghttp2_session_want_write(s->http2)))
-        session_close(s, "the plugin sent data that is not valid HTTP/2");
+        session_close(s, "the plugin sent data that is not valid HTTP/2, or an overlong header");
     else if (s != s->channel->current && s->n_calls == 0)
         session_close(s, "");
     else
