@@ -11,6 +11,7 @@ fuzzers = {
   'constraint': [model],
   'cni': [helper],
   'consul': [consul],
+  'csi': [csi],
   'docker': [docker],
   'env_file': [client],
   'gossip': [gossip],

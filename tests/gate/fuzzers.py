@@ -22,6 +22,7 @@ RUNS = {
     "cni": 30000,
     "constraint": 10000,
     "consul": 12000,
+    "csi": 20000,
     "gossip": 20000,
     "hcl": 3000,
     "http": 40,
