@@ -11,7 +11,7 @@ from pathlib import Path
 from gate import checks, fuzzers, hosts, quick, simulations
 from gate.builds import Builds
 from gate.changes import Graph
-from gate.process import CPUS, ENVIRONMENT, PYTHON, ROOT, as_root, run
+from gate.process import CPUS, ENVIRONMENT, PYTHON, ROOT, as_root, in_parallel, run
 from gate.programs import Program, list_programs, run_programs
 from gate.results import Results, say, say_time
 from sim import seeds
@@ -87,9 +87,16 @@ class Layers:
         say_time(f"download: {name}", done.seconds)
         return self.results.expect(f"download: {name}", done, " ".join(argv))
 
-    def download_peers(self) -> None:
+    def build_csi_plugin(self) -> None:
+        self.download("CSI test plugin", PYTHON, "tests/cluster/csi_plugin_build.py")
+
+    def download_packages(self) -> None:
         self.download("Debian packages for hosts", PYTHON, "tests/cluster/packages.py")
         self.download("Vault, Consul, MinIO and Valgrind", PYTHON, "tests/cluster/peers.py")
+
+    def download_peers(self) -> None:
+        """The plugin compiles while the other downloads wait for the network."""
+        in_parallel(lambda step: step(), [self.build_csi_plugin, self.download_packages], 2)
 
     def programs(self, suite: str, build: Path) -> list[Program]:
         return [program for program in list_programs(build) if suite in program.suites]
