@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* alloc status. */
+#include "cli/csi.h"
 #include "cli/device_status.h"
 #include "cli/usage_text.h"
 #include "cli/verbs.h"
@@ -291,6 +292,7 @@ int alloc_detail(struct cli *c, const char *prefix)
                                            enum_text(&task_run_state_texts, s->state))));
         print_resources(c, a, a->task_states.items[i].key, stats);
         print_usage(c, usage_of_task(c, stats, a->task_states.items[i].key, s));
+        csi_print_task_volumes(c, a, a->task_states.items[i].key);
         print_events(c, s);
     }
     if (flag_on(c, "verbose") && a->metrics) {

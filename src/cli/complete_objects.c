@@ -80,6 +80,20 @@ static void add_searched(struct cli *c, const char *context, const char *prefix,
             strs_add(c->arena, out, ids->list.items[i].s.p);
 }
 
+/* Users choose these IDs. Brackets are offered, because per_alloc volumes have them. */
+static void add_csi_ids(struct cli *c, const char *context, const char *prefix, struct strs *out)
+{
+    struct strs ids = {0};
+    add_searched(c, context, prefix, &ids);
+    for (size_t i = 0; i < ids.n; i++) {
+        char *masked = arena_strdup(c->arena, ids.items[i]);
+        for (char *p = masked; (p = strpbrk(p, "[]"));)
+            *p = '_';
+        if (is_plain_word(c, masked))
+            strs_add(c->arena, out, ids.items[i]);
+    }
+}
+
 struct strs complete_objects(struct cli *c, const char *context, const char *prefix)
 {
     struct strs out = {0};
@@ -97,6 +111,11 @@ struct strs complete_objects(struct cli *c, const char *context, const char *pre
     } else if (streq(context, "jobs_and_nodes")) {
         add_searched(c, "jobs", prefix, &out);
         add_nodes(c, prefix, &out);
+    } else if (list_has("volumes, plugins", context)) {
+        add_csi_ids(c, context, prefix, &out);
+    } else if (list_has("all_volumes, snapshot_owners", context)) {
+        add_searched(c, "host_volumes", prefix, &out);
+        add_csi_ids(c, streq(context, "all_volumes") ? "volumes" : "plugins", prefix, &out);
     } else {
         add_searched(c, context, prefix, &out);
     }

@@ -166,7 +166,7 @@ static bool volume_is_arriving(struct cli *c, const struct node *drained, const 
     struct objs volumes;
     const char *path =
         arena_printf(c->arena, "/v1/volumes?type=host&namespace=%s", url_escape(c, ns));
-    if (!g->volumes.n || api_get_list(c, &volume_stub_schema, path, &volumes))
+    if (!group_has_host_volume(g) || api_get_list(c, &volume_stub_schema, path, &volumes))
         return false;
     OBJS_FOR (const struct volume, v, volumes)
         if (!uuid_eq(&v->node_id, &drained->id) && drain_group_uses_volume(g, nonull(v->name)) &&

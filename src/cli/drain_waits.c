@@ -37,10 +37,10 @@ static bool is_kept(struct cli *c, const struct allocation *a)
     return api_get(c, &allocation_schema, path, (void **)&now) == 0 && now && keeps_running(now);
 }
 
-static bool is_service_with_volumes(const struct allocation *a)
+static bool is_service_with_host_volume(const struct allocation *a)
 {
     const struct task_group *g = a->job ? job_find_group(a->job, a->task_group) : NULL;
-    return g && g->volumes.n && a->job->type == JOB_SERVICE;
+    return group_has_host_volume(g) && a->job->type == JOB_SERVICE;
 }
 
 static bool has_plugin_volume(struct cli *c, const struct allocation *a)
@@ -48,7 +48,7 @@ static bool has_plugin_volume(struct cli *c, const struct allocation *a)
     struct objs volumes;
     const char *path =
         arena_printf(c->arena, "/v1/volumes?type=host&namespace=%s", url_escape(c, nonull(a->ns)));
-    if (!is_service_with_volumes(a) || api_get_list(c, &volume_stub_schema, path, &volumes))
+    if (!is_service_with_host_volume(a) || api_get_list(c, &volume_stub_schema, path, &volumes))
         return false;
     OBJS_FOR (const struct volume, v, volumes)
         if (!isempty(v->plugin_id) &&
@@ -80,7 +80,7 @@ static bool add_held_volumes(struct cli *c, const struct objs *allocs,
                              const struct drain_strategy *strategy, struct strs *out)
 {
     OBJS_FOR (const struct allocation, a, *allocs)
-        if (is_service_with_volumes(a) && uuid_is_zero(&a->next_allocation) &&
+        if (is_service_with_host_volume(a) && uuid_is_zero(&a->next_allocation) &&
             (!alloc_terminal(a) || alloc_should_leave(a)))
             return drain_add_held_volumes(c, &a->node_id, strategy, out);
     return false;
@@ -137,11 +137,11 @@ static void add_batch_work(struct cli *c, const struct objs *allocs, const struc
             (a->job->type != JOB_BATCH && a->job->type != JOB_SYSBATCH))
             continue;
         const struct task_group *g = job_find_group(a->job, a->task_group);
-        add_once(
-            c, out,
-            arena_printf(c->arena, "Batch work may finish: %s runs here %s%s",
-                         drain_job_text(c, a->ns, a->job_id), until,
-                         g && g->volumes.n ? "; its volumes and their users wait for it" : ""));
+        add_once(c, out,
+                 arena_printf(c->arena, "Batch work may finish: %s runs here %s%s",
+                              drain_job_text(c, a->ns, a->job_id), until,
+                              group_has_host_volume(g) ? "; its volumes and their users wait for it"
+                                                       : ""));
     }
 }
 

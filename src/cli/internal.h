@@ -231,6 +231,8 @@ int fail(struct cli *c, const char *fmt, ...) printf_like(2, 3); /* a line to st
 int fail_api(struct cli *c, const char *what);
 /* Turns "[bold]", "[green]", "[reset]", … into escapes, or drops them. */
 const char *colorize(struct cli *c, const char *text);
+/* Prints an empty line, the title in bold, and the text. */
+void say_section(struct cli *c, const char *title, const char *text);
 
 /* Rows of texts. A cell is one line whatever it holds: control characters become spaces. */
 struct table {
@@ -245,6 +247,7 @@ void table_end(struct table *t);
 #define table_row(t, ...) (table_cells(t, __VA_ARGS__), table_end(t))
 void table_head(struct table *t, const char *names);                          /* "ID|Name|Status" */
 const char *strs_text(struct cli *c, const struct strs *l, const char *glue); /* "a,b" */
+const char *pairs_text(struct cli *c, const struct smap *m, const char *glue); /* "a=1,b=2" */
 void sort_texts(const struct strs *l);                    /* Sorts the items in place. */
 const char *shell_quote(struct cli *c, const char *text); /* It quotes only if necessary. */
 const char *shell_quote_always(struct cli *c, const char *text);
@@ -259,6 +262,7 @@ const char *time_text(struct cli *c, nsec_t t);             /* local date, "N/A"
 const char *time_ago(struct cli *c, nsec_t t);
 /* These return JSON for the body of a request or for a part of a text. */
 const char *format_json(struct cli *c, const struct schema *s, const void *obj);
+const char *format_compact_json(struct cli *c, const struct schema *s, const void *obj);
 const char *format_val(struct cli *c, struct val v);
 const char *json_text(struct cli *c, const char *text);
 /* These return the whole output of a command, as JSON or through -t. They call say_data_follows().

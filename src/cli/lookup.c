@@ -39,6 +39,7 @@ const struct command_group command_groups[] = {
     {"namespace", "Manage namespaces"},
     {"node", "Manage client nodes and node pools"},
     {"operator", "Maintain, back up and troubleshoot the cluster"},
+    {"plugin", "Inspect CSI plugins"},
     {"quota", "Manage resource quotas"},
     {"scaling", "Inspect scaling policies"},
     {"server", "Manage server membership"},
@@ -47,7 +48,7 @@ const struct command_group command_groups[] = {
     {"system", "Run garbage collection and other maintenance"},
     {"tls", "Create and inspect TLS certificates"},
     {"var", "Manage encrypted variables and locks"},
-    {"volume", "Manage dynamic host volumes"},
+    {"volume", "Manage dynamic host volumes and CSI volumes"},
     {NULL},
 };
 

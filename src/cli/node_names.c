@@ -48,7 +48,7 @@ const struct node_stub *node_select(const struct objs *stubs, const char *text)
     return n_names == 1 ? by_name : NULL;
 }
 
-static int fail_selection(struct cli *c, const struct objs *stubs, const char *text)
+int node_fail_selection(struct cli *c, const struct objs *stubs, const char *text)
 {
     struct table t = {{0}};
     size_t matches = 0;
@@ -82,7 +82,7 @@ int find_node(struct cli *c, const char *text, struct node **ret)
         return fail_api(c, "querying node info");
     const struct node_stub *only = node_select(&stubs, text);
     if (!only)
-        return fail_selection(c, &stubs, text);
+        return node_fail_selection(c, &stubs, text);
     OBJS_FOR (const struct node_stub, n, stubs)
         if (n != only && has_name(n, text))
             fail(c,

@@ -12,6 +12,8 @@ bool node_matches(const struct node_stub *n, const char *text);
  * is ambiguous. An ID as tables print it takes precedence over a name, so that no node can take
  * over another's requests by its choice of a name. */
 const struct node_stub *node_select(const struct objs *stubs, const char *text);
+/* Prints why node_select() has returned NULL, and returns the exit code. */
+int node_fail_selection(struct cli *c, const struct objs *stubs, const char *text);
 
 /* A zeroed struct is ready for use. The first lookup lists the nodes. If that fails, as it does
  * without node:read, no name is known and no error is printed. */

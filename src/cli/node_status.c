@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "cli/node_names.h"
+#include "cli/csi.h"
 #include "cli/device_status.h"
 #include "cli/drain.h"
 #include "cli/verbs.h"
@@ -156,7 +157,34 @@ static const char *uptime(struct cli *c, const struct host_stats *s)
     return arena_strndup(c->arena, nonull(b.p), b.n);
 }
 
-static void print_basic(struct cli *c, const struct node *n, const struct host_stats *s)
+/* Returns the IDs of the CSI volumes that running allocations use. */
+static const char *csi_volume_ids(struct cli *c, const struct objs *allocs)
+{
+    struct strs ids = {0};
+    OBJS_FOR (const struct allocation, a, *allocs) {
+        const struct task_group *g = a->job ? job_find_group(a->job, a->task_group) : NULL;
+        for (size_t i = 0; g && a->client_status == ALLOC_RUNNING && i < g->volumes.n; i++) {
+            const struct volume_request *q = g->volumes.items[i].value;
+            const char *id = volume_source(c->arena, q, a->name);
+            if (volume_is_csi(q) && !strs_has(&ids, id))
+                strs_add(c->arena, &ids, id);
+        }
+    }
+    sort_texts(&ids);
+    return strs_text(c, &ids, ",");
+}
+
+static void print_csi_volumes(struct cli *c, const struct node *n)
+{
+    const char *path =
+        arena_printf(c->arena, "/v1/volumes?type=csi&namespace=*&node_id=%s", UUID_Z(&n->id));
+    const struct objs stubs = api_try_list(c, &csi_volume_stub_schema, path);
+    if (stubs.n)
+        say_section(c, "CSI Volumes", csi_volume_table(c, &stubs, true));
+}
+
+static void print_basic(struct cli *c, const struct node *n, const struct objs *allocs,
+                        const struct host_stats *s)
 {
     struct table t = {{0}};
     table_row(&t, "ID", UUID_Z(&n->id));
@@ -169,11 +197,14 @@ static void print_basic(struct cli *c, const struct node *n, const struct host_s
         table_row(&t, "Last Drain", last_drain(c, n->last_drain));
     table_row(&t, "Eligibility", enum_text(&node_eligibility_texts, n->eligibility));
     table_row(&t, "Status", enum_text(&node_status_texts, n->status));
+    table_row(&t, "CSI Controllers", names(c, &n->csi_controllers));
+    table_row(&t, "CSI Drivers", names(c, &n->csi_nodes));
     if (s)
         table_row(&t, "Uptime", uptime(c, s));
     if (!flag_on(c, "verbose") || flag_on(c, "short")) {
         table_row(&t, "Host Volumes", names(c, &n->host_volumes));
         table_row(&t, "Host Networks", names(c, &n->host_networks));
+        table_row(&t, "CSI Volumes", csi_volume_ids(c, allocs));
         table_row(&t, "Driver Status", drivers(c, n));
     }
     say("%s", kv_format(c->arena, &t));
@@ -408,9 +439,10 @@ static void print_long(struct cli *c, const struct node *n, const struct objs *a
     int r = api_get(c, &host_stats_schema, path, (void **)&s);
     if (r)
         fail(c, "\nerror fetching node stats: %s", c->err.text);
-    print_basic(c, n, s);
+    print_basic(c, n, allocs, s);
     if (flag_on(c, "verbose")) {
         print_volumes_and_networks(c, n);
+        print_csi_volumes(c, n);
         print_drivers(c, n);
     }
     print_events(c, n);
@@ -441,7 +473,7 @@ int node_detail(struct cli *c, const char *prefix)
         return fail_api(c, "querying node allocations");
     web_page(c, "View client details and metrics", "/clients/", UUID_Z(&n->id), NULL);
     if (flag_on(c, "short"))
-        print_basic(c, n, NULL);
+        print_basic(c, n, &allocs, NULL);
     else
         print_long(c, n, &allocs);
     struct strs waits = n->drain ? drain_wait_reasons(c, &allocs, n->drain) : (struct strs){0};

@@ -4,6 +4,7 @@
 
 #include "agent/version.h"
 #include "cli/node_names.h"
+#include "cli/csi.h"
 #include "cli/verbs.h"
 
 /* ---- eval status ---- */
@@ -147,10 +148,22 @@ static int show_namespace(struct cli *c, const char *prefix)
     return run_with_id(c, namespace_status_run, prefix);
 }
 
+static int show_plugin(struct cli *c, const char *prefix)
+{
+    return run_with_id(c, plugin_status_run, prefix);
+}
+
+static int show_csi_volume(struct cli *c, const char *prefix)
+{
+    struct any_volume v;
+    return volume_find_any(c, VOLUME_TYPE_CSI, prefix, false, &v) ?: csi_print_volume(c, v.csi->id);
+}
+
 static const struct {
     const char *context, *word;
     int (*show)(struct cli *c, const char *prefix);
-    bool is_fallback; /* It counts only if nothing else matches. */
+    bool is_fallback;    /* It counts only if nothing else matches. */
+    bool yields_to_node; /* A node with that name takes precedence too. */
 } kinds[] = {
     {"jobs", "job", job_detail},
     {"allocs", "alloc", alloc_detail},
@@ -158,6 +171,8 @@ static const struct {
     {"evals", "eval", eval_detail},
     {"deployment", "deployment", show_deployment, true},
     {"namespaces", "namespace", show_namespace, true},
+    {"volumes", "volume", show_csi_volume, true, true},
+    {"plugins", "plugin", show_plugin, true, true},
 };
 
 /* All contexts, those too that have no command to show them. */
@@ -194,6 +209,8 @@ static int run_status(struct cli *c)
         const struct val *l = val_get(found->matches, str_of(kinds[i].context));
         if (!l || l->type != VAL_LIST || l->list.n == 0 || (hits && kinds[i].is_fallback))
             continue;
+        if (kinds[i].yields_to_node && node_has_name(c, NULL, prefix))
+            break;
         /* A job of exactly this name is meant, whatever else begins like it. */
         for (size_t k = 0; k < l->list.n; k++)
             if (l->list.items[k].type == VAL_STR && str_eqz(l->list.items[k].s, prefix))

@@ -44,6 +44,11 @@ const char *colorize(struct cli *c, const char *text)
     return r;
 }
 
+void say_section(struct cli *c, const char *title, const char *text)
+{
+    say("\n%s\n%s", colorize(c, arena_printf(c->arena, "[bold]%s[reset]", title)), text);
+}
+
 void sort_texts(const struct strs *l)
 {
     if (l->n > 1)
@@ -56,6 +61,15 @@ const char *strs_text(struct cli *c, const struct strs *l, const char *glue)
     for (size_t i = 0; i < l->n; i++)
         buf_printf(&text, "%s%s", i ? glue : "", l->items[i]);
     return arena_strndup(c->arena, nonull(text.p), text.n);
+}
+
+const char *pairs_text(struct cli *c, const struct smap *m, const char *glue)
+{
+    struct strs pairs = {0};
+    for (size_t i = 0; i < m->n; i++)
+        strs_add(c->arena, &pairs,
+                 arena_printf(c->arena, "%s=%s", m->items[i].key, nonull(m->items[i].value)));
+    return strs_text(c, &pairs, glue);
 }
 
 void table_add(struct table *t, const char *const *cells, size_t n)
@@ -225,6 +239,13 @@ const char *format_json(struct cli *c, const struct schema *s, const void *obj)
 {
     struct buf b = {0};
     model_json(s, obj, &b, JSONF_PRETTY | JSONF_SECRETS);
+    return taken(c, &b);
+}
+
+const char *format_compact_json(struct cli *c, const struct schema *s, const void *obj)
+{
+    struct buf b = {0};
+    model_json(s, obj, &b, JSONF_SECRETS);
     return taken(c, &b);
 }
 

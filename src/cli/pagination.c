@@ -22,10 +22,13 @@ void say_next_page(struct cli *c)
     if (isempty(c->next_token))
         return;
     const char *line = arena_printf(c->arena, "nomad %s", c->cmd->name);
-    for (size_t i = 0; i < c->n_values; i++)
-        if (!streq(c->values[i].def->name, "page-token") && !streq(c->values[i].def->name, "token"))
-            line = arena_printf(c->arena, "%s -%s=%s", line, c->values[i].def->name,
-                                shell_quote(c, c->values[i].text));
+    for (size_t i = 0; i < c->n_values; i++) {
+        const char *name = c->values[i].def->name, *text = c->values[i].text;
+        if (streq(name, "secret"))
+            text = arena_printf(c->arena, "%.*s=<value>", (int)strcspn(text, "="), text);
+        if (!streq(name, "page-token") && !streq(name, "token"))
+            line = arena_printf(c->arena, "%s -%s=%s", line, name, shell_quote(c, text));
+    }
     for (int i = 0; i < c->n_args; i++)
         line = arena_printf(c->arena, "%s %s", line, shell_quote(c, c->args[i]));
     say("\nResults have been paginated. To get the next page run:\n\n%s -page-token %s", line,

@@ -29,12 +29,14 @@ int spec_from_json_strict(struct cli *c, const struct schema *s, struct str text
     return 0;
 }
 
-static void drop_status_fields(const struct schema *printed, struct strs *unknown)
+static void drop_status_fields(const struct spec_format *format, struct strs *unknown)
 {
     size_t kept = 0;
     for (size_t i = 0; i < unknown->n; i++) {
         const char *path = unknown->items[i]; /* A suggestion may follow it after a space. */
-        if (!schema_field(printed, str_n(path, strcspn(path, " "))))
+        const struct str name = str_n(path, strcspn(path, " "));
+        const bool is_type = format->has_type && (str_eqz(name, "Type") || str_eqz(name, "type"));
+        if (!is_type && !schema_field(format->printed, name))
             unknown->items[kept++] = path;
     }
     unknown->n = kept;
@@ -55,7 +57,7 @@ static int read_api_json(struct cli *c, const char *name, struct str text,
     }
     int r = model_from_json_noting(s, c->arena, text, "", 0, &unknown, ret, &c->err);
     if (format->printed)
-        drop_status_fields(format->printed, &unknown);
+        drop_status_fields(format, &unknown);
     if (r == 0 && s == &namespace_schema)
         r = jobspec_no_pools(c->arena, text, *ret);
     if (r == 0)
@@ -66,15 +68,25 @@ static int read_api_json(struct cli *c, const char *name, struct str text,
     return r;
 }
 
-static int check_type(struct decode *d, const struct hcl_body *root,
-                      const struct spec_format *format)
+static int parse_hcl(struct decode *d, const char *name, struct str text, struct hcl_body **ret)
 {
-    const struct hcl_attr *attr = format->check_type ? hcl_body_attr(root, "type") : NULL;
-    struct val type;
-    if (!attr)
-        return 0;
-    int r = decode_eval(d, attr, &type);
-    return r == 0 && type.type == VAL_STR ? format->check_type(type.s.p, d->err) : r;
+    const int r = hcl_parse_hcl1(d->arena, name, text, ret, d->err);
+    return r < 0 ? r : hcl_load_variables(d->arena, NULL, NULL, &d->ctx, d->err);
+}
+
+const char *spec_read_type(struct cli *c, struct str text)
+{
+    struct decode d = {.arena = c->arena, .err = &c->err};
+    struct hcl_body *root;
+    const struct val *member =
+        spec_json_member(c, text, "type") ?: spec_json_member(c, text, "Type");
+    struct val type = member ? *member : val_null();
+    if (!member && parse_hcl(&d, "", text, &root) == 0) {
+        const struct hcl_attr *attr = hcl_body_attr(root, "type") ?: hcl_body_attr(root, "Type");
+        if (attr && decode_eval(&d, attr, &type) < 0)
+            return NULL;
+    }
+    return type.type == VAL_STR ? type.s.p : NULL;
 }
 
 static int read_hcl(struct cli *c, const char *name, struct str text,
@@ -87,10 +99,10 @@ static int read_hcl(struct cli *c, const char *name, struct str text,
     int r;
     if (!(*ret = model_new(s, c->arena)))
         return -ENOMEM;
-    if ((r = hcl_parse_hcl1(c->arena, name, text, &root, &c->err)) < 0 ||
-        (r = hcl_load_variables(c->arena, NULL, NULL, &d.ctx, &c->err)) < 0 ||
-        (r = check_type(&d, root, format)) < 0)
+    if ((r = parse_hcl(&d, name, text, &root)) < 0)
         return r;
+    if (format->decode)
+        return format->decode(c, &d, root, *ret);
     if (!block)
         return decode_body(&d, s, root, *ret);
     if (root->n_attrs || root->n_blocks != 1 || !str_eqz(root->blocks[0].type, block))
@@ -101,12 +113,17 @@ static int read_hcl(struct cli *c, const char *name, struct str text,
 
 int read_spec(struct cli *c, const char *path, const struct spec_format *format, void **ret)
 {
+    struct str text;
+    const int r = read_text(c, path, &text);
+    return r < 0 ? r : spec_parse(c, path, text, format, ret);
+}
+
+int spec_parse(struct cli *c, const char *path, struct str text, const struct spec_format *format,
+               void **ret)
+{
     cleanup_buf struct buf hcl = {0};
     const char *name = streq(path, "-") ? "<stdin>" : path;
-    struct str text;
-    int r = read_text(c, path, &text);
-    if (r < 0)
-        return r;
+    int r;
     if (!flag_on(c, "json") && !text_is_json(text) && !str_has_prefix(text_trim_left(text), "["))
         return read_hcl(c, name, text, format, ret);
     if ((r = jobspec_spec_of_json(name, text, format->schema, format->block, &hcl, &c->err)) < 0)

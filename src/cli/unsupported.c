@@ -16,11 +16,8 @@ static const struct {
     {"license", ENTERPRISE},
     {"operator raft migrate-backend", "there is only one log backend"},
     {"operator utilization", ENTERPRISE},
-    {"plugin", "there are no storage plugins"},
     {"recommendation", ENTERPRISE},
     {"sentinel", ENTERPRISE},
-    {"volume deregister", "`nomad volume delete` leaves the data of a registered volume"},
-    {"volume detach", "it applies only to CSI volumes"},
     {"windows", "only Linux is supported"},
 };
 

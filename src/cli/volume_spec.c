@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Reads volume specification files in HCL or JSON. */
-#include <errno.h>
+#include <strings.h>
 
-#include "cli/spec.h"
-#include "cli/volume.h"
+#include "cli/csi.h"
 #include "model/table.h"
 
 /* Unlike struct volume, a specification may identify its node by an ID prefix. */
@@ -48,32 +47,25 @@ static int resolve_node(struct cli *c, const struct spec *s, struct uuid *ret)
     return r;
 }
 
-static int check_type(const char *type, struct err *err)
+static int fail_decoding(struct cli *c, const char *reason)
 {
-    if (isempty(type) || streq(type, "host"))
-        return 0;
-    if (streq(type, "csi"))
-        return err_set(err, -EPROTOTYPE, "not supported: volumes of type \"csi\"");
-    return err_set(err, -EPROTOTYPE, "Error unknown volume type: %s", type);
+    return fail(c, "Error decoding the volume definition: %s", reason);
 }
 
-int volume_read_spec(struct cli *c, const char *path, struct volume **ret)
+static int parse_host_volume(struct cli *c, const char *path, struct str text, struct volume **ret)
 {
-    static const struct spec_format format = {
-        .schema = &spec_schema, .printed = &volume_view_schema, .check_type = check_type};
+    static const struct spec_format format = {.schema = &spec_schema,
+                                              .printed = &volume_view_schema};
     struct spec *s;
     struct volume *v = model_new(&volume_schema, c->arena);
-    int r = v ? read_spec(c, path, &format, (void **)&s) : -ENOMEM;
-    if (r == -EPROTOTYPE)
-        return fail(c, "%s", c->err.text);
-    if (r < 0)
-        return fail(c, "Error decoding the volume definition: %s", c->err.text);
-    if (!isempty(s->type) && (r = volume_check_type(c, s->type)))
-        return r;
+    if (!v || spec_parse(c, path, text, &format, (void **)&s) < 0)
+        return fail_decoding(c, c->err.text);
+    if (!isempty(s->type) && strcasecmp(s->type, "host") != 0)
+        return fail(c, "Error unknown volume type: %s", s->type);
     if (!isempty(s->id) && uuid_parse(str_of(s->id), &v->id) < 0)
         return fail(c,
                     "Error decoding the volume definition: invalid ID \"%s\": the servers assign "
-                    "volume IDs; omit the ID to create a new volume",
+                    "volume IDs; omit the ID to create a new volume, or set type = \"csi\"",
                     s->id);
     v->ns = isempty(s->ns) ? c->ns : s->ns;
     v->name = s->name;
@@ -88,6 +80,33 @@ int volume_read_spec(struct cli *c, const char *path, struct volume **ret)
     v->parameters = s->parameters;
     *ret = v;
     return resolve_node(c, s, &v->node_id);
+}
+
+static int parse_csi_volume(struct cli *c, const char *path, struct str text,
+                            struct csi_volume **ret)
+{
+    struct csi_volume *v;
+    if (spec_parse(c, path, text, &csi_spec_format, (void **)&v) < 0)
+        return fail_decoding(c, c->err.text);
+    if (isempty(v->id)) /* The request's path needs it. The servers validate the rest. */
+        return fail_decoding(c, "missing volume id");
+    if (v->mount_options && strs_has(&v->mount_options->mount_flags, "[REDACTED]"))
+        return fail_decoding(c, "the mount flags are redacted; fill in the real flags and secrets");
+    *ret = v;
+    return 0;
+}
+
+int volume_read_spec(struct cli *c, const char *path, struct any_volume *ret)
+{
+    struct str text;
+    enum volume_type type;
+    if (read_text(c, path, &text) < 0)
+        return fail_decoding(c, c->err.text);
+    if (volume_parse_type(c, spec_read_type(c, text), &type))
+        return 1;
+    *ret = (struct any_volume){0};
+    return type == VOLUME_TYPE_CSI ? parse_csi_volume(c, path, text, &ret->csi)
+                                   : parse_host_volume(c, path, text, &ret->host);
 }
 
 const char volume_example_hcl[] =
@@ -139,8 +158,3 @@ const char volume_example_json[] = "{\n"
                                    "    }\n"
                                    "  ]\n"
                                    "}\n";
-
-int volume_check_type(struct cli *c, const char *type)
-{
-    return check_type(type, &c->err) < 0 ? fail(c, "%s", c->err.text) : 0;
-}

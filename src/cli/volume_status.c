@@ -1,12 +1,60 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements `volume status`. */
+#include "cli/csi.h"
 #include "cli/node_names.h"
-#include "cli/volume.h"
+
+static void print_host_volume_list(struct cli *c, const struct objs *l)
+{
+    if (flag_on(c, "json")) {
+        say("%s", print_json_list(c, &volume_stub_schema, l));
+        return;
+    }
+    say("%s", colorize(c, "[bold]Dynamic Host Volumes[reset]"));
+    if (l->n == 0)
+        fail(c, "No dynamic host volumes"); /* This is not an error. */
+    else
+        say("%s", volume_table(c, l));
+    say_next_page(c);
+}
+
+static int list_csi_volumes(struct cli *c)
+{
+    struct objs l;
+    if (api_get_list(c, &csi_volume_stub_schema, list_path(c, "/v1/volumes?type=csi"), &l))
+        return fail_api(c, "querying CSI volumes");
+    return csi_print_volume_list(c, &l);
+}
+
+/* JSON, filters and pages cover one type only. */
+static int append_csi_volumes(struct cli *c)
+{
+    struct objs l;
+    const char *path = "/v1/volumes?type=csi";
+    if (flag_on(c, "json") || !streq(list_path(c, path), path)) {
+        if (api_try_list(c, &csi_volume_stub_schema, "/v1/volumes?type=csi&per_page=1").n)
+            fail(c, "Warning: these options list CSI volumes only with -type csi");
+        return 0;
+    }
+    const int r = api_get_list(c, &csi_volume_stub_schema, path, &l);
+    if (r && !status_is_absent_or_denied(r))
+        return fail_api(c, "querying CSI volumes");
+    if (!l.n)
+        return 0;
+    say("%s", "");
+    return csi_print_volume_list(c, &l);
+}
 
 static int list_volumes(struct cli *c)
 {
     struct objs l;
+    enum volume_type type;
     const char *node = flag_text(c, "node"), *pool = flag_text(c, "node-pool");
+    const bool by_node = !isempty(node) || !isempty(pool);
+    if (volume_type_from_flags(c, &type))
+        return 1;
+    if (type == VOLUME_TYPE_CSI)
+        return by_node ? fail(c, "-node and -node-pool can only be used with -type host")
+                       : list_csi_volumes(c);
     const char *path =
         arena_printf(c->arena, "/v1/volumes?type=host&node_pool=%s", url_escape(c, nonull(pool)));
     struct node *n;
@@ -15,19 +63,13 @@ static int list_volumes(struct cli *c)
         return r;
     if (!isempty(node))
         path = arena_printf(c->arena, "%s&node_id=%s", path, UUID_Z(&n->id));
-    if (api_get_list(c, &volume_stub_schema, list_path(c, path), &l))
-        return fail_api(c, "querying host volumes");
-    if (flag_on(c, "json")) {
-        say("%s", print_json_list(c, &volume_stub_schema, &l));
-        return 0;
-    }
-    say("%s", colorize(c, "[bold]Dynamic Host Volumes[reset]"));
-    if (l.n == 0)
-        fprintf(stderr, "No dynamic host volumes\n"); /* This is not an error. */
-    else
-        say("%s", volume_table(c, &l));
-    say_next_page(c);
-    return 0;
+    const bool with_csi = type == VOLUME_TYPE_ANY && !by_node;
+    r = api_get_list(c, &volume_stub_schema, list_path(c, path), &l);
+    if (r)
+        return with_csi && status_is_absent_or_denied(r) ? list_csi_volumes(c)
+                                                         : fail_api(c, "querying host volumes");
+    print_host_volume_list(c, &l);
+    return with_csi ? append_csi_volumes(c) : 0;
 }
 
 /* Queries the volume's node for its disk usage. */
@@ -76,35 +118,41 @@ static void add_basics(struct cli *c, struct table *t, const struct volume *v)
     table_row(t, "Host Path", v->host_path);
 }
 
+void volume_print_capabilities(struct cli *c, const struct objs *capabilities)
+{
+    struct table t = {{0}};
+    table_head(&t, "Access Mode|Attachment Mode");
+    OBJS_FOR (const struct volume_capability, x, *capabilities)
+        table_row(&t, x->access_mode, x->attachment_mode);
+    say_section(c, "Capabilities", table_format(c->arena, &t));
+}
+
 static void print_sections(struct cli *c, struct volume_view *view)
 {
-    struct table caps = {{0}}, snaps = {{0}};
-    table_head(&caps, "Access Mode|Attachment Mode");
-    OBJS_FOR (const struct volume_capability, x, view->v.capabilities)
-        table_row(&caps, x->access_mode, x->attachment_mode);
-    say("%s\n%s", colorize(c, "\n[bold]Capabilities[reset]"), table_format(c->arena, &caps));
+    struct table snaps = {{0}};
+    volume_print_capabilities(c, &view->v.capabilities);
     table_head(&snaps, "Snapshot|Created|Size");
     OBJS_FOR (const struct volume_snapshot, x, view->v.snapshots)
         table_row(&snaps, x->name, time_ago(c, x->create_time),
                   x->bytes < 0 ? "" : bytes_text(c, (double)x->bytes));
     const char *text = table_format(c->arena, &snaps);
     if (view->v.snapshots.n)
-        say("%s\n%s", colorize(c, "\n[bold]Snapshots[reset]"), text);
-    say("%s\n%s", colorize(c, "\n[bold]Allocations[reset]"),
-        alloc_table(c, &view->allocations, true));
+        say_section(c, "Snapshots", text);
+    say_section(c, "Allocations", alloc_table(c, &view->allocations, true));
 }
 
 static int print_volume(struct cli *c)
 {
-    struct volume *v;
+    struct any_volume v;
     struct volume_view *view;
     struct table t = {{0}};
     if (flag_text(c, "node") || flag_text(c, "node-pool"))
         return fail(c, "-node or -node-pool options can only be used when no ID is provided");
-    int r = volume_find(c, c->args[0], &v);
-    if (r)
-        return r;
-    if (api_get(c, &volume_view_schema, volume_path(c, &v->id, ""), (void **)&view))
+    if (volume_find_argument(c, false, &v))
+        return 1;
+    if (v.csi)
+        return csi_print_volume(c, v.csi->id);
+    if (api_get(c, &volume_view_schema, volume_path(c, &v.host->id, ""), (void **)&view))
         return fail_api(c, "querying host volume");
     if (!view)
         return fail(c, "Error querying host volume: it was deleted");
@@ -121,17 +169,16 @@ static int print_volume(struct cli *c)
 
 static int run_status(struct cli *c)
 {
-    int r = volume_check_type(c, flag_text(c, "type"));
-    return r ? r : c->n_args ? print_volume(c) : list_volumes(c);
+    return c->n_args ? print_volume(c) : list_volumes(c);
 }
 
 static const struct flag_def status_flags[] = {
-    {"type", FLAG_TEXT, "<type>", "Volume type; only \"host\" is supported"},
-    {"short", FLAG_BOOL, NULL, "Omit capabilities, snapshots and allocations"},
-    VERBOSE_FLAG,
+    VOLUME_TYPE_FLAG,
+    {"short", FLAG_BOOL, NULL, "Show only basic information"},
+    {"verbose", FLAG_BOOL, NULL, "Show full IDs, and list the volumes that CSI plugins report"},
     JSON_FLAGS,
-    {"node", FLAG_TEXT, "<node>", "Filter by node"},
-    {"node-pool", FLAG_TEXT, "<pool>", "Filter by node pool"},
+    {"node", FLAG_TEXT, "<node>", "Filter host volumes by node"},
+    {"node-pool", FLAG_TEXT, "<pool>", "Filter host volumes by node pool"},
     LIST_FLAGS,
     {NULL},
 };
@@ -139,8 +186,10 @@ static const struct flag_def status_flags[] = {
 const struct cli_command volume_status_commands[] = {
     {"volume status", "[<id>]", 0, 1, status_flags, run_status,
      .synopsis = "List volumes or show the status of one",
-     .help = "Shows a dynamic host volume with its disk usage, snapshots and allocations. The "
-             "argument is an ID, a name or a prefix. Without an argument, lists volumes.",
+     .help = "Shows a dynamic host volume with its disk usage and snapshots, or a CSI volume with "
+             "its claims and what they wait for. The argument is an ID, a host volume's name or a "
+             "prefix. Without an argument, lists volumes. With -json, -t, a filter or pages, the "
+             "list has host volumes unless -type is csi.",
      .example = "nomad volume status database"},
     {NULL},
 };

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements `volume create`, `volume register`, `volume init` and `volume delete`. */
+#include "cli/csi.h"
 #include "cli/node_names.h"
 #include "cli/objects.h"
-#include "cli/volume.h"
 
 const char *volume_path(struct cli *c, const struct uuid *id, const char *suffix)
 {
@@ -20,66 +20,47 @@ const char *volume_table(struct cli *c, const struct objs *l)
     return table_format(c->arena, &t);
 }
 
-int volume_find(struct cli *c, const char *prefix, struct volume **ret)
-{
-    struct objs l;
-    struct volume *match = NULL;
-    size_t same = 0;
-    const char *path =
-        arena_printf(c->arena, "/v1/volumes?type=host&prefix=%s", url_escape(c, prefix));
-    if (api_get_list(c, &volume_stub_schema, path, &l))
-        return fail_api(c, "querying volumes");
-    OBJS_FOR (struct volume, v, l)
-        if (l.n == 1 || streq(v->name, prefix) || streq(UUID_Z(&v->id), prefix)) {
-            match = v;
-            same++;
-        }
-    if (l.n == 0)
-        return fail(c, "No volumes with prefix or ID \"%s\" found", prefix);
-    if (same != 1)
-        return fail(c, "Prefix matched multiple volumes\n\n%s", volume_table(c, &l));
-    c->ns = match->ns;
-    *ret = match;
-    return 0;
-}
-
 /* --- create, register --- */
 
-/* -id names the volume that is to be changed. */
-static int read_volume(struct cli *c, struct volume **ret)
+/* -id names the host volume that is to be changed. */
+static int read_volume(struct cli *c, struct any_volume *ret)
 {
-    const char *id = flag_text(c, "id");
     struct volume *existing;
     int r = volume_read_spec(c, c->args[0], ret);
-    if (r)
+    if (r || ret->csi)
         return r;
-    c->ns = (*ret)->ns;
+    const char *id = flag_text(c, "id");
+    c->ns = ret->host->ns;
     if (isempty(id))
         return 0;
     r = volume_find(c, id, &existing);
     if (r == 0)
-        (*ret)->id = existing->id;
+        ret->host->id = existing->id;
     return r;
+}
+
+const char *volume_request_body(struct cli *c, const char *key, const char *json)
+{
+    flag_warn_ignored(c, "policy-override", "because Sentinel policies are not supported");
+    return arena_printf(c->arena, "{\"%s\":%s,\"PolicyOverride\":%s}", key, json,
+                        flag_on(c, "policy-override") ? "true" : "false");
+}
+
+void volume_print_warnings(struct cli *c, const char *warnings)
+{
+    if (!isempty(warnings))
+        say("%s", colorize(c, arena_printf(c->arena, "[bold][yellow]Volume Warnings:\n%s[reset]\n",
+                                           warnings)));
 }
 
 static int send_volume(struct cli *c, const char *verb, const struct volume *v,
                        struct volume_write_reply **ret)
 {
-    struct buf b = {0};
-    struct json_writer w = json_writer(&b, 0);
-    jw_obj_begin(&w);
-    jw_key(&w, "Volume");
-    jw_obj(&w, &volume_schema, v);
-    jw_key(&w, "PolicyOverride");
-    jw_bool(&w, flag_on(c, "policy-override"));
-    flag_warn_ignored(c, "policy-override", "because Sentinel policies are not supported");
-    jw_obj_end(&w);
+    const char *body = volume_request_body(c, "Volume", format_compact_json(c, &volume_schema, v));
     const char *path = arena_printf(c->arena, "/v1/volume/host/%s", verb);
-    int r = api_send(c, "PUT", path, b.p, &volume_create_reply_schema, (void **)ret);
-    buf_free(&b);
-    if (r == 0 && !isempty((*ret)->warnings))
-        say("%s", colorize(c, arena_printf(c->arena, "[bold][yellow]Volume Warnings:\n%s[reset]\n",
-                                           (*ret)->warnings)));
+    int r = api_send(c, "PUT", path, body, &volume_create_reply_schema, (void **)ret);
+    if (r == 0)
+        volume_print_warnings(c, (*ret)->warnings);
     return r;
 }
 
@@ -106,14 +87,16 @@ static int wait_until_ready(struct cli *c, struct volume *v)
 
 static int run_create(struct cli *c)
 {
-    struct volume *v;
+    struct any_volume spec;
     struct volume_write_reply *reply;
-    int r = read_volume(c, &v);
+    int r = read_volume(c, &spec);
     if (r)
         return r;
-    if (send_volume(c, "create", v, &reply))
+    if (spec.csi)
+        return csi_submit_volume(c, spec.csi, true);
+    if (send_volume(c, "create", spec.host, &reply))
         return fail_api(c, "creating volume");
-    v = reply->volume;
+    struct volume *v = reply->volume;
     bool waits = !flag_on(c, "detach") && !streq(v->state, VOLUME_READY);
     say("%sCreated host volume %s with ID %s", waits ? "==> " : "", v->name, UUID_Z(&v->id));
     return waits ? wait_until_ready(c, v) : 0;
@@ -121,21 +104,23 @@ static int run_create(struct cli *c)
 
 static int run_register(struct cli *c)
 {
-    struct volume *v;
+    struct any_volume spec;
     struct volume_write_reply *reply;
-    int r = read_volume(c, &v);
+    int r = read_volume(c, &spec);
     if (r)
         return r;
-    if (uuid_is_zero(&v->node_id))
+    if (spec.csi)
+        return csi_submit_volume(c, spec.csi, false);
+    if (uuid_is_zero(&spec.host->node_id))
         return fail(c, "Node ID is required for registering");
-    if (send_volume(c, "register", v, &reply))
+    if (send_volume(c, "register", spec.host, &reply))
         return fail_api(c, "registering volume");
     say("Registered host volume %s with ID %s", reply->volume->name, UUID_Z(&reply->volume->id));
     return 0;
 }
 
 #define SPEC_FLAGS                                                                                 \
-    {"id", FLAG_TEXT, "<id>", "Update the existing volume with this ID, name or prefix"},          \
+    {"id", FLAG_TEXT, "<id>", "Update the host volume with this ID, name or prefix"},              \
         {"json", FLAG_BOOL, NULL, "Parse the file as JSON (detected by default)"},                 \
     {                                                                                              \
         "policy-override", FLAG_BOOL, NULL, "Ignored; accepted for compatibility"                  \
@@ -156,21 +141,20 @@ static int run_init(struct cli *c)
 {
     bool json = flag_on(c, "json");
     const char *path = c->n_args ? c->args[0] : json ? "volume.json" : "volume.hcl";
-    int r = volume_check_type(c, flag_text(c, "type"));
-    if (r == 0)
-        r = write_example_file(c, path, json ? volume_example_json : volume_example_hcl, 0660);
+    enum volume_type type;
+    if (volume_type_from_flags(c, &type))
+        return 1;
+    const char *host = json ? volume_example_json : volume_example_hcl;
+    const char *csi = json ? csi_example_json : csi_example_hcl;
+    int r = write_example_file(c, path, type == VOLUME_TYPE_CSI ? csi : host, 0660);
     if (r == 0)
         say("Example volume specification written to %s", path);
     return r;
 }
 
-#define TYPE_FLAG                                                                                  \
-    {                                                                                              \
-        "type", FLAG_TEXT, "<type>", "Volume type; only \"host\" is supported"                     \
-    }
 static const struct flag_def init_flags[] = {
     {"json", FLAG_BOOL, NULL, "Write the example in JSON"},
-    TYPE_FLAG,
+    VOLUME_TYPE_FLAG,
     {NULL},
 };
 
@@ -178,12 +162,12 @@ static const struct flag_def init_flags[] = {
 
 static int run_delete(struct cli *c)
 {
-    struct volume *v;
-    int r = volume_check_type(c, flag_text(c, "type"));
-    if (r == 0)
-        r = volume_find(c, c->args[0], &v);
-    if (r)
-        return r;
+    struct any_volume found;
+    if (volume_find_argument(c, true, &found))
+        return 1;
+    if (found.csi)
+        return csi_delete_volume(c, found.csi->id);
+    const struct volume *v = found.host;
     const char *suffix = flag_on(c, "force") ? "?force=true" : "";
     if (api_send(c, "DELETE", volume_path(c, &v->id, suffix), NULL, NULL, NULL))
         return fail_api(c, "deleting volume");
@@ -192,31 +176,36 @@ static int run_delete(struct cli *c)
 }
 
 static const struct flag_def delete_flags[] = {
-    {"force", FLAG_BOOL, NULL, "Remove the record of a volume whose node is permanently lost"},
-    TYPE_FLAG,
+    {"force", FLAG_BOOL, NULL, "Remove the record of a host volume whose node is permanently lost"},
+    CSI_SECRET_FLAG,
+    VOLUME_TYPE_FLAG,
     {NULL},
 };
 
 const struct cli_command volume_commands[] = {
     {"volume create", "<input>", 1, 1, create_flags, run_create,
-     .synopsis = "Create or expand a host volume",
-     .help = "Creates a host volume from an HCL or JSON file (\"-\" for standard input), and "
-             "waits until it is ready. To expand a volume, raise the capacity in the file and "
-             "pass -id.",
+     .synopsis = "Create or expand a volume",
+     .help =
+         "Creates a host or CSI volume from an HCL or JSON file (\"-\" for standard input), and "
+         "waits until it is ready. To expand a volume, raise the capacity in the file and "
+         "run the command again, with -id for a host volume.",
      .example = "nomad volume create volume.hcl"},
     {"volume register", "<input>", 1, 1, register_flags, run_register,
-     .synopsis = "Register a directory as a host volume",
-     .help = "Registers an existing directory of a node as a host volume. The specification file "
-             "must set node_id and host_path.",
+     .synopsis = "Register existing storage as a volume",
+     .help = "Registers a directory of a node as a host volume, or a volume of a storage system as "
+             "a CSI volume. The file sets node_id and host_path for the former, and external_id "
+             "for the latter.",
      .example = "nomad volume register volume.hcl"},
     {"volume init", "[<file>]", 0, 1, init_flags, run_init,
      .synopsis = "Write an example volume file",
-     .help = "Writes an example for `nomad volume create`, by default to volume.hcl.",
+     .help = "Writes an example for `nomad volume create`, by default to volume.hcl. It describes "
+             "a host volume unless -type is csi.",
      .example = "nomad volume init"},
     {"volume delete", "<vol id>", 1, 1, delete_flags, run_delete,
-     .synopsis = "Delete a host volume and its data",
-     .help = "Deletes a host volume that no allocation uses. Its data is deleted too, unless the "
-             "volume is a registered directory that no plugin created.",
+     .synopsis = "Delete a volume and its data",
+     .help = "Deletes a host or CSI volume that no allocation uses. Its data is deleted too, "
+             "unless the volume is a registered directory that no plugin created. If the argument "
+             "matches volumes of both types, -type is required.",
      .example = "nomad volume delete database"},
     {NULL},
 };

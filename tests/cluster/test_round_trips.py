@@ -218,7 +218,7 @@ def test_a_job_file_and_its_variables_are_read_back(agent):
 
 READERS = [kind.reader.format("spec", at="@") for kind in KINDS]
 READERS += ["var put a k=@spec", "fmt - <spec"]
-CSI = 'not supported: volumes of type "csi"'
+NO_ID = "missing volume id"
 
 
 @pytest.mark.parametrize(
@@ -231,9 +231,9 @@ CSI = 'not supported: volumes of type "csi"'
         ("var put a @spec", rb'items { a = "b\x00c" }', "NUL"),
         ("var put a @spec", rb'{"Items": {"a": "b\u0000c"}}', "NUL"),
         ("acl policy apply y spec", b'{"Rules": "node {}", "JobAC": {"JobID": "j"}}', "JobAC"),
-        ("volume create spec", b'external_id = "x"\ntype = "csi"\ncontext { a = "b" }', CSI),
-        ("volume register spec", b'{"type": "csi", "secrets": [{"a": "b"}]}', CSI),
-        ("volume register spec", b'{"Type": "csi", "Name": "x"}', CSI),
+        ("volume create spec", b'external_id = "x"\ntype = "csi"\ncontext { a = "b" }', NO_ID),
+        ("volume register spec", b'{"type": "csi", "secrets": [{"a": "b"}]}', NO_ID),
+        ("volume register spec", b'{"Type": "csi", "Name": "x"}', NO_ID),
         ("volume create spec", b'name = "x"\ncapacity_min = "1,5GB"', '"1,5GB" is not a size'),
         ("namespace apply spec", b'description = "x"', "name is missing"),
         ("quota apply spec", b'{"Description": "x"}', "name is missing"),

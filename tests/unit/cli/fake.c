@@ -12,7 +12,7 @@
 #include "cli/cli.h"
 #include "tests/unit/cmocka_all.h"
 
-char fake_body[65536], fake_url[1024], fake_authorization[256];
+char fake_body[65536], fake_url[1024], fake_authorization[256], fake_secrets[256];
 
 static struct MHD_Daemon *daemon_;
 static const struct canned *answers;
@@ -23,7 +23,9 @@ static const struct canned *answer_for(const char *method, const char *url)
 {
     const struct canned *last = NULL;
     for (size_t i = 0; answers[i].method; i++) {
-        if (strcmp(answers[i].method, method) || strcmp(answers[i].path, url))
+        const char *path = answers[i].path;
+        if (strcmp(answers[i].method, method) ||
+            (strchr(path, '?') ? strncmp(path, fake_url, strlen(path)) : strcmp(path, url)))
             continue;
         last = &answers[i];
         if (!used[i]) {
@@ -48,6 +50,9 @@ static enum MHD_Result answer(void *ctx, struct MHD_Connection *conn, const char
     if (!*seen) {
         const char *login = MHD_lookup_connection_value(conn, MHD_HEADER_KIND, "Authorization");
         snprintf(fake_authorization, sizeof(fake_authorization), "%s", login ? login : "");
+        const char *secrets =
+            MHD_lookup_connection_value(conn, MHD_HEADER_KIND, "X-Nomad-CSI-Secrets");
+        snprintf(fake_secrets, sizeof(fake_secrets), "%s", secrets ? secrets : "");
         *seen = fake_body;
         return MHD_YES;
     }

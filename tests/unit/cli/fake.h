@@ -4,7 +4,8 @@
 #include <stdbool.h>
 
 struct canned {
-    const char *method, *path; /* path without its query */
+    /* If the path has a query, the request's URL must begin with it. */
+    const char *method, *path;
     unsigned status;
     const char *body;
     const char *next_token; /* The token of the next page, or NULL. */
@@ -16,8 +17,8 @@ void fake_start(const struct canned *list);
 /* The same over TLS; both as PEM. */
 void fake_start_tls(const struct canned *list, const char *cert, const char *key);
 void fake_stop(void);
-/* The last request's body, URL with query, and Authorization header. */
-extern char fake_body[65536], fake_url[1024], fake_authorization[256];
+/* The last request's body, URL with query, Authorization header and CSI secrets. */
+extern char fake_body[65536], fake_url[1024], fake_authorization[256], fake_secrets[256];
 
 struct ran {
     int code;

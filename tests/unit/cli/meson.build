@@ -186,6 +186,15 @@ test(
   suite: 'unit',
 )
 test(
+  'cli-csi',
+  executable(
+    'test-cli-csi', 'test_csi.c', 'fake.c',
+    include_directories: root_inc,
+    dependencies: [cli, microhttpd, cmocka],
+  ),
+  suite: 'unit',
+)
+test(
   'cli-setup-plan',
   executable(
     'test-cli-setup-plan', 'test_setup_plan.c',

@@ -51,7 +51,7 @@ static struct canned answers[] = {
     {"GET", "/v1/services", 200, "[{\"Services\":[{\"ServiceName\":\"http\"}]}]"},
     {"GET", "/v1/service/http", 200,
      "[{\"JobID\":\"shop\",\"NodeID\":\"" WORKER "\",\"AllocID\":\"" CANARY "\"}]", "page2"},
-    {"GET", "/v1/volumes", 200, "[" VOLUME "]", "page2"},
+    {"GET", "/v1/volumes?type=host", 200, "[" VOLUME "]", "page2"},
     {"GET", "/v1/volume/host/" VOLUME_ID, 200, VOLUME},
     {"GET", "/v1/evaluations", 200, "[{\"ID\":\"" HEX "\",\"NodeID\":\"" WORKER "\"}]", "page2"},
     {"GET", "/v1/acl/policies", 200, "[{\"Name\":\"deploy\"},{\"Name\":\"read\"}]"},

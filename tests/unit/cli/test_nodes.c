@@ -77,15 +77,16 @@ static void a_node_tells_what_is_promised_and_what_is_used(void **state)
 {
     fake_start(answers);
     check("node status -self",
-          (const char *const[]){
-              "ID            = " ID "\n", "Node Pool     = gpu\n", "Uptime        = 26h3m4s\n",
-              "Host Networks = public\n", "Driver Status = exec,java (unhealthy)\n",
-              "\nNode Events\n", "Node registered\n", "\nAllocated Resources\n",
-              "CPU           Memory           Disk            Alloc Count\n",
-              "100/4000 MHz  256 MiB/2.0 GiB  300 MiB/10 GiB  1\n",
-              "\nAllocation Resource Utilization\n", "42/4000 MHz  1.0 MiB/2.0 GiB\n",
-              "\nHost Resource Utilization\n", "250/5000 MHz  1.0 GiB/2.0 GiB  5.0 GiB/10 GiB\n",
-              "\nAllocations\n", "aaaaaaaa", "!CPU Stats", "!cpu.arch", NULL});
+          (const char *const[]){"ID              = " ID "\n", "Node Pool       = gpu\n",
+                                "Uptime          = 26h3m4s\n", "Host Networks   = public\n",
+                                "Driver Status   = exec,java (unhealthy)\n", "\nNode Events\n",
+                                "Node registered\n", "\nAllocated Resources\n",
+                                "CPU           Memory           Disk            Alloc Count\n",
+                                "100/4000 MHz  256 MiB/2.0 GiB  300 MiB/10 GiB  1\n",
+                                "\nAllocation Resource Utilization\n",
+                                "42/4000 MHz  1.0 MiB/2.0 GiB\n", "\nHost Resource Utilization\n",
+                                "250/5000 MHz  1.0 GiB/2.0 GiB  5.0 GiB/10 GiB\n",
+                                "\nAllocations\n", "aaaaaaaa", "!CPU Stats", "!cpu.arch", NULL});
     check("node status -stats -verbose 1111",
           (const char *const[]){"\nHost Networks\n", "10.0.0.0/8", "\nDrivers\n",
                                 "Detected  Healthy", "fine", "\nCPU Stats\n", "User   = 12.35%",

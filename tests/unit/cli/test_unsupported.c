@@ -70,13 +70,11 @@ static void every_command_of_nomad_is_there_or_says_that_it_is_not(void **state)
 static void it_is_one_line_whatever_follows(void **state)
 {
     static const char *const lines[][2] = {
-        {"plugin", "nomad plugin: not supported yet; there are no storage plugins"},
-        {"plugin -help", "nomad plugin: not supported yet; there are no storage plugins"},
-        {"help plugin", "nomad plugin: not supported yet; there are no storage plugins"},
-        {"plugin status -type=x", "nomad plugin: not supported yet;"},
+        {"windows", "nomad windows: not supported yet; only Linux is supported"},
+        {"windows -help", "nomad windows: not supported yet; only Linux is supported"},
+        {"help windows", "nomad windows: not supported yet; only Linux is supported"},
+        {"windows service -type=x", "nomad windows: not supported yet;"},
         {"operator utilization -x a", "nomad operator utilization: not supported yet;"},
-        {"volume detach x",
-         "nomad volume detach: not supported yet; it applies only to CSI volumes"},
     };
     for (size_t i = 0; i < ARRAY_LEN(lines); i++) {
         struct ran r = run_cli(lines[i][0]);

@@ -50,7 +50,7 @@ static void specifications_say_sizes_as_text(void **state)
          "\"LTarget\":\"${meta.disk}\"", 0},
         {"name = \"data\"\nparameters {\n mode = \"0700\"\n}\n", "\"mode\":\"0700\"", 0},
         {"name = \"data\"\ncapacity_min = \"much\"\n", "a size such as \"100 GiB\"", 1},
-        {"name = \"data\"\ntype = \"csi\"\n", "not supported: volumes of type \"csi\"", 1},
+        {"name = \"data\"\ntype = \"nfs\"\n", "unknown volume type: nfs", 1},
         {"name = \"data\"\nid = \"disk_1\"\n", "invalid ID \"disk_1\"", 1},
         {"nam = \"data\"\n", "did you mean \"name\"?", 1},
     };
@@ -91,7 +91,7 @@ static void the_examples_are_specifications(void **state)
 static void status_says_who_uses_it_and_how_full_it_is(void **state)
 {
     static const struct canned list[] = {
-        {"GET", "/v1/volumes", 200, "[" STUB "}]"},
+        {"GET", "/v1/volumes?type=host", 200, "[" STUB "}]"},
         {"GET", "/v1/volume/host/" ID, 200,
          STUB ",\"CapacityBytes\":1048576,\"HostPath\":\"/srv/1\",\"Allocations\":[{\"ID\":"
               "\"aa000000-0000-0000-0000-000000000001\",\"TaskGroup\":\"db\",\"NodeID\":\"" NODE
