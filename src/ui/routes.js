@@ -64,6 +64,10 @@ const ROUTES = [
     [/^variables\/var\/(.+?)(?:(?<=@[^/]+)\/edit)?$/, (m, name) => m.variable(parseName(name))],
     [/^variables(?:\/path\/(.*))?$/, (m, prefix) => m.variables(prefix)],
   ]),
+  pages("Volumes", () => import("./pages/csi_details.js"), [
+    [/^(?:storage\/volumes\/csi|csi\/volumes)\/(.+)/, (m, name) => m.volume(parseName(name))],
+    [/^(?:storage|csi)\/plugins\/([^/]+)/, (m, id) => m.plugin(id)],
+  ]),
   pages("Volumes", () => import("./pages/volumes.js"), [
     [/^storage\/volumes\/dynamic\/(.+)/, (m, name) => m.volume(parseName(name))],
     [/^(?:storage|csi)\b/, (m) => m.volumes()],

@@ -78,6 +78,11 @@ interface Task {
   Driver: string;
   Resources: { CPU: number; Cores: number; MemoryMB: number };
 }
+interface VolumeRequest {
+  Type: string;
+  Source: string;
+  PerAlloc: boolean;
+}
 interface Job extends Named {
   ParentID: string;
   Type: string;
@@ -93,7 +98,7 @@ interface Job extends Named {
   Datacenters: string[];
   NodePool: string;
   VersionTag: { Name: string } | null;
-  TaskGroups: { Name: string; Count: number; Tasks: Task[] }[];
+  TaskGroups: { Name: string; Count: number; Tasks: Task[]; Volumes?: Dict<VolumeRequest> }[];
   Periodic: { Spec: string; Specs: List<string>; TimeZone: string } | null;
   ParameterizedJob: {
     Payload: string;
@@ -245,6 +250,8 @@ interface Machine {
   NodeResources: (Capacity & { Devices?: List<DeviceGroup> }) | null;
   ReservedResources: Capacity | null;
   HostVolumes?: Dict<{ Path: string; ReadOnly: boolean; ID?: string }>;
+  CSIControllerPlugins?: Dict<CsiInstance>;
+  CSINodePlugins?: Dict<CsiInstance>;
   Drivers?: Dict<{ Detected: boolean; Healthy: boolean }>;
   Attributes?: Dict<string>;
   Meta?: Dict<string>;
@@ -275,6 +282,53 @@ interface Volume extends Named {
   PluginID: string;
   CapacityBytes: number;
   HostPath?: string;
+  Allocations?: List<Alloc>;
+}
+interface Topology {
+  Segments: Dict<string>;
+}
+interface CsiClaim {
+  AllocID: string;
+  NodeID: string;
+  JobID: string;
+  ReadOnly: boolean;
+  Step: string;
+  StepTime: number;
+  Status: string;
+}
+interface CsiVolume extends Named {
+  Name: string;
+  ExternalID: string;
+  PluginID: string;
+  Schedulable: boolean;
+  Topologies: List<Topology>;
+  CurrentReaders?: number;
+  CurrentWriters?: number;
+  Capacity?: number;
+  NodeExpansionBytes?: number;
+  OnNodeLoss?: string;
+  Deleting?: boolean;
+  RequestedCapabilities?: List<{ AccessMode: string; AttachmentMode: string }>;
+  Claims?: List<CsiClaim>;
+  Allocations?: List<Alloc>;
+}
+interface CsiInstance {
+  AllocID: string;
+  Healthy: boolean;
+  HealthDescription: string;
+  NodeInfo?: { AccessibleTopology: Topology | null };
+}
+interface CsiPlugin {
+  ID: string;
+  Provider: string;
+  ControllerRequired: boolean;
+  ControllersHealthy: number;
+  ControllersExpected: number;
+  NodesHealthy: number;
+  NodesExpected: number;
+  Version?: string;
+  Controllers?: Dict<CsiInstance>;
+  Nodes?: Dict<CsiInstance>;
   Allocations?: List<Alloc>;
 }
 interface Member {

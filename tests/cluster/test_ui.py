@@ -2,6 +2,7 @@
 """Tests the web UI in a real browser. NOMAD_PICTURES=FOLDER saves a screenshot of each page."""
 
 import contextlib
+import json
 import os
 import subprocess
 from urllib.parse import quote
@@ -459,6 +460,32 @@ def test_every_page_shows_hostile_names_as_text_and_is_accessible(agent, page):
         page.miss("Loading…")
         assert not page.evaluate("document.querySelector('img, [role=alert]')?.outerHTML"), address
         page.check_layout(f"{number:02}")
+
+
+def test_a_stuck_csi_claim_leads_to_its_unhealthy_plugin(agent, page):
+    """The responses about CSI are canned, so that no plugin has to run."""
+    node = agent.get("/v1/nodes")[0]["ID"]
+    name = "db[0]" + HOSTILE
+    claim = {"AllocID": node, "NodeID": node, "JobID": HOSTILE, "Step": "detaching",
+             "StepTime": 10**18, "Status": "busy " + HOSTILE}
+    volume = {"ID": name, "Namespace": "default", "PluginID": HOSTILE, "ExternalID": "x" * 128,
+              "Capacity": 2**30, "Claims": [claim]}
+    plugin = {"ID": HOSTILE, "Provider": HOSTILE, "ControllersHealthy": 0,
+              "ControllersExpected": 0, "NodesHealthy": 0, "NodesExpected": 1,
+              "Nodes": {node: {"AllocID": node, "HealthDescription": "silent " + HOSTILE}}}
+    for path, body in (("volumes*type=csi*", [volume]), ("volume/csi/*", volume),
+                       ("plugins*", [plugin]), ("plugin/csi/*", plugin)):
+        page.serve(f"**/v1/{path}", json.dumps(body))
+    page.open("/ui/storage")
+    for link, text in ((name, "busy"), (HOSTILE, "silent")):
+        page.follow(link)
+        page.see(f"{text} {HOSTILE}")
+        assert not page.count("img, [role=alert], .good")
+        page.check_layout(f"csi-{text}")
+    assert any("/v1/volume/csi/db%5B0%5D" in address for address in page.sent())
+    page.follow("node " + HOSTILE)
+    page.see("meta.rack")
+    page.see(name)
 
 
 def test_the_keyboard_finds_jobs_nodes_services_and_variables(agent, page):

@@ -2,6 +2,7 @@
 // The pages of an allocation and of its tasks.
 import { allocStatus, allocTone, causesOf, isAlive } from "../allocs.js";
 import { jobApi, send, url } from "../api.js";
+import { allocVolumeLinks } from "../csi.js";
 import { diagnoseJob } from "../diagnosis.js";
 import { diagnosisPanel } from "../diagnosis_panel.js";
 import {
@@ -116,6 +117,7 @@ function overview(data, only) {
       Ports: alloc.AllocatedResources?.Shared.Ports?.map(
         (p) => `${p.Label} ${p.HostIP}:${p.Value}`,
       ).join(", "),
+      "CSI volumes": allocVolumeLinks(alloc),
       Description: isUnreachable(alloc)
         ? `The servers lost contact with node ${alloc.NodeName}.`
         : !isAlive(alloc) && alloc.ClientDescription,

@@ -2,6 +2,7 @@
 // The page of a node: its diagnosis, drain controls, usage, allocations and attributes.
 import { allocTable, isAlive } from "../allocs.js";
 import { send, url } from "../api.js";
+import { csiVolumeTable, instanceTable, pluginLink } from "../csi.js";
 import { diagnoseJobsOf, diagnoseNode, healthBadge } from "../diagnosis.js";
 import { diagnosisPanel } from "../diagnosis_panel.js";
 import { allocPage, dateOf, entries } from "../format.js";
@@ -73,6 +74,18 @@ const volumeTable = (n) =>
     },
   });
 
+/** @param {Machine} n */
+const hasCsiPlugin = (n) => entries({ ...n.CSIControllerPlugins, ...n.CSINodePlugins }).length > 0;
+
+/** @param {Machine} n */
+const csiPluginTable = (n) =>
+  instanceTable(
+    { controller: n.CSIControllerPlugins, node: n.CSINodePlugins },
+    "Plugin",
+    pluginLink,
+    () => n,
+  );
+
 /** @param {DeviceName} d */
 const deviceName = (d) => `${d.Vendor}/${d.Type}/${d.Name}`;
 
@@ -123,8 +136,8 @@ const attributeTable = (n) =>
     },
   });
 
-/** @param {{n: Machine, diagnosis: Diagnosis, allocs: Alloc[], jobs: Diagnosis[]}} data */
-const view = ({ n, diagnosis, allocs, jobs }) =>
+/** @param {{n: Machine, diagnosis: Diagnosis, allocs: Alloc[], jobs: Diagnosis[], csi: CsiVolume[]}} data */
+const view = ({ n, diagnosis, allocs, jobs, csi }) =>
   page(
     {
       title: n.Name,
@@ -156,6 +169,8 @@ const view = ({ n, diagnosis, allocs, jobs }) =>
     !!n.NodeResources?.Devices?.length &&
       section("Devices", deviceTable(n.NodeResources.Devices, allocs)),
     entries(n.HostVolumes).length > 0 && section("Host volumes", volumeTable(n)),
+    csi.length > 0 && section("CSI volumes", csiVolumeTable(csi)),
+    hasCsiPlugin(n) && section("CSI plugins", csiPluginTable(n)),
     section("Events", eventTable(n)),
     section("Attributes", attributeTable(n)),
   );
@@ -169,6 +184,7 @@ export async function node(name) {
     {
       n: { path: url`/v1/node/${id}`, topics: [`Node:${id}`] },
       allocs: allocSource(url`/v1/node/${id}/allocations`, id),
+      csi: { path: url`/v1/volumes?type=csi&namespace=*&node_id=${id}`, topics, fallback: [] },
       diagnosis: { load: ({ n }) => diagnoseNode(n), topics, timed: true },
       jobs: { load: ({ allocs }) => diagnoseJobsOf(allocs.filter(isAlive)), topics, timed: true },
     },

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// Lists host volumes: dynamic ones, and those in the configuration of nodes.
+// Lists all types of volumes and the CSI plugins, and shows a dynamic host volume.
 import { allocTable } from "../allocs.js";
 import { url } from "../api.js";
+import { csiVolumeTable, pluginTable } from "../csi.js";
 import { diagnoseJobsOf } from "../diagnosis.js";
 import { bytes, compareNames, entries, nodePage, shortId } from "../format.js";
 import { live } from "../live.js";
 import { table } from "../table.js";
 import { badge, detailList, link, mono, page, section } from "../widgets.js";
 
-const nodeSource = { path: "/v1/nodes", topics: ["Node"], timed: true, fallback: null };
+export const nodeSource = { path: "/v1/nodes", topics: ["Node"], timed: true, fallback: null };
 
 /** A volume is only as available as its node. @param {string} state @param {Machine} [node] */
 function volumeBadge(state, node) {
@@ -74,6 +75,15 @@ const lists = ({ rows, nodes }) => [
   section("Configured volumes", configuredTable(nodes)),
 ];
 
+/** @param {{rows: List<CsiVolume>, plugins: List<CsiPlugin>}} data */
+const csiLists = ({ rows, plugins }) => [
+  section("CSI volumes", csiVolumeTable(rows)),
+  section("CSI plugins", pluginTable(plugins)),
+];
+
+const csiSource = { topics: ["CSIVolume", "CSIPlugin"], timed: true, fallback: null };
+
+// CSI has its own event stream, because a token may be allowed the topics of only one type.
 export const volumes = () =>
   page(
     { title: "Volumes" },
@@ -84,6 +94,14 @@ export const volumes = () =>
         nodes: nodeSource,
       },
       lists,
+    ),
+    live(
+      "*",
+      {
+        rows: { ...csiSource, path: "/v1/volumes?type=csi&namespace=*" },
+        plugins: { ...csiSource, path: "/v1/plugins?type=csi" },
+      },
+      csiLists,
     ),
   );
 
