@@ -17,10 +17,6 @@ extern const struct spec_format csi_spec_format; /* It decodes a struct csi_volu
 extern const char csi_example_hcl[], csi_example_json[];
 
 /* --- csi_verbs.c --- */
-/* Returns the API path of a volume, followed by `suffix`, such as "/delete" or "". */
-const char *csi_volume_path(struct cli *c, const char *id, const char *suffix);
-/* Returns NULL after printing an error. */
-struct csi_volume_view *csi_fetch_volume(struct cli *c, const char *id);
 /* Adds the values of a repeated flag of the form key=value to the map. */
 int csi_read_pairs(struct cli *c, const char *flag, struct smap *map);
 /* Sends the values of -secret with all further requests. */

@@ -4,19 +4,6 @@
 #include "cli/csi.h"
 #include "cli/node_names.h"
 
-const char *csi_volume_path(struct cli *c, const char *id, const char *suffix)
-{
-    return arena_printf(c->arena, "/v1/volume/csi/%s%s", url_escape(c, id), suffix);
-}
-
-struct csi_volume_view *csi_fetch_volume(struct cli *c, const char *id)
-{
-    struct csi_volume_view *view;
-    if (api_get(c, &csi_volume_view_schema, csi_volume_path(c, id, ""), (void **)&view) || !view)
-        fail_api(c, "querying CSI volume");
-    return view;
-}
-
 int csi_read_pairs(struct cli *c, const char *flag, struct smap *map)
 {
     for (const char **pair = flag_list(c, flag); *pair; pair++) {

@@ -44,6 +44,10 @@ int volume_type_of_snapshot_owner(struct cli *c, const char *name, enum volume_t
 
 /* Returns the API path of a host volume, followed by `suffix`, such as "/usage" or "". */
 const char *volume_path(struct cli *c, const struct uuid *id, const char *suffix);
+/* Returns the API path of a CSI volume, followed by `suffix`, such as "/delete" or "". */
+const char *csi_volume_path(struct cli *c, const char *id, const char *suffix);
+/* Returns NULL after printing an error. */
+struct csi_volume_view *csi_fetch_volume(struct cli *c, const char *id);
 /* Returns a table with one row for each struct volume in the list. */
 const char *volume_table(struct cli *c, const struct objs *l);
 void volume_print_capabilities(struct cli *c, const struct objs *capabilities);

@@ -118,15 +118,6 @@ static void add_basics(struct cli *c, struct table *t, const struct volume *v)
     table_row(t, "Host Path", v->host_path);
 }
 
-void volume_print_capabilities(struct cli *c, const struct objs *capabilities)
-{
-    struct table t = {{0}};
-    table_head(&t, "Access Mode|Attachment Mode");
-    OBJS_FOR (const struct volume_capability, x, *capabilities)
-        table_row(&t, x->access_mode, x->attachment_mode);
-    say_section(c, "Capabilities", table_format(c->arena, &t));
-}
-
 static void print_sections(struct cli *c, struct volume_view *view)
 {
     struct table snaps = {{0}};

@@ -1,24 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements `volume create`, `volume register`, `volume init` and `volume delete`. */
 #include "cli/csi.h"
-#include "cli/node_names.h"
 #include "cli/objects.h"
-
-const char *volume_path(struct cli *c, const struct uuid *id, const char *suffix)
-{
-    return arena_printf(c->arena, "/v1/volume/host/%s%s", UUID_Z(id), suffix);
-}
-
-const char *volume_table(struct cli *c, const struct objs *l)
-{
-    struct table t = {{0}};
-    struct node_names names = {0};
-    table_head(&t, "ID|Name|Namespace|Plugin ID|Node ID|Node Pool|State|Node Name");
-    OBJS_FOR (const struct volume, v, *l)
-        table_row(&t, id_short(c, &v->id), v->name, v->ns, v->plugin_id, id_short(c, &v->node_id),
-                  v->node_pool, v->state, node_name_of(c, &names, &v->node_id));
-    return table_format(c->arena, &t);
-}
 
 /* --- create, register --- */
 
@@ -37,20 +20,6 @@ static int read_volume(struct cli *c, struct any_volume *ret)
     if (r == 0)
         ret->host->id = existing->id;
     return r;
-}
-
-const char *volume_request_body(struct cli *c, const char *key, const char *json)
-{
-    flag_warn_ignored(c, "policy-override", "because Sentinel policies are not supported");
-    return arena_printf(c->arena, "{\"%s\":%s,\"PolicyOverride\":%s}", key, json,
-                        flag_on(c, "policy-override") ? "true" : "false");
-}
-
-void volume_print_warnings(struct cli *c, const char *warnings)
-{
-    if (!isempty(warnings))
-        say("%s", colorize(c, arena_printf(c->arena, "[bold][yellow]Volume Warnings:\n%s[reset]\n",
-                                           warnings)));
 }
 
 static int send_volume(struct cli *c, const char *verb, const struct volume *v,
