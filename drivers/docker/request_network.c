@@ -94,7 +94,8 @@ static int put_names(const struct request_env *e)
 }
 
 /* In the group's network, dockerd's containers inherit the holder's name. podman's need one that
- * is in the task's hosts file. */
+ * is in the task's hosts file. It includes a dash, because a name of digits alone is resolved as an
+ * IPv4 address. */
 const char *request_hostname(const struct request_env *e)
 {
     const struct docker_config *c = e->c;
@@ -104,7 +105,7 @@ const char *request_hostname(const struct request_env *e)
         return NULL;
     if (!isempty(c->hostname) && (c->podman.is_native || isempty(e->t->hostname)))
         return c->hostname;
-    return isempty(e->t->hostname) ? arena_strndup(e->a, UUID_Z(&e->t->alloc->id), 8)
+    return isempty(e->t->hostname) ? arena_strndup(e->a, UUID_Z(&e->t->alloc->id), 13)
                                    : e->t->hostname;
 }
 

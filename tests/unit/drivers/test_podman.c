@@ -214,7 +214,7 @@ static void the_groups_network_takes_precedence(void **state)
     struct node_setup n = root_with(&unconfigured);
     n.has_bridge = true;
     expect(&n, "'network_mode':'host'", "'netns':{'nsmode':'path','value':'/run/n/netns/" ID "'}");
-    expect(&n, "", "'hostname':'11111111'");
+    expect(&n, "", "'hostname':'11111111-2222'");
     n.settings = &rootless;
     expect(&n, "", "'netns':{'nsmode':'container','value':'nomad_init_" ID "'}");
 }
