@@ -115,7 +115,7 @@ static int join_groups(struct arena *a, struct strs groups, struct unit_spec *sp
 int driver_devices_allow(struct arena *a, const struct driver_devices *d, struct unit_spec *spec)
 {
     struct unit_sandbox *s = &spec->sandbox;
-    if (d->own.n == 0)
+    if (d->own.n == 0 && d->files.n == 0)
         return 0;
     struct unit_pair *rules = arena_array(a, struct unit_pair, s->n_devices + d->files.n + 1);
     if (!rules)

@@ -145,9 +145,11 @@ static int add_volumes(const struct driver_task *t, struct arena *a, struct dock
     char path[4096];
     int r = 0;
     for (size_t i = 0; r == 0 && i < t->n_mounts; i++) {
+        if (t->mounts[i].is_agents)
+            continue;
         r = strs_add(a, &o->volumes, t->mounts[i].source);
         if (r == 0 && t->mounts[i].read_only) {
-            docker_volume_path(o->run_dir, o->unit, i, path);
+            docker_volume_path(o->run_dir, o->unit, o->volumes.n - 1, path);
             const char *copy = arena_strdup(a, path);
             r = copy ? strs_add(a, &o->read_only, copy) : -ENOMEM;
         }

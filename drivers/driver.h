@@ -47,6 +47,9 @@ struct driver_mount {
     const char *target; /* absolute, for a task with its own root as it sees it; without ".." */
     const char *propagation, *selinux_label; /* as jobs say it; NULL or "": the default */
     bool read_only;
+    bool is_agents; /* No task can replace the source, so an engine may mount it by its path. */
+    bool needs_privileges; /* Only a privileged container gets it, unless the job mounts something
+                              there. */
 };
 
 /* One task of one allocation about to start; config, env and paths are interpolated already. */

@@ -158,7 +158,7 @@ static bool job_mounts(const struct request_env *e, const char *path)
             if (streq(m->target, path))
                 return true;
     for (size_t i = 0; i < e->t->n_mounts; i++)
-        if (streq(e->t->mounts[i].target, path))
+        if (!e->t->mounts[i].is_agents && streq(e->t->mounts[i].target, path))
             return true;
     return false;
 }
@@ -178,9 +178,8 @@ static int put_names(const struct request_env *e)
 }
 
 /* Beside the path a colon begins the options. */
-static int put_job_volume(const struct request_env *e, size_t i)
+static int put_job_volume(const struct request_env *e, const struct driver_mount *m, size_t *pinned)
 {
-    const struct driver_mount *m = &e->t->mounts[i];
     const char *label = isempty(m->selinux_label) ? default_label(e) : m->selinux_label;
     char at[4096];
     if (strchr(m->target, ':'))
@@ -190,10 +189,15 @@ static int put_job_volume(const struct request_env *e, size_t i)
                               : !streq(m->propagation, "bidirectional") ? "rprivate"
                               : request_may_mount(e)                    ? "rshared"
                                                                         : "rslave";
-    docker_volume_path(e->host->run_dir, e->t->unit, i, at);
-    jw_str(e->w,
-           nonull(arena_printf(e->a, "%s:%s:%s,%s%s%s", at, m->target, m->read_only ? "ro" : "rw",
-                               propagation, isempty(label) ? "" : ",", nonull(label))));
+    if (m->needs_privileges && (!e->c->privileged || job_mounts(e, m->target)))
+        return 0;
+    if (m->is_agents && (m->needs_privileges || m->propagation))
+        label = NULL; /* Relabelling would reach the host's devices, or other tasks' volumes. */
+    if (!m->is_agents)
+        docker_volume_path(e->host->run_dir, e->t->unit, (*pinned)++, at);
+    jw_str(e->w, nonull(arena_printf(e->a, "%s:%s:%s,%s%s%s", m->is_agents ? m->source : at,
+                                     m->target, m->read_only ? "ro" : "rw", propagation,
+                                     isempty(label) ? "" : ",", nonull(label))));
     return 0;
 }
 
@@ -212,8 +216,8 @@ static int put_binds(const struct request_env *e)
         r = put_names(e);
     for (size_t i = 0; r == 0 && i < c->volumes.n; i++)
         r = put_volume(e, c->volumes.items[i]);
-    for (size_t i = 0; r == 0 && i < e->t->n_mounts; i++)
-        r = put_job_volume(e, i);
+    for (size_t i = 0, pinned = 0; r == 0 && i < e->t->n_mounts; i++)
+        r = put_job_volume(e, &e->t->mounts[i], &pinned);
     jw_arr_end(e->w);
     return r;
 }

@@ -547,13 +547,29 @@ static int remove_one(const char *path, const struct stat *st, int flag, struct 
     return remove(path);
 }
 
+static int find_mount_point(const char *path, const struct stat *st, int flag, struct FTW *ftw)
+{
+    struct statx x;
+    return ftw->level && (statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, 0, &x) < 0 ||
+                          x.stx_attributes & STATX_ATTR_MOUNT_ROOT);
+}
+
+/* A CSI plugin may have left a volume mounted. FTW_MOUNT is no protection: it misses bind mounts,
+ * and on overlayfs files and directories differ in device. */
+static void remove_dev_data(void)
+{
+    if (nftw(DEV_DATA_DIR, find_mount_point, 16, FTW_PHYS) == 0)
+        nftw(DEV_DATA_DIR, remove_one, 16, FTW_DEPTH | FTW_PHYS);
+    else
+        log_warn("agent", DEV_DATA_DIR " is not removed, because something may be mounted in it");
+}
+
 struct agent *agent_free(struct agent *a)
 {
     if (!a)
         return NULL;
     if (a->config->dev && a->lock_fd >= 0 && streq(a->config->data_dir, DEV_DATA_DIR))
-        /* Not FTW_MOUNT: on overlayfs files and directories differ in device. */
-        nftw(DEV_DATA_DIR, remove_one, 16, FTW_DEPTH | FTW_PHYS);
+        remove_dev_data();
     if (a->lock_fd >= 0)
         close(a->lock_fd);
     arena_free(a->now_arena);

@@ -6,6 +6,7 @@ client_sources = files('volume_config.c')
 subdir('alloc')
 subdir('check')
 subdir('consul')
+subdir('csi')
 subdir('env')
 subdir('files')
 subdir('dns')
@@ -18,10 +19,11 @@ subdir('vault')
 subdir('volume')
 subdir('watch')
 
-client_deps = [model, rpc, consul, vault, net, dns_control, drivers, fingerprint, systemd, fetch, render, helper, libuv, openssl]
+client_deps = [model, rpc, consul, csi, vault, net, dns_control, drivers, fingerprint, systemd, fetch, render, helper, libuv, openssl]
 client_lib = static_library(
   'client',
   client_sources,
+  c_args: ['-Os'], # The client spends its time in system calls and waits for systemd.
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: client_deps,

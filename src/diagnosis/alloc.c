@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "diagnosis/alloc.h"
 
+#include "diagnosis/csi.h"
 #include "diagnosis/failure.h"
 #include "model/deployment.h"
 #include "model/launch.h"
@@ -245,7 +246,7 @@ struct cause *alloc_current_cause(struct diagnoser *d, const struct allocation *
     const struct node *n = node_of(d, x);
     if (!n || node_is_unreachable(n) || x->client_status == ALLOC_UNKNOWN)
         return cause_complete(d, unreachable_cause(d, x, n), x);
-    struct cause *c = NULL;
+    struct cause *c = snap_count(d->in.snap, TABLE_CSI_CLAIMS) ? csi_alloc_cause(d, x) : NULL;
     for (size_t i = 0; i < x->task_states.n; i++)
         c = worse_of(c, task_cause(d, task_at(x, i)));
     /* An outage or a crash is the reason why the allocation is not healthy. */

@@ -31,6 +31,10 @@ struct diagnosis_input {
 struct diagnoser *diagnoser_new(struct arena *a, const struct diagnosis_input *in);
 struct diagnosis *diagnose_job(struct diagnoser *d, const struct job *j);
 struct diagnosis *diagnose_node(struct diagnoser *d, const struct node *n);
+/* Returns what a CSI claim waits for, with the plugin's whole error, or NULL if there is nothing.
+ */
+struct csi_claim;
+const char *diagnose_csi_claim(struct diagnoser *d, const struct csi_claim *c);
 /* Diagnoses a job that was garbage collected. The record must have a verdict. */
 struct diagnosis *diagnose_collected_job(struct diagnoser *d, const struct cause_record *r);
 

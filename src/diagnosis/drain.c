@@ -2,6 +2,7 @@
 /* Explains what a node's drain waits for. It follows the rules of server/controllers/drain.h. */
 #include "base/hash.h"
 #include "diagnosis/alloc.h"
+#include "diagnosis/csi.h"
 #include "diagnosis/job_view.h"
 #include "diagnosis/node.h"
 #include "model/migration.h"
@@ -136,6 +137,9 @@ static void add_volumes(struct diagnoser *d, const struct node *n, struct diagno
 
 void diagnose_drain(struct diagnoser *d, const struct node *n, struct diagnosis *out)
 {
+    const struct cause *of_claims = csi_drain_cause(d, n);
+    if (of_claims)
+        list_append(d, &out->causes, of_claims);
     add_volumes(d, n, out);
     add_residents(d, n, out);
     if (!out->causes.n)

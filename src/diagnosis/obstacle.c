@@ -56,7 +56,7 @@ static void select_checks(struct fit *fit)
 {
     const struct feasible *f = fit->f;
     fit->node_checks = (f->n_by_node ? CHECK(CONSTRAINT) : 0) |
-                       (f->group->volumes.n ? CHECK(NO_VOLUME) | CHECK(VOLUME) : 0) |
+                       (f->group->volumes.n ? CHECK(NO_VOLUME) | CHECK(CSI) | CHECK(VOLUME) : 0) |
                        (f->networks.n && f->needs_node ? CHECK(NETWORK) : 0) |
                        (f->devices.n ? CHECK(NO_DEVICE) | CHECK(DEVICE) : 0) |
                        (f->networks.n ? CHECK(PORT) : 0) |
@@ -112,6 +112,9 @@ bool fit_init(struct fit *fit, struct diagnoser *d, const struct job *j, const s
     select_checks(fit);
     fit->needed = alloc_usage(resources);
     fit->alloc_name = g->volumes.n ? first_missing_name(fit) : NULL;
+    if (g->volumes.n &&
+        csi_demand_init(&fit->csi, fit->f->arena, d->in.snap, j, g, fit->alloc_name) < 0)
+        return false;
     OBJS_FOR (const struct task, t, g->tasks)
         fit->cores += t->resources ? MAX(t->resources->cores, (int64_t)0) : 0;
     OBJS_FOR (struct allocation, x, job_allocs) {
@@ -181,6 +184,8 @@ static bool find_missing_volume(const struct fit *fit, struct obstacle *o)
     for (size_t i = 0; i < fit->f->group->volumes.n && budget_step(&fit->d->budget, STEPS_PER_NODE);
          i++) {
         const struct volume_demand demand = demand_of(fit, i);
+        if (volume_is_csi(demand.q))
+            continue;
         const struct host_volume *h = omap_get(&o->node->host_volumes, demand.name);
         const struct volume *v = h ? state_get_volume(fit->d->in.snap, &h->id) : NULL;
         o->name = demand.name;
@@ -294,6 +299,15 @@ static bool find_distinct_conflict(const struct fit *fit, struct obstacle *o)
     return o->holder;
 }
 
+static bool find_csi_misfit(const struct fit *fit, struct obstacle *o)
+{
+    const struct csi_misfit m = csi_demand_check(&fit->csi, o->node, (struct objs){0});
+    (void)budget_step(&fit->d->budget, STEPS_PER_NODE * fit->csi.claims.n);
+    o->passed = m.kind;
+    o->name = m.kind ? m.claim->volume_id : NULL;
+    return m.kind;
+}
+
 static const struct allocation *find_other_writer(const struct fit *fit, const struct node *n,
                                                   const struct volume_demand *demand)
 {
@@ -314,6 +328,8 @@ static bool find_unusable_volume(const struct fit *fit, struct obstacle *o)
     for (size_t i = 0;
          node_is_ready(o->node) && i < fit->f->group->volumes.n && !fit->d->budget.state; i++) {
         const struct volume_demand demand = demand_of(fit, i);
+        if (volume_is_csi(demand.q))
+            continue;
         const struct host_volume *h = omap_get(&o->node->host_volumes, demand.name);
         o->name = demand.name;
         o->detail =
@@ -445,7 +461,7 @@ struct obstacle fit_obstacle(const struct fit *fit, struct candidate *c)
         [OBSTACLE_DRIVER] = find_missing_driver,   [OBSTACLE_NO_DEVICE] = find_missing_device,
         [OBSTACLE_NETWORK] = find_missing_network, [OBSTACLE_DISTINCT] = find_distinct_conflict,
         [OBSTACLE_VOLUME] = find_unusable_volume,  [OBSTACLE_PORT] = find_taken_port,
-        [OBSTACLE_DEVICE] = find_taken_device,
+        [OBSTACLE_DEVICE] = find_taken_device,     [OBSTACLE_CSI] = find_csi_misfit,
     };
     const bool is_known = !memcmp(c->signature, fit->signature, sizeof(c->signature));
     (void)budget_step(&fit->d->budget, 2);

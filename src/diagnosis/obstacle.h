@@ -5,6 +5,7 @@
  * up, the results are wrong and must be discarded. */
 #pragma once
 #include "diagnosis/cause.h"
+#include "sched/csi_fit.h"
 #include "sched/feasible.h"
 
 /* A node is checked in this order, so one with a later obstacle is closer to running the group. */
@@ -17,6 +18,7 @@ enum obstacle_kind {
     OBSTACLE_NO_DEVICE,
     OBSTACLE_NETWORK,
     OBSTACLE_DISTINCT,
+    OBSTACLE_CSI,
     OBSTACLE_VOLUME,
     OBSTACLE_PORT,
     OBSTACLE_DEVICE,
@@ -60,6 +62,7 @@ struct fit {
     struct objs allocs; /* These are the job's allocations. */
     struct map by_node; /* It has one of the group's allocations for each node that ever had one. */
     struct map *values; /* It counts the values of each distinct property. */
+    struct csi_demand csi;
     struct capacity needed;
     int64_t cores;
     uint64_t signature[2];

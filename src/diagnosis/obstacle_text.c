@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Describes the obstacles of obstacle.h. A caller who may not read nodes learns neither their names
  * nor their attributes or capacity. */
+#include "diagnosis/csi.h"
 #include "diagnosis/obstacle.h"
 
 static const char *nodes_phrase(struct diagnoser *d, int64_t count, int64_t total)
@@ -291,7 +292,7 @@ static struct cause *not_ready_cause(const struct fit *fit, const struct obstacl
                            ? phrase(d, "node \"%s\"", nonull(n->name))
                            : phrase_node(d, n);
     struct cause *c =
-        volumes->n
+        volumes->n && !volume_is_csi(volumes->items[0].value)
             ? cause_new(d, kind, "host volume \"%s\" is on %s, which is %s",
                         nonull(volume_source(d->arena, volumes->items[0].value, fit->alloc_name)),
                         node, state)
@@ -331,6 +332,10 @@ struct cause *obstacle_cause(const struct fit *fit, const struct obstacle *o, in
         return network_cause(fit, o, nodes);
     case OBSTACLE_DISTINCT:
         return distinct_cause(fit->d, o, nodes);
+    case OBSTACLE_CSI: {
+        const struct csi_misfit m = csi_demand_check(&fit->csi, o->node, (struct objs){0});
+        return csi_misfit_cause(fit->d, &m, nodes);
+    }
     case OBSTACLE_VOLUME:
     case OBSTACLE_PORT:
         return conflict_cause(fit, o, count);

@@ -6,6 +6,7 @@ helper_lib = static_library(
   'iptables.c', 'listeners.c', 'message.c', 'rules.c', 'saved_rules.c',
   include_directories: root_inc,
   implicit_include_directories: false,
+  c_args: ['-Os'], # Each request waits for another process.
   dependencies: [model, relay_dep],
 )
 helper = declare_dependency(link_with: helper_lib, include_directories: root_inc, dependencies: [model, relay_dep])

@@ -35,13 +35,17 @@ static void no_acls(struct http_request *req, struct http_response *resp)
     }
 
 const struct http_route http_absent_routes[] = {
-    {ANY, "/v1/acl/*", .local = no_acls},   NOT_YET(HTTP_WRITE, "/v1/agent/schedulers/config"),
-    NOT_YET(HTTP_GET, "/v1/agent/pprof/*"), NOT_YET(HTTP_WRITE, "/v1/volumes"),
-    NOT_YET(ANY, "/v1/volumes/external"),   NOT_YET(ANY, "/v1/volumes/snapshot"),
-    NOT_YET(ANY, "/v1/volume/csi/*"),       NOT_YET(HTTP_GET, "/v1/plugin/*"),
-    NOT_YET(ANY, "/v1/operator/*"),         {HTTP_GET, "/v1/operator/license", .local = no_license},
-    ENTERPRISE("/v1/operator/license"),     ENTERPRISE("/v1/operator/utilization"),
-    ENTERPRISE("/v1/sentinel/*"),           ENTERPRISE("/v1/recommendations"),
-    ENTERPRISE("/v1/recommendations/*"),    ENTERPRISE("/v1/recommendation"),
-    ENTERPRISE("/v1/recommendation/*"),     {0},
+    {ANY, "/v1/acl/*", .local = no_acls},
+    NOT_YET(HTTP_WRITE, "/v1/agent/schedulers/config"),
+    NOT_YET(HTTP_GET, "/v1/agent/pprof/*"),
+    NOT_YET(ANY, "/v1/operator/*"),
+    {HTTP_GET, "/v1/operator/license", .local = no_license},
+    ENTERPRISE("/v1/operator/license"),
+    ENTERPRISE("/v1/operator/utilization"),
+    ENTERPRISE("/v1/sentinel/*"),
+    ENTERPRISE("/v1/recommendations"),
+    ENTERPRISE("/v1/recommendations/*"),
+    ENTERPRISE("/v1/recommendation"),
+    ENTERPRISE("/v1/recommendation/*"),
+    {0},
 };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Defines the routes for deployments, and the list of CSI plugins, which is always empty. */
+/* Defines the routes for deployments. */
 #include "http/endpoints.h"
 
 const struct http_route http_deployment_routes[] = {
@@ -18,7 +18,5 @@ const struct http_route http_deployment_routes[] = {
      .flags = ROUTE_BODY | ROUTE_OPTIONAL},
     {HTTP_WRITE, "/v1/deployment/allocation-health/*", "Deployment.SetAllocHealth",
      .id = "DeploymentID", .flags = ROUTE_BODY},
-    {HTTP_GET, "/v1/plugins", "CSIPlugin.List", .when = "type=csi", .show = "Plugins"},
-    {HTTP_GET, "/v1/plugins", "CSIPlugin.List", .show = "Plugins"},
     {0},
 };

@@ -177,7 +177,7 @@ static void invoke_posted(void *arg)
 static nsec_t deadline_of(const struct http_exchange *x)
 {
     const struct rpc_common *c = rpc_common_of(x->call);
-    bool waits = c->min_query_index || x->route->flags & ROUTE_UPLOAD;
+    bool waits = c->min_query_index || x->route->flags & (ROUTE_UPLOAD | ROUTE_SLOW);
     nsec_t wait = c->max_query_time ? c->max_query_time : 300 * NSEC_SEC;
     return now_mono() + GRACE + (waits ? wait + wait / 16 : 0);
 }

@@ -418,6 +418,8 @@ void http_answer(const struct http_route *route, const struct http_request *req,
     enum { ANSWER_MAX_MIB = 256 };
     resp->body.max = route->flags & ROUTE_SHARED && !route->more ? 0 : ANSWER_MAX_MIB << 20;
     http_answer_head(call, resp);
+    if (route->flags & ROUTE_QUERY_META)
+        resp->has_index = resp->has_meta = true;
     if (route->flags & ROUTE_NO_ANSWER)
         resp->status = 200;
     else if (route->flags & ROUTE_TEXT && show_text(call, resp))

@@ -16,12 +16,13 @@ enum http_methods {
 struct http_request {
     unsigned method; /* one of http_methods; 0: any other */
     struct uri uri;
-    struct str body;     /* NUL-terminated, but for ROUTE_UPLOAD */
-    const char *token;   /* X-Nomad-Token */
-    const char *id;      /* what the pattern's `*` stood for */
-    struct strs unknown; /* fields of the body that nobody knows */
-    const char *warning; /* The header X-Nomad-Warning names what has no effect; or NULL. */
-    bool secrets;        /* The method's answer shows its FF_SECRET fields. */
+    struct str body;         /* NUL-terminated, but for ROUTE_UPLOAD */
+    const char *token;       /* X-Nomad-Token */
+    const char *csi_secrets; /* X-Nomad-CSI-Secrets */
+    const char *id;          /* what the pattern's `*` stood for */
+    struct strs unknown;     /* fields of the body that nobody knows */
+    const char *warning;     /* The header X-Nomad-Warning names what has no effect; or NULL. */
+    bool secrets;            /* The method's answer shows its FF_SECRET fields. */
     struct arena *arena;
     const struct http_api *api;
     const struct http_route *route; /* http_prepare() sets this. */
@@ -54,6 +55,8 @@ enum http_route_flags {
     ROUTE_ANY_ID = 1 << 11,   /* An ID that is no UUID is not refused; nothing has it. */
     ROUTE_FIRST = 1 << 12,    /* The response is the first object of the list in `show`. */
     ROUTE_TIMED = 1 << 13,    /* With ROUTE_SHARED: the response also depends on the time. */
+    ROUTE_SLOW = 1 << 14,     /* The method may take as long as a blocking query. */
+    ROUTE_QUERY_META = 1 << 15, /* The response has the headers of a blocking query. */
 };
 
 struct http_route {

@@ -156,6 +156,7 @@ static enum MHD_Result on_headers(struct http_exchange *x, const char *method)
     x->req.method = method_of(method);
     x->operation = x->server->auditor ? arena_strdup(x->req.arena, method) : NULL;
     x->req.token = token_of(x);
+    x->req.csi_secrets = header(x, "X-Nomad-CSI-Secrets");
     x->coding = coding_accepted(header(x, "Accept-Encoding"));
     if (x->screened)
         return MHD_YES;

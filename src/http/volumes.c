@@ -5,7 +5,8 @@
 const struct http_route http_volume_routes[] = {
     {HTTP_GET, "/v1/volumes", "HostVolume.List", .when = "type=host",
      .params = "node_id=NodeID node_pool=NodePool", .show = "Volumes"},
-    {HTTP_GET, "/v1/volumes", "CSIVolume.List", .when = "type=csi", .show = "Volumes"},
+    {HTTP_GET, "/v1/volumes", "CSIVolume.List", .when = "type=csi",
+     .params = "plugin_id=PluginID node_id=NodeID", .show = "Volumes"},
     {HTTP_GET, "/v1/volumes", "CSIVolume.List", .show = "Volumes"},
     {HTTP_WRITE, "/v1/volume/host/create", "HostVolume.Create", .flags = ROUTE_BODY},
     {HTTP_WRITE, "/v1/volume/host/register", "HostVolume.Register", .flags = ROUTE_BODY},

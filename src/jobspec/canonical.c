@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "jobspec/validate.h"
+#include "model/csi.h"
 #include "model/job_services.h"
 #include "model/multiregion.h"
 
@@ -120,6 +121,9 @@ static int canonical_task(struct arena *a, struct task *t, const struct task_gro
     /* How some programs write that there is none. */
     if (t->lifecycle && isempty(t->lifecycle->hook) && !t->lifecycle->sidecar)
         t->lifecycle = NULL;
+    for (size_t i = 0; t->csi_plugin && i < csi_plugin_config_schema.n_fields; i++)
+        if (field_is_empty(&csi_plugin_config_schema.fields[i], t->csi_plugin))
+            field_set_default(&csi_plugin_config_schema.fields[i], t->csi_plugin);
     OBJS_FOR (struct artifact, x, t->artifacts)
         FILL_TEXT(x->destination, streq(x->mode, "file") ? file_in_local(a, x->source) : "local/");
     OBJS_FOR (struct template, x, t->templates)

@@ -8,7 +8,7 @@
 
 /* The file's one `job` block, decoded by the field tables; not canonical yet. Errors name file,
  * line and column, show the line and suggest the nearest known name. What is not supported
- * (Connect, CSI plugins, Enterprise) is refused by name. */
+ * (Connect, Enterprise) is refused by name. */
 int jobspec_parse_hcl(struct arena *a, const char *filename, struct str text,
                       const struct hcl_options *opts, struct job **ret, struct err *err);
 

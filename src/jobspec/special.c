@@ -15,7 +15,6 @@ static const struct {
     const struct schema *where;
     const char *name, *why, *json; /* json: refused by the API too */
 } refused[] = {
-    {&task_schema, "csi_plugin", "CSI plugins", "CSIPluginConfig"},
     {&service_schema, "connect", "Consul Connect", "Connect"},
     {&node_pool_schema, "scheduler_config", "a node pool's own scheduler settings (Enterprise)",
      "SchedulerConfiguration"},
@@ -57,7 +56,7 @@ static bool names_refused_field(const struct schema *s, const char *path, size_t
 {
     const struct schema *where = refused[row].where;
     const char *last = strrchr(path, '.');
-    if (s == &job_schema && (where == &task_schema || where == &service_schema))
+    if (s == &job_schema && where == &service_schema)
         return last && str_eqz(str_n(last + 1, strcspn(last + 1, " ")), refused[row].json);
     return where == s && has_prefix(path, refused[row].json);
 }

@@ -71,6 +71,9 @@ void validate_launches(struct findings *f, const struct job *j);
 void validate_schedule(struct findings *f, const struct task *t);
 void warn_actions(struct findings *f, const struct task *t);
 void validate_volumes(struct findings *f, const struct job *j, const struct task_group *g);
+void validate_csi_volume(struct findings *f, const struct task_group *g,
+                         const struct volume_request *v);
+void validate_csi_plugin(struct findings *f, const struct csi_plugin_config *c);
 void validate_volume_mounts(struct findings *f, const struct task_group *g, const struct task *t);
 void validate_restart(struct findings *f, const struct restart_policy *p);
 void validate_restart_mode(struct findings *f, const struct restart_policy *p);

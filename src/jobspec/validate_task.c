@@ -150,6 +150,7 @@ void validate_task(struct findings *f, const struct job *j, const struct task_gr
     validate_vault(f, t);
     validate_secrets(f, t);
     validate_systemd(f, g, t);
+    validate_csi_plugin(f, t->csi_plugin);
     validate_schedule(f, t);
     validate_lifecycle(f, t);
 }

@@ -41,13 +41,14 @@ void validate_volumes(struct findings *f, const struct job *j, const struct task
 {
     for (size_t i = 0; i < g->volumes.n; i++) {
         const struct volume_request *v = g->volumes.items[i].value;
-        if (streq(v->type, "csi")) {
-            find(f, "not supported: CSI volumes (volume \"%s\")", nonull(v->name));
+        if (volume_is_csi(v)) {
+            validate_per_alloc(f, j, g, v);
+            validate_csi_volume(f, g, v);
             continue;
         }
         if (!streq(v->type, "host"))
-            find(f, "volume \"%s\": its type must be \"host\", got \"%s\"", nonull(v->name),
-                 nonull(v->type));
+            find(f, "volume \"%s\": its type must be \"host\" or \"csi\", got \"%s\"",
+                 nonull(v->name), nonull(v->type));
         if (isempty(v->source))
             find(f, "volume \"%s\" has no source: the name that nodes know it by", nonull(v->name));
         if (v->mount_options)

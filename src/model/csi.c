@@ -108,7 +108,8 @@ MESSAGE(csi_claim_schema, "CSIClaim", F(1, id, "ID", NULL, FT_UUID, B),
         F(21, publish_context, "PublishContext", NULL, FT_SMAP, B, .flags = FF_SECRET | FF_OMIT),
         F(22, expand_to, "NodeExpansionBytes", NULL, FT_INT, B),
         F(23, create_index, "CreateIndex", NULL, FT_UINT, B),
-        F(24, modify_index, "ModifyIndex", NULL, FT_UINT, B));
+        F(24, modify_index, "ModifyIndex", NULL, FT_UINT, B),
+        F(25, may_be_mounted, "MayBeMounted", NULL, FT_BOOL, B));
 #undef S
 
 #define S struct csi_report
@@ -121,6 +122,16 @@ MESSAGE(csi_report_schema, "CSIReport", F(1, claim_id, "ClaimID", NULL, FT_UUID,
 bool csi_config_has_role(const struct csi_plugin_config *config, enum csi_role role)
 {
     return config && !streq(config->type, role == CSI_NODE ? "controller" : "node");
+}
+
+bool group_runs_csi_plugin(const struct task_group *g, const char *id, enum csi_role role)
+{
+    for (size_t i = 0; g && i < g->tasks.n; i++) {
+        const struct csi_plugin_config *c = ((const struct task *)g->tasks.items[i])->csi_plugin;
+        if (c && streq(c->id, id) && (role == CSI_ROLES || csi_config_has_role(c, role)))
+            return true;
+    }
+    return false;
 }
 
 bool group_has_csi_plugin(const struct task_group *g)

@@ -19,6 +19,9 @@ enum { CSI_ID_MAX = 128 }; /* This limits the bytes in the ID of a plugin or a v
     VOLUME_READER ", " VOLUME_WRITER ", " CSI_MULTI_NODE_READER ", " CSI_MULTI_NODE_SINGLE_WRITER  \
                   ", " CSI_MULTI_NODE_MULTI_WRITER
 
+/* This text stands in for secrets and mount flags. */
+#define CSI_REDACTED "[REDACTED]"
+
 /* --- plugins --- */
 
 enum csi_role { CSI_NODE, CSI_CONTROLLER, CSI_ROLES };
@@ -136,11 +139,15 @@ struct csi_claim {
     const char *plugin_id, *external_id, *external_node_id;
     /* Claims with the same number have had the volume on their node without an interruption. */
     uint64_t tenure;
-    bool may_be_attached;
+    /* Each is set before the first call that can make it true, and until that call is undone. */
+    bool may_be_attached, may_be_mounted;
     struct smap publish_context;
     int64_t expand_to; /* The node has to grow the file system to this size, unless it is 0. */
     uint64_t create_index, modify_index;
 };
+
+/* These limit the reports in one request, and the publish_context of each. */
+enum { CSI_REPORTS_MAX = 64, CSI_REPORT_BYTES_MAX = 16 << 10 };
 
 /* A node reports the result of a step with this. */
 struct csi_report {
@@ -148,7 +155,7 @@ struct csi_report {
     uint64_t step_index;
     const char *failure; /* It is empty after a success. */
     struct smap publish_context;
-    int64_t expanded_to;
+    int64_t expanded_to; /* It is set if the report is about NodeExpandVolume. */
 };
 
 extern const struct enum_def csi_step_texts;
@@ -164,7 +171,8 @@ extern const struct schema csi_plugin_config_schema, csi_topology_schema, csi_no
         F(3, AT name, "Name", "name", FT_STR, CHG_NONE),                                           \
         F(4, AT external_id, "ExternalID", "external_id", FT_STR, CHG_NONE),                       \
         F(5, AT plugin_id, "PluginID", "plugin_id", FT_STR, CHG_NONE),                             \
-        F(6, AT topologies, "Topologies", NULL, FT_OBJS, CHG_NONE, .sub = &csi_topology_schema),   \
+        F(6, AT topologies, "Topologies", NULL, FT_OBJS, CHG_NONE, .flags = FF_HAS_NULLS,          \
+          .sub = &csi_topology_schema),                                                            \
         F(7, AT create_index, "CreateIndex", NULL, FT_UINT, CHG_NONE, .flags = FF_SERVER),         \
         F(8, AT modify_index, "ModifyIndex", NULL, FT_UINT, CHG_NONE, .flags = FF_SERVER),         \
         F(9, AT create_time, "CreateTime", NULL, FT_INT, CHG_NONE, .flags = FF_SERVER),            \
@@ -194,7 +202,8 @@ extern const struct schema csi_plugin_config_schema, csi_topology_schema, csi_no
 
 /* Returns whether the block, which may be NULL, runs the plugin in that role. */
 bool csi_config_has_role(const struct csi_plugin_config *config, enum csi_role role);
-/* These accept NULL. */
+/* These accept NULL. CSI_ROLES stands for any role. */
+bool group_runs_csi_plugin(const struct task_group *g, const char *id, enum csi_role role);
 bool group_has_csi_plugin(const struct task_group *g);
 bool group_has_csi_volume(const struct task_group *g);
 bool job_has_csi_plugin(const struct job *j);

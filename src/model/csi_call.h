@@ -53,6 +53,14 @@ enum grpc_code {
     GRPC_CODES
 };
 
+/* Returns whether the code says that the plugin has not acted. After other errors it may have. */
+static inline bool grpc_code_is_refusal(int32_t code)
+{
+    return code == GRPC_INVALID_ARGUMENT || code == GRPC_PERMISSION_DENIED ||
+           code == GRPC_FAILED_PRECONDITION || code == GRPC_UNIMPLEMENTED ||
+           code == GRPC_UNAUTHENTICATED;
+}
+
 struct csi_request {
     int32_t method;        /* It is an enum csi_method. */
     const char *volume_id; /* This is the external ID. For CreateSnapshot, it is the source. */

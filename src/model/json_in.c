@@ -300,16 +300,19 @@ static int read_obj(const struct in *in, const struct at *at, const struct schem
                     const json_t *j, int depth, void **ret);
 
 static int read_objs(const struct in *in, const struct at *at, const struct schema *s,
-                     const json_t *j, int depth, struct objs *ret)
+                     uint32_t flags, const json_t *j, int depth, struct objs *ret)
 {
-    struct objs l = {.n = json_array_size(j)};
+    const size_t n = json_array_size(j);
+    struct objs l = {0};
     if (!json_is_array(j))
         return wants(in, at, "a list", j);
-    if (!(l.items = arena_array(in->a, void *, l.n + 1)))
+    if (!(l.items = arena_array(in->a, void *, n + 1)))
         return no_memory(in);
-    for (size_t i = 0; i < l.n; i++) {
+    for (size_t i = 0; i < n; i++) {
+        if (flags & FF_HAS_NULLS && json_is_null(json_array_get(j, i)))
+            continue;
         struct at here = {at, NULL, i};
-        int r = read_obj(in, &here, s, json_array_get(j, i), depth, &l.items[i]);
+        int r = read_obj(in, &here, s, json_array_get(j, i), depth, &l.items[l.n++]);
         if (r < 0)
             return r;
     }
@@ -370,7 +373,8 @@ static int read_entry(const struct in *in, const struct at *at, const struct fie
         return read_obj(in, at, f->sub, j, depth, &e->o.value);
     default:
         e->o.value = arena_new_of(in->a, struct objs);
-        return e->o.value ? read_objs(in, at, f->sub, j, depth, e->o.value) : no_memory(in);
+        return e->o.value ? read_objs(in, at, f->sub, f->flags, j, depth, e->o.value)
+                          : no_memory(in);
     }
 }
 
@@ -450,7 +454,7 @@ static int read_field(const struct in *in, const struct at *at, const struct fie
     case FT_OBJ:
         return read_obj(in, at, f->sub, j, depth, p);
     case FT_OBJS:
-        return read_objs(in, at, f->sub, j, depth, p);
+        return read_objs(in, at, f->sub, f->flags, j, depth, p);
     default:
         return read_map(in, at, f, j, depth, p);
     }

@@ -99,3 +99,9 @@ static inline bool move_has_timed_out(const struct node *from, nsec_t since, nse
 {
     return since && now >= since + MOVE_RETRY_TIME && !drain_has_time(from, now);
 }
+
+/* Returns whether the drain is forced or its deadline has passed. */
+static inline bool drain_is_expired(const struct drain_strategy *d, nsec_t now)
+{
+    return d->deadline < 0 || (d->force_deadline && d->force_deadline <= now);
+}

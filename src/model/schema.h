@@ -123,6 +123,7 @@ enum field_flags {
     FF_BLANK = 1 << 17,   /* FT_DUR: in JSON, "" is read as zero. FF_TEXT implies it. */
     FF_SERVER_DEFAULT = 1 << 18, /* With JSONF_REQUEST, it is zero unless the text sets it. */
     FF_COMMON = 1 << 19,         /* Its strings are often those of model/common_strings.h. */
+    FF_HAS_NULLS = 1 << 20,      /* FT_OBJS: Nomad's JSON has null items, which are skipped. */
 };
 
 struct enum_def {

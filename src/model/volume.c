@@ -49,10 +49,10 @@ static const char *per_alloc_suffix(const struct volume_request *q, const char *
     return q->per_alloc ? strrchr(nonull(alloc_name), '[') : NULL;
 }
 
-bool volume_source_is(const struct volume_request *q, const char *alloc_name, const char *name)
+bool volume_source_equals(const struct volume_request *q, const char *alloc_name, const char *name)
 {
     const size_t n = strlen(nonull(q->source));
-    return !volume_is_csi(q) && strncmp(name, nonull(q->source), n) == 0 &&
+    return strncmp(name, nonull(q->source), n) == 0 &&
            streq(name + n, nonull(per_alloc_suffix(q, alloc_name)));
 }
 
@@ -106,6 +106,11 @@ bool volume_has_copy_on(const struct volume *v, const struct uuid *node)
     while (i < v->copies.n && !uuid_eq(&v->copies.items[i], node))
         i++;
     return i < v->copies.n;
+}
+
+bool volume_source_is(const struct volume_request *q, const char *alloc_name, const char *name)
+{
+    return !volume_is_csi(q) && volume_source_equals(q, alloc_name, name);
 }
 
 bool group_has_host_volume(const struct task_group *g)

@@ -129,7 +129,9 @@ void volume_parameters_json(const struct smap *parameters, struct buf *out);
  * allocation's index, as in "data[3]". The result is borrowed from `q` or allocated in `a`, and is
  * NULL if out of memory. */
 const char *volume_source(struct arena *a, const struct volume_request *q, const char *alloc_name);
-/* Returns whether the request is for the host volume `name`, without building volume_source(). */
+/* Compares volume_source() with `name`, without building it. */
+bool volume_source_equals(const struct volume_request *q, const char *alloc_name, const char *name);
+/* Returns whether the request is for the host volume `name`. */
 bool volume_source_is(const struct volume_request *q, const char *alloc_name, const char *name);
 
 static inline bool volume_is_csi(const struct volume_request *q)

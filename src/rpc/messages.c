@@ -31,10 +31,3 @@ MESSAGE(text_reply_schema, "TextResponse", RPC_META_FIELDS,
 MESSAGE(texts_reply_schema, "TextsResponse", RPC_META_FIELDS,
         F(1, texts, "Texts", NULL, FT_STRS, CHG_NONE));
 #undef S
-
-#define S struct nothing_reply
-MESSAGE(volumes_reply_schema, "CSIVolumeListResponse", RPC_META_FIELDS,
-        F(1, none, "Volumes", NULL, FT_OBJS, CHG_NONE, .sub = &empty_reply_schema));
-MESSAGE(plugins_reply_schema, "CSIPluginListResponse", RPC_META_FIELDS,
-        F(1, none, "Plugins", NULL, FT_OBJS, CHG_NONE, .sub = &empty_reply_schema));
-#undef S

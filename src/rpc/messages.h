@@ -28,11 +28,6 @@ struct texts_reply {
     struct rpc_meta m;
     struct strs texts;
 };
-/* Of kinds that do not exist here: there are none. */
-struct nothing_reply {
-    struct rpc_meta m;
-    struct objs none;
-};
 struct stats_reply {
     struct rpc_meta m;
     struct val stats; /* as the HTTP API prints it */
@@ -40,5 +35,4 @@ struct stats_reply {
 };
 
 extern const struct schema stats_reply_schema, empty_args_schema, empty_reply_schema,
-    index_reply_schema, text_reply_schema, texts_reply_schema, volumes_reply_schema,
-    plugins_reply_schema;
+    index_reply_schema, text_reply_schema, texts_reply_schema;

@@ -6,6 +6,7 @@
 static const struct {
     const char *method, *what;
 } absent[] = {
+#define CSI_PEERS "CSI together with the agents of Nomad"
 #define INNER "calls that Nomad's servers of one region make to each other"
     {"Eval.Dequeue", INNER},
     {"Eval.Ack", INNER},
@@ -21,10 +22,10 @@ static const struct {
     {"ACL.", "access control"},
     {"Keyring.Get", INNER},
     {"Keyring.Update", INNER},
-    {"ClientCSI.", "volumes"},
-    {"CSI.", "volumes"},
-    {"CSIVolume.", "volumes"},
-    {"CSIPlugin.", "volumes"},
+    {"ClientCSI.", CSI_PEERS},
+    {"CSI.", CSI_PEERS},
+    {"CSIVolume.", CSI_PEERS},
+    {"CSIPlugin.", CSI_PEERS},
     {"ClientHostVolume.", "volumes"},
     {"Deployment.", "deployments together with regions of Nomad Enterprise"},
     {"Job.BatchDeregister", "stopping several jobs at once"},

@@ -15,6 +15,7 @@ enum countable_id {
     COUNTABLE_DEVICES,
     COUNTABLE_CORES,
     COUNTABLE_VOLUMES,
+    COUNTABLE_CSI,
     COUNTABLE_QUOTAS,
     N_COUNTABLES
 };
@@ -121,7 +122,7 @@ struct countable {
 };
 
 extern const struct countable ports_countable, allocs_countable, devices_countable, cores_countable,
-    volumes_countable, quotas_countable;
+    volumes_countable, csi_countable, quotas_countable;
 extern const struct countable *const countables[N_COUNTABLES];
 
 /* Appends the items of all rows that an allocation has on the slot. `r` may be NULL. */

@@ -5,6 +5,8 @@
 
 #include "sched/feasible.h"
 
+#include "model/volume.h"
+
 /* Each driver and each constraint has a reason of its own behind the fixed ones. */
 enum fixed_reason { R_VOLUMES = FEAS_REASONS, R_DEVICES, R_NETWORK, R_DRIVERS };
 static const char *const fixed_texts[] = {
@@ -88,7 +90,7 @@ static int check_supported(const struct task_group *g, struct err *err)
 {
     for (size_t i = 0; i < g->volumes.n; i++) {
         const struct volume_request *v = g->volumes.items[i].value;
-        if (!streq(v->type, "host"))
+        if (!streq(v->type, "host") && !volume_is_csi(v))
             return err_set(err, -EOPNOTSUPP, "not supported: volume \"%s\" of type \"%s\"",
                            nonull(v->name), nonull(v->type));
     }
@@ -320,7 +322,7 @@ static bool volumes_fit(const struct task_group *g, const struct node *n)
     for (size_t i = 0; i < g->volumes.n; i++) {
         const struct volume_request *v = g->volumes.items[i].value;
         const struct host_volume *h = omap_get(&n->host_volumes, v->source);
-        if (v->per_alloc) /* the allocation decides: sched/volumes.h */
+        if (v->per_alloc || volume_is_csi(v)) /* the allocation decides: sched/volumes.h */
             continue;
         if (!h || (h->read_only && !v->read_only))
             return false;

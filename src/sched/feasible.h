@@ -50,7 +50,7 @@ struct feasible {
 };
 
 /* Borrows the job, which must outlive the result. -ENOMEM, -EOPNOTSUPP for what this scheduler
- * does not place (CSI volumes). All work is charged to `budget` (constraint_budget()), which is
+ * does not place (unknown volumes). All work is charged to `budget` (constraint_budget()), which is
  * borrowed too. Once that is used up this returns -E2BIG, and checks give wrong results. */
 int feasible_new(const struct job *j, const struct task_group *g, struct budget *budget,
                  struct err *err, struct feasible **ret);

@@ -372,6 +372,11 @@ static int count_promises(struct ledger *l, const struct allocation *x, int sign
     return e < 0 ? e : residents_count_promises(&l->residents, alloc_awaited(x), sign);
 }
 
+void ledger_set_snapshot(struct ledger *l, const struct snap *snap)
+{
+    l->snap = snap;
+}
+
 void ledger_track_residents(struct ledger *l, bool on)
 {
     residents_untrack(&l->residents);

@@ -44,6 +44,11 @@ int ledger_quota_used(struct ledger *l, const char *name, const struct quota_use
 int ledger_volume(struct ledger *l, const struct uuid *id, const struct volume *v);
 int ledger_volume_claim(struct ledger *l, const struct uuid *id, const struct volume_claim *c);
 
+/* Lends the ledger the state whose changes it has seen, from which the placer reads CSI volumes and
+ * their claims. With NULL, there are none. */
+struct snap;
+void ledger_set_snapshot(struct ledger *l, const struct snap *snap);
+
 /* What the placer chose and the log has not applied yet: placements, and stops that go with them.
  * Claims whose entry failed or was refused are released by allocation id (of the placed one and of
  * the stopped one); unknown ids are ignored. */

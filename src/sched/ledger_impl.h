@@ -51,6 +51,7 @@ struct ledger {
     struct map quotas;        /* struct quota_room by name */
     struct map quota_members; /* which quota a namespace has, if it has one */
     struct ledger_volumes volumes;
+    const struct snap *snap; /* See ledger_set_snapshot(). */
     struct residents residents;
     held_items scratch_items;
 };

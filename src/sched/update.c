@@ -36,6 +36,8 @@ bool group_is_indexed(const struct task_group *g)
 static bool may_be_same_volume(const struct volume_request *a, const struct volume_request *b)
 {
     const char *x = nonull(a->source), *y = nonull(b->source);
+    if (!streq(a->type, b->type))
+        return false;
     if (a->per_alloc == b->per_alloc)
         return streq(x, y);
     return str_eq(str_n(x, strcspn(x, "[")), str_n(y, strcspn(y, "[")));

@@ -183,7 +183,7 @@ int volumes_add_writer(struct ledger_volumes *l, const struct allocation *x, vol
     for (size_t i = 0; g && i < g->volumes.n; i++) {
         const struct volume_request *q = g->volumes.items[i].value;
         const char *name = a ? volume_source(a, q, x->name) : NULL;
-        if (q->read_only)
+        if (q->read_only || volume_is_csi(q))
             continue;
         struct str key = name ? writers_key(&b, &x->node_id, name) : (struct str){0};
         struct volume_writers *w = key.n ? writers_make(l, key) : NULL;
@@ -203,8 +203,9 @@ void volumes_remove_writer(struct ledger_volumes *l, const struct allocation *x)
     for (size_t i = 0; g && i < g->volumes.n; i++) {
         const struct volume_request *q = g->volumes.items[i].value;
         const char *name = a ? volume_source(a, q, x->name) : NULL;
-        struct volume_writers *w =
-            name && !q->read_only ? map_get(&l->writers, writers_key(&b, &x->node_id, name)) : NULL;
+        struct volume_writers *w = name && !q->read_only && !volume_is_csi(q)
+                                       ? map_get(&l->writers, writers_key(&b, &x->node_id, name))
+                                       : NULL;
         if (!w || w->pass == l->passes)
             continue;
         w->pass = l->passes;

@@ -73,13 +73,15 @@ static int volumes_begin(struct run *r)
 {
     enum { VOLUME_STEPS = 32 }; /* Each name is built, hashed and stored for every allocation. */
     const struct omap *all = &r->group->volumes;
-    if (!all->n)
+    if (!all->n || !group_has_host_volume(r->group))
         return 0;
     struct volume_demands *d = arena_alloc(r->f->arena, sizeof(*d) + all->n * sizeof(*d->items));
     if (!(r->demands[COUNTABLE_VOLUMES] = d))
         return -ENOMEM;
     for (size_t i = 0; i < all->n; i++) {
         const struct volume_request *q = all->items[i].value;
+        if (volume_is_csi(q))
+            continue;
         d->items[d->n++] = (struct volume_demand){.q = q, .name = nonull(q->source)};
         r->request_steps += VOLUME_STEPS + strlen(nonull(q->source)) / 4;
     }

@@ -8,7 +8,7 @@
 #define SERVER_ENDPOINTS(X)                                                                        \
     X(alloc) X(auth) X(deployment) X(deployment_change) X(eval) X(event) X(gossip) X(identity)     \
     X(job) X(job_change) X(keyring) X(launch) X(members) X(node) X(one_time) X(operator) X(quota)  \
-    X(rebalance)                                                                                   \
+    X(rebalance) X(csi_claim) X(csi_external) X(csi_read) X(csi_volume)                            \
     X(raft) X(role) X(scaling) X(search) X(service) X(snapshot) X(status) X(system) X(token)       \
     X(node_event) X(variable) X(volume) X(volume_claim) X(setup) X(enroll) X(diagnosis)
 /* clang-format on */

@@ -3,6 +3,7 @@
 
 #include "sched/sched.h"
 #include "server/controllers/collector.h"
+#include "server/controllers/csi_controller.h"
 #include "server/controllers/deployments.h"
 #include "server/controllers/drain.h"
 #include "server/controllers/locks.h"
@@ -17,7 +18,7 @@
 #include "server/volumes/volume_work.h"
 #include "server/write.h"
 
-enum { STATE_CONTROLLERS = 8 };
+enum { STATE_CONTROLLERS = 9 };
 
 struct controllers {
     /* These controllers decide from the state alone (controllers/controller.h). */
@@ -171,6 +172,7 @@ int server_new_controllers(struct server *s)
         {&follow_controller, s},
         {&volume_controller, s},
         {&rebalance_controller, &c->rebalanced_until},
+        {&csi_claim_controller},
     };
     c->deployment_options.versions_kept = (uint64_t)s->settings->job_tracked_versions;
     s->key_rotation->ring = s->keys;

@@ -189,6 +189,8 @@ static void add_lifecycle(struct unit_props *p, const struct unit_spec *s)
             : s->notify             ? s->notify
                                     : "main");
     add_strings(p, "After", s->after);
+    add_strings(p, "Before", s->outlives);
+    add_strings(p, "Wants", s->outlives);
     add_exec(p, s);
 }
 

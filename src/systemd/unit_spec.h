@@ -70,6 +70,7 @@ struct unit_spec {
     const char *const *argv;       /* instead of that argv[0]: only constants without '$' and ';' */
     const char *const *stop_post;  /* likewise: runs once more when the unit has ended, however */
     const char *const *after;      /* units that stop only after it when the host goes down */
+    const char *const *outlives;   /* These units are started with it, and stop before it. */
     const char *type; /* NULL: "exec"; "notify": it has started when it says so, in its own time */
     const char *user, *group;
     const char *const *supplementary_groups;

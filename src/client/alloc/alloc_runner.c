@@ -583,8 +583,9 @@ static void kill_tasks(struct alloc_runner *ar, const struct alloc_fsm_task *t,
                        const struct alloc_fsm_answer *answer)
 {
     nsec_t delay = kill_delay(ar);
+    ar->is_stop_delayed = ar->allocs->ops->delays_stop && ar->allocs->ops->delays_stop(ar);
     for (size_t i = 0; i < ar->ctx.n_tasks; i++)
-        if (t[i].kill)
+        if (t[i].kill && !ar->is_stop_delayed)
             task_runner_kill(&ar->ctx.tasks[i], answer->has_kill_note ? &answer->kill_note : NULL,
                              delay);
 }

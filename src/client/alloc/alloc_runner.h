@@ -35,6 +35,9 @@ struct allocs_ops {
     /* Optional. Adds the state of higher modules to the allocation's record. Returns 0 or
      * -ENOMEM. */
     int (*record)(const struct alloc_runner *ar, struct arena *a, struct alloc_record *rec);
+    /* Optional. Returns whether the tasks must not be stopped yet. The allocation has to be
+     * scheduled when that ends. */
+    bool (*delays_stop)(struct alloc_runner *ar);
     void (*release)(struct alloc_runner *ar); /* The runner and its tasks are about to be freed. */
 };
 
@@ -133,6 +136,7 @@ struct alloc_runner {
     bool removed; /* The servers have forgotten it, so it is destroyed once all tasks are dead. */
     /* The wait for the predecessor ended at an allocation whose disk is deleted. */
     bool previous_is_gone;
+    bool is_stop_delayed;   /* This is the last result of allocs_ops.delays_stop. */
     bool awaits_contact;    /* stop_on_client_after has expired, so no task may start. */
     bool data_taken;        /* A replacement on this node has its ephemeral disk. */
     nsec_t disk_kept_until; /* By the wall clock, or 0; see alloc_kept_disk.c. */

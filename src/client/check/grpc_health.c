@@ -35,7 +35,7 @@ static int skip_field(struct reader *r, unsigned wire)
 int grpc_health_parse(struct str body)
 {
     struct reader r = reader_of(body.p, body.n);
-    uint64_t status = GRPC_UNKNOWN, key;
+    uint64_t status = GRPC_HEALTH_UNKNOWN, key;
     uint8_t compressed;
     uint32_t n;
     if (reader_u8(&r, &compressed) < 0 || reader_be32(&r, &n) < 0 || compressed ||
@@ -49,5 +49,5 @@ int grpc_health_parse(struct str body)
                                        : skip_field(&r, key & 7) < 0)
             return -EBADMSG;
     }
-    return status <= GRPC_SERVICE_UNKNOWN ? (int)status : GRPC_UNKNOWN;
+    return status <= GRPC_SERVICE_UNKNOWN ? (int)status : GRPC_HEALTH_UNKNOWN;
 }

@@ -5,7 +5,7 @@
 #pragma once
 #include "base/buf.h"
 
-enum grpc_serving { GRPC_UNKNOWN, GRPC_SERVING, GRPC_NOT_SERVING, GRPC_SERVICE_UNKNOWN };
+enum grpc_serving { GRPC_HEALTH_UNKNOWN, GRPC_SERVING, GRPC_NOT_SERVING, GRPC_SERVICE_UNKNOWN };
 
 /* Appends a request to `b`. An empty `service` asks about the server as a whole. */
 void grpc_health_request(struct buf *b, const char *service);

@@ -78,6 +78,7 @@ struct client_env {
     uint32_t api_sockets;  /* The number of Task API sockets created so far. */
     struct vaults *vaults; /* The Vault clusters (vault/vault.h), or NULL if there are none. */
     struct volume_manager *volumes;      /* See client/volume/volume_manager.h. */
+    struct csi_manager *csi;             /* See client/csi/manager.h. */
     struct template_keys *template_keys; /* See client/template/keys.h. */
     struct consul *consul;               /* The local Consul agent, or NULL. */
     /* The DNS server for tasks on the bridge. If it is empty, they use the host's servers. */

@@ -13,6 +13,7 @@
 #include "client/node/client_calls.h"
 #include "client/node/client_consul.h"
 #include "client/node/client_cores.h"
+#include "client/node/client_csi.h"
 #include "client/node/client_devices.h"
 #include "client/node/client_dns.h"
 #include "client/node/client_drivers.h"
@@ -275,7 +276,14 @@ static void on_looked(struct alloc_runner *ar)
     services_update(&client_of(ar)->providers, ar);
     restart_slot_update(ar);
     client_volumes_alloc_ended(ar);
+    client_csi_alloc_changed(ar);
     client_devices_alloc_changed(ar);
+}
+
+static void on_changed(struct alloc_runner *ar)
+{
+    client_update_alloc(ar);
+    client_csi_alloc_changed(ar);
 }
 
 static void on_forget(struct alloc_runner *ar)
@@ -294,7 +302,8 @@ static int add_to_record(const struct alloc_runner *ar, struct arena *a, struct 
 }
 
 static const struct allocs_ops allocs_ops = {.pass_done = on_passed,
-                                             .changed = client_update_alloc,
+                                             .changed = on_changed,
+                                             .delays_stop = client_csi_delays_stop,
                                              .slice_limits = client_slice_limits,
                                              .rebalance = client_share_cores,
                                              .reconciled = on_looked,
@@ -342,6 +351,8 @@ static int build(struct client *c, const struct client_config *config, struct er
                                   &c->env.cache, err);
     if (r == 0)
         r = client_volumes_create(c, err);
+    if (r == 0)
+        r = client_csi_create(c, err);
     return r < 0 ? r : client_node_build(c, err);
 }
 
@@ -427,7 +438,8 @@ void client_stop(struct client *c, void (*done_cb)(void *user), void *user)
             struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
             ar->removed = true;
             ar->disk_kept_until = 0;
-            alloc_runner_kill_all(ar);
+            if (!group_has_csi_plugin(ar->ctx.group)) /* A plugin waits for its users. */
+                alloc_runner_kill_all(ar);
             client_schedule(c, ar);
         }
     }
@@ -444,6 +456,7 @@ struct client *client_free(struct client *c)
         alloc_runner_free(list_item(it, struct alloc_runner, node));
     c->env.template_keys = template_keys_free(c->env.template_keys);
     c->watches = watches_free(c->watches);
+    c->env.csi = csi_manager_free(c->env.csi);
     client_calls_drop(c); /* after those who drop their own */
     c->checks = checks_free(c->checks);
     c->registry = registry_free(c->registry);

@@ -7,11 +7,13 @@
 #include <stdio.h>
 
 #include "base/signals.h"
+#include "client/node/client_csi.h"
 #include "client/node/client_internal.h"
 #include "client/session/exec_session.h"
 #include "rpc/authorize.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_client.h"
+#include "rpc/messages_csi.h"
 #include "rpc/messages_launch.h"
 #include "rpc/messages_node.h"
 #include "rpc/messages_volume.h"
@@ -345,6 +347,8 @@ static const struct rpc_method methods[] = {
     VOLUME_METHOD("Restore", client_volume_restore),
     VOLUME_METHOD("Usage", client_volume_usage),
     VOLUME_METHOD("Fill", client_volume_fill),
+    {"ClientCSI.Call", &csi_node_args_schema, &csi_node_reply_schema, RPC_CLIENT, CAP_SERVER,
+     client_csi_handle_call, ON(NODE, "NodeID")},
     {.name = "ClientHostVolume.Data",
      .args = &volume_data_args_schema,
      .flags = RPC_STREAM | RPC_CLIENT,

@@ -19,6 +19,7 @@
 #include "client/volume/volumes.h"
 #include "fingerprint/fingerprint.h"
 #include "helper/cni_dir.h"
+#include "model/csi.h"
 #include "model/resize.h"
 #include "model/task_systemd.h"
 
@@ -231,6 +232,8 @@ static int look(struct client *c, const struct fingerprint_input *in, struct are
         r = add_systemd_services(c, a, n);
     if (r == 0)
         r = add_cni(c, a, n);
+    if (r == 0)
+        r = smap_set(a, &n->attributes, CSI_ATTRIBUTE, "true");
     if (r == 0)
         r = volumes_add_configured(&c->env, a, n);
     if (r == 0)

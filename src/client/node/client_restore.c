@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "client/alloc/alloc_holder.h"
+#include "client/csi/manager.h"
 #include "client/env/listeners.h"
 #include "client/env/oneshot.h"
 #include "client/node/client_cores.h"
@@ -238,6 +239,7 @@ static void on_units(void *user, int r, const struct unit_item *items, size_t n,
     c->env.servers_in_doubt = !list_empty(&c->allocs.all);
     client_schedule(c, NULL);
     client_servers_start(c);
+    csi_manager_start(c->env.csi);
 }
 
 int client_restore(struct client *c, struct err *err)

@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "base/retry.h"
+#include "client/csi/manager.h"
 #include "client/dns/manager.h"
 #include "client/node/client_calls.h"
 #include "client/node/client_identity.h"
@@ -207,7 +208,8 @@ static void send_register(struct client *c)
     struct node_register_args *args = call ? call->args : NULL;
     if (args)
         args->node = model_copy(&node_schema, call->arena, c->env.node);
-    if (!args || !args->node || client_node_legacy(call->arena, args->node) < 0) {
+    if (!args || !args->node || client_node_legacy(call->arena, args->node) < 0 ||
+        (c->env.csi && csi_manager_fill_node(c->env.csi, call->arena, args->node) < 0)) {
         rpc_call_free(call);
         retry_heartbeat(c);
         return;

@@ -8,6 +8,7 @@
 #include "client/task/runtime_dir.h"
 #include "client/task/systemd_credentials.h"
 #include "client/task/task_address.h"
+#include "client/task/task_csi.h"
 #include "client/task/task_readiness.h"
 #include "client/task/task_resize.h"
 #include "client/task/task_sockets.h"
@@ -39,6 +40,8 @@ const struct hook *const client_task_hooks[] = {
     &hook_artifacts,
     &hook_templates,
     &hook_volumes,
+    &hook_csi_volumes,
+    &hook_csi_plugin,
     &hook_image,
     &hook_logs,
     &hook_weight,

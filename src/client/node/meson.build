@@ -5,6 +5,7 @@ client_sources += files(
   'client_claims.c',
   'client_consul.c',
   'client_cores.c',
+  'client_csi.c',
   'client_devices.c',
   'client_drivers.c',
   'client_poll.c',

@@ -7,6 +7,7 @@
 #include "client/env/secrets.h"
 #include "client/task/network_block.h"
 #include "client/task/runtime_dir.h"
+#include "client/task/task_csi.h"
 #include "client/task/task_devices.h"
 #include "client/task/task_journal.h"
 #include "drivers/cores.h"
@@ -83,6 +84,7 @@ static int build_env(struct task_runner *tr, struct attempt *at, struct driver_t
         .templates = at->omitted & OMIT_TEMPLATES ? NULL : &tr->template_env.map,
         .node_values = task_fsm_has_unit(&tr->fsm) && !at->omitted ? &tr->node_values.map : NULL,
         .port_map = driver_port_map(tr->task),
+        .csi_endpoint = task_csi_endpoint(tr, at->a, own_root),
     };
     if (task_systemd(tr->task)->credentials.n)
         s.credentials_dir = runtime_dir_path(tr, at->a, own_root, RUNTIME_CREDENTIALS);
@@ -376,5 +378,5 @@ int attempt_complete(struct task_runner *tr, struct attempt *at, struct err *err
         s->sandbox.network_namespace_path = tr->ctx->network->namespace_path;
     s->stdin_fd = at->stdin_fd;
     s->log_fields = unit_log_fields(tr, at->a);
-    return s->description && s->log_fields ? 0 : -ENOMEM;
+    return s->description && s->log_fields ? task_csi_order_unit(tr, at->a, s) : -ENOMEM;
 }

@@ -389,6 +389,7 @@ int task_env_build(struct arena *a, const struct task_env_spec *s, struct task_e
     e.node = take_vars(&b);
     add_ids(&b, s);
     add_systemd(&b, s);
+    put_text(&b, "CSI_ENDPOINT", s->csi_endpoint);
     add_limits(&b, s);
     add_tokens(&b, s);
     add_consul(&b, s->tokens);

@@ -16,6 +16,7 @@ struct task_env_spec {
     const char *region;
     const char *alloc_dir, *local_dir, *secrets_dir; /* The paths as the task sees them. */
     const char *credentials_dir; /* The value of CREDENTIALS_DIRECTORY, or NULL. */
+    const char *csi_endpoint;    /* The value of CSI_ENDPOINT, or NULL. */
     /* The variables that only the main process gets, such as NOTIFY_SOCKET, or NULL. */
     const struct smap *process_vars;
     /* The variables of the task's devices, or NULL. The job cannot override them. */

@@ -55,6 +55,8 @@ static const struct note_kind kinds[NOTE_MAX] = {
     [NOTE_PAUSING] = {"Pausing", "message", "", 0},
     [NOTE_RUNNING] = {"Running", "message", "", 0},
     [NOTE_TIMED_OUT] = {"Timed Out", "message", "", 0},
+    [NOTE_PLUGIN_HEALTHY] = {"Plugin became healthy", "message", "", 0},
+    [NOTE_PLUGIN_UNHEALTHY] = {"Plugin became unhealthy", "message", "", 0},
 };
 
 const char *task_note_type_name(enum task_note_type type)
@@ -221,7 +223,8 @@ const char *task_outage_name(enum task_outage kind)
         [OUTAGE_CONSUL] = "consul",       [OUTAGE_SECRETS] = "secrets",
         [OUTAGE_TEMPLATES] = "templates", [OUTAGE_SERVICES] = "services",
         [OUTAGE_NETWORK] = "network",     [OUTAGE_RESIZE] = "resize",
-        [OUTAGE_DEVICES] = "devices"};
+        [OUTAGE_DEVICES] = "devices",     [OUTAGE_VOLUMES] = "volumes",
+        [OUTAGE_PLUGIN] = "plugin"};
     return names[kind];
 }
 

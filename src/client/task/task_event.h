@@ -43,6 +43,8 @@ enum task_note_type {
     NOTE_PAUSING,
     NOTE_RUNNING,
     NOTE_TIMED_OUT,
+    NOTE_PLUGIN_HEALTHY,
+    NOTE_PLUGIN_UNHEALTHY,
     NOTE_MAX
 };
 
@@ -73,6 +75,8 @@ enum task_outage {
     OUTAGE_NETWORK,
     OUTAGE_RESIZE,
     OUTAGE_DEVICES,
+    OUTAGE_VOLUMES,
+    OUTAGE_PLUGIN,
     OUTAGE_MAX
 };
 const char *task_outage_name(enum task_outage kind);

@@ -132,6 +132,7 @@ void task_outage_set(struct task_runner *tr, enum task_outage kind, const char *
         [OUTAGE_IDENTITY] = "Recovered: the task's identities are signed",
         [OUTAGE_VAULT] = "Recovered: the task has a valid Vault token",
         [OUTAGE_CONSUL] = "Recovered: the task has a valid Consul token",
+        [OUTAGE_VOLUMES] = "Recovered: the CSI volumes are mounted",
         [OUTAGE_SECRETS] = "Recovered: the task's secrets are up to date",
         [OUTAGE_TEMPLATES] = "Recovered: the templates are up to date",
         [OUTAGE_SERVICES] = "Recovered: the services are registered",

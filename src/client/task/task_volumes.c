@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "client/task/attempt.h"
+#include "client/task/task_csi.h"
 #include "client/volume/volume_manager.h"
 #include "client/volume/volumes.h"
 #include "client/volume_config.h"
@@ -37,48 +38,61 @@ static const struct host_volume *find_volume(const struct client_env *env, struc
     return v || !is_running ? v : volume_manager_recorded(env->volumes, a, name);
 }
 
-static int resolve_mount(const struct task_runner *tr, const struct task_env *env, struct arena *a,
-                         const struct volume_mount *m, const char *task_dir, bool is_running,
-                         struct driver_mount *ret, struct err *err)
+static int resolve_host_volume(const struct task_runner *tr, struct arena *a, const char *name,
+                               bool is_running, struct driver_mount *m, struct err *err)
 {
     const struct client_env *node = tr->ctx->env;
-    const struct volume_request *q = omap_get(&tr->ctx->group->volumes, m->volume);
-    const char *name = q ? volume_source(a, q, tr->ctx->alloc->name) : NULL;
-    if (!q)
-        return err_set(err, -EINVAL, "volume_mount: the group has no volume \"%s\"",
-                       nonull(m->volume));
-    const struct host_volume *v = name ? find_volume(node, a, name, is_running) : NULL;
+    const struct host_volume *v = find_volume(node, a, name, is_running);
     if (!v)
-        return name ? missing_volume_error(node, name, err) : -ENOMEM;
+        return missing_volume_error(node, name, err);
     /* The name may have been given to another volume since the allocation was placed. */
     if (!is_running && volume_manager_is_foreign(node->volumes, &v->id, tr->ctx->alloc->ns))
         return err_set(err, -ENODEV, "volume \"%s\" belongs to another namespace", name);
+    m->read_only |= v->read_only;
+    m->source = client_volume_source(node, a, v);
+    return m->source ? 0 : -ENOMEM;
+}
+
+static int resolve_mount(const struct task_runner *tr, const struct task_env *env, struct arena *a,
+                         const struct volume_mount *m, const char *task_dir, struct driver_task *t,
+                         struct driver_mount *ret, struct err *err)
+{
+    const struct volume_request *q = omap_get(&tr->ctx->group->volumes, m->volume);
+    if (!q)
+        return err_set(err, -EINVAL, "volume_mount: the group has no volume \"%s\"",
+                       nonull(m->volume));
+    const char *name = volume_source(a, q, tr->ctx->alloc->name);
     const char *destination = task_env_replace(env, a, nonull(m->destination));
     *ret = (struct driver_mount){
-        .source = client_volume_source(node, a, v),
         .target = destination ? mount_target(a, destination, task_dir) : NULL,
         .propagation = task_env_replace(env, a, nonull(m->propagation_mode)),
         .selinux_label = m->selinux_label,
-        .read_only = v->read_only || q->read_only || m->read_only,
+        .read_only = q->read_only || m->read_only,
     };
-    if (!ret->source || !ret->target || !ret->propagation)
+    if (!name || !ret->target || !ret->propagation)
         return task_env_explain(task_env_failure(env), err);
-    return streq(ret->target, "/")
-               ? err_set(err, -EINVAL, "volume \"%s\" cannot be the task's whole root", m->volume)
-               : 0;
+    if (streq(ret->target, "/"))
+        return err_set(err, -EINVAL, "volume \"%s\" cannot be the task's whole root", m->volume);
+    return volume_is_csi(q) ? task_csi_resolve_mount(tr, a, name, t, ret, err)
+                            : resolve_host_volume(tr, a, name, t->command != NULL, ret, err);
 }
 
 int task_resolve_mounts(const struct task_runner *tr, const struct task_env *env, struct arena *a,
                         struct driver_task *t, bool own_root, struct err *err)
 {
     const struct objs *all = &tr->task->volume_mounts;
-    struct driver_mount *mounts = all->n ? arena_array(a, struct driver_mount, all->n) : NULL;
-    int r = all->n && !mounts ? -ENOMEM : 0;
-    for (size_t i = 0; r == 0 && i < all->n; i++)
-        r = resolve_mount(tr, env, a, all->items[i], own_root ? NULL : t->task_dir,
-                          t->command != NULL, &mounts[i], err);
+    size_t n = 0;
+    if (!all->n && !tr->task->csi_plugin)
+        return 0;
+    struct driver_mount *mounts = arena_array(a, struct driver_mount, all->n + CSI_PLUGIN_MOUNTS);
+    int r = mounts ? task_csi_add_plugin_mounts(tr, a, mounts, &n) : -ENOMEM;
+    for (size_t i = 0; r == 0 && i < all->n; i++) {
+        r = resolve_mount(tr, env, a, all->items[i], own_root ? NULL : t->task_dir, t, &mounts[n],
+                          err);
+        n += mounts[n].source != NULL;
+    }
     t->mounts = mounts;
-    t->n_mounts = r == 0 ? all->n : 0;
+    t->n_mounts = r == 0 ? n : 0;
     return r;
 }
 
@@ -87,7 +101,7 @@ static const char *mount_volume_name(const struct task_runner *tr, struct arena 
                                      const struct volume_mount *m)
 {
     const struct volume_request *q = omap_get(&tr->ctx->group->volumes, m->volume);
-    return q ? volume_source(a, q, tr->ctx->alloc->name) : NULL;
+    return q && !volume_is_csi(q) ? volume_source(a, q, tr->ctx->alloc->name) : NULL;
 }
 
 bool task_keeps_projects(const struct task_runner *tr, struct arena *a,

@@ -226,6 +226,15 @@ RECORD(enrollment, EVALS, F(30, enrollment.ca, "CA", NULL, FT_OBJ, B, .sub = &cl
        F(35, enrollment.issued, "Issued", NULL, FT_OBJ, B, .sub = &client_certificate_schema),
        F(36, enrollment.revoked, "Revoked", NULL, FT_UUID, B),
        F(37, enrollment.expired, "Expired", NULL, FT_UUIDS, B));
+RECORD(csi_volume, EVALS,
+       F(30, csi_volume.object, "Volume", NULL, FT_OBJ, B, .sub = &csi_volume_schema),
+       F(31, csi_volume.removes, "Removes", NULL, FT_BOOL, B),
+       F(32, csi_volume.force, "Force", NULL, FT_BOOL, B));
+RECORD(csi_claims, EVALS,
+       F(30, csi_claims.stored, "Stored", NULL, FT_OBJS, B, .sub = &csi_claim_schema),
+       F(31, csi_claims.deleted, "Deleted", NULL, FT_OBJS, B, .sub = &csi_claim_schema),
+       F(32, csi_claims.node_id, "NodeID", NULL, FT_UUID, B),
+       F(33, csi_claims.reports, "Reports", NULL, FT_OBJS, B, .sub = &csi_report_schema));
 /* add_object_entries() adapts a copy of this record to each kind. */
 RECORD(object_change, EVALS, F(30, objects.stored, "", NULL, FT_OBJS, B),
        F(32, objects.deleted, "Names", NULL, FT_STRS, B),
@@ -268,6 +277,8 @@ static struct command_kind command_kinds[CMD_TYPE_MAX] = {
     [CMD_ACCESS] = {"access", &access_change, fsm_access, 5},
     [CMD_ONE_TIME_TOKEN] = {"one-time-token", &one_time_token, fsm_one_time_token, 5},
     [CMD_ENROLLMENT] = {"enrollment", &enrollment, fsm_enrollment, 7},
+    [CMD_CSI_VOLUME] = {"csi-volume", &csi_volume, fsm_csi_volume, CSI_FORMAT},
+    [CMD_CSI_CLAIMS] = {"csi-claims", &csi_claims, fsm_csi_claims, CSI_FORMAT},
 };
 
 /* Adds a row for each kind of model/kinds.def, unless the kind shares one of the entries above. */

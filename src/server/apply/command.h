@@ -17,6 +17,7 @@
 #pragma once
 #include "model/access.h"
 #include "model/cluster.h"
+#include "model/csi.h"
 #include "model/enrollment.h"
 #include "model/eval.h"
 #include "model/job_history.h"
@@ -24,7 +25,7 @@
 #include "model/launch.h"
 #include "server/apply/entry.h"
 
-enum { COMMAND_VERSION = 10 };
+enum { COMMAND_VERSION = 11 };
 
 enum command_type {
     CMD_NONE,
@@ -61,6 +62,8 @@ enum command_type {
     CMD_PERIODIC,
     CMD_DISPATCH,
     CMD_ENROLLMENT, /* Since version 7. */
+    CMD_CSI_VOLUME, /* This and the next exist since version 11. */
+    CMD_CSI_CLAIMS,
 #define KIND(type, NAME, table_name, table, entry, ...) CMD_##NAME = (entry),
 #include "model/kinds.def"
     CMD_TYPE_MAX = NEXT_ENTRY
@@ -293,6 +296,18 @@ struct command {
             struct uuid revoked;  /* A join token or a client's key. */
             struct uuids expired; /* Join tokens and clients' keys whose records are deleted. */
         } enrollment;
+        struct {
+            /* Its modify_time is that of the volume that it replaces, or 0. */
+            struct csi_volume *object;
+            bool removes, force; /* A forced removal drops the claims of ended allocations. */
+        } csi_volume;
+        struct {
+            /* Each is a csi_claim with the stored step_index, or 0 if it is new. If one has
+             * changed, the whole entry is refused. */
+            struct objs stored, deleted;
+            struct uuid node_id;
+            struct objs reports; /* Each is a csi_report of that node. */
+        } csi_claims;
         struct { /* This serves each kind of model/kinds.h that has its own type of entry. */
             struct objs stored;
             union object_keys deleted;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/apply/fsm.h"
 
+#include "server/apply/fsm_csi.h"
 #include "server/apply/fsm_wait.h"
 
 void fsm_apply(struct state *st, uint64_t index, const struct command *c, struct fsm_result **ret)
@@ -17,6 +18,7 @@ void fsm_apply(struct state *st, uint64_t index, const struct command *c, struct
     if (k->apply)
         k->apply(&f);
     fsm_advance_waits(&f);
+    fsm_update_job_plugins(&f);
     state_commit(st);
     arena_free(a);
     *ret = r;

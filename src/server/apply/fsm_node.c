@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sched/feasible.h"
+#include "server/apply/fsm_csi.h"
 #include "server/apply/fsm_volumes.h"
 
 enum { EVENTS_MAX = 10 };
@@ -123,6 +124,10 @@ void fsm_node_register(struct fsm_apply *f)
     if (!old || old->status != n->status)
         n->status_updated_at = f->cmd->now / NSEC_SEC;
     make_pool(f, n->node_pool);
+    fsm_recover_csi_claims(f, old, n);
+    n->csi_mounts = (struct objs){0};
+    fsm_verify_csi_instances(f, n);
+    fsm_update_node_plugins(f, old, n);
     state_upsert_node(f->st, n);
     fsm_update_node_volumes(f, n);
     if (changed)
@@ -147,6 +152,7 @@ void fsm_node_status(struct fsm_apply *f)
     n->status_updated_at = f->cmd->now / NSEC_SEC;
     if (f->cmd->node_status.event)
         add_event(f, n, f->cmd->node_status.event);
+    fsm_update_node_plugins(f, state_get_node(f->snap, &n->id), n);
     state_upsert_node(f->st, n);
     fsm_update_node_volumes(f, n);
     if (node_is_away(n) && !n->held)
@@ -194,6 +200,7 @@ void fsm_node_purge(struct fsm_apply *f)
     n->status = NODE_DOWN; /* no job is to run there any more */
     fsm_update_node_volumes(f, n);
     fsm_forget_node_volumes(f, n);
+    fsm_update_node_plugins(f, state_get_node(f->snap, &n->id), n);
     state_delete_services_of_node(f->st, &n->id);
     fsm_node_tell(f, n);
     state_delete_node(f->st, &n->id);

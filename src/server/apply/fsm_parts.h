@@ -39,6 +39,8 @@ void fsm_variables_resealed(struct fsm_apply *f);
 void fsm_root_keys(struct fsm_apply *f);
 void fsm_volume(struct fsm_apply *f);
 void fsm_volume_claim(struct fsm_apply *f);
+void fsm_csi_volume(struct fsm_apply *f);
+void fsm_csi_claims(struct fsm_apply *f);
 void fsm_deployment(struct fsm_apply *f);
 void fsm_job_summaries(struct fsm_apply *f);
 void fsm_scheduler_config(struct fsm_apply *f);

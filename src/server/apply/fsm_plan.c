@@ -11,6 +11,7 @@
 #include "sched/availability.h"
 #include "sched/countable.h"
 #include "sched/sched.h"
+#include "server/apply/fsm_csi.h"
 #include "server/apply/fsm_volumes.h"
 
 static struct allocation *copy_alloc(struct fsm_apply *f, const struct uuid *id)
@@ -330,6 +331,7 @@ static bool place(struct fsm_apply *f, const struct job *j, struct map *names, s
     if (state_upsert_alloc(f->st, a) < 0)
         return false;
     fsm_claim_volumes(f, j, n, a);
+    fsm_create_csi_claims(f, j, a);
     if (old) {
         map_del(names, key);
         stop(f, with);

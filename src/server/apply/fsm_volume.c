@@ -132,7 +132,8 @@ void fsm_claim_volumes(struct fsm_apply *f, const struct job *j, const struct no
     for (size_t i = 0; g && f->cmd->version >= 5 && i < g->volumes.n; i++) {
         const struct volume_request *q = g->volumes.items[i].value;
         const char *name = volume_source_or_abort(f->arena, q, a->name);
-        const struct volume *v = q->sticky ? state_volume_on(f->snap, n, name) : NULL;
+        const struct volume *v =
+            q->sticky && !volume_is_csi(q) ? state_volume_on(f->snap, n, name) : NULL;
         if (v)
             store_claim(f, a, name, v);
     }

@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 
+#include "state/csi.h"
+
 /* Describes a reference, and evaluates to true. */
 #define FOUND(why, ...) (err_set(why, 0, __VA_ARGS__), true)
 
@@ -80,6 +82,17 @@ static bool namespace_has_volumes(const struct snap *snap, const void *ns, struc
                          "must be deleted before it can be deleted",
                          v->ns, v->name);
     return false;
+}
+
+static bool namespace_has_csi_volumes(const struct snap *snap, const void *ns, struct err *why)
+{
+    struct state_iter it;
+    state_iter_id_prefix(&it, snap, TABLE_CSI_VOLUMES, ns, NULL);
+    const struct csi_volume *v = state_next(&it);
+    return v && FOUND(why,
+                      "namespace \"%s\" contains at least one CSI volume \"%s\". All volumes must "
+                      "be deregistered before it can be deleted",
+                      v->ns, v->id);
 }
 
 static bool namespace_has_variables(const struct snap *snap, const void *ns, struct err *why)
@@ -225,6 +238,14 @@ static bool node_has_volumes(const struct snap *snap, const void *object, struct
     return state_next(&it) && !n->gc_volumes && FOUND(why, "the node has volumes");
 }
 
+/* A claim is released when its node is gone, and only an operator knows that this is safe. */
+static bool node_has_csi_claims(const struct snap *snap, const void *object, struct err *why)
+{
+    struct state_iter it;
+    state_csi_claims_by(&it, snap, CSI_CLAIMS_BY_NODE, &((const struct node *)object)->id);
+    return state_next(&it) && FOUND(why, "the node has claims on CSI volumes");
+}
+
 /* --- the table of references --- */
 
 static const struct {
@@ -235,6 +256,7 @@ static const struct {
     {TABLE_NAMESPACES, 1, namespace_has_jobs},
     {TABLE_NAMESPACES, 1, namespace_has_allocs},
     {TABLE_NAMESPACES, 1, namespace_has_volumes},
+    {TABLE_NAMESPACES, CSI_FORMAT, namespace_has_csi_volumes},
     {TABLE_NAMESPACES, 6, namespace_has_variables},
     {TABLE_NAMESPACES, 6, namespace_has_tags},
     {TABLE_NAMESPACES, 1, namespace_has_objects},
@@ -249,6 +271,7 @@ static const struct {
     {TABLE_DEPLOYMENTS, 6, deployment_has_allocs},
     {TABLE_NODES, 1, node_has_allocs},
     {TABLE_NODES, 6, node_has_volumes},
+    {TABLE_NODES, CSI_FORMAT, node_has_csi_claims},
 };
 
 bool is_referenced(const struct snap *snap, enum state_table table, const void *object,

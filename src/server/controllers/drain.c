@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "model/migration.h"
+#include "sched/csi_claims.h"
 #include "sched/sched.h"
 #include "server/controllers/drain_capacity.h"
 #include "server/controllers/drain_pass.h"
@@ -18,13 +19,15 @@ static bool must_leave(const struct node *n, const struct allocation *x)
            !(x->job->type == JOB_SYSTEM && n->drain->ignore_system_jobs);
 }
 
+/* A CSI plugin does not count, because it may be waiting for system jobs to stop. */
 static bool has_non_system_allocs(struct drain_pass *p, const struct node *n)
 {
     struct state_iter it;
     const struct allocation *x;
     state_allocs_by_node(&it, p->snap, &n->id);
     while ((x = state_next(&it)))
-        if (!alloc_client_terminal(x) && x->job->type != JOB_SYSTEM)
+        if (!alloc_client_terminal(x) && x->job->type != JOB_SYSTEM &&
+            !csi_find_drain_holder(p->snap, n, x, p->now))
             return true;
     return false;
 }
@@ -89,6 +92,12 @@ static int finish_with_volumes(struct drain_pass *p, const struct node *n, const
                                                              : objs_add(p->a, &p->out->commands, c);
 }
 
+static void wake_at(struct drain_pass *p, nsec_t at)
+{
+    if (!p->out->next || at < p->out->next)
+        p->out->next = at;
+}
+
 static int reconcile_node(struct drain_pass *p, const struct node *n)
 {
     struct state_iter it;
@@ -109,16 +118,20 @@ static int reconcile_node(struct drain_pass *p, const struct node *n)
         if (!must_leave(n, x))
             continue;
         empty = false;
-        r = drain_alloc(p, x, over, others);
+        if (!csi_find_drain_holder(p->snap, n, x, p->now))
+            r = drain_alloc(p, x, over, others);
     }
     if (r == 0) /* Unused volumes can move without waiting for the other allocations. */
         r = drain_volumes(p->a, p->snap, n, p->now, &p->out->commands, &volumes);
-    empty = empty && !volumes.moving;
+    const bool has_claims = csi_find_drain_holder(p->snap, n, NULL, p->now);
+    if (has_claims && over)
+        wake_at(p, p->now + CSI_DRAIN_GRACE / 10);
+    empty = empty && !volumes.moving && !has_claims;
     if (r == 0 && empty)
         return volumes.left_behind.n ? finish_with_volumes(p, n, &volumes.left_behind)
                                      : uuids_add(p->a, &p->done->node_drained.ids, &n->id);
-    if (!over && d->force_deadline && (!p->out->next || d->force_deadline < p->out->next))
-        p->out->next = d->force_deadline;
+    if (!over && d->force_deadline)
+        wake_at(p, d->force_deadline);
     return r;
 }
 
@@ -228,7 +241,7 @@ static bool is_relevant_change(const struct store_change *c, bool busy)
     return (n && n->drain) || (s && s->rebalancing) ||
            (busy &&
             (c->table == TABLE_NODES || c->table == TABLE_ALLOCS || c->table == TABLE_JOBS ||
-             c->table == TABLE_VOLUMES || c->table == TABLE_EVALS));
+             c->table == TABLE_VOLUMES || c->table == TABLE_CSI_CLAIMS || c->table == TABLE_EVALS));
 }
 
 const struct controller_ops drain_controller = {is_relevant_change, reconcile_drains};

@@ -57,7 +57,7 @@ bool alloc_awaits_volume(const struct snap *snap, const struct allocation *x)
     const struct task_group *g = alloc_migrate_mode(x) == MIGRATE_WITHIN_LIMIT
                                      ? job_find_group(x->job, x->task_group)
                                      : NULL;
-    return g && g->volumes.n && is_in_transit(snap, x);
+    return group_has_host_volume(g) && is_in_transit(snap, x);
 }
 
 static bool requests_devices(const struct allocation *x)

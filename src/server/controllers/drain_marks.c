@@ -5,6 +5,7 @@
 #include "model/migration.h"
 #include "model/rebalance.h"
 #include "sched/availability.h"
+#include "sched/csi_claims.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/controllers/drain_capacity.h"
 #include "server/controllers/drain_pass.h"
@@ -129,11 +130,13 @@ static int mark_followers(struct drain_pass *p)
     return 0;
 }
 
-static bool starts_first(const struct task_group *g, const struct allocation *x, enum standing s)
+static bool starts_first(const struct drain_pass *p, const struct task_group *g,
+                         const struct allocation *x, enum standing s)
 {
     const bool may_serve = s >= STANDING_UNPROVEN || x->healthy_before_update ||
                            alloc_migrate_mode(x) == MIGRATE_START_FIRST;
-    return g->migrate && g->migrate->start_first == 1 && may_serve && !alloc_wants_data(x);
+    return g->migrate && g->migrate->start_first == 1 && may_serve && !alloc_wants_data(x) &&
+           !csi_excludes_replacement(p->snap, x);
 }
 
 /* Marks a service's allocation, or updates the mode of its mark. A volume or a disk follows only
@@ -147,7 +150,7 @@ static int mark_service_alloc(struct drain_pass *p, const struct task_group *g,
         return -ENOMEM;
     /* Keeping an instance on a machine that is shutting down would only delay its return. */
     enum migrate_mode mode = n->drain->until_start ? MIGRATE_WITHIN_LIMIT : MIGRATE_KEEP_LAST;
-    if (starts_first(g, x, s))
+    if (starts_first(p, g, x, s))
         mode = MIGRATE_START_FIRST;
     struct follower f = {.alloc = x, .fallback = mode};
     OBJS_FOR (const struct volume_preview, o, *previews) {
@@ -185,7 +188,8 @@ static enum standing standing_now(const struct drain_pass *p, const struct alloc
 static bool is_draining(const struct drain_pass *p, const struct allocation *x)
 {
     const struct node *n = state_get_node(p->snap, &x->node_id);
-    return n && n->drain && !drain_is_expired(n->drain, p->now);
+    return n && n->drain && !drain_is_expired(n->drain, p->now) &&
+           !csi_find_drain_holder(p->snap, n, x, p->now);
 }
 
 /* Counts an allocation that has no mark yet and keeps the mode of a marked one up to date. Canaries
@@ -227,8 +231,8 @@ static int mark_planned_moves(struct drain_pass *p, const struct task_group *g, 
         if (r > 0) {
             *v = after;
             r = drain_mark(p, x,
-                           starts_first(g, x, STANDING_SERVING) ? MIGRATE_START_FIRST
-                                                                : MIGRATE_KEEP_LAST);
+                           starts_first(p, g, x, STANDING_SERVING) ? MIGRATE_START_FIRST
+                                                                   : MIGRATE_KEEP_LAST);
         }
         if (r < 0)
             return r;

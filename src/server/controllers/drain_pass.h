@@ -7,6 +7,7 @@
 #include <errno.h>
 
 #include "base/hash.h"
+#include "model/migration.h"
 #include "server/controllers/drain_capacity.h"
 #include "server/controllers/controller.h"
 
@@ -39,12 +40,6 @@ struct drain_pass {
     } rebalancing;
     bool supports_modes; /* All servers know the modes other than MIGRATE_NOW. */
 };
-
-/* Returns whether the drain is forced or its deadline has passed. */
-static inline bool drain_is_expired(const struct drain_strategy *d, nsec_t now)
-{
-    return d->deadline < 0 || (d->force_deadline && d->force_deadline <= now);
-}
 
 /* Adds a job to a set of jobs. *ret_new is set if it was not in the set before. */
 static inline int drain_add_job(struct drain_pass *p, struct map *to, const char *ns,

@@ -185,6 +185,7 @@ void feed_all(struct feed *f, const struct snap *snap)
 
 void feed_fill(struct ledger *l, const struct snap *snap)
 {
+    ledger_set_snapshot(l, snap);
     ledger_track_residents(l, scheduler_preempts(state_scheduler_config(snap)));
     for (size_t i = 0; i < ARRAY_LEN(tables); i++) {
         struct state_iter it;

@@ -116,7 +116,7 @@ static bool leads_to_data(const struct walk *w, const struct job *j, const struc
     const struct task_group *g = alloc_latest_group(j, x);
     const bool has_disk = alloc_wants_data(x) || (g && disk_is_taken_over(g->ephemeral_disk));
     return (has_disk && has_disk_to_pass_on(w, x)) ||
-           (g && g->volumes.n && awaits_replacement(w, x));
+           (group_has_host_volume(g) && awaits_replacement(w, x));
 }
 
 /* A replacement follows allocations that never started back to the one that is still stopping. */

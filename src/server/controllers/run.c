@@ -205,7 +205,9 @@ static void run_place(void *ctx)
     r->placed = NULL;
     if ((r->code = forget_ended(r)) < 0)
         return;
+    ledger_set_snapshot(r->lead->ledger, r->placer_snap);
     r->code = placer_place(r->lead->placer, r->arena, &r->in, &r->err, &r->placed);
+    ledger_set_snapshot(r->lead->ledger, NULL);
 }
 
 /* --- turns on the threads --- */
@@ -224,6 +226,7 @@ static bool is_wanted(const struct eval_run *r)
 static void end_turn(void *ctx)
 {
     struct eval_run *r = ctx;
+    state_unpin(take_ptr(r->placer_snap));
     gate_leave(&r->ticket);
     r->done(r);
 }
@@ -264,6 +267,8 @@ static void begin_on_placer(void *ctx)
     r->in.now = env->now(env);
     r->in.seed[0] = env->random(env);
     r->in.seed[1] = env->random(env);
+    if (snap_count(r->snap, TABLE_CSI_VOLUMES))
+        r->placer_snap = state_pin(r->s->st);
     env->place(env, is_wanted(r) ? run_place : skip_work, end_turn, r);
 }
 

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/log.h"
+#include "model/csi_rules.h"
 #include "server/apply/fsm_volumes.h"
 #include "model/resize.h"
 #include "server/controllers/scheduling_parts.h"
@@ -250,10 +251,25 @@ static bool helps_preemption(const struct allocation *old, const struct allocati
            scheduler_preempts(state_scheduler_config(snap));
 }
 
+static bool may_free_csi_volume(const struct store_change *c)
+{
+    if (c->table == TABLE_CSI_VOLUMES) {
+        const struct csi_volume *old = state_data(c->old), *now = state_data(c->now);
+        return now && (!old || old->modify_time != now->modify_time);
+    }
+    if (c->table == TABLE_CSI_CLAIMS) {
+        const struct csi_claim *old = state_data(c->old), *now = state_data(c->now);
+        return old && !csi_claim_is_ending(old) && (!now || csi_claim_is_ending(now));
+    }
+    return c->table == TABLE_CSI_PLUGINS;
+}
+
 static const char *class_of_room(const struct store_change *c, const struct snap *snap)
 {
     if (c->table == TABLE_SCHEDULER_CONFIG) /* Every queue tries a class that it does not know. */
         return scheduler_preempts(state_scheduler_config(snap)) ? "" : NULL;
+    if (may_free_csi_volume(c))
+        return "";
     if (c->table == TABLE_VOLUMES || c->table == TABLE_VOLUME_CLAIMS)
         return class_of_volume(c, snap);
     if (c->table == TABLE_NODES) {

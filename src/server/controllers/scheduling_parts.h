@@ -54,6 +54,7 @@ struct eval_run {
     int attempt;
     struct arena *arena;
     struct snap *snap;
+    struct snap *placer_snap; /* This is the ledger's state during a turn on the placer, or NULL. */
     const struct evaluation *eval;
     struct job *job;
     const struct allocation **allocs;

@@ -37,6 +37,20 @@ static struct event_kind event_kinds[STATE_TABLE_MAX] = {
                        {"ID", "Name", "PluginID"},
                        "HostVolumeRegistered",
                        "HostVolumeDeleted"},
+    [TABLE_CSI_VOLUMES] = {"CSIVolume",
+                           "Volume",
+                           &csi_volume_schema,
+                           CAP_CSI_READ_VOLUME,
+                           {"ID", "Name", "PluginID"},
+                           "CSIVolumeRegistered",
+                           "CSIVolumeDeregistered"},
+    [TABLE_CSI_PLUGINS] = {"CSIPlugin",
+                           "Plugin",
+                           &csi_plugin_schema,
+                           CAP_PLUGIN_READ,
+                           {"ID"},
+                           NULL,
+                           "CSIPluginDeregistered"},
     [TABLE_VARIABLES] = {"Variable",
                          "Metadata",
                          &variable_schema,
@@ -102,6 +116,8 @@ static const char *event_type_of(int cause, const struct store_change *c)
     const struct event_kind *k = &event_kinds[c->table];
     if (!c->now)
         return c->table == TABLE_JOBS && cause == CMD_REAP ? "JobBatchDeregistered" : k->deleted;
+    if (c->table == TABLE_CSI_VOLUMES && cause != CMD_CSI_VOLUME)
+        return "CSIVolumeClaim";
     if (k->stored)
         return cause == CMD_VARIABLES_RESEALED ? NULL : k->stored;
     if (cause == CMD_DEPLOYMENT && c->table == TABLE_DEPLOYMENTS)

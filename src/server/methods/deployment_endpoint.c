@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Implements the methods that read deployments. It also returns empty lists of CSI volumes and
- * plugins, which other programs request in passing. */
+/* Implements the methods that read deployments. */
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_deployment.h"
 #include "rpc/messages_job.h"
@@ -85,12 +84,6 @@ static int read_allocations(struct server *s, struct rpc_call *call, const struc
 }
 
 /* A blocking query waits on a key that never changes: a job without a name. */
-static int read_none(struct server *s, struct rpc_call *call, const struct snap *snap,
-                     struct state_key *ret_key)
-{
-    *ret_key = state_key_text(TABLE_JOBS, STATE_BY_ID, "", "");
-    return 0;
-}
 
 #define READ(FN)                                                                                   \
     static void handle_##FN(void *impl, struct rpc_call *call)                                     \
@@ -102,7 +95,6 @@ READ(read_latest)
 READ(read_list)
 READ(read_of_job)
 READ(read_allocations)
-READ(read_none)
 
 static const struct rpc_method methods[] = {
     {"Deployment.List", &empty_args_schema, &deployments_reply_schema, RPC_READ, CAP_READ_JOB,
@@ -115,9 +107,5 @@ static const struct rpc_method methods[] = {
      handle_read_of_job, ON(NAMESPACE)},
     {"Job.LatestDeployment", &job_args_schema, &deployment_reply_schema, RPC_READ, CAP_READ_JOB,
      handle_read_latest, ON(NAMESPACE)},
-    {"CSIVolume.List", &empty_args_schema, &volumes_reply_schema, RPC_READ, CAP_CSI_LIST_VOLUME,
-     handle_read_none, ON(NAMESPACE)},
-    {"CSIPlugin.List", &empty_args_schema, &plugins_reply_schema, RPC_READ, CAP_PLUGIN_LIST,
-     handle_read_none, ON(CLUSTER)},
 };
 const struct rpc_endpoint deployment_endpoint = {methods, ARRAY_LEN(methods)};

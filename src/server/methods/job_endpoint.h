@@ -23,6 +23,12 @@ int server_prepare_secrets(struct arena *a, struct job *j);
 /* Constrains the groups of a valid job to nodes that support their `systemd` blocks. Servers that
  * cannot store those yet add to `errors`. Returns 0 or -ENOMEM. */
 int server_prepare_systemd(struct server *s, struct arena *a, struct job *j, struct strs *errors);
+/* Does the same for CSI plugins and volumes. */
+int server_prepare_csi(struct server *s, struct arena *a, struct job *j, struct strs *errors);
+/* Removes the group's constraints with this target and operator, and adds `wanted` if it is needed.
+ */
+int server_set_constraint(struct arena *a, struct task_group *g, struct constraint wanted,
+                          bool is_needed);
 /* The options of server_register_job(). */
 struct registration {
     uint64_t job_modify_index; /* The expected index of the stored job, or UINT64_MAX for any. */

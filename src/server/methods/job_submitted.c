@@ -3,6 +3,7 @@
 
 #include "base/hash.h"
 #include "jobspec/jobspec.h"
+#include "model/csi.h"
 #include "model/multiregion.h"
 #include "rpc/messages_job.h"
 #include "rpc/messages_plan.h"
@@ -93,7 +94,8 @@ bool job_allows_mounts(struct rpc_call *call, const struct job *j)
             if (!allows_mount(call, &shared, &g->volumes.items[i]))
                 return false;
     }
-    return true;
+    return !job_has_csi_plugin(j) ||
+           caller_require(call, CAP_CSI_REGISTER_PLUGIN, rpc_common_of(call)->ns, NULL);
 }
 
 bool allows_policy_override(struct rpc_call *call, bool override)

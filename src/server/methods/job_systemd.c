@@ -10,7 +10,7 @@
 enum { FORMAT_WITH_SYSTEMD = 8 };
 
 /* A job that was read back from the servers has the constraint for its earlier ports. */
-static int set_constraint(struct arena *a, struct task_group *g, struct constraint wanted,
+int server_set_constraint(struct arena *a, struct task_group *g, struct constraint wanted,
                           bool is_needed)
 {
     size_t kept = 0;
@@ -34,7 +34,7 @@ static int require_privileged_ports(struct arena *a, struct task_group *g)
                 buf_printf(&ports, "%s%d", ports.n ? "," : "", (int)p->value);
         }
     const struct constraint c = {"${attr." ATTRIBUTE_PRIVILEGED_PORTS "}", ports.p, "set_contains"};
-    return ports.failed ? -ENOMEM : set_constraint(a, g, c, ports.n);
+    return ports.failed ? -ENOMEM : server_set_constraint(a, g, c, ports.n);
 }
 
 static int prepare_group(struct server *s, struct arena *a, struct task_group *g,
@@ -52,7 +52,7 @@ static int prepare_group(struct server *s, struct arena *a, struct task_group *g
         return 0;
     const struct constraint c = {.ltarget = "${attr." ATTRIBUTE_SYSTEMD_SERVICES "}",
                                  .operand = "is_set"};
-    const int r = set_constraint(a, g, c, true);
+    const int r = server_set_constraint(a, g, c, true);
     return r < 0 ? r : require_privileged_ports(a, g);
 }
 

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "model/csi.h"
 #include "rpc/messages_search.h"
 #include "server/methods/search.h"
 
@@ -22,12 +23,13 @@ enum context {
     IN_NODES,
     IN_NODE_POOLS,
     IN_NAMESPACES,
+    IN_PLUGINS,
     CONTEXTS
 };
-static const char *const names[] = {"jobs",   "groups",     "services",  "tasks",
-                                    "images", "commands",   "classes",   "allocs",
-                                    "nodes",  "node_pools", "namespaces"};
-static const char *const by_prefix[] = {"deployment", "evals"};
+static const char *const names[] = {"jobs",   "groups",     "services",   "tasks",
+                                    "images", "commands",   "classes",    "allocs",
+                                    "nodes",  "node_pools", "namespaces", "plugins"};
+static const char *const by_prefix[] = {"deployment", "evals", "volumes"};
 
 struct hit {
     const char *name;
@@ -109,6 +111,12 @@ static void search_alloc(struct fuzzy *f, const void *o)
         MATCH(f, IN_ALLOCS, a->name, a->ns, arena_strdup(f->arena, UUID_Z(&a->id)));
 }
 
+static void search_plugin(struct fuzzy *f, const void *o)
+{
+    if (caller_may(f->call, CAP_PLUGIN_LIST, NULL, NULL))
+        MATCH(f, IN_PLUGINS, ((const struct csi_plugin *)o)->id, NULL);
+}
+
 static void search_node(struct fuzzy *f, const void *o)
 {
     const struct node *n = o;
@@ -124,7 +132,7 @@ static const struct {
 } sources[] = {
     {IN_JOBS, TABLE_JOBS, search_job},       {IN_ALLOCS, TABLE_ALLOCS, search_alloc},
     {IN_NODES, TABLE_NODES, search_node},    {IN_NODE_POOLS, TABLE_NODE_POOLS, NULL},
-    {IN_NAMESPACES, TABLE_NAMESPACES, NULL},
+    {IN_NAMESPACES, TABLE_NAMESPACES, NULL}, {IN_PLUGINS, TABLE_CSI_PLUGINS, search_plugin},
 };
 
 static int search_table(struct fuzzy *f, const struct snap *snap, size_t source)

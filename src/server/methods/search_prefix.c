@@ -2,6 +2,7 @@
 /* Search.PrefixSearch: what begins with these letters. */
 #include <errno.h>
 
+#include "model/csi.h"
 #include "rpc/messages_search.h"
 #include "server/methods/search.h"
 
@@ -22,16 +23,17 @@ static struct context {
     {"host_volumes", TABLE_VOLUMES, BY_UUID, offsetof(struct volume, ns), CAP_HOST_VOLUME_READ},
     {"jobs", TABLE_JOBS, BY_JOB, offsetof(struct job, ns), CAP_READ_JOB},
     {"nodes", TABLE_NODES, BY_UUID, 0, CAP_NODE_READ},
-    {"plugins", STATE_TABLE_MAX, BY_NOTHING, 0, CAP_NONE},
+    {"plugins", TABLE_CSI_PLUGINS, BY_JOB, 0, CAP_PLUGIN_LIST},
     {"scaling_policy", STATE_TABLE_MAX, BY_NOTHING, 0, CAP_NONE},
     {"vars", TABLE_VARIABLES, BY_JOB, offsetof(struct variable, ns), CAP_LIST_VARIABLE},
-    {"volumes", STATE_TABLE_MAX, BY_NOTHING, 0, CAP_NONE},
+    {"volumes", TABLE_CSI_VOLUMES, BY_JOB, offsetof(struct csi_volume, ns), CAP_CSI_LIST_VOLUME},
 };
 _Static_assert(offsetof(struct allocation, id) == 0 && offsetof(struct deployment, id) == 0 &&
                    offsetof(struct evaluation, id) == 0 && offsetof(struct node, id) == 0 &&
                    offsetof(struct volume, id) == 0,
                "what has a UUID begins with it");
-_Static_assert(offsetof(struct job, id) == 0 && offsetof(struct variable, path) == 0,
+_Static_assert(offsetof(struct job, id) == 0 && offsetof(struct variable, path) == 0 &&
+                   offsetof(struct csi_volume, id) == 0 && offsetof(struct csi_plugin, id) == 0,
                "what has a name begins with it");
 
 __attribute__((constructor)) static void add_object_contexts(void)
@@ -87,7 +89,7 @@ static int search(struct matches *m, const struct snap *snap, const struct conte
         (void)state_iter_uuid_prefix(&it, snap, c->table, m->prefix);
         break;
     case BY_JOB:
-        if (streq(m->ns, "*"))
+        if (!c->ns || streq(m->ns, "*"))
             state_iter_all(&it, snap, c->table);
         else
             state_iter_id_prefix(&it, snap, c->table, m->ns, m->prefix);

@@ -53,6 +53,7 @@ void box_init(struct box *b, struct server_env *world, const struct box_ops *ops
     b->timing = random_stream_named(seed, "host timing", number);
     b->refusals = random_stream_named(seed, "host refusals", number);
     list_init(&b->requests);
+    list_init(&b->plugin_calls);
 }
 
 void box_agent_died(struct box *b)
@@ -83,6 +84,9 @@ void box_cut_power(struct box *b)
     box_forget_records(b, false);
     remove_files(b, "memory/");
     b->networks.n = 0;
+    b->mounts.n = 0;
+    if (b->boots++ % 2) /* These records are not synced. */
+        remove_files(b, "csi/mounts/");
 }
 
 void box_free(struct box *b)
@@ -96,6 +100,7 @@ void box_free(struct box *b)
     vec_free(&b->dirs);
     vec_free(&b->networks);
     vec_free(&b->data);
+    vec_free(&b->mounts);
 }
 
 /* ---- base/clock_random.c ---- */

@@ -9,6 +9,7 @@
 #pragma once
 #include "base/vec.h"
 #include "client/env/env.h"
+#include "model/csi_call.h"
 #include "server/controllers/env.h"
 #include "tests/support/random_stream.h"
 
@@ -36,6 +37,16 @@ struct box_ops {
     void (*responded)(struct box *b, const struct rpc_call *call, bool is_wanted);
     void (*signalled)(struct box *b, const struct unit_name_parts *task);
     void (*describe)(struct box *b, struct arena *a, struct node *n);
+    /* The CSI plugin of this allocation carries out a call. Returns an enum grpc_code. */
+    int32_t (*call_plugin)(struct box *b, const struct uuid *alloc, const struct csi_request *q,
+                           struct arena *a, struct csi_response *ret);
+};
+
+/* A CSI plugin has mounted something at this path. */
+struct box_mount {
+    char path[256];
+    char volume[16];
+    bool is_target, is_writable, is_dead, is_fenced;
 };
 
 struct box_record {
@@ -70,6 +81,10 @@ struct box {
     VEC(struct uuid) dirs;     /* The allocations that have a directory. */
     VEC(struct uuid) networks; /* The allocations that have a network. */
     VEC(struct box_data) data;
+    VEC(struct box_mount) mounts;
+    unsigned boots;
+    unsigned plugin_failure_rate; /* This many of a hundred calls to CSI plugins go wrong. */
+    struct list plugin_calls;
     nsec_t work_until;            /* When the last work that was queued so far is due. */
     nsec_t dead_agent_work_until; /* The value of work_until when the agent last died. */
     struct list requests;         /* The pending requests to systemd. */
@@ -102,6 +117,9 @@ void box_set_data(struct box *b, const struct uuid *alloc, bool staged, bool pre
 /* Extracts the allocation ID from the path of a staging directory. Returns false for other
  * paths. */
 bool box_parse_staging(const char *path, struct uuid *ret);
+struct box_mount *box_find_mount(const struct box *b, const char *path);
+size_t box_count_mount_records(const struct box *b);
+bool box_runs_alloc(struct box *b, const struct uuid *alloc);
 bool box_has_network(const struct box *b, const struct uuid *alloc);
 
 /* Returns the real directory in which all agents find their artifact cache empty. */

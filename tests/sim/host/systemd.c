@@ -73,6 +73,14 @@ static bool unit_is_running(const struct box_unit *unit)
     return unit->state.main_pid;
 }
 
+bool box_runs_alloc(struct box *b, const struct uuid *alloc)
+{
+    for (size_t i = 0; i < b->units.n; i++)
+        if (unit_is_running(b->units.items[i]) && uuid_eq(&b->units.items[i]->parts.alloc, alloc))
+            return true;
+    return false;
+}
+
 void box_each_task(struct box *b,
                    void (*cb)(struct box *b, const struct unit_name_parts *task, void *ctx),
                    void *ctx)

@@ -241,6 +241,8 @@ static nsec_t on_task_start(struct box *b, const struct unit_name_parts *task, i
     enum alloc_task_role role = alloc_task_role(alloc_context_task(&ar->ctx, task->task)->task);
     *ret_code = 0;
     check_victims_have_ended(m, ar);
+    if (world_has_csi)
+        csi_storage_task_starts(m, ar->ctx.alloc);
     if (alloc_task_is_sidecar(role))
         return 0;
     if (role != ROLE_MAIN)
@@ -372,7 +374,7 @@ void host_restart_agent(struct host *h)
 void host_boot(struct host *h)
 {
     if (!h->alive)
-        schedule_start(agent_of_host(h), NSEC_MSEC);
+        schedule_start(agent_of_host(h), MAX(agent_of_host(h)->off_until - h->w->v.now, NSEC_MSEC));
     h->alive = true;
 }
 
@@ -402,7 +404,8 @@ void agent_init(struct region *g, size_t number)
                                        .started_twice = on_started_twice,
                                        .requested = maybe_crash,
                                        .send = send_call,
-                                       .responded = on_response};
+                                       .responded = on_response,
+                                       .call_plugin = csi_storage_call};
     struct agent *m = &g->agents[number];
     struct host *h = &g->w.hosts[number];
     *h = (struct host){.w = &g->w, .number = (unsigned)number};
@@ -572,17 +575,6 @@ static void check_networks(const struct agent *m)
     }
 }
 
-struct search {
-    struct uuid alloc;
-    bool found;
-};
-
-static void match_alloc(struct box *b, const struct unit_name_parts *task, void *ctx)
-{
-    struct search *s = ctx;
-    s->found |= uuid_eq(&task->alloc, &s->alloc);
-}
-
 /* Every allocation that the servers consider running must run. check_rest() has counted them. */
 void agents_rest(struct region *g)
 {
@@ -598,13 +590,11 @@ void agents_rest(struct region *g)
     state_iter_all(&it, snap, TABLE_ALLOCS);
     while ((a = state_next(&it))) {
         struct agent *m = &g->agents[a->node_id.b[0] / 2];
-        struct search s = {.alloc = a->id};
-        box_each_task(&m->box, match_alloc, &s);
         if (a->desired_status == ALLOC_RUN && a->client_status == ALLOC_COMPLETE &&
             find_interrupted(m, &a->id))
             world_fail(&g->w, "at rest: %s (%.8s) was stopped, and counts as done", a->name,
                        UUID_Z(&a->id));
-        if (a->client_status == ALLOC_RUNNING && m->h->alive && !s.found)
+        if (a->client_status == ALLOC_RUNNING && m->h->alive && !box_runs_alloc(&m->box, &a->id))
             world_fail(&g->w, "at rest: %s does not run on host %u", a->name, m->h->number);
     }
 }

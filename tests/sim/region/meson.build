@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 region_sim = executable(
   'region_sim',
-  'agent.c', 'post.c', 'rules.c', 'sim.c', 'steps.c',
+  'agent.c', 'csi_storage.c', 'csi_users.c', 'post.c', 'rules.c', 'sim.c', 'steps.c',
   'transfer.c', 'trouble.c', 'voter.c',
   host_sources,
   '../server/check.c', '../server/diagnoses.c', '../server/claims.c', '../server/dump.c', '../server/people.c', '../server/quotas.c', '../server/rest.c', '../server/rollouts.c', '../server/secrets.c',

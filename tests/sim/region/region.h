@@ -70,6 +70,7 @@ struct agent { /* a client agent, and its machine */
     struct box box;
     struct client *c;                /* NULL: it does not run */
     struct env_timer *start, *death; /* of the agent; NULL: not soon */
+    nsec_t off_until;                /* The machine does not boot before this time. */
     size_t server;                   /* whom it calls */
     nsec_t in_touch_since, heard;    /* with, and of, a leader; 0: it is not */
     uint64_t listed;                 /* index of the last list of what is to run there */
@@ -165,3 +166,19 @@ void trouble_start(struct region *g);
 void trouble_end(struct region *g);
 /* A copy of a lost state comes back at last, or never: then clients give up what nobody knows. */
 void trouble_recover(struct region *g, struct voter *leader);
+
+/* csi_storage.c: the plugins and the storage of --csi, with the rules about writers. */
+enum { CSI_HOSTS = 5 };
+void csi_storage_reset(struct region *g);
+int32_t csi_storage_call(struct box *b, const struct uuid *alloc, const struct csi_request *q,
+                         struct arena *a, struct csi_response *ret);
+void csi_storage_task_starts(struct agent *m, const struct allocation *x);
+void csi_storage_check_unused(struct region *g);
+bool csi_storage_report(void); /* It returns false if the seeds have missed an important case. */
+
+/* csi_users.c */
+void csi_users_submit_all(struct region *g);
+void csi_users_act(struct region *g);
+void csi_users_stop_all(struct region *g);
+void csi_users_check_running(struct region *g);
+void csi_users_check_released(struct region *g);

@@ -82,7 +82,10 @@ static void on_people(void *ctx)
     nsec_t pause = (nsec_t)world_decide(w, "pause", 800) * NSEC_MSEC;
     w->v.state = visible_state(g, world_decide(w, "server", g->n));
     const uint64_t user = world_decide(w, "user", 10);
-    (user > 2 ? people_act : user ? people_keep_deployments : people_keep_secrets)(w);
+    if (world_has_csi)
+        csi_users_act(g);
+    else
+        (user > 2 ? people_act : user ? people_keep_deployments : people_keep_secrets)(w);
     if (world_resizes && world_decide(w, "resize", 2))
         people_resize_job(w);
     if (world_preempts && !world_decide(w, "preemption", 6))
@@ -179,7 +182,7 @@ static void begin(struct region *g, struct seed seed)
     box_set_outside(&g->w.v.env);
     init_streams(g);
     g->n = venv_roll(&g->w.v, 2) ? 3 : 5;
-    g->w.n_hosts = AGENTS;
+    g->w.n_hosts = world_has_csi ? CSI_HOSTS : AGENTS;
     g->w.crowd = 1 + (int64_t)venv_roll(&g->w.v, venv_roll(&g->w.v, 2) ? 3 : 12);
     set_weather(g);
     for (size_t i = 0; i < g->n; i++) {
@@ -190,7 +193,7 @@ static void begin(struct region *g, struct seed seed)
     check_start(&g->w);
     for (size_t i = 0; i < AGENTS; i++) {
         agent_init(g, i);
-        if (world_decide(&g->w, "host boots", 10))
+        if (i < g->w.n_hosts && world_decide(&g->w, "host boots", 10))
             host_boot(&g->w.hosts[i]);
     }
 }
@@ -267,6 +270,37 @@ static void rest(struct region *g)
         g->w.failure[0] = 0;
 }
 
+static void run_csi_step(struct region *g, void (*action)(struct region *g), nsec_t duration)
+{
+    const struct voter *leader = region_leader(g);
+    g->w.v.state = leader ? leader->v.state : visible_state(g, 0);
+    box_enter(NULL);
+    if (!g->w.failure[0])
+        action(g);
+    run(g, duration);
+}
+
+static void boot_all_hosts(struct region *g)
+{
+    if (region_leader(g))
+        trouble_recover(g, region_leader(g));
+    for (size_t i = 0; i < g->w.n_hosts; i++)
+        host_boot(&g->w.hosts[i]);
+}
+
+/* No operator releases a claim here. Every job must get its volumes, and later give them back. */
+static void rest_csi(struct region *g)
+{
+    g->w.quiet = true;
+    run_csi_step(g, trouble_end, 10 * NSEC_SEC);
+    run_csi_step(g, boot_all_hosts, 30 * NSEC_SEC);
+    run_csi_step(g, csi_users_submit_all, 3 * REST);
+    run_csi_step(g, csi_users_check_running, 0);
+    run_csi_step(g, csi_users_stop_all, REST);
+    run_csi_step(g, csi_users_check_released, 0);
+    run_csi_step(g, rules_end, 0);
+}
+
 static void end(struct region *g)
 {
     g->w.quiet = true;
@@ -319,12 +353,17 @@ static bool run_seed(struct seed seed, void *ctx)
     run(g, 3 * NSEC_SEC);
     if (world_rebalances)
         crowd_a_job(g);
+    if (world_has_csi) {
+        csi_storage_reset(g);
+        run_csi_step(g, csi_users_submit_all, 5 * NSEC_SEC);
+        g->calm *= 4; /* Nodes have to be cut off for long enough to be lost. */
+    }
     trouble_start(g);
     on_people(g);
-    run(g, CHAOS);
+    run(g, world_has_csi ? 5 * CHAOS : CHAOS);
     t->moves += world_rebalances ? count_moves(g) : 0;
     if (!g->w.failure[0])
-        rest(g);
+        (world_has_csi ? rest_csi : rest)(g);
     bool ok = !g->w.failure[0];
     if (!ok)
         printf("seed %" PRIu64 ": after %.3f s, %s\n", seed.scenario,
@@ -350,6 +389,7 @@ int main(int argc, char **argv)
                                       {"--devices", &world_has_devices},
                                       {"--queues", &world_has_queues},
                                       {"--rebalance", &world_rebalances},
+                                      {"--csi", &world_has_csi},
                                       {0}};
     struct seed_range range = seed_range_parse(argc, argv, flags);
     struct totals t = {0};
@@ -363,5 +403,6 @@ int main(int argc, char **argv)
         seed_range_report("a_region_in_trouble_keeps_its_word_and_recovers", !range.failed);
     if (range.count < SEEDS_FOR_COVERAGE)
         return !ok;
-    return !(report_preemptions() && (!world_rebalances || report_moves(&t)) && ok);
+    return !(report_preemptions() && (!world_has_csi || csi_storage_report()) &&
+             (!world_rebalances || report_moves(&t)) && ok);
 }

@@ -116,7 +116,8 @@ static void begin_anew(struct region *g)
 /* Is made, or comes back and takes the place of what has happened since, perhaps of nothing. */
 static void use_copy(struct region *g, struct voter *leader)
 {
-    bool lose_disks = roll(g, 2);
+    bool lose_disks =
+        roll(g, 2) && !world_has_csi; /* Servers without any state know of no claim. */
     bool discard_copy = roll(g, 2);
     if (!leader)
         return;
@@ -200,7 +201,7 @@ void trouble_end(struct region *g)
 {
     g->chaos = false;
     for (size_t i = 0; i < AGENTS; i++) {
-        g->agents[i].box.failure_rate = 0;
+        g->agents[i].box.failure_rate = g->agents[i].box.plugin_failure_rate = 0;
         host_restart_agent(g->agents[i].h); /* what could not be removed is tried again */
     }
     g->disk_delay = g->delay = 2 * NSEC_MSEC;

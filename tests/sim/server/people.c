@@ -419,6 +419,15 @@ static void end_drains(struct world *w)
     state_unpin(snap);
 }
 
+void people_end_drain(struct world *w, const struct host *h)
+{
+    struct rpc_call *call = world_call("Node.UpdateDrain");
+    struct node_drain_args *args = call->args;
+    args->node_id = h->id;
+    args->mark_eligible = true;
+    ask(w, call);
+}
+
 void people_rest(struct world *w)
 {
     people_pause_scheduling(w, false);
@@ -633,6 +642,13 @@ static void touch_host(struct world *w)
     default:
         host_boot(h);
     }
+}
+
+void people_disturb(struct world *w)
+{
+    static void (*const acts[])(struct world * w) = {stop_alloc, stop_alloc, touch_host,
+                                                     touch_host, drain_node, tidy_up};
+    acts[world_decide(w, "disturbance", ARRAY_LEN(acts))](w);
 }
 
 void people_act(struct world *w)

@@ -96,6 +96,7 @@ struct rpc_table *world_table(void)
     rpc_register_endpoint(the_table, &one_time_endpoint, NULL);
     rpc_register_endpoint(the_table, &setup_endpoint, NULL);
     rpc_register_endpoint(the_table, &enroll_endpoint, NULL);
+    rpc_register_endpoint(the_table, &csi_claim_endpoint, NULL);
     return the_table;
 }
 
@@ -180,7 +181,7 @@ struct rpc_call *host_status_call(const struct host *h, const char *status)
     return call;
 }
 
-bool world_resizes;
+bool world_resizes, world_has_csi;
 
 struct node *host_describe(struct arena *a, const struct host *h)
 {
@@ -213,6 +214,8 @@ struct node *host_describe(struct arena *a, const struct host *h)
     smap_set(a, &n->attributes, "unique.hostname", n->name);
     if (world_resizes && h->number % 3)
         smap_set(a, &n->attributes, RESIZE_DRIVERS_ATTRIBUTE, "raw_exec");
+    if (world_has_csi)
+        smap_set(a, &n->attributes, CSI_ATTRIBUTE, "true");
     d->detected = d->healthy = true;
     omap_set(a, &n->drivers, "raw_exec", d);
     return n;

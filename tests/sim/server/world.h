@@ -116,6 +116,11 @@ void host_restart_agent(struct host *h);
 
 /* people.c: somebody does something. */
 void people_act(struct world *w);
+/* Somebody acts on a node or an allocation, and leaves the jobs alone. */
+void people_disturb(struct world *w);
+void people_end_drain(struct world *w, const struct host *h); /* The node becomes eligible. */
+/* With --csi, the region runs only CSI plugins and their users. */
+extern bool world_has_csi;
 /* Proposes a plan that ignores names and capacity. */
 void people_plan_wrongly(struct world *w);
 /* Nodes are purged, jobs have sources, scaling events and services: not in the region. */

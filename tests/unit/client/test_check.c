@@ -145,7 +145,7 @@ static void health_messages_of_grpc_are_written_and_read(void **state)
     assert_true(str_eq(buf_str(&b), str_n("\0\0\0\0\5\n\3app", 10)));
     assert_int_equal(GRPC("\0\0\0\0\2\10\1"), GRPC_SERVING);
     assert_int_equal(GRPC("\0\0\0\0\2\10\2"), GRPC_NOT_SERVING);
-    assert_int_equal(GRPC("\0\0\0\0\0"), GRPC_UNKNOWN);
+    assert_int_equal(GRPC("\0\0\0\0\0"), GRPC_HEALTH_UNKNOWN);
     /* Fields of later versions. */
     assert_int_equal(GRPC("\0\0\0\0\7\22\3abc\10\1"), GRPC_SERVING);
     assert_int_equal(GRPC("\0\0\0\0\7\22\11abc\10\1"), -EBADMSG);

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Has the conditions under which a CSI claim takes its next step. The leader's controller acts on
+ * them, and the diagnosis explains them. The functions are pure. */
+#pragma once
+#include "base/hash.h"
+#include "sched/csi_fit.h"
+
+/* This is a snapshot with the changes that the controller has decided on so far. A claim that it
+ * deletes still counts. */
+struct csi_draft {
+    const struct snap *snap;
+    struct map changed; /* It has the new csi_claim by ID. */
+};
+/* Works like state_next() for claims. */
+const struct csi_claim *csi_draft_next(const struct csi_draft *d, struct state_iter *it);
+
+/* Returns what keeps a waiting claim from being granted. */
+struct csi_misfit csi_check_grant(const struct csi_draft *d, const struct csi_claim *c);
+
+/* Returns whether the claim may be released although its lost node has not unmounted the volume. */
+bool csi_may_skip_unmount(const struct snap *snap, const struct csi_claim *c);
+
+/* A restored snapshot may lack claims. Returns whether nodes have yet to report what they have
+ * mounted. No claim advances until then. */
+bool csi_awaits_reports(const struct snap *snap, nsec_t now);
+#define CSI_AWAITS_REPORTS                                                                         \
+    "a snapshot was restored, and not all nodes have reported their mounts yet"
+
+/* Once a drain has no time left, it waits this long for each step of a release. */
+#define CSI_DRAIN_GRACE NSEC_MIN
+/* Returns a claim that the drain of the node waits for, or NULL. Unless `plugin` is NULL, only the
+ * claims count that need a plugin of this allocation. */
+const struct csi_claim *csi_find_drain_holder(const struct snap *snap, const struct node *n,
+                                              const struct allocation *plugin, nsec_t now);
+/* Returns whether the allocation's replacement can get its volumes only after it has ended. */
+bool csi_excludes_replacement(const struct snap *snap, const struct allocation *x);

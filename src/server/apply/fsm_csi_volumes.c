@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Applies the entries that store and remove CSI volumes. */
+#include "server/apply/fsm_csi.h"
+
+/* Storing the claims wakes their nodes, which may be waiting for better secrets. */
+static void store_volume(struct fsm_apply *f, struct csi_volume v, const struct csi_volume *old,
+                         struct objs claims)
+{
+    const int64_t expand_to = v.expand_to;
+    v.create_time = old ? old->create_time : f->cmd->now;
+    v.modify_time = MAX(f->cmd->now, v.modify_time + (v.modify_time < INT64_MAX));
+    v.expand_to = old ? MAX(old->expand_to, expand_to) : 0;
+    if (!state_get_namespace(f->snap, v.ns) || state_upsert_csi_volume(f->st, &v) < 0) {
+        fsm_refuse(f, 400, "volume %s is in nonexistent namespace %s", nonull(v.id), nonull(v.ns));
+        return;
+    }
+    OBJS_FOR (struct csi_claim, c, claims) {
+        c->expand_to = MAX(c->expand_to, expand_to);
+        state_upsert_csi_claim(f->st, c);
+    }
+    fsm_evaluate_csi_users(f, v.ns, v.id);
+}
+
+static bool is_in_use(const struct fsm_apply *f, struct objs claims)
+{
+    OBJS_FOR (const struct csi_claim, c, claims) {
+        const struct allocation *x = state_get_alloc(f->snap, &c->alloc_id);
+        if (!f->cmd->csi_volume.force || (x && !alloc_client_terminal(x)))
+            return true;
+    }
+    return false;
+}
+
+void fsm_csi_volume(struct fsm_apply *f)
+{
+    const struct csi_volume *v = f->cmd->csi_volume.object;
+    struct state_iter it;
+    if (!v)
+        return;
+    const struct csi_volume *old = state_get_csi_volume(f->snap, v->ns, v->id);
+    state_csi_claims_by_volume(&it, f->snap, v->ns, v->id);
+    const struct objs claims = fsm_copy_csi_claims(f, &it);
+    if (v->modify_time != (old ? old->modify_time : 0)) {
+        fsm_refuse(f, 409, "another request has changed volume %s meanwhile; try again",
+                   nonull(v->id));
+    } else if ((f->cmd->csi_volume.removes || v->is_deleting) && is_in_use(f, claims)) {
+        fsm_refuse(f, 500, "volume in use: %s", nonull(v->id));
+    } else if (f->cmd->csi_volume.removes) {
+        state_delete_csi_volume(f->st, v);
+        OBJS_FOR (const struct csi_claim, c, claims)
+            state_delete_csi_claim(f->st, c);
+    } else {
+        store_volume(f, *v, old, claims);
+    }
+}

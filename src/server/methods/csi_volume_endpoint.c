@@ -1,0 +1,324 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Implements the methods that register, create, expand, deregister and delete CSI volumes. A
+ * request's volumes are handled in order until one fails. */
+#include "rpc/authorize.h"
+#include "sched/csi_claims.h"
+#include "server/await.h"
+#include "server/methods/csi_view.h"
+#include "server/methods/job_submitted.h"
+#include "server/volumes/csi_operation.h"
+#include "server/volumes/csi_spec.h"
+#include "server/write.h"
+
+static void write_volume(struct csi_operation *op, bool removes, server_applied_cb next)
+{
+    struct command *c = command_new(op->call->arena, CMD_CSI_VOLUME);
+    if (!c) {
+        rpc_fail(op->call, 503, "out of memory");
+        return;
+    }
+    c->now = server_stamp(op->s);
+    c->csi_volume.object = op->volume;
+    c->csi_volume.removes = removes;
+    c->csi_volume.force = op->args->force;
+    server_write_then(op->s, op->call, c, next);
+}
+
+static void call_controller(struct csi_operation *op, enum csi_method method, struct smap secrets,
+                            csi_operation_cb cb)
+{
+    const struct csi_volume *v = op->volume;
+    const struct csi_request request = {
+        (int32_t)method,
+        csi_volume_external_id(v),
+        v->name,
+        .snapshot_id = v->snapshot_id,
+        .clone_id = v->clone_id,
+        .capabilities = v->capabilities,
+        .mount_options = method == CSI_VALIDATE_CAPABILITIES ? NULL : v->mount_options,
+        .capacity_min = v->capacity_min,
+        .capacity_max = v->capacity_max,
+        .topologies = v->requested_topologies,
+        .secrets = secrets,
+        .parameters = v->parameters,
+        .context = v->context};
+    csi_operation_call(op, v->plugin_id, &request, cb);
+}
+
+/* --- registering, creating and expanding --- */
+
+static void store_next_volume(struct csi_operation *op);
+
+static void add_warning(struct csi_operation *op, const char *text)
+{
+    const char *old = op->reply.warnings;
+    op->reply.warnings = arena_printf(op->call->arena, "%s%svolume %s: %s", nonull(old),
+                                      old ? "\n" : "", op->volume->id, nonull(text));
+}
+
+static const struct csi_claim *find_expanding_claim(const struct snap *snap,
+                                                    const struct csi_volume *v)
+{
+    struct state_iter it;
+    state_csi_claims_by_volume(&it, snap, v->ns, v->id);
+    for (const struct csi_claim *c; v->expand_to && (c = state_next(&it));)
+        if (c->step == CSI_MOUNTED && c->expand_to)
+            return c;
+    return NULL;
+}
+
+static uint64_t is_expanding(const struct rpc_call *call, const struct snap *snap)
+{
+    const struct csi_claim *c = find_expanding_claim(snap, csi_operation_of(call)->volume);
+    return c && isempty(c->failure);
+}
+
+/* Plugins identify new storage by its name alone, whatever the namespace. */
+static bool shares_storage(const struct snap *snap, const struct csi_volume *v)
+{
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_CSI_VOLUMES);
+    for (const struct csi_volume *other; (other = state_next(&it));)
+        if (other != v && streq(csi_volume_external_id(other), csi_volume_external_id(v)) &&
+            streq(other->plugin_id, v->plugin_id))
+            return true;
+    return false;
+}
+
+static void add_to_reply(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    struct csi_operation *op = csi_operation_of(call);
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    struct csi_viewer w = {call, snap, s->env->now(s->env)};
+    const struct csi_volume *v = state_get_csi_volume(snap, op->volume->ns, op->volume->id);
+    const struct csi_claim *expanding = find_expanding_claim(snap, op->volume);
+    const struct csi_volume_view *view = csi_view_volume(&w, v ? v : op->volume);
+    void *copy = view ? model_copy(&csi_volume_view_schema, call->arena, view) : NULL;
+    if (expanding)
+        add_warning(op, csi_view_claim_status(&w, expanding));
+    if (v && shares_storage(snap, v))
+        add_warning(op, "another volume has the same plugin and external ID. If that is the same "
+                        "storage, it can have two writers, and deleting one volume deletes both");
+    if (!copy || objs_add(call->arena, &op->reply.items, copy) < 0)
+        rpc_fail(call, 503, "out of memory");
+    else
+        store_next_volume(op);
+}
+
+static void on_stored(struct server *s, struct rpc_call *call,
+                      const struct fsm_result *res unused_arg)
+{
+    server_await(s, call, TABLE_CSI_CLAIMS, is_expanding, CSI_CLAIM_WAIT, add_to_reply);
+}
+
+static void on_created(struct csi_operation *op, const struct csi_response *r)
+{
+    struct csi_volume *v = op->volume;
+    const char *context =
+        r->code != GRPC_ALREADY_EXISTS
+            ? "controller create volume"
+            : arena_printf(op->call->arena,
+                           "volume \"%s\" already exists but is incompatible with these parameters",
+                           v->name);
+    if (csi_operation_failed(op, r, context))
+        return;
+    if (!r->volumes.n) {
+        rpc_fail(op->call, 500, "the plugin returned no volume");
+        return;
+    }
+    const struct csi_external_volume *created = r->volumes.items[0];
+    v->external_id = created->external_id;
+    v->capacity = created->capacity;
+    v->context = created->context;
+    v->topologies = created->topologies;
+    write_volume(op, false, on_stored);
+}
+
+static void on_expanded(struct csi_operation *op, const struct csi_response *r)
+{
+    if (csi_operation_failed(op, r, "unable to expand volume"))
+        return;
+    op->volume->capacity = MAX(r->capacity, op->volume->capacity_min);
+    op->volume->expand_to = r->needs_node_expansion ? op->volume->capacity : 0;
+    write_volume(op, false, on_stored);
+}
+
+static void expand_and_store(struct csi_operation *op)
+{
+    if (op->expands)
+        call_controller(op, CSI_CONTROLLER_EXPAND, op->volume->secrets, on_expanded);
+    else
+        write_volume(op, false, on_stored);
+}
+
+static void on_validated(struct csi_operation *op, const struct csi_response *r)
+{
+    struct err err;
+    if (r->code != GRPC_UNIMPLEMENTED && csi_operation_failed(op, r, "controller validate volume"))
+        return;
+    if (r->code == GRPC_OK && !r->is_confirmed && !isempty(r->message))
+        add_warning(op,
+                    arena_printf(op->call->arena,
+                                 "the plugin does not confirm its capabilities: %s", r->message));
+    if (csi_spec_check_confirmed(op->volume, r, &err) < 0)
+        rpc_fail(op->call, 500, "%s", err.text);
+    else
+        expand_and_store(op);
+}
+
+static void store_next_volume(struct csi_operation *op)
+{
+    if (op->next == op->args->volumes.n) {
+        rpc_finish(op->call);
+        return;
+    }
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    struct csi_volume v = *(const struct csi_volume *)op->args->volumes.items[op->next++];
+    struct err err = {"out of memory"};
+    if (isempty(v.ns))
+        v.ns = op->args->c.ns;
+    if (csi_spec_prepare(snap, &v, op->creates, &err) < 0 ||
+        !(op->volume = model_copy(&csi_volume_schema, op->call->arena, &v))) {
+        rpc_fail(op->call, 500, "%s", err.text);
+        return;
+    }
+    const struct csi_volume *old = state_get_csi_volume(snap, v.ns, v.id);
+    op->expands = csi_spec_expands(old, &v);
+    if (op->creates && !old)
+        call_controller(op, CSI_CREATE_VOLUME, v.secrets, on_created);
+    else if (!op->creates && state_count_csi_instances(snap, v.plugin_id).controller_required)
+        call_controller(op, CSI_VALIDATE_CAPABILITIES, v.secrets, on_validated);
+    else
+        expand_and_store(op);
+}
+
+static void handle_store(void *impl, struct rpc_call *call)
+{
+    struct csi_operation *op = csi_operation_new(impl, call);
+    if (op && !op->args->volumes.n) {
+        rpc_fail(call, 500, "missing volume definition");
+    } else if (op) {
+        op->creates = streq(call->method->name, "CSIVolume.Create");
+        store_next_volume(op);
+    }
+}
+
+static bool allows_volumes(struct rpc_call *call, const struct allocation *alloc)
+{
+    const struct csi_args *args = call->args;
+    OBJS_FOR (const struct csi_volume, v, args->volumes)
+        if (!isempty(v->ns) && !caller_require(call, CAP_CSI_WRITE_VOLUME, v->ns, NULL))
+            return false;
+    return csi_allows_plugin(call, alloc) && allows_policy_override(call, args->policy_override);
+}
+
+/* --- deregistering and deleting --- */
+
+static void remove_next_volume(struct server *s, struct rpc_call *call,
+                               const struct fsm_result *res);
+
+static void on_unmarked(struct server *s unused_arg, struct rpc_call *call,
+                        const struct fsm_result *res unused_arg)
+{
+    (void)csi_operation_failed(csi_operation_of(call), csi_operation_of(call)->refusal,
+                               "controller delete volume");
+}
+
+/* Unless the plugin has refused, the storage may be half deleted, and the volume keeps its mark. */
+static void on_deleted(struct csi_operation *op, const struct csi_response *r)
+{
+    if (r->code == GRPC_OK || r->code == GRPC_NOT_FOUND) {
+        write_volume(op, true, remove_next_volume);
+    } else if (op->was_deleting || !grpc_code_is_refusal(r->code)) {
+        (void)csi_operation_failed(op, r, "the deletion is unfinished, so repeat it");
+    } else {
+        op->refusal = r;
+        op->volume->is_deleting = false;
+        write_volume(op, false, on_unmarked);
+    }
+}
+
+static void on_marked(struct server *s unused_arg, struct rpc_call *call,
+                      const struct fsm_result *res unused_arg)
+{
+    struct csi_operation *op = csi_operation_of(call);
+    struct smap secrets = op->args->secrets;
+    if (!csi_operation_load_volume(op, op->volume->id) || !csi_operation_add_secrets(op, &secrets))
+        return;
+    if (op->volume->is_deleting)
+        call_controller(op, CSI_DELETE_VOLUME, secrets, on_deleted);
+    else
+        rpc_fail(call, 409, "volume %s has been registered again", op->volume->id);
+}
+
+static void remove_volume(void *impl, struct rpc_call *call)
+{
+    struct server *s = impl;
+    struct csi_operation *op = csi_operation_of(call);
+    struct csi_volume *v = op->volume;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct csi_instance *controller = node_healthy_csi_instance(
+        state_find_csi_controller(snap, v->plugin_id, NULL), CSI_CONTROLLER, v->plugin_id);
+    if (csi_awaits_reports(snap, s->env->now(s->env))) {
+        rpc_fail(call, 503, CSI_AWAITS_REPORTS);
+    } else if (streq(call->method->name, "CSIVolume.Deregister")) {
+        write_volume(op, true, remove_next_volume);
+    } else if (!controller || !controller->controller->creates) {
+        rpc_fail(call, 500,
+                 "plugin \"%s\" has no healthy controller that can delete volume \"%s\"; `nomad "
+                 "volume deregister` removes it and keeps its data",
+                 v->plugin_id, v->id);
+    } else {
+        op->was_deleting = v->is_deleting;
+        v->is_deleting = true;
+        write_volume(op, false, on_marked);
+    }
+}
+
+/* Scripts remove a volume right after they have stopped its job. */
+static uint64_t is_being_released(const struct rpc_call *call, const struct snap *snap)
+{
+    const struct csi_volume *v = csi_operation_of(call)->volume;
+    struct state_iter it;
+    bool has_claims = false;
+    state_csi_claims_by_volume(&it, snap, v->ns, v->id);
+    for (const struct csi_claim *c; (c = state_next(&it)); has_claims = true) {
+        const struct allocation *x = state_get_alloc(snap, &c->alloc_id);
+        const struct job *j =
+            x && !alloc_terminal(x) ? state_get_job(snap, x->ns, x->job_id) : NULL;
+        if ((j && !j->stop) || (csi_claim_is_ending(c) && !isempty(c->failure)))
+            return 0;
+    }
+    return has_claims;
+}
+
+static void remove_next_volume(struct server *s, struct rpc_call *call,
+                               const struct fsm_result *res unused_arg)
+{
+    struct csi_operation *op = csi_operation_of(call);
+    if (!op->args->ids.n)
+        rpc_fail(call, 500, "missing volume IDs");
+    else if (op->next == op->args->ids.n)
+        rpc_finish(call);
+    else if (csi_operation_load_volume(op, op->args->ids.items[op->next++]))
+        server_await(s, call, TABLE_CSI_CLAIMS, is_being_released, CSI_CLAIM_WAIT, remove_volume);
+}
+
+static void handle_remove(void *impl, struct rpc_call *call)
+{
+    if (csi_operation_new(impl, call))
+        remove_next_volume(impl, call, NULL);
+}
+
+static const struct rpc_method methods[] = {
+    {"CSIVolume.Register", &csi_write_args_schema, &csi_write_reply_schema, RPC_WRITE,
+     CAP_CSI_WRITE_VOLUME, handle_store, ON(NAMESPACE), .also = allows_volumes},
+    {"CSIVolume.Create", &csi_write_args_schema, &csi_write_reply_schema, RPC_WRITE,
+     CAP_CSI_WRITE_VOLUME, handle_store, ON(NAMESPACE), .also = allows_volumes},
+    {"CSIVolume.Deregister", &csi_deregister_args_schema, &empty_reply_schema, RPC_WRITE,
+     CAP_CSI_WRITE_VOLUME, handle_remove, ON(NAMESPACE)},
+    {"CSIVolume.Delete", &csi_delete_args_schema, &empty_reply_schema, RPC_WRITE,
+     CAP_CSI_WRITE_VOLUME, handle_remove, ON(NAMESPACE), .also = csi_allows_plugin},
+};
+const struct rpc_endpoint csi_volume_endpoint = {methods, ARRAY_LEN(methods)};

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Lets the handler of a user's request call a CSI controller on its node, and continue with the
+ * response. If the user leaves, the request ends. That is safe, because every call can be repeated.
+ * Everything runs on the event loop. */
+#pragma once
+#include "rpc/messages_csi.h"
+#include "server/server_internal.h"
+
+/* A request waits this long for claims that are being released or expanded. */
+#define CSI_CLAIM_WAIT (30 * NSEC_SEC)
+
+struct csi_operation;
+/* The response is in the call's arena, and may be the plugin's error. */
+typedef void (*csi_operation_cb)(struct csi_operation *op, const struct csi_response *response);
+
+/* This is the progress of one request. */
+struct csi_operation {
+    struct csi_reply reply;
+    struct server *s;
+    struct rpc_call *call;
+    const struct csi_args *args;
+    size_t next; /* This many of the request's volumes or snapshots have been begun. */
+    struct csi_volume *volume; /* This is a copy of the current one. */
+    bool creates, expands, was_deleting;
+    const struct csi_response *refusal;
+    int32_t method;
+    csi_operation_cb cb;
+};
+
+/* Creates the operation with the call's reply. On error, fails the call and returns NULL. */
+struct csi_operation *csi_operation_new(struct server *s, struct rpc_call *call);
+static inline struct csi_operation *csi_operation_of(const struct rpc_call *call)
+{
+    return call->reply;
+}
+
+/* Sends a copy of the request. If no controller responds, this fails the call instead of `cb`. */
+void csi_operation_call(struct csi_operation *op, const char *plugin_id,
+                        const struct csi_request *request, csi_operation_cb cb);
+/* If the response is an error, this fails the call with the context before it, and returns true. */
+bool csi_operation_failed(struct csi_operation *op, const struct csi_response *response,
+                          const char *context);
+/* Sets op->volume. On error, fails the call and returns false. */
+bool csi_operation_load_volume(struct csi_operation *op, const char *id);
+/* Adds the secrets of op->volume that `secrets` lacks. On error, fails the call and returns false.
+ */
+bool csi_operation_add_secrets(struct csi_operation *op, struct smap *secrets);
+
+/* This is the `also` of the methods that make a plugin act. */
+bool csi_allows_plugin(struct rpc_call *call, const struct allocation *alloc);

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "state/csi.h"
+
+#include "state/state_impl.h"
+
+const struct csi_plugin *state_get_csi_plugin(const struct snap *v, const char *id)
+{
+    const struct key k = key_of_text(id);
+    return table_data(v, TABLE_CSI_PLUGINS, &k);
+}
+
+const struct csi_volume *state_get_csi_volume(const struct snap *v, const char *ns, const char *id)
+{
+    const struct key k = key_of_id(ns, id);
+    return table_data(v, TABLE_CSI_VOLUMES, &k);
+}
+
+const struct csi_claim *state_get_csi_claim(const struct snap *v, const struct uuid *id)
+{
+    const struct key k = key_of_uuid(id);
+    return table_data(v, TABLE_CSI_CLAIMS, &k);
+}
+
+void state_csi_claims_by_volume(struct state_iter *it, const struct snap *v, const char *ns,
+                                const char *id)
+{
+    const struct key k = key_of_id(ns, id);
+    iter_key(it, v, TABLE_CSI_CLAIMS, CSI_CLAIMS_BY_VOLUME, &k);
+}
+
+void state_csi_claims_by(struct state_iter *it, const struct snap *v, enum state_index index,
+                         const struct uuid *id)
+{
+    const struct key k = key_of_uuid(id);
+    iter_key(it, v, TABLE_CSI_CLAIMS, index, &k);
+}
+
+void state_nodes_with_csi_plugins(struct state_iter *it, const struct snap *v)
+{
+    snap_iter_index(&it->it, v, TABLE_NODES, NODES_WITH_CSI_PLUGINS, str_of(""));
+}
+
+void state_jobs_with_csi_plugins(struct state_iter *it, const struct snap *v)
+{
+    snap_iter_index(&it->it, v, TABLE_JOBS, JOBS_WITH_CSI_PLUGINS, str_of(""));
+}
+
+static int64_t count_wanted_allocs(const struct snap *v, const struct job *j,
+                                   const struct task_group *g)
+{
+    if (j->stop || job_is_template(j))
+        return 0;
+    if (!job_runs_everywhere(j))
+        return g->count;
+    const struct job_summary *all = state_get_job_summary(v, j->ns, j->id);
+    const struct group_summary *s = all ? omap_get(&all->summary, g->name) : NULL;
+    return s ? s->running + s->starting + s->queued : 0;
+}
+
+struct csi_counts state_count_csi_instances(const struct snap *v, const char *plugin_id)
+{
+    const struct csi_plugin *p = state_get_csi_plugin(v, plugin_id);
+    struct csi_counts c = {0};
+    struct state_iter it;
+    for (enum csi_role role = 0; p && role < CSI_ROLES; role++) {
+        state_nodes_with_csi_plugins(&it, v);
+        for (const struct node *n; (n = state_next(&it));)
+            c.healthy[role] += node_healthy_csi_instance(n, role, plugin_id) != NULL;
+        state_jobs_with_csi_plugins(&it, v);
+        for (const struct job *j; (j = state_next(&it));)
+            OBJS_FOR (const struct task_group, g, j->task_groups)
+                if (group_runs_csi_plugin(g, plugin_id, role))
+                    c.expected[role] += count_wanted_allocs(v, j, g);
+    }
+    /* Unless it attaches volumes, a controller can be removed for good. */
+    c.controller_required = p && p->has_controller_service &&
+                            (c.expected[CSI_CONTROLLER] || c.healthy[CSI_CONTROLLER] ||
+                             (p->controller && p->controller->attaches));
+    return c;
+}
+
+const struct node *state_find_csi_controller(const struct snap *v, const char *plugin_id,
+                                             const struct uuid *after)
+{
+    const struct node *first = NULL;
+    struct state_iter it;
+    state_nodes_with_csi_plugins(&it, v);
+    for (const struct node *n; (n = state_next(&it));) {
+        if (!node_healthy_csi_instance(n, CSI_CONTROLLER, plugin_id))
+            continue;
+        if (!n->is_overdue && (!after || uuid_cmp(&n->id, after) > 0))
+            return n;
+        if (!first || first->is_overdue)
+            first = n;
+    }
+    return first;
+}
+
+/* --- writes --- */
+
+void state_upsert_csi_plugin(struct state *st, const struct csi_plugin *p)
+{
+    const struct key k = key_of_text(p->id);
+    (void)upsert_plain(st, TABLE_CSI_PLUGINS, &k, p);
+}
+
+void state_delete_csi_plugin(struct state *st, const char *id)
+{
+    const struct key k = key_of_text(id);
+    (void)delete_plain(st, TABLE_CSI_PLUGINS, &k);
+}
+
+int state_upsert_csi_volume(struct state *st, const struct csi_volume *v)
+{
+    const struct key k = key_of_id(v->ns, v->id);
+    return upsert_plain(st, TABLE_CSI_VOLUMES, &k, v);
+}
+
+void state_delete_csi_volume(struct state *st, const struct csi_volume *v)
+{
+    const struct key k = key_of_id(v->ns, v->id);
+    (void)delete_plain(st, TABLE_CSI_VOLUMES, &k);
+}
+
+static void touch_volume(struct state *st, const struct csi_claim *c)
+{
+    const struct csi_volume *v = state_get_csi_volume(state_txn(st), c->ns, c->volume_id);
+    if (v && v->modify_index != txn_index(st))
+        (void)state_upsert_csi_volume(st, v);
+}
+
+void state_upsert_csi_claim(struct state *st, const struct csi_claim *c)
+{
+    const struct key k = key_of_uuid(&c->id);
+    touch_volume(st, c);
+    (void)upsert_plain(st, TABLE_CSI_CLAIMS, &k, c);
+}
+
+void state_delete_csi_claim(struct state *st, const struct csi_claim *c)
+{
+    const struct key k = key_of_uuid(&c->id);
+    touch_volume(st, c);
+    (void)delete_plain(st, TABLE_CSI_CLAIMS, &k);
+}
