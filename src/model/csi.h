@@ -134,10 +134,13 @@ struct csi_claim {
     const char *failure; /* It is the last error of the step, or NULL. */
     /* This node's controller has to attach or detach the volume now. Otherwise it is zero. */
     struct uuid controller_id;
+    /* Another controller has had this step, and may not know yet that it has lost it. */
+    bool is_handed_over;
 
     /* The rest is set when the claim is granted. */
     const char *plugin_id, *external_id, *external_node_id;
-    /* Claims with the same number have had the volume on their node without an interruption. */
+    /* Claims with the same number have had the volume on their node without an interruption.
+     * It is 0 if that is not known, and no other claim joins this one then. */
     uint64_t tenure;
     /* Each is set before the first call that can make it true, and until that call is undone. */
     bool may_be_attached, may_be_mounted;

@@ -26,7 +26,7 @@ static const struct csi_claim *find_holder(const struct csi_draft *d, const stru
     for (const struct csi_claim *other;
          (!found || csi_claim_is_ending(found)) && (other = csi_draft_next(d, &it));) {
         const bool changes_attachment =
-            (other->step == CSI_ATTACHING || other->step == CSI_DETACHING) &&
+            (other->step == CSI_ATTACHING || other->step == CSI_DETACHING || !other->tenure) &&
             uuid_eq(&other->node_id, &c->node_id);
         if (other->step != CSI_WAITING && (changes_attachment || csi_claims_conflict(v, other, c)))
             found = other;

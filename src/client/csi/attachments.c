@@ -9,6 +9,7 @@ struct attachment {
     struct arena *arena;
     struct csi_claim *claim; /* This copy receives the publish_context. */
     struct csi_retry retry;
+    nsec_t not_before; /* The previous controller's list may be fresh until then. */
     bool is_calling, is_done;
 };
 
@@ -29,6 +30,7 @@ static struct attachment *add_attachment(struct csi_manager *m, const struct csi
     if (!x || !(x->claim = model_copy(&csi_claim_schema, a, c)))
         return NULL;
     x->arena = take_ptr(a);
+    x->not_before = c->is_handed_over ? now_mono() + CSI_FRESH_FOR + NSEC_SEC : 0;
     list_add_tail(&m->attachments, &x->node);
     return x;
 }
@@ -76,6 +78,10 @@ static void advance_assignment(struct csi_manager *m, const struct csi_assignmen
         if (!x->is_done)
             csi_retry_fail(&x->retry, c, GRPC_UNIMPLEMENTED,
                            "the plugin can no longer detach volumes");
+        return;
+    }
+    if (now_mono() < x->not_before) {
+        csi_wake_at(m, x->not_before);
         return;
     }
     if (!csi_retry_is_due(m, &x->retry, work->volume) ||

@@ -5,7 +5,6 @@
 #include "base/retry.h"
 #include "client/csi/internal.h"
 
-#define FRESH_FOR (5 * NSEC_SEC)
 #define QUERY_TIME NSEC_MIN
 
 static int compare_id(const void *id, const void *item)
@@ -88,7 +87,7 @@ static void on_listed(struct client *c unused_arg, struct rpc_call *call, void *
     f->assignments = reply->assignments;
     f->is_reported = is_reported;
     f->index = reply->m.index;
-    f->fresh_until = f->sent_at + FRESH_FOR;
+    f->fresh_until = f->sent_at + CSI_FRESH_FOR;
     f->must_refresh = false;
     f->failures = 0;
     csi_wake_at(f->manager, now_mono());

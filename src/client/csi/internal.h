@@ -5,6 +5,9 @@
 #include "client/csi/manager.h"
 #include "rpc/messages_csi.h"
 
+/* A list of claims allows calls for this long after it was requested. */
+#define CSI_FRESH_FOR (5 * NSEC_SEC)
+
 /* This is the latest list of the claims for one role of this node. */
 struct csi_feed {
     struct csi_manager *manager;

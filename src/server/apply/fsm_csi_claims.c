@@ -74,6 +74,7 @@ static void finish_step(struct fsm_apply *f, struct csi_claim c, const struct cs
         if (c.step == CSI_ATTACHING)
             c.publish_context = report->publish_context;
         c.controller_id = (struct uuid){{0}};
+        c.is_handed_over = false;
         c.may_be_mounted = c.step != CSI_UNMOUNTING;
         begin_step(f, c, c.step + 1);
     }
@@ -183,7 +184,10 @@ static void adopt_claim(struct fsm_apply *f, const struct node *n, const struct 
     c.controller_id = (struct uuid){{0}};
     c.may_be_mounted = true;
     c.failure = NULL;
-    begin_step(f, c, stored && !csi_claim_is_ending(stored) ? CSI_MOUNTING : CSI_UNMOUNTING);
+    const bool continues = stored && !csi_claim_is_ending(stored);
+    if (!continues)
+        c.tenure = 0;
+    begin_step(f, c, continues ? CSI_MOUNTING : CSI_UNMOUNTING);
 }
 
 void fsm_recover_csi_claims(struct fsm_apply *f, const struct node *old, const struct node *n)

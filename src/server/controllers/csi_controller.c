@@ -37,6 +37,8 @@ static void enter_step(struct pass *p, struct csi_claim c, enum csi_step step,
                        const struct node *controller)
 {
     c.step = (int32_t)step;
+    c.is_handed_over |= !uuid_is_zero(&c.controller_id) &&
+                        !(controller && uuid_eq(&controller->id, &c.controller_id));
     c.controller_id = (struct uuid){{0}};
     if (controller)
         c.controller_id = controller->id;

@@ -456,7 +456,9 @@ static const char *stray_reason(const struct agent *m, const struct snap *snap,
         return NULL; /* This server may be lagging. */
     if (!a)
         return was_just_given_up(m, &ar->ctx.id) ? NULL : "nobody knows of it";
-    if (a->desired_status != ALLOC_RUN && now_of(m) - a->modify_time > GRACE_PERIOD)
+    /* A CSI plugin waits for the mounts that it has to undo. */
+    const nsec_t grace = GRACE_PERIOD + (group_has_csi_plugin(ar->ctx.group) ? NSEC_MIN : 0);
+    if (a->desired_status != ALLOC_RUN && now_of(m) - a->modify_time > grace)
         return "it was to stop";
     return alloc_client_terminal(a) && a->client_status != ALLOC_LOST ? "it had ended" : NULL;
 }
