@@ -1,0 +1,253 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests CSI plugins and volumes on one host. region_sim --csi covers combinations of faults."""
+
+import json
+from functools import partial
+from pathlib import Path
+
+import csi
+import pytest
+from cluster import Agent, wait_until
+from conftest import boot, drop, need_binary
+from csi import SHARED, STORAGE, create_volume, plugin_job, user_job, wait_claim, wait_released
+from csi_storage import Storage, plugin_binary
+from dockerd import docker_job
+from jobs import CONFIG, SLEEP, events, exec_job, main_pid, purge, put, ready, restart_hard
+from podman_host import engine_host
+
+VOLUME = """
+type         = "csi"
+id           = "db[0]"
+name         = "db"
+plugin_id    = "test"
+capacity_min = "%s"
+
+capability {
+  access_mode     = "single-node-writer"
+  attachment_mode = "file-system"
+}
+mount_options {
+  fs_type     = "ext4"
+  mount_flags = ["password=flag-secret"]
+}
+secrets {
+  key = "top=secret"
+}
+parameters {
+  tier = "fast"
+}
+topology_request {
+  required {
+    topology {
+      segments {
+        rack = "r1"
+      }
+    }
+  }
+}
+"""
+PRIVILEGED = """
+plugin "%s" {
+  config {
+    allow_privileged = true
+    allow_caps       = ["all"]
+    volumes {
+      enabled = true
+    }
+  }
+}
+"""
+UP = ["ControllerPublishVolume", "NodeStageVolume", "NodePublishVolume"]
+DOWN = ["NodeUnpublishVolume", "NodeUnstageVolume", "ControllerUnpublishVolume"]
+
+
+@pytest.fixture(scope="module")
+def storage(tmp_path_factory):
+    return Storage(tmp_path_factory.mktemp("storage"))
+
+
+@pytest.fixture(scope="module")
+def agent(storage):
+    need_binary()
+    host = boot("csi", binds=csi.host_binds(storage))
+    one = ready(Agent(host, args=[], config=CONFIG).start())
+    one.run_job(plugin_job(flags="-topology rack=r1,zone=a"))
+    csi.wait_plugin(one)
+    yield one
+    drop(host)
+
+
+@pytest.fixture(autouse=True)
+def follows_the_specification(storage):
+    yield
+    for method in UP + DOWN:
+        storage.heal(method)
+    assert storage.violations() == []
+
+
+def calls_for(storage, name):
+    return [c for c in storage.calls() if c["request"].get("volume_id") == f"vol-{name}"]
+
+
+def succeeded(storage, name):
+    return [c["method"] for c in calls_for(storage, name) if c["code"] == "OK"]
+
+
+def test_a_volume_is_created_used_expanded_copied_and_deleted(agent, storage):
+    options = 'per_alloc = true\n mount_options {\n fs_type = "xfs"\n}'
+    script = f"echo kept >/data/file; {SLEEP}"
+    agent.run_job(user_job("db", "db", script, in_volume=options, make=exec_job))
+    wait_until(lambda: "not registered" in agent.cli("job", "why", "db", check=False).stdout)
+    created = agent.cli("volume", "create", "-", stdin=VOLUME % "1MiB").stdout
+    assert created == "Created external volume vol-db with ID db[0]\n"
+    (alloc,) = agent.wait_allocs("db")
+    wait_until((storage.data_dir("vol-db") / "file").read_text)
+    for call in calls_for(storage, "db"):
+        mount = {"fs_type": "xfs", "mount_flags": ["password=flag-secret"]}
+        assert call["request"]["volume_capability"]["mount"] == mount
+        assert call["request"]["secrets"] == {"key": "top=secret"}
+        assert call["request"]["volume_context"] == {"name": "db", "tier": "fast"}
+    wait_claim(agent, "db[0]", "mounted")
+    volume = agent.get(csi.volume_path("db[0]"))
+    assert volume["WriteAllocs"] == {alloc["ID"]: None} and volume["Schedulable"]
+    assert "secret" not in json.dumps(volume)
+
+    agent.cli("volume", "create", "-", stdin=VOLUME % "2MiB")
+    assert succeeded(storage, "db") == UP + ["ControllerExpandVolume", "NodeExpandVolume"]
+    assert agent.get(csi.volume_path("db[0]"))["Capacity"] == 2 << 20
+
+    agent.cli("volume", "snapshot", "create", "db[0]", "monday")
+    assert "snap-monday" in agent.cli("volume", "snapshot", "list", "-plugin", "test").stdout
+    create_volume(agent, "copy", SnapshotID="snap-monday")
+    assert (storage.data_dir("vol-copy") / "file").read_text() == "kept\n"
+    agent.cli("volume", "snapshot", "delete", "test", "snap-monday")
+    assert agent.get("/v1/volumes/snapshot?plugin_id=test")["Snapshots"] == []
+
+    assert "volume in use" in agent.cli("volume", "delete", "db[0]", check=False).stderr
+    assert not storage.calls("DeleteVolume")
+    agent.cli("job", "stop", "-detach", "-purge", "db")
+    agent.cli("volume", "delete", "-secret", "more=a=b", "db[0]")
+    assert succeeded(storage, "db")[-4:] == DOWN + ["DeleteVolume"]
+    detached, deleted = (call["request"]["secrets"] for call in calls_for(storage, "db")[-2:])
+    assert (detached, deleted) == ({"key": "top=secret"}, {"key": "top=secret", "more": "a=b"})
+    agent.cli("volume", "deregister", "copy")
+    assert agent.get("/v1/volumes?type=csi") == [] and storage.data_dir("vol-copy").exists()
+
+
+def test_each_failing_step_is_shown_and_outlives_the_agent_and_the_job(agent, storage):
+    create_volume(agent, "flaky", Secrets={"key": "hunter22"})
+    for method in UP + DOWN:
+        storage.fail(method, message=f"{method} broke" + " on hunter22" * (method in UP))
+    agent.run_job(user_job("flaky", "flaky"))
+    for method, step in zip(UP, ("attaching", "mounting", "mounting")):
+        wait_claim(agent, "flaky", step, f"{method} broke")
+        for command in (("volume", "status", "flaky"), ("job", "why", "flaky")):
+            shown = " ".join(agent.cli(*command, check=False).stdout.split())
+            assert f"{method} broke on [REDACTED]" in shown and step in shown
+        storage.heal(method)
+    agent.wait_allocs("flaky")
+    assert "hunter22" not in agent.host.journal("nomad")
+    purge(agent, "flaky")
+    for method, step in zip(DOWN, ("unmounting", "unmounting", "detaching")):
+        wait_claim(agent, "flaky", step, f"{method} broke")
+        agent.cli("system", "gc")
+        agent.kill()
+        storage.heal(method)
+        ready(agent.start())
+    wait_released(agent, "flaky")
+    assert storage.attachments("vol-flaky") == storage.mounts("vol-flaky") == []
+    assert "flaky" not in agent.host.run("find", "/var/lib/nomad/client/csi").stdout
+
+
+def test_users_share_one_staging_and_a_hanging_call_delays_no_other_volume(agent, storage):
+    create_volume(agent, "shared", SHARED)
+    create_volume(agent, "slow")
+    storage.fail("NodeStageVolume", hold=True, volume="vol-slow")
+    agent.run_job(user_job("slow", "slow"))
+    wait_until(lambda: storage.events("hold"))
+    agent.run_job(user_job("writers", "shared", mode=SHARED, count=4))
+    script = f"touch /data/forbidden || {SLEEP}"
+    agent.run_job(user_job("reader", "shared", script, SHARED, "read_only = true"))
+    agent.wait_allocs("writers", count=4)
+    (reader,) = agent.wait_allocs("reader")
+    pid = main_pid(agent, reader)
+    purge(agent, "slow")
+    restart_hard(agent)
+    storage.heal("NodeStageVolume")
+    purge(agent, "writers")
+    wait_until(lambda: len(csi.claims(agent, "shared")) == 1)
+    assert succeeded(storage, "shared") == UP + 4 * UP[2:] + 4 * DOWN[:1]
+    assert main_pid(agent, reader) == pid and not list(storage.data_dir("vol-shared").iterdir())
+    purge(agent, "reader")
+    for name in ("shared", "slow"):
+        wait_released(agent, name)
+        assert storage.attachments(f"vol-{name}") == storage.mounts(f"vol-{name}") == []
+
+
+def test_a_plugin_that_never_becomes_ready_is_restarted_and_then_forgotten(agent):
+    text = plugin_job("mute").replace("exec /usr/local/bin/csi-plugin", f"{SLEEP} #")
+    agent.run_job(text.replace("csi_plugin {", 'csi_plugin {\n health_timeout = "1s"'))
+    (alloc,) = wait_until(lambda: agent.allocs("mute-monolith"))
+    restart = wait_until(lambda: events(agent, alloc, "Restart Signaled"))[0]
+    assert "before configured 1s health timeout" in restart["DisplayMessage"]
+    assert agent.get("/v1/plugin/csi/mute")["NodesExpected"] == 1
+    purge(agent, "mute-monolith")
+    assert [plugin["ID"] for plugin in agent.get("/v1/plugins?type=csi")] == ["test"]
+
+
+def test_a_shutdown_stops_the_plugin_last_and_tasks_wait_for_their_volume(agent, storage):
+    create_volume(agent, "boot")
+    stop = "trap 'sleep 1; touch /data/stopped; exit' INT"
+    script = f"{stop}; echo >>/data/starts; while :; do sleep .1; done"
+    agent.run_job(user_job("boot", "boot", script))
+    data = storage.data_dir("vol-boot")
+    wait_until((data / "starts").read_text)
+    storage.fail("NodeStageVolume", message="still booting")
+    agent.host.restart()
+    assert storage.events("signal")[-1]["time"] > (data / "stopped").stat().st_mtime
+    ready(agent.start())
+    wait_claim(agent, "boot", "mounting", "still booting")
+    (alloc,) = agent.wait_allocs("boot", "pending")
+    storage.heal("NodeStageVolume")
+    wait_until(lambda: (data / "starts").read_text() == "\n\n")
+
+    agent.host.run("sh", "-c", "umount /var/lib/nomad/client/csi/node/test/per-alloc/*/boot/*")
+    agent.cli("alloc", "restart", alloc["ID"])
+    wait_until(lambda: (data / "starts").read_text() == "\n\n\n")
+
+    signals = len(storage.events("signal"))
+    agent.cli("node", "drain", "-self", "-enable", "-force", "-yes", "-detach")
+    stopped = wait_until(lambda: storage.events("signal")[signals:])[0]
+    assert succeeded(storage, "boot")[-3:] == DOWN
+    assert stopped["time"] > calls_for(storage, "boot")[-1]["end"]
+
+
+@pytest.mark.parametrize("driver", ["docker", "podman"])
+def test_a_container_uses_a_volume_while_its_plugins_container_is_replaced(driver):
+    host = engine_host(driver, "csi-box")
+    try:
+        put(host, "/usr/local/bin/csi-plugin", Path(plugin_binary()).read_bytes())
+        host.run("sh", "-c", f"chmod +x /usr/local/bin/csi-plugin; mkdir {STORAGE}")
+        storage = Storage(f"/proc/{host.leader}/root{STORAGE}")
+        agent = ready(Agent(host, args=[], config=CONFIG + PRIVILEGED % driver).start())
+        binds = json.dumps([f"{path}:{path}" for path in (STORAGE, "/usr/local/bin")])
+        make = partial(docker_job, driver=driver)
+        # dockerd starts no privileged container on a host that lacks some capability itself.
+        rights = "privileged = true" if driver == "podman" else 'cap_add = ["sys_admin"]'
+        agent.run_job(plugin_job(make=make, config=f"{rights}\n volumes = {binds}"))
+        csi.wait_plugin(agent)
+        create_volume(agent, "box")
+        script = "trap exit TERM; echo >>/data/starts; sleep 100000 & wait"
+        agent.run_job(user_job("box", "box", script, make=make))
+        starts = storage.data_dir("vol-box") / "starts"
+        wait_until(starts.read_text)
+        agent.cli("alloc", "restart", agent.allocs("test-monolith")[0]["ID"])
+        wait_until(lambda: len(storage.events("start")) == 2)
+        agent.cli("alloc", "restart", agent.allocs("box")[0]["ID"])
+        wait_until(lambda: starts.read_text() == "\n\n")
+        purge(agent, "box")
+        wait_released(agent, "box")
+        assert succeeded(storage, "box") == UP + DOWN and storage.violations() == []
+        assert "vol-box" not in host.read("/proc/1/mountinfo")
+    finally:
+        drop(host)
