@@ -2,6 +2,7 @@
 #include "client/alloc/alloc_health.h"
 
 #include "client/alloc/alloc_runner.h"
+#include "client/task/task_csi.h"
 #include "client/task/task_resize.h"
 
 /* Poststart tasks begin only after all main tasks have started once. */
@@ -101,6 +102,14 @@ static bool is_ending_a_task(const struct alloc_runner *ar)
     return false;
 }
 
+static bool has_unready_plugin(const struct alloc_runner *ar)
+{
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        if (task_csi_is_unready(&ar->ctx.tasks[i]))
+            return true;
+    return false;
+}
+
 /* A restore can make the servers forget that they have stopped the allocation. */
 static bool is_killing_a_main_task(const struct alloc_runner *ar)
 {
@@ -177,9 +186,9 @@ void alloc_runner_check_health(struct alloc_runner *ar)
                                        .state = &ar->ctx.tasks[i].status.head};
     if (!t)
         return;
-    const bool is_ending = is_ending_a_task(ar);
-    times.by_checks |= is_ending;
-    nsec_t passing_since = is_ending ? 0 : ar->allocs->ops->passing_since(ar);
+    const bool is_unready = is_ending_a_task(ar) || has_unready_plugin(ar);
+    times.by_checks |= is_unready;
+    nsec_t passing_since = is_unready ? 0 : ar->allocs->ops->passing_since(ar);
     if (is_resized_by_version(ar->ctx.alloc) && (passing_since || !times.by_checks)) {
         passing_since = times.by_checks ? MAX(passing_since, from) : from;
         times.by_checks = true;

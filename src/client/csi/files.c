@@ -59,7 +59,10 @@ static int remove_path(struct csi_file_work *w, const char *path, int parents)
 {
     const int r = remove_entry(w, path);
     if (r == -EBUSY || r == -ENOMEM)
-        return err_set(&w->err, r, "the plugin has left %s mounted", nonull(path));
+        return err_set(&w->err, r,
+                       "the plugin has left a mount; if it has forgotten the volume, unmount this "
+                       "path on the node: %s",
+                       nonull(csi_host_path(w->arena, w->state_dir, w->record->claim, path, true)));
     while (path && parents--) {
         path = arena_strndup(w->arena, path, (size_t)(strrchr(path, '/') - path));
         (void)remove_entry(w, path);
@@ -84,6 +87,34 @@ static int examine_path(const struct csi_file_work *w, const char *path, struct 
                                                                                          : 0;
 }
 
+/* This is what the host sees of a mount that has stayed in the plugin's mount namespace. */
+static bool is_bare_directory(const struct csi_file_work *w, const char *path)
+{
+    cleanup_fd int parent = open_parent(w, path, false);
+    const char *name = strrchr(path, '/') + 1;
+    struct statx st;
+    if (statx(parent, name, AT_SYMLINK_NOFOLLOW | AT_STATX_DONT_SYNC, STATX_TYPE, &st) < 0 ||
+        !S_ISDIR(st.stx_mode) || st.stx_attributes & STATX_ATTR_MOUNT_ROOT)
+        return false;
+    cleanup_dir DIR *dir = dir_from_fd(dir_open_nofollow(parent, name));
+    return !dir_next(dir);
+}
+
+/* Some plugins respond before their FUSE daemon has mounted. */
+static int await_mount(struct csi_file_work *w, const char *target, const char *staging)
+{
+    enum { CHECKS = 30, INTERVAL_US = 100000 };
+    for (int i = 0; i < CHECKS; i++) {
+        if (!is_bare_directory(w, target))
+            return 0;
+        usleep(INTERVAL_US);
+    }
+    w->is_staging_dead = w->record->stages && is_bare_directory(w, staging);
+    return err_set(&w->err, -ENODEV,
+                   "the plugin's mount has not reached the host; run the plugin in a privileged "
+                   "container, and keep the data directory on a shared mount");
+}
+
 static int write_record(struct csi_file_work *w)
 {
     const char *dir = arena_printf(w->arena, RECORDS, w->state_dir);
@@ -98,6 +129,8 @@ static int check_mount(struct csi_file_work *w, const char *target, const char *
 {
     struct csi_mount_record *m = w->record;
     struct statx st = {0};
+    if (!m->is_published && await_mount(w, target, staging) < 0)
+        return -ENODEV;
     const int r = examine_path(w, target, &st);
     if (r < 0) {
         w->is_staging_dead = m->stages && examine_path(w, staging, &st) < 0;

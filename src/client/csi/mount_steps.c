@@ -89,6 +89,14 @@ static bool is_inconclusive(int32_t code)
            code == GRPC_CANCELLED;
 }
 
+/* After a reboot, a plugin's complaint about a mount that is gone must not keep its task waiting.
+ */
+static bool has_nothing_to_undo(const struct csi_mount *mount, int32_t code)
+{
+    return code == GRPC_NOT_FOUND || (csi_mount_is_from_earlier_boot(mount) &&
+                                      !mount->unused_since && !is_inconclusive(code));
+}
+
 /* The step after an undo verifies it. Some plugins fail to unpublish a target that is gone. */
 static void on_response(void *ctx, const struct csi_response *r)
 {
@@ -97,7 +105,8 @@ static void on_response(void *ctx, const struct csi_response *r)
     if (r->code == GRPC_OK && mount->step == MOUNT_READY) {
         mount->expanded_to = mount->expanding_to;
         csi_retry_clear(&mount->retry);
-    } else if (r->code == GRPC_OK || (r->code == GRPC_NOT_FOUND && mount->step > MOUNT_READY)) {
+    } else if (r->code == GRPC_OK ||
+               (mount->step > MOUNT_READY && has_nothing_to_undo(mount, r->code))) {
         mount->step++;
     } else {
         fail_step(mount, r->code, r->message);

@@ -70,7 +70,9 @@ int csi_mounts_load(void *manager, const struct uuid *id, struct str bytes, stru
         return err_set(err, -EBADMSG, "its claim is not valid");
     mount->may_be_staged = record->stages;
     mount->may_be_published = true;
-    mount->record->is_published &= !csi_mount_is_from_earlier_boot(mount);
+    /* A plugin may still count a mount that a reboot has removed, so that is undone first. */
+    mount->is_dead = csi_mount_is_from_earlier_boot(mount);
+    mount->record->is_published &= !mount->is_dead;
     mount->step = mount->record->is_published ? MOUNT_CHECK : MOUNT_PREPARE;
     return 0;
 }
@@ -255,7 +257,8 @@ static void advance_mount(struct csi_mount *mount)
         spread_dead_staging(mount);
     if (mount->work || mount->is_calling || (mount->is_revoked && !mount->unused_since))
         return;
-    if (mount->is_dead && !mount->unused_since && use.has_processes)
+    if (mount->is_dead && !mount->unused_since && use.has_processes &&
+        !csi_mount_is_from_earlier_boot(mount))
         m->ops->restart_users(m->env, c);
     else if (mount->is_dead || mount->unused_since)
         advance_down(mount);

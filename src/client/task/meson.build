@@ -9,7 +9,7 @@ client_sources += files(
   'restart.c',
   'runtime_dir.c',
   'systemd_credentials.c',
-  'task_csi.c',
+  'task_csi.c', 'task_csi_hooks.c',
   'task_devices.c',
   'task_journal.c',
   'task_readiness.c',

@@ -13,6 +13,16 @@ extern const struct hook hook_csi_volumes, hook_csi_plugin;
 int task_csi_resolve_mount(const struct task_runner *tr, struct arena *a, const char *volume_id,
                            struct driver_task *t, struct driver_mount *m, struct err *err);
 
+/* Returns whether the task is a plugin that has not passed its latest probe. */
+static inline bool task_csi_is_unready(const struct task_runner *tr)
+{
+    return tr->status.outages & 1U << OUTAGE_PLUGIN;
+}
+
+bool task_has_own_root(const struct task_runner *tr);
+/* These return a plugin's directories on the host, or NULL if memory is short. */
+const char *task_csi_socket_dir(const struct task_runner *tr, struct arena *a);
+const char *task_csi_base_dir(const struct task_runner *tr, struct arena *a);
 /* Returns the value of CSI_ENDPOINT, or NULL. */
 const char *task_csi_endpoint(const struct task_runner *tr, struct arena *a, bool own_root);
 /* Appends up to CSI_PLUGIN_MOUNTS mounts. Returns 0 or -ENOMEM. */

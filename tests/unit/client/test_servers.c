@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests when a client registers (client_servers.c). This file replaces the timer and the
  * servers. */
+#include "client/csi/manager.h"
 #include "client/dns/manager.h"
 #include "client/node/client_calls.h"
 #include "client/node/client_identity.h"
@@ -53,6 +54,11 @@ bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb
     w.call = call;
     w.answered = cb;
     return true;
+}
+
+int csi_manager_fill_node(const struct csi_manager *m, struct arena *a, struct node *n)
+{
+    return 0;
 }
 
 int client_node_legacy(struct arena *a, struct node *n)
