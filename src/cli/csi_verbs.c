@@ -58,7 +58,12 @@ int csi_submit_volume(struct cli *c, struct csi_volume *v, bool creates)
 
 int csi_delete_volume(struct cli *c, const char *id)
 {
-    if (csi_set_secrets_header(c))
+    int r = csi_set_secrets_header(c);
+    /* A script that deletes "db" twice must not delete "db2". */
+    const char *question =
+        arena_printf(c->arena, "No volume has that ID. Delete volume \"%s\" and its data? [y/N]",
+                     one_line(c->arena, id));
+    if (r || (!streq(id, c->args[0]) && !confirmed(c, question, "Cancelling volume delete", &r)))
         return 1;
     if (api_send(c, "DELETE", csi_volume_path(c, id, "/delete"), NULL, NULL, NULL))
         return fail_api(c, "deleting volume");

@@ -43,6 +43,18 @@ void validate_csi_volume(struct findings *f, const struct task_group *g,
              name, v->access_mode, limited_users(v));
 }
 
+void warn_csi_volumes(struct findings *f, const struct job *j, const struct task_group *g)
+{
+    const bool is_everywhere = j->type == JOB_SYSTEM || j->type == JOB_SYSBATCH;
+    for (size_t i = 0; i < g->volumes.n; i++) {
+        const struct volume_request *v = g->volumes.items[i].value;
+        if (volume_is_csi(v) && limited_users(v) &&
+            (is_everywhere || (g->update && g->update->canary > 0)))
+            find(f, "volume \"%s\" allows only one %s, so %s", nonull(v->name), limited_users(v),
+                 is_everywhere ? "the group runs on one node at a time" : "a canary cannot start");
+    }
+}
+
 static bool is_at_or_below(const char *path, const char *dir)
 {
     size_t n = strlen(dir);

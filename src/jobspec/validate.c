@@ -161,6 +161,7 @@ static void warn_group(struct findings *f, const struct job *j, const struct tas
 {
     warn_services(f, g, NULL);
     warn_ignored_fields(f, j, g);
+    warn_csi_volumes(f, j, g);
     if (g->max_run_duration != INT_UNSET && !group_max_run(j, g))
         find(f, "max_run_duration has an effect only in batch and sysbatch jobs, and above zero");
     OBJS_FOR (struct network_resource, n, g->networks)

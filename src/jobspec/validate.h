@@ -73,6 +73,7 @@ void warn_actions(struct findings *f, const struct task *t);
 void validate_volumes(struct findings *f, const struct job *j, const struct task_group *g);
 void validate_csi_volume(struct findings *f, const struct task_group *g,
                          const struct volume_request *v);
+void warn_csi_volumes(struct findings *f, const struct job *j, const struct task_group *g);
 void validate_csi_plugin(struct findings *f, const struct csi_plugin_config *c);
 void validate_volume_mounts(struct findings *f, const struct task_group *g, const struct task *t);
 void validate_restart(struct findings *f, const struct restart_policy *p);

@@ -110,7 +110,8 @@ MESSAGE(csi_claim_schema, "CSIClaim", F(1, id, "ID", NULL, FT_UUID, B),
         F(23, create_index, "CreateIndex", NULL, FT_UINT, B),
         F(24, modify_index, "ModifyIndex", NULL, FT_UINT, B),
         F(25, may_be_mounted, "MayBeMounted", NULL, FT_BOOL, B),
-        F(26, is_handed_over, "HandedOver", NULL, FT_BOOL, B));
+        F(26, is_handed_over, "HandedOver", NULL, FT_BOOL, B),
+        F(27, stops_within, "StopsWithin", NULL, FT_DUR, B));
 #undef S
 
 #define S struct csi_report

@@ -86,6 +86,7 @@ struct csi_topology_request {
 /* These values of `on_node_loss` decide about the claim of an exclusive writer on a lost node. */
 #define CSI_LOSS_RELEASE "release"
 #define CSI_LOSS_WAIT "wait"
+#define CSI_LOSS_AUTO "auto" /* It is stored as an empty value. */
 
 struct csi_volume {
     const char *id, *ns, *name, *external_id, *plugin_id;
@@ -125,6 +126,8 @@ struct csi_claim {
     const char *access_mode, *attachment_mode;
     bool read_only;
     struct mount_options *mount_options; /* These are the job's. */
+    /* A node that is cut off has stopped the allocation after this time, unless it is 0. */
+    nsec_t stops_within;
 
     int32_t step; /* It is an enum csi_step. */
     /* This is the log index at which the step or its controller last changed. Reports and decisions

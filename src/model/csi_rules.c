@@ -3,6 +3,8 @@
 
 #include <errno.h>
 
+#define FOREVER (INT64_MAX / 8) /* Sums of such durations and a time do not overflow. */
+
 bool csi_access_mode_is_valid(const char *mode)
 {
     return csi_mode_is_read_only(mode) || streq(mode, VOLUME_WRITER) ||
@@ -77,6 +79,9 @@ int csi_claims_for(struct arena *a, const struct task_group *g, const struct all
                                 .attachment_mode = q->attachment_mode,
                                 .read_only = q->read_only,
                                 .mount_options = q->mount_options};
+        if (group_stop_after(g))
+            c->stops_within =
+                MIN(group_stop_after(g), FOREVER) + MIN(group_kill_timeout(g), FOREVER);
     }
     return 0;
 }

@@ -68,14 +68,21 @@ struct csi_misfit csi_check_grant(const struct csi_draft *d, const struct csi_cl
     return m;
 }
 
-bool csi_may_skip_unmount(const struct snap *snap, const struct csi_claim *c)
+nsec_t csi_unmount_deadline(const struct snap *snap, const struct csi_claim *c)
 {
     const struct csi_volume *v = state_get_csi_volume(snap, c->ns, c->volume_id);
+    const char *policy = v ? v->on_node_loss : NULL;
+    const struct node *n = state_get_node(snap, &c->node_id);
+    if (!node_is_lost(n))
+        return INT64_MAX;
     if (!csi_claim_is_sole_writer(v, c))
-        return true;
-    if (v && !isempty(v->on_node_loss))
-        return streq(v->on_node_loss, CSI_LOSS_RELEASE);
-    return c->may_be_attached && csi_plugin_fences(state_get_csi_plugin(snap, c->plugin_id));
+        return 0;
+    if (streq(policy, CSI_LOSS_RELEASE))
+        return n && c->stops_within ? n->status_updated_at * NSEC_SEC + c->stops_within : 0;
+    return isempty(policy) && c->may_be_attached &&
+                   csi_plugin_fences(state_get_csi_plugin(snap, c->plugin_id))
+               ? 0
+               : INT64_MAX;
 }
 
 bool csi_awaits_reports(const struct snap *snap, nsec_t now)

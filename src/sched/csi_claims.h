@@ -17,8 +17,9 @@ const struct csi_claim *csi_draft_next(const struct csi_draft *d, struct state_i
 /* Returns what keeps a waiting claim from being granted. */
 struct csi_misfit csi_check_grant(const struct csi_draft *d, const struct csi_claim *c);
 
-/* Returns whether the claim may be released although its lost node has not unmounted the volume. */
-bool csi_may_skip_unmount(const struct snap *snap, const struct csi_claim *c);
+/* Returns the time from which the claim may be released although its node has not unmounted the
+ * volume. It is INT64_MAX unless the node is lost. */
+nsec_t csi_unmount_deadline(const struct snap *snap, const struct csi_claim *c);
 
 /* A restored snapshot may lack claims. Returns whether nodes have yet to report what they have
  * mounted. No claim advances until then. */

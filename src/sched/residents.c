@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sched/residents.h"
 
+#include "model/preemption.h"
 #include "sched/availability.h"
 #include "sched/resources.h"
 
@@ -54,7 +55,7 @@ static struct resident describe_resident(const struct allocation *x)
         .id = x->id,
         .use = alloc_usage(x->resources),
         .create_index = x->create_index,
-        .priority = x->job->priority,
+        .priority = alloc_victim_priority(x),
         .min_serving = has_limit ? MAX(g->count - MAX(max_parallel, (int64_t)0), (int64_t)0) : -1,
         .is_stopping = alloc_terminal(x),
         .is_serving = alloc_standing(x, &reachable) >= STANDING_UNPROVEN,

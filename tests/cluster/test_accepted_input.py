@@ -118,12 +118,9 @@ def test_a_field_of_a_job_without_effect_is_named(agent, name, task):
     assert name in warnings(task) and name not in warnings({})
 
 
-@pytest.mark.parametrize(
-    "fields", [{"CSIPluginConfig": {"ID": "p"}}, {"Services": [{"Connect": {"Native": True}}]}]
-)
-def test_a_missing_feature_is_refused_in_json_too(agent, fields):
+def test_a_missing_feature_is_refused_in_json_too(agent):
     parsed = agent.put("/v1/jobs/parse", {"JobHCL": job("missing", count=0)})
-    parsed["TaskGroups"][0]["Tasks"][0] |= fields
+    parsed["TaskGroups"][0]["Tasks"][0]["Services"] = [{"Connect": {"Native": True}}]
     assert "not supported" in agent.http("PUT", "/v1/jobs", {"Job": parsed})[2]
     done = agent.cli("job", "run", "-detach", "-json", "-", stdin=json.dumps(parsed), check=False)
     assert "not supported" in done.stderr

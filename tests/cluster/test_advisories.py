@@ -7,6 +7,7 @@ import uuid
 import pytest
 from cluster import Agent, wait_until
 from conftest import need_binary
+from csi import WRITER, plugin_job, user_job
 from jobs import CONFIG, NO_RETRY, alloc_path, events, job, purge, ready
 from test_access import new_token
 from test_boundaries import using
@@ -121,6 +122,38 @@ def test_lists_and_searches_name_only_variables_that_may_be_listed(agent):
     for context in ("vars", "all"):
         found = agent.put("/v1/search", {"Prefix": "nomad", "Context": context}, headers=headers)
         assert found["Matches"]["vars"] == ["nomad/jobs/lists"]
+
+
+def test_csi_volumes_and_plugins_need_their_own_permissions(agent):
+    agent.run_job(plugin_job(role="node", kind="service", count=0))
+    modes = [{"AccessMode": WRITER, "AttachmentMode": "file-system"}]
+    volume = {"ID": "db", "PluginID": "test", "RequestedCapabilities": modes}
+    volume |= {"Secrets": {"key": CANARY}, "MountOptions": {"MountFlags": [CANARY]}}
+    agent.put("/v1/namespace", {"Name": "a"})
+    agent.put("/v1/volume/csi/db", {"Volumes": [volume | {"OnNodeLoss": "wait"}]})
+    agent.put("/v1/volume/csi/db", {"Volumes": [volume]})
+    stored = agent.get("/v1/volume/csi/db")
+    assert stored["OnNodeLoss"] == "wait" and CANARY not in json.dumps(stored)
+
+    writes_a = 'namespace "a" { policy = "write" }\n'
+    headers = using(new_token(agent, "csi", writes_a + 'plugin { policy = "read" }'))
+    for path in ("db?namespace=a", "db/create?namespace=a"):
+        body = {"Volumes": [volume | {"Namespace": "default"}]}
+        assert agent.http("PUT", f"/v1/volume/csi/{path}", body, headers=headers)[0] == 403
+    agent.put("/v1/volume/csi/db?namespace=a", {"Volumes": [volume]}, headers=headers)
+    listed = agent.get("/v1/volumes?type=csi&namespace=*", headers=headers)
+    assert [v["Namespace"] for v in listed] == ["a"]
+    assert "volume" in agent.cli("namespace", "delete", "a", check=False).stderr
+
+    without_plugins = using(new_token(agent, "no-plugins", writes_a))
+    for token, expected in ((headers, ["test"]), (without_plugins, [])):
+        found = agent.put("/v1/search?namespace=a", {"Context": "all"}, headers=token)
+        assert found["Matches"]["plugins"] == expected
+    for token, text in ((headers, plugin_job()), (without_plugins, user_job("user", "db"))):
+        parsed = agent.put("/v1/jobs/parse", {"JobHCL": text}) | {"Namespace": "a"}
+        assert agent.http("PUT", "/v1/jobs", {"Job": parsed}, headers=token)[0] == 403
+    agent.cli("volume", "deregister", "-namespace=a", "db")
+    agent.cli("volume", "deregister", "db")
 
 
 def test_volumes_and_claims_of_another_namespace_are_out_of_reach(agent):

@@ -16,7 +16,7 @@ from jobs import start_agent
 FIELDS = {
     "of features that are missing: always empty": "ConsulNamespace VaultNamespace NomadTokenID"
     " VolumeEvalID VolumeEvalIndex NextToken SecretsMB"
-    " CSIControllerPlugins CSINodePlugins PrecisionGauges",
+    " PrecisionGauges",
     "no workload identity is signed": "Identity SigningKeyID IdentitySigningKeyID",
     "settings that are missing": "EnableRedundancyZones"
     " DisableUpgradeMigration EnableCustomUpgrades CgroupParent",

@@ -123,6 +123,12 @@ def test_a_volume_is_created_used_expanded_copied_and_deleted(agent, storage):
     agent.cli("volume", "snapshot", "delete", "test", "snap-monday")
     assert agent.get("/v1/volumes/snapshot?plugin_id=test")["Snapshots"] == []
 
+    twin = (VOLUME % "2MiB").replace("db[0]", "twin")
+    assert "another volume" in agent.cli("volume", "create", "-", stdin=twin, check=False).stderr
+    agent.cli("volume", "register", "-", stdin=twin + 'external_id = "vol-db"')
+    assert "same storage" in agent.cli("volume", "delete", "twin", check=False).stderr
+    agent.cli("volume", "deregister", "twin")
+    assert agent.cli("volume", "delete", "cop", stdin="", check=False).returncode == 1
     assert "volume in use" in agent.cli("volume", "delete", "db[0]", check=False).stderr
     assert not storage.calls("DeleteVolume")
     agent.cli("job", "stop", "-detach", "-purge", "db")
@@ -185,14 +191,30 @@ def test_users_share_one_staging_and_a_hanging_call_delays_no_other_volume(agent
 
 
 def test_a_plugin_that_never_becomes_ready_is_restarted_and_then_forgotten(agent):
-    text = plugin_job("mute").replace("exec /usr/local/bin/csi-plugin", f"{SLEEP} #")
+    update = 'update {\n min_healthy_time = "1ms"\n}'
+    text = plugin_job("mute", in_group=update)
+    text = text.replace("exec /usr/local/bin/csi-plugin", f"{SLEEP} #")
     agent.run_job(text.replace("csi_plugin {", 'csi_plugin {\n health_timeout = "1s"'))
     (alloc,) = wait_until(lambda: agent.allocs("mute-monolith"))
     restart = wait_until(lambda: events(agent, alloc, "Restart Signaled"))[0]
     assert "before configured 1s health timeout" in restart["DisplayMessage"]
+    assert not (agent.allocs("mute-monolith")[0]["DeploymentStatus"] or {}).get("Healthy")
     assert agent.get("/v1/plugin/csi/mute")["NodesExpected"] == 1
     purge(agent, "mute-monolith")
     assert [plugin["ID"] for plugin in agent.get("/v1/plugins?type=csi")] == ["test"]
+
+
+def test_a_task_does_not_start_on_a_mount_that_stays_in_the_plugins_namespace(agent):
+    text = plugin_job("private", flags="-without attach,stage")
+    agent.run_job(text.replace("exec /usr", "exec unshare --mount /usr"))
+    csi.wait_plugin(agent, "private")
+    create_volume(agent, "private", plugin="private")
+    agent.run_job(user_job("private", "private"))
+    wait_claim(agent, "private", "mounting", "has not reached the host")
+    agent.wait_allocs("private", "pending")
+    purge(agent, "private")
+    wait_released(agent, "private")
+    purge(agent, "private-monolith")
 
 
 def test_a_shutdown_stops_the_plugin_last_and_tasks_wait_for_their_volume(agent, storage):
@@ -210,6 +232,7 @@ def test_a_shutdown_stops_the_plugin_last_and_tasks_wait_for_their_volume(agent,
     (alloc,) = agent.wait_allocs("boot", "pending")
     storage.heal("NodeStageVolume")
     wait_until(lambda: (data / "starts").read_text() == "\n\n")
+    assert succeeded(storage, "boot") == UP + DOWN[:2] + UP[1:]
 
     agent.host.run("sh", "-c", "umount /var/lib/nomad/client/csi/node/test/per-alloc/*/boot/*")
     agent.cli("alloc", "restart", alloc["ID"])
@@ -228,6 +251,8 @@ def test_a_container_uses_a_volume_while_its_plugins_container_is_replaced(drive
     try:
         put(host, "/usr/local/bin/csi-plugin", Path(plugin_binary()).read_bytes())
         host.run("sh", "-c", f"chmod +x /usr/local/bin/csi-plugin; mkdir {STORAGE}")
+        # With dockerd's vfs driver, runc makes the mount below the container's root private.
+        host.run("sh", "-c", "mkdir -p /var/lib/nomad; mount --bind /var/lib/nomad /var/lib/nomad")
         storage = Storage(f"/proc/{host.leader}/root{STORAGE}")
         agent = ready(Agent(host, args=[], config=CONFIG + PRIVILEGED % driver).start())
         binds = json.dumps([f"{path}:{path}" for path in (STORAGE, "/usr/local/bin")])

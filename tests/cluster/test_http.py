@@ -378,7 +378,7 @@ def test_the_key_set_has_a_key(agent):
     assert [(key["kty"], len(key["n"])) for key in keys] == [("RSA", 342)]
 
 
-@pytest.mark.parametrize("path", ["/v1/volume/csi/x", "/v1/plugin/csi/x"])
+@pytest.mark.parametrize("path", ["/v1/agent/pprof/heap", "/v1/operator/x"])
 def test_what_is_missing_is_refused_by_name(agent, path):
     status, _, body = agent.host.http("GET", path)
     assert (status, body) == (501, "not supported yet: " + path)

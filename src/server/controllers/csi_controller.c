@@ -47,12 +47,17 @@ static void enter_step(struct pass *p, struct csi_claim c, enum csi_step step,
     add_to(p, &p->command->csi_claims.stored, &c);
 }
 
+/* Asks for another pass at that time if it has not come yet. INT64_MAX never comes. */
+static bool has_come(struct pass *p, nsec_t at)
+{
+    if (at > p->now && at < INT64_MAX && (!p->out->next || at < p->out->next))
+        p->out->next = at;
+    return at <= p->now;
+}
+
 static bool keeps_failing(struct pass *p, const struct csi_claim *c)
 {
-    const nsec_t at = c->step_time + ESCALATE_AFTER;
-    if (!isempty(c->failure) && at > p->now && (!p->out->next || at < p->out->next))
-        p->out->next = at;
-    return !isempty(c->failure) && at <= p->now;
+    return !isempty(c->failure) && has_come(p, c->step_time + ESCALATE_AFTER);
 }
 
 /* A claim stays with its controller if possible, because only one instance can order the calls. */
@@ -149,7 +154,7 @@ static void release_claim(struct pass *p, struct csi_claim c)
     } else if (c.may_be_mounted && !csi_claim_is_ending(&c)) {
         enter_step(p, c, CSI_UNMOUNTING, NULL);
     } else if (!c.may_be_mounted || c.step == CSI_DETACHING ||
-               (node_is_lost(n) && csi_may_skip_unmount(p->draft.snap, &c))) {
+               has_come(p, csi_unmount_deadline(p->draft.snap, &c))) {
         detach_claim(p, &c);
     }
 }

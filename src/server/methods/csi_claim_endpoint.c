@@ -145,6 +145,7 @@ static int add_detaching(struct rpc_call *call, struct objs *to, const struct cs
     if (!c || objs_add(call->arena, to, c) < 0)
         return read_error(call, 503, "out of memory");
     c->step = CSI_DETACHING;
+    c->is_handed_over |= !uuid_is_zero(&c->controller_id);
     c->controller_id = (struct uuid){{0}};
     c->may_be_mounted = false;
     c->failure = NULL;

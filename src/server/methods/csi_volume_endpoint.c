@@ -79,7 +79,8 @@ static bool shares_storage(const struct snap *snap, const struct csi_volume *v)
     struct state_iter it;
     state_iter_all(&it, snap, TABLE_CSI_VOLUMES);
     for (const struct csi_volume *other; (other = state_next(&it));)
-        if (other != v && streq(csi_volume_external_id(other), csi_volume_external_id(v)) &&
+        if ((!streq(other->id, v->id) || !streq(other->ns, v->ns)) &&
+            streq(csi_volume_external_id(other), csi_volume_external_id(v)) &&
             streq(other->plugin_id, v->plugin_id))
             return true;
     return false;
@@ -92,14 +93,14 @@ static void add_to_reply(void *impl, struct rpc_call *call)
     cleanup_snap struct snap *snap = state_pin(s->state);
     struct csi_viewer w = {call, snap, s->env->now(s->env)};
     const struct csi_volume *v = state_get_csi_volume(snap, op->volume->ns, op->volume->id);
-    const struct csi_claim *expanding = find_expanding_claim(snap, op->volume);
+    const struct csi_claim *expanding = v ? find_expanding_claim(snap, v) : NULL;
     const struct csi_volume_view *view = csi_view_volume(&w, v ? v : op->volume);
     void *copy = view ? model_copy(&csi_volume_view_schema, call->arena, view) : NULL;
     if (expanding)
         add_warning(op, csi_view_claim_status(&w, expanding));
     if (v && shares_storage(snap, v))
         add_warning(op, "another volume has the same plugin and external ID. If that is the same "
-                        "storage, it can have two writers, and deleting one volume deletes both");
+                        "storage, it can have two writers");
     if (!copy || objs_add(call->arena, &op->reply.items, copy) < 0)
         rpc_fail(call, 503, "out of memory");
     else
@@ -132,7 +133,14 @@ static void on_created(struct csi_operation *op, const struct csi_response *r)
     v->capacity = created->capacity;
     v->context = created->context;
     v->topologies = created->topologies;
-    write_volume(op, false, on_stored);
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    if (shares_storage(snap, v))
+        rpc_fail(
+            op->call, 500,
+            "validation: the name \"%s\" belongs to another volume, perhaps in another namespace",
+            v->name);
+    else
+        write_volume(op, false, on_stored);
 }
 
 static void on_expanded(struct csi_operation *op, const struct csi_response *r)
@@ -269,6 +277,11 @@ static void remove_volume(void *impl, struct rpc_call *call)
                  "plugin \"%s\" has no healthy controller that can delete volume \"%s\"; `nomad "
                  "volume deregister` removes it and keeps its data",
                  v->plugin_id, v->id);
+    } else if (shares_storage(snap, v)) {
+        rpc_fail(call, 500,
+                 "another volume has the same storage as \"%s\"; remove one of them with `nomad "
+                 "volume deregister` first",
+                 v->id);
     } else {
         op->was_deleting = v->is_deleting;
         v->is_deleting = true;

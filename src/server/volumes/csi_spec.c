@@ -34,8 +34,9 @@ static int check_fields(const struct csi_volume *v, struct err *err)
         {v->capacity < 0 || v->capacity_min < 0 || v->capacity_max < 0,
          "a capacity must not be negative"},
         {!isempty(v->on_node_loss) && !streq(v->on_node_loss, CSI_LOSS_WAIT) &&
-             !streq(v->on_node_loss, CSI_LOSS_RELEASE),
-         "on_node_loss must be \"" CSI_LOSS_WAIT "\" or \"" CSI_LOSS_RELEASE "\""},
+             !streq(v->on_node_loss, CSI_LOSS_RELEASE) && !streq(v->on_node_loss, CSI_LOSS_AUTO),
+         "on_node_loss must be \"" CSI_LOSS_AUTO "\", \"" CSI_LOSS_WAIT "\" or \"" CSI_LOSS_RELEASE
+         "\""},
         {model_encoded_size(&csi_volume_schema, v) > VOLUME_BYTES_MAX,
          "the definition is larger than 256 KiB"},
     };
@@ -189,6 +190,11 @@ int csi_spec_prepare(const struct snap *snap, struct csi_volume *v, bool creates
         return INVALID(
             "the deletion of volume %s is unfinished: delete it again, or register it to keep it",
             v->id);
+    /* Nomad's CLI and Terraform omit the field, and must not make the volume less safe. */
+    if (streq(v->on_node_loss, CSI_LOSS_AUTO))
+        v->on_node_loss = NULL;
+    else if (isempty(v->on_node_loss) && old && streq(old->on_node_loss, CSI_LOSS_WAIT))
+        v->on_node_loss = CSI_LOSS_WAIT;
     if (old)
         return merge_update(snap, old, v, err) < 0
                    ? err_wrap(err, -EINVAL, "unable to update volume")

@@ -32,6 +32,8 @@ static void send_register(struct host *h)
     struct rpc_call *call = world_call("Node.Register");
     struct node *n = host_describe(call->arena, h);
     host_add_volumes(h->w, call->arena, n);
+    if (world_has_csi)
+        host_add_csi_plugin(h->w, call->arena, n);
     ((struct node_register_args *)call->args)->node = n;
     call->done = registered;
     call->ctx = h;

@@ -98,6 +98,7 @@ static void rest(struct world *w, uint64_t scenario)
     world_run(w, NSEC_SEC); /* Users can undo only those requests that have been applied. */
     people_rest(w);
     people_end_volumes(w);
+    people_end_csi(w);
     world_run(w, 4 * NSEC_SEC); /* what was to fail has failed */
     wait_for_evaluations(w);
     people_end_deployments(w);
@@ -188,6 +189,7 @@ static const struct {
     {"devices", 6, toggle_device},
     {"queues", 2, people_use_queue},
     {"rebalancing", 2, people_rebalance},
+    {"CSI", 1, people_use_csi},
 };
 
 static void live(struct world *w, uint64_t scenario, size_t acts)
@@ -391,6 +393,7 @@ int main(int argc, char **argv)
                                       {"--devices", &world_has_devices},
                                       {"--queues", &world_has_queues},
                                       {"--rebalance", &world_rebalances},
+                                      {"--csi", &world_has_csi},
                                       {"--write", .value = &golden},
                                       {0}};
     struct seed_range range = seed_range_parse(argc, argv, flags);

@@ -119,8 +119,11 @@ void people_act(struct world *w);
 /* Somebody acts on a node or an allocation, and leaves the jobs alone. */
 void people_disturb(struct world *w);
 void people_end_drain(struct world *w, const struct host *h); /* The node becomes eligible. */
-/* With --csi, the region runs only CSI plugins and their users. */
+/* With --csi, region_sim runs only CSI plugins and their users, and server_sim adds some. */
 extern bool world_has_csi;
+void people_end_csi(struct world *w);
+void host_add_csi_plugin(struct world *w, struct arena *a, struct node *n);
+void people_use_csi(struct world *w);
 /* Proposes a plan that ignores names and capacity. */
 void people_plan_wrongly(struct world *w);
 /* Nodes are purged, jobs have sources, scaling events and services: not in the region. */

@@ -442,7 +442,7 @@ static void what_nomad_has_and_we_have_not_says_so(void **state)
 {
     struct fixture *f = *state;
     refused(f, HTTP_GET, "/v1/acl/whoami", NULL, 400, "ACL support disabled");
-    refused(f, HTTP_WRITE, "/v1/volume/csi/x", NULL, 501, "not supported yet: /v1/volume/csi/x");
+    refused(f, HTTP_WRITE, "/v1/operator/x", NULL, 501, "not supported yet: /v1/operator/x");
     refused(f, HTTP_GET, "/v1/recommendations", NULL, 501, "Nomad Enterprise only endpoint");
 }
 

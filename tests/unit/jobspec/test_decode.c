@@ -307,7 +307,6 @@ static void tasks_hold_what_the_driver_and_the_client_need(void **state)
 
 static const struct job_case refused_cases[] = {
     {IN_GROUP "service {\n connect {}\n}" END2, "!not supported: Consul Connect"},
-    {IN_TASK "csi_plugin {}" END3, "!not supported: CSI plugins"},
 };
 
 static void what_the_product_does_not_have_is_refused_by_name(void **state)

@@ -42,7 +42,8 @@ static const struct difference ours_alone[] = {
     {"HostVolumeStub", "Unfinished FromNodeID Failure FailingSince"},
     {"TaskGroupHostVolumeClaim", "AllocName"},
     {"HostCPUStats", "TotalPercent"},
-    {"Node", "ReschedulingHeld IneligibleUntilStart VolumeReports Outdated HeartbeatOverdue"},
+    {"Node",
+     "ReschedulingHeld IneligibleUntilStart VolumeReports Outdated HeartbeatOverdue CSIMounts"},
     {"NodeClientAllocsResponse", "Epoch"},
     {"DrainStrategy", "UntilStart"},
     {"FsLogsRequest", "File Lines"},
@@ -67,12 +68,11 @@ static const struct difference ours_alone[] = {
 static const struct difference absent[] = {
     {"Job", "ConsulNamespace NomadTokenID"},
     {"ScalingPolicy", "Namespace"},
-    {"Task", "CSIPluginConfig"},
     {"Service", "Connect"},
     {"Template", "VaultGrace"},
     {"LogConfig", "Enabled"},
     {"JobUILink", "URL"},
-    {"Node", "CSIControllerPlugins CSINodePlugins CgroupParent Drain "
+    {"Node", "CgroupParent Drain "
              "IdentitySigningKeyID LastAllocUpdateIndex LastMissedHeartbeatIndex"},
     {"NodeResources", "Processors"},
     {"HostVolume", "Allocations"},

@@ -58,6 +58,14 @@ void drain_node(unsigned n)
     apply(c);
 }
 
+void configure_preemption(struct preemption_config p)
+{
+    struct command *c = fx_command(cluster.f, CMD_SCHEDULER_CONFIG);
+    c->scheduler_config.config = &(struct scheduler_config){.preemption = &p};
+    c->scheduler_config.replaced_index = UINT64_MAX;
+    apply(c);
+}
+
 void apply_with_eval(struct command *c, const char *id)
 {
     struct evaluation *e = fx_eval(cluster.f, 0, id);

@@ -26,6 +26,7 @@ void apply_with_eval(struct command *c, const char *id);
 void add_node(struct node *n);
 void set_node_down(unsigned n);
 void drain_node(unsigned n);
+void configure_preemption(struct preemption_config p);
 /* Submits a job with group "g" and task "t" of 100 MHz. The texts are HCL. */
 void submit(const char *id, const char *in_job, const char *in_group, int memory);
 void submit_with_resources(const char *id, const char *in_job, const char *in_group,

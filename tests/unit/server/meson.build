@@ -43,7 +43,7 @@ foreach t : ['drain_plan', 'volume_moves', 'volume_recovery', 'volumes']
     suite: 'unit',
   )
 endforeach
-foreach name : ['diagnosis', 'diagnosis_placement', 'job_waits', 'preemption', 'rebalance']
+foreach name : ['csi_claims', 'diagnosis', 'diagnosis_placement', 'job_waits', 'preemption', 'rebalance']
   test(
     'server-' + name,
     executable(

@@ -15,6 +15,7 @@
 #include <stdio.h>
 
 #include "server/apply/fsm.h"
+#include "state/csi.h"
 #include "state/image.h"
 
 static const char *folder;
@@ -243,6 +244,28 @@ static void the_devices_and_victims_of_format_10_keep_their_values(void **state)
     drop(st);
 }
 
+static void the_volumes_and_claims_of_format_11_keep_their_values(void **state)
+{
+    cleanup_buf struct buf image = {0};
+    read_file("format-11", ".image", &image);
+    struct state *st = load_image("format-11", buf_str(&image));
+    struct snap *snap = state_pin(st);
+    const struct csi_volume *v = state_get_csi_volume(snap, "default", "shared");
+    struct state_iter it;
+    size_t mounted = 0;
+    assert_string_equal(smap_get(&v->secrets, "key"), "secret");
+    assert_string_equal(v->mount_options->mount_flags.items[0], "noatime");
+    assert_string_equal(v->on_node_loss, "wait");
+    assert_true(state_get_csi_plugin(snap, v->plugin_id)->controller->attaches);
+    state_csi_claims_by_volume(&it, snap, v->ns, v->id);
+    for (const struct csi_claim *c; (c = state_next(&it));)
+        mounted += c->step == CSI_UNMOUNTING && c->may_be_attached && c->may_be_mounted &&
+                   streq(smap_get(&c->publish_context, "device"), "/dev/sdb");
+    assert_true(mounted > 0);
+    state_unpin(snap);
+    drop(st);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -252,6 +275,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(the_fields_of_format_8_keep_their_values),
         cmocka_unit_test(the_cause_records_of_format_9_keep_their_values),
         cmocka_unit_test(the_devices_and_victims_of_format_10_keep_their_values),
+        cmocka_unit_test(the_volumes_and_claims_of_format_11_keep_their_values),
     };
     assert(argc > 1);
     folder = argv[1];

@@ -5,14 +5,6 @@
 
 #define KILLED "Started,Killing,Killed"
 
-static void configure(struct preemption_config p)
-{
-    struct command *c = fx_command(cluster.f, CMD_SCHEDULER_CONFIG);
-    c->scheduler_config.config = &(struct scheduler_config){.preemption = &p};
-    c->scheduler_config.replaced_index = UINT64_MAX;
-    apply(c);
-}
-
 /* Two of these do not fit on the node. */
 static void submit_large(const char *id, const char *type, int priority)
 {
@@ -30,14 +22,14 @@ static void each_type_preempts_once_enabled_and_returns_when_there_is_room(void 
     static const char *const types[] = {"system", "sysbatch", "batch", "service"};
     for (size_t i = 0; i < ARRAY_LEN(types); i++) {
         const char *low = types[i], *high = arena_printf(cluster.f->a, "high-%zu", i);
-        configure(
+        configure_preemption(
             (struct preemption_config){i != 0, i != 1, i != 2, i != 3, .former_system = true});
         submit_large(low, types[i], 40);
         const struct uuid victim = newest_alloc(low)->id;
         submit_large(high, types[i], 50);
         assert_int_equal(newest_alloc(low)->desired_status, ALLOC_RUN);
 
-        configure((struct preemption_config){i == 0, i == 1, i == 2, i == 3});
+        configure_preemption((struct preemption_config){i == 0, i == 1, i == 2, i == 3});
         const struct uuid by = newest_alloc(high)->id;
         assert_int_equal(newest_alloc(low)->desired_status, ALLOC_EVICT);
         assert_true(uuid_eq(&newest_alloc(low)->preempted_by, &by));
@@ -53,7 +45,7 @@ static void each_type_preempts_once_enabled_and_returns_when_there_is_room(void 
 
 static void a_lowered_priority_wakes_the_job_that_waits(void **state)
 {
-    configure((struct preemption_config){.service = true});
+    configure_preemption((struct preemption_config){.service = true});
     submit_large("low", "service", 50);
     submit_large("high", "service", 50);
     submit_large("low", "service", 10);
@@ -63,7 +55,7 @@ static void a_lowered_priority_wakes_the_job_that_waits(void **state)
 static void the_way_to_a_victims_sticky_disk_outlives_garbage_collection(void **state)
 {
     static const char *const types[] = {"system", "sysbatch", "batch", "service"};
-    configure((struct preemption_config){.service = true});
+    configure_preemption((struct preemption_config){.service = true});
     for (size_t i = 0; i < ARRAY_LEN(types); i++) {
         const char *low = types[i], *high = arena_printf(cluster.f->a, "high-%zu", i);
         submit(low, arena_printf(cluster.f->a, "type = \"%s\"\npriority = 10", low),
@@ -97,7 +89,7 @@ static void set_eligibility(int32_t eligibility)
 
 static void a_sysbatch_victim_is_unfinished_until_its_node_returns(void **state)
 {
-    configure((struct preemption_config){.service = true});
+    configure_preemption((struct preemption_config){.service = true});
     submit_large("low", "sysbatch", 10);
     const struct uuid victim = newest_alloc("low")->id;
     submit_large("high", "service", 50);
@@ -126,7 +118,7 @@ static void a_victim_is_kept_while_its_node_is_unsuitable_or_down(void **state)
         "\"1\"\n}";
     struct node *suitable = fx_node(cluster.f, 1);
     smap_set(cluster.f->a, &suitable->meta, "k", "1");
-    configure((struct preemption_config){.service = true});
+    configure_preemption((struct preemption_config){.service = true});
     for (size_t i = 0; i < ARRAY_LEN(types); i++) {
         const char *low = types[i], *high = arena_printf(cluster.f->a, "high-%zu", i);
         add_node(suitable);
@@ -173,7 +165,7 @@ static void a_lost_allocation_passes_on_its_disk_after_it_has_reported_its_end(v
 static void a_freed_node_goes_to_the_victim_whose_disk_it_has(void **state)
 {
     add_node(fx_node(cluster.f, 2));
-    configure((struct preemption_config){.service = true});
+    configure_preemption((struct preemption_config){.service = true});
     submit("low", BATCH "\npriority = 10", "count = 2\nephemeral_disk { sticky = true }", 600);
     submit_large("high-0", "service", 50);
     submit_large("high-1", "service", 50);
@@ -196,7 +188,7 @@ static void a_freed_node_goes_to_the_victim_whose_disk_it_has(void **state)
 
 static void a_preempted_batch_job_outlives_garbage_collection(void **state)
 {
-    configure((struct preemption_config){.service = true});
+    configure_preemption((struct preemption_config){.service = true});
     submit_large("low", "batch", 10);
     submit_large("high", "service", 50);
     send_report(report_of("low", ALLOC_COMPLETE, KILLED, 1));
@@ -217,7 +209,7 @@ static bool deployment_would_fail(void)
 
 static void run_web_beside_low(void)
 {
-    configure((struct preemption_config){.service = true});
+    configure_preemption((struct preemption_config){.service = true});
     submit("web", "", "", 100);
     send_report(report_of("web", ALLOC_RUNNING, "Started", 0));
     submit_large("low", "batch", 10);
@@ -247,7 +239,7 @@ static void the_progress_deadline_limits_the_wait_of_a_replacement(void **state)
 
 static void a_victim_does_not_take_its_room_twice_while_it_stops(void **state)
 {
-    configure((struct preemption_config){.service = true});
+    configure_preemption((struct preemption_config){.service = true});
     submit_large("low", "service", 10);
     submit_large("high", "service", 50);
     end_job("high");
@@ -259,7 +251,7 @@ static void a_victim_does_not_take_its_room_twice_while_it_stops(void **state)
 
 static void the_progress_deadline_begins_when_the_victim_has_ended(void **state)
 {
-    configure((struct preemption_config){.service = true});
+    configure_preemption((struct preemption_config){.service = true});
     submit_large("low", "batch", 10);
     submit_large("high", "service", 50);
     pass_seconds(700);
@@ -286,7 +278,7 @@ static bool is_admitted(struct allocation *x)
 
 static void the_plan_check_refuses_victims_and_stops_that_do_not_hold(void **state)
 {
-    configure((struct preemption_config){.service = true});
+    configure_preemption((struct preemption_config){.service = true});
     submit("equal", "", "", 100);
     submit("low", "priority = 10", "", 100);
     submit("high", "", "count = 0", 100);
@@ -305,7 +297,7 @@ static void the_plan_check_refuses_victims_and_stops_that_do_not_hold(void **sta
 static void the_plan_check_refuses_a_device_that_is_taken_or_unhealthy(void **state)
 {
     add_node(fx_with_gpu(cluster.f, fx_node(cluster.f, 1), true));
-    configure((struct preemption_config){.service = true});
+    configure_preemption((struct preemption_config){.service = true});
     submit_with_resources("low", "priority = 10", "", "device \"gpu\" {}");
     submit("high", "", "count = 0", 100);
     struct uuid low = newest_alloc("low")->id;

@@ -9,6 +9,7 @@
 
 #include "agent/parts.h"
 #include "client/client.h"
+#include "model/csi.h"
 #include "model/json.h"
 #include "model/volume.h"
 #include "rpc/table.h"
@@ -162,7 +163,10 @@ static struct job *job_with_volume(struct fx *f, enum variant v)
     q->type = v == CSI ? "csi" : "host";
     q->source = "data";
     q->read_only = v == READ_ONLY;
-    omap_set(f->a, &((struct task_group *)j->task_groups.items[0])->volumes, "data", q);
+    struct task_group *g = j->task_groups.items[0];
+    omap_set(f->a, &g->volumes, "data", q);
+    if (v == CSI)
+        ((struct task *)g->tasks.items[0])->csi_plugin = model_new(&csi_plugin_config_schema, f->a);
     return j;
 }
 
@@ -208,9 +212,6 @@ static const struct {
 } for_absent_methods[] = {
     {CAP_LICENSE_READ, "License.GetLicense"},
     {CAP_CANCEL_DEPLOYMENT, "Deployment.Cancel"},
-    {CAP_CSI_REGISTER_PLUGIN, "CSIPlugin.Get"},
-    {CAP_CSI_WRITE_VOLUME, "CSIVolume.Register"},
-    {CAP_CSI_READ_VOLUME, "CSIVolume.Get"},
     {CAP_SUBMIT_RECOMMENDATION, "Recommendation.UpsertRecommendation"},
 };
 

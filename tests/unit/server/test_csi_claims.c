@@ -1,0 +1,388 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Tests the scheduling of CSI volumes and the steps of their claims. The tests play the nodes. */
+#include "base/name.h"
+#include "state/csi.h"
+#include "tests/unit/server/diagnosed.h"
+
+#define ONE_WRITER CSI_MULTI_NODE_SINGLE_WRITER
+#define MANY_WRITERS CSI_MULTI_NODE_MULTI_WRITER
+
+/* The zero value is a healthy plugin that attaches, in both roles. */
+struct plugin {
+    const char *provider, *rack;
+    int64_t max_volumes;
+    bool is_unhealthy, skips_attach;
+};
+
+/* The servers accept an instance only from a node that has the plugin's allocation. */
+static struct uuid place_plugin(unsigned number)
+{
+    const struct uuid node_id = fx_id('n', number);
+    struct state_iter it;
+    if (!state_get_node(fx_snap(cluster.f), &node_id))
+        add_node(fx_node(cluster.f, number));
+    if (!newest_alloc("plugin"))
+        submit_with_resources("plugin", SYSTEM, "",
+                              "memory = 10\n}\ncsi_plugin {\nid = \"p\"\ntype = \"monolith\"");
+    state_allocs_by_job(&it, fx_snap(cluster.f), "default", "plugin");
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (uuid_eq(&x->node_id, &node_id))
+            return x->id;
+    abort();
+}
+
+static void run_plugin(unsigned number, struct plugin p)
+{
+    struct arena *a = cluster.f->a;
+    struct node *n = fx_node(cluster.f, number);
+    struct csi_topology topology = {0};
+    struct csi_node_info node = {arena_printf(a, "i-%u", number),
+                                 p.max_volumes ? p.max_volumes : INT64_MAX, &topology};
+    struct csi_controller_info controller = {.attaches = !p.skips_attach};
+    struct csi_instance x = {"p",
+                             place_plugin(number),
+                             .healthy = !p.is_unhealthy,
+                             .provider = p.provider ? p.provider : "disk",
+                             .has_controller_service = true,
+                             .node = &node};
+    smap_set(a, &topology.segments, "rack", p.rack ? p.rack : "r1");
+    smap_set(a, &topology.segments, "host", node.id);
+    omap_set(a, &n->csi_nodes, "p", model_copy(&csi_instance_schema, a, &x));
+    x.node = NULL;
+    x.controller = &controller;
+    omap_set(a, &n->csi_controllers, "p", model_copy(&csi_instance_schema, a, &x));
+    add_node(n);
+}
+
+static struct command *volume_command(const char *id, const char *mode)
+{
+    struct arena *a = cluster.f->a;
+    struct command *c = fx_command(cluster.f, CMD_CSI_VOLUME);
+    const struct csi_volume *old = state_get_csi_volume(fx_snap(cluster.f), "default", id);
+    struct volume_capability capability = {VOLUME_FILESYSTEM, mode};
+    struct csi_topology topology = {0};
+    struct csi_volume v = {id, "default", .plugin_id = "p",
+                           .modify_time = old ? old->modify_time : 0};
+    smap_set(a, &topology.segments, "rack", "r1");
+    objs_add(a, &v.topologies, &topology);
+    objs_add(a, &v.capabilities, &capability);
+    c->csi_volume.object = model_copy(&csi_volume_schema, a, &v);
+    return c;
+}
+
+static const char *volume_block(const char *source, const char *mode, const char *more)
+{
+    return arena_printf(cluster.f->a,
+                        "volume \"%s\" {\ntype = \"csi\"\nsource = \"%s\"\naccess_mode = \"%s\"\n"
+                        "attachment_mode = \"file-system\"\n%s\n}\n",
+                        source, source, mode, more);
+}
+
+static void submit_writer(const char *job)
+{
+    submit(job, "", volume_block("db", VOLUME_WRITER, ""), 10);
+}
+
+/* Returns a copy of some claim in that step, or NULL. */
+static const struct csi_claim *claim_in(enum csi_step step)
+{
+    struct state_iter it;
+    state_iter_all(&it, fx_snap(cluster.f), TABLE_CSI_CLAIMS);
+    for (const struct csi_claim *c; (c = state_next(&it));)
+        if (c->step == (int32_t)step)
+            return model_copy(&csi_claim_schema, cluster.f->a, c);
+    return NULL;
+}
+
+static size_t count_claims(void)
+{
+    return snap_count(fx_snap(cluster.f), TABLE_CSI_CLAIMS);
+}
+
+static void report(const struct csi_claim *claim, struct csi_report r)
+{
+    struct command *c = fx_command(cluster.f, CMD_CSI_CLAIMS);
+    assert_non_null(claim);
+    r.claim_id = claim->id;
+    r.step_index = claim->step_index;
+    c->csi_claims.node_id =
+        uuid_is_zero(&claim->controller_id) ? claim->node_id : claim->controller_id;
+    objs_add(cluster.f->a, &c->csi_claims.reports, &r);
+    apply(c);
+}
+
+static void finish(enum csi_step step)
+{
+    report(claim_in(step), (struct csi_report){0});
+}
+
+/* Job "web" then writes to volume "db" on node 1. */
+static void start_writer(struct plugin p, const char *on_node_loss)
+{
+    struct command *c = volume_command("db", VOLUME_WRITER);
+    c->csi_volume.object->on_node_loss = on_node_loss;
+    run_plugin(1, p);
+    apply(c);
+    submit_writer("web");
+    if (!p.skips_attach)
+        finish(CSI_ATTACHING);
+    finish(CSI_MOUNTING);
+    send_report(report_of("web", ALLOC_RUNNING, "Started", 1));
+}
+
+static void end_job(const char *id)
+{
+    stop_job(id, true);
+    send_report(report_of(id, ALLOC_COMPLETE, "Killed", 1));
+}
+
+static void reset_cluster(void)
+{
+    cluster_teardown(NULL);
+    cluster_setup(NULL);
+}
+
+/* --- scheduling --- */
+
+static void a_blocked_job_says_why_and_starts_when_the_cause_is_gone(void **state)
+{
+    apply(volume_command("db2", VOLUME_WRITER));
+    submit_writer("web");
+    assert_matches(why_job("web"), "*\"db\"*not registered*");
+    apply(volume_command("db", VOLUME_READER));
+    assert_matches(why_job("web"), "*plugin \"p\" is not running*");
+    run_plugin(1, (struct plugin){.is_unhealthy = true});
+    assert_matches(why_job("web"), "*plugin \"p\" is unhealthy*");
+    run_plugin(1, (struct plugin){.rack = "r2"});
+    assert_matches(why_job("web"), "*topology excludes*");
+    run_plugin(2, (struct plugin){0});
+    assert_null(newest_alloc("web"));
+    apply(volume_command("db", VOLUME_WRITER));
+    assert_string_equal(claim_in(CSI_ATTACHING)->external_node_id, "i-2");
+}
+
+static void a_recovered_plugin_unblocks_services_and_system_jobs(void **state)
+{
+    run_plugin(1, (struct plugin){.is_unhealthy = true});
+    apply(volume_command("db", MANY_WRITERS));
+    submit("web", "", volume_block("db", MANY_WRITERS, ""), 10);
+    submit("backup", SYSTEM, volume_block("db", MANY_WRITERS, ""), 10);
+    assert_int_equal(count_claims(), 0);
+    run_plugin(1, (struct plugin){0});
+    assert_int_equal(count_claims(), 2);
+}
+
+static void the_access_modes_limit_the_users(void **state)
+{
+    static const char reads[] = "read_only = true";
+    static const struct {
+        const char *capability, *mode, *first, *second;
+        size_t users;
+    } rows[] = {
+        {VOLUME_WRITER, VOLUME_WRITER, "", "", 1},
+        {VOLUME_WRITER, VOLUME_WRITER, "", reads, 1},
+        {VOLUME_READER, VOLUME_READER, reads, reads, 1},
+        {CSI_MULTI_NODE_READER, CSI_MULTI_NODE_READER, reads, reads, 2},
+        {ONE_WRITER, ONE_WRITER, "", "", 1},
+        {ONE_WRITER, ONE_WRITER, "", reads, 2},
+        {ONE_WRITER, ONE_WRITER, reads, "", 2},
+        {MANY_WRITERS, MANY_WRITERS, "", "", 2},
+        {VOLUME_WRITER, MANY_WRITERS, "", "", 1},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++, reset_cluster()) {
+        run_plugin(1, (struct plugin){.skips_attach = true});
+        apply(volume_command("db", rows[i].capability));
+        submit("first", "", volume_block("db", rows[i].mode, rows[i].first), 10);
+        submit("second", "", volume_block("db", rows[i].mode, rows[i].second), 10);
+        if (count_claims() != rows[i].users || claim_in(CSI_WAITING))
+            fail_msg("row %zu has %zu claims", i, count_claims());
+    }
+}
+
+static void one_plan_keeps_a_nodes_limit_of_volumes(void **state)
+{
+    run_plugin(1, (struct plugin){.max_volumes = 2});
+    for (int i = 0; i < 5; i++)
+        apply(volume_command(arena_printf(cluster.f->a, "db[%d]", i), VOLUME_WRITER));
+    submit("web", "",
+           arena_concat(cluster.f->a, "count = 5", "\n",
+                        volume_block("db", VOLUME_WRITER, "per_alloc = true")),
+           10);
+    assert_int_equal(count_claims(), 2);
+    run_plugin(2, (struct plugin){.max_volumes = 2});
+    assert_int_equal(count_claims(), 4);
+    assert_null(claim_in(CSI_WAITING));
+}
+
+static void a_changed_request_replaces_the_allocation_which_waits_for_the_release(void **state)
+{
+    static const char *const changes[] = {"read_only = true",
+                                          "mount_options {\nfs_type = \"xfs\"\n}",
+                                          "mount_options {\nmount_flags = [\"sync\"]\n}"};
+    for (size_t i = 0; i < ARRAY_LEN(changes); i++, reset_cluster()) {
+        start_writer((struct plugin){0}, NULL);
+        struct allocation *end = report_of("web", ALLOC_COMPLETE, "Killed", 1);
+        submit("web", "", volume_block("db", VOLUME_WRITER, changes[i]), 10);
+        assert_true(claim_in(CSI_MOUNTED) && claim_in(CSI_WAITING));
+        send_report(end);
+        finish(CSI_UNMOUNTING);
+        assert_non_null(claim_in(CSI_WAITING));
+        finish(CSI_DETACHING);
+        assert_non_null(claim_in(CSI_ATTACHING));
+    }
+}
+
+static void a_plugin_is_not_preempted(void **state)
+{
+    configure_preemption((struct preemption_config){.service = true});
+    run_plugin(1, (struct plugin){0});
+    submit("urgent", "priority = 90", "", 1020);
+    assert_null(newest_alloc("urgent"));
+    stop_job("plugin", false);
+    send_report(report_of("plugin", ALLOC_COMPLETE, "Killed", 1));
+    assert_non_null(newest_alloc("urgent"));
+}
+
+/* --- releasing --- */
+
+static void a_release_outlives_the_job_and_the_plugin_and_unblocks_a_rival(void **state)
+{
+    start_writer((struct plugin){0}, NULL);
+    submit_writer("rival");
+    assert_matches(why_job("rival"), "*of job \"web\" has it*");
+    add_node(fx_node(cluster.f, 1));
+    end_job("web");
+    collect_garbage();
+    assert_null(newest_alloc("web"));
+    run_plugin(1, (struct plugin){0});
+    report(claim_in(CSI_UNMOUNTING), (struct csi_report){.failure = "target is busy"});
+    assert_matches(why_job("rival"), "*unmounting*will be retried: target is busy*");
+    finish(CSI_UNMOUNTING);
+    finish(CSI_DETACHING);
+    assert_string_equal(claim_in(CSI_ATTACHING)->job_id, "rival");
+}
+
+static void a_failed_attachment_is_undone_and_a_late_report_is_ignored(void **state)
+{
+    run_plugin(1, (struct plugin){0});
+    apply(volume_command("db", VOLUME_WRITER));
+    submit_writer("web");
+    const struct csi_claim *attaching = claim_in(CSI_ATTACHING);
+    report(attaching, (struct csi_report){.failure = "timeout"});
+    end_job("web");
+    report(attaching, (struct csi_report){0});
+    finish(CSI_DETACHING);
+    assert_int_equal(count_claims(), 0);
+}
+
+static void a_step_that_keeps_failing_is_handed_to_another_controller(void **state)
+{
+    start_writer((struct plugin){0}, NULL);
+    run_plugin(2, (struct plugin){0});
+    end_job("web");
+    finish(CSI_UNMOUNTING);
+    const struct csi_claim *first = claim_in(CSI_DETACHING);
+    report(first, (struct csi_report){.failure = "no route"});
+    pass_seconds(60);
+    const struct csi_claim *second = claim_in(CSI_DETACHING);
+    assert_false(uuid_eq(&first->controller_id, &second->controller_id));
+    assert_true(!first->is_handed_over && second->is_handed_over);
+}
+
+static void a_lost_writer_keeps_its_volume_unless_it_can_be_fenced(void **state)
+{
+    static const struct {
+        struct plugin plugin;
+        const char *on_node_loss;
+        enum csi_step step;
+    } rows[] = {
+        {{0}, NULL, CSI_DETACHING},
+        {{0}, CSI_LOSS_WAIT, CSI_UNMOUNTING},
+        {{"seaweedfs-csi-driver"}, NULL, CSI_UNMOUNTING},
+        {{.skips_attach = true}, NULL, CSI_UNMOUNTING},
+        {{.skips_attach = true}, CSI_LOSS_RELEASE, CSI_MOUNTING},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++, reset_cluster()) {
+        start_writer(rows[i].plugin, rows[i].on_node_loss);
+        run_plugin(2, rows[i].plugin);
+        set_node_down(1);
+        pass_seconds(120);
+        if (!claim_in(rows[i].step) || !claim_in(CSI_WAITING) != (rows[i].step == CSI_MOUNTING))
+            fail_msg("row %zu: %s", i, why_job("web"));
+        if (rows[i].step == CSI_UNMOUNTING)
+            assert_matches(why_job("web"), "*is down and may still use it*");
+        assert_int_equal(state_count_csi_instances(fx_snap(cluster.f), "p").healthy[CSI_NODE], 1);
+    }
+}
+
+static void a_released_writer_has_time_to_stop_itself_even_if_its_job_is_purged(void **state)
+{
+    const struct plugin nfs = {.skips_attach = true};
+    struct command *c = volume_command("db", VOLUME_WRITER);
+    c->csi_volume.object->on_node_loss = CSI_LOSS_RELEASE;
+    apply(c);
+    run_plugin(1, nfs);
+    submit("web", "",
+           arena_concat(cluster.f->a, "disconnect { stop_on_client_after = \"1m\" }", "\n",
+                        volume_block("db", VOLUME_WRITER, "")),
+           10);
+    finish(CSI_MOUNTING);
+    run_plugin(2, nfs);
+    stop_job("web", true);
+    set_node_down(1);
+    submit_writer("web");
+    pass_seconds(55);
+    assert_true(claim_in(CSI_UNMOUNTING) && claim_in(CSI_WAITING));
+    pass_seconds(15);
+    assert_non_null(claim_in(CSI_MOUNTING));
+}
+
+/* --- volumes --- */
+
+static void a_claim_and_a_deletion_exclude_each_other(void **state)
+{
+    start_writer((struct plugin){.skips_attach = true}, NULL);
+    struct command *mark = volume_command("db", VOLUME_WRITER);
+    mark->csi_volume.object->is_deleting = true;
+    apply(mark);
+    assert_false(state_get_csi_volume(fx_snap(cluster.f), "default", "db")->is_deleting);
+    end_job("web");
+    finish(CSI_UNMOUNTING);
+    apply(mark);
+    submit_writer("late");
+    assert_matches(why_job("late"), "*it is being deleted*");
+    assert_int_equal(count_claims(), 0);
+}
+
+static void an_unused_volume_is_expanded_by_its_next_node(void **state)
+{
+    apply(volume_command("db", VOLUME_WRITER));
+    struct command *c = volume_command("db", VOLUME_WRITER);
+    c->csi_volume.object->expand_to = 2048;
+    apply(c);
+    start_writer((struct plugin){0}, NULL);
+    assert_int_equal(claim_in(CSI_MOUNTED)->expand_to, 2048);
+    report(claim_in(CSI_MOUNTED), (struct csi_report){.expanded_to = 2048});
+    assert_int_equal(claim_in(CSI_MOUNTED)->expand_to, 0);
+    assert_int_equal(state_get_csi_volume(fx_snap(cluster.f), "default", "db")->expand_to, 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CLUSTER_TEST(a_blocked_job_says_why_and_starts_when_the_cause_is_gone),
+        CLUSTER_TEST(a_recovered_plugin_unblocks_services_and_system_jobs),
+        CLUSTER_TEST(the_access_modes_limit_the_users),
+        CLUSTER_TEST(one_plan_keeps_a_nodes_limit_of_volumes),
+        CLUSTER_TEST(a_changed_request_replaces_the_allocation_which_waits_for_the_release),
+        CLUSTER_TEST(a_plugin_is_not_preempted),
+        CLUSTER_TEST(a_release_outlives_the_job_and_the_plugin_and_unblocks_a_rival),
+        CLUSTER_TEST(a_failed_attachment_is_undone_and_a_late_report_is_ignored),
+        CLUSTER_TEST(a_step_that_keeps_failing_is_handed_to_another_controller),
+        CLUSTER_TEST(a_lost_writer_keeps_its_volume_unless_it_can_be_fenced),
+        CLUSTER_TEST(a_released_writer_has_time_to_stop_itself_even_if_its_job_is_purged),
+        CLUSTER_TEST(a_claim_and_a_deletion_exclude_each_other),
+        CLUSTER_TEST(an_unused_volume_is_expanded_by_its_next_node),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
