@@ -27,7 +27,7 @@ if lowdown.found()
 endif
 install_data(
   'README.md', 'access.md', 'architecture.md', 'artifacts.md', 'batch.md', 'certificates.md',
-  'configuration.md', 'deletion.md', 'deploying.md', 'differences.md', 'diagnosis.md', 'disconnect.md', 'docker.md', 'podman.md',
+  'configuration.md', 'csi.md', 'csi-internals.md', 'deletion.md', 'deploying.md', 'differences.md', 'diagnosis.md', 'disconnect.md', 'docker.md', 'podman.md',
   'drains.md', 'exec.md', 'from-cron.md', 'getting-started.md', 'identity.md',
   'interoperability.md', 'java.md', 'job-files.md', 'limits.md', 'login.md', 'metrics.md',
   'migrating.md', 'namespaces.md', 'networking.md', 'qemu.md', 'raft.md', 'raw_exec.md',
