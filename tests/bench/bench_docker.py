@@ -119,15 +119,15 @@ class Job:
         cluster.wait_until(lambda: not dockerd.containers(self.host), 300, "the containers' end")
 
 
-def bench_start(host, sides, options):
-    starts, times = Starts(host), {name: [] for name in sides}
+def bench_start(host, sides, options, what="containers", fifo=READY):
+    starts, times = Starts(host, fifo), {name: [] for name in sides}
     for n in range(options.rounds):
         for name in list(sides)[:: 1 if n % 2 else -1]:
             began = time.monotonic()
             sides[name].start(options.count)
             times[name].append(starts.wait(options.count, 600) - began)
             sides[name].stop(options.count)
-    say(f"{options.count} containers at once, medians of {options.rounds} rounds; load {load()}")
+    say(f"{options.count} {what} at once, medians of {options.rounds} rounds; load {load()}")
     for name, all_times in times.items():
         rate = options.count / statistics.median(all_times)
         row(name, f"{rate:.1f}/s", " ".join(f"{t:.1f}" for t in all_times) + " s")

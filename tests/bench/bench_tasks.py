@@ -47,10 +47,10 @@ def load():
 class Starts:
     """Counts the bytes that tasks on a host write into READY when they run."""
 
-    def __init__(self, host):
-        host.run("rm", "-f", READY)
-        host.run("mkfifo", READY)
-        self.fd = os.open(f"/proc/{host.leader}/root{READY}", os.O_RDWR | os.O_NONBLOCK)
+    def __init__(self, host, fifo=READY):
+        host.run("rm", "-f", fifo)
+        host.run("mkfifo", "--mode=666", fifo)
+        self.fd = os.open(f"/proc/{host.leader}/root{fifo}", os.O_RDWR | os.O_NONBLOCK)
 
     def wait(self, count, timeout=120):
         """Monotonic time at which the count-th task said it runs."""

@@ -158,7 +158,7 @@ class Layers:
         scripts = ["bench_servers.py", "bench_tasks.py", "bench_checks.py", "bench_templates.py"]
         scripts += ["bench_watches.py", "bench_plugins.py", "bench_idle.py", "bench_setup.py"]
         scripts += ["bench_diagnosis.py", "bench_journal.py", "bench_resize.py"]
-        scripts += ["bench_everyday.py"]
+        scripts += ["bench_everyday.py", "bench_csi.py"]
         if not (build := self.builds.get("bench")):
             return
         programs = sorted(p.name for p in build.glob("tests/bench/bench-*") if p.is_file())
