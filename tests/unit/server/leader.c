@@ -31,9 +31,15 @@ void leader_close(struct leader *l)
     fx_teardown(&f);
 }
 
-void leader_apply(struct leader *l, const struct command *c)
+int leader_try_apply(struct leader *l, const struct command *c)
 {
     l->f->index = l->v.index;
-    assert_int_equal(fx_apply(l->f, c)->code, 0);
+    const int code = fx_apply(l->f, c)->code;
     l->v.index = l->f->index;
+    return code;
+}
+
+void leader_apply(struct leader *l, const struct command *c)
+{
+    assert_int_equal(leader_try_apply(l, c), 0);
 }

@@ -15,3 +15,5 @@ void leader_open(struct leader *l);
 void leader_close(struct leader *l);
 /* Applies a command as its own log entry, alongside the entries that plans create. */
 void leader_apply(struct leader *l, const struct command *c);
+/* Works like leader_apply(), but returns the status of a refusal, or 0. */
+int leader_try_apply(struct leader *l, const struct command *c);

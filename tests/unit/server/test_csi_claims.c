@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests the scheduling of CSI volumes and the steps of their claims. The tests play the nodes. */
 #include "base/name.h"
+#include "server/controllers/csi_controller.h"
 #include "state/csi.h"
 #include "tests/unit/server/diagnosed.h"
 
@@ -136,10 +137,32 @@ static void end_job(const char *id)
     send_report(report_of(id, ALLOC_COMPLETE, "Killed", 1));
 }
 
+static struct controller *claim_controller;
+
+static int setup(void **state)
+{
+    cluster_setup(state);
+    claim_controller = controller_new(&cluster.v.env, cluster.f->st, &csi_claim_controller, NULL);
+    controller_start(claim_controller);
+    return 0;
+}
+
+static void on_freed(void *ctx)
+{
+    claim_controller = NULL;
+}
+
+static int teardown(void **state)
+{
+    controller_stop(claim_controller);
+    controller_free(claim_controller, on_freed, NULL);
+    return cluster_teardown(state);
+}
+
 static void reset_cluster(void)
 {
-    cluster_teardown(NULL);
-    cluster_setup(NULL);
+    teardown(NULL);
+    setup(NULL);
 }
 
 /* --- scheduling --- */
@@ -158,6 +181,7 @@ static void a_blocked_job_says_why_and_starts_when_the_cause_is_gone(void **stat
     run_plugin(2, (struct plugin){0});
     assert_null(newest_alloc("web"));
     apply(volume_command("db", VOLUME_WRITER));
+    assert_matches(why_job("web"), "*attaching it on*");
     assert_string_equal(claim_in(CSI_ATTACHING)->external_node_id, "i-2");
 }
 
@@ -344,7 +368,7 @@ static void a_claim_and_a_deletion_exclude_each_other(void **state)
     start_writer((struct plugin){.skips_attach = true}, NULL);
     struct command *mark = volume_command("db", VOLUME_WRITER);
     mark->csi_volume.object->is_deleting = true;
-    apply(mark);
+    assert_int_equal(leader_try_apply(&cluster, mark), 500);
     assert_false(state_get_csi_volume(fx_snap(cluster.f), "default", "db")->is_deleting);
     end_job("web");
     finish(CSI_UNMOUNTING);
@@ -367,22 +391,24 @@ static void an_unused_volume_is_expanded_by_its_next_node(void **state)
     assert_int_equal(state_get_csi_volume(fx_snap(cluster.f), "default", "db")->expand_to, 0);
 }
 
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        CLUSTER_TEST(a_blocked_job_says_why_and_starts_when_the_cause_is_gone),
-        CLUSTER_TEST(a_recovered_plugin_unblocks_services_and_system_jobs),
-        CLUSTER_TEST(the_access_modes_limit_the_users),
-        CLUSTER_TEST(one_plan_keeps_a_nodes_limit_of_volumes),
-        CLUSTER_TEST(a_changed_request_replaces_the_allocation_which_waits_for_the_release),
-        CLUSTER_TEST(a_plugin_is_not_preempted),
-        CLUSTER_TEST(a_release_outlives_the_job_and_the_plugin_and_unblocks_a_rival),
-        CLUSTER_TEST(a_failed_attachment_is_undone_and_a_late_report_is_ignored),
-        CLUSTER_TEST(a_step_that_keeps_failing_is_handed_to_another_controller),
-        CLUSTER_TEST(a_lost_writer_keeps_its_volume_unless_it_can_be_fenced),
-        CLUSTER_TEST(a_released_writer_has_time_to_stop_itself_even_if_its_job_is_purged),
-        CLUSTER_TEST(a_claim_and_a_deletion_exclude_each_other),
-        CLUSTER_TEST(an_unused_volume_is_expanded_by_its_next_node),
+        TEST(a_blocked_job_says_why_and_starts_when_the_cause_is_gone),
+        TEST(a_recovered_plugin_unblocks_services_and_system_jobs),
+        TEST(the_access_modes_limit_the_users),
+        TEST(one_plan_keeps_a_nodes_limit_of_volumes),
+        TEST(a_changed_request_replaces_the_allocation_which_waits_for_the_release),
+        TEST(a_plugin_is_not_preempted),
+        TEST(a_release_outlives_the_job_and_the_plugin_and_unblocks_a_rival),
+        TEST(a_failed_attachment_is_undone_and_a_late_report_is_ignored),
+        TEST(a_step_that_keeps_failing_is_handed_to_another_controller),
+        TEST(a_lost_writer_keeps_its_volume_unless_it_can_be_fenced),
+        TEST(a_released_writer_has_time_to_stop_itself_even_if_its_job_is_purged),
+        TEST(a_claim_and_a_deletion_exclude_each_other),
+        TEST(an_unused_volume_is_expanded_by_its_next_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
