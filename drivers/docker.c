@@ -203,6 +203,7 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
                              .access_dir = isempty(c->load) ? access_dir(h, a) : "",
                              .advertise_ipv6 = c->advertise_ipv6_address,
                              .restarts = always_restarts(t),
+                             .is_csi_plugin = t->task->csi_plugin != NULL,
                              .tty = c->tty,
                              .is_native = c->podman.is_native,
                              .no_logs = options(h)->disable_log_collection,

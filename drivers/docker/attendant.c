@@ -287,6 +287,8 @@ static void begin(struct attendant *t)
     while (r == 1);
     if (*t->id && has_conmon_in_slice(&t->e))
         shutdown_order_conmon(t->order->unit, t->id);
+    else if (*t->id && t->order->is_csi_plugin && !engine_is_podman(&t->e))
+        shutdown_order_docker_plugin(t->id);
     if (r < 0)
         report_never_ran(engine_is_away(r) ? -EHOSTDOWN : r, err.text);
     mounts_drop(t->order);

@@ -31,6 +31,7 @@ static const struct field fields[] = {
     F(21, local_image, "local_image", NULL, FT_STR, CHG_NONE),
     F(22, own_paths, "own_paths", NULL, FT_STRS, CHG_NONE),
     F(23, is_native, "is_native", NULL, FT_BOOL, CHG_NONE),
+    F(24, is_csi_plugin, "is_csi_plugin", NULL, FT_BOOL, CHG_NONE),
 };
 SCHEMA(docker_order_schema, "docker_order", fields);
 #undef S

@@ -32,7 +32,7 @@ struct docker_order {
     /* These paths of the agent are mounted where a rootless podman can reach them. */
     struct strs own_paths;
     bool is_native; /* See struct podman_extras. */
-    bool advertise_ipv6;
+    bool advertise_ipv6, is_csi_plugin;
     bool restarts;           /* The task is started again whatever its exit code is. */
     bool tty, no_logs, keep; /* keep: it stays when it has ended */
 };

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "base/child.h"
+#include "drivers/csi_order.h"
 #include "drivers/docker/scope.h"
 
 #define CLEANUP_TIMEOUT (30 * NSEC_SEC)
@@ -22,14 +23,14 @@ static int run_command(const char *const *argv, struct buf *output)
 }
 
 /* A running unit cannot get new dependencies, so a third unit has them. It ends with the scope, and
- * fails to start if conmon has already ended. */
-void shutdown_order_conmon(const char *unit, const char *id)
+ * fails to start if that has already ended. */
+static void stop_before_scope(const char *unit, const char *prefix, const char *id)
 {
     char name[48], bond[128], after[128];
     cleanup_buf struct buf output = {0}, before = {0};
-    snprintf(name, sizeof(name), "--unit=libpod-order-%.12s", id);
-    snprintf(bond, sizeof(bond), "-pBindsTo=libpod-conmon-%.64s.scope", id);
-    snprintf(after, sizeof(after), "-pAfter=libpod-conmon-%.64s.scope", id);
+    snprintf(name, sizeof(name), "--unit=%.*s-order-%.12s", (int)strcspn(prefix, "-"), prefix, id);
+    snprintf(bond, sizeof(bond), "-pBindsTo=%s-%.64s.scope", prefix, id);
+    snprintf(after, sizeof(after), "-pAfter=%s-%.64s.scope", prefix, id);
     buf_addz(&before, "-pBefore=");
     for (const char *p = unit; *p; p++) { /* systemd-run removes one level of backslashes. */
         if (*p == '\\')
@@ -49,6 +50,16 @@ void shutdown_order_conmon(const char *unit, const char *id)
                                 "true",
                                 NULL};
     (void)run_command(argv, &output);
+}
+
+void shutdown_order_conmon(const char *unit, const char *id)
+{
+    stop_before_scope(unit, "libpod-conmon", id);
+}
+
+void shutdown_order_docker_plugin(const char *id)
+{
+    stop_before_scope(CSI_ORDER_UNIT, "docker", id);
 }
 
 static bool is_populated(int events_fd)

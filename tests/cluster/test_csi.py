@@ -11,7 +11,7 @@ from cluster import Agent, wait_until
 from conftest import boot, drop, need_binary
 from csi import SHARED, STORAGE, create_volume, plugin_job, user_job, wait_claim, wait_released
 from csi_storage import Storage, plugin_binary
-from dockerd import docker_job
+from dockerd import AS_PACKAGED, docker_job
 from jobs import CONFIG, SLEEP, events, exec_job, main_pid, purge, put, ready, restart_hard
 from podman_host import engine_host
 
@@ -57,6 +57,8 @@ plugin "%s" {
   }
 }
 """
+STOPS_SLOWLY = "trap 'sleep 1; touch /data/stopped; exit' INT; echo >>/data/starts"
+STOPS_SLOWLY += "; while :; do sleep .1; done"
 UP = ["ControllerPublishVolume", "NodeStageVolume", "NodePublishVolume"]
 DOWN = ["NodeUnpublishVolume", "NodeUnstageVolume", "ControllerUnpublishVolume"]
 
@@ -91,6 +93,11 @@ def calls_for(storage, name):
 
 def succeeded(storage, name):
     return [c["method"] for c in calls_for(storage, name) if c["code"] == "OK"]
+
+
+def assert_plugin_stopped_last(storage, name):
+    user_stopped = (storage.data_dir(f"vol-{name}") / "stopped").stat().st_mtime
+    assert storage.events("signal")[-1]["time"] > user_stopped
 
 
 def test_a_volume_is_created_used_expanded_copied_and_deleted(agent, storage):
@@ -219,14 +226,12 @@ def test_a_task_does_not_start_on_a_mount_that_stays_in_the_plugins_namespace(ag
 
 def test_a_shutdown_stops_the_plugin_last_and_tasks_wait_for_their_volume(agent, storage):
     create_volume(agent, "boot")
-    stop = "trap 'sleep 1; touch /data/stopped; exit' INT"
-    script = f"{stop}; echo >>/data/starts; while :; do sleep .1; done"
-    agent.run_job(user_job("boot", "boot", script))
+    agent.run_job(user_job("boot", "boot", STOPS_SLOWLY))
     data = storage.data_dir("vol-boot")
     wait_until((data / "starts").read_text)
     storage.fail("NodeStageVolume", message="still booting")
     agent.host.restart()
-    assert storage.events("signal")[-1]["time"] > (data / "stopped").stat().st_mtime
+    assert_plugin_stopped_last(storage, "boot")
     ready(agent.start())
     wait_claim(agent, "boot", "mounting", "still booting")
     (alloc,) = agent.wait_allocs("boot", "pending")
@@ -247,7 +252,8 @@ def test_a_shutdown_stops_the_plugin_last_and_tasks_wait_for_their_volume(agent,
 
 @pytest.mark.parametrize("driver", ["docker", "podman"])
 def test_a_container_uses_a_volume_while_its_plugins_container_is_replaced(driver):
-    host = engine_host(driver, "csi-box")
+    before = AS_PACKAGED if driver == "docker" else "true"
+    host = engine_host(driver, "csi-box", before, options="--exec-opt native.cgroupdriver=systemd")
     try:
         put(host, "/usr/local/bin/csi-plugin", Path(plugin_binary()).read_bytes())
         host.run("sh", "-c", f"chmod +x /usr/local/bin/csi-plugin; mkdir {STORAGE}")
@@ -274,5 +280,10 @@ def test_a_container_uses_a_volume_while_its_plugins_container_is_replaced(drive
         wait_released(agent, "box")
         assert succeeded(storage, "box") == UP + DOWN and storage.violations() == []
         assert "vol-box" not in host.read("/proc/1/mountinfo")
+
+        agent.run_job(user_job("last", "box", STOPS_SLOWLY))
+        wait_until(lambda: starts.read_text() == "\n\n\n")
+        host.restart()
+        assert_plugin_stopped_last(Storage(f"/proc/{host.leader}/root{STORAGE}"), "box")
     finally:
         drop(host)

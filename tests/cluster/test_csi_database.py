@@ -91,7 +91,7 @@ def test_no_acknowledged_row_is_lost_and_there_is_one_writer(agents, storage):
     csi.wait_plugin(server, "nfs", nodes=2, controllers=2)
     assert not [call for call in storage.calls() if "forced" in call]
 
-    # The test plugin cannot stop a node's writes, so the replacement has to wait during a partition.
+    # The test plugin cannot stop a node's writes, so the replacement must wait during a partition.
     volume = example("csi.md", "type ", {})
     server.cli("volume", "register", "-", stdin='on_node_loss = "wait"\n' + volume)
     second.host.cut()

@@ -7,11 +7,8 @@
 #include "client/csi/files.h"
 #include "client/csi/manager.h"
 #include "drivers/command.h"
+#include "drivers/csi_order.h"
 #include "drivers/traits.h"
-
-/* The names of attempts change, so they are ordered against this empty slice, which needs no file.
- */
-#define ORDER_UNIT "nomad_csi.slice"
 
 bool task_has_own_root(const struct task_runner *tr)
 {
@@ -21,13 +18,13 @@ bool task_has_own_root(const struct task_runner *tr)
 
 int task_csi_order_unit(const struct task_runner *tr, struct arena *a, struct unit_spec *spec)
 {
-    static const char *const anchor[] = {ORDER_UNIT, NULL};
+    static const char *const anchor[] = {CSI_ORDER_UNIT, NULL};
     struct strs after = {0};
     if (tr->task->csi_plugin)
         spec->outlives = anchor;
     if (tr->task->csi_plugin || !group_has_csi_volume(tr->ctx->group))
         return 0;
-    int r = strs_add(a, &after, ORDER_UNIT);
+    int r = strs_add(a, &after, CSI_ORDER_UNIT);
     for (const char *const *unit = spec->after; r == 0 && unit && *unit; unit++)
         r = strs_add(a, &after, *unit);
     if (r == 0 && (r = strs_add(a, &after, NULL)) == 0)
