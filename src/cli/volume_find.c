@@ -74,7 +74,7 @@ static int select_only_match(struct cli *c, const struct objs *l, bool is_csi,
     struct csi_volume_view *csi = l->items[0];
     struct volume *host = l->items[0];
     c->ns = is_csi ? csi->v.ns : host->ns;
-    *ret = is_csi ? (struct any_volume){.csi = &csi->v} : (struct any_volume){.host = host};
+    *ret = (struct any_volume){.csi = is_csi ? &csi->v : NULL, .host = is_csi ? NULL : host};
     return 0;
 }
 
@@ -129,7 +129,9 @@ int volume_type_of_snapshot_owner(struct cli *c, const char *name, enum volume_t
     const int r = api_get(c, NULL, csi_plugin_path(c, name), NULL);
     if (is_failure(r))
         return fail_api(c, "querying plugin");
-    const struct matches host = r ? (struct matches){0} : search_volumes(c, VOLUME_TYPE_HOST, name);
+    struct matches host = {0};
+    if (r == 0)
+        host = search_volumes(c, VOLUME_TYPE_HOST, name);
     if (is_failure(host.status))
         return fail_api(c, "querying volumes");
     if (host.quality == MATCH_EXACT)

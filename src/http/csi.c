@@ -51,7 +51,7 @@ static int prepare_snapshot_deletion(struct http_request *req, void *p, struct h
 
 #define CALLS_PLUGIN (ROUTE_SLOW | ROUTE_QUERY_META)
 #define STORES .flags = CALLS_PLUGIN | ROUTE_BODY, .prepare = prepare_volumes
-#define REMOVES .flags = CALLS_PLUGIN | ROUTE_NO_ANSWER
+#define REMOVES .flags = (CALLS_PLUGIN | ROUTE_NO_ANSWER)
 
 const struct http_route http_csi_routes[] = {
     {HTTP_WRITE, "/v1/volumes", "CSIVolume.Register", STORES},

@@ -13,8 +13,8 @@
 
 #define FOR_EACH_MOUNT(mount, m)                                                                   \
     list_for_each (mount##_at, &(m)->mounts)                                                       \
-        for (struct csi_mount *mount = list_item(mount##_at, struct csi_mount, node); mount;       \
-             mount = NULL)
+        for (struct csi_mount * (mount) = list_item(mount##_at, struct csi_mount, node); mount;    \
+             (mount) = NULL)
 
 /* --- the set of mounts --- */
 
@@ -79,8 +79,7 @@ int csi_mounts_load(void *manager, const struct uuid *id, struct str bytes, stru
 
 int csi_mounts_describe(const struct csi_manager *m, struct arena *a, struct objs *ret)
 {
-    FOR_EACH_MOUNT(mount, m)
-    {
+    FOR_EACH_MOUNT (mount, m) {
         struct csi_claim *c = model_copy(&csi_claim_schema, a, mount->record->claim);
         if (!c || objs_add(a, ret, c) < 0)
             return -ENOMEM;
@@ -109,8 +108,7 @@ static bool are_siblings(const struct csi_mount *a, const struct csi_mount *b)
 static struct siblings survey_siblings(const struct csi_mount *mount)
 {
     struct siblings s = {0};
-    FOR_EACH_MOUNT(other, mount->manager)
-    {
+    FOR_EACH_MOUNT (other, mount->manager) {
         if (!are_siblings(mount, other))
             continue;
         s.is_busy |= other->step != MOUNT_CHECK && (other->work || other->is_calling);
@@ -229,12 +227,12 @@ static bool is_revoked(const struct csi_mount *mount, const struct csi_assignmen
 
 static void spread_dead_staging(const struct csi_mount *mount)
 {
-    FOR_EACH_MOUNT(other, mount->manager)
-    if (are_siblings(mount, other) && !other->is_staging_dead &&
-        (other->may_be_staged || other->step > MOUNT_PREPARE)) {
-        other->is_dead = other->is_staging_dead = true;
-        csi_wake_at(mount->manager, now_mono());
-    }
+    FOR_EACH_MOUNT (other, mount->manager)
+        if (are_siblings(mount, other) && !other->is_staging_dead &&
+            (other->may_be_staged || other->step > MOUNT_PREPARE)) {
+            other->is_dead = other->is_staging_dead = true;
+            csi_wake_at(mount->manager, now_mono());
+        }
 }
 
 static void advance_mount(struct csi_mount *mount)
@@ -275,8 +273,8 @@ void csi_mounts_advance(struct csi_manager *m)
         if (work->volume && !map_get(&m->mounts_by_claim, uuid_key(&work->claim->id)) &&
             m->ops->find_use(m->env, work->claim).may_mount)
             (void)add_mount(m, &(struct csi_mount_record){work->claim, m->boot_id});
-    FOR_EACH_MOUNT(mount, m)
-    advance_mount(mount);
+    FOR_EACH_MOUNT (mount, m)
+        advance_mount(mount);
 }
 
 /* --- what others learn --- */
@@ -325,9 +323,9 @@ static bool is_claim_of(const struct csi_claim *c, const struct uuid *alloc_id,
 static struct csi_mount *find_mount(const struct csi_manager *m, const struct uuid *alloc_id,
                                     const char *volume_id)
 {
-    FOR_EACH_MOUNT(mount, m)
-    if (!mount->unused_since && is_claim_of(mount->record->claim, alloc_id, volume_id))
-        return mount;
+    FOR_EACH_MOUNT (mount, m)
+        if (!mount->unused_since && is_claim_of(mount->record->claim, alloc_id, volume_id))
+            return mount;
     return NULL;
 }
 
@@ -368,8 +366,7 @@ int csi_manager_check_mount(struct csi_manager *m, const struct allocation *x,
 
 bool csi_manager_needs_plugin(struct csi_manager *m, const struct uuid *alloc_id)
 {
-    FOR_EACH_MOUNT(mount, m)
-    {
+    FOR_EACH_MOUNT (mount, m) {
         const struct csi_claim *c = mount->record->claim;
         const struct csi_local_instance *x = csi_instances_find(m, c->plugin_id, CSI_NODE);
         if (!x || !uuid_eq(&x->spec.alloc_id, alloc_id) || uuid_eq(&c->alloc_id, alloc_id))
