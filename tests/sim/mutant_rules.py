@@ -372,6 +372,32 @@ SCHEDULING = [
         "if (is_its_turn(p, x, target))",
     ),
 ]
+CSI = [
+    (
+        "CSI: a single-node volume has one user",
+        "src/model/csi_rules.c",
+        "!streq(holder->attachment_mode, c->attachment_mode))\n        return true;",
+        "!streq(holder->attachment_mode, c->attachment_mode))\n        return false;",
+    ),
+    (
+        "CSI: a lost writer that cannot be fenced keeps its claim",
+        "src/sched/csi_claims.c",
+        "if (!csi_claim_is_sole_writer(v, c))",
+        "if (c)",
+    ),
+    (
+        "CSI: the claim of an ended allocation is released",
+        "src/server/controllers/csi_controller.c",
+        "csi_claim_is_ending(c) || !x || alloc_client_terminal(x)",
+        "csi_claim_is_ending(c) || !x",
+    ),
+    (
+        "CSI: only a node's last claim detaches the volume",
+        "src/server/controllers/csi_controller.c",
+        "is_shared = sibling && sibling->may_be_attached;",
+        "is_shared = false;",
+    ),
+]
 
 SERVER = [
     (
@@ -726,6 +752,7 @@ MUTANTS = [
         ("raft_sim", "--check-streams", RAFT_STREAMS),
         ("region_sim", "", REGION),
         ("region_sim", " ".join(seeds.SCHEDULING), SCHEDULING),
+        ("region_sim", "--csi", CSI),
         ("region_sim", "--check-streams", REGION_STREAMS),
         ("server_sim", "--no-kills", SERVER),
         ("server_sim", "--no-kills --lose-drained", SERVER_LOST_NODES),
