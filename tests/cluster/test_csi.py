@@ -224,6 +224,32 @@ def test_a_task_does_not_start_on_a_mount_that_stays_in_the_plugins_namespace(ag
     purge(agent, "private-monolith")
 
 
+@pytest.fixture
+def plain_agent(storage):
+    """The package's unit has a new /proc, which hides the boot ID of a throwaway host."""
+    host = boot("csi-plain", binds=csi.host_binds(storage))
+    yield ready(Agent(host, args=[], config=CONFIG, packaged=False).start())
+    drop(host)
+
+
+@pytest.mark.heavy
+def test_a_claim_ends_after_a_reboot_and_its_plugin_cleans_up_later(plain_agent, storage):
+    agent = plain_agent
+    agent.run_job(plugin_job("late", flags="-without attach"))
+    csi.wait_plugin(agent, "late")
+    create_volume(agent, "late", plugin="late")
+    agent.run_job(user_job("late", "late"))
+    agent.wait_allocs("late")
+    purge(agent, "late-monolith")
+    purge(agent, "late")
+    wait_claim(agent, "late", "unmounting", "plugin")
+    agent.host.restart()
+    ready(agent.start())
+    wait_released(agent, "late")
+    agent.run_job(plugin_job("late", flags="-without attach"))
+    wait_until(lambda: succeeded(storage, "late")[-2:] == DOWN[:2])
+
+
 def test_a_shutdown_stops_the_plugin_last_and_tasks_wait_for_their_volume(agent, storage):
     create_volume(agent, "boot")
     agent.run_job(user_job("boot", "boot", STOPS_SLOWLY))

@@ -101,7 +101,7 @@ def test_no_acknowledged_row_is_lost_and_there_is_one_writer(agents, storage):
     assert storage.attachments("vol-db") == [second.host.label]
 
     second.host.down()
-    server.cli("volume", "register", "-", stdin=volume)
+    server.cli("volume", "register", "-", stdin='on_node_loss = "auto"\n' + volume)
     wait_rows(first)
     acknowledged = set(rows.read_text().split())
     assert not acknowledged - set(run_query(first, "select i from t").split())

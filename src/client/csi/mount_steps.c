@@ -89,12 +89,12 @@ static bool is_inconclusive(int32_t code)
            code == GRPC_CANCELLED;
 }
 
-/* After a reboot, a plugin's complaint about a mount that is gone must not keep its task waiting.
+/* After a reboot, a plugin's complaint about a mount that is gone must not block the volume.
  */
 static bool has_nothing_to_undo(const struct csi_mount *mount, int32_t code)
 {
-    return code == GRPC_NOT_FOUND || (csi_mount_is_from_earlier_boot(mount) &&
-                                      !mount->unused_since && !is_inconclusive(code));
+    return code == GRPC_NOT_FOUND ||
+           (csi_mount_is_from_earlier_boot(mount) && !is_inconclusive(code));
 }
 
 /* The step after an undo verifies it. Some plugins fail to unpublish a target that is gone. */

@@ -6,7 +6,8 @@
 #include "client/csi/mount.h"
 
 /* An unused mount keeps a stopping plugin running for this long. After a reboot, nothing is
- * mounted any more, and it waits this long for a plugin to clean up. */
+ * mounted any more, and its claim waits this long for a plugin to clean up. The record stays until
+ * one has. */
 #define UNDO_TIMEOUT (30 * NSEC_SEC)
 /* Tasks that start together share one check. */
 #define CHECK_VALIDITY (100 * NSEC_MSEC)
@@ -178,9 +179,7 @@ static bool is_in_undo_timeout(const struct csi_mount *mount)
 
 static void skip_needless_undos(struct csi_mount *mount, struct csi_mount *heir)
 {
-    const bool gives_up =
-        csi_mount_is_from_earlier_boot(mount) && mount->unused_since && !is_in_undo_timeout(mount);
-    if (mount->step == MOUNT_UNPUBLISH && (!mount->may_be_published || gives_up))
+    if (mount->step == MOUNT_UNPUBLISH && !mount->may_be_published)
         mount->step = MOUNT_REMOVE_TARGET;
     if (mount->step != MOUNT_UNSTAGE)
         return;
@@ -189,7 +188,7 @@ static void skip_needless_undos(struct csi_mount *mount, struct csi_mount *heir)
     if (heir || !mount->record->stages) {
         mount->may_be_staged = false;
         mount->step = MOUNT_FORGET;
-    } else if (!mount->may_be_staged || gives_up) {
+    } else if (!mount->may_be_staged) {
         mount->step = MOUNT_REMOVE_STAGING;
     }
 }
@@ -255,8 +254,10 @@ static void advance_mount(struct csi_mount *mount)
         spread_dead_staging(mount);
     if (mount->work || mount->is_calling || (mount->is_revoked && !mount->unused_since))
         return;
-    if (mount->is_dead && !mount->unused_since && use.has_processes &&
-        !csi_mount_is_from_earlier_boot(mount))
+    const bool is_open = !mount->unused_since && use.has_processes;
+    if (is_open && csi_mount_is_from_earlier_boot(mount))
+        return; /* Its tasks are about to find their units gone. */
+    if (is_open && mount->is_dead)
         m->ops->restart_users(m->env, c);
     else if (mount->is_dead || mount->unused_since)
         advance_down(mount);
@@ -296,6 +297,9 @@ bool csi_mounts_report(struct csi_manager *m, const struct csi_claim *c, struct 
 {
     const struct csi_mount *mount = map_get(&m->mounts_by_claim, uuid_key(&c->id));
     if (c->step == CSI_UNMOUNTING) {
+        if (mount && mount->unused_since && csi_mount_is_from_earlier_boot(mount) &&
+            !is_in_undo_timeout(mount))
+            return true;
         report->failure = mount && mount->unused_since ? mount->retry.failure : NULL;
         return mount ? report->failure != NULL : !m->ops->find_use(m->env, c).has_processes;
     }

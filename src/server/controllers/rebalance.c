@@ -2,6 +2,7 @@
 /* One move can make room for another, so the plan goes over all groups until nothing moves. */
 #include "server/controllers/rebalance.h"
 
+#include "model/csi.h"
 #include "model/deployment.h"
 #include "model/migration.h"
 #include "sched/availability.h"
@@ -92,6 +93,8 @@ static const char *find_obstacle(const struct planner *p, const struct task_grou
     const struct admission second = {p->in->snap, .job = x->job, .alloc = x};
     const struct allocation *next = state_get_alloc(p->in->snap, &x->next_allocation);
     const bool starts_first = g->migrate && g->migrate->start_first == 1;
+    if (group_has_csi_plugin(g))
+        return "a CSI plugin, which the volumes on its node may need";
     if (group_has_local_data(g) && !p->in->moves_local_data)
         return "local data, which only -local-data moves";
     if (g->migrate && g->migrate->max_parallel < 1)

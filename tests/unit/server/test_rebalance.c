@@ -137,6 +137,16 @@ static void instances_leave_a_crowded_node_one_at_a_time(void **state)
     assert_int_equal(rebalance(false).moves.n, 0);
 }
 
+static void a_csi_plugin_stays_on_its_node(void **state)
+{
+    submit_with_resources("plugin", "", "count = 2",
+                          "memory = 10\n}\ncsi_plugin {\nid = \"p\"\ntype = \"node\"");
+    settle();
+    add_to_rack(2, "a");
+    assert_string_equal(layout(), "2000");
+    assert_int_equal(rebalance(true).moves.n, 0);
+}
+
 static void a_spread_counts_more_than_crowding(void **state)
 {
     run_job("web", 8, "spread {\nattribute = \"${meta.rack}\"\ntarget \"a\" { percent = 75 }\n}",
@@ -513,6 +523,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         REBALANCE_TEST(instances_leave_a_crowded_node_one_at_a_time),
+        REBALANCE_TEST(a_csi_plugin_stays_on_its_node),
         REBALANCE_TEST(a_spread_counts_more_than_crowding),
         REBALANCE_TEST(a_spread_counts_more_than_an_affinity),
         REBALANCE_TEST(an_unhealthy_replacement_cancels_the_remaining_moves),
