@@ -57,7 +57,7 @@ def test_the_node_is_as_the_configuration_says(agent):
     assert networks["loop"]["Address"] == "127.0.0.1"
     assert networks["loop"]["ReservedPorts"] == "22"
     out = agent.cli("node", "status", "-self", "-stats").stdout
-    assert "Host Networks = loop" in out and "CPU Stats" in out and "Uptime" in out
+    assert "Host Networks   = loop" in out and "CPU Stats" in out and "Uptime" in out
 
 
 def test_usage_is_of_now(agent):
