@@ -219,13 +219,6 @@ const struct user_limits *driver_user_limits(const struct driver_host *h, const 
 int driver_settings_check(const struct driver *d, const void *settings, const void **ret_member,
                           struct err *err);
 
-/* Where a task finds the name servers: /etc/resolv.conf is often a link. */
-static inline const char *driver_resolv_conf(struct arena *a)
-{
-    char path[4096];
-    return realpath("/etc/resolv.conf", path) ? arena_strdup(a, path) : "/etc/resolv.conf";
-}
-
 /* For the unit. */
 static inline const char *driver_user(const struct driver *d, const struct driver_task *t)
 {

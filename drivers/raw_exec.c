@@ -10,7 +10,6 @@
 #include "drivers/raw_exec.h"
 #include "drivers/table.h"
 #include "model/constraint.h"
-#include "systemd/volume_open.h"
 
 struct raw_exec_config {
     const char *command, *work_dir, *cgroup_v2_override;
@@ -175,15 +174,10 @@ static const char *const *limit_env(struct arena *a, const char *const *env, con
     return own ? out : NULL;
 }
 
-/* systemd mounts them, for this task alone; it follows links and shares nothing with the host. */
+/* The mounts are for this task alone, and share nothing with the host. */
 static int check_mount(const struct driver_mount *m, const struct raw_exec_options *o,
                        struct err *err)
 {
-    if (strstr(m->source, VOLUME_NOFOLLOW_MARK))
-        return err_set(err, -EPERM,
-                       "volume %s is in another one, where tasks can write: raw_exec cannot mount "
-                       "it",
-                       m->source);
     if (streq(m->propagation, "bidirectional"))
         return err_set(err, -EINVAL,
                        "not supported: propagation_mode \"bidirectional\" in raw_exec");
@@ -214,49 +208,51 @@ static const char *find_private_parent(struct arena *a, const char *path)
 /* The packaged data_dir is private, because the directories of allocations are writable for all.
  * In its place a task of another user sees an empty directory with only its own allocation. Returns
  * the number of binds that it has added, or -ENOMEM. */
-static int bind_allocation(const struct driver_task *t, struct arena *a, struct unit_sandbox *s,
-                           struct unit_bind *ret)
+static int bind_allocation(const struct driver_task *t, struct arena *a, struct launch_bind *ret)
 {
     if (!has_other_user(t))
         return 0;
     const char *own = path_clean(a, nonull(arena_printf(a, "%s/..", t->task_dir)));
-    const struct unit_pair cover = {own ? find_private_parent(a, own) : NULL, "ro,mode=0711"};
-    if (!cover.a)
+    const char *parent = own ? find_private_parent(a, own) : NULL;
+    if (!parent)
         return own ? 0 : -ENOMEM;
-    *ret = (struct unit_bind){.src = own, .dst = own, .writable = true, .recursive = true};
-    s->tmpfs = arena_memdup(a, &cover, sizeof(cover));
-    s->n_tmpfs = 1;
-    return s->tmpfs ? 1 : -ENOMEM;
+    ret[0] = (struct launch_bind){LAUNCH_MOUNT_HIDE, NULL, parent};
+    ret[1] = (struct launch_bind){LAUNCH_MOUNT_WRITE, own, own};
+    return 2;
 }
 
 /* These mounts are all that such a task sees differently. */
 static int add_binds(const struct driver_task *t, const struct raw_exec_options *o, struct arena *a,
-                     struct unit_sandbox *s, struct err *err)
+                     struct driver_unit *u, struct err *err)
 {
-    struct unit_bind *b = arena_array(a, struct unit_bind, 3 + t->n_mounts);
-    const int bound = b ? bind_allocation(t, a, s, b) : -ENOMEM;
+    struct launch_bind *b = arena_array(a, struct launch_bind, 4 + t->n_mounts);
+    const int bound = b ? bind_allocation(t, a, b) : -ENOMEM;
     if (bound < 0)
         return bound;
     size_t n = (size_t)bound;
     int r = 0;
     if (t->etc_dir) {
-        b[n] = (struct unit_bind){.src = arena_printf(a, "%s/resolv.conf", t->etc_dir),
-                                  .dst = driver_resolv_conf(a)};
-        b[n + 1] =
-            (struct unit_bind){.src = arena_printf(a, "%s/hosts", t->etc_dir), .dst = "/etc/hosts"};
-        r = b[n].src && b[n].dst && b[n + 1].src ? 0 : -ENOMEM;
+        b[n] = (struct launch_bind){
+            LAUNCH_MOUNT_READ, arena_printf(a, "%s/resolv.conf", t->etc_dir), "/etc/resolv.conf"};
+        b[n + 1] = (struct launch_bind){LAUNCH_MOUNT_READ, arena_printf(a, "%s/hosts", t->etc_dir),
+                                        "/etc/hosts"};
+        r = b[n].source && b[n + 1].source ? 0 : -ENOMEM;
         n += 1 + t->own_network; /* In the host's network, the host's `hosts` stays. */
     }
     for (size_t i = 0; r == 0 && i < t->n_mounts; i++) {
         const struct driver_mount *m = &t->mounts[i];
         r = check_mount(m, o, err);
-        b[n++] = (struct unit_bind){
-            .src = m->source, .dst = m->target, .writable = !m->read_only, .recursive = true};
+        b[n++] = (struct launch_bind){m->read_only ? LAUNCH_MOUNT_READ : LAUNCH_MOUNT_WRITE,
+                                      m->source, m->target};
     }
-    s->binds = b;
-    s->n_binds = n;
+    if (n == 0)
+        return r;
+    u->launch.host_binds = b;
+    u->launch.n_host_binds = n;
+    u->spec.notify = "main"; /* The launcher reports why a mount has failed. */
+    u->spec.sandbox.cap_ambient = has_other_user(t) ? LAUNCH_HOST_VIEW_CAPS : 0;
     /* A set-id program must not take a volume's files for the machine's. */
-    s->no_new_privileges |= t->n_mounts > 0 && has_other_user(t);
+    u->spec.sandbox.no_new_privileges |= t->n_mounts > 0 && has_other_user(t);
     return r;
 }
 
@@ -311,7 +307,7 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
             return -ENOMEM;
     }
     ret->launch.cwd = isempty(c->work_dir) ? t->task_dir : c->work_dir;
-    r = add_binds(t, o, a, &ret->spec.sandbox, err);
+    r = add_binds(t, o, a, ret, err);
     if (r == 0)
         r = add_devices(t, a, &ret->spec, err);
     if (r < 0)

@@ -105,9 +105,9 @@ static long read_root_peer_group(long pid)
     return group;
 }
 
-/* systemd first creates a unit's namespace, and then makes its mounts slaves of the host's. A mount
- * between these steps would cover the host's own file. It is not needed either, because systemd has
- * yet to mount the task's files. */
+/* The launcher first creates a task's namespace, and then makes its mounts slaves of the host's. A
+ * mount between these steps would cover the host's own file. It is not needed either, because the
+ * launcher has yet to mount the task's files. */
 static bool may_propagate_to_host(long pid)
 {
     const long group = read_root_peer_group(pid), of_host = read_root_peer_group(getpid());

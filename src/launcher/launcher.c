@@ -179,6 +179,8 @@ int main(int argc __attribute__((unused)), char **argv)
         main_pid_move(CLONE_NEWPID);
     if (flags & LAUNCH_FLAG_SANDBOX)
         sandbox_enter(&in);
+    if (flags & LAUNCH_FLAG_HOST_VIEW)
+        host_view_enter(&in);
     int input = flags & LAUNCH_FLAG_SESSION      ? session_streams(flags)
                 : flags & LAUNCH_FLAG_KEEP_INPUT ? 0
                                                  : open_null();

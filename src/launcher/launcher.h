@@ -90,6 +90,11 @@ void syscall_filter_install(unsigned sets);
 bool sandbox_may_mount(const struct launch_input *in);
 /* Keeps only these capabilities, for good. */
 void sandbox_drop_caps(uint64_t keep);
+/* Keeps only these capabilities, but lets setuid programs gain others. */
+void sandbox_set_caps(uint64_t keep);
+
+/* Makes the mounts of LAUNCH_FLAG_HOST_VIEW, and gives up the lent capabilities (host_view.c). */
+void host_view_enter(const struct launch_input *in);
 
 /* Receives the descriptors of LAUNCH_FLAG_SOCKETS (listen_fds.c). Call it before opening others. */
 void listen_fds_receive(void);

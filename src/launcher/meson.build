@@ -14,7 +14,7 @@ launcher = executable(
   'nomad-launcher',
   'fail.c', 'launcher.c', 'main_pid.c', 'merge.c', 'sandbox.c', 'session.c', '../relay/fd_pass.c',
   '../relay/notify_fd.c', '../systemd/volume_open.c', 'host_files.c', 'owner_map.c',
-  '../systemd/elf_machine.c',
+  '../systemd/elf_machine.c', 'host_view.c',
   'hide.c', 'kernel_fs.c', 'listen_fds.c', 'mounts.c', 'syscall_filter.c', 'user_ns.c', filters,
   include_directories: root_inc,
   implicit_include_directories: false,

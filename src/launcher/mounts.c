@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "launcher/launcher.h"
+#include "systemd/volume_open.h"
 
 _Noreturn void mounts_fail(const char *what, const char *which)
 {
@@ -22,9 +23,9 @@ static int open_entry(int at, const char *name, bool dir)
     int fd = openat(at, name, flags);
     if (fd >= 0 || errno != ENOENT)
         return fd;
-    if (dir)
-        return mkdirat(at, name, 0755) < 0 ? -1 : openat(at, name, flags);
-    return openat(at, name, O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    /* Another task may be creating the same entry. */
+    const int r = dir ? mkdirat(at, name, 0755) : mknodat(at, name, S_IFREG | 0644, 0);
+    return r < 0 && errno != EEXIST ? -1 : openat(at, name, flags);
 }
 
 int mounts_find_target(int base, const char *path, bool is_dir)
@@ -46,6 +47,21 @@ int mounts_find_target(int base, const char *path, bool is_dir)
 int mounts_clone(int at, const char *path)
 {
     return open_tree(at, path, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE);
+}
+
+int mounts_clone_volume(const char *source)
+{
+    const int fd = volume_open(source);
+    const int tree =
+        fd < 0
+            ? fd
+            : open_tree(fd, "", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_EMPTY_PATH | AT_RECURSIVE);
+    if (tree < 0) {
+        errno = fd < 0 ? -fd : errno;
+        mounts_fail("mounting the volume", source);
+    }
+    close(fd);
+    return tree;
 }
 
 int mounts_create(const char *type, const char *options)

@@ -25,6 +25,8 @@ _Noreturn void mounts_fail(const char *what, const char *which);
 int mounts_find_target(int base, const char *path, bool is_dir);
 /* Returns a detached copy of the mounts at a path, or -1 with errno. */
 int mounts_clone(int at, const char *path);
+/* Returns a detached copy of the mounts of a volume (systemd/volume_open.h). */
+int mounts_clone_volume(const char *source);
 /* Creates a file system and returns its detached mount. The options are separated by commas. */
 int mounts_create(const char *type, const char *options);
 /* Sets attributes on a detached tree and attaches it below `base`, or to `base` itself if the

@@ -21,7 +21,6 @@
 
 #include "launcher/launcher.h"
 #include "launcher/mounts.h"
-#include "systemd/volume_open.h"
 
 #define PLAIN (MS_NOSUID | MS_NODEV)
 /* An empty root is mounted here at first: every host has it, and no mount has its source in it. */
@@ -64,16 +63,7 @@ static bool is_volume(const struct launch_mount *m)
 /* While the mounts are still those that the host has, since only those can be shared with it. */
 static void take_volume(struct launch_mount *m)
 {
-    int fd = volume_open(m->source);
-    m->tree =
-        fd < 0
-            ? fd
-            : open_tree(fd, "", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_EMPTY_PATH | AT_RECURSIVE);
-    if (m->tree < 0) {
-        errno = fd < 0 ? -fd : errno;
-        mounts_fail("mounting the volume", m->source);
-    }
-    close(fd);
+    m->tree = mounts_clone_volume(m->source);
     owner_map_apply(m->tree, m->kind);
 }
 
@@ -176,7 +166,7 @@ void sandbox_enter(const struct launch_input *in)
     host_files_reopen_null();
 }
 
-void sandbox_drop_caps(uint64_t keep)
+void sandbox_set_caps(uint64_t keep)
 {
     struct __user_cap_header_struct h = {.version = _LINUX_CAPABILITY_VERSION_3};
     struct __user_cap_data_struct d[2];
@@ -184,10 +174,15 @@ void sandbox_drop_caps(uint64_t keep)
         uint32_t part = (uint32_t)(keep >> (32 * i));
         d[i] = (struct __user_cap_data_struct){part, part, part};
     }
+    if (syscall(SYS_capset, &h, d) < 0)
+        mounts_fail("dropping capabilities", "");
+}
+
+void sandbox_drop_caps(uint64_t keep)
+{
     for (unsigned cap = 0; cap < 64; cap++)
         if (!(keep >> cap & 1) && prctl(PR_CAPBSET_READ, cap, 0, 0, 0) == 1 &&
             prctl(PR_CAPBSET_DROP, cap, 0, 0, 0) < 0)
             mounts_fail("dropping capabilities", "");
-    if (syscall(SYS_capset, &h, d) < 0)
-        mounts_fail("dropping capabilities", "");
+    sandbox_set_caps(keep);
 }

@@ -20,6 +20,17 @@ static void add_text(struct buf *b, const char *z)
     buf_add(b, nonull(z), strlen(nonull(z)) + 1);
 }
 
+static void add_binds(struct buf *b, const struct launch_bind *binds, size_t n,
+                      struct launch_header *h)
+{
+    h->n_mounts = (uint32_t)n;
+    for (size_t i = 0; i < n; i++) {
+        add_text(b, binds[i].kind);
+        add_text(b, binds[i].source);
+        add_text(b, binds[i].target);
+    }
+}
+
 static void add_sandbox(struct buf *b, const struct launch *l, struct launch_header *h)
 {
     const struct launch_sandbox *s = l->sandbox;
@@ -31,16 +42,15 @@ static void add_sandbox(struct buf *b, const struct launch *l, struct launch_hea
     if (s && l->session)
         h->flags |= LAUNCH_FLAG_JOIN;
     add_text(b, s ? s->root : NULL);
+    if (!s && l->n_host_binds) {
+        h->flags |= LAUNCH_FLAG_HOST_VIEW;
+        add_binds(b, l->host_binds, l->n_host_binds, h);
+    }
     if (!s || l->session)
         return;
     h->flags |= LAUNCH_FLAG_SANDBOX | (s->host_pids ? 0 : LAUNCH_FLAG_OWN_PIDS) |
                 (s->host_ipc ? 0 : LAUNCH_FLAG_OWN_IPC);
-    h->n_mounts = (uint32_t)s->n_binds;
-    for (size_t i = 0; i < s->n_binds; i++) {
-        add_text(b, s->binds[i].kind);
-        add_text(b, s->binds[i].source);
-        add_text(b, s->binds[i].target);
-    }
+    add_binds(b, s->binds, s->n_binds, h);
 }
 
 /* The kernel would refuse the command without saying which text is too long. */

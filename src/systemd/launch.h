@@ -23,6 +23,9 @@ struct launch_sandbox {
 
 struct launch {
     const struct launch_sandbox *sandbox; /* NULL: none */
+    const struct launch_bind
+        *host_binds; /* These apply without a sandbox: LAUNCH_FLAG_HOST_VIEW. */
+    size_t n_host_binds;
     bool session; /* beside a running task, whose sandbox it joins: src/launcher/session.c */
     bool terminal;
     bool raw_terminal;       /* The program only passes the bytes on to another terminal. */

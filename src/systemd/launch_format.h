@@ -31,6 +31,9 @@ enum launch_flags {
     LAUNCH_FLAG_RAW_TERMINAL = 1 << 10, /* The terminal neither echoes nor edits its input. */
     /* Descriptor 1 is a socket, which delivers the task's stdout and then its listening sockets. */
     LAUNCH_FLAG_SOCKETS = 1 << 11,
+    /* The mounts are added to the host's file system. Their kinds are LAUNCH_MOUNT_WRITE, _READ and
+     * _HIDE, and their sources must exist. */
+    LAUNCH_FLAG_HOST_VIEW = 1 << 12,
 };
 
 #define LAUNCH_FILES 65536 /* what tasks of Nomad's package inherit */
@@ -72,6 +75,8 @@ enum launch_flags {
 #define LAUNCH_NODE_CAPS (1ULL << 27) /* LAUNCH_MOUNT_NODE needs mknod in addition. */
 /* LAUNCH_MOUNT_OWNER needs setgid, setuid and setfcap in addition. */
 #define LAUNCH_OWNER_CAPS (1ULL << 6 | 1ULL << 7 | 1ULL << 31)
+/* LAUNCH_FLAG_HOST_VIEW needs dac_override, setgid, setuid and sys_admin. */
+#define LAUNCH_HOST_VIEW_CAPS (1ULL << 1 | 1ULL << 6 | 1ULL << 7 | 1ULL << 21)
 
 /* On failure the launcher moves the read position of descriptor 0, which the agent shares, to here.
  * If the program is for another architecture, it adds the program's ELF machine number. */

@@ -197,15 +197,7 @@ static void add_lifecycle(struct unit_props *p, const struct unit_spec *s)
 static void add_files(struct unit_props *p, const struct unit_spec *s)
 {
     const struct unit_sandbox *x = &s->sandbox;
-    size_t writable = 0;
-    for (size_t i = 0; i < x->n_binds; i++)
-        writable += x->binds[i].writable;
     add_str(p, "RootDirectory", x->root_directory);
-    if (writable)
-        add(p, "BindPaths", (struct unit_prop){.type = PROP_BINDS, .spec = s, .u64 = 1});
-    if (writable < x->n_binds)
-        add(p, "BindReadOnlyPaths", (struct unit_prop){.type = PROP_BINDS, .spec = s, .u64 = 0});
-    add_pairs(p, "TemporaryFileSystem", x->tmpfs, x->n_tmpfs);
     add_strings(p, "ReadOnlyPaths", x->read_only_paths);
     add_strings(p, "ReadWritePaths", x->read_write_paths);
     add_strings(p, "InaccessiblePaths", x->inaccessible_paths);

@@ -18,7 +18,6 @@ enum unit_prop_type {
     PROP_STRINGS, /* as */
     PROP_FIELDS,  /* aay: node id, then the strings */
     PROP_EXEC,    /* a(sasb): s, strings */
-    PROP_BINDS,   /* a(ssbt), those with .writable == u64 */
     PROP_PAIRS,   /* a(ss) */
     PROP_FILTER,  /* (bas), an allow list */
     PROP_OF_PATH, /* a(st): s, u64 */

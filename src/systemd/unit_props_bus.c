@@ -3,8 +3,6 @@
  * sd-bus refuses to send a message that a failed append left half-made. */
 #include "systemd/unit_props.h"
 
-#include <sys/mount.h>
-
 #define NODE_FIELD "NOMAD_NODE_ID="
 
 static int put_strings(sd_bus_message *m, const char *const *v)
@@ -28,18 +26,6 @@ static int put_exec(sd_bus_message *m, const char *program, const char *const *a
         r = sd_bus_message_append(m, "b", false);
     if (r >= 0)
         r = sd_bus_message_close_container(m);
-    return r < 0 ? r : sd_bus_message_close_container(m);
-}
-
-static int put_binds(sd_bus_message *m, const struct unit_sandbox *x, bool writable)
-{
-    int r = sd_bus_message_open_container(m, 'a', "(ssbt)");
-    for (size_t i = 0; i < x->n_binds && r >= 0; i++) {
-        const struct unit_bind *b = &x->binds[i];
-        if (b->writable == writable)
-            r = sd_bus_message_append(m, "(ssbt)", b->src, b->dst, (int)b->ignore_missing,
-                                      b->recursive ? (uint64_t)MS_REC : UINT64_C(0));
-    }
     return r < 0 ? r : sd_bus_message_close_container(m);
 }
 
@@ -76,11 +62,10 @@ static int put_filter(sd_bus_message *m, const char *const *calls)
 }
 
 static const char *const signatures[PROP_TYPE_MAX] = {
-    [PROP_STRING] = "s",      [PROP_BOOL] = "b",      [PROP_I32] = "i",
-    [PROP_U64] = "t",         [PROP_FD] = "h",        [PROP_BYTES] = "ay",
-    [PROP_STRINGS] = "as",    [PROP_FIELDS] = "aay",  [PROP_EXEC] = "a(sasb)",
-    [PROP_BINDS] = "a(ssbt)", [PROP_PAIRS] = "a(ss)", [PROP_FILTER] = "(bas)",
-    [PROP_OF_PATH] = "a(st)",
+    [PROP_STRING] = "s",    [PROP_BOOL] = "b",       [PROP_I32] = "i",
+    [PROP_U64] = "t",       [PROP_FD] = "h",         [PROP_BYTES] = "ay",
+    [PROP_STRINGS] = "as",  [PROP_FIELDS] = "aay",   [PROP_EXEC] = "a(sasb)",
+    [PROP_PAIRS] = "a(ss)", [PROP_FILTER] = "(bas)", [PROP_OF_PATH] = "a(st)",
 };
 
 static int put_value(sd_bus_message *m, const struct unit_prop *p)
@@ -104,8 +89,6 @@ static int put_value(sd_bus_message *m, const struct unit_prop *p)
         return put_fields(m, p->spec->node_id, p->strings);
     case PROP_EXEC:
         return put_exec(m, p->s, p->strings);
-    case PROP_BINDS:
-        return put_binds(m, &p->spec->sandbox, p->u64);
     case PROP_PAIRS:
         return put_pairs(m, p->pairs, p->u64);
     case PROP_FILTER:

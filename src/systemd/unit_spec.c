@@ -64,15 +64,6 @@ static int check_limits(const struct unit_limits *l, struct err *err)
 static int check_sandbox(const struct unit_sandbox *s, struct err *err)
 {
     int r = check_path("root directory", s->root_directory, err);
-    for (size_t i = 0; i < s->n_binds && r == 0; i++) {
-        r = check_path("bind source", s->binds[i].src, err);
-        if (r == 0)
-            r = check_path("bind destination", s->binds[i].dst, err);
-        if (r == 0 && (isempty(s->binds[i].src) || isempty(s->binds[i].dst)))
-            r = err_set(err, -EINVAL, "bind: source and destination are required");
-    }
-    for (size_t i = 0; i < s->n_tmpfs && r == 0; i++)
-        r = check_path("tmpfs", s->tmpfs[i].a, err);
     for (size_t i = 0; i < s->n_devices && r == 0; i++)
         r = check_text("device", s->devices[i].a, err);
     if (r == 0)

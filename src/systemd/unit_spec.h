@@ -22,20 +22,12 @@ struct unit_limits {
     uint64_t io_read_bytes, io_write_bytes, io_read_ops, io_write_ops; /* per second */
 };
 
-struct unit_bind {
-    const char *src, *dst;
-    bool writable, recursive, ignore_missing;
-};
 struct unit_pair {
-    const char *a, *b; /* path and options; device and "rwm" */
+    const char *a, *b; /* device and "rwm" */
 };
 
 struct unit_sandbox {
     const char *root_directory;
-    const struct unit_bind *binds;
-    size_t n_binds;
-    const struct unit_pair *tmpfs; /* path, "size=1m,mode=0700" */
-    size_t n_tmpfs;
     const struct unit_pair *devices; /* node, "rwm"; non-empty closes all others */
     size_t n_devices;
     const char *const *read_only_paths, *const *read_write_paths, *const *inaccessible_paths;

@@ -139,6 +139,29 @@ def test_a_volume_may_be_anywhere_in_an_isolated_task(agent):
     purge(agent, "places")
 
 
+NESTED = """
+cat /led/it; touch /led/in/by-user && echo written; touch /led/x 2>/dev/null || echo read-only
+grep -cE '^Cap(Inh|Prm|Eff|Amb):.0+$' /proc/self/status; stat -c %U:%G /led/in/by-user
+"""
+
+
+def test_a_raw_exec_user_gets_nested_volumes_and_no_privileges(agent):
+    """The inner volume is listed first, and the outer one's destination is a dangling link."""
+    host = agent.host
+    host.run("sh", "-c", "ln -s srv/far/away /led; chmod 777 /srv/rooted")
+    mounts = mount("data", "/led/in") + mount("rooted", "/led", "read_only = true")
+    user = tasks(NESTED, mounts + 'user = "daemon"\n', ["raw_exec"])
+    agent.run_job(group("user", volume("data"), volume("rooted"), *user))
+    (alloc,) = agent.wait_allocs("user", status="complete")
+    host.run("chmod", "755", "/srv/rooted")
+    said = ["fixed", "written", "read-only", "4", "daemon:daemon"]
+    wait_until(lambda: log(agent, alloc, "raw_exec").split() == said, what="what the task saw")
+    points = ["/srv/far", "/srv/far/away", "/srv/rooted/in"]
+    assert host.run("stat", "-c", "%U:%G:%a", *points).stdout.split() == ["root:root:755"] * 3
+    assert mounts_below(host, "/srv/") == []
+    purge(agent, "user")
+
+
 def test_a_machine_and_a_jvm_find_their_files_in_a_volume(agent):
     for program in ("java", "qemu-system-x86_64"):
         if not shutil.which(program):
@@ -183,7 +206,7 @@ def test_directories_are_made_once(agent):
     wait_until(lambda: "new" in offered(agent), what="a volume that a reload brings")
 
 
-@pytest.mark.parametrize("driver", ["exec", "docker"])
+@pytest.mark.parametrize("driver", DRIVERS)
 def test_a_directory_that_vanishes_is_named(agent, driver):
     """No driver recreates it, because an empty directory would hide the loss of a disk."""
     host = agent.host
@@ -206,7 +229,7 @@ def test_no_link_of_a_tasks_leads_out_of_a_volume(agent):
     agent.host.run("ln", "-sfn", "/etc", "/srv/data/inner")
     agent.send(signal.SIGHUP)
     wait_until(lambda: "inner" in offered(agent), what="the volume")
-    for driver in ["exec", "docker"]:
+    for driver in DRIVERS:
         agent.run_job(group("led", volume("inner"), *tasks("true", mount("inner", "/x"), [driver])))
         (alloc,) = agent.wait_allocs("led", status="failed")
         said = [event["DisplayMessage"] for event in events(agent, alloc, task=driver)]
@@ -281,13 +304,13 @@ def test_a_read_only_volume_is_read_only_with_all_its_mounts(agent):
     host = agent.host
     host.run("sh", "-c", "mkdir -p /srv/fixed/more && mount -t tmpfs none /srv/fixed/more")
     script = "touch /fixed/more/$DRIVER && echo writable || echo read-only"
-    parts = tasks(script, mount("fixed", "/fixed"), ["exec", "docker"])
+    parts = tasks(script, mount("fixed", "/fixed"))
     agent.run_job(group("recursive", volume("fixed", more="read_only = true"), *parts))
     (alloc,) = agent.wait_allocs("recursive", status="complete")
-    said = [wait_until(lambda d=d: log(agent, alloc, d), what=d) for d in ["exec", "docker"]]
+    said = [wait_until(lambda d=d: log(agent, alloc, d), what=d) for d in DRIVERS]
     purge(agent, "recursive")
     host.run("sh", "-c", "umount /srv/fixed/more && rmdir /srv/fixed/more")
-    assert said == ["read-only\n"] * 2
+    assert said == ["read-only\n"] * len(DRIVERS)
 
 
 MADE = """

@@ -45,9 +45,8 @@ int task_csi_resolve_mount(const struct task_runner *tr, struct arena *a, const 
                           : err_set(err, -ENODEV, "CSI volume \"%s\" is not mounted", volume_id);
     const bool is_device =
         S_ISBLK(r->mode) && task_has_own_root(tr) && (r->is_mount_point || r->follows_links);
-    const char *source =
-        csi_host_path(a, env->config.state_dir, r->claim, csi_target_path(a, r->claim),
-                      r->follows_links || is_device || !task_has_own_root(tr));
+    const char *source = csi_host_path(a, env->config.state_dir, r->claim,
+                                       csi_target_path(a, r->claim), r->follows_links || is_device);
     if (!source)
         return -ENOMEM;
     if (!is_device) {

@@ -71,7 +71,7 @@ static void exec_gives_them_to_its_launcher(void **state)
     assert_string_equal(mounting.launch.sandbox->binds[s->n_binds - 1].kind, "vb");
 }
 
-static void raw_exec_gives_them_to_systemd(void **state)
+static void raw_exec_gives_them_to_its_launcher(void **state)
 {
     static const char *dirs[] = {"/bin"};
     const struct raw_exec_options o = {.enabled = true};
@@ -82,16 +82,18 @@ static void raw_exec_gives_them_to_systemd(void **state)
     struct err err = {0};
     if (translate(a, &raw_exec_driver, &o, NULL, mounts, 2, &u, &err) < 0)
         fail_msg("%s", err.text);
-    const struct unit_sandbox *s = &u.spec.sandbox;
-    assert_int_equal(s->n_binds, 2);
-    assert_true(s->binds[0].writable && s->binds[0].recursive && !s->binds[1].writable);
-    assert_string_equal(s->binds[1].src, "/srv/keys");
-    assert_string_equal(s->binds[1].dst, "/keys");
-    assert_false(s->no_new_privileges);
+    const struct launch_bind *binds = u.launch.host_binds;
+    assert_int_equal(u.launch.n_host_binds, 2);
+    assert_string_equal(binds[0].kind, LAUNCH_MOUNT_WRITE);
+    assert_string_equal(binds[1].kind, LAUNCH_MOUNT_READ);
+    assert_string_equal(binds[1].source, "/srv/keys");
+    assert_string_equal(binds[1].target, "/keys");
+    assert_false(u.spec.sandbox.no_new_privileges);
     assert_int_equal(translate(a, &raw_exec_driver, &o, "nobody", mounts, 2, &u, &err), 0);
     assert_true(u.spec.sandbox.no_new_privileges);
     assert_int_equal(translate(a, &raw_exec_driver, &o, NULL, mounts, 3, &u, &err), -EINVAL);
-    assert_int_equal(translate(a, &raw_exec_driver, &o, NULL, &trap, 1, &u, &err), -EPERM);
+    assert_int_equal(translate(a, &raw_exec_driver, &o, NULL, &trap, 1, &u, &err), 0);
+    assert_string_equal(u.launch.host_binds[0].source, trap.source);
     assert_int_equal(translate(a, &raw_exec_driver, &limited, NULL, mounts, 1, &u, &err), -EPERM);
 }
 
@@ -160,7 +162,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(exec_gives_them_to_its_launcher),
-        cmocka_unit_test(raw_exec_gives_them_to_systemd),
+        cmocka_unit_test(raw_exec_gives_them_to_its_launcher),
         cmocka_unit_test(docker_gets_them_by_mounts_of_roots),
         cmocka_unit_test(only_the_operators_links_lead_to_a_volume),
     };

@@ -188,16 +188,12 @@ static void a_slice_carries_limits_only(void **state)
 
 static void sandbox_fields_become_their_properties(void **state)
 {
-    const struct unit_bind binds[] = {{.src = "/a", .dst = "/b"},
-                                      {.src = "/c", .dst = "/d", .writable = true}};
     const struct unit_pair devices[] = {{"/dev/null", "rwm"}};
     const struct unit_rlimit rlimits[] = {{"NOFILE", 99}};
     const char *const filter[] = {"@system-service", NULL};
     struct unit_spec s = minimal();
     struct unit_props p;
-    s.sandbox = (struct unit_sandbox){.binds = binds,
-                                      .n_binds = 2,
-                                      .devices = devices,
+    s.sandbox = (struct unit_sandbox){.devices = devices,
                                       .n_devices = 1,
                                       .set_cap_bounding = true,
                                       .no_new_privileges = true,
@@ -212,8 +208,6 @@ static void sandbox_fields_become_their_properties(void **state)
     s.main_first = true;
     assert_int_equal(unit_spec_check(&s, NULL), 0);
     assert_int_equal(unit_props_of_spec(&s, false, &p), 0);
-    assert_int_equal(want(&p, "BindPaths", PROP_BINDS)->u64, 1);
-    assert_int_equal(want(&p, "BindReadOnlyPaths", PROP_BINDS)->u64, 0);
     assert_string_equal(want(&p, "DevicePolicy", PROP_STRING)->s, "closed");
     assert_int_equal(want(&p, "CapabilityBoundingSet", PROP_U64)->u64, 0);
     assert_null(unit_props_find(&p, "AmbientCapabilities"));
@@ -230,7 +224,6 @@ static void sandbox_fields_become_their_properties(void **state)
 
 static void bad_specs_are_refused_with_the_fields_name(void **state)
 {
-    const struct unit_bind no_dst[] = {{.src = "/a"}};
     struct unit_spec rows[11];
     const char *words[11];
     size_t n = 0;
@@ -250,7 +243,6 @@ static void bad_specs_are_refused_with_the_fields_name(void **state)
     ROW("cpu weight", s.limits.cpu_weight = 10001);
     ROW("allowed cpus", s.limits.allowed_cpus = "0-");
     ROW("io path", s.limits.io_read_ops = 5);
-    ROW("bind", (s.sandbox.binds = no_dst, s.sandbox.n_binds = 1));
     ROW("description", s.description = "a\nb");
     for (size_t i = 0; i < n; i++) {
         struct err err = {""};
