@@ -22,7 +22,7 @@
 #include "drivers/docker/tidy.h"
 #include "drivers/driver.h"
 #include "base/pidfd.h"
-#include "drivers/podman/shutdown.h"
+#include "drivers/docker/shutdown.h"
 
 #define CALL_TIMEOUT (5 * NSEC_MIN) /* of a dockerd that is busy */
 #define PING_TIMEOUT (10 * NSEC_SEC)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "drivers/podman/shutdown.h"
+#include "drivers/docker/shutdown.h"
 
 #include <errno.h>
 #include <fcntl.h>
