@@ -70,6 +70,8 @@ static void add_obstacle(struct survey *s, const struct obstacle *o)
 static bool covers_node(const struct fit *fit, const struct allocation *x)
 {
     const struct job *j = fit->f->job;
+    if (alloc_terminal(x) && j->type == JOB_SYSTEM && j->stable && x->job_version != j->version)
+        return false;
     return x->job_create_index == j->create_index && streq(x->task_group, fit->f->group->name) &&
            (!alloc_terminal(x) || sched_needs_ended(j, x)) &&
            (!fit->replaces || x->job_version == j->version);
