@@ -8,6 +8,7 @@
 #include "base/zalloc.h"
 #include "rpc/authorize.h"
 #include "rpc/messages_scaling.h"
+#include "rpc/route.h"
 #include "server/await.h"
 #include "server/keys/signing.h"
 #include "server/write.h"
@@ -15,6 +16,7 @@
 struct queries {
     struct list waiting;
     nsec_t leader_heard; /* Access is atomic. */
+    nsec_t dismiss_at;   /* It is 0 while there is a leader. */
 };
 
 struct queries *queries_new(struct arena *a)
@@ -37,7 +39,8 @@ struct waiting {
     struct state_key key;
     struct store_watch watch;
     struct env_timer *timer;
-    bool woken;                                         /* its turn will come */
+    bool is_ahead; /* It fails, because this server has no leader and an older state. */
+    bool woken;    /* its turn will come */
     void (*again)(void *server, struct rpc_call *call); /* no read: see server/await.h */
 };
 
@@ -240,6 +243,8 @@ static void on_turn(void *arg)
     w->woken = false;
     if (!w->call)
         free(w);
+    else if (w->is_ahead)
+        rpc_fail(stop_waiting(w), 500, "No cluster leader");
     else if (!is_old_news(w))
         look_again(w);
 }
@@ -442,7 +447,26 @@ void server_read(struct server *s, struct rpc_call *call, server_read_cb read)
     server_read_digest(s, call, read, NULL);
 }
 
-void queries_set_leader_contact(struct queries *q, nsec_t when)
+/* A caller that has seen a newer state must not be taken back to this one. */
+static void dismiss_query(struct waiting *w, uint64_t index)
 {
+    w->digest = NULL;
+    w->is_ahead = rpc_common_of(w->call)->min_query_index > index;
+    wake(w);
+}
+
+void queries_set_leader_contact(struct server *s, nsec_t when)
+{
+    struct queries *q = s->queries;
+    const nsec_t now = s->env->mono(s->env);
+    const bool is_due = !when && q->dismiss_at && q->dismiss_at <= now;
     __atomic_store_n(&q->leader_heard, when, __ATOMIC_RELAXED);
+    if (when || is_due || !q->dismiss_at)
+        q->dismiss_at = when ? 0 : now + RPC_HOLD;
+    if (!is_due)
+        return;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    list_for_each_safe (it, &q->waiting)
+        if (list_item(it, struct waiting, link)->read)
+            dismiss_query(list_item(it, struct waiting, link), state_index(snap));
 }

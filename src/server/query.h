@@ -63,8 +63,10 @@ static inline void server_release_snap(void *pin)
     state_unpin(pin);
 }
 /* Records the last contact with the leader, which responses report. The time is monotonic; it is
- * INT64_MAX on the leader, and 0 without a leader. */
-void queries_set_leader_contact(struct queries *q, nsec_t when);
+ * INT64_MAX on the leader, and 0 without a leader. A server without one may be cut off, so it ends
+ * its blocking queries every RPC_HOLD, and their callers can turn to another. Call this regularly
+ * on the event loop. */
+void queries_set_leader_contact(struct server *s, nsec_t when);
 
 /* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct queries *queries_new(struct arena *a);

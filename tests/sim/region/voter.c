@@ -200,6 +200,7 @@ static void on_tick(void *ctx)
     m->tick = NULL;
     if (!m->up)
         return;
+    queries_set_leader_contact(&m->s, raft_leader(m->r.raft).b[0] ? m->v.now : 0);
     struct raft_event ev = {.type = RAFT_EV_TICK, .now = m->v.now};
     after(m, raft_deadline(m->r.raft) <= m->v.now ? replica_event(&m->r, &ev) : 0);
 }

@@ -161,6 +161,33 @@ static void a_wait_ends_at_its_deadline_with_what_there_is(void **state)
     assert_true(a.done);
 }
 
+static void report_contact(struct srv *x, int second, bool has_leader)
+{
+    venv_run(&x->v, NOW + second * NSEC_SEC);
+    queries_set_leader_contact(&x->s, has_leader ? x->v.now : 0);
+    srv_run_loop(x);
+}
+
+static void a_server_without_a_leader_does_not_keep_its_callers_waiting(void **state)
+{
+    struct srv *x = *state;
+    struct answer current, ahead;
+    fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
+    get_job(x, "web", 1, 0, &current);
+    get_job(x, "web", 2, 0, &ahead);
+    for (int second = 1; second < 11; second++)
+        report_contact(x, second, second == 5);
+    assert_false(current.done || ahead.done);
+    report_contact(x, 11, false);
+    assert_true(current.done && current.found);
+    assert_string_equal(ahead.text, "No cluster leader");
+    get_job(x, "web", 1, 0, &current);
+    report_contact(x, 15, false);
+    assert_false(current.done);
+    report_contact(x, 16, false);
+    assert_true(current.done);
+}
+
 /* Three tokens: the first ends in time, the second is deleted, the third's policy is. */
 static void close_to_most(struct srv *x)
 {
@@ -867,6 +894,7 @@ int main(void)
         T(a_wait_ends_at_its_deadline_with_what_there_is),
         T(who_waits_is_told_only_what_is_allowed_by_then),
         T(waiting_reads_end_when_the_server_does),
+        T(a_server_without_a_leader_does_not_keep_its_callers_waiting),
         T(a_write_answers_with_the_index_it_was_applied_at),
         T(the_end_of_a_job_is_evaluated_with_the_priority_asked_for),
         T(refused_writes_say_why),
