@@ -154,3 +154,8 @@ void rpc_preauthorize(struct rpc_table *t, struct rpc_call *call)
     rpc_normalize(call, false);
     rpc_check(t, call);
 }
+
+bool caller_may_cb(const void *call, enum capability c, const char *ns)
+{
+    return caller_may(call, c, ns, NULL);
+}

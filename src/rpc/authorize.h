@@ -39,6 +39,8 @@ bool rpc_still_allowed(struct rpc_table *t, struct rpc_call *call);
 /* Returns whether the caller has the capability (see acl_may()). Always true if ACLs are
  * disabled. */
 bool caller_may(const struct rpc_call *call, enum capability c, const char *ns, const char *name);
+/* This is caller_may() without a name, as a callback whose context is the call. */
+bool caller_may_cb(const void *call, enum capability c, const char *ns);
 
 /* Like caller_may(), but a refusal is logged, and call->err names the missing capability. */
 bool caller_require(struct rpc_call *call, enum capability c, const char *ns, const char *name);

@@ -10,12 +10,6 @@
 #include "drivers/csi_order.h"
 #include "drivers/traits.h"
 
-bool task_has_own_root(const struct task_runner *tr)
-{
-    const struct driver *d = driver_find(tr->task->driver);
-    return d && d->own_root;
-}
-
 int task_csi_order_unit(const struct task_runner *tr, struct arena *a, struct unit_spec *spec)
 {
     static const char *const anchor[] = {CSI_ORDER_UNIT, NULL};
@@ -43,8 +37,8 @@ int task_csi_resolve_mount(const struct task_runner *tr, struct arena *a, const 
     if (!r)
         return t->command ? 0
                           : err_set(err, -ENODEV, "CSI volume \"%s\" is not mounted", volume_id);
-    const bool is_device =
-        S_ISBLK(r->mode) && task_has_own_root(tr) && (r->is_mount_point || r->follows_links);
+    const bool is_device = S_ISBLK(r->mode) && task_runner_root(tr).own_root &&
+                           (r->is_mount_point || r->follows_links);
     const char *source = csi_host_path(a, env->config.state_dir, r->claim,
                                        csi_target_path(a, r->claim), r->follows_links || is_device);
     if (!source)
@@ -88,7 +82,7 @@ int task_csi_add_plugin_mounts(const struct task_runner *tr, struct arena *a,
                                struct driver_mount *mounts, size_t *n)
 {
     const struct csi_plugin_config *c = tr->task->csi_plugin;
-    if (!c || !task_has_own_root(tr))
+    if (!c || !task_runner_root(tr).own_root)
         return 0;
     const struct driver_mount all[CSI_PLUGIN_MOUNTS] = {
         {task_csi_base_dir(tr, a), path_clean(a, nonull(c->base_dir)), "bidirectional",

@@ -19,7 +19,6 @@ static inline bool task_csi_is_unready(const struct task_runner *tr)
     return tr->status.outages & 1U << OUTAGE_PLUGIN;
 }
 
-bool task_has_own_root(const struct task_runner *tr);
 /* These return a plugin's directories on the host, or NULL if memory is short. */
 const char *task_csi_socket_dir(const struct task_runner *tr, struct arena *a);
 const char *task_csi_base_dir(const struct task_runner *tr, struct arena *a);

@@ -128,7 +128,7 @@ static void announce_plugin(void *owner)
                                            tr->ctx->id,
                                            tr->ctx->alloc->create_index,
                                            dir ? arena_concat(a, dir, "/", CSI_SOCKET) : NULL,
-                                           task_has_own_root(tr),
+                                           task_runner_root(tr).own_root,
                                            on_health,
                                            tr};
     struct csi_local_instance **x =

@@ -49,15 +49,10 @@ struct csi_volume_view *csi_view_volume_stub(struct csi_viewer *w, const struct 
     return arena_memdup(w->call->arena, &view, sizeof(view));
 }
 
-static bool may_cb(const void *call, enum capability c, const char *ns)
-{
-    return caller_may(call, c, ns, NULL);
-}
-
 const char *csi_view_claim_status(struct csi_viewer *w, const struct csi_claim *c)
 {
     const struct diagnosis_input in = {
-        .snap = w->snap, .now = w->now, .may_cb = may_cb, .ctx = w->call};
+        .snap = w->snap, .now = w->now, .may_cb = caller_may_cb, .ctx = w->call};
     if (!w->diagnoser)
         w->diagnoser = diagnoser_new(w->call->arena, &in);
     return w->diagnoser ? diagnose_csi_claim(w->diagnoser, c) : NULL;

@@ -10,11 +10,6 @@
 #include "server/query.h"
 #include "state/cause_records.h"
 
-static bool caller_may_cb(const void *call, enum capability c, const char *ns)
-{
-    return caller_may(call, c, ns, NULL);
-}
-
 static const struct volume *find_held_volume(struct arena *a, const struct snap *snap,
                                              const struct node *n, nsec_t now, const char **ret_why)
 {
