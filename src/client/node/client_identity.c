@@ -91,6 +91,8 @@ int client_load_identity(struct client *c, struct err *err)
     const char *dir = c->env.config.state_dir;
     if (mkdir(c->env.config.data_dir, 0755) < 0 && errno != EEXIST)
         return err_errno(err, -errno, "cannot make %s", c->env.config.data_dir);
+    /* Users of tasks have to enter it, but whatever needs it first would make it private. */
+    (void)mkdir(c->env.config.run_dir, 0755);
     if (mkdir(dir, 0700) < 0 && errno != EEXIST)
         return err_errno(err, -errno, "cannot make %s", dir);
     int r = load_or_create_id(dir, "client-id", &c->env.node_id, err);
