@@ -116,3 +116,9 @@ test(
   executable('test-client-plugin-limits', 'test_plugin_limits.c', dependencies: [client, cmocka]),
   suite: 'unit',
 )
+test(
+  'client-csi_record',
+  executable('test-client-csi_record', 'test_csi_record.c', dependencies: [client, cmocka]),
+  args: [meson.project_source_root() / 'tests' / 'golden' / 'csi-mount-1.record'],
+  suite: 'unit',
+)
