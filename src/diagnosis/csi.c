@@ -95,6 +95,16 @@ static struct wait step_wait(struct diagnoser *d, const struct csi_claim *c)
     return w;
 }
 
+static struct wait mounted_wait(struct diagnoser *d, const struct csi_claim *c)
+{
+    const struct node *n = state_get_node(d->in.snap, &c->node_id);
+    if (!n || omap_get(&n->csi_nodes, nonull(c->plugin_id)))
+        return (struct wait){0};
+    const struct csi_misfit m = {CSI_NO_PLUGIN, c};
+    return (struct wait){phrase(d, "it cannot be released while %s",
+                                misfit_clause(d, &m, node_phrase(d, &c->node_id)))};
+}
+
 /* --- waiting claims --- */
 
 static struct wait holder_wait(struct diagnoser *d, const struct csi_misfit *m)
@@ -120,7 +130,7 @@ static struct wait claim_wait(struct diagnoser *d, const struct csi_claim *c)
 {
     const struct csi_draft draft = {d->in.snap};
     if (c->step == CSI_MOUNTED && !c->expand_to)
-        return (struct wait){0};
+        return mounted_wait(d, c);
     if (csi_awaits_reports(d->in.snap, d->in.now))
         return (struct wait){CSI_AWAITS_REPORTS};
     if (c->step != CSI_WAITING)

@@ -211,7 +211,7 @@ def test_a_plugin_that_never_becomes_ready_is_restarted_and_then_forgotten(agent
     assert [plugin["ID"] for plugin in agent.get("/v1/plugins?type=csi")] == ["test"]
 
 
-def test_a_task_does_not_start_on_a_mount_that_stays_in_the_plugins_namespace(agent):
+def test_a_task_waits_until_its_mount_has_reached_the_host(agent, storage):
     text = plugin_job("private", flags="-without attach,stage")
     agent.run_job(text.replace("exec /usr", "exec unshare --mount /usr"))
     csi.wait_plugin(agent, "private")
@@ -219,9 +219,33 @@ def test_a_task_does_not_start_on_a_mount_that_stays_in_the_plugins_namespace(ag
     agent.run_job(user_job("private", "private"))
     wait_claim(agent, "private", "mounting", "has not reached the host")
     agent.wait_allocs("private", "pending")
+    # The mount of a slow FUSE daemon looks the same until it appears.
+    target = "/var/lib/nomad/client/csi/node/private/per-alloc/*/*/*"
+    agent.host.run("sh", "-c", f"mount -t tmpfs late {target}")
+    agent.wait_allocs("private")
+    assert succeeded(storage, "private") == ["NodePublishVolume"]
     purge(agent, "private")
     wait_released(agent, "private")
     purge(agent, "private-monolith")
+
+
+def test_stopping_a_plugin_that_is_in_use_causes_a_warning(agent):
+    text = plugin_job("used", flags="-without attach")
+    agent.run_job(text)
+    csi.wait_plugin(agent, "used")
+    create_volume(agent, "used", plugin="used")
+    agent.run_job(user_job("used", "used"))
+    agent.wait_allocs("used")
+    warning = 'stops CSI plugin "used" while its volumes are in use'
+    plan = partial(agent.cli, "job", "plan", "-", check=False)
+    assert warning not in plan(stdin=plugin_job("used")).stdout
+    assert warning in plan(stdin=text.replace("dc1", "other")).stdout
+    assert warning in agent.cli("job", "stop", "-detach", "used-monolith").stderr
+    wait_claim(agent, "used", "mounted", 'cannot be released while plugin "used" is not running')
+    purge(agent, "used")
+    agent.run_job(text)
+    wait_released(agent, "used")
+    assert agent.cli("job", "stop", "-detach", "-purge", "used-monolith").stderr == ""
 
 
 @pytest.fixture

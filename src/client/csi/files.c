@@ -109,10 +109,11 @@ static int await_mount(struct csi_file_work *w, const char *target, const char *
             return 0;
         usleep(INTERVAL_US);
     }
+    w->is_absent = true;
     w->is_staging_dead = w->record->stages && is_bare_directory(w, staging);
     return err_set(&w->err, -ENODEV,
-                   "the plugin's mount has not reached the host; run the plugin in a privileged "
-                   "container, and keep the data directory on a shared mount");
+                   "the plugin's mount has not reached the host; if that lasts, run the plugin in "
+                   "a privileged container, and keep the data directory on a shared mount");
 }
 
 static int write_record(struct csi_file_work *w)

@@ -33,6 +33,7 @@ struct csi_mount {
     bool is_dead, is_staging_dead; /* The mount has to be replaced. */
     bool is_revoked;
     nsec_t checked_at, unused_since;
+    nsec_t awaited_until; /* A new mount has until then to appear. */
     uint64_t checked_recoveries;
     int64_t expanding_to, expanded_to;
 };

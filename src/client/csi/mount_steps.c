@@ -5,6 +5,8 @@
 #include "client/csi/mount.h"
 #include "drivers/command.h"
 
+#define APPEARS_WITHIN (2 * NSEC_MIN)
+
 static void fail_step(struct csi_mount *mount, int32_t code, const char *text)
 {
     csi_retry_fail(&mount->retry, mount->record->claim, code, text);
@@ -16,7 +18,9 @@ static void fail_step(struct csi_mount *mount, int32_t code, const char *text)
 static void finish_check(struct csi_mount *mount, const struct csi_file_work *w)
 {
     if (w->result < 0) {
-        mount->is_dead |= w->result != -EMFILE && w->result != -ENFILE && w->result != -ENOMEM;
+        mount->is_dead |=
+            w->is_absent ? now_mono() >= mount->awaited_until
+                         : w->result != -EMFILE && w->result != -ENFILE && w->result != -ENOMEM;
         mount->is_staging_dead |= mount->is_dead && w->is_staging_dead;
         fail_step(mount, GRPC_INTERNAL, w->err.text);
         return;
@@ -102,6 +106,10 @@ static void on_response(void *ctx, const struct csi_response *r)
 {
     struct csi_mount *mount = ctx;
     mount->is_calling = false;
+    if (mount->step == MOUNT_PUBLISH) {
+        mount->awaited_until = now_mono() + APPEARS_WITHIN;
+        mount->checked_recoveries = mount->manager->recoveries;
+    }
     if (r->code == GRPC_OK && mount->step == MOUNT_READY) {
         mount->expanded_to = mount->expanding_to;
         csi_retry_clear(&mount->retry);

@@ -140,6 +140,8 @@ static void advance_up(struct csi_mount *mount, const struct csi_assignment *wor
     if (mount->step == MOUNT_READY && mount->checked_recoveries != m->recoveries)
         mount->step = MOUNT_CHECK; /* FUSE mounts die with their plugin. */
     if (mount->step == MOUNT_CHECK) {
+        if (mount->checked_recoveries != m->recoveries)
+            mount->awaited_until = 0;
         mount->checked_recoveries = m->recoveries;
         if (csi_retry_is_due(m, &mount->retry, work ? work->volume : NULL))
             csi_mount_start_step(mount, NULL, NULL);

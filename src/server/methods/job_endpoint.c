@@ -13,6 +13,7 @@
 #include "rpc/messages_job.h"
 #include "rpc/messages_plan.h"
 #include "rpc/messages_statuses.h"
+#include "sched/csi_stranded.h"
 #include "server/apply/fsm_namespace.h"
 #include "server/follow.h"
 #include "server/methods/alloc_endpoint.h"
@@ -194,7 +195,9 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
     cleanup_snap struct snap *snap = state_pin(s->state);
     if (fsm_check_leader_rules(snap, a, j, ret_errors) < 0 || check_cost(a, j, ret_errors) < 0 ||
         check_canaries(a, j, max, ret_errors) < 0 ||
-        warn_unused_update(snap, a, j, ret_warnings) < 0)
+        warn_unused_update(snap, a, j, ret_warnings) < 0 ||
+        (!ret_errors->n && csi_warn_of_stranded_claims(snap, a, state_get_job(snap, j->ns, j->id),
+                                                       j, ret_warnings) < 0))
         return -ENOMEM;
     if (j->update && !(j->update = job_update_summary(a, j)))
         return -ENOMEM;
@@ -451,6 +454,9 @@ static void handle_deregister(void *impl, struct rpc_call *call)
                               TRIGGER_JOB_DEREGISTER)
             : NULL;
     uint64_t index = state_index(snap);
+    struct strs warnings = {0};
+    if (e && csi_warn_of_stranded_claims(snap, call->arena, j, NULL, &warnings) == 0)
+        reply->warnings = job_warnings_text(call->arena, &warnings);
     state_unpin(snap);
     if (!j && reply) { /* As in Nomad, a missing job is not an error. */
         rpc_meta_of(call)->index = index;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests the scheduling of CSI volumes and the steps of their claims. The tests play the nodes. */
 #include "base/name.h"
+#include "sched/csi_stranded.h"
 #include "server/controllers/csi_controller.h"
 #include "state/csi.h"
 #include "tests/unit/server/diagnosed.h"
@@ -15,6 +16,12 @@ struct plugin {
     bool is_unhealthy, skips_attach;
 };
 
+static void submit_plugin(const char *job)
+{
+    submit_with_resources(job, SYSTEM, "",
+                          "memory = 10\n}\ncsi_plugin {\nid = \"p\"\ntype = \"monolith\"");
+}
+
 /* The servers accept an instance only from a node that has the plugin's allocation. */
 static struct uuid place_plugin(unsigned number)
 {
@@ -23,8 +30,7 @@ static struct uuid place_plugin(unsigned number)
     if (!state_get_node(fx_snap(cluster.f), &node_id))
         add_node(fx_node(cluster.f, number));
     if (!newest_alloc("plugin"))
-        submit_with_resources("plugin", SYSTEM, "",
-                              "memory = 10\n}\ncsi_plugin {\nid = \"p\"\ntype = \"monolith\"");
+        submit_plugin("plugin");
     state_allocs_by_job(&it, fx_snap(cluster.f), "default", "plugin");
     for (const struct allocation *x; (x = state_next(&it));)
         if (uuid_eq(&x->node_id, &node_id))
@@ -267,6 +273,50 @@ static void a_plugin_is_not_preempted(void **state)
     assert_non_null(newest_alloc("urgent"));
 }
 
+static const struct job *stored_job(const char *id)
+{
+    return state_get_job(fx_snap(cluster.f), "default", id);
+}
+
+static bool strands_claims(const struct job *next)
+{
+    struct strs warnings = {0};
+    assert_int_equal(csi_warn_of_stranded_claims(fx_snap(cluster.f), cluster.f->a,
+                                                 stored_job("plugin"), next, &warnings),
+                     0);
+    return warnings.n;
+}
+
+static void a_change_that_takes_a_plugin_from_its_users_causes_a_warning(void **state)
+{
+    start_writer((struct plugin){0}, NULL);
+    struct job *next = model_copy(&job_schema, cluster.f->a, stored_job("plugin"));
+    struct task_group *g = next->task_groups.items[0];
+    struct csi_plugin_config *config = ((struct task *)g->tasks.items[0])->csi_plugin;
+    assert_true(strands_claims(NULL));
+    assert_false(strands_claims(next));
+    config->type = "node";
+    assert_true(strands_claims(next));
+    config->type = "controller";
+    assert_true(strands_claims(next));
+    config->type = "monolith";
+    g->count = 0;
+    assert_true(strands_claims(next));
+    g->count = 1;
+    struct constraint elsewhere = {
+        .ltarget = "${node.unique.name}", .operand = "!=", .rtarget = "other"};
+    objs_add(cluster.f->a, &g->constraints, &elsewhere);
+    assert_false(strands_claims(next));
+    elsewhere.operand = "=";
+    assert_true(strands_claims(next));
+    submit_plugin("successor");
+    assert_false(strands_claims(NULL));
+    stop_job("successor", false);
+    assert_true(strands_claims(NULL));
+    stop_job("web", false);
+    assert_false(strands_claims(NULL));
+}
+
 /* --- releasing --- */
 
 static void a_release_outlives_the_job_and_the_plugin_and_unblocks_a_rival(void **state)
@@ -402,6 +452,7 @@ int main(void)
         TEST(one_plan_keeps_a_nodes_limit_of_volumes),
         TEST(a_changed_request_replaces_the_allocation_which_waits_for_the_release),
         TEST(a_plugin_is_not_preempted),
+        TEST(a_change_that_takes_a_plugin_from_its_users_causes_a_warning),
         TEST(a_release_outlives_the_job_and_the_plugin_and_unblocks_a_rival),
         TEST(a_failed_attachment_is_undone_and_a_late_report_is_ignored),
         TEST(a_step_that_keeps_failing_is_handed_to_another_controller),
