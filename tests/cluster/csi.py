@@ -90,3 +90,31 @@ def wait_claim(agent, name, step, text=""):
 
 def wait_released(agent, name):
     wait_until(lambda: not claims(agent, name), what=f"the release of {name}")
+
+
+def wait_undone(agent, storage, name):
+    """Waits for the release, and checks that the storage system has no trace of the claims."""
+    wait_released(agent, name)
+    assert storage.attachments(f"vol-{name}") == storage.mounts(f"vol-{name}") == []
+
+
+def wait_held(storage, name):
+    """Waits until a fault holds a call for the volume."""
+
+    def is_held():
+        return f"vol-{name}" in [e["request"].get("volume_id") for e in storage.events("hold")]
+
+    wait_until(is_held, what=f"a held call for {name}")
+
+
+def wait_counts(agent, plugin, nodes, controllers):
+    """Waits until these numbers of instances are expected, healthy and listed."""
+
+    def are_equal():
+        found = agent.get(f"/v1/plugin/csi/{plugin}")
+        for role, count in (("Nodes", nodes), ("Controllers", controllers)):
+            counts = [found[f"{role}Expected"], found[f"{role}Healthy"], len(found[role] or {})]
+            assert counts == 3 * [count], (role, counts)
+        return True
+
+    wait_until(are_equal, what=f"the counts of plugin {plugin}")
