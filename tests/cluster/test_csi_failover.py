@@ -188,6 +188,7 @@ def test_a_new_leader_continues_a_claim_from_each_call(server, agents, storage):
         assert succeeded(storage, name) == UP + DOWN and len(new.allocs(name)) == 1
 
 
+@pytest.mark.heavy
 def test_a_restore_from_before_a_move_brings_the_volume_back_with_one_writer(server, storage):
     create_volume(server, "moved")
     run_user(server, "moved", "h5")

@@ -296,12 +296,31 @@ def test_a_change_to_any_csi_field_replaces_the_allocation(agent, storage):
 
 
 @needs_fuse
-def test_a_mount_that_died_with_its_plugin_is_replaced(agent, storage):
-    alloc = start_user(agent, storage, "dead")
-    for path in mount_paths(storage, "dead").values():
+@pytest.mark.parametrize("name", ["with-plugin", pytest.param("alone", marks=pytest.mark.heavy)])
+def test_a_mount_whose_daemon_has_died_is_replaced(agent, storage, name):
+    alloc = start_user(agent, storage, name)
+    for path in mount_paths(storage, name).values():
         agent.host.run("sh", "-ec", REPLACE_WITH_FUSE % {"path": path})
-    restart_plugin(agent, storage)
-    wait_starts(storage, "dead", 2)
-    assert [a["ID"] for a in agent.allocs("dead")] == [alloc["ID"]]
-    end_user(agent, storage, "dead")
-    assert succeeded(storage, "dead") == UP + DOWN[:2] + UP[1:] + DOWN
+    if name == "with-plugin":
+        restart_plugin(agent, storage)
+    wait_starts(storage, name, 2)
+    assert [a["ID"] for a in agent.allocs(name)] == [alloc["ID"]]
+    end_user(agent, storage, name)
+    assert succeeded(storage, name) == UP + DOWN[:2] + UP[1:] + DOWN
+
+
+@needs_fuse
+def test_a_hanging_mount_delays_no_other_volume_and_can_be_released(agent, storage):
+    start_user(agent, storage, "hung")
+    create_volume(agent, "beside")
+    script = REPLACE_WITH_FUSE % {"path": mount_paths(storage, "hung")["publish"]}
+    agent.host.start_unit("fuse", "sh", "-ec", script + SLEEP)
+    try:
+        wait_until(lambda: "unserved" in agent.host.read("/proc/1/mountinfo"))
+        restart_plugin(agent, storage)  # The agent then checks all mounts.
+        agent.run_job(user_job("beside", "beside"))
+        agent.wait_allocs("beside")
+        end_user(agent, storage, "beside")
+        end_user(agent, storage, "hung")
+    finally:
+        agent.host.run("systemctl", "stop", "fuse")

@@ -5,10 +5,10 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
-#include <sys/statfs.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "base/child.h"
 #include "base/dir.h"
 #include "client/env/alloc_file.h"
 #include "net/blocking.h"
@@ -72,19 +72,54 @@ static int remove_path(struct csi_file_work *w, const char *path, int parents)
 
 /* --- mounts --- */
 
-/* Attributes can come from a cache, but statfs() reaches a FUSE daemon. */
-static int examine_path(const struct csi_file_work *w, const char *path, struct statx *ret)
+/* Attributes can come from a cache, but statfs() reaches a FUSE daemon or a file server. A call
+ * that hangs would keep the plugin from unmounting, so it runs in a process that can be killed.
+ * Returns 0, -ETIMEDOUT, or the error of a dead mount. */
+static int probe_path(struct csi_file_work *w, const char *path)
 {
+    static const char fuse_magic[] = "65735546";
+    const char *full = csi_host_path(w->arena, w->state_dir, w->record->claim, path, true);
+    const struct child_spec spec = {.argv = (const char *[]){"stat", "-fc%t", "--", full, NULL},
+                                    .env = (const char *[]){NULL},
+                                    .output_max = 2 * PATH_MAX,
+                                    .stderr_mode = CHILD_STDERR_MERGE,
+                                    .timeout = 10 * NSEC_SEC};
+    cleanup_buf struct buf output = {0};
+    const int r = child_run(&spec, &output, NULL, NULL);
+    const char *reason = nonull(strrchr(nonull(output.p), ':'));
+    w->may_be_fuse = r < 0 || has_prefix(output.p, fuse_magic);
+    if (r == -ETIMEDOUT)
+        return r;
+    return strstr(reason, strerror(ENOTCONN)) ? -ENOTCONN
+           : strstr(reason, strerror(ESTALE)) ? -ESTALE
+                                              : 0;
+}
+
+/* A mount that has just been made is not probed. */
+static int examine_path(struct csi_file_work *w, const char *path, struct statx *ret)
+{
+    w->may_be_fuse = true;
+    const int r = w->record->is_published ? probe_path(w, path) : 0;
+    if (r < 0)
+        return r;
     const char *full =
         csi_host_path(w->arena, w->state_dir, w->record->claim, path, w->record->follows_links);
     cleanup_fd int fd = full ? volume_open(full) : -ENOMEM;
-    struct statfs fs;
     if (fd < 0)
         return fd;
-    if (fstatfs(fd, &fs) < 0 && (errno == ENOTCONN || errno == ESTALE))
-        return -errno;
     return statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_BASIC_STATS, ret) < 0 ? -errno
                                                                                          : 0;
+}
+
+/* This reads only the parent, because the path may be a mount that hangs. */
+static bool is_missing(const struct csi_file_work *w, const char *path)
+{
+    cleanup_fd int parent = open_parent(w, path, false);
+    cleanup_dir DIR *dir = parent < 0 ? NULL : dir_from_fd(dir_open_nofollow(parent, "."));
+    for (const struct dirent *e; (e = dir_next(dir));)
+        if (streq(e->d_name, strrchr(path, '/') + 1))
+            return false;
+    return dir || parent == -ENOENT;
 }
 
 /* This is what the host sees of a mount that has stayed in the plugin's mount namespace. */
@@ -133,6 +168,8 @@ static int check_mount(struct csi_file_work *w, const char *target, const char *
     if (!m->is_published && await_mount(w, target, staging) < 0)
         return -ENODEV;
     const int r = examine_path(w, target, &st);
+    if (r == -ETIMEDOUT)
+        return err_set(&w->err, r, "the mount does not respond");
     if (r < 0) {
         w->is_staging_dead = m->stages && examine_path(w, staging, &st) < 0;
         return err_errno(&w->err, r, "the plugin's mount is not usable on the host");
@@ -157,7 +194,6 @@ static int perform_work(struct csi_file_work *w)
     const char *target = csi_target_path(w->arena, w->record->claim),
                *staging = csi_staging_path(w->arena, w->record->claim);
     const char *records = arena_printf(w->arena, RECORDS, w->state_dir);
-    struct statx st;
     if (!target || !staging || !records)
         return err_set(&w->err, -ENOMEM, "out of memory");
     switch (w->action) {
@@ -169,7 +205,7 @@ static int perform_work(struct csi_file_work *w)
     case CSI_FILES_CHECK:
         return check_mount(w, target, staging);
     case CSI_FILES_MISS_TARGET:
-        return examine_path(w, target, &st) == -ENOENT ? 0 : -EEXIST;
+        return is_missing(w, target) ? 0 : -EEXIST;
     case CSI_FILES_REMOVE_TARGET:
         return remove_path(w, target, 0);
     case CSI_FILES_REMOVE_STAGING:

@@ -26,6 +26,7 @@ struct csi_file_work {
 
     int result;
     struct err err;
+    bool may_be_fuse;     /* Its daemon can die at any time, so the check has to be repeated. */
     bool is_absent;       /* A new mount has not appeared on the host, but still may. */
     bool is_staging_dead; /* A failed check affects all mounts of the volume. */
 };

@@ -14,13 +14,19 @@ static void fail_step(struct csi_mount *mount, int32_t code, const char *text)
 
 /* --- files --- */
 
-/* A lack of descriptors or memory says nothing about the mount. */
+/* A lack of descriptors or memory says nothing about the mount, and a file server may return. */
+static bool proves_death(const struct csi_mount *mount, const struct csi_file_work *w)
+{
+    if (w->is_absent)
+        return now_mono() >= mount->awaited_until;
+    return w->result != -EMFILE && w->result != -ENFILE && w->result != -ENOMEM &&
+           w->result != -ETIMEDOUT;
+}
+
 static void finish_check(struct csi_mount *mount, const struct csi_file_work *w)
 {
     if (w->result < 0) {
-        mount->is_dead |=
-            w->is_absent ? now_mono() >= mount->awaited_until
-                         : w->result != -EMFILE && w->result != -ENFILE && w->result != -ENOMEM;
+        mount->is_dead |= proves_death(mount, w);
         mount->is_staging_dead |= mount->is_dead && w->is_staging_dead;
         fail_step(mount, GRPC_INTERNAL, w->err.text);
         return;
@@ -30,6 +36,7 @@ static void finish_check(struct csi_mount *mount, const struct csi_file_work *w)
     checked.boot_id = mount->record->boot_id;
     *mount->record = checked;
     mount->checked_at = now_mono();
+    mount->may_be_fuse = w->may_be_fuse;
     mount->step = MOUNT_READY;
     csi_retry_clear(&mount->retry);
 }

@@ -11,6 +11,7 @@
 #define UNDO_TIMEOUT (30 * NSEC_SEC)
 /* Tasks that start together share one check. */
 #define CHECK_VALIDITY (100 * NSEC_MSEC)
+#define FUSE_CHECK_INTERVAL (10 * NSEC_SEC)
 
 #define FOR_EACH_MOUNT(mount, m)                                                                   \
     list_for_each (mount##_at, &(m)->mounts)                                                       \
@@ -133,12 +134,25 @@ static bool needs_expansion(const struct csi_mount *mount, const struct csi_clai
     return c->step == CSI_MOUNTED && c->expand_to > mount->expanded_to;
 }
 
+/* FUSE mounts die with their plugin or their own daemon. A check would reset the back-off of an
+ * expansion. */
+static bool needs_check(const struct csi_mount *mount)
+{
+    const nsec_t due = mount->may_be_fuse && !mount->retry.failure
+                           ? mount->checked_at + FUSE_CHECK_INTERVAL
+                           : INT64_MAX;
+    if (due <= now_mono() || mount->checked_recoveries != mount->manager->recoveries)
+        return true;
+    csi_wake_at(mount->manager, due);
+    return false;
+}
+
 static void advance_up(struct csi_mount *mount, const struct csi_assignment *work,
                        struct csi_use use)
 {
     struct csi_manager *m = mount->manager;
-    if (mount->step == MOUNT_READY && mount->checked_recoveries != m->recoveries)
-        mount->step = MOUNT_CHECK; /* FUSE mounts die with their plugin. */
+    if (mount->step == MOUNT_READY && needs_check(mount))
+        mount->step = MOUNT_CHECK;
     if (mount->step == MOUNT_CHECK) {
         if (mount->checked_recoveries != m->recoveries)
             mount->awaited_until = 0;
@@ -355,6 +369,9 @@ int csi_manager_check_mount(struct csi_manager *m, const struct allocation *x,
     if (mount && is_usable(mount)) {
         if (is_new_start && !mount->is_calling && now_mono() > mount->checked_at + CHECK_VALIDITY)
             mount->step = MOUNT_CHECK;
+        if (mount->step != MOUNT_READY && mount->retry.failure)
+            return err_set(err, -EINPROGRESS, "CSI volume \"%s\": %s", volume_id,
+                           mount->retry.failure);
         return mount->step == MOUNT_READY ? 0 : -EINPROGRESS;
     }
     OBJS_FOR (const struct csi_assignment, work, f->assignments) {

@@ -51,6 +51,7 @@ static void run_work(void *ctx)
         w->result = err_set(&w->err, -ENOTCONN, "the mount is dead");
         w->is_staging_dead = staging && staging->is_dead;
     } else if (w->action == CSI_FILES_PREPARE || w->action == CSI_FILES_CHECK) {
+        w->may_be_fuse = streq(w->record->claim->plugin_id, "fuse");
         w->record->is_published = w->action == CSI_FILES_CHECK;
         write_record(w);
     } else if (w->action == CSI_FILES_FORGET) {
