@@ -90,3 +90,6 @@ struct csi_node_reply {
 };
 
 extern const struct schema csi_node_args_schema, csi_assignment_schema, csi_node_reply_schema;
+
+/* ClientCSI.Call fails with this text if it has not reached the plugin. */
+#define CSI_CONTROLLER_UNHEALTHY "the plugin's controller is not healthy"

@@ -124,6 +124,15 @@ def test_a_claim_made_during_an_expansion_survives_on_all_servers(server, agents
     end_users(server, storage, "grown")
 
 
+def test_a_request_passes_over_a_controller_that_cannot_be_reached(server, agents, storage):
+    for away, other in (agents[3:5], agents[4:2:-1]):
+        away.kill()
+        create_volume(server, f"by-{other.host.label}")
+        away.start()
+        assert storage.calls("CreateVolume")[-1]["node"] == other.host.label
+        wait_counts(server, "test", 3, 2)
+
+
 def test_a_lost_nodes_volumes_move_after_a_detach_or_a_purge(server, agents, storage):
     """The lost node has one controller, and the other is on an ineligible node."""
     lost, allocs = agents[3], []

@@ -46,7 +46,7 @@ static void advance_user_call(struct csi_manager *m, struct user_call *u)
     const struct csi_node_args *args = u->call->args;
     struct csi_local_instance *x = csi_instances_find(m, args->plugin_id, CSI_CONTROLLER);
     if (!x) {
-        rpc_fail(take_call(u), 500, "the plugin's controller is not healthy");
+        rpc_fail(take_call(u), 500, CSI_CONTROLLER_UNHEALTHY);
     } else if (!csi_volume_is_busy(m, args->plugin_id, args->request->volume_id)) {
         list_del(&u->node);
         u->is_sent = true;

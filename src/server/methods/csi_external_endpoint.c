@@ -35,7 +35,7 @@ static void on_listed(struct csi_operation *op, const struct csi_response *r)
         return;
     OBJS_FOR (struct csi_snapshot, x, r->snapshots)
         x->plugin_id = op->args->plugin_id;
-    op->reply.items = op->method == CSI_LIST_VOLUMES ? r->volumes : r->snapshots;
+    op->reply.items = op->request->method == CSI_LIST_VOLUMES ? r->volumes : r->snapshots;
     op->reply.m.next_token = isempty(r->next_token) ? NULL : r->next_token;
     rpc_finish(op->call);
 }

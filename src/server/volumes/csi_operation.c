@@ -2,7 +2,10 @@
 #include "server/volumes/csi_operation.h"
 
 #include "rpc/authorize.h"
+#include "server/await.h"
 #include "state/csi.h"
+
+enum { ATTEMPTS_MAX = 30 };
 
 struct csi_operation *csi_operation_new(struct server *s, struct rpc_call *call)
 {
@@ -15,6 +18,24 @@ struct csi_operation *csi_operation_new(struct server *s, struct rpc_call *call)
     return op;
 }
 
+static void send_request(void *server, struct rpc_call *call);
+
+static uint64_t waits_for_timeout(const struct rpc_call *call unused_arg,
+                                  const struct snap *snap unused_arg)
+{
+    return 1;
+}
+
+/* A node is out of reach while its agent restarts, and until its next heartbeat after the loss of
+ * its server. Returns whether the request will be sent again, to the next controller. */
+static bool retry_later(struct csi_operation *op)
+{
+    if (++op->attempts >= ATTEMPTS_MAX)
+        return false;
+    server_await(op->s, op->call, TABLE_CSI_PLUGINS, waits_for_timeout, NSEC_SEC, send_request);
+    return true;
+}
+
 static void on_response(struct rpc_call *request)
 {
     struct csi_operation *op = request->ctx;
@@ -23,14 +44,16 @@ static void on_response(struct rpc_call *request)
     const struct csi_response *response =
         reply && reply->response ? model_copy(&csi_response_schema, call->arena, reply->response)
                                  : NULL;
+    const bool missed_plugin = rpc_failed_with(request, "No path to node") ||
+                               rpc_failed_with(request, CSI_CONTROLLER_UNHEALTHY);
     call->cancel = NULL;
     call->waiter = NULL;
     if (response)
         op->cb(op, response);
-    else
+    else if (!missed_plugin || call->cancelled || !retry_later(op))
         rpc_fail(call, 500, "the controller on node %.8s did not respond to %s: %s",
-                 UUID_Z(&((const struct csi_node_args *)request->args)->node_id),
-                 enum_text(&csi_method_texts, op->method), request->err.text);
+                 UUID_Z(&op->node_id), enum_text(&csi_method_texts, op->request->method),
+                 request->err.text);
     rpc_call_free(request);
 }
 
@@ -39,35 +62,48 @@ static void cancel_request(struct rpc_call *call)
     rpc_cancel(call->waiter);
 }
 
-void csi_operation_call(struct csi_operation *op, const char *plugin_id,
-                        const struct csi_request *request, csi_operation_cb cb)
+static void send_request(void *server unused_arg, struct rpc_call *call)
 {
+    struct csi_operation *op = csi_operation_of(call);
     cleanup_snap struct snap *snap = state_pin(op->s->state);
-    const struct node *n = state_find_csi_controller(snap, plugin_id, NULL);
+    const struct node *n =
+        state_find_csi_controller(snap, op->plugin_id, op->attempts ? &op->node_id : NULL);
     if (!n) {
-        rpc_fail(op->call, 500, "no healthy controllers for CSI plugin: %s", plugin_id);
+        if (!op->attempts || !retry_later(op))
+            rpc_fail(call, 500, "no healthy controllers for CSI plugin: %s", op->plugin_id);
         return;
     }
     struct rpc_call *sent = rpc_call_new(op->s->rpc, "ClientCSI.Call");
     struct csi_node_args *args = sent ? sent->args : NULL;
-    if (!args || !(args->plugin_id = arena_strdup(sent->arena, plugin_id)) ||
-        !(args->request = model_copy(&csi_request_schema, sent->arena, request))) {
+    if (!args || !(args->plugin_id = arena_strdup(sent->arena, op->plugin_id)) ||
+        !(args->request = model_copy(&csi_request_schema, sent->arena, op->request))) {
         rpc_call_free(sent);
-        rpc_fail(op->call, 503, "out of memory");
+        rpc_fail(call, 503, "out of memory");
         return;
     }
-    if (!node_healthy_csi_instance(n, CSI_CONTROLLER, plugin_id)->has_topology)
+    if (!node_healthy_csi_instance(n, CSI_CONTROLLER, op->plugin_id)->has_topology)
         args->request->topologies = NULL; /* The specification forbids them. */
-    args->node_id = n->id;
+    args->node_id = op->node_id = n->id;
     args->c.region = op->s->o->region;
     sent->own = true;
     sent->done = on_response;
     sent->ctx = op;
-    op->cb = cb;
-    op->method = request->method;
-    op->call->cancel = cancel_request;
-    op->call->waiter = sent;
+    call->cancel = cancel_request;
+    call->waiter = sent;
     rpc_invoke(op->s->rpc, sent);
+}
+
+void csi_operation_call(struct csi_operation *op, const char *plugin_id,
+                        const struct csi_request *request, csi_operation_cb cb)
+{
+    op->plugin_id = arena_strdup(op->call->arena, plugin_id);
+    op->request = model_copy(&csi_request_schema, op->call->arena, request);
+    op->attempts = 0;
+    op->cb = cb;
+    if (op->plugin_id && op->request)
+        send_request(op->s, op->call);
+    else
+        rpc_fail(op->call, 503, "out of memory");
 }
 
 bool csi_operation_failed(struct csi_operation *op, const struct csi_response *response,

@@ -23,7 +23,11 @@ struct csi_operation {
     struct csi_volume *volume; /* This is a copy of the current one. */
     bool creates, expands, was_deleting;
     const struct csi_response *refusal;
-    int32_t method;
+    /* These describe the current call to a controller. */
+    const char *plugin_id;
+    const struct csi_request *request;
+    struct uuid node_id;
+    unsigned attempts;
     csi_operation_cb cb;
 };
 
