@@ -12,6 +12,8 @@
 /* An earlier event is shown, and kept beyond garbage collection, for this long. */
 #define CAUSE_RETENTION (72 * NSEC_HOUR)
 
+struct csi_claim;
+
 struct diagnosis_input {
     const struct snap *snap;
     nsec_t now;
@@ -33,7 +35,6 @@ struct diagnosis *diagnose_job(struct diagnoser *d, const struct job *j);
 struct diagnosis *diagnose_node(struct diagnoser *d, const struct node *n);
 /* Returns what a CSI claim waits for, with the plugin's whole error, or NULL if there is nothing.
  */
-struct csi_claim;
 const char *diagnose_csi_claim(struct diagnoser *d, const struct csi_claim *c);
 /* Diagnoses a job that was garbage collected. The record must have a verdict. */
 struct diagnosis *diagnose_collected_job(struct diagnoser *d, const struct cause_record *r);

@@ -242,9 +242,10 @@ int64_t placement_missing_everywhere(struct job_view *v, const struct task_group
         const int64_t missing = node_is_ready(n) ? count_missing(&fit, n) : 0;
         if (missing <= 0)
             continue;
-        /* A node that has never had the driver is not meant to run the job. */
+        /* A node that has never had the driver or the CSI plugin is not meant to run the job. */
         const struct obstacle o = fit_obstacle(&fit, &candidates[i]);
-        if (o.kind > OBSTACLE_VOLUME || (o.kind == OBSTACLE_DRIVER && o.passed))
+        if (o.kind > OBSTACLE_VOLUME || (o.kind == OBSTACLE_DRIVER && o.passed) ||
+            (o.kind == OBSTACLE_CSI && o.passed > CSI_NO_PLUGIN && o.passed != CSI_OTHER_TOPOLOGY))
             count += missing;
     }
     return v->d->budget.state ? 0 : count;

@@ -83,8 +83,6 @@ static int read_allocations(struct server *s, struct rpc_call *call, const struc
     return read_alloc_stubs(call, &it, (struct alloc_listing){0});
 }
 
-/* A blocking query waits on a key that never changes: a job without a name. */
-
 #define READ(FN)                                                                                   \
     static void handle_##FN(void *impl, struct rpc_call *call)                                     \
     {                                                                                              \

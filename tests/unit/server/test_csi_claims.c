@@ -202,6 +202,17 @@ static void a_recovered_plugin_unblocks_services_and_system_jobs(void **state)
     assert_int_equal(count_claims(), 2);
 }
 
+static void a_system_job_misses_a_node_whose_plugin_is_unhealthy(void **state)
+{
+    run_plugin(1, (struct plugin){.skips_attach = true});
+    run_plugin(2, (struct plugin){.skips_attach = true, .is_unhealthy = true});
+    apply(volume_command("db", MANY_WRITERS));
+    submit("backup", SYSTEM, volume_block("db", MANY_WRITERS, ""), 10);
+    finish(CSI_MOUNTING);
+    send_report(report_of("backup", ALLOC_RUNNING, "Started", 1));
+    assert_matches(why_job("backup"), "*plugin \"p\" is unhealthy*");
+}
+
 static void the_access_modes_limit_the_users(void **state)
 {
     static const char reads[] = "read_only = true";
@@ -448,6 +459,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_blocked_job_says_why_and_starts_when_the_cause_is_gone),
         TEST(a_recovered_plugin_unblocks_services_and_system_jobs),
+        TEST(a_system_job_misses_a_node_whose_plugin_is_unhealthy),
         TEST(the_access_modes_limit_the_users),
         TEST(one_plan_keeps_a_nodes_limit_of_volumes),
         TEST(a_changed_request_replaces_the_allocation_which_waits_for_the_release),
