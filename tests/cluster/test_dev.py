@@ -69,6 +69,15 @@ def test_a_killed_development_agent_is_cleared_by_the_next(agent):
     assert leftovers(agent) == []
 
 
+def test_a_volume_that_is_still_mounted_keeps_its_files(agent):
+    mount = f"mkdir /srv/left {DATA}/left; mount --bind /srv/left {DATA}/left"
+    agent.host.run("sh", "-ec", f"{mount}; echo kept >/srv/left/file")
+    assert agent.host.run("stat", "-c%a", "/run/nomad").stdout == "755\n"
+    agent.kill(signal.SIGTERM)
+    agent.host.run("sh", "-ec", f"umount {DATA}/left; rm -r {DATA}")
+    assert agent.host.read("/srv/left/file") == "kept\n"
+
+
 def test_a_user_without_rights_is_told_what_needs_them(host):
     """Permission denied alone leads nowhere."""
     need_binary()
