@@ -249,7 +249,8 @@ static int add_binds(const struct driver_task *t, const struct raw_exec_options 
         return r;
     u->launch.host_binds = b;
     u->launch.n_host_binds = n;
-    u->spec.notify = "main"; /* The launcher reports why a mount has failed. */
+    u->spec.notify = "main";
+    u->spec.awaits_launcher = true;
     u->spec.sandbox.cap_ambient = has_other_user(t) ? LAUNCH_HOST_VIEW_CAPS : 0;
     /* A set-id program must not take a volume's files for the machine's. */
     u->spec.sandbox.no_new_privileges |= t->n_mounts > 0 && has_other_user(t);

@@ -32,7 +32,7 @@ enum launch_flags {
     /* Descriptor 1 is a socket, which delivers the task's stdout and then its listening sockets. */
     LAUNCH_FLAG_SOCKETS = 1 << 11,
     /* The mounts are added to the host's file system. Their kinds are LAUNCH_MOUNT_WRITE, _READ and
-     * _HIDE, and their sources must exist. */
+     * _HIDE, and their sources must exist. The launcher then sends READY=1 to systemd. */
     LAUNCH_FLAG_HOST_VIEW = 1 << 12,
 };
 

@@ -161,7 +161,7 @@ static void add_exec(struct unit_props *p, const struct unit_spec *s)
 static void add_lifecycle(struct unit_props *p, const struct unit_spec *s)
 {
     bool notifies = streq(s->type, "notify");
-    add_str(p, "Type", isempty(s->type) ? "exec" : s->type);
+    add_str(p, "Type", s->awaits_launcher ? "notify" : isempty(s->type) ? "exec" : s->type);
     if (notifies)
         add_u64(p, "TimeoutStartUSec", UINT64_MAX);
     add_bool(p, "RemainAfterExit", !s->vanishes_on_success);

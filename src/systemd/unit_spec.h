@@ -64,6 +64,8 @@ struct unit_spec {
     const char *const *after;      /* units that stop only after it when the host goes down */
     const char *const *outlives;   /* These units are started with it, and stop before it. */
     const char *type; /* NULL: "exec"; "notify": it has started when it says so, in its own time */
+    /* The start ends when the launcher says so. It has the usual limits, unlike with "notify". */
+    bool awaits_launcher;
     const char *user, *group;
     const char *const *supplementary_groups;
     const char *working_directory;

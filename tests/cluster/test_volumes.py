@@ -162,6 +162,33 @@ def test_a_raw_exec_user_gets_nested_volumes_and_no_privileges(agent):
     purge(agent, "user")
 
 
+def test_raw_exec_orders_its_mounts_by_where_their_paths_lead(agent):
+    host = agent.host
+    host.run("sh", "-ec", "mkdir -p /r /s /srv/one/m; ln -s r /long-link; ln -s / /s/covered")
+    host.run("mount", "-t", "tmpfs", "none", "/srv/one/m")
+    places = ["/r/in", "/s/covered", "/s/m/new", "/run", "/twice"]
+    mounts = "".join(mount("rooted", place) for place in places) + mount("data", "/long-link")
+    mounts += mount("one", "/s", "read_only = true") + mount("data", "/twice", "read_only = true")
+    script = f"for d in {' '.join(places)} /s/m; do cat $d/it; test -w $d || echo read-only; done"
+    volumes = volume("data") + volume("rooted") + volume("one", "one[0]")
+    agent.run_job(group("order", volumes, *tasks(script, mounts, ["raw_exec"])))
+    (alloc,) = agent.wait_allocs("order", status="complete")
+    host.run("umount", "/srv/one/m")
+    said = ["fixed"] * len(places) + ["read-only"] * 2
+    wait_until(lambda: log(agent, alloc, "raw_exec").split() == said, what="what the task saw")
+    purge(agent, "order")
+
+
+def test_a_raw_exec_task_whose_mount_fails_has_not_started(agent):
+    mounts = mount("data", "/etc/passwd")
+    agent.run_job(group("unmounted", volume("data"), *tasks("true", mounts, ["raw_exec"])))
+    (alloc,) = agent.wait_allocs("unmounted", status="failed")
+    said = {e["Type"]: e["DisplayMessage"] for e in events(agent, alloc, task="raw_exec")}
+    assert "Started" not in said
+    assert "mounting on /etc/passwd: Not a directory" in said["Driver Failure"]
+    purge(agent, "unmounted")
+
+
 def test_a_machine_and_a_jvm_find_their_files_in_a_volume(agent):
     for program in ("java", "qemu-system-x86_64"):
         if not shutil.which(program):
