@@ -157,7 +157,11 @@ static void check_data(struct agent *m, const struct alloc_runner *ar)
     cleanup_snap struct snap *snap = state_pin(leader->v.state);
     const struct allocation *a = find_data_source(snap, ar);
     const struct agent *had = a ? &m->g->agents[a->node_id.b[0] / 2] : NULL;
-    if (had && (box_has_data(&had->box, &a->id, false) || was_wiped(had, &a->id, ar->ctx.alloc)))
+    /* A drain does not wait for an heir that has been scaled away but does not know it yet. */
+    const struct allocation *heir = state_get_alloc(snap, &ar->ctx.id);
+    const bool is_unwanted = heir && streq(heir->desired_description, STOP_NOT_NEEDED);
+    if (had && (box_has_data(&had->box, &a->id, false) ||
+                (!is_unwanted && was_wiped(had, &a->id, ar->ctx.alloc))))
         world_fail(&m->g->w, "host %u starts %s (%.8s) without the data that host %u %s",
                    m->h->number, ar->ctx.alloc->name, UUID_Z(&ar->ctx.id), had->h->number,
                    was_wiped(had, &a->id, ar->ctx.alloc) ? "had when it was drained" : "has");
