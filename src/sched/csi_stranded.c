@@ -37,13 +37,22 @@ static bool is_of_job(const struct allocation *x, const struct job *j)
     return streq(x->job_id, j->id) && streq(x->ns, j->ns);
 }
 
+/* The scheduler may choose any of the group's allocations. */
+static bool is_scaled_down(const struct plugin_change *ch, const struct allocation *x)
+{
+    const struct task_group *before = job_find_group(ch->stored, x->task_group),
+                            *after = job_find_group(ch->next, x->task_group);
+    return before && after && after->count < before->count;
+}
+
 static bool loses_node_plugin(struct plugin_change *ch, const struct csi_claim *c)
 {
     const struct node *n = state_get_node(ch->snap, &c->node_id);
     const struct csi_instance *used = n ? omap_get(&n->csi_nodes, nonull(c->plugin_id)) : NULL;
     const struct allocation *x = used ? state_get_alloc(ch->snap, &used->alloc_id) : NULL;
     struct state_iter it;
-    if (!x || !is_of_job(x, ch->stored) || asks_for_plugin(ch, ch->next, c->plugin_id, n))
+    if (!x || !is_of_job(x, ch->stored) ||
+        (asks_for_plugin(ch, ch->next, c->plugin_id, n) && !is_scaled_down(ch, x)))
         return false;
     state_allocs_by_node(&it, ch->snap, &c->node_id);
     while ((x = state_next(&it)))
@@ -82,7 +91,8 @@ int csi_warn_of_stranded_claims(const struct snap *snap, struct arena *a, const 
             continue;
         const char *text = arena_printf(
             a,
-            "This stops CSI plugin \"%s\" while its volumes are in use, for example on node %.8s. "
+            "This can stop CSI plugin \"%s\" while its volumes are in use, for example on node "
+            "%.8s. "
             "They cannot be released or moved until the plugin runs again. To remove a plugin, "
             "first stop its users or drain their nodes.",
             nonull(c->plugin_id), UUID_Z(&c->node_id));

@@ -230,15 +230,16 @@ def test_a_task_waits_until_its_mount_has_reached_the_host(agent, storage):
 
 
 def test_stopping_a_plugin_that_is_in_use_causes_a_warning(agent):
-    text = plugin_job("used", flags="-without attach")
+    text = plugin_job("used", flags="-without attach", kind="service", count=2)
     agent.run_job(text)
     csi.wait_plugin(agent, "used")
     create_volume(agent, "used", plugin="used")
     agent.run_job(user_job("used", "used"))
     agent.wait_allocs("used")
-    warning = 'stops CSI plugin "used" while its volumes are in use'
+    warning = 'can stop CSI plugin "used" while its volumes are in use'
     plan = partial(agent.cli, "job", "plan", "-", check=False)
-    assert warning not in plan(stdin=plugin_job("used")).stdout
+    assert warning not in plan(stdin=plugin_job("used", kind="service", count=3)).stdout
+    assert warning in plan(stdin=plugin_job("used", kind="service", count=1)).stdout
     assert warning in plan(stdin=text.replace("dc1", "other")).stdout
     assert warning in agent.cli("job", "stop", "-detach", "used-monolith").stderr
     wait_claim(agent, "used", "mounted", 'cannot be released while plugin "used" is not running')

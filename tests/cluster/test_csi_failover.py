@@ -172,6 +172,26 @@ def test_a_lost_nodes_volumes_move_after_a_detach_or_a_purge(server, agents, sto
     end_users(server, storage, "detached", "purged")
 
 
+@pytest.mark.parametrize("name", ["restarted", pytest.param("cut", marks=pytest.mark.heavy)])
+def test_an_ineligible_node_that_was_down_unmounts_before_its_plugin_stops(
+    server, agents, storage, name
+):
+    lost, lost_id = agents[5], node_id(server, "h6")
+    leave, come_back = (lost.host.cut, lost.host.heal) if name == "cut" else (lost.kill, lost.start)
+    create_volume(server, name, OnNodeLoss="wait")
+    run_user(server, name, "h6")
+    wait_writer(server, storage, name, "h6")
+    server.cli("node", "eligibility", "-disable", lost_id)
+    leave()
+    wait_claim(server, name, "unmounting", "is down and may still use it")
+    storage.fail("Probe", "h6", delay_ms=500, times=1)
+    come_back()
+    wait_undone(server, storage, name)
+    wait_counts(server, "test", 2, 2)
+    end_users(server, storage, name)
+    server.cli("node", "eligibility", "-enable", lost_id)
+
+
 def test_a_new_leader_continues_a_claim_from_each_call(server, agents, storage):
     """Each volume has the name of the call that is in progress when the leader dies."""
     for name in UP + DOWN:

@@ -264,6 +264,16 @@ def test_the_agent_neither_creates_the_target_nor_deletes_files_in_a_mount(agent
     agent.host.run("test", "!", "-e", os.path.dirname(staging))
 
 
+def test_a_volume_whose_deletion_may_still_happen_cannot_be_used_again(agent, storage):
+    volume = create_volume(agent, "doomed")
+    storage.fail("DeleteVolume", code="DEADLINE_EXCEEDED", times=1)
+    assert "unfinished" in agent.cli("volume", "delete", "doomed", check=False).stderr
+    with pytest.raises(AssertionError, match="may still happen"):
+        agent.put(csi.volume_path("doomed"), {"Volumes": [volume]})
+    agent.cli("volume", "delete", "doomed")
+    assert not storage.data_dir("vol-doomed").exists()
+
+
 def test_a_change_to_any_csi_field_replaces_the_allocation(agent, storage):
     def plan_change(parsed, block, field, value):
         old, block[field] = block[field], value
@@ -321,6 +331,8 @@ def test_a_hanging_mount_delays_no_other_volume_and_can_be_released(agent, stora
         agent.run_job(user_job("beside", "beside"))
         agent.wait_allocs("beside")
         end_user(agent, storage, "beside")
+        restart_hard(agent)  # Its check of the mount must not stay behind.
+        wait_claim(agent, "hung", "mounting", "the mount does not respond")
         end_user(agent, storage, "hung")
     finally:
         agent.host.run("systemctl", "stop", "fuse")

@@ -79,7 +79,10 @@ static int probe_path(struct csi_file_work *w, const char *path)
 {
     static const char fuse_magic[] = "65735546";
     const char *full = csi_host_path(w->arena, w->state_dir, w->record->claim, path, true);
-    const struct child_spec spec = {.argv = (const char *[]){"stat", "-fc%t", "--", full, NULL},
+    /* The second timeout applies if the agent has exited. */
+    const char *const argv[] = {"timeout", "-sKILL", "12", "stat", "-fc%t", "--", full, NULL};
+    const struct child_spec spec = {.argv = argv,
+                                    .own_group = true,
                                     .env = (const char *[]){NULL},
                                     .output_max = 2 * PATH_MAX,
                                     .stderr_mode = CHILD_STDERR_MERGE,

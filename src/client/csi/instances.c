@@ -78,6 +78,22 @@ struct csi_local_instance *csi_instances_find(const struct csi_manager *m, const
     return x && x->info.healthy ? x : NULL;
 }
 
+/* An agent that has just started has yet to examine its instances. */
+bool csi_instances_depend_on(const struct csi_manager *m, const char *plugin_id,
+                             const struct uuid *alloc_id)
+{
+    const struct csi_local_instance *x = csi_instances_find(m, plugin_id, CSI_NODE);
+    if (x)
+        return uuid_eq(&x->spec.alloc_id, alloc_id);
+    list_for_each (it, &m->instances) {
+        x = list_item(it, struct csi_local_instance, node);
+        if (!x->was_healthy && x->deadline < INT64_MAX && uuid_eq(&x->spec.alloc_id, alloc_id) &&
+            streq(x->info.plugin_id, plugin_id))
+            return true;
+    }
+    return false;
+}
+
 int csi_instances_describe(const struct csi_manager *m, struct arena *a, enum csi_role role,
                            struct omap *ret)
 {

@@ -96,6 +96,9 @@ void csi_claim_request_init(struct csi_claim_request *r, enum csi_method method,
 /* Returns the healthy instance that serves the plugin, or NULL. */
 struct csi_local_instance *csi_instances_find(const struct csi_manager *m, const char *plugin_id,
                                               enum csi_role role);
+/* Returns whether this allocation's instance serves the plugin's mounts, or is about to. */
+bool csi_instances_depend_on(const struct csi_manager *m, const char *plugin_id,
+                             const struct uuid *alloc_id);
 void csi_instances_advance(struct csi_manager *m);
 int csi_instances_describe(const struct csi_manager *m, struct arena *a, enum csi_role role,
                            struct omap *ret);

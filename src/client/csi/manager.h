@@ -51,8 +51,10 @@ int csi_manager_check_mount(struct csi_manager *m, const struct allocation *x,
 const struct csi_mount_record *csi_manager_find_mount(const struct csi_manager *m,
                                                       const struct uuid *alloc_id,
                                                       const char *volume_id);
-/* Returns whether a plugin of this allocation has to outlive users that are stopping. */
-bool csi_manager_needs_plugin(struct csi_manager *m, const struct uuid *alloc_id);
+/* Returns whether a plugin of this allocation has to outlive users that are stopping, or any users.
+ */
+bool csi_manager_needs_plugin(struct csi_manager *m, const struct uuid *alloc_id,
+                              bool awaits_all_users);
 
 /* --- instances, each of which is one attempt of a plugin's task --- */
 

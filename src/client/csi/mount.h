@@ -32,6 +32,7 @@ struct csi_mount {
     bool may_be_staged, may_be_published;
     bool is_dead, is_staging_dead; /* The mount has to be replaced. */
     bool is_revoked, may_be_fuse;
+    bool is_hanging; /* The last check has timed out. */
     nsec_t checked_at, unused_since;
     nsec_t awaited_until; /* A new mount has until then to appear. */
     uint64_t checked_recoveries;

@@ -25,6 +25,7 @@ static bool proves_death(const struct csi_mount *mount, const struct csi_file_wo
 
 static void finish_check(struct csi_mount *mount, const struct csi_file_work *w)
 {
+    mount->is_hanging = w->result == -ETIMEDOUT;
     if (w->result < 0) {
         mount->is_dead |= proves_death(mount, w);
         mount->is_staging_dead |= mount->is_dead && w->is_staging_dead;

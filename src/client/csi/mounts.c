@@ -321,7 +321,7 @@ bool csi_mounts_report(struct csi_manager *m, const struct csi_claim *c, struct 
     }
     if (!mount || mount->unused_since || (c->step != CSI_MOUNTING && c->step != CSI_MOUNTED))
         return false;
-    if (!is_usable(mount)) {
+    if (!is_usable(mount) || mount->is_hanging) {
         report->failure = failure_of(mount);
         if (!report->failure && c->step == CSI_MOUNTED)
             report->failure = "the mount is gone, for example after a reboot";
@@ -369,7 +369,7 @@ int csi_manager_check_mount(struct csi_manager *m, const struct allocation *x,
     if (mount && is_usable(mount)) {
         if (is_new_start && !mount->is_calling && now_mono() > mount->checked_at + CHECK_VALIDITY)
             mount->step = MOUNT_CHECK;
-        if (mount->step != MOUNT_READY && mount->retry.failure)
+        if (mount->is_hanging && mount->retry.failure)
             return err_set(err, -EINPROGRESS, "CSI volume \"%s\": %s", volume_id,
                            mount->retry.failure);
         return mount->step == MOUNT_READY ? 0 : -EINPROGRESS;
@@ -387,15 +387,16 @@ int csi_manager_check_mount(struct csi_manager *m, const struct allocation *x,
                          volume_id);
 }
 
-bool csi_manager_needs_plugin(struct csi_manager *m, const struct uuid *alloc_id)
+bool csi_manager_needs_plugin(struct csi_manager *m, const struct uuid *alloc_id,
+                              bool awaits_all_users)
 {
     FOR_EACH_MOUNT (mount, m) {
         const struct csi_claim *c = mount->record->claim;
-        const struct csi_local_instance *x = csi_instances_find(m, c->plugin_id, CSI_NODE);
-        if (!x || !uuid_eq(&x->spec.alloc_id, alloc_id) || uuid_eq(&c->alloc_id, alloc_id))
+        if (!csi_instances_depend_on(m, c->plugin_id, alloc_id) || uuid_eq(&c->alloc_id, alloc_id))
             continue;
         const struct csi_use use = m->ops->find_use(m->env, c);
-        if (mount->unused_since ? is_in_undo_timeout(mount) : !use.exists || use.is_stopping)
+        if (mount->unused_since ? is_in_undo_timeout(mount)
+                                : awaits_all_users || !use.exists || use.is_stopping)
             return true;
     }
     return false;

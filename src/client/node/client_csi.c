@@ -5,6 +5,7 @@
 
 #include "client/node/client_servers.h"
 #include "client/task/task_csi.h"
+#include "model/launch.h"
 
 static bool has_volume_open(const struct task_runner *tr, const struct csi_claim *c)
 {
@@ -57,10 +58,27 @@ static void restart_users(struct client_env *env, const struct csi_claim *c)
             (void)task_notify(&ar->ctx.tasks[i], true, 0, 0, why.text);
 }
 
+/* Nobody has asked for the stop of a plugin whose node was down, and an ineligible node gets no new
+ * one. The stops of its users may arrive later. */
+static bool is_lost_without_successor(const struct alloc_runner *ar)
+{
+    const struct allocation *x = ar->ctx.alloc;
+    if (ar->removed ||
+        (x->client_status != ALLOC_LOST && !streq(x->desired_description, STOP_LOST)))
+        return false;
+    list_for_each (it, &ar->allocs->all) {
+        const struct alloc_runner *other = list_item(it, struct alloc_runner, node);
+        if (!alloc_runner_is_stopping(other) && other->ctx.alloc->create_index > x->create_index &&
+            streq(other->ctx.alloc->job_id, x->job_id) && streq(other->ctx.alloc->ns, x->ns))
+            return false;
+    }
+    return true;
+}
+
 bool client_csi_delays_stop(struct alloc_runner *ar)
 {
     return alloc_runner_is_stopping(ar) && group_has_csi_plugin(ar->ctx.group) &&
-           csi_manager_needs_plugin(ar->ctx.env->csi, &ar->ctx.id);
+           csi_manager_needs_plugin(ar->ctx.env->csi, &ar->ctx.id, is_lost_without_successor(ar));
 }
 
 static void wake_waiters(struct client_env *env)
@@ -89,7 +107,7 @@ int client_csi_create(struct client *c, struct err *err)
 
 void client_csi_alloc_changed(struct alloc_runner *ar)
 {
-    if (group_has_csi_volume(ar->ctx.group))
+    if (group_has_csi_volume(ar->ctx.group) || group_has_csi_plugin(ar->ctx.group))
         csi_manager_wake(ar->ctx.env->csi);
 }
 

@@ -34,8 +34,9 @@ static int await_volumes(struct task_runner *tr, bool is_new_start, struct hook_
         if (r == -ENODEV)
             result = err_set(&f->err, r, "%s", why.text);
         else if (r == -EAGAIN && ac->alloc->desired_status != ALLOC_RUN)
-            result = err_set(&f->err, -ENODEV,
-                             "the allocation was stopped before CSI volume \"%s\" was mounted", id);
+            result =
+                err_set(&f->err, -ENODEV,
+                        "the allocation is stopping, and CSI volume \"%s\" is not mounted", id);
         else if (r < 0)
             result = HOOK_WAITS;
     }

@@ -96,7 +96,8 @@ static const char *find_obstacle(const struct planner *p, const struct task_grou
     if (group_has_csi_plugin(g))
         return "a CSI plugin, which the volumes on its node may need";
     if (group_has_local_data(g) && !p->in->moves_local_data)
-        return "local data, which only -local-data moves";
+        return group_has_csi_volume(g) ? "a CSI volume, whose users only -local-data moves"
+                                       : "local data, which only -local-data moves";
     if (g->migrate && g->migrate->max_parallel < 1)
         return "migrate.max_parallel = 0";
     if (!starts_first && sched_forbids_duplicate(x))

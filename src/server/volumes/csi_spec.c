@@ -186,10 +186,10 @@ int csi_spec_prepare(const struct snap *snap, struct csi_volume *v, bool creates
     const struct csi_volume *old = state_get_csi_volume(snap, v->ns, v->id);
     if (!state_get_namespace(snap, v->ns))
         return INVALID("volume %s is in nonexistent namespace %s", v->id, v->ns);
-    if (old && old->is_deleting && creates)
-        return INVALID(
-            "the deletion of volume %s is unfinished: delete it again, or register it to keep it",
-            v->id);
+    if (old && old->is_deleting)
+        return INVALID("the deletion of volume %s is unfinished and may still happen: delete it "
+                       "again, or restart the plugin's controllers and then deregister it",
+                       v->id);
     /* Nomad's CLI and Terraform omit the field, and must not make the volume less safe. */
     if (streq(v->on_node_loss, CSI_LOSS_AUTO))
         v->on_node_loss = NULL;
