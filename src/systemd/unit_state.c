@@ -232,6 +232,12 @@ bool unit_exit_decide(const struct unit_state *s, const struct unit_decide *d,
         snprintf(ex.text, sizeof(ex.text),
                  ex.stopped ? "stopped"
                             : "the unit is gone: stopped from outside or host restarted");
+    } else if (!d->start_failed && s->exec_main_pid && streq(s->active, "failed") &&
+               streq(s->result, "timeout")) {
+        ex.end = UNIT_END_SIGNAL;
+        ex.sig = SIGKILL;
+        ex.kill_timed_out = true;
+        snprintf(ex.text, sizeof(ex.text), "SIGKILL did not end the process in time");
     } else if (failed_without_process(s, d)) {
         ex.end = UNIT_END_SETUP;
         snprintf(ex.text, sizeof(ex.text), "systemd could not start the unit (%s)",

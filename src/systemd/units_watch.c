@@ -2,6 +2,7 @@
 /* Waiting for a unit's end. Signals, answers and the unit's disappearance arrive in any order: each
  * only updates the state and then asks the one function that decides. */
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 
 #include "systemd/launch_format.h"
@@ -16,6 +17,7 @@ struct unit_watch {
     bool has_invocation, launched, stop_requested, told;
     bool armed; /* the start was answered, or there is none of ours */
     int launch_fd;
+    uv_timer_t *kill_timer; /* It is NULL until a stop has timed out. */
     char name[];
 };
 
@@ -51,6 +53,33 @@ static void decide(struct unit_watch *w)
     w->cb(w->user, &ex, &state);
 }
 
+static int ask(struct unit_watch *w);
+
+static void check_killed(uv_timer_t *timer)
+{
+    struct unit_watch *w = timer->data;
+    if (!w->told && kill(w->state.exec_main_pid, 0) < 0 && errno == ESRCH)
+        (void)ask(w);
+}
+
+/* systemd gives up on a process that SIGKILL does not end, such as one in a hanging file system,
+ * and reports no exit later. The task counts as running until then, because it may still write. */
+static void watch_killed_process(struct unit_watch *w)
+{
+    enum { INTERVAL_MS = 1000 };
+    if (w->kill_timer || !streq(w->state.result, "timeout") ||
+        !(w->kill_timer = malloc(sizeof(*w->kill_timer))))
+        return;
+    uv_timer_init(w->u->loop, w->kill_timer);
+    w->kill_timer->data = w;
+    uv_timer_start(w->kill_timer, check_killed, INTERVAL_MS, INTERVAL_MS);
+}
+
+static void free_timer(uv_handle_t *timer)
+{
+    free(timer);
+}
+
 void units_watch_changed(struct unit_watch *w, sd_bus_message *m)
 {
     const char *interface;
@@ -59,6 +88,7 @@ void units_watch_changed(struct unit_watch *w, sd_bus_message *m)
         return;
     w->state.loaded = true;
     unit_state_read(&w->state, m);
+    watch_killed_process(w);
     decide(w);
 }
 
@@ -190,6 +220,8 @@ struct unit_watch *unit_watch_free(struct unit_watch *w)
 {
     if (!w)
         return NULL;
+    if (w->kill_timer)
+        uv_close((uv_handle_t *)w->kill_timer, free_timer);
     units_query_forget(w->u, w);
     map_del(&w->u->watches, str_of(w->name));
     if (w->launch_fd >= 0)

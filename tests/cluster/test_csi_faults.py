@@ -336,3 +336,33 @@ def test_a_hanging_mount_delays_no_other_volume_and_can_be_released(agent, stora
         end_user(agent, storage, "hung")
     finally:
         agent.host.run("systemctl", "stop", "fuse")
+
+
+# This daemon answers FUSE_INIT, and then only reads requests. Their senders cannot be killed.
+SWALLOW_REQUESTS = """
+import os, struct
+unique = os.read(3, 1 << 20)[8:16]
+os.write(3, struct.pack("Ii8s4I2HI", 40, 0, unique, 7, 22, 0, 0, 0, 0, 4096))
+while os.read(3, 1 << 20):
+    open("/tmp/swallowed", "w").close()
+"""
+
+
+@needs_fuse
+def test_a_task_that_cannot_be_killed_keeps_its_volume_until_it_ends(agent, storage):
+    host = agent.host
+    host.write("/tmp/swallow.py", SWALLOW_REQUESTS)
+    script = "mount -t tmpfs none /mnt" + REPLACE_WITH_FUSE % {"path": "/mnt"}
+    host.start_unit("swallow", "sh", "-ec", script + "exec python3 /tmp/swallow.py")
+    try:
+        wait_until(lambda: "unserved" in host.read("/proc/1/mountinfo"))
+        script = "echo >>/data/starts; exec cat /mnt/file"
+        start_user(agent, storage, "blocked", script=script, in_task='kill_timeout = "200ms"')
+        wait_until(lambda: host.run("test", "-e", "/tmp/swallowed"))
+        agent.cli("job", "stop", "-detach", "blocked")
+        wait_until(lambda: "-blocked-" in host.run("systemctl", "--failed", "--full").stdout)
+        assert succeeded(storage, "blocked") == UP
+    finally:
+        host.run("sh", "-c", "systemctl stop swallow; umount -l /mnt")
+    agent.wait_allocs("blocked", "complete")
+    wait_undone(agent, storage, "blocked")
