@@ -96,6 +96,10 @@ static struct launch_mount *find_next(const struct launch_input *in)
             shortest = length;
         }
     }
+    /* Its path may pass through another mount point before a link leads elsewhere. */
+    for (uint32_t i = 0; next && i < in->h.n_mounts; i++)
+        if (is_due(in, &in->mounts[i], path) && *path && is_below(next->target, path))
+            return &in->mounts[i];
     return next;
 }
 
@@ -136,7 +140,7 @@ static void add_mount(const struct launch_input *in, struct launch_mount *m)
     attach(m, point);
     cleanup_fd int tree = take_fd(&m->tree);
     for (struct launch_mount *other = m; other < in->mounts + in->h.n_mounts; other++)
-        if (is_due(in, other, path) && strcmp(path, point) == 0) {
+        if (*m->kind != *LAUNCH_MOUNT_HIDE && is_due(in, other, path) && strcmp(path, point) == 0) {
             needs_protection |= *other->kind != *LAUNCH_MOUNT_WRITE;
             close(take_fd(&other->tree));
         }

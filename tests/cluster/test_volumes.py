@@ -165,8 +165,8 @@ def test_a_raw_exec_user_gets_nested_volumes_and_no_privileges(agent):
 def test_raw_exec_orders_its_mounts_by_where_their_paths_lead(agent):
     host = agent.host
     host.run("sh", "-ec", "mkdir -p /r /s /srv/one/m; ln -s r /long-link; ln -s / /s/covered")
-    host.run("mount", "-t", "tmpfs", "none", "/srv/one/m")
-    places = ["/r/in", "/s/covered", "/s/m/new", "/run", "/twice"]
+    host.run("sh", "-ec", "ln -s / /r/out; mount -t tmpfs none /srv/one/m")
+    places = ["/r/in", "/r/out", "/s/covered", "/s/m/new", "/run", "/twice"]
     mounts = "".join(mount("rooted", place) for place in places) + mount("data", "/long-link")
     mounts += mount("one", "/s", "read_only = true") + mount("data", "/twice", "read_only = true")
     script = f"for d in {' '.join(places)} /s/m; do cat $d/it; test -w $d || echo read-only; done"
