@@ -133,3 +133,18 @@ bool csi_excludes_replacement(const struct snap *snap, const struct allocation *
             return true;
     return false;
 }
+
+bool csi_node_needs_group(const struct snap *snap, const struct node *n, const struct job *j,
+                          const struct task_group *g)
+{
+    struct state_iter it;
+    if (n->status != NODE_READY || j->type != JOB_SYSTEM || !job_has_csi_plugin(j))
+        return false;
+    state_csi_claims_by(&it, snap, CSI_CLAIMS_BY_NODE, &n->id);
+    for (const struct csi_claim *c; (c = state_next(&it));)
+        OBJS_FOR (const struct task_group, each, j->task_groups)
+            if (c->may_be_mounted && (!g || streq(g->name, each->name)) &&
+                group_runs_csi_plugin(each, c->plugin_id, CSI_NODE))
+                return true;
+    return false;
+}

@@ -35,3 +35,9 @@ const struct csi_claim *csi_find_drain_holder(const struct snap *snap, const str
                                               const struct allocation *plugin, nsec_t now);
 /* Returns whether the allocation's replacement can get its volumes only after it has ended. */
 bool csi_excludes_replacement(const struct snap *snap, const struct allocation *x);
+
+/* Returns whether a system job's group has the node plugin of a volume that may be mounted on this
+ * node, which is up. It is then placed even if the node is ineligible. A NULL group stands for any.
+ */
+bool csi_node_needs_group(const struct snap *snap, const struct node *n, const struct job *j,
+                          const struct task_group *g);

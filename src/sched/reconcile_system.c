@@ -186,11 +186,21 @@ static int note_vacated(struct everywhere *e, const struct host *h, const struct
     return is_vacated ? alloc_list_add(e->r->a, &e->vacated, last) : 0;
 }
 
+/* A drain would never end if a plugin that it has stopped came back. */
+static bool accepts_group(const struct everywhere *e, const struct node *n,
+                          const struct allocation *last)
+{
+    const struct reconcile_input *in = e->r->in;
+    const bool was_drained = n->drain && last && streq(last->desired_description, STOP_MIGRATING);
+    return node_is_ready(n) || (!was_drained && in->needed_cb && in->needed_cb(in->ctx, n, e->g) &&
+                                job_targets(in->job, n) && group_fits(e->r, e->g, n));
+}
+
 /* No allocation of that name lives there; `last` is the one that ended last, or NULL. */
 static int see_missing(struct everywhere *e, const struct host *h, const char *name,
                        const struct allocation *last)
 {
-    if (!h->node || !node_is_ready(h->node))
+    if (!h->node || !accepts_group(e, h->node, last))
         return 0;
     if (!job_targets(e->r->in->job, h->node))
         return note_vacated(e, h, last);

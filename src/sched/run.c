@@ -3,6 +3,8 @@
 
 #include "sched/run.h"
 
+#include "sched/csi_claims.h"
+
 #define CLASS_UNKNOWN UINT16_MAX
 #define MISSING_BOOST (-1) /* of a node without the spread's attribute */
 #define WISH_SAME 1e-5f    /* more than rounding makes of it */
@@ -480,10 +482,9 @@ static int memo_take(struct run *r)
 
 /* Pointers are kept in locals: every store might change them, as far as the compiler knows. On its
  * own, as inlined it has too few registers for them. */
-static __attribute__((noinline)) void scan_classes(struct run *r)
+static __attribute__((noinline)) void scan_classes(struct run *r, const uint8_t *ready)
 {
     const uint32_t *class_id = r->l->class_id;
-    const uint8_t *ready = r->l->ready;
     uint16_t *by_class = r->by_class, *out = r->x->out;
     uint32_t *class_n = r->x->class_n;
     float *bias = r->x->s.bias;
@@ -519,6 +520,18 @@ static void scan_special(struct run *r, uint32_t slot)
         set_out(r, slot, why);
 }
 
+static const uint8_t *find_usable_nodes(struct run *r)
+{
+    const struct ledger *l = r->l;
+    uint8_t *usable = l->snap && l->n && group_has_csi_plugin(r->group)
+                          ? arena_memdup(r->f->arena, l->ready, l->cap)
+                          : NULL;
+    for (uint32_t i = 0; usable && i < l->n; i++)
+        usable[i] = usable[i] || (l->nodes[i] &&
+                                  csi_node_needs_group(l->snap, l->nodes[i], r->f->job, r->group));
+    return usable ? usable : l->ready;
+}
+
 static void scan(struct run *r)
 {
     struct scratch *x = r->x;
@@ -526,7 +539,7 @@ static void scan(struct run *r)
         memset(x->class_n, 0, x->class_cap * sizeof(*x->class_n));
     bool special = r->f->distinct_hosts_job || r->f->distinct_hosts_group || r->f->n_distinct ||
                    r->any_uses & USES_SCAN;
-    scan_classes(r);
+    scan_classes(r, find_usable_nodes(r));
     if (r->f->needs_node)
         scan_nodes(r);
     for (uint32_t i = 0; special && i < r->l->n; i++)

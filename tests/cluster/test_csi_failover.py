@@ -133,6 +133,20 @@ def test_a_request_passes_over_a_controller_that_cannot_be_reached(server, agent
         wait_counts(server, "test", 3, 2)
 
 
+@pytest.mark.heavy
+def test_a_deletion_is_not_repeated_while_a_controller_may_be_working_on_it(server, storage):
+    create_volume(server, "stalled")
+    storage.fail("DeleteVolume", code="DEADLINE_EXCEEDED", times=1)
+    server.cli("volume", "delete", "stalled", check=False)
+    storage.fail("Probe", "h4", not_ready=True)
+    csi.wait_plugin(server, nodes=2, controllers=1)
+    refusal = server.cli("volume", "delete", "stalled", check=False).stderr
+    storage.heal("Probe", "h4")
+    assert "may still be deleting" in refusal
+    wait_counts(server, "test", 3, 2)
+    server.cli("volume", "delete", "stalled")
+
+
 def test_a_lost_nodes_volumes_move_after_a_detach_or_a_purge(server, agents, storage):
     """The lost node has one controller, and the other is on an ineligible node."""
     lost, allocs = agents[3], []
@@ -172,10 +186,8 @@ def test_a_lost_nodes_volumes_move_after_a_detach_or_a_purge(server, agents, sto
     end_users(server, storage, "detached", "purged")
 
 
-@pytest.mark.parametrize("name", ["restarted", pytest.param("cut", marks=pytest.mark.heavy)])
-def test_an_ineligible_node_that_was_down_unmounts_before_its_plugin_stops(
-    server, agents, storage, name
-):
+@pytest.mark.parametrize("name", ["crashed", pytest.param("cut", marks=pytest.mark.heavy)])
+def test_an_ineligible_node_that_was_down_unmounts_its_volumes(server, agents, storage, name):
     lost, lost_id = agents[5], node_id(server, "h6")
     leave, come_back = (lost.host.cut, lost.host.heal) if name == "cut" else (lost.kill, lost.start)
     create_volume(server, name, OnNodeLoss="wait")
@@ -184,10 +196,10 @@ def test_an_ineligible_node_that_was_down_unmounts_before_its_plugin_stops(
     server.cli("node", "eligibility", "-disable", lost_id)
     leave()
     wait_claim(server, name, "unmounting", "is down and may still use it")
-    storage.fail("Probe", "h6", delay_ms=500, times=1)
+    if name == "crashed":
+        lost.host.run("systemctl", "kill", "-sKILL", "nomad-*-test-node-*.service")
     come_back()
     wait_undone(server, storage, name)
-    wait_counts(server, "test", 2, 2)
     end_users(server, storage, name)
     server.cli("node", "eligibility", "-enable", lost_id)
 

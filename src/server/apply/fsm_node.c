@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "sched/csi_claims.h"
 #include "sched/feasible.h"
 #include "server/apply/fsm_csi.h"
 #include "server/apply/fsm_volumes.h"
@@ -26,8 +27,13 @@ void fsm_node_tell(struct fsm_apply *f, const struct node *n)
         /* Those told to stop too: on a dead node nobody else will say that they ended. */
         if (alloc_holds_resources(a))
             fsm_add_eval(f, a->job, TRIGGER_NODE_UPDATE, n);
-    if (!node_is_ready(n))
+    if (!node_is_ready(n)) {
+        state_jobs_with_csi_plugins(&it, f->snap);
+        while ((j = state_next(&it)))
+            if (!j->stop && csi_node_needs_group(f->snap, n, j, NULL))
+                fsm_add_eval(f, j, TRIGGER_NODE_UPDATE, n);
         return;
+    }
     state_jobs_everywhere(&it, f->snap);
     while ((j = state_next(&it)))
         if (job_targets(j, n) || working_version_targets(f, j, n))

@@ -10,6 +10,7 @@
 #include "model/resize.h"
 #include "sched/availability.h"
 #include "sched/countable.h"
+#include "sched/csi_claims.h"
 #include "sched/sched.h"
 #include "server/apply/fsm_csi.h"
 #include "server/apply/fsm_volumes.h"
@@ -311,8 +312,11 @@ static bool place(struct fsm_apply *f, const struct job *j, struct map *names, s
     const struct allocation *old = with ? state_get_alloc(f->snap, &with->id) : NULL;
     if (f->cmd->version >= 6 && a->job_version != j->version)
         j = state_job_of_alloc(f->snap, a); /* Its volumes are those of its own version. */
-    if (!j || !n || !node_is_ready(n) || state_get_alloc(f->snap, &a->id) ||
-        !name_is_free(names, key, old) || is_done(f, j, &a->previous_allocation))
+    if (!j || !n ||
+        (!node_is_ready(n) &&
+         !csi_node_needs_group(f->snap, n, j, job_find_group(j, a->task_group))) ||
+        state_get_alloc(f->snap, &a->id) || !name_is_free(names, key, old) ||
+        is_done(f, j, &a->previous_allocation))
         return false;
     struct admission check = {f->snap, f->arena, f->cmd->version, j, n, a, old};
     add_leaving(&check, old);

@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "model/resize.h"
+#include "sched/csi_claims.h"
 #include "sched/resources.h"
 #include "server/apply/fsm_namespace.h"
 #include "server/controllers/scheduling_parts.h"
@@ -68,6 +69,12 @@ static struct capacity find_free(void *ctx, const struct node *n)
     return (struct capacity){.cpu = all.cpu - used.cpu,
                              .memory_mb = all.memory_mb - used.memory_mb,
                              .disk_mb = all.disk_mb - used.disk_mb};
+}
+
+static bool is_needed_on(void *ctx, const struct node *n, const struct task_group *g)
+{
+    const struct eval_run *r = ctx;
+    return csi_node_needs_group(r->snap, n, r->job, g);
 }
 
 static int find_holders(void *ctx, const struct node *n, struct arena *a, struct objs *out)
@@ -140,6 +147,7 @@ void run_reconcile(void *ctx)
         .version_cb = find_version,
         .free_cb = find_free,
         .holders_cb = find_holders,
+        .needed_cb = is_needed_on,
         .quota_cb = find_quota,
         .ctx = r,
         .deployment = state_latest_deployment(r->snap, r->eval->ns, r->eval->job_id),

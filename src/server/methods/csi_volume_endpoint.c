@@ -260,6 +260,19 @@ static void on_marked(struct server *s unused_arg, struct rpc_call *call,
         rpc_fail(call, 409, "volume %s has been registered again", op->volume->id);
 }
 
+/* Such an instance may carry out the earlier call after the name has been used again. */
+static bool has_stalled_controller(const struct snap *snap, const char *plugin_id)
+{
+    struct state_iter it;
+    state_nodes_with_csi_plugins(&it, snap);
+    for (const struct node *n; (n = state_next(&it));) {
+        const struct csi_instance *x = omap_get(&n->csi_controllers, plugin_id);
+        if (x && !node_is_away(n) && (!x->healthy || n->is_overdue))
+            return true;
+    }
+    return false;
+}
+
 static void remove_volume(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
@@ -276,6 +289,11 @@ static void remove_volume(void *impl, struct rpc_call *call)
         rpc_fail(call, 500,
                  "plugin \"%s\" has no healthy controller that can delete volume \"%s\"; `nomad "
                  "volume deregister` removes it and keeps its data",
+                 v->plugin_id, v->id);
+    } else if (v->is_deleting && has_stalled_controller(snap, v->plugin_id)) {
+        rpc_fail(call, 500,
+                 "an unhealthy controller of plugin \"%s\" may still be deleting volume \"%s\"; "
+                 "restart or stop it first",
                  v->plugin_id, v->id);
     } else if (shares_storage(snap, v)) {
         rpc_fail(call, 500,

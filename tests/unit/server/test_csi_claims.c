@@ -422,6 +422,24 @@ static void a_released_writer_has_time_to_stop_itself_even_if_its_job_is_purged(
     assert_non_null(claim_in(CSI_MOUNTING));
 }
 
+static void only_an_ineligible_node_with_a_mount_gets_its_plugin_again(void **state)
+{
+    start_writer((struct plugin){.skips_attach = true}, NULL);
+    run_plugin(2, (struct plugin){.skips_attach = true});
+    for (unsigned number = 2; number > 0; number--) {
+        struct command *c = fx_command(cluster.f, CMD_NODE_ELIGIBILITY);
+        c->node_eligibility.id = fx_id('n', number);
+        c->node_eligibility.eligibility = NODE_INELIGIBLE;
+        apply(c);
+        set_node_down(number);
+        add_node(fx_node(cluster.f, number));
+        assert_true(uuid_eq(&newest_alloc("plugin")->node_id, &c->node_eligibility.id));
+        assert_int_equal(newest_alloc("plugin")->client_status,
+                         number == 1 ? ALLOC_PENDING : ALLOC_LOST);
+    }
+    assert_true(alloc_terminal(newest_alloc("web")));
+}
+
 /* --- volumes --- */
 
 static void a_claim_and_a_deletion_exclude_each_other(void **state)
@@ -470,6 +488,7 @@ int main(void)
         TEST(a_step_that_keeps_failing_is_handed_to_another_controller),
         TEST(a_lost_writer_keeps_its_volume_unless_it_can_be_fenced),
         TEST(a_released_writer_has_time_to_stop_itself_even_if_its_job_is_purged),
+        TEST(only_an_ineligible_node_with_a_mount_gets_its_plugin_again),
         TEST(a_claim_and_a_deletion_exclude_each_other),
         TEST(an_unused_volume_is_expanded_by_its_next_node),
     };
