@@ -31,7 +31,7 @@ struct csi_mount {
     bool is_calling, is_first_call;
     bool may_be_staged, may_be_published;
     bool is_dead, is_staging_dead; /* The mount has to be replaced. */
-    bool is_revoked, may_be_fuse;
+    bool is_revoked, may_be_fuse, has_had_start;
     bool is_hanging; /* The last check has timed out. */
     nsec_t checked_at, unused_since;
     nsec_t awaited_until; /* A new mount has until then to appear. */

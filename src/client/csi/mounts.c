@@ -9,7 +9,8 @@
  * mounted any more, and its claim waits this long for a plugin to clean up. The record stays until
  * one has. */
 #define UNDO_TIMEOUT (30 * NSEC_SEC)
-/* Tasks that start together share one check. */
+/* Tasks that start together share one check. A new mount is often ready before its first task. */
+#define FIRST_CHECK_VALIDITY (5 * NSEC_SEC)
 #define CHECK_VALIDITY (100 * NSEC_MSEC)
 #define FUSE_CHECK_INTERVAL (10 * NSEC_SEC)
 
@@ -71,7 +72,7 @@ int csi_mounts_load(void *manager, const struct uuid *id, struct str bytes, stru
     if (!mount)
         return err_set(err, -EBADMSG, "its claim is not valid");
     mount->may_be_staged = record->stages;
-    mount->may_be_published = true;
+    mount->may_be_published = mount->has_had_start = true;
     /* A plugin may still count a mount that a reboot has removed, so that is undone first. */
     mount->is_dead = csi_mount_is_from_earlier_boot(mount);
     mount->record->is_published &= !mount->is_dead;
@@ -367,7 +368,9 @@ int csi_manager_check_mount(struct csi_manager *m, const struct allocation *x,
         csi_wake_at(m, now_mono());
     }
     if (mount && is_usable(mount)) {
-        if (is_new_start && !mount->is_calling && now_mono() > mount->checked_at + CHECK_VALIDITY)
+        const nsec_t validity = mount->has_had_start ? CHECK_VALIDITY : FIRST_CHECK_VALIDITY;
+        mount->has_had_start = true;
+        if (is_new_start && !mount->is_calling && now_mono() > mount->checked_at + validity)
             mount->step = MOUNT_CHECK;
         if (mount->is_hanging && mount->retry.failure)
             return err_set(err, -EINPROGRESS, "CSI volume \"%s\": %s", volume_id,
