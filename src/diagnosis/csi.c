@@ -88,9 +88,9 @@ static struct wait step_wait(struct diagnoser *d, const struct csi_claim *c)
         w.clause =
             phrase(d, "%s %s", step, w.failure ? "failed and will be retried" : "is in progress");
     if (m.kind == CSI_NO_PLUGIN && n)
-        w.advice = node_is_ready(n)
-                       ? "Run the plugin's job on that node again."
-                       : "Make the node eligible again, so that the plugin can run there.";
+        w.advice = node_is_ready(n) ? "Run the plugin's job on that node again."
+                                    : "Run the plugin's job again. Unless it is a system job, make "
+                                      "the node eligible first.";
     w.needs_attention = m.kind || w.failure || d->in.now > c->step_time + STEP_TIMEOUT;
     return w;
 }

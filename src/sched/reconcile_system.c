@@ -123,11 +123,23 @@ static int stop_here(struct everywhere *e, const struct allocation *x, const cha
     return add_stop(e->r, x, why, client);
 }
 
+/* After its deadline, a drain may stop a plugin that is needed. It would never end if that came
+ * back. */
+static bool accepts_group(const struct everywhere *e, const struct node *n,
+                          const struct allocation *last)
+{
+    const struct reconcile_input *in = e->r->in;
+    const bool was_drained =
+        n->drain && drain_is_expired(n->drain, in->now) && last && alloc_should_migrate(last);
+    return node_is_ready(n) || (!was_drained && in->needed_cb && in->needed_cb(in->ctx, n, e->g) &&
+                                job_targets(in->job, n) && group_fits(e->r, e->g, n));
+}
+
 /* Somebody wants it to go. On a node that may be used a system job's comes again. */
 static int migrate(struct everywhere *e, const struct host *h, const struct allocation *x)
 {
     e->out->updates.migrate++;
-    if (e->r->in->job->type == JOB_SYSTEM && node_is_ready(h->node) &&
+    if (e->r->in->job->type == JOB_SYSTEM && accepts_group(e, h->node, x) &&
         group_fits(e->r, e->g, h->node))
         return place_here(e, h, x->name, x, STOP_MIGRATING);
     return add_stop(e->r, x, STOP_MIGRATING, -1);
@@ -184,16 +196,6 @@ static int note_vacated(struct everywhere *e, const struct host *h, const struct
         return objs_add(e->r->a, &e->bare, (void *)(uintptr_t)h);
     const bool is_vacated = was_wanted(last) && older(e->r->in->job, last);
     return is_vacated ? alloc_list_add(e->r->a, &e->vacated, last) : 0;
-}
-
-/* A drain would never end if a plugin that it has stopped came back. */
-static bool accepts_group(const struct everywhere *e, const struct node *n,
-                          const struct allocation *last)
-{
-    const struct reconcile_input *in = e->r->in;
-    const bool was_drained = n->drain && last && streq(last->desired_description, STOP_MIGRATING);
-    return node_is_ready(n) || (!was_drained && in->needed_cb && in->needed_cb(in->ctx, n, e->g) &&
-                                job_targets(in->job, n) && group_fits(e->r, e->g, n));
 }
 
 /* No allocation of that name lives there; `last` is the one that ended last, or NULL. */

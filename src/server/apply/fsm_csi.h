@@ -26,3 +26,5 @@ void fsm_update_job_plugins(struct fsm_apply *f);
 /* A system job has no blocked evaluation, so this evaluates those that request a CSI volume. With a
  * namespace, it must be this volume. */
 void fsm_evaluate_csi_users(struct fsm_apply *f, const char *ns, const char *volume_id);
+/* Evaluates the jobs of the plugins that an ineligible node needs for its mounts. */
+void fsm_evaluate_needed_plugins(struct fsm_apply *f, const struct node *n);

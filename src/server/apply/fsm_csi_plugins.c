@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Keeps the records of CSI plugins in step with the nodes and jobs that have them. */
+#include "sched/csi_claims.h"
 #include "server/apply/fsm_csi.h"
 
 static bool requests_volume(const struct job *j, const char *volume_id)
@@ -29,6 +30,16 @@ void fsm_evaluate_csi_users(struct fsm_apply *f, const char *ns, const char *vol
     OBJS_FOR (const struct job, j, jobs)
         if ((!ns || streq(j->ns, ns)) && requests_volume(j, volume_id))
             fsm_add_eval(f, j, TRIGGER_NODE_UPDATE, NULL);
+}
+
+void fsm_evaluate_needed_plugins(struct fsm_apply *f, const struct node *n)
+{
+    struct state_iter it;
+    state_jobs_with_csi_plugins(&it, f->snap);
+    const struct objs jobs = collect_all(f, &it);
+    OBJS_FOR (const struct job, j, jobs)
+        if (!j->stop && csi_node_needs_group(f->snap, n, j, NULL))
+            fsm_add_eval(f, j, TRIGGER_NODE_UPDATE, n);
 }
 
 /* Creates the record or raises its index. `x` may be NULL. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A node's drain begins, changes and ends. What moves meanwhile is decided in drain.c. */
 #include "model/migration.h"
+#include "server/apply/fsm_csi.h"
 #include "server/apply/fsm_parts.h"
 
 static struct drain_metadata *metadata(struct fsm_apply *f, struct node *n)
@@ -85,6 +86,8 @@ void fsm_node_drain(struct fsm_apply *f)
     const bool withdrawn = !n->drain && withdraw_marks(f, n);
     if (released || withdrawn || (!was_ready && node_is_ready(n)))
         fsm_node_tell(f, n);
+    else
+        fsm_evaluate_needed_plugins(f, n);
 }
 
 /* It stays ineligible: whoever drained it wants it empty. */
@@ -104,6 +107,7 @@ static void complete(struct fsm_apply *f, struct node *n)
     metadata(f, n)->status = DRAIN_COMPLETE;
     n->drain = NULL;
     state_upsert_node(f->st, n);
+    fsm_evaluate_needed_plugins(f, n);
 }
 
 void fsm_node_drained(struct fsm_apply *f)

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sched/csi_claims.h"
 #include "sched/feasible.h"
 #include "server/apply/fsm_csi.h"
 #include "server/apply/fsm_volumes.h"
@@ -28,10 +27,7 @@ void fsm_node_tell(struct fsm_apply *f, const struct node *n)
         if (alloc_holds_resources(a))
             fsm_add_eval(f, a->job, TRIGGER_NODE_UPDATE, n);
     if (!node_is_ready(n)) {
-        state_jobs_with_csi_plugins(&it, f->snap);
-        while ((j = state_next(&it)))
-            if (!j->stop && csi_node_needs_group(f->snap, n, j, NULL))
-                fsm_add_eval(f, j, TRIGGER_NODE_UPDATE, n);
+        fsm_evaluate_needed_plugins(f, n);
         return;
     }
     state_jobs_everywhere(&it, f->snap);

@@ -440,6 +440,47 @@ static void only_an_ineligible_node_with_a_mount_gets_its_plugin_again(void **st
     assert_true(alloc_terminal(newest_alloc("web")));
 }
 
+/* `alloc stop` and a drain both do this. Returns the ID of the allocation. */
+static struct uuid migrate_plugin(void)
+{
+    const struct uuid old = newest_alloc("plugin")->id;
+    struct command *c = fx_command(cluster.f, CMD_ALLOC_TRANSITION);
+    c->alloc_transition.transition = model_new(&desired_transition_schema, cluster.f->a);
+    c->alloc_transition.transition->migrate = 1;
+    uuids_add(cluster.f->a, &c->alloc_transition.ids, &old);
+    uint64_t seed[2] = {1, 2};
+    objs_add(cluster.f->a, &c->evals,
+             controller_new_eval(cluster.f->a, seed, stored_job("plugin"), TRIGGER_NODE_UPDATE));
+    apply(c);
+    return old;
+}
+
+static void a_plugin_that_is_stopped_during_a_drain_is_replaced(void **state)
+{
+    start_writer((struct plugin){0}, NULL);
+    drain_node(1);
+    const struct uuid old = migrate_plugin();
+    assert_true(uuid_eq(&newest_alloc("plugin")->previous_allocation, &old));
+}
+
+static void a_plugin_returns_after_a_drain_has_given_up_on_its_volume(void **state)
+{
+    start_writer((struct plugin){0}, NULL);
+    end_job("web");
+    struct command *c = fx_command(cluster.f, CMD_NODE_DRAIN);
+    c->node_drain.id = fx_id('n', 1);
+    c->node_drain.strategy = &(struct drain_strategy){.deadline = -1};
+    apply(c);
+    migrate_plugin();
+    assert_true(alloc_terminal(newest_alloc("plugin")));
+    send_report(report_of("plugin", ALLOC_COMPLETE, "Killed", 1));
+    struct command *done = fx_command(cluster.f, CMD_NODE_DRAINED);
+    uuids_add(cluster.f->a, &done->node_drained.ids, &c->node_drain.id);
+    done->node_drained.seen_index = snap_index(fx_snap(cluster.f));
+    apply(done);
+    assert_false(alloc_terminal(newest_alloc("plugin")));
+}
+
 /* --- volumes --- */
 
 static void a_claim_and_a_deletion_exclude_each_other(void **state)
@@ -489,6 +530,8 @@ int main(void)
         TEST(a_lost_writer_keeps_its_volume_unless_it_can_be_fenced),
         TEST(a_released_writer_has_time_to_stop_itself_even_if_its_job_is_purged),
         TEST(only_an_ineligible_node_with_a_mount_gets_its_plugin_again),
+        TEST(a_plugin_that_is_stopped_during_a_drain_is_replaced),
+        TEST(a_plugin_returns_after_a_drain_has_given_up_on_its_volume),
         TEST(a_claim_and_a_deletion_exclude_each_other),
         TEST(an_unused_volume_is_expanded_by_its_next_node),
     };
