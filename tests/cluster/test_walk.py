@@ -16,7 +16,7 @@ from conftest import boot, drop, need_binary
 from peer_servers import Consul, Vault, require
 
 pytest.register_assert_rewrite(
-    "walk", "walk_base", "walk_jobs", "walk_features", "walk_scheduling", "walk_agent"
+    "walk", "walk_base", "walk_jobs", "walk_features", "walk_scheduling", "walk_csi", "walk_agent"
 )
 import walk  # noqa: E402
 import walk_scheduling  # noqa: E402

@@ -8,6 +8,7 @@ import random
 import time
 
 import walk_agent
+import walk_csi
 import walk_features
 import walk_jobs
 import walk_scheduling
@@ -17,7 +18,7 @@ from walk_base import PEER_OF_STEP, STEPS
 from walk_jobs import add_namespace
 
 # Importing these modules registers their steps.
-STEP_MODULES = (walk_jobs, walk_features, walk_scheduling, walk_agent)
+STEP_MODULES = (walk_jobs, walk_features, walk_scheduling, walk_csi, walk_agent)
 # The agent configuration that the steps of each peer require.
 PEER_CONFIG = {
     "vault": """
@@ -53,6 +54,7 @@ def plan(seed, rounds):
 def set_up(walk):
     wait_until(lambda: walk.agent.get("/.well-known/jwks.json")["keys"], what="a signing key")
     add_namespace(walk)
+    walk_csi.set_up(walk)
     save(walk)
     if walk.consul:
         walk.consul.enable_login()
