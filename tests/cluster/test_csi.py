@@ -81,10 +81,11 @@ def agent(storage):
 
 @pytest.fixture(autouse=True)
 def follows_the_specification(storage):
+    known = len(storage.violations())
     yield
     for method in UP + DOWN:
         storage.heal(method)
-    assert storage.violations() == []
+    assert storage.violations()[known:] == []
 
 
 def calls_for(storage, name):

@@ -11,6 +11,7 @@ from csi import create_volume, plugin_job, user_job, wait_claim, wait_undone
 from csi_storage import Storage
 from jobs import CONFIG, LIFE, SLEEP, main_pid, purge, ready, restart_hard, task, wait_evals
 from test_csi import DOWN, STOPS_SLOWLY, UP, calls_for, succeeded
+from test_csi import follows_the_specification  # noqa: F401
 
 FUSE = ["/dev/fuse"] if os.path.exists("/dev/fuse") else []
 needs_fuse = pytest.mark.skipif(not FUSE, reason="the machine has no /dev/fuse")
@@ -37,15 +38,6 @@ def agent(storage):
     csi.wait_plugin(one)
     yield one
     drop(host)
-
-
-@pytest.fixture(autouse=True)
-def follows_the_specification(storage):
-    known = len(storage.violations())
-    yield
-    for method in UP + DOWN:
-        storage.heal(method)
-    assert storage.violations()[known:] == []
 
 
 def wait_starts(storage, name, count):

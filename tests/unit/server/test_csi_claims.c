@@ -360,6 +360,24 @@ static void a_failed_attachment_is_undone_and_a_late_report_is_ignored(void **st
     assert_int_equal(count_claims(), 0);
 }
 
+/* Only one process can keep two attachments from taking the same device name. */
+static void one_controller_attaches_all_volumes(void **state)
+{
+    for (unsigned i = 0; i < 3; i++) {
+        run_plugin(i + 1, (struct plugin){.max_volumes = 1});
+        apply(volume_command(arena_printf(cluster.f->a, "db[%u]", i), VOLUME_WRITER));
+    }
+    submit("web", "",
+           arena_concat(cluster.f->a, "count = 3", "\n",
+                        volume_block("db", VOLUME_WRITER, "per_alloc = true")),
+           10);
+    const struct uuid controller_id = claim_in(CSI_ATTACHING)->controller_id;
+    for (unsigned i = 0; i < 3; i++) {
+        assert_true(uuid_eq(&claim_in(CSI_ATTACHING)->controller_id, &controller_id));
+        finish(CSI_ATTACHING);
+    }
+}
+
 static void a_step_that_keeps_failing_is_handed_to_another_controller(void **state)
 {
     start_writer((struct plugin){0}, NULL);
@@ -526,6 +544,7 @@ int main(void)
         TEST(a_change_that_takes_a_plugin_from_its_users_causes_a_warning),
         TEST(a_release_outlives_the_job_and_the_plugin_and_unblocks_a_rival),
         TEST(a_failed_attachment_is_undone_and_a_late_report_is_ignored),
+        TEST(one_controller_attaches_all_volumes),
         TEST(a_step_that_keeps_failing_is_handed_to_another_controller),
         TEST(a_lost_writer_keeps_its_volume_unless_it_can_be_fenced),
         TEST(a_released_writer_has_time_to_stop_itself_even_if_its_job_is_purged),
