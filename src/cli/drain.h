@@ -37,6 +37,8 @@ struct omap drain_placement_failures(struct cli *c, const struct evaluation *blo
  * for. `allocs` are the node's allocations. `strategy` is NULL if it is unknown. */
 struct strs drain_wait_reasons(struct cli *c, const struct objs *allocs,
                                const struct drain_strategy *strategy);
+/* Appends a message for each cause of the drain's delay that concerns a CSI volume. */
+void drain_add_csi_waits(struct cli *c, const char *node_id, struct strs *out);
 /* Returns a message for each volume and ephemeral disk that is still migrating from the node. */
 struct strs drain_migrations(struct cli *c, const char *node_id);
 /* Returns messages about the data that a completed drain has left on the node. Sets `*ret_failed`

@@ -3,6 +3,7 @@
  * is still migrating. */
 #include "cli/node_names.h"
 #include "cli/drain.h"
+#include "model/diagnosis.h"
 #include "model/migration.h"
 #include "rpc/messages_volume.h"
 
@@ -229,6 +230,18 @@ static const struct allocation *find_successor(struct cli *c, const struct alloc
             return last;
     }
     return NULL;
+}
+
+/* Only the servers know which claim holds a drain. Older ones have no diagnosis, and no claims. */
+void drain_add_csi_waits(struct cli *c, const char *node_id, struct strs *out)
+{
+    const char *path = arena_printf(c->arena, "/v1/nodes/diagnosis?node=%s", node_id);
+    const struct objs found = api_try_list(c, &diagnosis_schema, path);
+    OBJS_FOR (const struct diagnosis, d, found)
+        OBJS_FOR (const struct cause, cause, d->causes)
+            if (has_prefix(nonull(cause->kind), "drain") &&
+                strstr(nonull(cause->summary), "CSI volume"))
+                strs_add(c->arena, out, one_line(c->arena, cause->summary));
 }
 
 struct strs drain_migrations(struct cli *c, const char *node_id)

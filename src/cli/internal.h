@@ -346,6 +346,8 @@ const char *job_source(struct cli *c);
 void print_job(const struct job *j); /* {"Job": …} */
 /* What the server says of an accepted job; "" or NULL: nothing. */
 void say_warnings(struct cli *c, const char *warnings);
+/* Prints them to stderr, for commands whose whole output is read by scripts. */
+void report_warnings(const char *warnings);
 const char *job_hcl(struct cli *c, const struct job *j); /* as a job file */
 int job_list(struct cli *c);
 int job_list_of(struct cli *c, const char *path, const char *none); /* the jobs a path answers */

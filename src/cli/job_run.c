@@ -11,6 +11,12 @@
 #include "rpc/messages_job.h"
 #include "rpc/messages_stub.h"
 
+void report_warnings(const char *warnings)
+{
+    if (!isempty(warnings))
+        fprintf(stderr, "Job Warnings:\n%s\n", warnings);
+}
+
 void say_warnings(struct cli *c, const char *warnings)
 {
     if (!isempty(warnings))
@@ -205,8 +211,7 @@ static int stop_job(struct cli *c, const char *name, int64_t priority)
         path = arena_printf(c->arena, "%s&eval_priority=%lld", path, (long long)priority);
     if (api_send(c, "DELETE", path, NULL, &job_register_reply_schema, (void **)&reply) || !reply)
         return fail_api(c, "deregistering job");
-    if (!isempty(reply->warnings)) /* With -detach, scripts read an ID from standard output. */
-        fprintf(stderr, "Job Warnings:\n%s\n", reply->warnings);
+    report_warnings(reply->warnings);
     if (uuid_is_zero(&reply->eval_id))
         return 0;
     if (flag_on(c, "detach")) {

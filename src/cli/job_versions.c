@@ -132,6 +132,7 @@ static int run_revert(struct cli *c)
                  &job_register_reply_schema, (void **)&reply) ||
         !reply)
         return fail_api(c, "reverting job");
+    report_warnings(reply->warnings);
     if (uuid_is_zero(&reply->eval_id))
         return 0;
     if (flag_on(c, "detach")) {

@@ -250,8 +250,9 @@ static int follow_node(struct following *f, bool *ret_over)
     f->last = *n->drain;
     f->has_metadata = n->last_drain;
     f->began = n->last_drain ? n->last_drain->started_at : 0;
-    if (f->stopped)
-        tell_waits(f, drain_migrations(c, f->id));
+    struct strs waits = f->stopped ? drain_migrations(c, f->id) : (struct strs){0};
+    drain_add_csi_waits(c, f->id, &waits);
+    tell_waits(f, waits);
     return 0;
 }
 

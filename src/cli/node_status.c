@@ -477,6 +477,8 @@ int node_detail(struct cli *c, const char *prefix)
     else
         print_long(c, n, &allocs);
     struct strs waits = n->drain ? drain_wait_reasons(c, &allocs, n->drain) : (struct strs){0};
+    if (n->drain)
+        drain_add_csi_waits(c, UUID_Z(&n->id), &waits);
     if (waits.n)
         title(c, "Drain Waits");
     for (size_t i = 0; i < waits.n; i++)

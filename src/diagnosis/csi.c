@@ -69,8 +69,12 @@ static struct wait step_wait(struct diagnoser *d, const struct csi_claim *c)
     struct csi_misfit m = {CSI_FITS, c};
     if (!is_for_controller && n && node_is_away(n)) {
         w.clause = phrase(d, "%s is down and may still use it", node);
-        w.advice = phrase(d, "Bring the node back, or make sure that it is off and run `%s`.",
-                          detach_command(d, c));
+        const nsec_t at = csi_claim_is_ending(c) ? csi_unmount_deadline(d->in.snap, c) : 0;
+        w.advice = at > d->in.now && at < INT64_MAX
+                       ? phrase(d, "It will be released %s, when the node has stopped the task.",
+                                phrase_due(d, at))
+                       : phrase(d, "Bring the node back, or make sure that it is off and run `%s`.",
+                                detach_command(d, c));
         return w;
     }
     if (!is_for_controller && !node_healthy_csi_instance(n, CSI_NODE, c->plugin_id))
@@ -88,9 +92,8 @@ static struct wait step_wait(struct diagnoser *d, const struct csi_claim *c)
         w.clause =
             phrase(d, "%s %s", step, w.failure ? "failed and will be retried" : "is in progress");
     if (m.kind == CSI_NO_PLUGIN && n)
-        w.advice = node_is_ready(n) ? "Run the plugin's job on that node again."
-                                    : "Run the plugin's job again. Unless it is a system job, make "
-                                      "the node eligible first.";
+        w.advice = "Run the plugin's job on that node again. If it is a service that runs "
+                   "elsewhere, `nomad alloc stop` moves it there.";
     w.needs_attention = m.kind || w.failure || d->in.now > c->step_time + STEP_TIMEOUT;
     return w;
 }
@@ -98,9 +101,13 @@ static struct wait step_wait(struct diagnoser *d, const struct csi_claim *c)
 static struct wait mounted_wait(struct diagnoser *d, const struct csi_claim *c)
 {
     const struct node *n = state_get_node(d->in.snap, &c->node_id);
-    if (!n || omap_get(&n->csi_nodes, nonull(c->plugin_id)))
+    struct csi_misfit m = {CSI_FITS, c};
+    if (n && !omap_get(&n->csi_nodes, nonull(c->plugin_id)))
+        m.kind = CSI_NO_PLUGIN;
+    else if (c->may_be_attached && !state_find_csi_controller(d->in.snap, c->plugin_id, NULL))
+        m.kind = CSI_NO_CONTROLLER;
+    else
         return (struct wait){0};
-    const struct csi_misfit m = {CSI_NO_PLUGIN, c};
     return (struct wait){phrase(d, "it cannot be released while %s",
                                 misfit_clause(d, &m, node_phrase(d, &c->node_id)))};
 }
@@ -194,6 +201,20 @@ struct cause *csi_alloc_cause(struct diagnoser *d, const struct allocation *x)
     return c;
 }
 
+static struct cause *remote_claim_cause(struct diagnoser *d, const struct node *n)
+{
+    struct state_iter it;
+    state_allocs_by_node(&it, d->in.snap, &n->id);
+    for (const struct allocation *x; (x = state_next(&it));) {
+        const struct csi_claim *c = csi_find_remote_holder(d->in.snap, n, x, d->in.now);
+        if (c)
+            return cause_new(d, CAUSE_DRAINING,
+                             "the drain keeps a controller until %s has released a CSI volume",
+                             node_phrase(d, &c->node_id));
+    }
+    return NULL;
+}
+
 struct cause *csi_drain_cause(struct diagnoser *d, const struct node *n)
 {
     struct cause *c = NULL;
@@ -208,5 +229,5 @@ struct cause *csi_drain_cause(struct diagnoser *d, const struct node *n)
                 ? wait_cause(d, kind, "the drain", claim, &w)
                 : cause_new(d, kind, "the drain waits for the release of a CSI volume");
     }
-    return c;
+    return c ? c : remote_claim_cause(d, n);
 }

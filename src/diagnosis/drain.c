@@ -6,6 +6,7 @@
 #include "diagnosis/job_view.h"
 #include "diagnosis/node.h"
 #include "model/migration.h"
+#include "sched/csi_claims.h"
 
 void drain_add_origin(struct diagnoser *d, struct cause *c, const struct node *n)
 {
@@ -68,6 +69,8 @@ static bool awaits_disk_transfer(const struct snap *snap, const struct allocatio
 static struct cause *resident_cause(struct diagnoser *d, const struct node *n,
                                     const struct allocation *x)
 {
+    if (csi_plugin_stays(d->in.snap, n->drain, x))
+        return NULL;
     if (alloc_client_terminal(x)
             ? !awaits_disk_transfer(d->in.snap, x)
             : x->job->type == JOB_SYSTEM && !alloc_terminal(x) && !alloc_should_migrate(x))

@@ -55,6 +55,12 @@ bool csi_volume_is_accessible(const struct csi_volume *v, const struct csi_topol
     return !v->topologies.n;
 }
 
+nsec_t csi_group_stops_within(const struct task_group *g)
+{
+    const nsec_t after = group_stop_after(g);
+    return after ? MIN(after, FOREVER) + MIN(group_kill_timeout(g), FOREVER) : 0;
+}
+
 int csi_claims_for(struct arena *a, const struct task_group *g, const struct allocation *x,
                    struct objs *ret)
 {
@@ -78,10 +84,8 @@ int csi_claims_for(struct arena *a, const struct task_group *g, const struct all
                                 .access_mode = q->access_mode,
                                 .attachment_mode = q->attachment_mode,
                                 .read_only = q->read_only,
-                                .mount_options = q->mount_options};
-        if (group_stop_after(g))
-            c->stops_within =
-                MIN(group_stop_after(g), FOREVER) + MIN(group_kill_timeout(g), FOREVER);
+                                .mount_options = q->mount_options,
+                                .stops_within = csi_group_stops_within(g)};
     }
     return 0;
 }

@@ -15,6 +15,8 @@ bool csi_volume_is_writable(const struct csi_volume *v);
 /* Returns whether a node with this topology, which may be NULL, can access the volume. */
 bool csi_volume_is_accessible(const struct csi_volume *v, const struct csi_topology *t);
 
+/* Returns csi_claim.stops_within for the group. */
+nsec_t csi_group_stops_within(const struct task_group *g);
 /* Appends a waiting csi_claim without an ID for each volume that the group requests. Blocks with
  * the same source share one. The claims borrow from the arguments. Returns 0 or -ENOMEM. */
 int csi_claims_for(struct arena *a, const struct task_group *g, const struct allocation *x,

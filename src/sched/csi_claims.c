@@ -97,13 +97,65 @@ bool csi_awaits_reports(const struct snap *snap, nsec_t now)
     return now < state_restore_time(snap, now) + WAIT_FOR_NEW_NODES;
 }
 
+static bool is_of_ignored_job(const struct snap *snap, const struct drain_strategy *d,
+                              const struct csi_claim *c)
+{
+    const struct allocation *x = state_get_alloc(snap, &c->alloc_id);
+    return d->ignore_system_jobs && x && !alloc_terminal(x) && x->job->type == JOB_SYSTEM;
+}
+
+bool csi_plugin_stays(const struct snap *snap, const struct drain_strategy *d,
+                      const struct allocation *plugin)
+{
+    struct state_iter it;
+    if (!d->ignore_system_jobs || alloc_terminal(plugin))
+        return false;
+    const struct task_group *g = job_find_group(plugin->job, plugin->task_group);
+    state_csi_claims_by(&it, snap, CSI_CLAIMS_BY_NODE, &plugin->node_id);
+    for (const struct csi_claim *c; group_has_csi_plugin(g) && (c = state_next(&it));)
+        if (is_of_ignored_job(snap, d, c) && group_runs_csi_plugin(g, c->plugin_id, CSI_NODE))
+            return true;
+    return false;
+}
+
 static bool holds_drain(const struct snap *snap, const struct node *n, const struct csi_claim *c,
                         nsec_t now)
 {
-    const struct allocation *x = state_get_alloc(snap, &c->alloc_id);
     if (csi_claim_is_ending(c))
         return !drain_is_expired(n->drain, now) || now < c->step_time + CSI_DRAIN_GRACE;
-    return !x || alloc_terminal(x) || x->job->type != JOB_SYSTEM || !n->drain->ignore_system_jobs;
+    return !is_of_ignored_job(snap, n->drain, c);
+}
+
+/* The claim's own node keeps its controller until the claim has ended. */
+static bool has_lasting_controller(const struct snap *snap, const struct csi_claim *c)
+{
+    struct state_iter it;
+    state_nodes_with_csi_plugins(&it, snap);
+    for (const struct node *n; (n = state_next(&it));)
+        if ((!n->drain || uuid_eq(&n->id, &c->node_id)) &&
+            node_healthy_csi_instance(n, CSI_CONTROLLER, c->plugin_id))
+            return true;
+    return false;
+}
+
+/* A service job's controller need not wait, because it moves. */
+const struct csi_claim *csi_find_remote_holder(const struct snap *snap, const struct node *n,
+                                               const struct allocation *plugin, nsec_t now)
+{
+    struct state_iter it;
+    if (node_is_away(n) || drain_is_expired(n->drain, now) || alloc_terminal(plugin) ||
+        plugin->job->type != JOB_SYSTEM || n->drain->ignore_system_jobs)
+        return NULL;
+    const struct task_group *g = job_find_group(plugin->job, plugin->task_group);
+    state_iter_all(&it, snap, TABLE_CSI_CLAIMS);
+    for (const struct csi_claim *c; group_has_csi_plugin(g) && (c = state_next(&it));) {
+        const struct node *other = state_get_node(snap, &c->node_id);
+        if (c->may_be_attached && other && other != n && other->drain && !node_is_away(other) &&
+            group_runs_csi_plugin(g, c->plugin_id, CSI_CONTROLLER) &&
+            holds_drain(snap, other, c, now) && !has_lasting_controller(snap, c))
+            return c;
+    }
+    return NULL;
 }
 
 const struct csi_claim *csi_find_drain_holder(const struct snap *snap, const struct node *n,
@@ -121,7 +173,7 @@ const struct csi_claim *csi_find_drain_holder(const struct snap *snap, const str
             (!plugin || (!uuid_eq(&c->alloc_id, &plugin->id) &&
                          group_runs_csi_plugin(g, c->plugin_id, CSI_ROLES))))
             return c;
-    return NULL;
+    return plugin ? csi_find_remote_holder(snap, n, plugin, now) : NULL;
 }
 
 bool csi_excludes_replacement(const struct snap *snap, const struct allocation *x)
@@ -138,7 +190,8 @@ bool csi_node_needs_group(const struct snap *snap, const struct node *n, const s
                           const struct task_group *g)
 {
     struct state_iter it;
-    if (n->status != NODE_READY || j->type != JOB_SYSTEM || !job_has_csi_plugin(j))
+    if (n->status != NODE_READY || (j->type != JOB_SYSTEM && j->type != JOB_SERVICE) ||
+        !job_has_csi_plugin(j))
         return false;
     state_csi_claims_by(&it, snap, CSI_CLAIMS_BY_NODE, &n->id);
     for (const struct csi_claim *c; (c = state_next(&it));)

@@ -33,11 +33,19 @@ bool csi_awaits_reports(const struct snap *snap, nsec_t now);
  * claims count that need a plugin of this allocation. */
 const struct csi_claim *csi_find_drain_holder(const struct snap *snap, const struct node *n,
                                               const struct allocation *plugin, nsec_t now);
+/* Returns a claim on another draining node that needs the controller of `plugin`, because drains
+ * are about to stop all controllers. It is NULL if there is none. csi_find_drain_holder() includes
+ * it. */
+const struct csi_claim *csi_find_remote_holder(const struct snap *snap, const struct node *n,
+                                               const struct allocation *plugin, nsec_t now);
+/* Returns whether the allocation has the node plugin of a system job that the drain ignores. */
+bool csi_plugin_stays(const struct snap *snap, const struct drain_strategy *d,
+                      const struct allocation *plugin);
 /* Returns whether the allocation's replacement can get its volumes only after it has ended. */
 bool csi_excludes_replacement(const struct snap *snap, const struct allocation *x);
 
-/* Returns whether a system job's group has the node plugin of a volume that may be mounted on this
- * node, which is up. It is then placed even if the node is ineligible. A NULL group stands for any.
- */
+/* Returns whether the group of a system or service job has the node plugin of a volume that may be
+ * mounted on this node, which is up. It can then be placed there even if the node is ineligible. A
+ * NULL group stands for any. */
 bool csi_node_needs_group(const struct snap *snap, const struct node *n, const struct job *j,
                           const struct task_group *g);

@@ -37,12 +37,15 @@ static bool is_of_job(const struct allocation *x, const struct job *j)
     return streq(x->job_id, j->id) && streq(x->ns, j->ns);
 }
 
-/* The scheduler may choose any of the group's allocations. */
-static bool is_scaled_down(const struct plugin_change *ch, const struct allocation *x)
+/* Scaling down may stop any of the group's allocations, and a canary may not fit beside the one
+ * that it replaces. */
+static bool may_leave_node(const struct plugin_change *ch, const struct allocation *x)
 {
     const struct task_group *before = job_find_group(ch->stored, x->task_group),
                             *after = job_find_group(ch->next, x->task_group);
-    return before && after && after->count < before->count;
+    return before && after &&
+           (after->count < before->count ||
+            (ch->next->type == JOB_SERVICE && after->update && after->update->canary > 0));
 }
 
 static bool loses_node_plugin(struct plugin_change *ch, const struct csi_claim *c)
@@ -52,7 +55,7 @@ static bool loses_node_plugin(struct plugin_change *ch, const struct csi_claim *
     const struct allocation *x = used ? state_get_alloc(ch->snap, &used->alloc_id) : NULL;
     struct state_iter it;
     if (!x || !is_of_job(x, ch->stored) ||
-        (asks_for_plugin(ch, ch->next, c->plugin_id, n) && !is_scaled_down(ch, x)))
+        (asks_for_plugin(ch, ch->next, c->plugin_id, n) && !may_leave_node(ch, x)))
         return false;
     state_allocs_by_node(&it, ch->snap, &c->node_id);
     while ((x = state_next(&it)))

@@ -7,7 +7,7 @@ sched_lib = static_library(
   'rescaled.c', 'reschedule.c', 'rollout.c', 'rollout_system.c', 'run.c', 'run_cost.c', 'score.c', 'surplus.c',
   'update.c', 'vacancies.c', 'versions.c', 'volumes.c', 'volumes_run.c', 'volumes_admit.c',
   'alloc_limit.c', 'countable.c', 'device_match.c', 'device_rules.c', 'devices_run.c', 'ports_run.c', 'resources.c',
-  'csi_claims.c', 'csi_fit.c', 'csi_run.c', 'csi_stranded.c', 'preempt.c', 'preempt_spare.c', 'rebalance.c', 'residents.c', 'victims.c',
+  'csi_claims.c', 'csi_fit.c', 'csi_pins.c', 'csi_run.c', 'csi_stranded.c', 'preempt.c', 'preempt_spare.c', 'rebalance.c', 'residents.c', 'victims.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [model, state, math, openssl],

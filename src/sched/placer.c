@@ -2,6 +2,7 @@
 /* The flow of one call: for each request the best slot, its claim, and what the next sees. */
 #include <errno.h>
 
+#include "model/csi.h"
 #include "model/migration.h"
 #include "model/preemption.h"
 #include "model/rebalance.h"
@@ -90,13 +91,15 @@ static void unclaim(struct call *c, size_t keep)
 }
 
 /* job: the version that the group is of; NULL: the newest */
-static int switch_run(struct call *c, struct job *job, struct task_group *g)
+static int switch_run(struct call *c, struct job *job, struct task_group *g, bool names_node)
 {
-    if (c->running && c->run.group == g)
+    const bool is_pinned_plugin = names_node && group_has_csi_plugin(g);
+    if (c->running && c->run.group == g && c->in_of_run.is_pinned_plugin == is_pinned_plugin)
         return 0;
     if (preemption_spare_victims(&c->preemption) < 0)
         return -ENOMEM;
     c->in_of_run = *c->in;
+    c->in_of_run.is_pinned_plugin = is_pinned_plugin;
     if (job)
         c->in_of_run.job = job;
     if (c->running)
@@ -490,7 +493,7 @@ static int place_version(struct call *c, const struct place_request *q, enum att
             coalesce(c, q->group->name);
         return 0;
     }
-    int e = switch_run(c, q->job, q->group);
+    int e = switch_run(c, q->job, q->group, q->node);
     if (e == 0)
         e = place_one(c, q, attempt);
     /* The node classes of a blocked evaluation are those of the newest version. */
@@ -553,9 +556,17 @@ static int place_with_vacancies(struct call *c, const struct place_request *q)
     return e == 0 && !waits ? place_version(c, q, ATTEMPT_MAIN) : e;
 }
 
+static int place_on_first_choice(struct call *c, struct place_request q)
+{
+    q.node = q.first_choice;
+    return place_version(c, &q, ATTEMPT_TRIAL);
+}
+
 static int place_request(struct call *c, const struct place_request *q)
 {
-    int e = q->terms ? place_with_vacancies(c, q) : place_version(c, q, ATTEMPT_MAIN);
+    int e = q->first_choice ? place_on_first_choice(c, *q) : 0;
+    if (e == 0)
+        e = q->terms ? place_with_vacancies(c, q) : place_version(c, q, ATTEMPT_MAIN);
     if (e == 0 && q->fallback)
         e = place_version(c, q->fallback, ATTEMPT_FALLBACK);
     return MIN(e, 0);
@@ -604,7 +615,7 @@ static int sum_up_failures(struct call *c)
             return -ENOMEM;
         if (for_quota && !for_nodes)
             continue;
-        int e = g ? switch_run(c, NULL, g) : 0;
+        int e = g ? switch_run(c, NULL, g, false) : 0;
         if (e < 0)
             return e;
         if (g && run_classes(&c->run, c->a, &c->out->class_eligibility) < 0)

@@ -30,6 +30,9 @@ struct place_input {
     bool dry_run;     /* `job plan`: one call places all requests and then undoes its claims. */
     bool empty_first; /* the scheduler algorithm "spread" */
     bool may_preempt; /* It has an effect only with ledger_track_residents(). */
+    /* The placer sets this while a request names the node of a CSI plugin, which may be ineligible.
+     */
+    bool is_pinned_plugin;
     struct budget_cancel cancel; /* It may be empty. */
 };
 

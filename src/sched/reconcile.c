@@ -404,7 +404,7 @@ int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err
     bool ok = r.out && rollout_init(&r) == 0 && run(&r, living ? j->task_groups.n : 0) == 0;
     for (size_t i = 0; ok && i < r.n_outgoing; i++)
         ok = run_outgoing(&r, &r.outgoing[i]) == 0;
-    ok = ok && join_requests(&r) == 0 && rollout_finish(&r) == 0;
+    ok = ok && join_requests(&r) == 0 && pin_csi_plugins(&r) == 0 && rollout_finish(&r) == 0;
     reconciler_clear(&r);
     if (r.budget.state)
         return budget_error(&r.budget, err, -E2BIG);

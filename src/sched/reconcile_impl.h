@@ -343,6 +343,8 @@ struct evaluation *new_followup(struct reconciler *r, nsec_t at, const char *tri
                                 const char *description);
 /* reconcile_system.c: all groups of a system job. Of `sets`, only `older` is filled in before. */
 int reconcile_everywhere(struct reconciler *r, struct group_sets *sets);
+/* csi_pins.c: directs the finished list of requests to the nodes that need a CSI plugin. */
+int pin_csi_plugins(struct reconciler *r);
 /* update.c: what a new job version means for a running allocation: 0 nothing, CHG_INPLACE or
  * CHG_DESTROY. */
 enum change update_class(struct reconciler *r, const struct task_group *g,

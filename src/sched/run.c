@@ -523,7 +523,7 @@ static void scan_special(struct run *r, uint32_t slot)
 static const uint8_t *find_usable_nodes(struct run *r)
 {
     const struct ledger *l = r->l;
-    uint8_t *usable = l->snap && l->n && group_has_csi_plugin(r->group)
+    uint8_t *usable = l->snap && l->n && r->in->is_pinned_plugin
                           ? arena_memdup(r->f->arena, l->ready, l->cap)
                           : NULL;
     for (uint32_t i = 0; usable && i < l->n; i++)

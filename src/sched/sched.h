@@ -47,7 +47,8 @@ struct reconcile_input {
     const struct evaluation *eval;
     /* The node, or NULL when it is gone. Called for allocations that are not terminal. */
     const struct node *(*node_cb)(void *ctx, const struct uuid *id);
-    const struct node *const *nodes; /* job_runs_everywhere(): all there are, in the order of ids */
+    /* These are all nodes by ID, if the job runs everywhere or has a CSI plugin. */
+    const struct node *const *nodes;
     size_t n_nodes;
     /* Whether the evaluation that a failed allocation waits for is still to come. */
     bool (*open_cb)(void *ctx, const struct uuid *eval_id);
@@ -117,6 +118,7 @@ struct place_request {
     struct reschedule_tracker *tracker; /* of the new allocation; NULL unless rescheduled */
     struct job *job;    /* the version it is of, whose group `group` is; NULL: the newest */
     bool canary, joins; /* joins: it belongs to the deployment */
+    const struct node *first_choice; /* It is tried before the best node, and may be NULL. */
     /* A request for an earlier version, which is tried if this one fails. It may be NULL. */
     const struct place_request *fallback;
     /* These places are tried before the fallback. Several requests may share the array. */

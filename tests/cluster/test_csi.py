@@ -242,6 +242,9 @@ def test_stopping_a_plugin_that_is_in_use_causes_a_warning(agent):
     assert warning not in plan(stdin=plugin_job("used", kind="service", count=3)).stdout
     assert warning in plan(stdin=plugin_job("used", kind="service", count=1)).stdout
     assert warning in plan(stdin=text.replace("dc1", "other")).stdout
+    assert warning in plan(stdin=text.replace("max_parallel = 0", "canary = 1")).stdout
+    agent.run_job(text.replace("count = 2", "count = 3"))
+    assert warning in agent.cli("job", "revert", "-detach", "used-monolith", "0").stderr
     assert warning in agent.cli("job", "stop", "-detach", "used-monolith").stderr
     wait_claim(agent, "used", "mounted", 'cannot be released while plugin "used" is not running')
     purge(agent, "used")

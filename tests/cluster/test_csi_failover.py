@@ -204,6 +204,55 @@ def test_an_ineligible_node_that_was_down_unmounts_its_volumes(server, agents, s
     server.cli("node", "eligibility", "-enable", lost_id)
 
 
+def drain(server, name, *flags):
+    server.cli("node", "drain", "-enable", "-yes", "-detach", *flags, node_id(server, name))
+
+
+def wait_drained(server, *names):
+    """Makes the nodes eligible again once their drains have ended."""
+    for node in (node_id(server, name) for name in names):
+        wait_until(lambda: not server.get(f"/v1/node/{node}")["DrainStrategy"], what="the drain")
+    for name in names:
+        server.cli("node", "eligibility", "-enable", node_id(server, name))
+
+
+def test_the_last_controllers_wait_for_the_drain_of_another_node(server, storage):
+    def show_waits(name):
+        status = server.cli("node", "status", node_id(server, name)).stdout
+        return status.partition("Drain Waits")[2]
+
+    create_volume(server, "last")
+    run_user(server, "last", "h6")
+    wait_writer(server, storage, "last", "h6")
+    storage.fail("NodeUnstageVolume", message="target is busy")
+    for name in ("h6", "h4", "h5"):
+        drain(server, name, "-no-deadline")
+    wait_until(lambda: "keeps a controller until node" in show_waits("h5"), what="h5's reason")
+    server.cli("job", "stop", "-detach", "last")
+    wait_until(lambda: "target is busy" in show_waits("h6"), what="h6's reason")
+    storage.heal("NodeUnstageVolume")
+    wait_undone(server, storage, "last")
+    wait_drained(server, "h4", "h5", "h6")
+
+
+def test_a_drain_that_ignores_a_system_job_leaves_it_its_plugin(server, storage):
+    server.run_job(plugin_job("own", kind="service", in_job=NODE_NAME % "h6"))
+    csi.wait_plugin(server, "own")
+    server.run_job(plugin_job("own", kind="service"))
+    create_volume(server, "ignored", plugin="own")
+    server.run_job(user_job("ignored", "ignored", kind="system"))
+    wait_writer(server, storage, "ignored", "h6")
+    dry_run = ("node", "drain", "-enable", "-dry-run", "-ignore-system", node_id(server, "h6"))
+    assert "stays: an ignored system job needs this CSI plugin" in server.cli(*dry_run).stdout
+    drain(server, "h6", "-ignore-system")
+    wait_drained(server, "h6")
+    assert [(a["NodeName"], a["DesiredStatus"]) for a in server.allocs("own-monolith")] == [
+        ("h6", "run")
+    ]
+    end_users(server, storage, "ignored")
+    server.cli("job", "stop", "-detach", "own-monolith")
+
+
 def test_a_new_leader_continues_a_claim_from_each_call(server, agents, storage):
     """Each volume has the name of the call that is in progress when the leader dies."""
     for name in UP + DOWN:

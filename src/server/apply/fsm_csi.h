@@ -9,6 +9,8 @@
 
 /* Creates the claims of an allocation that has just been placed. */
 void fsm_create_csi_claims(struct fsm_apply *f, const struct job *j, const struct allocation *a);
+/* Call this when an allocation is updated in place to that version of its job. */
+void fsm_update_csi_claims(struct fsm_apply *f, const struct job *j, const struct allocation *a);
 /* After a restore, makes a registering node's claims agree with its `csi_mounts`. `old` is the
  * stored node or NULL. */
 void fsm_recover_csi_claims(struct fsm_apply *f, const struct node *old, const struct node *n);
@@ -28,3 +30,5 @@ void fsm_update_job_plugins(struct fsm_apply *f);
 void fsm_evaluate_csi_users(struct fsm_apply *f, const char *ns, const char *volume_id);
 /* Evaluates the jobs of the plugins that an ineligible node needs for its mounts. */
 void fsm_evaluate_needed_plugins(struct fsm_apply *f, const struct node *n);
+/* Call this after an unmount. A plugin's update may have been waiting for capacity on that node. */
+void fsm_evaluate_pinned_plugins(struct fsm_apply *f);

@@ -49,6 +49,22 @@ void fsm_create_csi_claims(struct fsm_apply *f, const struct job *j, const struc
         create_claim(f, *c);
 }
 
+/* The time never shrinks, because the node may be cut off before it learns of the update. */
+void fsm_update_csi_claims(struct fsm_apply *f, const struct job *j, const struct allocation *a)
+{
+    struct state_iter it;
+    const struct task_group *g = job_find_group(j, a->task_group);
+    if (!group_has_csi_volume(g))
+        return;
+    state_csi_claims_by(&it, f->snap, CSI_CLAIMS_BY_ALLOC, &a->id);
+    const struct objs claims = fsm_copy_csi_claims(f, &it);
+    OBJS_FOR (struct csi_claim, c, claims)
+        if (c->stops_within < csi_group_stops_within(g)) {
+            c->stops_within = csi_group_stops_within(g);
+            state_upsert_csi_claim(f->st, c);
+        }
+}
+
 /* --- the reports of nodes --- */
 
 static void finish_expansion(struct fsm_apply *f, struct csi_claim c, int64_t size)
@@ -77,6 +93,8 @@ static void finish_step(struct fsm_apply *f, struct csi_claim c, const struct cs
         c.is_handed_over = false;
         c.may_be_mounted = c.step != CSI_UNMOUNTING;
         begin_step(f, c, c.step + 1);
+        if (!c.may_be_mounted)
+            fsm_evaluate_pinned_plugins(f);
     }
 }
 
@@ -128,6 +146,7 @@ static void store_claim(struct fsm_apply *f, struct csi_claim c)
 {
     const struct csi_claim *old = state_get_csi_claim(f->snap, &c.id);
     c.expand_to = old ? old->expand_to : 0;
+    c.stops_within = old ? old->stops_within : 0;
     if (!old || old->step != c.step)
         c.failure = NULL;
     begin_step(f, c, c.step);
@@ -184,6 +203,7 @@ static void adopt_claim(struct fsm_apply *f, const struct node *n, const struct 
     c.controller_id = (struct uuid){{0}};
     c.may_be_mounted = true;
     c.failure = NULL;
+    c.stops_within = MAX(c.stops_within, stored ? stored->stops_within : 0);
     const bool continues = stored && !csi_claim_is_ending(stored);
     if (!continues)
         c.tenure = 0;

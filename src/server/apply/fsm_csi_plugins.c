@@ -42,6 +42,16 @@ void fsm_evaluate_needed_plugins(struct fsm_apply *f, const struct node *n)
             fsm_add_eval(f, j, TRIGGER_NODE_UPDATE, n);
 }
 
+void fsm_evaluate_pinned_plugins(struct fsm_apply *f)
+{
+    struct state_iter it;
+    state_jobs_with_csi_plugins(&it, f->snap);
+    const struct objs jobs = collect_all(f, &it);
+    OBJS_FOR (const struct job, j, jobs)
+        if (!j->stop && j->type == JOB_SERVICE && state_job_awaits_placement(f->snap, j))
+            fsm_add_eval(f, j, TRIGGER_NODE_UPDATE, NULL);
+}
+
 /* Creates the record or raises its index. `x` may be NULL. */
 static void touch_plugin(struct fsm_apply *f, const char *id, const struct csi_instance *x)
 {

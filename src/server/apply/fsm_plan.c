@@ -105,6 +105,7 @@ static void update_in_place(struct fsm_apply *f, const struct job *j, struct all
         a->deployment_status->canary = false;
     join_deployment(f, a);
     state_upsert_alloc(f->st, a);
+    fsm_update_csi_claims(f, j, a);
 }
 
 static void apply_inplace(struct fsm_apply *f, const struct job *j)

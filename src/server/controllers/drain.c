@@ -13,9 +13,9 @@
 /* --- one node --- */
 
 /* Returns whether the allocation must end before the drain is complete. */
-static bool must_leave(const struct node *n, const struct allocation *x)
+static bool must_leave(const struct drain_pass *p, const struct node *n, const struct allocation *x)
 {
-    return !alloc_client_terminal(x) &&
+    return !alloc_client_terminal(x) && !csi_plugin_stays(p->snap, n->drain, x) &&
            !(x->job->type == JOB_SYSTEM && n->drain->ignore_system_jobs);
 }
 
@@ -115,7 +115,7 @@ static int reconcile_node(struct drain_pass *p, const struct node *n)
         } else if (alloc_client_terminal(x)) {
             empty = empty && !has_data_to_migrate(p, x, over);
         }
-        if (!must_leave(n, x))
+        if (!must_leave(p, n, x))
             continue;
         empty = false;
         if (!csi_find_drain_holder(p->snap, n, x, p->now))

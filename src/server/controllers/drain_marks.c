@@ -189,7 +189,7 @@ static bool is_draining(const struct drain_pass *p, const struct allocation *x)
 {
     const struct node *n = state_get_node(p->snap, &x->node_id);
     return n && n->drain && !drain_is_expired(n->drain, p->now) &&
-           !csi_find_drain_holder(p->snap, n, x, p->now);
+           !csi_find_drain_holder(p->snap, n, x, p->now) && !csi_plugin_stays(p->snap, n->drain, x);
 }
 
 /* Counts an allocation that has no mark yet and keeps the mode of a marked one up to date. Canaries

@@ -162,7 +162,8 @@ void run_reconcile(void *ctx)
     };
     if ((r->code = gather_allocs(r)) < 0)
         return;
-    if (r->job && job_runs_everywhere(r->job) && (r->code = gather_nodes(r, &in)) < 0)
+    if (r->job && (job_runs_everywhere(r->job) || job_has_csi_plugin(r->job)) &&
+        (r->code = gather_nodes(r, &in)) < 0)
         return;
     in.allocs = r->allocs;
     in.n_allocs = r->n_allocs;

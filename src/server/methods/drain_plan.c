@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/hash.h"
+#include "sched/csi_claims.h"
 #include "sched/placer.h"
 #include "server/controllers/drain_volumes.h"
 #include "server/controllers/feed.h"
@@ -73,13 +74,17 @@ static int plan_volumes(struct planner *p, const struct node *draining)
 /* --- allocations --- */
 
 /* An allocation that needs another node counts as unplaced until the placer has found one. */
-static void classify_alloc(const struct drain_strategy *d, const struct resident *r)
+static void classify_alloc(const struct snap *snap, const struct drain_strategy *d,
+                           const struct resident *r)
 {
     const struct allocation *x = r->alloc;
     struct drain_plan_entry *e = r->entry;
     e->action = DRAIN_ACTION_STOP;
     if (!r->job || r->job->stop || r->job->create_index != x->job_create_index) {
         e->reason = "its job no longer needs it";
+    } else if (x->job->type != JOB_SYSTEM && csi_plugin_stays(snap, d, x)) {
+        e->action = DRAIN_ACTION_STAY;
+        e->reason = "an ignored system job needs this CSI plugin";
     } else if (x->job->type == JOB_SERVICE) {
         e->action = DRAIN_ACTION_NO_PLACE;
     } else if (x->job->type == JOB_SYSTEM && d->ignore_system_jobs) {
@@ -133,7 +138,7 @@ static int list_residents(struct planner *p, struct resident **ret, size_t *ret_
         r.entry->name = x->name;
         r.entry->job_id = x->job_id;
         r.entry->task_group = x->task_group;
-        classify_alloc(&p->in->strategy, &r);
+        classify_alloc(p->in->snap, &p->in->strategy, &r);
     }
     qsort(all, n, sizeof(*all), compare_residents);
     *ret = all;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests the scheduling of CSI volumes and the steps of their claims. The tests play the nodes. */
 #include "base/name.h"
+#include "diagnosis/csi.h"
 #include "sched/csi_stranded.h"
 #include "server/controllers/csi_controller.h"
 #include "state/csi.h"
@@ -440,18 +441,55 @@ static void a_released_writer_has_time_to_stop_itself_even_if_its_job_is_purged(
     assert_non_null(claim_in(CSI_MOUNTING));
 }
 
+static void submit_self_stopping(const char *after)
+{
+    submit("web", "",
+           arena_printf(cluster.f->a, "disconnect { stop_on_client_after = \"%s\" }\n%s", after,
+                        volume_block("db", VOLUME_WRITER, "")),
+           10);
+}
+
+static void a_released_writer_has_the_longest_time_that_an_update_gave_it(void **state)
+{
+    const struct plugin nfs = {.skips_attach = true};
+    start_writer(nfs, CSI_LOSS_RELEASE);
+    run_plugin(2, nfs);
+    const struct uuid writer = newest_alloc("web")->id;
+    submit_self_stopping("1m");
+    submit_self_stopping("10s");
+    assert_true(uuid_eq(&newest_alloc("web")->id, &writer));
+    set_node_down(1);
+    pass_seconds(55);
+    assert_true(claim_in(CSI_UNMOUNTING) && claim_in(CSI_WAITING));
+    assert_non_null(
+        strstr(diagnose_csi_claim(diagnoser(), claim_in(CSI_WAITING)), "will be released"));
+    pass_seconds(15);
+    assert_non_null(claim_in(CSI_MOUNTING));
+}
+
+static void make_ineligible(unsigned number)
+{
+    struct command *c = fx_command(cluster.f, CMD_NODE_ELIGIBILITY);
+    c->node_eligibility.id = fx_id('n', number);
+    c->node_eligibility.eligibility = NODE_INELIGIBLE;
+    apply(c);
+}
+
+static bool is_on_node(const struct allocation *x, unsigned number)
+{
+    const struct uuid id = fx_id('n', number);
+    return uuid_eq(&x->node_id, &id);
+}
+
 static void only_an_ineligible_node_with_a_mount_gets_its_plugin_again(void **state)
 {
     start_writer((struct plugin){.skips_attach = true}, NULL);
     run_plugin(2, (struct plugin){.skips_attach = true});
     for (unsigned number = 2; number > 0; number--) {
-        struct command *c = fx_command(cluster.f, CMD_NODE_ELIGIBILITY);
-        c->node_eligibility.id = fx_id('n', number);
-        c->node_eligibility.eligibility = NODE_INELIGIBLE;
-        apply(c);
+        make_ineligible(number);
         set_node_down(number);
         add_node(fx_node(cluster.f, number));
-        assert_true(uuid_eq(&newest_alloc("plugin")->node_id, &c->node_eligibility.id));
+        assert_true(is_on_node(newest_alloc("plugin"), number));
         assert_int_equal(newest_alloc("plugin")->client_status,
                          number == 1 ? ALLOC_PENDING : ALLOC_LOST);
     }
@@ -497,6 +535,108 @@ static void a_plugin_returns_after_a_drain_has_given_up_on_its_volume(void **sta
     done->node_drained.seen_index = snap_index(fx_snap(cluster.f));
     apply(done);
     assert_false(alloc_terminal(newest_alloc("plugin")));
+}
+
+/* --- plugins that run as service jobs --- */
+
+static void submit_service_plugin(const char *in_group, int memory)
+{
+    submit_with_resources(
+        "plugin", "", in_group,
+        arena_printf(cluster.f->a, "memory = %d\n}\ncsi_plugin {\nid = \"p\"\ntype = \"monolith\"",
+                     memory));
+}
+
+/* The plugin and its user run on node 1. Node 2 is fuller, so the placer prefers it. */
+static void start_service_plugin(void)
+{
+    add_node(fx_node(cluster.f, 1));
+    submit_service_plugin("", 10);
+    send_report(report_of("plugin", ALLOC_RUNNING, "Started", 1));
+    start_writer((struct plugin){.skips_attach = true}, NULL);
+    add_node(fx_node(cluster.f, 2));
+    submit("filler", "", "", 1005);
+    assert_true(is_on_node(newest_alloc("filler"), 2));
+}
+
+static void update_plugin(void)
+{
+    submit_service_plugin(PORT, 10);
+}
+
+static void update_plugin_with_canary(void)
+{
+    submit_service_plugin(PORT "update { canary = 1 }", 10);
+}
+
+static void stop_plugin_alloc(void)
+{
+    (void)migrate_plugin();
+}
+
+static void fail_plugin(void)
+{
+    send_report(report_of("plugin", ALLOC_FAILED, LAST_CRASH, 1));
+    pass_seconds(60);
+}
+
+static void stop_and_run_plugin(void)
+{
+    stop_job("plugin", true);
+    send_report(report_of("plugin", ALLOC_COMPLETE, "Killed", 1));
+    update_plugin();
+}
+
+static void a_service_plugins_successor_goes_to_the_node_of_its_users(void **state)
+{
+    static void (*const changes[])(void) = {update_plugin, update_plugin_with_canary,
+                                            stop_plugin_alloc, fail_plugin, stop_and_run_plugin};
+    enum { ELIGIBLE, INELIGIBLE, DRAINING, UNUSED, STATES };
+    for (size_t i = 0; i < STATES * ARRAY_LEN(changes); i++, reset_cluster()) {
+        start_service_plugin();
+        const struct uuid old = newest_alloc("plugin")->id;
+        if (i % STATES == INELIGIBLE) {
+            make_ineligible(1);
+        } else if (i % STATES == DRAINING) {
+            drain_node(1);
+        } else if (i % STATES == UNUSED) {
+            end_job("web");
+            finish(CSI_UNMOUNTING);
+        }
+        changes[i / STATES]();
+        const struct allocation *x = newest_alloc("plugin");
+        if (uuid_eq(&x->id, &old) || !is_on_node(x, i % STATES == UNUSED ? 2 : 1))
+            fail_msg("change %zu in state %zu: %s", i / STATES, i % STATES, why_job("plugin"));
+    }
+}
+
+static void an_ineligible_node_gets_only_the_instance_that_it_needs(void **state)
+{
+    start_service_plugin();
+    make_ineligible(1);
+    stop_job("plugin", true);
+    send_report(report_of("plugin", ALLOC_COMPLETE, "Killed", 1));
+    submit_service_plugin("count = 4", 10);
+    struct state_iter it;
+    size_t counts[2] = {0};
+    state_allocs_by_job(&it, fx_snap(cluster.f), "default", "plugin");
+    for (const struct allocation *x; (x = state_next(&it));)
+        counts[is_on_node(x, 2)] += !alloc_terminal(x);
+    assert_true(counts[0] == 1 && counts[1] == 1);
+}
+
+static void a_service_plugins_update_waits_for_capacity_beside_its_users(void **state)
+{
+    start_service_plugin();
+    const struct uuid old = newest_alloc("plugin")->id;
+    submit("bystander", "", "", 100);
+    add_node(fx_node(cluster.f, 3));
+    submit_service_plugin(PORT, 1020);
+    assert_true(uuid_eq(&newest_alloc("plugin")->id, &old));
+    assert_false(alloc_terminal(newest_alloc("plugin")));
+    end_job("web");
+    finish(CSI_UNMOUNTING);
+    assert_true(is_on_node(newest_alloc("plugin"), 3));
 }
 
 /* --- volumes --- */
@@ -548,9 +688,13 @@ int main(void)
         TEST(a_step_that_keeps_failing_is_handed_to_another_controller),
         TEST(a_lost_writer_keeps_its_volume_unless_it_can_be_fenced),
         TEST(a_released_writer_has_time_to_stop_itself_even_if_its_job_is_purged),
+        TEST(a_released_writer_has_the_longest_time_that_an_update_gave_it),
         TEST(only_an_ineligible_node_with_a_mount_gets_its_plugin_again),
         TEST(a_plugin_that_is_stopped_during_a_drain_is_replaced),
         TEST(a_plugin_returns_after_a_drain_has_given_up_on_its_volume),
+        TEST(a_service_plugins_successor_goes_to_the_node_of_its_users),
+        TEST(an_ineligible_node_gets_only_the_instance_that_it_needs),
+        TEST(a_service_plugins_update_waits_for_capacity_beside_its_users),
         TEST(a_claim_and_a_deletion_exclude_each_other),
         TEST(an_unused_volume_is_expanded_by_its_next_node),
     };

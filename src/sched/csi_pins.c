@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Directs the placements of a service job's CSI node plugin to the nodes that have its volumes
+ * mounted. Only the plugin on that node can release them. */
+#include "model/csi.h"
+#include "model/migration.h"
+#include "sched/feasible.h"
+#include "sched/reconcile_impl.h"
+
+/* A canary takes over from the allocation that has its name. */
+static bool succeeds(const struct reconciler *r, const struct place_request *p,
+                     const struct allocation *x)
+{
+    if (p->canary)
+        return streq(x->ns, r->in->ns) && streq(x->job_id, r->in->job_id) &&
+               streq(x->name, p->name);
+    return p->previous && uuid_eq(&p->previous->id, &x->id);
+}
+
+static bool is_leaving(const struct reconciler *r, const struct allocation *x)
+{
+    for (size_t i = 0; i < r->out->n_stop; i++)
+        if (uuid_eq(&r->out->stop[i].alloc->id, &x->id))
+            return true;
+    for (size_t i = 0; i < r->out->n_place; i++)
+        if (succeeds(r, &r->out->place[i], x))
+            return true;
+    return alloc_terminal(x);
+}
+
+/* Returns whether each node plugin of the group has an instance that stays on the node. */
+static bool is_served(const struct reconciler *r, const struct task_group *g, struct objs residents)
+{
+    OBJS_FOR (const struct task, t, g->tasks) {
+        bool stays = !csi_config_has_role(t->csi_plugin, CSI_NODE);
+        OBJS_FOR (const struct allocation, x, residents)
+            stays = stays || (group_runs_csi_plugin(job_find_group(x->job, x->task_group),
+                                                    t->csi_plugin->id, CSI_NODE) &&
+                              !is_leaving(r, x));
+        if (!stays)
+            return false;
+    }
+    return true;
+}
+
+static bool is_undirected(const struct place_request *p, const struct task_group *g)
+{
+    return !p->node && !p->first_choice && streq(p->group->name, g->name);
+}
+
+static bool comes_from(const struct reconciler *r, const struct place_request *p,
+                       const struct node *n, struct objs residents)
+{
+    OBJS_FOR (const struct allocation, x, residents)
+        if (succeeds(r, p, x))
+            return true;
+    return p->previous && uuid_eq(&p->previous->node_id, &n->id);
+}
+
+/* An update that lacks the capacity there waits, and its predecessor keeps running. Any other
+ * request may go elsewhere. */
+static void direct_request(struct reconciler *r, struct place_request *p, const struct node *n)
+{
+    if (streq(p->stop_description, STOP_UPDATING) && uuid_eq(&p->previous->node_id, &n->id) &&
+        !p->job && !p->terms && job_targets(r->in->job, n) && group_fits(r, p->group, n))
+        p->node = n;
+    else
+        p->first_choice = n;
+}
+
+static bool has_received_request(const struct reconciler *r, const struct task_group *g,
+                                 const struct node *n)
+{
+    for (const struct place_request *p = r->out->place; p < r->out->place + r->out->n_place; p++)
+        if ((p->node == n || p->first_choice == n) && streq(p->group->name, g->name))
+            return true;
+    return false;
+}
+
+/* A drain without time left would stop the plugin again. */
+static int serve_node(struct reconciler *r, const struct task_group *g, const struct node *n,
+                      bool takes_any)
+{
+    const struct reconcile_input *in = r->in;
+    struct objs residents = {0};
+    if ((n->drain && drain_is_expired(n->drain, in->now)) || !in->needed_cb(in->ctx, n, g))
+        return 0;
+    if (in->holders_cb(in->ctx, n, r->a, &residents) < 0 ||
+        !budget_step(&r->budget, residents.n * (g->tasks.n + r->out->n_place + r->out->n_stop)))
+        return -ENOMEM;
+    if (is_served(r, g, residents) || has_received_request(r, g, n))
+        return 0;
+    for (struct place_request *p = r->out->place; p < r->out->place + r->out->n_place; p++)
+        if (is_undirected(p, g) && (takes_any || comes_from(r, p, n, residents))) {
+            direct_request(r, p, n);
+            break;
+        }
+    return 0;
+}
+
+/* Each node first gets the successor of its own instance. */
+int pin_csi_plugins(struct reconciler *r)
+{
+    const struct reconcile_input *in = r->in;
+    if (r->everywhere || !r->out->n_place || !in->n_nodes || !in->needed_cb || !in->holders_cb)
+        return 0;
+    OBJS_FOR (const struct task_group, g, in->job->task_groups)
+        for (int pass = 0; pass < 2 && group_has_csi_plugin(g); pass++)
+            for (size_t i = 0; i < in->n_nodes; i++)
+                if (!budget_step(&r->budget, 1) || serve_node(r, g, in->nodes[i], pass > 0) < 0)
+                    return -ENOMEM;
+    return 0;
+}
