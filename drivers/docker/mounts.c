@@ -199,9 +199,11 @@ int mounts_make(const struct docker_order *o, uid_t user, struct err *err)
     return r == 0 && user && o->own_paths.n ? admit_user(o, user, err) : r;
 }
 
+/* While the mount is shared, what is mounted below it would be unmounted at its own place, too. */
 static void drop_one(const char *path)
 {
-    (void)umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW);
+    if (mount(NULL, path, NULL, MS_REC | MS_SLAVE, NULL) == 0)
+        (void)umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW);
     if (rmdir(path) < 0)
         (void)unlink(path);
 }
@@ -215,9 +217,7 @@ void mounts_drop(const struct docker_order *o)
     }
     for (size_t i = 0; i < o->volumes.n; i++) {
         docker_volume_path(o->run_dir, o->unit, i, path);
-        /* Else what is mounted below the volume would go at its own place, too. */
-        if (mount(NULL, path, NULL, MS_REC | MS_SLAVE, NULL) == 0)
-            drop_one(path);
+        drop_one(path);
     }
     for (size_t i = 0; i < o->own_paths.n; i++) {
         docker_own_path(o->run_dir, o->unit, i, path);

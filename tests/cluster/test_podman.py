@@ -377,3 +377,15 @@ def test_a_shutdown_sends_only_the_tasks_own_signal(agent, socket):
     assert said == "up\nclean\n"
     purge(agent, "down")
     wait_until(lambda: not agent.host.units("*-order-*"), what="no unit that orders the stop")
+
+
+def test_a_mount_in_the_shared_directory_reaches_the_host(agent):
+    script = f"mkdir /m/x; mount -t tmpfs spread /m/x; echo seen >/m/x/file; {SLEEP}"
+    config = 'privileged = true\n volumes = ["../alloc/data:/m:rshared"]'
+    agent.run_job(dockerd.docker_job("spread", script, driver="podman", config=config))
+    (alloc,) = agent.wait_allocs("spread")
+    path = f"{agent.data_dir}/alloc/{alloc['ID']}/alloc/data/x"
+    wait_until(lambda: "/run/nomad/mounts/" not in agent.host.read("/proc/1/mountinfo"))
+    wait_until(lambda: agent.host.read(f"{path}/file") == "seen\n", what="the file")
+    agent.host.run("umount", path)
+    purge(agent, "spread")
