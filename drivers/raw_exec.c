@@ -193,6 +193,17 @@ static bool has_other_user(const struct driver_task *t)
     return !isempty(t->task->user) && !streq(t->task->user, "root") && !streq(t->task->user, "0");
 }
 
+/* A job that may not run as root must not have root create files either, such as /etc/nologin. */
+static const char *volume_kind(const struct driver_mount *m, const struct user_limits *l)
+{
+    const struct strs *users = &l->allowed_users;
+    if ((!users->n || strs_has(users, "root") || strs_has(users, "0")) &&
+        !ranges_have(l->denied_uids, 0) && !ranges_have(l->denied_gids, 0))
+        return m->read_only ? LAUNCH_MOUNT_READ : LAUNCH_MOUNT_WRITE;
+    return m->read_only ? LAUNCH_MOUNT_READ LAUNCH_MOUNT_AS_USER
+                        : LAUNCH_MOUNT_WRITE LAUNCH_MOUNT_AS_USER;
+}
+
 /* Returns the topmost directory above `path` that only root may enter, or NULL. */
 static const char *find_private_parent(struct arena *a, const char *path)
 {
@@ -242,8 +253,7 @@ static int add_binds(const struct driver_task *t, const struct raw_exec_options 
     for (size_t i = 0; r == 0 && i < t->n_mounts; i++) {
         const struct driver_mount *m = &t->mounts[i];
         r = check_mount(m, o, err);
-        b[n++] = (struct launch_bind){m->read_only ? LAUNCH_MOUNT_READ : LAUNCH_MOUNT_WRITE,
-                                      m->source, m->target};
+        b[n++] = (struct launch_bind){volume_kind(m, &o->users), m->source, m->target};
     }
     if (n == 0)
         return r;
@@ -272,6 +282,22 @@ static int add_devices(const struct driver_task *t, struct arena *a, struct unit
     return r < 0 ? r : driver_devices_allow(a, &devices, spec);
 }
 
+/* Only the task sees its volumes, so the launcher finds out whether the program exists. */
+static const char *find_in_volumes(const struct driver_task *t, struct arena *a,
+                                   const char *command)
+{
+    static const char *const dirs[] = {"/local/", "/"};
+    for (size_t i = 0; strchr(command, '/') && i < ARRAY_LEN(dirs); i++) {
+        const char *path =
+            *command == '/' ? command : arena_concat(a, t->task_dir, dirs[i], command);
+        path = path ? path_clean(a, path) : NULL;
+        for (size_t k = 0; path && k < t->n_mounts; k++)
+            if (streq(path, t->mounts[k].target) || path_is_below(path, t->mounts[k].target))
+                return path;
+    }
+    return NULL;
+}
+
 static int resize_limits(const struct driver_host *h unused_arg, const struct driver_task *t,
                          const void *config, struct arena *a unused_arg, struct driver_unit *ret,
                          struct err *err)
@@ -293,6 +319,8 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
                                   .path = limited ? own : env_value(t->env, "PATH")};
     int r =
         command_resolve(a, &where, c->command, &c->args, &ret->launch.path, &ret->launch.argv, err);
+    if (r == -ENOENT && (ret->launch.path = find_in_volumes(t, a, nonull(c->command))))
+        r = command_argv(a, c->command, &c->args, &ret->launch.argv);
     if (r == 0)
         r = check_path(&o->allowed_paths, a, c->command, &ret->launch.path, err);
     if (r < 0)

@@ -49,6 +49,15 @@ static bool is_below(const char *path, const char *dir)
     return strncmp(path, dir, strlen(dir)) == 0 && path[strlen(dir)] == '/';
 }
 
+/* The kernel also removes and restores the capabilities that override file permissions. */
+static void set_file_user(bool is_root)
+{
+    const int saved = errno;
+    setfsuid(is_root ? 0 : getuid());
+    setfsgid(is_root ? 0 : getgid());
+    errno = saved;
+}
+
 /* Creates the mount point if it is missing. Returns -1 and sets errno on failure. */
 static int open_mount_point(const struct launch_mount *m, const char *path)
 {
@@ -61,7 +70,13 @@ static int open_mount_point(const struct launch_mount *m, const char *path)
         errno = EISDIR;
         return -1;
     }
-    return mounts_find_target(root, path, is_dir);
+    const bool is_restricted = strstr(m->kind, LAUNCH_MOUNT_AS_USER);
+    set_file_user(!is_restricted);
+    const int fd = mounts_find_target(root, path, is_dir);
+    set_file_user(true);
+    if (fd < 0 && is_restricted && errno == EACCES)
+        mounts_fail("reaching or creating, as the task's user, the mount point", m->target);
+    return fd;
 }
 
 /* --- the order --- */
@@ -186,13 +201,11 @@ void host_view_enter(const struct launch_input *in)
     if (unshare(CLONE_NEWNS) < 0)
         mounts_fail("making the task's namespaces", "");
     set_propagation(MS_SLAVE);
-    /* Mount points stay on the host, so they must not belong to the task's user. */
+    /* Mount points stay on the host, so they belong to root where possible. */
     umask(022);
-    setfsuid(0);
-    setfsgid(0);
+    set_file_user(true);
     add_mounts(in);
-    setfsgid(getgid());
-    setfsuid(getuid());
+    set_file_user(false);
     /* The new peer groups reach the namespaces that the task creates, but not the host. */
     set_propagation(MS_SHARED);
     if (getuid() != 0)

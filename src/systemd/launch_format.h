@@ -60,6 +60,9 @@ enum launch_flags {
 #define LAUNCH_MOUNT_NODE "n"
 /* This kind has no source, and hides a path in earlier read-only mounts. */
 #define LAUNCH_MOUNT_HIDE "h"
+/* With LAUNCH_FLAG_HOST_VIEW, a kind may end in this text. The mount point is then looked up and
+ * created with the permissions of the task's user. */
+#define LAUNCH_MOUNT_AS_USER "u"
 /* A volume (systemd/volume_open.h), and behind that letter any of the others. */
 #define LAUNCH_MOUNT_VOLUME "v"
 #define LAUNCH_VOLUME_READ 'r'

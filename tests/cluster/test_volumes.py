@@ -189,6 +189,41 @@ def test_a_raw_exec_task_whose_mount_fails_has_not_started(agent):
     purge(agent, "unmounted")
 
 
+def test_raw_exec_runs_a_program_in_its_volume(agent):
+    put(agent.host, "/srv/rooted/hello", b"#!/bin/sh\necho hello $1\n")
+    agent.host.run("chmod", "755", "/srv/rooted/hello")
+    places = {"absolute": ("/opt/v", "/opt/v/hello"), "relative": ("local/v", "v/hello")}
+    programs = [
+        task(name, "raw_exec", None, mount("rooted", place), command=command, args=[name])
+        for name, (place, command) in places.items()
+    ]
+    agent.run_job(group("program", volume("rooted"), *programs))
+    (alloc,) = agent.wait_allocs("program", status="complete")
+    for name in places:
+        wait_until(lambda: log(agent, alloc, name) == f"hello {name}\n", what="the output")
+    purge(agent, "program")
+
+
+@pytest.mark.parametrize("limit", ['allowed_users = ["daemon"]', 'denied_host_uids = "0"'])
+def test_root_creates_no_mount_point_for_a_job_that_may_not_be_root(fresh_host, limit):
+    host = fresh_host
+    host.run("sh", "-ec", BEFORE)
+    config = f'{CONFIG}{VOLUMES}plugin "raw_exec" {{\n config {{\n {limit}\n }}\n}}\n'
+    agent = ready(cluster.Agent(host, args=[], config=config).start())
+
+    def run(name, places, status):
+        mounts = "".join(mount("rooted", place) for place in places) + 'user = "daemon"\n'
+        script = "cat " + " ".join(f"{place}/it" for place in places)
+        agent.run_job(group(name, volume("rooted"), *tasks(script, mounts, ["raw_exec"])))
+        return agent.wait_allocs(name, status=status)[0]
+
+    refused = run("refused", ["/etc/made"], "failed")
+    said = events(agent, refused, "Driver Failure", task="raw_exec")[0]["DisplayMessage"]
+    assert "as the task's user, the mount point /etc/made: Permission denied" in said
+    host.run("test", "!", "-e", "/etc/made")
+    run("allowed", ["/mnt", "/srv/data/own", "local/in", "beside"], "complete")
+
+
 def test_a_machine_and_a_jvm_find_their_files_in_a_volume(agent):
     for program in ("java", "qemu-system-x86_64"):
         if not shutil.which(program):
