@@ -493,9 +493,10 @@ static void must_not_run(struct box *b, const struct unit_name_parts *task, void
                    ar->ctx.alloc->name);
 }
 
-void agent_check_empty(struct agent *m, uint64_t owed_until)
+/* A node can be down after less than HEARTBEAT_GAP, and its drain then ends without it. */
+void agent_check_empty(struct agent *m, const struct node *n, uint64_t owed_until)
 {
-    if (is_in_touch(m))
+    if (is_in_touch(m) && !node_is_away(n))
         box_each_task(&m->box, must_not_run, NULL);
     while (m->box.data.n) {
         const struct box_data d = m->box.data.items[0];

@@ -149,7 +149,7 @@ void agent_init(struct region *g, size_t number);
 void agent_free(struct agent *m);
 size_t agent_end(const struct agent *m);
 /* Its drain is over, and its disk is emptied. */
-void agent_check_empty(struct agent *m, uint64_t owed_until);
+void agent_check_empty(struct agent *m, const struct node *n, uint64_t owed_until);
 /* The servers are about to forget it. */
 void agent_note_reaped(struct agent *m, const struct allocation *a);
 /* What runs on all hosts against what the servers say. */

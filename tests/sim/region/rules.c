@@ -87,7 +87,7 @@ static void check_ends(struct region *g, const struct command *c)
     for (size_t i = 0; c->type == CMD_NODE_DRAINED && i < c->node_drained.ids.n; i++) {
         const struct node *n = state_get_node(snap, &c->node_drained.ids.items[i]);
         if (n && !n->drain && !g->restored_at) /* else the state may not know of all there is */
-            agent_check_empty(&g->agents[n->id.b[0] / 2], data_owed_until(n, c));
+            agent_check_empty(&g->agents[n->id.b[0] / 2], n, data_owed_until(n, c));
     }
 }
 
