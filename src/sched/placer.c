@@ -368,12 +368,21 @@ static int add_failed(struct call *c, const char *group, struct alloc_metric *m)
                : -ENOMEM;
 }
 
-/* Of one node only the lack of room is a failure; if it may not be used after all, that is none. */
+/* For a system job, only a lack of capacity is a failure. A service needs its allocation anyway. A
+ * node that may not be used after all is no failure. */
+static bool is_failure_on(const struct call *c, uint32_t slot)
+{
+    if (slot == SLOT_NONE)
+        return false;
+    return job_runs_everywhere(c->in->job) ? run_is_exhausted(&c->run, slot)
+                                           : c->run.x->out[slot] != OUT_NOT_READY;
+}
+
 static int fail_node(struct call *c, const struct place_request *q)
 {
     uint32_t slot = ledger_slot(c->p->l, &q->node->id);
     struct alloc_metric *m = map_get(&c->failed, str_of(q->group->name));
-    if (slot == SLOT_NONE || !run_is_exhausted(&c->run, slot)) {
+    if (!is_failure_on(c, slot)) {
         c->out->is_late |= q->stop_description && (slot == SLOT_NONE || !c->p->l->ready[slot]);
         return q->stop_description ? 0 : imap_add(c->a, &c->out->declined, q->group->name, 1);
     }

@@ -634,9 +634,19 @@ static void a_service_plugins_update_waits_for_capacity_beside_its_users(void **
     submit_service_plugin(PORT, 1020);
     assert_true(uuid_eq(&newest_alloc("plugin")->id, &old));
     assert_false(alloc_terminal(newest_alloc("plugin")));
+    assert_matches(why_job("plugin"), "*the plugin has to stay where its volumes are mounted*");
     end_job("web");
     finish(CSI_UNMOUNTING);
     assert_true(is_on_node(newest_alloc("plugin"), 3));
+}
+
+static void a_service_plugins_update_fails_if_the_node_of_its_users_is_unsuitable(void **state)
+{
+    start_service_plugin();
+    make_ineligible(1);
+    submit_service_plugin(volume_block("absent", VOLUME_WRITER, ""), 10);
+    assert_false(alloc_terminal(newest_alloc("plugin")));
+    assert_matches(why_job("plugin"), "*\"absent\"*not registered*");
 }
 
 /* --- volumes --- */
@@ -695,6 +705,7 @@ int main(void)
         TEST(a_service_plugins_successor_goes_to_the_node_of_its_users),
         TEST(an_ineligible_node_gets_only_the_instance_that_it_needs),
         TEST(a_service_plugins_update_waits_for_capacity_beside_its_users),
+        TEST(a_service_plugins_update_fails_if_the_node_of_its_users_is_unsuitable),
         TEST(a_claim_and_a_deletion_exclude_each_other),
         TEST(an_unused_volume_is_expanded_by_its_next_node),
     };
