@@ -155,6 +155,26 @@ def test_a_connected_client_sends_heartbeats_in_time_for_stop_on_client_after(ho
     assert not task_state(server, alloc)["Failed"]
 
 
+def test_stop_on_client_after_keeps_a_kill_timeout_that_was_lowered_in_place(hosts):
+    need_binary()
+    made = hosts(2)
+    server = fleet.server(made[0]).start()
+    server.wait_leader()
+    client = fleet.client(made[1], made[:1], 'max_kill_timeout = "1h"').start()
+    server.wait_nodes(1)
+    script = "trap '' INT; exec sleep infinity"
+    update = 'update {\n min_healthy_time = "1ms"\n }\n'
+    server.run_job(job("web", script, in_group=update, in_task='kill_timeout = "1h"'))
+    (alloc,) = server.wait_allocs("web")
+    rules = update + 'disconnect {\n stop_on_client_after = "3s"\n }'
+    server.run_job(job("web", script, in_group=rules, in_task='kill_timeout = "1s"'))
+    wait_until(lambda: server.get("/v1/job/web")["Stable"], what="the update")
+    pid = main_pid(client, alloc)
+    assert pid and len(server.allocs("web")) == 1
+    client.host.cut()
+    wait_until(lambda: client.host.run("test", "!", "-e", f"/proc/{pid}"), what="the task's end")
+
+
 def test_work_stays_where_most_nodes_vanish_at_once(hosts):
     """A fault of the network, not of four machines: nothing is started anew."""
     need_binary()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A client that does not reach its servers ends the allocations whose group says so
  * (stop_on_client_after): they are started elsewhere by then. */
+#include <signal.h>
 #include <stdio.h>
 
 #include "base/log.h"
@@ -57,6 +58,23 @@ static nsec_t deadline_for(const struct client *c, nsec_t limit)
     return c->facts.last_contact + MIN(left, INT64_MAX - c->facts.last_contact);
 }
 
+/* The servers count on the kill_timeout of this version, but a task that was updated in place still
+ * has that of its start. The extra second leaves all other tasks to systemd. */
+static nsec_t kill_deadline_for(const struct client *c, const struct alloc_runner *ar, nsec_t limit)
+{
+    const nsec_t at = deadline_for(c, limit);
+    const nsec_t timeout = MIN(group_kill_timeout(ar->ctx.group), INT64_MAX - NSEC_SEC) + NSEC_SEC;
+    return at + MIN(timeout, INT64_MAX - at);
+}
+
+static void kill_remaining_tasks(struct alloc_runner *ar)
+{
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        if (ar->ctx.tasks[i].watch && task_fsm_has_unit(&ar->ctx.tasks[i].fsm))
+            task_runner_signal(&ar->ctx.tasks[i], SIGKILL,
+                               "stop_on_client_after and kill_timeout have passed");
+}
+
 /* The grace period spares running tasks, but must not start any beside their replacements. */
 static void hold_starts_if_overdue(struct client *c, struct alloc_runner *ar, nsec_t limit)
 {
@@ -75,6 +93,8 @@ static void on_silence(void *user)
         nsec_t max = patience(ar);
         if (max && now >= deadline_for(c, max))
             give_up(ar);
+        if (max && now >= kill_deadline_for(c, ar, max))
+            kill_remaining_tasks(ar);
     }
     client_watch_silence(c);
 }
@@ -102,7 +122,8 @@ uint64_t client_watch_silence(struct client *c)
         if (!max)
             continue;
         shortest = MIN(shortest, max);
-        const nsec_t deadline = deadline_for(c, max);
+        const nsec_t stop_at = deadline_for(c, max);
+        const nsec_t deadline = stop_at > now ? stop_at : kill_deadline_for(c, ar, max);
         if (deadline > now)
             next = MIN(next, deadline);
     }
