@@ -298,6 +298,21 @@ static const char *find_in_volumes(const struct driver_task *t, struct arena *a,
     return NULL;
 }
 
+/* Returns -ENOENT if the command is in no volume. */
+static int resolve_in_volumes(const struct driver_task *t, const struct raw_exec_config *c,
+                              struct arena *a, struct launch *ret)
+{
+    struct strs words = {0};
+    const char *command = nonull(c->command);
+    struct strs args = c->args;
+    if (!args.n && command_split(a, command, &words, NULL) == 0 && words.n > 1) {
+        command = words.items[0];
+        args = (struct strs){words.items + 1, words.n - 1};
+    }
+    ret->path = find_in_volumes(t, a, command);
+    return ret->path ? command_argv(a, command, &args, &ret->argv) : -ENOENT;
+}
+
 static int resize_limits(const struct driver_host *h unused_arg, const struct driver_task *t,
                          const void *config, struct arena *a unused_arg, struct driver_unit *ret,
                          struct err *err)
@@ -319,8 +334,8 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
                                   .path = limited ? own : env_value(t->env, "PATH")};
     int r =
         command_resolve(a, &where, c->command, &c->args, &ret->launch.path, &ret->launch.argv, err);
-    if (r == -ENOENT && (ret->launch.path = find_in_volumes(t, a, nonull(c->command))))
-        r = command_argv(a, c->command, &c->args, &ret->launch.argv);
+    if (r == -ENOENT)
+        r = resolve_in_volumes(t, c, a, &ret->launch);
     if (r == 0)
         r = check_path(&o->allowed_paths, a, c->command, &ret->launch.path, err);
     if (r < 0)

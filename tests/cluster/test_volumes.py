@@ -197,9 +197,11 @@ def test_raw_exec_runs_a_program_in_its_volume(agent):
         task(name, "raw_exec", None, mount("rooted", place), command=command, args=[name])
         for name, (place, command) in places.items()
     ]
+    line = "/mnt/hello split"
+    programs += [task("split", "raw_exec", None, mount("rooted", "/mnt"), command=line)]
     agent.run_job(group("program", volume("rooted"), *programs))
     (alloc,) = agent.wait_allocs("program", status="complete")
-    for name in places:
+    for name in [*places, "split"]:
         wait_until(lambda: log(agent, alloc, name) == f"hello {name}\n", what="the output")
     purge(agent, "program")
 
