@@ -92,8 +92,8 @@ static struct wait step_wait(struct diagnoser *d, const struct csi_claim *c)
         w.clause =
             phrase(d, "%s %s", step, w.failure ? "failed and will be retried" : "is in progress");
     if (m.kind == CSI_NO_PLUGIN && n)
-        w.advice = "Run the plugin's job on that node again. If it is a service that runs "
-                   "elsewhere, `nomad alloc stop` moves it there.";
+        w.advice = "Run the plugin's job on that node again. A service job needs an instance that "
+                   "no other node uses, and capacity for it there.";
     w.needs_attention = m.kind || w.failure || d->in.now > c->step_time + STEP_TIMEOUT;
     return w;
 }

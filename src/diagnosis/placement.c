@@ -214,8 +214,7 @@ struct cause *placement_cause(struct job_view *v, const struct task_group *g,
     } else if (metric) {
         c = metric_cause(d, v->job, metric);
         if (has_survey && replaces && v->job->type == JOB_SERVICE && group_has_csi_plugin(g))
-            c = cause_wrap(d, CAUSE_VOLUME, "the plugin has to stay where its volumes are mounted",
-                           c);
+            c = cause_wrap(d, CAUSE_VOLUME, "the plugin has to stay where its volumes are used", c);
     } else {
         return NULL;
     }

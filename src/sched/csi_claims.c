@@ -3,6 +3,7 @@
 
 #include "base/vec.h"
 #include "model/migration.h"
+#include "sched/feasible.h"
 
 /* Nodes register as soon as they see a restore. This time is for those that the snapshot lacks. */
 #define WAIT_FOR_NEW_NODES (10 * NSEC_SEC)
@@ -138,19 +139,21 @@ static bool has_lasting_controller(const struct snap *snap, const struct csi_cla
     return false;
 }
 
-/* A service job's controller need not wait, because it moves. */
+/* A service job's controller need not wait, because it moves. After its own deadline, a drain waits
+ * only for another one that has no time left. */
 const struct csi_claim *csi_find_remote_holder(const struct snap *snap, const struct node *n,
                                                const struct allocation *plugin, nsec_t now)
 {
     struct state_iter it;
-    if (node_is_away(n) || drain_is_expired(n->drain, now) || alloc_terminal(plugin) ||
-        plugin->job->type != JOB_SYSTEM || n->drain->ignore_system_jobs)
+    if (node_is_away(n) || alloc_terminal(plugin) || plugin->job->type != JOB_SYSTEM ||
+        n->drain->ignore_system_jobs)
         return NULL;
     const struct task_group *g = job_find_group(plugin->job, plugin->task_group);
     state_iter_all(&it, snap, TABLE_CSI_CLAIMS);
     for (const struct csi_claim *c; group_has_csi_plugin(g) && (c = state_next(&it));) {
         const struct node *other = state_get_node(snap, &c->node_id);
         if (c->may_be_attached && other && other != n && other->drain && !node_is_away(other) &&
+            (!drain_is_expired(n->drain, now) || drain_is_expired(other->drain, now)) &&
             group_runs_csi_plugin(g, c->plugin_id, CSI_CONTROLLER) &&
             holds_drain(snap, other, c, now) && !has_lasting_controller(snap, c))
             return c;
@@ -186,18 +189,36 @@ bool csi_excludes_replacement(const struct snap *snap, const struct allocation *
     return false;
 }
 
-bool csi_node_needs_group(const struct snap *snap, const struct node *n, const struct job *j,
-                          const struct task_group *g)
+enum csi_need csi_claim_need(const struct snap *snap, const struct csi_claim *c)
+{
+    if (c->may_be_mounted)
+        return CSI_NEED_MOUNTED;
+    const struct allocation *x = state_get_alloc(snap, &c->alloc_id);
+    return csi_claim_is_ending(c) || !x || alloc_terminal(x) ? CSI_NEED_NONE : CSI_NEED_PENDING;
+}
+
+enum csi_need csi_node_need(const struct snap *snap, const struct node *n, const struct job *j,
+                            const struct task_group *g)
 {
     struct state_iter it;
+    enum csi_need need = CSI_NEED_NONE;
     if (n->status != NODE_READY || (j->type != JOB_SYSTEM && j->type != JOB_SERVICE) ||
         !job_has_csi_plugin(j))
-        return false;
+        return need;
     state_csi_claims_by(&it, snap, CSI_CLAIMS_BY_NODE, &n->id);
-    for (const struct csi_claim *c; (c = state_next(&it));)
+    for (const struct csi_claim *c; need < CSI_NEED_MOUNTED && (c = state_next(&it));)
         OBJS_FOR (const struct task_group, each, j->task_groups)
-            if (c->may_be_mounted && (!g || streq(g->name, each->name)) &&
+            if ((!g || streq(g->name, each->name)) &&
                 group_runs_csi_plugin(each, c->plugin_id, CSI_NODE))
-                return true;
-    return false;
+                need = MAX(need, csi_claim_need(snap, c));
+    return need;
+}
+
+bool csi_group_suits_node(const struct job *j, const struct task_group *g, const struct node *n,
+                          struct budget *budget)
+{
+    struct feasible *f = NULL;
+    const bool fits = feasible_new(j, g, budget, NULL, &f) < 0 || feasible_here(f, n);
+    feasible_free(f);
+    return fits || budget->state;
 }

@@ -2,6 +2,7 @@
 /* Has the conditions under which a CSI claim takes its next step. The leader's controller acts on
  * them, and the diagnosis explains them. The functions are pure. */
 #pragma once
+#include "base/budget.h"
 #include "base/hash.h"
 #include "sched/csi_fit.h"
 
@@ -44,8 +45,17 @@ bool csi_plugin_stays(const struct snap *snap, const struct drain_strategy *d,
 /* Returns whether the allocation's replacement can get its volumes only after it has ended. */
 bool csi_excludes_replacement(const struct snap *snap, const struct allocation *x);
 
-/* Returns whether the group of a system or service job has the node plugin of a volume that may be
- * mounted on this node, which is up. It can then be placed there even if the node is ineligible. A
- * NULL group stands for any. */
-bool csi_node_needs_group(const struct snap *snap, const struct node *n, const struct job *j,
-                          const struct task_group *g);
+/* This says how urgently a claim needs the plugin on its node. */
+enum csi_need {
+    CSI_NEED_NONE,
+    CSI_NEED_PENDING, /* An allocation has yet to get the volume. */
+    CSI_NEED_MOUNTED, /* The volume may be mounted, so others may be waiting for its release. */
+};
+enum csi_need csi_claim_need(const struct snap *snap, const struct csi_claim *c);
+/* Returns the greatest need of a node that is up for the node plugin in a group of a system or
+ * service job. A needed group can be placed on an ineligible node. A NULL group stands for any. */
+enum csi_need csi_node_need(const struct snap *snap, const struct node *n, const struct job *j,
+                            const struct task_group *g);
+/* Returns false only if the job's constraints are known to exclude the group from the node. */
+bool csi_group_suits_node(const struct job *j, const struct task_group *g, const struct node *n,
+                          struct budget *budget);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Directs the placements of a service job's CSI node plugin to the nodes that have its volumes
- * mounted. Only the plugin on that node can release them. */
-#include "model/csi.h"
+/* Directs the placements of a service job's CSI node plugin to the nodes that have claims on
+ * its volumes. Only the plugin on that node can mount and release them. */
 #include "model/migration.h"
+#include "sched/csi_claims.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
 
@@ -78,11 +78,12 @@ static bool has_received_request(const struct reconciler *r, const struct task_g
 
 /* A drain without time left would stop the plugin again. */
 static int serve_node(struct reconciler *r, const struct task_group *g, const struct node *n,
-                      bool takes_any)
+                      enum csi_need need, bool takes_any)
 {
     const struct reconcile_input *in = r->in;
     struct objs residents = {0};
-    if ((n->drain && drain_is_expired(n->drain, in->now)) || !in->needed_cb(in->ctx, n, g))
+    if ((n->drain && drain_is_expired(n->drain, in->now)) ||
+        in->needed_cb(in->ctx, n, g) != (int)need)
         return 0;
     if (in->holders_cb(in->ctx, n, r->a, &residents) < 0 ||
         !budget_step(&r->budget, residents.n * (g->tasks.n + r->out->n_place + r->out->n_stop)))
@@ -97,16 +98,19 @@ static int serve_node(struct reconciler *r, const struct task_group *g, const st
     return 0;
 }
 
-/* Each node first gets the successor of its own instance. */
+/* Nodes with a mount come first. Among equals, each first gets the successor of its own instance.
+ */
 int pin_csi_plugins(struct reconciler *r)
 {
     const struct reconcile_input *in = r->in;
     if (r->everywhere || !r->out->n_place || !in->n_nodes || !in->needed_cb || !in->holders_cb)
         return 0;
     OBJS_FOR (const struct task_group, g, in->job->task_groups)
-        for (int pass = 0; pass < 2 && group_has_csi_plugin(g); pass++)
+        for (int pass = 0; pass < 4 && group_has_csi_plugin(g); pass++)
             for (size_t i = 0; i < in->n_nodes; i++)
-                if (!budget_step(&r->budget, 1) || serve_node(r, g, in->nodes[i], pass > 0) < 0)
+                if (!budget_step(&r->budget, 1) ||
+                    serve_node(r, g, in->nodes[i], pass < 2 ? CSI_NEED_MOUNTED : CSI_NEED_PENDING,
+                               pass % 2) < 0)
                     return -ENOMEM;
     return 0;
 }

@@ -527,8 +527,8 @@ static const uint8_t *find_usable_nodes(struct run *r)
                           ? arena_memdup(r->f->arena, l->ready, l->cap)
                           : NULL;
     for (uint32_t i = 0; usable && i < l->n; i++)
-        usable[i] = usable[i] || (l->nodes[i] &&
-                                  csi_node_needs_group(l->snap, l->nodes[i], r->f->job, r->group));
+        usable[i] =
+            usable[i] || (l->nodes[i] && csi_node_need(l->snap, l->nodes[i], r->f->job, r->group));
     return usable ? usable : l->ready;
 }
 

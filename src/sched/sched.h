@@ -64,8 +64,8 @@ struct reconcile_input {
     int (*holders_cb)(void *ctx, const struct node *n, struct arena *a, struct objs *out);
     /* Returns the namespace's quota and its usage, or NULL if it has none. It may be NULL. */
     const struct quota *(*quota_cb)(void *ctx, struct quota_use *ret_used);
-    /* Returns csi_node_needs_group(). It may be NULL. */
-    bool (*needed_cb)(void *ctx, const struct node *n, const struct task_group *g);
+    /* Returns csi_node_need(). It may be NULL. */
+    int (*needed_cb)(void *ctx, const struct node *n, const struct task_group *g);
     void *ctx;
     const struct deployment *deployment; /* the job's latest; or NULL */
     bool deploys; /* jobs get new ones: all servers can read them in the log */

@@ -216,7 +216,8 @@ def wait_drained(server, *names):
         server.cli("node", "eligibility", "-enable", node_id(server, name))
 
 
-def test_the_last_controllers_wait_for_the_drain_of_another_node(server, storage):
+@pytest.mark.parametrize("flag", ["-no-deadline", "-force"])
+def test_the_last_controllers_wait_for_the_drain_of_another_node(server, storage, flag):
     def show_waits(name):
         status = server.cli("node", "status", node_id(server, name)).stdout
         return status.partition("Drain Waits")[2]
@@ -226,7 +227,7 @@ def test_the_last_controllers_wait_for_the_drain_of_another_node(server, storage
     wait_writer(server, storage, "last", "h6")
     storage.fail("NodeUnstageVolume", message="target is busy")
     for name in ("h6", "h4", "h5"):
-        drain(server, name, "-no-deadline")
+        drain(server, name, flag)
     wait_until(lambda: "keeps a controller until node" in show_waits("h5"), what="h5's reason")
     server.cli("job", "stop", "-detach", "last")
     wait_until(lambda: "target is busy" in show_waits("h6"), what="h6's reason")

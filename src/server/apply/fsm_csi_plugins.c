@@ -38,7 +38,7 @@ void fsm_evaluate_needed_plugins(struct fsm_apply *f, const struct node *n)
     state_jobs_with_csi_plugins(&it, f->snap);
     const struct objs jobs = collect_all(f, &it);
     OBJS_FOR (const struct job, j, jobs)
-        if (!j->stop && csi_node_needs_group(f->snap, n, j, NULL))
+        if (!j->stop && csi_node_need(f->snap, n, j, NULL))
             fsm_add_eval(f, j, TRIGGER_NODE_UPDATE, n);
 }
 

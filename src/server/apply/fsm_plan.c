@@ -314,8 +314,7 @@ static bool place(struct fsm_apply *f, const struct job *j, struct map *names, s
     if (f->cmd->version >= 6 && a->job_version != j->version)
         j = state_job_of_alloc(f->snap, a); /* Its volumes are those of its own version. */
     if (!j || !n ||
-        (!node_is_ready(n) &&
-         !csi_node_needs_group(f->snap, n, j, job_find_group(j, a->task_group))) ||
+        (!node_is_ready(n) && !csi_node_need(f->snap, n, j, job_find_group(j, a->task_group))) ||
         state_get_alloc(f->snap, &a->id) || !name_is_free(names, key, old) ||
         is_done(f, j, &a->previous_allocation))
         return false;

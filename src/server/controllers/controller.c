@@ -211,3 +211,13 @@ void controller_free(struct controller *ctl, void (*freed_cb)(void *ctx), void *
     if (!ctl->run)
         finish_free(ctl);
 }
+
+struct command *controller_new_migration(struct arena *a, enum migrate_mode mode)
+{
+    struct command *c = command_new(a, CMD_ALLOC_TRANSITION);
+    if (!c || !(c->alloc_transition.transition = model_new(&desired_transition_schema, a)))
+        return NULL;
+    c->alloc_transition.transition->migrate = 1;
+    c->alloc_transition.transition->migrate_mode = mode;
+    return c;
+}

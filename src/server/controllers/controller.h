@@ -6,6 +6,7 @@
  *
  * server/leader.c creates, starts and stops the controllers, on the event loop. */
 #pragma once
+#include "model/alloc.h"
 #include "server/controllers/env.h"
 
 struct controller;
@@ -50,3 +51,5 @@ void controller_start(struct controller *ctl);
 void controller_stop(struct controller *ctl);
 /* Frees a stopped controller. Calls `freed_cb` once no pass or proposal is in flight. */
 void controller_free(struct controller *ctl, void (*freed_cb)(void *ctx), void *ctx);
+/* Returns a command that marks the allocations which the caller adds to it, or NULL. */
+struct command *controller_new_migration(struct arena *a, enum migrate_mode mode);

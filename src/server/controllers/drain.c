@@ -157,16 +157,6 @@ static int cancel_drain(struct drain_pass *p, const struct node *n)
 
 /* --- all nodes --- */
 
-static struct command *transition_new(struct drain_pass *p, enum migrate_mode mode)
-{
-    struct command *c = command_new(p->a, CMD_ALLOC_TRANSITION);
-    if (!c || !(c->alloc_transition.transition = model_new(&desired_transition_schema, p->a)))
-        return NULL;
-    c->alloc_transition.transition->migrate = 1;
-    c->alloc_transition.transition->migrate_mode = mode;
-    return c;
-}
-
 static int add_transition(struct drain_pass *p, struct command *c)
 {
     return c->alloc_transition.ids.n ? objs_add(p->a, &p->out->commands, c) : 0;
@@ -177,13 +167,13 @@ static int run_drain_pass(struct drain_pass *p)
     struct state_iter it;
     const struct node *n;
     int r = 0;
-    if (!p->done || !(p->end = transition_new(p, MIGRATE_NOW)) ||
-        !(p->reschedule = transition_new(p, MIGRATE_NOW)))
+    if (!p->done || !(p->end = controller_new_migration(p->a, MIGRATE_NOW)) ||
+        !(p->reschedule = controller_new_migration(p->a, MIGRATE_NOW)))
         return -ENOMEM;
     p->reschedule->alloc_transition.transition->migrate = TRI_UNSET;
     p->reschedule->alloc_transition.transition->force_reschedule = 1;
     for (size_t mode = 0; mode < ARRAY_LEN(p->move); mode++)
-        if (!(p->move[mode] = transition_new(p, (enum migrate_mode)mode)))
+        if (!(p->move[mode] = controller_new_migration(p->a, (enum migrate_mode)mode)))
             return -ENOMEM;
     p->end->alloc_transition.transition->migrate_disable_placement = 1;
     p->done->node_drained.seen_index = snap_index(p->snap);

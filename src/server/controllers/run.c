@@ -71,10 +71,10 @@ static struct capacity find_free(void *ctx, const struct node *n)
                              .disk_mb = all.disk_mb - used.disk_mb};
 }
 
-static bool is_needed_on(void *ctx, const struct node *n, const struct task_group *g)
+static int find_csi_need(void *ctx, const struct node *n, const struct task_group *g)
 {
     const struct eval_run *r = ctx;
-    return csi_node_needs_group(r->snap, n, r->job, g);
+    return (int)csi_node_need(r->snap, n, r->job, g);
 }
 
 static int find_holders(void *ctx, const struct node *n, struct arena *a, struct objs *out)
@@ -147,7 +147,7 @@ void run_reconcile(void *ctx)
         .version_cb = find_version,
         .free_cb = find_free,
         .holders_cb = find_holders,
-        .needed_cb = is_needed_on,
+        .needed_cb = find_csi_need,
         .quota_cb = find_quota,
         .ctx = r,
         .deployment = state_latest_deployment(r->snap, r->eval->ns, r->eval->job_id),

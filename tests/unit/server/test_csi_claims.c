@@ -34,7 +34,7 @@ static struct uuid place_plugin(unsigned number)
         submit_plugin("plugin");
     state_allocs_by_job(&it, fx_snap(cluster.f), "default", "plugin");
     for (const struct allocation *x; (x = state_next(&it));)
-        if (uuid_eq(&x->node_id, &node_id))
+        if (uuid_eq(&x->node_id, &node_id) && !alloc_terminal(x))
             return x->id;
     abort();
 }
@@ -519,21 +519,32 @@ static void a_plugin_that_is_stopped_during_a_drain_is_replaced(void **state)
     assert_true(uuid_eq(&newest_alloc("plugin")->previous_allocation, &old));
 }
 
-static void a_plugin_returns_after_a_drain_has_given_up_on_its_volume(void **state)
+static void give_up_drain(void)
 {
-    start_writer((struct plugin){0}, NULL);
-    end_job("web");
     struct command *c = fx_command(cluster.f, CMD_NODE_DRAIN);
     c->node_drain.id = fx_id('n', 1);
     c->node_drain.strategy = &(struct drain_strategy){.deadline = -1};
     apply(c);
     migrate_plugin();
-    assert_true(alloc_terminal(newest_alloc("plugin")));
-    send_report(report_of("plugin", ALLOC_COMPLETE, "Killed", 1));
+}
+
+static void complete_drain(void)
+{
+    const struct uuid id = fx_id('n', 1);
     struct command *done = fx_command(cluster.f, CMD_NODE_DRAINED);
-    uuids_add(cluster.f->a, &done->node_drained.ids, &c->node_drain.id);
+    uuids_add(cluster.f->a, &done->node_drained.ids, &id);
     done->node_drained.seen_index = snap_index(fx_snap(cluster.f));
     apply(done);
+}
+
+static void a_plugin_returns_after_a_drain_has_given_up_on_its_volume(void **state)
+{
+    start_writer((struct plugin){0}, NULL);
+    end_job("web");
+    give_up_drain();
+    assert_true(alloc_terminal(newest_alloc("plugin")));
+    send_report(report_of("plugin", ALLOC_COMPLETE, "Killed", 1));
+    complete_drain();
     assert_false(alloc_terminal(newest_alloc("plugin")));
 }
 
@@ -634,7 +645,7 @@ static void a_service_plugins_update_waits_for_capacity_beside_its_users(void **
     submit_service_plugin(PORT, 1020);
     assert_true(uuid_eq(&newest_alloc("plugin")->id, &old));
     assert_false(alloc_terminal(newest_alloc("plugin")));
-    assert_matches(why_job("plugin"), "*the plugin has to stay where its volumes are mounted*");
+    assert_matches(why_job("plugin"), "*the plugin has to stay where its volumes are used*");
     end_job("web");
     finish(CSI_UNMOUNTING);
     assert_true(is_on_node(newest_alloc("plugin"), 3));
@@ -647,6 +658,82 @@ static void a_service_plugins_update_fails_if_the_node_of_its_users_is_unsuitabl
     submit_service_plugin(volume_block("absent", VOLUME_WRITER, ""), 10);
     assert_false(alloc_terminal(newest_alloc("plugin")));
     assert_matches(why_job("plugin"), "*\"absent\"*not registered*");
+}
+
+static size_t count_plugin_allocs(void)
+{
+    struct state_iter it;
+    size_t n = 0;
+    state_allocs_by_job(&it, fx_snap(cluster.f), "default", "plugin");
+    while (state_next(&it))
+        n++;
+    return n;
+}
+
+/* Plays the clients when the plugin's only instance has been replaced. */
+static void finish_plugin_move(unsigned from, unsigned to)
+{
+    struct allocation *end = report_of("plugin", ALLOC_COMPLETE, "Killed", 1);
+    assert_true(is_on_node(newest_alloc("plugin"), to));
+    end->id = newest_alloc("plugin")->previous_allocation;
+    end->node_id = fx_id('n', from);
+    send_report(end);
+    send_report(report_of("plugin", ALLOC_RUNNING, "Started", 1));
+    run_plugin(to, (struct plugin){.skips_attach = true});
+    add_node(fx_node(cluster.f, from));
+}
+
+static void a_service_plugin_visits_a_node_that_it_has_left_with_a_mount(void **state)
+{
+    start_service_plugin();
+    stop_job("filler", true);
+    send_report(report_of("filler", ALLOC_COMPLETE, "Killed", 1));
+    end_job("web");
+    give_up_drain();
+    finish_plugin_move(1, 2);
+    submit_writer("web");
+    assert_true(claim_in(CSI_UNMOUNTING) && claim_in(CSI_WAITING));
+    complete_drain();
+    pass_seconds(10);
+    finish_plugin_move(2, 1);
+    finish(CSI_UNMOUNTING);
+    pass_seconds(10);
+    finish_plugin_move(1, 2);
+    finish(CSI_MOUNTING);
+    pass_seconds(600);
+    assert_int_equal(count_plugin_allocs(), 4);
+}
+
+static void a_service_plugin_that_does_not_fit_there_is_moved_only_once(void **state)
+{
+    start_service_plugin();
+    end_job("web");
+    give_up_drain();
+    finish_plugin_move(1, 2);
+    struct node *small = fx_node(cluster.f, 1);
+    small->resources->memory->mb = 5;
+    add_node(small);
+    complete_drain();
+    pass_seconds(10);
+    send_report(report_of("plugin", ALLOC_RUNNING, "Started", 1));
+    pass_seconds(600);
+    assert_true(is_on_node(newest_alloc("plugin"), 2));
+    assert_true(count_plugin_allocs() <= 3);
+}
+
+static void a_service_plugin_stays_for_a_claim_that_is_not_mounted_yet(void **state)
+{
+    start_service_plugin();
+    struct allocation *end = report_of("web", ALLOC_COMPLETE, "Killed", 1);
+    run_plugin(1, (struct plugin){0});
+    submit("web", "", volume_block("db", VOLUME_WRITER, "read_only = true"), 10);
+    send_report(end);
+    finish(CSI_UNMOUNTING);
+    assert_true(count_claims() > 0 && !claim_in(CSI_MOUNTING));
+    const struct uuid old = newest_alloc("plugin")->id;
+    update_plugin();
+    assert_true(!uuid_eq(&newest_alloc("plugin")->id, &old) &&
+                is_on_node(newest_alloc("plugin"), 1));
 }
 
 /* --- volumes --- */
@@ -706,6 +793,9 @@ int main(void)
         TEST(an_ineligible_node_gets_only_the_instance_that_it_needs),
         TEST(a_service_plugins_update_waits_for_capacity_beside_its_users),
         TEST(a_service_plugins_update_fails_if_the_node_of_its_users_is_unsuitable),
+        TEST(a_service_plugin_visits_a_node_that_it_has_left_with_a_mount),
+        TEST(a_service_plugin_that_does_not_fit_there_is_moved_only_once),
+        TEST(a_service_plugin_stays_for_a_claim_that_is_not_mounted_yet),
         TEST(a_claim_and_a_deletion_exclude_each_other),
         TEST(an_unused_volume_is_expanded_by_its_next_node),
     };
