@@ -62,9 +62,9 @@ static nsec_t deadline_for(const struct client *c, nsec_t limit)
  * has that of its start. The extra second leaves all other tasks to systemd. */
 static nsec_t kill_deadline_for(const struct client *c, const struct alloc_runner *ar, nsec_t limit)
 {
-    const nsec_t at = deadline_for(c, limit);
-    const nsec_t timeout = MIN(group_kill_timeout(ar->ctx.group), INT64_MAX - NSEC_SEC) + NSEC_SEC;
-    return at + MIN(timeout, INT64_MAX - at);
+    const nsec_t most = INT64_MAX / 4, timeout = MIN(group_kill_timeout(ar->ctx.group), most);
+    const nsec_t silent_since = c->facts.last_contact - inherited_silence(c);
+    return MAX(silent_since + MIN(limit, most) + timeout + NSEC_SEC, deadline_for(c, limit));
 }
 
 static void kill_remaining_tasks(struct alloc_runner *ar)

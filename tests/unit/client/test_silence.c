@@ -55,6 +55,11 @@ void task_runner_kill(struct task_runner *tr, const struct task_note *why, nsec_
     fail();
 }
 
+void task_runner_signal(struct task_runner *tr, int sig, const char *why)
+{
+    fail();
+}
+
 /* Returns the seconds that the allocation has left. */
 static uint64_t restart_after(int seconds)
 {
@@ -109,11 +114,25 @@ static void the_count_of_an_ended_allocation_does_not_apply_to_a_new_one(void **
     assert_int_equal(w.due_s, 60);
 }
 
+static void a_restart_does_not_postpone_the_kill(void **state)
+{
+    struct task task = {.kill_timeout = 30 * NSEC_SEC};
+    void *tasks[] = {&task};
+    struct task_group group = *w.runner.ctx.group;
+    group.tasks = (struct objs){tasks, 1};
+    w.runner.ctx.group = &group;
+    assert_int_equal(restart_after(70), 5);
+    w.now += 5 * NSEC_SEC;
+    client_watch_silence(&w.c);
+    assert_int_equal(w.due_s, 60 + 30 + 1 - 75);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(each_agent_continues_the_count_until_one_reaches_the_servers),
+        TEST(a_restart_does_not_postpone_the_kill),
         TEST(the_count_of_an_ended_allocation_does_not_apply_to_a_new_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
