@@ -3,7 +3,6 @@
 
 #include "base/vec.h"
 #include "model/migration.h"
-#include "sched/feasible.h"
 
 /* Nodes register as soon as they see a restore. This time is for those that the snapshot lacks. */
 #define WAIT_FOR_NEW_NODES (10 * NSEC_SEC)
@@ -139,21 +138,22 @@ static bool has_lasting_controller(const struct snap *snap, const struct csi_cla
     return false;
 }
 
-/* A service job's controller need not wait, because it moves. After its own deadline, a drain waits
- * only for another one that has no time left. */
+/* Until the deadline, a service job's controller moves or is kept like any service. After that, a
+ * drain waits only for another one that has no time left. */
 const struct csi_claim *csi_find_remote_holder(const struct snap *snap, const struct node *n,
                                                const struct allocation *plugin, nsec_t now)
 {
     struct state_iter it;
-    if (node_is_away(n) || alloc_terminal(plugin) || plugin->job->type != JOB_SYSTEM ||
-        n->drain->ignore_system_jobs)
+    const bool is_expired = drain_is_expired(n->drain, now);
+    if (node_is_away(n) || alloc_terminal(plugin) ||
+        (plugin->job->type == JOB_SYSTEM ? n->drain->ignore_system_jobs : !is_expired))
         return NULL;
     const struct task_group *g = job_find_group(plugin->job, plugin->task_group);
     state_iter_all(&it, snap, TABLE_CSI_CLAIMS);
     for (const struct csi_claim *c; group_has_csi_plugin(g) && (c = state_next(&it));) {
         const struct node *other = state_get_node(snap, &c->node_id);
         if (c->may_be_attached && other && other != n && other->drain && !node_is_away(other) &&
-            (!drain_is_expired(n->drain, now) || drain_is_expired(other->drain, now)) &&
+            (!is_expired || drain_is_expired(other->drain, now)) &&
             group_runs_csi_plugin(g, c->plugin_id, CSI_CONTROLLER) &&
             holds_drain(snap, other, c, now) && !has_lasting_controller(snap, c))
             return c;
@@ -212,13 +212,4 @@ enum csi_need csi_node_need(const struct snap *snap, const struct node *n, const
                 group_runs_csi_plugin(each, c->plugin_id, CSI_NODE))
                 need = MAX(need, csi_claim_need(snap, c));
     return need;
-}
-
-bool csi_group_suits_node(const struct job *j, const struct task_group *g, const struct node *n,
-                          struct budget *budget)
-{
-    struct feasible *f = NULL;
-    const bool fits = feasible_new(j, g, budget, NULL, &f) < 0 || feasible_here(f, n);
-    feasible_free(f);
-    return fits || budget->state;
 }

@@ -2,7 +2,6 @@
 /* Has the conditions under which a CSI claim takes its next step. The leader's controller acts on
  * them, and the diagnosis explains them. The functions are pure. */
 #pragma once
-#include "base/budget.h"
 #include "base/hash.h"
 #include "sched/csi_fit.h"
 
@@ -56,6 +55,3 @@ enum csi_need csi_claim_need(const struct snap *snap, const struct csi_claim *c)
  * service job. A needed group can be placed on an ineligible node. A NULL group stands for any. */
 enum csi_need csi_node_need(const struct snap *snap, const struct node *n, const struct job *j,
                             const struct task_group *g);
-/* Returns false only if the job's constraints are known to exclude the group from the node. */
-bool csi_group_suits_node(const struct job *j, const struct task_group *g, const struct node *n,
-                          struct budget *budget);

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 
-#include "sched/csi_claims.h"
 #include "sched/feasible.h"
 
 struct plugin_change {
@@ -12,6 +11,14 @@ struct plugin_change {
     struct budget budget;
 };
 
+static bool group_fits(struct plugin_change *ch, const struct task_group *g, const struct node *n)
+{
+    struct feasible *f = NULL;
+    const bool fits = feasible_new(ch->next, g, &ch->budget, NULL, &f) < 0 || feasible_here(f, n);
+    feasible_free(f);
+    return fits || ch->budget.state;
+}
+
 /* `n` is NULL for a controller, which may run anywhere. */
 static bool asks_for_plugin(struct plugin_change *ch, const struct job *j, const char *plugin_id,
                             const struct node *n)
@@ -19,7 +26,7 @@ static bool asks_for_plugin(struct plugin_change *ch, const struct job *j, const
     for (size_t i = 0; j && !j->stop && i < j->task_groups.n; i++) {
         const struct task_group *g = j->task_groups.items[i];
         if (g->count > 0 && group_runs_csi_plugin(g, plugin_id, n ? CSI_NODE : CSI_CONTROLLER) &&
-            (!n || csi_group_suits_node(ch->next, g, n, &ch->budget)))
+            (!n || group_fits(ch, g, n)))
             return true;
     }
     return false;

@@ -208,6 +208,10 @@ def drain(server, name, *flags):
     server.cli("node", "drain", "-enable", "-yes", "-detach", *flags, node_id(server, name))
 
 
+def show_waits(server, name):
+    return server.cli("node", "status", node_id(server, name)).stdout.partition("Drain Waits")[2]
+
+
 def wait_drained(server, *names):
     """Makes the nodes eligible again once their drains have ended."""
     for node in (node_id(server, name) for name in names):
@@ -218,22 +222,35 @@ def wait_drained(server, *names):
 
 @pytest.mark.parametrize("flag", ["-no-deadline", "-force"])
 def test_the_last_controllers_wait_for_the_drain_of_another_node(server, storage, flag):
-    def show_waits(name):
-        status = server.cli("node", "status", node_id(server, name)).stdout
-        return status.partition("Drain Waits")[2]
-
     create_volume(server, "last")
     run_user(server, "last", "h6")
     wait_writer(server, storage, "last", "h6")
     storage.fail("NodeUnstageVolume", message="target is busy")
     for name in ("h6", "h4", "h5"):
         drain(server, name, flag)
-    wait_until(lambda: "keeps a controller until node" in show_waits("h5"), what="h5's reason")
+    wait_until(lambda: "keeps a controller until node" in show_waits(server, "h5"))
     server.cli("job", "stop", "-detach", "last")
-    wait_until(lambda: "target is busy" in show_waits("h6"), what="h6's reason")
+    wait_until(lambda: "target is busy" in show_waits(server, "h6"))
     storage.heal("NodeUnstageVolume")
     wait_undone(server, storage, "last")
     wait_drained(server, "h4", "h5", "h6")
+
+
+def test_a_service_jobs_controller_waits_for_another_forced_drain(server, storage):
+    server.run_job(plugin_job("solo", "node"))
+    server.run_job(plugin_job("solo", "controller", in_job=NODE_NAME % "h4"))
+    wait_counts(server, "solo", 3, 1)
+    create_volume(server, "solo", plugin="solo")
+    run_user(server, "solo", "h6")
+    wait_writer(server, storage, "solo", "h6")
+    storage.fail("NodeUnstageVolume", message="target is busy")
+    for name in ("h6", "h4"):
+        drain(server, name, "-force")
+    wait_until(lambda: "keeps a controller until node" in show_waits(server, "h4"))
+    storage.heal("NodeUnstageVolume")
+    end_users(server, storage, "solo")
+    wait_drained(server, "h4", "h6")
+    server.cli("job", "stop", "-detach", "solo-node", "solo-controller")
 
 
 def test_a_drain_that_ignores_a_system_job_leaves_it_its_plugin(server, storage):

@@ -704,21 +704,36 @@ static void a_service_plugin_visits_a_node_that_it_has_left_with_a_mount(void **
     assert_int_equal(count_plugin_allocs(), 4);
 }
 
-static void a_service_plugin_that_does_not_fit_there_is_moved_only_once(void **state)
+static void a_service_plugin_returns_only_when_it_fits(void **state)
 {
     start_service_plugin();
-    end_job("web");
-    give_up_drain();
-    finish_plugin_move(1, 2);
-    struct node *small = fx_node(cluster.f, 1);
-    small->resources->memory->mb = 5;
-    add_node(small);
-    complete_drain();
-    pass_seconds(10);
+    stop_job("plugin", true);
+    send_report(report_of("plugin", ALLOC_COMPLETE, "Killed", 1));
+    add_node(fx_node(cluster.f, 1));
+    submit("squatter", "", "", 1010);
+    submit_service_plugin("", 10);
     send_report(report_of("plugin", ALLOC_RUNNING, "Started", 1));
+    const struct uuid elsewhere = newest_alloc("plugin")->id;
+    add_node(fx_node(cluster.f, 1));
     pass_seconds(600);
+    assert_true(uuid_eq(&newest_alloc("plugin")->id, &elsewhere) &&
+                is_on_node(newest_alloc("plugin"), 2));
+    end_job("squatter");
+    pass_seconds(10);
+    assert_true(is_on_node(newest_alloc("plugin"), 1));
+}
+
+static void a_node_on_which_the_plugin_has_failed_takes_no_other_instance(void **state)
+{
+    start_service_plugin();
+    struct allocation *failure = report_of("plugin", ALLOC_FAILED, LAST_CRASH, 1);
+    submit_service_plugin("count = 2\nupdate { max_parallel = 0 }\n" NO_RESCHEDULE, 10);
+    const struct uuid other = newest_alloc("plugin")->id;
     assert_true(is_on_node(newest_alloc("plugin"), 2));
-    assert_true(count_plugin_allocs() <= 3);
+    send_report(failure);
+    add_node(fx_node(cluster.f, 1));
+    pass_seconds(600);
+    assert_false(alloc_terminal(state_get_alloc(fx_snap(cluster.f), &other)));
 }
 
 static void a_service_plugin_stays_for_a_claim_that_is_not_mounted_yet(void **state)
@@ -794,7 +809,8 @@ int main(void)
         TEST(a_service_plugins_update_waits_for_capacity_beside_its_users),
         TEST(a_service_plugins_update_fails_if_the_node_of_its_users_is_unsuitable),
         TEST(a_service_plugin_visits_a_node_that_it_has_left_with_a_mount),
-        TEST(a_service_plugin_that_does_not_fit_there_is_moved_only_once),
+        TEST(a_service_plugin_returns_only_when_it_fits),
+        TEST(a_node_on_which_the_plugin_has_failed_takes_no_other_instance),
         TEST(a_service_plugin_stays_for_a_claim_that_is_not_mounted_yet),
         TEST(a_claim_and_a_deletion_exclude_each_other),
         TEST(an_unused_volume_is_expanded_by_its_next_node),
