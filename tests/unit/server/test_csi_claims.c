@@ -714,10 +714,11 @@ static void a_service_plugin_returns_only_when_it_fits(void **state)
     submit_service_plugin("", 10);
     send_report(report_of("plugin", ALLOC_RUNNING, "Started", 1));
     const struct uuid elsewhere = newest_alloc("plugin")->id;
-    add_node(fx_node(cluster.f, 1));
+    make_ineligible(1);
     pass_seconds(600);
     assert_true(uuid_eq(&newest_alloc("plugin")->id, &elsewhere) &&
                 is_on_node(newest_alloc("plugin"), 2));
+    assert_false(alloc_terminal(newest_alloc("plugin")));
     end_job("squatter");
     pass_seconds(10);
     assert_true(is_on_node(newest_alloc("plugin"), 1));
