@@ -76,9 +76,24 @@ static bool has_received_request(const struct reconciler *r, const struct task_g
     return false;
 }
 
-/* A drain without time left would stop the plugin again. */
+/* Only the reschedule of a failed instance may try its node again. */
+static bool has_failed_on(const struct reconciler *r, const struct task_group *g,
+                          const struct node *n)
+{
+    for (size_t i = 0; i < r->in->n_allocs; i++) {
+        const struct allocation *x = r->in->allocs[i];
+        if (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN &&
+            uuid_eq(&x->node_id, &n->id) && streq(x->task_group, g->name))
+            return true;
+    }
+    return false;
+}
+
+/* Directs a request to the node if that has this need. With `unserved`, any request will do, and
+ * the node is added to that list if none is left. A drain without time left would stop the plugin
+ * again. */
 static int serve_node(struct reconciler *r, const struct task_group *g, const struct node *n,
-                      enum csi_need need, bool takes_any)
+                      enum csi_need need, struct objs *unserved)
 {
     const struct reconcile_input *in = r->in;
     struct objs residents = {0};
@@ -86,31 +101,44 @@ static int serve_node(struct reconciler *r, const struct task_group *g, const st
         in->needed_cb(in->ctx, n, g) != (int)need)
         return 0;
     if (in->holders_cb(in->ctx, n, r->a, &residents) < 0 ||
-        !budget_step(&r->budget, residents.n * (g->tasks.n + r->out->n_place + r->out->n_stop)))
+        !budget_step(&r->budget,
+                     in->n_allocs + residents.n * (g->tasks.n + r->out->n_place + r->out->n_stop)))
         return -ENOMEM;
-    if (is_served(r, g, residents) || has_received_request(r, g, n))
+    if (is_served(r, g, residents) || has_received_request(r, g, n) ||
+        (unserved && has_failed_on(r, g, n)))
         return 0;
     for (struct place_request *p = r->out->place; p < r->out->place + r->out->n_place; p++)
-        if (is_undirected(p, g) && (takes_any || comes_from(r, p, n, residents))) {
+        if (is_undirected(p, g) && (unserved || comes_from(r, p, n, residents))) {
             direct_request(r, p, n);
-            break;
+            return 0;
         }
-    return 0;
+    return unserved ? objs_add(r->a, unserved, (void *)n) : 0;
 }
 
 /* Nodes with a mount come first. Among equals, each first gets the successor of its own instance.
  */
+static int pin_group(struct reconciler *r, const struct task_group *g)
+{
+    struct objs *unserved = arena_new_of(r->a, struct objs);
+    for (int pass = 0; pass < 4; pass++)
+        for (size_t i = 0; i < r->in->n_nodes; i++)
+            if (!unserved || !budget_step(&r->budget, 1) ||
+                serve_node(r, g, r->in->nodes[i], pass < 2 ? CSI_NEED_MOUNTED : CSI_NEED_PENDING,
+                           pass % 2 ? unserved : NULL) < 0)
+                return -ENOMEM;
+    for (struct place_request *p = r->out->place; p < r->out->place + r->out->n_place; p++)
+        if (p->first_choice && streq(p->group->name, g->name))
+            p->other_choices = unserved;
+    return 0;
+}
+
 int pin_csi_plugins(struct reconciler *r)
 {
     const struct reconcile_input *in = r->in;
     if (r->everywhere || !r->out->n_place || !in->n_nodes || !in->needed_cb || !in->holders_cb)
         return 0;
     OBJS_FOR (const struct task_group, g, in->job->task_groups)
-        for (int pass = 0; pass < 4 && group_has_csi_plugin(g); pass++)
-            for (size_t i = 0; i < in->n_nodes; i++)
-                if (!budget_step(&r->budget, 1) ||
-                    serve_node(r, g, in->nodes[i], pass < 2 ? CSI_NEED_MOUNTED : CSI_NEED_PENDING,
-                               pass % 2) < 0)
-                    return -ENOMEM;
+        if (group_has_csi_plugin(g) && pin_group(r, g) < 0)
+            return -ENOMEM;
     return 0;
 }

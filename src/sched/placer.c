@@ -565,15 +565,19 @@ static int place_with_vacancies(struct call *c, const struct place_request *q)
     return e == 0 && !waits ? place_version(c, q, ATTEMPT_MAIN) : e;
 }
 
-static int place_on_first_choice(struct call *c, struct place_request q)
+static int place_on_choices(struct call *c, struct place_request q)
 {
     q.node = q.first_choice;
-    return place_version(c, &q, ATTEMPT_TRIAL);
+    int e = place_version(c, &q, ATTEMPT_TRIAL);
+    for (size_t i = 0; e == 0 && q.other_choices && i < q.other_choices->n; i++)
+        if ((q.node = q.other_choices->items[i]) && (e = place_version(c, &q, ATTEMPT_TRIAL)) > 0)
+            q.other_choices->items[i] = NULL;
+    return e;
 }
 
 static int place_request(struct call *c, const struct place_request *q)
 {
-    int e = q->first_choice ? place_on_first_choice(c, *q) : 0;
+    int e = q->first_choice ? place_on_choices(c, *q) : 0;
     if (e == 0)
         e = q->terms ? place_with_vacancies(c, q) : place_version(c, q, ATTEMPT_MAIN);
     if (e == 0 && q->fallback)

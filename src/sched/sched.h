@@ -119,6 +119,8 @@ struct place_request {
     struct job *job;    /* the version it is of, whose group `group` is; NULL: the newest */
     bool canary, joins; /* joins: it belongs to the deployment */
     const struct node *first_choice; /* It is tried before the best node, and may be NULL. */
+    /* These nodes are tried next. Requests share the list, and the placer clears a taken item. */
+    struct objs *other_choices;
     /* A request for an earlier version, which is tried if this one fails. It may be NULL. */
     const struct place_request *fallback;
     /* These places are tried before the fallback. Several requests may share the array. */

@@ -724,6 +724,31 @@ static void a_service_plugin_returns_only_when_it_fits(void **state)
     assert_true(is_on_node(newest_alloc("plugin"), 1));
 }
 
+static void a_service_plugin_passes_over_a_node_that_needs_it_but_is_full(void **state)
+{
+    const struct plugin nfs = {.skips_attach = true};
+    for (unsigned full = 1; full <= 2; full++, reset_cluster()) {
+        add_node(fx_node(cluster.f, 1));
+        add_node(fx_node(cluster.f, 2));
+        submit_service_plugin("count = 2\n" PORT, 10);
+        run_plugin(1, nfs);
+        run_plugin(2, nfs);
+        apply(volume_command("db", MANY_WRITERS));
+        submit("backup", SYSTEM, volume_block("db", MANY_WRITERS, ""), 10);
+        assert_int_equal(count_claims(), 2);
+        stop_job("plugin", true);
+        for (unsigned number = 1; number <= 2; number++) {
+            struct node *n = fx_node(cluster.f, number);
+            n->resources->memory->mb = number == full ? 25 : 1024;
+            add_node(n);
+            make_ineligible(number);
+        }
+        add_node(fx_node(cluster.f, 3));
+        submit_service_plugin("", 100);
+        assert_true(is_on_node(newest_alloc("plugin"), 3 - full));
+    }
+}
+
 static void a_node_on_which_the_plugin_has_failed_takes_no_other_instance(void **state)
 {
     start_service_plugin();
@@ -811,6 +836,7 @@ int main(void)
         TEST(a_service_plugins_update_fails_if_the_node_of_its_users_is_unsuitable),
         TEST(a_service_plugin_visits_a_node_that_it_has_left_with_a_mount),
         TEST(a_service_plugin_returns_only_when_it_fits),
+        TEST(a_service_plugin_passes_over_a_node_that_needs_it_but_is_full),
         TEST(a_node_on_which_the_plugin_has_failed_takes_no_other_instance),
         TEST(a_service_plugin_stays_for_a_claim_that_is_not_mounted_yet),
         TEST(a_claim_and_a_deletion_exclude_each_other),
