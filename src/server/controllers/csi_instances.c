@@ -52,6 +52,17 @@ static const struct allocation *find_spare(const struct snap *snap, const struct
     return spare;
 }
 
+/* A blocked or delayed evaluation may be about another instance, and can wait for hours. */
+static bool is_being_scheduled(const struct snap *snap, const struct job *j, nsec_t now)
+{
+    struct state_iter it;
+    state_evals_by_job(&it, snap, j->ns, j->id);
+    for (const struct evaluation *e; (e = state_next(&it));)
+        if (e->status == EVAL_PENDING && e->wait_until <= now)
+            return true;
+    return false;
+}
+
 /* The instance stops before its replacement is placed, so that must be known to fit. The age limits
  * the damage if the placer still disagrees. */
 static bool can_move_now(struct diagnoser *d, const struct job *j, struct objs allocs,
@@ -61,7 +72,7 @@ static bool can_move_now(struct diagnoser *d, const struct job *j, struct objs a
     cleanup_fit struct fit fit = {0};
     if ((x->create_index > MAX(c->step_index, n->modify_index) &&
          d->in.now < x->create_time + MOVE_INTERVAL) ||
-        state_job_awaits_placement(d->in.snap, j) ||
+        is_being_scheduled(d->in.snap, j, d->in.now) ||
         !fit_init(&fit, d, j, job_find_group(j, x->task_group), allocs, false))
         return false;
     struct candidate candidate = candidate_of(d, n);
