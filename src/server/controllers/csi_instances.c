@@ -69,11 +69,12 @@ static bool can_move_now(struct diagnoser *d, const struct job *j, struct objs a
                          const struct allocation *x, const struct csi_claim *c)
 {
     const struct node *n = state_get_node(d->in.snap, &c->node_id);
+    const struct job *placed = state_holds_back(d->in.snap, j, x->task_group) ? x->job : j;
     cleanup_fit struct fit fit = {0};
     if ((x->create_index > MAX(c->step_index, n->modify_index) &&
          d->in.now < x->create_time + MOVE_INTERVAL) ||
         is_being_scheduled(d->in.snap, j, d->in.now) ||
-        !fit_init(&fit, d, j, job_find_group(j, x->task_group), allocs, false))
+        !fit_init(&fit, d, placed, job_find_group(placed, x->task_group), allocs, false))
         return false;
     struct candidate candidate = candidate_of(d, n);
     /* The allocations of a draining node count too. */

@@ -704,13 +704,19 @@ static void a_service_plugin_visits_a_node_that_it_has_left_with_a_mount(void **
     assert_int_equal(count_plugin_allocs(), 4);
 }
 
-static void a_service_plugin_returns_only_when_it_fits(void **state)
+/* Node 1 then has a mount, but neither the plugin nor the memory for it. */
+static void displace_service_plugin(void)
 {
     start_service_plugin();
     stop_job("plugin", true);
     send_report(report_of("plugin", ALLOC_COMPLETE, "Killed", 1));
     add_node(fx_node(cluster.f, 1));
     submit("squatter", "", "", 1010);
+}
+
+static void a_service_plugin_returns_only_when_it_fits(void **state)
+{
+    displace_service_plugin();
     submit_service_plugin("", 10);
     send_report(report_of("plugin", ALLOC_RUNNING, "Started", 1));
     const struct uuid elsewhere = newest_alloc("plugin")->id;
@@ -726,16 +732,23 @@ static void a_service_plugin_returns_only_when_it_fits(void **state)
 
 static void an_instance_that_awaits_its_reschedule_holds_up_no_other(void **state)
 {
-    start_service_plugin();
-    stop_job("plugin", true);
-    send_report(report_of("plugin", ALLOC_COMPLETE, "Killed", 1));
-    add_node(fx_node(cluster.f, 1));
+    displace_service_plugin();
     add_node(fx_node(cluster.f, 3));
-    submit("squatter", "", "", 1010);
     submit_service_plugin("count = 2\nupdate { max_parallel = 0 }\nreschedule { delay = \"30m\" }",
                           10);
     send_report(report_of("plugin", ALLOC_FAILED, LAST_CRASH, 1));
     assert_false(is_on_node(newest_alloc("plugin"), 1));
+    end_job("squatter");
+    pass_seconds(70);
+    assert_true(is_on_node(newest_alloc("plugin"), 1));
+}
+
+static void a_plugin_moves_in_its_own_version_while_a_canary_is_blocked(void **state)
+{
+    displace_service_plugin();
+    submit_service_plugin("", 10);
+    send_report(report_of("plugin", ALLOC_RUNNING, "Started", 1));
+    submit_service_plugin(PORT "update { canary = 1 }", 5000);
     end_job("squatter");
     pass_seconds(70);
     assert_true(is_on_node(newest_alloc("plugin"), 1));
@@ -854,6 +867,7 @@ int main(void)
         TEST(a_service_plugin_visits_a_node_that_it_has_left_with_a_mount),
         TEST(a_service_plugin_returns_only_when_it_fits),
         TEST(an_instance_that_awaits_its_reschedule_holds_up_no_other),
+        TEST(a_plugin_moves_in_its_own_version_while_a_canary_is_blocked),
         TEST(a_service_plugin_passes_over_a_node_that_needs_it_but_is_full),
         TEST(a_node_on_which_the_plugin_has_failed_takes_no_other_instance),
         TEST(a_service_plugin_stays_for_a_claim_that_is_not_mounted_yet),
