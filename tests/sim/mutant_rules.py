@@ -270,8 +270,8 @@ REGION = [
     (
         "a drain is over when nothing is left, not when all was told to go",
         "src/server/controllers/drain.c",
-        "return !alloc_client_terminal(x) &&\n           !(x->job->type",
-        "return !alloc_terminal(x) &&\n           !(x->job->type",
+        "return !alloc_client_terminal(x) && !csi_plugin_stays(",
+        "return !alloc_terminal(x) && !csi_plugin_stays(",
     ),
     (
         "a drain waits until the data of its allocations have been read",
