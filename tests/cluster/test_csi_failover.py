@@ -168,6 +168,7 @@ def test_a_lost_nodes_volumes_move_after_a_detach_or_a_purge(server, agents, sto
         ("purged", lambda: server.put(f"/v1/node/{lost_id}/purge")),
     ):
         wait_claim(server, name, "waiting", "is down and may still use it")
+        wait_claim(server, name, "unmounting")
         assert succeeded(storage, name) == UP
         release()
         wait_writer(server, storage, name, "h6")
