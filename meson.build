@@ -52,6 +52,12 @@ if get_option('optimization') == '3'
   )
 endif
 
+# Some libraries have their own optimization level. A build at -O0 is meant to compile quickly, so it ignores those levels.
+# The sanitizers would make it too slow for the tests, though, unless the libraries that do most of the work are optimized.
+is_optimized = get_option('optimization') != '0' or get_option('buildtype') == 'plain'
+optimize_for_size = is_optimized ? ['-Os'] : []
+optimize_under_sanitizers = is_optimized or get_option('b_sanitize') == 'none' ? [] : ['optimization=1']
+
 # Coverage feedback for tests/fuzz; the libraries must carry it too.
 if get_option('fuzz')
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
@@ -60,6 +66,7 @@ endif
 # A cross build cannot run its own programs directly.
 emulator = meson.is_cross_build() ? find_program('qemu-' + host_machine.cpu_family(), native: true) : []
 
+src_dir = meson.project_source_root() / 'src'
 root_inc = include_directories('src', '.')
 math = cc.find_library('m')
 threads = dependency('threads')

@@ -8,9 +8,10 @@ drivers_lib = static_library(
   'docker/warnings.c', 'docker/fingerprint.c', 'podman.c', 'podman/config.c', 'podman/info.c', 'podman/options.c',
   'docker/request_rights.c', 'driver.c', 'exec.c', 'java.c', 'limit_options.c', 'limits.c', 'mock.c', 'program.c', 'qemu.c',
   'devices.c', 'path_open.c', 'qemu/command.c', 'raw_exec.c', 'secrets_tree.c', 'table.c', 'traits.c',
-  c_args: ['-Os'], # A driver runs once for each start of a task.
+  c_args: optimize_for_size, # A driver runs once for each start of a task.
   include_directories: root_inc,
   implicit_include_directories: false,
+  c_pch: src_dir / 'model/pch.h',
   dependencies: [systemd, model, devices, docker],
 )
 drivers = declare_dependency(link_with: drivers_lib, dependencies: [systemd, model, devices, docker])

@@ -8,6 +8,7 @@ fingerprint_lib = static_library(
   c_args: '-DHAVE_LIBCGROUP=@0@'.format(libcgroup.found().to_int()),
   include_directories: root_inc,
   implicit_include_directories: false,
+  c_pch: src_dir / 'model/pch.h',
   dependencies: fingerprint_deps,
 )
 fingerprint = declare_dependency(link_with: fingerprint_lib, dependencies: fingerprint_deps)

@@ -8,6 +8,7 @@ docker_lib = static_library(
   '../podman/spec_network.c', '../podman/spec_security.c', '../podman/spec_writer.c',
   include_directories: root_inc,
   implicit_include_directories: false,
+  c_pch: src_dir / 'base/pch.h',
   dependencies: [model],
 )
 docker = declare_dependency(link_with: docker_lib, dependencies: [model])
@@ -27,7 +28,7 @@ executable(
   'nomad-pause',
   'pause.c',
   override_options: ['b_sanitize=none'],
-  c_args: ['-Os'] + (get_option('fuzz') ? ['-fno-sanitize=fuzzer-no-link'] : []),
+  c_args: optimize_for_size + (get_option('fuzz') ? ['-fno-sanitize=fuzzer-no-link'] : []),
   link_args: ['-static'],
   install: true,
   install_dir: get_option('libexecdir') / 'nomad',

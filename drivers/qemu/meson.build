@@ -6,7 +6,7 @@ qemu_attendant = executable(
   include_directories: root_inc,
   implicit_include_directories: false,
   override_options: ['b_sanitize=none'],
-  c_args: ['-Os'] + (get_option('fuzz') ? ['-fno-sanitize=fuzzer-no-link'] : []),
+  c_args: optimize_for_size + (get_option('fuzz') ? ['-fno-sanitize=fuzzer-no-link'] : []),
   link_args: ['-static'],
   install: true,
   install_dir: get_option('libexecdir') / 'nomad',

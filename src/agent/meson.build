@@ -14,9 +14,10 @@ agent_lib = static_library(
   'log_history.c', 'monitor_export.c', 'token_owner.c', 'vault.c',
   'certificate_files.c', 'renewal.c', 'renewal_policy.c',
   'reload.c', 'settings.c', 'status.c', 'wire.c',
-  c_args: ['-Os'], # Most of this runs once.
+  c_args: optimize_for_size, # Most of this runs once.
   include_directories: root_inc,
   implicit_include_directories: false,
+  c_pch: src_dir / 'rpc/pch.h',
   dependencies: [client, http, job_check, jobspec, server, systemd],
 )
 agent = declare_dependency(

@@ -7,6 +7,8 @@ base_lib = static_library(
   'trie_write.c', 'uuid.c', 'value.c', 'write.c',
   include_directories: root_inc,
   implicit_include_directories: false,
+  override_options: optimize_under_sanitizers,
+  c_pch: src_dir / 'base/pch.h',
   dependencies: [math, threads],
 )
 base = declare_dependency(link_with: base_lib, include_directories: root_inc, dependencies: [math, threads])

@@ -21,9 +21,10 @@ cli_lib = static_library(
   'setup/plan.c', 'setup/report.c', 'setup/requests.c', 'setup/root_token.c', 'setup/server.c', 'setup/service.c',
   'setup/token_text.c',
   'integration.c', 'setup_consul.c', 'setup_vault.c', 'setup_vault_check.c',
-  c_args: ['-Os'], # Commands spend their time waiting for the agent.
+  c_args: optimize_for_size, # Commands spend their time waiting for the agent.
   include_directories: root_inc,
   implicit_include_directories: false,
+  c_pch: src_dir / 'cli/pch.h',
   dependencies: [agent, doctor, template, jobspec, rpc, net, libcurl, jansson, wslay],
 )
 cli = declare_dependency(link_with: cli_lib, dependencies: [agent, doctor, template, jobspec, rpc, libcurl, jansson])

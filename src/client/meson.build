@@ -23,9 +23,11 @@ client_deps = [model, rpc, consul, csi, vault, net, dns_control, drivers, finger
 client_lib = static_library(
   'client',
   client_sources,
-  c_args: ['-Os'], # The client spends its time in system calls and waits for systemd.
+  c_args: optimize_for_size, # The client spends its time in system calls and waits for systemd.
   include_directories: root_inc,
   implicit_include_directories: false,
+  c_pch: src_dir / 'client/task/pch.h',
+  link_with: probe_limits_lib,
   dependencies: client_deps,
 )
 client = declare_dependency(link_with: client_lib, dependencies: client_deps)

@@ -7,7 +7,7 @@ csi_messages = custom_target(
 csi_lib = static_library(
   'csi',
   'connection.c', 'decode.c', 'encode.c', 'error_text.c', 'grpc.c', 'grpc_response.c', csi_messages,
-  c_args: ['-Os'], # Calls are rare, and spend their time waiting for the plugin.
+  c_args: optimize_for_size, # Calls are rare, and spend their time waiting for the plugin.
   include_directories: root_inc,
   implicit_include_directories: false,
   dependencies: [model, net, nghttp2, protobuf_c],

@@ -6,7 +6,8 @@ diagnosis_lib = static_library(
   'task.c', 'text.c', 'update.c', 'wait.c', 'workload.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  c_args: ['-Os'], # A diagnosis runs when a person asks for it.
+  c_args: optimize_for_size, # A diagnosis runs when a person asks for it.
+  c_pch: src_dir / 'state/pch.h',
   dependencies: [sched, state],
 )
 diagnosis = declare_dependency(link_with: diagnosis_lib, dependencies: [sched, state])

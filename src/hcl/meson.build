@@ -8,6 +8,7 @@ hcl_lib = static_library(
   'variables.c', 'write.c', 'yaml.c', 'yaml_read.c',
   include_directories: root_inc,
   implicit_include_directories: false,
+  c_pch: src_dir / 'base/pch.h',
   dependencies: [base, base_parsers, pcre2, openssl, libyaml, libcrypt],
 )
 hcl = declare_dependency(link_with: hcl_lib, include_directories: root_inc, dependencies: [base])

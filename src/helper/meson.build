@@ -6,7 +6,8 @@ helper_lib = static_library(
   'iptables.c', 'listeners.c', 'message.c', 'rules.c', 'saved_rules.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  c_args: ['-Os'], # Each request waits for another process.
+  c_args: optimize_for_size, # Each request waits for another process.
+  c_pch: src_dir / 'base/pch.h',
   dependencies: [model, relay_dep],
 )
 helper = declare_dependency(link_with: helper_lib, include_directories: root_inc, dependencies: [model, relay_dep])
@@ -20,6 +21,7 @@ helper_root_lib = static_library(
   'socket_filter.c', 'strays.c', 'unmap.c', 'volume.c', 'workers.c',
   include_directories: root_inc,
   implicit_include_directories: false,
+  c_pch: src_dir / 'base/pch.h',
   dependencies: [helper, libnl, libnl_nf, libnl_route, libnftables],
 )
 helper_root = declare_dependency(

@@ -9,6 +9,7 @@ http_lib = static_library(
   'response_cache.c', 'coding.c', 'rows.c', 'cached_routes.c', 'cross_site.c', 'events.c', 'ui.c', ui_assets,
   include_directories: root_inc,
   implicit_include_directories: false,
+  c_pch: src_dir / 'rpc/pch.h',
   dependencies: http_deps,
 )
 http = declare_dependency(link_with: http_lib, dependencies: http_deps)

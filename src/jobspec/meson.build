@@ -5,7 +5,8 @@ jobspec_lib = static_library(
   'as_given.c', 'blanks.c', 'ignored.c', 'validate_numbers.c', 'validate_systemd.c', 'validate_task.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  c_args: ['-Os'], # Most of this is the text of findings.
+  c_args: optimize_for_size, # Most of this is the text of findings.
+  c_pch: src_dir / 'model/pch.h',
   dependencies: [model, hcl, template],
 )
 jobspec = declare_dependency(link_with: jobspec_lib, dependencies: [model, hcl, template])

@@ -9,6 +9,8 @@ model_lib = static_library(
   'common_strings.c', 'csi.c', 'csi_call.c', 'csi_rules.c', 'device.c', 'diagnosis.c', 'enrollment.c', 'job_wait.c', 'kinds.c', 'launch.c', 'login.c', 'provider.c',
   include_directories: root_inc,
   implicit_include_directories: false,
+  override_options: optimize_under_sanitizers,
+  c_pch: src_dir / 'model/pch.h',
   dependencies: [base, calendar, snappy, jansson, pcre2_wide],
 )
 model = declare_dependency(link_with: model_lib, dependencies: [base, calendar, snappy, jansson, pcre2_wide])

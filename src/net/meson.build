@@ -5,6 +5,7 @@ net_lib = static_library(
   'certificate_internal.c', 'key_pair.c', 'tls_check.c', 'tls_config.c', 'sync_set.c', 'timer.c', 'yamux.c', 'yamux_stream.c',
   include_directories: root_inc,
   implicit_include_directories: false,
+  c_pch: src_dir / 'net/pch.h',
   dependencies: [base, libcurl, libuv, openssl, threads],
 )
 net = declare_dependency(link_with: net_lib, dependencies: [base, libcurl, libuv, openssl, threads])

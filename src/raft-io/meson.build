@@ -6,6 +6,7 @@ raft_io_lib = static_library(
   'transfer.c', 'wal.c', 'wal_commit.c', 'wal_marks.c', 'wal_open.c', 'wal_read.c',
   include_directories: root_inc,
   implicit_include_directories: false,
+  c_pch: src_dir / 'net/pch.h',
   dependencies: [raft, net, libuv, threads],
 )
 raft_io = declare_dependency(link_with: raft_io_lib, dependencies: [raft, net, libuv, threads])

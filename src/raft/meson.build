@@ -5,6 +5,7 @@ raft_lib = static_library(
   'raft.c', 'types.c',
   include_directories: root_inc,
   implicit_include_directories: false,
+  c_pch: src_dir / 'base/pch.h',
   dependencies: [base],
 )
 raft = declare_dependency(link_with: raft_lib, dependencies: [base])

@@ -12,6 +12,7 @@ rpc_lib = static_library(
   'move_token.c', 'local_policy.c', 'origin.c', 'post.c', 'route.c', 'rpc.c', 'stream_guard.c', 'subject.c', 'wire.c', 'audit_hook.c',
   include_directories: root_inc,
   implicit_include_directories: false,
+  c_pch: src_dir / 'rpc/pch.h',
   dependencies: [acl, model, net, libuv, openssl, threads],
 )
 rpc = declare_dependency(link_with: rpc_lib, dependencies: [acl, model, net, libuv, threads])

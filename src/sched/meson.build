@@ -10,8 +10,9 @@ sched_lib = static_library(
   'csi_claims.c', 'csi_fit.c', 'csi_pins.c', 'csi_run.c', 'csi_stranded.c', 'preempt.c', 'preempt_spare.c', 'rebalance.c', 'residents.c', 'victims.c',
   include_directories: root_inc,
   implicit_include_directories: false,
+  c_pch: src_dir / 'state/pch.h',
   dependencies: [model, state, math, openssl],
   c_args: cc.get_supported_arguments('-Wno-psabi'),
-  override_options: ['optimization=3'],
+  override_options: is_optimized ? ['optimization=3'] : [],
 )
 sched = declare_dependency(link_with: sched_lib, dependencies: [model, state, math, openssl])

@@ -38,6 +38,7 @@ server_lib = static_library(
   'methods/csi_volume_endpoint.c', 'methods/job_csi.c', 'volumes/csi_operation.c', 'volumes/csi_spec.c',
   include_directories: root_inc,
   implicit_include_directories: false,
+  c_pch: src_dir / 'server/pch.h',
   dependencies: [acl, diagnosis, filter, jobspec, jwt, login, gossip, raft, raft_io, rpc, sched, state],
 )
 server = declare_dependency(link_with: server_lib, dependencies: [acl, diagnosis, filter, jobspec, jwt, login, gossip, raft, raft_io, rpc, sched, state])

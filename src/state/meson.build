@@ -6,6 +6,8 @@ state_lib = static_library(
   'write_history.c', 'write_job.c', 'write_service.c', 'write_variable.c', 'volumes.c', 'enrollment.c', 'offline.c',
   include_directories: root_inc,
   implicit_include_directories: false,
+  override_options: optimize_under_sanitizers,
+  c_pch: src_dir / 'state/pch.h',
   dependencies: [model, threads],
 )
 state = declare_dependency(link_with: state_lib, dependencies: [model, threads])

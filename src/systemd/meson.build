@@ -10,7 +10,8 @@ systemd_lib = static_library(
   'units_loaded.c', 'units_order.c', 'units_query.c', 'units_start.c', 'units_verbs.c', 'units_watch.c', 'volume_open.c',
   include_directories: root_inc,
   implicit_include_directories: false,
-  c_args: ['-Os'], # libsystemd does the work on the messages.
+  c_args: optimize_for_size, # libsystemd does the work on the messages.
+  c_pch: src_dir / 'net/pch.h',
   dependencies: [base, relay_dep, libuv, libsystemd],
 )
 systemd = declare_dependency(

@@ -149,7 +149,7 @@ static void follow_preemption_setting(struct batch *b, const struct snap *snap)
             abort();
 }
 
-static void send(struct batch *b)
+static void send_batch(struct batch *b)
 {
     if (b->changes.n || b->released.n || b->toggles_residents)
         b->feed->env->place(b->feed->env, run_batch, batch_done, b);
@@ -180,7 +180,7 @@ void feed_all(struct feed *f, const struct snap *snap)
             add_change(b, tables[i], NULL, o);
     }
     follow_preemption_setting(b, snap);
-    send(b);
+    send_batch(b);
 }
 
 void feed_fill(struct ledger *l, const struct snap *snap)
@@ -205,7 +205,7 @@ void feed_changes(struct feed *f, const struct store_changes *c)
         else if (x->table == TABLE_SCHEDULER_CONFIG)
             follow_preemption_setting(b, c->snap);
     }
-    send(b);
+    send_batch(b);
 }
 
 static void release(struct batch *b, const struct allocation *a)
@@ -228,5 +228,5 @@ void feed_release(struct feed *f, const struct reconcile_result *todo,
         release(b, s->alloc);
     OBJS_FOR (const struct resize_request, q, todo->resizes)
         release(b, q->alloc);
-    send(b);
+    send_batch(b);
 }

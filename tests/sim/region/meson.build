@@ -8,5 +8,6 @@ region_sim = executable(
   '../server/devices.c', '../server/preemption.c', '../server/queues.c', '../server/rebalancing.c',
   '../server/update_rules.c',
   '../server/usage.c', '../server/tally.c', '../server/world.c',
+  c_pch: src_dir / 'rpc/pch.h',
   dependencies: [client, raft_test, seed_range, server_test],
 )

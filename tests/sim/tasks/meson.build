@@ -4,5 +4,6 @@ tasks_sim = executable(
   'consul.c', 'jobs.c', 'ledger.c', 'machine.c', 'process.c', 'remote.c', 'rules.c', 'sim.c', 'vault.c',
   host_sources,
   link_with: world_lib,
+  c_pch: src_dir / 'rpc/pch.h',
   dependencies: [client, jobspec, server_test, seed_range],
 )
