@@ -1,5 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-# One executable a directory under test; each has its own folder and meson.build here.
+# The test files of a directory share one program: see suite.h.
+test_suites = declare_dependency(
+  compile_args: ['-include', meson.current_source_dir() / 'suite.h'],
+  link_whole: static_library('suite', 'suite.c'),
+  include_directories: root_inc,
+  dependencies: cmocka,
+)
+
 subdir('base')
 subdir('calendar')
 subdir('jwt')

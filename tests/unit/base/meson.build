@@ -1,11 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-test('base', executable('test-base', 'test_base.c', dependencies: [base, cmocka]), suite: 'unit')
-test('trie', executable('test-trie', 'test_trie.c', dependencies: [base, cmocka, threads]), suite: 'unit')
-test('budget', executable('test-budget', 'test_budget.c', dependencies: [base, cmocka]), suite: 'unit')
-test('child', executable('test-child', 'test_child.c', dependencies: [base, cmocka]), suite: 'unit')
-test('fair-queue', executable('test-fair-queue', 'test_fair_queue.c', dependencies: [base, cmocka]), suite: 'unit')
-test('log', executable('test-log', 'test_log.c', dependencies: [base, cmocka]), suite: 'unit')
-test('retry', executable('test-retry', 'test_retry.c', dependencies: [base, cmocka]), suite: 'unit')
-test('hex', executable('test-hex', 'test_hex.c', dependencies: [base, cmocka]), suite: 'unit')
-test('write', executable('test-write', 'test_write.c', dependencies: [base, cmocka]), suite: 'unit')
-test('regex', executable('test-regex', 'test_regex.c', dependencies: [base_parsers, model, cmocka]), args: [meson.current_source_dir() / 'regex.tsv'], suite: 'unit')
+suites = {
+  'test_base.c': 'base',
+  'test_budget.c': 'budget',
+  'test_child.c': 'child',
+  'test_fair_queue.c': 'fair-queue',
+  'test_hex.c': 'hex',
+  'test_log.c': 'log',
+  'test_regex.c': 'regex',
+  'test_retry.c': 'retry',
+  'test_trie.c': 'trie',
+  'test_write.c': 'write',
+}
+arguments = {'regex': files('regex.tsv')}
+program = executable('test-base', suites.keys(), dependencies: [base_parsers, model, test_suites])
+foreach file, name : suites
+  test(name, program, args: [file] + arguments.get(name, []), suite: 'unit')
+endforeach

@@ -1,28 +1,56 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : [
-  'cores',
-  'credentials',
-  'damping',
-  'policy', 'secrets',
-  'files',
-  'listing',
-  'lvm',
-  'network_text',
-  'node',
-  'orphans',
-  'pass', 'plugin',
-  'record_store', 'redact',
-  'servers', 'alloc_services', 'services',
-  'silence', 'slot',
-  'hooks',
-  'sources',
-  'stream',
-  'templates',
-  'tokens',
-  'update', 'usage_history', 'usage_meter', 'users',
-  'volume_mounts', 'volumes',
-  'watch', 'work',
-]
+suites = {
+  'test_alloc_services.c': 'client-alloc_services',
+  'test_check.c': 'client-check',
+  'test_cores.c': 'client-cores',
+  'test_credentials.c': 'client-credentials',
+  'test_csi_record.c': 'client-csi_record',
+  'test_damping.c': 'client-damping',
+  'test_fetch.c': 'client-fetch',
+  'test_files.c': 'client-files',
+  'test_hooks.c': 'client-hooks',
+  'test_interpolation.c': 'client-interpolation',
+  'test_listing.c': 'client-listing',
+  'test_lvm.c': 'client-lvm',
+  'test_network_text.c': 'client-network_text',
+  'test_node.c': 'client-node',
+  'test_plugin.c': 'client-plugin',
+  'test_policy.c': 'client-policy',
+  'test_record_store.c': 'client-record_store',
+  'test_redact.c': 'client-redact',
+  'test_render.c': 'client-render',
+  'test_s3.c': 'client-s3',
+  'test_secrets.c': 'client-secrets',
+  'test_services.c': 'client-services',
+  'test_slot.c': 'client-slot',
+  'test_sources.c': 'client-sources',
+  'test_stream.c': 'client-stream',
+  'test_task_api.c': 'client-task_api',
+  'test_template_peers.c': 'client-template-peers',
+  'test_templates.c': 'client-templates',
+  'test_tokens.c': 'client-tokens',
+  'test_usage_history.c': 'client-usage_history',
+  'test_usage_meter.c': 'client-usage_meter',
+  'test_users.c': 'client-users',
+  'test_volume_mounts.c': 'client-volume_mounts',
+  'test_volumes.c': 'client-volumes',
+  'test_watch.c': 'client-watch',
+  'test_work.c': 'client-work',
+}
+arguments = {'client-csi_record': files('../../golden/csi-mount-1.record')}
+program = executable(
+  'test-client', suites.keys(),
+  c_args: '-DNOMAD_RENDER="@0@"'.format(nomad_render.full_path()),
+  link_depends: nomad_render,
+  c_pch: src_dir / 'rpc/pch.h',
+  dependencies: [client, jobspec, net_test, microhttpd, test_suites],
+)
+foreach file, name : suites
+  test(name, program, args: [file] + arguments.get(name, []), suite: 'unit')
+endforeach
+
+# A test that replaces a part of the product or of a library needs a program of its own.
+foreach name : ['orphans', 'pass', 'servers', 'silence', 'update']
   test(
     'client-' + name,
     executable('test-client-' + name, 'test_' + name + '.c', dependencies: [client, cmocka]),
@@ -70,55 +98,12 @@ test(
   suite: 'unit',
 )
 test(
-  'client-fetch',
-  executable('test-client-fetch', 'test_fetch.c', dependencies: [fetch, microhttpd, cmocka]),
-  suite: 'unit',
-)
-test('client-s3', executable('test-client-s3', 'test_s3.c', dependencies: [fetch, cmocka]), suite: 'unit')
-test(
   'client-migrate',
   executable('test-client-migrate', 'test_migrate.c', dependencies: [fetch, microhttpd, cmocka], link_args: '-Wl,--wrap=archive_write_header'),
   suite: 'unit',
 )
 test(
-  'client-check',
-  executable('test-client-check', 'test_check.c', dependencies: [client, net_test, microhttpd, cmocka]),
-  suite: 'unit',
-)
-test(
-  'client-task_api',
-  executable('test-client-task_api', 'test_task_api.c', dependencies: [client, net_test, cmocka]),
-  suite: 'unit',
-)
-test(
-  'client-interpolation',
-  executable('test-client-interpolation', 'test_interpolation.c', dependencies: [client, jobspec, cmocka]),
-  suite: 'unit',
-)
-test(
-  'client-render',
-  executable(
-    'test-client-render',
-    'test_render.c',
-    c_args: ['-DNOMAD_RENDER="@0@"'.format(nomad_render.full_path())],
-    dependencies: [client, cmocka],
-  ),
-  depends: nomad_render,
-  suite: 'unit',
-)
-test(
-  'client-template-peers',
-  executable('test-client-template-peers', 'test_template_peers.c', dependencies: [client, cmocka]),
-  suite: 'unit',
-)
-test(
   'client-plugin-limits',
   executable('test-client-plugin-limits', 'test_plugin_limits.c', dependencies: [client, cmocka]),
-  suite: 'unit',
-)
-test(
-  'client-csi_record',
-  executable('test-client-csi_record', 'test_csi_record.c', dependencies: [client, cmocka]),
-  args: [meson.project_source_root() / 'tests' / 'golden' / 'csi-mount-1.record'],
   suite: 'unit',
 )

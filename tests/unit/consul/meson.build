@@ -1,21 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-test(
-  'consul',
-  executable(
-    'test-consul', 'test_consul.c',
-    include_directories: root_inc,
-    dependencies: [consul, cmocka],
-  ),
-  suite: 'unit',
-)
-foreach name : ['login', 'query']
-  test(
-    'consul-' + name,
-    executable(
-      'test-consul-' + name, 'test_' + name + '.c',
-      include_directories: root_inc,
-      dependencies: [consul, cmocka],
-    ),
-    suite: 'unit',
-  )
+suites = {
+  'test_consul.c': 'consul',
+  'test_login.c': 'consul-login',
+  'test_query.c': 'consul-query',
+}
+program = executable('test-consul', suites.keys(), dependencies: [consul, test_suites])
+foreach file, name : suites
+  test(name, program, args: file, suite: 'unit')
 endforeach

@@ -1,46 +1,22 @@
 # SPDX-License-Identifier: Apache-2.0
-test(
-  'drivers',
-  executable('test-drivers', 'test_drivers.c', dependencies: [drivers, cmocka]),
-  suite: 'unit',
-)
-test(
-  'docker',
-  executable('test-docker', 'test_docker.c', dependencies: [docker, cmocka]),
-  suite: 'unit',
-)
-test(
-  'docker-request',
-  executable('test-docker-request', 'test_docker_request.c', dependencies: [drivers, cmocka]),
-  suite: 'unit',
-)
+suites = {
+  'test_devices.c': 'driver-devices',
+  'test_docker.c': 'docker',
+  'test_docker_request.c': 'docker-request',
+  'test_drivers.c': 'drivers',
+  'test_mock.c': 'mock',
+  'test_podman.c': 'podman',
+  'test_sandboxed.c': 'sandboxed',
+  'test_volumes.c': 'volumes',
+}
+program = executable('test-drivers', suites.keys(), dependencies: [drivers, docker, test_suites])
+foreach file, name : suites
+  test(name, program, args: file, suite: 'unit')
+endforeach
+
+# A test that replaces a part of the product or of a library needs a program of its own.
 test(
   'image-access',
   executable('test-image-access', 'test_image_access.c', dependencies: [docker, cmocka], link_args: '-Wl,--wrap=engine_open,--wrap=engine_read'),
-  suite: 'unit',
-)
-test(
-  'mock',
-  executable('test-mock', 'test_mock.c', dependencies: [drivers, cmocka]),
-  suite: 'unit',
-)
-test(
-  'sandboxed',
-  executable('test-sandboxed', 'test_sandboxed.c', dependencies: [drivers, cmocka]),
-  suite: 'unit',
-)
-test(
-  'volumes',
-  executable('test-volumes', 'test_volumes.c', dependencies: [drivers, cmocka]),
-  suite: 'unit',
-)
-test(
-  'driver-devices',
-  executable('test-driver-devices', 'test_devices.c', dependencies: [drivers, cmocka]),
-  suite: 'unit',
-)
-test(
-  'podman',
-  executable('test-podman', 'test_podman.c', dependencies: [drivers, cmocka]),
   suite: 'unit',
 )

@@ -1,21 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-test(
-  'gossip-packet',
-  executable('test-gossip-packet', 'lzw_write.c', 'test_packet.c', dependencies: [gossip, cmocka]),
-  suite: 'unit',
-)
-test(
-  'gossip-pool',
-  executable('test-gossip-pool', 'net.c', 'test_pool.c', dependencies: [gossip, cmocka]),
-  suite: 'unit',
-)
-test(
-  'gossip-serf',
-  executable(
-    'test-gossip-serf', 'test_serf.c',
-    include_directories: root_inc,
-    dependencies: [gossip, net_test, cmocka],
-  ),
-  suite: 'unit',
-  timeout: 120,
-)
+suites = {
+  'test_packet.c': 'gossip-packet',
+  'test_pool.c': 'gossip-pool',
+  'test_serf.c': 'gossip-serf',
+}
+program = executable('test-gossip', suites.keys(), 'lzw_write.c', 'net.c', dependencies: [gossip, net_test, test_suites])
+foreach file, name : suites
+  test(name, program, args: file, suite: 'unit', timeout: 120)
+endforeach

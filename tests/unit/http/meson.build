@@ -1,12 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['response_cache', 'cross_site', 'uri', 'router', 'rows', 'server'] + (get_option('websocket') ? ['websocket'] : [])
-  test(
-    'http-' + name,
-    executable(
-      'test-http-' + name,
-      'test_' + name + '.c',
-      dependencies: [http, net_test, cmocka, libcurl, threads],
-    ),
-    suite: 'unit',
-  )
+suites = {
+  'test_cross_site.c': 'http-cross_site',
+  'test_response_cache.c': 'http-response_cache',
+  'test_router.c': 'http-router',
+  'test_rows.c': 'http-rows',
+  'test_server.c': 'http-server',
+  'test_uri.c': 'http-uri',
+}
+if get_option('websocket')
+  suites += {'test_websocket.c': 'http-websocket'}
+endif
+program = executable('test-http', suites.keys(), dependencies: [http, net_test, libcurl, threads, test_suites])
+foreach file, name : suites
+  test(name, program, args: file, suite: 'unit')
 endforeach

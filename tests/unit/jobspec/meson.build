@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach name : ['decode', 'canonical', 'follow', 'json', 'limits', 'validate']
-  test(
-    'jobspec-' + name,
-    executable(
-      'test-jobspec-' + name,
-      'test_' + name + '.c', 'jobs.c',
-      include_directories: root_inc,
-      dependencies: [jobspec, cmocka],
-    ),
-    suite: 'unit',
-  )
+suites = {
+  'test_canonical.c': 'jobspec-canonical',
+  'test_decode.c': 'jobspec-decode',
+  'test_follow.c': 'jobspec-follow',
+  'test_json.c': 'jobspec-json',
+  'test_limits.c': 'jobspec-limits',
+  'test_validate.c': 'jobspec-validate',
+}
+program = executable('test-jobspec', suites.keys(), 'jobs.c', dependencies: [jobspec, test_suites])
+foreach file, name : suites
+  test(name, program, args: file, suite: 'unit')
 endforeach

@@ -1,19 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-test(
-  'login',
-  executable(
-    'test-login', 'test_login.c',
-    include_directories: root_inc,
-    dependencies: [login, cmocka],
-  ),
-  suite: 'unit',
-)
-test(
-  'login-oidc',
-  executable(
-    'test-login-oidc', 'test_oidc.c',
-    include_directories: root_inc,
-    dependencies: [login, cmocka],
-  ),
-  suite: 'unit',
-)
+suites = {
+  'test_login.c': 'login',
+  'test_oidc.c': 'login-oidc',
+}
+program = executable('test-login', suites.keys(), dependencies: [login, test_suites])
+foreach file, name : suites
+  test(name, program, args: file, suite: 'unit')
+endforeach

@@ -1,21 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-test(
-  'raft',
-  executable('test-raft', 'rig.c', 'test_raft.c', dependencies: [raft, cmocka]),
-  suite: 'unit',
-)
-test(
-  'raft-leader',
-  executable('test-raft-leader', 'rig.c', 'test_leader.c', dependencies: [raft, cmocka]),
-  suite: 'unit',
-)
-test(
-  'raft-schedules',
-  executable('test-raft-schedules', 'test_schedules.c', dependencies: [raft_test, cmocka]),
-  suite: 'unit',
-)
-test(
-  'raft-catch-up',
-  executable('test-raft-catch-up', 'rig.c', 'test_catch_up.c', dependencies: [raft, cmocka]),
-  suite: 'unit',
-)
+suites = {
+  'test_catch_up.c': 'raft-catch-up',
+  'test_leader.c': 'raft-leader',
+  'test_raft.c': 'raft',
+  'test_schedules.c': 'raft-schedules',
+}
+program = executable('test-raft', suites.keys(), 'rig.c', dependencies: [raft_test, test_suites])
+foreach file, name : suites
+  test(name, program, args: file, suite: 'unit')
+endforeach

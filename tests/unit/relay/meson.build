@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-test('relay', executable('test-relay', 'test_relay.c', dependencies: [relay_dep, cmocka]), suite: 'unit')
-foreach name : ['journal_queue', 'notify_state']
-  program = executable('test-' + name, 'test_' + name + '.c', dependencies: [relay_dep, cmocka])
-  test('relay-' + name.replace('_', '-'), program, suite: 'unit')
+suites = {
+  'test_journal_queue.c': 'relay-journal-queue',
+  'test_notify_state.c': 'relay-notify-state',
+  'test_relay.c': 'relay',
+}
+program = executable('test-relay', suites.keys(), dependencies: [relay_dep, test_suites])
+foreach file, name : suites
+  test(name, program, args: file, suite: 'unit')
 endforeach

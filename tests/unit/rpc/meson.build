@@ -1,42 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-test(
-  'rpc',
-  executable(
-    'test-rpc', 'test_rpc.c',
-    include_directories: root_inc,
-    dependencies: [rpc, cmocka],
-  ),
-  suite: 'unit',
-)
-test(
-  'kinds',
-  executable(
-    'test-kinds', 'test_kinds.c',
-    include_directories: root_inc,
-    dependencies: [server, client, cmocka],
-  ),
-  suite: 'unit',
-)
-test(
-  'wire',
-  executable(
-    'test-wire', 'test_wire.c',
-    include_directories: root_inc,
-    dependencies: [rpc, net_test, cmocka],
-  ),
-  suite: 'unit',
-)
-test(
-  'local-policy',
-  executable(
-    'test-local-policy', 'test_local_policy.c',
-    include_directories: root_inc,
-    dependencies: [rpc, cmocka],
-  ),
-  suite: 'unit',
-)
-test(
-  'stream-guard',
-  executable('test-stream-guard', 'test_stream_guard.c', dependencies: [rpc, cmocka]),
-  suite: 'unit',
-)
+suites = {
+  'test_kinds.c': 'kinds',
+  'test_local_policy.c': 'local-policy',
+  'test_rpc.c': 'rpc',
+  'test_stream_guard.c': 'stream-guard',
+  'test_wire.c': 'wire',
+}
+program = executable('test-rpc', suites.keys(), dependencies: [server, client, net_test, test_suites])
+foreach file, name : suites
+  test(name, program, args: file, suite: 'unit')
+endforeach

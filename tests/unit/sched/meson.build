@@ -1,10 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach t : ['cores', 'devices', 'disconnect', 'placer', 'ports', 'preemption', 'reconcile', 'system', 'volumes']
-  test(
-    'sched-' + t,
-    executable(
-      'test-sched-' + t, 'test_' + t + '.c', 'fixture.c', 'placing.c', dependencies: [sched, cmocka],
-    ),
-    suite: 'unit',
-  )
+suites = {
+  'test_cores.c': 'sched-cores',
+  'test_devices.c': 'sched-devices',
+  'test_disconnect.c': 'sched-disconnect',
+  'test_placer.c': 'sched-placer',
+  'test_ports.c': 'sched-ports',
+  'test_preemption.c': 'sched-preemption',
+  'test_reconcile.c': 'sched-reconcile',
+  'test_system.c': 'sched-system',
+  'test_volumes.c': 'sched-volumes',
+}
+program = executable('test-sched', suites.keys(), 'fixture.c', 'placing.c', dependencies: [sched, test_suites])
+foreach file, name : suites
+  test(name, program, args: file, suite: 'unit')
 endforeach

@@ -1,90 +1,71 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach t : ['autopilot', 'blocked', 'broker', 'claims_cache', 'cluster', 'controller', 'drain', 'env', 'founding', 'fsm', 'garbage', 'heartbeat', 'identity', 'keyring', 'node', 'peers', 'report', 'restore', 'route', 'services', 'restart_slots', 'variables', 'vault']
-  test(
-    'server-' + t,
-    executable(
-      'test-server-' + t,
-      'test_' + t + '.c', 'fixture.c',
-      dependencies: [server_test, net_test, cmocka],
-    ),
-    suite: 'unit',
-  )
-endforeach
-foreach t : ['deployments', 'queue', 'resize', 'scheduling', 'delayed_evals']
-  test(
-    'server-' + t,
-    executable(
-      'test-server-' + t,
-      'test_' + t + '.c', 'fixture.c', 'leader.c',
-      dependencies: [server_test, net_test, cmocka],
-    ),
-    suite: 'unit',
-  )
-endforeach
-foreach t : ['enrollment', 'events', 'login', 'named', 'page', 'paging', 'query', 'references', 'region_check', 'replicate', 'login_secrets', 'write']
-  test(
-    'server-' + t,
-    executable(
-      'test-server-' + t,
-      'test_' + t + '.c', 'fixture.c', 'served.c',
-      dependencies: [server_test, net_test, cmocka],
-    ),
-    suite: 'unit',
-  )
-endforeach
-foreach t : ['drain_plan', 'volume_moves', 'volume_recovery', 'volumes']
-  test(
-    'server-' + t,
-    executable(
-      'test-server-' + t,
-      'test_' + t + '.c', 'fixture.c', 'served.c', 'volume_mock.c',
-      dependencies: [server_test, net_test, cmocka],
-    ),
-    suite: 'unit',
-  )
-endforeach
-foreach name : ['csi_claims', 'diagnosis', 'diagnosis_placement', 'job_waits', 'preemption', 'rebalance']
-  test(
-    'server-' + name,
-    executable(
-      'test-server-' + name, 'test_' + name + '.c', 'diagnosed.c', 'fixture.c', 'leader.c',
-      dependencies: [server_test, net_test, cmocka],
-    ),
-    suite: 'unit',
-  )
-endforeach
-test(
-  'server-access',
-  executable(
-    'test-server-access', 'test_access.c', 'fixture.c',
-    dependencies: [server_test, client, http, net_test, cmocka],
-  ),
-  args: [meson.current_source_dir() / 'access.txt'],
-  suite: 'unit',
+suites = {
+  'test_access.c': 'server-access',
+  'test_autopilot.c': 'server-autopilot',
+  'test_blocked.c': 'server-blocked',
+  'test_broker.c': 'server-broker',
+  'test_claims_cache.c': 'server-claims_cache',
+  'test_cluster.c': 'server-cluster',
+  'test_controller.c': 'server-controller',
+  'test_csi_claims.c': 'server-csi_claims',
+  'test_delayed_evals.c': 'server-delayed_evals',
+  'test_deployments.c': 'server-deployments',
+  'test_diagnosis.c': 'server-diagnosis',
+  'test_diagnosis_placement.c': 'server-diagnosis_placement',
+  'test_drain.c': 'server-drain',
+  'test_drain_plan.c': 'server-drain_plan',
+  'test_enrollment.c': 'server-enrollment',
+  'test_env.c': 'server-env',
+  'test_events.c': 'server-events',
+  'test_founding.c': 'server-founding',
+  'test_fsm.c': 'server-fsm',
+  'test_garbage.c': 'server-garbage',
+  'test_golden.c': 'server-golden',
+  'test_heartbeat.c': 'server-heartbeat',
+  'test_identity.c': 'server-identity',
+  'test_job_waits.c': 'server-job_waits',
+  'test_keyring.c': 'server-keyring',
+  'test_login.c': 'server-login',
+  'test_login_secrets.c': 'server-login_secrets',
+  'test_named.c': 'server-named',
+  'test_node.c': 'server-node',
+  'test_page.c': 'server-page',
+  'test_paging.c': 'server-paging',
+  'test_peers.c': 'server-peers',
+  'test_preemption.c': 'server-preemption',
+  'test_query.c': 'server-query',
+  'test_queue.c': 'server-queue',
+  'test_rebalance.c': 'server-rebalance',
+  'test_references.c': 'server-references',
+  'test_region_check.c': 'server-region_check',
+  'test_replicate.c': 'server-replicate',
+  'test_report.c': 'server-report',
+  'test_resize.c': 'server-resize',
+  'test_restart_slots.c': 'server-restart_slots',
+  'test_restore.c': 'server-restore',
+  'test_route.c': 'server-route',
+  'test_scheduling.c': 'server-scheduling',
+  'test_services.c': 'server-services',
+  'test_snapshot_files.c': 'server-snapshot_files',
+  'test_subjects.c': 'server-subjects',
+  'test_variables.c': 'server-variables',
+  'test_vault.c': 'server-vault',
+  'test_volume_moves.c': 'server-volume_moves',
+  'test_volume_recovery.c': 'server-volume_recovery',
+  'test_volumes.c': 'server-volumes',
+  'test_write.c': 'server-write',
+}
+arguments = {'server-access': files('access.txt'), 'server-golden': [meson.project_source_root() / 'tests/golden']}
+program = executable(
+  'test-server', suites.keys(), 'diagnosed.c', 'fixture.c', 'leader.c', 'served.c', 'volume_mock.c',
+  c_pch: src_dir / 'rpc/pch.h',
+  dependencies: [server_test, agent, net_test, test_suites],
 )
-test(
-  'server-subjects',
-  executable(
-    'test-server-subjects',
-    'test_subjects.c', 'fixture.c', 'served.c',
-    dependencies: [server_test, agent, net_test, cmocka],
-  ),
-  suite: 'unit',
-)
-test(
-  'server-snapshot_files',
-  executable(
-    'test-server-snapshot_files', 'test_snapshot_files.c', 'fixture.c',
-    dependencies: [server_test, net_test, cmocka],
-  ),
-  suite: 'unit',
-)
-test(
-  'server-golden',
-  executable('test-server-golden', 'test_golden.c', dependencies: [server_test, cmocka]),
-  args: [meson.project_source_root() / 'tests' / 'golden'],
-  suite: 'unit',
-)
+foreach file, name : suites
+  test(name, program, args: [file] + arguments.get(name, []), suite: 'unit')
+endforeach
+
+# A test that replaces a part of the product or of a library needs a program of its own.
 test(
   'server-extra_kind',
   executable(

@@ -1,5 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-test('store', executable('test-store', 'test_store.c', dependencies: [state, cmocka]), suite: 'unit')
-test('state', executable('test-state', 'test_state.c', 'fixture.c', dependencies: [state, cmocka]), suite: 'unit')
-test('state-threads', executable('test-state-threads', 'test_threads.c', 'fixture.c',
-     dependencies: [state, cmocka, threads]), suite: 'unit')
+suites = {
+  'test_state.c': 'state',
+  'test_store.c': 'store',
+  'test_threads.c': 'state-threads',
+}
+program = executable('test-state', suites.keys(), 'fixture.c', dependencies: [state, threads, test_suites])
+foreach file, name : suites
+  test(name, program, args: file, suite: 'unit')
+endforeach
