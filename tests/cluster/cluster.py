@@ -8,6 +8,7 @@ a unit. Nothing here sleeps for a time: wait_until() waits for something observa
 import ctypes
 import http.client
 import json
+import linecache
 import os
 import select
 import shlex
@@ -65,10 +66,23 @@ HOST_ENVIRONMENT = {
 LIBC = ctypes.CDLL(None, use_errno=True)
 
 
+def source_of(condition):
+    """Names a condition for an error message: a function by its name, and a lambda by its text."""
+    name = getattr(condition, "__name__", repr(condition))
+    if name != "<lambda>":
+        return name
+    code = condition.__code__
+    return f"`{linecache.getline(code.co_filename, code.co_firstlineno).strip()}`"
+
+
 def wait_until(condition, timeout=PATIENCE, what=None):
     """Calls condition until it returns something true, and returns that. Errors it raises count
-    as "not yet" and are shown when the time is up, which is never before PATIENCE."""
-    timeout = max(timeout, PATIENCE)
+    as "not yet" and are shown when the time is up.
+
+    The timeout only catches a hang, so it may be longer than PATIENCE but not shorter. To check that
+    something happens before a timer of the product, set that timer far beyond the timeout."""
+    if timeout < PATIENCE:
+        raise ValueError(f"a timeout of {timeout} s would make this a timed test; omit it")
     end = time.monotonic() + timeout
     while True:
         began = time.monotonic()
@@ -79,7 +93,8 @@ def wait_until(condition, timeout=PATIENCE, what=None):
         except Exception as error:  # noqa: BLE001: any error means "not yet"
             last = error
         if time.monotonic() > end:
-            raise TimeoutError(f"{what or 'condition'} not seen in {timeout} s; last: {last!r}")
+            what = what or source_of(condition)
+            raise TimeoutError(f"{what} not seen in {timeout} s; last: {last!r}")
         # An expensive condition must leave the processors to the work that it waits for.
         time.sleep(min(0.05 + 3 * (time.monotonic() - began), 0.4))
 

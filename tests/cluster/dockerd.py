@@ -136,7 +136,7 @@ def docker_host(label, before="true", options="", net="private"):
 def start_dockerd(host):
     """A start does nothing while a killed dockerd is still exiting, so it is repeated."""
     start = ("systemctl", "start", getattr(host, "engine", "dockerd"))
-    wait_until(lambda: host.run(*start) and api(host, "/version"), 30, "dockerd")
+    wait_until(lambda: host.run(*start) and api(host, "/version"), what="dockerd")
 
 
 def kill_engine(host):

@@ -386,7 +386,7 @@ def test_a_followed_log_ends_with_its_token(c):
             line.sendall(head.encode())
             assert b" 200 " in line.recv(65536)
             c.leader.http("DELETE", f"/v1/acl/token/{token['AccessorID']}")
-            wait_until(lambda: not line.recv(65536), 30, "the end of the stream")
+            wait_until(lambda: not line.recv(65536), what="the end of the stream")
 
     with ThreadPoolExecutor() as pool:
         list(pool.map(follow, c.agents))
@@ -446,7 +446,7 @@ def test_a_node_drains_itself_at_shutdown(c):
     stats = f"/v1/client/allocation/{c.alloc['ID']}/stats"
     wait_until(lambda: c.leader.get(stats), what="the node")
     c.client.host.run("systemctl", "stop", "--no-block", c.client.unit)
-    wait_until(lambda: c.leader.get(f"/v1/node/{c.alloc['NodeID']}")["LastDrain"], 30, "the drain")
+    wait_until(lambda: c.leader.get(f"/v1/node/{c.alloc['NodeID']}")["LastDrain"], what="the drain")
 
 
 def test_a_node_does_not_replace_the_operators_drain(c):

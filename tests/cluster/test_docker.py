@@ -75,9 +75,9 @@ def test_a_container_runs_and_leaves_nothing(agent):
     script = "echo out; echo err >&2; cat /proc/self/cgroup; exit 7"
     alloc = run(agent, "short", script, status="failed", kind="batch", in_group=NO_RETRY)
     assert exits(agent, alloc) == [(7, 0)]
-    wait_until(lambda: "out\n" in output(agent, alloc), 20, "its output")
+    wait_until(lambda: "out\n" in output(agent, alloc), what="its output")
     assert output(agent, alloc, "stderr") == "err\n"
-    wait_until(lambda: not containers(agent.host, alloc), 20, "the container's removal")
+    wait_until(lambda: not containers(agent.host, alloc), what="the container's removal")
     purge(agent, "short")
 
 
@@ -140,7 +140,7 @@ def test_the_guides_example_runs(agent):
     agent.run_job(example("docker.md", 'job "hello"', changes))
     (alloc,) = agent.wait_allocs("hello")
     agent.cli("alloc", "exec", "-task", "web", alloc["ID"], "sh", "-c", "echo hi >/local/index.html")
-    wait_until(lambda: agent.host.http("GET", "/index.html", port=8080)[2] == "hi\n", 20, "its page")
+    wait_until(lambda: agent.host.http("GET", "/index.html", port=8080)[2] == "hi\n", what="its page")
     purge(agent, "hello")
 
 
@@ -171,13 +171,13 @@ def test_a_container_and_a_process_share_one_fate(agent):
     agent.run_job(re.sub(r"( *task \"t\")", lambda found: side + found[1], text))
     (alloc,) = agent.wait_allocs("pair")
     group = f"/sys/fs/cgroup/nomad.slice/nomad-{hexid(alloc)}.slice"
-    wait_until(lambda: ".scope" in agent.host.run("ls", group).stdout, 20, "the container")
+    wait_until(lambda: ".scope" in agent.host.run("ls", group).stdout, what="the container")
     assert len(units(agent, alloc)) == 2
     agent.host.run("touch", alloc_path(agent, alloc, "alloc/data/end"))
     agent.wait_allocs("pair", status="complete")
     assert exits(agent, alloc) == [(0, 0)]
     assert "Main tasks in the group died" in [e["DisplayMessage"] for e in events(agent, alloc, task="side")]
-    wait_until(lambda: not agent.host.units(f"nomad-{hexid(alloc)}*"), 20, "no unit, no slice")
+    wait_until(lambda: not agent.host.units(f"nomad-{hexid(alloc)}*"), what="no unit, no slice")
     purge(agent, "pair")
 
 
@@ -193,9 +193,9 @@ def test_names_that_dockerd_cannot_tell_apart_are_two_containers(agent):
 def test_signals_reach_the_container(agent):
     script = "trap 'echo hup' HUP; trap 'echo bye; exit 3' TERM; echo up; while :; do sleep .1; done"
     alloc = run(agent, "signals", script, in_task=PATIENT)
-    wait_until(lambda: "up" in output(agent, alloc), 20, "its handlers")
+    wait_until(lambda: "up" in output(agent, alloc), what="its handlers")
     agent.cli("alloc", "signal", "-s", "SIGHUP", alloc["ID"])
-    wait_until(lambda: "hup" in output(agent, alloc), 20, "the signal")
+    wait_until(lambda: "hup" in output(agent, alloc), what="the signal")
     agent.cli("job", "stop", "-detach", "signals")
     agent.wait_allocs("signals", status="complete")
     assert output(agent, alloc) == "up\nhup\nbye\n"
@@ -206,7 +206,7 @@ def test_signals_reach_the_container(agent):
 def test_who_does_not_listen_is_killed_in_time(agent):
     script = "trap '' TERM; echo up; while :; do sleep 1; done"
     alloc = run(agent, "stubborn", script, in_task='kill_timeout = "1s"')
-    wait_until(lambda: "up" in output(agent, alloc), 20, "its handler")
+    wait_until(lambda: "up" in output(agent, alloc), what="its handler")
     agent.cli("job", "stop", "-detach", "stubborn")
     agent.wait_allocs("stubborn", status="complete")
     wait_until(lambda: not containers(agent.host, alloc), 60, "the container's removal")
@@ -217,7 +217,7 @@ def test_no_line_is_lost_however_many_there_are(agent):
     """dockerd rotates its own log away meanwhile."""
     alloc = run(agent, "flood", "seq 1 300000", status="complete", kind="batch")
     count = f"cat {alloc_path(agent, alloc, 'alloc/logs/t.stdout.*')} | sort -un | wc -l"
-    wait_until(lambda: agent.host.run("sh", "-c", count).stdout == "300000\n", 20, "every line")
+    wait_until(lambda: agent.host.run("sh", "-c", count).stdout == "300000\n", what="every line")
     purge(agent, "flood")
 
 
@@ -225,7 +225,7 @@ def test_a_container_outlives_the_agent(agent):
     alloc = run(agent, "lasting", COUNT)
     restart_hard(agent)
     seen = output(agent, alloc).count("\n")
-    wait_until(lambda: output(agent, alloc).count("\n") > seen + 5, 20, "more of its output")
+    wait_until(lambda: output(agent, alloc).count("\n") > seen + 5, what="more of its output")
     lines = output(agent, alloc).split("\n")[:-1]
     assert lines == [str(i + 1) for i in range(len(lines))]
     assert len(events(agent, alloc, "Started")) == 1
@@ -239,7 +239,7 @@ def test_no_container_outlives_its_attendant(agent):
     (unit,) = units(agent, alloc)
     before = api(agent.host, "/containers/json")[0]["Id"]
     agent.host.run("systemctl", "kill", "--signal=KILL", unit)
-    wait_until(lambda: len(events(agent, alloc, "Started")) == 2, 20, "its second start")
+    wait_until(lambda: len(events(agent, alloc, "Started")) == 2, what="its second start")
     ids = lambda: [one["Id"] for one in api(agent.host, "/containers/json?all=1")]
     wait_until(lambda: len(ids()) == 1 and before not in ids(), 60, "another container alone")
     purge(agent, "orphan")
@@ -266,20 +266,20 @@ def test_dockerd_may_go_away_and_come_back(agent):
     """Its containers go on, signals still reach them, no line is lost or comes twice, and nothing new
     is placed here meanwhile."""
     alloc = run(agent, "patient", COUNT)
-    wait_until(lambda: output(agent, alloc), 20, "its output")
+    wait_until(lambda: output(agent, alloc), what="its output")
     kill_engine(agent.host)
 
     def driver():
         return agent.get(f"/v1/node/{alloc['NodeID']}")["Drivers"]["docker"]
 
-    wait_until(lambda: not driver()["Healthy"], 20, "a driver that is not healthy")
+    wait_until(lambda: not driver()["Healthy"], what="a driver that is not healthy")
     assert "Connection refused" in driver()["HealthDescription"]
     agent.run_job(docker_job("later"))
-    wait_until(lambda: waits(agent, "later"), 20, "its wait")
+    wait_until(lambda: waits(agent, "later"), what="its wait")
     start_dockerd(agent.host)
     agent.wait_allocs("later")
     seen = output(agent, alloc).count("\n")
-    wait_until(lambda: output(agent, alloc).count("\n") > seen + 5, 20, "more of its output")
+    wait_until(lambda: output(agent, alloc).count("\n") > seen + 5, what="more of its output")
     lines = output(agent, alloc).split("\n")[:-1]
     assert lines == [str(i + 1) for i in range(len(lines))]
     assert [event["Type"] for event in events(agent, alloc)][-1] == "Started"
@@ -300,7 +300,7 @@ def test_dockerd_dies_while_a_container_starts(agent, step):
     start_dockerd(host)
     (alloc,) = agent.wait_allocs(step)
     assert len(containers(host, alloc)) == 1
-    wait_until(lambda: host.read(alloc_path(agent, alloc, "alloc/runs")) == "x\n", 20, "one run")
+    wait_until(lambda: host.read(alloc_path(agent, alloc, "alloc/runs")) == "x\n", what="one run")
     scopes = host.run("find", "/sys/fs/cgroup/nomad.slice", "-name", "docker-*.scope").stdout
     assert len(scopes.split()) == 1
     purge(agent, step)
@@ -330,13 +330,13 @@ def test_a_slow_dockerd_is_waited_for_at_the_end(agent):
     task's own, and the container is removed."""
     script = "trap 'exit 5' TERM; echo up; sleep 100000 & wait"
     alloc = run(agent, "slow", script, config='runtime = "slow"', in_task='kill_timeout = "1s"')
-    wait_until(lambda: output(agent, alloc), 20, "its handler")
+    wait_until(lambda: output(agent, alloc), what="its handler")
     agent.host.write(BLOCK, "delete")
     agent.host.start_unit("faster", "/bin/sh", "-c", f"sleep 4; rm {BLOCK}")
     agent.cli("job", "stop", "-detach", "slow")
     agent.wait_allocs("slow", status="complete")
     assert exits(agent, alloc) == [(5, 0)]
-    wait_until(lambda: not containers(agent.host, alloc), 20, "the container's removal")
+    wait_until(lambda: not containers(agent.host, alloc), what="the container's removal")
     purge(agent, "slow")
 
 
@@ -350,7 +350,7 @@ def test_work_that_dockerd_has_ended_is_not_done(agent):
     for name, sig in (("stopped", "TERM"), ("killed", "KILL")):
         script = "trap 'echo bye; exit 0' TERM; echo up; while :; do sleep .1; done"
         alloc = run(agent, name, script, kind="batch", in_group=NO_RETRY)
-        wait_until(lambda: output(agent, alloc), 20, "its handler")
+        wait_until(lambda: output(agent, alloc), what="its handler")
         host.run("systemctl", "kill", "--kill-whom=main", f"--signal={sig}", "dockerd")
         wait_until(lambda: host.unit("dockerd", "ActiveState")["ActiveState"] != "active")
         start_dockerd(host)
@@ -366,7 +366,7 @@ def test_work_that_dockerd_has_ended_is_not_done(agent):
 
 def test_a_task_ends_without_dockerd(agent):
     alloc = run(agent, "alone", "trap 'exit 0' TERM; echo up; while :; do sleep .1; done", in_task=PATIENT)
-    wait_until(lambda: output(agent, alloc), 20, "its handler")
+    wait_until(lambda: output(agent, alloc), what="its handler")
     kill_engine(agent.host)
     agent.cli("job", "stop", "-detach", "alone")
     start_dockerd(agent.host)
@@ -487,7 +487,7 @@ def test_its_processor_time_is_the_containers(agent):
         stats = agent.get(f"/v1/client/allocation/{alloc['ID']}/stats")
         return stats["Tasks"]["t"]["ResourceUsage"]["CpuStats"]["Percent"] > 1
 
-    wait_until(used, 20, "its processor time")
+    wait_until(used, what="its processor time")
     purge(agent, "busy")
 
 
@@ -495,7 +495,7 @@ def test_a_dockerd_that_hangs_holds_up_nobody(agent):
     """Neither the end of a task that waits for it, nor another driver's start."""
     agent.host.run("systemctl", "kill", "--kill-whom=main", "--signal=STOP", agent.host.engine)
     agent.run_job(docker_job("stuck"))
-    wait_until(lambda: agent.allocs("stuck") or waits(agent, "stuck"), 20, "its allocation")
+    wait_until(lambda: agent.allocs("stuck") or waits(agent, "stuck"), what="its allocation")
     agent.run_job(job("free"))
     agent.wait_allocs("free")
     agent.cli("job", "stop", "-detach", "stuck")
@@ -508,7 +508,7 @@ def test_a_users_container_has_its_directories(agent):
     """Whatever user the image or the job names, and nobody else of the host gets there."""
     script = "id -u; for d in /alloc /local /secrets; do touch $d/x && echo ok; done; exec sleep 9999"
     alloc = run(agent, "user", f"exec sh -c '{script}'", in_task='user = "1234:1234"')
-    wait_until(lambda: output(agent, alloc) == "1234\nok\nok\nok\n", 20, "its files")
+    wait_until(lambda: output(agent, alloc) == "1234\nok\nok\nok\n", what="its files")
     path = f"{agent.data_dir}/alloc/{alloc['ID']}/t"
     assert agent.host.run("stat", "-c", "%a %U", path).stdout == "700 root\n"
     agent.cli("job", "stop", "-detach", "user")

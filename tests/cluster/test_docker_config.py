@@ -322,7 +322,7 @@ def test_what_nobody_needs_is_removed(agent, registry):
     (long,) = agent.wait_allocs("long")
     agent.config = config_of(agent.host).replace("config {", "config {" + TIDY, 1)
     restart_hard(agent)
-    wait_until(lambda: "lost" not in containers(agent.host), 20, "the lost container's removal")
+    wait_until(lambda: "lost" not in containers(agent.host), what="the lost container's removal")
     assert containers(agent.host).keys() - containers(agent.host, long).keys() == others.keys()
     assert list(containers(agent.host, long).values()) == ["running"]
     purge(agent, "long")
@@ -330,10 +330,10 @@ def test_what_nobody_needs_is_removed(agent, registry):
     def images():
         return {tag for one in api(agent.host, "/images/json") for tag in one["RepoTags"]}
 
-    wait_until(lambda: image not in images(), 20, "the image's removal")
+    wait_until(lambda: image not in images(), what="the image's removal")
     assert {"box:1", "localhost/box:1"} & images()
     locks = ("find", "/run/nomad", "-maxdepth", "1", "-name", "image-*.lock")
-    wait_until(lambda: not agent.host.run(*locks).stdout, 20, "the removal of the images' locks")
+    wait_until(lambda: not agent.host.run(*locks).stdout, what="the removal of the images' locks")
     agent.config = config_of(agent.host)
     for name in others:
         api(agent.host, f"/containers/{name}", "DELETE")
@@ -351,7 +351,7 @@ def test_large_labels_do_not_prevent_the_removal_of_containers(agent):
     assert sizes.keys() <= containers(agent.host).keys()
     agent.config = config_of(agent.host).replace("config {", "config {" + TIDY, 1)
     restart_hard(agent)
-    wait_until(lambda: not sizes.keys() & containers(agent.host).keys(), 30, "their removal")
+    wait_until(lambda: not sizes.keys() & containers(agent.host).keys(), what="their removal")
     agent.config = config_of(agent.host)
     restart_hard(agent)
 

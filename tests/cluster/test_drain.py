@@ -76,7 +76,7 @@ def test_batch_work_has_until_the_deadline_and_is_not_replaced(agents):
     server.cli("job", "eval", "long")
     assert [a["DesiredStatus"] for a in server.allocs("long")] == ["stop"]
     server.run_job(job("long", "exit 0", kind="batch"), "long")  # another version is other work
-    wait_until(lambda: len(server.allocs("long")) == 2, 30, "the changed job's work")
+    wait_until(lambda: len(server.allocs("long")) == 2, what="the changed job's work")
 
 
 VOLUME = """

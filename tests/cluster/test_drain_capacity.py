@@ -156,7 +156,7 @@ def test_services_that_share_a_volume_stay_until_all_fit_elsewhere(nodes):
     nodes.open_spare()
     nodes.run("holder", memory=nodes.memory * 2 // 5)
     drain(nodes.server, nodes.two, "-detach")
-    wait_until(lambda: len(nodes.server.get("/v1/evaluations?status=blocked")) == 2, 15)
+    wait_until(lambda: len(nodes.server.get("/v1/evaluations?status=blocked")) == 2)
     assert nodes.nodes("app", "worker") == ["h2", "h2"]
     nodes.server.cli("job", "stop", "-detach", "holder")
     wait_until(lambda: nodes.nodes("app", "worker") == ["h3", "h3"], what="the move")
@@ -168,7 +168,7 @@ def test_a_service_stays_while_another_one_cannot_leave_its_volume(nodes):
     nodes.run_unmovable("stuck", "held")
     nodes.open_spare()
     drain(nodes.server, nodes.two, "-detach")
-    wait_until(lambda: len(nodes.server.get("/v1/evaluations?status=blocked")) == 1, 15)
+    wait_until(lambda: len(nodes.server.get("/v1/evaluations?status=blocked")) == 1)
     assert nodes.nodes("single") == ["h2"]
 
 
@@ -179,8 +179,8 @@ def test_a_system_job_lets_go_of_a_volume_that_a_service_waits_for(nodes):
     nodes.run("slow", kind="batch")
     nodes.open_spare()
     drain(nodes.server, nodes.two, "-detach")
-    wait_until(lambda: nodes.nodes("writer") == ["h3"], 15, "the move")
-    wait_until(lambda: nodes.nodes("shipper") == ["h3"], 15, "the system job beside its volume")
+    wait_until(lambda: nodes.nodes("writer") == ["h3"], what="the move")
+    wait_until(lambda: nodes.nodes("shipper") == ["h3"], what="the system job beside its volume")
 
 
 def test_a_shared_volume_stays_for_the_service_that_cannot_move(nodes):
@@ -273,7 +273,7 @@ def test_a_volume_stays_beside_one_that_its_constraints_hold(nodes):
     said = drain(nodes.server, nodes.two, "-force", check=False).stdout
     assert "Stays on the node: volume loose" in said
     nodes.server.cli("node", "drain", "-disable", "-yes", nodes.first)
-    wait_until(lambda: nodes.nodes("tied") == ["h2"], 15, "the return of the service")
+    wait_until(lambda: nodes.nodes("tied") == ["h2"], what="the return of the service")
 
 
 def test_a_forced_drain_moves_only_one_volume_if_only_one_fits(nodes):
@@ -286,7 +286,7 @@ def test_a_forced_drain_moves_only_one_volume_if_only_one_fits(nodes):
     assert plan.count("cannot be placed: for group") == 1
     drain(nodes.server, nodes.two, "-force", check=False)
     nodes.server.cli("node", "drain", "-disable", "-yes", nodes.first)
-    wait_until(lambda: nodes.nodes("big-a", "big-b") == ["h2", "h3"], 15, "both services")
+    wait_until(lambda: nodes.nodes("big-a", "big-b") == ["h2", "h3"], what="both services")
 
 
 def test_a_volume_that_moves_is_no_reason_for_a_warning(nodes):

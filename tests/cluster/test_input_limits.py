@@ -342,7 +342,7 @@ def test_a_service_that_an_update_takes_beyond_the_limit_is_reported(agent):
     job = agent.get("/v1/job/shrinks")
     job["TaskGroups"] += [small_job()["TaskGroups"][0] | {"Name": f"g{i}"} for i in range(300)]
     agent.put("/v1/jobs", {"Job": job})
-    wait_until(lambda: "is not registered: references" in str(agent.allocs("shrinks")), 30)
+    wait_until(lambda: "is not registered: references" in str(agent.allocs("shrinks")))
     purge(agent, "shrinks")
 
 
@@ -707,5 +707,5 @@ def test_an_identity_has_a_limited_size(agent):
     job = small_job(Identities=[{"Name": "i", "Audience": ["x" * 70000], "File": True}])
     job["TaskGroups"][0]["Count"] = 1
     agent.put("/v1/jobs", {"Job": job | {"ID": "signed", "Datacenters": ["*"]}})
-    wait_until(lambda: "(the limit is 64 KiB)" in str(agent.allocs("signed")), 30, "the refusal")
+    wait_until(lambda: "(the limit is 64 KiB)" in str(agent.allocs("signed")), what="the refusal")
     purge(agent, "signed")

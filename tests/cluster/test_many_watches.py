@@ -95,7 +95,7 @@ def test_values_that_a_template_no_longer_reads_do_not_count(hosts):
     (alloc,) = server.wait_allocs("moves-on")
     for value in "12345":
         server.put("/v1/var/nomad/jobs", {"Items": {"generation": value}})
-        wait_until(lambda v=value: server.cli("alloc", "fs", alloc["ID"], "t/out").stdout == v, 30)
+        wait_until(lambda v=value: server.cli("alloc", "fs", alloc["ID"], "t/out").stdout == v)
 
 
 def test_a_list_of_services_with_too_many_tags_is_refused(hosts):

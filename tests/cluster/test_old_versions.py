@@ -136,7 +136,7 @@ def test_scaling_does_not_hide_a_change_of_the_variable(server):
             calls = [pool.submit(server.put, "/v1/var/ops/root?namespace=a", value)]
             calls.append(pool.submit(server.put, "/v1/job/scales/scale?namespace=a", scale))
         assert all(call.result() for call in calls)
-        wait_until(lambda n=n: f"release-{n}" in str(server.get("/v1/job/scales?namespace=a")), 20)
+        wait_until(lambda n=n: f"release-{n}" in str(server.get("/v1/job/scales?namespace=a")))
 
 
 def test_a_replacement_does_not_keep_a_version_that_the_namespace_forbids(hosts):

@@ -143,7 +143,7 @@ def test_a_restore_cancels_a_drain_whose_time_is_over(agents, service):
     service.save("draining")
     server.cli("node", "drain", "-disable", "-yes", node)
     service.restore("draining")
-    wait_until(lambda: not server.get(f"/v1/node/{node}")["DrainStrategy"], 40, "the drain's end")
+    wait_until(lambda: not server.get(f"/v1/node/{node}")["DrainStrategy"], what="the drain's end")
     assert server.get(f"/v1/node/{node}")["LastDrain"]["Status"] == "canceled"
     assert [(a["ID"], a["DesiredStatus"]) for a in service.running()] == [(before, "run")]
     server.cli("node", "eligibility", "-enable", node)

@@ -54,7 +54,7 @@ def test_a_template_is_rendered_before_its_task_starts(agent):
     script = "cat $NOMAD_TASK_DIR/x >$NOMAD_TASK_DIR/seen; exec sleep 100000"
     agent.run_job(job("thin", script, in_task=blocks))
     (alloc,) = agent.wait_allocs("thin")
-    wait_until(lambda: read(agent, alloc, "local/seen") == "yes\n", 30, "what the task saw")
+    wait_until(lambda: read(agent, alloc, "local/seen") == "yes\n", what="what the task saw")
     assert read(agent, alloc, "secrets/a/b") == "plain\n"
     assert read(agent, alloc, "local/date") == "2023-07-01 00:00:00 +0200 CEST\n"
     path = alloc_path(agent, alloc, "t/secrets/a/b")

@@ -297,7 +297,7 @@ def test_a_task_waits_for_a_volume_that_comes_back_slowly(agent):
     agent.start()
     # A running task still has its volume, so exec sessions and script checks keep working.
     command = ["alloc", "exec", "-i=false", patient["ID"], "cat", "data/runs"]
-    wait_until(lambda: agent.cli(*command, check=False).stdout == "ran\nran\n", 30, "a command")
+    wait_until(lambda: agent.cli(*command, check=False).stdout == "ran\nran\n", what="a command")
     for alloc in (patient, stopped):
         wait_until(lambda a=alloc: restart(a), what="the agent to know the allocation")
         wait_until(lambda a=alloc: waits(a), what="the task to wait")
