@@ -15,6 +15,7 @@ template_lib = static_library(
   'parse_pipe.c', 'quote.c', 'redact.c', 'run.c', 'run_limits.c', 'tree.c', 'types.c', 'value.c', 'inputs.c', 'zone.c',
   include_directories: root_inc,
   implicit_include_directories: false,
+  override_options: optimize_under_sanitizers, # At -O0 the deepest allowed nesting overflows the stack.
   c_pch: src_dir / 'base/pch.h',
   dependencies: [base, base_parsers, calendar, jansson, libcrypt, libyaml, math, openssl, pcre2],
 )
