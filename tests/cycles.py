@@ -48,7 +48,7 @@ def symbols(build: str) -> dict[str, tuple[set[str], set[str]]]:
         for c in commands
     }
     mine = [o for o, source in objects.items() if source.startswith(PRODUCT)]
-    mine = [o for o in mine if os.path.exists(f"{ROOT}/{build}/{o}")]
+    mine = [o for o in mine if o.endswith(".o") and os.path.exists(f"{ROOT}/{build}/{o}")]
     text = subprocess.run(
         ["nm", "-A", "-g", *mine], cwd=f"{ROOT}/{build}", capture_output=True, text=True, check=True
     ).stdout

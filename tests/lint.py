@@ -8,15 +8,17 @@ import os
 import re
 import sys
 
-from gate.process import ROOT, in_parallel, run
+from gate.process import ROOT, run
 
 FIRST_RELEASE = "1be882c"
+TIDY_COMMANDS = "build-san/lint"
 CPPCHECK = ["--enable=warning,performance,portability", "--std=c11", "--inline-suppr", "--quiet"]
 CPPCHECK += ["--suppress=missingIncludeSystem", "--suppress=nullPointerRedundantCheck"]
 CPPCHECK += ["--template={file}:{line}: {message} [{id}]", "-D_GNU_SOURCE", "-Isrc", "-I."]
 # The tools around the tests. The tests themselves need no type annotations.
 TYPED = ["tests/runner.py", "tests/cluster/installation.py", "tests/cluster/peers.py"]
 TYPED += ["tests/cluster/peer_servers.py", "tests/cluster/consul_login.py"]
+TYPED += ["tests/support/work_count.py"]
 
 
 def added_files() -> list[str] | None:
@@ -31,23 +33,25 @@ def added_files() -> list[str] | None:
     return [name for name in names if os.path.isfile(f"{ROOT}/{name}")]
 
 
-def tidy(name: str, headers: list[str]) -> list[str]:
-    argv = ["clang-tidy", "-p", "build-san", "--quiet", "--extra-arg=-Wno-unknown-warning-option"]
+def write_tidy_commands() -> None:
+    """Leaves out the precompiled headers, so that clang-tidy reports missing includes."""
+    commands = (ROOT / "build-san/compile_commands.json").read_text(encoding="utf-8")
+    (ROOT / TIDY_COMMANDS).mkdir(exist_ok=True)
+    target = ROOT / TIDY_COMMANDS / "compile_commands.json"
+    target.write_text(re.sub(r" -include-pch \S+", "", commands), encoding="utf-8")
+
+
+def tidy(sources: list[str], headers: list[str]) -> list[str]:
+    """Returns the findings in the sources, and in those of the headers that they include."""
+    argv = ["clang-tidy", "-p", TIDY_COMMANDS, "--quiet", "--extra-arg=-Wno-unknown-warning-option"]
     argv += ["--header-filter=/(" + "|".join(map(re.escape, headers)) + ")$"]
-    done = run(argv + [name])
+    done = run(argv + sources)
     found = [line for line in done.output.splitlines() if re.search(r": (error|warning): ", line)]
-    return found or ([] if done.ok else [f"{name}: clang-tidy: {done.status}"])
+    return found or ([] if done.ok else [f"{' '.join(sources)}: clang-tidy: {done.status}"])
 
 
 def cppcheck(name: str) -> list[str]:
     return run(["cppcheck", *CPPCHECK, name]).output.splitlines()
-
-
-def c_findings(sources: list[str], headers: list[str], with_cppcheck: bool) -> list[str]:
-    """Returns the findings in the sources, and in those of the headers that they include."""
-    found = in_parallel(lambda name: tidy(name, headers), sources)
-    found += in_parallel(cppcheck, sources) if with_cppcheck else []
-    return list(dict.fromkeys(line for lines in found for line in lines))
 
 
 def python_findings(names: list[str]) -> list[str]:

@@ -10,24 +10,32 @@ import functools
 import os
 import random
 import re
+import shlex
 import signal
 import sys
 import time
 from collections.abc import Callable
 
-from gate import changes, hosts, soak
+from gate import budget, changes, hosts, soak, times
 from gate.layers import Layers, UnknownName, pick
-from gate.process import ROOT, as_root, run
+from gate.pools import concurrently
+from gate.process import ROOT, as_root, interrupt_all, run
 from gate.results import Results, load_allowed_skips, say
+from gate.tiers import BOTH, EXTENDED, GATE, Tiers
 from sim import seeds
 
-GATE = ["lint", "unit", "sim", "fuzz", "cluster", "vm"]
-LAYERS = [*GATE, "bench"]
+LAYERS_OF = {
+    GATE: ["lint", "unit", "sim", "fuzz", "cluster", "vm"],
+    EXTENDED: ["lint", "sim", "mutants", "fuzz", "cluster", "vm"],
+}
+LAYERS = [*LAYERS_OF[GATE], "mutants", "bench"]
 USAGE = """
   tests/run                                   the gate: lint unit sim fuzz cluster vm
-  tests/run LAYER [TEST...] [LAYER ...]       these layers, or these tests of them; also: bench
+  tests/run extended                          rare combinations, load tests and all mutants
+  tests/run LAYER [TEST...] [LAYER ...]       these layers or tests; also: mutants, bench
+  tests/run gate|extended LAYER [TEST...]     only the tests of that tier
   tests/run quick [--since COMMIT]            what your changes can affect
-  tests/run soak [PART...] [--seed N]         fresh seeds, mutants, fresh roots; takes hours
+  tests/run soak [PART...] [--seed N]         fresh seeds and fresh roots; takes hours
   tests/run cluster [FILE...] --peer PATH     check the tests against a Nomad binary"""
 EXAMPLES = """examples:
   tests/run unit cli-text
@@ -54,19 +62,30 @@ def make_parser() -> argparse.ArgumentParser:
     option("--peer", metavar="PATH", help="cluster: run this Nomad binary instead of our agent")
     option("--since", metavar="COMMIT", help="quick: the base of the changes (default: upstream)")
     option("--seed", type=int, metavar="N", help="soak: the first seed (default: a random one)")
+    option("--record", action="store_true", help="write a whole tier's times to tests/times.json")
     option("--budget", help=argparse.SUPPRESS)
     return parser
 
 
-def group_by_layer(words: list[str]) -> dict[str, list[str]]:
+def split_tiers(words: list[str]) -> tuple[Tiers, list[str]]:
+    """Returns the tiers that the command line selects, and its other words."""
+    if words and words[0] in BOTH:
+        return (words[0],), words[1:]
+    return (BOTH if words else (GATE,)), words
+
+
+def group_by_layer(tiers: Tiers, words: list[str]) -> dict[str, list[str]]:
     """Turns `unit base hcl-eval sim` into {"unit": ["base", "hcl-eval"], "sim": []}."""
+    known = [*LAYERS, "quick", "soak", *BOTH] if tiers == BOTH else LAYERS_OF[tiers[0]]
+    for word in words[:1] + [word for word in words if word in LAYERS]:
+        if word not in known:
+            where = "" if tiers == BOTH else f" in `tests/run {tiers[0]}`"
+            raise UnknownName(f"unknown layer '{word}'{where} ({', '.join(known)})")
     if words and words[0] in ("quick", "soak"):
         return {words[0]: words[1:]}
-    if words and words[0] not in LAYERS:
-        raise UnknownName(f"unknown layer '{words[0]}' ({', '.join(LAYERS)}, quick, soak)")
     groups: dict[str, list[str]] = {}
     names: list[str] = []
-    for word in words or GATE:
+    for word in words or known:
         if word in LAYERS:
             names = groups.setdefault(word, [])
         else:
@@ -78,6 +97,10 @@ def usage_error(options: argparse.Namespace, groups: dict[str, list[str]]) -> st
     for flag, layer in (("peer", "cluster"), ("since", "quick"), ("seed", "soak")):
         if getattr(options, flag) is not None and list(groups) != [layer]:
             return f"--{flag} belongs to `tests/run {layer}`"
+    if options.peer and options.tiers != BOTH:
+        return "--peer belongs to `tests/run cluster`, without a tier"
+    if options.record and options.words:
+        return "--record needs a whole run: `tests/run` or `tests/run extended`"
     if options.k and not {*groups} <= {"cluster", "vm"}:
         return "-k belongs to the layers cluster and vm"
     if groups.get("quick"):
@@ -102,7 +125,7 @@ def host_options(options: argparse.Namespace, groups: dict[str, list[str]]) -> h
     if "soak" in groups:
         env = soak.host_environment(options.seed) | env
     rerun = not ("soak" in groups or options.peer)
-    return hosts.Options(rerun, env, for_pytest, for_repeat, heavy=bool(options.words))
+    return hosts.Options(rerun, env, for_pytest, for_repeat, tiers=options.tiers)
 
 
 def changed_files(since: str | None) -> list[str]:
@@ -125,18 +148,44 @@ def plan(options: argparse.Namespace, groups: dict[str, list[str]], layers: Laye
         names = pick("soak", groups["soak"], parts)
         say(f"To repeat this run: tests/run soak {' '.join(names)} --seed {options.seed}")
         return [(f"soak {name}", parts[name]) for name in names]
-    return [(name, functools.partial(getattr(layers, name), groups[name])) for name in groups]
+    # Benchmarks need an idle machine.
+    stages = [[name for name in groups if (name == "bench") == last] for last in (False, True)]
+    return [
+        (" ".join(names), functools.partial(run_layers, layers, {n: groups[n] for n in names}))
+        for names in stages
+        if names
+    ]
 
 
-def run_steps(steps: list[Step], results: Results) -> None:
-    results.times.append(("dependencies", float(os.environ.get("DEPENDENCY_SECONDS", "0"))))
+def run_layers(layers: Layers, groups: dict[str, list[str]]) -> None:
+    """Runs the layers at the same time. An error in one, such as an unknown name, stops all."""
+    errors: list[Exception] = []
+
+    def run_layer(name: str) -> None:
+        try:
+            if "cluster" in groups and name not in ("cluster", "vm"):
+                layers.builds.get("release")  # The tests that wait can start after this build.
+            getattr(layers, name)(groups[name])
+        except Exception as error:
+            errors.append(error)
+            interrupt_all()
+
+    try:
+        concurrently(*(functools.partial(run_layer, name) for name in groups))
+    finally:
+        if errors:
+            raise errors[0]
+
+
+def run_steps(steps: list[Step], layers: Layers) -> None:
+    installing = float(os.environ.get("DEPENDENCY_SECONDS", "0"))
+    layers.results.times.add("dependencies", times.TOTAL, installing)
+    began = time.monotonic() - installing
     for name, step in steps:
         say(f"\n== {name}")
-        began, builds_before = time.monotonic(), len(results.times)
         step()
-        building = sum(seconds for _, seconds in results.times[builds_before:])
-        results.times.append((name, time.monotonic() - began - building))
-    results.times.append(("total", sum(seconds for _, seconds in results.times)))
+        layers.conclude()
+    layers.results.times.add("elapsed time", times.TOTAL, time.monotonic() - began)
 
 
 def main() -> int:
@@ -145,29 +194,38 @@ def main() -> int:
         signal.signal(signal.SIGHUP, signal.default_int_handler)
     parser = make_parser()
     options = parser.parse_intermixed_args()
+    options.tiers, options.words = split_tiers(options.words)
+    command = shlex.join(["tests/run", *sys.argv[1:]])
     if options.budget:
         say("tests/run: --budget has no effect: the gate does fixed work, and `soak` does more")
     try:
         results = Results(load_allowed_skips(ROOT / "tests/allowed-skips.txt"))
+        results.times.recorded = {t: v for t, v in times.load().items() if t in options.tiers}
+        limits = budget.load()
         seeds.load()
-    except ValueError as error:
+    except (OSError, ValueError) as error:
         sys.exit(f"tests/run: {error}")
     try:
-        groups = group_by_layer(options.words)
+        groups = group_by_layer(options.tiers, options.words)
         if message := usage_error(options, groups):
             parser.error(message)
         if {*groups} - {"lint", "fuzz"} and not (root := run(as_root(["true"], {}))).ok:
             sys.exit(f"tests/run: these tests need root, or sudo without a password\n{root.output}")
         # The gate's seeds are small numbers, so these are new to the simulators.
         options.seed = options.seed or random.randrange(10**6, 10**9)
-        run_steps(plan(options, groups, Layers(results, host_options(options, groups))), results)
+        layers = Layers(results, host_options(options, groups))
+        run_steps(plan(options, groups, layers), layers)
+        if options.tiers != BOTH:
+            budget.check(limits[options.tiers[0]], results, not options.words, command)
+        if options.record:
+            results.times.record(options.tiers[0])
     except UnknownName as error:
         if not results.passed:
             parser.error(str(error))
         results.fail("the command line", str(error), "tests/run --help")
     except KeyboardInterrupt:
-        results.fail("the run", "it was interrupted", " ".join(["tests/run", *sys.argv[1:]]))
-    return results.finish()
+        results.fail("the run", "it was interrupted", command)
+    return results.finish(compare_times=not options.words)
 
 
 if __name__ == "__main__":

@@ -15,12 +15,16 @@ import shlex
 import signal
 import socket
 import subprocess
+import sys
 import time
 import zlib
 
 import installation
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+sys.path.insert(0, f"{ROOT}/tests/support")
+from work_count import count_work  # noqa: E402
+
 DIST_HOST = f"{ROOT}/dist/host"
 RELEASE = f"{installation.BUILD}/nomad"
 # A binary of Nomad to run as agent and command line, from `tests/run cluster --peer`.
@@ -49,7 +53,7 @@ CONFIG_FILE = "/etc/nomad.d/nomad.hcl"
 DROP_IN = "/etc/systemd/system/nomad.service.d/test.conf"
 # Two checkouts on one machine must not meet, nor two workers of one run.
 WORKER = os.environ.get("NOMAD_TEST_WORKER", "")
-MARK = f"{zlib.crc32((ROOT + WORKER).encode()) % 100000:05d}"
+MARK = f"{zlib.crc32((ROOT + WORKER).encode()) >> 4:07x}"
 BRIDGE = f"ct{MARK}"
 CLONE_NEWNET = 0x40000000
 # Seconds. A machine may be slow, or stand still for a while; where all is well nobody waits so long.
@@ -137,6 +141,7 @@ class Host:
         self.drop_in = None  # The text of DROP_IN, or None while the package is not installed.
 
     def up(self):
+        count_work("host boots")
         self.down()
         argv = [DIST_HOST, "up", self.name, "--net", self.net]
         for bind in self.binds:
@@ -181,6 +186,7 @@ class Host:
 
     def restart(self):
         """In good order: its disk stays."""
+        count_work("host boots")
         subprocess.run([DIST_HOST, "reboot", self.name], check=True, timeout=240)
         self.find_leader()
 

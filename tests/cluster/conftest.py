@@ -10,15 +10,13 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import cluster  # noqa: E402
 import deb  # noqa: E402
 
-sys.path.insert(0, os.path.join(cluster.ROOT, "tests", "support"))
-
 LIVE = []
 cluster.USE_PACKAGE = cluster.NOMAD == cluster.RELEASE
 
 
 def pytest_configure(config):
     config.addinivalue_line("markers", "like_nomad: passes against Nomad too, see --peer")
-    config.addinivalue_line("markers", "heavy: a load test that the gate leaves to the soak run")
+    config.addinivalue_line("markers", "extended: runs in `tests/run extended`, not in the gate")
 
 
 def interrupted(*_):

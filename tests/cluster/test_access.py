@@ -252,7 +252,7 @@ def region(host, name, more="", in_acl="", beside=""):
     return agent
 
 
-@pytest.mark.heavy
+@pytest.mark.extended
 def test_a_region_catches_up_on_more_than_one_log_entry_holds(hosts):
     one, two = hosts(2)
     home = region(one, "eu", 'authoritative_region = "eu"')

@@ -103,7 +103,7 @@ def test_a_program_for_another_architecture_is_named(agent, allocs, driver):
     purge(agent, "foreign")
 
 
-@pytest.mark.heavy
+@pytest.mark.extended
 def test_a_hundred_megabytes_arrive_both_ways(agent, allocs):
     """Nothing is cut off before the exit code, and nothing piles up in the agent."""
     size = 100_000_000

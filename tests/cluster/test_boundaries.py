@@ -226,7 +226,7 @@ def test_a_quota_is_not_avoided_by_large_or_unlimited_values(c):
     c.client.host.run("test", "!", "-e", made["HostPath"])
 
 
-@pytest.mark.heavy
+@pytest.mark.extended
 def test_a_node_fetches_allocations_whose_jobs_exceed_one_response(c):
     """Each allocation comes with its job of 3.9 MB."""
     sent = c.parse(job("heavy")) | {"Namespace": "a"}

@@ -177,7 +177,7 @@ def test_a_change_script_waits_longer_than_its_timeout(agent):
     purge(agent, "changes")
 
 
-@pytest.mark.heavy
+@pytest.mark.extended
 def test_a_rendering_that_waits_holds_no_copy_of_its_values(agent):
     service = 'service {\n name = "big"\n provider = "nomad"\n address = "::1"\n tags = ["%s"]\n}'
     agent.run_job(job("big", in_group=service % ("x" * 500000)))

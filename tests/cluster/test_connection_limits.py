@@ -149,7 +149,7 @@ def test_the_name_of_a_method_has_a_limited_length(agent):
 
 
 @pytest.mark.parametrize("route", ["rpc", "http"])
-@pytest.mark.heavy
+@pytest.mark.extended
 def test_costly_writes_do_not_starve_other_writes(agent, route):
     large = small_job() | {"ID": "costly"}
     group = large["TaskGroups"][0]
@@ -219,7 +219,7 @@ def test_the_response_of_a_node_has_a_budget(agent, keys):
         assert "too many steps (the limit is 8000000)" in str(answer)[:500]
 
 
-@pytest.mark.heavy
+@pytest.mark.extended
 def test_large_rpc_requests_that_end_together_do_not_block_writes(agent):
     request = head("Job.Register") + unknown_fields(2500000)
     with ExitStack() as stack:
@@ -270,7 +270,7 @@ def test_a_message_of_a_session_has_a_limited_number_of_values(agent, alloc_id):
         read_until(peer, b"too many values (the limit is 256)")
 
 
-@pytest.mark.heavy
+@pytest.mark.extended
 def test_large_messages_of_sessions_do_not_block_another_session(agent, alloc_id):
     message = text_frame({"x": "x" * 8000000, "stdin": {"data": "b3Zlcgo="}})
     with ExitStack() as stack:

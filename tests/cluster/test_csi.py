@@ -261,7 +261,7 @@ def plain_agent(storage):
     drop(host)
 
 
-@pytest.mark.heavy
+@pytest.mark.extended
 def test_a_claim_ends_after_a_reboot_and_its_plugin_cleans_up_later(plain_agent, storage):
     agent = plain_agent
     agent.run_job(plugin_job("late", flags="-without attach"))

@@ -133,7 +133,7 @@ def test_a_request_passes_over_a_controller_that_cannot_be_reached(server, agent
         wait_counts(server, "test", 3, 2)
 
 
-@pytest.mark.heavy
+@pytest.mark.extended
 def test_a_deletion_is_not_repeated_while_a_controller_may_be_working_on_it(server, storage):
     create_volume(server, "stalled")
     storage.fail("DeleteVolume", code="DEADLINE_EXCEEDED", times=1)
@@ -187,7 +187,7 @@ def test_a_lost_nodes_volumes_move_after_a_detach_or_a_purge(server, agents, sto
     end_users(server, storage, "detached", "purged")
 
 
-@pytest.mark.parametrize("name", ["crashed", pytest.param("cut", marks=pytest.mark.heavy)])
+@pytest.mark.parametrize("name", ["crashed", pytest.param("cut", marks=pytest.mark.extended)])
 def test_an_ineligible_node_that_was_down_unmounts_its_volumes(server, agents, storage, name):
     lost, lost_id = agents[5], node_id(server, "h6")
     leave, come_back = (lost.host.cut, lost.host.heal) if name == "cut" else (lost.kill, lost.start)
@@ -297,7 +297,7 @@ def test_a_new_leader_continues_a_claim_from_each_call(server, agents, storage):
         assert succeeded(storage, name) == UP + DOWN and len(new.allocs(name)) == 1
 
 
-@pytest.mark.heavy
+@pytest.mark.extended
 def test_a_restore_from_before_a_move_brings_the_volume_back_with_one_writer(server, storage):
     create_volume(server, "moved")
     run_user(server, "moved", "h5")

@@ -121,7 +121,7 @@ def test_a_canary_of_the_only_writer_says_why_it_waits(agent, storage):
 
 
 @pytest.mark.parametrize("after", [False, True], ids=["before_its_effect", "after_its_effect"])
-@pytest.mark.parametrize("role", ["Node", pytest.param("Controller", marks=pytest.mark.heavy)])
+@pytest.mark.parametrize("role", ["Node", pytest.param("Controller", marks=pytest.mark.extended)])
 def test_each_call_is_repeated_if_the_plugin_crashes(agent, storage, role, after):
     name, known = f"crash-{role}-{after}", len(storage.events("crash"))
     methods = [method for method in UP + DOWN if method.startswith(role)]
@@ -298,7 +298,7 @@ def test_a_change_to_any_csi_field_replaces_the_allocation(agent, storage):
 
 
 @needs_fuse
-@pytest.mark.parametrize("name", ["with-plugin", pytest.param("alone", marks=pytest.mark.heavy)])
+@pytest.mark.parametrize("name", ["with-plugin", pytest.param("alone", marks=pytest.mark.extended)])
 def test_a_mount_whose_daemon_has_died_is_replaced(agent, storage, name):
     alloc = start_user(agent, storage, name)
     for path in mount_paths(storage, name).values():

@@ -340,7 +340,7 @@ def test_what_nobody_needs_is_removed(agent, registry):
     restart_hard(agent)
 
 
-@pytest.mark.heavy
+@pytest.mark.extended
 def test_large_labels_do_not_prevent_the_removal_of_containers(agent):
     """A container inherits the labels of its image, whose author chooses their size."""
     labels = {"nomad.node_id": agent.get("/v1/nodes")[0]["ID"], "nomad.unit": "gone.service"}

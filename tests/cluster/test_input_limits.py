@@ -506,7 +506,7 @@ def test_env_templates_have_a_limited_number_of_variables(agent):
     assert "too many variables (the limit is 200000)" in run_to_end(agent, "variables", **many)
 
 
-@pytest.mark.heavy
+@pytest.mark.extended
 def test_watched_values_take_a_limited_amount_of_memory(agent):
     service = {"Name": "big", "Provider": "nomad", "Address": "192.0.2.1", "Tags": ["x" * 900000]}
     job = small_job(Config={"command": "/bin/sleep", "args": ["1000"]}, Services=[service])

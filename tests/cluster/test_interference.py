@@ -293,7 +293,7 @@ def test_each_task_has_its_own_connections_to_the_api(agent):
     purge(agent, "fills")
 
 
-@pytest.mark.heavy
+@pytest.mark.extended
 def test_the_request_bodies_of_all_tasks_have_a_common_limit(agent):
     alloc = start(agent, "bodies", python_task("t", HOLD_BODIES, "identity {\n env = true\n}"))
     events_at_end(agent, "bodies")

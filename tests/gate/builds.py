@@ -5,23 +5,27 @@ import re
 import time
 from pathlib import Path
 
+from gate.pools import COMPUTE
 from gate.process import CPUS, ROOT, run
-from gate.results import Results, say_time
+from gate.results import Results
 
 
 class Builds:
+    """Any thread may request a build. One build is compiled at a time, with all CPUs."""
+
     def __init__(self, results: Results) -> None:
         self.results = results
         self.directories: dict[str, Path | None] = {}
 
     def get(self, kind: str) -> Path | None:
         """Returns the directory of a finished build, or None if it failed. Warnings are errors."""
-        if kind not in self.directories:
-            began = time.monotonic()
-            self.directories[kind] = self.compile(kind)
-            seconds = time.monotonic() - began
-            say_time(f"{kind} build", seconds)
-            self.results.times.append((f"{kind} build", seconds))
+        if kind in self.directories:
+            return self.directories[kind]
+        with COMPUTE.paused:
+            if kind not in self.directories:
+                began = time.monotonic()
+                self.directories[kind] = self.compile(kind)
+                self.results.report_time("build", kind, time.monotonic() - began)
         return self.directories[kind]
 
     def compile(self, kind: str) -> Path | None:

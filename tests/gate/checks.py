@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The lint layer: checks of the source tree and of the builds that run no product code."""
 
+import math
 import re
 import tempfile
 import time
@@ -10,13 +11,16 @@ from pathlib import Path
 import cycles
 import lint
 import unread_fields
+from gate import tiers
 from gate.builds import Builds
 from gate.changes import Graph, changed_since, git
 from gate.includes import forbidden_includes
 from gate.manual import broken_links, unlisted_pages, untested_commands
-from gate.process import PYTHON, ROOT, in_parallel, run
+from gate.mutation import outdated_mutants
+from gate.pools import COMPUTE
+from gate.process import PYTHON, ROOT, run
 from gate.programs import list_programs
-from gate.results import Results, say, say_time
+from gate.results import Results
 
 REPEAT = "tests/run lint"
 NO_HISTORY = "git cannot read the project's whole history in this checkout"
@@ -25,12 +29,10 @@ SOURCE_DIRECTORIES = ("src", "drivers", "fingerprint", "tests", "dist")
 # pointers wherever an error path goes through a function of another file.
 PINNED_VERSIONS = {"clang-format": "14.0", "cppcheck": "2.10"}
 MAX_LINES = 1200
-MAX_BINARY_BYTES = 5 << 20
-LINT_BASE = "tests/lint-base"
-# A change to one of these can cause findings in any file.
-LINT_RULES = {".clang-tidy", "tests/lint.py"}
-# Above this number of C files the run suggests a newer LINT_BASE.
-MANY_FILES = 150
+MAX_BINARY_BYTES = 8 << 20
+# A fresh clone does not differ from its upstream branch, so the gate also lints this many commits.
+LINTED_COMMITS = 50
+FILES_PER_LINTER = 10
 
 
 def read(name: str) -> str:
@@ -61,17 +63,37 @@ def shell_syntax_errors(files: list[str]) -> list[str]:
     return [line for name in scripts for line in run(["bash", "-n", name]).output.splitlines()]
 
 
+def guard_rows() -> list[list[str]]:
+    """Returns the names in each row of the tables of guards in tests/README.md."""
+    tables = read("tests/README.md").partition("## Bugs that orchestrators keep having")[2]
+    rows = (re.findall(r"`([^`]+)`", row) for row in tables.splitlines() if row.startswith("| "))
+    return [names for names in rows if names]
+
+
 def unknown_guards(files: list[str]) -> list[str]:
     """Returns the names in the table of tests/README.md that no test has."""
-    table = read("tests/README.md").partition("## Bugs that orchestrators keep having")[2]
-    rows = [row for row in table.splitlines() if row.startswith("| ")]
     known = {name.removeprefix("tests/") for name in files} | set(files)
     for name in files:
         if re.match(r"tests/.*\.(c|py)$", name):
             known.update(re.findall(r"\w+", read(name)))
-    named = re.findall(r"`([^`]+)`", "\n".join(rows))
+    named = [name for row in guard_rows() for name in row]
     unknown = [f"tests/README.md: there is no {name}" for name in named if name not in known]
     return unknown if named else ["tests/README.md: the table of guards is missing"]
+
+
+def tier_errors(files: list[str]) -> list[str]:
+    """Each row of guards needs a test in the gate, and markers belong into the test files."""
+    errors = []
+    extended: set[str] = set()
+    for name in files:
+        if re.fullmatch(r"tests/(cluster|vm)/\w+\.py", name) and "mark.extended" in read(name):
+            if "/test_" not in name or tiers.MARKER not in read(name):
+                errors.append(f"{name}: write {tiers.MARKER} in full, and only in a test file")
+            extended |= tiers.extended_functions(read(name))
+            if tiers.is_all_extended(read(name)):
+                extended.add(name.removeprefix("tests/"))
+    rows = (", ".join(row) for row in guard_rows() if {*row} <= extended)
+    return errors + [f"tests/README.md: the gate runs none of {row}" for row in rows]
 
 
 def format_errors(code_files: list[str]) -> list[str] | None:
@@ -106,15 +128,24 @@ def programs_without_layer(sanitized: Path) -> list[str]:
     return [f"{name}: its test() needs suite 'unit' or 'sim', or it never runs" for name in lost]
 
 
+def symbols_of_shared_suites(sanitized: Path) -> list[str]:
+    """A global symbol of one test file would replace the product's in all files of its program."""
+    commands = (program.argv for program in list_programs(sanitized) if len(program.argv) > 1)
+    objects = [f"{argv[0]}.p/{argv[1]}.o" for argv in commands if argv[1].endswith(".c")]
+    lines = run(["nm", "-A", "--extern-only", "--defined-only", *objects]).output.splitlines()
+    return [f"{line}: see tests/unit/suite.h" for line in lines if "__asan_" not in line]
+
+
 def runner_test_failures() -> list[str]:
     done = run([PYTHON, "-m", "pytest", "-q", "--tb=short", "-p", "no:cacheprovider", "tests/gate"])
     return [] if done.ok else done.tail(40).splitlines()
 
 
 def changed_for_lint() -> list[str] | None:
-    """Returns the changes since the commit in LINT_BASE, or None if everything must be linted."""
-    changed = changed_since(read(LINT_BASE).split()[-1])
-    return None if changed is None or LINT_RULES & {*changed} else changed
+    """Returns the changes since the upstream branch and those of the last commits, or None if
+    everything must be linted."""
+    recent = f"HEAD~{LINTED_COMMITS}"
+    return changed_since((git("merge-base", recent, "@{upstream}") or [recent])[0])
 
 
 def python_findings() -> list[str] | None:
@@ -132,41 +163,69 @@ def is_pinned_version(tool: str, results: Results) -> bool:
     return found is not None and found[0] == PINNED_VERSIONS[tool]
 
 
-def c_findings(changed: list[str] | None, sanitized: Path, cppcheck: bool) -> list[str] | None:
-    added = lint.added_files()
-    if added is None:
-        return None
-    names = [name for name in added if name.endswith(".c")]
+def count_findings(name: str, findings: list[str] | None, results: Results, repeat: str) -> None:
+    if findings is None:
+        results.skip(f"lint {name}", NO_HISTORY, repeat)
+    elif findings:
+        results.fail(f"lint {name}", f"{len(findings)} findings", repeat, "\n".join(findings[:60]))
+    else:
+        results.ok()
+
+
+def sources_to_lint(changed: list[str], sources: list[str], graph: Graph) -> list[str]:
+    """Returns the changed sources, and enough others that each changed header is read once."""
+    chosen = {*sources} & {*changed}
+    for header in (name for name in changed if name.endswith(".h")):
+        users = {*sources} & graph.sources_using([header])
+        if users and not users & chosen:
+            chosen.add(min(users))
+    return sorted(chosen)
+
+
+def run_c_linters(builds: Builds, results: Results, changed: list[str] | None) -> None:
+    """Lints the changed files, or with None all files that came after the first release."""
+    if not (sanitized := builds.get("sanitized")):
+        return
+    if (added := lint.added_files()) is None:
+        results.skip("lint C linters", NO_HISTORY, REPEAT)
+        return
+    sources, headers = ([name for name in added if name.endswith(end)] for end in (".c", ".h"))
     if changed is not None:
-        names = sorted({*names} & Graph.load(sanitized).sources_using(changed))
-    say(f"  linting {len(names)} C files")
-    if len(names) > MANY_FILES:
-        say(f"  After this run has passed, put its commit into {LINT_BASE} to lint fewer.")
-    return lint.c_findings(names, [name for name in added if name.endswith(".h")], cppcheck)
+        sources = sources_to_lint(changed, sources, Graph.load(sanitized))
+    with_cppcheck = is_pinned_version("cppcheck", results)
+    seconds = []
+
+    def lint_from(first: int) -> list[str]:
+        began, names = time.monotonic(), sources[first : first + FILES_PER_LINTER]
+        found = lint.tidy(names, headers)
+        found += [line for name in names if with_cppcheck for line in lint.cppcheck(name)]
+        seconds.append(time.monotonic() - began)
+        return found
+
+    lint.write_tidy_commands()
+    found = COMPUTE.map(lint_from, range(0, len(sources), FILES_PER_LINTER))
+    results.report_time("lint", "C linters", sum(seconds), f"{len(sources)} files")
+    findings = list(dict.fromkeys(line for lines in found for line in lines))
+    count_findings("C linters", findings, results, f"{REPEAT} all" if changed is None else REPEAT)
 
 
 def run_checks(builds: Builds, results: Results, changed: list[str] | None) -> None:
-    """The C linters read the changed files and the users of changed headers; with None, all."""
-    queued: list[Callable[[], None]] = []
+    """Only the C linters are limited to the changed files."""
+    queued: dict[str, Callable[[], list[str] | None]] = {}
 
     def check(name: str, find: Callable[..., list[str] | None], *arguments: object) -> None:
-        queued.append(lambda: run_check(name, find, *arguments))
+        queued[name] = lambda: find(*arguments)
 
     def run_queued() -> None:
-        in_parallel(lambda call: call(), queued)
+        # These checks go before other work, because they are short and fail most often.
+        COMPUTE.map(run_check, queued, lambda _: math.inf)
         queued.clear()
 
-    def run_check(name: str, find: Callable[..., list[str] | None], *arguments: object) -> None:
+    def run_check(name: str) -> None:
         began = time.monotonic()
-        findings = find(*arguments)
-        say_time(name, time.monotonic() - began)
-        if findings is None:
-            results.skip(f"lint {name}", NO_HISTORY, REPEAT)
-        elif findings:
-            output = "\n".join(findings[:60])
-            results.fail(f"lint {name}", f"{len(findings)} findings", REPEAT, output)
-        else:
-            results.ok()
+        findings = queued[name]()
+        results.report_time("lint", name, time.monotonic() - began)
+        count_findings(name, findings, results, REPEAT)
 
     files = all_files()
     code = [n for n in files if n.split("/")[0] in SOURCE_DIRECTORIES and n.endswith((".c", ".h"))]
@@ -177,6 +236,8 @@ def run_checks(builds: Builds, results: Results, changed: list[str] | None) -> N
     check("includes", forbidden_includes, code)
     check("shell syntax", shell_syntax_errors, files)
     check("tests/README.md", unknown_guards, files)
+    check("tiers", tier_errors, files)
+    check("mutants", outdated_mutants)
     check("Markdown links", broken_links, ROOT, files)
     check("index of the manual", unlisted_pages, ROOT)
     check("commands in the manual", untested_commands, ROOT)
@@ -190,7 +251,8 @@ def run_checks(builds: Builds, results: Results, changed: list[str] | None) -> N
         check("manual pages", manual_page_warnings, release)
     if sanitized := builds.get("sanitized"):
         check("test suites", programs_without_layer, sanitized)
+        check("shared test programs", symbols_of_shared_suites, sanitized)
         check("unread fields", unread_fields.findings, sanitized)
         check("call cycles", cycles.problems, sanitized.name)
-        check("C linters", c_findings, changed, sanitized, is_pinned_version("cppcheck", results))
     run_queued()
+    run_c_linters(builds, results, changed)

@@ -4,18 +4,20 @@
 import re
 import tempfile
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 from gate.fuzz_seeds import write_large_seeds
-from gate.process import ROOT, in_parallel, run
-from gate.results import Results, say_time
+from gate.pools import COMPUTE
+from gate.process import ROOT, run
+from gate.results import Results
 
 SOURCES = ROOT / "tests/fuzz"
 # The limits for one input. They are several times what the budgets in docs/limits.md allow under
 # the sanitizers, so they catch work that no budget counts.
 LIMITS = ["-rss_limit_mb=1536", "-malloc_limit_mb=512", "-timeout=30"]
 TIMEOUT = 600
-# The number of inputs in the gate. Slow fuzzers get fewer, so that each takes a few seconds.
+# The number of inputs in the extended run. Slow fuzzers get fewer, to take a few seconds each.
 DEFAULT_RUNS = 150000
 RUNS = {
     "archive": 800,
@@ -36,8 +38,8 @@ RUNS = {
     "vault": 40000,
     "wal": 50000,
 }
-# The coverage of these depends on threads, timers or OpenSSL's random numbers. In the gate they
-# mutate their corpus without its guidance: see tests/fuzz/repeatable.c.
+# The coverage of these depends on threads, timers or OpenSSL's random numbers. In the extended run
+# they mutate their corpus without its guidance: see tests/fuzz/repeatable.c.
 UNREPEATABLE_COVERAGE = {"http", "jwt", "rpc"}
 
 
@@ -70,10 +72,11 @@ def fuzz(name: str, build: Path, effort: Effort, results: Results) -> None:
     large = write_large_seeds(name, build / "fuzz-seeds")
     replayed = run([*argv, *(corpus + large or [Path("/dev/null")])], TIMEOUT)
     runs = RUNS.get(name, DEFAULT_RUNS) * effort.scale
+    results.count_work({"fuzzer inputs": len(corpus + large) + runs})
     if not results.expect(f"fuzz {name}: corpus", replayed, repeat) or not runs:
-        say_time(name, replayed.seconds, f"{len(corpus)} corpus files")
+        results.report_time("fuzz", name, replayed.seconds, f"{len(corpus)} corpus files")
         return
-    # The gate only replays the large seeds, because mutating them is slow. The soak run does both.
+    # Only the soak run mutates the large seeds, because that is slow.
     corpus += [] if effort.repeatable else large
     # A list of files fixes their order, which in a directory depends on the file system.
     with tempfile.NamedTemporaryFile("w", encoding="utf-8") as listing:
@@ -90,11 +93,12 @@ def fuzz(name: str, build: Path, effort: Effort, results: Results) -> None:
         done = run(argv, TIMEOUT * effort.scale, {"FUZZ_UNGUIDED": "1"} if unguided else {})
     detail = [f"{len(corpus)} corpus files", f"{runs} inputs from seed {effort.seed}"]
     detail += re.findall(r"^digest \w+$", done.output, re.M)
-    say_time(name, replayed.seconds + done.seconds, ", ".join(detail))
+    results.report_time("fuzz", name, replayed.seconds + done.seconds, ", ".join(detail))
     if finding := re.search(r"Test unit written to (\S+)", done.output):
         repeat = f"{program} {finding[1]}"
     results.expect(f"fuzz {name}: new inputs", done, repeat)
 
 
 def run_fuzzers(names: list[str], build: Path, effort: Effort, results: Results) -> None:
-    in_parallel(lambda name: fuzz(name, build, effort, results), names)
+    expected = partial(results.times.expected, "fuzz")
+    COMPUTE.map(lambda name: fuzz(name, build, effort, results), names, expected)

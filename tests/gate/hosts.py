@@ -7,7 +7,6 @@ run of a file ends there, and the later tests have their first run in the repeti
 """
 
 import collections
-import queue
 import re
 import shlex
 import time
@@ -16,8 +15,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from gate.process import PYTHON, ROOT, as_root, in_parallel, run
-from gate.results import Results, quote, say, say_time
+from gate import tiers
+from gate.pools import COMPUTE, Pool
+from gate.process import PYTHON, ROOT, as_root, run
+from gate.results import Results, quote, say
+from gate.tiers import BOTH, Tiers
 
 # Each run has its own directory, so that repeating a flaky test keeps the log of its failure.
 LOGS = ROOT / "build/test-logs" / time.strftime("%Y%m%d-%H%M%S")
@@ -44,7 +46,7 @@ class Options:
     pytest_arguments: tuple[str, ...] = ()
     repeat_arguments: tuple[str, ...] = ()  # The options of tests/run that led to these.
     soak_part: str = ""  # If set, only this part of the soak run can repeat the tests.
-    heavy: bool = True  # Whether the tests with the marker "heavy" run.
+    tiers: Tiers = BOTH
 
 
 def read_report(report: Path, log: Path) -> tuple[list[Case], dict[str, float]]:
@@ -75,22 +77,27 @@ class Layer:
     def __init__(self, directory: Path, options: Options, results: Results) -> None:
         self.directory, self.options, self.results = directory, options, results
         self.name = directory.name
+        # The work of each batch's last run, by its files. Reruns do not add to the budget.
+        self.work: dict[tuple[str, ...], list[str]] = {}
 
-    def run_batch(self, files: list[str], worker: int, attempt: int) -> list[Case]:
+    def run_batch(self, files: list[str], attempt: int) -> list[Case]:
         LOGS.mkdir(parents=True, exist_ok=True)
         stem = f"{self.name}-{Path(files[0]).stem}-{attempt}"
-        log, report = LOGS / f"{stem}.log", LOGS / f"{stem}.xml"
+        log, report, work = (LOGS / f"{stem}.{suffix}" for suffix in ("log", "xml", "work"))
         report.unlink(missing_ok=True)
-        env = {**self.options.env, "NOMAD_TEST_WORKER": str(worker)}
+        work.write_text("", encoding="utf-8")
+        env = {**self.options.env, "NOMAD_TEST_WORKER": files[0], "WORK_COUNT_FILE": str(work)}
         argv = [PYTHON, "-m", "pytest", "-v", "--tb=short", "-p", "no:cacheprovider"]
         argv += [f"--junitxml={report}", "--durations=10"]
         if self.options.rerun and attempt == 1 and len(files) == 1:
             argv.append("--exitfirst")
-        argv += [] if self.options.heavy else ["-m", "not heavy"]
+        argv += tiers.pytest_arguments(self.options.tiers)
         argv += [*self.options.pytest_arguments, *(str(self.directory / file) for file in files)]
         scale = int(env.get("NOMAD_TEST_SCALE") or 1)
         done = run(as_root(argv, env), TIMEOUT_PER_FILE * min(len(files), 3) * scale, env)
         log.write_text(done.output, encoding="utf-8")
+        if attempt == 1 or tuple(files) in self.work:
+            self.work[tuple(files)] = work.read_text(encoding="utf-8").splitlines()
         cases, seconds = read_report(report, log) if report.exists() else ([], {})
         expected = int(any(case.outcome == FAILED for case in cases))
         if self.options.pytest_arguments and done.code in (expected, NOTHING_SELECTED):
@@ -102,7 +109,8 @@ class Layer:
         for file in files:
             counts = collections.Counter(case.outcome for case in cases if case.file == file)
             detail = ", ".join(f"{outcome} {count}" for outcome, count in sorted(counts.items()))
-            say_time(file, done.seconds if len(files) == 1 else seconds.get(file, 0), detail)
+            taken = done.seconds if len(files) == 1 else seconds.get(file, 0)
+            self.results.report_time(self.name if attempt == 1 else "rerun", file, taken, detail)
         # A fixture that fails gives all its tests the same traceback.
         failures = {case.text: case for case in reversed(cases) if case.outcome == FAILED}
         for case in reversed(failures.values()):
@@ -110,30 +118,22 @@ class Layer:
             say(f"  {where}\n{quote(case.text[-6000:])}")
         return cases
 
-    def run_together(self, batches: list[list[str]], workers: int) -> list[Case]:
-        idle: queue.SimpleQueue[int] = queue.SimpleQueue()
-        for worker in range(workers):
-            idle.put(worker)
+    def run_together(self, batches: list[list[str]], pool: Pool = COMPUTE) -> list[Case]:
+        def expected(files: list[str]) -> float:
+            return sum(self.results.times.expected(self.name, file) for file in files)
 
-        def run_on_idle_worker(files: list[str]) -> list[Case]:
-            worker = idle.get()
-            try:
-                return self.run_batch(files, worker, 1)
-            finally:
-                idle.put(worker)
-
-        found = in_parallel(run_on_idle_worker, batches, workers)
+        found = pool.map(lambda files: self.run_batch(files, 1), batches, expected)
         return [case for cases in found for case in cases]
 
     def repeat(self, file: str, first: list[Case]) -> list[Case]:
         """Runs a file again, and a third time if only tests that had not run before failed."""
         say(f"  {file} runs once more, alone")
-        second = self.run_batch([file], 0, 2)
+        second = self.run_batch([file], 2)
         failed = {case.name for case in second if case.outcome == FAILED}
         if not failed or failed & {WHOLE_FILE, *(c.name for c in first if c.file == file)}:
             return second
         say(f"  {file} runs once more for the tests that had not run before")
-        return second + self.run_batch([file], 0, 3)
+        return second + self.run_batch([file], 3)
 
     def conclude(self, first: list[Case]) -> None:
         """Repeats the files that failed, one at a time, and counts every test once."""
@@ -152,12 +152,17 @@ class Layer:
                 whole.append(Case(file, WHOLE_FILE, PASSED, "", whole[0].log))
         for cases in attempts.values():
             self.count(cases)
+        tests = sum(name != WHOLE_FILE for _, name in attempts)
+        self.results.count_work({f"{self.name} tests": tests})
+        for names in self.work.values():
+            self.results.count_work(collections.Counter(names))
 
     def count(self, attempts: list[Case]) -> None:
         last = attempts[-1]
         name = f"{self.name} {last.file}::{last.name}"
         variables = [f"{k}={v}" for k, v in self.options.env.items() if k.startswith("NOMAD_TEST_")]
-        words = ["tests/run", self.name, last.file, *self.options.repeat_arguments]
+        tier = () if self.options.tiers == BOTH else self.options.tiers
+        words = ["tests/run", *tier, self.name, last.file, *self.options.repeat_arguments]
         repeat = shlex.join([*variables, *words])
         if self.options.soak_part:
             repeat = f"tests/run soak {self.options.soak_part}"

@@ -6,36 +6,20 @@ import re
 import tempfile
 from collections.abc import Iterable
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
-from gate import checks, fuzzers, hosts, quick, simulations
+from gate import checks, fuzzers, hosts, mutation, quick, simulations, tiers
 from gate.builds import Builds
 from gate.changes import Graph
-from gate.process import CPUS, ENVIRONMENT, PYTHON, ROOT, as_root, in_parallel, run
+from gate.pools import COMPUTE, WAITING, Pool, concurrently
+from gate.process import ENVIRONMENT, PYTHON, ROOT, as_root, run
 from gate.programs import Program, list_programs, run_programs
-from gate.results import Results, say, say_time
+from gate.results import Results, say
+from gate.tiers import EXTENDED, GATE
 from sim import seeds
 
-# Tests on real hosts wait more than they compute.
-CLUSTER_WORKERS = min(2 * CPUS, 8)
-# These files take longest. They start first, so that no worker is left alone with one at the end.
-LONG_FILES = [
-    "test_docker_config.py",
-    "test_setup_cluster.py",
-    "test_setup_machine.py",
-    "test_drain.py",
-    "test_disconnect.py",
-    "test_gossip.py",
-    "test_remote.py",
-    "test_members.py",
-    "test_restart_slots.py",
-    "test_variables.py",
-    "test_vault.py",
-    "test_credentials.py",
-    "test_tls.py",
-]
-# These files keep the processors busy. They run before the others, whose heartbeats and short
-# leases must not have to compete with them.
+# These files keep a CPU busy, so they take turns with the other work that does.
 BUSY_FILES = [
     "test_programs.py",
     "test_package.py",
@@ -50,6 +34,7 @@ BUSY_FILES = [
 ]
 # Most tests keep only one CPU of a virtual machine busy, so these files get a second machine.
 SECOND_VM_FILES = ["test_power.py", "test_volumes.py"]
+USB_FILE = "test_devices.py"
 BENCHMARK_TIMEOUT = 600
 # The caller's PATH comes last: it may have vault, consul or micromamba.
 WIDE_PATH = {"PATH": f"{ENVIRONMENT['PATH']}:{os.environ.get('PATH', '')}"}
@@ -68,23 +53,42 @@ def pick(layer: str, wanted: list[str], known: Iterable[str]) -> list[str]:
     return list(dict.fromkeys(wanted)) or names
 
 
-def test_files(layer: str, wanted: list[str]) -> list[str]:
+def test_files(layer: str, wanted: list[str], selected: tiers.Tiers = tiers.BOTH) -> list[str]:
     known = sorted(path.name for path in (ROOT / "tests" / layer).glob("test_*.py"))
-    return pick(layer, [Path(name).name for name in wanted], known)
+    files = pick(layer, [Path(name).name for name in wanted], known)
+    return [f for f in files if tiers.has_tests(checks.read(f"tests/{layer}/{f}"), selected)]
+
+
+def users_of_sanitized_build() -> set[str]:
+    """Returns the cluster files that name build-san, or import a module that does."""
+    paths = (ROOT / "tests/cluster").glob("*.py")
+    sources = {path.name: path.read_text(encoding="utf-8") for path in paths}
+    direct = {name for name, text in sources.items() if "build-san" in text}
+    return direct | quick.readers_of(direct, sources)
 
 
 class Layers:
-    """Each layer's method takes the names of the tests to run. An empty list means all."""
+    """Each layer's method takes the names of the tests to run. An empty list means all.
+
+    The methods may run at the same time. Call conclude() after they have returned."""
 
     def __init__(self, results: Results, host_options: hosts.Options) -> None:
         self.results = results
         self.builds = Builds(results)
         self.host_options = replace(host_options, env={**WIDE_PATH, **host_options.env})
+        self.tiers = host_options.tiers
+        self.unconcluded: list[tuple[hosts.Layer, list[hosts.Case]]] = []
+
+    def conclude(self) -> None:
+        """Repeats the failed files of real hosts, now that the machine is idle."""
+        while self.unconcluded:
+            layer, cases = self.unconcluded.pop()
+            layer.conclude(cases)
 
     def download(self, name: str, *argv: str) -> bool:
         """Downloads what tests need before they start. A failure is not a reason to skip."""
         done = run(as_root(argv, WIDE_PATH), 1800, {**os.environ, **WIDE_PATH})
-        say_time(f"download: {name}", done.seconds)
+        self.results.report_time("download", name, done.seconds)
         return self.results.expect(f"download: {name}", done, " ".join(argv))
 
     def build_csi_plugin(self) -> None:
@@ -96,14 +100,18 @@ class Layers:
 
     def download_peers(self) -> None:
         """The plugin compiles while the other downloads wait for the network."""
-        in_parallel(lambda step: step(), [self.build_csi_plugin, self.download_packages], 2)
+        concurrently(self.build_csi_plugin, self.download_packages)
 
     def programs(self, suite: str, build: Path) -> list[Program]:
         return [program for program in list_programs(build) if suite in program.suites]
 
     def lint(self, names: list[str]) -> None:
         pick("lint", names, ["all"])
-        checks.run_checks(self.builds, self.results, None if names else checks.changed_for_lint())
+        if GATE in self.tiers:
+            changed = None if names else checks.changed_for_lint()
+            checks.run_checks(self.builds, self.results, changed)
+        else:
+            checks.run_c_linters(self.builds, self.results, None)
 
     def unit(self, names: list[str]) -> None:
         if build := self.builds.get("sanitized"):
@@ -116,43 +124,59 @@ class Layers:
             programs = self.programs("sim", build)
             by_file = {Path(program.argv[0]).name: program for program in programs}
             names = pick("sim", [n.replace("-", "_") for n in names], [*seeds.PROGRAMS, *by_file])
-            run_programs("sim", [by_file[n] for n in names if n in by_file], build, self.results)
-            rows = [row for row in seeds.for_gate() if Path(row.program).name in names]
+            rows = seeds.for_extended() if EXTENDED in self.tiers else []
+            if GATE in self.tiers:
+                rows += seeds.for_gate()
+                unseeded = [by_file[name] for name in names if name in by_file]
+                run_programs("sim", unseeded, build, self.results)
+            rows = [row for row in rows if Path(row.program).name in names]
             simulations.run_rows(rows, self.builds, self.results)
 
     def fuzz(self, names: list[str]) -> None:
         names = pick("fuzz", names, fuzzers.all_names())
         if build := self.builds.get("sanitized"):
-            fuzzers.run_fuzzers(names, build, fuzzers.Effort(), self.results)
+            effort = fuzzers.Effort(scale=int(EXTENDED in self.tiers))
+            fuzzers.run_fuzzers(names, build, effort, self.results)
 
-    def has_builds_for_hosts(self) -> bool:
-        """The agent under test is the release build; the tests' own programs are sanitized."""
+    def has_both_builds(self) -> bool:
         return all([self.builds.get("release"), self.builds.get("sanitized")])
 
+    def mutants(self, names: list[str]) -> None:
+        rules = pick("mutants", names, mutation.all_rules(self.results))
+        if self.has_both_builds():
+            mutation.run_mutants(rules, self.results)
+
     def cluster(self, names: list[str]) -> None:
-        files = test_files("cluster", names)
-        if not self.has_builds_for_hosts():
+        """The agent under test is the release build, so most files need not wait for the other."""
+        files = test_files("cluster", names, self.tiers)
+        if not self.builds.get("release"):
             return
         self.download_peers()
-        files = [*(file for file in BUSY_FILES + LONG_FILES if file in files), *files]
-        batches = [[file] for file in dict.fromkeys(files)]
         layer = hosts.Layer(ROOT / "tests/cluster", self.host_options, self.results)
-        cases = layer.run_together([b for b in batches if b[0] in BUSY_FILES], CPUS)
-        cases += layer.run_together([b for b in batches if b[0] not in BUSY_FILES], CLUSTER_WORKERS)
-        layer.conclude(cases)
+        sanitized = users_of_sanitized_build()
+        groups: dict[tuple[str, Pool], list[list[str]]] = {}
+        for file in files:
+            kind = "sanitized" if file in sanitized else "release"
+            groups.setdefault((kind, COMPUTE if file in BUSY_FILES else WAITING), []).append([file])
+
+        def run_group(kind: str, pool: Pool) -> list[hosts.Case]:
+            return layer.run_together(groups[kind, pool], pool) if self.builds.get(kind) else []
+
+        found = concurrently(*(partial(run_group, *key) for key in groups))
+        self.unconcluded.append((layer, [case for cases in found for case in cases]))
 
     def vm(self, names: list[str]) -> None:
-        files = test_files("vm", names)
+        files = test_files("vm", names, self.tiers)
         if os.uname().machine != "x86_64":
             self.results.skip("vm", "the machine is not x86-64", "tests/run vm")
         elif (
-            self.has_builds_for_hosts()
-            and self.download("VM image", "tests/vm/image")
-            and self.download("VM kernel with USB", "tests/vm/usb-kernel")
+            self.download("VM image", "tests/vm/image")
+            and (USB_FILE not in files or self.download("VM kernel", "tests/vm/usb-kernel"))
+            and self.has_both_builds()
         ):
             layer = hosts.Layer(ROOT / "tests/vm", self.host_options, self.results)
             halves = [[f for f in files if (f in SECOND_VM_FILES) == b] for b in (False, True)]
-            layer.conclude(layer.run_together([half for half in halves if half], min(CPUS, 2)))
+            self.unconcluded.append((layer, layer.run_together([half for half in halves if half])))
 
     def bench(self, names: list[str]) -> None:
         scripts = ["bench_servers.py", "bench_tasks.py", "bench_checks.py", "bench_templates.py"]

@@ -14,7 +14,6 @@ from gate import hosts
 from gate.layers import Layers
 from gate.process import ROOT, as_root, run
 from gate.programs import list_programs, run_programs
-from gate.results import say_time
 
 TIMEOUT = 2 * 3600
 SUITE = platform.freedesktop_os_release().get("VERSION_CODENAME", "")
@@ -42,13 +41,13 @@ helper-network helper-tmpfs helper-volume owner sandboxed systemd-launch volumes
 
 def run_step(layers: Layers, name: str, argv: list[str]) -> bool:
     done = run(as_root(argv, {}), TIMEOUT)
-    say_time(name, done.seconds)
+    layers.results.report_time("soak", name, done.seconds)
     return layers.results.expect(name, done, shlex.join(argv))
 
 
 def run_file(layers: Layers, part: str, file: Path) -> None:
     layer = hosts.Layer(file.parent, replace(layers.host_options, soak_part=part), layers.results)
-    layer.conclude(layer.run_together([[file.name]], 1))
+    layer.conclude(layer.run_together([[file.name]]))
 
 
 def test_upgrades(layers: Layers) -> None:

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from gate import hosts
 from gate.layers import WIDE_PATH, Layers
-from gate.process import CPUS, ROOT, run
+from gate.process import ROOT, run
 from gate.programs import run_programs
 
 PODMAN_VERSION = "5.8.2"
@@ -33,7 +33,7 @@ def run_files(
 ) -> None:
     options = replace(layers.host_options, env={**layers.host_options.env, **env}, soak_part=part)
     layer = hosts.Layer(ROOT / "tests" / directory, options, layers.results)
-    layer.conclude(layer.run_together([[file] for file in files], CPUS))
+    layer.conclude(layer.run_together([[file] for file in files]))
 
 
 def rhel9(layers: Layers) -> None:

@@ -7,11 +7,9 @@ import signal
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TypeVar
 
 ROOT = Path(__file__).resolve().parents[2]
 CPUS = len(os.sched_getaffinity(0))
@@ -29,9 +27,6 @@ ENVIRONMENT = {
 } | {name: os.environ[name] for name in INHERITED if name in os.environ}
 # A child that was asked to stop gets this many seconds to remove its hosts.
 GRACE = 60
-
-Item = TypeVar("Item")
-Value = TypeVar("Value")
 
 _running: set[int] = set()
 _interrupted = threading.Event()
@@ -99,11 +94,14 @@ def run(
     _running.add(child.pid)
     try:
         output = child.communicate(timeout=timeout)[0] or ""
+        if _interrupted.is_set():
+            raise KeyboardInterrupt
         return Finished(child.returncode, output, time.monotonic() - began)
     except subprocess.TimeoutExpired:
         return Finished(None, _stop(child), time.monotonic() - began)
     except KeyboardInterrupt:
-        _stop(child)
+        if child.returncode is None:
+            _stop(child)
         raise
     finally:
         _running.discard(child.pid)
@@ -114,18 +112,6 @@ def interrupt_all() -> None:
     _interrupted.set()
     for pid in list(_running):
         _signal_group(pid, signal.SIGTERM)
-
-
-def in_parallel(
-    function: Callable[[Item], Value], items: Iterable[Item], workers: int = CPUS
-) -> list[Value]:
-    """Starts the calls in the order of the items, and returns their values in that order."""
-    with ThreadPoolExecutor(workers) as pool:
-        try:
-            return list(pool.map(function, items))
-        except KeyboardInterrupt:
-            interrupt_all()
-            raise
 
 
 def as_root(argv: Sequence[str | Path], env: Mapping[str, str]) -> list[str | Path]:

@@ -6,8 +6,9 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-from gate.process import Finished, as_root, in_parallel, run
-from gate.results import Results, say_time
+from gate.pools import COMPUTE
+from gate.process import Finished, as_root, run
+from gate.results import Results
 
 # A line of cmocka may follow a test's own output that lacks a newline.
 CMOCKA = re.compile(r"\[\s+(RUN|OK|FAILED|SKIPPED)\s+\]\s+(\S+)\s*$", re.M)
@@ -25,9 +26,8 @@ class Program:
 
 
 def list_programs(build: Path) -> list[Program]:
-    """Returns the programs with the longest time limits first, so that the run ends evenly."""
     tests = json.loads((build / "meson-info/intro-tests.json").read_text(encoding="utf-8"))
-    programs = [
+    return [
         Program(
             test["name"],
             tuple(suite.partition(":")[2] for suite in test["suite"]),
@@ -36,7 +36,6 @@ def list_programs(build: Path) -> list[Program]:
         )
         for test in tests
     ]
-    return sorted(programs, key=lambda program: -program.timeout)
 
 
 def cases_of(done: Finished) -> list[tuple[str, str]]:
@@ -76,7 +75,7 @@ def run_programs(
         # The replay of a fuzzer's corpus has no cases; its exit code is its result.
         is_replay = program.name.startswith("replay-") and done.ok
         cases = [("OK", "the corpus")] if is_replay else cases_of(done)
-        say_time(program.name, done.seconds, f"{len(cases)} cases")
+        results.report_time(layer, program.name, done.seconds, f"{len(cases)} cases")
         repeat = command or f"tests/run {layer} {program.name}"
         if by_hand:
             repeat = f"meson test -C {build.name} -v {program.name}"
@@ -91,4 +90,5 @@ def run_programs(
                 results.fail(name, "no result" if done.ok else done.status, repeat, output)
                 output = ""
 
-    in_parallel(run_one, programs)
+    results.count_work({"test programs": len({program.argv[0] for program in programs})})
+    COMPUTE.map(run_one, programs, lambda program: results.times.expected(layer, program.name))

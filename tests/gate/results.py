@@ -4,10 +4,13 @@
 import fnmatch
 import textwrap
 import threading
+from collections import Counter
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from gate.process import Finished
+from gate.times import Times
 
 MAX_FLAKY = 3
 
@@ -22,10 +25,6 @@ def say(text: str = "") -> None:
 def quote(text: str) -> str:
     """Marks a child's output, so that its closing line is not taken for the runner's."""
     return textwrap.indent(text.rstrip(), "  | ", lambda _: True)
-
-
-def say_time(name: str, seconds: float, detail: str = "") -> None:
-    say(f"  {seconds:7.1f} s  {name}" + (f": {detail}" if detail else ""))
 
 
 @dataclass(frozen=True)
@@ -61,7 +60,16 @@ class Results:
     failed: list[Problem] = field(default_factory=list)
     flaky: list[Problem] = field(default_factory=list)
     skipped: list[tuple[str, str]] = field(default_factory=list)
-    times: list[tuple[str, float]] = field(default_factory=list)
+    times: Times = field(default_factory=Times)
+    work: Counter[str] = field(default_factory=Counter)  # The names are those of the budget.
+
+    def report_time(self, part: str, name: str, seconds: float, detail: str = "") -> None:
+        self.times.add(part, name, seconds)
+        say(f"  {seconds:7.1f} s  {part} {name}" + (f": {detail}" if detail else ""))
+
+    def count_work(self, amounts: Mapping[str, int]) -> None:
+        with _lock:
+            self.work.update(amounts)
 
     def ok(self, count: int = 1) -> None:
         with _lock:
@@ -94,14 +102,13 @@ class Results:
         self.ok()
         self.flaky.append(Problem(name, first_failure, repeat))
 
-    def finish(self) -> int:
+    def finish(self, compare_times: bool = False) -> int:
         """Prints the summary and returns the run's exit code."""
         if len(self.flaky) > MAX_FLAKY:
             why = f"{len(self.flaky)} tests are flaky, and at most {MAX_FLAKY} may be"
             self.fail("flaky tests", why, self.flaky[0].repeat)
         say("\n== summary")
-        for name, seconds in self.times:
-            say(f"  {seconds / 60:5.1f} min  {name}")
+        say("\n".join(self.times.table(compare_times)))
         for name, reason in self.skipped:
             say(f"skipped  {name}: {reason}")
         for label, problems in (("FLAKY ", self.flaky), ("FAILED", self.failed)):

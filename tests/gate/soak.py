@@ -8,9 +8,9 @@ from dataclasses import replace
 
 from gate import fuzzers, hosts, packaging, portability, simulations
 from gate.layers import Layers
-from gate.process import PYTHON, ROOT, as_root, run
+from gate.process import ROOT, as_root, run
 from gate.programs import run_programs
-from gate.results import say, say_time
+from gate.results import say
 from sim import seeds
 
 FUZZ_SCALE = 20
@@ -55,7 +55,7 @@ class Soak:
             "rpm": lambda: portability.rpm(self.layers),
             "install": lambda: portability.install(self.layers),
             "sim": self.sim,
-            "mutants": self.mutants,
+            "mutants": lambda: self.layers.mutants([]),
             "fuzz": self.fuzz,
             "cluster": lambda: self.layers.cluster([]),
             "vm": lambda: self.layers.vm([]),
@@ -84,7 +84,7 @@ class Soak:
             return
         options = replace(self.layers.host_options, soak_part="churn", pytest_arguments=("-s",))
         layer = hosts.Layer(ROOT / "tests/cluster/soak", options, self.results)
-        cases = layer.run_together([["test_churn.py"]], 1)
+        cases = layer.run_together([["test_churn.py"]])
         for case in cases:
             if table := re.search(r"^ +day 1 .*(\n.+)+", case.log.read_text("utf-8"), re.M):
                 say(table[0])
@@ -98,11 +98,6 @@ class Soak:
                 programs = self.layers.programs(suite, build)
                 run_programs(suite, programs, build, self.results, by_hand=True)
 
-    def mutants(self) -> None:
-        if self.builds.get("release"):
-            done = run([PYTHON, "tests/sim/mutants.py"], TIMEOUT, capture=False)
-            self.results.expect("mutants", done, "tests/sim/mutants.py")
-
     def fuzz(self) -> None:
         if build := self.builds.get("fuzz"):
             effort = fuzzers.Effort(self.seed, FUZZ_SCALE, repeatable=False)
@@ -115,7 +110,7 @@ class Soak:
                 commands = "; ".join(line.strip() for line in script.strip().splitlines())
                 argv = ["tests/fresh-root", release, "sh", "-ec", commands]
                 done = run(as_root(argv, {}), TIMEOUT)
-                say_time(name, done.seconds)
+                self.results.report_time("soak", name, done.seconds)
                 if warnings := re.findall(r"^.*warning: .*\[-W.*", done.output, re.M):
                     why = "the compiler warned"
                     self.results.fail(name, why, shlex.join(argv), "\n".join(warnings))

@@ -4,6 +4,7 @@
 import pytest
 from gate import hosts
 from gate.results import Results
+from gate.tiers import BOTH, EXTENDED, GATE
 
 # The file counts its runs in a file beside it.
 HEAD = """
@@ -25,7 +26,7 @@ def outcome(tmp_path, monkeypatch):
         (tmp_path / "test_x.py").write_text(HEAD + text)
         results = Results()
         layer = hosts.Layer(tmp_path, hosts.Options(rerun, {}, arguments, **options), results)
-        layer.conclude(layer.run_together([["test_x.py", *beside]], 1))
+        layer.conclude(layer.run_together([["test_x.py", *beside]]))
         return results, len((tmp_path / "test_x.count").read_text())
 
     return of
@@ -52,10 +53,21 @@ def test_only_a_test_that_passes_the_second_time_is_flaky(outcome, tmp_path):
     assert results.failed[0].repeat == f"tests/run {tmp_path.name} test_x.py"
 
 
-@pytest.mark.parametrize("options, passed", [({}, 2), ({"heavy": False}, 1)])
-def test_a_heavy_test_runs_unless_it_is_left_out(outcome, options, passed):
-    results, _ = outcome("@pytest.mark.heavy\ndef test_heavy(): pass\n", **options)
+@pytest.mark.parametrize("tiers, passed", [(BOTH, 3), ((GATE,), 1), ((EXTENDED,), 2)])
+def test_the_marker_decides_the_tier_of_a_test(outcome, tiers, passed):
+    marked = "".join(f"@pytest.mark.extended\ndef test_{name}(): pass\n" for name in "ab")
+    results, _ = outcome(marked, tiers=tiers)
     assert (results.passed, results.failed, results.skipped) == (passed, [], [])
+
+
+def test_a_rerun_adds_no_work_to_the_budget(outcome, tmp_path):
+    results, runs = outcome(
+        f"import sys\nsys.path.append('{hosts.ROOT}/tests/support')\n"
+        "from work_count import count_work\n"
+        "def test_a():\n    count_work('host boots')\n    assert not FIRST\n"
+        "def test_b(): count_work('host boots')\n"
+    )
+    assert (results.work, runs) == ({"host boots": 2, f"{tmp_path.name} tests": 3}, 2)
 
 
 def test_without_reruns_a_flaky_test_fails(outcome):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Which files are linted and which tests are selected after a change."""
 
-from gate import layers, quick
+from gate import checks, layers, quick
 from gate.changes import Graph
 from gate.process import ROOT
 from sim.seeds import Row
@@ -45,7 +45,14 @@ def cluster_files(*changed):
     return quick.select(list(changed), SOURCES, GRAPH).cluster_files
 
 
-def test_the_users_of_a_changed_header_are_linted():
+def test_a_changed_header_is_linted_through_one_of_its_users():
+    graph = Graph({"x.h": {"a.o", "b.o"}, "a.c": {"a.o"}, "b.c": {"b.o"}, "c.c": {"c.o"}})
+    sources = ["a.c", "b.c", "c.c"]
+    assert checks.sources_to_lint(["x.h", "c.c"], sources, graph) == ["a.c", "c.c"]
+    assert checks.sources_to_lint(["x.h", "b.c", "old.c"], sources, graph) == ["b.c"]
+
+
+def test_the_users_of_a_changed_header_are_found():
     assert GRAPH.sources_using(["src/vault/a.h"]) == {"src/vault/a.c"}
     assert GRAPH.sources_using(["src/new.c", "README.md"]) == {"src/new.c"}
 
@@ -78,5 +85,5 @@ def test_what_does_not_fit_is_named():
 
 
 def test_the_runner_names_only_files_that_exist():
-    named = [*quick.CLUSTER_FILES.values(), *layers.LONG_FILES, *layers.BUSY_FILES]
+    named = [*quick.CLUSTER_FILES.values(), *layers.BUSY_FILES]
     assert [name for name in named if not (ROOT / "tests/cluster" / name).exists()] == []

@@ -7,11 +7,13 @@ import sys
 import pytest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from vm import ROOT, VM  # noqa: E402
-
-sys.path.insert(0, os.path.join(ROOT, "tests", "support"))
+from vm import VM  # noqa: E402
 
 LIVE = []
+
+
+def pytest_configure(config):
+    config.addinivalue_line("markers", "extended: runs in `tests/run extended`, not in the gate")
 
 
 def interrupted(*_):

@@ -16,12 +16,16 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 
 from borrow import borrow
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+sys.path.insert(0, f"{ROOT}/tests/support")
+from work_count import count_work  # noqa: E402
+
 APPEND = (
     "root=/dev/nvme0n1 rw console=ttyS0 quiet systemd.show_status=0 apparmor=0 mitigations=off "
     "systemd.unified_cgroup_hierarchy=1 norandmaps init_on_alloc=0"
@@ -94,6 +98,7 @@ class VM:
         for number, make in enumerate(DISKS.values(), 3):
             subprocess.run(["truncate", "-s", "400M", f"{self.work}/d{number}.img"], check=True)
             subprocess.run([*make, f"{self.work}/d{number}.img"], check=True)
+        count_work("VM boots")
         return self.first_boot(image, timeout)
 
     def first_boot(self, image, timeout):
@@ -273,6 +278,7 @@ class VM:
         self.shell.sendall(f"( {script}\n) </dev/null 2>&1 &\n".encode())
         before, match = self.read_until(pattern, time.monotonic() + timeout)
         self.stop()
+        count_work("VM boots")
         self.boot(*self.booted)
         return (before + match[0]).decode(errors="replace").replace("\r\n", "\n")
 
