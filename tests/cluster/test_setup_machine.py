@@ -134,6 +134,7 @@ def test_a_token_is_sent_only_to_its_own_cluster(server, bare, other):
     assert "PUT" not in bare.journal("impostor")
 
 
+@pytest.mark.extended
 def test_problems_are_found_before_the_token_is_used(server, bare):
     command = new_join_command(server, "-server")
     assert_refused(bare, f"{command} -name={node_of(server, server)['Name']}", "is also named")
@@ -195,6 +196,7 @@ def test_a_machine_with_jobs_is_converted_without_restarting_them(bare, other):
     shell(other, new_join_command(bare, "-server") + "; nomad job status web")
 
 
+@pytest.mark.extended
 def test_a_lone_server_is_repaired_after_losing_files_or_its_address(bare):
     shell(bare, "nomad setup server; nomad var put kept a=b; nomad operator snapshot save own.snap")
     ca = bare.read(f"{TLS}/ca.pem")
@@ -209,6 +211,7 @@ def test_a_lone_server_is_repaired_after_losing_files_or_its_address(bare):
     assert "does not have that" in shell(bare, "nomad doctor").stdout
 
 
+@pytest.mark.extended
 def test_members_that_lost_their_configuration_keep_the_ca_and_their_tasks(bare, other):
     shell(bare, "nomad setup server; nomad var put shared/db v=secret")
     shell(other, new_join_command(bare, "-node-pool=batch") + " -datacenter=east")
@@ -233,6 +236,7 @@ def test_members_that_lost_their_configuration_keep_the_ca_and_their_tasks(bare,
     assert shell(bare, "nomad doctor", check=False).returncode == 2
 
 
+@pytest.mark.extended
 def test_nodes_keep_their_datacenter_after_losing_all_setup_files(bare, other):
     def states():
         return [(a["DesiredStatus"], a["ClientStatus"]) for a in api(bare, "/v1/allocations")]
@@ -260,6 +264,7 @@ def test_nodes_keep_their_datacenter_after_losing_all_setup_files(bare, other):
     assert shell(bare, f"nomad setup revoke {other.name}").stdout.count("Revoked") == 2
 
 
+@pytest.mark.extended
 def test_conversion_grants_variables_that_do_not_exist_yet(bare):
     start_alone(bare)
     waiting = job("waiting", count=0, in_task=SHARED_TEMPLATE)
@@ -267,6 +272,7 @@ def test_conversion_grants_variables_that_do_not_exist_yet(bare):
     assert "setup-job-waiting-" in shell(bare, "nomad setup server").stdout
 
 
+@pytest.mark.extended
 def test_an_old_server_joins_a_restored_cluster_only_without_its_state(bare, other):
     shell(bare, "nomad setup server; nomad operator snapshot save old.snap")
     other.write("/root/old.key", bare.read(RECOVERY_KEY))
@@ -285,10 +291,16 @@ def test_an_old_server_joins_a_restored_cluster_only_without_its_state(bare, oth
     assert_refused(bare, f"{command} -name={other.name}", "cannot be renamed")
     assert_refused(bare, f"{command} -bind=127.0.0.1", "loopback")
     outdated = json.dumps([shell(bare, "nomad operator gossip keyring generate").stdout.strip()])
-    shell(bare, "systemctl stop nomad")
-    bare.write("/var/lib/nomad/server/serf.keyring", outdated)
-    assert "gossip key is outdated" in shell(bare, command).stdout
-    assert len({api(host, "/v1/setup/info")["GossipKeyID"] for host in (bare, other)}) == 1
+    transfer = "nomad operator raft transfer-leadership -peer-address="
+    for leader in (None, f"{bare.address}:4647"):
+        shell(bare, "systemctl stop nomad")
+        bare.write("/var/lib/nomad/server/serf.keyring", outdated)
+        if leader:  # The leader hands out its own key, which is the outdated one here.
+            shell(bare, "systemctl start nomad")
+            wait_until(lambda: shell(other, transfer + leader), what="the transfer")
+            wait_until(lambda: api(bare, "/v1/status/leader") == leader, what="the new leader")
+        assert "gossip key is outdated" in shell(bare, command).stdout
+        assert len({api(host, "/v1/setup/info")["GossipKeyID"] for host in (bare, other)}) == 1
 
 
 def test_a_client_that_joined_after_the_snapshot_can_be_revoked(bare, other):
@@ -300,6 +312,7 @@ def test_a_client_that_joined_after_the_snapshot_can_be_revoked(bare, other):
     wait_until(lambda: shell(bare, f"nomad setup revoke {other.name}"), what="the client's record")
 
 
+@pytest.mark.extended
 def test_a_cluster_that_was_made_by_hand_is_refused(server, bare, other):
     bare.write(SITE, 'addresses {\n  rpc = "0.0.0.0"\n}\n')
     other.write(SITE, f'server {{ enabled = false }}\nclient {{ servers = ["{bare.address}"] }}\n')
@@ -313,6 +326,7 @@ def test_a_cluster_that_was_made_by_hand_is_refused(server, bare, other):
     assert_refused(bare, "nomad setup server", "1 other node(s)")
 
 
+@pytest.mark.extended
 def test_an_interrupted_setup_is_finished_by_the_same_command(bare):
     bare.write("/root/bin/systemctl", KILLER, "0755")
     for step in 1, 2, 3, 4:
@@ -359,6 +373,7 @@ def test_a_later_run_changes_only_what_its_options_change(server):
     assert_refused(server, "nomad setup server -region=us", "cannot be changed")
 
 
+@pytest.mark.extended
 def test_a_failing_renewal_is_reported_and_retried(bare):
     shell(bare, f"nomad setup server -certificate-ttl=10s; mkdir {TLS}/agent.pem.tmp")
     wait_until(lambda: f"cannot write {TLS}/agent.pem" in status_text(bare), what="the warning")
@@ -366,6 +381,7 @@ def test_a_failing_renewal_is_reported_and_retried(bare):
     wait_until(lambda: status_text(bare) == "running", what="the renewal")
 
 
+@pytest.mark.extended
 def test_setup_renewal_and_revocation_cause_no_sanitizer_report(bare, other):
     """LeakSanitizer needs ptrace(), which the packaged system call filter forbids."""
     need_sanitized_binary()

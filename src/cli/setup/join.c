@@ -236,16 +236,40 @@ static int recover_node_settings(struct join *j)
     return r == 0 ? setup_adopt_node(s, node) : s->cli->unavailable ? r : 0;
 }
 
+/* The leader hands out its own gossip key, so this server must not lead while it enrolls. */
+static int give_up_leadership(struct join *j, const char *successor)
+{
+    struct cli *c = j->setup->cli;
+    struct val leader;
+    const int r = api_value(c, "/v1/status/leader", &leader);
+    if (r || leader.type != VAL_STR || !str_eqz(leader.s, nonull(j->setup->info->rpc_addr)))
+        return r;
+    const char *path = arena_printf(c->arena, "/v1/operator/raft/transfer-leadership?address=%s",
+                                    url_escape(c, successor));
+    return setup_ensure_root_token(j->setup, j->token.secret) ||
+           api_send(c, "PUT", path, NULL, NULL, NULL);
+}
+
+static bool has_other_gossip_key(const struct setup *s, const struct setup_info_reply *cluster)
+{
+    return cluster && !uuid_eq(&cluster->gossip_key_id, &s->info->gossip_key_id);
+}
+
 /* A server that has missed a rotation needs the token after all, to get the current gossip key. */
 static int activate_member_server(struct join *j)
 {
     struct setup *s = j->setup;
     const struct setup_info_reply *cluster = s->info;
     int r = setup_activate(s);
-    if (r == 0 && cluster && !uuid_eq(&cluster->gossip_key_id, &s->info->gossip_key_id)) {
+    if (r == 0 && has_other_gossip_key(s, cluster)) {
         setup_say(s, "This server's gossip key is outdated.");
-        r = enroll_machine(j) || setup_activate(s);
+        r = give_up_leadership(j, cluster->rpc_addr) || enroll_machine(j) || setup_activate(s);
     }
+    if (r == 0 && has_other_gossip_key(s, cluster))
+        return err_set(&s->cli->err, -EAGAIN,
+                       "the leader's gossip key differs from that of %s; check the servers with "
+                       "`nomad operator gossip keyring list`, and run this command again",
+                       j->url);
     return r || setup_ensure_root_token(s, j->token.secret);
 }
 
