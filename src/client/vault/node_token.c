@@ -9,11 +9,15 @@
 #include "vault/vault.h"
 
 /* The token already exists, so acquiring it means looking up its term. */
+/* Vault rounds TTLs to seconds, and its responses take time. */
+#define END_TOLERANCE (5 * NSEC_SEC)
+
 struct node_token {
     struct lease lease;
     struct vault *vault;
     struct remote_call *call;
     struct err problem; /* The text that was last logged, or "". */
+    nsec_t final_end;   /* The end of the last term that could not be renewed. */
 };
 
 static void response_cb(void *user, int status, struct str body)
@@ -55,12 +59,16 @@ static void log_problem(struct lease *l, int r unused_arg, const char *error)
                                       "tokens of tasks may expire with it";
     struct node_token *t = container_of(l, struct node_token, lease);
     const char *cluster = vault_config_of(t->vault)->name;
-    /* The lookup that follows a revocation has Vault's reason. No lookup shows the maximum TTL. */
-    if (!error &&
-        (!l->has_credential || (l->action == LEASE_ACQUIRE && streq(t->problem.text, ending))))
+    /* The lookup that follows a revocation has Vault's reason. Only a later end shows that a token
+     * is no longer near its maximum TTL: a lookup does not, nor does a renewal of a short rest. */
+    const bool is_still_ending =
+        streq(t->problem.text, ending) && l->term.until < t->final_end + END_TOLERANCE;
+    if (!error && (!l->has_credential || is_still_ending))
         return;
-    if (!error && l->term.until && !l->term.is_renewable)
+    if (!error && l->term.until && !l->term.is_renewable) {
         error = ending;
+        t->final_end = l->term.until;
+    }
     if (streq(error, t->problem.text))
         return;
     if (error)
