@@ -128,7 +128,11 @@ static const char *const names[] = {
     "mounts",
     "processes",
 };
-static const char script[] = "ls /proc/$(systemctl show -P MainPID nomad-relay)/fd | wc -l\n"
+/* The relay adds threads under load, and each may keep a pipe and /dev/null open (relay/peek.c). */
+static const char script[] = "cd /proc/$(systemctl show -P MainPID nomad-relay)\n"
+                             "own=$(readlink fd/* | grep -cE '^(pipe:|/dev/null)')\n"
+                             "max=$((3 * $(ls task | wc -l)))\n"
+                             "echo $(($(ls fd | wc -l) - (own < max ? own : max)))\n"
                              "systemctl show -P NFileDescriptorStore nomad-relay.service\n"
                              "ls /proc/1/fd | wc -l\n"
                              "systemctl list-units --all --no-legend 'nomad-*' | wc -l\n"
