@@ -18,6 +18,7 @@ AS_USER = ("systemd-run", "--quiet", "--pipe", "--uid=app", f"-EXDG_RUNTIME_DIR=
 # The prefix of another podman than the system's; see tests/README.md.
 OTHER = os.environ.get("NOMAD_TEST_PODMAN", "")
 ENGINES = ["dockerd", "podman"]
+both_engines_in_gate = pytest.mark.parametrize("agent", ENGINES, indirect=True)
 only_dockerd = pytest.mark.parametrize("agent", ["dockerd"], indirect=True)
 
 # An overlay cannot be stacked on the host's own. As root, crun needs BPF rights that a throwaway

@@ -9,6 +9,8 @@ import pytest
 from cluster import wait_until
 from conftest import need_binary
 
+pytestmark = pytest.mark.extended
+
 BOTH = """
 client {
   enabled = true

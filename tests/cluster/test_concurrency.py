@@ -105,6 +105,7 @@ def blocks(kind, gate):
 
 
 @pytest.mark.parametrize("kind", BLOCKS)
+@pytest.mark.extended
 def test_a_job_runs_a_limited_number_of_downloads_and_providers(agent, kind):
     agent.run_job(job(kind, "true", count=20, kind="batch", in_task=blocks(kind, kind)))
     wait_until(lambda: count_started(agent, kind) >= 16, what="the first requests")
@@ -123,6 +124,7 @@ LARGE = {
 
 
 @pytest.mark.parametrize("kind", LARGE)
+@pytest.mark.extended
 def test_work_that_waits_holds_no_interpolated_text(agent, kind):
     text = 'env {\n V = "%s"\n}\n' % ("x" * 10000)
     text += "".join(LARGE[kind] % ("no", i, "${V}" * 90) for i in range(3))

@@ -196,6 +196,7 @@ def register_node(session):
     return f"/v1/client/metadata?node_id={node['ID']}"
 
 
+@pytest.mark.extended
 def test_large_requests_are_not_passed_on_to_a_backed_up_connection(agent):
     body = {"Meta": {"k": "x" * 3000000}}
     with ThreadPoolExecutor(30) as pool, closing(rpc.Session(agent.host, None)) as session:

@@ -381,6 +381,7 @@ consul {
 """
 
 
+@pytest.mark.extended
 def test_agents_find_each_other_in_consul(hosts):
     """The agents have no other addresses to join, and reach Consul over a Unix socket, TCP and TLS.
     This also tests the warning for a region in which only some nodes have Consul."""

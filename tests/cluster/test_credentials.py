@@ -146,6 +146,7 @@ def test_a_new_agent_restarts_no_task_whose_credentials_are_valid(agent, vault, 
 
 @pytest.mark.parametrize("sidecar, work", [("false", "true"), ("true", "exec sleep 100000")])
 @pytest.mark.usefixtures("database")
+@pytest.mark.extended
 def test_after_a_reboot_a_task_waits_for_the_files_of_earlier_ones(agent, vault, sidecar, work):
     first = LIFE % ("prestart", sidecar) + ROLE % "plain" + template("text", to="secrets/own")
     if sidecar == "false":
@@ -209,6 +210,7 @@ def test_a_new_agent_uses_the_last_values_while_vault_is_sealed(agent, vault):
     wait_until(lambda: said(agent, found["mixed"], "cannot be updated"), what="the outage")
 
 
+@pytest.mark.extended
 def test_a_client_renews_the_token_with_which_it_creates_those_of_tasks(agent, vault):
     vault.unseal()
     rules = 'path "auth/token/create" { capabilities = ["update"] }'

@@ -306,6 +306,7 @@ def test_a_shutdown_stops_the_plugin_last_and_tasks_wait_for_their_volume(agent,
 
 
 @pytest.mark.parametrize("driver", ["docker", "podman"])
+@pytest.mark.extended
 def test_a_container_uses_a_volume_while_its_plugins_container_is_replaced(driver):
     before = AS_PACKAGED if driver == "docker" else "true"
     host = engine_host(driver, "csi-box", before, options="--exec-opt native.cgroupdriver=systemd")

@@ -253,6 +253,7 @@ def test_a_service_that_was_handed_over_does_not_come_back(agent):
 
 
 @pytest.mark.parametrize("mode", ["host", "bridge", "cni/mapped"])
+@pytest.mark.extended
 def test_a_dns_server_runs_as_a_job(agent, mode):
     host = agent.host
     host.run("systemctl", "stop", "upstream11", "upstream13", check=False)

@@ -41,7 +41,7 @@ from jobs import (
     task,
     units,
 )
-from podman_host import ENGINES, engine_config, engine_host, only_dockerd
+from podman_host import both_engines_in_gate, engine_config, engine_host, only_dockerd
 from test_alloc_exec import Terminal
 from test_checks import SERVICE, check, wait_status
 
@@ -62,7 +62,9 @@ NO_MOVE = """
 """
 
 
-@pytest.fixture(scope="module", params=ENGINES)
+@pytest.fixture(
+    scope="module", params=["dockerd", pytest.param("podman", marks=pytest.mark.extended)]
+)
 def agent(request):
     host = engine_host(request.param, "docker")
     config = CONFIG + RUNTIMES + engine_config(request.param)
@@ -70,6 +72,7 @@ def agent(request):
     drop(host)
 
 
+@both_engines_in_gate
 def test_a_container_runs_and_leaves_nothing(agent):
     """Output, exit code, its place in the allocation's slice, and its removal."""
     script = "echo out; echo err >&2; cat /proc/self/cgroup; exit 7"
@@ -96,6 +99,7 @@ def test_a_container_has_the_journal_readiness_and_credentials(agent):
     assert 'socket is not supported with driver "docker"' in refusal
 
 
+@both_engines_in_gate
 def test_secrets_are_in_memory(agent):
     """As for other drivers (test_secrets.py): those of a task with an identity."""
     script = "stat -f -c %T $NOMAD_SECRETS_DIR; wc -c <$NOMAD_SECRETS_DIR/nomad_token; exec sleep 100000"
@@ -325,6 +329,7 @@ def test_a_stop_during_the_start_goes_to_the_container(agent):
 
 
 @only_dockerd
+@pytest.mark.extended
 def test_a_slow_dockerd_is_waited_for_at_the_end(agent):
     """It takes longer than the task has for its end, as with many at once: the exit code is the
     task's own, and the container is removed."""
@@ -364,6 +369,7 @@ def test_work_that_dockerd_has_ended_is_not_done(agent):
     start_dockerd(host)
 
 
+@pytest.mark.extended
 def test_a_task_ends_without_dockerd(agent):
     alloc = run(agent, "alone", "trap 'exit 0' TERM; echo up; while :; do sleep .1; done", in_task=PATIENT)
     wait_until(lambda: output(agent, alloc), what="its handler")
@@ -375,6 +381,7 @@ def test_a_task_ends_without_dockerd(agent):
     purge(agent, "alone")
 
 
+@both_engines_in_gate
 def test_no_link_of_a_task_leads_to_the_host(agent):
     """A volume may be any part of the allocation, but only that: a task can put a link there."""
     script = "touch /v/mine; rm -r /local/x; ln -s /etc /local/x; exit 1"
@@ -396,6 +403,7 @@ ABOVE = [
 
 
 @pytest.mark.parametrize("name, source, script, path", ABOVE)
+@both_engines_in_gate
 def test_a_container_cannot_replace_the_directories_that_are_mounted(agent, name, source, script, path):
     """Neither its `local` by way of its task's directory, nor that by way of the allocation's."""
     restart = 'restart {\n attempts = 1\n delay = "1ms"\n interval = "1h"\n mode = "fail"\n }'
@@ -415,6 +423,7 @@ def test_a_command_runs_beside_the_task(agent):
     purge(agent, "beside")
 
 
+@pytest.mark.extended
 def test_a_script_gets_the_new_variables_of_a_template(agent):
     block = """template {
       destination = "local/env"
@@ -435,6 +444,7 @@ def test_a_script_gets_the_new_variables_of_a_template(agent):
     purge(agent, "fresh")
 
 
+@pytest.mark.extended
 def test_a_script_that_times_out_leaves_no_children(agent):
     script = "[ -e /tmp/child ] || { sleep 100000 & echo $! >/tmp/child; wait; }; "
     script += "! grep -q sleep /proc/$(cat /tmp/child)/cmdline"
@@ -444,6 +454,7 @@ def test_a_script_that_times_out_leaves_no_children(agent):
     purge(agent, "children")
 
 
+@both_engines_in_gate
 def test_a_container_gets_no_second_mount_by_renaming_its_secrets(agent):
     script = "test -e /secrets/first && exit 7; touch /secrets/first; mv /t/secrets /t/old"
     script += " && mkdir /t/secrets && exit 1"
@@ -458,6 +469,7 @@ def test_a_container_gets_no_second_mount_by_renaming_its_secrets(agent):
     purge(agent, "renames")
 
 
+@pytest.mark.extended
 def test_a_terminal_in_a_container_is_a_real_one(agent):
     alloc = run(agent, "terminal")
     terminal = Terminal(agent, alloc, "/bin/sh", rows=33, columns=111)
@@ -491,6 +503,7 @@ def test_its_processor_time_is_the_containers(agent):
     purge(agent, "busy")
 
 
+@pytest.mark.extended
 def test_a_dockerd_that_hangs_holds_up_nobody(agent):
     """Neither the end of a task that waits for it, nor another driver's start."""
     agent.host.run("systemctl", "kill", "--kill-whom=main", "--signal=STOP", agent.host.engine)
@@ -504,6 +517,7 @@ def test_a_dockerd_that_hangs_holds_up_nobody(agent):
     purge(agent, "stuck", "free")
 
 
+@both_engines_in_gate
 def test_a_users_container_has_its_directories(agent):
     """Whatever user the image or the job names, and nobody else of the host gets there."""
     script = "id -u; for d in /alloc /local /secrets; do touch $d/x && echo ok; done; exec sleep 9999"

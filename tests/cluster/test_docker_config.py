@@ -22,7 +22,7 @@ from dockerd import (
     start_dockerd,
 )
 from jobs import CONFIG, LIFE, NO_RETRY, events, purge, ready, restart_hard, task
-from podman_host import ENGINES, engine_config, engine_host
+from podman_host import both_engines_in_gate, engine_config, engine_host
 
 ENDPOINT = """
 plugin "docker" {
@@ -89,7 +89,9 @@ def access_records(agent):
     return f"{agent.data_dir}/client/{prefix}-image-access"
 
 
-@pytest.fixture(scope="module", params=ENGINES)
+@pytest.fixture(
+    scope="module", params=["dockerd", pytest.param("podman", marks=pytest.mark.extended)]
+)
 def agent(request):
     host = engine_host(request.param, "docker-config", CERTIFICATES, options=OVER_TLS)
     login = base64.b64encode(b"file:secret").decode()
@@ -143,6 +145,7 @@ def outcome_in_other_namespace(agent, name, config, image):
     return wait_until(lambda: {a["ClientStatus"] for a in agent.get(path)} & {"complete", "failed"})
 
 
+@both_engines_in_gate
 def test_an_image_that_came_with_a_jobs_credentials_is_its_namespaces(agent, registry):
     """The node has the image, but another namespace gets it only from the registry."""
     image = "127.0.0.1:5001/any/box:1"
@@ -162,6 +165,7 @@ def test_an_image_that_came_with_a_jobs_credentials_is_its_namespaces(agent, reg
 
 
 @pytest.mark.parametrize("event", ["second-tag", "crash"])
+@both_engines_in_gate
 def test_an_image_is_private_whatever_happens_during_its_pull(agent, registry, event):
     host, image = agent.host, "127.0.0.1:5001/slow/box:1"
     remove_pulled_images(host)
@@ -184,6 +188,7 @@ def test_an_image_is_private_whatever_happens_during_its_pull(agent, registry, e
     remove_pulled_images(host)
 
 
+@pytest.mark.extended
 def test_a_job_pulls_a_limited_number_of_images_at_a_time(agent, registry):
     host, image = agent.host, registry + "/slow/box:${NOMAD_ALLOC_INDEX}"
     host.run("rm", "-f", "/run/asked", "/run/answer")
@@ -197,6 +202,7 @@ def test_a_job_pulls_a_limited_number_of_images_at_a_time(agent, registry):
     remove_pulled_images(host)
 
 
+@both_engines_in_gate
 def test_an_image_name_that_changes_during_the_download_is_checked_again(agent, registry):
     """A template turns the name into that of another namespace's private image."""
     host, private, slow = agent.host, "box:1", f"{registry}/slow/box:9"
@@ -237,9 +243,11 @@ MISSING = [
 ]
 
 
+@pytest.mark.extended
 def test_dockerd_dies_while_it_downloads(agent, registry):
     """The next one is asked for the rest."""
     host = agent.host
+    host.run("rm", "-f", "/run/asked", "/run/answer")
     agent.run_job(docker_job("rest", image=f"{registry}/slow/box:2", in_group=NO_RETRY))
     wait_until(lambda: host.run("test", "-e", "/run/asked"), what="the download")
     kill_engine(host)
@@ -257,6 +265,7 @@ def test_chown_gives_an_artifact_to_the_user_of_a_container(agent, registry):
     purge(agent, "owns")
 
 
+@pytest.mark.extended
 def test_artifacts_are_kept_when_the_agent_dies_while_an_image_comes(agent, registry):
     host = agent.host
     artifact = f'artifact {{\n source = "http://{registry}/v2"\n }}'
@@ -284,6 +293,7 @@ def test_an_image_that_does_not_come_is_told(agent, registry, name, image, confi
     purge(agent, name)
 
 
+@both_engines_in_gate
 def test_a_container_cannot_mount_the_directory_of_a_download(agent):
     """It could change the files while the fetcher and the agent work on them."""
     config = 'volumes = ["../.fetch-1-t:/s"]'
@@ -432,6 +442,7 @@ def test_every_network_mode(agent):
     purge(agent, "none", "host", "bridge", "shop")
 
 
+@pytest.mark.extended
 def test_a_task_joins_the_network_of_another(agent):
     """As side-cars do, by the name that every container has."""
     web = 'image = "box:1"\n network_mode = "none"'

@@ -340,6 +340,7 @@ FIREWALLS = {
 
 
 @pytest.mark.parametrize("name", FIREWALLS)
+@pytest.mark.extended
 def test_the_printed_commands_open_the_firewall(server, client, name):
     enable, disable = FIREWALLS[name]
     if name in packages.PACKAGES:

@@ -133,6 +133,7 @@ def test_dockers_default_is_overruled_and_docker_user_is_not(gateway, backend): 
     purge(agent, "app")
 
 
+@pytest.mark.extended
 def test_firewalld_lets_the_bridge_through_until_it_has_a_zone(gateway):  # noqa: F811
     packages.unpack(gateway, "firewalld")
     gateway.run("sh", "-c", FIREWALLD)
@@ -165,6 +166,7 @@ def test_the_manuals_rules_let_queries_and_connections_through(gateway):  # noqa
     assert gateway.run(*python, agent.netns, stdin=rules).stdout == "xxxx"
 
 
+@pytest.mark.extended
 def test_networks_come_back_and_start_beside_a_busy_firewall(gateway):  # noqa: F811
     agent = run_bridged(gateway)
     bridged = 'network {\n mode = "bridge"\n port "p" {}\n}'

@@ -168,6 +168,7 @@ def test_a_key_that_a_task_may_need_is_removed_only_by_force(agent):
     purge(agent, "signed")
 
 
+@pytest.mark.extended
 def test_an_expired_identity_that_the_task_does_not_see_delays_no_restart(hosts):
     need_binary()
     server, client = fleet.start(hosts(2))

@@ -228,6 +228,7 @@ def test_an_allocation_that_is_named_often_is_copied_once(agent):
     purge(agent, "often")
 
 
+@pytest.mark.extended
 def test_a_group_that_is_named_often_is_promoted(agent):
     """A search of the names for each group took longer than the watchdog allows."""
     job = with_groups(small_job(), 10000) | {"ID": "groups"}
@@ -269,6 +270,7 @@ def test_references_insert_a_limited_amount_of_text(agent, place):
     assert "insert too much text" in run_to_end(agent, place, **EXPANDING[place])
 
 
+@pytest.mark.extended
 def test_the_allocations_of_a_job_share_the_text_that_references_insert(agent):
     check = {"Type": "http", "Path": "/" + "${V}" * 39, "Interval": 10**12, "Timeout": 10**9}
     service = {"Name": "shared", "Provider": "nomad", "PortLabel": "9", "Checks": [check]}
@@ -410,6 +412,7 @@ MATCHES = {
 
 
 @pytest.mark.parametrize("name", MATCHES)
+@pytest.mark.extended
 def test_a_match_is_charged_for_work_that_does_not_advance(agent, name):
     pattern, unit, count = MATCHES[name]
     path = "/v1/jobs?prefix=matched&filter=" + quote(f"Meta.text matches `{pattern}`")
@@ -564,6 +567,7 @@ def test_a_long_constraint_is_shortened_in_metrics(agent):
     assert reason.startswith("${meta.rack} set_contains_any rack-0,") and len(reason) == 515
 
 
+@pytest.mark.extended
 def test_large_allocations_are_planned_and_streamed_in_parts(agent):
     """Twelve of them exceed an entry of the log, and their events exceed a line."""
     job = small_job(User="there-is-none", Resources={"CPU": 1, "MemoryMB": 10})

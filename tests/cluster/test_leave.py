@@ -57,6 +57,7 @@ def test_an_agent_that_leaves_drains_its_node_and_comes_back(agents):
     )
 
 
+@pytest.mark.extended
 def test_a_reboot_waits_for_the_drain(agents):
     """logind holds `systemctl reboot` back until the node is empty."""
     server, two, _ = agents

@@ -7,6 +7,8 @@ from cluster import wait_until
 from conftest import need_binary
 from jobs import NO_RETRY, job, peak_mib, purge, quoted
 
+pytestmark = pytest.mark.extended
+
 WATCHES = """
 template {
   destination = "local/out"
@@ -68,7 +70,6 @@ def test_watches_that_all_grow_at_once_are_fetched_one_by_one(hosts):
     wait_until(lambda: server.cli("alloc", "fs", alloc["ID"], "t/local/out").stdout == "1" * 1900)
 
 
-@pytest.mark.extended
 def test_a_large_value_is_followed_and_one_beyond_the_limit_fails_its_task(hosts):
     need_binary()
     server, _ = fleet.start(hosts(2))
@@ -81,7 +82,6 @@ def test_a_large_value_is_followed_and_one_beyond_the_limit_fails_its_task(hosts
     assert "exceeds 64 MiB" in str(server.allocs("greedy"))
 
 
-@pytest.mark.extended
 def test_values_that_a_template_no_longer_reads_do_not_count(hosts):
     """Each rendering reads 18 MB, and four of them together would exceed the limit."""
     need_binary()

@@ -85,6 +85,7 @@ def addresses(agent):
     return [name for name in names if name.startswith("10.")]
 
 
+@pytest.mark.extended
 def test_slow_plugins_run_concurrently_and_delay_nothing_else(agent):
     agent.host.write("/run/wait-slow", "")
     try:
@@ -107,6 +108,7 @@ def test_slow_plugins_run_concurrently_and_delay_nothing_else(agent):
     purge(agent, "slow", "rendered")
 
 
+@pytest.mark.extended
 def test_a_restarted_agent_waits_for_the_plugins_of_its_predecessor(agent):
     agent.host.write("/run/wait-twice", "")
     agent.run_job(network_job("twice", "cni/own"))
@@ -148,6 +150,7 @@ def test_a_udp_flow_follows_its_port_from_owner_to_owner(agent):
     agent.host.run("systemctl", "stop", "sender")
 
 
+@pytest.mark.extended
 def test_a_udp_flow_that_began_during_a_firewall_reload_reaches_its_port(agent):
     host = agent.host
     script = f"/usr/bin/python3 -c '{RECEIVER}'"
@@ -163,6 +166,7 @@ def test_a_udp_flow_that_began_during_a_firewall_reload_reaches_its_port(agent):
     purge(agent, "reloaded")
 
 
+@pytest.mark.extended
 def test_a_mapping_follows_a_change_of_the_host_networks(agent):
     def maps_in_use():
         def has_port(name):
@@ -182,6 +186,7 @@ def test_a_mapping_follows_a_change_of_the_host_networks(agent):
     purge(agent, "moved")
 
 
+@pytest.mark.extended
 def test_a_new_agent_finishes_the_setup_that_followed_a_reboot(agent):
     agent.run_job(network_job("resumed", "cni/own", count=4))
     allocs = agent.wait_allocs("resumed", count=4)
@@ -198,6 +203,7 @@ def test_a_new_agent_finishes_the_setup_that_followed_a_reboot(agent):
     purge(agent, "resumed")
 
 
+@pytest.mark.extended
 def test_artifacts_in_secrets_are_downloaded_again_after_a_reboot(agent):
     """The artifact on disk is not, so it may have disappeared from its source."""
     files = 'client {\n artifact { allowed_paths = ["/srv/files"] }\n'

@@ -17,6 +17,8 @@ from jobs import CONFIG, ready, task
 from test_dns import DNSMASQ
 from test_networks import driver_is_healthy, has_network
 
+pytestmark = pytest.mark.extended
+
 NODE, PEER, NODE6, PEER6 = "10.99.0.1", "10.99.0.2", "fd99::1", "fd99::2"
 COMBINATIONS = list(product(["exec", "raw_exec", "docker"], ["host", "bridge", "cni/own"]))
 JOB = """

@@ -141,6 +141,7 @@ def test_a_port_that_a_host_network_reserves_is_not_mapped_on_its_address(agent)
         restart_with(agent, SETTINGS)
 
 
+@pytest.mark.extended
 def test_thousands_of_mappings_are_removed_together(agent):
     """Removing them one by one kept the helper from all other allocations for minutes."""
 

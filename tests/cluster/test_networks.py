@@ -379,6 +379,7 @@ def count_links(host):
     return len(host.read("/proc/net/dev").splitlines())
 
 
+@pytest.mark.extended
 def test_nothing_leaks_when_the_helper_dies_all_the_time(pair):
     """Hundreds of networks are created and removed while the helper is killed at every stage."""
     agent, host = pair[0], pair[0].host

@@ -277,6 +277,7 @@ def test_removed_the_task_goes_on_and_purged_nothing_is_left(installed):
     assert "nomad" not in installed.run("sh", "-c", "nft list ruleset; ip link").stdout
 
 
+@pytest.mark.extended
 def test_the_guide_makes_a_cluster_with_tls(hosts, package):
     """Three servers and two clients, by the commands and files of docs/servers.md."""
     machines = hosts(5)

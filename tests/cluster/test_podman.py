@@ -117,6 +117,7 @@ def test_the_node_has_the_attributes_of_nomads_driver(agent):
     assert {key: found.get(f"driver.podman{key}") for key in wanted} == wanted
 
 
+@pytest.mark.extended
 def test_the_example_of_the_manual_serves_its_port(agent, socket):
     changes = {'"docker.io/library/busybox:1.36"': f'"docker://box:1"\n socket = "{socket}"'}
     agent.run_job(example("podman.md", 'job "hello"', changes))
@@ -204,6 +205,7 @@ def test_the_options_take_effect(agent, socket):
     assert print_once(agent, "; ".join(SEEN), OPTIONS, socket, network="") == list(SEEN.values())
 
 
+@pytest.mark.extended
 def test_a_named_network_has_static_addresses_that_services_advertise(agent):
     agent.host.run("podman", "network", "create", "--disable-dns", "--subnet=10.77.0.0/24", "shop")
     config = 'static_ips = ["10.77.0.9"]\n static_mac = "02:00:00:00:00:07"\n labels = { a = "b" }'
@@ -221,6 +223,7 @@ def test_a_named_network_has_static_addresses_that_services_advertise(agent):
     purge(agent, "named")
 
 
+@pytest.mark.extended
 def test_containers_and_processes_share_the_groups_bridge(agent, socket):
     """Only a rootless podman needs a container that holds the network."""
     network = 'network {\n mode = "bridge"\n port "http" {\n to = 80\n }\n}'
@@ -243,6 +246,7 @@ def test_containers_and_processes_share_the_groups_bridge(agent, socket):
     wait_until(lambda: not containers(agent.host, alloc), what="the containers' removal")
 
 
+@pytest.mark.extended
 def test_a_task_restarts_while_another_has_joined_it(agent, socket):
     """podman refuses to remove a container that another one depends on."""
     script = "echo shared >/dev/shm/index.html; exec httpd -f -h /dev/shm"
@@ -259,6 +263,7 @@ def test_a_task_restarts_while_another_has_joined_it(agent, socket):
     wait_until(lambda: not containers(agent.host, alloc), what="the containers' removal")
 
 
+@pytest.mark.extended
 def test_an_image_without_a_tag_is_pulled_only_once(agent, socket):
     auth = 'auth {\n username = "job"\n password = "secret"\n}'
     for config, pulls in ((auth, True), ("", False), (auth + "\nforce_pull = true", True)):
@@ -267,6 +272,7 @@ def test_an_image_without_a_tag_is_pulled_only_once(agent, socket):
         purge(agent, "pull")
 
 
+@pytest.mark.extended
 def test_an_image_of_another_platform_is_pulled_again(agent):
     """Another job's `arch` can have left it under the same name."""
     image = "127.0.0.1:5000/any/box:2"
@@ -277,6 +283,7 @@ def test_an_image_of_another_platform_is_pulled_again(agent):
 @pytest.mark.parametrize(
     "kind, place", [("oci-archive", "http://127.0.0.1:5080"), ("docker-archive", "/srv")]
 )
+@pytest.mark.extended
 def test_an_image_comes_from_an_archive(agent, kind, place):
     script = f"podman import -q -c 'ENV FROM={kind}' /tmp/root.tar packed\n"
     script += f"podman save -q --format {kind} -o /srv/{kind}.tar packed; podman rmi packed"
@@ -307,6 +314,7 @@ def test_a_failed_start_names_its_cause_and_leaves_no_container(agent, more, cau
     purge(agent, "fails")
 
 
+@pytest.mark.extended
 def test_a_task_restarts_when_its_conmon_is_killed(agent, socket):
     """podman would report it as running for ever, and its output would be lost."""
     alloc = run(agent, "conmon", f"echo up; {SLEEP}", socket=socket, in_group=RESTARTS)
@@ -360,6 +368,7 @@ def test_a_user_cannot_pass_off_roots_socket_as_its_own(agent):
     wait_until(lambda: agent.get(path)["Drivers"]["podman"]["Healthy"], what="a healthy driver")
 
 
+@pytest.mark.extended
 def test_a_shutdown_sends_only_the_tasks_own_signal(agent, socket):
     """systemd would stop the container's scope at the same time, with SIGTERM for every process."""
     script = "trap 'echo term' TERM; trap 'sleep 1 && echo clean; exit' INT; echo up"

@@ -116,6 +116,7 @@ def test_directories_elsewhere_are_kept_and_named(fresh_host, package):
     ],
     ids=["running", "helper-killed-after-remove", "helper-masked", "all-stopped"],
 )
+@pytest.mark.extended
 def test_the_network_is_as_before(gateway, has_task, before, between):  # noqa: F811
     packages.unpack(gateway, "ufw")
     gateway.run("sh", "-c", UFW)

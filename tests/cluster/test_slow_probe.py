@@ -2,10 +2,13 @@
 """Tests that a client keeps its tasks if it restarts while drivers and volume plugins are slow."""
 
 import fleet
+import pytest
 from cluster import wait_until
 from conftest import need_binary
 from jobs import JAR, events, task
 from test_volume_backends import PLUGIN, PLUGINS, SETTINGS, SPEC, path_exists
+
+pytestmark = pytest.mark.extended
 
 JAVA = """#!/bin/sh
 if [ "$1" = -version ] && [ ! -e /srv/slow ]; then

@@ -111,6 +111,7 @@ def test_an_agent_that_cannot_start_ends(endless):
     assert ended == {"Result": "exit-code", "ExecMainStatus": "1"}
 
 
+@pytest.mark.extended
 def test_containers_stop_before_their_runtime():
     """All units are stopped at once, as in a system shutdown."""
     need_binary()

@@ -86,6 +86,7 @@ def test_each_task_resolves_its_own_name_and_the_machines_entries(agent):
 
 
 @pytest.mark.parametrize("link", [False, True], ids=["file", "link"])
+@pytest.mark.extended
 def test_tasks_keep_their_files_when_the_machines_are_replaced(agent, link):
     if link:
         script = "mkdir /run/dhcp; mv /etc/resolv.conf /run/dhcp; ln -s /run/dhcp/resolv.conf /etc"
@@ -126,6 +127,13 @@ def test_the_files_of_a_task_that_is_starting_do_not_cover_the_machines(agent):
     purge(agent, "next")
 
 
+def run_sandboxed(agent, name):
+    """A task counts as running while its sandbox is still being set up, so this waits longer."""
+    alloc = run(agent, name, EXEC)
+    wait_until(lambda: "sleep" in sh(agent, alloc, "t", "cat /proc/*/comm"), what="its program")
+    return alloc
+
+
 def test_a_sandbox_has_the_machines_resolv_conf_wherever_it_leads(agent):
     agent.host.write("/run/manager/resolv.conf", "nameserver 127.0.0.1\n")
     agent.host.write("/run/manager/secret", "")
@@ -136,10 +144,11 @@ def test_a_sandbox_has_the_machines_resolv_conf_wherever_it_leads(agent):
     purge(agent, "linked")
 
 
+@pytest.mark.extended
 def test_a_sandbox_follows_a_link_that_the_machine_changes_later(agent):
     agent.host.write("/run/resolvconf/resolv.conf", "nameserver 127.0.0.2\n")
     agent.host.run("ln", "-sf", "/run/resolvconf/resolv.conf", "/etc/resolv.conf")
-    alloc = run(agent, "later", EXEC)
+    alloc = run_sandboxed(agent, "later")
     script = "rm -r /run/resolvconf; ln -sf /run/manager/resolv.conf /etc"
     agent.host.write("/run/manager/resolv.conf", "nameserver 127.0.0.1\n", "0666")
     agent.host.run("sh", "-ec", script)
@@ -150,8 +159,9 @@ def test_a_sandbox_follows_a_link_that_the_machine_changes_later(agent):
     purge(agent, "later")
 
 
+@pytest.mark.extended
 def test_a_sandbox_has_the_machines_hosts_wherever_it_leads(agent):
-    early = run(agent, "early", EXEC)
+    early = run_sandboxed(agent, "early")
     agent.host.run("sh", "-ec", "cp /etc/hosts /srv; ln -sf /srv/hosts /etc")
     assert "dbhost" in sh(agent, run(agent, "late", EXEC), "t", "cat /etc/hosts")
     wait_until(lambda: "dbhost" in sh(agent, early, "t", "cat /etc/hosts"), what="the file")
@@ -210,6 +220,7 @@ def wait_for_page(agent, url="http://127.0.0.1:7200/"):
     wait_until(lambda: agent.host.run("curl", "-sS", "-m2", url).stdout == "hello\n", what=url)
 
 
+@pytest.mark.extended
 def test_a_new_holder_enters_the_network_and_no_task_notices(agent):
     alloc = run(agent, "held", BRIDGE, container("t", SERVER % 7200), task("beside", "exec", SLEEP))
     for is_agent_stopped in False, True:
@@ -227,6 +238,7 @@ def test_a_new_holder_enters_the_network_and_no_task_notices(agent):
     assert task_state(agent, alloc, "beside")["Restarts"] == 0
 
 
+@pytest.mark.extended
 def test_the_network_moves_if_the_new_holder_cannot_enter_it(agent):
     (alloc,) = agent.allocs("held")
     agent.host.run("umount", "--lazy", f"/run/nomad/netns/{alloc['ID']}")
@@ -237,6 +249,7 @@ def test_the_network_moves_if_the_new_holder_cannot_enter_it(agent):
     purge(agent, "held")
 
 
+@pytest.mark.extended
 def test_while_dockerd_is_away_nothing_counts_as_running_that_does_not(agent):
     prestart = container("first", "true", more=LIFE % ("prestart", "false"))
     agent.run_job(GROUP % ("after", 'network { mode = "bridge" }' + "\n" + prestart + EXEC))
@@ -259,6 +272,7 @@ def test_while_dockerd_is_away_nothing_counts_as_running_that_does_not(agent):
     purge(agent, "waits", "after")
 
 
+@pytest.mark.extended
 def test_a_cni_address_is_released_if_its_job_was_stopped_during_a_reboot(agent):
     alloc = run(agent, "away", 'network { mode = "cni/named" }', EXEC)
     lease = f"/var/lib/cni/networks/named/{alloc['NetworkStatus']['Address']}"
@@ -280,6 +294,7 @@ def test_a_cni_address_is_released_if_its_job_was_stopped_during_a_reboot(agent)
     purge(agent, "away")
 
 
+@pytest.mark.extended
 def test_a_container_that_has_ended_with_dockerd_loses_its_service(agent):
     run(agent, "ends", BRIDGE, container("t", more=service("ends", "host")))
     registered(agent, "ends")
@@ -290,6 +305,7 @@ def test_a_container_that_has_ended_with_dockerd_loses_its_service(agent):
     purge(agent, "ends")
 
 
+@pytest.mark.extended
 def test_a_holder_that_fails_last_leaves_no_unit(agent):
     alloc = run(agent, "last", BRIDGE, container("t"))
     pid = dockerd.api(agent.host, f"/containers/{holder_id(agent, alloc)}/json")["State"]["Pid"]

@@ -136,6 +136,7 @@ def test_consul_is_queried_with_the_tasks_own_token(agent, consul):
     wait_until(lambda: not consul.token_is_valid(token), what="the token to be gone")
 
 
+@pytest.mark.extended
 def test_many_keys_leave_connections_to_consul_for_other_jobs(agent, consul):
     """Consul accepts 200 connections from one address."""
     keys = '{{ range $i := loop 400 }}{{ keyOrDefault (print "app/k" $i) "" }}{{ end }}'
@@ -338,6 +339,7 @@ client {
 """
 
 
+@pytest.mark.extended
 def test_a_client_finds_a_server_in_another_datacenter_of_consul(fresh_host):
     """The server listens on several addresses, and Consul must check each port where it listens."""
     need_binary()

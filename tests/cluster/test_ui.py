@@ -95,6 +95,7 @@ def test_a_failing_job_is_found_read_and_reverted_on_a_phone(agent, page):
     purge(agent, "shop")
 
 
+@pytest.mark.extended
 def test_a_task_that_waits_for_its_restart_is_failing(agent, page):
     agent.run_job(job("loop", "exit 7", in_group='restart { delay = "10m" }'))
     page.open("/ui/jobs")
@@ -107,6 +108,7 @@ def test_a_task_that_waits_for_its_restart_is_failing(agent, page):
     purge(agent, "loop")
 
 
+@pytest.mark.extended
 def test_a_crashing_canary_cannot_be_promoted_and_its_revert_is_shown(agent, page):
     update = """
     update {
@@ -162,6 +164,7 @@ def test_a_running_allocation_with_a_failing_check_is_not_green(agent, page):
     purge(agent, "deaf")
 
 
+@pytest.mark.extended
 def test_a_periodic_job_shows_its_next_launch_and_a_new_artifact_url_in_one_line(agent, page):
     for version in (1, 2):
         agent.run_job(job("yearly", kind="batch", in_job='periodic { crons = ["0 12 9 6 *"] }',
@@ -209,6 +212,7 @@ def test_a_file_is_edited_planned_run_and_promoted(agent, page):
     purge(agent, "site")
 
 
+@pytest.mark.extended
 def test_an_edit_survives_live_updates_and_stale_health_is_grey(agent, page):
     deploy(agent, job("draft", in_group=QUICK))
     page.open("/ui/jobs/draft/definition")
@@ -224,6 +228,7 @@ def test_an_edit_survives_live_updates_and_stale_health_is_grey(agent, page):
     purge(agent, "draft")
 
 
+@pytest.mark.extended
 def test_a_silent_agent_turns_the_page_grey_until_it_responds(agent, page):
     deploy(agent, job("mute", in_group=QUICK))
     page.installClock()
@@ -252,6 +257,7 @@ def test_the_editor_keeps_hcl_variables_also_after_a_stop_and_start(agent, page)
     purge(agent, "vars")
 
 
+@pytest.mark.extended
 def test_a_job_whose_file_cannot_be_parsed_is_edited_as_json(agent, page):
     text = 'variable "m" { default = "" }\n' + job("v6", count=0, in_job="meta { m = var.m }")
     agent.cli("job", "run", "-detach", "-var", "m=[::1]:80", "-", stdin=text)
@@ -263,6 +269,7 @@ def test_a_job_whose_file_cannot_be_parsed_is_edited_as_json(agent, page):
     purge(agent, "v6")
 
 
+@pytest.mark.extended
 def test_a_slow_save_locks_its_form_and_leaves_other_pages_alone(agent, page):
     page.open("/ui/variables/new")
     page.fill("Path", "slow")
@@ -302,6 +309,7 @@ def test_unsaved_text_survives_navigation_and_changes_of_the_job(agent, page):
     assert page.evaluate("location.pathname").endswith("/definition")
 
 
+@pytest.mark.extended
 def test_a_collected_job_still_shows_its_cause(agent, page):
     once = "restart { attempts = 0 }\nreschedule { attempts = 0 }"
     agent.run_job(job("gone", "exit 4", kind="batch", in_group=once))
@@ -312,6 +320,7 @@ def test_a_collected_job_still_shows_its_cause(agent, page):
     page.see("code 4")
 
 
+@pytest.mark.extended
 def test_a_plan_explains_a_missing_volume(agent, page):
     page.open("/ui/jobs/run")
     page.edit(job("db", in_group='volume "v" {\n type = "host"\n source = "absent"\n}'))
@@ -347,6 +356,7 @@ def use_xterm_5(page, folder):
         page.serveFile(f"**/vendor/{name}", f"{folder}/{name}")
 
 
+@pytest.mark.extended
 def test_an_error_in_the_page_is_not_blamed_on_the_agent(agent, page):
     page.open("/")
     describe = """(async () => {{
@@ -365,6 +375,7 @@ def test_an_error_in_the_page_is_not_blamed_on_the_agent(agent, page):
 
 
 @pytest.mark.parametrize("xterm", ["built", "5"])
+@pytest.mark.extended
 def test_the_keyboard_reaches_a_log_that_follows_and_a_terminal(agent, page, xterm, tmp_path):
     if xterm == "5":
         use_xterm_5(page, tmp_path)
@@ -462,6 +473,7 @@ def test_every_page_shows_hostile_names_as_text_and_is_accessible(agent, page):
         page.check_layout(f"{number:02}")
 
 
+@pytest.mark.extended
 def test_a_stuck_csi_claim_leads_to_its_unhealthy_plugin(agent, page):
     """The responses about CSI are canned, so that no plugin has to run."""
     node = agent.get("/v1/nodes")[0]["ID"]
@@ -488,6 +500,7 @@ def test_a_stuck_csi_claim_leads_to_its_unhealthy_plugin(agent, page):
     page.see(name)
 
 
+@pytest.mark.extended
 def test_the_keyboard_finds_jobs_nodes_services_and_variables(agent, page):
     service = 'service {\n provider = "nomad"\n name = "needle-api"\n}'
     deploy(agent, job("needle", in_group=QUICK + service))
@@ -545,6 +558,7 @@ def simulated_job(name, count):
                     in_group="update { max_parallel = 0 }\nephemeral_disk { size = 101 }")
 
 
+@pytest.mark.extended
 def test_the_first_view_of_300_jobs_is_small_and_measures_few_nodes(agent, page):
     parsed = agent.put("/v1/jobs/parse", {"JobHCL": simulated_job("one", 1)})
     names = [f"service-{number}" for number in range(300)]
@@ -566,6 +580,7 @@ def test_the_first_view_of_300_jobs_is_small_and_measures_few_nodes(agent, page)
             agent.put(f"/v1/node/{node['ID']}/purge")
 
 
+@pytest.mark.extended
 def test_ten_thousand_allocations_come_by_events_and_few_are_drawn(agent, page):
     agent.run_job(simulated_job("many", 10000))
     page.open("/ui/jobs/many/allocations")

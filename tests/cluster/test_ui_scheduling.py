@@ -9,6 +9,8 @@ from cluster import Agent
 from conftest import need_binary
 from jobs import job, ready, with_device
 
+pytestmark = pytest.mark.extended
+
 CONFIG = """
 client {
   device "fpga0" {

@@ -235,6 +235,7 @@ def slow(agent, vault, database):
     return {name: (allocs[name], tokens[name]) for name in blocks}
 
 
+@pytest.mark.extended
 def test_a_token_near_its_maximum_is_replaced_before_a_start(agent, vault, slow):
     alloc, token = slow["capped"]
     wait_until(lambda: (vault.lookup_token(token) or {"ttl": 0})["ttl"] < 12, what="its last third")
@@ -592,6 +593,7 @@ EOT
 SEALED = """Vault "default" does not renew the task's token: HTTP status 503: Vault is sealed"""
 
 
+@pytest.mark.extended
 def test_a_task_logs_in_through_new_tokens_a_restart_a_seal_and_a_failover(agent, vault, database):
     """Vault drops a database user when the token that leased it expires. Each disruption begins
     when the tokens are new, and their successors are due 5 s before they expire."""

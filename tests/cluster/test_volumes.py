@@ -450,6 +450,7 @@ job "late" {
 """
 
 
+@pytest.mark.extended
 def test_a_container_in_a_bridge_outlasts_a_volume_that_is_late_after_a_reboot(agent):
     """The container that holds the network mounts nothing, so only the task has to try again."""
     host = agent.host

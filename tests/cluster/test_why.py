@@ -241,6 +241,7 @@ def test_causes_outlive_garbage_collection_and_a_restart(server):
     assert re.match(r'.*node "h3", which went down and was removed', why(server, "database"))
 
 
+@pytest.mark.extended
 def test_a_node_that_fails_together_with_the_leader_is_not_healthy(server, agents):
     def is_healthy():
         return diagnose(server, "bystander")["Health"] == "healthy"

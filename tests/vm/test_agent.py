@@ -114,6 +114,7 @@ def ended(alloc):
     return next(e for e in events if e["Type"] == "Terminated")
 
 
+@pytest.mark.extended
 def test_files_that_sessions_leave_in_memory_are_limited(agent, run_job):
     """The allocation of a task with 40 MiB has 112 MiB."""
     alloc = run_job("hoards", ["running"], "sleep", "1000", driver="exec")
@@ -123,6 +124,7 @@ def test_files_that_sessions_leave_in_memory_are_limited(agent, run_job):
     assert agent.run(*fill[:5], "cat", "/proc/1/comm") == "sleep\n"
 
 
+@pytest.mark.extended
 def test_a_download_has_a_memory_limit(agent, run_job):
     """Filling the limit takes an emulated CPU a minute, so it is lowered once it has been read."""
     listen = "import socket, signal; s = socket.create_server(('127.0.0.1', 7071)); "
@@ -140,6 +142,7 @@ def test_a_download_has_a_memory_limit(agent, run_job):
     agent.sh("systemctl stop silent")
 
 
+@pytest.mark.extended
 def test_usage_is_measured(agent, run_job):
     """alloc status -stats and the API, from the cgroup: memory, its peak, and CPU time."""
     work = "x=$(head -c 20000000 /dev/zero | tr '\\0' x); unset x; touch /alloc/ready; while :; do :; done"

@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Debian's own kernel accepts the rules of a bridge. The cluster tests use the host's kernel."""
 
+import pytest
 from test_agent import NOMAD, job_text, start_agent, until
+
+pytestmark = pytest.mark.extended
 
 CONFIG = 'client { bridge_network_subnet_ipv6 = "fd00:a::/64" }'
 GROUP = 'group "g" {\n network {\n mode = "bridge"\n port "p" { static = 7002 }\n }'

@@ -12,6 +12,8 @@ from conftest import LIVE
 from test_agent import NOMAD, job_text, start_agent, until
 from vm import BORROWED, ROOT, VM, programs
 
+pytestmark = pytest.mark.extended
+
 CONFIG = """
 plugin "usb" {
   config {

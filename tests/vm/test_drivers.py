@@ -9,6 +9,8 @@ import pytest
 from test_agent import NOMAD, ended, group_of, job_text, start_agent, until
 from vm import KEPT
 
+pytestmark = pytest.mark.extended
+
 EACH = pytest.mark.parametrize("driver", alike.DRIVERS)
 MB = 1 << 20
 SOON = 'delay = "15s"\n delay_function = "constant"\n unlimited = true'

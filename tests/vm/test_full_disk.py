@@ -6,6 +6,8 @@ from test_agent import NOMAD, job_text, start_agent, until
 from test_power import DATA, OPTIONS
 from vm import KEPT
 
+pytestmark = pytest.mark.extended
+
 # To the last megabyte, as somebody who is not root; then what is left for root, too.
 FILL = f"""
 install -d -o nobody {KEPT}/filled

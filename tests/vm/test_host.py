@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """dist/host on a machine that systemd runs, with plain cgroup v2: hosts there have limits too."""
 
+import pytest
 from vm import ROOT
+
+pytestmark = pytest.mark.extended
 
 HOST = f"{ROOT}/dist/host"
 

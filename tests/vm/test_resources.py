@@ -66,6 +66,7 @@ def test_shrinking_reclaims_the_cache_and_never_kills(agent):
     agent.sh(f"until {oom_kill} | grep 'memory limit 12 MiB'; do sleep 0.2; done")
 
 
+@pytest.mark.extended
 def test_a_refused_shrink_fails_its_deployment_and_is_reverted_in_place(agent):
     text = job_text("reverts", "/bin/sh", "-c", OBEY).replace('"batch"', '"service"')
     text = re.sub(r"reschedule {[^}]*}", "", text)
@@ -81,6 +82,7 @@ def test_a_refused_shrink_fails_its_deployment_and_is_reverted_in_place(agent):
     wait_for(agent, "reverts", '.ClientStatus == "complete"')
 
 
+@pytest.mark.extended
 def test_an_oom_kill_after_a_shrink_keeps_the_earlier_peak(agent):
     """The burst comes after the first sample of a service, and long before the second."""
     text = job_text("bursts", "/bin/sh", "-c", OBEY).replace('"batch"', '"service"')
@@ -93,6 +95,7 @@ def test_an_oom_kill_after_a_shrink_keeps_the_earlier_peak(agent):
     assert alloc["TaskStates"]["t"]["Usage"]["MemoryPeakBytes"] > 30 * MIB
 
 
+@pytest.mark.extended
 def test_the_usage_includes_the_last_moment_of_a_task(agent):
     script = "exec busybox dd if=/dev/zero of=data bs=24M count=1 oflag=direct"
     stat = "/sys/fs/cgroup$(cut -c4- /proc/self/cgroup)/cpu.stat"

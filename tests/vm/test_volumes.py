@@ -59,7 +59,15 @@ class Volumes:
         return code == 0
 
 
-@pytest.fixture(scope="module", params=DISKS, ids=["ext4", "xfs", "btrfs", "lvm"])
+def extended(*disks):
+    return [pytest.param(disk, marks=pytest.mark.extended) for disk in disks]
+
+
+@pytest.fixture(
+    scope="module",
+    params=[EXT4, *extended(XFS), BTRFS, *extended(LVM)],
+    ids=["ext4", "xfs", "btrfs", "lvm"],
+)
 def plugin(request, vm):
     """An agent whose volumes are on that disk."""
     name, prepare = KINDS[request.param]
@@ -155,6 +163,7 @@ def test_a_volume_that_claims_anothers_project_does_not_change_its_size(vm, plug
 
 
 @pytest.mark.parametrize("plugin", [EXT4, BTRFS], indirect=True, ids=["ext4", "btrfs"])
+@pytest.mark.extended
 def test_a_node_reports_whether_it_shares_a_volumes_directory(volume):
     """Otherwise a drain would delete the only copy."""
     volume.call("Create", 20)
@@ -164,6 +173,7 @@ def test_a_node_reports_whether_it_shares_a_volumes_directory(volume):
 
 
 @pytest.mark.parametrize("plugin", [LVM], indirect=True, ids=["lvm"])
+@pytest.mark.extended
 def test_a_thin_volume_is_not_far_larger_than_its_pool(volume):
     """Formatting alone would take the node's memory and fill the pool."""
     with pytest.raises(RuntimeError, match="10 times the size of its thin pool"):
@@ -187,6 +197,7 @@ def test_the_files_of_a_thin_volume_do_not_decide_its_type(vm, volume):
 
 
 @pytest.mark.parametrize("plugin", [LVM], indirect=True, ids=["lvm"])
+@pytest.mark.extended
 def test_a_thin_volume_may_have_xfs(vm, volume):
     volume.call("Create", 320, Parameters={"fs": "xfs"})
     volume.call("Snapshot", Snapshot="beside")
@@ -202,6 +213,7 @@ def test_a_parameter_cannot_forge_the_response_of_a_plugin(volume):
 
 
 @pytest.mark.parametrize("plugin", [XFS, BTRFS], indirect=True, ids=["xfs", "btrfs"])
+@pytest.mark.extended
 def test_a_copied_snapshot_has_every_kind_of_file(vm, plugin):
     volume = Volumes(vm, plugin if plugin == "quota" else "mkdir")
     volume.call("Create", 20)
@@ -247,6 +259,7 @@ def transfer(volume, archive, **source):
 
 
 @pytest.mark.parametrize("plugin", [XFS, BTRFS], indirect=True, ids=["xfs", "btrfs"])
+@pytest.mark.extended
 def test_a_volume_comes_from_another_node_with_its_snapshots(vm, volume):
     """The snapshots share unchanged data, as they did on the source node."""
     vm.sh(f"{MAKE}\ncat >/tmp/source.py <<'END'\n{SOURCE}\nEND")
