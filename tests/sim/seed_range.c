@@ -11,6 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/str.h"
+
 /* This function exists only in builds with a sanitizer. */
 extern void
 set_sanitizer_death_callback(void (*callback)(void)) __asm__("__sanitizer_set_death_callback")
@@ -70,28 +72,64 @@ static const struct seed_flag *find_flag(const struct seed_flag *flags, const ch
     return NULL;
 }
 
+/* `name` may be "all". Returns false if the program has no such feature. */
+static bool set_feature(const struct seed_flag *flags, struct str name, bool is_on)
+{
+    bool is_known = false;
+    for (; flags->name; flags++)
+        if (flags->feature && (str_eqz(name, "all") || str_eqz(name, flags->name + strlen("--")))) {
+            *flags->feature = is_on;
+            is_known = true;
+        }
+    return is_known;
+}
+
+static void disable_features(const struct seed_flag *flags, const char *list)
+{
+    for (const char *name = list; name;) {
+        const size_t length = strcspn(name, ",");
+        if (!set_feature(flags, str_n(name, length), false))
+            usage_error(list, "unknown feature");
+        name = name[length] ? name + length + 1 : NULL;
+    }
+}
+
+static void set_flag(const struct seed_flag *flags, const struct seed_flag *flag)
+{
+    if (flag->is_set && flag->feature)
+        disable_features(flags, "all");
+    if (flag->is_set)
+        *flag->is_set = true;
+    if (flag->feature)
+        *flag->feature = true;
+}
+
 struct seed_range seed_range_parse(int argc, char **argv, const struct seed_flag *flags)
 {
-    const char *first = "1", *count = "1", *failures = "0", *timing = "0";
+    const char *first = "1", *count = "1", *failures = "0", *timing = "0", *without = NULL;
     bool streams = false;
     const struct seed_flag common[] = {{"--seed", .value = &first},
                                        {"--seeds", .value = &count},
                                        {"--failures", .value = &failures},
                                        {"--timing", .value = &timing},
+                                       {"--without", .value = &without},
                                        {"--check-streams", .is_set = &streams},
                                        {0}};
+    (void)set_feature(flags, str_of("all"), true);
     for (int i = 1; i < argc; i++) {
         const struct seed_flag *flag = find_flag(common, argv[i]);
         if (!flag)
             flag = find_flag(flags, argv[i]);
         if (!flag)
             usage_error(argv[i], "unknown flag");
-        if (flag->is_set)
-            *flag->is_set = true;
+        if (!flag->value)
+            set_flag(flags, flag);
         else if (i + 1 < argc)
             *flag->value = argv[++i];
         else
             usage_error(argv[i], "the flag needs an argument");
+        if (flag->value == &without)
+            disable_features(flags, without);
     }
     struct seed_range range = {.first = seed_range_number(first),
                                .count = seed_range_number(count),
@@ -159,12 +197,13 @@ void seed_range_run(struct seed_range *range, seed_run_cb run, void *ctx)
     crash_line_length = 0;
 }
 
-void seed_range_summary(const struct seed_range *range, const char *format, ...)
+void seed_range_summary(const struct seed_range *range, uint64_t steps, const char *format, ...)
 {
     va_list arguments;
     printf("seeds %" PRIu64 "..%" PRIu64 ": history %016" PRIx64 ", schedule %016" PRIx64 ", ",
            range->first, range->first + range->done - 1, range->digest.history,
            range->digest.schedule);
+    printf("%" PRIu64 " steps, ", steps);
     va_start(arguments, format);
     vprintf(format, arguments);
     va_end(arguments);

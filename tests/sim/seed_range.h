@@ -31,11 +31,14 @@ struct seed_range {
     struct digest digest; /* The sums of the seeds' digests. */
 };
 
-/* A flag of one program. Exactly one of `is_set` and `value` is not NULL. */
+/* A flag of one program. A feature is on unless `--without NAME[,NAME...]` or `--without all` turns
+ * it off, and a later `--NAME` turns it on again. A flag with both `is_set` and `feature` selects a
+ * scenario for that feature alone, so it also turns the other features off. */
 struct seed_flag {
     const char *name;
     bool *is_set;       /* The flag takes no argument. */
     const char **value; /* The flag takes one argument. */
+    bool *feature;
 };
 
 /* `flags` ends with an entry whose name is NULL. An unknown flag or a malformed number ends the
@@ -50,9 +53,10 @@ uint64_t seed_range_number(const char *text);
 typedef bool (*seed_run_cb)(struct seed seed, void *ctx);
 void seed_range_run(struct seed_range *range, seed_run_cb run, void *ctx);
 
-/* Prints the summary line: "seeds FIRST..LAST: history HEX, schedule HEX, " and then the text. */
-__attribute__((format(printf, 2, 3))) void seed_range_summary(const struct seed_range *range,
-                                                              const char *format, ...);
+/* Prints the summary line: "seeds FIRST..LAST: history HEX, schedule HEX, N steps, " and then the
+ * text. `steps` is the number of simulated events, which must be the same in every build. */
+__attribute__((format(printf, 3, 4))) void
+seed_range_summary(const struct seed_range *range, uint64_t steps, const char *format, ...);
 
 /* Prints the result of a test case in the format of cmocka, and returns `passed`. */
 bool seed_range_report(const char *name, bool passed);

@@ -417,6 +417,7 @@ static void sim_free(struct sim *s)
 
 struct totals {
     size_t acked, reads, elections, crashes, changes, installs, loads, faults;
+    uint64_t turns; /* Each turn simulates one millisecond of the whole cluster. */
 };
 
 static bool verbose_flag;
@@ -436,6 +437,7 @@ static bool run_seed(struct seed seed, void *ctx)
     if (!s.failure[0])
         rules_end(&s, acked);
     t->acked += s.acked.n;
+    t->turns += s.now;
     t->reads += s.reads;
     t->changes += s.changes;
     t->loads += s.loads;
@@ -458,7 +460,7 @@ int main(int argc, char **argv)
     log_set_level(LOGL_ERROR);
     seed_range_run(&range, run_seed, &t);
     seed_range_summary(
-        &range,
+        &range, t.turns,
         "%zu acknowledged, %zu read, %zu elections, %zu changes of "
         "servers, %zu crashes, %zu disk faults, %zu snapshots installed, %zu batches read back",
         t.acked, t.reads, t.elections, t.changes, t.crashes, t.faults, t.installs, t.loads);

@@ -74,6 +74,8 @@ static void add_volume(struct arena *a, struct task_group *group, const char *so
 /* Each submission replaces the allocations. */
 static void submit_job(struct region *g, const struct job_row *row)
 {
+    static struct constraint csi_hosts = {
+        .ltarget = "${node.unique.name}", .operand = "regexp", .rtarget = "^host-[0-4]$"};
     struct rpc_call *call = launcher_call(row->id, NULL, MAX(row->count, (int64_t)1));
     struct arena *a = call->arena;
     struct job *j = job_with_command(call);
@@ -81,6 +83,7 @@ static void submit_job(struct region *g, const struct job_row *row)
     struct task *t = group->tasks.items[0];
     j->parameterized = NULL;
     j->type = row->count ? JOB_SERVICE : JOB_SYSTEM;
+    objs_add(a, &j->constraints, &csi_hosts);
     group->reschedule = NULL;
     group->update = model_new(&update_strategy_schema, a);
     group->update->max_parallel = 0;
@@ -123,6 +126,27 @@ void csi_users_stop_all(struct region *g)
 {
     for (size_t i = PLUGIN_JOBS; i < ARRAY_LEN(jobs); i++)
         stop_job(g, &jobs[i]);
+}
+
+void csi_users_restore_plugins(struct region *g)
+{
+    cleanup_snap struct snap *snap = state_pin(g->w.v.state);
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_JOBS);
+    for (const struct job *j; (j = state_next(&it));) {
+        if (job_has_csi_plugin(j))
+            continue;
+        struct rpc_call *call = world_call("Job.Deregister");
+        rpc_common_of(call)->ns = arena_strdup(call->arena, j->ns);
+        ((struct job_deregister_args *)call->args)->job_id = arena_strdup(call->arena, j->id);
+        world_send(&g->w, call);
+    }
+    for (size_t i = 0; i < CSI_HOSTS; i++) {
+        host_boot(&g->w.hosts[i]);
+        people_end_drain(&g->w, &g->w.hosts[i]);
+    }
+    for (size_t i = 0; i < PLUGIN_JOBS; i++)
+        submit_job(g, &jobs[i]);
 }
 
 /* The operator keeps the machine off until the request has had its effect. */

@@ -180,5 +180,7 @@ bool csi_storage_report(void); /* It returns false if the seeds have missed an i
 void csi_users_submit_all(struct region *g);
 void csi_users_act(struct region *g);
 void csi_users_stop_all(struct region *g);
+/* Boots the hosts of the plugins, stops all other jobs, and submits the plugins again. */
+void csi_users_restore_plugins(struct region *g);
 void csi_users_check_running(struct region *g);
 void csi_users_check_released(struct region *g);

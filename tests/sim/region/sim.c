@@ -2,7 +2,8 @@
 /* Whole regions in one process and virtual time: three or five servers, a hundred clients, people
  * who change their minds. Links are cut, servers are killed, paused and lose power, disks are slow,
  * clocks jump; then all heals. A seed decides everything, and a failing one is printed.
- *   region_sim [--seed FIRST] [--seeds N] [--failures N] [--verbose] [--trace] */
+ *   region_sim [--seed FIRST] [--seeds N] [--failures N] [--verbose] [--trace] [--csi]
+ *              [--without FEATURES] */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -17,7 +18,7 @@
 
 enum { SPIN = 200000 };
 
-static bool verbose;
+static bool verbose, allows_csi, runs_only_csi;
 static struct region the_region;
 
 struct totals {
@@ -84,7 +85,7 @@ static void on_people(void *ctx)
     const uint64_t user = world_decide(w, "user", 10);
     if (world_has_csi)
         csi_users_act(g);
-    else
+    if (!runs_only_csi)
         (user > 2 ? people_act : user ? people_keep_deployments : people_keep_secrets)(w);
     if (world_resizes && world_decide(w, "resize", 2))
         people_resize_job(w);
@@ -182,9 +183,11 @@ static void begin(struct region *g, struct seed seed)
     box_set_outside(&g->w.v.env);
     init_streams(g);
     g->n = venv_roll(&g->w.v, 2) ? 3 : 5;
-    g->w.n_hosts = world_has_csi ? CSI_HOSTS : AGENTS;
+    g->w.n_hosts = runs_only_csi ? CSI_HOSTS : AGENTS;
     g->w.crowd = 1 + (int64_t)venv_roll(&g->w.v, venv_roll(&g->w.v, 2) ? 3 : 12);
     set_weather(g);
+    /* Servers do not lose all their disks in a history with CSI, so some histories omit it. */
+    world_has_csi = runs_only_csi || (allows_csi && !(g->restores && venv_roll(&g->w.v, 3)));
     for (size_t i = 0; i < g->n; i++) {
         voter_init(g, i);
         voter_start(&g->voters[i]);
@@ -257,6 +260,8 @@ static void rest(struct region *g)
     g->w.v.state = region_leader(g)->v.state;
     g->w.v.choices = random_stream_named(g->seed.scenario, "cleanup", 0);
     people_rest(&g->w);
+    if (world_has_csi) /* check_rest() cannot tell whether a node can mount a volume. */
+        csi_users_stop_all(g);
     run(g,
         30 * NSEC_SEC); /* Failed deployments heal without the operator, as check_state() sees. */
     if (g->w.failure[0])
@@ -299,6 +304,13 @@ static void rest_csi(struct region *g)
     run_csi_step(g, csi_users_stop_all, REST);
     run_csi_step(g, csi_users_check_released, 0);
     run_csi_step(g, rules_end, 0);
+}
+
+/* The users have stopped already, but their plugins may have lacked a node or capacity. */
+static void release_csi_volumes(struct region *g)
+{
+    run_csi_step(g, csi_users_restore_plugins, 2 * REST);
+    run_csi_step(g, csi_users_check_released, 0);
 }
 
 static void end(struct region *g)
@@ -356,14 +368,17 @@ static bool run_seed(struct seed seed, void *ctx)
     if (world_has_csi) {
         csi_storage_reset(g);
         run_csi_step(g, csi_users_submit_all, 5 * NSEC_SEC);
-        g->calm *= 4; /* Nodes have to be cut off for long enough to be lost. */
     }
+    if (runs_only_csi)
+        g->calm *= 4; /* Nodes have to be cut off for long enough to be lost. */
     trouble_start(g);
     on_people(g);
-    run(g, world_has_csi ? 5 * CHAOS : CHAOS);
+    run(g, runs_only_csi ? 5 * CHAOS : CHAOS);
     t->moves += world_rebalances ? count_moves(g) : 0;
     if (!g->w.failure[0])
-        (world_has_csi ? rest_csi : rest)(g);
+        (runs_only_csi ? rest_csi : rest)(g);
+    if (!g->w.failure[0] && world_has_csi && !runs_only_csi)
+        release_csi_volumes(g);
     bool ok = !g->w.failure[0];
     if (!ok)
         printf("seed %" PRIu64 ": after %.3f s, %s\n", seed.scenario,
@@ -384,18 +399,18 @@ int main(int argc, char **argv)
 {
     const struct seed_flag flags[] = {{"--verbose", &verbose},
                                       {"--trace", &world_tracing},
-                                      {"--resize", &world_resizes},
-                                      {"--preempt", &world_preempts},
-                                      {"--devices", &world_has_devices},
-                                      {"--queues", &world_has_queues},
-                                      {"--rebalance", &world_rebalances},
-                                      {"--csi", &world_has_csi},
+                                      {"--resize", .feature = &world_resizes},
+                                      {"--preempt", .feature = &world_preempts},
+                                      {"--devices", .feature = &world_has_devices},
+                                      {"--queues", .feature = &world_has_queues},
+                                      {"--rebalance", .feature = &world_rebalances},
+                                      {"--csi", &runs_only_csi, .feature = &allows_csi},
                                       {0}};
     struct seed_range range = seed_range_parse(argc, argv, flags);
     struct totals t = {0};
     log_set_level(verbose ? LOGL_WARN : LOGL_ERROR + 1);
     seed_range_run(&range, run_seed, &t);
-    seed_range_summary(&range,
+    seed_range_summary(&range, venv_count_steps(),
                        "%" PRIu64 " entries, %" PRIu64 " elections, %" PRIu64 " crashes, %" PRIu64
                        " deaths of client agents, %" PRIu64 " calls, %" PRIu64 " of them lost",
                        t.entries, t.elections, t.crashes, t.deaths, t.calls, t.lost);
@@ -403,6 +418,6 @@ int main(int argc, char **argv)
         seed_range_report("a_region_in_trouble_keeps_its_word_and_recovers", !range.failed);
     if (range.count < SEEDS_FOR_COVERAGE)
         return !ok;
-    return !(report_preemptions() && (!world_has_csi || csi_storage_report()) &&
+    return !(report_preemptions() && (!runs_only_csi || csi_storage_report()) &&
              (!world_rebalances || report_moves(&t)) && ok);
 }

@@ -595,7 +595,7 @@ int main(int argc, char **argv)
     log_set_level(LOGL_ERROR + 1);
     find_all();
     seed_range_run(&range, live, &api);
-    seed_range_summary(&range, "%zu methods and routes", all.n);
+    seed_range_summary(&range, venv_count_steps(), "%zu methods and routes", all.n);
     bool ok = seed_range_report("whatever_is_missing_nothing_crashes", !range.failed);
     if (coverage)
         ok &= seed_range_report("every_method_and_every_route_is_answered", all_answered());

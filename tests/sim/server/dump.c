@@ -90,6 +90,8 @@ static void trace_plan(const struct world *w, const struct command *c)
     }
     for (size_t i = 0; i < c->plan.inplace.n; i++)
         printf("; update %.8s in place", UUID_Z(&c->plan.inplace.items[i]));
+    for (size_t i = 0; i < c->plan.resizes.n; i++)
+        printf("; resize %.8s", UUID_Z(&c->plan.resizes.items[i]));
     for (size_t i = 0; i < c->plan.unknown.n; i++)
         printf("; mark %.8s unknown", UUID_Z(&c->plan.unknown.items[i]));
     printf("%s%s", c->plan.begun ? "; begin a deployment" : "",

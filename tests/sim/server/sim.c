@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Random histories of a cluster, and a server that is killed at every entry of each.
  *   server_sim [--seed FIRST] [--seeds N] [--failures N] [--no-kills] [--coverage] [--verbose]
- *              [--dump] [--trace] [--write PATH] [--lose-drained] */
+ *              [--dump] [--trace] [--write PATH] [--lose-drained] [--without FEATURES] */
 #include <errno.h>
 #include <stdio.h>
 
@@ -261,7 +261,7 @@ static void run_history(struct history *h, struct totals *t)
 {
     static struct world w;
     world_init(&w, h->seed.timing, START, NULL, 0);
-    w.v.hashes = true;
+    w.v.hashes = !no_kills || golden; /* Only a replay compares them. */
     w.v.refuse = h->seed.scenario % 3 == 0 ? 15 : 0;
     w.rogues = h->seed.scenario % 2;
     w.loses_drained_nodes = lose_drained;
@@ -387,20 +387,20 @@ int main(int argc, char **argv)
                                       {"--no-kills", &no_kills},
                                       {"--lose-drained", &lose_drained},
                                       {"--coverage", &coverage},
-                                      {"--enroll", &enrolls},
-                                      {"--resize", &world_resizes},
-                                      {"--preempt", &world_preempts},
-                                      {"--devices", &world_has_devices},
-                                      {"--queues", &world_has_queues},
-                                      {"--rebalance", &world_rebalances},
-                                      {"--csi", &world_has_csi},
+                                      {"--enroll", .feature = &enrolls},
+                                      {"--resize", .feature = &world_resizes},
+                                      {"--preempt", .feature = &world_preempts},
+                                      {"--devices", .feature = &world_has_devices},
+                                      {"--queues", .feature = &world_has_queues},
+                                      {"--rebalance", .feature = &world_rebalances},
+                                      {"--csi", .feature = &world_has_csi},
                                       {"--write", .value = &golden},
                                       {0}};
     struct seed_range range = seed_range_parse(argc, argv, flags);
     struct totals t = {0};
     log_set_level(verbose ? LOGL_WARN : LOGL_ERROR + 1);
     seed_range_run(&range, run_seed, &t);
-    seed_range_summary(&range,
+    seed_range_summary(&range, venv_count_steps(),
                        "%llu entries, %llu kills, %llu leaderships, %llu placements refused",
                        (unsigned long long)t.all, (unsigned long long)t.forks,
                        (unsigned long long)t.leads, (unsigned long long)t.drops);

@@ -398,7 +398,7 @@ int main(int argc, char **argv)
     struct totals t = {.actions = seed_range_number(actions)};
     log_set_level(LOGL_ERROR + 1);
     seed_range_run(&range, explore_setting, &t);
-    seed_range_summary(&range, "%llu states", (unsigned long long)t.states);
+    seed_range_summary(&range, venv_count_steps(), "%llu states", (unsigned long long)t.states);
     return !seed_range_report("every_history_of_a_small_job_keeps_the_rules_of_updates",
                               !range.failed);
 }

@@ -119,7 +119,7 @@ void people_act(struct world *w);
 /* Somebody acts on a node or an allocation, and leaves the jobs alone. */
 void people_disturb(struct world *w);
 void people_end_drain(struct world *w, const struct host *h); /* The node becomes eligible. */
-/* With --csi, region_sim runs only CSI plugins and their users, and server_sim adds some. */
+/* The history has CSI plugins, volumes and their users. */
 extern bool world_has_csi;
 void people_end_csi(struct world *w);
 void host_add_csi_plugin(struct world *w, struct arena *a, struct node *n);

@@ -264,7 +264,7 @@ int main(int argc, char **argv)
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     rpc_register_endpoint(world_table(), &identity_endpoint, NULL);
     seed_range_run(&range, run_seed, &totals);
-    seed_range_summary(&range,
+    seed_range_summary(&range, venv_count_steps(),
                        "%" PRIu64 " faults, %" PRIu64 " credentials, %" PRIu64 " starts, %" PRIu64
                        " signals",
                        totals.faults, totals.issued, totals.starts, totals.signals);

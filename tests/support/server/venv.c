@@ -92,6 +92,13 @@ nsec_t venv_next(const struct venv *v)
     return v->heap.n ? v->heap.items[0]->at : INT64_MAX;
 }
 
+static _Thread_local uint64_t total_steps;
+
+uint64_t venv_count_steps(void)
+{
+    return total_steps;
+}
+
 bool venv_step(struct venv *v)
 {
     if (!v->heap.n)
@@ -101,6 +108,7 @@ bool venv_step(struct venv *v)
     void *ctx = t->ctx;
     v->now = MAX(v->now, t->at);
     v->seen++;
+    total_steps++;
     drop(v, t);
     cb(ctx);
     return true;

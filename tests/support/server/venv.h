@@ -54,6 +54,8 @@ uint64_t venv_roll(struct venv *v, uint64_t n); /* 0 .. n-1 */
 nsec_t venv_next(const struct venv *v); /* when the next event is due; INT64_MAX: there is none */
 /* Handles one event; false: there is none. */
 bool venv_step(struct venv *v);
+/* Returns the number of events that all environments of this thread have handled. */
+uint64_t venv_count_steps(void);
 /* All events up to the time, which is then now. */
 void venv_run(struct venv *v, nsec_t until);
 /* All that is due now, later ones not. */
