@@ -92,7 +92,6 @@ static void rendered_cb(struct task_templates *tt, int r, const char *why, bool 
         return;
     }
     tt->failures = 0;
-    templates_store_marks(tt);
     for (size_t i = 0; tt->state == TEMPLATES_AWAITED && i < tt->n; i++) {
         cleanup_free char *error = tt->items[i].falls_back ? NULL : take_ptr(tt->items[i].error);
         if (error) {

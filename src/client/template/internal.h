@@ -184,6 +184,10 @@ void template_dep_forget_list(struct template_dep *n);
 /* ---- stored_marks.c ---- */
 /* Stores which files are in place and which scripts have not ended, for an agent restart. */
 void templates_store_marks(struct task_templates *tt);
+/* Returns the template's render_file.intent_name, or NULL if memory is short. */
+const char *task_template_intent_name(const struct task_template *tpl, struct arena *a);
+/* Removes the intent of a rendering whose result has been applied and stored. */
+void task_template_clear_intent(const struct task_template *tpl, const struct render_file *f);
 /* Returns whether marks are stored. If so, the host has not rebooted and the files still exist. */
 bool templates_have_stored_marks(const struct task_runner *tr);
 /* Sets `notify_deadline` and stores it. */

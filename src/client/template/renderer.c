@@ -7,17 +7,27 @@
 #include <sys/wait.h>
 
 #include "base/hash.h"
+#include "client/env/memory_file.h"
 #include "client/env/secrets.h"
 #include "client/template/env_file.h"
 #include "client/template/members.h"
 #include "client/template/source.h"
 #include "client/template/spawn.h"
 #include "lazy/lazy.h"
+#include "model/table.h"
 #include "vault/api.h"
 
 enum { FILE_MAX = 32 << 20, INPUTS_MAX = 64 << 20, ROUNDS_MAX = 32 };
 /* A file costs this much beside its bytes, so that the budget also limits how many are opened. */
 enum { FILE_OVERHEAD = 4096 };
+
+#define S struct render_marks
+static const struct field marks_fields[] = {
+    F(1, inputs, "Inputs", NULL, FT_UINT, CHG_NONE),
+    F(2, output, "Output", NULL, FT_UINT, CHG_NONE),
+};
+SCHEMA(render_marks_schema, "RenderMarks", marks_fields);
+#undef S
 
 struct budget render_input_budget(void)
 {
@@ -296,6 +306,9 @@ static void write_output(const struct render_job *j, struct arena *a, struct ren
         return;
     struct alloc_file_owner own = f->own;
     own.mode &= 0777; /* The job chooses both the content and the owner, who may be root. */
+    f->has_intent = f->intent_name;
+    if (f->has_intent)
+        memory_file_write(&j->dir, f->intent_name, &render_marks_schema, &f->marks);
     if (alloc_file_write(&j->dir, j->root.task, f->dest, f->output, &own, &err) < 0) {
         f->marks = (struct render_marks){0};
         f->error = nonull(arena_strdup(a, err.text));

@@ -18,6 +18,7 @@ enum { RENDER_ENV_MAX = 2 << 20 };
 struct render_marks {
     uint64_t inputs, output;
 };
+extern const struct schema render_marks_schema;
 
 /* One template to render, with its paths interpolated. */
 struct render_file {
@@ -31,6 +32,10 @@ struct render_file {
     bool has_last_inputs;
     /* The marks of the existing file, which is not rewritten if it is unchanged. */
     struct render_marks known;
+    /* Unless this is NULL, the new marks go to the memory file of this name before the destination
+     * is replaced. */
+    const char *intent_name;
+    bool has_intent; /* That memory file has been written. */
     /* The result is one of `missing`, `error`, or `marks` together with `output`. */
     struct strs missing;     /* The keys that have no value yet. */
     struct strs secret_keys; /* Those of `missing` that must not be shown, in the same order. */

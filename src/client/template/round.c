@@ -129,6 +129,9 @@ static int fill_file(const struct task_template *tpl, struct round *r, const str
                               .known = tpl->marks};
     if (t->envvars && !(f->env_name = arena_strdup(r->a, nonull(t->dest))))
         return -ENOMEM;
+    if ((tpl->marks.output || task_template_seen(tpl).output) &&
+        !(f->intent_name = task_template_intent_name(tpl, r->a)))
+        return -ENOMEM;
     int e = fill_values(tpl, r, f, err);
     if (e == 0 && !isempty(t->source)) { /* The renderer resolves this path and reads the file. */
         f->source = arena_strdup(r->a, task_env_replace(host, r->a, t->source));
@@ -177,6 +180,15 @@ static int fill_job(struct task_templates *tt, struct round *r, struct err *err)
 
 /* ---- running ---- */
 
+static void apply_results(struct task_templates *tt, const struct round *r)
+{
+    for (size_t i = 0; i < r->job.n; i++)
+        task_template_apply(&tt->items[r->which[i]], &r->job.files[i]);
+    templates_store_marks(tt);
+    for (size_t i = 0; i < r->job.n; i++)
+        task_template_clear_intent(&tt->items[r->which[i]], &r->job.files[i]);
+}
+
 static void on_rendered(struct env_work *w, struct client_env *env)
 {
     struct round *r = container_of(w, struct round, work);
@@ -189,8 +201,8 @@ static void on_rendered(struct env_work *w, struct client_env *env)
     if (tt && tt->round == r) { /* Otherwise it was cancelled, and perhaps restarted. */
         tt->round = NULL;
         tt->needs_libraries |= r->job.needs_libraries;
-        for (size_t i = 0; r->error == 0 && i < r->job.n; i++)
-            task_template_apply(&tt->items[r->which[i]], &r->job.files[i]);
+        if (r->error == 0)
+            apply_results(tt, r);
         systemd_credentials_refresh(tr);
         r->done(tt, r->error, r->err.text, r->is_final);
     }

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A file is replaced some time before its task is notified. If the agent ends in between and the
  * value changes back, the record says that the task knows the right content, and only these marks
- * show that the file has another one. They also name the scripts that have ended with the agent. */
+ * show that the file has another one. They also name the scripts that have ended with the agent.
+ *
+ * A thread replaces the file, and the agent may end before the event loop stores its marks. The
+ * thread therefore first writes an intent. While that exists, the file's content is unknown. */
+#include "client/env/memory_file.h"
 #include "client/template/internal.h"
 #include "model/table.h"
 
@@ -48,6 +52,25 @@ void task_template_set_deadline(struct task_template *tpl, nsec_t until)
     templates_store_marks(tpl->all);
 }
 
+const char *task_template_intent_name(const struct task_template *tpl, struct arena *a)
+{
+    const char *task = tpl->all->tr->task->name;
+    return arena_printf(a, ".intent-%td-%016llx", tpl - tpl->all->items,
+                        (unsigned long long)hash_bytes(task, strlen(task), 1));
+}
+
+void task_template_clear_intent(const struct task_template *tpl, const struct render_file *f)
+{
+    if (f->has_intent && f->marks.output && tpl->marks.output == f->marks.output)
+        memory_file_remove(&tpl->all->tr->ctx->dir, f->intent_name);
+}
+
+static bool has_intent(const struct task_template *tpl, struct arena *a)
+{
+    const char *name = a ? task_template_intent_name(tpl, a) : NULL;
+    return name && memory_file_read(&tpl->all->tr->ctx->dir, name, &render_marks_schema, a);
+}
+
 bool templates_have_stored_marks(const struct task_runner *tr)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -62,7 +85,8 @@ void templates_restore_marks(struct task_templates *tt)
         stored = NULL;
     for (size_t i = 0; i < tt->n; i++) {
         const struct render_marks seen = task_template_seen(&tt->items[i]);
-        if (!stored || (uint64_t)stored->outputs.items[i] == seen.output)
+        if ((!stored || (uint64_t)stored->outputs.items[i] == seen.output) &&
+            !has_intent(&tt->items[i], a))
             tt->items[i].marks = seen;
         tt->items[i].awaits_script = stored && stored->scripts.items[i];
         if (stored && i < stored->deadlines.n)
