@@ -13,7 +13,7 @@
 
 struct scene scene;
 
-static bool verbose;
+static bool verbose, runs_stories;
 static const char *hours = "48";
 
 struct env_timer *scene_later(nsec_t delay, void (*cb)(void *ctx), void *ctx)
@@ -255,15 +255,31 @@ static bool run_seed(struct seed seed, void *ctx)
     return has_passed;
 }
 
+static bool run_stories(struct seed seed, void *ctx)
+{
+    bool have_passed = true;
+    world_resizes = true;
+    for (const struct story *s = stories; s->name; s++) {
+        setup_scene(seed, &(struct identity){0});
+        s->run();
+        if (scene.w.failure[0])
+            printf("seed %" PRIu64 ": %s: %s\n", seed.scenario, s->name, scene.w.failure);
+        have_passed &= seed_range_report(s->name, !scene.w.failure[0]);
+        teardown_scene();
+    }
+    return have_passed;
+}
+
 int main(int argc, char **argv)
 {
     static struct scene totals;
-    const struct seed_flag flags[] = {{"--verbose", &verbose}, {"--hours", NULL, &hours}, {0}};
+    const struct seed_flag flags[] = {
+        {"--verbose", &verbose}, {"--hours", NULL, &hours}, {"--stories", &runs_stories}, {0}};
     struct seed_range range = seed_range_parse(argc, argv, flags);
     log_set_level(verbose ? LOGL_INFO : LOGL_ERROR + 1);
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     rpc_register_endpoint(world_table(), &identity_endpoint, NULL);
-    seed_range_run(&range, run_seed, &totals);
+    seed_range_run(&range, runs_stories ? run_stories : run_seed, &totals);
     seed_range_summary(&range, venv_count_steps(),
                        "%" PRIu64 " faults, %" PRIu64 " credentials, %" PRIu64 " starts, %" PRIu64
                        " signals",

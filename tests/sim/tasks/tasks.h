@@ -126,6 +126,17 @@ const char *job_name(const char *id);
 void jobs_register(void);
 /* Registers a new version of the job "web". The checks of a broken one never pass. */
 void jobs_deploy(bool is_broken);
+/* Registers the job "db" for the second machine. It renders the template to local/word. */
+void jobs_register_for_story(const char *text);
+
+/* ---- stories.c ---- */
+
+/* A story begins with idle machines, and reports a failure with world_fail(). */
+struct story {
+    const char *name; /* It is NULL at the end of the list. */
+    void (*run)(void);
+};
+extern const struct story stories[];
 
 /* ---- rules.c: each function fails the run if its invariant is violated ---- */
 
