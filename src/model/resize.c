@@ -81,6 +81,28 @@ struct capacity resources_growth(const struct allocated_resources *from,
                              .memory_mb = MAX(after.memory_mb - before.memory_mb, (int64_t)0)};
 }
 
+struct capacity resources_rebase_resize(struct allocated_resources *planned,
+                                        const struct allocated_resources *current)
+{
+    for (size_t i = 0; i < planned->tasks.n; i++) {
+        struct allocated_task *t = planned->tasks.items[i].value;
+        const struct allocated_task *now = omap_get(&current->tasks, planned->tasks.items[i].key);
+        if (t->memory && now && now->memory)
+            t->memory->held_mb = memory_with_held(now->memory).mb;
+    }
+    return resources_growth(current, planned);
+}
+
+bool resources_hold_memory(const struct allocated_resources *r)
+{
+    for (size_t i = 0; r && i < r->tasks.n; i++) {
+        const struct allocated_task *t = r->tasks.items[i].value;
+        if (t->memory && t->memory->held_mb)
+            return true;
+    }
+    return false;
+}
+
 bool alloc_release_held_memory(struct allocation *a)
 {
     bool any = false;

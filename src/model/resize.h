@@ -37,6 +37,11 @@ static inline bool is_done_before_resize(const struct job *j, const struct alloc
  * `index`. Either group may be NULL. Returns whether anything has changed. */
 bool resources_resize(struct allocated_resources *r, const struct task_group *old,
                       const struct task_group *fresh, uint64_t index);
+/* Updates the memory that the result of a planned resize holds, because `current` may have released
+ * some since. Returns the growth from `current`. */
+struct capacity resources_rebase_resize(struct allocated_resources *planned,
+                                        const struct allocated_resources *current);
+bool resources_hold_memory(const struct allocated_resources *r);
 /* Returns how much more CPU and memory `to` needs than `from`. No member is negative. */
 struct capacity resources_growth(const struct allocated_resources *from,
                                  const struct allocated_resources *to);

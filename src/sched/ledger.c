@@ -2,17 +2,20 @@
 #include <errno.h>
 
 #include "model/preemption.h"
+#include "model/resize.h"
 #include "sched/ledger_impl.h"
 #include "sched/sched.h"
 
 struct claim {
     struct uuid id; /* of the allocation */
     bool stop, unstarted;
-    bool is_growth; /* The claim has only `slot`, `use` and `receipts`. */
+    bool is_growth; /* The claim has only `slot`, `use`, `planned` and `receipts`. */
     uint32_t slot;
     struct members *job;
     uint16_t group;
     struct capacity use;
+    struct allocated_resources *planned; /* It is a copy of resize_request.planned in `arena`. */
+    struct arena *arena;
     int64_t priority;
     struct uuids awaited; /* The placement waits for these, which include its victims. */
     held_items items;
@@ -48,6 +51,7 @@ static void claim_free_cb(void *p)
     struct claim *c = p;
     vec_free(&c->items);
     free(c->awaited.items);
+    arena_free(c->arena);
     for (size_t i = 0; i < N_COUNTABLES; i++)
         if (c->receipts[i])
             free(c->receipts[i]);
@@ -494,15 +498,26 @@ static void claim_undo(struct ledger *l, struct claim *c)
     claim_free_cb(c);
 }
 
+static void rebase_growth(struct ledger *l, struct claim *c, const struct allocation *fresh)
+{
+    if (!c->planned)
+        return;
+    count_growth(l, c, -1);
+    c->use = resources_rebase_resize(c->planned, fresh->resources);
+    count_growth(l, c, 1);
+}
+
 /* A client's report may arrive before the resize, and must not end the claim of its growth. */
 static struct claim *take_claim(struct ledger *l, const struct allocation *old,
                                 const struct allocation *fresh)
 {
     const struct str key = uuid_key(&(fresh ? fresh : old)->id);
-    const struct claim *c = map_get(&l->claims, key);
-    if (!c || (c->is_growth && old && fresh && old->job_version == fresh->job_version))
+    struct claim *c = map_get(&l->claims, key);
+    if (c && c->is_growth && old && fresh && old->job_version == fresh->job_version) {
+        rebase_growth(l, c, fresh);
         return NULL;
-    return map_del(&l->claims, key);
+    }
+    return c ? map_del(&l->claims, key) : NULL;
 }
 
 int ledger_alloc(struct ledger *l, const struct allocation *old, const struct allocation *fresh)
@@ -596,8 +611,10 @@ int ledger_claim_growth(struct ledger *l, const struct resize_request *q)
     if (!c)
         return -ENOMEM;
     *c = (struct claim){.id = q->alloc->id, .is_growth = true, .slot = slot, .use = q->growth};
-    if (map_put(&l->claims, uuid_key(&c->id), c, NULL) < 0) {
-        free(c);
+    if (q->planned && (c->arena = arena_new(0)))
+        c->planned = model_copy(&allocated_resources_schema, c->arena, q->planned);
+    if ((q->planned && !c->planned) || map_put(&l->claims, uuid_key(&c->id), c, NULL) < 0) {
+        claim_free_cb(c);
         return -ENOMEM;
     }
     count_growth(l, c, 1);

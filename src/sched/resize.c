@@ -128,7 +128,7 @@ static int reserve_growth(struct reconciler *r, const struct node *n, const stru
 {
     struct quota_use used = {{0}};
     const struct quota *quota = r->in->quota_cb ? r->in->quota_cb(r->in->ctx, &used) : NULL;
-    const struct resize_request q = measure_growth(quota, x, resized);
+    struct resize_request q = measure_growth(quota, x, resized);
     struct capacity left = r->in->free_cb(r->in->ctx, n), *reserved = growth_on_node(r, n);
     if (!reserved)
         return -ENOMEM;
@@ -141,6 +141,9 @@ static int reserve_growth(struct reconciler *r, const struct node *n, const stru
     reserved->cpu += q.growth.cpu;
     reserved->memory_mb += q.growth.memory_mb;
     quota_use_add(&r->resizes->quota_growth, &q.quota_growth, 1);
+    if (resources_hold_memory(x->resources) &&
+        !(q.planned = model_copy(&allocated_resources_schema, r->a, resized->resources)))
+        return -ENOMEM;
     void *kept = arena_memdup(r->a, &q, sizeof(q));
     return kept && map_put(&r->resizes->requests, uuid_key(&x->id), kept, NULL) == 0 ? 1 : -ENOMEM;
 }

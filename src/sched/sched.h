@@ -90,6 +90,9 @@ struct resize_request {
     const struct allocation *alloc;
     struct capacity growth; /* No member is negative. */
     struct quota_use quota_growth;
+    /* If `alloc` holds memory, whose release would change the growth, these are its resources after
+     * the resize. Otherwise this is NULL. */
+    struct allocated_resources *planned;
 };
 
 /* The place of a running allocation of another group, which stops if a request takes it. */

@@ -118,16 +118,6 @@ static bool is_stale_update(const struct allocation *old, const struct allocatio
     return behind;
 }
 
-static bool has_held_memory(const struct allocation *a)
-{
-    for (size_t i = 0; a->resources && i < a->resources->tasks.n; i++) {
-        const struct allocated_task *t = a->resources->tasks.items[i].value;
-        if (t->memory && t->memory->held_mb)
-            return true;
-    }
-    return false;
-}
-
 void fsm_alloc_client(struct fsm_apply *f)
 {
     OBJS_FOR (struct allocation, u, f->cmd->alloc_client.allocs) {
@@ -141,7 +131,7 @@ void fsm_alloc_client(struct fsm_apply *f)
         /* Storing makes a deep copy anyway, so the large parts that stay or go are left out. */
         struct allocation changing = *old;
         changing.metrics = NULL;
-        changing.resources = has_held_memory(old) ? old->resources : NULL;
+        changing.resources = resources_hold_memory(old->resources) ? old->resources : NULL;
         changing.task_states = (struct omap){0};
         if (!(a = model_copy(&allocation_schema, f->arena, &changing)))
             abort();

@@ -191,6 +191,30 @@ static int forget_ended(struct eval_run *r)
     return 0;
 }
 
+/* The ledger may have given back held memory that a resize or a replacement counts on. */
+static int forget_released_memory(struct eval_run *r)
+{
+    cleanup_snap struct snap *newest = state_pin(r->s->st);
+    OBJS_FOR (struct resize_request, q, r->in.resizes) {
+        const struct allocation *now = q->planned ? state_get_alloc(newest, &q->alloc->id) : NULL;
+        if (now && now->resources)
+            q->growth = resources_rebase_resize(q->planned, now->resources);
+    }
+    for (size_t i = r->in.first; i < r->todo->n_place; i++) {
+        const struct allocation *old = r->todo->place[i].previous;
+        const struct allocation *now =
+            old && resources_hold_memory(old->resources) ? state_get_alloc(newest, &old->id) : NULL;
+        if (!now || alloc_usage(now->resources).memory_mb == alloc_usage(old->resources).memory_mb)
+            continue;
+        struct allocation *copy = arena_memdup(r->arena, old, sizeof(*old));
+        if (!copy ||
+            !(copy->resources = model_copy(&allocated_resources_schema, r->arena, now->resources)))
+            return -ENOMEM;
+        r->todo->place[i].previous = copy;
+    }
+    return 0;
+}
+
 void run_place_input(struct eval_run *r)
 {
     r->in = (struct place_input){
@@ -212,7 +236,7 @@ static void run_place(void *ctx)
 {
     struct eval_run *r = ctx;
     r->placed = NULL;
-    if ((r->code = forget_ended(r)) < 0)
+    if ((r->code = forget_ended(r)) < 0 || (r->code = forget_released_memory(r)) < 0)
         return;
     ledger_set_snapshot(r->lead->ledger, r->placer_snap);
     r->code = placer_place(r->lead->placer, r->arena, &r->in, &r->err, &r->placed);

@@ -36,12 +36,18 @@ static void apply_and_schedule(struct leader *l, const struct command *c)
     venv_run(&l->v, l->v.now + 5 * NSEC_SEC);
 }
 
-static void submit(struct leader *l, struct job *j)
+static void register_job(struct leader *l, struct job *j)
 {
     struct command *c = fx_command(l->f, CMD_JOB_REGISTER);
     c->job_register.job = j;
     objs_add(l->f->a, &c->evals, fx_eval(l->f, (unsigned)l->v.index, j->id));
-    apply_and_schedule(l, c);
+    leader_apply(l, c);
+}
+
+static void submit(struct leader *l, struct job *j)
+{
+    register_job(l, j);
+    venv_run(&l->v, l->v.now + 5 * NSEC_SEC);
 }
 
 /* Node 1 runs three allocations of 256 MiB, which do not have the option yet. */
@@ -249,6 +255,49 @@ static void the_plan_check_refuses_growth_beyond_the_quota(void **state)
     assert_string_equal(describe(l), "3 placed, 1 resized, 0 stopped, 812 MiB");
 }
 
+/* The clients confirm a shrink so many events after the job has grown again. Another job competes
+ * with a resize for the memory. Returns false if a plan was applied before that. */
+static bool confirm_shrink_during_growth(struct leader *l, int events, const char *mode)
+{
+    struct scheduling_stats stats;
+    struct job *grown = sized_job(l, "web", 3, streq(mode, RESIZE_REPLACE) ? 1000 : 256);
+    resources_of(grown)->resize = mode;
+    submit(l, sized_job(l, "web", 3, 64));
+    const struct command *confirmation = report(l, false, 0);
+    l->v.delay_ms = 30;
+    register_job(l, grown);
+    const uint64_t registered = l->v.index;
+    while (events-- > 0 && l->v.index == registered)
+        assert_true(venv_step(&l->v));
+    const bool is_in_time = l->v.index == registered;
+    l->v.delay_ms = 0;
+    leader_apply(l, confirmation);
+    if (streq(mode, RESIZE_IN_PLACE))
+        register_job(l, sized_job(l, "other", 1, 600));
+    venv_run(&l->v, l->v.now + 5 * NSEC_SEC);
+    scheduling_stats(l->s, &stats);
+    assert_int_equal(stats.no_room, 0);
+    return is_in_time;
+}
+
+static void confirm_shrink_at_each_moment(void **fixture, const char *mode)
+{
+    for (int events = 0; confirm_shrink_during_growth(*fixture, events, mode); events++) {
+        teardown(fixture);
+        setup(fixture);
+    }
+}
+
+static void a_resize_claims_the_held_memory_that_is_released_during_its_plan(void **state)
+{
+    confirm_shrink_at_each_moment(state, RESIZE_IN_PLACE);
+}
+
+static void a_replacement_does_not_borrow_held_memory_that_has_been_released(void **state)
+{
+    confirm_shrink_at_each_moment(state, RESIZE_REPLACE);
+}
+
 static void an_entry_of_an_earlier_format_stores_no_usage(void **state)
 {
     struct leader *l = *state;
@@ -281,6 +330,8 @@ int main(void)
         TEST(memory_is_held_until_the_latest_shrink_is_confirmed),
         TEST(the_plan_check_refuses_growth_beyond_the_node),
         TEST(the_plan_check_refuses_growth_beyond_the_quota),
+        TEST(a_resize_claims_the_held_memory_that_is_released_during_its_plan),
+        TEST(a_replacement_does_not_borrow_held_memory_that_has_been_released),
         TEST(an_entry_of_an_earlier_format_stores_no_usage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
