@@ -91,7 +91,8 @@ static void a_task_that_first_starts_after_a_reboot_can_be_resized(void)
     scene.is_key_deleted = true;
     run_job("{{ key \"extra\" }}");
     expect(scene.starts == 0, "the tasks wait for their key");
-    machine_cut_power(machine);
+    machine_kill_agent(machine);
+    box_forget_units(&machine->box); /* Unlike a power cut, a reboot keeps all records. */
     scene.outage_until = scene_now();
     scene.is_key_deleted = false;
     machine_start_agent(machine);
