@@ -53,6 +53,7 @@ const struct hook *const client_task_hooks[] = {
     &hook_systemd_credentials,
     &hook_readiness,
     &hook_resize,
+    &hook_replaced_token,
     &hook_usage,
     &hook_devices,
     NULL,

@@ -2,5 +2,6 @@
 client_sources += files(
   'confirm.c',
   'node_token.c',
+  'replaced_token.c',
   'task_vault.c',
 )

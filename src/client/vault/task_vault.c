@@ -55,8 +55,10 @@ static void store_token(struct credential *c, const struct vault_response *respo
         .since = since,
         .until = response->lease ? since + MIN(response->lease, INT64_MAX - since) : 0,
         .is_final = !response->renewable};
-    struct token_record previous = {
-        .name = TOKEN_VAULT_PREVIOUS, .jwt = old ? old->jwt : NULL, .until = old ? old->until : 0};
+    struct token_record previous = {.name = TOKEN_VAULT_PREVIOUS,
+                                    .jwt = old ? old->jwt : NULL,
+                                    .until = old ? old->until : 0,
+                                    .granted = old ? old->granted : 0};
     void *items[] = {&token, &previous};
     credential_acquired(c, &(struct objs){items, old ? 2 : 1}, true);
     /* Some servers refuse a revoked token just as they refuse a lookup that its policies forbid. An

@@ -10,6 +10,8 @@ struct task_runner;
 struct vault_response;
 
 extern const struct hook hook_vault, hook_alloc_vault;
+/* This hook ends the shutdown_delay of a restart if the token that the process has is revoked. */
+extern const struct hook hook_replaced_token;
 
 /* Schedules a check whether the task's token has been revoked. Call it when Vault has refused a
  * request with that token. */

@@ -13,9 +13,10 @@
 #include "client/task/task_sockets.h"
 #include "client/task/task_usage.h"
 #include "client/node/client_internal.h"
+#include "client/vault/task_vault.h"
 #include "tests/sim/region/region.h"
 
-enum { ROWS_MAX = 29 };
+enum { ROWS_MAX = 30 };
 
 static struct hook tables[2][ROWS_MAX]; /* tasks, allocations */
 static const struct hook *faulty[2][ROWS_MAX + 1];
@@ -56,7 +57,7 @@ static int undo_or_fail(size_t which, size_t row, void *of, struct err *err)
 #define FROM_0(F, t) F(t, 0) F(t, 1) F(t, 2) F(t, 3) F(t, 4) F(t, 5) F(t, 6) F(t, 7)
 #define FROM_8(F, t) F(t, 8) F(t, 9) F(t, 10) F(t, 11) F(t, 12) F(t, 13) F(t, 14) F(t, 15)
 #define FROM_16(F, t) F(t, 16) F(t, 17) F(t, 18) F(t, 19) F(t, 20) F(t, 21) F(t, 22) F(t, 23)
-#define FROM_24(F, t) F(t, 24) F(t, 25) F(t, 26) F(t, 27) F(t, 28)
+#define FROM_24(F, t) F(t, 24) F(t, 25) F(t, 26) F(t, 27) F(t, 28) F(t, 29)
 #define ROWS(F, t) FROM_0(F, t) FROM_8(F, t) FROM_16(F, t) FROM_24(F, t)
 ROWS(ROW, 0)
 ROWS(ROW, 1)
@@ -71,15 +72,14 @@ static const struct {
 };
 
 /* These hooks only wait or check, have no `begin`, or serve a `systemd` block, which no simulated
- * job has. Every hook that may fail draws a random number, so a new one changes all histories, and
- * the seeds in seeds.txt must then be searched again. */
+ * job has. Every hook that may fail draws a random number, so a new one changes all histories. */
 static bool is_spared(const struct hook *s)
 {
     return s == &hook_volumes || s == &hook_allocation || s == &hook_alloc_ports ||
            s == &hook_user || s == &hook_holder || s == &hook_address || s == &hook_resize ||
            s == &hook_usage || s == &hook_sockets || s == &hook_runtime_dir ||
            s == &hook_systemd_credentials || s == &hook_readiness || s == &hook_devices ||
-           s == &hook_csi_volumes || s == &hook_csi_plugin;
+           s == &hook_csi_volumes || s == &hook_csi_plugin || s == &hook_replaced_token;
 }
 
 void steps_let_fail(struct client_env *env)

@@ -143,14 +143,14 @@ void jobs_deploy(bool is_broken)
                             is_broken ? "BROKEN = \"yes\"" : ""));
 }
 
-void jobs_register_for_story(const char *text)
+void jobs_register_for_story(const char *text, const char *in_task)
 {
     struct rpc_call *call = new_call();
-    submit_job(
-        call, DB, "constraint {\n attribute = \"${node.class}\"\n value = \"odd\"\n}\n",
-        arena_printf(call->arena,
-                     "identity {\n name = \"consul_default\"\n aud = [\"c\"]\n ttl = \"1h\"\n}\n%s",
-                     template_block(call->arena, "local/word", "", text)));
+    submit_job(call, DB, "constraint {\n attribute = \"${node.class}\"\n value = \"odd\"\n}\n",
+               arena_printf(
+                   call->arena,
+                   "identity {\n name = \"consul_default\"\n aud = [\"c\"]\n ttl = \"1h\"\n}\n%s%s",
+                   in_task, template_block(call->arena, "local/word", "", text)));
 }
 
 void jobs_register(void)

@@ -189,7 +189,19 @@ static void choose_parameters(void)
     scene.warm_up = (decide("slow start", 2) ? 25 : 2) * NSEC_SEC;
 }
 
-static void setup_scene(struct seed seed, struct identity *vault_identity)
+static void configure_vault_identity(void)
+{
+    static const char *audience = "vault.io";
+    static struct identity identity = {.name = "vault_default", .audience = {&audience, 1}};
+    static void *identities[] = {&identity};
+    static struct server_options options;
+    identity.ttl = scene.life[IDENTITY];
+    options = *world_server()->o;
+    options.vault_identities = (struct objs){identities, 1};
+    world_server()->o = &options;
+}
+
+static void setup_scene(struct seed seed)
 {
     scene = (struct scene){.vault.handle = vault_handle, .consul.handle = consul_handle, .word = 1};
     scene.delays = random_stream_named(seed.timing, "delays", 0);
@@ -201,7 +213,7 @@ static void setup_scene(struct seed seed, struct identity *vault_identity)
     scene.w.v.env.propose = scene.w.propose; /* No faults are injected into plans. */
     box_set_outside(&scene.w.v.env);
     choose_parameters();
-    vault_identity->ttl = scene.life[IDENTITY];
+    configure_vault_identity();
     world_lead(&scene.w);
     for (unsigned i = 0; i < MACHINES; i++) {
         machine_init(&scene.machines[i], i, seed.timing);
@@ -228,14 +240,7 @@ static void teardown_scene(void)
 static bool run_seed(struct seed seed, void *ctx)
 {
     struct scene *totals = ctx;
-    const char *audience = "vault.io";
-    struct identity identity = {.name = "vault_default", .audience = {&audience, 1}};
-    void *identities[] = {&identity};
-    setup_scene(seed, &identity);
-    static struct server_options options;
-    options = *world_server()->o;
-    world_server()->o = &options;
-    options.vault_identities = (struct objs){identities, 1};
+    setup_scene(seed);
     jobs_register();
     advance_time(30 * NSEC_MIN);
     const nsec_t until = START + (nsec_t)seed_range_number(hours) * NSEC_HOUR;
@@ -260,7 +265,7 @@ static bool run_stories(struct seed seed, void *ctx)
     bool have_passed = true;
     world_resizes = true;
     for (const struct story *s = stories; s->name; s++) {
-        setup_scene(seed, &(struct identity){0});
+        setup_scene(seed);
         s->run();
         if (scene.w.failure[0])
             printf("seed %" PRIu64 ": %s: %s\n", seed.scenario, s->name, scene.w.failure);

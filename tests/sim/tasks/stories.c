@@ -23,7 +23,7 @@ static struct task_runner *first_task(void)
 
 static void run_job(const char *text)
 {
-    jobs_register_for_story(text);
+    jobs_register_for_story(text, "");
     world_run(&scene.w, NSEC_MIN);
 }
 
@@ -102,6 +102,25 @@ static void a_task_that_first_starts_after_a_reboot_can_be_resized(void)
     expect(first_task()->status.head.resize_index, "the task has been resized");
 }
 
+/* The token is replaced after 40 minutes, and the task's shutdown_delay is ten minutes. */
+static void begin_delay_for_new_token(void)
+{
+    scene.life[VAULT_TOKEN] = scene.max_life[VAULT_TOKEN] = NSEC_HOUR;
+    scene.tokens_are_renewable = false;
+    jobs_register_for_story("text", "shutdown_delay = \"10m\"\nvault {\n env = false\n}\n");
+    world_run(&scene.w, 41 * NSEC_MIN);
+    expect(first_task()->fsm.state == TFS_KILL_DELAY, "the restart is being delayed");
+}
+
+static void the_revocation_of_a_replaced_token_ends_the_shutdown_delay(void)
+{
+    begin_delay_for_new_token();
+    const char *files = machine->processes.items[0]->files.p;
+    ledger_next(&files)->revoked_at = scene_now();
+    world_run(&scene.w, 5 * NSEC_MIN);
+    expect(scene.starts == COUNT + 1, "only the task with the revoked token has restarted");
+}
+
 #define STORY(name)                                                                                \
     {                                                                                              \
 #name, name                                                                                \
@@ -110,5 +129,6 @@ const struct story stories[] = {
     STORY(a_file_that_a_dying_agent_has_replaced_is_rendered_again),
     STORY(a_new_agent_keeps_a_file_whose_replacement_was_recorded),
     STORY(a_task_that_first_starts_after_a_reboot_can_be_resized),
+    STORY(the_revocation_of_a_replaced_token_ends_the_shutdown_delay),
     {0},
 };

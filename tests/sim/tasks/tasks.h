@@ -127,7 +127,7 @@ void jobs_register(void);
 /* Registers a new version of the job "web". The checks of a broken one never pass. */
 void jobs_deploy(bool is_broken);
 /* Registers the job "db" for the second machine. It renders the template to local/word. */
-void jobs_register_for_story(const char *text);
+void jobs_register_for_story(const char *text, const char *in_task);
 
 /* ---- stories.c ---- */
 
