@@ -276,6 +276,11 @@ static void flush_reports(void *ctx)
 {
     struct server *s = ctx;
     size_t n, one;
+    /* Only the restored state can tell which evaluations the reports need. */
+    if (server_has_restore_in_flight(s)) {
+        s->reports->timer = s->env->timer(s->env, BATCH_INTERVAL, flush_reports, s);
+        return;
+    }
     s->reports->timer = NULL;
     s->reports->arrived = 0;
     pace_done(&s->reports->pace, s->env->mono(s->env), BATCH_INTERVAL);

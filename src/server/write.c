@@ -11,6 +11,7 @@
 struct writes {
     struct map loads;          /* A struct write_load for each namespace. */
     struct map incoming_nodes; /* A struct incoming_node for each node ID. */
+    size_t restores;           /* So many last parts of restores are not applied yet. */
 };
 
 struct writes *writes_new(struct arena *a)
@@ -46,6 +47,7 @@ struct writing {
     struct incoming_jobs *incoming; /* It is NULL unless the write registers a job. */
     size_t cost;
     struct uuid node; /* It is zero unless the write registers a node. */
+    bool ends_restore;
 };
 
 /* The handler compares the secret with the state only, which lacks a node that is about to appear.
@@ -106,6 +108,8 @@ static int add_load(struct writing *w, const struct command *c)
 
 static void remove_load(const struct writing *w)
 {
+    if (w->ends_restore)
+        w->s->writes->restores--;
     if (!uuid_is_zero(&w->node))
         release_node(w);
     if (w->incoming && --w->incoming->count == 0)
@@ -115,6 +119,11 @@ static void remove_load(const struct writing *w)
     free(map_del(&w->s->writes->loads, str_of(w->load->ns)));
     if (!w->s->writes->loads.n)
         map_free(&w->s->writes->loads);
+}
+
+bool server_has_restore_in_flight(const struct server *s)
+{
+    return s->writes->restores > 0;
 }
 
 nsec_t server_stamp(struct server *s)
@@ -203,6 +212,9 @@ static int propose(const struct writing *how, const struct command *c)
     if (!w)
         return -ENOMEM;
     *w = *how;
+    w->ends_restore = c->type == CMD_RESTORE && c->restore.part->last;
+    if (w->ends_restore)
+        s->writes->restores++;
     int r = w->call ? add_load(w, c) : 0;
     if (r == 0 && c->type == CMD_NODE_REGISTER)
         r = reserve_node(w, c->node_register.node);

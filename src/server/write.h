@@ -32,6 +32,9 @@ void server_refuse(struct rpc_call *call, int r);
  * negative errno if Raft rejected it and the caller should retry. */
 int server_write_internal(struct server *s, const struct command *c);
 
+/* Returns whether the state may be replaced before a command that is proposed now is applied. */
+bool server_has_restore_in_flight(const struct server *s);
+
 /* Creates a pending evaluation in `a`. Returns NULL if out of memory. */
 struct evaluation *server_new_eval(struct server *s, struct arena *a, const char *ns,
                                    const char *job_id, int32_t type, int64_t priority,

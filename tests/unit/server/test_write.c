@@ -159,6 +159,42 @@ static void a_failure_that_overtakes_its_placement_is_evaluated(void **state)
     assert_int_equal(evaluations, 1);
 }
 
+static struct {
+    env_proposed_cb cb;
+    void *ctx;
+} held;
+
+static int hold_proposal(struct server_env *env, const void *p, size_t n, env_proposed_cb cb,
+                         void *ctx)
+{
+    held.cb = cb;
+    held.ctx = ctx;
+    return 0;
+}
+
+/* Whether a report needs an evaluation depends on the state to which it is applied. */
+static void a_report_waits_for_a_restore_that_is_in_flight(void **state)
+{
+    struct srv *x = *state = srv_open();
+    rpc_register_endpoint(x->rpc, &node_endpoint, &x->s);
+    lead(x);
+    struct rpc_call *call = rpc_call_new(x->rpc, "Node.UpdateAlloc");
+    call->done = on_done;
+    applied = 0;
+    const typeof(x->v.env.propose) propose = x->v.env.propose;
+    x->v.env.propose = hold_proposal;
+    server_write_internal(&x->s,
+                          &(struct command){.type = CMD_RESTORE,
+                                            .restore.part = &(struct restore_part){.last = true}});
+    x->v.env.propose = propose;
+    server_handle_report(&x->s, call);
+    venv_run(&x->v, x->v.now + NSEC_SEC);
+    assert_int_equal(applied, 0);
+    held.cb(held.ctx, 0, &(struct fsm_result){0});
+    venv_run(&x->v, x->v.now + NSEC_SEC);
+    assert_int_equal(applied, 1);
+}
+
 static void two_nodes_cannot_register_one_id_at_the_same_time(void **state)
 {
     static const unsigned secrets[] = {1, 2, 1, 2};
@@ -182,6 +218,7 @@ static void two_nodes_cannot_register_one_id_at_the_same_time(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(a_report_waits_for_a_restore_that_is_in_flight, srv_close),
         cmocka_unit_test_teardown(two_nodes_cannot_register_one_id_at_the_same_time, srv_close),
         cmocka_unit_test_teardown(a_registration_cannot_name_the_index_of_a_stop_in_flight,
                                   srv_close),
