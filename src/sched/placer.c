@@ -49,6 +49,7 @@ struct exceptions {
     uint32_t own;                    /* of the previous allocation that makes room; SLOT_NONE */
     struct score_ask credit;         /* its room */
     const struct allocation *yields; /* It gives up its ports and cores there too, or is NULL. */
+    bool credits_others;             /* The credit includes other allocations that are to stop. */
     uint32_t penalty[PENALTY_MAX];
     float extra[PENALTY_MAX], inv_k[PENALTY_MAX]; /* what the penalty hides */
     size_t n_penalty;
@@ -210,6 +211,7 @@ static int find_exceptions(struct call *c, const struct place_request *q, struct
     x->credit = (struct score_ask){ledger_clamp(credit.cpu), ledger_clamp(credit.memory_mb),
                                    ledger_clamp(credit.disk_mb)};
     x->own = slot;
+    x->credits_others = !capacity_fits(credit, yields ? u : (struct capacity){0});
     if (!yields)
         return 0;
     x->yields = prev;
@@ -483,6 +485,7 @@ static int place_one(struct call *c, const struct place_request *q, enum attempt
     if (q->previous)
         ledger_note_exchange(c->p->l, q->previous);
     record(c, q, a);
+    c->out->n_counting_on_stops += slot == x.own && x.credits_others;
     if (c->placed_in_run++ % MEASURE_EVERY == 0 || alloc_takes_others_resources(a))
         c->alloc_bytes = model_encoded_size(&allocation_schema, a);
     c->piece_bytes += c->alloc_bytes;

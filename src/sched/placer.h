@@ -55,6 +55,9 @@ struct place_result {
     const char *quota_reached; /* the quota that some of them wait for; NULL: none does */
     /* A request has failed while placements that it might preempt were not applied yet. */
     bool has_missed_victims;
+    /* So many placements stay with their disks and count on the stops of other allocations. The
+     * plan check refuses such a placement if it has refused one of those stops. */
+    size_t n_counting_on_stops;
     bool is_late; /* a node that was to replace what runs there may not be used any more: whether
                      that goes on is to be decided anew */
 };

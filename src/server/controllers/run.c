@@ -400,10 +400,11 @@ static void plan_applied(void *ctx, int code, const struct fsm_result *res)
     }
     release_claims(r, res);
     s->stats.dropped += res->dropped;
-    s->stats.no_room += res->no_capacity;
+    const bool has_overbooked = res->no_capacity > (r->placed ? r->placed->n_counting_on_stops : 0);
+    s->stats.no_room += has_overbooked ? res->no_capacity : 0;
     if (r->placed)
         s->stats.placements += r->placed->allocs.n - res->dropped;
-    if (res->no_capacity)
+    if (has_overbooked)
         log_error("scheduler", "placements refused for lack of room: eval_id=%s count=%llu",
                   UUID_Z(&r->eval_id), (unsigned long long)res->no_capacity);
     if (res->code) {

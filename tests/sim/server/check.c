@@ -119,13 +119,13 @@ static bool promoted_since(const struct snap *snap, const struct command *c,
 }
 
 /* A drain's deadline or a cancelled rebalancing has ended a handover since the plan was made, so
- * the plan is refused. */
+ * the plan is refused. The placement may also replace an earlier replacement. */
 static bool forced_since(const struct command *c, const struct allocation *a,
                          const struct allocation *placed)
 {
     const struct evaluation *e = c->evals.n ? c->evals.items[0] : NULL;
     const struct task_group *g = job_find_group(a->job, a->task_group);
-    return uuid_eq(&a->id, &placed->previous_allocation) &&
+    return (uuid_eq(&a->id, &placed->previous_allocation) || !uuid_is_zero(&a->next_allocation)) &&
            (alloc_should_migrate(a) || (world_rebalances && !a->desired_transition)) && g &&
            g->migrate && g->migrate->start_first == 1 && e && a->modify_index > e->snapshot_index;
 }
@@ -308,6 +308,17 @@ static bool is_to_stop(const struct command *c, const struct uuid *id)
     return false;
 }
 
+/* An allocation that must leave in any case may have given its room to another placement. */
+static bool has_made_room(const struct snap *snap, const struct command *c,
+                          const struct allocation *old)
+{
+    OBJS_FOR (const struct allocation, x, c->plan.placed)
+        for (size_t i = 0; i < alloc_awaited(x).n; i++)
+            if (uuid_eq(&alloc_awaited(x).items[i], &old->id) && state_get_alloc(snap, &x->id))
+                return alloc_should_migrate(old);
+    return false;
+}
+
 /* What is replaced stops with its replacement, or goes on when that is refused. What is only away
  * is not stopped; it may have ended by now. */
 static void check_replaced(struct world *w, const struct snap *snap, const struct command *c)
@@ -321,7 +332,8 @@ static void check_replaced(struct world *w, const struct snap *snap, const struc
                            ? !alloc_terminal(old) && old->client_status != ALLOC_UNKNOWN &&
                                  !alloc_is_handing_over(old)
                            : old->desired_status == ALLOC_RUN;
-        if (!placed && asked && old->modify_index == w->v.index && old->desired_status != ALLOC_RUN)
+        if (!placed && asked && old->modify_index == w->v.index &&
+            old->desired_status != ALLOC_RUN && !has_made_room(snap, c, old))
             world_fail(w, "%s stopped for a replacement that was refused", old->name);
         else if (placed && (goes_on || !uuid_eq(&old->next_allocation, &x->id)))
             world_fail(w, "%s goes on beside its replacement", old->name);
@@ -433,11 +445,40 @@ static void check_planned(struct world *w, const struct snap *snap, const struct
     }
 }
 
+static struct host *host_of(struct world *w, const struct allocation *a)
+{
+    for (size_t i = 0; a && i < w->n_hosts; i++)
+        if (uuid_eq(&w->hosts[i].id, &a->node_id))
+            return &w->hosts[i];
+    return NULL;
+}
+
+/* A replacement that stays with its disk gets the room of all that are to stop on its node. Returns
+ * how many of those were refused right after such a stop was. */
+static size_t count_refused_disk_owners(struct world *w, const struct snap *snap,
+                                        const struct command *c)
+{
+    size_t n = 0;
+    OBJS_FOR (const struct allocation, x, c->plan.placed) {
+        const struct allocation *old = state_get_alloc(snap, &x->previous_allocation);
+        struct host *h = host_of(w, old);
+        if (!h || state_get_alloc(snap, &x->id))
+            continue;
+        n += uuid_eq(&x->node_id, &h->id) && w->v.now - h->stop_refused_at <= NSEC_SEC &&
+             disk_is_taken_over(job_find_group(old->job, old->task_group)->ephemeral_disk);
+        if (is_to_stop(c, &old->id) && !alloc_terminal(old))
+            h->stop_refused_at = w->v.now;
+    }
+    return n;
+}
+
 void check_entry(struct world *w, const struct command *c, const struct fsm_result *r)
 {
     struct snap *snap = state_pin(w->v.state);
     w->drops += r->dropped;
-    if (r->no_capacity && (!w->misled_at || w->v.now - w->misled_at > NSEC_SEC))
+    const size_t expected =
+        c->type == CMD_PLAN && r->dropped ? count_refused_disk_owners(w, snap, c) : 0;
+    if (r->no_capacity > expected && (!w->misled_at || w->v.now - w->misled_at > NSEC_SEC))
         world_fail(w, "%llu placements found no room", (unsigned long long)r->no_capacity);
     check_finished(w, snap, c);
     check_quota(w, snap, c);

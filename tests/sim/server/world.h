@@ -24,6 +24,8 @@ struct host {
     bool reporting;          /* so are allocations */
     unsigned failed_devices; /* It has a bit for each instance. */
     nsec_t next_beat;
+    nsec_t stop_refused_at; /* The last time that an allocation here kept running because its
+                               replacement was refused. */
     struct random_stream timing;
 };
 

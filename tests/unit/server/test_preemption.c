@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests preemption with the leader's scheduling and the state machine. */
+#include "sched/sched.h"
 #include "server/controllers/deployments.h"
 #include "tests/unit/server/diagnosed.h"
 
@@ -263,14 +264,19 @@ static void the_progress_deadline_begins_when_the_victim_has_ended(void **state)
     assert_true(deployment_would_fail());
 }
 
-/* Applies a plan of job "high", whose evaluation the scheduler has not seen yet. */
-static bool is_admitted(struct allocation *x)
+/* Returns an empty plan of job "high", whose evaluation the scheduler has not seen yet. */
+static struct command *begin_plan(void)
 {
     struct command *c = fx_command(cluster.f, CMD_EVAL_UPDATE);
     const unsigned eval = (unsigned)cluster.v.index;
     objs_add(cluster.f->a, &c->evals, fx_eval(cluster.f, eval, "high"));
     leader_apply(&cluster, c);
-    c = fx_plan(cluster.f, eval, "high");
+    return fx_plan(cluster.f, eval, "high");
+}
+
+static bool is_admitted(struct allocation *x)
+{
+    struct command *c = begin_plan();
     objs_add(cluster.f->a, &c->plan.placed, x);
     leader_apply(&cluster, c);
     return state_get_alloc(fx_snap(cluster.f), &x->id);
@@ -292,6 +298,53 @@ static void the_plan_check_refuses_victims_and_stops_that_do_not_hold(void **sta
     assert_int_equal(newest_alloc("low")->desired_status, ALLOC_RUN);
     x->resources->shared = NULL;
     assert_true(is_admitted(x));
+}
+
+static void lose_second_node_before_plan(void *ctx, const struct command *c)
+{
+    if (c->type != CMD_PLAN || c->plan.placed.n != 2)
+        return;
+    struct command *change = fx_command(cluster.f, CMD_NODE_STATUS);
+    change->node_status.id = fx_id('n', 2);
+    change->node_status.status = NODE_DOWN;
+    leader_apply(&cluster, change);
+}
+
+/* The first replacement goes to node 2, and the second takes the room of both predecessors. */
+static void a_disk_owner_that_counts_on_a_refused_stop_is_retried_without_an_error(void **state)
+{
+    static const char group[] =
+        "count = 2\nephemeral_disk { sticky = true }\nupdate { max_parallel = 0 }";
+    struct scheduling_stats stats;
+    submit("web", "", group, 400);
+    add_node(fx_node(cluster.f, 2));
+    cluster.v.before = lose_second_node_before_plan;
+    submit("web", "", group, 900);
+    scheduling_stats(cluster.s, &stats);
+    assert_int_equal(stats.dropped, 2);
+    assert_int_equal(stats.no_room, 0);
+    const struct uuid node = fx_id('n', 1);
+    assert_int_equal(state_node_usage(fx_snap(cluster.f), &node).live_memory_mb, 800);
+}
+
+static void an_awaited_stop_takes_effect_although_its_replacement_is_refused(void **state)
+{
+    submit("high", "", "", 100);
+    struct stop_record stop = {
+        .id = newest_alloc("high")->id, .description = STOP_MIGRATING, .client_status = -1};
+    struct allocation *waiting = fx_alloc(cluster.f, 1, "high", 1, 1);
+    struct allocation *refused = fx_alloc(cluster.f, 2, "high", 2, 0); /* There is no node 2. */
+    waiting->resources->shared = &(struct allocated_shared){.awaited = {&stop.id, 1}};
+    refused->previous_allocation = stop.id;
+    struct command *c = begin_plan();
+    objs_add(cluster.f->a, &c->plan.stops, &stop);
+    objs_add(cluster.f->a, &c->plan.placed, waiting);
+    objs_add(cluster.f->a, &c->plan.placed, refused);
+    leader_apply(&cluster, c);
+    const struct snap *snap = fx_snap(cluster.f);
+    assert_non_null(state_get_alloc(snap, &waiting->id));
+    assert_null(state_get_alloc(snap, &refused->id));
+    assert_int_equal(state_get_alloc(snap, &stop.id)->desired_status, ALLOC_STOP);
 }
 
 static void the_plan_check_refuses_a_device_that_is_taken_or_unhealthy(void **state)
@@ -328,6 +381,8 @@ int main(void)
         CLUSTER_TEST(a_freed_node_goes_to_the_victim_whose_disk_it_has),
         CLUSTER_TEST(a_preempted_batch_job_outlives_garbage_collection),
         CLUSTER_TEST(the_plan_check_refuses_victims_and_stops_that_do_not_hold),
+        CLUSTER_TEST(a_disk_owner_that_counts_on_a_refused_stop_is_retried_without_an_error),
+        CLUSTER_TEST(an_awaited_stop_takes_effect_although_its_replacement_is_refused),
         CLUSTER_TEST(the_plan_check_refuses_a_device_that_is_taken_or_unhealthy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
