@@ -31,7 +31,7 @@ struct preemption_config *people_choose_preemption(struct world *w, struct arena
 bool job_may_preempt(const struct snap *snap, const struct job *j, const struct allocation *x)
 {
     return scheduler_preempts_for(state_scheduler_config(snap), j->type) &&
-           j->priority >= x->job->priority + 10 &&
+           j->priority >= x->job->priority + 10 && !job_has_csi_plugin(x->job) &&
            !(streq(j->ns, x->ns) && streq(j->id, x->job_id));
 }
 
