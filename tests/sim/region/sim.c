@@ -17,6 +17,8 @@
 #define REST (76 * NSEC_SEC) /* no multiple of what jobs wait for */
 
 enum { SPIN = 200000 };
+/* With preemption, only twelve hosts have capacity (host_describe()). More would only cost time. */
+enum { PREEMPTION_HOSTS = 20 };
 
 static bool verbose, allows_csi, runs_only_csi;
 static struct region the_region;
@@ -183,7 +185,7 @@ static void begin(struct region *g, struct seed seed)
     box_set_outside(&g->w.v.env);
     init_streams(g);
     g->n = venv_roll(&g->w.v, 2) ? 3 : 5;
-    g->w.n_hosts = runs_only_csi ? CSI_HOSTS : AGENTS;
+    g->w.n_hosts = runs_only_csi ? CSI_HOSTS : world_preempts ? PREEMPTION_HOSTS : AGENTS;
     g->w.crowd = 1 + (int64_t)venv_roll(&g->w.v, venv_roll(&g->w.v, 2) ? 3 : 12);
     set_weather(g);
     /* Servers do not lose all their disks in a history with CSI, so some histories omit it. */
