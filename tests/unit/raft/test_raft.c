@@ -330,6 +330,21 @@ static void an_installed_snapshot_replaces_the_log(void **state)
     rig_end(&g);
 }
 
+static void servers_with_the_same_seed_have_different_election_timeouts(void **state)
+{
+    nsec_t deadlines[2];
+    for (size_t i = 0; i < 2; i++) {
+        const struct raft_options o = {.id = i ? two : me, .seed = 1};
+        struct rig g = {0};
+        assert_int_equal(raft_new(&o, &(struct raft_boot){.snap_config = rig_servers(3)}, 0, &g.r),
+                         0);
+        rig_tick(&g, NSEC_MIN);
+        deadlines[i] = raft_deadline(g.r);
+        rig_end(&g);
+    }
+    assert_int_not_equal(deadlines[0], deadlines[1]);
+}
+
 static void messages_survive_the_wire_and_cut_ones_are_refused(void **state)
 {
     struct raft_entry *e[2] = {rig_entry(8, 3, "hello"), rig_entry(9, 4, "")};
@@ -384,6 +399,7 @@ int main(void)
         cmocka_unit_test(servers_change_one_at_a_time_and_an_uncommitted_change_rolls_back),
         cmocka_unit_test(a_follower_behind_the_log_is_sent_the_snapshot),
         cmocka_unit_test(an_installed_snapshot_replaces_the_log),
+        cmocka_unit_test(servers_with_the_same_seed_have_different_election_timeouts),
         cmocka_unit_test(messages_survive_the_wire_and_cut_ones_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

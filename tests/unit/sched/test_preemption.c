@@ -367,6 +367,29 @@ static void no_victim_of_several_placements_could_have_stayed(void **state)
     }
 }
 
+static void the_room_of_a_predecessor_that_was_just_preempted_counts_once(void **state)
+{
+    WORLD(w, 2, 1);
+    enable_preemption(w);
+    const struct allocation *seen = run_alone(w, 0, "low", 10, 2000);
+    struct allocation evicted = *seen;
+    evicted.desired_status = ALLOC_EVICT;
+    assert_int_equal(ledger_alloc(w->ledger, seen, &evicted), 0);
+    struct place_request *q = ask(w, "old");
+    q->node = w->nodes[1];
+    q->previous = seen;
+    q->stop_description = STOP_UPDATING;
+    assert_int_equal(preempt(w, 0), 1);
+
+    run_alone(w, 0, "neighbour", 50, 2000);
+    struct job *sticky = use_job(w, "sticky", 50, 1, 3000);
+    fx_group(sticky)->ephemeral_disk->sticky = true;
+    struct allocation *owner = fx_alloc(w->a, sticky, 0, 0);
+    owner->client_status = ALLOC_COMPLETE;
+    ask(w, "old")->previous = owner;
+    assert_int_equal(preempt(w, 0), 0);
+}
+
 static void the_victim_has_as_many_devices_as_are_missing(void **state)
 {
     static const int64_t counts[] = {2, 4, 1, 1};
@@ -399,6 +422,7 @@ int main(void)
         cmocka_unit_test(spread_and_affinity_choose_among_equal_victims),
         cmocka_unit_test(victims_are_those_of_an_exhaustive_search),
         cmocka_unit_test(no_victim_of_several_placements_could_have_stayed),
+        cmocka_unit_test(the_room_of_a_predecessor_that_was_just_preempted_counts_once),
         cmocka_unit_test(the_victim_has_as_many_devices_as_are_missing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

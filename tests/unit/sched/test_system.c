@@ -371,6 +371,37 @@ static void one_living_allocation_of_a_name_is_enough_for_a_node(void **state)
     assert_true(uuid_eq(&w.r->stop[0].alloc->node_id, &w.nodes[2]->id));
 }
 
+/* A user has stopped the allocation on a node that has no room for the next version. */
+static struct allocation *update_beside_stopped_allocation(struct world *w)
+{
+    static struct update_strategy one_at_a_time = {.max_parallel = 1};
+    static struct desired_transition migrate = {.migrate = 1};
+    fill(w);
+    next_version(w, "nobody");
+    fx_group(w->job)->update = &one_at_a_time;
+    ((struct task *)fx_group(w->job)->tasks.items[0])->resources->cpu *= 2;
+    w->full = w->nodes[0];
+    nth(w, 0)->desired_transition = &migrate;
+    assert_int_equal(run(w).destructive, 1);
+    return nth(w, 0);
+}
+
+static void an_update_waits_for_a_stopped_allocation_that_has_not_started(void **state)
+{
+    WORLD(w, JOB_SYSTEM);
+    update_beside_stopped_allocation(&w)->client_status = ALLOC_PENDING;
+    assert_int_equal(run(&w).destructive, 0);
+}
+
+static void an_update_waits_for_a_stopped_allocation_of_the_new_version(void **state)
+{
+    WORLD(w, JOB_SYSTEM);
+    struct allocation *x = update_beside_stopped_allocation(&w);
+    x->job = w.job;
+    x->job_version = w.job->version;
+    assert_int_equal(run(&w).destructive, 0);
+}
+
 static void a_job_that_fits_no_node_is_told_why(void **state)
 {
     WORLD(w, JOB_SYSTEM);
@@ -402,6 +433,8 @@ int main(void)
         cmocka_unit_test(a_node_that_moves_to_another_pool_is_left),
         cmocka_unit_test(fewer_are_wanted_or_none),
         cmocka_unit_test(one_living_allocation_of_a_name_is_enough_for_a_node),
+        cmocka_unit_test(an_update_waits_for_a_stopped_allocation_that_has_not_started),
+        cmocka_unit_test(an_update_waits_for_a_stopped_allocation_of_the_new_version),
         cmocka_unit_test(a_job_that_fits_no_node_is_told_why),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

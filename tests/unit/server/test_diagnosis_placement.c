@@ -196,6 +196,58 @@ static void a_system_job_returns_to_a_node_on_which_it_failed_while_lost(void **
     assert_int_equal(newest_alloc("web")->client_status, ALLOC_PENDING);
 }
 
+static void a_blocked_update_of_a_sysbatch_job_is_not_complete(void **state)
+{
+    submit("web", "type = \"sysbatch\"", "", 100);
+    send_report(report_of("web", ALLOC_COMPLETE, "Started", 0));
+    submit("web", "type = \"sysbatch\"", "", 2000);
+    assert_matches(why_job("web"), "*memory*");
+}
+
+static void a_sysbatch_job_misses_its_second_allocation_on_a_node(void **state)
+{
+    add_node(fx_node(cluster.f, 2));
+    submit("web", "type = \"sysbatch\"", "count = 2", 600);
+    struct diagnoser *d = diagnoser();
+    assert_int_equal(diagnose_job(d, state_get_job(cluster.f->snap, "default", "web"))->desired, 4);
+}
+
+static void an_old_failure_does_not_hide_that_a_system_job_lacks_a_node(void **state)
+{
+    struct node *large = fx_node(cluster.f, 2);
+    large->resources->memory->mb = 4096;
+    submit("web", SYSTEM, "", 100);
+    submit("web", SYSTEM, "", 2000);
+    send_report(report_of("web", ALLOC_FAILED, LAST_CRASH, 1));
+    add_node(large);
+    apply_with_eval(fx_command(cluster.f, CMD_EVAL_UPDATE), "web");
+    send_report(report_of("web", ALLOC_RUNNING, "Started", 0));
+    struct command *c = fx_command(cluster.f, CMD_JOB_STABLE);
+    c->job_stable = (typeof(c->job_stable)){"default", "web", .version = 1, .stable = true};
+    apply(c);
+    assert_matches(why_job("web"), "degraded: *memory*");
+}
+
+static void a_blocked_update_keeps_its_diagnosis_while_it_is_retried(void **state)
+{
+    deploy("web", "", "");
+    submit("web", "", "", 2000);
+    add_node(fx_node(cluster.f, 2)); /* The retry stores the failure in the blocked evaluation. */
+    collect_garbage();
+    struct command *c = fx_command(cluster.f, CMD_EVAL_UPDATE);
+    struct state_iter it;
+    state_evals_by_job(&it, fx_snap(cluster.f), "default", "web");
+    for (const struct evaluation *e; (e = state_next(&it));)
+        if (e->status == EVAL_BLOCKED) {
+            struct evaluation *retried = model_copy(&evaluation_schema, cluster.f->a, e);
+            retried->status = EVAL_PENDING;
+            objs_add(cluster.f->a, &c->evals, retried);
+        }
+    assert_int_equal(c->evals.n, 1);
+    leader_apply(&cluster, c);
+    assert_matches(why_job("web"), "*memory*");
+}
+
 static void each_lack_of_devices_has_its_own_text(void **state)
 {
     submit_with_resources("web", "", "", "device \"gpu\" {}");
@@ -236,6 +288,10 @@ int main(void)
         CLUSTER_TEST(a_run_that_can_never_fit_is_not_queued),
         CLUSTER_TEST(a_moving_volume_needs_attention_only_if_the_move_fails),
         CLUSTER_TEST(a_system_job_returns_to_a_node_on_which_it_failed_while_lost),
+        CLUSTER_TEST(a_blocked_update_of_a_sysbatch_job_is_not_complete),
+        CLUSTER_TEST(a_sysbatch_job_misses_its_second_allocation_on_a_node),
+        CLUSTER_TEST(an_old_failure_does_not_hide_that_a_system_job_lacks_a_node),
+        CLUSTER_TEST(a_blocked_update_keeps_its_diagnosis_while_it_is_retried),
         CLUSTER_TEST(each_lack_of_devices_has_its_own_text),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -244,6 +244,18 @@ static void entries_that_the_caller_may_not_read_are_only_counted(void **state)
     assert_int_equal(p->volumes.n, 0);
 }
 
+static void allocations_without_a_name_are_listed(void **state)
+{
+    struct srv *x = *state;
+    run_on(x, fx_job(x->f, "web", 1), 1);
+    struct allocation *nameless = fx_alloc(x->f, 2, "web", 1, 1);
+    nameless->name = NULL;
+    state_begin(x->f->st, ++x->f->index, CMD_PLAN);
+    assert_int_equal(state_upsert_alloc(x->f->st, nameless), 0);
+    state_commit(x->f->st);
+    assert_int_equal(plan(x, NULL)->allocs.n, 2);
+}
+
 static void an_unknown_node_is_refused(void **state)
 {
     assert_int_equal(request(*state, 9, NULL, NULL).code, 404);
@@ -262,6 +274,7 @@ int main(void)
         TEST(a_volume_that_cannot_move_leaves_its_service_without_a_place),
         TEST(a_volume_that_nobody_needs_stays),
         TEST(entries_that_the_caller_may_not_read_are_only_counted),
+        TEST(allocations_without_a_name_are_listed),
         TEST(an_unknown_node_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
