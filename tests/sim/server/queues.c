@@ -70,9 +70,26 @@ static bool has_alloc(const struct snap *snap, const struct job *j,
     return x;
 }
 
-static bool has_succeeded(const struct snap *snap, const struct job *j)
+static bool has_finished_by_itself(const struct allocation *x)
 {
-    return state_get_job_summary(snap, j->ns, j->id)->outcome == RUN_COMPLETE;
+    const struct task_state *s = omap_get(&x->task_states, "main");
+    if (!s || s->state != TASK_DEAD || s->failed || !s->events.n)
+        return false;
+    const struct task_event *last = s->events.items[s->events.n - 1];
+    return streq(last->type, "Terminated") && last->exit_code == 0;
+}
+
+/* The summary lacks a success that a lost node reports after the job has ended. */
+static void note_success(struct world *w, const struct snap *snap, const struct job *j)
+{
+    if (!map_get(&w->finished, str_of(j->id)) && has_alloc(snap, j, has_finished_by_itself))
+        map_put(&w->finished, str_of(arena_strdup(w->arena, j->id)), w, NULL);
+}
+
+static bool has_succeeded(const struct world *w, const struct snap *snap, const struct job *j)
+{
+    return state_get_job_summary(snap, j->ns, j->id)->outcome == RUN_COMPLETE ||
+           map_get(&w->finished, str_of(j->id));
 }
 
 static void check_dependencies(struct world *w, const struct snap *snap, const struct job *j,
@@ -82,7 +99,7 @@ static void check_dependencies(struct world *w, const struct snap *snap, const s
     for (size_t i = 0; i < j->depends_on.n; i++) {
         const struct job *other = state_get_job(snap, j->ns, j->depends_on.items[i]);
         has_open |= other && other->status != JOB_DEAD;
-        if (other && !has_succeeded(snap, other) && has_alloc(snap, j, alloc_holds_resources))
+        if (other && !has_succeeded(w, snap, other) && has_alloc(snap, j, alloc_holds_resources))
             world_fail(w, "%s runs before its dependency %s has succeeded", j->id, other->id);
     }
     if (wait && wait->state == WAIT_DEPENDENCIES && !has_open)
@@ -100,6 +117,7 @@ void check_queues(struct world *w, const struct snap *snap)
         running += runs;
         active += runs || (j->status != JOB_DEAD && !job_wait_prevents_placement(wait));
         queued += wait && wait->state == WAIT_QUEUED;
+        note_success(w, snap, j);
         check_dependencies(w, snap, j, wait);
     }
     if (running > LIMIT || (queued && active < LIMIT))

@@ -6,12 +6,14 @@
 #include "sched/sched.h"
 #include "tests/sim/server/world.h"
 
-static bool restarts_main_task(const struct allocation *a)
+/* An allocation whose task has failed is still shown as running while its other tasks end. */
+static bool has_task_down(const struct allocation *a)
 {
     const struct task_group *g = job_find_group(a->job, a->task_group);
     OBJS_FOR (const struct task, t, g->tasks) {
         const struct task_state *s = omap_get(&a->task_states, t->name);
-        if (!t->lifecycle && s && s->state == TASK_PENDING && !task_is_paused(s))
+        if (s && ((s->state == TASK_DEAD && s->failed) ||
+                  (!t->lifecycle && s->state == TASK_PENDING && !task_is_paused(s))))
             return true;
     }
     return false;
@@ -25,7 +27,7 @@ bool check_serves(const struct snap *snap, const struct allocation *a)
     const bool is_trusted =
         a->healthy_before_update || (is_system && uuid_is_zero(&a->deployment_id));
     return a->desired_status == ALLOC_RUN && a->client_status == ALLOC_RUNNING && n &&
-           !a->checks_failing && !restarts_main_task(a) && !node_is_away(n) &&
+           !a->checks_failing && !has_task_down(a) && !node_is_away(n) &&
            (is_system || !alloc_is_canary(a)) &&
            (health == TRI_UNSET ? is_trusted : health == 1 || a->deployment_status->recovered);
 }
