@@ -408,7 +408,16 @@ static const struct story stories[] = {
      {"a constraint is misspelt", "an old one's node is drained", "the drain is ended"},
      "running 0:1+ 0:1?"},
 
+    /* A paused revert does not bring the reverted version back. */
+    {JOB(3, .system = true),
+     {"a bad version is run", "an old one is stopped", "the job is reverted", "paused",
+      "an old one fails"},
+     "paused 0:0? 0:0? 0:0?"},
+
     /* Drains. */
+    {JOB(1, .nodes = 2, .wide = true),
+     {"a bad group is renamed", JUDGED, "the deadline passes idly", "an old one's node is drained"},
+     "failed 0:0? 0:1+drained"},
     {JOB(1, .nodes = 1), {"a new one's node is drained"}, "successful 0:0+drained"},
     {JOB(1, .nodes = 1), {"a new one's node is drained", "a node joins"}, "successful 0:0?"},
     {JOB(1, .nodes = 1), {"a new one's node is drained", "the drain is forced"}, "successful"},
