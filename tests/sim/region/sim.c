@@ -74,6 +74,14 @@ static struct state *visible_state(struct region *g, size_t first)
     return g->empty_state;
 }
 
+/* An action draws as many numbers as the state requires, so each needs a stream of its own. */
+static bool begin_action(struct region *g, bool is_enabled)
+{
+    if (is_enabled)
+        g->w.v.choices = random_stream_fork(&g->users);
+    return is_enabled;
+}
+
 /* Somebody looks at what some server shows, and changes something. */
 static void on_people(void *ctx)
 {
@@ -87,18 +95,19 @@ static void on_people(void *ctx)
     const uint64_t user = world_decide(w, "user", 10);
     if (world_has_csi)
         csi_users_act(g);
-    if (!runs_only_csi)
+    if (begin_action(g, !runs_only_csi))
         (user > 2 ? people_act : user ? people_keep_deployments : people_keep_secrets)(w);
-    if (world_resizes && world_decide(w, "resize", 2))
+    if (begin_action(g, world_resizes) && world_decide(w, "resize", 2))
         people_resize_job(w);
-    if (world_preempts && !world_decide(w, "preemption", 6))
+    if (begin_action(g, world_preempts) && !world_decide(w, "preemption", 6))
         people_pause_scheduling(w, false);
-    if (user % 3 == 0)
+    if (begin_action(g, world_has_queues) && user % 3 == 0)
         people_use_queue(w);
-    if (world_has_devices && !world_decide(w, "device failure", 10))
+    if (begin_action(g, world_has_devices) && !world_decide(w, "device failure", 10))
         host_restart_agent(
             host_toggle_device(w)); /* A simulated agent detects only at its start. */
-    people_rebalance(w);
+    if (begin_action(g, world_rebalances))
+        people_rebalance(w);
     w->v.env.timer(&w->v.env, pause, on_people, g);
 }
 
