@@ -7,8 +7,7 @@ import re
 
 SEEDS_FILE = pathlib.Path(__file__).with_name("seeds.txt")
 BUILDS = ("sanitized", "release")
-MUTANT_PREFIX = "mutant: "
-SOAK_PREFIX = "soak: "
+EXTENDED_PREFIX = "extended: "
 
 # The seeded programs by name, with their paths below a build directory.
 PROGRAMS = {
@@ -21,23 +20,19 @@ PROGRAMS = {
     "tasks_sim": "tests/sim/tasks/tasks_sim",
 }
 
-SCHEDULING = ("--preempt", "--devices", "--queues", "--rebalance")
-
 # The soak run: program, build, flags, seeds in a row, and number of rows. A row takes about
 # 15 CPU seconds, and one of server_updates up to a minute.
 SOAK: tuple[tuple[str, str, tuple[str, ...], int, int], ...] = (
     ("raft_sim", "release", (), 600, 10),
     ("raft_sim", "sanitized", (), 120, 3),
     ("raft_killer", "sanitized", ("--servers", "3"), 1, 2),
-    ("region_sim", "release", (), 40, 26),
-    ("region_sim", "sanitized", (), 10, 8),
-    ("server_sim", "release", ("--no-kills",), 180, 16),
-    ("server_sim", "release", (), 6, 8),
-    ("server_sim", "sanitized", ("--no-kills",), 40, 4),
-    ("server_sim", "release", ("--no-kills", "--resize"), 180, 2),
-    ("region_sim", "release", ("--resize",), 40, 3),
-    ("server_sim", "release", ("--no-kills", *SCHEDULING), 120, 3),
-    ("region_sim", "release", SCHEDULING, 30, 4),
+    ("region_sim", "release", (), 25, 24),
+    ("region_sim", "release", ("--without", "preempt"), 15, 6),
+    ("region_sim", "release", ("--csi",), 30, 4),
+    ("region_sim", "sanitized", (), 5, 8),
+    ("server_sim", "release", ("--no-kills",), 100, 20),
+    ("server_sim", "release", (), 1, 8),
+    ("server_sim", "sanitized", ("--no-kills",), 20, 4),
     ("server_anything", "sanitized", (), 40, 5),
     ("server_updates", "release", ("--actions", "3"), 1, 23),
     ("tasks_sim", "release", (), 3, 12),
@@ -101,16 +96,17 @@ def load(path: pathlib.Path = SEEDS_FILE) -> list[Row]:
 
 
 def for_gate() -> list[Row]:
-    """Leaves out the seeds of the soak run, and those that mutants.py runs."""
-    return [row for row in load() if not row.reason.startswith((MUTANT_PREFIX, SOAK_PREFIX))]
+    """Returns the rows that every run of the gate simulates."""
+    return [row for row in load() if not row.reason.startswith(EXTENDED_PREFIX)]
+
+
+def for_extended() -> list[Row]:
+    """Returns only the rows that the gate leaves out."""
+    return [row for row in load() if row.reason.startswith(EXTENDED_PREFIX)]
 
 
 def for_soak(first_seed: int) -> list[Row]:
-    return [row for row in load() if row.reason.startswith(SOAK_PREFIX)] + fresh(first_seed)
-
-
-def fresh(first_seed: int) -> list[Row]:
-    """Returns about 25 CPU minutes of rows. Each program counts its seeds from `first_seed`."""
+    """Returns about 25 CPU minutes of fresh rows. Each program counts from `first_seed`."""
     next_seed = dict.fromkeys(PROGRAMS, first_seed)
     rows = []
     for name, build, flags, count, repeats in SOAK:
