@@ -93,12 +93,22 @@ static void report_step(struct world *w, struct arena *a, const struct csi_claim
 {
     struct command *c = command_new(a, CMD_CSI_CLAIMS);
     struct csi_report report = {claim->id, claim->step_index,
-                                venv_roll(&w->v, 4) ? NULL : "the plugin fails"};
+                                w->quiet || venv_roll(&w->v, 4) ? NULL : "the plugin fails"};
     smap_set(a, &report.publish_context, "device", "/dev/sdb");
     c->csi_claims.node_id =
         uuid_is_zero(&claim->controller_id) ? claim->node_id : claim->controller_id;
     objs_add(a, &c->csi_claims.reports, &report);
     write_entry(c);
+}
+
+void hosts_report_csi_steps(struct world *w)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_CSI_CLAIMS);
+    for (const struct csi_claim *c; (c = state_next(&it));)
+        report_step(w, a, c);
 }
 
 void people_use_csi(struct world *w)
@@ -107,7 +117,6 @@ void people_use_csi(struct world *w)
         return;
     cleanup_arena struct arena *a = arena_new(0);
     cleanup_snap struct snap *snap = state_pin(w->v.state);
-    struct state_iter it;
     if (!state_get_csi_volume(snap, "default", VOLUME))
         store_volume(a);
     else if (!state_get_job(snap, "default", PLUGIN))
@@ -119,9 +128,7 @@ void people_use_csi(struct world *w)
         if (n && !n->csi_nodes.n && find_plugin(snap, &n->id))
             w->hosts[i].registered = false;
     }
-    state_iter_all(&it, snap, TABLE_CSI_CLAIMS);
-    for (const struct csi_claim *c; (c = state_next(&it));)
-        report_step(w, a, c);
+    hosts_report_csi_steps(w);
 }
 
 /* The checks at rest do not know that the user needs a plugin on its node. */

@@ -13,6 +13,7 @@
 
 #define START (INT64_C(1700000000) * NSEC_SEC)
 #define REST (70 * NSEC_SEC)
+#define CSI_STEP_TIME (5 * NSEC_SEC)
 
 struct totals {
     uint64_t entries[CMD_TYPE_MAX], all, forks, drops, leads;
@@ -105,7 +106,10 @@ static void rest(struct world *w, uint64_t scenario)
     people_end_launches(w);
     if (random_stream_below(&outage, 2))
         cut_off(w, &w->hosts[random_stream_below(&outage, w->n_hosts)]);
-    world_run(w, REST);
+    for (nsec_t left = REST; left > 0; left -= CSI_STEP_TIME) {
+        hosts_report_csi_steps(w);
+        world_run(w, CSI_STEP_TIME);
+    }
     for (int i = 0; i < 100 && !w->failure[0] && is_at_work(w); i++)
         world_run(w, NSEC_SEC / 10);
     if (!w->failure[0])

@@ -125,6 +125,7 @@ void people_end_drain(struct world *w, const struct host *h); /* The node become
 extern bool world_has_csi;
 void people_end_csi(struct world *w);
 void host_add_csi_plugin(struct world *w, struct arena *a, struct node *n);
+void hosts_report_csi_steps(struct world *w);
 void people_use_csi(struct world *w);
 /* Proposes a plan that ignores names and capacity. */
 void people_plan_wrongly(struct world *w);
