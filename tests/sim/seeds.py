@@ -21,7 +21,7 @@ PROGRAMS = {
 }
 
 # The soak run: program, build, flags, seeds in a row, and number of rows. A row takes about
-# 15 CPU seconds, and one of server_updates up to a minute.
+# 15 CPU seconds, and one with restarts or of server_updates up to a minute.
 SOAK: tuple[tuple[str, str, tuple[str, ...], int, int], ...] = (
     ("raft_sim", "release", (), 600, 10),
     ("raft_sim", "sanitized", (), 120, 3),
@@ -31,7 +31,7 @@ SOAK: tuple[tuple[str, str, tuple[str, ...], int, int], ...] = (
     ("region_sim", "release", ("--csi",), 30, 4),
     ("region_sim", "sanitized", (), 5, 8),
     ("server_sim", "release", ("--no-kills",), 100, 20),
-    ("server_sim", "release", (), 1, 8),
+    ("server_sim", "release", (), 1, 5),
     ("server_sim", "sanitized", ("--no-kills",), 20, 4),
     ("server_anything", "sanitized", (), 40, 5),
     ("server_updates", "release", ("--actions", "3"), 1, 23),
