@@ -160,6 +160,17 @@ static void whose_removal_is_not_committed_stands_for_election(void **state)
     rig_end(&g);
 }
 
+static void the_configuration_for_a_snapshot_omits_later_changes(void **state)
+{
+    struct rig g;
+    const struct raft_config four = rig_servers(4);
+    lead(&g, 0);
+    assert_int_equal(rig_propose_config(&g, &four), 0);
+    assert_int_equal(raft_configuration_at(g.r, 1)->n, 3);
+    assert_int_equal(raft_configuration_at(g.r, 2)->n, 4);
+    rig_end(&g);
+}
+
 static void leadership_goes_to_one_that_has_the_whole_log(void **state)
 {
     struct rig g;
@@ -311,6 +322,7 @@ int main(void)
         cmocka_unit_test(servers_without_a_vote_get_the_log_and_do_not_count),
         cmocka_unit_test(a_leader_without_a_vote_steps_down_once_that_is_committed),
         cmocka_unit_test(whose_removal_is_not_committed_stands_for_election),
+        cmocka_unit_test(the_configuration_for_a_snapshot_omits_later_changes),
         cmocka_unit_test(leadership_goes_to_one_that_has_the_whole_log),
         cmocka_unit_test(what_was_proposed_is_committed_before_leadership_goes),
         cmocka_unit_test(who_is_told_to_lead_asks_for_votes_at_once),

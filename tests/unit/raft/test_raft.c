@@ -23,6 +23,21 @@ static void a_single_voter_leads_once_its_vote_is_persisted(void **state)
     rig_end(&g);
 }
 
+static void an_earlier_write_does_not_make_the_own_vote_count(void **state)
+{
+    struct rig g;
+    rig_start(&g, 1, 1, "");
+    rig_append(&g, 1, 0, 0, 0, "1");
+    const uint64_t entry_seq = g.out.persist.seq;
+    rig_tick(&g, 3 * NSEC_SEC);
+    const uint64_t vote_seq = g.out.persist.seq;
+    rig_persisted(&g, entry_seq);
+    assert_int_equal(raft_role(g.r), RAFT_CANDIDATE);
+    rig_persisted(&g, vote_seq);
+    assert_int_equal(raft_role(g.r), RAFT_LEADER);
+    rig_end(&g);
+}
+
 static void a_vote_leaves_only_once_it_is_persisted(void **state)
 {
     struct rig g;
@@ -37,6 +52,17 @@ static void a_vote_leaves_only_once_it_is_persisted(void **state)
     ask.from = three;
     rig_receive(&g, ask);
     assert_true(rig_sent(&g, RAFT_MSG_VOTE_REPLY, &three)->reject);
+    rig_end(&g);
+}
+
+static void a_vote_in_a_known_term_is_persisted_too(void **state)
+{
+    struct rig g;
+    rig_start(&g, 3, 2, "");
+    rig_receive(&g, (struct raft_msg){.type = RAFT_MSG_VOTE, .from = two, .term = 2});
+    assert_true(g.out.persist.hard_changed);
+    assert_true(uuid_eq(&g.out.persist.hard.vote, &two));
+    assert_int_equal(g.out.n_msgs, 0);
     rig_end(&g);
 }
 
@@ -127,6 +153,18 @@ static void an_append_that_ends_after_a_term_change_is_not_reported(void **state
     rig_persisted(&g, seq3);
     assert_null(rig_sent(&g, RAFT_MSG_APPEND_REPLY, &two));
     assert_int_equal(rig_sent(&g, RAFT_MSG_APPEND_REPLY, &three)->index, 1);
+    rig_end(&g);
+}
+
+static void a_queued_message_of_an_earlier_term_is_not_sent(void **state)
+{
+    struct rig g;
+    rig_start(&g, 3, 1, "");
+    rig_receive(&g, (struct raft_msg){.type = RAFT_MSG_VOTE, .from = two, .term = 2});
+    rig_receive(&g, (struct raft_msg){.type = RAFT_MSG_VOTE, .from = three, .term = 3});
+    rig_persisted(&g, g.out.persist.seq);
+    assert_non_null(rig_sent(&g, RAFT_MSG_VOTE_REPLY, &three));
+    assert_null(rig_sent(&g, RAFT_MSG_VOTE_REPLY, &two));
     rig_end(&g);
 }
 
@@ -381,13 +419,16 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_single_voter_leads_once_its_vote_is_persisted),
+        cmocka_unit_test(an_earlier_write_does_not_make_the_own_vote_count),
         cmocka_unit_test(a_vote_leaves_only_once_it_is_persisted),
+        cmocka_unit_test(a_vote_in_a_known_term_is_persisted_too),
         cmocka_unit_test(a_vote_goes_to_no_older_log),
         cmocka_unit_test(votes_compare_the_persisted_log),
         cmocka_unit_test(an_entry_is_acknowledged_once_it_is_persisted),
         cmocka_unit_test(a_heartbeat_is_not_answered_with_an_unchecked_suffix),
         cmocka_unit_test(what_one_leader_checked_is_not_reported_to_the_next),
         cmocka_unit_test(an_append_that_ends_after_a_term_change_is_not_reported),
+        cmocka_unit_test(a_queued_message_of_an_earlier_term_is_not_sent),
         cmocka_unit_test(a_cut_suffix_does_not_count_as_persisted),
         cmocka_unit_test(after_a_cut_the_old_write_does_not_raise_what_is_persisted),
         cmocka_unit_test(what_is_cut_from_the_disk_is_not_vouched_for),
