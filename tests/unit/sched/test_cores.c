@@ -61,6 +61,21 @@ static void reserved_cores_are_nobody_elses(void **state)
     assert_int_equal(cpu_of(placed(w, 0), "other")->reserved_cores.items[0], 2);
 }
 
+static void two_allocations_on_one_node_get_different_cores(void **state)
+{
+    WORLD(w, 1, 2);
+    struct task *t = fx_group(w->job)->tasks.items[0];
+    t->resources->cores = 1;
+    t->resources->cpu = 0;
+    give_cores(w);
+    feed(w);
+    ask_count(w, 2);
+    place(w);
+    assert_int_equal(w->r->allocs.n, 2);
+    assert_int_not_equal(cpu_of(placed(w, 0), "main")->reserved_cores.items[0],
+                         cpu_of(placed(w, 1), "main")->reserved_cores.items[0]);
+}
+
 static void a_destructive_update_keeps_to_the_cores_it_frees(void **state)
 {
     WORLD(w, 1, 1);
@@ -226,6 +241,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(reserved_cores_are_nobody_elses),
+        cmocka_unit_test(two_allocations_on_one_node_get_different_cores),
         cmocka_unit_test(a_destructive_update_keeps_to_the_cores_it_frees),
         cmocka_unit_test(who_has_no_cores_needs_one_that_nobody_has_reserved),
         cmocka_unit_test(cores_of_a_task_share_a_memory_node),

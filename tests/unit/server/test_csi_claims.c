@@ -361,6 +361,24 @@ static void a_failed_attachment_is_undone_and_a_late_report_is_ignored(void **st
     assert_int_equal(count_claims(), 0);
 }
 
+static void only_the_last_claim_of_a_node_detaches_the_volume(void **state)
+{
+    run_plugin(1, (struct plugin){0});
+    apply(volume_command("db", MANY_WRITERS));
+    submit("first", "", volume_block("db", MANY_WRITERS, ""), 10);
+    finish(CSI_ATTACHING);
+    finish(CSI_MOUNTING);
+    submit("second", "", volume_block("db", MANY_WRITERS, ""), 10);
+    finish(CSI_MOUNTING);
+    end_job("first");
+    finish(CSI_UNMOUNTING);
+    assert_null(claim_in(CSI_DETACHING));
+    end_job("second");
+    finish(CSI_UNMOUNTING);
+    finish(CSI_DETACHING);
+    assert_int_equal(count_claims(), 0);
+}
+
 /* Only one process can keep two attachments from taking the same device name. */
 static void one_controller_attaches_all_volumes(void **state)
 {
@@ -852,6 +870,7 @@ int main(void)
         TEST(a_change_that_takes_a_plugin_from_its_users_causes_a_warning),
         TEST(a_release_outlives_the_job_and_the_plugin_and_unblocks_a_rival),
         TEST(a_failed_attachment_is_undone_and_a_late_report_is_ignored),
+        TEST(only_the_last_claim_of_a_node_detaches_the_volume),
         TEST(one_controller_attaches_all_volumes),
         TEST(a_step_that_keeps_failing_is_handed_to_another_controller),
         TEST(a_lost_writer_keeps_its_volume_unless_it_can_be_fenced),

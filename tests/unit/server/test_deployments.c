@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Tests the scheduler with the deployment controller: a system job's deployment must not expect
- * more allocations than its nodes can run. */
+/* Tests the scheduler with the deployment controller when nodes lack capacity or go away. A system
+ * job's deployment must not expect more allocations than its nodes can run. */
 #include "server/controllers/deployments.h"
 #include "tests/unit/server/leader.h"
 #include "tests/unit/cmocka_all.h"
@@ -318,6 +318,43 @@ static void a_property_that_no_node_has_is_a_reason_and_no_success(void **state)
     assert_string_equal(m->constraint_filtered.items[0].key, "missing property \"${meta.rakc}\"");
 }
 
+static void a_deployment_reports_that_it_waits_for_capacity(void **state)
+{
+    struct lead *x = *state;
+    wait_for_room(x, system_job(x, 500));
+    const struct deployment *d = state_latest_deployment(fx_snap(x->l.f), "default", "web");
+    assert_string_equal(d->status_description, DEPLOYMENT_NEEDS_CAPACITY);
+}
+
+static void a_renamed_group_that_fits_only_in_part_fails_at_its_deadline(void **state)
+{
+    struct lead *x = *state;
+    struct job *before = system_job(x, 100), *after = system_job(x, 600);
+    before->type = after->type = JOB_SERVICE;
+    ((struct task_group *)before->task_groups.items[0])->name = "old";
+    ((struct task_group *)before->task_groups.items[0])->count = NODES;
+    ((struct task_group *)after->task_groups.items[0])->count = NODES;
+    add_nodes(x);
+    register_job(x, before);
+    report(x);
+    register_job(x, after);
+    report(x);
+    assert_string_equal(standing(x), "running 2/3");
+    venv_run(&x->l.v, x->l.v.now + 11 * NSEC_MIN);
+    assert_string_equal(standing(x), "failed 2/3");
+}
+
+static void a_version_that_has_run_nowhere_does_not_succeed_when_its_nodes_are_gone(void **state)
+{
+    struct lead *x = *state;
+    register_node(x, node_of(x, 1));
+    register_job(x, system_job(x, 100));
+    report(x);
+    register_job(x, system_job(x, 200));
+    set_down(x, 1, false);
+    assert_true(has_prefix(standing(x), "running 0/"));
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, open_lead, close_lead)
 
 static void a_failed_deployment_reports_the_version_that_was_restored(void **state)
@@ -353,6 +390,9 @@ int main(void)
         T(the_place_of_a_rack_goes_to_a_node_with_capacity),
         T(what_stays_on_a_closed_node_has_the_place_of_its_rack),
         T(a_property_that_no_node_has_is_a_reason_and_no_success),
+        T(a_deployment_reports_that_it_waits_for_capacity),
+        T(a_renamed_group_that_fits_only_in_part_fails_at_its_deadline),
+        T(a_version_that_has_run_nowhere_does_not_succeed_when_its_nodes_are_gone),
         T(a_failed_deployment_reports_the_version_that_was_restored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

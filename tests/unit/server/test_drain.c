@@ -201,6 +201,20 @@ static void system_jobs_stay_if_wanted(void **state)
     assert_string_equal(look(f, NOW, NULL), "done");
 }
 
+static void a_drain_lasts_until_a_stopped_allocation_has_ended(void **state)
+{
+    struct fx *f = *state;
+    set_up(f, 1);
+    place(f, 11, 1);
+    drain(f, 1, strategy(f, NSEC_HOUR, false));
+    struct command *c = fx_plan(f, 1, "batch");
+    objs_add(f->a, &c->plan.stops, &(struct stop_record){fx_id('a', 11), "stopped", -1});
+    fx_apply(f, c);
+    assert_string_equal(look(f, NOW, NULL), "");
+    report(f, 11, ALLOC_COMPLETE, TRI_UNSET);
+    assert_string_equal(look(f, NOW, NULL), "done");
+}
+
 static void replace(struct fx *f, unsigned alloc, unsigned next, unsigned node)
 {
     struct command *c = fx_command(f, CMD_EVAL_UPDATE);
@@ -443,6 +457,7 @@ int main(void)
         T(batch_work_has_until_the_deadline_and_system_jobs_go_last),
         T(system_jobs_go_once_the_others_have_ended),
         T(system_jobs_stay_if_wanted),
+        T(a_drain_lasts_until_a_stopped_allocation_has_ended),
         T(a_node_is_needed_until_its_data_are_elsewhere),
         T(a_drain_waits_while_the_agent_that_takes_the_data_restarts),
         T(a_node_is_needed_while_its_data_pass_from_one_to_the_next),

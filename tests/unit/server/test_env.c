@@ -55,10 +55,29 @@ static void a_duty_that_goes_on_at_once_leaves_the_loop_to_others(void **state u
     assert_int_equal(uv_loop_close(&w.loop), 0);
 }
 
+static nsec_t wall_clock;
+
+static nsec_t read_wall_clock(struct server_env *env unused_arg)
+{
+    return wall_clock;
+}
+
+static void timestamps_of_commands_do_not_follow_the_clock_backwards(void **state unused_arg)
+{
+    struct server_env env = {.now = read_wall_clock};
+    wall_clock = 2 * NSEC_HOUR;
+    assert_int_equal(env_stamp(&env), 2 * NSEC_HOUR);
+    wall_clock = NSEC_HOUR;
+    assert_int_equal(env_stamp(&env), 2 * NSEC_HOUR);
+    wall_clock = 3 * NSEC_HOUR;
+    assert_int_equal(env_stamp(&env), 3 * NSEC_HOUR);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_duty_that_goes_on_at_once_leaves_the_loop_to_others),
+        cmocka_unit_test(timestamps_of_commands_do_not_follow_the_clock_backwards),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -53,6 +53,19 @@ static void a_lowered_priority_wakes_the_job_that_waits(void **state)
     assert_int_equal(newest_alloc("low")->desired_status, ALLOC_EVICT);
 }
 
+static void a_victims_job_is_evaluated_before_the_victim_has_ended(void **state)
+{
+    struct state_iter it;
+    size_t evaluations = 0;
+    configure_preemption((struct preemption_config){.service = true});
+    submit_large("low", "service", 10);
+    submit_large("high", "service", 50);
+    state_evals_by_job(&it, fx_snap(cluster.f), "default", "low");
+    for (const struct evaluation *e; (e = state_next(&it));)
+        evaluations += streq(e->triggered_by, TRIGGER_PREEMPTION);
+    assert_int_equal(evaluations, 1);
+}
+
 static void the_way_to_a_victims_sticky_disk_outlives_garbage_collection(void **state)
 {
     static const char *const types[] = {"system", "sysbatch", "batch", "service"};
@@ -374,6 +387,7 @@ int main(void)
         CLUSTER_TEST(a_victim_does_not_take_its_room_twice_while_it_stops),
         CLUSTER_TEST(the_progress_deadline_begins_when_the_victim_has_ended),
         CLUSTER_TEST(a_lowered_priority_wakes_the_job_that_waits),
+        CLUSTER_TEST(a_victims_job_is_evaluated_before_the_victim_has_ended),
         CLUSTER_TEST(the_way_to_a_victims_sticky_disk_outlives_garbage_collection),
         CLUSTER_TEST(a_sysbatch_victim_is_unfinished_until_its_node_returns),
         CLUSTER_TEST(a_victim_is_kept_while_its_node_is_unsuitable_or_down),
