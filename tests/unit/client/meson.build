@@ -57,13 +57,27 @@ foreach name : ['orphans', 'pass', 'servers', 'silence', 'update']
     suite: 'unit',
   )
 endforeach
-foreach name : ['alloc_removal', 'previous', 'room', 'service_resync']
+suites = {
+  'test_previous.c': 'client-previous',
+  'test_room.c': 'client-room',
+  'test_template_hook.c': 'client-template_hook',
+  'test_unit_order.c': 'client-unit_order',
+}
+program = executable(
+  'test-client-simulated', suites.keys(), 'waiting_node.c',
+  '../../sim/host/files.c',
+  '../../sim/host/box.c', '../../sim/host/disk.c', '../../sim/host/helper.c', '../../sim/host/systemd.c',
+  dependencies: [client, server_test, test_suites],
+)
+foreach file, name : suites
+  test(name, program, args: file, suite: 'unit')
+endforeach
+foreach name : ['alloc_removal', 'service_resync']
   test(
     'client-' + name,
     executable(
       'test-client-' + name,
       'test_' + name + '.c',
-      name in ['previous', 'room'] ? 'waiting_node.c' : [],
       '../../sim/host/box.c', '../../sim/host/disk.c', '../../sim/host/helper.c', '../../sim/host/systemd.c',
       dependencies: [client, server_test, cmocka],
     ),

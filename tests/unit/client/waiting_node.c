@@ -168,6 +168,8 @@ int set_up(void **state)
     describe_job();
     w.other_node = model_new(&node_schema, w.arena);
     w.other_node->status = NODE_READY;
+    w.env.node = model_new(&node_schema, w.arena);
+    w.env.node->resources = model_new(&node_resources_schema, w.arena);
     w.env.node_id.b[0] = 1; /* The stored allocations have another node. */
     venv_init(&w.clock, 1, 1000 * NSEC_HOUR, NULL, 0);
     box_init(&w.box, &w.clock.env, &box_ops, 1, 0);
