@@ -111,6 +111,32 @@ static void on_update_says_what_a_deployment_overlooks(void **state)
             assert_int_equal(check_is_acceptable(all[i], (enum check_status)s), want[s][i] == '1');
 }
 
+/* The manager of Consul's services is freed before its first poll, so it sends no request. */
+static void no_check_counts_as_passing_while_consul_is_unavailable(void **state)
+{
+    uv_loop_t loop;
+    assert_int_equal(uv_loop_init(&loop), 0);
+    struct checks node = {.consul = consul_sync_new(&loop, &(struct consul_sync_options){0}),
+                          .has_consul = true};
+    struct alloc_checks checks = {.all = &node};
+    const struct alloc_runner runner = {.checks = &checks};
+    struct check check = {.parent = &checks,
+                          .instance = &(struct service_instance){.id = "web"},
+                          .check = &(struct service_check){0},
+                          .in_consul = true,
+                          .state.status = CHECK_CRITICAL};
+    list_init(&checks.list);
+    list_init(&check.poll_node);
+    list_add_tail(&checks.list, &check.node);
+    assert_int_equal(checks_passing_since(&runner), 0);
+    check.state.status = CHECK_PASSING;
+    check.passing_since = NSEC_HOUR;
+    assert_int_equal(checks_passing_since(&runner), CHECKS_UNKNOWN);
+    consul_sync_free(node.consul);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    assert_int_equal(uv_loop_close(&loop), 0);
+}
+
 static enum check_status recall(const char *record, const char *id)
 {
     struct map index = {0};
@@ -665,6 +691,7 @@ int main(void)
         cmocka_unit_test(a_check_keeps_its_beat_however_long_a_run_takes),
         cmocka_unit_test(a_task_restarts_after_so_many_bad_results_in_a_row),
         cmocka_unit_test(on_update_says_what_a_deployment_overlooks),
+        cmocka_unit_test(no_check_counts_as_passing_while_consul_is_unavailable),
         cmocka_unit_test(a_record_says_how_checks_stood),
         cmocka_unit_test(health_messages_of_grpc_are_written_and_read),
         RUN(an_answer_below_400_is_a_success),

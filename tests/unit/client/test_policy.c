@@ -335,6 +335,16 @@ static void shutdown_delay_comes_before_a_requested_restart(void **state)
     assert_int_equal(fx.what, TFX_STOP);
 }
 
+static void expiring_credentials_shorten_the_shutdown_delay(void **state)
+{
+    struct task_fsm_config c = service;
+    struct task_fsm f = {0};
+    const struct task_fsm_event restart = {.type = TFE_RESTART, .max_delay = NSEC_SEC};
+    c.shutdown_delay = NSEC_MIN;
+    go_to_running(&f);
+    assert_int_equal(step(&f, &c, restart).delay, NSEC_SEC);
+}
+
 static void a_task_that_restarts_for_its_check_has_failed_however_it_ended(void **state)
 {
     const struct task_fsm_config batch = {.policy = &two_in_a_minute};
@@ -731,6 +741,7 @@ int main(void)
         cmocka_unit_test(shutdown_delay_comes_before_the_stop),
         cmocka_unit_test(a_requested_restart_needs_no_policy),
         cmocka_unit_test(shutdown_delay_comes_before_a_requested_restart),
+        cmocka_unit_test(expiring_credentials_shorten_the_shutdown_delay),
         cmocka_unit_test(a_task_that_restarts_for_its_check_has_failed_however_it_ended),
         cmocka_unit_test(a_rerun_begins_with_the_lifecycle_hook_for_the_dead_too),
         cmocka_unit_test(a_task_lost_with_its_host_starts_at_once),

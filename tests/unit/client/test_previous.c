@@ -302,6 +302,15 @@ static void a_disk_is_given_up_while_its_node_is_away(void **state)
     assert_int_equal(count_events(b, ALLOC_WITHOUT_DATA), 1);
 }
 
+/* The drain of the other node waits for as long as the servers see this description. */
+static void an_allocation_reports_that_it_takes_data_from_another_node(void **state)
+{
+    struct alloc_runner *b = replace_lost_allocation_with_a_disk(NODE_READY);
+    const char *description = NULL;
+    assert_int_equal(alloc_runner_status(b, &description), ALLOC_PENDING);
+    assert_string_equal(description, ALLOC_TAKES_DATA);
+}
+
 /* Every transfer fails in this test, because the servers have sent no token. */
 static void a_disk_is_requested_from_a_node_that_is_back(void **state)
 {
@@ -341,6 +350,7 @@ int main(void)
         TEST(a_local_predecessor_that_is_to_run_on_is_not_awaited),
         TEST(a_sticky_disk_is_not_taken_from_an_allocation_that_runs_on),
         TEST(a_disk_is_given_up_while_its_node_is_away),
+        TEST(an_allocation_reports_that_it_takes_data_from_another_node),
         TEST(a_disk_is_requested_from_a_node_that_is_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -306,10 +306,30 @@ static void a_new_request_id_alone_changes_no_file(void **state)
     }
 }
 
+/* A file is kept while its inputs are the same, even if it has the time in it. */
+static void a_new_registration_of_the_same_instance_is_the_same_input(void **state)
+{
+    static const char *const lists[] = {"[{\"Port\":80,\"ModifyIndex\":1}]",
+                                        "[{\"Port\":80,\"ModifyIndex\":2}]",
+                                        "[{\"Port\":81,\"ModifyIndex\":3}]"};
+    cleanup_arena struct arena *a = arena_new(0);
+    uint64_t inputs[ARRAY_LEN(lists)];
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        struct render_value list = {"nomadService web", str_of(lists[i]), false};
+        struct render_file f = file("{{len (nomadService `web`)}}", "web/local/instances");
+        assert_int_equal(objs_add(a, &f.t.values, &list), 0);
+        run(a, &f, 1);
+        inputs[i] = f.marks.inputs;
+    }
+    assert_int_equal(inputs[0], inputs[1]);
+    assert_int_not_equal(inputs[1], inputs[2]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_request_id_alone_changes_no_file),
+        cmocka_unit_test(a_new_registration_of_the_same_instance_is_the_same_input),
         cmocka_unit_test(templates_become_files),
         cmocka_unit_test(a_source_is_read_below_the_task_only),
         cmocka_unit_test(a_renderer_that_fails_says_why),

@@ -299,6 +299,32 @@ static void a_new_token_replaces_leases_but_not_certificates(void **state)
     template_source_vault.end(w);
 }
 
+static void a_lease_that_ends_with_a_batch_token_is_replaced_under_the_next_token(void **state)
+{
+    const struct token_record original = token;
+    struct template_watch *w = begin_user();
+    token.is_final = true;
+    token.until = now_wall() + NSEC_HOUR;
+    assert_minutes(40);
+    char body[100];
+    snprintf(body, sizeof(body), "{\"lease_id\":\"l/1\",\"lease_duration\":%lld}",
+             (long long)((token.until - now_wall()) / NSEC_SEC));
+    vault_says(200, body);
+    while (now_wall() < token.until - NSEC_MIN) {
+        venv_run(&clock_env, clock_env.now + NSEC_SEC);
+        assert_true(has_prefix(seen.asked, "POST /v1/sys/leases/"));
+        if (seen.slots)
+            vault_says(200, "{}");
+    }
+    token = (struct token_record){.name = TOKEN_VAULT, .jwt = "hvs.next"};
+    template_source_vault.tokens_changed(w);
+    assert_int_equal(time_comes(), 0);
+    assert_string_equal(seen.asked, "GET /v1/database/creds/app");
+    assert_string_equal(seen.token, "hvs.next");
+    template_source_vault.end(w);
+    token = original;
+}
+
 static void a_revoked_lease_is_noticed_and_a_forbidden_lookup_is_not_taken_for_one(void **state)
 {
     struct template_watch *w = begin_user();
@@ -492,6 +518,7 @@ int main(void)
         cmocka_unit_test(a_lease_is_renewed_until_that_adds_little),
         cmocka_unit_test(what_was_made_for_a_task_outlives_the_agent),
         cmocka_unit_test(a_new_token_replaces_leases_but_not_certificates),
+        cmocka_unit_test(a_lease_that_ends_with_a_batch_token_is_replaced_under_the_next_token),
         cmocka_unit_test(a_revoked_lease_is_noticed_and_a_forbidden_lookup_is_not_taken_for_one),
         cmocka_unit_test(a_lease_that_may_be_renewed_but_not_looked_up_is_kept),
         cmocka_unit_test(a_refused_renewal_is_followed_by_a_lookup),
