@@ -1,0 +1,183 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Mutants of the rules in docs/updates.md."""
+
+from mutation.mutant import Case, Mutant
+
+STORIES = Case("update-stories", "what_happens_during_an_update_is_what_the_manual_says")
+
+MUTANTS = [
+    Mutant(
+        "safety: a renamed group runs until its successor serves",
+        "src/sched/rollout.c",
+        "(p->serving < p->wanted || ro->waits)",
+        "(p->serving < MIN(p->wanted, (int64_t)1) || ro->waits)",
+        STORIES,
+    ),
+    Mutant(
+        "safety: a renamed group makes way max_parallel at a time",
+        "src/sched/removed.c",
+        "(struct vacancy_terms){STOP_UPDATING, m.most}",
+        "(struct vacancy_terms){STOP_UPDATING, INT64_MAX}",
+        STORIES,
+    ),
+    Mutant(
+        "liveness: a renamed group returns to the places that it gave up",
+        "src/sched/outgoing.c",
+        "return !s->have_written && ",
+        "return false && ",
+        STORIES,
+    ),
+    Mutant(
+        "termination: a renaming that cannot be placed fails at its deadline",
+        "src/server/controllers/deployments.c",
+        "c.incomplete |= is_renaming;",
+        "",
+        Case("server-deployments", "a_renamed_group_that_fits_only_in_part_fails_at_its_deadline"),
+    ),
+    Mutant(
+        "safety: whatever is down counts against max_parallel",
+        "src/sched/availability.c",
+        "        return v->count - v->serving;",
+        "        return v->starting;",
+        Case("sched-reconcile", "an_update_rolls_by_max_parallel"),
+    ),
+    Mutant(
+        "safety: failed allocations are the first surplus",
+        "src/sched/surplus.c",
+        "        return -1;",
+        "        return 100;",
+        Case("sched-reconcile", "scaling_down_keeps_the_indexes_that_select_volumes"),
+    ),
+    Mutant(
+        "safety: serving allocations are the last surplus",
+        "src/sched/surplus.c",
+        "r->batch ? 0 : (int)standing_of(r, x)",
+        "0",
+        STORIES,
+    ),
+    Mutant(
+        "safety: an in-place update makes no allocation healthy",
+        "src/server/apply/fsm_plan.c",
+        "f->cmd->version >= 6 && alloc_was_healthy(a)",
+        "true",
+        STORIES,
+    ),
+    Mutant(
+        "safety: the restart of a system job's failed allocation counts against max_parallel",
+        "src/sched/reconcile_system.c",
+        "e->sets.keep.n + e->restarts",
+        "e->sets.keep.n",
+        Case(
+            "sched-system",
+            "an_allocation_that_failed_before_the_update_counts_against_its_limit",
+        ),
+    ),
+    Mutant(
+        "safety: a drain keeps the last instance",
+        "src/sched/migrate.c",
+        "if ((is_last && ",
+        "if ((!is_last && ",
+        Case("sched-reconcile", "a_drains_mark_waits_if_another_allocation_has_failed_since"),
+    ),
+    Mutant(
+        "safety: start_first waits until the replacement serves",
+        "src/sched/migrate.c",
+        "standing_of(r, x) != STANDING_SERVING",
+        "false",
+        STORIES,
+    ),
+    Mutant(
+        "liveness: a new version replaces failed allocations at once",
+        "src/sched/versions.c",
+        "        return older(r->in->job, failed);",
+        "        return false;",
+        STORIES,
+    ),
+    Mutant(
+        "liveness: the working version replaces what the failed one has taken down",
+        "src/sched/versions.c",
+        "        return own ? own : newest;\n    return working;",
+        "        return own ? own : newest;\n    return newest;",
+        STORIES,
+    ),
+    Mutant(
+        "liveness: a failed deployment does not hold back missing allocations",
+        "src/sched/reconcile_group.c",
+        "!versions_may_fill(r, g)",
+        "r->versions.holds_back",
+        STORIES,
+    ),
+    Mutant(
+        "liveness: a healthy replacement leads to the next step",
+        "src/state/count.c",
+        "(s->migrating || s->job_versions",
+        "(s->job_versions",
+        STORIES,
+    ),
+    Mutant(
+        "liveness: a system job that fits nowhere returns to the nodes that it had",
+        "src/sched/reconcile_system.c",
+        "        q = restore_vacated(e);",
+        "        q = 0;",
+        Case("sched-system", "a_crashing_earlier_version_is_not_restarted_in_a_loop"),
+    ),
+    Mutant(
+        "termination: an update has a deadline before anything is placed",
+        "src/server/apply/fsm_deployment.c",
+        "        start_deadlines(f, own);",
+        "        (void)own;",
+        STORIES,
+    ),
+    Mutant(
+        "termination: a placement restarts the deadline",
+        "src/state/write_deployment.c",
+        "old || !now->reschedule_tracker || s->placed == 0",
+        "false",
+        STORIES,
+    ),
+    Mutant(
+        "termination: the loss of a healthy allocation restarts the deadline",
+        "src/state/write_deployment.c",
+        "    return is_healthy_member(old, &now->deployment_id) &&",
+        "    return false &&",
+        STORIES,
+    ),
+    Mutant(
+        "termination: a deployment says that it waits for capacity",
+        "src/server/apply/fsm_deployment.c",
+        "e->failed_tg_allocs.n ?",
+        "false ?",
+        Case("server-deployments", "a_deployment_reports_that_it_waits_for_capacity"),
+    ),
+    Mutant(
+        "honesty: a deployment succeeds only when its allocations are healthy",
+        "src/sched/rollout.c",
+        "deployment_health_of(x) != 1 || alloc_terminal(x)",
+        "false",
+        STORIES,
+    ),
+    Mutant(
+        "honesty: an update leaves no system job without a node",
+        "src/sched/reconcile_system.c",
+        "if (!is_proven && (!e->distinct || count_stranded(e)))",
+        "if (false)",
+        STORIES,
+    ),
+    Mutant(
+        "safety: a serving original outranks a replacement that does not serve",
+        "src/sched/absent.c",
+        "standing < standing_of(r, original) ? original : fresh",
+        "fresh",
+        STORIES,
+    ),
+    Mutant(
+        "honesty: a system job's version that has run nowhere is not deployed",
+        "src/sched/rollout.c",
+        " || (ro->known && !s->keep.n)",
+        "",
+        Case(
+            "server-deployments",
+            "a_version_that_has_run_nowhere_does_not_succeed_when_its_nodes_are_gone",
+        ),
+    ),
+]
