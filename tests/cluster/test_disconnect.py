@@ -6,23 +6,18 @@ from concurrent.futures import ThreadPoolExecutor
 import fleet
 import pytest
 from cluster import wait_until
-from conftest import need_binary
 from jobs import job, main_pid, task_state
 
 SERVICE = 'service {\n name = "web"\n port = "80"\n provider = "nomad"\n }'
 # A machine that stands still for a moment has not lost its nodes.
 QUICK = 'heartbeat_grace = "5s"\n  min_heartbeat_ttl = "1s"'
 
+pool = fleet.pool_fixture()
+
 
 @pytest.fixture
-def agents(hosts):
-    need_binary()
-    made = hosts(3)
-    server = fleet.server(made[0], in_server=QUICK).start()
-    server.wait_leader()
-    clients = [fleet.client(host, made[:1]).start() for host in made[1:]]
-    server.wait_nodes(2)
-    return [server, *clients]
+def agents(pool):
+    return pool.fleet(3, in_server=QUICK)
 
 
 def split(agents, alloc):
@@ -125,6 +120,7 @@ def test_a_client_without_servers_ends_what_is_started_elsewhere(agents):
     assert server.wait_allocs("web")[0]["ID"] == second["ID"]
 
 
+@pytest.mark.extended
 def test_an_agent_that_returns_after_stop_on_client_after_starts_no_task(agents):
     server = agents[0]
     rules = 'disconnect {\n stop_on_client_after = "6s"\n }\n restart {\n delay = "10ms"\n }'
@@ -139,70 +135,6 @@ def test_an_agent_that_returns_after_stop_on_client_after_starts_no_task(agents)
     away.start()
     wait_until(lambda: "no server was reached" in away.host.journal(), what="the allocation's end")
     assert away.host.read("/run/starts") == "start\n"
-
-
-def test_a_connected_client_sends_heartbeats_in_time_for_stop_on_client_after(hosts):
-    need_binary()
-    made = hosts(2)
-    server = fleet.server(made[0], in_server='min_heartbeat_ttl = "60s"').start()
-    server.wait_leader()
-    fleet.client(made[1], made[:1]).start()
-    server.wait_nodes(1)
-    rules = 'disconnect {\n stop_on_client_after = "9s"\n }'
-    server.run_job(job("work", "sleep 12", kind="batch", in_group=rules))
-    (alloc,) = server.wait_allocs("work")
-    wait_until(lambda: task_state(server, alloc)["State"] == "dead", what="the task's end")
-    assert not task_state(server, alloc)["Failed"]
-
-
-def test_stop_on_client_after_keeps_a_kill_timeout_that_was_lowered_in_place(hosts):
-    need_binary()
-    made = hosts(2)
-    server = fleet.server(made[0]).start()
-    server.wait_leader()
-    client = fleet.client(made[1], made[:1], 'max_kill_timeout = "1h"').start()
-    server.wait_nodes(1)
-    script = "trap '' INT; exec sleep infinity"
-    update = 'update {\n min_healthy_time = "1ms"\n }\n'
-    server.run_job(job("web", script, in_group=update, in_task='kill_timeout = "1h"'))
-    (alloc,) = server.wait_allocs("web")
-    rules = update + 'disconnect {\n stop_on_client_after = "3s"\n }'
-    server.run_job(job("web", script, in_group=rules, in_task='kill_timeout = "1s"'))
-    wait_until(lambda: server.get("/v1/job/web")["Stable"], what="the update")
-    pid = main_pid(client, alloc)
-    assert pid and len(server.allocs("web")) == 1
-    client.host.cut()
-    wait_until(lambda: client.host.run("test", "!", "-e", f"/proc/{pid}"), what="the task's end")
-
-
-def test_work_stays_where_most_nodes_vanish_at_once(hosts):
-    """A fault of the network, not of four machines: nothing is started anew."""
-    need_binary()
-    made = hosts(5)
-    server = fleet.server(made[0], in_server=QUICK).start()
-    server.wait_leader()
-    clients = [fleet.client(host, made[:1]).start() for host in made[1:]]
-    server.wait_nodes(4)
-    server.run_job(job("web", count=8))
-    before = {a["ID"] for a in server.wait_allocs("web", count=8)}
-    with ThreadPoolExecutor() as together:
-        list(together.map(lambda away: away.host.cut(), clients[1:]))
-
-    def down():
-        return [n for n in server.get("/v1/nodes") if n["Status"] == "down"]
-
-    wait_until(lambda: len(down()) == 3, 60, "three nodes down")
-    events = server.get(f"/v1/node/{down()[0]['ID']}")["Events"]
-    assert "its work is not moved" in events[-1]["Message"]
-    assert {a["ID"] for a in server.allocs("web")} == before
-    # One of them is given up.
-    given_up = down()[0]
-    server.cli("node", "drain", "-enable", "-yes", "-detach", given_up["ID"])
-    wait_until(lambda: {a["ID"] for a in server.allocs("web")} > before, 60, "replacements")
-    for away in clients[1:]:
-        away.host.heal()
-    server.wait_nodes(4, timeout=60)
-    server.wait_allocs("web", count=8)
 
 
 def why(server, name):
@@ -260,3 +192,59 @@ def test_a_disk_is_found_in_a_lost_allocation_that_took_it_but_never_started(age
     server.put("/v1/var/nomad/jobs/web", {"Items": {"k": "v"}})
     wait_status(server, last, "running")
     assert wait_until(lambda: server.cli("alloc", "logs", last["ID"]).stdout) == "run\nrun\n"
+
+
+@pytest.mark.extended
+def test_a_connected_client_sends_heartbeats_in_time_for_stop_on_client_after(pool):
+    server, _ = pool.fleet(2, in_server='min_heartbeat_ttl = "60s"')
+    rules = 'disconnect {\n stop_on_client_after = "9s"\n }'
+    server.run_job(job("work", "sleep 12", kind="batch", in_group=rules))
+    (alloc,) = server.wait_allocs("work")
+    wait_until(lambda: task_state(server, alloc)["State"] == "dead", what="the task's end")
+    assert not task_state(server, alloc)["Failed"]
+
+
+@pytest.mark.extended
+def test_stop_on_client_after_keeps_a_kill_timeout_that_was_lowered_in_place(pool):
+    made = pool.hosts(2)
+    server = fleet.server(made[0]).start()
+    server.wait_leader()
+    client = fleet.client(made[1], made[:1], 'max_kill_timeout = "1h"').start()
+    server.wait_nodes(1)
+    script = "trap '' INT; exec sleep infinity"
+    update = 'update {\n min_healthy_time = "1ms"\n }\n'
+    server.run_job(job("web", script, in_group=update, in_task='kill_timeout = "1h"'))
+    (alloc,) = server.wait_allocs("web")
+    rules = update + 'disconnect {\n stop_on_client_after = "3s"\n }'
+    server.run_job(job("web", script, in_group=rules, in_task='kill_timeout = "1s"'))
+    wait_until(lambda: server.get("/v1/job/web")["Stable"], what="the update")
+    pid = main_pid(client, alloc)
+    assert pid and len(server.allocs("web")) == 1
+    client.host.cut()
+    wait_until(lambda: client.host.run("test", "!", "-e", f"/proc/{pid}"), what="the task's end")
+
+
+@pytest.mark.extended
+def test_work_stays_where_most_nodes_vanish_at_once(pool):
+    """A fault of the network, not of four machines: nothing is started anew."""
+    server, *clients = pool.fleet(5, in_server=QUICK)
+    server.run_job(job("web", count=8))
+    before = {a["ID"] for a in server.wait_allocs("web", count=8)}
+    with ThreadPoolExecutor() as together:
+        list(together.map(lambda away: away.host.cut(), clients[1:]))
+
+    def down():
+        return [n for n in server.get("/v1/nodes") if n["Status"] == "down"]
+
+    wait_until(lambda: len(down()) == 3, 60, "three nodes down")
+    events = server.get(f"/v1/node/{down()[0]['ID']}")["Events"]
+    assert "its work is not moved" in events[-1]["Message"]
+    assert {a["ID"] for a in server.allocs("web")} == before
+    # One of them is given up.
+    given_up = down()[0]
+    server.cli("node", "drain", "-enable", "-yes", "-detach", given_up["ID"])
+    wait_until(lambda: {a["ID"] for a in server.allocs("web")} > before, 60, "replacements")
+    for away in clients[1:]:
+        away.host.heal()
+    server.wait_nodes(4, timeout=60)
+    server.wait_allocs("web", count=8)

@@ -6,17 +6,18 @@ import re
 import fleet
 import pytest
 from cluster import wait_until
-from conftest import need_binary
 from jobs import job
 
 QUICK = 'migrate {\n min_healthy_time = "1s"\n }'
+QUICK_UPDATE = 'update { min_healthy_time = "1s" }\n'
 STUBBORN = "(trap '' TERM INT; exec sleep 77777) & exec sleep 100000"
+
+pool = fleet.pool_fixture()
 
 
 @pytest.fixture
-def agents(hosts):
-    need_binary()
-    return fleet.start(hosts(3))
+def agents(pool):
+    return pool.fleet(3)
 
 
 def node_of(server, agent):
@@ -38,7 +39,7 @@ def test_a_drained_node_is_empty_when_the_command_returns(agents):
     """Services move, system jobs stop last; not even a child that ignores its signals is left when
     the drain is said to be complete."""
     server, two, three = agents
-    server.run_job(job("web", STUBBORN, count=4, in_group=QUICK), "web")
+    server.run_job(job("web", STUBBORN, count=4, in_group=QUICK_UPDATE + QUICK), "web")
     server.run_job(job("everywhere", kind="system"), "everywhere")
     server.wait_allocs("web", count=4)
     server.wait_allocs("everywhere", count=2)
@@ -145,7 +146,9 @@ def test_data_are_elsewhere_before_a_node_is_drained(agents):
             return server.cli("alloc", "logs", alloc["ID"]).stdout == before + "here\n"
 
         wait_until(goes_on, what=f"the data of {name}")
-    data = three.host.run("sh", "-c", "cd /var/lib/nomad/host_volumes/*/ && sha256sum big")
+    (volume,) = server.get("/v1/volumes?type=host")
+    path = f"/var/lib/nomad/host_volumes/{volume['ID']}"
+    data = three.host.run("env", "-C", path, "sha256sum", "big")
     assert data.stdout == said["db"]
 
 
@@ -188,6 +191,7 @@ TOO_DEEP = (
 )
 
 
+@pytest.mark.extended
 def test_a_move_fails_with_the_reason_of_the_node_that_sends(agents):
     server, two, three = agents
     spare = node_of(server, three)["ID"]
@@ -269,27 +273,6 @@ def test_a_disk_migrates_although_its_task_was_renamed(agents):
     assert wait_until(lambda: output_on(server, "h3")) == "run\nrun\n"
 
 
-@pytest.mark.parametrize("collector", ["servers", "node"])
-def test_garbage_collection_spares_a_disk_that_has_yet_to_migrate(hosts, collector):
-    need_binary()
-    server, two, three = fleet.start(hosts(3), more="client {\n gc_max_allocs = 1\n}")
-    server.run_job(job("keeps", RUNS, in_group=ON_NODE % "h2"))
-    wait_until(lambda: output_on(server, "h2"))
-    three.host.run("ip", "route", "add", "prohibit", two.host.address)
-    server.run_job(job("keeps", RUNS, in_group=ON_NODE % "h3"))
-    wait_until(lambda: "Cannot take over" in str(server.allocs("keeps")))
-    if collector == "servers":
-        server.cli("system", "gc")
-    else:
-        server.run_job(job("other", "true", kind="sysbatch"))
-        wait_until(lambda: "garbage collecting allocation" in two.host.journal())
-        (old,) = [a["ID"] for a in server.allocs("keeps") if a["NodeName"] == "h2"]
-        two.put("/v1/client/gc")
-        assert two.http("GET", f"/v1/client/allocation/{old}/gc")[0] == 500
-    three.host.run("ip", "route", "del", "prohibit", two.host.address)
-    assert wait_until(lambda: output_on(server, "h3")) == "run\nrun\n"
-
-
 def test_data_that_had_no_place_to_go_are_named_and_move_later(agents):
     """The allocations that link the data to their jobs outlive a garbage collection."""
     server, two, three = agents
@@ -316,9 +299,29 @@ def test_data_that_had_no_place_to_go_are_named_and_move_later(agents):
     assert f'Stays on the node: ephemeral disk of alloc "{first}"' in said
 
 
-def test_a_disk_migrates_past_a_replacement_whose_node_is_disconnected(hosts):
-    need_binary()
-    server, two, three, four = fleet.start(hosts(4))
+@pytest.mark.parametrize("collector", [pytest.param("servers", marks=pytest.mark.extended), "node"])
+def test_garbage_collection_spares_a_disk_that_has_yet_to_migrate(pool, collector):
+    server, two, three = fleet.start(pool.hosts(3), more="client {\n gc_max_allocs = 1\n}")
+    server.run_job(job("keeps", RUNS, in_group=ON_NODE % "h2"))
+    wait_until(lambda: output_on(server, "h2"))
+    three.host.run("ip", "route", "add", "prohibit", two.host.address)
+    server.run_job(job("keeps", RUNS, in_group=ON_NODE % "h3"))
+    wait_until(lambda: "Cannot take over" in str(server.allocs("keeps")))
+    if collector == "servers":
+        server.cli("system", "gc")
+    else:
+        server.run_job(job("other", "true", kind="sysbatch"))
+        wait_until(lambda: "garbage collecting allocation" in two.host.journal())
+        (old,) = [a["ID"] for a in server.allocs("keeps") if a["NodeName"] == "h2"]
+        two.put("/v1/client/gc")
+        assert two.http("GET", f"/v1/client/allocation/{old}/gc")[0] == 500
+    three.host.run("ip", "route", "del", "prohibit", two.host.address)
+    assert wait_until(lambda: output_on(server, "h3")) == "run\nrun\n"
+
+
+@pytest.mark.extended
+def test_a_disk_migrates_past_a_replacement_whose_node_is_disconnected(pool):
+    server, two, three, four = pool.fleet(4, in_server=fleet.FREQUENT_HEARTBEATS)
     for agent in (three, four):
         server.cli("node", "eligibility", "-disable", node_of(server, agent)["ID"])
     group = 'ephemeral_disk { migrate = true }\ndisconnect { lost_after = "1h" }'

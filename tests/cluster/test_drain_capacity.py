@@ -4,11 +4,12 @@
 import fleet
 import pytest
 from cluster import wait_until
-from conftest import need_binary
 from jobs import job
-from test_drain import ASKS, QUICK, VOLUME, drain, node_of
+from test_drain import ASKS, QUICK, QUICK_UPDATE, VOLUME, drain, node_of
 
 PORT = 'network {\n port "p" { static = 7400 }\n}\n'
+
+pool = fleet.pool_fixture()
 
 
 def volume_blocks(*volumes):
@@ -48,6 +49,8 @@ class Cluster:
 
     def run_lingering(self, name, volume, in_group="", **more):
         """Once it is stopped, its task runs on until let_end() is called."""
+        for agent in (self.two, self.three):
+            agent.host.run("rm", "-f", f"/tmp/end-{name}")
         linger = f"until [ -e /tmp/end-{name} ]; do sleep 0.1; done; exit"
         script = f"trap '{linger}' INT; while :; do sleep 0.1; done"
         more["in_task"] = 'kill_timeout = "30s"'
@@ -70,24 +73,11 @@ class Cluster:
         wait_until(is_kept, what="an instance that is kept")
 
 
-@pytest.fixture(scope="module")
-def started(module_hosts):
-    need_binary()
-    return Cluster(*fleet.start(module_hosts(3)))
-
-
 @pytest.fixture
-def nodes(started):
-    server = started.server
-    server.cli("node", "eligibility", "-disable", started.spare)
-    yield started
-    server.cli("node", "drain", "-disable", "-yes", started.first)
-    for each in server.get("/v1/jobs"):
-        server.cli("job", "stop", "-purge", "-detach", each["ID"])
-    wait_until(
-        lambda: all(a["ClientStatus"] != "running" for a in server.get("/v1/allocations")),
-        what="the end of all allocations",
-    )
+def nodes(pool):
+    made = Cluster(*pool.fleet(3))
+    made.server.cli("node", "eligibility", "-disable", made.spare)
+    return made
 
 
 @pytest.mark.parametrize("scarce", ["port", "memory"])
@@ -118,6 +108,7 @@ def test_two_services_are_not_stopped_for_the_same_capacity(nodes, other_volume)
     assert nodes.nodes(*names) == ["h2", "h3"]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("name", "rule"),
     [("replica", "distinct_hosts = true"), ("spread", 'distinct_property = "${node.unique.name}"')],
@@ -128,7 +119,7 @@ def test_a_volume_stays_if_a_distinct_constraint_leaves_its_replica_no_node(node
     nodes.create_volume(f"{name}[1]", nodes.spare)
     apart = f"constraint {{ {rule} }}\n"
     asks = ASKS.replace('"db"', f'"{name}"').replace("type", "per_alloc = true\n type")
-    nodes.run(name, in_group=apart + asks, count=2)
+    nodes.run(name, in_group=QUICK_UPDATE + apart + asks, count=2)
     said = drain(nodes.server, nodes.two).stdout
     assert f"Stays on the node: volume {name}[0]" in said
     assert "Service is short of instances" in said
@@ -162,6 +153,7 @@ def test_services_that_share_a_volume_stay_until_all_fit_elsewhere(nodes):
     wait_until(lambda: nodes.nodes("app", "worker") == ["h3", "h3"], what="the move")
 
 
+@pytest.mark.extended
 def test_a_service_stays_while_another_one_cannot_leave_its_volume(nodes):
     nodes.create_volume("held", mode="multi-writer")
     nodes.run("single", volume="held", mode="multi-writer")
@@ -189,12 +181,14 @@ def test_a_shared_volume_stays_for_the_service_that_cannot_move(nodes):
     for name, constraint in (("free-a", ""), ("free-b", ""), ("pinned", pinned), ("free-c", "")):
         nodes.run(name, volume="common", mode="multi-writer", in_group=constraint)
     nodes.open_spare()
-    assert "stays" in drain(nodes.server, nodes.two, "-dry-run", check=False).stdout
+    plan = drain(nodes.server, nodes.two, "-dry-run", check=False).stdout
+    assert "common cannot be placed" in " ".join(plan.split())
     drain(nodes.server, nodes.two, "-detach")
     wait_until(lambda: len(nodes.server.get("/v1/evaluations?status=blocked")) == 4)
     assert nodes.nodes("free-a", "free-b", "pinned", "free-c") == ["h2"] * 4
 
 
+@pytest.mark.extended
 def test_a_volume_stays_beside_a_registered_one(nodes):
     nodes.create_volume("movable")
     nodes.two.host.run("mkdir", "/srv/fixed")
@@ -209,6 +203,7 @@ def test_a_volume_stays_beside_a_registered_one(nodes):
     assert nodes.nodes("two-volumes") == ["h2"]
 
 
+@pytest.mark.extended
 def test_a_system_job_on_the_volume_needs_capacity_too(nodes):
     needs = {"volume": "crowded", "mode": "multi-writer", "memory": nodes.memory * 2 // 5}
     nodes.create_volume("crowded", mode="multi-writer")
@@ -221,6 +216,7 @@ def test_a_system_job_on_the_volume_needs_capacity_too(nodes):
     assert nodes.nodes("main", "beside") == ["h2", "h2"]
 
 
+@pytest.mark.extended
 def test_the_allocation_of_a_purged_job_needs_no_capacity(nodes):
     needs = {"volume": "again", "memory": nodes.memory * 2 // 3}
     nodes.create_volume("again")
@@ -249,6 +245,7 @@ def test_instances_that_share_a_volume_run_until_they_may_stop_together(nodes):
     wait_until(lambda: nodes.nodes("twins") == ["h3", "h3"], what="the move")
 
 
+@pytest.mark.extended
 def test_a_service_stays_for_one_that_it_shares_no_volume_with_directly(nodes):
     for name in ("left", "right"):
         nodes.create_volume(name, mode="multi-writer")
@@ -262,6 +259,7 @@ def test_a_service_stays_for_one_that_it_shares_no_volume_with_directly(nodes):
     assert nodes.nodes("near", "middle", "far") == ["h2"] * 3
 
 
+@pytest.mark.extended
 def test_a_volume_stays_beside_one_that_its_constraints_hold(nodes):
     nodes.create_volume("loose", mode="multi-writer")
     text = VOLUME.replace('"db"', '"tied"').replace("single-writer", "multi-writer")
@@ -276,6 +274,7 @@ def test_a_volume_stays_beside_one_that_its_constraints_hold(nodes):
     wait_until(lambda: nodes.nodes("tied") == ["h2"], what="the return of the service")
 
 
+@pytest.mark.extended
 def test_a_forced_drain_moves_only_one_volume_if_only_one_fits(nodes):
     for name in ("big-a", "big-b"):
         nodes.create_volume(name)
@@ -297,6 +296,7 @@ def test_a_volume_that_moves_is_no_reason_for_a_warning(nodes):
     assert "waiting for capacity" not in said and "cannot move" not in said, said
 
 
+@pytest.mark.extended
 def test_a_monitor_that_starts_while_a_volume_is_awaited_does_not_warn(nodes):
     server, host = nodes.server, nodes.server.host
     nodes.create_volume("awaited", mode="multi-writer")
@@ -314,11 +314,12 @@ def test_a_monitor_that_starts_while_a_volume_is_awaited_does_not_warn(nodes):
     assert "waiting for capacity" not in host.read("/tmp/monitor")
 
 
+@pytest.mark.extended
 def test_capacity_is_reserved_for_a_service_that_stopped_for_its_volume(nodes):
     memory = nodes.memory * 2 // 5
     nodes.create_volume("slow", mode="multi-writer")
     nodes.run_lingering("slow", "slow", memory=memory)
-    nodes.run("stateless", count=2, memory=memory // 2 + 8)
+    nodes.run("stateless", in_group=QUICK_UPDATE, count=2, memory=memory // 2 + 8)
     nodes.open_spare()
     nodes.run("holder", memory=nodes.memory // 5)
     drain(nodes.server, nodes.two, "-detach")
@@ -350,6 +351,7 @@ def test_volumes_of_one_service_leave_together_or_not_at_all(nodes):
     wait_until(lambda: nodes.nodes("quick", "lingers") == ["h2", "h2"], what="their return")
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("how", ["-purge", "-yes"])
 def test_a_volume_is_not_judged_by_an_earlier_run_of_its_job(nodes, how):
     name = "rerun" + how
@@ -369,6 +371,7 @@ def test_a_volume_is_not_judged_by_an_earlier_run_of_its_job(nodes, how):
     assert nodes.nodes(name) == ["h3"]
 
 
+@pytest.mark.extended
 def test_a_drain_says_why_it_keeps_a_service_whose_volume_has_a_namesake(nodes):
     nodes.create_volume("namesake")
     asks = ASKS.replace('"db"', '"namesake"').replace("type", "sticky = true\n type")
@@ -383,6 +386,7 @@ def test_a_drain_says_why_it_keeps_a_service_whose_volume_has_a_namesake(nodes):
     nodes.wait_kept()
 
 
+@pytest.mark.extended
 def test_a_drain_is_not_blamed_for_a_job_that_has_the_name_of_a_purged_one(nodes):
     nodes.run("reused")
     drain(nodes.server, nodes.two, "-force", check=False)
@@ -392,6 +396,7 @@ def test_a_drain_is_not_blamed_for_a_job_that_has_the_name_of_a_purged_one(nodes
     assert drain(nodes.server, nodes.two, check=False).returncode == 0
 
 
+@pytest.mark.extended
 def test_a_drain_names_the_batch_work_and_the_disk_that_it_waits_for(nodes):
     nodes.run("report", kind="batch")
     nodes.run("cached", count=2, in_group="ephemeral_disk { migrate = true }\n")
@@ -400,6 +405,7 @@ def test_a_drain_names_the_batch_work_and_the_disk_that_it_waits_for(nodes):
     assert "waits for a replacement to take its ephemeral disk" in said
 
 
+@pytest.mark.extended
 def test_a_drain_says_why_it_keeps_an_instance_whose_replacement_was_drained_too(nodes):
     slow = 'migrate {\n start_first = true\n min_healthy_time = "2m"\n}\n'
     nodes.server.run_job(job("handover", in_group=slow + 'update { min_healthy_time = "1s" }'))

@@ -4,16 +4,17 @@
 import fleet
 import pytest
 from cluster import wait_until
-from conftest import need_binary
 from test_drain import drain, node_of
 from test_drain_capacity import PORT, Cluster
 
+pytestmark = pytest.mark.extended
+pool = fleet.pool_fixture()
+
 
 @pytest.fixture
-def three(hosts):
+def three(pool):
     """Returns the cluster and the ID of h4. Only h2 is eligible."""
-    need_binary()
-    server, *clients = fleet.start(hosts(4))
+    server, *clients = pool.fleet(4)
     nodes, last = Cluster(server, *clients[:2]), node_of(server, clients[2])["ID"]
     for node in (nodes.spare, last):
         server.cli("node", "eligibility", "-disable", node)

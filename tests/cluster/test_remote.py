@@ -4,14 +4,14 @@
 import fleet
 import pytest
 from cluster import wait_until
-from conftest import need_binary
 from jobs import job, main_pid
+
+pool = fleet.pool_fixture()
 
 
 @pytest.fixture
-def agents(hosts):
-    need_binary()
-    return fleet.start(hosts(3))
+def agents(pool):
+    return pool.fleet(3, in_server=fleet.FREQUENT_HEARTBEATS)
 
 
 def on(agents, alloc):
@@ -133,9 +133,10 @@ def lose_state(agent):
     agent.wait_leader()
 
 
-def test_clients_follow_what_comes_after_all_servers_were_lost(agents):
+def test_clients_follow_what_comes_after_all_servers_were_lost(pool):
     """An older state is restored: what it wants runs, nothing else does, also where the agent has
     restarted since or was away. Then nothing is: what ran goes on until there is other work."""
+    agents = fleet.start(pool.hosts(3), fleet.FREQUENT_HEARTBEATS + '\nheartbeat_grace = "30s"')
     server, two, three = agents
     jobs = {"web": 200001, "once": 200002, "later": 200003, "fresh": 200004}
     text = lambda name, **more: job(name, f"exec sleep {jobs[name]}", **more)

@@ -8,17 +8,17 @@ from concurrent.futures import ThreadPoolExecutor
 import fleet
 import pytest
 from cluster import wait_until
-from conftest import need_binary
 from jobs import NO_RETRY, commands, job
 
 PORT = 'network {\n port "http" {\n static = 18080\n }\n }'
 
+pool = fleet.pool_fixture()
 
-@pytest.fixture(scope="module")
-def agents(module_hosts):
+
+@pytest.fixture
+def agents(pool):
     """Returns the server, and the host of the only one of its two clients that is eligible."""
-    need_binary()
-    server, first, _ = fleet.start(module_hosts(3))
+    server, first, _ = pool.fleet(3)
     server.cli("node", "eligibility", "-disable", "h3")
     return server, first.host
 
@@ -54,6 +54,7 @@ def test_a_victim_ends_before_its_port_is_used_and_returns_later(agents):
     wait_until(lambda: {a["ClientStatus"] for a in agent.allocs("low")} == {"complete", "running"})
 
 
+@pytest.mark.extended
 def test_a_small_job_starts_while_a_large_one_waits_for_its_victim(agents):
     agent, host = agents
     follow(agent, commands("preemption.md", "enable"))
@@ -126,6 +127,7 @@ def test_a_move_whose_replacement_fails_is_no_success(agents):
     assert result.returncode == 2 and 'did not become healthy on node "h3"' in result.stdout
 
 
+@pytest.mark.extended
 def test_a_move_whose_replacement_is_paused_is_no_success(agents):
     agent, _ = agents
     rules = """update {\n min_healthy_time = "10ms"\n }
@@ -145,6 +147,7 @@ def test_a_move_whose_replacement_is_paused_is_no_success(agents):
 
 def test_a_wait_for_a_dispatch_outlasts_a_restart_of_the_server(agents):
     agent, _ = agents
+    agent.cli("node", "eligibility", "-enable", "h3")
     held = 'constraint {\n attribute = "${meta.open}"\n value = "yes"\n }\n parameterized {}'
     agent.run_job(job("held", "exit 7", kind="batch", in_job=held, in_group=NO_RETRY))
     with ThreadPoolExecutor() as pool:
@@ -157,10 +160,9 @@ def test_a_wait_for_a_dispatch_outlasts_a_restart_of_the_server(agents):
         assert waiting.result().returncode == 7, waiting.result().stderr
 
 
-def test_a_victim_keeps_its_sticky_disk_on_a_busy_node(hosts):
-    need_binary()
+def test_a_victim_keeps_its_sticky_disk_on_a_busy_node(pool):
     limits = "client {\n gc_max_allocs = 1\n gc_disk_usage_threshold = 100\n}"
-    agent, client = fleet.start(hosts(2), more=limits)
+    agent, client = pool.fleet(2, more=limits)
     follow(agent, commands("preemption.md", "enable"))
     script = "cd $NOMAD_ALLOC_DIR/data; echo run >>runs; cat runs >>/run/seen; exec sleep infinity"
     sticky = PORT + "\n ephemeral_disk { sticky = true }"
