@@ -4,7 +4,7 @@
 import pytest
 from cluster import Agent, wait_until
 from conftest import need_binary
-from jobs import CONFIG, ready, task
+from jobs import CONFIG, purge, ready, task
 from test_exec_driver import UNMAPPABLE, exec_job, output, say
 
 # Only the mask protects the first file, and only the mapping of owners the second.
@@ -38,18 +38,28 @@ while True:
 """
 
 
-def start(hosts, prepare="true"):
+def start(host, prepare="true"):
     need_binary()
-    (host,) = hosts(1)
-    config = CONFIG.replace("127.0.0.1", host.address) + VOLUME
+    config = CONFIG + VOLUME
     host.run("mkdir", "-p", "/srv/volume")
     agent = ready(Agent(host, args=[], config=config).start())
     host.run("sh", "-ec", CANARIES + prepare)
     return agent
 
 
-def test_a_sibling_that_renames_mount_points_uncovers_nothing(hosts):
-    agent = start(hosts)
+@pytest.fixture(scope="module")
+def shared_agent(host):
+    return start(host)
+
+
+@pytest.fixture
+def agent(shared_agent):
+    """Serves the tests that do not change the host's /etc."""
+    yield shared_agent
+    purge(shared_agent, *(each["ID"] for each in shared_agent.get("/v1/jobs")))
+
+
+def test_a_sibling_that_renames_mount_points_uncovers_nothing(agent):
     agent.host.write("/usr/local/share/send.py", SENDER)
     agent.host.write("/usr/local/share/sibling.py", RENAMER)
     script = """mkdir /local/sent && python3 /usr/local/share/send.py
@@ -64,8 +74,7 @@ def test_a_sibling_that_renames_mount_points_uncovers_nothing(hosts):
     assert set(output(agent, alloc).split()) == {"started"}
 
 
-def test_many_volume_mounts_do_not_change_what_a_task_reads_in_etc(hosts):
-    agent = start(hosts)
+def test_many_volume_mounts_do_not_change_what_a_task_reads_in_etc(agent):
     volume = 'volume "v" {\ntype = "host"\nsource = "v"\n}'
     mounts = "".join(
         f'volume_mount {{\nvolume = "v"\ndestination = "/v/{i}"\n}}\n' for i in range(256)
@@ -74,14 +83,17 @@ def test_many_volume_mounts_do_not_change_what_a_task_reads_in_etc(hosts):
     assert say(agent, "many", script, in_group=volume, task=mounts) == say(agent, "plain", script)
 
 
-def test_a_secret_directory_that_is_a_link_is_hidden(hosts):
-    agent = start(hosts, "mv /etc/nomad.d /etc/v1; ln -s v1 /etc/nomad.d")
+def test_a_secret_directory_that_is_a_link_is_hidden(fresh_host):
+    agent = start(fresh_host, "mv /etc/nomad.d /etc/v1; ln -s v1 /etc/nomad.d")
     assert say(agent, "link", "cat /etc/nomad.d/key /etc/v1/key; echo done").split() == ["done"]
 
 
-@pytest.mark.parametrize("prepare", ["chgrp -R daemon /etc/nomad.d", UNMAPPABLE["etc"]])
-def test_a_secret_directory_stays_hidden_when_the_host_replaces_it(hosts, prepare):
-    agent = start(hosts, "echo public >/etc/shadowsocks.json; " + prepare)
+@pytest.mark.parametrize(
+    "prepare",
+    ["chgrp -R daemon /etc/nomad.d", pytest.param(UNMAPPABLE["etc"], marks=pytest.mark.extended)],
+)
+def test_a_secret_directory_stays_hidden_when_the_host_replaces_it(fresh_host, prepare):
+    agent = start(fresh_host, "echo public >/etc/shadowsocks.json; " + prepare)
     agent.run_job(exec_job("stays", "exec sleep 100000", task='user = "daemon"'))
     (alloc,) = agent.wait_allocs("stays")
     keys = "/etc/nomad.d/key /etc/ssl/private/key /etc/pki/tls/private/key"
@@ -108,8 +120,7 @@ for subvolume_request in 0x01, 0x0E, 0x17, 0x18:
 """
 
 
-def test_tasks_and_their_sessions_make_no_cgroup_namespace_or_subvolume(hosts):
-    agent = start(hosts)
+def test_tasks_and_their_sessions_make_no_cgroup_namespace_or_subvolume(agent):
     probe = "/usr/local/share/probe.py"
     agent.host.write(probe, PROBE)
     assert agent.host.run("python3", probe).stdout.split() == ["EINVAL"] * 3 + ["EBADF"] * 4

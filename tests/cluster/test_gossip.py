@@ -6,7 +6,6 @@ import json
 import fleet
 import pytest
 from cluster import wait_until
-from conftest import need_binary
 
 JOB = {"Job": {"ID": "abroad", "Name": "abroad", "Type": "batch", "Datacenters": ["dc1"],
                "TaskGroups": [{"Name": "g", "Count": 1,
@@ -19,10 +18,7 @@ plugin "raw_exec" {
 }
 """
 
-
-@pytest.fixture(autouse=True)
-def binary():
-    need_binary()
+pool = fleet.pool_fixture()
 
 
 def start(host, region, in_server="", join=(), more=""):
@@ -42,10 +38,10 @@ def wait_members(agent, wanted, timeout=60):
     wait_until(lambda: members(agent) == wanted, timeout, f"{wanted} of {agent.host.label}")
 
 
-def test_regions_know_each_other(hosts):
+def test_regions_know_each_other(pool):
     """Calls for another region are sent there; a server that dies is noticed, and one that leaves has
     left."""
-    one, two = hosts(2)
+    one, two = pool.hosts(2)
     eu = start(one, "eu")
     us = start(two, "us", more=CLIENT + "ports { serf = 5648 }")
     us.wait_nodes()
@@ -84,10 +80,11 @@ def test_regions_know_each_other(hosts):
     wait_members(us, both)
 
 
-def test_servers_of_a_region_gossip_by_themselves(hosts):
+@pytest.mark.extended
+def test_servers_of_a_region_gossip_by_themselves(pool):
     """Who found the others over RPC, or was told one gossip address, knows all by both ways. Whichever
     of them gets a call of another region's, the leader answers it."""
-    four = hosts(4)
+    four = pool.hosts(4)
     agents = fleet.start_servers(four[:2], 2)
     in_server = 'server_join { retry_join = ["10.99.0.1:4648"] }'
     agents.append(fleet.server(four[2], in_server).start())
@@ -126,8 +123,11 @@ def seen_by_serf(host):
     return {m["name"]: m["status"] for m in known}
 
 
-def test_another_kind_of_server_can_only_be_of_another_region(hosts):
-    one, two, three = hosts(3)
+@pytest.mark.extended
+def test_another_kind_of_server_can_only_be_of_another_region(pool, request):
+    one, two, three = pool.hosts(3)
+    for host in (two, three):
+        request.addfinalizer(lambda h=host: h.run("systemctl", "stop", "serf-peer", check=False))
     eu = start(one, "eu")
     serf(two, "other.eu", "eu")
     serf(three, "other.us", "us")
@@ -144,8 +144,8 @@ def test_another_kind_of_server_can_only_be_of_another_region(hosts):
     wait_until(lambda: seen_by_serf(three) == {"h1.eu": "alive", "other.us": "alive"}, 60)
 
 
-def test_keys_are_changed_while_servers_gossip(hosts):
-    one, two = hosts(2)
+def test_keys_are_changed_while_servers_gossip(pool):
+    one, two = pool.hosts(2)
     old, new = (one.run(fleet.cluster.NOMAD, "operator", "gossip", "keyring", "generate")
                 .stdout.strip() for _ in range(2))
     eu = start(one, "eu", f'encrypt = "{old}"')

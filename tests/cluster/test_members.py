@@ -8,7 +8,6 @@ import cluster
 import fleet
 import pytest
 from cluster import wait_until
-from conftest import need_binary
 from jobs import job
 
 SPOIL_LOG = f"{cluster.ROOT}/build-san/tests/cluster/spoil_log"
@@ -18,11 +17,12 @@ autopilot {
 }
 """
 
+pool = fleet.pool_fixture()
+
 
 @pytest.fixture
-def servers(hosts):
-    need_binary()
-    return fleet.start_servers(hosts(3), 3, more=QUICK)
+def servers(pool):
+    return fleet.start_servers(pool.hosts(3), 3, more=QUICK)
 
 
 def members(agent):
@@ -38,6 +38,7 @@ def wait_voters(agent, names):
     wait_until(there, 60, f"votes for {names}")
 
 
+@pytest.mark.extended
 def test_a_server_without_its_disk_is_a_new_one(servers):
     """It gets another ID and the whole state, and its vote once it is healthy."""
     one, two, three = servers
@@ -53,10 +54,10 @@ def test_a_server_without_its_disk_is_a_new_one(servers):
     assert health["FailureTolerance"] == 1
 
 
-def test_one_that_leaves_is_no_member(hosts):
+@pytest.mark.extended
+def test_one_that_leaves_is_no_member(pool):
     """`systemctl stop` with leave_on_terminate: gone at once, and the others need one vote less."""
-    need_binary()
-    one, two, three = fleet.start_servers(hosts(3), 3, more="leave_on_terminate = true\n" + QUICK)
+    one, two, three = fleet.start_servers(pool.hosts(3), 3, more="leave_on_terminate = true\n" + QUICK)
     three.stop()
     wait_until(lambda: set(members(one)) == {"h1", "h2"}, 60, "two members")
     known = lambda: {m["Name"]: m["Status"] for m in one.get("/v1/agent/members")["Members"]}
@@ -109,6 +110,7 @@ def test_the_last_server_goes_on_after_recovery(servers):
     wait_voters(three, ["h1", "h2", "h3"])
 
 
+@pytest.mark.extended
 def test_a_lost_server_gives_up_its_own_changes_after_a_recovery(servers):
     """It has applied an entry that the recovered server lacks, so it has to start twice."""
     leader = fleet.wait_leader(servers)

@@ -7,12 +7,13 @@ from concurrent.futures import ThreadPoolExecutor
 import fleet
 import pytest
 from cluster import Agent, wait_until
-from conftest import need_binary
 from jobs import CONFIG, commands, job, ready
 from test_access import CLOSED, new_token, assert_forbidden, region
 
 # A server handles these locally: one from its state, and one about its own process.
 LOCAL_PATHS = ("/v1/acl/tokens?stale", "/v1/agent/self")
+
+pool = fleet.pool_fixture()
 
 
 def status_with(agent, token, path):
@@ -24,10 +25,9 @@ def has_snapshot(agent):
 
 
 @pytest.fixture
-def servers(hosts):
+def servers(pool):
     """Three servers, the leader last, and a management token that their Raft snapshots contain."""
-    need_binary()
-    agents = fleet.start_servers(hosts(3), 3, more=CLOSED)
+    agents = fleet.start_servers(pool.hosts(3), 3, more=CLOSED)
     leader = fleet.wait_leader(agents)
     first = leader.put("/v1/acl/bootstrap")["SecretID"]
     for agent in agents:
@@ -86,10 +86,9 @@ def test_a_token_is_deleted_after_a_restart_with_one_server_down(servers):
 
 
 @pytest.fixture
-def regions(hosts):
+def regions(pool):
     """The authoritative region, another one, and a global management token that both know."""
-    need_binary()
-    one, two = hosts(2)
+    one, two = pool.hosts(2)
     home = region(one, "eu", 'authoritative_region = "eu"')
     home.token = home.put("/v1/acl/bootstrap")["SecretID"]
     copying, token = (
@@ -136,6 +135,7 @@ def test_a_region_keeps_its_copies_when_its_token_is_narrowed(regions):
     wait_until(lambda: status_with(there, copying, "/v1/acl/tokens") == 403, what="the refusal")
 
 
+@pytest.mark.extended
 def test_a_refusal_names_the_region_that_a_request_was_sent_to(regions):
     there = regions[1]
     there.token = there.put("/v1/acl/token", {"Name": "local", "Type": "management"})["SecretID"]
@@ -156,6 +156,7 @@ def test_a_region_refuses_the_snapshot_of_its_neighbour(regions):
     home.cli("operator", "snapshot", "restore", "-region", "us", "/root/us.snap")
 
 
+@pytest.mark.extended
 def test_a_region_is_recovered_while_the_authoritative_one_is_away(regions):
     home, there, _, copying = regions
     there.token = copying["SecretID"]
@@ -198,9 +199,9 @@ task "after" {
 """
 
 
-def test_a_job_cannot_outlast_its_purge_beyond_max_stop_time(host):
-    need_binary()
-    config = CONFIG + 'client {\n max_stop_time = "2s"\n}'
+def test_a_job_cannot_outlast_its_purge_beyond_max_stop_time(pool):
+    (host,) = pool.hosts(1)
+    config = CONFIG.replace("127.0.0.1", host.address) + 'client {\n max_stop_time = "2s"\n}'
     agent = ready(Agent(host, args=[], config=config).start())
     agent.run_job(job("group", in_group='shutdown_delay = "24h"'))
     agent.run_job(job("task", in_task='shutdown_delay = "24h"'))

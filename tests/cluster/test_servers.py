@@ -9,15 +9,15 @@ import cluster
 import fleet
 import pytest
 from cluster import wait_until
-from conftest import need_binary
 from jobs import blocks_of, commands
+
+pool = fleet.pool_fixture()
 
 
 @pytest.fixture
-def servers(hosts):
+def servers(pool):
     """Three servers and a client agent that are ready, the client last."""
-    need_binary()
-    return fleet.start_servers(hosts(4), 3, 'min_heartbeat_ttl = "1s"')
+    return fleet.start_servers(pool.hosts(4), 3, 'min_heartbeat_ttl = "1s"')
 
 
 def test_any_server_leads_to_a_client_agent(servers):
@@ -80,10 +80,10 @@ def test_any_agents_log_can_be_followed_through_any_other(servers, tmp_path):
     assert refused.returncode == 1 and "unknown Nomad server" in refused.stderr
 
 
-def test_the_guide_begins_a_cluster(hosts):
+@pytest.mark.extended
+def test_the_guide_begins_a_cluster(pool):
     """File and commands of docs/servers.md, as they are typed there."""
-    need_binary()
-    machines = hosts(3)
+    machines = pool.fresh_hosts(3)
     (config,) = blocks_of("servers.md", "Bootstrapping a cluster")
     start, look = commands("servers.md", "agent"), commands("servers.md", "status")
     typed = f"export PATH={os.path.dirname(cluster.NOMAD)}:$PATH; "
@@ -99,10 +99,10 @@ def test_the_guide_begins_a_cluster(hosts):
     wait_until(healthy, 180, "a cluster that answers")
 
 
-def test_the_guide_puts_two_clients_behind_a_server(hosts):
+@pytest.mark.extended
+def test_the_guide_puts_two_clients_behind_a_server(pool):
     """Files and commands of docs/servers.md, over the configuration of the package."""
-    need_binary()
-    machines = hosts(3)
+    machines = pool.fresh_hosts(3)
     look = commands("servers.md", "nodes")
     server, client = blocks_of("servers.md", "One server and several clients")
     typed = f"export PATH={os.path.dirname(cluster.NOMAD)}:$PATH; "

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A drain deletes the old copy of a volume, unless both nodes see the same directory."""
 
+import fleet
 import pytest
 from cluster import BRIDGE, Agent, wait_until
 from conftest import boot, drop, need_binary
@@ -34,20 +35,27 @@ esac
 """
 
 
-@pytest.fixture
-def agents(tmp_path):
+@pytest.fixture(scope="module")
+def machines(tmp_path_factory):
     need_binary()
-    binds = [f"{tmp_path}:/srv/shared"]
+    binds = [f"{tmp_path_factory.mktemp('shared')}:/srv/shared"]
     hosts = [boot(f"nas{i}", f"{BRIDGE}=10.77.0.{i}/24", binds) for i in (1, 2)]
+    yield hosts
     for host in hosts:
+        drop(host)
+
+
+@pytest.fixture
+def agents(machines):
+    """The directories of earlier tests stay, but each is named after its volume's random ID."""
+    for host in machines:
         host.write("/srv/plugins/named", PLUGIN, "0755")
         host.write("/srv/hook", "")
     yield [
         Agent(host, args=[], config=CONFIG % host.address + more).start()
-        for host, more in zip(hosts, (SERVER, ""), strict=True)
+        for host, more in zip(machines, (SERVER, ""), strict=True)
     ]
-    for host in hosts:
-        drop(host)
+    fleet.wipe(machines)
 
 
 def node_of(agent):

@@ -11,7 +11,6 @@ import fleet
 import pytest
 import rpc
 from cluster import wait_until
-from conftest import need_binary
 from jobs import commands, job, main_pid
 
 DIR = "/etc/nomad-test/tls"
@@ -28,6 +27,8 @@ tls {{
   verify_https_client    = true
 }}
 """
+
+pool = fleet.pool_fixture()
 
 
 class Authority:
@@ -104,9 +105,8 @@ class Secured:
 
 
 @pytest.fixture
-def secured(hosts, tmp_path):
-    need_binary()
-    return Secured(hosts(3), tmp_path)
+def secured(pool, tmp_path):
+    return Secured(pool.hosts(3), tmp_path)
 
 
 def test_everything_goes_over_tls_and_nothing_without(secured):
@@ -185,9 +185,11 @@ def test_new_certificates_are_taken_without_dropping_anybody(secured):
     seen = len(host.read("/tmp/followed"))
     wait_until(lambda: len(host.read("/tmp/followed")) > seen + 50, 60, "more lines")
     assert host.unit("follow", "ActiveState")["ActiveState"] == "active"
+    host.run("systemctl", "stop", "follow")
     assert "connection ended" not in secured.far.host.journal(secured.far.unit)
 
 
+@pytest.mark.extended
 def test_a_ca_is_changed_as_the_guide_says(secured):
     """docs/certificates.md: three rounds, in which server and client go on talking to each other."""
     ca = secured.ca.path
@@ -222,10 +224,9 @@ def test_a_ca_is_changed_as_the_guide_says(secured):
     everybody({"ca.pem": "next/nomad-agent-ca.pem"})
 
 
-def test_only_who_has_a_servers_certificate_shares_the_log(hosts, tmp_path):
+def test_only_who_has_a_servers_certificate_shares_the_log(pool, tmp_path):
     """Two servers form a cluster; a third agent that shows a client's certificate stays outside."""
-    need_binary()
-    machines = hosts(3)
+    machines = pool.hosts(3)
     ca = Authority(tmp_path / "ca")
     addresses = ", ".join(f'"{host.address}"' for host in machines)
     joined = f"bootstrap_expect = 2\n  retry_join = [{addresses}]"
