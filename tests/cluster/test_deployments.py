@@ -47,10 +47,12 @@ service {
 SLOW = FAST.replace("100ms", "3s").replace("task_states", "checks")
 SERVES = "cd $NOMAD_TASK_DIR; echo %s >index.html; exec python3 -m http.server $NOMAD_PORT_http"
 # This client sends requests continuously, and records each responding version and each failure.
+# The pause only sets the rate of the requests.
 VISITOR = """
-import collections, urllib.request
+import collections, time, urllib.request
 seen = collections.Counter()
 while True:
+    time.sleep(0.01)
     try:
         with urllib.request.urlopen("http://127.0.0.1/", timeout=10) as page:
             answer = page.read().decode().strip()
@@ -138,6 +140,7 @@ def test_canaries_wait_for_their_promotion(agent):
     assert running(agent, "can") == ["0:1", "1:1", "2:1"]
 
 
+@pytest.mark.extended
 def test_a_deployment_names_both_capacity_and_its_promotion(agent):
     wait_status(agent, "both", run(agent, "both", good("one"), count=1), "successful")
     huge = job("both", memory=1 << 20)
@@ -206,6 +209,7 @@ def test_scaling_gives_no_earlier_version_a_volume_that_a_later_one_has_had(agen
     purge(agent, "data")
 
 
+@pytest.mark.extended
 def test_a_deadline_that_passed_without_a_leader_fails_no_update(agent):
     """The agent is the client too, so the same holds for the healthy_deadline."""
     deadlines = 'healthy_deadline = "4s"\nprogress_deadline = "5s"\nauto_revert = true'
@@ -251,6 +255,7 @@ def seen_responses(agent):
     return ast.literal_eval(text) if text else {}
 
 
+@pytest.mark.extended
 def test_no_request_fails_during_an_update(agent):
     """The service runs behind HAProxy, as in docs/services.md."""
     host = agent.host
@@ -303,6 +308,7 @@ def test_a_system_job_has_a_canary_and_reverts(agent):
     assert "version 9 not found" in missing.stderr
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("kind", ["service", "system"])
 @pytest.mark.parametrize("fault", ["crash", "check"])
 def test_an_unchanged_job_that_no_longer_works_is_not_reported_healthy(agent, kind, fault):
@@ -324,6 +330,7 @@ def test_an_unchanged_job_that_no_longer_works_is_not_reported_healthy(agent, ki
     purge(agent, name)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("kind", ["service", "system"])
 def test_a_group_without_rolling_updates_counts_for_the_deployment(agent, kind):
     name = f"mixed-{kind}"

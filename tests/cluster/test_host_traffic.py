@@ -121,10 +121,22 @@ def check_whole_life(host, config=DUAL_STACK):
     "setup, config, routed",
     [
         ("true", DUAL_STACK, set()),
-        (IPV4, DUAL_STACK, {"lan 10.2.0.2", "wan 10.1.0.2"}),
-        (IPV6, CONFIG, {"lan fd00:2::2"}),
-        ("echo 1 >/proc/sys/net/ipv4/conf/lan/forwarding", CONFIG, {"lan 10.2.0.2"}),
-        (IPV4 + "; echo 0 >/proc/sys/net/ipv4/conf/wan/forwarding", CONFIG, {"lan 10.2.0.2"}),
+        pytest.param(
+            IPV4, DUAL_STACK, {"lan 10.2.0.2", "wan 10.1.0.2"}, marks=pytest.mark.extended
+        ),
+        pytest.param(IPV6, CONFIG, {"lan fd00:2::2"}, marks=pytest.mark.extended),
+        pytest.param(
+            "echo 1 >/proc/sys/net/ipv4/conf/lan/forwarding",
+            CONFIG,
+            {"lan 10.2.0.2"},
+            marks=pytest.mark.extended,
+        ),
+        pytest.param(
+            IPV4 + "; echo 0 >/proc/sys/net/ipv4/conf/wan/forwarding",
+            CONFIG,
+            {"lan 10.2.0.2"},
+            marks=pytest.mark.extended,
+        ),
     ],
     ids=["no router", "IPv4 router", "IPv6 router", "one interface", "all but one"],
 )
@@ -134,6 +146,7 @@ def test_a_host_routes_what_it_did_before(gateway, setup, config, routed):
     assert before & {"lan 10.2.0.2", "wan 10.1.0.2", "lan fd00:2::2"} == routed
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("gateway", ["docker"], indirect=True)
 def test_dockers_network_keeps_its_traffic(gateway):
     body = {"Image": "box:1", "Cmd": ["/bin/sleep", "1000"]}
@@ -145,6 +158,7 @@ def test_dockers_network_keeps_its_traffic(gateway):
     assert "container 10.2.0.2" in check_whole_life(gateway)
 
 
+@pytest.mark.extended
 def test_what_others_set_up_later_works_and_stays(gateway):
     """A CNI plugin turns on forwarding for IPv4, and the administrator for IPv6."""
     agent = run_bridged(gateway)
@@ -157,6 +171,7 @@ def test_what_others_set_up_later_works_and_stays(gateway):
     assert wanted <= matrix(gateway)
 
 
+@pytest.mark.extended
 def test_a_saved_rule_set_brings_back_no_old_rule(gateway):
     agent = run_bridged(gateway)
     saved = "flush ruleset\n" + gateway.run("nft", "list", "ruleset").stdout
@@ -180,6 +195,7 @@ def test_an_interface_that_comes_later_serves_the_bridge_alone(gateway):
     assert not {"late 10.2.0.2", "late fd00:2::2"} & matrix(gateway)
 
 
+@pytest.mark.extended
 def test_an_interface_that_its_owner_turns_on_later_forwards_and_stays_on(gateway):
     run_bridged(gateway)
     gateway.run("sh", "-ec", "echo 1 | tee /proc/sys/net/ipv4/conf/[lw]an/forwarding")
@@ -188,6 +204,7 @@ def test_an_interface_that_its_owner_turns_on_later_forwards_and_stays_on(gatewa
     assert "lan 10.2.0.2" in matrix(gateway)
 
 
+@pytest.mark.extended
 def test_another_subnet_waits_for_the_running_allocations(gateway):
     agent = run_bridged(gateway, CONFIG)
     agent.stop()
@@ -203,6 +220,7 @@ def test_another_subnet_waits_for_the_running_allocations(gateway):
     assert "=172.27." in run_bridged(gateway, agent.config).end
 
 
+@pytest.mark.extended
 def test_links_and_routes_that_others_take_from_the_bridge_come_back(gateway):
     agent = run_bridged(gateway)
     agent.stop()

@@ -66,6 +66,7 @@ def is_healthy(alloc):
     return alloc and (alloc["DeploymentStatus"] or {}).get("Healthy")
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("kind, port", [("service", 7300), ("system", 7310)])
 def test_nothing_stops_for_a_port_that_another_job_holds(agent, kind, port):
     assert run(agent, f"holder-{kind}", group("g", port + 1)).returncode == 0
@@ -103,6 +104,7 @@ def test_the_old_group_returns_with_its_disk_and_yields_to_the_fix(agent):
     assert list(wanted(agent, "back")) == ["b"]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("kind, port", [("service", 7350), ("system", 7360)])
 def test_a_split_group_returns_if_one_half_fails(agent, kind, port):
     name = f"split-{kind}"
@@ -119,6 +121,7 @@ def test_a_split_group_returns_if_one_half_fails(agent, kind, port):
     wait_until(lambda: wanted(agent, name)["whole"]["ClientStatus"] == "running")
 
 
+@pytest.mark.extended
 def test_a_renamed_group_keeps_its_place_if_an_unrelated_group_fails(agent):
     assert run(agent, "extra", group("old", 7370)).returncode == 0
     script = "until test -e fail; do sleep 0.1; done; exit 1"

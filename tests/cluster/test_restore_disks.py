@@ -22,7 +22,7 @@ NO_RESTART = 'restart {\n attempts = 0\n mode = "fail"\n}'
 @pytest.fixture(scope="module")
 def agents(module_hosts):
     need_binary()
-    return fleet.start(module_hosts(3))
+    return fleet.start(module_hosts(3), fleet.FREQUENT_HEARTBEATS)
 
 
 class Service:
@@ -174,6 +174,7 @@ def test_an_allocation_that_starts_again_does_not_repeat_its_migration(service):
     service.wait_starts(1)
 
 
+@pytest.mark.extended
 def test_a_migration_does_not_wait_for_a_disk_that_was_deleted(agents, service):
     server, two, three = agents
     three.host.run("ip", "route", "add", "prohibit", two.host.address)
@@ -288,6 +289,7 @@ def test_a_disk_is_found_behind_replacements_that_never_started(agents, disk, pa
     server.cli("job", "stop", "-purge", "-yes", service.name)
 
 
+@pytest.mark.extended
 def test_a_restored_allocation_waits_for_the_port_of_the_one_that_it_displaces(agents):
     server = agents[0]
     service = Service(server, "listener")
@@ -314,6 +316,7 @@ def test_a_restored_allocation_waits_for_the_port_of_the_one_that_it_displaces(a
     server.cli("job", "stop", "-purge", "-yes", service.name)
 
 
+@pytest.mark.extended
 def test_an_allocation_that_is_still_stopping_after_a_restore_does_not_serve(agents):
     server = agents[0]
     service = Service(server, "stopping")
@@ -326,10 +329,17 @@ def test_an_allocation_that_is_still_stopping_after_a_restore_does_not_serve(age
     wait_until(lambda: "shutdown delay" in server.cli("alloc", "status", first).stdout.lower())
     service.restore("first")
     wait_until(lambda: server.get(f"/v1/allocation/{first}").get("ChecksFailing"))
-    server.cli("job", "stop", "-purge", "-detach", service.name)
+    server.cli("job", "stop", "-purge", "-no-shutdown-delay", "-detach", service.name)
 
 
-@pytest.mark.parametrize("cause", ["neighbour", "growth", "port"])
+@pytest.mark.parametrize(
+    "cause",
+    [
+        "neighbour",
+        pytest.param("growth", marks=pytest.mark.extended),
+        pytest.param("port", marks=pytest.mark.extended),
+    ],
+)
 def test_a_sticky_disk_keeps_its_node_while_an_allocation_stops_there(agents, cause):
     server = agents[0]
     node = node_of(server, agents[1])["ID"]
@@ -358,7 +368,7 @@ def test_a_sticky_disk_keeps_its_node_while_an_allocation_stops_there(agents, ca
         server.run_job(job(service.name, ": again; " + RUNS, in_group=sticky, memory=size))
     both = wait_until(lambda: len(found := server.allocs(service.name)) == 2 and found)
     for name in [service.name] + ["neighbour"] * (cause != "port"):
-        server.cli("job", "stop", "-purge", "-detach", name)
+        server.cli("job", "stop", "-purge", "-no-shutdown-delay", "-detach", name)
     assert [a["NodeName"] for a in both] == ["h2", "h2"]
 
 
