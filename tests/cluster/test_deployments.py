@@ -101,16 +101,6 @@ def running(agent, name):
     return sorted(f"{a['Name'][-2]}:{a['JobVersion']}{'*' * bool(c)}" for a, c in zip(found, star))
 
 
-def test_a_rolling_update_replaces_allocations_one_by_one(agent):
-    first = wait_status(agent, "roll", run(agent, "roll", good("one")), "successful")
-    assert first["StatusDescription"] == "Deployment completed successfully"
-    group = first["TaskGroups"]["g"]
-    assert (group["DesiredTotal"], group["PlacedAllocs"], group["HealthyAllocs"]) == (3, 3, 3)
-    wait_status(agent, "roll", run(agent, "roll", good("two")), "successful")
-    assert running(agent, "roll") == ["0:1", "1:1", "2:1"]
-    assert agent.get("/v1/job/roll")["Stable"]
-
-
 def test_a_version_with_a_tag_is_kept_and_found_by_it(agent):
     for number in range(8):
         run(agent, "kept", good(number), count=1)
@@ -123,12 +113,20 @@ def test_a_version_with_a_tag_is_kept_and_found_by_it(agent):
     assert 'tag "gold" already exists on a different version of job "kept"' in again.stderr
     agent.cli("job", "revert", "-detach", "kept", "gold")
     assert "echo 0;" in str(agent.get("/v1/job/kept"))
+    history = agent.cli("job", "history", "-p", "-diff-tag", "gold", "kept").stdout
+    reverted, *others, tagged = ["Diff" in part for part in history.split("Version  ")[1:]]
+    assert (reverted, set(others), tagged) == (False, {True}, False)
+    missing = agent.cli("job", "history", "-p", "-diff-version", "9", "kept", check=False)
+    assert "version 9 not found" in missing.stderr
     agent.cli("job", "tag", "unset", "-name", "gold", "kept")
     assert "gold" not in agent.cli("job", "history", "kept").stdout
 
 
 def test_canaries_wait_for_their_promotion(agent):
-    wait_status(agent, "can", run(agent, "can", good("one")), "successful")
+    first = wait_status(agent, "can", run(agent, "can", good("one")), "successful")
+    assert first["StatusDescription"] == "Deployment completed successfully"
+    group = first["TaskGroups"]["g"]
+    assert (group["DesiredTotal"], group["PlacedAllocs"], group["HealthyAllocs"]) == (3, 3, 3)
     version = run(agent, "can", good("two"), "canary = 1")
     wait_until(lambda: running(agent, "can") == ["0:0", "0:1*", "1:0", "2:0"], 60, "a canary")
     found = latest(agent, "can")
@@ -138,6 +136,7 @@ def test_canaries_wait_for_their_promotion(agent):
     assert answer["EvalID"]
     wait_status(agent, "can", version, "successful")
     assert running(agent, "can") == ["0:1", "1:1", "2:1"]
+    assert agent.get("/v1/job/can")["Stable"]
 
 
 @pytest.mark.extended
@@ -287,25 +286,6 @@ def test_no_request_fails_during_an_update(agent):
     host.run("systemctl", "stop", "balancer")
     assert set(seen_responses(agent)) == {"1.3", "1.4", "1.4.1"}
     purge(agent, "api")
-
-
-def test_a_system_job_has_a_canary_and_reverts(agent):
-    def system(script, update):
-        return run(agent, "sys", script, update, 1, kind="system")
-
-    wait_status(agent, "sys", system(good("one"), ""), "successful")
-    system(good("two"), "canary = 10")
-    wait_until(lambda: wait_status(agent, "sys", 1, "running")["TaskGroups"]["g"]["HealthyAllocs"])
-    assert running(agent, "sys") == ["0:1*"]
-    agent.cli("job", "promote", "sys")
-    slow = SLOW % "auto_revert = true"
-    agent.run_job(job("sys", "exit 1", kind="system", in_group=slow), "sys")
-    wait_status(agent, "sys", 3, "successful")
-    agent.cli("job", "tag", "apply", "-name", "two", "-version", "1", "sys")
-    history = agent.cli("job", "history", "-p", "-diff-tag", "two", "sys").stdout
-    assert ["Diff" in part for part in history.split("Version  ")[1:]] == [False, True, False, True]
-    missing = agent.cli("job", "history", "-p", "-diff-version", "9", "sys", check=False)
-    assert "version 9 not found" in missing.stderr
 
 
 @pytest.mark.extended

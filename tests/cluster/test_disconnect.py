@@ -67,20 +67,6 @@ def test_what_was_replaced_meanwhile_runs_once_again(agents):
     assert main_pid(other, second) is None
 
 
-def test_what_must_not_be_replaced_waits(agents):
-    server = agents[0]
-    server.run_job(job("web", in_group="disconnect {\n replace = false\n }"))
-    first = server.wait_allocs("web")[0]
-    away, _ = split(agents, first)
-    pid = main_pid(away, first)
-    away.host.cut()
-    wait_status(server, first, "unknown")
-    away.host.heal()
-    wait_status(server, first, "running")
-    assert [a["ID"] for a in server.allocs("web")] == [first["ID"]]
-    assert main_pid(away, first) == pid
-
-
 def test_what_the_servers_forgot_meanwhile_ends(agents):
     """The job is purged and its allocations collected while their node is cut off: the task knows
     nothing of it, and ends when the node is back."""

@@ -211,20 +211,6 @@ def test_a_move_fails_with_the_reason_of_the_node_that_sends(agents):
     wait_until(lambda: why in str(server.allocs("keeps")), what="the allocation's event")
 
 
-def test_a_replacement_that_has_to_wait_for_a_place_gets_the_data(agents):
-    server, two, three = agents
-    spare = node_of(server, three)["ID"]
-    server.cli("node", "eligibility", "-disable", spare)
-    script = "cd $NOMAD_ALLOC_DIR/data; echo run >> runs; cat runs; exec sleep 100000"
-    server.run_job(job("keeps", script, in_group=f"{QUICK}\nephemeral_disk {{ migrate = true }}"))
-    first = server.wait_allocs("keeps")[0]["ID"]
-    wait_until(lambda: server.cli("alloc", "logs", first).stdout, what="the first run")
-    drain(server, two, "-detach")
-    wait_until(lambda: server.get("/v1/evaluations?status=blocked"), what="the wait for a place")
-    server.cli("node", "eligibility", "-enable", spare)
-    assert wait_until(lambda: output_on(server, "h3")) == "run\nrun\n"
-
-
 RUNS = "cd $NOMAD_ALLOC_DIR/data; echo run >> runs; cat runs; exec sleep 100000"
 ON_NODE = """
 ephemeral_disk { migrate = true }
