@@ -19,6 +19,8 @@ CPPCHECK += ["--template={file}:{line}: {message} [{id}]", "-D_GNU_SOURCE", "-Is
 TYPED = ["tests/runner.py", "tests/cluster/installation.py", "tests/cluster/peers.py"]
 TYPED += ["tests/cluster/peer_servers.py", "tests/cluster/consul_login.py"]
 TYPED += ["tests/support/work_count.py"]
+# This script imports seeds.py under another name than the runner, so mypy reads it separately.
+TYPED_ALONE = ["tests/sim/mutants.py"]
 
 
 def added_files() -> list[str] | None:
@@ -66,8 +68,11 @@ def python_findings(names: list[str]) -> list[str]:
 def type_findings() -> list[str]:
     """Checks the files in TYPED and the modules that they import."""
     options = ["--strict", "--cache-dir=build/mypy-cache", "--no-error-summary"]
-    done = run([sys.executable, "-m", "mypy", *options, *TYPED])
-    return [] if done.ok else done.output.splitlines() or [f"mypy: {done.status}"]
+    found = []
+    for files in (TYPED, TYPED_ALONE):
+        done = run([sys.executable, "-m", "mypy", *options, *files])
+        found += [] if done.ok else done.output.splitlines() or [f"mypy: {done.status}"]
+    return found
 
 
 def page_findings() -> list[str]:

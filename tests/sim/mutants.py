@@ -62,11 +62,11 @@ def run_mutant(mutant: Mutant, args: argparse.Namespace) -> bool:
 
 def main() -> int:
     args = parse_arguments()
-    selected = [mutant for mutant in MUTANTS if is_selected(mutant, args)]
+    selected = [m for each in MUTANTS for m in each.for_each_killer() if is_selected(m, args)]
     if not selected:
         sys.exit("no mutant matches")
     if args.list:
-        print("\n".join(mutant.rule for mutant in selected))
+        print("\n".join(dict.fromkeys(mutant.rule for mutant in selected)))
         return 0
     if not args.check and not args.no_build:
         try:

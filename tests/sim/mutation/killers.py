@@ -104,6 +104,8 @@ def measure_rate(mutant: Mutant, count: int) -> str:
         # Each seed has its own process, because a mutant may crash.
         kills = sum(bool(first_failure(mutated, seed, seed)) for seed in range(1, count + 1))
     rate = f"{kills} of {count} seeds of {search.simulator} fail"
+    if kills and search.simulator == "server_updates":  # Its seeds are jobs, which do not shift.
+        return rate
     if kills * search.bound < MARGIN * count:
         raise MutantError(f"{rate}, which is too few for a bound of {search.bound}")
     return f"{rate}, and the bound is {search.bound}"

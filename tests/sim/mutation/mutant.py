@@ -38,6 +38,11 @@ class Mutant:
     new: str
     killer: Case | Search
     compiled_in: str = ""  # If `file` is a header, this glob selects the sources to compile.
+    also: Search | None = None  # This second killer shows that a simulator's own check works.
+
+    def for_each_killer(self) -> list["Mutant"]:
+        killers = [self.killer, self.also] if self.also else [self.killer]
+        return [dataclasses.replace(self, killer=killer, also=None) for killer in killers]
 
     def mutated_text(self) -> str:
         text = (ROOT / self.file).read_text(encoding="utf-8")

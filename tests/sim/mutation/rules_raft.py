@@ -17,6 +17,7 @@ MUTANTS = [
         ".index = MIN(r->verified, r->persisted),",
         ".index = r->persisted,",
         Case("raft", "a_heartbeat_is_not_answered_with_an_unchecked_suffix"),
+        also=Search("raft_sim", "", bound=500),
     ),
     Mutant(
         "a follower acknowledges only what is on its disk",
@@ -24,6 +25,7 @@ MUTANTS = [
         ".index = MIN(r->verified, r->persisted),",
         ".index = r->verified,",
         Case("raft", "an_entry_is_acknowledged_once_it_is_persisted"),
+        also=Search("raft_sim", "", bound=500),
     ),
     Mutant(
         "what was checked counts for one term",
@@ -38,6 +40,7 @@ MUTANTS = [
         "    r->persisted = MIN(r->persisted, from - 1);\n",
         "",
         Case("raft", "what_is_cut_from_the_disk_is_not_vouched_for"),
+        also=Search("raft_sim", "", bound=500),
     ),
     Mutant(
         "a leader's own copy counts once it is on its disk",
@@ -52,6 +55,7 @@ MUTANTS = [
         "return MIN(r->commit, r->persisted);",
         "return r->commit;",
         Case("raft", "an_entry_is_acknowledged_once_it_is_persisted"),
+        also=Search("raft_sim", "", bound=500),
     ),
     Mutant(
         "no message leaves before term and vote are on disk",
@@ -59,6 +63,7 @@ MUTANTS = [
         "    if (r->hard_seq > r->persisted_seq)\n        return;\n",
         "",
         Case("raft", "a_vote_leaves_only_once_it_is_persisted"),
+        also=Search("raft_sim", "", bound=500),
     ),
     Mutant(
         "a vote is kept",
@@ -87,6 +92,7 @@ MUTANTS = [
         "    return m->index_term > term || (m->index_term == term && m->index >= index);",
         "    return true;",
         Case("raft", "a_vote_goes_to_no_older_log"),
+        also=Search("raft_sim", "", bound=500),
     ),
     Mutant(
         "a longer log of an older term is an older log",
@@ -109,6 +115,7 @@ MUTANTS = [
         "        if (!quorum_is_near(r)) {",
         "        if (false && !quorum_is_near(r)) {",
         Case("raft", "a_leader_without_its_majority_steps_down"),
+        also=Search("raft_sim", "", bound=500),
     ),
     Mutant(
         "who asks for votes must first find a majority that would give them",
@@ -144,6 +151,7 @@ MUTANTS = [
         ".index = MAX(r->commit, r->noop)",
         ".index = r->commit",
         Case("raft-leader", "a_new_leaders_read_waits_for_its_first_entry"),
+        also=Search("raft_sim", "", bound=500),
     ),
     Mutant(
         "one server changes at a time",
@@ -169,6 +177,7 @@ MUTANTS = [
         "    return &r->configs.items[i];",
         Case("raft", "servers_change_one_at_a_time_and_an_uncommitted_change_rolls_back"),
         compiled_in="src/raft/*.c",
+        also=Search("raft_sim", "", bound=500),
     ),
     Mutant(
         "a change of servers is undone when its entry is removed",

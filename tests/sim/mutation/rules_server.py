@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Mutants of the state machine, the scheduler and the controllers."""
 
-from mutation.mutant import Case, Mutant
+from mutation.mutant import Case, Mutant, Search
 
 MUTANTS = [
     Mutant(
@@ -74,6 +74,7 @@ MUTANTS = [
         "used >= limit",
         "used > limit",
         Case("server-job_waits", "dispatches_start_by_priority_and_then_by_age"),
+        also=Search("region_sim", "", bound=100),
     ),
     Mutant(
         "scheduling: the end of a wait causes an evaluation",
@@ -81,6 +82,7 @@ MUTANTS = [
         "j->create_index != f->result->index",
         "false",
         Case("server-job_waits", "dispatches_start_by_priority_and_then_by_age"),
+        also=Search("region_sim", "", bound=100),
     ),
     Mutant(
         "scheduling: a victim's job is evaluated",
@@ -88,6 +90,7 @@ MUTANTS = [
         "if (newest) /*",
         "if (false) /*",
         Case("server-preemption", "a_victims_job_is_evaluated_before_the_victim_has_ended"),
+        also=Search("region_sim", "", bound=100),
     ),
     Mutant(
         "scheduling: the ledger counts the holders of a device",
@@ -109,6 +112,7 @@ MUTANTS = [
         "!streq(holder->attachment_mode, c->attachment_mode))\n        return true;",
         "!streq(holder->attachment_mode, c->attachment_mode))\n        return false;",
         Case("server-csi_claims", "the_access_modes_limit_the_users"),
+        also=Search("region_sim", "--csi", bound=100),
     ),
     Mutant(
         "CSI: a lost writer that cannot be fenced keeps its claim",
@@ -126,6 +130,7 @@ MUTANTS = [
             "server-csi_claims",
             "a_changed_request_replaces_the_allocation_which_waits_for_the_release",
         ),
+        also=Search("region_sim", "--csi", bound=100),
     ),
     Mutant(
         "CSI: only a node's last claim detaches the volume",
@@ -133,6 +138,7 @@ MUTANTS = [
         "is_shared = sibling && sibling->may_be_attached;",
         "is_shared = false;",
         Case("server-csi_claims", "only_the_last_claim_of_a_node_detaches_the_volume"),
+        also=Search("region_sim", "--csi", bound=100),
     ),
     Mutant(
         "batch work that ended while it was to be moved is not done again",
@@ -147,6 +153,7 @@ MUTANTS = [
         "return ends ? 0 : add_place(",
         "return add_place(",
         Case("sched-reconcile", "batch_work_of_a_drained_node_is_stopped_and_not_replaced"),
+        also=Search("server_sim", "--no-kills", bound=300),
     ),
     Mutant(
         "batch work that a drain has ended is not replaced when its node is lost",
@@ -154,5 +161,6 @@ MUTANTS = [
         "    if (is_dropped(r->in->job, x) && uuid_is_zero(&x->next_allocation))\n",
         "    if (false)\n",
         Case("sched-reconcile", "batch_work_of_a_node_that_dies_while_it_drains_is_not_replaced"),
+        also=Search("server_sim", "--no-kills --lose-drained", bound=300),
     ),
 ]

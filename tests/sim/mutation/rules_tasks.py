@@ -58,6 +58,7 @@ MUTANTS = [
         "s->e->max_delay ?: INT64_MAX",
         "INT64_MAX",
         Case("client-policy", "expiring_credentials_shorten_the_shutdown_delay"),
+        also=Search("tasks_sim", "--hours 12", bound=40),
     ),
     Mutant(
         "a lease that ends with a batch token waits for the next token",
@@ -75,6 +76,7 @@ MUTANTS = [
         "    if (ends_with_old_token(s)) {",
         "    if (false) {",
         Case("client-source_vault", "a_new_token_replaces_leases_but_not_certificates"),
+        also=Search("tasks_sim", "--hours 12", bound=40),
     ),
     Mutant(
         "a task hears of a new token together with its leases",
@@ -82,6 +84,7 @@ MUTANTS = [
         "!hooks_are_refreshing(&tr->hooks)",
         "true",
         Case("client-template_hook", "a_token_is_not_announced_before_its_leases_are_replaced"),
+        also=Search("tasks_sim", "--hours 12", bound=40),
     ),
     Mutant(
         "a new agent renders before it announces a token",
@@ -106,6 +109,7 @@ MUTANTS = [
         "memory_file_write(&s->tr->ctx->dir, s->file_name, &held_schema, s->held);",
         "",
         Case("client-source_vault", "what_was_made_for_a_task_outlives_the_agent"),
+        also=Search("tasks_sim", "--hours 12", bound=40),
     ),
     Mutant(
         "a task that follows services keeps its own while it restarts",

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Mutants of the rules in docs/updates.md."""
 
-from mutation.mutant import Case, Mutant
+from mutation.mutant import Case, Mutant, Search
 
 STORIES = Case("update-stories", "what_happens_during_an_update_is_what_the_manual_says")
 
@@ -12,6 +12,7 @@ MUTANTS = [
         "(p->serving < p->wanted || ro->waits)",
         "(p->serving < MIN(p->wanted, (int64_t)1) || ro->waits)",
         STORIES,
+        also=Search("server_updates", "", bound=23),
     ),
     Mutant(
         "safety: a renamed group makes way max_parallel at a time",
@@ -40,6 +41,7 @@ MUTANTS = [
         "        return v->count - v->serving;",
         "        return v->starting;",
         Case("sched-reconcile", "an_update_rolls_by_max_parallel"),
+        also=Search("server_updates", "", bound=23),
     ),
     Mutant(
         "safety: failed allocations are the first surplus",
@@ -47,6 +49,7 @@ MUTANTS = [
         "        return -1;",
         "        return 100;",
         Case("sched-reconcile", "scaling_down_keeps_the_indexes_that_select_volumes"),
+        also=Search("server_updates", "", bound=23),
     ),
     Mutant(
         "safety: serving allocations are the last surplus",
@@ -54,6 +57,7 @@ MUTANTS = [
         "r->batch ? 0 : (int)standing_of(r, x)",
         "0",
         STORIES,
+        also=Search("server_updates", "", bound=23),
     ),
     Mutant(
         "safety: an in-place update makes no allocation healthy",
@@ -61,6 +65,7 @@ MUTANTS = [
         "f->cmd->version >= 6 && alloc_was_healthy(a)",
         "true",
         STORIES,
+        also=Search("server_updates", "", bound=23),
     ),
     Mutant(
         "safety: the restart of a system job's failed allocation counts against max_parallel",
@@ -99,6 +104,7 @@ MUTANTS = [
         "        return own ? own : newest;\n    return working;",
         "        return own ? own : newest;\n    return newest;",
         STORIES,
+        also=Search("server_updates", "", bound=23),
     ),
     Mutant(
         "liveness: a failed deployment does not hold back missing allocations",
@@ -106,6 +112,7 @@ MUTANTS = [
         "!versions_may_fill(r, g)",
         "r->versions.holds_back",
         STORIES,
+        also=Search("server_updates", "", bound=23),
     ),
     Mutant(
         "liveness: a healthy replacement leads to the next step",
@@ -127,6 +134,7 @@ MUTANTS = [
         "        start_deadlines(f, own);",
         "        (void)own;",
         STORIES,
+        also=Search("server_updates", "", bound=23),
     ),
     Mutant(
         "termination: a placement restarts the deadline",
@@ -134,6 +142,7 @@ MUTANTS = [
         "old || !now->reschedule_tracker || s->placed == 0",
         "false",
         STORIES,
+        also=Search("server_updates", "", bound=23),
     ),
     Mutant(
         "termination: the loss of a healthy allocation restarts the deadline",
@@ -155,6 +164,7 @@ MUTANTS = [
         "deployment_health_of(x) != 1 || alloc_terminal(x)",
         "false",
         STORIES,
+        also=Search("server_updates", "", bound=23),
     ),
     Mutant(
         "honesty: an update leaves no system job without a node",
