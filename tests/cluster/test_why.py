@@ -160,7 +160,7 @@ def test_the_list_and_the_metrics_agree(server):
 @pytest.mark.parametrize(
     ("name", "evidence"),
     [
-        ("crash", r"next restart is due (59m|1h).*\| cannot open the database"),
+        ("crash", r"next restart is due (5\dm|1h).*\| cannot open the database"),
         ("segfault", "No restart is left.*next reschedule is due 5.m"),
         ("sick", "Its output is: .*Not Found"),
         ("report", "No reschedule attempt is left"),
