@@ -171,7 +171,6 @@ def test_what_others_set_up_later_works_and_stays(gateway):
     assert wanted <= matrix(gateway)
 
 
-@pytest.mark.extended
 def test_a_saved_rule_set_brings_back_no_old_rule(gateway):
     agent = run_bridged(gateway)
     saved = "flush ruleset\n" + gateway.run("nft", "list", "ruleset").stdout

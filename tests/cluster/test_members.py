@@ -110,7 +110,6 @@ def test_the_last_server_goes_on_after_recovery(servers):
     wait_voters(three, ["h1", "h2", "h3"])
 
 
-@pytest.mark.extended
 def test_a_lost_server_gives_up_its_own_changes_after_a_recovery(servers):
     """It has applied an entry that the recovered server lacks, so it has to start twice."""
     leader = fleet.wait_leader(servers)

@@ -73,7 +73,6 @@ def served(host, package):
     return host
 
 
-@pytest.mark.extended
 def test_apt_installs_and_upgrades_while_a_task_runs(served):
     run_script(served, commands("packages.md", "apt"))
     first = deb.installed_version(served)
@@ -121,7 +120,6 @@ def test_apt_refuses_a_changed_repository(served, script, error):
     assert done.returncode != 0 and error in done.stderr, done
 
 
-@pytest.mark.extended
 def test_dnf_installs_and_upgrades(served):
     for version, verb in ("1", "install"), ("2", "upgrade"):
         rpm = build_rpm(served, version)
@@ -150,7 +148,6 @@ def test_dnf_refuses_a_changed_repository(served, script, error):
     assert done.returncode != 0 and error in done.stdout + done.stderr, done
 
 
-@pytest.mark.extended
 def test_bad_input_changes_nothing(served):
     served.run("sh", "-ec", REPACK, "s/^Section.*/Section: net/", "same.deb")
     served.run("sh", "-ec", REPACK, "/^Version/s/ .*/ 0.1.0-1/", "plain.deb")

@@ -174,7 +174,6 @@ def test_an_allocation_that_starts_again_does_not_repeat_its_migration(service):
     service.wait_starts(1)
 
 
-@pytest.mark.extended
 def test_a_migration_does_not_wait_for_a_disk_that_was_deleted(agents, service):
     server, two, three = agents
     three.host.run("ip", "route", "add", "prohibit", two.host.address)
