@@ -115,6 +115,8 @@ static void begin_delay_for_new_token(void)
 static void the_revocation_of_a_replaced_token_ends_the_shutdown_delay(void)
 {
     begin_delay_for_new_token();
+    if (scene.w.failure[0])
+        return;
     const char *files = machine->processes.items[0]->files.p;
     ledger_next(&files)->revoked_at = scene_now();
     world_run(&scene.w, 5 * NSEC_MIN);
