@@ -252,9 +252,28 @@ static bool is_held_up(const struct snap *snap, const struct job *j)
     return false;
 }
 
+/* Returns whether the new version runs, and has replaced the old one wherever it may run. */
+static bool is_rolled_out(const struct snap *snap, const struct job *j, const struct task_group *g)
+{
+    bool runs = false;
+    struct state_iter it;
+    state_allocs_by_job(&it, snap, j->ns, j->id);
+    for (const struct allocation *a; (a = state_next(&it));) {
+        const struct node *n = state_get_node(snap, &a->node_id);
+        if (alloc_terminal(a) || !streq(a->task_group, g->name) || !n || !node_is_ready(n) ||
+            !fits(j, g, n))
+            continue;
+        if (a->job_version != j->version)
+            return false;
+        runs = true;
+    }
+    return runs;
+}
+
 /* Where the new version of a system job may not run, the old one stops last (docs/updates.md). It
- * therefore still runs while the deployment waits for room on another node. */
-static bool awaits_end_of_update(const struct snap *snap, const struct job *j, const struct node *n)
+ * therefore still runs while the update waits for room on another node. */
+static bool awaits_end_of_update(const struct snap *snap, const struct job *j,
+                                 const struct task_group *g, const struct node *n)
 {
     const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
     struct state_iter it;
@@ -262,8 +281,9 @@ static bool awaits_end_of_update(const struct snap *snap, const struct job *j, c
     for (const struct allocation *a; (a = state_next(&it));)
         if (!alloc_terminal(a) && uuid_eq(&a->node_id, &n->id) && a->job_version == j->version)
             return false;
-    return d && deployment_is_of(d, j) && deployment_runs(d) &&
-           streq(d->status_description, DEPLOYMENT_NEEDS_CAPACITY);
+    if (!d || !deployment_is_of(d, j))
+        return j->type == JOB_SYSTEM && is_blocked(snap, j) && !is_rolled_out(snap, j, g);
+    return deployment_runs(d) && streq(d->status_description, DEPLOYMENT_NEEDS_CAPACITY);
 }
 
 static void rest_on_node(struct world *w, const struct snap *snap, const struct job *j,
@@ -273,7 +293,7 @@ static void rest_on_node(struct world *w, const struct snap *snap, const struct 
     if (!node_is_ready(n))
         return;
     if (!fits(j, g, n)) {
-        if (has_member(snap, n, j, g) && !awaits_end_of_update(snap, j, n))
+        if (has_member(snap, n, j, g) && !awaits_end_of_update(snap, j, g, n))
             world_fail(w, "at rest: %s.%s runs on %s, where it may not", j->id, g->name, n->name);
         return;
     }
