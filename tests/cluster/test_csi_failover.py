@@ -133,7 +133,6 @@ def test_a_request_passes_over_a_controller_that_cannot_be_reached(server, agent
         wait_counts(server, "test", 3, 2)
 
 
-@pytest.mark.extended
 def test_a_deletion_is_not_repeated_while_a_controller_may_be_working_on_it(server, storage):
     create_volume(server, "stalled")
     storage.fail("DeleteVolume", code="DEADLINE_EXCEEDED", times=1)

@@ -211,7 +211,6 @@ def test_a_lone_server_is_repaired_after_losing_files_or_its_address(bare):
     assert "does not have that" in shell(bare, "nomad doctor").stdout
 
 
-@pytest.mark.extended
 def test_members_that_lost_their_configuration_keep_the_ca_and_their_tasks(bare, other):
     shell(bare, "nomad setup server; nomad var put shared/db v=secret")
     shell(other, new_join_command(bare, "-node-pool=batch") + " -datacenter=east")
@@ -272,7 +271,6 @@ def test_conversion_grants_variables_that_do_not_exist_yet(bare):
     assert "setup-job-waiting-" in shell(bare, "nomad setup server").stdout
 
 
-@pytest.mark.extended
 def test_an_old_server_joins_a_restored_cluster_only_without_its_state(bare, other):
     shell(bare, "nomad setup server; nomad operator snapshot save old.snap")
     other.write("/root/old.key", bare.read(RECOVERY_KEY))
@@ -312,7 +310,6 @@ def test_a_client_that_joined_after_the_snapshot_can_be_revoked(bare, other):
     wait_until(lambda: shell(bare, f"nomad setup revoke {other.name}"), what="the client's record")
 
 
-@pytest.mark.extended
 def test_a_cluster_that_was_made_by_hand_is_refused(server, bare, other):
     bare.write(SITE, 'addresses {\n  rpc = "0.0.0.0"\n}\n')
     other.write(SITE, f'server {{ enabled = false }}\nclient {{ servers = ["{bare.address}"] }}\n')

@@ -25,7 +25,7 @@ from walk_features import template  # noqa: E402
 
 SEED = os.environ.get("NOMAD_TEST_SEED") or "1"
 SCALE = int(os.environ.get("NOMAD_TEST_SCALE") or 1)
-ROUNDS = SCALE  # Every kind of step occurs in each round.
+ROUNDS = 1 if SCALE == 1 else 2 * SCALE  # Every kind of step occurs in each round.
 SANITIZED = f"{cluster.ROOT}/build-san/nomad"
 RENDERER = f"{cluster.ROOT}/build-san/src/client/render/nomad-render"
 # The agent exits at its first error, and the sanitizer's report goes to the journal. So does the
