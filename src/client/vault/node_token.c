@@ -8,10 +8,10 @@
 #include "client/vault/task_vault.h"
 #include "vault/vault.h"
 
-/* The token already exists, so acquiring it means looking up its term. */
 /* Vault rounds TTLs to seconds, and its responses take time. */
 #define END_TOLERANCE (5 * NSEC_SEC)
 
+/* The token already exists, so acquiring it means looking up its term. */
 struct node_token {
     struct lease lease;
     struct vault *vault;
