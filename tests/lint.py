@@ -4,8 +4,10 @@
 `tests/run lint` calls them. The C linters use the compile commands of build-san.
 """
 
+import json
 import os
 import re
+import shlex
 import sys
 
 from gate.process import ROOT, run
@@ -35,12 +37,25 @@ def added_files() -> list[str] | None:
     return [name for name in names if os.path.isfile(f"{ROOT}/{name}")]
 
 
-def write_tidy_commands() -> None:
-    """Leaves out the precompiled headers, so that clang-tidy reports missing includes."""
-    commands = (ROOT / "build-san/compile_commands.json").read_text(encoding="utf-8")
+def write_commands() -> dict[str, str]:
+    """Writes the compile commands for clang-tidy without precompiled headers, which would hide
+    missing includes. Returns the commands that had such a header, by their source files."""
+    entries = json.loads((ROOT / "build-san/compile_commands.json").read_text(encoding="utf-8"))
+    changed = {}
+    for entry in entries:
+        entry["command"], had_header = re.subn(r" -include-pch \S+", "", entry["command"])
+        if had_header:
+            changed[entry["file"].removeprefix("../")] = entry["command"]
     (ROOT / TIDY_COMMANDS).mkdir(exist_ok=True)
-    target = ROOT / TIDY_COMMANDS / "compile_commands.json"
-    target.write_text(re.sub(r" -include-pch \S+", "", commands), encoding="utf-8")
+    (ROOT / TIDY_COMMANDS / "compile_commands.json").write_text(json.dumps(entries), "utf-8")
+    return changed
+
+
+def parse(command: str) -> list[str]:
+    """Returns the compiler's errors for a compile command, and writes no file."""
+    argv = shlex.split(command)
+    done = run([*argv[: argv.index("-MD")], "-fsyntax-only", argv[-1]], cwd=ROOT / "build-san")
+    return [] if done.ok else [*done.output.splitlines(), f"{argv[-1]}: {done.status}"]
 
 
 def tidy(sources: list[str], headers: list[str]) -> list[str]:

@@ -217,7 +217,7 @@ def main() -> int:
         run_steps(plan(options, groups, layers), layers)
         if options.tiers != BOTH:
             budget.check(limits[options.tiers[0]], results, not options.words, command)
-        if options.record:
+        if options.record and not results.failed:
             results.times.record(options.tiers[0])
     except UnknownName as error:
         if not results.passed:

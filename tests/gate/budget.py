@@ -31,7 +31,7 @@ def load(path: Path = FILE) -> dict[str, Limits]:
 def check(limits: Limits, results: Results, is_whole: bool, repeat: str) -> None:
     """Work without a line has the limit 0. A whole run that has passed must have counted some work
     for every other limit, so that a broken counter cannot disable the budget."""
-    is_complete = is_whole and not results.failed and not results.skipped
+    is_complete = is_whole and not results.failed and "vm" not in dict(results.skipped)
     say(f"\n== budget\n{'used':>14}{'limit':>14}")
     for name in dict.fromkeys([*limits, *results.work]):
         used, limit = results.work[name], limits.get(name, 0)

@@ -82,18 +82,15 @@ def unknown_guards(files: list[str]) -> list[str]:
 
 
 def tier_errors(files: list[str]) -> list[str]:
-    """Each row of guards needs a test in the gate, and markers belong into the test files."""
-    errors = []
+    """Each row of guards needs a test in the gate."""
     extended: set[str] = set()
     for name in files:
         if re.fullmatch(r"tests/(cluster|vm)/\w+\.py", name) and "mark.extended" in read(name):
-            if "/test_" not in name or tiers.MARKER not in read(name):
-                errors.append(f"{name}: write {tiers.MARKER} in full, and only in a test file")
             extended |= tiers.extended_functions(read(name))
             if tiers.is_all_extended(read(name)):
                 extended.add(name.removeprefix("tests/"))
     rows = (", ".join(row) for row in guard_rows() if {*row} <= extended)
-    return errors + [f"tests/README.md: the gate runs none of {row}" for row in rows]
+    return [f"tests/README.md: the gate runs none of {row}" for row in rows]
 
 
 def format_errors(code_files: list[str]) -> list[str] | None:
@@ -183,27 +180,31 @@ def sources_to_lint(changed: list[str], sources: list[str], graph: Graph) -> lis
 
 
 def run_c_linters(builds: Builds, results: Results, changed: list[str] | None) -> None:
-    """Lints the changed files, or with None all files that came after the first release."""
+    """Lints the changed files, or with None all. Those of the first release are only parsed."""
     if not (sanitized := builds.get("sanitized")):
         return
     if (added := lint.added_files()) is None:
         results.skip("lint C linters", NO_HISTORY, REPEAT)
         return
-    sources, headers = ([name for name in added if name.endswith(end)] for end in (".c", ".h"))
+    commands = lint.write_commands()
+    headers = [name for name in added if name.endswith(".h")]
+    sources = [name for name in added if name.endswith(".c")]
+    older = sorted(n for n in commands.keys() - added if changed is None or n in changed)
     if changed is not None:
         sources = sources_to_lint(changed, sources, Graph.load(sanitized))
     with_cppcheck = is_pinned_version("cppcheck", results)
     seconds = []
 
     def lint_from(first: int) -> list[str]:
-        began, names = time.monotonic(), sources[first : first + FILES_PER_LINTER]
-        found = lint.tidy(names, headers)
+        began, names = time.monotonic(), (sources + older)[first : first + FILES_PER_LINTER]
+        found = [line for name in names if name in older for line in lint.parse(commands[name])]
+        names = [name for name in names if name not in older]
+        found += lint.tidy(names, headers) if names else []
         found += [line for name in names if with_cppcheck for line in lint.cppcheck(name)]
         seconds.append(time.monotonic() - began)
         return found
 
-    lint.write_tidy_commands()
-    found = COMPUTE.map(lint_from, range(0, len(sources), FILES_PER_LINTER))
+    found = COMPUTE.map(lint_from, range(0, len(sources + older), FILES_PER_LINTER))
     results.report_time("lint", "C linters", sum(seconds), f"{len(sources)} files")
     findings = list(dict.fromkeys(line for lines in found for line in lines))
     count_findings("C linters", findings, results, f"{REPEAT} all" if changed is None else REPEAT)

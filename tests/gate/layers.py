@@ -56,7 +56,10 @@ def pick(layer: str, wanted: list[str], known: Iterable[str]) -> list[str]:
 def test_files(layer: str, wanted: list[str], selected: tiers.Tiers = tiers.BOTH) -> list[str]:
     known = sorted(path.name for path in (ROOT / "tests" / layer).glob("test_*.py"))
     files = pick(layer, [Path(name).name for name in wanted], known)
-    return [f for f in files if tiers.has_tests(checks.read(f"tests/{layer}/{f}"), selected)]
+    chosen = tiers.select_files(ROOT / "tests" / layer, files, selected)
+    if wanted and (missing := [file for file in files if file not in chosen]):
+        raise UnknownName(f"the tier '{selected[0]}' has no test in {', '.join(missing)}")
+    return chosen
 
 
 def users_of_sanitized_build() -> set[str]:
@@ -121,14 +124,13 @@ class Layers:
 
     def sim(self, names: list[str]) -> None:
         if build := self.builds.get("sanitized"):
-            programs = self.programs("sim", build)
+            programs = self.programs("sim", build) if GATE in self.tiers else []
             by_file = {Path(program.argv[0]).name: program for program in programs}
-            names = pick("sim", [n.replace("-", "_") for n in names], [*seeds.PROGRAMS, *by_file])
-            rows = seeds.for_extended() if EXTENDED in self.tiers else []
-            if GATE in self.tiers:
-                rows += seeds.for_gate()
-                unseeded = [by_file[name] for name in names if name in by_file]
-                run_programs("sim", unseeded, build, self.results)
+            rows = seeds.for_gate() if GATE in self.tiers else []
+            rows += seeds.for_extended() if EXTENDED in self.tiers else []
+            seeded = [Path(row.program).name for row in rows]
+            names = pick("sim", [n.replace("-", "_") for n in names], [*seeded, *by_file])
+            run_programs("sim", [by_file[n] for n in names if n in by_file], build, self.results)
             rows = [row for row in rows if Path(row.program).name in names]
             simulations.run_rows(rows, self.builds, self.results)
 

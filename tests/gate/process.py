@@ -107,11 +107,18 @@ def run(
         _running.discard(child.pid)
 
 
-def interrupt_all() -> None:
-    """Asks every child to stop, and keeps other threads from starting more."""
-    _interrupted.set()
+def _signal_all(number: int) -> None:
     for pid in list(_running):
-        _signal_group(pid, signal.SIGTERM)
+        _signal_group(pid, number)
+
+
+def interrupt_all() -> None:
+    """Stops every child, by force after GRACE, and keeps other threads from starting more."""
+    _interrupted.set()
+    _signal_all(signal.SIGTERM)
+    killer = threading.Timer(GRACE, _signal_all, [signal.SIGKILL])
+    killer.daemon = True
+    killer.start()
 
 
 def as_root(argv: Sequence[str | Path], env: Mapping[str, str]) -> list[str | Path]:

@@ -21,7 +21,7 @@ from gate.results import Results
     ],
 )
 def test_work_is_compared_with_its_limit(work, is_whole, failed):
-    results = Results()
+    results = Results(skipped=[("lint cppcheck", "another version")])
     results.count_work(work)
     budget.check({"boots": 3}, results, is_whole, "again")
     assert [one.name for one in results.failed] == failed

@@ -4,7 +4,7 @@
 import pytest
 from gate import hosts
 from gate.results import Results
-from gate.tiers import BOTH, EXTENDED, GATE
+from gate.tiers import BOTH, EXTENDED, GATE, select_files
 
 # The file counts its runs in a file beside it.
 HEAD = """
@@ -58,6 +58,18 @@ def test_the_marker_decides_the_tier_of_a_test(outcome, tiers, passed):
     marked = "".join(f"@pytest.mark.extended\ndef test_{name}(): pass\n" for name in "ab")
     results, _ = outcome(marked, tiers=tiers)
     assert (results.passed, results.failed, results.skipped) == (passed, [], [])
+
+
+@pytest.mark.parametrize("tier, files", [(GATE, "ac"), (EXTENDED, "bc")])
+def test_a_file_runs_unless_all_its_tests_are_in_the_other_tier(tmp_path, tier, files):
+    texts = {
+        "test_a.py": "import pytest\nrare = pytest.mark.extended\ndef test_a(): pass\n",
+        "test_b.py": "from test_a import rare\n@rare\ndef test_b(): pass\n",
+        "test_c.py": "import missing\n",
+    }
+    for name, text in texts.items():
+        (tmp_path / name).write_text(text)
+    assert select_files(tmp_path, list(texts), (tier,)) == [f"test_{x}.py" for x in files]
 
 
 def test_a_rerun_adds_no_work_to_the_budget(outcome, tmp_path):

@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Each test belongs to one tier: the gate, or the extended run.
 
-A test on real hosts is in the extended run if it has the pytest marker "extended". The marker must
-be written in the test's own file, because the runner selects the files by their text.
+A test on real hosts is in the extended run if it has the pytest marker "extended".
 """
 
 import ast
 import re
+from pathlib import Path
+
+from gate.process import PYTHON, run
 
 GATE, EXTENDED = "gate", "extended"
 BOTH = (GATE, EXTENDED)
@@ -23,10 +25,21 @@ def is_all_extended(source: str) -> bool:
     return bool(re.search(rf"^pytestmark = {re.escape(MARKER)}$", source, re.M))
 
 
-def has_tests(source: str, tiers: Tiers) -> bool:
-    if tiers == (GATE,):
-        return not is_all_extended(source)
-    return tiers == BOTH or MARKER in source
+def files_with_tests(directory: Path, files: list[str], tier: str) -> set[str]:
+    argv = [PYTHON, "-m", "pytest", "--collect-only", "-qq", "--assert=plain"]
+    argv += ["-p", "no:cacheprovider", *pytest_arguments((tier,)), *files]
+    return set(re.findall(r"^(?:\S*/)?(test_\w+\.py): \d+$", run(argv, cwd=directory).output, re.M))
+
+
+def select_files(directory: Path, files: list[str], tiers: Tiers) -> list[str]:
+    """Leaves out the files whose tests are all in the other tier. A file in which pytest finds no
+    test at all stays, so that it fails."""
+    if tiers == BOTH:
+        return files
+    rest = sorted({*files} - files_with_tests(directory, files, tiers[0]))
+    other = EXTENDED if GATE in tiers else GATE
+    elsewhere = files_with_tests(directory, rest, other) if rest else set()
+    return [file for file in files if file not in elsewhere]
 
 
 def extended_functions(source: str) -> set[str]:
