@@ -436,6 +436,7 @@ int main(int argc, char **argv)
     struct seed_range range = seed_range_parse(argc, argv, flags);
     struct options o = {seed_range_number(kills), seed_range_number(servers)};
     o.servers = MIN(MAX(o.servers, (uint64_t)1), (uint64_t)SERVERS_MAX);
+    signal(SIGPIPE, SIG_IGN); /* The agent ignores it too. */
     seed_range_run(&range, run_seed, &o);
     return !seed_range_report("acknowledged_writes_survive_killed_processes", !range.failed);
 }

@@ -458,5 +458,6 @@ int main(void)
         cmocka_unit_test(who_proposes_is_not_left_in_doubt_by_a_transfer),
         cmocka_unit_test(a_read_is_confirmed_by_the_others),
     };
+    signal(SIGPIPE, SIG_IGN); /* The agent ignores it too. */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

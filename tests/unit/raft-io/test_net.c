@@ -237,5 +237,6 @@ int main(void)
         cmocka_unit_test(a_silent_connection_is_given_up_and_opened_again),
         cmocka_unit_test(what_nobody_takes_does_not_pile_up),
     };
+    signal(SIGPIPE, SIG_IGN); /* The agent ignores it too. */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
