@@ -176,6 +176,8 @@ class Layers:
             and (USB_FILE not in files or self.download("VM kernel", "tests/vm/usb-kernel"))
             and self.has_both_builds()
         ):
+            # Beside the many processes of the hosts, an emulator gets too little CPU time.
+            WAITING.wait_until_all_started()
             layer = hosts.Layer(ROOT / "tests/vm", self.host_options, self.results)
             halves = [[f for f in files if (f in SECOND_VM_FILES) == b] for b in (False, True)]
             self.unconcluded.append((layer, layer.run_together([half for half in halves if half])))

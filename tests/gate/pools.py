@@ -59,6 +59,9 @@ class Pool:
             raise
         return [future.result() for future in futures]
 
+    def wait_until_all_started(self) -> None:
+        self.map(lambda _: None, [None], lambda _: -1)
+
     def _work(self) -> None:
         while True:
             with self.paused, self._lock:
