@@ -503,7 +503,8 @@ static void set_eligibility(struct world *w)
  * of that entry then finds the allocation lost as well. */
 static void lose_drained_node(struct world *w, const struct command *c)
 {
-    if (c->alloc_transition.transition->migrate_disable_placement != 1)
+    const struct desired_transition *t = c->alloc_transition.transition;
+    if (!t || t->migrate_disable_placement != 1)
         return;
     cleanup_snap struct snap *snap = state_pin(w->v.state);
     const struct allocation *x =
