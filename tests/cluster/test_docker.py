@@ -478,7 +478,7 @@ def test_a_terminal_in_a_container_is_a_real_one(agent):
     terminal.wait("33 111\r\n")
     terminal.resize(44, 99)
     os.killpg(terminal.process.pid, signal.SIGWINCH)
-    terminal.type("until stty size | grep '44 99'; do :; done; echo wai''ting; sleep 1000\n")
+    terminal.type("until stty size | grep '44 99'; do :; done; (echo wai''ting; exec sleep 1000)\n")
     terminal.wait("waiting")
     terminal.type("\x03")
     terminal.wait("^C")
