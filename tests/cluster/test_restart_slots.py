@@ -11,6 +11,8 @@ from conftest import need_binary
 from jobs import events, job, restart_hard
 from test_steps import COUNTER, DIE_AT, Mortal
 
+pytestmark = pytest.mark.extended
+
 COUNT, PARALLEL = 50, 5
 CLIENT = """
 client {
@@ -119,7 +121,6 @@ def test_fifty_tasks_get_a_new_value_at_once_and_restart_in_batches(agents):
     assert peak_restarts(agents, begun) <= PARALLEL
 
 
-@pytest.mark.extended
 def test_an_agent_that_dies_at_each_step_neither_loses_nor_doubles_a_restart(agents):
     if not os.access(DIE_AT, os.R_OK):
         pytest.skip("die_at.so is not built")
