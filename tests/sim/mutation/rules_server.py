@@ -161,6 +161,6 @@ MUTANTS = [
         "    if (is_dropped(r->in->job, x) && uuid_is_zero(&x->next_allocation))\n",
         "    if (false)\n",
         Case("sched-reconcile", "batch_work_of_a_node_that_dies_while_it_drains_is_not_replaced"),
-        also=Search("server_sim", "--no-kills --lose-drained", bound=300),
+        also=Search("server_sim", "--no-kills --lose-drained", bound=1000),
     ),
 ]
