@@ -25,7 +25,7 @@
 #include "model/launch.h"
 #include "server/apply/entry.h"
 
-enum { COMMAND_VERSION = 11 };
+enum { COMMAND_VERSION = 12 };
 
 enum command_type {
     CMD_NONE,
