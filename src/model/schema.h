@@ -150,6 +150,9 @@ struct field {
        false, which both take. */
     uint16_t text_num;
     uint8_t name_n; /* 0, or the name's length: then FIELD_NAME_STEP bytes may be read there */
+    /* A list or map in a request may have this many items. 0 selects a default (rpc/list_limits.h).
+     */
+    uint32_t max_items;
 };
 enum { FIELD_NAME_STEP = 24 };
 #define FIELD_NAME(literal)                                                                        \

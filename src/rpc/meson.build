@@ -2,7 +2,7 @@
 rpc_lib = static_library(
   'rpc',
   'unsupported.c', 'answer.c', 'answer_stream.c', 'ask.c', 'ask_stream.c', 'bodies.c', 'call.c', 'peer_check.c', 'envelope.c', 'authorize.c',
-  'measure.c',
+  'list_limits.c', 'measure.c',
   'messages.c', 'messages_access.c', 'messages_alloc.c', 'messages_client.c', 'messages_cluster.c',
   'messages_csi.c', 'messages_deployment.c', 'messages_diagnosis.c', 'messages_drain.c', 'messages_eval.c', 'messages_identity.c',
   'messages_job.c', 'messages_keyring.c', 'messages_launch.c', 'messages_login.c',

@@ -25,7 +25,7 @@ MESSAGE(alloc_args_schema, "AllocSpecificRequest", RPC_COMMON_FIELDS,
 
 #define S struct alloc_ids_args
 MESSAGE(alloc_ids_args_schema, "AllocsGetRequest", RPC_COMMON_FIELDS,
-        F(1, alloc_ids, "AllocIDs", NULL, FT_UUIDS, CHG_NONE),
+        F(1, alloc_ids, "AllocIDs", NULL, FT_UUIDS, CHG_NONE, .max_items = NODE_BATCH_MAX),
         F(2, own_group_only, "OwnGroupOnly", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT));
 #undef S
 

@@ -6,6 +6,9 @@
 
 #define B CHG_NONE
 
+/* Each item of a request costs several copies of a volume, which may have 256 KiB. */
+enum { REQUEST_ITEMS_MAX = 16 };
+
 #define S struct csi_claim_view
 MESSAGE(csi_claim_view_schema, "CSIClaimStatus", F(1, alloc_id, "AllocID", NULL, FT_UUID, B),
         F(2, node_id, "NodeID", NULL, FT_UUID, B), F(3, job_id, "JobID", NULL, FT_STR, B),
@@ -62,14 +65,15 @@ MESSAGE(csi_plugin_view_schema, "CSIPlugin", PLUGIN_SUMMARY, ALLOCATIONS,
 #define NODE_ID F(3, node_id, "NodeID", NULL, FT_UUID, B)
 #define SECRETS F(4, secrets, "Secrets", NULL, FT_SMAP, B, .flags = FF_SECRET)
 #define FORCE F(5, force, "Force", NULL, FT_BOOL, B)
-#define VOLUME_IDS F(1, ids, "VolumeIDs", NULL, FT_STRS, B)
+#define VOLUME_IDS F(1, ids, "VolumeIDs", NULL, FT_STRS, B, .max_items = REQUEST_ITEMS_MAX)
 
 #define S struct csi_args
 MESSAGE(csi_get_args_schema, "CSIVolumeGetRequest", RPC_COMMON_FIELDS,
         F(1, id, "ID", NULL, FT_STR, B));
 MESSAGE(csi_list_args_schema, "CSIVolumeListRequest", RPC_COMMON_FIELDS, PLUGIN_ID, NODE_ID);
 MESSAGE(csi_write_args_schema, "CSIVolumeRegisterRequest", RPC_COMMON_FIELDS,
-        F(1, volumes, "Volumes", NULL, FT_OBJS, B, .sub = &csi_volume_schema),
+        F(1, volumes, "Volumes", NULL, FT_OBJS, B, .max_items = REQUEST_ITEMS_MAX,
+          .sub = &csi_volume_schema),
         F(2, policy_override, "PolicyOverride", NULL, FT_BOOL, B));
 MESSAGE(csi_deregister_args_schema, "CSIVolumeDeregisterRequest", RPC_COMMON_FIELDS, VOLUME_IDS,
         FORCE);
@@ -78,7 +82,8 @@ MESSAGE(csi_detach_args_schema, "CSIVolumeDetachRequest", RPC_COMMON_FIELDS,
         F(1, id, "VolumeID", NULL, FT_STR, B), NODE_ID, FORCE);
 MESSAGE(csi_external_args_schema, "CSISnapshotListRequest", RPC_COMMON_FIELDS, PLUGIN_ID, SECRETS);
 MESSAGE(csi_snapshot_args_schema, "CSISnapshotCreateRequest", RPC_COMMON_FIELDS,
-        F(1, snapshots, "Snapshots", NULL, FT_OBJS, B, .sub = &csi_snapshot_schema));
+        F(1, snapshots, "Snapshots", NULL, FT_OBJS, B, .max_items = REQUEST_ITEMS_MAX,
+          .sub = &csi_snapshot_schema));
 #undef S
 
 #define S struct csi_reply

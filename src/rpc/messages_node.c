@@ -6,7 +6,8 @@
 
 #define S struct alloc_update_args
 MESSAGE(alloc_update_args_schema, "AllocUpdateRequest", RPC_COMMON_FIELDS,
-        F(1, allocs, "Alloc", NULL, FT_OBJS, CHG_NONE, .sub = &allocation_schema));
+        F(1, allocs, "Alloc", NULL, FT_OBJS, CHG_NONE, .max_items = NODE_BATCH_MAX,
+          .sub = &allocation_schema));
 #undef S
 
 #define S struct node_register_args

@@ -5,7 +5,8 @@
 
 #define S struct services_upsert_args
 MESSAGE(services_upsert_args_schema, "ServiceRegistrationUpsertRequest", RPC_COMMON_FIELDS,
-        F(1, services, "Services", NULL, FT_OBJS, CHG_NONE, .sub = &service_registration_schema));
+        F(1, services, "Services", NULL, FT_OBJS, CHG_NONE, .max_items = NODE_BATCH_MAX,
+          .sub = &service_registration_schema));
 #undef S
 
 #define S struct service_id_args

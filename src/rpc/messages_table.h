@@ -2,6 +2,7 @@
 /* The fields every request and every reply carries, flattened into it as on Nomad's wire. */
 #pragma once
 #include "model/table.h"
+#include "rpc/list_limits.h"
 #include "rpc/messages.h"
 
 enum { RPC_SHARED_FROM = 101 }; /* their numbers; a message's own are lower */

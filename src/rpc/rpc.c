@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "rpc/list_limits.h"
 #include "rpc/table.h"
 
 static void on_async(uv_async_t *h)
@@ -142,12 +143,15 @@ static const char *oversized_option(const struct rpc_common *c)
 void rpc_run(struct rpc_table *t, struct rpc_call *call)
 {
     const char *oversized = oversized_option(rpc_common_of(call));
+    struct err err;
     call->began = now_mono();
     if (!rpc_admit(t, call, rpc_run))
         return;
     if (oversized)
         rpc_fail(call, 400, "the %s is too long (the limit is %d bytes)", oversized,
                  QUERY_OPTION_BYTES_MAX);
+    else if (rpc_check_list_limits(call->method->args, call->args, &err) < 0)
+        rpc_fail(call, 400, "%s", err.text);
     else if (!call->impl)
         rpc_fail(call, 501, "Unknown rpc method: \"%s\"", call->method->name);
     else if (call->method->flags & RPC_STREAM)

@@ -125,8 +125,6 @@ static int read_statuses(struct server *s, struct rpc_call *call, const struct s
     const struct job *j;
     state_iter_all(&it, snap, TABLE_JOBS);
     *ret_key = read_newer_table(snap, TABLE_ALLOCS, TABLE_JOBS);
-    if (args->jobs.n > 1000)
-        return read_error(call, 400, "too many jobs requested (the limit is 1000)");
     read_skip_unchanged(call, snap, ret_key, &it);
     while ((j = state_next(&it)))
         if (matches_request(snap, args, j) && objs_add(call->arena, jobs, (void *)j) < 0)
