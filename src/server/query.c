@@ -17,6 +17,9 @@ struct queries {
     struct list waiting;
     nsec_t leader_heard; /* Access is atomic. */
     nsec_t dismiss_at;   /* It is 0 while there is a leader. */
+    /* The state has every write that was acknowledged before this time. Access is atomic. The wall
+     * clock is kept too, because the monotonic one stands still while a machine is suspended. */
+    nsec_t confirmed_mono, confirmed_wall;
 };
 
 struct queries *queries_new(struct arena *a)
@@ -364,14 +367,18 @@ void server_await(struct server *s, struct rpc_call *call, enum state_table tabl
         next(s, call);
 }
 
-/* ---- `consistent` ---- */
+/* ---- confirming the leadership ---- */
 
 struct confirming {
     struct server *s;
     struct rpc_call *call;
     server_read_cb read;
     server_digest_cb digest;
+    nsec_t began_mono, began_wall;
 };
+
+static void read_or_wait(struct server *s, struct rpc_call *call, server_read_cb read,
+                         server_digest_cb digest);
 
 static void on_confirmed(void *ctx, int r)
 {
@@ -379,7 +386,9 @@ static void on_confirmed(void *ctx, int r)
     free(ctx);
     if (r == 0) {
         rpc_common_of(q.call)->consistent = false;
-        server_read_digest(q.s, q.call, q.read, q.digest);
+        __atomic_store_n(&q.s->queries->confirmed_mono, q.began_mono, __ATOMIC_RELEASE);
+        __atomic_store_n(&q.s->queries->confirmed_wall, q.began_wall, __ATOMIC_RELEASE);
+        read_or_wait(q.s, q.call, q.read, q.digest);
     } else if (r == -ENOTCONN || r == -ECANCELED) {
         rpc_invoke(q.s->rpc, q.call); /* to whoever leads now */
     } else {
@@ -390,6 +399,8 @@ static void on_confirmed(void *ctx, int r)
 static void start_confirming(void *arg)
 {
     struct confirming *q = arg;
+    q->began_mono = q->s->env->mono(q->s->env);
+    q->began_wall = q->s->env->now(q->s->env);
     int r = q->s->closing ? -ESHUTDOWN : q->s->env->confirm(q->s->env, on_confirmed, q);
     if (r < 0)
         on_confirmed(q, r);
@@ -409,14 +420,24 @@ static void confirm(struct server *s, struct rpc_call *call, server_read_cb read
     }
 }
 
-void server_read_digest(struct server *s, struct rpc_call *call, server_read_cb read,
-                        server_digest_cb digest)
+/* A leader that was paused does not know yet that it has been replaced. So a default read relies on
+ * the clock, and only on a confirmation that began within the last second. */
+static bool needs_confirmation(const struct server *s, struct rpc_call *call)
 {
     const struct rpc_common *c = rpc_common_of(call);
-    if (c->consistent && !c->allow_stale && s->env->confirm) {
-        confirm(s, call, read, digest);
-        return;
-    }
+    const nsec_t mono = __atomic_load_n(&s->queries->confirmed_mono, __ATOMIC_ACQUIRE),
+                 wall = __atomic_load_n(&s->queries->confirmed_wall, __ATOMIC_ACQUIRE);
+    if (c->allow_stale || !s->env->confirm)
+        return false;
+    return c->consistent ||
+           (!(call->method->flags & (RPC_SELF | RPC_AGENT)) &&
+            __atomic_load_n(&s->leader, __ATOMIC_ACQUIRE) &&
+            (s->env->mono(s->env) - mono >= NSEC_SEC || s->env->now(s->env) - wall >= NSEC_SEC));
+}
+
+static void read_or_wait(struct server *s, struct rpc_call *call, server_read_cb read,
+                         server_digest_cb digest)
+{
     struct state_key key;
     bool may_wait = call->method->flags & RPC_BLOCKING;
     uint64_t seen = may_wait && rpc_common_of(call)->min_query_index
@@ -440,6 +461,15 @@ void server_read_digest(struct server *s, struct rpc_call *call, server_read_cb 
     }
     if (rpc_on_loop(s->rpc))
         start_waiting(w);
+}
+
+void server_read_digest(struct server *s, struct rpc_call *call, server_read_cb read,
+                        server_digest_cb digest)
+{
+    if (needs_confirmation(s, call))
+        confirm(s, call, read, digest);
+    else
+        read_or_wait(s, call, read, digest);
 }
 
 void server_read(struct server *s, struct rpc_call *call, server_read_cb read)

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Reads that wait, and writes the log refuses, through the method table. */
+#include <errno.h>
+
 #include "rpc/authorize.h"
+#include "rpc/list_limits.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_eval.h"
 #include "rpc/messages_job.h"
@@ -882,6 +885,70 @@ static void a_node_may_fetch_the_disk_for_an_allocation_that_is_to_stop(void **s
     assert_int_equal(tokens, 1);
 }
 
+static struct {
+    int count;
+    void (*cb)(void *ctx, int r);
+    void *ctx;
+} confirmations;
+
+static int hold_confirmation(struct server_env *env, void (*cb)(void *ctx, int r), void *ctx)
+{
+    confirmations.count++;
+    confirmations.cb = cb;
+    confirmations.ctx = ctx;
+    return 0;
+}
+
+static void a_leader_that_was_paused_confirms_its_leadership_before_a_read(void **state)
+{
+    struct srv *x = *state;
+    struct answer a;
+    x->v.env.confirm = hold_confirmation;
+    get_job(x, "web", 0, 0, &a);
+    assert_false(a.done);
+    confirmations.cb(confirmations.ctx, 0);
+    assert_true(a.done);
+    x->v.now += NSEC_SEC - 1;
+    get_job(x, "web", 0, 0, &a);
+    assert_true(a.done);
+
+    /* The responses to this round were sent before the pause, and are read after it. */
+    x->v.now++;
+    get_job(x, "web", 0, 0, &a);
+    x->v.now += 30 * NSEC_SEC;
+    confirmations.cb(confirmations.ctx, 0);
+    get_job(x, "web", 0, 0, &a);
+    assert_false(a.done);
+    confirmations.cb(confirmations.ctx, 0);
+
+    /* Only the wall clock shows that the machine was suspended. */
+    x->v.ahead += NSEC_HOUR;
+    get_job(x, "web", 0, 0, &a);
+    assert_false(a.done);
+    confirmations.cb(confirmations.ctx, -ESHUTDOWN);
+    assert_int_not_equal(a.code, 0);
+    assert_int_equal(confirmations.count, 4);
+}
+
+static void every_list_of_a_request_is_limited(void **state)
+{
+    struct srv *x = *state;
+    for (size_t n = LIST_VALUES_MAX; n <= LIST_VALUES_MAX + 1; n++) {
+        struct rpc_call *call = rpc_call_new(x->rpc, "Job.Scale");
+        struct smap *target =
+            field_ptr(schema_field(call->method->args, str_of("Target")), call->args);
+        struct answer a = {0};
+        for (size_t i = 0; i < n; i++)
+            smap_push(call->arena, target, arena_printf(call->arena, "%06zu", i), "");
+        call->done = answered;
+        call->ctx = &a;
+        rpc_invoke(x->rpc, call);
+        assert_true(a.done);
+        assert_int_equal(!!strstr(a.text, "Target has too many items: 50001 (the limit is 50000)"),
+                         n > LIST_VALUES_MAX);
+    }
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, open_srv, srv_close)
 
 int main(void)
@@ -915,6 +982,8 @@ int main(void)
         T(a_node_of_a_restored_state_is_to_register_again),
         T(a_node_may_fetch_the_disk_for_an_allocation_that_is_to_stop),
         T(a_node_hears_that_a_restored_state_has_nothing_for_it),
+        T(a_leader_that_was_paused_confirms_its_leadership_before_a_read),
+        T(every_list_of_a_request_is_limited),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
