@@ -10,6 +10,7 @@
 static const struct retry_policy retry_policy = {10 * NSEC_MSEC, 320 * NSEC_MSEC};
 
 struct routed {
+    struct list link;
     struct rpc_table *table;
     struct rpc_call *call;
     struct rpc_ask *ask; /* under way */
@@ -41,6 +42,7 @@ static struct rpc_call *release(struct routed *x)
 {
     struct rpc_call *call = x->call;
     back(x);
+    list_del(&x->link);
     if (call->code && x->is_redirected) {
         const struct err why = call->err;
         err_set(&call->err, 0, "%s (the request went to the authoritative region \"%s\")", why.text,
@@ -191,6 +193,7 @@ void rpc_forward(struct rpc_table *t, struct rpc_call *call)
         rpc_fail(call, 503, "out of memory");
         return;
     }
+    list_add_tail(&t->routed, &x->link);
     x->table = t;
     x->call = call;
     x->forwarded = c->forwarded;
@@ -201,7 +204,14 @@ void rpc_forward(struct rpc_table *t, struct rpc_call *call)
     look(x);
 }
 
+/* A call that waited for its next attempt would otherwise outlive the table. */
 void rpc_table_route(struct rpc_table *t, const struct rpc_router *r)
 {
     t->router = r;
+    while (!r && !list_empty(&t->routed)) {
+        struct routed *x = list_item(t->routed.next, struct routed, link);
+        if (x->ask)
+            rpc_ask_cancel(x->ask);
+        rpc_fail(release(x), 503, "agent is shutting down");
+    }
 }

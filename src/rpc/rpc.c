@@ -32,6 +32,7 @@ struct rpc_table *rpc_table_new(uv_loop_t *loop)
     t->guard_timer->data = t;
     uv_unref((uv_handle_t *)t->guard_timer);
     list_init(&t->guards);
+    list_init(&t->routed);
     t->loop_thread = pthread_self();
     pthread_mutex_init(&t->lock, NULL);
     list_init(&t->posted);

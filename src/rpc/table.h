@@ -25,6 +25,7 @@ struct rpc_table {
     struct fair_queue queues[RPC_QUEUES]; /* The lock protects them. See rpc_post_for(). */
     struct list guards;                   /* stream_guard.c: the streams that guard_timer checks */
     uv_timer_t *guard_timer;
+    struct list routed; /* These are the calls that route.c is forwarding. */
     const struct rpc_router *router;
     const struct rpc_authorizer *gate;
     const struct rpc_peer_check *entrance;

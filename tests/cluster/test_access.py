@@ -6,7 +6,7 @@ import json
 import fleet
 import jobs
 import pytest
-from cluster import wait_until
+from cluster import NOMAD, wait_until
 
 CLOSED = "acl {\n  enabled = true\n}\n"
 JOB = """
@@ -380,3 +380,18 @@ def test_global_objects_are_replicated_from_the_authoritative_region(hosts):
     assert there.http("DELETE", own)[0] == 200
     assert home.http("GET", own)[0] == 404
     wait_until(lambda: there.http("GET", own)[0] == 404, what="the token to go")
+
+
+def test_a_client_stops_while_a_write_waits_for_its_token_check(closed):
+    server, client = closed[:2]
+    token = new_token(server, "late", 'namespace "default" { policy = "write" }')
+    client.host.cut()
+    try:
+        put = ["var", "put", f"-address=http://{client.host.address}:4646", f"-token={token}"]
+        client.host.start_unit("writer", NOMAD, *put, "-force", "x", "a=b")
+        wait_until(lambda: client.host.run("ss", "-Htn", "dport = :4646").stdout)
+        client.stop()
+        assert client.host.unit("nomad", "Result")["Result"] == "success"
+    finally:
+        client.host.heal()
+        client.start()

@@ -1088,6 +1088,21 @@ static void test_a_stream_without_a_word_is_an_empty_one(void **state)
     net_dispatcher_free(q.dispatcher);
 }
 
+/* Its timer would otherwise fire after the agent has freed the table. */
+static void test_a_call_that_waits_for_a_server_ends_with_the_router(void **state)
+{
+    struct world *w = *state;
+    struct choice c = {.where = RPC_WAIT};
+    struct rpc_router r = {.ctx = &c};
+    struct asked a;
+    invoke(w, &a, &r, "T.Count");
+    assert_false(a.done);
+    rpc_table_route(w->client.table, NULL);
+    assert_true(a.done);
+    assert_int_equal(a.call->code, 503);
+    drop(&a);
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
@@ -1124,6 +1139,7 @@ int main(void)
         T(test_what_no_method_is_gets_nomads_words),
         T(test_a_captured_poll_and_heartbeat_are_understood),
         T(test_garbage_costs_a_stream_and_no_more),
+        T(test_a_call_that_waits_for_a_server_ends_with_the_router),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
