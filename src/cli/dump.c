@@ -26,6 +26,7 @@ static const char *const table_keys[STATE_TABLE_MAX] = {
     [TABLE_CSI_PLUGINS] = "CSIPlugins",
     [TABLE_CSI_VOLUMES] = "CSIVolumes",
     [TABLE_CSI_CLAIMS] = "CSIClaims",
+    [TABLE_CSI_OWNERS] = "CSIOwners",
     [TABLE_JOB_SCALING] = "ScalingEvents",
     [TABLE_JOB_SUBMISSIONS] = "JobSubmissions",
     [TABLE_JOB_SUMMARIES] = "JobSummaries",

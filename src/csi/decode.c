@@ -105,8 +105,17 @@ static void set_capabilities(const Pb__CapabilitiesResponse *m, bool *const *fla
 
 static void decode_plugin_capabilities(struct decoder *d, const void *message)
 {
+    enum { ONLINE = 1, OFFLINE };
+    const Pb__CapabilitiesResponse *m = message;
     bool *const flags[] = {&d->instance.has_controller_service, &d->instance.has_topology};
-    set_capabilities(message, flags, ARRAY_LEN(flags));
+    bool online = false, offline = false;
+    set_capabilities(m, flags, ARRAY_LEN(flags));
+    for (size_t i = 0; i < m->n_capabilities; i++) {
+        const Pb__Number *expansion = m->capabilities[i]->volume_expansion;
+        online |= expansion && expansion->value == ONLINE;
+        offline |= expansion && expansion->value == OFFLINE;
+    }
+    d->response.expands_only_offline = offline && !online;
 }
 
 static void decode_controller_capabilities(struct decoder *d, const void *message)

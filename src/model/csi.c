@@ -80,7 +80,19 @@ MESSAGE(csi_topology_request_schema, "CSITopologyRequest",
 /* Mount flags can contain passwords. */
 #define S struct csi_volume
 MESSAGE(csi_volume_schema, "CSIVolume", CSI_VOLUME_LIST_FIELDS(),
-        CSI_VOLUME_OTHER_FIELDS(, FF_SECRET));
+        CSI_VOLUME_OTHER_FIELDS(, FF_SECRET),
+        F(25, has_plugin_context, "PluginContext", NULL, FT_BOOL, B,
+          .flags = FF_SERVER | FF_LOCAL));
+#undef S
+
+#define S struct csi_owner
+MESSAGE(csi_owner_schema, "CSIOwner", F(1, id, "ID", NULL, FT_UUID, B),
+        F(2, plugin_id, "PluginID", NULL, FT_STR, B),
+        F(3, external_id, "ExternalID", NULL, FT_STR, B),
+        F(4, is_snapshot, "IsSnapshot", NULL, FT_BOOL, B), F(5, ns, "Namespace", NULL, FT_STR, B),
+        F(6, ns_index, "NamespaceIndex", NULL, FT_UINT, B),
+        F(7, create_index, "CreateIndex", NULL, FT_UINT, B),
+        F(8, modify_index, "ModifyIndex", NULL, FT_UINT, B));
 #undef S
 
 static const char *const steps[] = {"waiting", "attaching",  "mounting",

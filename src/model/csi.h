@@ -6,8 +6,9 @@
 #include "model/node.h"
 #include "model/volume.h"
 
-enum { CSI_FORMAT = 11 };  /* This log format introduced CSI. */
-enum { CSI_ID_MAX = 128 }; /* This limits the bytes in the ID of a plugin or a volume. */
+enum { CSI_FORMAT = 11 };       /* This log format introduced CSI. */
+enum { CSI_OWNER_FORMAT = 12 }; /* This one added csi_owner and csi_volume.has_plugin_context. */
+enum { CSI_ID_MAX = 128 };      /* This limits the bytes in the ID of a plugin or a volume. */
 /* A node has this attribute if its agent can run plugins and follow claims. */
 #define CSI_ATTRIBUTE "nomad.csi_claims"
 
@@ -97,12 +98,24 @@ struct csi_volume {
     int64_t capacity, capacity_min, capacity_max; /* These are bytes, or 0 if unspecified. */
     struct objs capabilities;                     /* Each is a volume_capability. */
     const char *clone_id, *snapshot_id;
-    /* The next three are not in Nomad. */
+    /* The next four are not in Nomad. */
     const char *on_node_loss; /* If it is empty, csi_plugin_fences() decides. */
     bool is_deleting;         /* DeleteVolume may have been sent, so no claim is granted. */
     int64_t expand_to;        /* No node has grown the file system to this size yet. It may be 0. */
+    bool has_plugin_context;  /* CreateVolume has returned `context`, so it must not change. */
     uint64_t create_index, modify_index;
     int64_t create_time, modify_time; /* These are in ns since 1970. */
+};
+
+/* This records the namespace of a snapshot, or of a volume that was deregistered. It is not in
+ * Nomad. server/volumes/csi_ownership.h has the rules. */
+struct csi_owner {
+    struct uuid id; /* It is a digest of the next three members. */
+    const char *plugin_id, *external_id;
+    bool is_snapshot;
+    const char *ns;
+    uint64_t ns_index; /* A later namespace of the same name has another create index. */
+    uint64_t create_index, modify_index;
 };
 
 /* --- claims, which Nomad does not expose --- */
@@ -167,7 +180,7 @@ struct csi_report {
 extern const struct enum_def csi_step_texts;
 extern const struct schema csi_plugin_config_schema, csi_topology_schema, csi_node_info_schema,
     csi_controller_info_schema, csi_instance_schema, csi_plugin_schema, csi_topology_request_schema,
-    csi_volume_schema, csi_claim_schema, csi_report_schema;
+    csi_volume_schema, csi_owner_schema, csi_claim_schema, csi_report_schema;
 
 /* These expand to the schema fields of a struct csi_volume: those that lists show, and the others.
  * `AT` is empty if S is the volume itself, or "member." if S embeds it. */

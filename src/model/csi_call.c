@@ -59,7 +59,8 @@ MESSAGE(csi_request_schema, "CSIRequest",
         F(17, context, "Context", NULL, FT_SMAP, B),
         F(18, publish_context, "PublishContext", NULL, FT_SMAP, B),
         F(19, max_entries, "MaxEntries", NULL, FT_INT, B),
-        F(20, starting_token, "StartingToken", NULL, FT_STR, B));
+        F(20, starting_token, "StartingToken", NULL, FT_STR, B),
+        F(21, is_in_use, "InUse", NULL, FT_BOOL, B));
 #undef S
 
 #define S struct csi_external_volume
@@ -99,5 +100,6 @@ MESSAGE(csi_response_schema, "CSIResponse",
         F(8, is_confirmed, "Confirmed", NULL, FT_BOOL, B),
         F(9, capabilities, "Capabilities", NULL, FT_OBJS, B, .sub = &volume_capability_schema),
         F(10, capacity, "CapacityBytes", NULL, FT_INT, B),
-        F(11, needs_node_expansion, "NodeExpansionRequired", NULL, FT_BOOL, B));
+        F(11, needs_node_expansion, "NodeExpansionRequired", NULL, FT_BOOL, B),
+        F(12, expands_only_offline, "ExpandsOnlyOffline", NULL, FT_BOOL, B));
 #undef S

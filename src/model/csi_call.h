@@ -77,6 +77,7 @@ struct csi_request {
     struct smap secrets, parameters, context, publish_context;
     int64_t max_entries;
     const char *starting_token;
+    bool is_in_use; /* For ControllerExpandVolume, a node may have the volume. It is not sent. */
 };
 
 /* This is a volume as its storage system describes it. */
@@ -116,6 +117,7 @@ struct csi_response {
     /* ControllerExpandVolume returns these. */
     int64_t capacity;
     bool needs_node_expansion;
+    bool expands_only_offline; /* GetPluginCapabilities returns this. */
 };
 
 extern const struct enum_def csi_method_texts, grpc_code_texts;

@@ -2,6 +2,7 @@
 #include "model/csi_rules.h"
 
 #include <errno.h>
+#include <strings.h>
 
 #define FOREVER (INT64_MAX / 8) /* Sums of such durations and a time do not overflow. */
 
@@ -39,10 +40,19 @@ bool csi_volume_is_writable(const struct csi_volume *v)
     return false;
 }
 
+/* The specification makes the keys of a topology case-insensitive, but not their values. */
+static const char *find_segment(const struct csi_topology *t, const char *key)
+{
+    for (size_t i = 0; i < t->segments.n; i++)
+        if (strcasecmp(t->segments.items[i].key, key) == 0)
+            return t->segments.items[i].value;
+    return NULL;
+}
+
 static bool has_segments(const struct csi_topology *t, const struct smap *wanted)
 {
     for (size_t i = 0; i < wanted->n; i++)
-        if (!t || !streq(smap_get(&t->segments, wanted->items[i].key), wanted->items[i].value))
+        if (!t || !streq(find_segment(t, wanted->items[i].key), wanted->items[i].value))
             return false;
     return true;
 }

@@ -21,6 +21,20 @@ const struct csi_claim *state_get_csi_claim(const struct snap *v, const struct u
     return table_data(v, TABLE_CSI_CLAIMS, &k);
 }
 
+const struct csi_volume *state_find_csi_twin(const struct snap *v, const struct csi_volume *volume)
+{
+    const struct csi_volume *newest = NULL;
+    struct state_iter it;
+    state_iter_all(&it, v, TABLE_CSI_VOLUMES);
+    for (const struct csi_volume *other; (other = state_next(&it));)
+        if ((!streq(other->id, volume->id) || !streq(other->ns, volume->ns)) &&
+            streq(csi_volume_external_id(other), csi_volume_external_id(volume)) &&
+            streq(other->plugin_id, volume->plugin_id) &&
+            (!newest || other->create_index > newest->create_index))
+            newest = other;
+    return newest;
+}
+
 void state_csi_claims_by_volume(struct state_iter *it, const struct snap *v, const char *ns,
                                 const char *id)
 {
@@ -120,6 +134,18 @@ void state_delete_csi_volume(struct state *st, const struct csi_volume *v)
 {
     const struct key k = key_of_id(v->ns, v->id);
     (void)delete_plain(st, TABLE_CSI_VOLUMES, &k);
+}
+
+void state_upsert_csi_owner(struct state *st, const struct csi_owner *o)
+{
+    const struct key k = key_of_uuid(&o->id);
+    (void)upsert_plain(st, TABLE_CSI_OWNERS, &k, o);
+}
+
+void state_delete_csi_owner(struct state *st, const struct uuid *id)
+{
+    const struct key k = key_of_uuid(id);
+    (void)delete_plain(st, TABLE_CSI_OWNERS, &k);
 }
 
 static void touch_volume(struct state *st, const struct csi_claim *c)

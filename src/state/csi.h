@@ -9,6 +9,9 @@ const struct csi_plugin *state_get_csi_plugin(const struct snap *v, const char *
 const struct csi_volume *state_get_csi_volume(const struct snap *v, const char *ns, const char *id);
 const struct csi_claim *state_get_csi_claim(const struct snap *v, const struct uuid *id);
 
+/* Returns the newest other volume, of any namespace, with the same plugin and external ID. */
+const struct csi_volume *state_find_csi_twin(const struct snap *v, const struct csi_volume *volume);
+
 void state_csi_claims_by_volume(struct state_iter *it, const struct snap *v, const char *ns,
                                 const char *id);
 /* The index is CSI_CLAIMS_BY_ALLOC, CSI_CLAIMS_BY_NODE or CSI_CLAIMS_BY_CONTROLLER. */
@@ -29,6 +32,8 @@ void state_delete_csi_plugin(struct state *st, const char *id);
 /* Returns 0 or -ENAMETOOLONG. */
 int state_upsert_csi_volume(struct state *st, const struct csi_volume *v);
 void state_delete_csi_volume(struct state *st, const struct csi_volume *v);
+void state_upsert_csi_owner(struct state *st, const struct csi_owner *o);
+void state_delete_csi_owner(struct state *st, const struct uuid *id);
 /* These two also raise the modify index of the claim's volume. */
 void state_upsert_csi_claim(struct state *st, const struct csi_claim *c);
 void state_delete_csi_claim(struct state *st, const struct csi_claim *c);

@@ -156,7 +156,8 @@ static int write_end(struct writer *w)
 static bool is_written(const struct snap *v, size_t i)
 {
     enum state_table t = image_table(i);
-    const unsigned since = t >= TABLE_CSI_PLUGINS        ? CSI_FORMAT
+    const unsigned since = t >= TABLE_CSI_OWNERS         ? CSI_OWNER_FORMAT
+                           : t >= TABLE_CSI_PLUGINS      ? CSI_FORMAT
                            : t >= TABLE_JOB_DEPENDENCIES ? JOB_WAIT_FORMAT
                            : t >= TABLE_CAUSE_RECORDS    ? DIAGNOSIS_FORMAT
                                                          : ENROLLMENT_FORMAT;

@@ -43,9 +43,10 @@ enum state_table {
     TABLE_CLIENT_CERTIFICATES,
     TABLE_CAUSE_RECORDS,    /* See state/cause_records.h. */
     TABLE_JOB_DEPENDENCIES, /* See state/job_waits.h. */
-    TABLE_CSI_PLUGINS,      /* See state/csi.h for this table and the next two. */
+    TABLE_CSI_PLUGINS,      /* See state/csi.h for this table and the next three. */
     TABLE_CSI_VOLUMES,
     TABLE_CSI_CLAIMS,
+    TABLE_CSI_OWNERS,
 #define KIND(type, NAME, table_name, table, ...) TABLE_##NAME = (table),
 #include "model/kinds.def"
     STATE_TABLE_MAX = NEXT_TABLE

@@ -120,6 +120,7 @@ KEY_UUID(certificate_by_key, client_certificate, key_id)
 KEY_ID(causes_by_job, cause_record, job_id)
 KEY_TEXT(csi_plugin_by_id, csi_plugin, id)
 KEY_ID(csi_volume_by_id, csi_volume, id)
+KEY_UUID(csi_owner_by_id, csi_owner, id)
 KEY_UUID(csi_claim_by_id, csi_claim, id)
 KEY_ID(csi_claim_by_volume, csi_claim, volume_id)
 KEY_UUID(csi_claim_by_alloc, csi_claim, alloc_id)
@@ -289,6 +290,7 @@ const struct store_table state_tables[STATE_TABLE_MAX] = {
     [TABLE_CSI_VOLUMES] = {"csi_volumes", csi_volume_by_id, NULL, 0},
     [TABLE_CSI_CLAIMS] = {"csi_claims", csi_claim_by_id, csi_claim_indexes,
                           ARRAY_LEN(csi_claim_indexes)},
+    [TABLE_CSI_OWNERS] = {"csi_owners", csi_owner_by_id, NULL, 0},
 #define KIND(type, NAME, table_name, ...) [TABLE_##NAME] = {table_name, type##_by_key},
 #include "model/kinds.def"
     [TABLE_ACL_TOKENS].indexes = token_indexes,
@@ -332,6 +334,7 @@ const struct table_def table_defs[STATE_TABLE_MAX] = {
     [TABLE_CSI_PLUGINS] = {STORED(csi_plugin)},
     [TABLE_CSI_VOLUMES] = {STORED(csi_volume)},
     [TABLE_CSI_CLAIMS] = {STORED(csi_claim)},
+    [TABLE_CSI_OWNERS] = {STORED(csi_owner)},
 #define KIND(type, NAME, ...) [TABLE_##NAME] = {STORED(type), &type##_kind},
 #include "model/kinds.def"
 };

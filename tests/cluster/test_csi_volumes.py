@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests the registration and update of CSI volumes, and the commands that force their release."""
+"""Tests the registration and update of CSI volumes, the namespaces of their storage, and the commands
+that force their release."""
+
+import copy
 
 import csi
 import pytest
@@ -8,6 +11,7 @@ from conftest import boot, drop, need_binary
 from csi import SHARED, WRITER, create_volume, plugin_job, user_job, wait_claim, wait_undone
 from csi_storage import Storage
 from jobs import CONFIG, SLEEP, exec_job, job, purge, ready
+from test_access import new_token
 from test_csi import DOWN, UP, calls_for, succeeded
 from test_csi import follows_the_specification  # noqa: F401
 
@@ -21,9 +25,14 @@ def storage(tmp_path_factory):
 def agent(storage):
     need_binary()
     host = boot("csi-volumes", binds=csi.host_binds(storage))
-    one = ready(Agent(host, args=[], config=CONFIG).start())
-    one.run_job(plugin_job())
-    csi.wait_plugin(one)
+    one = Agent(host, args=[], config=CONFIG + "acl {\n enabled = true\n}\n").start()
+    one.wait_leader()
+    one.token = wait_until(lambda: one.put("/v1/acl/bootstrap"))["SecretID"]
+    ready(one).run_job(plugin_job())
+    one.run_job(plugin_job("basic", flags="-without clone,snapshot,controller-expand"))
+    one.run_job(plugin_job("offline", flags="-without online"))
+    for plugin in ("test", "basic", "offline"):
+        csi.wait_plugin(one, plugin)
     yield one
     drop(host)
 
@@ -144,3 +153,137 @@ def test_a_forced_deregistration_drops_only_the_claims_of_ended_allocations(agen
     assert (deregister(), deregister("?force=true"), deregister()) == (500, 200, 500)
     storage.heal("NodeUnpublishVolume")
     wait_until(lambda: not storage.mounts("vol-dropped"), what="the unmounting")
+
+
+@pytest.fixture(scope="module")
+def tenants(agent):
+    """The agent as two teams see it. Each may write in the namespace that has its name."""
+    found = []
+    for name in "ab":
+        agent.put("/v1/namespace", {"Name": name})
+        rules = f'namespace "{name}" {{ policy = "write" }}\nplugin {{ policy = "read" }}'
+        found.append(copy.copy(agent))
+        found[-1].token = new_token(agent, name, rules)
+    return found
+
+
+def listed(tenant, namespace, kind, query=""):
+    page = tenant.get(f"/v1/volumes/{kind}?plugin_id=test&namespace={namespace}{query}")
+    key, field = ("Snapshots", "ID") if kind == "snapshot" else ("Volumes", "ExternalID")
+    return [item[field] for item in page[key]]
+
+
+def take_snapshot(tenant, namespace, volume, name):
+    tenant.cli("volume", "snapshot", "create", f"-namespace={namespace}", volume, name)
+
+
+def create_in(tenant, namespace, name, **fields):
+    volume = {"ID": name, "Name": name, "PluginID": "test"}
+    volume |= {"RequestedCapabilities": capabilities(WRITER)} | fields
+    verb = "" if "ExternalID" in fields else "/create"
+    path = f"{csi.volume_path(name)}{verb}?namespace={namespace}"
+    return tenant.http("PUT", path, {"Volumes": [volume]})[0]
+
+
+def delete_snapshot(tenant, namespace, snapshot):
+    query = f"plugin_id=test&snapshot_id={snapshot}&namespace={namespace}"
+    return tenant.http("DELETE", f"/v1/volumes/snapshot?{query}")[0]
+
+
+def test_the_storage_of_another_namespace_is_out_of_reach(agent, tenants):
+    a, b = tenants
+    assert create_in(b, "b", "payroll") == create_in(a, "a", "zoo") == 200
+    take_snapshot(b, "b", "payroll", "nightly")
+    storage = {"ExternalID": "vol-payroll", "Context": {"name": "payroll"}}
+    for is_registered in (True, False):
+        assert "vol-payroll" not in listed(a, "a", "external")
+        assert listed(a, "a", "snapshot") == []
+        assert "vol-payroll" in listed(b, "b", "external")
+        assert listed(b, "b", "snapshot") == ["snap-nightly"]
+        for fields in (storage, {"CloneID": "vol-payroll"}, {"SnapshotID": "snap-nightly"}):
+            assert create_in(a, "a", "stolen", **fields) == 403, fields
+        assert create_in(a, "a", "stolen", Name="payroll") == (500 if is_registered else 403)
+        assert delete_snapshot(a, "a", "snap-nightly") == 403
+        if is_registered:
+            b.cli("volume", "deregister", "-namespace=b", "payroll")
+    assert listed(a, "a", "external", "&per_page=1") == ["vol-zoo"]
+
+    # The owner and an operator keep their access, also to a snapshot that outlives its volume.
+    assert create_in(b, "b", "payroll", **storage) == 200
+    assert create_in(agent, "a", "handed-over", CloneID="vol-payroll") == 200
+    b.cli("volume", "delete", "-namespace=b", "payroll")
+    assert create_in(a, "a", "payroll") == 200
+    assert create_in(a, "a", "stolen", SnapshotID="snap-nightly") == 403
+    assert create_in(b, "b", "restored", SnapshotID="snap-nightly") == 200
+    assert delete_snapshot(b, "b", "snap-nightly") == 200
+
+
+def test_a_snapshot_without_a_record_belongs_to_the_owner_of_its_source(agent, storage, tenants):
+    a, b = tenants
+    assert create_in(b, "b", "ledger") == 200
+    storage.fail("CreateSnapshot", after=True, times=1)
+    with pytest.raises(AssertionError, match="could not create snapshot"):
+        take_snapshot(b, "b", "ledger", "unrecorded")
+    assert "snap-unrecorded" not in listed(a, "a", "snapshot")
+    assert delete_snapshot(a, "a", "snap-unrecorded") == 403
+    assert delete_snapshot(b, "b", "snap-unrecorded") == 200
+
+
+def test_requests_that_a_plugin_would_mishandle_are_refused(agent):
+    for source in ({"CloneID": "vol-kept"}, {"SnapshotID": "snap-daily"}):
+        with pytest.raises(AssertionError, match="plugin does not support .*cannot be used"):
+            create_volume(agent, "empty", plugin="basic", **source)
+    volume = {"ID": "many", "Name": "many", "PluginID": "test"}
+    volume["RequestedCapabilities"] = capabilities(WRITER)
+    snapshot = {"SourceVolumeID": "many", "Name": "many"}
+    for path, body in (
+        (csi.volume_path("many") + "/create", {"Volumes": 17 * [volume]}),
+        ("/v1/volumes/snapshot", {"Snapshots": 17 * [snapshot]}),
+    ):
+        with pytest.raises(AssertionError, match=r"400 .*too many items: 17 \(the limit is 16\)"):
+            agent.put(path, body)
+
+
+def test_repeating_a_volume_file_keeps_the_context_of_the_plugin(agent):
+    for _ in range(2):
+        volume = create_volume(agent, "again", Context={"tier": "gold"})
+        assert volume["Context"] == {"name": "again"}
+    register(agent, "again", Context={"tier": "gold"})
+    assert agent.get(csi.volume_path("again"))["Context"] == {"name": "again"}
+
+
+def test_an_expansion_follows_the_capabilities_of_the_plugin(agent, storage):
+    def expand(name, size):
+        return create_volume(agent, name, plugin=name, RequestedCapacityMin=size << 20)
+
+    for name in ("offline", "basic"):
+        expand(name, 1)
+        start_user(agent, name)
+    with pytest.raises(AssertionError, match="only volumes that are not in use"):
+        expand("offline", 2)
+    purge(agent, "offline")
+    wait_undone(agent, storage, "offline")
+    assert expand("offline", 2)["Capacity"] == 2 << 20
+
+    assert expand("basic", 2)["Capacity"] == 2 << 20
+    assert succeeded(storage, "basic") == UP + ["NodeExpandVolume"]
+    purge(agent, "basic")
+    wait_undone(agent, storage, "basic")
+
+
+def test_an_expansion_that_the_node_cannot_do_online_is_not_retried(agent, storage):
+    def attempts(name):
+        return [c for c in calls_for(storage, name) if c["method"] == "NodeExpandVolume"]
+
+    # The retries of the second volume show that those of the first would have been due.
+    for name, code in (("busy", "FAILED_PRECONDITION"), ("retried", "INTERNAL")):
+        create_volume(agent, name, RequestedCapacityMin=1 << 20)
+        start_user(agent, name)
+        storage.fail("NodeExpandVolume", code=code)
+        create_volume(agent, name, RequestedCapacityMin=2 << 20)
+    wait_until(lambda: len(attempts("retried")) >= 3)
+    assert len(attempts("busy")) == 1
+    storage.heal("NodeExpandVolume")
+    for name in ("busy", "retried"):
+        purge(agent, name)
+        wait_undone(agent, storage, name)

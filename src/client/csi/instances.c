@@ -137,6 +137,7 @@ static const char *learn_from(struct csi_local_instance *x, const struct csi_res
     case CSI_GET_PLUGIN_CAPABILITIES:
         x->info.has_controller_service = part->has_controller_service;
         x->info.has_topology = part->has_topology;
+        x->expands_only_offline = r->expands_only_offline;
         break;
     case CSI_CONTROLLER_GET_CAPABILITIES:
         x->info.controller = part->controller;

@@ -65,7 +65,7 @@ struct csi_local_instance {
     struct csi_connection *connection;
     struct csi_instance info; /* It has the members of both roles, and no description. */
     char *problem;            /* It is allocated, and NULL while the instance is healthy. */
-    bool was_healthy, is_probing;
+    bool was_healthy, is_probing, expands_only_offline;
     size_t step; /* This is the position in the series of calls that examine it. */
     nsec_t probe_at, deadline;
     unsigned failures;

@@ -43,6 +43,9 @@ static void on_user_response(void *ctx, const struct csi_response *response)
 
 static void advance_user_call(struct csi_manager *m, struct user_call *u)
 {
+    static const struct csi_response in_use = {
+        GRPC_FAILED_PRECONDITION,
+        "the plugin expands only volumes that are not in use; stop the volume's jobs first"};
     const struct csi_node_args *args = u->call->args;
     struct csi_local_instance *x = csi_instances_find(m, args->plugin_id, CSI_CONTROLLER);
     if (!x) {
@@ -50,7 +53,11 @@ static void advance_user_call(struct csi_manager *m, struct user_call *u)
     } else if (!csi_volume_is_busy(m, args->plugin_id, args->request->volume_id)) {
         list_del(&u->node);
         u->is_sent = true;
-        csi_call_start(x, args->request, on_user_response, u);
+        if (args->request->method == CSI_CONTROLLER_EXPAND && args->request->is_in_use &&
+            x->expands_only_offline)
+            on_user_response(u, &in_use);
+        else
+            csi_call_start(x, args->request, on_user_response, u);
     }
 }
 

@@ -126,6 +126,10 @@ static void on_response(void *ctx, const struct csi_response *r)
         mount->step++;
     } else {
         fail_step(mount, r->code, r->message);
+        /* The specification forbids a retry. The next mount or an update of the volume tries again.
+         */
+        if (mount->step == MOUNT_READY && r->code == GRPC_FAILED_PRECONDITION)
+            mount->retry.at = INT64_MAX;
         if (mount->is_first_call && grpc_code_is_refusal(r->code))
             *flag_of_step(mount) = false;
         if (mount->step == MOUNT_UNPUBLISH && !is_inconclusive(r->code))

@@ -229,7 +229,9 @@ RECORD(enrollment, EVALS, F(30, enrollment.ca, "CA", NULL, FT_OBJ, B, .sub = &cl
 RECORD(csi_volume, EVALS,
        F(30, csi_volume.object, "Volume", NULL, FT_OBJ, B, .sub = &csi_volume_schema),
        F(31, csi_volume.removes, "Removes", NULL, FT_BOOL, B),
-       F(32, csi_volume.force, "Force", NULL, FT_BOOL, B));
+       F(32, csi_volume.force, "Force", NULL, FT_BOOL, B),
+       F(33, csi_volume.seen_index, "SeenIndex", NULL, FT_UINT, B),
+       F(34, csi_volume.owner, "Owner", NULL, FT_OBJ, B, .sub = &csi_owner_schema));
 RECORD(csi_claims, EVALS,
        F(30, csi_claims.stored, "Stored", NULL, FT_OBJS, B, .sub = &csi_claim_schema),
        F(31, csi_claims.deleted, "Deleted", NULL, FT_OBJS, B, .sub = &csi_claim_schema),

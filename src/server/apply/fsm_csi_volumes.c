@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Applies the entries that store and remove CSI volumes. */
+/* Applies the entries that store and remove CSI volumes and the records of owners. */
 #include "server/apply/fsm_csi.h"
 
 /* Storing the claims wakes their nodes, which may be waiting for better secrets. */
@@ -31,16 +31,20 @@ static bool is_in_use(const struct fsm_apply *f, struct objs claims)
     return false;
 }
 
-void fsm_csi_volume(struct fsm_apply *f)
+static bool has_unchecked_twin(const struct fsm_apply *f, const struct csi_volume *v)
 {
-    const struct csi_volume *v = f->cmd->csi_volume.object;
+    const uint64_t seen = f->cmd->csi_volume.seen_index;
+    const struct csi_volume *twin = seen ? state_find_csi_twin(f->snap, v) : NULL;
+    return twin && twin->create_index > seen;
+}
+
+static void change_volume(struct fsm_apply *f, const struct csi_volume *v)
+{
     struct state_iter it;
-    if (!v)
-        return;
     const struct csi_volume *old = state_get_csi_volume(f->snap, v->ns, v->id);
     state_csi_claims_by_volume(&it, f->snap, v->ns, v->id);
     const struct objs claims = fsm_copy_csi_claims(f, &it);
-    if (v->modify_time != (old ? old->modify_time : 0)) {
+    if (v->modify_time != (old ? old->modify_time : 0) || (!old && has_unchecked_twin(f, v))) {
         fsm_refuse(f, 409, "another request has changed volume %s meanwhile; try again",
                    nonull(v->id));
     } else if ((f->cmd->csi_volume.removes || v->is_deleting) && is_in_use(f, claims)) {
@@ -52,4 +56,17 @@ void fsm_csi_volume(struct fsm_apply *f)
     } else {
         store_volume(f, *v, old, claims);
     }
+}
+
+void fsm_csi_volume(struct fsm_apply *f)
+{
+    const struct csi_owner *owner = f->cmd->csi_volume.owner;
+    if (f->cmd->csi_volume.object)
+        change_volume(f, f->cmd->csi_volume.object);
+    if (!owner || f->result->code)
+        return;
+    if (isempty(owner->ns))
+        state_delete_csi_owner(f->st, &owner->id);
+    else
+        state_upsert_csi_owner(f->st, owner);
 }

@@ -2,7 +2,10 @@
 /* Implements the methods for what only a CSI plugin knows: its snapshots and its list of volumes.
  */
 #include "server/volumes/csi_operation.h"
-#include "state/csi.h"
+#include "server/volumes/csi_ownership.h"
+#include "server/write.h"
+
+enum { SKIPPED_PAGES_MAX = 100 };
 
 static bool supports_method(const struct csi_controller_info *c, int32_t method)
 {
@@ -29,15 +32,38 @@ static void call_if_supported(struct csi_operation *op, const char *plugin_id,
 
 /* --- lists --- */
 
+/* Keeps the items that the caller may list. On error, fails the call and returns false. */
+static bool filter_page(struct csi_operation *op, const struct csi_response *r)
+{
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    cleanup_csi_access struct csi_access access = {0};
+    if (!csi_access_load(op->call, snap, op->plugin_id, CAP_CSI_LIST_VOLUME, &access))
+        return false;
+    struct objs *page = &op->reply.items;
+    const bool has_volumes = op->request->method == CSI_LIST_VOLUMES;
+    *page = (struct objs){has_volumes ? r->volumes.items : r->snapshots.items};
+    OBJS_FOR (struct csi_external_volume, v, r->volumes)
+        if (has_volumes && csi_access_allows_volume(&access, v->external_id))
+            page->items[page->n++] = v;
+    OBJS_FOR (struct csi_snapshot, x, r->snapshots) {
+        x->plugin_id = op->args->plugin_id;
+        if (!has_volumes && csi_access_allows_snapshot(&access, x->id, x->external_source_id))
+            page->items[page->n++] = x;
+    }
+    return true;
+}
+
+/* Programs take an empty page for the end of the list, so pages of other namespaces are skipped. */
 static void on_listed(struct csi_operation *op, const struct csi_response *r)
 {
-    if (csi_operation_failed(op, r, "could not list"))
+    if (csi_operation_failed(op, r, "could not list") || !filter_page(op, r))
         return;
-    OBJS_FOR (struct csi_snapshot, x, r->snapshots)
-        x->plugin_id = op->args->plugin_id;
-    op->reply.items = op->request->method == CSI_LIST_VOLUMES ? r->volumes : r->snapshots;
-    op->reply.m.next_token = isempty(r->next_token) ? NULL : r->next_token;
-    rpc_finish(op->call);
+    struct csi_request next = *op->request;
+    next.starting_token = op->reply.m.next_token = isempty(r->next_token) ? NULL : r->next_token;
+    if (!op->reply.items.n && next.starting_token && ++op->next < SKIPPED_PAGES_MAX)
+        csi_operation_call(op, op->plugin_id, &next, on_listed);
+    else
+        rpc_finish(op->call);
 }
 
 static void handle_list(void *impl, struct rpc_call *call)
@@ -56,15 +82,65 @@ static void handle_list(void *impl, struct rpc_call *call)
 
 static void change_next_snapshot(struct csi_operation *op);
 
-static void on_changed(struct csi_operation *op, const struct csi_response *r)
+static void on_owner_stored(struct server *s unused_arg, struct rpc_call *call,
+                            const struct fsm_result *res unused_arg)
 {
-    if (csi_operation_failed(
-            op, r, op->creates ? "could not create snapshot" : "could not delete snapshot"))
+    change_next_snapshot(csi_operation_of(call));
+}
+
+/* If this fails, the snapshot still belongs to the owner of its source. `ns` may be NULL. */
+static void store_owner(struct csi_operation *op, const char *id, const char *ns)
+{
+    if (op->s->env->command_version < CSI_OWNER_FORMAT) {
+        change_next_snapshot(op);
         return;
-    if (r->snapshots.n && objs_add(op->call->arena, &op->reply.items, r->snapshots.items[0]) < 0)
+    }
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    struct arena *a = op->call->arena;
+    struct command *c = command_new(a, CMD_CSI_VOLUME);
+    if (!c || !(c->csi_volume.owner = csi_owner_new(a, snap, op->plugin_id, id, true, ns))) {
+        rpc_fail(op->call, 503, "out of memory");
+        return;
+    }
+    c->now = server_stamp(op->s);
+    server_write_then(op->s, op->call, c, on_owner_stored);
+}
+
+/* Plugins identify a new snapshot by its name, so one may return the snapshot of another volume. */
+static void on_created(struct csi_operation *op, const struct csi_response *r)
+{
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    cleanup_csi_access struct csi_access access = {0};
+    if (csi_operation_failed(op, r, "could not create snapshot") ||
+        !csi_access_load(op->call, snap, op->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
+        return;
+    struct csi_snapshot *x = r->snapshots.n ? r->snapshots.items[0] : NULL;
+    if (!x)
+        rpc_fail(op->call, 500, "the plugin returned no snapshot");
+    else if (!streq(x->external_source_id, op->request->volume_id) &&
+             (csi_access_knows_snapshot(&access, x->id)
+                  ? !csi_access_allows_snapshot(&access, x->id, NULL)
+                  : !csi_access_allows_volume(&access, x->external_source_id)))
+        rpc_fail(op->call, 500, "the name \"%s\" belongs to a snapshot of another namespace",
+                 op->request->name);
+    else if (objs_add(op->call->arena, &op->reply.items, x) < 0)
         rpc_fail(op->call, 503, "out of memory");
     else
-        change_next_snapshot(op);
+        store_owner(op, x->id, op->volume->ns);
+}
+
+static void on_deleted(struct csi_operation *op, const struct csi_response *r)
+{
+    if (!csi_operation_failed(op, r, "could not delete snapshot"))
+        store_owner(op, op->request->snapshot_id, NULL);
+}
+
+static void delete_snapshot(struct csi_operation *op)
+{
+    const struct csi_snapshot *x = op->args->snapshots.items[op->next - 1];
+    const struct csi_request request = {CSI_DELETE_SNAPSHOT, .snapshot_id = x->id,
+                                        .secrets = x->secrets};
+    call_if_supported(op, x->plugin_id, &request, on_deleted);
 }
 
 /* The volume's secrets must not go to another plugin. */
@@ -80,7 +156,7 @@ static void create_snapshot(struct csi_operation *op, const struct csi_snapshot 
         rpc_fail(op->call, 400, "volume \"%s\" belongs to plugin \"%s\"", op->volume->id,
                  op->volume->plugin_id);
     else
-        call_if_supported(op, op->volume->plugin_id, &request, on_changed);
+        call_if_supported(op, op->volume->plugin_id, &request, on_created);
 }
 
 static void change_next_snapshot(struct csi_operation *op)
@@ -90,14 +166,12 @@ static void change_next_snapshot(struct csi_operation *op)
         return;
     }
     const struct csi_snapshot *x = op->args->snapshots.items[op->next++];
-    const struct csi_request deletion = {CSI_DELETE_SNAPSHOT, .snapshot_id = x->id,
-                                         .secrets = x->secrets};
     if (isempty(op->creates ? x->name : x->id))
         rpc_fail(op->call, 400, "missing snapshot %s", op->creates ? "name" : "ID");
     else if (op->creates)
         create_snapshot(op, x);
     else
-        call_if_supported(op, x->plugin_id, &deletion, on_changed);
+        csi_operation_authorize_snapshot(op, x->plugin_id, x->id, x->secrets, delete_snapshot);
 }
 
 static void handle_change(void *impl, struct rpc_call *call)

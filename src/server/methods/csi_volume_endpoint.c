@@ -7,27 +7,54 @@
 #include "server/methods/csi_view.h"
 #include "server/methods/job_submitted.h"
 #include "server/volumes/csi_operation.h"
+#include "server/volumes/csi_ownership.h"
 #include "server/volumes/csi_spec.h"
 #include "server/write.h"
 
+/* A deregistered volume keeps its owner, and a deleted one loses it. Returns false on failure. */
+static bool add_owner(struct csi_operation *op, struct command *c)
+{
+    const struct csi_volume *v = op->volume;
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    const bool keeps_data = streq(op->call->method->name, "CSIVolume.Deregister");
+    c->csi_volume.owner =
+        csi_owner_new(op->call->arena, snap, v->plugin_id, csi_volume_external_id(v), false,
+                      keeps_data ? v->ns : NULL);
+    return c->csi_volume.owner != NULL;
+}
+
 static void write_volume(struct csi_operation *op, bool removes, server_applied_cb next)
 {
+    const bool has_owners = op->s->env->command_version >= CSI_OWNER_FORMAT;
     struct command *c = command_new(op->call->arena, CMD_CSI_VOLUME);
-    if (!c) {
+    if (!c || (has_owners && removes && !add_owner(op, c))) {
         rpc_fail(op->call, 503, "out of memory");
         return;
     }
+    op->volume->has_plugin_context &= has_owners;
     c->now = server_stamp(op->s);
     c->csi_volume.object = op->volume;
     c->csi_volume.removes = removes;
     c->csi_volume.force = op->args->force;
+    c->csi_volume.seen_index = has_owners ? op->seen_index : 0;
     server_write_then(op->s, op->call, c, next);
+}
+
+static bool is_held(const struct snap *snap, const struct csi_volume *v)
+{
+    struct state_iter it;
+    state_csi_claims_by_volume(&it, snap, v->ns, v->id);
+    for (const struct csi_claim *c; (c = state_next(&it));)
+        if (c->step != CSI_WAITING)
+            return true;
+    return false;
 }
 
 static void call_controller(struct csi_operation *op, enum csi_method method, struct smap secrets,
                             csi_operation_cb cb)
 {
     const struct csi_volume *v = op->volume;
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
     const struct csi_request request = {
         (int32_t)method,
         csi_volume_external_id(v),
@@ -41,11 +68,15 @@ static void call_controller(struct csi_operation *op, enum csi_method method, st
         .topologies = v->requested_topologies,
         .secrets = secrets,
         .parameters = v->parameters,
-        .context = v->context};
+        .context = v->context,
+        .is_in_use = is_held(snap, v)};
     csi_operation_call(op, v->plugin_id, &request, cb);
 }
 
 /* --- registering, creating and expanding --- */
+
+#define CONTEXT_IGNORED                                                                            \
+    "its context is ignored, because the plugin sets the context of the volumes that it creates"
 
 static void store_next_volume(struct csi_operation *op);
 
@@ -73,16 +104,20 @@ static uint64_t is_expanding(const struct rpc_call *call, const struct snap *sna
     return c && isempty(c->failure);
 }
 
-/* Plugins identify new storage by its name alone, whatever the namespace. */
-static bool shares_storage(const struct snap *snap, const struct csi_volume *v)
+/* Returns whether the caller may use the external volume. Otherwise the call has failed. */
+static bool authorize_storage(struct csi_operation *op, const char *external_id)
 {
-    struct state_iter it;
-    state_iter_all(&it, snap, TABLE_CSI_VOLUMES);
-    for (const struct csi_volume *other; (other = state_next(&it));)
-        if ((!streq(other->id, v->id) || !streq(other->ns, v->ns)) &&
-            streq(csi_volume_external_id(other), csi_volume_external_id(v)) &&
-            streq(other->plugin_id, v->plugin_id))
-            return true;
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    cleanup_csi_access struct csi_access access = {0};
+    if (!csi_access_load(op->call, snap, op->volume->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
+        return false;
+    op->seen_index = state_index(snap);
+    if (csi_access_allows_volume(&access, external_id))
+        return true;
+    rpc_fail(op->call, 403,
+             "Permission denied: the external volume \"%s\" belongs to a namespace in which this "
+             "token lacks csi-write-volume",
+             external_id);
     return false;
 }
 
@@ -98,7 +133,7 @@ static void add_to_reply(void *impl, struct rpc_call *call)
     void *copy = view ? model_copy(&csi_volume_view_schema, call->arena, view) : NULL;
     if (expanding)
         add_warning(op, csi_view_claim_status(&w, expanding));
-    if (v && shares_storage(snap, v))
+    if (v && state_find_csi_twin(snap, v))
         add_warning(op, "another volume has the same plugin and external ID. If that is the same "
                         "storage, it can have two writers");
     if (!copy || objs_add(call->arena, &op->reply.items, copy) < 0)
@@ -131,16 +166,37 @@ static void on_created(struct csi_operation *op, const struct csi_response *r)
     const struct csi_external_volume *created = r->volumes.items[0];
     v->external_id = created->external_id;
     v->capacity = created->capacity;
-    v->context = created->context;
     v->topologies = created->topologies;
+    v->has_plugin_context = true;
+    if (csi_spec_replace_context(v, created->context))
+        add_warning(op, CONTEXT_IGNORED);
+    if (csi_spec_lacks_source(v, created))
+        add_warning(op, "the plugin does not confirm that it has copied the source, so the volume "
+                        "may be empty. Check its data before you delete the source");
+    /* Plugins identify new storage by its name alone, whatever the namespace. */
     cleanup_snap struct snap *snap = state_pin(op->s->state);
-    if (shares_storage(snap, v))
+    if (state_find_csi_twin(snap, v))
         rpc_fail(
             op->call, 500,
             "validation: the name \"%s\" belongs to another volume, perhaps in another namespace",
             v->name);
-    else
+    else if (authorize_storage(op, v->external_id))
         write_volume(op, false, on_stored);
+}
+
+static void create_storage(struct csi_operation *op)
+{
+    call_controller(op, CSI_CREATE_VOLUME, op->volume->secrets, on_created);
+}
+
+static void create_volume(struct csi_operation *op)
+{
+    const struct csi_volume *v = op->volume;
+    if (!isempty(v->snapshot_id))
+        csi_operation_authorize_snapshot(op, v->plugin_id, v->snapshot_id, v->secrets,
+                                         create_storage);
+    else if (isempty(v->clone_id) || authorize_storage(op, v->clone_id))
+        create_storage(op);
 }
 
 static void on_expanded(struct csi_operation *op, const struct csi_response *r)
@@ -154,10 +210,13 @@ static void on_expanded(struct csi_operation *op, const struct csi_response *r)
 
 static void expand_and_store(struct csi_operation *op)
 {
-    if (op->expands)
-        call_controller(op, CSI_CONTROLLER_EXPAND, op->volume->secrets, on_expanded);
-    else
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    if (!op->expands)
         write_volume(op, false, on_stored);
+    else if (csi_spec_expands_only_on_nodes(snap, op->volume->plugin_id))
+        on_expanded(op, &(struct csi_response){.needs_node_expansion = true});
+    else
+        call_controller(op, CSI_CONTROLLER_EXPAND, op->volume->secrets, on_expanded);
 }
 
 static void on_validated(struct csi_operation *op, const struct csi_response *r)
@@ -193,8 +252,19 @@ static void store_next_volume(struct csi_operation *op)
     }
     const struct csi_volume *old = state_get_csi_volume(snap, v.ns, v.id);
     op->expands = csi_spec_expands(old, &v);
+    if (old && csi_spec_keeps_context(old, op->creates)) {
+        const struct csi_volume *copy = model_copy(&csi_volume_schema, op->call->arena, old);
+        if (!copy) {
+            rpc_fail(op->call, 503, "out of memory");
+            return;
+        }
+        if (csi_spec_replace_context(op->volume, copy->context))
+            add_warning(op, CONTEXT_IGNORED);
+    }
+    if (!old && !op->creates && !authorize_storage(op, csi_volume_external_id(&v)))
+        return;
     if (op->creates && !old)
-        call_controller(op, CSI_CREATE_VOLUME, v.secrets, on_created);
+        create_volume(op);
     else if (!op->creates && state_count_csi_instances(snap, v.plugin_id).controller_required)
         call_controller(op, CSI_VALIDATE_CAPABILITIES, v.secrets, on_validated);
     else
@@ -295,7 +365,7 @@ static void remove_volume(void *impl, struct rpc_call *call)
                  "an unhealthy controller of plugin \"%s\" may still be deleting volume \"%s\"; "
                  "restart or stop it first",
                  v->plugin_id, v->id);
-    } else if (shares_storage(snap, v)) {
+    } else if (state_find_csi_twin(snap, v)) {
         rpc_fail(call, 500,
                  "another volume has the same storage as \"%s\"; remove one of them with `nomad "
                  "volume deregister` first",

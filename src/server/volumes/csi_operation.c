@@ -3,7 +3,7 @@
 
 #include "rpc/authorize.h"
 #include "server/await.h"
-#include "state/csi.h"
+#include "server/volumes/csi_ownership.h"
 
 enum { ATTEMPTS_MAX = 30 };
 
@@ -141,6 +141,51 @@ bool csi_operation_add_secrets(struct csi_operation *op, struct smap *secrets)
         return true;
     rpc_fail(op->call, 503, "out of memory");
     return false;
+}
+
+static void refuse_snapshot(struct csi_operation *op, const char *id)
+{
+    rpc_fail(op->call, 403,
+             "Permission denied: snapshot \"%s\" is not known to belong to a namespace in which "
+             "this token has csi-write-volume",
+             id);
+}
+
+static void on_snapshot_described(struct csi_operation *op, const struct csi_response *r)
+{
+    const char *id = op->request->snapshot_id, *source_id = NULL;
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    cleanup_csi_access struct csi_access access = {0};
+    if (csi_operation_failed(op, r, "could not look up the snapshot") ||
+        !csi_access_load(op->call, snap, op->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
+        return;
+    OBJS_FOR (const struct csi_snapshot, x, r->snapshots)
+        if (streq(x->id, id))
+            source_id = x->external_source_id;
+    if (csi_access_allows_snapshot(&access, id, source_id))
+        op->authorized(op);
+    else
+        refuse_snapshot(op, id);
+}
+
+void csi_operation_authorize_snapshot(struct csi_operation *op, const char *plugin_id,
+                                      const char *id, struct smap secrets,
+                                      void (*authorized)(struct csi_operation *op))
+{
+    const struct csi_request lookup = {CSI_LIST_SNAPSHOTS, .snapshot_id = id, .secrets = secrets};
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    const struct csi_plugin *p = state_get_csi_plugin(snap, plugin_id);
+    cleanup_csi_access struct csi_access access = {0};
+    if (!csi_access_load(op->call, snap, plugin_id, CAP_CSI_WRITE_VOLUME, &access))
+        return;
+    op->authorized = authorized;
+    if (csi_access_allows_snapshot(&access, id, NULL))
+        authorized(op);
+    else if (!csi_access_knows_snapshot(&access, id) && p && p->controller &&
+             p->controller->lists_snapshots)
+        csi_operation_call(op, plugin_id, &lookup, on_snapshot_described);
+    else
+        refuse_snapshot(op, id);
 }
 
 bool csi_allows_plugin(struct rpc_call *call, const struct allocation *alloc unused_arg)

@@ -22,7 +22,9 @@ struct csi_operation {
     size_t next; /* This many of the request's volumes or snapshots have been begun. */
     struct csi_volume *volume; /* This is a copy of the current one. */
     bool creates, expands, was_deleting;
+    uint64_t seen_index; /* The caller's access to the storage was checked at this index. */
     const struct csi_response *refusal;
+    void (*authorized)(struct csi_operation *op); /* See csi_operation_authorize_snapshot(). */
     /* These describe the current call to a controller. */
     const char *plugin_id;
     const struct csi_request *request;
@@ -49,6 +51,12 @@ bool csi_operation_load_volume(struct csi_operation *op, const char *id);
 /* Adds the secrets of op->volume that `secrets` lacks. On error, fails the call and returns false.
  */
 bool csi_operation_add_secrets(struct csi_operation *op, struct smap *secrets);
+
+/* Calls `authorized` if the caller may write in the snapshot's namespace, and fails the call
+ * otherwise. The plugin is asked for the source of a snapshot that has no recorded owner. */
+void csi_operation_authorize_snapshot(struct csi_operation *op, const char *plugin_id,
+                                      const char *id, struct smap secrets,
+                                      void (*authorized)(struct csi_operation *op));
 
 /* This is the `also` of the methods that make a plugin act. */
 bool csi_allows_plugin(struct rpc_call *call, const struct allocation *alloc);

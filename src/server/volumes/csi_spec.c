@@ -77,6 +77,39 @@ static int check_plugin(const struct snap *snap, const struct csi_volume *v, boo
                                               : 0;
 }
 
+/* A plugin without the capability may ignore the source, and return an empty volume. */
+static int check_source(const struct snap *snap, const struct csi_volume *v, struct err *err)
+{
+    const struct csi_controller_info *c = state_get_csi_plugin(snap, v->plugin_id)->controller;
+    if (!isempty(v->clone_id) && !c->clones)
+        return INVALID("plugin does not support cloning volumes, so clone_id cannot be used");
+    if (!isempty(v->snapshot_id) && !c->creates_snapshots)
+        return INVALID("plugin does not support snapshots, so snapshot_id cannot be used");
+    return 0;
+}
+
+bool csi_spec_lacks_source(const struct csi_volume *v, const struct csi_external_volume *created)
+{
+    return (!isempty(v->clone_id) && !streq(v->clone_id, created->clone_id)) ||
+           (!isempty(v->snapshot_id) && !streq(v->snapshot_id, created->snapshot_id));
+}
+
+/* Earlier formats do not record where a context came from. */
+bool csi_spec_keeps_context(const struct csi_volume *old, bool creates)
+{
+    return old->has_plugin_context || creates;
+}
+
+bool csi_spec_replace_context(struct csi_volume *v, struct smap context)
+{
+    bool has_lost_values = false;
+    for (size_t i = 0; i < v->context.n; i++)
+        has_lost_values |=
+            !streq(smap_get(&context, v->context.items[i].key), v->context.items[i].value);
+    v->context = context;
+    return has_lost_values;
+}
+
 /* --- updates --- */
 
 static bool has_capability(struct objs all, const char *access_mode, const char *attachment_mode)
@@ -128,6 +161,21 @@ bool csi_spec_expands(const struct csi_volume *old, const struct csi_volume *v)
            (v->capacity_min != old->capacity_min || v->capacity_max != old->capacity_max);
 }
 
+bool csi_spec_expands_only_on_nodes(const struct snap *snap, const char *plugin_id)
+{
+    const struct csi_plugin *p = state_get_csi_plugin(snap, plugin_id);
+    struct state_iter it;
+    if (!p || (p->controller ? p->controller->expands : p->has_controller_service))
+        return false;
+    state_nodes_with_csi_plugins(&it, snap);
+    for (const struct node *n; (n = state_next(&it));) {
+        const struct csi_instance *x = node_healthy_csi_instance(n, CSI_NODE, plugin_id);
+        if (x && x->node->expands)
+            return true;
+    }
+    return false;
+}
+
 static int check_capacity(const struct snap *snap, const struct csi_volume *old,
                           struct csi_volume *v, struct err *err)
 {
@@ -142,7 +190,8 @@ static int check_capacity(const struct snap *snap, const struct csi_volume *old,
         return INVALID("max requested capacity (%lld bytes) less than or equal to %s (%lld bytes)",
                        (long long)v->capacity_max, floor == v->capacity_min ? "min" : "current",
                        (long long)floor);
-    if (csi_spec_expands(old, v) && !(p->controller && p->controller->expands))
+    if (csi_spec_expands(old, v) && !(p->controller && p->controller->expands) &&
+        !csi_spec_expands_only_on_nodes(snap, v->plugin_id))
         return INVALID("expand is not implemented by this controller plugin, so the requested "
                        "capacity cannot be raised");
     return 0;
@@ -164,6 +213,7 @@ static int merge_update(const struct snap *snap, const struct csi_volume *old, s
     v->topologies = old->topologies;
     v->capacity = old->capacity;
     v->modify_time = old->modify_time;
+    v->has_plugin_context = old->has_plugin_context;
     if (!v->context.n)
         v->context = old->context;
     return 0;
@@ -201,6 +251,8 @@ int csi_spec_prepare(const struct snap *snap, struct csi_volume *v, bool creates
                    : 0;
     if (creates && isempty(v->name))
         return INVALID("validation: missing Name");
+    if (creates && check_source(snap, v, err) < 0)
+        return -EINVAL;
     if (v->capacity_max && v->capacity_max < v->capacity_min)
         return INVALID(
             "LimitBytes cannot be less than RequiredBytes: capacity_max is below capacity_min");

@@ -14,3 +14,13 @@ bool csi_spec_expands(const struct csi_volume *old, const struct csi_volume *v);
 /* Checks the response to ValidateVolumeCapabilities. */
 int csi_spec_check_confirmed(const struct csi_volume *v, const struct csi_response *r,
                              struct err *err);
+/* Returns whether the plugin grows volumes with NodeExpandVolume alone. */
+bool csi_spec_expands_only_on_nodes(const struct snap *snap, const char *plugin_id);
+/* Returns whether `v` names a source that the response to CreateVolume does not confirm. */
+bool csi_spec_lacks_source(const struct csi_volume *v, const struct csi_external_volume *created);
+
+/* Returns whether an update must leave the volume's context alone. The specification requires every
+ * later call to repeat the context that CreateVolume has returned. */
+bool csi_spec_keeps_context(const struct csi_volume *old, bool creates);
+/* Sets the volume's context, and returns whether that has dropped any of its values. */
+bool csi_spec_replace_context(struct csi_volume *v, struct smap context);

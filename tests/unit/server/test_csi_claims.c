@@ -855,6 +855,28 @@ static void an_unused_volume_is_expanded_by_its_next_node(void **state)
     assert_int_equal(state_get_csi_volume(fx_snap(cluster.f), "default", "db")->expand_to, 0);
 }
 
+static void the_keys_of_a_topology_ignore_case(void **state)
+{
+    const struct csi_volume *v = volume_command("db", VOLUME_WRITER)->csi_volume.object;
+    assert_true(
+        csi_volume_is_accessible(v, &(struct csi_topology){{&(struct skv){"Rack", "r1"}, 1}}));
+    assert_false(
+        csi_volume_is_accessible(v, &(struct csi_topology){{&(struct skv){"rack", "R1"}, 1}}));
+}
+
+static void concurrent_requests_cannot_share_storage_unchecked(void **state)
+{
+    struct command *first = volume_command("a", VOLUME_WRITER),
+                   *second = volume_command("b", VOLUME_WRITER);
+    run_plugin(1, (struct plugin){0});
+    first->csi_volume.object->external_id = second->csi_volume.object->external_id = "disk";
+    first->csi_volume.seen_index = second->csi_volume.seen_index = state_index(fx_snap(cluster.f));
+    assert_int_equal(fx_apply(cluster.f, first)->code, 0);
+    assert_int_equal(fx_apply(cluster.f, second)->code, 409);
+    second->csi_volume.seen_index = state_index(fx_snap(cluster.f));
+    assert_int_equal(fx_apply(cluster.f, second)->code, 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -892,6 +914,8 @@ int main(void)
         TEST(a_service_plugin_stays_for_a_claim_that_is_not_mounted_yet),
         TEST(a_claim_and_a_deletion_exclude_each_other),
         TEST(an_unused_volume_is_expanded_by_its_next_node),
+        TEST(the_keys_of_a_topology_ignore_case),
+        TEST(concurrent_requests_cannot_share_storage_unchecked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Decides which of a CSI plugin's external volumes and snapshots a caller may use. A plugin knows
+ * nothing of namespaces, so every external ID in a request or a response is checked here.
+ *
+ * A volume belongs to the namespaces in which it is registered, or else to the one that
+ * deregistered it last. Anybody may take a volume that has no owner. A snapshot belongs to the
+ * namespace that created it, or else to the owners of its source. If neither is known, the caller
+ * needs access to every namespace that uses the plugin. Any thread may call these functions. */
+#pragma once
+#include "base/hash.h"
+#include "model/csi_call.h"
+#include "rpc/rpc.h"
+#include "state/csi.h"
+
+/* This holds one caller's access to one plugin. It borrows from the snapshot of the state. */
+struct csi_access {
+    struct map volumes, snapshots; /* These have a verdict for each external ID with an owner. */
+    bool covers_plugin;            /* The caller has the capability wherever the plugin is used. */
+};
+
+/* Looks up the owners, and whether the caller has the capability in their namespaces. If memory is
+ * short, the call fails and the result is false. `ret` must be freed in both cases. */
+bool csi_access_load(struct rpc_call *call, const struct snap *snap, const char *plugin_id,
+                     enum capability capability, struct csi_access *ret);
+void csi_access_free(struct csi_access *access);
+#define cleanup_csi_access __attribute__((cleanup(csi_access_free)))
+
+bool csi_access_allows_volume(const struct csi_access *access, const char *external_id);
+/* `source_id` is the external ID of the snapshot's volume according to the plugin, or NULL. */
+bool csi_access_allows_snapshot(const struct csi_access *access, const char *id,
+                                const char *source_id);
+bool csi_access_knows_snapshot(const struct csi_access *access, const char *id);
+
+/* Returns a record for CMD_CSI_VOLUME that gives the volume or snapshot to the namespace `ns`, or
+ * that removes its owner if `ns` is NULL. It borrows the strings. Returns NULL on failure. */
+struct csi_owner *csi_owner_new(struct arena *a, const struct snap *snap, const char *plugin_id,
+                                const char *external_id, bool is_snapshot, const char *ns);
