@@ -207,9 +207,32 @@ static struct cause *manual_health_cause(struct diagnoser *d, const struct alloc
     return c;
 }
 
+/* A task's checks stop counting when its restart is requested, before its shutdown_delay. */
+static struct cause *planned_restart_cause(struct diagnoser *d, const struct allocation *x)
+{
+    for (size_t i = 0; i < x->task_states.n; i++) {
+        const struct task_view t = task_at(x, i);
+        const struct task_event *e =
+            t.state->state == TASK_RUNNING ? task_pending_restart(t.state) : NULL;
+        if (!e)
+            continue;
+        struct cause *c =
+            cause_new(d, CAUSE_RESTARTING, "%s is being restarted: %s", task_subject(d, t),
+                      phrase_clause(d, phrase_quote(d, e->display_message)));
+        c->task = t.name;
+        c->time = e->time;
+        return c;
+    }
+    return NULL;
+}
+
 static struct cause *health_cause(struct diagnoser *d, const struct allocation *x)
 {
     const bool is_bad = health_is_bad(x->deployment_status), was_healthy = alloc_was_healthy(x);
+    struct cause *restart =
+        !is_bad && isempty(x->check_failure) ? planned_restart_cause(d, x) : NULL;
+    if (restart)
+        return restart;
     if (!isempty(x->check_failure) || x->checks_failing) {
         struct cause *c = alloc_check_cause(d, x);
         if (is_initializing(d, x)) {

@@ -36,6 +36,8 @@ struct task_failure {
     bool is_repeated;
 };
 struct task_failure task_last_failure(const struct task_state *s);
+/* Returns the event that has requested a restart since the task last started, or NULL. */
+const struct task_event *task_pending_restart(const struct task_state *s);
 struct cause *task_failure_cause(struct diagnoser *d, struct task_view t,
                                  const struct task_failure *f);
 /* Returns what a task that has not started is, or was, waiting for outside of its node. */

@@ -116,6 +116,17 @@ bool cause_is(const struct cause *c, enum cause_kind kind)
     return streq(c->kind, kinds[kind].name);
 }
 
+nsec_t alloc_event_time(const struct allocation *x)
+{
+    nsec_t finished_at = 0;
+    for (size_t i = 0; alloc_client_terminal(x) && i < x->task_states.n; i++) {
+        const struct task_state *s = x->task_states.items[i].value;
+        finished_at = s ? MAX(finished_at, s->finished_at) : finished_at;
+    }
+    const nsec_t time = MIN(x->stop_time ?: INT64_MAX, finished_at ?: INT64_MAX);
+    return MIN(MAX(time, x->create_time), x->modify_time);
+}
+
 void cause_set_alloc(struct cause *c, const struct allocation *x)
 {
     c->alloc_id = x->id;
@@ -124,7 +135,7 @@ void cause_set_alloc(struct cause *c, const struct allocation *x)
     c->node_name = x->node_name;
     c->job_version = x->job_version;
     /* The node's clock may be ahead. */
-    c->time = c->time > 0 ? MIN(c->time, x->modify_time) : x->modify_time;
+    c->time = c->time > 0 ? MIN(c->time, x->modify_time) : alloc_event_time(x);
 }
 
 void cause_add_evidence(struct diagnoser *d, struct cause *c, const char *fmt, ...)
@@ -141,18 +152,23 @@ void cause_add_evidence(struct diagnoser *d, struct cause *c, const char *fmt, .
 
 /* --- commands --- */
 
+const char *cause_command(struct diagnoser *d, const char *verb, const char *ns,
+                          const char *argument)
+{
+    const char *command = phrase(d, "nomad %s", verb);
+    if (!isempty(ns) && !streq(ns, "default"))
+        command = phrase(d, "%s -namespace=%s", command, nonull(text_shell_word(d->arena, ns)));
+    if (argument)
+        command = phrase(d, "%s %s%s", command, *argument == '-' ? "-- " : "",
+                         nonull(text_shell_word(d->arena, argument)));
+    return command;
+}
+
 void cause_suggest(struct diagnoser *d, struct cause *c, const char *verb, const char *ns,
                    const char *argument)
 {
-    if (!d->in.is_detailed)
-        return;
-    c->command = phrase(d, "nomad %s", verb);
-    if (!isempty(ns) && !streq(ns, "default"))
-        c->command =
-            phrase(d, "%s -namespace=%s", c->command, nonull(text_shell_word(d->arena, ns)));
-    if (argument)
-        c->command = phrase(d, "%s %s%s", c->command, *argument == '-' ? "-- " : "",
-                            nonull(text_shell_word(d->arena, argument)));
+    if (d->in.is_detailed)
+        c->command = cause_command(d, verb, ns, argument);
 }
 
 void cause_suggest_for_alloc(struct diagnoser *d, struct cause *c, const char *verb,

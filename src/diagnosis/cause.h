@@ -58,7 +58,13 @@ struct cause *cause_copy(struct diagnoser *d, const struct cause *c);
 bool cause_is(const struct cause *c, enum cause_kind kind);
 /* Puts a clause before the summary. */
 void cause_prefix(struct diagnoser *d, struct cause *c, const char *clause);
+/* Returns when the allocation was stopped or has ended, or else when it last changed. Unlike its
+ * modify_time, the result stays the same when the node repeats its report. */
+nsec_t alloc_event_time(const struct allocation *x);
 void cause_set_alloc(struct cause *c, const struct allocation *x);
+/* Returns a command line whose words are quoted for a shell. `ns` and `argument` may be NULL. */
+const char *cause_command(struct diagnoser *d, const char *verb, const char *ns,
+                          const char *argument);
 /* The next four functions do nothing in a brief diagnosis. A command gets the job's namespace. */
 void cause_add_evidence(struct diagnoser *d, struct cause *c, const char *fmt, ...)
     printf_like(3, 4);

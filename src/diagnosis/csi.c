@@ -55,9 +55,8 @@ static const char *misfit_clause(struct diagnoser *d, const struct csi_misfit *m
 
 static const char *detach_command(struct diagnoser *d, const struct csi_claim *c)
 {
-    return phrase(d, "nomad volume detach %s%s %.8s",
-                  streq(c->ns, "default") ? "" : phrase(d, "-namespace=%s ", c->ns),
-                  nonull(text_shell_word(d->arena, nonull(c->volume_id))), UUID_Z(&c->node_id));
+    return phrase(d, "%s %.8s", cause_command(d, "volume detach", c->ns, nonull(c->volume_id)),
+                  UUID_Z(&c->node_id));
 }
 
 static struct wait step_wait(struct diagnoser *d, const struct csi_claim *c)

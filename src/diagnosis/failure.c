@@ -157,10 +157,8 @@ static void add_reschedule_evidence(struct diagnoser *d, struct cause *c,
     } else if (reschedule_time(x, &at)) {
         cause_add_evidence(d, c, "the next reschedule is due %s", phrase_due(d, at));
     } else {
-        cause_add_evidence(
-            d, c,
-            "no reschedule attempt is left; `nomad job eval -force-reschedule %s` makes another",
-            x->job_id);
+        cause_add_evidence(d, c, "no reschedule attempt is left; `%s` makes another",
+                           cause_command(d, "job eval -force-reschedule", x->ns, x->job_id));
         c->status = "failed";
     }
 }

@@ -68,7 +68,7 @@ static struct cause *drained_cause(struct diagnoser *d, const struct allocation 
     struct cause *c = cause_new(d, CAUSE_DRAINED, "the drain of node \"%s\" stopped group \"%s\"%s",
                                 nonull(x->node_name), nonull(x->task_group), outcome);
     const char *message = m ? smap_get(&m->meta, "message") : NULL;
-    if (m && m->started_at <= x->modify_time && (m->actor || message))
+    if (m && m->started_at <= (x->stop_time ?: x->modify_time) && (m->actor || message))
         c->node_evidence = phrase(d, "the drain was started%s%s%s", phrase_actor(d, m->actor),
                                   message ? " with the message: " : "", phrase_quote(d, message));
     return c;
@@ -174,7 +174,7 @@ struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation
         c = updated_cause(v, x, next);
     if (!c)
         return NULL;
-    c->time = n && cause_is(c, CAUSE_LOST) ? time_of_loss(x, n) : 0;
+    c->time = n && cause_is(c, CAUSE_LOST) ? time_of_loss(x, n) : x->stop_time;
     cause_set_alloc(c, x);
     if (n && (cause_is(c, CAUSE_LOST) || cause_is(c, CAUSE_DRAINED)))
         cause_suggest_for_node(d, c, "node why", n);
@@ -231,7 +231,8 @@ struct newest_allocs {
 static void keep_if_newest(struct newest_allocs *list, const struct allocation *x)
 {
     size_t at = list->n;
-    for (; at > 0 && list->items[at - 1]->modify_index < x->modify_index; at--)
+    const nsec_t time = alloc_event_time(x);
+    for (; at > 0 && alloc_event_time(list->items[at - 1]) < time; at--)
         list->items[at] = list->items[at - 1];
     list->items[at] = x;
     list->n = MIN(list->n + 1, (size_t)ALLOCS_EXAMINED);

@@ -50,6 +50,15 @@ static bool is_policy_decision(const struct task_event *e)
            (streq(e->type, "Restarting") && !isempty(e->restart_reason));
 }
 
+const struct task_event *task_pending_restart(const struct task_state *s)
+{
+    const struct task_event *request = NULL;
+    OBJS_FOR (const struct task_event, e, s->events)
+        if (streq(e->type, "Restart Signaled") || streq(e->type, "Started"))
+            request = streq(e->type, "Started") ? NULL : e;
+    return request;
+}
+
 struct task_failure task_last_failure(const struct task_state *s)
 {
     struct task_failure last = {0}, attempt = {0};

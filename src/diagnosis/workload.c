@@ -19,7 +19,7 @@ static struct cause *stopped_cause(const struct job_view *v)
     OBJS_FOR (const struct allocation, x, v->allocs) {
         stopping = alloc_client_terminal(x) ? stopping : x;
         if (x->alloc_modify_index >= v->job->job_modify_index)
-            c->time = MAX(c->time, x->modify_time);
+            c->time = MAX(c->time, alloc_event_time(x));
     }
     if (stopping) {
         c->health = DIAGNOSIS_PROGRESSING;

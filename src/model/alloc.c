@@ -270,6 +270,7 @@ static const struct field allocation_fields[] = {
     F(36, healthy_before_update, "HealthyBeforeUpdate", NULL, FT_BOOL, B, .flags = FF_LOCAL),
     F(37, checks_failing, "ChecksFailing", NULL, FT_BOOL, B, .flags = FF_OMIT),
     F(38, check_failure, "CheckFailure", NULL, FT_STR, B, .flags = FF_OMIT),
+    F(39, stop_time, "StopTime", NULL, FT_INT, B, .flags = FF_LOCAL),
 };
 SCHEMA(allocation_schema, "Allocation", allocation_fields);
 #undef S

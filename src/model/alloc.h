@@ -169,6 +169,7 @@ struct allocation {
     struct reschedule_tracker *reschedule_tracker;
     struct uuids preempted_allocations;
     int64_t create_time, modify_time; /* ns since 1970 */
+    int64_t stop_time; /* The servers stopped it or lost its node then. It is 0 before that. */
     uint64_t modify_index;
     struct smap signed_identities; /* the default ones by task; sent to clients, kept nowhere */
 };

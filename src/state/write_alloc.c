@@ -76,6 +76,22 @@ static void number_alloc(const struct state *st, struct allocation *a, const str
         a->deployment_status->modify_index = index;
 }
 
+static bool is_given_up(const struct allocation *a)
+{
+    return a->desired_status != ALLOC_RUN || a->client_status == ALLOC_LOST ||
+           a->client_status == ALLOC_UNKNOWN;
+}
+
+/* A node reports its allocations again after a restart, so modify_time does not date their stop. */
+static void record_stop_time(struct state *st, struct allocation *a, const struct allocation *old)
+{
+    enum { STOP_TIME_FORMAT = 12 };
+    if (!old || !is_given_up(a) || snap_entry_version(state_txn(st)) < STOP_TIME_FORMAT)
+        a->stop_time = 0;
+    else
+        a->stop_time = is_given_up(old) ? old->stop_time : a->modify_time;
+}
+
 static int put_alloc(struct state *st, const struct allocation *given, bool by_client)
 {
     struct key k = key_of_uuid(&given->id);
@@ -89,6 +105,7 @@ static int put_alloc(struct state *st, const struct allocation *given, bool by_c
     struct allocation *a = r->data;
     a->job_create_index = job->create_index;
     number_alloc(st, a, old, by_client);
+    record_stop_time(st, a, old);
     if (old && a->client_status != ALLOC_UNKNOWN && has_outlived_replacements(state_txn(st), old))
         a->next_allocation = (struct uuid){{0}};
     deploy_alloc(st, old, a);

@@ -14,11 +14,11 @@ const withCommands = (text) =>
   text.split(/`([^`]+)`/).map((part, i) => (i % 2 ? mono(part) : part));
 
 /** @param {Cause} cause */
-function references({ Time, AllocID, NodeID, NodeName }) {
+function references({ Time, Past, AllocID, NodeID, NodeName }) {
   /** @param {string} href @param {string} text */
   const linkElsewhere = (href, text) => href !== location.pathname && link(href, text);
   const items = [
-    Time && timestamp(Time),
+    Time && !Past && timestamp(Time),
     AllocID && linkElsewhere(allocPage(AllocID), `Allocation ${shortId(AllocID)}`),
     NodeID && linkElsewhere(nodePage(NodeID), `Node ${NodeName || shortId(NodeID)}`),
   ];
@@ -55,7 +55,7 @@ const furtherCause = (cause, index) =>
       open: isOngoing(cause),
       key: `${index} ${cause.Kind}`,
     },
-    h("summary", null, cause.Summary),
+    h("summary", null, cause.Summary, cause.Past && cause.Time && [" ", timestamp(cause.Time)]),
     causeBody(cause, index),
   );
 

@@ -351,6 +351,52 @@ static void a_later_success_does_not_hide_a_failed_dispatch(void **state)
     assert_matches(why_job("web"), "healthy: *");
 }
 
+static void a_task_is_not_failing_during_the_delay_of_a_planned_restart(void **state)
+{
+    deploy("web", "", "");
+    pass_seconds(600);
+    struct allocation *report =
+        report_of("web", ALLOC_RUNNING, "Started,Restart Signaled,Waiting for shutdown delay", 200);
+    report->checks_failing = true;
+    send_report(report);
+    assert_matches(why_job("web"), "progressing: Task \"t\" is being restarted: *");
+    report->check_failure = "Check \"a\" failed";
+    send_report(report);
+    assert_matches(why_job("web"), "failing: Check \"a\" failed.");
+}
+
+static const struct diagnosis *diagnose_web(void)
+{
+    struct diagnoser *d = diagnoser();
+    return diagnose_job(d, state_get_job(d->in.snap, "default", "web"));
+}
+
+static void an_event_keeps_its_time_when_the_node_reports_again(void **state)
+{
+    deploy("web", "", "");
+    struct allocation *first = report_of("web", ALLOC_COMPLETE, "Started,Killed", 0);
+    for (int version = 1; version <= 2; version++) {
+        pass_seconds(100);
+        deploy("web", "", arena_printf(cluster.f->a, "meta { v = %d }", version));
+    }
+    const nsec_t first_update = state_get_alloc(fx_snap(cluster.f), &first->id)->modify_time;
+    pass_seconds(100);
+    send_report(first);
+    const struct diagnosis *d = diagnose_web();
+    assert_matches(d->summary, "*Earlier, the update to version 2 *");
+    assert_int_equal(((struct cause *)d->causes.items[d->causes.n - 1])->time, first_update);
+}
+
+static void a_suggested_command_quotes_the_id_of_its_job(void **state)
+{
+    fail_batch_job("x$(id)");
+    struct diagnoser *d = diagnoser();
+    const struct cause *c =
+        diagnose_job(d, state_get_job(d->in.snap, "default", "x$(id)"))->causes.items[0];
+    assert_matches(strs_join(cluster.f->a, &c->evidence),
+                   "*`nomad job eval -force-reschedule 'x$(id)'`*");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -383,6 +429,9 @@ int main(void)
         CLUSTER_TEST(a_consul_service_needs_consul_on_its_node),
         CLUSTER_TEST(a_full_disk_counts_until_a_task_starts),
         CLUSTER_TEST(a_later_success_does_not_hide_a_failed_dispatch),
+        CLUSTER_TEST(a_task_is_not_failing_during_the_delay_of_a_planned_restart),
+        CLUSTER_TEST(an_event_keeps_its_time_when_the_node_reports_again),
+        CLUSTER_TEST(a_suggested_command_quotes_the_id_of_its_job),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
