@@ -167,6 +167,36 @@ def test_a_bad_version_is_reverted_automatically(agent):
     assert f'job=back version=1 reason="{text}"' in agent.host.journal("nomad.service")
 
 
+def test_a_reverted_release_of_a_followed_variable_does_not_return(agent):
+    def release(name, value):
+        agent.put(f"/v1/var/{name}", {"Items": {"value": value}})
+
+    def version(name):
+        return agent.get(f"/v1/job/{name}")["Version"]
+
+    for value, script in (("1", good("one")), ("2", "exit 1"), ("3", good("three"))):
+        agent.host.write(f"/srv/releases/{value}/run", script)
+    agent.host.start_unit("releases", "python3", "-m", "http.server", "-d", "/srv/releases", "8099")
+    wait_until(lambda: agent.host.http("GET", "/", port=8099))
+    policy = FAST.replace("100ms", "2s") % 'auto_revert = true\nprogress_deadline = "0"'
+    for name, count in (("follows", 1), ("witness", 0)):
+        release(name, "1")
+        artifact = 'artifact {\n source = "http://127.0.0.1:8099/{{ %s }}/run"\n}' % name
+        agent.run_job(job(name, ". local/run", count, in_group=policy, in_task=artifact))
+    wait_until(lambda: agent.get("/v1/job/follows")["Stable"])
+    release("follows", "2")
+    wait_until(lambda: version("follows") >= 2, what="the revert")
+    # One pass of the leader examines both jobs.
+    release("witness", "3")
+    wait_until(lambda: version("witness") == 1)
+    assert version("follows") == 2
+    release("follows", "3")
+    wait_until(lambda: version("follows") == 3, what="the next release")
+    for name in ("follows", "witness"):
+        purge(agent, name)
+    agent.host.run("systemctl", "stop", "releases")
+
+
 def test_the_working_version_replaces_one_that_never_starts(agent):
     script = "cd $NOMAD_ALLOC_DIR/data; echo run >> runs; cat runs; exec sleep 100000"
 

@@ -149,6 +149,8 @@ void fsm_plan_finish_deployment(struct fsm_apply *f)
 
 /* --- failure --- */
 
+enum { REVERTED_FOLLOWS_FORMAT = 12 };
+
 /* Scaling is no part of an update that has failed, so a group keeps the count to which it was last
  * scaled since the stable version. Returns whether that has changed `j`, a copy of that version. */
 static bool keep_scaled_counts(struct fsm_apply *f, const struct job *stable, struct job *j)
@@ -195,6 +197,9 @@ static void restore_version(struct fsm_apply *f, const struct job *stable,
             : 0;
     j->stable = false;
     j->actor = NULL;
+    /* The changes of variables that the failed version has seen must not deploy it again. */
+    if (f->cmd->version >= REVERTED_FOLLOWS_FORMAT && j->follows.n)
+        j->follows_index = failed && failed->follows.n ? failed->follows_index : f->result->index;
     if (f->cmd->version >= 6) {
         if (keep_scaled_counts(f, stable, j))
             own = NULL;
