@@ -4,6 +4,8 @@
 #include "server/apply/fsm_parts.h"
 #include "server/apply/references.h"
 
+enum { VARIABLE_NAMESPACE_FORMAT = 12 }; /* A new variable needs its namespace from then on. */
+
 static bool is_locked_by_other(const struct variable *old, const struct variable *by)
 {
     return old && old->lock && (!by->lock || !streq(by->lock->id, old->lock->id));
@@ -35,6 +37,11 @@ static bool check_quota(struct fsm_apply *f, const struct variable *old, const s
 /* The holder keeps its lock. Acquiring a lock without items keeps the variable's contents. */
 static void store_variable(struct fsm_apply *f, const struct variable *old, struct variable *v)
 {
+    if (!old && f->cmd->version >= VARIABLE_NAMESPACE_FORMAT &&
+        !state_get_namespace(f->snap, v->ns)) {
+        fsm_refuse(f, 400, "variable \"%s\" is in nonexistent namespace \"%s\"", v->path, v->ns);
+        return;
+    }
     if (old && !v->sealed.n) {
         v->key_id = old->key_id;
         v->sealed = old->sealed;

@@ -291,6 +291,15 @@ static void minus_one_allows_no_variables_and_0_any(void **state)
     assert_int_equal(put_sized(f, "default", "a", 1), 400);
 }
 
+static void a_new_variable_needs_its_namespace(void **state)
+{
+    struct fx *f = *state;
+    add_key(f, 1, ROOT_KEY_ACTIVE);
+    assert_int_equal(put_sized(f, "team", "a", 10), 400);
+    give(f, "team", NULL);
+    assert_int_equal(put_sized(f, "team", "a", 10), 0);
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, fx_setup, fx_teardown)
@@ -304,6 +313,7 @@ int main(void)
         T(a_lock_that_is_not_renewed_is_free_after_its_delay),
         T(variables_of_all_namespaces_with_a_quota_share_its_limit),
         T(minus_one_allows_no_variables_and_0_any),
+        T(a_new_variable_needs_its_namespace),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
