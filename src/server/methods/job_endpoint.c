@@ -23,6 +23,7 @@
 #include "server/methods/job_view.h"
 #include "server/methods/plan_endpoint.h"
 #include "server/server_internal.h"
+#include "server/volumes/volume_names.h"
 #include "server/write.h"
 
 /* --- writes --- */
@@ -196,6 +197,7 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
     if (fsm_check_leader_rules(snap, a, j, ret_errors) < 0 || check_cost(a, j, ret_errors) < 0 ||
         check_canaries(a, j, max, ret_errors) < 0 ||
         warn_unused_update(snap, a, j, ret_warnings) < 0 ||
+        (!ret_errors->n && volume_warn_of_unsticky_writers(snap, a, j, ret_warnings) < 0) ||
         (!ret_errors->n && csi_warn_of_stranded_claims(snap, a, state_get_job(snap, j->ns, j->id),
                                                        j, ret_warnings) < 0))
         return -ENOMEM;

@@ -11,6 +11,7 @@
 #include "server/methods/alloc_endpoint.h"
 #include "server/methods/job_submitted.h"
 #include "server/volumes/volume_move.h"
+#include "server/volumes/volume_names.h"
 #include "server/volumes/volume_recovery.h"
 #include "server/volumes/volume_work.h"
 #include "server/write.h"
@@ -95,6 +96,14 @@ static void reply_with_volume(struct rpc_call *call, const struct volume *v)
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct volume *stored = state_get_volume(snap, &v->id);
     reply->volume = model_copy(&volume_schema, call->arena, stored ? stored : v);
+}
+
+static void reply_with_new_volume(struct rpc_call *call, const struct volume *v)
+{
+    cleanup_snap struct snap *snap = state_pin(((struct server *)call->impl)->state);
+    reply_with_volume(call, v);
+    ((struct volume_write_reply *)call->reply)->warnings =
+        volume_warn_of_shared_name(snap, call->arena, v);
 }
 
 /* A volume in use may grow, but must not change otherwise. */
@@ -255,7 +264,8 @@ static void write_volume(struct server *s, struct rpc_call *call, bool registers
     if (r < 0)
         fail_call(call, r, &err);
     else
-        volume_work_start(s, call, v, &o, reply_with_volume);
+        volume_work_start(s, call, v, &o,
+                          o.type == VOLUME_ADD ? reply_with_new_volume : reply_with_volume);
 }
 
 static bool allows_override(struct rpc_call *call, const struct allocation *alloc unused_arg)

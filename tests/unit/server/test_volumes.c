@@ -2,6 +2,7 @@
 /* Tests dynamic host volumes from the RPC call to the state. The node is mocked. */
 #include "server/methods/job_submitted.h"
 #include "tests/unit/cmocka_all.h"
+#include "server/volumes/volume_names.h"
 #include "tests/unit/server/volume_mock.h"
 
 static void a_volume_is_known_before_it_is_made_and_ready_once_its_node_has_it(void **state)
@@ -283,6 +284,27 @@ static void snapshots_are_listed_with_their_volume(void **state)
     assert_string_equal(node.calls, "Create SnapshotDelete Snapshot Restore SnapshotDelete ");
 }
 
+static void a_second_volume_of_one_name_causes_warnings(void **state)
+{
+    struct srv *x = *state;
+    struct job *j = fx_job(x->f, "db", 1);
+    struct volume_request *request = request_data_volume(x->f, j);
+    struct strs warnings = {0};
+    for (unsigned n = 1; n <= 2; n++)
+        fx_add_node(x->f, volume_node(x->f, n));
+    sync_index(x);
+    for (size_t others = 0; others < 2; others++) {
+        create_volume(x, "data", NULL, 0);
+        assert_int_equal(x->code, 0);
+        assert_int_equal(!!strstr(x->text, "is also named \"data\""), others);
+        volume_warn_of_unsticky_writers(fx_snap(x->f), x->f->a, j, &warnings);
+        assert_int_equal(warnings.n, others);
+    }
+    request->sticky = true;
+    volume_warn_of_unsticky_writers(fx_snap(x->f), x->f->a, j, &warnings);
+    assert_int_equal(warnings.n, 1);
+}
+
 int main(void)
 {
 #define TEST(fn) cmocka_unit_test_setup_teardown(fn, open_srv, srv_close)
@@ -299,6 +321,7 @@ int main(void)
         TEST(a_volume_stays_far_below_the_size_of_a_log_entry),
         TEST(a_namespace_has_a_limited_number_of_volumes_on_a_node),
         TEST(snapshots_are_listed_with_their_volume),
+        TEST(a_second_volume_of_one_name_causes_warnings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -106,8 +106,11 @@ static void store_result(struct rpc_call *call)
     struct srv *x = call->ctx;
     x->code = call->code;
     snprintf(x->text, sizeof(x->text), "%s", call->err.text);
-    if (!call->code && call->method->reply == &volume_create_reply_schema)
-        x->index = ((struct volume_write_reply *)call->reply)->volume->modify_index;
+    if (!call->code && call->method->reply == &volume_create_reply_schema) {
+        const struct volume_write_reply *reply = call->reply;
+        x->index = reply->volume->modify_index;
+        snprintf(x->text, sizeof(x->text), "%s", nonull(reply->warnings));
+    }
     rpc_call_free(call);
 }
 
