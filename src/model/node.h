@@ -125,6 +125,7 @@ struct node {
     /* A registration lists the csi_claim of each volume that may be mounted. It is not stored. */
     struct objs csi_mounts;
     bool outdated; /* This record is from a snapshot, and the node has not registered since. */
+    struct uuid certificate_key; /* See state_node_is_revoked() in state/enrollment.h. */
     uint64_t create_index, modify_index;
     struct val legacy_resources, legacy_reserved; /* only on the wire, for Nomad 1.0 */
 };

@@ -47,3 +47,5 @@ struct net_stream *tls_connect(struct net *n, struct net_stream *below, struct t
 bool tls_peer_is(const struct net_peer *p, const char *name);
 /* The peer showed a verified certificate for server.<region>.nomad, of whichever region. */
 bool tls_peer_is_server(const struct net_peer *p);
+/* Returns the ID (net/key_pair.h) of the key in the peer's certificate, or zero without one. */
+struct uuid tls_peer_key_id(const struct net_peer *p);

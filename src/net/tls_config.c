@@ -239,3 +239,8 @@ bool tls_config_trusts(struct tls_config *c, const SSL *ssl)
     ERR_clear_error();
     return trusts && !tls_config_is_revoked(c, peer);
 }
+
+struct uuid tls_peer_key_id(const struct net_peer *p)
+{
+    return p->certificate ? public_key_id(X509_get0_pubkey(p->certificate)) : (struct uuid){{0}};
+}

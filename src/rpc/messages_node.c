@@ -12,7 +12,9 @@ MESSAGE(alloc_update_args_schema, "AllocUpdateRequest", RPC_COMMON_FIELDS,
 
 #define S struct node_register_args
 MESSAGE(node_register_args_schema, "NodeRegisterRequest", RPC_COMMON_FIELDS,
-        F(1, node, "Node", NULL, FT_OBJ, CHG_NONE, .sub = &node_schema));
+        F(1, node, "Node", NULL, FT_OBJ, CHG_NONE, .sub = &node_schema),
+        F(2, certificate_key, "CertificateKeyID", NULL, FT_UUID, CHG_NONE,
+          .flags = FF_RELAYED | FF_OMIT));
 #undef S
 
 #define S struct node_status_args

@@ -13,6 +13,7 @@ struct node_stub_fields {
 struct node_register_args {
     struct rpc_common c;
     struct node *node;
+    struct uuid certificate_key; /* The first server sets it from the node's TLS connection. */
 };
 /* The request of Node.UpdateStatus, which is also the heartbeat. */
 struct node_status_args {

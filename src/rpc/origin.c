@@ -3,6 +3,7 @@
  * server, because after forwarding the next one sees a server as the caller. */
 #include <stdio.h>
 
+#include "rpc/messages_node.h"
 #include "rpc/peer_check.h"
 #include "rpc/table.h"
 #include "rpc/wire_impl.h"
@@ -89,6 +90,8 @@ bool rpc_let_in(struct rpc_wire *w, const struct net_stream *s, struct rpc_call 
     const char *role = missing_role(w, s->peer, call->method, from_server);
     /* Servers of other regions relay requests, too. */
     rpc_normalize(call, from_server || tls_peer_is_server(s->peer));
+    if (call->method->args == &node_register_args_schema && !from_server)
+        ((struct node_register_args *)call->args)->certificate_key = tls_peer_key_id(s->peer);
     if (role) {
         rpc_fail(call, 403, "Permission denied: it needs a certificate for %s.%s.nomad", role,
                  nonull(w->o.region));

@@ -108,7 +108,9 @@ static _Noreturn void refuse_entry(const struct server *s, uint64_t index, int r
 static bool has_changed_access(const struct server *s, const struct command *c)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
-    return c->type == CMD_RESTORE || server_access_index(snap) == s->machine->state_index;
+    return c->type == CMD_RESTORE ||
+           (c->type == CMD_ENROLLMENT && !uuid_is_zero(&c->enrollment.revoked)) ||
+           server_access_index(snap) == s->machine->state_index;
 }
 
 /* Takes the command that was decoded when this server proposed the entry, or else decodes it. */

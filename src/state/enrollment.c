@@ -23,6 +23,27 @@ const struct client_certificate *state_get_client_certificate(const struct snap 
     return table_data(v, TABLE_CLIENT_CERTIFICATES, &k);
 }
 
+bool state_node_is_revoked(const struct snap *v, const struct node *n)
+{
+    const struct client_certificate *c;
+    struct state_iter it;
+    bool is_revoked = false;
+    if (!n || !snap_count(v, TABLE_CLIENT_CERTIFICATES))
+        return false;
+    if (!uuid_is_zero(&n->certificate_key))
+        return (c = state_get_client_certificate(v, &n->certificate_key)) && c->revoked;
+    /* The name may also belong to the machine's new certificate, or to another machine. */
+    state_iter_all(&it, v, TABLE_CLIENT_CERTIFICATES);
+    while ((c = state_next(&it))) {
+        if (!streq(c->name, n->name))
+            continue;
+        if (!c->revoked)
+            return false;
+        is_revoked = true;
+    }
+    return is_revoked;
+}
+
 void state_set_cluster_ca(struct state *st, const struct cluster_ca *ca)
 {
     (void)upsert_plain(st, TABLE_CLUSTER_CA, &ca_key, ca);

@@ -12,6 +12,15 @@ const struct join_token *state_get_join_token(const struct snap *v, const struct
 const struct client_certificate *state_get_client_certificate(const struct snap *v,
                                                               const struct uuid *key_id);
 
+/* From this format on, a node of a cluster with a CA has the key with which it last registered in
+ * `certificate_key`. A server's own node registers without one, and gets NODE_WITHOUT_KEY. */
+enum { NODE_KEY_FORMAT = 12 };
+#define NODE_WITHOUT_KEY ((struct uuid){{1}})
+/* Returns whether the certificate of the node, which may be NULL, is revoked. Its secret, its
+ * identity and the identities of its tasks are invalid then. A node whose key is not recorded yet
+ * is recognized by its name. */
+bool state_node_is_revoked(const struct snap *v, const struct node *n);
+
 void state_set_cluster_ca(struct state *st, const struct cluster_ca *ca);
 void state_upsert_join_token(struct state *st, const struct join_token *t);
 void state_delete_join_token(struct state *st, const struct uuid *id);

@@ -9,6 +9,7 @@
 #include "server/access/subject.h"
 #include "server/keys/signing.h"
 #include "server/server_internal.h"
+#include "state/enrollment.h"
 
 struct access_cache {
     pthread_mutex_t lock;
@@ -277,8 +278,10 @@ int server_policies_of_task(const struct snap *snap, struct arena *a, const stru
     return r;
 }
 
-static int accept_node(struct rpc_call *call, const struct uuid *id)
+static int accept_node(const struct snap *snap, struct rpc_call *call, const struct uuid *id)
 {
+    if (state_node_is_revoked(snap, state_get_node(snap, id)))
+        return deny_call(call, "Permission denied: the node's certificate has been revoked");
     call->acl = &acl_of_nodes;
     call->who = "a node";
     call->node_id = *id;
@@ -294,7 +297,7 @@ static int identify_bearer(struct server *s, const struct snap *snap, struct rpc
     struct uuid node;
     int r = server_find_bearer(s, snap, call->arena, str_of(token), &w, &node, &err);
     if (!uuid_is_zero(&node))
-        return accept_node(call, &node);
+        return accept_node(snap, call, &node);
     if (r == -EACCES || r == -ENOENT) {
         err_set(&call->err, 0, "Permission denied: %s", err.text);
         return 403;
@@ -323,7 +326,7 @@ static int identify_caller(struct server *s, const struct snap *snap, struct rpc
             return deny_call(call, "Permission denied: ACL token is invalid");
         if (!(t = state_get_token_by_secret(snap, &secret))) {
             const struct node *n = node_of_secret(s->access, snap, &secret);
-            return n ? accept_node(call, &n->id)
+            return n ? accept_node(snap, call, &n->id)
                      : deny_call(call, "Permission denied: ACL token not found");
         }
         if (is_expired(s, t))
@@ -390,7 +393,8 @@ static int admit_node(struct server *s, struct rpc_call *call)
         kind == SUBJECT_OWN_ALLOCS ? subject_first_alloc(snap, call) : NULL;
     const struct node *n = a ? state_get_node(snap, &a->node_id) : NULL;
     call->node_id = n && server_is_node(s, call, n) ? n->id : calling_node(s, snap, call);
-    if (uuid_is_zero(&call->node_id))
+    if (uuid_is_zero(&call->node_id) ||
+        state_node_is_revoked(snap, state_get_node(snap, &call->node_id)))
         return deny_call(call, "Permission denied");
     return subject_allows_node(snap, call) ? 0 : 403;
 }

@@ -5,6 +5,7 @@
 #include <jansson.h>
 
 #include "base/json_lookup.h"
+#include "state/enrollment.h"
 
 /* Returns the job's ID, or its parent's for a child job. */
 static const char *job_id_of(const struct job *j)
@@ -177,6 +178,8 @@ int workload_of_claims(const struct snap *snap, struct workload_claims claims, s
     const struct allocation *al = state_get_alloc(snap, &id);
     if (!al || !al->job || alloc_client_terminal(al))
         return err_set(err, -EACCES, "the token's allocation %s has ended", UUID_Z(&id));
+    if (state_node_is_revoked(snap, state_get_node(snap, &al->node_id)))
+        return err_set(err, -EACCES, "the token's allocation %s is on a revoked node", UUID_Z(&id));
     *ret = (struct workload){.ns = al->ns,
                              .job = job_id_of(al->job),
                              .group = al->task_group,

@@ -189,9 +189,21 @@ static int check_token(struct enrollment *e, const struct join_token *t, struct 
     return check_name(e, args->name);
 }
 
+/* Returns the name with which a machine has joined, or NULL if there is no record of it. */
+static const char *find_first_name(const struct snap *snap, const struct uuid *key_id)
+{
+    const struct client_certificate *client = state_get_client_certificate(snap, key_id);
+    const struct acl_token *root = state_get_token(snap, key_id);
+    if (client)
+        return client->name;
+    return root && has_prefix(nonull(root->name), ROOT_TOKEN_PREFIX)
+               ? root->name + strlen(ROOT_TOKEN_PREFIX)
+               : NULL;
+}
+
 static int prepare_join(struct enrollment *e)
 {
-    const struct setup_join_args *args = e->call->args;
+    struct setup_join_args *args = e->call->args;
     struct setup_join_reply *reply = e->call->reply;
     struct command *c = e->command;
     c->enrollment.used_token = secret_digest_id(args->secret);
@@ -203,7 +215,12 @@ static int prepare_join(struct enrollment *e)
     const int status = check_token(e, t, &c->enrollment.used_by);
     if (status)
         return status;
-    if (!(reply->node_pool = arena_strdup(e->call->arena, nonull(t->node_pool))))
+    /* A repeated request costs no use of the token, so it must not introduce another node. */
+    const char *first = join_token_was_used_by(t, &c->enrollment.used_by)
+                            ? find_first_name(e->snap, &c->enrollment.used_by)
+                            : NULL;
+    if ((first && !(args->name = arena_strdup(e->call->arena, first))) ||
+        !(reply->node_pool = arena_strdup(e->call->arena, nonull(t->node_pool))))
         return err_set(&e->err, 503, "out of memory");
     if (server_sign_introduction(e->s, e->snap, e->call->arena, args->name,
                                  isempty(t->node_pool) ? "default" : t->node_pool,

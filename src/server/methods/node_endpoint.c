@@ -23,6 +23,7 @@
 #include "server/access/subject.h"
 #include "server/volumes/volume_move.h"
 #include "server/write.h"
+#include "state/enrollment.h"
 
 static bool node_error(struct rpc_call *call, int code, const char *text)
 {
@@ -123,6 +124,11 @@ static bool has_unrecorded_devices(const struct server *s, const struct node *n)
     return groups && !streq(groups, "0") && s->env->command_version >= DEVICES_FORMAT;
 }
 
+static bool records_keys(const struct server *s, const struct snap *snap)
+{
+    return s->env->command_version >= NODE_KEY_FORMAT && state_cluster_ca(snap);
+}
+
 static void handle_register(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
@@ -149,6 +155,9 @@ static void handle_register(void *impl, struct rpc_call *call)
         args->node->max_allocs = 0;
     if (s->env->command_version < 6) /* Older servers would not store them. */
         args->node->volume_reports = (struct objs){0};
+    if (records_keys(s, snap))
+        args->node->certificate_key =
+            uuid_is_zero(&args->certificate_key) ? NODE_WITHOUT_KEY : args->certificate_key;
     write_node(s, call, c, node_needs_credential(s, call, snap, args->node));
 }
 
@@ -181,6 +190,8 @@ static const char *outdated_error(const struct server *s, const struct snap *sna
 {
     if (n->outdated || n->modify_index < snap_restored(snap))
         return "node not found as it is: a saved state was restored";
+    if (uuid_is_zero(&n->certificate_key) && records_keys(s, snap))
+        return "node not found with its certificate: the servers were upgraded";
     return has_unrecorded_devices(s, n)
                ? "node not found with its devices: the servers were upgraded"
                : NULL;

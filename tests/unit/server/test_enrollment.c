@@ -6,6 +6,7 @@
 
 #include "server/endpoints.h"
 #include "server/keys/rotation.h"
+#include "server/keys/signing.h"
 #include "server/methods/setup_endpoint.h"
 #include "state/image.h"
 #include "state/offline.h"
@@ -304,6 +305,43 @@ static void unsafe_changes_are_refused(void **state)
     assert_refused(generate_ca(), 400, "upgraded");
 }
 
+static const char *introduced_name(const struct setup_join_reply *reply)
+{
+    struct node_claims claims;
+    assert_int_equal(server_find_node_claims(&x->s, fx_snap(x->f), x->f->a,
+                                             str_of(reply->intro_token), &claims, NULL),
+                     0);
+    return arena_strdup(x->f->a, claims.name);
+}
+
+static void a_repeated_request_introduces_the_first_name(void **state)
+{
+    for (int server = 0; server < 2; server++) {
+        struct setup_join_args *args = new_machine(new_token(server, 1));
+        args->server = server;
+        assert_string_equal(introduced_name(join(args)), "m");
+        args->name = "other";
+        assert_string_equal(introduced_name(join(args)), "m");
+    }
+}
+
+/* A machine that was off during the upgrade has not registered with its key. */
+static void a_node_without_a_recorded_key_is_revoked_by_its_name(void **state)
+{
+    struct setup_id_args id, second;
+    struct node *n = fx_node(x->f, 1);
+    n->name = "m";
+    (void)enroll_client(&id);
+    assert_false(state_node_is_revoked(fx_snap(x->f), n));
+    assert_non_null(invoke("Setup.Revoke", &id));
+    assert_true(state_node_is_revoked(fx_snap(x->f), n));
+    (void)enroll_client(&second);
+    assert_false(state_node_is_revoked(fx_snap(x->f), n));
+    n->certificate_key = id.id;
+    n->name = "renamed";
+    assert_true(state_node_is_revoked(fx_snap(x->f), n));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -331,6 +369,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_redacted_snapshot_cannot_sign, open_cluster,
                                         close_cluster),
         cmocka_unit_test_setup_teardown(unsafe_changes_are_refused, open_cluster, close_cluster),
+        cmocka_unit_test_setup_teardown(a_repeated_request_introduces_the_first_name, open_cluster,
+                                        close_cluster),
+        cmocka_unit_test_setup_teardown(a_node_without_a_recorded_key_is_revoked_by_its_name,
+                                        open_cluster, close_cluster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
