@@ -14,7 +14,8 @@
 #define READ_RULE(block) block " {\n  policy = \"read\"\n}\n"
 #define READ_CLUSTER_RULES                                                                         \
     READ_RULE("node")                                                                              \
-    READ_RULE("node_pool \"*\"") READ_RULE("agent") READ_RULE("operator") READ_RULE("quota")
+    READ_RULE("node_pool \"*\"")                                                                   \
+    READ_RULE("agent") READ_RULE("operator") READ_RULE("quota") READ_RULE("plugin")
 
 static const struct acl_policy read_policy = {
     "setup-read", "Read jobs, logs and nodes",
@@ -22,7 +23,8 @@ static const struct acl_policy read_policy = {
     "[\"read-logs\"]\n}\n" READ_CLUSTER_RULES};
 static const struct acl_policy write_policy = {
     "setup-write", "Run jobs, and manage variables and volumes",
-    "namespace \"*\" {\n  policy = \"write\"\n  variables {\n    path \"*\" {\n"
+    "namespace \"*\" {\n  policy       = \"write\"\n  capabilities = [\"host-volume-delete\"]\n"
+    "  variables {\n    path \"*\" {\n"
     "      capabilities = [\"list\", \"read\", \"write\", \"destroy\"]\n    }\n  }\n}\n"
     "host_volume \"*\" {\n  policy = \"write\"\n}\n" READ_CLUSTER_RULES};
 
