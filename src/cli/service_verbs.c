@@ -186,7 +186,8 @@ static int run_info(struct cli *c)
     int r = find_service(c, c->args[0], &name);
     if (r)
         return r;
-    const char *path = arena_printf(c->arena, "/v1/service/%s", url_escape(c, name));
+    const char *path =
+        arena_printf(c->arena, "/v1/service/%s?critical=" CRITICAL_INCLUDE, url_escape(c, name));
     if (api_get_list(c, &service_registration_schema, list_path(c, path), &l))
         return fail_api(c, "listing service registrations");
     if (l.n == 0 && !flag_on(c, "json")) {

@@ -6,6 +6,12 @@
 /* /v1/service/<name>/<ID> is one instance: it can only be deleted. */
 static int prepare_get(struct http_request *req, void *args, struct http_response *resp)
 {
+    const char **critical = &((struct service_name_args *)args)->critical;
+    if (isempty(*critical))
+        *critical = CRITICAL_DEFAULT;
+    else if (!streq(*critical, CRITICAL_INCLUDE) && !streq(*critical, CRITICAL_OMIT))
+        return http_error(resp, 400,
+                          "critical must be \"" CRITICAL_INCLUDE "\" or \"" CRITICAL_OMIT "\"");
     return strchr(req->id, '/') ? http_error(resp, 405, "Invalid method") : 0;
 }
 
@@ -24,7 +30,7 @@ const struct http_route http_service_routes[] = {
     {HTTP_GET, "/v1/services", "ServiceRegistration.List", .show = "Services",
      .flags = ROUTE_SHARED},
     {HTTP_GET, "/v1/service/*", "ServiceRegistration.GetService", .id = "ServiceName",
-     .params = "choose=Choose", .show = "Services", .prepare = prepare_get},
+     .params = "choose=Choose critical=Critical", .show = "Services", .prepare = prepare_get},
     {HTTP_DELETE, "/v1/service/*", "ServiceRegistration.DeleteByID", .flags = ROUTE_NO_ANSWER,
      .prepare = prepare_delete},
     {HTTP_GET, "/v1/allocation/*/services", "Alloc.GetServiceRegistrations", .id = "AllocID",

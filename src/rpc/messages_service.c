@@ -22,7 +22,8 @@ MESSAGE(services_of_node_args_schema, "ServiceRegistrationDeleteByNodeIDRequest"
 #define S struct service_name_args
 MESSAGE(service_name_args_schema, "ServiceRegistrationByNameRequest", RPC_COMMON_FIELDS,
         F(1, name, "ServiceName", NULL, FT_STR, CHG_NONE),
-        F(2, choose, "Choose", NULL, FT_STR, CHG_NONE));
+        F(2, choose, "Choose", NULL, FT_STR, CHG_NONE),
+        F(3, critical, "Critical", NULL, FT_STR, CHG_NONE, .flags = FF_OMIT));
 #undef S
 
 #define S struct services_reply

@@ -24,7 +24,13 @@ struct service_name_args {
     struct rpc_common c;
     const char *name;
     const char *choose; /* "2|key" selects two instances by hashing the key; "" selects all. */
+    /* This says what happens to critical instances. They are included if it is empty, because DNS
+     * and templates need to see them. */
+    const char *critical;
 };
+#define CRITICAL_INCLUDE "include"
+#define CRITICAL_OMIT "omit"
+#define CRITICAL_DEFAULT "default" /* server.omit_critical_services decides. */
 struct service_stub {
     const char *name;
     struct strs tags; /* The tags of all instances. */

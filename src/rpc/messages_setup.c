@@ -64,7 +64,9 @@ MESSAGE(setup_join_reply_schema, "SetupJoinResponse", RPC_META_FIELDS,
         F(2, node_pool, "NodePool", NULL, FT_STR, CHG_NONE),
         F(3, intro_token, "IntroToken", NULL, FT_STR, CHG_NONE, .flags = FF_SECRET),
         F(4, gossip_key, "GossipKey", NULL, FT_STR, CHG_NONE, .flags = FF_SECRET),
-        F(5, management_token, "ManagementToken", NULL, FT_STR, CHG_NONE, .flags = FF_SECRET));
+        F(5, management_token, "ManagementToken", NULL, FT_STR, CHG_NONE, .flags = FF_SECRET),
+        F(6, omit_critical_services, "OmitCriticalServices", NULL, FT_BOOL, CHG_NONE,
+          .flags = FF_OMIT));
 #undef S
 
 #define S struct setup_list_reply

@@ -62,6 +62,7 @@ struct setup_join_reply {
     struct rpc_meta m;
     const char *certificate, *node_pool, *intro_token;
     const char *gossip_key, *management_token; /* Only a server receives these. */
+    bool omit_critical_services; /* A new server takes this setting from the leader. */
 };
 /* The response of Setup.List. */
 struct setup_list_reply {

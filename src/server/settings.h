@@ -7,7 +7,8 @@
 #include "model/cluster.h"
 
 struct server_settings {
-    bool enabled, legacy_clients, services_without_consul, enable_event_broker;
+    bool enabled, legacy_clients, services_without_consul, omit_critical_services,
+        enable_event_broker;
     int64_t event_buffer_size;
     const char *data_dir, *encrypt, *authoritative_region;
     int64_t bootstrap_expect, max_heartbeats_per_second; /* bootstrap_expect is 0 if not set. */

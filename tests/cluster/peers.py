@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Finds and installs the Vault, Consul, MinIO and Valgrind that the cluster tests need.
+"""Finds and installs the Vault, Consul, MinIO, Traefik and Valgrind that the cluster tests need.
 
 A program on PATH is preferred; otherwise the pinned version in the cache is used. Run as a script,
 this file installs the missing programs into the cache from conda-forge. It does nothing where
@@ -19,6 +19,7 @@ VERSIONS = {
     "vault": "2.0.1",
     "consul": "1.7.3",
     "minio": "2025.01.20.14.49.07",
+    "traefik": "3.7.1",
     "valgrind": "3.27.1",
 }
 # These are never taken from PATH. Debian 12's Valgrind lacks openat2(), which the agent needs.

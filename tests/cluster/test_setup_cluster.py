@@ -11,9 +11,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from types import SimpleNamespace
 
+import peers
 import pytest
 from cluster import Agent, wait_until
-from jobs import commands
+from jobs import blocks_of, commands, exec_job
 from machines import (
     RECOVERY_KEY,
     TLS,
@@ -34,6 +35,7 @@ from machines import (
 )
 
 LIFETIME = 30 * int(os.environ.get("NOMAD_TEST_SCALE", "1"))
+TOKEN = "X-Nomad-Token"
 
 
 @pytest.fixture(scope="module")
@@ -175,11 +177,65 @@ def test_a_cluster_comes_back_after_all_certificates_have_expired(site):
     assert [task_processes(client) for client in site.clients] == tasks
 
 
+def on_node(name):
+    return 'constraint {\n attribute = "${node.unique.name}"\n value = "%s"\n}\n' % name
+
+
+def test_the_default_token_manages_volumes(site):
+    token = json.loads(shell(site.first, "nomad setup access -json").stdout)["Token"]
+    script = "echo 'type = \"host\"\nname = \"v\"' | nomad volume create -; nomad plugin status"
+    shell(site.first, script, NOMAD_TOKEN=token)
+    (volume,) = api(site.first, "/v1/volumes?type=host")
+    shell(site.first, f"nomad volume delete -type host {volume['ID']}", NOMAD_TOKEN=token)
+
+
+def test_traefik_sends_no_request_to_a_critical_instance(site):
+    """Follows docs/services.md. The leader is a server that has joined."""
+    traefik = peers.find("traefik") or pytest.skip(peers.skip_reason("traefik"))
+    host = site.clients[0]
+    shell(host, f"touch /usr/local/bin/traefik; mount --bind {traefik} /usr/local/bin/traefik")
+    here = on_node(node_of(site.first, host)["Name"])
+    router, policy, service = blocks_of("services.md", "Traefik")
+    site.first.write("/root/traefik.nomad.hcl", router.replace("  group", here + "  group", 1))
+    site.first.write("/root/traefik.policy.hcl", policy)
+    shell(site.first, commands("services.md", "traefik"))
+    script = "cd local; echo $NOMAD_ALLOC_ID >id; touch health; exec python3 -m http.server "
+    in_group = here + 'network {\n port "http" {}\n}\n' + service.replace('"5s"', '"1s"')
+    text = exec_job("api", script + "$NOMAD_PORT_http", count=2, memory=64, in_group=in_group)
+    site.first.run("nomad", "job", "run", "-detach", "-", stdin=text)
+
+    def responders():
+        headers = {"Host": "api.example.com"}
+        return {host.http("GET", "/id", port=8080, headers=headers)[2].strip() for _ in range(10)}
+
+    def running():
+        return {a["ID"] for a in api(site.first, "/v1/job/api/allocations")}
+
+    wait_until(lambda: len(running()) == 2 and responders() == running(), what="both instances")
+    ill, well = running()
+    host.run("rm", f"/var/lib/nomad/alloc/{ill}/t/local/health")
+    wait_until(lambda: responders() == {well}, what="only the healthy instance")
+    assert "critical" in shell(site.first, "nomad service info api").stdout
+    assert all("omit_critical_services" in s.read("/etc/nomad.d/setup.hcl") for s in site.servers)
+    shell(site.first, "for job in api traefik; do nomad job stop -purge $job; done")
+
+
 def test_a_revoked_client_stays_out_after_a_restore(site):
     client = site.clients[1]
     name = node_of(site.first, client)["Name"]
+    stays = 'disconnect {\n lost_after = "1h"\n}\n' + on_node(name)
+    (alloc,) = run_job(site.first, "stays", in_group=stays, in_task="identity {\n file = true\n}")
+    files = ["client/secret-id", f"alloc/{alloc['ID']}/t/secrets/nomad_token"]
+    tokens = [client.read(f"/var/lib/nomad/{file}").strip() for file in files]
+
+    def statuses():
+        server = https_agent(site, site.servers[1])
+        return [server.http("GET", "/v1/services", headers={TOKEN: t})[0] for t in tokens]
+
+    assert statuses() == [200, 200]
     shell(site.first, "nomad operator snapshot save before.snap")
     shell(site.first, commands("setup.md", "revoke"), NAME=name)
+    assert statuses() == [403, 403]
 
     def is_out():
         return "revoked" in shell(client, "nomad acl auth-method list", check=False).stderr
@@ -188,9 +244,11 @@ def test_a_revoked_client_stays_out_after_a_restore(site):
     shell(site.first, "nomad operator snapshot restore before.snap")
     records = api(site.first, "/v1/setup/credentials")["Clients"]
     assert {r["Revoked"] for r in records if r["Name"] == name} == {True}
-    assert is_out()
+    assert is_out() and statuses() == [403, 403]
     assert_refused(client, site.typed[3], "has already been used")
     shell(client, new_join_command(site.first))
+    wait_until(lambda: statuses() == [200, 200], what="the node's new certificate")
+    shell(site.first, "nomad job stop -purge -detach stays")
 
 
 def test_all_servers_are_recovered_from_a_snapshot_and_the_recovery_key(site):

@@ -99,7 +99,7 @@ class Layers:
 
     def download_packages(self) -> None:
         self.download("Debian packages for hosts", PYTHON, "tests/cluster/packages.py")
-        self.download("Vault, Consul, MinIO and Valgrind", PYTHON, "tests/cluster/peers.py")
+        self.download("the real peers", PYTHON, "tests/cluster/peers.py")
 
     def download_peers(self) -> None:
         """The plugin compiles while the other downloads wait for the network."""

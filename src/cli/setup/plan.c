@@ -67,6 +67,9 @@ static void add_roles(struct buf *b, const struct setup_plan *p)
         buf_addz(b, "\n  # A server that has lost its data waits for the others, and never starts "
                     "a new cluster.\n"
                     "  bootstrap_expect = 0\n");
+    if (p->server && p->omit_critical_services)
+        buf_addz(b, "\n  # Routers such as Traefik do not see instances with a failing check.\n"
+                    "  omit_critical_services = true\n");
     if (p->server && p->servers.n) {
         add_list(b, "  server_join {\n    retry_join", &p->servers);
         buf_addz(b, "  }\n");
@@ -123,6 +126,7 @@ struct setup_plan setup_plan_of(struct arena *a, const struct agent_config *own)
                *bind = arena_strndup(a, http, strcspn(http, " "));
     return (struct setup_plan){
         .server = own->server.enabled,
+        .omit_critical_services = own->server.omit_critical_services,
         .no_client = !own->client.enabled,
         .name = IF_SET(name),
         .region = IF_SET(region),

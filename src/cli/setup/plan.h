@@ -7,7 +7,7 @@
 
 /* A NULL string leaves the setting to the other configuration files. */
 struct setup_plan {
-    bool server, no_client;
+    bool server, no_client, omit_critical_services;
     const char *name, *region, *datacenter, *node_pool;
     const char *advertise, *bind; /* IP addresses. Without `bind`, the agent listens on all. */
     const char *gossip_key;

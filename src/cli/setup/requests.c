@@ -127,6 +127,8 @@ int setup_enroll(struct setup *s, const char *secret, bool wants_token, struct s
     files->intro_token = reply->intro_token;
     if (!isempty(reply->management_token))
         files->management_token = reply->management_token;
+    if (reply->omit_critical_services && setup_may_omit_critical_services(s))
+        s->plan.omit_critical_services = true;
     if (!isempty(reply->gossip_key))
         s->plan.gossip_key = reply->gossip_key;
     if (isempty(reply->node_pool) || streq(reply->node_pool, s->after->client.node_pool))

@@ -60,8 +60,10 @@ static int plan_server(struct setup *s, const struct initialization *how)
     if (RAND_bytes(key, sizeof(key)) != 1)
         return err_set(&c->err, -EIO, "cannot generate a gossip key");
     base64_encode(&text, str_n((const char *)key, sizeof(key)));
-    if (!s->plan.server)
+    if (!s->plan.server) {
         s->plan.gossip_key = arena_str(c->arena, buf_str(&text));
+        s->plan.omit_critical_services = setup_may_omit_critical_services(s);
+    }
     s->plan.server = true;
     s->plan.region = arena_strdup(c->arena, region);
     return setup_complete_plan(s, setup_default_address(c));

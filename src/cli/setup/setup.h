@@ -176,3 +176,9 @@ const char *setup_join_command(struct cli *c, const struct setup_info_reply *inf
                                const struct setup_token_reply *token);
 /* Returns a text such as "admits 2 clients until 2027-01-01T12:00:00Z". */
 const char *setup_token_limits(struct cli *c, const struct join_token *token);
+
+/* Returns whether the operator's own files leave that setting to `nomad setup`. */
+static inline bool setup_may_omit_critical_services(const struct setup *s)
+{
+    return !agent_config_names(s->before, "server.omit_critical_services");
+}

@@ -162,6 +162,7 @@ static int certify_server(struct enrollment *e, const struct uuid *key_id)
         return err_set(&e->err, 409,
                        "the server at %s is also named \"%s\"; choose another name with -name",
                        namesake, args->name);
+    reply->omit_critical_services = e->s->settings->omit_critical_services;
     if (!(reply->gossip_key = primary_gossip_key(e->s, e->call->arena)) ||
         (args->wants_token && !(reply->management_token = issue_root_token(e, key_id, args->name))))
         return err_set(&e->err, 503, "out of memory");

@@ -256,6 +256,15 @@ static int choose_instances(struct rpc_call *call, const char *text, struct objs
     return 0;
 }
 
+static void drop_critical(struct objs *instances)
+{
+    const struct objs all = *instances;
+    instances->n = 0;
+    OBJS_FOR (struct service_registration, r, all)
+        if (!streq(r->status, REGISTRATION_CRITICAL))
+            instances->items[instances->n++] = r;
+}
+
 static int read_service(struct server *s, struct rpc_call *call, const struct snap *snap,
                         struct state_key *ret_key)
 {
@@ -271,6 +280,9 @@ static int read_service(struct server *s, struct rpc_call *call, const struct sn
     }
     read_skip_unchanged(call, snap, ret_key, &it);
     int code = add_instances(call, &it, args->name);
+    if (streq(args->critical, CRITICAL_OMIT) ||
+        (streq(args->critical, CRITICAL_DEFAULT) && s->settings->omit_critical_services))
+        drop_critical(&reply->services);
     if (!code)
         code = read_page(call, &service_registration_schema, PAGE_BY_NAMESPACE, &reply->services);
     return code || isempty(args->choose) ? code

@@ -49,7 +49,7 @@ export const instances = ({ all, nodes, allocs }) =>
 
 /** The list of services has no check results, so each displayed row polls its own. @param {Service} s */
 function instanceCounts(s) {
-  const path = url`/v1/service/${s.ServiceName}?namespace=${s.Namespace}`;
+  const path = url`/v1/service/${s.ServiceName}?namespace=${s.Namespace}&critical=include`;
   /** @param {Service[] | undefined} all @param {Error} [error] */
   const view = (all, error) =>
     error
@@ -97,7 +97,7 @@ export const service = ({ ID, Namespace }) =>
       Namespace,
       {
         all: {
-          path: url`/v1/service/${ID}?namespace=${Namespace}`,
+          path: url`/v1/service/${ID}?namespace=${Namespace}&critical=include`,
           topics: [`Service:${ID}`],
           timed: true,
         },

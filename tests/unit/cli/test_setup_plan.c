@@ -43,7 +43,8 @@ static void a_plan_is_read_back_from_its_file(void **state)
     const struct setup_plan plans[] = {
         {.servers = two},
         {.server = true, .advertise = "fd00::1"},
-        {true, true, "quote\" ${x}", "eu", "dc2", "gpu", "192.0.2.1", "10.0.0.1", "a2V5", two, two},
+        {true, true, true, "quote\" ${x}", "eu", "dc2", "gpu", "192.0.2.1", "10.0.0.1", "a2V5", two,
+         two},
     };
     for (size_t i = 0; i < ARRAY_LEN(plans); i++) {
         const char *text = setup_plan_render(cli.arena, &plans[i]);

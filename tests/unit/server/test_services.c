@@ -379,6 +379,34 @@ static void nothing_is_registered_while_a_server_cannot_read_it(void **state)
     expect_response(w, call, "services are registered once all servers of the region are upgraded");
 }
 
+static void critical_instances_are_omitted_on_request_or_by_the_setting(void **state)
+{
+    static const struct {
+        const char *critical;
+        bool setting;
+        const char *expected;
+    } cases[] = {{NULL, true, "web:8001 web:8003 "},
+                 {CRITICAL_DEFAULT, false, "web:8001 web:8003 "},
+                 {CRITICAL_DEFAULT, true, "web:8001 "},
+                 {CRITICAL_INCLUDE, true, "web:8001 web:8003 "},
+                 {CRITICAL_OMIT, false, "web:8001 "}};
+    struct world *w = *state;
+    struct command *c = fx_command(w->f, CMD_SERVICES);
+    struct service_registration *ill = instance(w->f->a, "web", 3);
+    ill->status = REGISTRATION_CRITICAL;
+    objs_add(w->f->a, &c->services.stored, ill);
+    fx_apply(w->f, c);
+    put(w, "web", 1);
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct answer a;
+        struct rpc_call *call = call_of(w, "ServiceRegistration.GetService", &a);
+        SETTINGS(w->s)->omit_critical_services = cases[i].setting;
+        ((struct service_name_args *)call->args)->name = "web";
+        ((struct service_name_args *)call->args)->critical = cases[i].critical;
+        expect_response(w, call, cases[i].expected);
+    }
+}
+
 #define TEST(NAME) cmocka_unit_test_setup_teardown(NAME, set_up, tear_down)
 
 int main(void)
@@ -393,6 +421,7 @@ int main(void)
         TEST(only_its_own_node_speaks_for_an_allocation),
         TEST(a_cluster_without_consul_says_so_or_keeps_its_services),
         TEST(nothing_is_registered_while_a_server_cannot_read_it),
+        TEST(critical_instances_are_omitted_on_request_or_by_the_setting),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
