@@ -154,8 +154,14 @@ static int check_services(struct following *f, const struct node *n, nsec_t wait
     return 0;
 }
 
+static bool has_allowed_downtime(const struct node *n)
+{
+    return n->last_drain && n->last_drain->allowed_downtime;
+}
+
 /* Waits until each service that had an instance on the node runs or is down, and lists those that
- * lack instances. Returns 0 or an exit code. */
+ * lack instances. A drain that allows downtime neither waits nor counts them. Returns 0 or an exit
+ * code. */
 static int report_services(struct following *f, const struct node *n, size_t *ret_down)
 {
     struct cli *c = f->c;
@@ -176,14 +182,15 @@ static int report_services(struct following *f, const struct node *n, size_t *re
             abort();
         r = check_services(f, n, now_mono() - began, verdicts, &is_final);
         arena_free(c->arena);
+        is_final |= has_allowed_downtime(n);
         if (r == 0 && !is_final)
             usleep(SERVICE_POLL_MS * 1000);
     }
     c->arena = outer;
     for (size_t i = 0; r == 0 && i < count; i++) {
-        if (verdicts[i].text)
+        if (verdicts[i].text && verdicts[i].state != SERVICE_STARTING)
             tell(f, verdicts[i].state == SERVICE_DOWN ? "[red]" : "[yellow]", verdicts[i].text);
-        *ret_down += verdicts[i].state == SERVICE_DOWN;
+        *ret_down += verdicts[i].state == SERVICE_DOWN && !has_allowed_downtime(n);
     }
     return r;
 }
@@ -336,7 +343,10 @@ static int read_strategy(struct cli *c, struct drain_strategy *ret)
 {
     const char *deadline = flag_text(c, "deadline");
     *ret = (struct drain_strategy){.deadline = NSEC_HOUR,
-                                   .ignore_system_jobs = flag_on(c, "ignore-system")};
+                                   .ignore_system_jobs = flag_on(c, "ignore-system"),
+                                   .allows_downtime = TRI_UNSET};
+    if (flag_on(c, "enable") && !flag_on(c, "dry-run") && flag_text(c, "allow-downtime"))
+        ret->allows_downtime = flag_on(c, "allow-downtime") ? 1 : 0;
     if (flag_on(c, "force"))
         ret->deadline = -NSEC_SEC;
     if (flag_on(c, "no-deadline"))
@@ -367,14 +377,18 @@ static void fill_meta(struct cli *c, const struct node *n, bool enable, struct s
 static int update(struct cli *c, const struct node *n, struct drain_strategy *d)
 {
     struct node_drain_args *args = model_new(&node_drain_args_schema, c->arena);
+    struct node_change_reply *reply;
     bool enable = flag_on(c, "enable");
     args->node_id = n->id;
     args->spec = enable ? d : NULL;
     args->mark_eligible = !flag_on(c, "keep-ineligible");
     fill_meta(c, n, enable, &args->meta);
     if (api_send(c, "PUT", arena_printf(c->arena, "/v1/node/%s/drain", UUID_Z(&n->id)),
-                 format_json(c, &node_drain_args_schema, args), NULL, NULL))
+                 format_json(c, &node_drain_args_schema, args), &node_change_reply_schema,
+                 (void **)&reply))
         return fail_api(c, "updating drain specification");
+    if (reply && !isempty(reply->warnings))
+        (void)fail(c, "Warning: %s", reply->warnings);
     if (enable && !flag_on(c, "detach")) {
         struct following f = {.c = c};
         tell(&f, "[green]", "Ctrl-C to stop monitoring: will not cancel the node drain");
@@ -433,6 +447,8 @@ static const struct flag_def drain_flags[] = {
     {"force", FLAG_BOOL, NULL, "Stop all allocations immediately"},
     {"no-deadline", FLAG_BOOL, NULL, "Drain without a deadline"},
     {"ignore-system", FLAG_BOOL, NULL, "Keep system jobs running instead of stopping them last"},
+    {"allow-downtime", FLAG_BOOL, NULL,
+     "Stop a service's last instance without a replacement, and exit with 0"},
     {"keep-ineligible", FLAG_BOOL, NULL, "With -disable: leave the node ineligible"},
     {"m", FLAG_TEXT, "<message>", "Reason for the drain, shown with the node"},
     {"meta", FLAG_LIST, "<key>=<value>", "Metadata to store with the drain; may be repeated"},
@@ -451,7 +467,8 @@ const struct cli_command node_drain_commands[] = {
      .synopsis = "Start, monitor or cancel a node drain",
      .help = "Migrates the allocations off a node and makes it ineligible for new ones. Exits "
              "with 0 when the node is empty and every migrated service runs, with 2 if a service "
-             "is down afterwards, and with 1 on errors, if the drain is canceled, or if data "
+             "is down afterwards unless the drain allows downtime, and with 1 on errors, if the "
+             "drain is canceled, or if data "
              "could not be migrated. With -dry-run, exits with 2 if something could not be placed.",
      .example = "nomad node drain -enable -deadline=30m worker7"},
     {NULL},

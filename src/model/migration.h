@@ -4,6 +4,7 @@
  * retried. Servers, clients and the CLI share them, along with the status texts below. */
 #pragma once
 #include "model/alloc.h"
+#include "model/node.h"
 
 /* The client_description of an allocation that is fetching its predecessor's data. */
 #define ALLOC_TAKES_DATA "Takes over its data from another node"
@@ -104,4 +105,11 @@ static inline bool move_has_timed_out(const struct node *from, nsec_t since, nse
 static inline bool drain_is_expired(const struct drain_strategy *d, nsec_t now)
 {
     return d->deadline < 0 || (d->force_deadline && d->force_deadline <= now);
+}
+
+/* Returns whether the drain keeps a service running while that has nowhere to go. On a machine that
+ * is shutting down, this would only delay its return. */
+static inline bool drain_keeps_services(const struct drain_strategy *d)
+{
+    return !d->until_start && d->allows_downtime != 1;
 }

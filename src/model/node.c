@@ -120,6 +120,7 @@ static const struct field drain_fields[] = {
     F(3, force_deadline, "ForceDeadline", NULL, FT_TIME, B, .flags = FF_SERVER),
     F(4, started_at, "StartedAt", NULL, FT_TIME, B, .flags = FF_SERVER),
     F(5, until_start, "UntilStart", NULL, FT_BOOL, B, .flags = FF_OMIT),
+    F(6, allows_downtime, "AllowDowntime", NULL, FT_TRI, B, .flags = FF_OMIT),
 };
 SCHEMA(drain_strategy_schema, "DrainStrategy", drain_fields);
 #undef S
@@ -139,6 +140,7 @@ static const struct field drain_metadata_fields[] = {
     F(4, accessor_id, "AccessorID", NULL, FT_STR, B),
     F(5, meta, "Meta", NULL, FT_SMAP, B),
     F(6, actor, "Actor", NULL, FT_STR, B, .flags = FF_LOCAL),
+    F(7, allowed_downtime, "AllowedDowntime", NULL, FT_BOOL, B, .flags = FF_OMIT),
 };
 SCHEMA(drain_metadata_schema, "DrainMetadata", drain_metadata_fields);
 #undef S

@@ -58,6 +58,9 @@ struct drain_strategy {
     nsec_t deadline; /* < 0: at once; 0: none */
     bool ignore_system_jobs;
     bool until_start; /* by the agent, which is going down: it ends when the agent is back */
+    /* The last instance of a service stops even without a replacement. If a request leaves this
+     * unset, the leader decides. */
+    int8_t allows_downtime;
     nsec_t force_deadline, started_at; /* wall clock */
 };
 enum drain_status { DRAIN_DRAINING, DRAIN_COMPLETE, DRAIN_CANCELED };
@@ -68,7 +71,9 @@ struct drain_metadata {
     const char *accessor_id;
     struct smap meta;  /* "message": why */
     const char *actor; /* It names who has begun the drain, or is NULL. */
+    bool allowed_downtime;
 };
+enum { DRAIN_DOWNTIME_FORMAT = 12 }; /* This format added allows_downtime and allowed_downtime. */
 struct node_event {
     const char *message, *subsystem;
     struct smap details;

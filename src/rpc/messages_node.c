@@ -115,6 +115,7 @@ static const struct field node_change_reply_fields[] = {
     F(1, eval_ids, "EvalIDs", NULL, FT_UUIDS, CHG_NONE),
     F(2, eval_create_index, "EvalCreateIndex", NULL, FT_UINT, CHG_NONE),
     F(3, node_modify_index, "NodeModifyIndex", NULL, FT_UINT, CHG_NONE),
+    F(4, warnings, "Warnings", NULL, FT_STR, CHG_NONE, .flags = FF_OMIT),
 };
 SCHEMA(node_change_reply_schema, "NodeDrainUpdateResponse", node_change_reply_fields);
 #undef S

@@ -83,6 +83,7 @@ struct node_change_reply {
     struct rpc_meta m;
     struct uuids eval_ids;
     uint64_t eval_create_index, node_modify_index;
+    const char *warnings;
 };
 /* The request of Node.List and NodePool.ListNodes. */
 struct node_list_args {

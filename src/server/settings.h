@@ -8,7 +8,7 @@
 
 struct server_settings {
     bool enabled, legacy_clients, services_without_consul, omit_critical_services,
-        enable_event_broker;
+        drain_allows_downtime, enable_event_broker;
     int64_t event_buffer_size;
     const char *data_dir, *encrypt, *authoritative_region;
     int64_t bootstrap_expect, max_heartbeats_per_second; /* bootstrap_expect is 0 if not set. */

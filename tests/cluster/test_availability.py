@@ -143,6 +143,11 @@ def test_a_drain_keeps_a_service_that_has_nowhere_to_go_until_its_deadline(agent
     server.cli("node", "drain", "-disable", "-yes", node)
     server.wait_allocs("pinned")
 
+    drained = server.cli("node", "drain", "-enable", "-yes", "-allow-downtime", node)
+    assert 'Service is down: group "g" of job "pinned"' in drained.stdout
+    server.cli("node", "drain", "-disable", "-yes", node)
+    server.wait_allocs("pinned")
+
 
 def test_a_drain_moves_or_reports_the_old_group_of_a_failed_renaming(agents):
     server = agents[0]

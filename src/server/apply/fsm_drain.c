@@ -22,6 +22,7 @@ static void begin(struct fsm_apply *f, struct node *n)
         m->actor = f->cmd->actor;
     }
     m->status = DRAIN_DRAINING;
+    m->allowed_downtime = d->allows_downtime == 1;
     d->started_at = m->started_at;
     d->force_deadline = 0;
     if (d->deadline > 0 && __builtin_add_overflow(f->cmd->now, d->deadline, &d->force_deadline))

@@ -148,16 +148,15 @@ static int mark_service_alloc(struct drain_pass *p, const struct task_group *g,
     const struct objs *previews = volume_previews(p, n);
     if (!previews)
         return -ENOMEM;
-    /* Keeping an instance on a machine that is shutting down would only delay its return. */
-    enum migrate_mode mode = n->drain->until_start ? MIGRATE_WITHIN_LIMIT : MIGRATE_KEEP_LAST;
-    if (starts_first(p, g, x, s))
+    const bool keeps = drain_keeps_services(n->drain);
+    enum migrate_mode mode = keeps ? MIGRATE_KEEP_LAST : MIGRATE_WITHIN_LIMIT;
+    if (starts_first(p, g, x, s) && (keeps || snap_count(p->snap, TABLE_NODES) > 1))
         mode = MIGRATE_START_FIRST;
     struct follower f = {.alloc = x, .fallback = mode};
     OBJS_FOR (const struct volume_preview, o, *previews) {
         if (!o->set || !alloc_mounts(x, o->volume->ns, o->volume->name))
             continue;
-        if (o->is_delayed ||
-            (o->moved && !n->drain->until_start && move_set_held_by_batch(p->snap, o->set, n)))
+        if (o->is_delayed || (o->moved && keeps && move_set_held_by_batch(p->snap, o->set, n)))
             return 0;
         if (o->moved) {
             mode = MIGRATE_WITHIN_LIMIT;
@@ -166,13 +165,13 @@ static int mark_service_alloc(struct drain_pass *p, const struct task_group *g,
     }
     if (mode == alloc_migrate_mode(x) && !alloc_rebalance_target(x))
         return 0;
-    if (f.set && p->supports_modes && !n->drain->until_start) {
+    if (f.set && p->supports_modes && keeps) {
         struct follower *later = arena_memdup(p->a, &f, sizeof(f));
         if (!later || map_put(&p->follower_ids, uuid_key(&x->id), later, NULL) < 0)
             return -ENOMEM;
         return objs_add(p->a, &p->followers, later);
     }
-    if (!alloc_should_migrate(x) && !n->drain->until_start &&
+    if (!alloc_should_migrate(x) && keeps &&
         drain_hits_reservation(p->snap, p->reservations, x, &p->transit))
         return 0;
     if (transit_add(p->a, &p->transit, x) < 0)

@@ -276,7 +276,7 @@ static bool is_busy(const struct volume *v)
 /* With a volume of the same name on another node, the users can leave one after the other. */
 static bool is_delayed(const struct volume_pass *l, const struct use *u, const struct move_set *p)
 {
-    return p && p->delay && !u->has_duplicate && !l->n->drain->until_start &&
+    return p && p->delay && !u->has_duplicate && drain_keeps_services(l->n->drain) &&
            drain_has_time(l->n, l->now);
 }
 
@@ -361,7 +361,7 @@ static int drain_volume(struct volume_pass *l, const struct use *u)
     int r = may_go ? try_move_volume(l, u, &why, &set) : 0;
     /* The volume's user was stopped for capacity that something else has taken since. */
     if (r == 0 && may_go && why && alloc_migrate_mode(u->waiting) == MIGRATE_WITHIN_LIMIT &&
-        !l->n->drain->until_start && drain_has_time(l->n, l->now)) {
+        drain_keeps_services(l->n->drain) && drain_has_time(l->n, l->now)) {
         l->ret->moving = true;
         return 0;
     }

@@ -479,6 +479,24 @@ static bool allows_drain(struct rpc_call *call, const struct allocation *alloc u
            caller_require(call, CAP_NODE_WRITE, NULL, NULL);
 }
 
+/* Decides whether the drain allows downtime. On error, fails the call and returns false. */
+static bool decide_downtime(struct server *s, struct rpc_call *call, struct drain_strategy *d)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const bool is_supported = s->env->command_version >= DRAIN_DOWNTIME_FORMAT,
+               is_only_node = snap_count(snap, TABLE_NODES) == 1;
+    if (d->allows_downtime == 1 && !is_supported)
+        return node_error(call, 400, "AllowDowntime needs all servers to be upgraded");
+    if (d->allows_downtime == TRI_UNSET && is_supported && is_only_node)
+        ((struct node_change_reply *)call->reply)->warnings =
+            "This is the only node of its region, so its services stop without a replacement.";
+    const bool allows = d->allows_downtime == TRI_UNSET
+                            ? is_only_node || s->settings->drain_allows_downtime
+                            : d->allows_downtime;
+    d->allows_downtime = allows && is_supported ? 1 : TRI_UNSET;
+    return true;
+}
+
 static void handle_drain(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
@@ -500,7 +518,8 @@ static void handle_drain(void *impl, struct rpc_call *call)
     c->node_drain.strategy = args->strategy ? args->strategy : args->spec;
     c->node_drain.mark_eligible = args->mark_eligible;
     c->node_drain.meta = args->meta;
-    server_write(s, call, c, node_changed);
+    if (!c->node_drain.strategy || decide_downtime(s, call, c->node_drain.strategy))
+        server_write(s, call, c, node_changed);
 }
 
 static void node_evaluated(struct server *s, struct rpc_call *call, const struct fsm_result *res)

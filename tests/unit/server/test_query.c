@@ -930,6 +930,34 @@ static void a_leader_that_was_paused_confirms_its_leadership_before_a_read(void 
     assert_int_equal(confirmations.count, 4);
 }
 
+static void the_setting_allows_downtime_unless_a_drain_refuses_it(void **state)
+{
+    static const struct {
+        bool setting;
+        int8_t requested, stored;
+    } cases[] = {{false, TRI_UNSET, TRI_UNSET}, {true, TRI_UNSET, 1}, {true, 0, TRI_UNSET}};
+    struct srv *x = *state;
+    const struct uuid id = fx_id('n', 1);
+    for (unsigned n = 1; n <= 2; n++)
+        fx_add_node(x->f, fx_node(x->f, n));
+    x->v.index = x->f->index;
+    x->v.leading = true;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct rpc_call *call = rpc_call_new(x->rpc, "Node.UpdateDrain");
+        struct node_drain_args *args = call->args;
+        struct answer a = {0};
+        SETTINGS(x->s)->drain_allows_downtime = cases[i].setting;
+        args->node_id = id;
+        args->spec = &(struct drain_strategy){.allows_downtime = cases[i].requested};
+        call->done = answered;
+        call->ctx = &a;
+        rpc_invoke(x->rpc, call);
+        venv_settle(&x->v);
+        assert_int_equal(state_get_node(fx_snap(x->f), &id)->drain->allows_downtime,
+                         cases[i].stored);
+    }
+}
+
 static void every_list_of_a_request_is_limited(void **state)
 {
     struct srv *x = *state;
@@ -983,6 +1011,7 @@ int main(void)
         T(a_node_may_fetch_the_disk_for_an_allocation_that_is_to_stop),
         T(a_node_hears_that_a_restored_state_has_nothing_for_it),
         T(a_leader_that_was_paused_confirms_its_leadership_before_a_read),
+        T(the_setting_allows_downtime_unless_a_drain_refuses_it),
         T(every_list_of_a_request_is_limited),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
