@@ -2,6 +2,7 @@
 /* alloc fs. */
 #include <errno.h>
 
+#include "cli/stream_follow.h"
 #include "cli/verbs.h"
 #include "rpc/messages_client.h"
 
@@ -95,6 +96,25 @@ static int find_start(struct cli *c, const struct file *f, int64_t *ret)
     return 0;
 }
 
+struct file_reader {
+    const struct file *file;
+    int64_t offset;
+};
+
+static const char *next_file_path(struct cli *c, void *ctx)
+{
+    const struct file_reader *r = ctx;
+    return arena_printf(
+        c->arena, "/v1/client/fs/stream/%s?path=%s&offset=%lld&origin=start&plain=true&follow=%s",
+        r->file->id, r->file->path, (long long)r->offset, flag_on(c, "f") ? "true" : "false");
+}
+
+static bool print_file_data(void *ctx, const char *p, size_t n)
+{
+    ((struct file_reader *)ctx)->offset += (int64_t)n;
+    return to_stdout(NULL, p, n);
+}
+
 static int run_fs(struct cli *c)
 {
     struct allocation *a;
@@ -117,10 +137,12 @@ static int run_fs(struct cli *c)
         return list_dir(c, &f);
     if ((r = find_start(c, &f, &start)))
         return r;
-    const char *url = arena_printf(
-        c->arena, "/v1/client/fs/stream/%s?path=%s&offset=%lld&origin=start&plain=true&follow=%s",
-        f.id, f.path, (long long)start, flag_on(c, "f") ? "true" : "false");
-    return api_stream(c, url, to_stdout, NULL) ? fail_api(c, "reading file") : 0;
+    struct file_reader reader = {&f, start};
+    const struct followed_stream stream = {next_file_path, print_file_data, &reader};
+    if (flag_on(c, "f") ? streams_follow(c, &stream, 1)
+                        : api_stream(c, next_file_path(c, &reader), to_stdout, NULL))
+        return fail_api(c, "reading file");
+    return 0;
 }
 
 static const struct flag_def fs_flags[] = {

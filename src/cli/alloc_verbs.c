@@ -2,6 +2,8 @@
 /* alloc logs, stop, restart, signal. */
 #include <errno.h>
 
+#include "cli/log_cursor.h"
+#include "cli/stream_follow.h"
 #include "cli/job_children.h"
 #include "cli/verbs.h"
 #include "rpc/messages_alloc.h"
@@ -83,21 +85,55 @@ int alloc_of_group(struct cli *c, const char *job_id, const char *group, struct 
 }
 
 struct log_of {
-    const char *alloc, *task, *how; /* escaped; "follow=true&…" */
+    const char *alloc, *task, *how; /* escaped; "origin=start&…" */
 };
 
-static struct api_source source_of(struct cli *c, const struct log_of *l, bool error)
+static const char *log_path(struct cli *c, const struct log_of *l, bool error, const char *query)
 {
-    return (struct api_source){arena_printf(c->arena, "/v1/client/fs/logs/%s?task=%s&type=%s&%s",
-                                            l->alloc, l->task, error ? "stderr" : "stdout", l->how),
-                               to_stdout, error ? stderr : stdout, NULL};
+    return arena_printf(c->arena, "/v1/client/fs/logs/%s?task=%s&type=%s&%s", l->alloc, l->task,
+                        error ? "stderr" : "stdout", query);
 }
 
-/* Followed as it comes: where a line stands among the other stream's is known only then. */
-static int follow_both(struct cli *c, const struct log_of *l)
+struct followed_log {
+    const struct log_of *log;
+    bool error;
+    FILE *file;
+    struct log_cursor cursor;
+    bool is_malformed;
+};
+
+static const char *next_log_path(struct cli *c, void *ctx)
 {
-    const struct api_source both[] = {source_of(c, l, false), source_of(c, l, true)};
-    return api_each(c, both, ARRAY_LEN(both), NULL);
+    struct followed_log *f = ctx;
+    cleanup_buf struct buf position = {0};
+    log_cursor_begin(&f->cursor, &position);
+    return log_path(c, f->log, f->error,
+                    arena_printf(c->arena, "follow=true&%s",
+                                 f->cursor.has_position ? nonull(position.p) : f->log->how));
+}
+
+static bool print_log_frames(void *ctx, const char *p, size_t n)
+{
+    struct followed_log *f = ctx;
+    cleanup_buf struct buf text = {0};
+    f->is_malformed = log_cursor_feed(&f->cursor, str_n(p, n), &text) < 0;
+    return !f->is_malformed && (!text.n || to_stdout(f->file, text.p, text.n));
+}
+
+/* With both streams, each goes to its own descriptor as it arrives. */
+static int follow_logs(struct cli *c, const struct log_of *l, bool error, bool both)
+{
+    struct followed_log logs[] = {{l, error && !both, stdout, {.tail = -1}},
+                                  {l, true, stderr, {.tail = -1}}};
+    const struct followed_stream streams[] = {{next_log_path, print_log_frames, &logs[0]},
+                                              {next_log_path, print_log_frames, &logs[1]}};
+    int r = streams_follow(c, streams, both ? 2 : 1);
+    for (size_t i = 0; i < ARRAY_LEN(logs); i++) {
+        log_cursor_end(&logs[i].cursor, NULL);
+        if (logs[i].is_malformed)
+            r = err_set(&c->err, -EBADMSG, "the response is not a log");
+    }
+    return r;
 }
 
 static int run_logs(struct cli *c)
@@ -122,8 +158,7 @@ static int run_logs(struct cli *c)
         return fail(c, "-n and -c want numbers");
     if (lines && bytes)
         return fail(c, "both -n and -c set");
-    const char *how = arena_printf(c->arena, "follow=%s&plain=true&origin=%s",
-                                   flag_on(c, "f") ? "true" : "false", tail ? "end" : "start");
+    const char *how = tail ? "origin=end" : "origin=start";
     if (bytes)
         how = arena_printf(c->arena, "%s&offset=%lld", how, (long long)offset);
     else if (tail) /* an agent without `lines` takes Nomad's guess, 120 bytes each */
@@ -134,8 +169,9 @@ static int run_logs(struct cli *c)
          both = flag_on(c, "f") && !tail && error == output;
     if (error && !both)
         flag_warn_ignored(c, "stdout", "with -stderr");
-    const struct api_source one = source_of(c, &l, error);
-    if (both ? follow_both(c, &l) : api_stream(c, one.path, to_stdout, NULL))
+    const char *query = arena_printf(c->arena, "follow=false&plain=true&%s", how);
+    if (flag_on(c, "f") ? follow_logs(c, &l, error, both)
+                        : api_stream(c, log_path(c, &l, error, query), to_stdout, NULL))
         return fail(c, "Error reading file: %s", c->err.text);
     return 0;
 }

@@ -69,6 +69,7 @@ static const char *deployment_path(struct cli *c, const struct uuid *id)
 
 static int read_next(struct cli *c, const char *path, uint64_t *index, struct deployment **ret)
 {
+    api_begin_following(c);
     /* A diagnosis changes without the deployment, so the wait is short. */
     path = arena_printf(c->arena, "%s?index=%llu&wait=2s", path, (unsigned long long)*index);
     if (api_get(c, &deployment_schema, path, (void **)ret) || !*ret)

@@ -247,7 +247,7 @@ static struct answer call_with_curl(struct cli *c, const char *method, const cha
     return a;
 }
 
-struct answer api_call_bytes(struct cli *c, const char *method, const char *path, struct str body)
+static struct answer call_once(struct cli *c, const char *method, const char *path, struct str body)
 {
     struct answer a;
     if (!call_without_curl(c, method, path, body, &a))
@@ -256,6 +256,20 @@ struct answer api_call_bytes(struct cli *c, const char *method, const char *path
         api_unexpected(c, a.status, a.strange, a.body.p);
     c->last_index = a.index;
     c->unavailable = !a.status || a.status >= 500;
+    return a;
+}
+
+struct answer api_call_bytes(struct cli *c, const char *method, const char *path, struct str body)
+{
+    struct answer a = call_once(c, method, path, body);
+    if (!c->unavailable || !c->is_following || !streq(method, "GET"))
+        return a;
+    const nsec_t deadline = now_mono() + FOLLOW_TIMEOUT;
+    (void)fail(c, "Connection lost, retrying: %s", c->err.text);
+    while (api_pause_for_retry(c, deadline)) {
+        buf_free(&a.body);
+        a = call_once(c, method, path, body);
+    }
     return a;
 }
 
@@ -287,6 +301,7 @@ struct objs api_try_list(struct cli *c, const struct schema *s, const char *path
 {
     struct cli copy = *c;
     struct objs list;
+    copy.is_following = false;
     const int r = api_get_list(&copy, s, path, &list);
     c->connect_to = copy.connect_to;
     return r ? (struct objs){0} : list;
@@ -316,17 +331,6 @@ bool api_pause_for_retry(const struct cli *c, nsec_t deadline)
         return false;
     sleep(1);
     return true;
-}
-
-int api_get_retrying(struct cli *c, const struct schema *s, const char *path, void **ret)
-{
-    int r = api_get(c, s, path, ret);
-    const nsec_t deadline = now_mono() + NSEC_MIN;
-    if (r && c->unavailable)
-        (void)fail(c, "Connection lost, retrying: %s", c->err.text);
-    while (r && api_pause_for_retry(c, deadline))
-        r = api_get(c, s, path, ret);
-    return r;
 }
 
 int api_get_list(struct cli *c, const struct schema *s, const char *path, struct objs *ret)
@@ -407,6 +411,13 @@ int api_streams_step(void *multi, int timeout_ms)
         s->is_done = true;
     }
     return code == CURLM_OK ? running : 0;
+}
+
+bool api_stream_has_begun(const struct streaming *s)
+{
+    long status = 0;
+    curl_easy_getinfo(s->h, CURLINFO_RESPONSE_CODE, &status);
+    return status == 200;
 }
 
 bool api_stream_is_done(const struct streaming *s)

@@ -129,6 +129,7 @@ struct cli {
     struct str source;             /* what read_job() has read last, for job_source() */
     const char *page, *page_about; /* web_page() */
     uint64_t last_index;           /* X-Nomad-Index of the last answer; 0: none */
+    bool is_following;             /* See api_begin_following(). */
     bool unavailable;              /* the last call got no answer, or a 5xx */
     struct err err;
 };
@@ -172,8 +173,13 @@ int api_get(struct cli *c, const struct schema *s, const char *path, void **ret)
 /* Returns true, after a pause, if a request that has failed is worth repeating before `deadline`.
  */
 bool api_pause_for_retry(const struct cli *c, nsec_t deadline);
-/* This is api_get() for long waits. It retries for a minute while the agent is unavailable. */
-int api_get_retrying(struct cli *c, const struct schema *s, const char *path, void **ret);
+/* A command calls this before it waits for something. From then on, each GET is repeated for up to
+ * FOLLOW_TIMEOUT while the agent or the leader is unavailable. */
+static inline void api_begin_following(struct cli *c)
+{
+    c->is_following = true;
+}
+#define FOLLOW_TIMEOUT NSEC_MIN
 int api_value(struct cli *c, const char *path, struct val *ret); /* GET, of no schema */
 int api_get_list(struct cli *c, const struct schema *s, const char *path, struct objs *ret);
 /* Gets a list that only adds detail to the output. It is empty after any error, and the page token,
@@ -200,7 +206,8 @@ int api_each(struct cli *c, const struct api_source *from, size_t n, const char 
 struct streaming *api_stream_start(struct cli *c, void *multi, const struct api_source *from);
 /* Waits for data and delivers it. Returns the number of streams that are not done. */
 int api_streams_step(void *multi, int timeout_ms);
-void *api_streams_new(void); /* Returns such a multi handle. */
+void *api_streams_new(void);                          /* Returns such a multi handle. */
+bool api_stream_has_begun(const struct streaming *s); /* The agent has accepted the request. */
 bool api_stream_is_done(const struct streaming *s);
 int api_stream_finish(struct cli *c, void *multi, struct streaming *s);
 /* A prepared CURL for a path, and the error of one that got no answer (r: its CURLcode): returns

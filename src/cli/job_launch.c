@@ -81,8 +81,9 @@ static int wait_for_end(struct cli *c, const char *id)
     struct job_summary *s;
     struct objs allocs = {0};
     fflush(stdout);
+    api_begin_following(c);
     for (uint64_t index = 0;; index = c->last_index) {
-        if (api_get_retrying(
+        if (api_get(
                 c, &job_schema,
                 arena_printf(c->arena, "%s?index=%llu&wait=30s", path, (unsigned long long)index),
                 (void **)&j) ||
@@ -93,8 +94,7 @@ static int wait_for_end(struct cli *c, const char *id)
         if (j->status == JOB_DEAD)
             break;
     }
-    if (api_get_retrying(c, &job_summary_schema, arena_printf(c->arena, "%s/summary", path),
-                         (void **)&s) ||
+    if (api_get(c, &job_summary_schema, arena_printf(c->arena, "%s/summary", path), (void **)&s) ||
         !s ||
         (s->outcome != RUN_COMPLETE &&
          api_get_list(c, &alloc_stub_schema, arena_printf(c->arena, "%s/allocations", path),

@@ -420,6 +420,7 @@ static int run_restart(struct cli *c)
         return q;
     c->ns = j->ns;
     r.job = j;
+    api_begin_following(c);
     if ((q = await_deployment(c, j)))
         return q;
     if (r.reschedule && j->type == JOB_SYSBATCH)

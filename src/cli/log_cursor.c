@@ -16,6 +16,7 @@
 void log_cursor_begin(struct log_cursor *l, struct buf *query)
 {
     buf_reset(&l->frame);
+    l->is_resuming = true;
     if (l->has_position || l->tail < 0)
         buf_printf(query, "origin=start&file=%" PRId64 "&offset=%" PRId64, l->file, l->offset);
     else
@@ -38,6 +39,10 @@ static void end_line(struct log_cursor *l, struct buf *out)
 
 static void add_text(struct log_cursor *l, const char *p, const char *end, struct buf *out)
 {
+    if (!l->label) {
+        buf_add(out, p, (size_t)(end - p));
+        return;
+    }
     while (p < end) {
         const char *newline = memchr(p, '\n', (size_t)(end - p));
         buf_add(&l->line, p, (size_t)((newline ?: end) - p));
@@ -48,11 +53,14 @@ static void add_text(struct log_cursor *l, const char *p, const char *end, struc
 }
 
 /* Returns how many bytes of a frame that ends at `end` are not to be shown. An older client ignores
- * `file`, and so may repeat some. */
+ * `file`, and so may repeat some at first. Later frames are not compared, because Nomad's clients
+ * merge pieces into one frame that has the offset of the first. */
 static size_t count_old_bytes(const struct log_cursor *l, int64_t file, int64_t end, size_t size)
 {
     if (!l->has_position)
         return l->tail == 0;
+    if (!l->is_resuming)
+        return 0;
     if (file != l->file)
         return file < l->file ? size : 0;
     return size - MIN((size_t)MAX(end - l->offset, 0), size);
@@ -72,12 +80,13 @@ static int apply_frame(struct log_cursor *l, const json_t *frame, struct buf *ou
         base64_decode(a, str_of(encoded), &data) < 0)
         return -EBADMSG;
     const size_t old = count_old_bytes(l, file, end, data.n);
-    if (l->offset && file - 1 > l->file)
+    if (l->label && l->offset && file - 1 > l->file)
         buf_printf(out,
                    "%s[nomad: %" PRId64 " log files were rotated away before they could be read]\n",
                    l->label, file - 1 - l->file);
     if (old < data.n)
         add_text(l, data.p + old, data.p + data.n, out);
+    l->is_resuming &= old == data.n;
     if (old < data.n || !l->has_position) {
         l->has_position = true;
         l->file = file;

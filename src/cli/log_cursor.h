@@ -6,9 +6,10 @@
 
 /* Set `label` and `tail`, and leave the rest zero. */
 struct log_cursor {
-    const char *label; /* It begins each line. */
+    const char *label; /* It begins each line. If it is NULL, the bytes pass through unchanged. */
     int64_t tail;      /* The number of old lines to show, or -1 for all. */
     bool has_position;
+    bool is_resuming; /* The current response has not shown anything new yet. */
     int64_t file, offset;
     struct buf frame, line; /* The incomplete ends of the response and of the log. */
 };

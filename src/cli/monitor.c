@@ -94,6 +94,7 @@ int monitor(struct cli *c, const struct uuid *eval_id)
     struct seen seen = {""};
     const char *id = arena_strdup(c->arena, UUID_Z(eval_id));
     uint64_t index = 0;
+    api_begin_following(c);
     say("==> Monitoring evaluation \"%s\"", id_short(c, eval_id));
     for (;;) {
         struct evaluation *e;

@@ -282,6 +282,7 @@ static int follow(struct cli *c, const struct node *n, bool ignore_system)
     struct arena *lasting = c->arena;
     bool over = false;
     int r = 0;
+    api_begin_following(c);
     while (r == 0 && !over) {
         if (!(c->arena = arena_new(0)))
             abort();
@@ -301,6 +302,7 @@ static int report_last_drain(struct cli *c, const struct node *n)
     struct following f = {.c = c, .services.arena = c->arena};
     size_t down = 0;
     say("No drain strategy set");
+    api_begin_following(c);
     if (!n->last_drain || n->last_drain->status != DRAIN_COMPLETE ||
         n->eligibility == NODE_ELIGIBLE)
         return 0;

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "agent/version.h"
+#include "cli/stream_follow.h"
 #include "cli/node_names.h"
 #include "cli/csi.h"
 #include "cli/verbs.h"
@@ -81,6 +82,16 @@ static const struct flag_def eval_flags[] = {
 
 /* ---- monitor ---- */
 
+static const char *same_path(struct cli *c, void *path)
+{
+    return *(const char **)path;
+}
+
+static bool print_monitor_data(void *path, const char *p, size_t n)
+{
+    return to_stdout(NULL, p, n);
+}
+
 static int run_monitor(struct cli *c)
 {
     struct node *node = NULL;
@@ -94,7 +105,8 @@ static int run_monitor(struct cli *c)
         url_escape(c, isempty(level) ? "INFO" : level), flag_on(c, "json") ? "true" : "false",
         node ? "&node_id=" : "", node ? UUID_Z(&node->id) : "",
         isempty(server) ? "" : "&server_id=", isempty(server) ? "" : url_escape(c, server));
-    return api_stream(c, path, to_stdout, NULL) ? fail_api(c, "starting monitor") : 0;
+    const struct followed_stream stream = {same_path, print_monitor_data, &path};
+    return streams_follow(c, &stream, 1) ? fail_api(c, "starting monitor") : 0;
 }
 
 static const struct flag_def monitor_flags[] = {

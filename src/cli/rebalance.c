@@ -39,7 +39,8 @@ static int fetch_alloc(struct cli *c, const struct uuid *id, uint64_t index,
 {
     const char *path = arena_printf(c->arena, "/v1/allocation/%s?index=%llu&wait=30s", UUID_Z(id),
                                     (unsigned long long)index);
-    const int r = api_get_retrying(c, &allocation_schema, path, (void **)ret);
+    api_begin_following(c);
+    const int r = api_get(c, &allocation_schema, path, (void **)ret);
     if (r != 404)
         return r || !*ret ? fail_api(c, "following a move") : 0;
     say("Allocation %s was garbage collected, so the result of its move is unknown.",

@@ -38,6 +38,7 @@ static int wait_until_ready(struct cli *c, struct volume *v)
 {
     uint64_t index = 0;
     struct volume_view *now;
+    api_begin_following(c);
     say("==> %s: Monitoring volume \"%s\"...", time_text(c, now_wall()), id_short(c, &v->id));
     while (!streq(v->state, VOLUME_READY)) {
         const char *suffix =

@@ -8,7 +8,7 @@ import cluster
 import pytest
 from cluster import wait_until
 from conftest import need_binary
-from jobs import alloc_path, events, job, purge, restart_hard, start_agent, task_state
+from jobs import alloc_path, events, job, purge, ready, restart_hard, start_agent, task_state
 
 TALKER = "trap 'echo usr1' USR1; trap 'echo hup' HUP; echo ready; while :; do sleep 0.1; done"
 TASKS = ["first", "t", "other"]
@@ -274,3 +274,43 @@ def ends(agent, alloc):
 def test_all_tasks_and_one_task_exclude_each_other(agent, alloc):
     done = agent.cli("alloc", "restart", "-all-tasks", "-task", "t", alloc["ID"], check=False)
     assert done.returncode == 1 and "-all-tasks option is not allowed" in done.stderr
+
+
+def test_commands_that_follow_survive_a_restart_of_the_agent(agent):
+    host = agent.host
+    script = "mkfifo local/in; while :; do cat local/in | tee -a local/file; done"
+    agent.run_job(job("followed", script))
+    (found,) = agent.wait_allocs("followed")
+    fifo = alloc_path(agent, found, "t/local/in")
+    wait_until(lambda: host.run("test", "-e", alloc_path(agent, found, "t/local/file")))
+    followers = {
+        "logs": ["alloc", "logs", "-f", found["ID"]],
+        "fs": ["alloc", "fs", "-f", found["ID"], "t/local/file"],
+        "monitor": ["monitor"],
+    }
+    for name, argv in followers.items():
+        output = [f"StandardOutput=file:/tmp/{name}", "StandardError=journal"]
+        host.start_unit(name, cluster.NOMAD, *argv, properties=output)
+    written = ""
+    for restart in (agent.stop, agent.kill, None):
+        written += f"part {len(written)} "
+        host.run("sh", "-c", f"printf '{written[written.rindex('part'):]}' >{fifo}")
+        for name in ("logs", "fs"):
+            wait_until(lambda n=name, w=written: host.read(f"/tmp/{n}") == w, what=name)
+        if restart:
+            restart()
+            ready(agent.start())
+    assert host.unit("monitor", "ActiveState")["ActiveState"] == "active"
+    host.run("systemctl", "stop", *followers)
+    purge(agent, "followed")
+
+
+def test_the_only_node_is_drained_at_once(agent):
+    agent.run_job(job("alone"))
+    agent.wait_allocs("alone")
+    done = agent.cli("node", "drain", "-self", "-enable", "-yes", timeout=60)
+    assert "the only node of its region" in done.stderr
+    assert 'Service is down: group "g" of job "alone"' in done.stdout
+    agent.cli("node", "drain", "-self", "-monitor")
+    agent.cli("node", "drain", "-self", "-disable", "-yes")
+    purge(agent, "alone")

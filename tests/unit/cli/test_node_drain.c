@@ -676,6 +676,23 @@ static void flags_of_a_drain_that_contradict_are_refused(void **state)
     fake_stop();
 }
 
+static void a_drain_is_followed_through_a_change_of_the_leader(void **state)
+{
+    static const struct canned one[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        {"GET", "/v1/node/" ID, 200, DRAINING},
+        {"GET", "/v1/node/" ID, 500, "No cluster leader"},
+        {"GET", "/v1/node/" ID, 200, AFTER("complete")},
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("complete", TOLD)},
+        {NULL},
+    };
+    fake_start(one);
+    struct ran r = run_cli("node drain -monitor " ID);
+    assert_int_equal(r.code, 0);
+    assert_non_null(strstr(r.err, "Connection lost, retrying: "));
+    fake_stop();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -710,6 +727,7 @@ int main(void)
         cmocka_unit_test(a_dry_run_says_when_the_agent_does_not_know_it),
         cmocka_unit_test(a_drain_is_asked_for_as_it_is_wanted),
         cmocka_unit_test(flags_of_a_drain_that_contradict_are_refused),
+        cmocka_unit_test(a_drain_is_followed_through_a_change_of_the_leader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
