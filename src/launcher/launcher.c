@@ -192,8 +192,7 @@ int main(int argc __attribute__((unused)), char **argv)
     }
     if (flags & LAUNCH_FLAG_MORE_FILES)
         allow_files();
-    if (flags & LAUNCH_FLAG_SOCKETS)
-        listen_fds_set_pid(in.env);
+    listen_fds_set_pid(in.env);
     main_pid_wait();
     syscall_filter_install((is_isolated && !sandbox_may_mount(&in) ? FILTER_SANDBOX : 0) |
                            (flags & LAUNCH_FLAG_KEEP_PROJECTS ? FILTER_PROJECTS : 0));

@@ -98,5 +98,6 @@ void host_view_enter(const struct launch_input *in);
 
 /* Receives the descriptors of LAUNCH_FLAG_SOCKETS (listen_fds.c). Call it before opening others. */
 void listen_fds_receive(void);
-/* Replaces the value of LISTEN_PID. Call it in the task's final process. */
+/* Gives LISTEN_PID and WATCHDOG_PID the ID of this process if their value is 0. Call it in the
+ * task's final process. */
 void listen_fds_set_pid(char **env);

@@ -35,9 +35,14 @@ void listen_fds_receive(void)
 
 void listen_fds_set_pid(char **env)
 {
-    static char variable[32];
-    snprintf(variable, sizeof(variable), "LISTEN_PID=%d", (int)getpid());
-    for (; *env; env++)
-        if (strncmp(*env, variable, strlen("LISTEN_PID=")) == 0)
-            *env = variable;
+    static char variables[][32] = {"LISTEN_PID=0", "WATCHDOG_PID=0"};
+    for (; *env; env++) {
+        for (size_t i = 0; i < sizeof(variables) / sizeof(*variables); i++) {
+            if (strcmp(*env, variables[i]) != 0)
+                continue;
+            const size_t value = strlen(*env) - 1;
+            snprintf(variables[i] + value, sizeof(*variables) - value, "%d", (int)getpid());
+            *env = variables[i];
+        }
+    }
 }

@@ -5,6 +5,8 @@
 #define DURATION_MAX (INT64_MAX / 2)
 /* An extension is published this long before the previous one ends. */
 #define EXTENSION_MARGIN NSEC_SEC
+/* After STOPPING=1, systemd replaces the watchdog by TimeoutStopSec, which has this default. */
+#define STOPPING_TIMEOUT (90 * NSEC_SEC)
 
 void notify_state_init(struct notify_state *s, const struct notify_report *stored, nsec_t now)
 {
@@ -37,6 +39,7 @@ static void apply_assignment(struct notify_state *s, struct str line, nsec_t now
     nsec_t extension;
     if (is_starting && str_eqz(line, "READY=1")) {
         r->flags |= NOTIFY_READY;
+        r->extended_until = 0;
         s->last_ping = now;
     } else if (str_eqz(line, "WATCHDOG=1") ||
                parse_microseconds(line, "WATCHDOG_USEC=", &r->watchdog)) {
@@ -45,7 +48,9 @@ static void apply_assignment(struct notify_state *s, struct str line, nsec_t now
         r->flags |= NOTIFY_DRAINED;
     } else if (str_eqz(line, "WATCHDOG=trigger")) {
         r->flags |= NOTIFY_WATCHDOG_TRIGGERED;
-    } else if (is_starting && parse_microseconds(line, "EXTEND_TIMEOUT_USEC=", &extension)) {
+    } else if (!is_starting && str_eqz(line, "STOPPING=1")) {
+        r->extended_until = MAX(r->extended_until, now + STOPPING_TIMEOUT);
+    } else if (parse_microseconds(line, "EXTEND_TIMEOUT_USEC=", &extension)) {
         r->extended_until = MAX(r->extended_until, now + extension);
     } else if (take_prefix(&line, "STATUS=")) {
         memset(r->status, 0, sizeof(r->status));
@@ -64,7 +69,7 @@ static nsec_t watchdog_deadline(const struct notify_state *s)
     const bool is_armed =
         s->report.watchdog > 0 &&
         (s->report.flags & (NOTIFY_READY | NOTIFY_WATCHDOG_MISSED)) == NOTIFY_READY;
-    return is_armed ? s->last_ping + s->report.watchdog : INT64_MAX;
+    return is_armed ? MAX(s->last_ping + s->report.watchdog, s->report.extended_until) : INT64_MAX;
 }
 
 /* Returns when the changes of the status and the interval are due, or INT64_MAX without any. */

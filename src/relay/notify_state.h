@@ -2,8 +2,8 @@
 /* Interprets the sd_notify(3) messages of one task, and runs its watchdog. The result is a report
  * that the relay writes to a file for the agent. The module is pure, and all times are monotonic.
  *
- * It implements READY, STATUS, WATCHDOG, WATCHDOG_USEC and EXTEND_TIMEOUT_USEC, and ignores the
- * other assignments. */
+ * It implements READY, STOPPING, STATUS, WATCHDOG, WATCHDOG_USEC and EXTEND_TIMEOUT_USEC, and
+ * ignores the other assignments. */
 #pragma once
 #include "base/pace.h"
 #include "base/str.h"
@@ -27,7 +27,7 @@ enum notify_flags {
 struct notify_report {
     uint64_t flags;
     nsec_t watchdog;       /* The interval, or 0. The agent sets the first value. */
-    nsec_t extended_until; /* The task has asked for time until then to become ready. */
+    nsec_t extended_until; /* Until then, the task need not become ready or ping the watchdog. */
     char status[256];
 };
 

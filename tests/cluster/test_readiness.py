@@ -94,7 +94,8 @@ def test_messages_survive_restarts_of_the_agent_and_the_relay(agent):
 
 
 def test_a_missed_watchdog_and_a_timeout_count_for_the_restart_policy(agent):
-    hangs = f"systemd-notify --ready --status=$WATCHDOG_USEC; {SLEEP}"
+    is_own = '[ "$WATCHDOG_PID" = $$ ]'
+    hangs = f"{is_own} && systemd-notify --ready --status=$WATCHDOG_USEC; {SLEEP}"
     policy = NO_RETRY.replace("attempts = 0", 'attempts = 1\n delay = "0s"')
     agent.run_job(exec_job("hangs", hangs, in_task=notify('watchdog = "1s"'), in_group=policy))
     agent.run_job(job("mute", in_task=notify('ready_timeout = "1s"'), in_group=NO_RETRY))

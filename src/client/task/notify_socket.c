@@ -34,7 +34,10 @@ int notify_socket_add_vars(const struct task_runner *tr, struct arena *a, struct
     const char *usec = arena_printf(a, "%lld", (long long)(watchdog / NSEC_USEC));
     if (!path || !usec || smap_set(a, vars, "NOTIFY_SOCKET", path) < 0)
         return -ENOMEM;
-    return watchdog > 0 ? smap_set(a, vars, "WATCHDOG_USEC", usec) : 0;
+    if (watchdog <= 0)
+        return 0;
+    /* The launcher fills in WATCHDOG_PID. */
+    return smap_set(a, vars, "WATCHDOG_USEC", usec) ?: smap_set(a, vars, "WATCHDOG_PID", "0");
 }
 
 static struct fd_address address_in(int dir, const char *name)

@@ -28,5 +28,6 @@ struct notify_report notify_socket_read(const struct notify_socket *s);
 void notify_socket_watch(struct notify_socket *s, struct task_runner *tr, void (*cb)(void *tr));
 void notify_socket_unwatch(struct notify_socket *s);
 
-/* Adds NOTIFY_SOCKET and WATCHDOG_USEC if the task needs them. Returns 0 or -ENOMEM. */
+/* Adds NOTIFY_SOCKET, WATCHDOG_USEC and WATCHDOG_PID if the task needs them. Returns 0 or -ENOMEM.
+ */
 int notify_socket_add_vars(const struct task_runner *tr, struct arena *a, struct smap *vars);

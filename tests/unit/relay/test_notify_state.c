@@ -35,10 +35,21 @@ static void the_watchdog_runs_from_readiness_and_from_each_ping(void **state)
     assert_int_equal(send_at(&s, 100, ""), 0);
     assert_int_equal(send_at(&s, 100, "READY=1"), NOTIFY_READY);
     assert_int_equal(send_at(&s, 109, "WATCHDOG=1"), NOTIFY_READY);
-    assert_int_equal(send_at(&s, 118, "READY=1\nSTOPPING=1"), NOTIFY_READY);
+    assert_int_equal(send_at(&s, 118, "READY=1\nRELOADING=1"), NOTIFY_READY);
     assert_int_equal(notify_state_next(&s), 119 * NSEC_SEC);
     assert_int_equal(send_at(&s, 119, ""), NOTIFY_READY | NOTIFY_WATCHDOG_MISSED);
     assert_int_equal(notify_state_next(&s), INT64_MAX);
+}
+
+static void stopping_and_extensions_defer_the_watchdog(void **state)
+{
+    struct notify_state s = start_with_watchdog(3);
+    send_at(&s, 1, "EXTEND_TIMEOUT_USEC=900000000\nREADY=1");
+    assert_int_equal(notify_state_next(&s), 4 * NSEC_SEC);
+    send_at(&s, 2, "EXTEND_TIMEOUT_USEC=20000000");
+    assert_int_equal(send_at(&s, 21, "STOPPING=1"), NOTIFY_READY);
+    assert_int_equal(send_at(&s, 110, ""), NOTIFY_READY);
+    assert_int_equal(send_at(&s, 111, ""), NOTIFY_READY | NOTIFY_WATCHDOG_MISSED);
 }
 
 static void a_late_or_new_relay_does_not_blame_the_task(void **state)
@@ -81,6 +92,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_whole_assignment_counts),
         cmocka_unit_test(the_watchdog_runs_from_readiness_and_from_each_ping),
+        cmocka_unit_test(stopping_and_extensions_defer_the_watchdog),
         cmocka_unit_test(a_late_or_new_relay_does_not_blame_the_task),
         cmocka_unit_test(an_extension_is_published_before_the_previous_one_ends),
         cmocka_unit_test(a_flood_of_messages_causes_few_reports_and_the_last_one_arrives),
