@@ -348,6 +348,7 @@ static int read_block(struct reading *r, const char *path, const struct hcl_bloc
         s = find_setting(path);
     }
     notify_driver(r, path);
+    r->c->has_usb_block |= has_prefix(path, "plugin.usb");
     if (streq(path, "consul"))
         return read_consul(r, b->body);
     if (streq(path, "vault"))
@@ -426,6 +427,13 @@ static int resolve(struct reading *r, const char *group, struct str name, struct
     bool driver = streq(group, "plugin");
     if (!driver && (!above || setting_has_value(above)))
         return unknown(r, group, name, range);
+    struct setting misplaced;
+    if (!driver &&
+        find_setting(nonull(arena_printf(r->d.arena, "%s.config.%.*s", group, STR_ARG(name))))) {
+        misplaced = *above;
+        misplaced.text = "it belongs in the plugin's config block";
+        above = &misplaced;
+    }
     int q = driver ? note_plugin(r, name, range) : take_note(r, above, path, range, NULL);
     if (q >= 0)
         q = defer_usb_error(r, group, name, range);

@@ -112,6 +112,7 @@ struct agent_config {
     struct config_place *places; /* where each setting was set */
     /* This reports an unknown USB setting, which is fatal if USB is enabled. */
     const char *usb_error;
+    bool has_usb_block;
     /* What drivers say of themselves is behind it: agent_config_of_driver(). */
 };
 

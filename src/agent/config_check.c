@@ -198,7 +198,14 @@ static int check_headers(const struct agent_config *c, struct err *err)
     return 0;
 }
 
-static int check_plugins(const struct agent_config *c, struct err *err)
+/* As in Nomad, the plugin's block enables it. A block with a mistyped filter does not. */
+static void enable_usb_by_its_block(struct agent_config *c)
+{
+    if (c->has_usb_block && !agent_config_names(c, "plugin.usb.config.enabled"))
+        c->client.devices.usb.enabled = !c->usb_error;
+}
+
+static int check_plugins(struct agent_config *c, struct err *err)
 {
     size_t n;
     const struct driver *const *all = driver_all(&n);
@@ -207,6 +214,7 @@ static int check_plugins(const struct agent_config *c, struct err *err)
     for (size_t i = 0; i < n; i++)
         if (driver_settings_check(all[i], agent_config_of_driver(c, i), &member, &why) < 0)
             return config_refuse(c, member, err, "%s", why.text);
+    enable_usb_by_its_block(c);
     if (c->usb_error && c->client.devices.usb.enabled)
         return err_set(err, -EINVAL, "%s\nA mistyped filter could offer every USB device to jobs.",
                        c->usb_error);

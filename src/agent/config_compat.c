@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "agent/config_parts.h"
+#include "model/device.h"
 
 const struct setting *setting_by_legacy_option(const char *key)
 {
@@ -54,6 +55,31 @@ int config_apply_legacy(struct arena *a, struct agent_config *c)
     return r;
 }
 
+/* Other settings take sizes such as "8G", but a device attribute needs one of Nomad's units. */
+static int warn_of_short_units(struct arena *a, struct agent_config *c)
+{
+    const struct omap *listed = &c->client.devices.listed;
+    for (size_t i = 0; i < listed->n; i++) {
+        const struct smap *all =
+            &((const struct listed_device *)listed->items[i].value)->attributes;
+        for (const struct skv *given = all->items; given && given < all->items + all->n; given++) {
+            const struct device_attribute v = device_attribute_parse(nonull(given->value));
+            int64_t bytes;
+            if (!device_attribute_is_text(&v) || parse_size(str_of(given->value), &bytes) < 0)
+                continue;
+            const char *text =
+                arena_printf(a,
+                             "client.device \"%s\": the attribute %s = \"%s\" is a text, which "
+                             "constraints cannot "
+                             "compare with a size; use a unit such as \"GiB\" or \"GB\"",
+                             listed->items[i].key, given->key, given->value);
+            if (!text || strs_add(a, &c->warnings, text) < 0)
+                return -ENOMEM;
+        }
+    }
+    return 0;
+}
+
 int config_warn_dependent(struct arena *a, struct agent_config *c)
 {
     const struct {
@@ -76,5 +102,5 @@ int config_warn_dependent(struct arena *a, struct agent_config *c)
         if (!text || strs_add(a, &c->warnings, text) < 0)
             return -ENOMEM;
     }
-    return 0;
+    return warn_of_short_units(a, c);
 }

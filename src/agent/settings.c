@@ -682,7 +682,8 @@ static const struct setting own[] = {
            .min = SECONDS(1)),
     FIXED("plugin.nomad-device-nvidia.*", NULL, other_plugin_setting),
     USB(enabled, "Enabled", FT_BOOL, NULL,
-        "Offer USB devices, which any job can then request (docs/devices.md)"),
+        "Offer USB devices, which any job can then request (docs/devices.md). It is true by "
+        "default if the plugin has a block"),
     USB(included_vendor_ids, "IncludedVendorIDs", FT_STRS, NULL,
         "The only vendors to offer, such as `0x0403`; all if empty"),
     USB(excluded_vendor_ids, "ExcludedVendorIDs", FT_STRS, NULL, "Vendors that are never offered"),

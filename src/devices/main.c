@@ -59,7 +59,7 @@ static void load_nvidia_uvm(void)
     const struct child_spec spec = {.argv =
                                         (const char *[]){"nvidia-modprobe", "-u", "-c", "0", NULL},
                                     .timeout = 20 * NSEC_SEC};
-    if (access("/dev/nvidia-uvm", F_OK) < 0)
+    if (access(NVIDIA_UVM, F_OK) < 0)
         (void)child_run(&spec, NULL, NULL, NULL);
 }
 
@@ -82,6 +82,9 @@ static void report_until_closed(const struct device_settings *settings, bool is_
     for (bool is_open = true; is_open;) {
         struct scan s = {.arena = scan_need(arena_new(0)), .settings = settings, .root = ""};
         cleanup_buf struct buf message = {0};
+        /* The driver may have been loaded since the first attempt. */
+        if (is_nvidia && (!last.arena || last.report.devices.n))
+            load_nvidia_uvm();
         if (is_nvidia)
             scan_nvidia(&s, NVML_LIBRARY, last.report.devices);
         else
@@ -111,9 +114,6 @@ int main(int argc, char **argv)
     if (out < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0 ||
         model_decode(&device_settings_schema, a, &r, &settings) < 0)
         return EXIT_FAILURE;
-    const bool is_nvidia = streq(argv[1], DEVICE_SOURCE_NVIDIA);
-    if (is_nvidia)
-        load_nvidia_uvm();
-    report_until_closed(settings, is_nvidia, out);
+    report_until_closed(settings, streq(argv[1], DEVICE_SOURCE_NVIDIA), out);
     return EXIT_SUCCESS;
 }

@@ -127,7 +127,7 @@ static void add_capability(struct scan *s, struct host_device *d, const char *di
 
 static void add_files(const struct gpu *g, struct host_device *d, struct nvml_device *instance)
 {
-    static const char *const optional[] = {"/dev/nvidia-uvm", "/dev/nvidia-uvm-tools",
+    static const char *const optional[] = {NVIDIA_UVM, "/dev/nvidia-uvm-tools",
                                            "/dev/nvidia-modeset"};
     struct scan *s = g->scan;
     const bool is_mig = instance != g->handle;
@@ -267,6 +267,9 @@ void scan_nvidia(struct scan *s, const char *library, struct objs previous)
         const int code = add_gpu(s, api, i);
         failure = code == NVML_SUCCESS ? failure : code;
     }
+    if (n && access(scan_format(s, "%s" NVIDIA_UVM, s->root), F_OK) < 0)
+        scan_warn(s, NVIDIA_UVM " is missing, so tasks that start now cannot use CUDA; install "
+                                "nvidia-modprobe, or load the module nvidia_uvm");
     if (failure != NVML_SUCCESS)
         keep_failed(s, previous, scan_format(s, "NVML reports: %s", api->error_text(failure)));
 }

@@ -56,6 +56,8 @@ void scan_locate(struct scan *s, struct host_device *d, const char *syspath);
 /* Does the same for the device's first file. */
 void scan_locate_by_file(struct scan *s, struct host_device *d);
 
+#define NVIDIA_UVM "/dev/nvidia-uvm"
+
 enum { FILE_SHARED = 1, FILE_OPTIONAL = 2 };
 /* Adds a device file and returns it. If it is missing, this returns NULL, and the device is
  * unhealthy unless the file is optional. */

@@ -232,7 +232,7 @@ static bool find_missing_device(const struct fit *fit, struct obstacle *o)
 {
     const struct device_ask *ask = find_unmet_ask(fit, NULL, o);
     OBJS_FOR (const struct device_group, g, node_devices(ask ? o->node : NULL)) {
-        if (!device_names_overlap(ask->name, device_group_name(g)))
+        if (!device_label_matches(ask->name, device_group_name(g)))
             continue;
         const struct compiled *refusal = device_ask_refusal(ask, g);
         if (refusal) {

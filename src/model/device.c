@@ -63,10 +63,39 @@ static bool may_be_same(struct str a, struct str b)
     return !a.n || !b.n || str_eq(a, b);
 }
 
-bool device_names_overlap(struct device_name a, struct device_name b)
+static bool may_be_same_name(struct device_name a, struct device_name b)
 {
     return may_be_same(a.vendor, b.vendor) && may_be_same(a.type, b.type) &&
            may_be_same(a.model, b.model);
+}
+
+static struct str id_in_hex(struct str decimal, char ret[5])
+{
+    uint64_t id;
+    if (parse_u64(decimal, &id) < 0 || id > UINT16_MAX || (decimal.n > 1 && decimal.p[0] == '0'))
+        return decimal;
+    snprintf(ret, 5, "%04x", (uint16_t)id);
+    return str_of(ret);
+}
+
+struct device_name device_name_in_hex(struct device_name device, struct device_hex_ids *scratch)
+{
+    if (!str_eqz(device.type, "usb"))
+        return device;
+    return (struct device_name){id_in_hex(device.vendor, scratch->vendor), device.type,
+                                id_in_hex(device.model, scratch->model)};
+}
+
+bool device_label_matches(struct device_name label, struct device_name device)
+{
+    struct device_hex_ids hex;
+    return may_be_same_name(label, device) ||
+           may_be_same_name(label, device_name_in_hex(device, &hex));
+}
+
+bool device_names_overlap(struct device_name a, struct device_name b)
+{
+    return device_label_matches(a, b) || device_label_matches(b, a);
 }
 
 struct device_name device_group_name(const struct device_group *g)

@@ -50,6 +50,14 @@ struct device_name {
     struct str vendor, type, model;
 };
 struct device_name device_name_parse(const char *text);
+/* Returns whether a job's label selects a device. A USB device has decimal IDs in its name, and is
+ * also selected by their four hexadecimal digits, as lsusb prints them. */
+bool device_label_matches(struct device_name label, struct device_name device);
+/* Returns the device's name with hexadecimal IDs, or unchanged if it has none. */
+struct device_hex_ids {
+    char vendor[5], model[5];
+};
+struct device_name device_name_in_hex(struct device_name device, struct device_hex_ids *scratch);
 /* Returns whether one device could have both names. */
 bool device_names_overlap(struct device_name a, struct device_name b);
 struct device_name device_group_name(const struct device_group *g);

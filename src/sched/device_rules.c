@@ -129,11 +129,38 @@ static bool compare_quantities(const struct compiled *c, struct operand l, struc
            (order < 0 ? c->op == COP_LT || c->op == COP_LE : c->op == COP_GT || c->op == COP_GE);
 }
 
+/* A USB ID is compared in hexadecimal if the other side is that spelling of it. */
+static const char *match_spelling(const struct target *t, const struct device_group *g,
+                                  const char *own, const char *other)
+{
+    struct device_hex_ids scratch;
+    if (!other || (t->kind != TGT_DEVICE_VENDOR && t->kind != TGT_DEVICE_MODEL))
+        return own;
+    const struct device_name hex = device_name_in_hex(device_group_name(g), &scratch);
+    return str_eqz(t->kind == TGT_DEVICE_VENDOR ? hex.vendor : hex.model, other) ? other : own;
+}
+
+static bool has_unit(const char *text)
+{
+    return !isempty(device_attribute_parse(text).unit);
+}
+
+/* A text such as "8G" is neither more nor less than a number with a unit. */
+static bool compares_quantities(const struct compiled *c, struct operand l, struct operand r)
+{
+    if (c->op < COP_EQ || c->op > COP_GE || !l.text || !r.text)
+        return false;
+    return l.quantity || r.quantity ||
+           (c->op != COP_EQ && c->op != COP_NE && (has_unit(l.text) || has_unit(r.text)));
+}
+
 static bool rule_holds(const struct compiled *c, const struct device_group *g, const char *ids)
 {
-    const struct operand l = resolve_operand(&c->l, g, ids), r = resolve_operand(&c->r, g, ids);
+    struct operand l = resolve_operand(&c->l, g, ids), r = resolve_operand(&c->r, g, ids);
     struct device_attribute_text left, right;
-    if (c->op >= COP_EQ && c->op <= COP_GE && l.text && r.text && (l.quantity || r.quantity))
+    l.text = match_spelling(&c->l, g, l.text, r.text);
+    r.text = match_spelling(&c->r, g, r.text, l.text);
+    if (compares_quantities(c, l, r))
         return compare_quantities(c, l, r);
     return constraint_check_values(
         c, l.quantity ? device_attribute_format(l.quantity, &left) : l.text,
@@ -174,7 +201,7 @@ const struct compiled *device_ask_refusal(const struct device_ask *ask,
 
 bool device_ask_accepts_group(const struct device_ask *ask, const struct device_group *g)
 {
-    return device_names_overlap(ask->name, device_group_name(g)) && !device_ask_refusal(ask, g);
+    return device_label_matches(ask->name, device_group_name(g)) && !device_ask_refusal(ask, g);
 }
 
 bool device_ask_accepts_id(const struct device_ask *ask, const struct device_group *g,

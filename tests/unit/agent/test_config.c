@@ -936,6 +936,42 @@ static void device_plugins_have_several_names_and_take_hexadecimal_ids(void **st
     assert_non_null(strstr(read_text(a, c, "ports { http = 0x1g }"), "is not a number"));
 }
 
+static const struct agent_config *finish_with(struct arena *a, const char *text)
+{
+    struct agent_config *c = agent_config_new(a);
+    assert_null(read_text(a, c, "data_dir = \"/d\"\nserver { enabled = true }"));
+    assert_null(read_text(a, c, text));
+    assert_int_equal(agent_config_finish(a, c, NULL), 0);
+    return c;
+}
+
+static void the_block_of_the_usb_plugin_enables_it(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    static const struct ikv rows[] = {{"included_vendor_ids = [0x051d]", true},
+                                      {"enabled = false", false},
+                                      {"include_vendor_ids = [0x051d]", false}};
+    assert_false(finish_with(a, "")->client.devices.usb.enabled);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        const char *text = arena_printf(a, "plugin \"usb\" {\nconfig { %s }\n}", rows[i].key);
+        assert_int_equal(finish_with(a, text)->client.devices.usb.enabled, rows[i].value);
+    }
+}
+
+static void device_settings_without_their_effect_are_explained(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    static const struct skv rows[] = {
+        {"plugin \"nvidia-gpu\" { ignored_gpu_ids = [\"GPU-0\"] }",
+         "it belongs in the plugin's config block"},
+        {"client {\ndevice \"a\" {\nname = \"acme/gpu/x\"\npaths = [\"/dev/null\"]\n"
+         "attributes { memory = \"8G\" }\n}\n}",
+         "memory = \"8G\" is a text"}};
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+        assert_non_null(
+            strstr(strs_join(a, &finish_with(a, rows[i].key)->warnings), rows[i].value));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -971,6 +1007,8 @@ int main(void)
         cmocka_unit_test(an_address_that_raft_would_truncate_is_refused),
         cmocka_unit_test(device_plugins_have_several_names_and_take_hexadecimal_ids),
         cmocka_unit_test(an_unknown_usb_setting_is_an_error_if_usb_is_enabled),
+        cmocka_unit_test(the_block_of_the_usb_plugin_enables_it),
+        cmocka_unit_test(device_settings_without_their_effect_are_explained),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -410,6 +410,7 @@ static void nvidia_gpus_have_the_attributes_of_nomads_plugin(void **state)
     assert_int_equal(s->report.warnings.n, 1);
     scan_nvidia(s, stand_in, start_again());
     assert_string_equal(listing(), BOTH_GPUS "\n");
+    assert_non_null(strstr(strs_join(s->arena, &s->report.warnings), "/dev/nvidia-uvm is missing"));
     assert_string_equal(
         attributes(0),
         "cores_clock=1440 MHz;display_state=N/A;driver_version=550.54.15;memory=24576 MiB;"

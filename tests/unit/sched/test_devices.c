@@ -244,6 +244,39 @@ static void a_hopeless_search_ends(void **state)
     assert_string_equal(assigned(w, 1), "");
 }
 
+static void a_usb_device_has_a_decimal_and_a_hexadecimal_name(void **state)
+{
+    static const struct {
+        const char *label, *vendor;
+        bool fits;
+    } rows[] = {{"1309/usb/2", "1309", true},  {"051d/usb/0002", "051d", true},
+                {"051d/usb", "1309", true},    {"usb", "051d", true},
+                {"051d/usb/2", "1309", false}, {"4873/usb", "1309", false},
+                {"1309/usb/2", "0403", false}};
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        WORLD(w, 1, 1);
+        struct device_group *g = add_gpus(w, 0, "2", 1);
+        g->vendor = "1309";
+        g->type = "usb";
+        constrain(w, request_device(w, rows[i].label, 1), "${device.vendor}", "=", rows[i].vendor);
+        assert_string_equal(assigned(w, 1), rows[i].fits ? "2-0" : "");
+    }
+    assert_true(quota_counts_device("1309/usb", "051d/usb/0002"));
+    assert_true(quota_counts_device("051d/usb", "1309/usb/2"));
+}
+
+static void a_text_is_not_ordered_against_a_size(void **state)
+{
+    static const char *const rows[][3] = {
+        {">=", "24 GiB", ""}, {"<", "9 MB", ""}, {"=", "8G", "a-0"}, {"!=", "8 GiB", "a-0"}};
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        WORLD(w, 1, 1);
+        set_attribute(w, add_gpus(w, 0, "a", 1), "memory", "8G");
+        constrain(w, request_device(w, "gpu", 1), "${device.attr.memory}", rows[i][0], rows[i][1]);
+        assert_string_equal(assigned(w, 1), rows[i][2]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -258,6 +291,8 @@ int main(void)
         cmocka_unit_test(a_device_that_vanishes_and_returns_stays_taken),
         cmocka_unit_test(numa_keeps_cores_and_devices_together),
         cmocka_unit_test(a_hopeless_search_ends),
+        cmocka_unit_test(a_usb_device_has_a_decimal_and_a_hexadecimal_name),
+        cmocka_unit_test(a_text_is_not_ordered_against_a_size),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
