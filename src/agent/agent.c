@@ -11,6 +11,7 @@
 
 #include "agent/config_parts.h"
 #include "agent/listen.h"
+#include "agent/nomad_data.h"
 #include "agent/parts.h"
 #include "agent/renewal.h"
 #include "base/address.h"
@@ -464,9 +465,10 @@ int agent_start(uv_loop_t *loop, const struct agent_config *c, struct agent **re
             a->open_address);
     if (agent_watch_entrance(a) < 0)
         return err_set(err, -ENOMEM, "out of memory");
-    if ((r = lock_data_dir(a, err)) < 0 || (r = agent_start_wire(a, err)) < 0 ||
-        (r = agent_start_metrics(a)) < 0 || (r = agent_start_audit(a, err)) < 0 ||
-        (r = agent_audit_calls(a)) < 0 || (r = start_parts(a, err)) < 0)
+    if ((r = nomad_data_check(a->arena, c, err)) < 0 || (r = lock_data_dir(a, err)) < 0 ||
+        (r = agent_start_wire(a, err)) < 0 || (r = agent_start_metrics(a)) < 0 ||
+        (r = agent_start_audit(a, err)) < 0 || (r = agent_audit_calls(a)) < 0 ||
+        (r = start_parts(a, err)) < 0)
         return r;
     if (c->client.enabled && geteuid() != 0)
         log_warn("agent", "not started as root: systemd starts no tasks for it");

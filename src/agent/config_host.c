@@ -145,3 +145,9 @@ const char *config_client_dir(struct arena *a, const struct agent_config *c)
     return isempty(c->client.state_dir) ? arena_printf(a, "%s/client", nonull(c->data_dir))
                                         : c->client.state_dir;
 }
+
+const char *config_alloc_dir(struct arena *a, const struct agent_config *c)
+{
+    return isempty(c->client.alloc_dir) ? arena_printf(a, "%s/alloc", nonull(c->data_dir))
+                                        : c->client.alloc_dir;
+}

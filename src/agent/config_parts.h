@@ -22,6 +22,7 @@ int config_finish_without_tls(struct arena *a, struct agent_config *c, struct er
 /* These return the directories of the server's and the client's state, or NULL if out of memory. */
 const char *config_server_dir(struct arena *a, const struct agent_config *c);
 const char *config_client_dir(struct arena *a, const struct agent_config *c);
+const char *config_alloc_dir(struct arena *a, const struct agent_config *c);
 /* Puts this machine's addresses where the configuration describes them (go-sockaddr). */
 int config_find_addresses(struct arena *a, struct agent_config *c, struct err *err);
 /* Names, addresses and ports that nobody could use; and what this machine does not have. */

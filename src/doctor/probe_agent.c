@@ -5,6 +5,7 @@
 #include "agent/certificate_files.h"
 #include "agent/config_parts.h"
 #include "agent/listen.h"
+#include "agent/nomad_data.h"
 #include "agent/parts.h"
 #include "agent/renewal_policy.h"
 #include "base/child.h"
@@ -108,6 +109,8 @@ void probe_agent(struct doctor_report *r, const char *const *config_paths, struc
     x->agent_pid = probe_service(r, x);
     if (!x->config)
         return;
+    if (nomad_data_check(r->arena, x->config, &err) < 0)
+        doctor_add(r, "migration", DOCTOR_FAILED, "%s", err.text);
     const int n = needed_ports_list(r->arena, x->config, x->ports);
     if (n < 0)
         abort();

@@ -223,6 +223,20 @@ def test_an_upgrade_keeps_what_the_administrator_has_decided(installed):
     wait_until(lambda: agent_is_ready(installed), 60, "the agent's return")
 
 
+def test_it_protects_a_nomad_server_whose_package_it_replaces(installed):
+    """dpkg passes the version of HashiCorp's package as the previous one."""
+    installed.run("sh", "/var/lib/dpkg/info/nomad.postinst", "configure", "2.0.5-1")
+    defaults = [f"/etc/nomad.d/{name}.hcl" for name in ("journal", "local_operators", "users")]
+    installed.run("rm", *defaults)
+    installed.write("/srv/old/server/raft/raft.db", "")
+    installed.write("/srv/old.hcl", 'data_dir = "/srv/old"\nserver {\n enabled = true\n}\n')
+    for command in ("agent", "doctor"):
+        done = installed.run("timeout", "30", "nomad", command, "-config=/srv/old.hcl", check=False)
+        assert "data of a HashiCorp Nomad server" in " ".join((done.stdout + done.stderr).split())
+    assert installed.run("find", "/srv/old", "-type", "f").stdout.count("\n") == 1
+    wait_until(lambda: agent_is_ready(installed), 60, "the agent's return")
+
+
 def test_after_a_reboot_the_job_runs_again_once(installed):
     installed.run("systemctl", "set-default", "multi-user.target")
     installed.restart()

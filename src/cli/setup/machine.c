@@ -5,6 +5,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
+#include "agent/nomad_data.h"
 #include "agent/config_parts.h"
 #include "agent/listen.h"
 #include "base/address.h"
@@ -45,6 +46,9 @@ static int load_machine(struct setup *s)
         return -EINVAL;
     s->server_dir = config_server_dir(c->arena, s->before);
     s->client_dir = config_client_dir(c->arena, s->before);
+    if (!s->is_enrolled && (nomad_data_check_server(c->arena, s->before, &c->err) < 0 ||
+                            nomad_data_check_tasks(c->arena, s->before, &c->err) < 0))
+        return -EEXIST;
     if (!s->is_enrolled)
         return setup_check_standalone(s->before, &c->err);
     if (agent_config_read(c->arena, own, SETUP_CONFIG, &c->err))

@@ -3,6 +3,7 @@ suites = {
   'test_audit.c': 'agent-audit',
   'test_certificates.c': 'agent-certificates',
   'test_config.c': 'agent-config',
+  'test_nomad_data.c': 'agent-nomad-data',
   'test_outputs.c': 'agent-outputs',
   'test_renewal_policy.c': 'agent-renewal-policy',
   'test_token_cache.c': 'agent-token-cache',
