@@ -211,6 +211,17 @@ def test_credentials_are_private_and_follow_their_source(agent, make, name):
     purge(agent, name)
 
 
+def test_a_status_does_not_show_a_rendered_secret(agent):
+    agent.cli("var", "put", "nomad/jobs/quotes", "key=rendered-key")
+    script = f'systemd-notify --ready --status="uses $(cat local/key)"; {SLEEP}'
+    data = '{{ with nomadVar \\"nomad/jobs/quotes\\" }}{{ .key }}{{ end }}'
+    template = f'template {{\n data = "{data}"\n destination = "local/key"\n}}\n'
+    agent.run_job(job("quotes", script, in_task=template + notify()))
+    (alloc,) = agent.wait_allocs("quotes")
+    assert wait_until(lambda: task_state(agent, alloc)["StatusText"]) == "uses *"
+    purge(agent, "quotes")
+
+
 def test_a_credential_without_a_source_fails_the_start(agent):
     script = "ln -s /etc/shadow ../alloc/data/x"
     link = task("link", "raw_exec", script, LIFE % ("prestart", "false"))

@@ -8,6 +8,7 @@
 
 /* The report is polled if the kernel has no inotify watch left. */
 #define POLL_INTERVAL (250 * NSEC_MSEC)
+#define STATUS_RETRY_INTERVAL (5 * NSEC_SEC)
 #define DRAIN_TIMEOUT (30 * NSEC_SEC)
 
 struct readiness {
@@ -26,14 +27,17 @@ static struct readiness *readiness_of(const struct task_runner *tr)
 
 /* ---- following the report ---- */
 
-static void show_status(struct task_runner *tr, struct notify_report *report)
+/* Keeps the previous text, and returns false, while the secrets that it may quote are unknown. */
+static bool show_status(struct task_runner *tr, struct notify_report *report)
 {
     cleanup_buf struct buf text = {0};
-    task_runner_redact(tr, report->status);
+    if (*report->status && !task_runner_redact_output(tr, report->status))
+        return false;
     blank_control_characters(report->status);
     utf8_add_clean(&text, str_of(report->status));
     if (task_status_set_text(&tr->status, text.p))
         task_changed(tr);
+    return true;
 }
 
 static nsec_t ready_deadline(const struct task_runner *tr, const struct notify_report *report)
@@ -93,14 +97,16 @@ static void check_report(void *owner)
     struct readiness *s = readiness_of(tr);
     struct notify_report report = notify_socket_read(&s->socket);
     cleanup_buf struct buf failure = {0};
-    show_status(tr, &report);
+    const bool is_shown = show_status(tr, &report);
     if (s->drain_until && !resume_exit(tr, &report))
         env_timer_start(s->timer, check_report, POLL_INTERVAL / NSEC_MSEC);
     if (s->has_exited || tr->fsm.state != TFS_RUNNING)
         return;
     const nsec_t now = now_mono();
-    const nsec_t next =
-        MIN(ready_deadline(tr, &report), s->socket.watch ? INT64_MAX : now + POLL_INTERVAL);
+    const nsec_t next_poll = !s->socket.watch ? now + POLL_INTERVAL
+                             : is_shown       ? INT64_MAX
+                                              : now + STATUS_RETRY_INTERVAL;
+    const nsec_t next = MIN(ready_deadline(tr, &report), next_poll);
     if (next < INT64_MAX)
         env_timer_start(s->timer, check_report, (uint64_t)(MAX(next - now, 0) / NSEC_MSEC) + 1);
     describe_failure(tr, &report, &failure);
@@ -187,7 +193,7 @@ static int undo_readiness(void *owner, struct err *err unused_arg)
         return 0;
     struct notify_report last = notify_socket_read(&s->socket);
     if (*last.status)
-        show_status(tr, &last);
+        (void)show_status(tr, &last);
     apply_ready(tr, &last);
     tr->keeps_services &= tr->fsm.triggered;
     notify_socket_remove(&s->socket, tr);
