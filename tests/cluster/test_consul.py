@@ -111,6 +111,7 @@ def test_consul_is_not_given_checks_that_reach_more_than_the_task(agent, consul)
     checks = check("http", name="own", path="/to//") + check("tcp", name="port")
     checks += check("http", name="moved", path="/to/http://127.0.0.1:7001/")
     checks += check("tcp", name="direct", port="7001")
+    checks += check("tcp", name="unusable", address_mode="alloc_ipv6")
     run_bridged(agent, "isolated", services=ADDRESSED % ("isolated", "consul", "p", checks))
 
     def reported():
@@ -120,6 +121,7 @@ def test_consul_is_not_given_checks_that_reach_more_than_the_task(agent, consul)
 
     wanted = {"own": ("ttl", "passing", False), "port": ("tcp", "passing", False)}
     wanted |= dict.fromkeys(("moved", "direct"), ("ttl", "critical", True))
+    wanted["unusable"] = ("ttl", "critical", False)
     wait_until(lambda: reported() == wanted, what=f"checks as {wanted}")
     purge(agent, "isolated")
 

@@ -108,7 +108,7 @@ int checks_consul_body(const struct alloc_runner *ar, const struct service_insta
         return -ENOMEM;
     for (const struct check *c = check_first_of_service(ar, is->id); c; c = c->next_of_service) {
         cleanup_buf struct buf id = {0};
-        if (c->problem || to.n_checks == s->checks.n)
+        if (to.n_checks == s->checks.n)
             continue;
         list[to.n_checks++] = (struct consul_check){.id = arena_strdup(a, check_consul_id(c, &id)),
                                                     .check = c->check,

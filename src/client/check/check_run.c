@@ -26,8 +26,8 @@ static bool is_awaited(const struct alloc_runner *ar)
 /* Consul runs its checks on its own schedule, so an awaited result is polled for. */
 void check_schedule(struct check *c, nsec_t now)
 {
-    const bool polls = c->run_by_consul && !c->problem && check_is_enabled(c) &&
-                       c->subject.may_run && is_awaited(c->parent->ar);
+    const bool polls =
+        c->run_by_consul && check_is_enabled(c) && c->subject.may_run && is_awaited(c->parent->ar);
     nsec_t at = ((polls || c->runs_early ? now : MAX(c->due, now)) / TICK + 1) * TICK;
     env_timer_start(c->timer, on_due, (uint64_t)((at - now) / NSEC_MSEC));
 }
@@ -226,7 +226,7 @@ static void on_due(void *user)
         check_schedule(c, now_mono());
         return;
     }
-    if (c->run_by_consul && !c->problem) {
+    if (c->run_by_consul) {
         list_add_tail(&c->parent->all->polling, &c->poll_node); /* For checks_consul_polled(). */
         c->polled_at = now_mono();
         consul_poll_checks(c->parent->all->consul);

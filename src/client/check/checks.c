@@ -259,7 +259,7 @@ static int add_check(struct list_builder *m, const struct service_instance *i,
         check_free(c);
         return r;
     }
-    c->run_by_consul = c->in_consul && check_consul_may_run(c);
+    c->run_by_consul = c->in_consul && !c->problem && check_consul_may_run(c);
     c->subject = c->about ? check_subject_of_task(c->about) : m->group;
     init_state(c, m);
     list_add_tail(&m->list, &c->node);
