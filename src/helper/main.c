@@ -36,7 +36,7 @@ enum source { REQUESTS, SIGNALS, NAME_FILES, FIREWALL, INTERFACES, SOURCES };
 struct helper {
     const char *dir;
     char **argv;
-    struct networks *networks;
+    struct networks *networks; /* NULL while the kernel has no nf_tables. */
     struct list workers;
     struct pollfd sources[SOURCES];
     nsec_t repaired_at, repair_at; /* Both are monotonic. */
@@ -68,12 +68,18 @@ static void send_response(int to, struct helper_response *x, int r, struct err *
 /* Returns the request's allocation if it needs a worker, and otherwise NULL. */
 static const struct uuid *find_plugin_work(const struct helper *h, const struct helper_request *q)
 {
-    if (q->verb != HELPER_ADD && q->verb != HELPER_REMOVE)
+    if (!h->networks || (q->verb != HELPER_ADD && q->verb != HELPER_REMOVE))
         return NULL;
     const struct uuid *alloc = &((const struct helper_network *)q->networks.items[0])->alloc;
     const bool has_plugins = q->plugins || workers_are_busy_with(&h->workers, alloc) ||
                              networks_have_plugins(h->networks, alloc);
     return has_plugins ? alloc : NULL;
+}
+
+/* Memory for secrets and the limits of volumes work without networks, so the helper runs on. */
+static int open_networks(struct helper *h, struct err *err)
+{
+    return h->networks ? 0 : networks_new(h->dir, &h->networks, err);
 }
 
 static void handle_request(struct helper *h, struct str bytes, int passed_fd, int to)
@@ -101,7 +107,7 @@ static void handle_request(struct helper *h, struct str bytes, int passed_fd, in
     else if (r == 0)
         r = q->verb == HELPER_LIMIT_VOLUME ? volume_limit(q->volume, &x->used, &err)
             : q->directories.n             ? tmpfs_handle_request(q, &err)
-                                           : networks_handle(h->networks, q, a, x, &err);
+                                           : open_networks(h, &err) ?: networks_handle(h->networks, q, a, x, &err);
     send_response(to, x, r, &err);
     if (is_worker)
         _exit(0);
@@ -183,11 +189,11 @@ static void run_repair(struct helper *h)
 {
     struct err err = {0};
     (void)discard_notifications(h->sources[FIREWALL].fd);
-    if (discard_notifications(h->sources[INTERFACES].fd))
+    if (discard_notifications(h->sources[INTERFACES].fd) && h->networks)
         networks_check_links(h->networks);
     name_mounts_update(h->dir, h->sources[NAME_FILES].fd);
     (void)workers_reap(&h->workers);
-    const int r = networks_repair(h->networks, &h->workers, &err);
+    const int r = open_networks(h, &err) ?: networks_repair(h->networks, &h->workers, &err);
     log_new_error(h, r, &err);
     h->repaired_at = now_mono();
     h->repair_at = h->repaired_at + (r > 0 ? REPAIR_PAUSE : REPAIR_PERIOD);
@@ -270,10 +276,6 @@ int main(int argc, char **argv)
         log_error("helper", "no socket: nomad-helper.socket starts this program");
         return 1;
     }
-    if (networks_new(h.dir, &h.networks, &err) < 0) {
-        log_error("helper", "%s", err.text);
-        return 1;
-    }
     open_sources(&h);
     char *buffer = malloc(HELPER_MESSAGE_MAX);
     while (buffer && await_request(&h)) {
@@ -281,9 +283,9 @@ int main(int argc, char **argv)
         if (from >= 0)
             serve_connection(&h, from, buffer);
     }
-    if (is_uninstalled())
+    if (is_uninstalled() && open_networks(&h, &err) == 0)
         log_new_error(&h, networks_uninstall(h.networks, &err), &err);
-    else
+    else if (h.networks)
         networks_suspend(h.networks);
     free(buffer);
     networks_free(h.networks);

@@ -36,7 +36,9 @@ int networks_new(const char *run_dir, struct networks **ret, struct err *err)
     snprintf(n->dir, sizeof(n->dir), "%s/" HELPER_NAMESPACES, run_dir);
     n->epoch = (uint64_t)now_mono();
     n->host = nl_socket_alloc();
-    int r = n->host && nl_connect(n->host, NETLINK_ROUTE) == 0 ? nft_new(&n->nft, err) : -EIO;
+    int r = n->host && nl_connect(n->host, NETLINK_ROUTE) == 0
+                ? nft_new(&n->nft, err)
+                : err_set(err, -EIO, "cannot open a netlink socket");
     if (r < 0) {
         networks_free(n);
         return r;

@@ -333,12 +333,13 @@ int nft_new(struct nft **ret, struct err *err)
         return -ENOMEM;
     /* A state value from another process must not match this one's. */
     n->state = (uint64_t)now_mono();
-    n->ctx = nft_ctx_new(NFT_CTX_DEFAULT);
     n->sock = nl_socket_alloc();
     n->changes = nl_socket_alloc();
-    if (!n->ctx || !n->sock || !n->changes || nl_connect(n->changes, NETLINK_NETFILTER) < 0 ||
+    /* libnftables ends the process if it cannot open its socket, so ours come first. */
+    if (!n->sock || !n->changes || nl_connect(n->changes, NETLINK_NETFILTER) < 0 ||
         nl_socket_set_nonblocking(n->changes) < 0 || nl_connect(n->sock, NETLINK_NETFILTER) < 0 ||
-        nft_ctx_buffer_output(n->ctx) || nft_ctx_buffer_error(n->ctx)) {
+        !(n->ctx = nft_ctx_new(NFT_CTX_DEFAULT)) || nft_ctx_buffer_output(n->ctx) ||
+        nft_ctx_buffer_error(n->ctx)) {
         nft_free(n);
         return err_set(err, -EOPNOTSUPP, "this kernel has no nf_tables");
     }

@@ -234,6 +234,20 @@ def test_a_missing_limit_is_added_at_the_next_start(agent):
     purge(agent, "again")
 
 
+def test_they_are_in_memory_without_nf_tables(agent):
+    """A helper that may not open netlink sockets sees what a kernel without them shows."""
+    host, path = agent.host, "/run/systemd/system/nomad-helper.service.d/test.conf"
+    host.write(path, "[Service]\nRestrictAddressFamilies=\nRestrictAddressFamilies=AF_UNIX\n")
+    host.run("sh", "-ec", "systemctl daemon-reload; systemctl restart nomad-helper")
+    agent.run_job(job("plain", KIND_OF_DISK))
+    (alloc,) = agent.wait_allocs("plain")
+    kind = wait_until(lambda: host.read(alloc_path(agent, alloc, "alloc/kind")), what="the task")
+    assert kind.startswith("tmpfs")
+    assert host.unit("nomad-helper", "ActiveState") == {"ActiveState": "active"}
+    purge(agent, "plain")
+    host.run("sh", "-ec", f"rm {path}; systemctl daemon-reload; systemctl restart nomad-helper")
+
+
 def test_without_the_helper_they_are_on_disk(agent):
     """The last test here: this host has none from now on. One warning tells of it, not each task."""
     host, warning = agent.host, "the secrets of tasks are on disk"
