@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "base/vec.h"
+#include "base/write.h"
 #include "cli/node_names.h"
 #include "cli/verbs.h"
 #include "rpc/messages_stub.h"
@@ -22,11 +23,12 @@ struct capture {
     struct buf index; /* The paths written so far, for index.json. */
     nsec_t duration, interval;
     const char *export_query; /* The query that selects past logs, or NULL. */
+    size_t failed_writes;
 };
 
 /* ---- files ---- */
 
-static void write_file(const struct capture *k, const char *path, struct str text)
+static int write_file(const struct capture *k, const char *path, struct str text)
 {
     const char *whole = arena_printf(k->c->arena, "%s/%s", k->dir, path);
     for (char *p = strchr(whole + strlen(k->dir) + 1, '/'); p; p = strchr(p + 1, '/')) {
@@ -35,13 +37,14 @@ static void write_file(const struct capture *k, const char *path, struct str tex
         *p = '/';
     }
     cleanup_fd int fd = open(whole, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0 || write(fd, text.p, text.n) != (ssize_t)text.n)
-        fprintf(stderr, "%s: %s\n", whole, strerror(errno));
+    const int r = fd < 0 ? -errno : write_all(fd, text);
+    return r < 0 ? fail(k->c, "%s: %s", whole, strerror(-r)) : 0;
 }
 
-static void write_entry(const struct capture *k, const char *path, struct str text)
+static int write_entry(const struct capture *k, const char *path, struct str text)
 {
     struct archive_entry *e = archive_entry_new();
+    int r = 0;
     archive_entry_set_pathname(e, path);
     archive_entry_set_size(e, (la_int64_t)text.n);
     archive_entry_set_filetype(e, AE_IFREG);
@@ -49,18 +52,16 @@ static void write_entry(const struct capture *k, const char *path, struct str te
     archive_entry_set_mtime(e, time(NULL), 0);
     if (archive_write_header(k->tar, e) != ARCHIVE_OK ||
         archive_write_data(k->tar, text.p, text.n) != (la_ssize_t)text.n)
-        fprintf(stderr, "%s: %s\n", path, archive_error_string(k->tar));
+        r = fail(k->c, "%s: %s", path, archive_error_string(k->tar) ?: "write error");
     archive_entry_free(e);
+    return r;
 }
 
 static void save_file(struct capture *k, const char *path, struct str text)
 {
     const char *whole = arena_printf(k->c->arena, "%s/%s", k->name, path);
     buf_printf(&k->index, "%s\"%s\"", k->index.n ? "," : "", path);
-    if (k->dir)
-        write_file(k, whole, text);
-    else
-        write_entry(k, whole, text);
+    k->failed_writes += (k->dir ? write_file(k, whole, text) : write_entry(k, whole, text)) != 0;
 }
 
 /* Saves the response to a GET request, or the error message if the request fails. */
@@ -317,8 +318,11 @@ static int run_debug(struct cli *c)
         const char *index = arena_printf(c->arena, "[%s]\n", nonull(k.index.p));
         save_file(&k, "index.json", str_of(index));
     }
-    if (k.tar && archive_write_free(k.tar) != ARCHIVE_OK && r == 0)
-        r = fail(c, "Error creating archive: %s", file);
+    if (r == 0 && k.tar && archive_write_close(k.tar) != ARCHIVE_OK)
+        r = fail(c, "Error creating archive: %s: %s", file, nonull(archive_error_string(k.tar)));
+    if (r == 0 && k.failed_writes)
+        r = fail(c, "The capture is incomplete: %zu files could not be written", k.failed_writes);
+    archive_write_free(k.tar);
     buf_free(&k.index);
     if (r == 0)
         say(k.dir ? "Created debug directory: %s/%s" : "Created debug archive: %s",

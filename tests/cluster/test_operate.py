@@ -153,6 +153,9 @@ def test_a_debug_archive_has_state_and_logs(agent):
     files = agent.host.run("sh", "-c", "cd /run/debug/* && find . -type f").stdout.split()
     assert {"./nomad/0000/jobs.json", "./nomad/0001/nodes.json", "./cluster/agent-self.json"} <= set(files)
     assert len([f for f in files if f.endswith("monitor.log")]) == 2
+    agent.host.run("sh", "-ec", "mkdir /run/full; mount -t tmpfs -o size=4k none /run/full")
+    full = agent.cli("operator", "debug", "-duration=100ms", "-output=/run/full", check=False)
+    assert full.returncode == 1 and "No space left on device" in full.stderr
 
 
 def test_a_purged_node_is_gone_and_one_that_lives_comes_back(agent):
