@@ -279,10 +279,10 @@ static void send_query(struct migration *m, struct rpc_call *call, client_call_c
 {
     const struct client_env *env = m->ar->ctx.env;
     m->call = call;
-    if (call && env->calls->send(env->client, call, cb, m))
-        return;
-    m->call = NULL;
-    wait_and_retry(m, "out of memory");
+    if (call)
+        env->calls->send(env->client, call, cb, m);
+    else
+        wait_and_retry(m, "out of memory");
 }
 
 /* The token for the direct predecessor is stored under this allocation's ID, and that for an

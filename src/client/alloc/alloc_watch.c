@@ -56,10 +56,10 @@ static void send_query(struct alloc_watch *w, struct rpc_call *call, client_call
 {
     const struct client_env *env = w->ar->ctx.env;
     w->call = call;
-    if (call && env->calls->send(env->client, call, cb, w))
-        return;
-    w->call = NULL;
-    retry_query(w, "out of memory");
+    if (call)
+        env->calls->send(env->client, call, cb, w);
+    else
+        retry_query(w, "out of memory");
 }
 
 /* The scheduler normally marks the allocations of such a node as lost, but it may be paused or

@@ -48,13 +48,10 @@ static struct rpc_call *new_call(struct csi_feed *f, const char *method)
     return call;
 }
 
-/* Returns the call, or NULL if it could not be sent. */
 static struct rpc_call *send_call(struct csi_feed *f, struct rpc_call *call, client_call_cb cb)
 {
-    if (f->manager->env->calls->send(f->manager->env->client, call, cb, f))
-        return call;
-    back_off(f, "out of memory");
-    return NULL;
+    f->manager->env->calls->send(f->manager->env->client, call, cb, f);
+    return call;
 }
 
 /* --- the list --- */

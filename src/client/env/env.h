@@ -39,10 +39,9 @@ typedef void (*client_call_cb)(struct client *c, struct rpc_call *call, void *us
 struct client_call_ops {
     /* Creates a call, whose arguments the caller fills in before sending it. */
     struct rpc_call *(*create)(struct client *c, const char *method);
-    /* Sends a call and takes ownership of it, also on failure. `cb` runs later, never before this
-     * returns, and the call is freed after it. Returns false if memory is short, in which case `cb`
-     * is not called. */
-    bool (*send)(struct client *c, struct rpc_call *call, client_call_cb cb, void *user);
+    /* Sends a call and takes ownership of it. `cb` runs later, never before this returns, and the
+     * call is freed after it. Every failure is reported to `cb`. */
+    void (*send)(struct client *c, struct rpc_call *call, client_call_cb cb, void *user);
     void (*abandon)(struct rpc_call *call); /* Abandons a call that has been sent. */
 };
 

@@ -33,7 +33,6 @@ static void deliver(void *arg)
         p->cb(c, p->call, p->user);
     }
     rpc_call_free(p->call);
-    free(p);
 }
 
 /* Perhaps on another thread, perhaps inside rpc_invoke(): always take the way over the loop. */
@@ -47,24 +46,19 @@ static void on_done(struct rpc_call *call)
 struct rpc_call *client_call_new(struct client *c, const char *method)
 {
     struct rpc_call *call = rpc_call_new(c->rpc, method);
-    if (!call)
-        return NULL;
+    if (!call || !(call->ctx = arena_new_of(call->arena, struct pending)))
+        return rpc_call_free(call);
     struct rpc_common *common = rpc_common_of(call);
     common->region = arena_strdup(call->arena, c->env.config.region); /* outlives the client */
     common->auth_token = arena_strdup(call->arena, credentials_to_call(c->credentials));
     return call;
 }
 
-bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
+void client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
 {
-    struct pending *p = calloc(1, sizeof(*p));
-    if (!p) {
-        rpc_call_free(call);
-        return false;
-    }
+    struct pending *p = call->ctx;
     *p = (struct pending){.c = c, .rpc = c->rpc, .call = call, .cb = cb, .user = user};
     list_add_tail(&c->calls->pending, &p->node);
-    call->ctx = p;
     call->done = on_done;
     client_route_sent(c, call);
     /* Thousands of watches can be due at once, and the server may be in this process. */
@@ -72,7 +66,6 @@ bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb
         rpc_invoke_later(c->rpc, call);
     else
         rpc_invoke(c->rpc, call);
-    return true;
 }
 
 void client_call_drop(struct rpc_call *call)

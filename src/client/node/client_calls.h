@@ -11,10 +11,9 @@ bool client_calls_new(struct client *c);
 /* Creates a call of a method such as "Node.Register", with the node's region and credentials filled
  * in. Returns NULL on failure. Free a call that is never sent with rpc_call_free(). */
 struct rpc_call *client_call_new(struct client *c, const char *method);
-/* Sends a call and takes ownership of it, also on failure. `cb` runs on the event loop, never
- * before this returns, and the call is freed after it. Returns false if memory is short, in which
- * case `cb` is not called. */
-bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user);
+/* Sends a call and takes ownership of it. `cb` runs on the event loop, never before this returns,
+ * and the call is freed after it. Every failure is reported to `cb`. */
+void client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user);
 /* Cancels all calls in flight, as client_call_drop() does. */
 void client_calls_drop(struct client *c);
 /* Cancels a call that has been sent. Its callback does not run, and the call frees itself. */

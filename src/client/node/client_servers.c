@@ -58,9 +58,8 @@ static void retry_heartbeat(struct client *c)
 
 static void call_servers(struct client *c, struct rpc_call *call, client_call_cb cb)
 {
-    c->servers->in_flight = client_call_send(c, call, cb, NULL);
-    if (!c->servers->in_flight)
-        retry_heartbeat(c);
+    c->servers->in_flight = true;
+    client_call_send(c, call, cb, NULL);
 }
 
 /* A leaving node must not register again, because that would count as a new start. */

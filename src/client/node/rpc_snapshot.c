@@ -126,8 +126,7 @@ static bool request_confirmation(struct sender *s)
     args->c.auth_token = arena_strdup(check->arena, s->token);
     args->id = s->volume;
     args->node_id = s->env->node_id;
-    if (!client_call_send(s->env->client, check, on_confirmation, s))
-        return false;
+    client_call_send(s->env->client, check, on_confirmation, s);
     s->work.waits = true;
     list_add_tail(&s->env->works, &s->work.node);
     return true;

@@ -103,17 +103,12 @@ static void send_batch(struct batch *b)
 {
     const struct client_env *env = b->registry->allocs->env;
     struct registry *r = b->registry;
-    struct registration *members[SENDING_MAX]; /* A call that cannot be sent frees the batch. */
-    const size_t n = b->members.n;
-    for (size_t i = 0; i < n; i++)
-        members[i] = b->members.items[i];
-    if (!n)
+    if (b->members.n) {
+        env->calls->send(env->client, b->call, response_cb, b);
+    } else {
         rpc_call_free(b->call);
-    else if (env->calls->send(env->client, b->call, response_cb, b))
-        return;
-    r->calls--;
-    for (size_t i = 0; i < n; i++)
-        finish_registration(members[i], strerror(ENOMEM), false);
+        r->calls--;
+    }
 }
 
 static struct batch *batch_new(struct registration *g, const char *method)

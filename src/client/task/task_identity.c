@@ -94,8 +94,9 @@ static int request_signatures(struct credential *c, enum lease_action action unu
         rpc_call_free(call);
         return -ENOMEM;
     }
-    c->call = env->calls->send(env->client, call, response_cb, c) ? call : NULL;
-    return c->call ? 0 : -ENOMEM;
+    c->call = call;
+    env->calls->send(env->client, call, response_cb, c);
+    return 0;
 }
 
 static void cancel_request(struct credential *c)

@@ -213,11 +213,9 @@ static void send_query(void *user)
     const struct watches *all = w->all;
     struct rpc_call *call = all->calls->create(all->c, w->key.method);
     if (call && fill_query(w, call)) {
-        if (all->calls->send(all->c, call, on_response, w)) {
-            w->call = call;
-            return;
-        }
-        call = NULL;
+        w->call = call;
+        all->calls->send(all->c, call, on_response, w);
+        return;
     }
     rpc_call_free(call);
     w->slot = slot_release(w->slot);

@@ -53,7 +53,7 @@ static void response_cb(struct rpc_call *call)
     free(p);
 }
 
-bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
+void client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
 {
     struct pending *p = malloc(sizeof(*p));
     *p = (struct pending){.b = box_current(), .c = c, .call = call, .cb = cb, .user = user};
@@ -61,7 +61,6 @@ bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb
     call->ctx = p;
     call->done = response_cb;
     p->b->ops->send(p->b, call);
-    return true;
 }
 
 /* NULL stands for all calls. */

@@ -48,12 +48,11 @@ struct rpc_call *client_call_new(struct client *c, const char *method)
     return call;
 }
 
-bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
+void client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
 {
     assert_null(w.call); /* two could arrive in either order */
     w.call = call;
     w.answered = cb;
-    return true;
 }
 
 int csi_manager_fill_node(const struct csi_manager *m, struct arena *a, struct node *n)

@@ -52,12 +52,11 @@ static struct rpc_call *begin_call(struct client *c, const char *method)
     return call;
 }
 
-static bool send_call(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
+static void send_call(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
 {
     assert_true(w.n_pending < ARRAY_LEN(w.pending));
     w.pending[w.n_pending++] = (struct request){call, cb, user};
     w.requests++;
-    return true;
 }
 
 /* The servers apply the oldest request only if the code is 0. */

@@ -71,11 +71,10 @@ struct rpc_call *client_call_new(struct client *c, const char *method)
     return &w.call;
 }
 
-bool client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
+void client_call_send(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
 {
     w.answered = cb;
     w.user = user;
-    return true;
 }
 
 struct rpc_call *rpc_call_free(struct rpc_call *call)

@@ -28,14 +28,13 @@ static struct rpc_call *begin(struct client *x, const char *method)
     return rpc_call_new(x->rpc, method);
 }
 
-static bool sent(struct client *x, struct rpc_call *call, client_call_cb cb, void *user)
+static void sent(struct client *x, struct rpc_call *call, client_call_cb cb, void *user)
 {
     assert_null(x->call);
     x->call = call;
     x->cb = cb;
     x->user = user;
     x->asked++;
-    return true;
 }
 
 static void drop(struct rpc_call *call)

@@ -23,7 +23,7 @@ static struct rpc_call *begin_call(struct client *c, const char *method)
     return call;
 }
 
-static bool send_call(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
+static void send_call(struct client *c, struct rpc_call *call, client_call_cb cb, void *user)
 {
     const struct rpc_common *common = call->args;
     assert_null(w.call);
@@ -34,7 +34,6 @@ static bool send_call(struct client *c, struct rpc_call *call, client_call_cb cb
     w.call_ends_at = w.clock.now + common->max_query_time;
     w.queries++;
     w.blocking_queries += common->min_query_index != 0;
-    return true;
 }
 
 static void drop_call(struct rpc_call *call)
