@@ -6,6 +6,7 @@
 #include "base/percent.h"
 #include "cli/internal.h"
 #include "cli/plain_http.h"
+#include "net/proxy.h"
 #include "net/system_ca.h"
 
 static size_t on_body(char *p, size_t size, size_t n, void *ctx)

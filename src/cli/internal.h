@@ -218,9 +218,6 @@ int api_no_answer(struct cli *c, void *h, int r, const char *method, const char 
 int api_no_plain_answer(struct cli *c, int error, const char *method, const char *path);
 /* The error of an answer that is none (strange, as above) or has a status that says so. */
 int api_unexpected(struct cli *c, long status, const char *strange, const char *text);
-/* proxy.c. "": none. env: getenv(). */
-typedef char *(*proxy_env_fn)(const char *name);
-const char *proxy_for(const char *address, proxy_env_fn env);
 /* For api_stream. ctx: NULL, or the file to write to. */
 bool to_stdout(void *ctx, const char *p, size_t n);
 bool to_buf(void *ctx, const char *p, size_t n); /* Appends to the struct buf in `ctx`. */

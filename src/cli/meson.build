@@ -12,7 +12,7 @@ cli_lib = static_library(
   'lookup.c', 'main.c', 'metrics.c', 'monitor.c', 'objects.c', 'named_verbs.c', 'connection_error.c', 'node_drain.c',
   'node_identity.c', 'node_meta.c', 'node_names.c',
   'node_orphans.c', 'node_status.c', 'node_verbs.c', 'operator_debug.c', 'service_status.c', 'service_verbs.c', 'operator_metrics.c',
-  'operator_verbs.c', 'other_verbs.c', 'out.c', 'terminal.c', 'pagination.c', 'plan_diff.c', 'proxy.c', 'quota_verbs.c', 'raft_verbs.c',
+  'operator_verbs.c', 'other_verbs.c', 'out.c', 'terminal.c', 'pagination.c', 'plan_diff.c', 'quota_verbs.c', 'raft_verbs.c',
   'root_key_verbs.c', 'snapshot_verbs.c', 'spec.c', 'system_verbs.c', 'tls_verbs.c', 'var.c', 'var_lock.c', 'var_put.c', 'var_verbs.c', 'volume_claim.c', 'volume_snapshot.c', 'volume_spec.c', 'volume_status.c', 'volume_verbs.c', 'watch.c', 'web.c',
   get_option('websocket') ? 'websocket.c' : 'no_websocket.c',
   'client_state.c', 'dump.c', 'monitor_export.c', 'raft_dump.c', 'stored_files.c',

@@ -2,6 +2,7 @@
 /* What the command line prints, without a server. */
 #include "cli/internal.h"
 #include "model/diff.h"
+#include "net/proxy.h"
 #include "tests/unit/cmocka_all.h"
 
 static void tables_align_by_characters_and_name_empty_cells(void **state)

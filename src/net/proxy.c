@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Selects the HTTP proxy for an address from the environment. It follows Go's rules rather than
- * libcurl's: uppercase HTTP_PROXY is honored, and loopback addresses are never proxied. */
+#include "net/proxy.h"
+
 #include <arpa/inet.h>
+#include <stdio.h>
 #include <strings.h>
 
-#include "cli/internal.h"
+#include "base/str.h"
 
 struct host {
     struct str name, port;
@@ -46,13 +47,19 @@ static struct host read_host(struct str s)
     return h;
 }
 
+static bool ends_in(struct str name, struct str domain)
+{
+    return name.n >= domain.n && strncasecmp(name.p + name.n - domain.n, domain.p, domain.n) == 0;
+}
+
 static bool is_loopback(const struct host *h)
 {
     static const unsigned char one[16] = {[15] = 1};
-    return h->family == AF_INET    ? h->ip[0] == 127
-           : h->family == AF_INET6 ? memcmp(h->ip, one, sizeof(one)) == 0
-                                   : h->name.n == strlen("localhost") &&
-                                         strncasecmp(h->name.p, "localhost", h->name.n) == 0;
+    return h->family == AF_INET ? h->ip[0] == 127
+           : h->family == AF_INET6
+               ? memcmp(h->ip, one, sizeof(one)) == 0
+               : ends_in(h->name, str_of(".localhost")) ||
+                     (h->name.n == strlen("localhost") && ends_in(h->name, str_of("localhost")));
 }
 
 static bool in_network(const struct host *h, struct str net)
@@ -61,7 +68,8 @@ static bool in_network(const struct host *h, struct str net)
     unsigned char ip[16];
     uint64_t bits;
     if (!slash || parse_u64(str_n(slash + 1, (size_t)(net.p + net.n - slash) - 1), &bits) < 0 ||
-        read_ip(str_n(net.p, (size_t)(slash - net.p)), ip) != h->family || bits > 128)
+        read_ip(str_n(net.p, (size_t)(slash - net.p)), ip) != h->family ||
+        bits > (h->family == AF_INET ? 32 : 128))
         return false;
     for (size_t i = 0; i < bits; i++)
         if (((ip[i / 8] ^ h->ip[i / 8]) >> (7 - i % 8)) & 1)
@@ -69,14 +77,9 @@ static bool in_network(const struct host *h, struct str net)
     return true;
 }
 
-static bool ends_in(struct str name, struct str domain)
-{
-    return name.n >= domain.n && strncasecmp(name.p + name.n - domain.n, domain.p, domain.n) == 0;
-}
-
 /* Matches one entry of no_proxy: "*", an IP address or network, "x.org" (with its subdomains) or
  * ".x.org" (subdomains only). A port may follow. */
-static bool matches_no_proxy(const struct host *h, struct str word)
+static bool matches_no_proxy(const struct host *h, struct str word, bool dot_includes_domain)
 {
     if (str_eqz(word, "*"))
         return true;
@@ -89,6 +92,9 @@ static bool matches_no_proxy(const struct host *h, struct str word)
         return w.family == h->family && memcmp(w.ip, h->ip, w.family == AF_INET ? 4 : 16) == 0;
     if (str_has_prefix(w.name, "*."))
         w.name = str_n(w.name.p + 1, w.name.n - 1);
+    else if (dot_includes_domain && str_has_prefix(w.name, "."))
+        w.name = str_n(w.name.p + 1, w.name.n - 1);
+    w.name.n -= str_has_suffix(w.name, ".");
     if (!w.name.n || !ends_in(h->name, w.name))
         return false;
     return *w.name.p == '.' || h->name.n == w.name.n || h->name.p[h->name.n - w.name.n - 1] == '.';
@@ -100,26 +106,32 @@ static const char *read_env(proxy_env_fn env, const char *upper, const char *low
     return isempty(v) ? nonull(env(lower)) : v;
 }
 
-const char *proxy_for(const char *address, proxy_env_fn env)
+const char *proxy_select(const struct proxy_settings *settings, const char *url)
 {
-    bool tls = has_prefix(address, "https://");
-    if (!tls && !has_prefix(address, "http://"))
+    const bool tls = has_prefix(url, "https://");
+    if (!tls && !has_prefix(url, "http://"))
         return "";
-    address += strlen(tls ? "https://" : "http://");
-    struct host h = read_host(str_n(address, strcspn(address, "/?#")));
+    url += strlen(tls ? "https://" : "http://");
+    const char *at = memrchr(url, '@', strcspn(url, "/?#")), *host = at ? at + 1 : url;
+    struct host h = read_host(str_n(host, strcspn(host, "/?#")));
+    h.name.n -= str_has_suffix(h.name, ".");
     if (!h.port.n)
         h.port = str_of(tls ? "443" : "80");
     if (is_loopback(&h))
         return "";
-    for (const char *p = read_env(env, "NO_PROXY", "no_proxy"); *p; p += *p == ',') {
-        p += strspn(p, " ");
-        size_t n = strcspn(p, ","), end = n;
-        while (end && p[end - 1] == ' ')
-            end--;
-        if (end && matches_no_proxy(&h, str_n(p, end)))
+    for (const char *p = nonull(settings->no_proxy); *(p += strspn(p, ", \t"));) {
+        const struct str word = str_n(p, strcspn(p, ", \t"));
+        if (matches_no_proxy(&h, word, settings->dot_includes_domain))
             return "";
-        p += n;
+        p += word.n;
     }
-    return tls ? read_env(env, "HTTPS_PROXY", "https_proxy")
-               : read_env(env, "HTTP_PROXY", "http_proxy");
+    return nonull(tls ? settings->https : settings->http);
+}
+
+const char *proxy_for(const char *url, proxy_env_fn env)
+{
+    const struct proxy_settings settings = {.http = read_env(env, "HTTP_PROXY", "http_proxy"),
+                                            .https = read_env(env, "HTTPS_PROXY", "https_proxy"),
+                                            .no_proxy = read_env(env, "NO_PROXY", "no_proxy")};
+    return proxy_select(&settings, url);
 }
