@@ -84,6 +84,18 @@ void ca_directory_use(const char *path, CURL *h)
         curl_easy_setopt(h, CURLOPT_CAPATH, path);
 }
 
+static CURLcode optional_directory_context_cb(CURL *h, void *ctx, void *path)
+{
+    (void)directory_context_cb(h, ctx, path);
+    return CURLE_OK;
+}
+
+void ca_directory_add(const char *path, CURL *h)
+{
+    if (curl_easy_setopt(h, CURLOPT_SSL_CTX_FUNCTION, optional_directory_context_cb) == CURLE_OK)
+        curl_easy_setopt(h, CURLOPT_SSL_CTX_DATA, path);
+}
+
 static CURLcode pem_context_cb(CURL *h unused_arg, void *ctx, void *pem)
 {
     BIO *text = BIO_new_mem_buf(pem, -1);

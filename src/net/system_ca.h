@@ -23,6 +23,8 @@ CURLcode system_ca_context_cb(CURL *h, void *ctx, void *user);
 /* Makes the handle trust the PEM files below the directory, whatever their names. They are read for
  * each new connection. `path` must outlive the handle's transfers. */
 void ca_directory_use(const char *path, CURL *h);
+/* Works like ca_directory_use(), but the directory need not contain a certificate. */
+void ca_directory_add(const char *path, CURL *h);
 /* Makes the handle trust only the certificates in `pem`, which must outlive its transfers. Returns
  * 0, -ENOMEM, or -EOPNOTSUPP if libcurl does not use OpenSSL. */
 int ca_pem_use(const char *pem, CURL *h);

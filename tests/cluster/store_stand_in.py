@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Stands in for Artifactory and Nexus, and for an S3 store that does what MinIO would not.
 
-It runs on a throwaway host, with a certificate's path without ".crt" and an archive as arguments.
+It runs on a throwaway host, with an archive and two certificates without ".crt" as arguments.
 Redirects lead to STORAGE_PORT, which refuses every request that carries a credential."""
 
 import base64
@@ -13,6 +13,7 @@ import sys
 import threading
 
 STORE_PORT, STORAGE_PORT = 8130, 8131
+PRIVATE_PORT, UPGRADE_PORT = 8132, 8133
 TOKEN, PASSWORD = "repository-token", "repository pass:word"
 LOGINS = [f"Bearer {TOKEN}", "Basic " + base64.b64encode(f"deploy:{PASSWORD}".encode()).decode()]
 LISTINGS = {
@@ -58,6 +59,18 @@ class Repository(Handler):
             self.redirect()
 
 
+class Upgrade(Handler):
+    def do_GET(self):
+        self.respond(301, headers={"Location": f"https://127.0.0.1:{PRIVATE_PORT}{self.path}"})
+
+
+class Private(Handler):
+    """Its certificate is not in the system's bundle. The response is the request's credential."""
+
+    def do_GET(self):
+        self.respond(200, self.headers.get("Authorization", "anonymous").encode())
+
+
 class Store(Handler):
     """The bucket's name selects the behaviour."""
 
@@ -90,13 +103,20 @@ class Store(Handler):
         self.respond(200, f"<ListBucketResult>{xml}</ListBucketResult>".encode())
 
 
-def main(certificate, archive):
-    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    tls.load_cert_chain(f"{certificate}.crt", f"{certificate}.key")
-    for port, handler in [(443, Repository), (STORE_PORT, Store), (STORAGE_PORT, Storage)]:
+def main(archive, certificate, private_certificate):
+    servers = [
+        (443, Repository, certificate),
+        (PRIVATE_PORT, Private, private_certificate),
+        (UPGRADE_PORT, Upgrade, None),
+        (STORE_PORT, Store, None),
+        (STORAGE_PORT, Storage, None),
+    ]
+    for port, handler, prefix in servers:
         server = http.server.ThreadingHTTPServer(("127.0.0.1", port), handler)
         server.archive = pathlib.Path(archive).read_bytes()
-        if port == 443:
+        if prefix:
+            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            tls.load_cert_chain(f"{prefix}.crt", f"{prefix}.key")
             server.socket = tls.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, daemon=True).start()
     threading.Event().wait()

@@ -64,9 +64,12 @@ def agent(host):
     host.run("sh", "-c", "cat /srv/repo.crt >>/etc/ssl/certs/ca-certificates.crt")
     host.run("sh", "-c", "echo 127.0.0.1 repo.example.com >>/etc/hosts")
     put(host, "/srv/billing.tgz", tar(PROGRAM))
-    host.start_unit("stand-in", "python3", stand_in.__file__, "/srv/repo", "/srv/billing.tgz")
+    make_certificate(host, "/srv/private")
+    arguments = ["/srv/billing.tgz", "/srv/repo", "/srv/private"]
+    host.start_unit("stand-in", "python3", stand_in.__file__, *arguments)
     one = cluster.Agent(host, args=[], config=config(LIMITS))
     one.properties.append(f"Environment=AWS_ACCESS_KEY_ID={KEY_ID} AWS_SECRET_ACCESS_KEY={SECRET}")
+    one.properties.append("Environment=SSL_CERT_FILE=/srv/private.crt")
     ready(one.start())
     wait_until(lambda: host.http("GET", "/", port=stand_in.STORAGE_PORT), what="the stand-in")
     return one
@@ -230,6 +233,30 @@ def test_the_manuals_repository_example_runs_as_printed(agent):
         assert_no_secret(agent.host.read(log) + str(agent.get(f"/v1/allocation/{alloc['ID']}")))
         purge(agent, "billing")
     assert_no_secret(agent.host.journal())
+
+
+def test_the_agents_ca_and_netrc_reach_only_the_jobs_that_the_manual_names(agent):
+    source = f"https://127.0.0.1:{stand_in.PRIVATE_PORT}/who"
+    assert "certificate" in download(agent, artifact(source, {}))
+    agent.host.write("/root/.netrc", f"machine {source.split('/')[2]} login me password pw\n")
+    agent.stop()
+    agent.config = config('set_environment_variables = "SSL_CERT_FILE"')
+    ready(agent.start())
+    assert download(agent, artifact(source, {})) == {"who": "Basic bWU6cHc="}
+    plain = f"http://127.0.0.1:{stand_in.UPGRADE_PORT}/who"
+    assert download(agent, artifact(plain, {}, 'headers { Authorization = "a" }')) == {"who": "a"}
+
+    agent.put("/v1/namespace/tenant", {"Name": "tenant"})
+    blocks = artifact(source, {})
+    text = job("who", "grep anonymous local/who", kind="batch", in_group=NO_RETRY, in_task=blocks)
+    parsed = agent.put("/v1/jobs/parse", {"JobHCL": text}) | {"Namespace": "tenant"}
+    agent.put("/v1/jobs?namespace=tenant", {"Job": parsed})
+
+    def ended():
+        allocs = agent.get("/v1/job/who/allocations?namespace=tenant")
+        return [a["ClientStatus"] for a in allocs if a["ClientStatus"] in ("complete", "failed")]
+
+    assert wait_until(ended, what="the end of the tenant's job") == ["complete"]
 
 
 def test_the_operator_can_pass_the_agents_key(agent, store):

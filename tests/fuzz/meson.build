@@ -10,6 +10,7 @@ fuzzers = {
   'clock': [base],
   'constraint': [model],
   'cni': [helper],
+  'download': [fetch],
   'consul': [consul],
   'csi': [csi],
   'docker': [docker],

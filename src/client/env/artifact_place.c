@@ -65,6 +65,8 @@ static int copy_file(int from, const char *name, const struct stat *st, int to, 
         return in;
     cleanup_fd int out = openat(to, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     int r = out < 0 ? -errno : fetch_copy_file(in, out, err);
+    if (r == 0 && futimens(out, (const struct timespec[]){st->st_atim, st->st_mtim}) < 0)
+        r = -errno;
     return r < 0 ? r : set_mode_and_owner(out, st);
 }
 

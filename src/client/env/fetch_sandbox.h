@@ -12,6 +12,8 @@
 #define FETCH_SANDBOX_PROGRAM "/.fetch/nomad"
 #define FETCH_SANDBOX_TARGET "/.fetch/target"
 #define FETCH_SANDBOX_CONTENT "/.fetch/content"
+/* This directory has the certificates from SSL_CERT_FILE and SSL_CERT_DIR, if there are any. */
+#define FETCH_SANDBOX_CA_DIR "/.fetch/ca"
 
 struct client_config;
 

@@ -106,6 +106,7 @@ static int encode_input(struct fetch_unit *u, const struct fetch_unit_spec *spec
                              .keep_input = true};
     u->caps = sandbox.caps;
     request.target = FETCH_SANDBOX_TARGET;
+    request.extra_ca_dir = FETCH_SANDBOX_CA_DIR;
     if (spec->content)
         request.local = FETCH_SANDBOX_CONTENT;
     r = launch_encode(&l, b, err);

@@ -59,6 +59,9 @@ struct fetch_spec {
      * host's network. */
     const char *scope;
     struct s3_source s3;
+    /* The agent's "user:password" for `url` and for `digest_url` (client/fetch/netrc.h). */
+    const char *login, *digest_login;
+    const char *extra_ca_dir; /* The certificates below it are trusted beside the system's. */
 };
 extern const struct schema fetch_spec_schema;
 

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/hex.h"
+#include "base/text.h"
 #include "client/fetch/parts.h"
 #include "model/checksum.h"
 
@@ -31,52 +32,81 @@ int fetch_digest_parse(struct arena *a, const char *text, struct fetch_spec *s, 
 
 /* ---- files of checksums ---- */
 
-static bool is_name(struct str s, const char *name)
+/* Removes the last component from a path, and returns it. It skips "." and empty components. */
+static struct str take_last_component(struct str *path)
 {
-    const char *slash = memrchr(s.p, '/', s.n);
-    return str_eqz(slash ? str_n(slash + 1, s.n - (size_t)(slash + 1 - s.p)) : s, name);
+    while (path->n) {
+        const char *slash = memrchr(path->p, '/', path->n), *from = slash ? slash + 1 : path->p;
+        const struct str last = str_n(from, (size_t)(path->p + path->n - from));
+        path->n = slash ? (size_t)(slash - path->p) : 0;
+        if (last.n && !str_eqz(last, "."))
+            return last;
+    }
+    return str_of("");
+}
+
+/* Says how well a name in a list fits a file, or returns 0 if it does not. The path relative to the
+ * list is best. Otherwise each common component at the end counts, and a name without any other
+ * directory breaks a tie. */
+static size_t rank_name(struct str name, struct str path, struct str list_dir)
+{
+    size_t common = 0;
+    for (struct str part; (part = take_last_component(&name)).n; common++)
+        if (!str_eq(part, take_last_component(&path)))
+            return 2 * common;
+    return common == 0 ? 0 : str_eq(path, list_dir) ? SIZE_MAX : 2 * common + 1;
 }
 
 /* "SHA256 (name) = hex" */
-static const char *bsd_line(struct str line, const char *name, struct str *ret_hex)
+static const char *bsd_line(struct str line, struct str *ret_name, struct str *ret_hex)
 {
     const char *open = memchr(line.p, '(', line.n), *close = memrchr(line.p, ')', line.n);
-    if (!open || !close || close < open || strncmp(close, ") = ", 4) != 0 ||
-        !is_name(str_n(open + 1, (size_t)(close - open) - 1), name))
+    if (!open || !close || close < open || strncmp(close, ") = ", 4) != 0)
         return NULL;
+    *ret_name = str_n(open + 1, (size_t)(close - open) - 1);
     return checksum_type_at(str_n(close + 4, line.n - (size_t)(close + 4 - line.p)), ret_hex);
 }
 
-/* "hex  name", "hex *name" */
-static const char *gnu_line(struct str line, const char *name, struct str *ret_hex)
+/* "hex  name", "hex *name", "hex ?name" */
+static const char *gnu_line(struct str line, struct str *ret_name, struct str *ret_hex)
 {
     const char *type = checksum_type_at(line, ret_hex);
     size_t at = type ? ret_hex->n : line.n;
     while (at < line.n && strchr(" \t", line.p[at]))
         at++;
-    at += at < line.n && line.p[at] == '*';
-    return is_name(str_n(line.p + at, line.n - at), name) ? type : NULL;
+    at += at < line.n && strchr("*?", line.p[at]);
+    *ret_name = text_trim_right(str_n(line.p + at, line.n - at));
+    return type;
 }
 
-int fetch_digest_find(struct arena *a, const char *text, const char *name, struct fetch_spec *s,
+int fetch_digest_find(struct arena *a, const char *text, const char *path, struct fetch_spec *s,
                       struct err *err)
 {
-    struct str hex;
+    struct str hex, name, file = str_of(path), list_dir = str_of(fetch_path_of(a, s->digest_url));
     const char *type;
-    for (const char *p = text; *(p += strspn(p, "\r\n"));) {
-        struct str line = str_n(p, strcspn(p, "\r\n"));
-        type = gnu_line(line, name, &hex);
+    size_t best = 0;
+    if (!list_dir.p)
+        return -ENOMEM;
+    (void)take_last_component(&list_dir);
+    for (const char *p = text; *(p += strspn(p, " \t\r\n"));) {
+        const struct str line = str_n(p, strcspn(p, "\r\n"));
+        type = gnu_line(line, &name, &hex);
         if (!type)
-            type = bsd_line(line, name, &hex);
-        if (type)
-            return take(a, type, hex, s);
+            type = bsd_line(line, &name, &hex);
+        const size_t rank = type ? rank_name(name, file, list_dir) : 0;
+        if (rank > best && take(a, type, hex, s) < 0)
+            return -ENOMEM;
+        best = MAX(best, rank);
         p += line.n;
     }
+    if (best)
+        return 0;
     const char *only = text + strspn(text, " \t\r\n");
     type = checksum_type_at(str_of(only), &hex);
     if (type && !only[hex.n + strspn(only + hex.n, " \t\r\n")])
         return take(a, type, hex, s);
-    return err_set(err, -ENOENT, "%s has no checksum for \"%s\"", s->digest_url, name);
+    name = take_last_component(&file);
+    return err_set(err, -ENOENT, "%s has no checksum for \"%.*s\"", s->digest_url, STR_ARG(name));
 }
 
 /* ---- the check ---- */
@@ -116,4 +146,12 @@ int fetch_digest_check(int fd, const char *type, const char *want, struct err *e
         return r;
     return err_set(err, -EBADMSG, "checksums did not match for %s: expected %s, got %s", type, want,
                    hex);
+}
+
+int fetch_check_server_digest(int fd, const struct server_digest *digest, struct err *err)
+{
+    const int r = fetch_digest_check(fd, digest->type, digest->hex, err);
+    if (r == -EBADMSG)
+        return err_wrap(err, r, "the download contradicts the server's X-Checksum header");
+    return r == -EOPNOTSUPP ? 0 : r;
 }

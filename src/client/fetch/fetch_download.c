@@ -1,51 +1,63 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Over HTTP. A connection that breaks is taken up again where it was, if the server says that the
- * content is still the same. */
-#include <curl/curl.h>
+/* Downloads a file over HTTP, with redirects, retries and resumption. fetch_response.h decides what
+ * each response means, and this file carries the decisions out. */
 #include <errno.h>
 #include <stdio.h>
-#include <strings.h>
 #include <sys/statvfs.h>
 #include <time.h>
 
 #include "base/retry.h"
 #include "base/write.h"
+#include "client/fetch/fetch_request.h"
 #include "client/fetch/pack.h"
-#include "client/fetch/s3.h"
-#include "net/curl_protocols.h"
-#include "net/system_ca.h"
 
 #define PROGRESS_STEP (INT64_C(1) << 20)
 #define STALL_SECONDS 60L
 /* A stream's sender is silent while it reads again what it has sent. It is at least this fast. */
 #define SKIPPED_PER_SECOND (INT64_C(1) << 20)
 #define FIRST_TRIES 3
+#define REDIRECTS_MAX 10
+#define RESTARTS_MAX 10
+#define RETRY_AFTER_MAX NSEC_HOUR
 #define HEADERS_MAX_MIB 1 /* libcurl keeps all headers and trailers in memory. */
 #define HEADER_OVERHEAD 100
-#define S3_ERROR_MAX (64 << 10)
+#define ERROR_BODY_MAX (64 << 10)
 
+/* An attempt returns 0 if the file is whole, a negative errno, or one of these. */
+enum { AGAIN_AT_ONCE = 1, FOLLOW_REDIRECT };
+
+/* The state of a whole download. */
 struct transfer {
     const struct fetch_spec *spec;
     const char *url;
+    const char *agent_login;
     int fd;
-    bool streams; /* into a pipe: nothing comes twice */
+    bool streams; /* The descriptor is a pipe, so each byte is written once. */
     fetch_progress_cb progress;
     void *user;
-    CURL *curl;
-    size_t header_bytes;
-    int64_t done, told;
-    nsec_t last_byte_at; /* This is monotonic time, or 0 before the first byte. */
-    int64_t from;        /* where this answer began */
-    char version[256];   /* ETag or date of what `done` bytes are there of; "": cannot be resumed */
-    char fresh[256];     /* the same of the answer that is coming in */
-    bool begun;          /* its body */
-    bool has_stalled;    /* on_progress() has ended the response. */
-    char reason[ERR_TEXT_MAX / 2]; /* The beginning of a stream's error response. */
-    int failure;                   /* ours, beside curl's */
-    struct err *err;
     struct s3_session *s3; /* It is NULL for other sources. */
-    struct buf *s3_error;  /* The body of the store's error response. */
-    bool is_signed;
+    struct err *err;
+    CURL *curl;
+    nsec_t deadline;     /* This is monotonic time, or 0 for no limit. */
+    nsec_t last_byte_at; /* This is monotonic time, or 0 before the first byte. */
+    nsec_t retry_after;  /* The last response has requested this pause. */
+    struct partial_file file;
+    char *resource; /* The result of fetch_url_resource() for the source of `file`. */
+    int64_t reported, restarts, mismatches;
+};
+
+/* The state of one request and its response. */
+struct exchange {
+    struct transfer *t;
+    struct request_facts facts;
+    const char *resource;
+    struct response_head *head;
+    size_t header_bytes;
+    bool is_judged, takes_body, has_stalled;
+    struct response_verdict verdict;
+    int64_t position;      /* The offset in the file of the body's next byte. */
+    struct buf error_body; /* The beginning of a body that is not a part of the file. */
+    int failure;           /* A callback has ended the response with this error. */
 };
 
 int fetch_need_space(int fd, uint64_t bytes, struct err *err)
@@ -59,199 +71,136 @@ int fetch_need_space(int fd, uint64_t bytes, struct err *err)
                    size_text((uint64_t)v.f_bavail * v.f_frsize, have));
 }
 
-/* ---- what comes in ---- */
+/* ---- receiving a response ---- */
+
+static int check_size(const struct transfer *t, int64_t size)
+{
+    char most[24];
+    return t->spec->max_download > 0 && size > t->spec->max_download
+               ? err_set(t->err, -EFBIG, "it is larger than %s",
+                         size_text((uint64_t)t->spec->max_download, most))
+               : 0;
+}
+
+static int begin_body(struct exchange *x)
+{
+    struct transfer *t = x->t;
+    if (x->verdict.action == RESPONSE_REPLACE) {
+        t->restarts += t->file.size > 0;
+        t->reported = 0;
+        free(t->resource);
+        if (!(t->resource = strdup(x->resource)))
+            return -ENOMEM;
+    }
+    partial_begin_body(&t->file, &x->facts, x->head, &x->verdict);
+    x->position = x->verdict.offset;
+    if (ftruncate(t->fd, t->file.size) < 0 || lseek(t->fd, x->position, SEEK_SET) < 0)
+        return err_errno(t->err, -errno, "cannot store it");
+    const int r = check_size(t, t->file.total);
+    return r == 0 && t->file.total > t->file.size
+               ? fetch_need_space(t->fd, (uint64_t)(t->file.total - t->file.size), t->err)
+               : r;
+}
+
+/* Each response of a stream continues the previous one, because its URL has the offset. */
+static void judge_head(struct exchange *x)
+{
+    struct transfer *t = x->t;
+    x->facts.now = now_wall();
+    x->verdict = response_judge(&t->file, &x->facts, x->head);
+    x->is_judged = true;
+    x->takes_body = x->verdict.action == RESPONSE_REPLACE || x->verdict.action == RESPONSE_APPEND;
+    if (x->takes_body && t->streams)
+        x->position = t->file.size;
+    else if (x->takes_body)
+        x->failure = begin_body(x);
+}
 
 static size_t on_header(char *p, size_t size, size_t n, void *user)
 {
-    struct transfer *t = user;
-    struct str line = str_n(p, size * n);
-    /* A weak ETag promises the same meaning, not the same bytes. */
-    static const struct {
-        const char *name;
-        size_t len;
-    } validators[] = {{"etag: \"", 6}, {"last-modified: ", 15}};
-    t->header_bytes += line.n + HEADER_OVERHEAD;
-    if (t->header_bytes > HEADERS_MAX_MIB << 20) {
-        t->failure =
-            err_set(t->err, -EREMOTEIO, "the response headers are too large (the limit is %d MiB)",
-                    HEADERS_MAX_MIB);
-        return 0;
-    }
-    if (line.n > 5 && strncasecmp(p, "HTTP/", 5) == 0)
-        t->fresh[0] = 0; /* of the next answer, after a redirection */
-    for (size_t i = 0; i < ARRAY_LEN(validators); i++) {
-        const char *name = validators[i].name;
-        if (line.n <= strlen(name) || strncasecmp(p, name, strlen(name)) != 0)
-            continue;
-        if (i == 1 && t->fresh[0] == '"')
-            continue;
-        struct str value = str_n(p + validators[i].len, line.n - validators[i].len);
-        snprintf(t->fresh, sizeof(t->fresh), "%.*s", (int)value.n, value.p);
-        t->fresh[strcspn(t->fresh, "\r\n")] = 0;
-    }
-    return line.n;
-}
-
-static int fail(struct transfer *t, int code)
-{
-    t->failure = code;
-    return code;
-}
-
-/* The first bytes of a body: from the start, or the rest of what is there? */
-static int begin_body(struct transfer *t)
-{
-    long status = 0;
-    curl_off_t length = -1;
-    curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &status);
-    curl_easy_getinfo(t->curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
-    t->begun = true;
-    if (t->streams) {
-        t->from = t->done;
-        return 0;
-    }
-    if (status != 206)
-        t->done = t->told = 0;
-    t->from = t->done;
-    snprintf(t->version, sizeof(t->version), "%s", t->fresh);
-    if (ftruncate(t->fd, t->done) < 0 || lseek(t->fd, t->done, SEEK_SET) < 0)
-        return fail(t, -errno);
-    if (length > 0 && t->spec->max_download > 0 && t->done + length > t->spec->max_download)
-        return fail(t, -EFBIG);
-    return length > 0 ? fail(t, fetch_need_space(t->fd, (uint64_t)length, t->err)) : 0;
-}
-
-/* Returns true for an error response whose body is read for the reason. */
-static bool is_refusal(const struct transfer *t)
-{
-    long status = 0;
-    curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &status);
-    return t->s3 ? status >= 300 : t->streams && status >= 400;
-}
-
-/* Returns less than `n` once the buffer is full, which ends the response. */
-static size_t add_to_reason(struct transfer *t, const char *p, size_t n)
-{
-    if (t->s3) {
-        buf_add(t->s3_error, p, n);
-        return t->s3_error->failed ? 0 : n;
-    }
-    const size_t used = strlen(t->reason);
-    snprintf(t->reason + used, sizeof(t->reason) - used, "%.*s", (int)n, p);
-    return strlen(t->reason) - used;
+    struct exchange *x = user;
+    x->header_bytes += size * n + HEADER_OVERHEAD;
+    if (x->header_bytes > HEADERS_MAX_MIB << 20)
+        x->failure =
+            err_set(x->t->err, -EREMOTEIO,
+                    "the response headers are too large (the limit is %d MiB)", HEADERS_MAX_MIB);
+    response_add_line(x->head, str_n(p, size * n));
+    if (x->failure == 0 && x->head->is_complete && !x->is_judged)
+        judge_head(x);
+    return x->failure < 0 ? 0 : size * n;
 }
 
 static size_t on_data(char *p, size_t size, size_t n, void *user)
 {
-    struct transfer *t = user;
-    size_t left = size * n;
-    if (is_refusal(t))
-        return add_to_reason(t, p, left);
-    if (!t->begun && begin_body(t) < 0)
-        return 0;
-    if (t->spec->max_download > 0 && t->done + (int64_t)left > t->spec->max_download) {
-        t->failure = -EFBIG;
-        return 0;
+    struct exchange *x = user;
+    struct transfer *t = x->t;
+    const struct str data = str_n(p, size * n);
+    if (!x->takes_body) {
+        buf_add_str(&x->error_body, data);
+        return x->error_body.failed ? 0 : data.n;
     }
-    const int r = write_all(t->fd, str_n(p, left));
-    if (r < 0) {
-        t->failure = r;
+    x->position += (int64_t)data.n;
+    if (!t->streams && x->verdict.end >= 0 && x->position > x->verdict.end)
         return 0;
-    }
-    t->done += (int64_t)left;
+    x->failure = check_size(t, x->position);
+    if (x->failure == 0 && (x->failure = write_all(t->fd, data)) < 0)
+        err_errno(t->err, x->failure, "cannot store it");
     t->last_byte_at = now_mono();
-    return left;
+    return x->failure < 0 ? 0 : data.n;
 }
 
-static int on_progress(void *user, curl_off_t total, curl_off_t now unused_arg,
+static int on_progress(void *user, curl_off_t total unused_arg, curl_off_t now,
                        curl_off_t ul unused_arg, curl_off_t ut unused_arg)
 {
-    struct transfer *t = user;
+    struct exchange *x = user;
+    struct transfer *t = x->t;
     /* libcurl's own limit includes the time that the sender may need before its first byte. */
-    if (t->streams && t->begun && now_mono() - t->last_byte_at > STALL_SECONDS * NSEC_SEC) {
-        t->has_stalled = true;
+    if (t->streams && x->takes_body && now > 0 &&
+        now_mono() - t->last_byte_at > STALL_SECONDS * NSEC_SEC) {
+        x->has_stalled = true;
         return 1;
     }
-    if (t->progress && t->done - t->told >= PROGRESS_STEP) {
-        t->told = t->done;
-        t->progress(t->user, t->done, total > 0 ? t->from + total : 0);
+    if (t->progress && x->position - t->reported >= PROGRESS_STEP) {
+        t->reported = x->position;
+        t->progress(t->user, x->position, MAX(t->file.total, (int64_t)0));
     }
     return 0;
 }
 
-/* ---- the request ---- */
-
-static struct curl_slist *add_header(struct curl_slist *list, const char *key, const char *value)
+static CURLcode perform_request(struct exchange *x)
 {
-    cleanup_buf struct buf b = {0};
-    buf_printf(&b, "%s: %s", key, nonull(value));
-    /* A line break would smuggle in a header of its own. */
-    return b.failed || strpbrk(b.p, "\r\n") ? list : curl_slist_append(list, b.p);
-}
-
-/* PEM of this agent. */
-static void identify(CURL *c, const struct fetch_spec *s)
-{
-    struct curl_blob cert = {(void *)nonull(s->cert), strlen(nonull(s->cert)), CURL_BLOB_COPY},
-                     key = {(void *)nonull(s->key), strlen(nonull(s->key)), CURL_BLOB_COPY};
-    if (cert.len && key.len) {
-        curl_easy_setopt(c, CURLOPT_SSLCERT_BLOB, &cert);
-        curl_easy_setopt(c, CURLOPT_SSLKEY_BLOB, &key);
-    }
-}
-
-static int sign_request(struct transfer *t, struct curl_slist **headers)
-{
-    cleanup_arena struct arena *a = arena_new(0);
-    struct smap added = {0};
-    int r = a ? s3_sign(t->s3, a, t->url, &added) : -ENOMEM;
-    if (r < 0)
-        return err_errno(t->err, r, "cannot sign the request");
-    for (size_t i = 0; i < added.n; i++)
-        *headers = add_header(*headers, added.items[i].key, added.items[i].value);
-    return 0;
-}
-
-/* S3 stores may ignore If-Range, and would then send the rest of a newer object. */
-static const char *resume_condition(const struct transfer *t)
-{
-    return !t->s3 ? "If-Range" : t->version[0] == '"' ? "If-Match" : "If-Unmodified-Since";
-}
-
-static void configure(CURL *c, struct transfer *t, struct curl_slist *headers)
-{
-    curl_easy_setopt(c, CURLOPT_URL, t->url);
-    identify(c, t->spec);
-    curl_protocols_http_only(c);
-    /* libcurl would send the header with the session token to any host. */
-    curl_easy_setopt(c, CURLOPT_FOLLOWLOCATION, t->is_signed ? 0L : 1L);
-    curl_easy_setopt(c, CURLOPT_MAXREDIRS, t->spec->moved.n ? 0L : 10L); /* No agent redirects. */
-    curl_easy_setopt(c, CURLOPT_FAILONERROR, t->streams || t->s3 ? 0L : 1L);
-    curl_easy_setopt(c, CURLOPT_CONNECTTIMEOUT, 30L);
-    curl_easy_setopt(c, CURLOPT_TCP_KEEPALIVE, 1L);
+    const struct transfer *t = x->t;
+    CURL *c = t->curl;
     curl_easy_setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L);
     curl_easy_setopt(c, CURLOPT_LOW_SPEED_TIME,
-                     STALL_SECONDS + (t->streams ? (long)(t->done / SKIPPED_PER_SECOND) : 0));
-    curl_easy_setopt(c, CURLOPT_USERAGENT, "nomad-artifact-fetch");
-    curl_easy_setopt(c, CURLOPT_HTTPHEADER, headers);
-    curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
+                     STALL_SECONDS + (t->streams ? (long)(t->file.size / SKIPPED_PER_SECOND) : 0));
     curl_easy_setopt(c, CURLOPT_HEADERFUNCTION, on_header);
-    curl_easy_setopt(c, CURLOPT_HEADERDATA, t);
+    curl_easy_setopt(c, CURLOPT_HEADERDATA, x);
     curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, on_data);
-    curl_easy_setopt(c, CURLOPT_WRITEDATA, t);
+    curl_easy_setopt(c, CURLOPT_WRITEDATA, x);
     curl_easy_setopt(c, CURLOPT_NOPROGRESS, 0L);
     curl_easy_setopt(c, CURLOPT_XFERINFOFUNCTION, on_progress);
-    curl_easy_setopt(c, CURLOPT_XFERINFODATA, t);
-    if (t->spec->insecure) {
-        curl_easy_setopt(c, CURLOPT_SSL_VERIFYPEER, 0L);
-        curl_easy_setopt(c, CURLOPT_SSL_VERIFYHOST, 0L);
-    }
+    curl_easy_setopt(c, CURLOPT_XFERINFODATA, x);
+    if (t->deadline)
+        curl_easy_setopt(c, CURLOPT_TIMEOUT_MS,
+                         (long)(MAX(t->deadline - now_mono(), NSEC_MSEC) / NSEC_MSEC + 1));
+    const CURLcode code = curl_easy_perform(c);
+    curl_easy_setopt(c, CURLOPT_NOPROGRESS, 1L); /* The handle outlives the exchange. */
+    return x->has_stalled ? CURLE_OPERATION_TIMEDOUT : code;
 }
 
-/* Worth another try: nobody answered, or the server says it is its fault. */
-static bool is_passing(CURLcode code, long status)
+/* ---- the result of a response ---- */
+
+static int explain_transport(const struct transfer *t, CURLcode code)
 {
+    long proxy_status = 0;
+    curl_easy_getinfo(t->curl, CURLINFO_HTTP_CONNECTCODE, &proxy_status);
+    if (proxy_status >= 300)
+        return err_set(t->err, -EHOSTUNREACH, "bad response code: %ld from the proxy",
+                       proxy_status);
     switch (code) {
+    case CURLE_OK:
+        return err_set(t->err, -EHOSTUNREACH, "the response is incomplete");
     case CURLE_COULDNT_RESOLVE_HOST:
     case CURLE_COULDNT_RESOLVE_PROXY:
     case CURLE_COULDNT_CONNECT:
@@ -262,200 +211,269 @@ static bool is_passing(CURLcode code, long status)
     case CURLE_PARTIAL_FILE:
     case CURLE_HTTP2:
     case CURLE_HTTP2_STREAM:
-        return true;
-    case CURLE_HTTP_RETURNED_ERROR:
-        return status >= 500 || status == 408 || status == 429;
+        return err_set(t->err, -EHOSTUNREACH, "%s", curl_easy_strerror(code));
     default:
-        return false;
+        return err_set(t->err, -EREMOTEIO, "%s", curl_easy_strerror(code));
     }
 }
 
-static int explain_s3(const struct transfer *t, int error, long status)
+static int explain_verdict(const struct exchange *x, struct arena *a, bool is_signed)
 {
-    cleanup_arena struct arena *a = arena_new(0);
-    const char *text = a ? s3_error_text(a, buf_str(t->s3_error), &t->s3->credentials) : NULL;
-    return err_set(t->err, error, "bad response code: %ld%s%s%s%s", status, text ? " (" : "",
-                   nonull(text), text ? ")" : "",
-                   status == 403 && !t->is_signed ? " for a request without credentials" : "");
-}
-
-static int explain(CURLcode code, const struct transfer *t)
-{
-    long status = 0;
-    char most[24];
-    curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &status);
-    if (t->failure == -EFBIG)
-        return err_set(t->err, -EFBIG, "it is larger than %s",
-                       size_text((uint64_t)t->spec->max_download, most));
-    if (t->failure < 0)
-        return isempty(t->err->text) ? err_errno(t->err, t->failure, "cannot store it")
-                                     : t->failure;
+    const struct transfer *t = x->t;
+    const int status = x->head->status;
+    const int r = x->verdict.action == RESPONSE_RETRY ? -EHOSTUNREACH : -EREMOTEIO;
+    if (x->verdict.reason)
+        return err_set(t->err, r, "%s", x->verdict.reason);
     /* The other node chooses the address, so no other response is shown. */
-    if (has_prefix(t->reason, PACK_FAILURE))
-        return err_set(t->err, -EREMOTEIO, "%s", t->reason);
-    int r = is_passing(code, status) ? -EHOSTUNREACH : -EREMOTEIO;
-    if (code == CURLE_HTTP_RETURNED_ERROR)
-        return t->s3 ? explain_s3(t, r, status)
-                     : err_set(t->err, r, "bad response code: %ld", status);
-    return err_set(t->err, r, "%s", curl_easy_strerror(code));
+    if (t->streams && has_prefix(x->error_body.p, PACK_FAILURE))
+        return err_set(t->err, -EREMOTEIO, "%.*s", ERR_TEXT_MAX / 2, x->error_body.p);
+    const char *text =
+        t->s3 ? s3_error_text(a, buf_str(&x->error_body), &t->s3->credentials) : NULL;
+    return err_set(t->err, r, "bad response code: %d%s%s%s%s", status, text ? " (" : "",
+                   nonull(text), text ? ")" : "",
+                   t->s3 && status == 403 && !is_signed ? " for a request without credentials"
+                                                        : "");
 }
 
-/* The download starts again if no byte was missing, or if the S3 object has been replaced. */
-static bool cannot_resume(const struct transfer *t)
+static int restart_download(struct transfer *t, const char *reason)
 {
-    long status = 0;
-    curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &status);
-    return (status == 416 || (t->s3 && status == 412)) && t->done > 0;
+    t->file = PARTIAL_FILE_EMPTY;
+    t->restarts++;
+    return err_set(t->err, AGAIN_AT_ONCE, "%s", reason);
 }
 
-static int try_once(struct transfer *t, nsec_t left)
+/* The job's own checksum overrules the server's. The digest of an encoded body may be that of its
+ * decoded content, and is then left to fetch_decode_body(). */
+static int verify_server_digest(struct transfer *t)
 {
-    struct curl_slist *headers = NULL, *to = NULL;
-    char range[32], url[4096];
-    if (t->s3) {
-        curl_easy_reset(t->s3->curl);
-        buf_reset(t->s3_error);
+    struct server_digest *digest = &t->file.version.digest;
+    int r = 0;
+    if (digest->type && !fetch_has_checksum(t->spec) && !fetch_header(t->spec, "Range"))
+        r = fetch_check_server_digest(t->fd, digest, t->err);
+    if (r == 0)
+        *digest = (struct server_digest){0};
+    if (r != -EBADMSG)
+        return r;
+    if (t->file.version.coding != CODING_IDENTITY && !t->s3)
+        return 0;
+    t->file = PARTIAL_FILE_EMPTY;
+    return ++t->mismatches < t->spec->tries ? -EHOSTUNREACH : r;
+}
+
+static int finish_body(struct exchange *x, CURLcode code)
+{
+    struct transfer *t = x->t;
+    if (t->streams) {
+        t->file.size = x->position;
+        return code == CURLE_OK ? 0 : explain_transport(t, code);
     }
-    t->curl = t->s3 ? t->s3->curl : curl_easy_init();
-    if (!t->curl)
-        return -ENOMEM;
-    t->begun = t->has_stalled = false;
-    t->header_bytes = 0;
-    t->err->text[0] = t->reason[0] = 0;
-    for (size_t i = 0; i < t->spec->headers.n; i++)
-        headers =
-            add_header(headers, t->spec->headers.items[i].key, t->spec->headers.items[i].value);
-    if (t->done > 0 && t->version[0] && !t->streams) {
-        snprintf(range, sizeof(range), "%lld-", (long long)t->done);
-        curl_easy_setopt(t->curl, CURLOPT_RANGE, range);
-        headers = add_header(headers, resume_condition(t), t->version);
+    switch (partial_end_body(&t->file, x->head, &x->verdict, x->position, code == CURLE_OK)) {
+    case BODY_COMPLETES:
+        return verify_server_digest(t);
+    case BODY_CONTINUES:
+        return err_set(t->err, AGAIN_AT_ONCE, "the server does not send the whole file");
+    case BODY_INVALID:
+        return restart_download(t, "the length of the response contradicts its headers");
+    default:
+        return explain_transport(t, code);
     }
-    if (t->is_signed)
-        t->failure = sign_request(t, &headers);
-    configure(t->curl, t, headers);
-    if (t->failure == 0 && !isempty(t->spec->ca))
-        t->failure = ca_pem_use(t->spec->ca, t->curl);
-    if (!isempty(t->spec->connect_to)) {
-        to = curl_slist_append(NULL, t->spec->connect_to);
-        curl_easy_setopt(t->curl, CURLOPT_CONNECT_TO, to);
-    }
-    if (t->streams && t->done > 0) {
-        snprintf(url, sizeof(url), "%s%coffset=%lld", t->url, strchr(t->url, '?') ? '&' : '?',
-                 (long long)t->done);
-        curl_easy_setopt(t->curl, CURLOPT_URL, url);
-    }
-    if (left > 0)
-        curl_easy_setopt(t->curl, CURLOPT_TIMEOUT_MS, (long)(left / NSEC_MSEC + 1));
-    CURLcode code = t->failure < 0 ? CURLE_FAILED_INIT : curl_easy_perform(t->curl);
-    if (t->has_stalled)
-        code = CURLE_OPERATION_TIMEDOUT;
-    if (is_refusal(t))
-        code = CURLE_HTTP_RETURNED_ERROR;
-    if (code == CURLE_OK && !t->begun) /* an empty one */
-        code = begin_body(t) < 0 ? CURLE_WRITE_ERROR : CURLE_OK;
-    int r = code == CURLE_OK ? 0 : explain(code, t);
-    if (r == -EREMOTEIO && cannot_resume(t)) {
-        t->done = 0;
-        r = -EHOSTUNREACH;
-    }
+}
+
+static int finish_exchange(struct exchange *x, struct arena *a, CURLcode code, bool is_signed)
+{
+    struct transfer *t = x->t;
+    const int status = x->is_judged ? x->head->status : 0;
+    if (t->s3)
+        t->s3->status = status;
+    if (x->failure < 0)
+        return x->failure;
     if (code == CURLE_PEER_FAILED_VERIFICATION && !isempty(t->spec->other_name_url) &&
         t->url != t->spec->other_name_url) {
         t->url = t->spec->other_name_url;
-        r = -EHOSTUNREACH;
+        return err_set(t->err, -EHOSTUNREACH, "%s", curl_easy_strerror(code));
     }
-    curl_slist_free_all(headers);
-    curl_slist_free_all(to);
-    if (!t->s3)
-        curl_easy_cleanup(t->curl);
+    if (!x->is_judged)
+        return explain_transport(t, code);
+    if (x->takes_body)
+        return finish_body(x, code);
+    if (x->verdict.action == RESPONSE_REDIRECT && !t->streams) /* No agent redirects. */
+        return FOLLOW_REDIRECT;
+    if (x->verdict.action == RESPONSE_RESTART)
+        return restart_download(t, x->verdict.reason);
+    t->retry_after = x->verdict.retry_after;
+    const int r = explain_verdict(x, a, is_signed);
+    /* The job has not asked for the agent's login, so a wrong one must not block a public file. */
+    return (status == 401 || status == 403) && take_ptr(t->agent_login) ? AGAIN_AT_ONCE : r;
+}
+
+/* ---- attempts ---- */
+
+/* S3 stores may ignore If-Range, but their API defines these preconditions. */
+static const char *resume_condition(const struct transfer *t)
+{
+    return !t->s3                                ? "If-Range"
+           : t->file.validator == VALIDATOR_ETAG ? "If-Match"
+                                                 : "If-Unmodified-Since";
+}
+
+static int run_exchange(struct transfer *t, struct arena *a, struct fetch_request request,
+                        struct response_head *head)
+{
+    struct exchange x = {.t = t, .head = head, .error_body.max = ERROR_BODY_MAX};
+    if (!(x.resource = fetch_url_resource(a, request.url)))
+        return -ENOMEM;
+    x.facts.same_resource = streq(x.resource, t->resource);
+    request.range_from = x.facts.same_resource ? partial_resume_offset(&t->file) : -1;
+    request.condition = resume_condition(t);
+    request.validator = partial_validator(&t->file);
+    x.facts.resumes = request.range_from >= 0;
+    x.facts.has_precondition = t->s3 && request.url == request.source;
+    x.facts.has_job_range = fetch_header(t->spec, "Range");
+    head->is_complete = false;
+    head->status = 0;
+    int r = fetch_request_prepare(&request, a, t->curl, t->err);
+    if (r == 0)
+        r = finish_exchange(&x, a, perform_request(&x), request.signer);
+    fetch_request_clear(&request);
+    buf_free(&x.error_body);
     return r;
 }
 
-static int transfer(struct transfer t)
+/* Each attempt begins at the source, because the target of a redirect may have expired. */
+static int attempt_download(struct transfer *t)
 {
-    const struct fetch_spec *s = t.spec;
-    nsec_t end = s->timeout > 0 ? now_mono() + s->timeout : 0;
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_free struct response_head *head = calloc(1, sizeof(*head));
+    struct fetch_url source, target;
+    struct fetch_request request = {.spec = t->spec,
+                                    .source = &source,
+                                    .url = &source,
+                                    .agent_login = t->agent_login,
+                                    .signer = t->s3 && !isempty(t->s3->credentials.key_id) ? t->s3
+                                                                                           : NULL};
+    const char *url = t->url;
+    if (a && t->streams && t->file.size > 0)
+        url = arena_printf(a, "%s%coffset=%lld", url, strchr(url, '?') ? '&' : '?',
+                           (long long)t->file.size);
+    t->err->text[0] = '\0';
+    t->retry_after = 0;
+    int r = a && head && url ? fetch_url_parse(a, url, &source, t->err) : -ENOMEM;
+    for (int redirects = 0; r == 0; redirects++) {
+        r = run_exchange(t, a, request, head);
+        if (r != FOLLOW_REDIRECT)
+            return r < 0 && redirects && t->s3 ? err_wrap(t->err, r, "after a redirect") : r;
+        if (redirects == REDIRECTS_MAX)
+            return err_set(t->err, -EREMOTEIO, "stopped after %d redirects", REDIRECTS_MAX);
+        r = fetch_url_resolve(a, request.url, head->location, &target, t->err);
+        request.url = &target;
+        request.signer = NULL;
+    }
+    return r;
+}
+
+static bool may_wait(const struct transfer *t, nsec_t wait)
+{
+    const nsec_t until = now_mono() + wait, silence = t->spec->max_silence;
+    return t->retry_after <= RETRY_AFTER_MAX && (!t->deadline || until < t->deadline) &&
+           (!silence || !t->last_byte_at || until - t->last_byte_at < silence);
+}
+
+static int give_up(const struct transfer *t, int error)
+{
+    const struct err cause = *t->err;
+    return t->retry_after ? err_set(t->err, error, "%s (the server asks to retry after %lld s)",
+                                    cause.text, (long long)(t->retry_after / NSEC_SEC))
+                          : error;
+}
+
+static int retry_download(struct transfer *t)
+{
+    const struct fetch_spec *s = t->spec;
     const struct retry_policy policy = {s->backoff, 5 * NSEC_MIN};
     unsigned failures = 0;
-    for (int64_t i = 1;; i++) {
-        int64_t before = t.done;
-        int r = try_once(&t, end ? MAX(end - now_mono(), NSEC_MSEC) : 0);
-        if (t.done > before) {
-            i = 1;
-            failures = 0;
-        }
-        const nsec_t wait = retry_delay(&policy, &failures);
-        /* Who asks for a stream knows better what to do while nothing has come. */
-        int64_t most = t.streams && !t.done ? MIN(s->tries, FIRST_TRIES) : s->tries;
-        if (r != -EHOSTUNREACH || i >= most || (end && now_mono() + wait >= end))
+    for (int64_t tries = 0;;) {
+        const int64_t before = t->file.size;
+        const int r = attempt_download(t);
+        if (r != AGAIN_AT_ONCE && r != -EHOSTUNREACH)
             return r;
-        if (s->max_silence && t.last_byte_at &&
-            now_mono() + wait - t.last_byte_at >= s->max_silence)
-            return r;
-        struct timespec ts = {wait / NSEC_SEC, wait % NSEC_SEC};
-        nanosleep(&ts, NULL);
+        if (t->restarts > RESTARTS_MAX)
+            return err_wrap(t->err, -EHOSTUNREACH, "gave up after %d restarts", RESTARTS_MAX);
+        if (t->file.size > before)
+            tries = failures = 0;
+        if (r == AGAIN_AT_ONCE && may_wait(t, 0))
+            continue;
+        /* The jitter spreads the nodes that have all been told the same time. */
+        const nsec_t backoff = retry_delay(&policy, &failures);
+        const nsec_t wait = MAX(backoff, t->retry_after + jitter(t->retry_after / 10));
+        /* The caller of a stream knows better what to do while nothing has arrived. */
+        const int64_t most = t->streams && !t->file.size ? MIN(s->tries, FIRST_TRIES) : s->tries;
+        if (++tries >= most || !may_wait(t, wait))
+            return give_up(t, -EHOSTUNREACH);
+        const struct timespec pause = {wait / NSEC_SEC, wait % NSEC_SEC};
+        nanosleep(&pause, NULL);
     }
 }
 
-int fetch_download(const struct fetch_spec *s, const char *url, int fd, fetch_progress_cb progress,
-                   void *user, struct err *err)
+static int run_transfer(struct transfer *t)
 {
-    struct err own = {0};
-    return transfer((struct transfer){.spec = s,
-                                      .url = url,
-                                      .fd = fd,
-                                      .progress = progress,
-                                      .user = user,
-                                      .err = err ? err : &own});
+    t->file = PARTIAL_FILE_EMPTY;
+    t->deadline = t->s3                  ? t->s3->deadline
+                  : t->spec->timeout > 0 ? now_mono() + t->spec->timeout
+                                         : 0;
+    t->curl = t->s3 ? t->s3->curl : curl_easy_init();
+    const int r = t->curl ? retry_download(t) : -ENOMEM;
+    if (!t->s3)
+        curl_easy_cleanup(t->curl);
+    free(t->resource);
+    if (r == 0)
+        t->err->text[0] = '\0';
+    return r;
 }
 
-static int transfer_s3(struct transfer t, int64_t max_bytes)
+int fetch_download(const struct fetch_spec *s, int fd, fetch_progress_cb progress, void *user,
+                   struct file_version *ret, struct err *err)
 {
-    cleanup_buf struct buf error = {.max = S3_ERROR_MAX};
-    const nsec_t deadline = t.s3->deadline;
-    struct fetch_spec spec = *t.s3->spec;
-    spec.headers = (struct smap){0}; /* They would be signed, perhaps with the agent's key. */
-    spec.max_download = max_bytes;
-    spec.timeout = deadline ? deadline - now_mono() : 0;
-    t.spec = &spec;
-    t.s3_error = &error;
-    int r = deadline && spec.timeout <= 0 ? -EHOSTUNREACH : transfer(t);
-    curl_easy_getinfo(t.s3->curl, CURLINFO_RESPONSE_CODE, &t.s3->status);
-    if (r == -EHOSTUNREACH && deadline && now_mono() + NSEC_MSEC >= deadline)
-        return err_set(t.err, r, "the download takes longer than client.artifact.s3_timeout");
+    struct transfer t = {.spec = s,
+                         .url = s->url,
+                         .agent_login = isempty(s->login) ? NULL : s->login,
+                         .fd = fd,
+                         .progress = progress,
+                         .user = user,
+                         .err = err};
+    const int r = run_transfer(&t);
+    if (r == 0)
+        *ret = t.file.version;
     return r;
 }
 
 int fetch_download_s3(struct s3_session *session, const char *url, int fd, int64_t max_bytes,
                       fetch_progress_cb progress, void *user, struct err *err)
 {
-    struct transfer t = {.url = url,
+    const nsec_t deadline = session->deadline;
+    struct fetch_spec spec = *session->spec;
+    spec.headers = (struct smap){0}; /* They would be signed, perhaps with the agent's key. */
+    spec.max_download = max_bytes;
+    struct transfer t = {.spec = &spec,
+                         .url = url,
                          .fd = fd,
                          .progress = progress,
                          .user = user,
                          .err = err,
-                         .s3 = session,
-                         .is_signed = !isempty(session->credentials.key_id)};
-    char *location = NULL;
-    int r = transfer_s3(t, max_bytes);
-    if (r == -EREMOTEIO && t.is_signed)
-        curl_easy_getinfo(session->curl, CURLINFO_REDIRECT_URL, &location);
-    if (!location)
-        return r;
-    cleanup_free char *target = strdup(location);
-    t.url = target;
-    t.is_signed = false;
-    r = target ? transfer_s3(t, max_bytes) : -ENOMEM;
-    return r < 0 ? err_wrap(err, r, "after a redirect") : 0;
+                         .s3 = session};
+    const int r = deadline && now_mono() >= deadline ? -EHOSTUNREACH : run_transfer(&t);
+    if (r == -EHOSTUNREACH && deadline && now_mono() + NSEC_MSEC >= deadline)
+        return err_set(err, r, "the download takes longer than client.artifact.s3_timeout");
+    return r;
 }
 
 int fetch_stream(const struct fetch_spec *s, int fd, fetch_progress_cb progress, void *user,
                  struct err *err)
 {
-    return transfer((struct transfer){.spec = s,
-                                      .url = s->url,
-                                      .fd = fd,
-                                      .streams = true,
-                                      .progress = progress,
-                                      .user = user,
-                                      .err = err});
+    return run_transfer(&(struct transfer){.spec = s,
+                                           .url = s->url,
+                                           .fd = fd,
+                                           .streams = true,
+                                           .progress = progress,
+                                           .user = user,
+                                           .err = err});
 }

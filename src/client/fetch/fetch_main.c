@@ -11,6 +11,7 @@
 
 #define CHECKSUMS_MAX (1 << 20)
 #define TMP_NAME ".nomad-artifact.part"
+#define DECODED_NAME ".nomad-artifact.decoded"
 
 struct fetch_run {
     struct arena *a;
@@ -59,39 +60,37 @@ static int read_spec(int fd, struct fetch_run *r, struct err *err)
 
 /* ---- the digest ---- */
 
-static int read_checksums(struct fetch_run *r, struct buf *b, struct err *err)
+/* Returns a descriptor of the list's content. Its digest headers are ignored, because `small` has a
+ * digest_url. A damaged list can only make the download fail. */
+static int download_checksums(const struct fetch_run *r, struct err *err)
 {
-    const char *url = r->s->digest_url;
-    const char *here = fetch_local_path(r->a, url);
-    char real[PATH_MAX];
+    struct file_version version;
     struct fetch_spec small = *r->s;
+    small.url = r->s->digest_url;
+    small.login = r->s->digest_login;
+    small.archive = NULL;
     small.max_download = CHECKSUMS_MAX;
-    cleanup_fd int fd =
-        here ? fetch_open_local(r->s, here, real, err) : memfd_create("checksums", MFD_CLOEXEC);
-    if (fd < 0)
-        return here ? fd : err_errno(err, -errno, "%s", url);
-    int e = here ? 0 : fetch_download(&small, url, fd, NULL, NULL, err);
-    if (e < 0)
-        return err_wrap(err, e, "%s", url);
-    if (lseek(fd, 0, SEEK_SET) < 0 || read_all(fd, CHECKSUMS_MAX, b) < 0)
-        return err_set(err, -EINVAL, "%s cannot be read", url);
-    return 0;
+    cleanup_fd int fd = memfd_create("checksums", MFD_CLOEXEC);
+    cleanup_fd int decoded = memfd_create("checksums", MFD_CLOEXEC);
+    int e = fd < 0 || decoded < 0 ? -errno : fetch_download(&small, fd, NULL, NULL, &version, err);
+    small.headers = (struct smap){0}; /* The list is decoded even if the artifact is not. */
+    if (e == 0 && version.coding != CODING_IDENTITY)
+        e = fetch_decode_body(&small, &version, fd, decoded, err);
+    return e < 0 ? err_wrap(err, e, "%s", small.url) : take_fd(e > 0 ? &decoded : &fd);
 }
 
-static int check(struct fetch_run *r, int fd, struct err *err)
+static int look_up_digest(struct fetch_run *r, struct err *err)
 {
     cleanup_buf struct buf b = {0};
-    const char *url = strrchr(r->s->url, '/'), *name = url ? url + 1 : r->s->url;
-    int e = 0;
-    if (!isempty(r->s->digest_url)) {
-        name = fetch_unescape(r->a, str_n(name, strcspn(name, "?#")));
-        e = name ? read_checksums(r, &b, err) : -ENOMEM;
-        if (e == 0)
-            e = fetch_digest_find(r->a, nonull(b.p), name, r->s, err);
-    }
-    if (e < 0 || isempty(r->s->digest_type))
-        return e;
-    return fetch_digest_check(fd, r->s->digest_type, r->s->digest, err);
+    const char *url = r->s->digest_url;
+    const char *here = fetch_local_path(r->a, url), *path = fetch_path_of(r->a, r->s->url);
+    char real[PATH_MAX];
+    cleanup_fd int fd = here ? fetch_open_local(r->s, here, real, err) : download_checksums(r, err);
+    if (fd < 0)
+        return fd;
+    if (lseek(fd, 0, SEEK_SET) < 0 || read_all(fd, CHECKSUMS_MAX, &b) < 0)
+        return err_set(err, -EINVAL, "%s cannot be read", url);
+    return path ? fetch_digest_find(r->a, nonull(b.p), path, r->s, err) : -ENOMEM;
 }
 
 /* ---- what is made of it ---- */
@@ -131,28 +130,49 @@ static int open_body(struct fetch_run *r, struct err *err)
                   : fd;
 }
 
-static int download_body(struct fetch_run *r, int fd, struct err *err)
+/* An S3 object is stored as it was uploaded, whatever its Content-Encoding says. */
+static int download_body(struct fetch_run *r, int fd, struct file_version *ret, struct err *err)
 {
     const struct fetch_spec *s = r->s;
     if (!fetch_is_s3(s))
-        return fetch_download(s, s->url, fd, on_progress, r, err);
+        return fetch_download(s, fd, on_progress, r, ret, err);
     const char *url = s3_object_url(r->a, s->s3.bucket_url, s->s3.key, s->s3.version);
     return url ? fetch_download_s3(&r->s3, url, fd, s->max_download, on_progress, r, err) : -ENOMEM;
+}
+
+/* Replaces the temporary file and its descriptor with the decoded content, if that is wanted. */
+static int decode_body(struct fetch_run *r, const struct file_version *version, int fd,
+                       struct err *err)
+{
+    cleanup_fd int to =
+        openat(r->dir_fd, DECODED_NAME, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+    int e = to < 0 ? err_errno(err, -errno, "cannot write to the target directory")
+                   : fetch_decode_body(r->s, version, fd, to, err);
+    if (e > 0 &&
+        (renameat(r->dir_fd, DECODED_NAME, r->dir_fd, TMP_NAME) < 0 || dup3(to, fd, O_CLOEXEC) < 0))
+        e = err_errno(err, -errno, "cannot store it");
+    (void)unlinkat(r->dir_fd, DECODED_NAME, 0);
+    return MIN(e, 0);
 }
 
 static int fetch_body(struct fetch_run *r, const struct fetch_limits *l, struct err *err)
 {
     const struct fetch_spec *s = r->s;
     bool archive = fetch_is_archive(s);
+    struct file_version version = {0};
     struct stat st;
     if (s->mode == FETCH_DIR && !archive)
         return err_set(err, -EINVAL, "mode is \"dir\", but the source is no archive");
     cleanup_fd int fd = open_body(r, err);
     int e = fd < 0 ? fd : 0;
     if (e == 0 && isempty(s->local))
-        e = download_body(r, fd, err);
-    if (e == 0)
-        e = check(r, fd, err);
+        e = download_body(r, fd, &version, err);
+    if (e == 0 && !isempty(s->digest_url))
+        e = look_up_digest(r, err);
+    if (e == 0 && version.coding != CODING_IDENTITY)
+        e = decode_body(r, &version, fd, err);
+    if (e == 0 && !isempty(s->digest_type))
+        e = fetch_digest_check(fd, s->digest_type, s->digest, err);
     if (e == 0 && fstat(fd, &st) == 0)
         r->bytes = st.st_size;
     if (isempty(s->local) && (e < 0 || archive))

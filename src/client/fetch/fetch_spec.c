@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <errno.h>
+#include <strings.h>
 
+#include "base/name.h"
+#include "base/text.h"
 #include "client/fetch/s3.h"
 #include "model/job.h"
 #include "model/table.h"
@@ -47,6 +50,9 @@ static const struct field fields[] = {
     F(38, s3.credentials.key_id, "S3KeyID", NULL, FT_STR, CHG_NONE, .flags = FF_SECRET),
     F(39, s3.credentials.secret, "S3Secret", NULL, FT_STR, CHG_NONE, .flags = FF_SECRET),
     F(40, s3.credentials.token, "S3Token", NULL, FT_STR, CHG_NONE, .flags = FF_SECRET),
+    F(41, login, "Login", NULL, FT_STR, CHG_NONE, .flags = FF_SECRET),
+    F(42, digest_login, "DigestLogin", NULL, FT_STR, CHG_NONE, .flags = FF_SECRET),
+    F(43, extra_ca_dir, "ExtraCaDir", NULL, FT_STR, CHG_NONE),
 };
 SCHEMA(fetch_spec_schema, "FetchSpec", fields);
 #undef S
@@ -106,7 +112,10 @@ static int take_checksum(struct arena *a, const char *text, struct fetch_spec *s
 static int take_archive(struct arena *a unused_arg, const char *text, struct fetch_spec *s,
                         struct err *err)
 {
-    if (streq(text, "false") || streq(text, "0")) {
+    bool unpacks;
+    if (isempty(text))
+        return 0;
+    if (parse_bool(str_of(text), &unpacks) == 0 && !unpacks) {
         s->archive = "false";
         return 0;
     }
@@ -175,12 +184,21 @@ static int take_s3_option(const struct skv *option, struct s3_source *s3, struct
     return 0;
 }
 
+/* A value from a variable often ends with a line feed, which Nomad's `secret` block removes. */
+static const char *trim_value(struct arena *a, const char *value)
+{
+    return arena_str(a, text_trim_right(text_trim_left(str_of(nonull(value)))));
+}
+
 static int take_options(struct arena *a, const struct smap *given, struct fetch_spec *s,
                         struct err *err)
 {
     for (size_t i = 0; i < given->n; i++) {
         const char *key = given->items[i].key;
-        int r = fetch_is_s3(s) ? take_s3_option(&given->items[i], &s->s3, err) : 0;
+        const struct skv option = {key, trim_value(a, given->items[i].value)};
+        if (!option.value)
+            return -ENOMEM;
+        int r = fetch_is_s3(s) ? take_s3_option(&option, &s->s3, err) : 0;
         if (r < 0)
             return r;
         if (r > 0)
@@ -194,28 +212,63 @@ static int take_options(struct arena *a, const struct smap *given, struct fetch_
                            : fetch_is_s3(s)          ? " of an S3 source"
                            : has_prefix(key, "aws_") ? " of a source without \"s3::\""
                                                      : "");
-        r = options[k].take(a, nonull(given->items[i].value), s, err);
+        r = options[k].take(a, option.value, s, err);
         if (r < 0)
             return r;
     }
     return 0;
 }
 
+/* ---- headers ---- */
+
+const char *fetch_header(const struct fetch_spec *s, const char *name)
+{
+    for (size_t i = 0; i < s->headers.n; i++)
+        if (strcasecmp(s->headers.items[i].key, name) == 0)
+            return nonull(s->headers.items[i].value);
+    return NULL;
+}
+
+int fetch_check_header(const char *name, const char *value, struct err *err)
+{
+    if (!name_has_only(str_of(name), "!#$%&'*+-.^_`|~"))
+        return err_set(err, -EINVAL, "\"%s\" is not a valid header name", nonull(name));
+    for (const char *p = nonull(value); *p; p++)
+        if (((unsigned char)*p < ' ' && *p != '\t') || *p == '\x7f')
+            return err_set(err, -EINVAL,
+                           "the header \"%s\" contains a line break or another control character",
+                           name);
+    return 0;
+}
+
+/* An empty Authorization means that the job has no credential. */
+static int take_headers(struct arena *a, const struct smap *given, struct fetch_spec *s,
+                        struct err *err)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < given->n; i++) {
+        const char *name = given->items[i].key, *value = trim_value(a, given->items[i].value);
+        r = value ? fetch_check_header(name, value, err) : -ENOMEM;
+        if (r == 0 && (*value || strcasecmp(name, "Authorization") != 0))
+            r = smap_set(a, &s->headers, name, value);
+    }
+    return r;
+}
+
 /* ---- the whole block ---- */
 
-/* Last part of the path. */
+/* Returns the last part of the decoded path. */
 static const char *base_name(struct arena *a, const char *url)
 {
-    const char *path = strstr(url, "://") + 3;
-    size_t n = strcspn(path, "?#");
+    const char *path = nonull(fetch_path_of(a, url));
+    size_t n = strlen(path);
     while (n > 0 && path[n - 1] == '/')
         n--;
     size_t from = n;
     while (from > 0 && path[from - 1] != '/')
         from--;
-    const char *name = from == 0 ? "" : fetch_unescape(a, str_n(path + from, n - from));
-    return isempty(name) || streq(name, ".") || streq(name, "..") || strchr(name, '/') ? "artifact"
-                                                                                       : name;
+    const char *name = arena_strndup(a, path + from, n - from);
+    return isempty(name) || streq(name, ".") || streq(name, "..") ? "artifact" : name;
 }
 
 /* A URL without a path gives its file no name, so in Nomad the destination is the file. That cannot
@@ -246,8 +299,7 @@ static int take_mode(const char *mode, struct fetch_spec *s, struct err *err)
 int fetch_spec_of(struct arena *a, const struct artifact *art, struct fetch_spec *ret,
                   struct err *err)
 {
-    struct fetch_spec s = {
-        .insecure = art->insecure, .tries = 3, .backoff = NSEC_SEC, .headers = art->headers};
+    struct fetch_spec s = {.insecure = art->insecure, .tries = 3, .backoff = NSEC_SEC};
     struct smap ours = {0};
     if (isempty(art->source))
         return err_set(err, -EINVAL, "artifact has no source");
@@ -261,6 +313,10 @@ int fetch_spec_of(struct arena *a, const struct artifact *art, struct fetch_spec
         r = take_options(a, &ours, &s, err);
     if (r == 0)
         r = take_options(a, &art->options, &s, err);
+    if (r == 0)
+        r = take_headers(a, &art->headers, &s, err);
+    if (r == 0 && fetch_is_archive(&s) && !fetch_is_s3(&s))
+        r = fetch_split_subdir(a, &s, err);
     if (r < 0)
         return r;
     if (region_of_host)

@@ -20,3 +20,10 @@ const char *fetch_unescape(struct arena *a, struct str s)
         *q = 0;
     return out;
 }
+
+const char *fetch_path_of(struct arena *a, const char *url)
+{
+    const char *scheme_end = strstr(url, "://"), *path = scheme_end ? scheme_end + 3 : url;
+    path += strcspn(path, "/?#");
+    return fetch_unescape(a, str_n(path, strcspn(path, "?#")));
+}

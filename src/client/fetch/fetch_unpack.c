@@ -11,10 +11,16 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
+#include "base/vec.h"
 #include "client/fetch/parts.h"
 
 #define PATH_LEN_MAX 4000
 #define CHUNK 65536
+
+struct directory_time {
+    char *path;
+    struct timespec modified;
+};
 
 struct unpack {
     struct archive *in;
@@ -25,6 +31,8 @@ struct unpack {
     bool raw_is_empty;
     const char *only; /* the one file that is wanted; its name */
     size_t skip;      /* of each path: where a tree on disk begins */
+    bool keeps_times; /* As in Nomad, only tar archives do. */
+    VEC(struct directory_time) directories;
 };
 
 static int refuse(struct err *err, const char *entry, const char *why)
@@ -139,7 +147,7 @@ int fetch_tree_create_file(struct fetch_tree *tree, const char *path, struct err
     cleanup_fd int parent = open_parent(tree, clean, &name, err);
     if (parent < 0)
         return parent;
-    int fd = open_beneath(parent, name, O_WRONLY | O_CREAT | O_EXCL, 0644);
+    int fd = open_beneath(parent, name, O_RDWR | O_CREAT | O_EXCL, 0644);
     return fd < 0 ? err_errno(err, fd, "cannot write \"%s\"", clean) : fd;
 }
 
@@ -281,6 +289,49 @@ static int make_hardlink(struct unpack *u, const char *path, struct archive_entr
     return archive_entry_size(e) > 0 ? fill_link(u, from, path, archive_entry_perm(e), err) : 0;
 }
 
+static int set_time(const struct unpack *u, const char *path, struct timespec modified,
+                    struct err *err)
+{
+    /* The entry has just been made beneath the target, and no later one can replace a directory. */
+    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, modified};
+    return utimensat(u->tree.dir_fd, path, times, AT_SYMLINK_NOFOLLOW) < 0
+               ? err_errno(err, -errno, "cannot set the time of \"%s\"", path)
+               : 0;
+}
+
+/* A directory gets its time at the end, because each new entry changes it. */
+static int keep_time(struct unpack *u, struct archive_entry *e, struct err *err)
+{
+    char path[PATH_LEN_MAX + 1];
+    const struct timespec modified = {archive_entry_mtime(e), archive_entry_mtime_nsec(e)};
+    const bool is_directory = archive_entry_filetype(e) == AE_IFDIR;
+    if (!u->keeps_times || modified.tv_sec <= 0 || (u->only && is_directory))
+        return 0;
+    const int r = clean_path(u->only ? u->only : archive_entry_pathname(e), path, err);
+    if (r < 0 || !*path)
+        return r;
+    if (!is_directory)
+        return set_time(u, path, modified, err);
+    const struct directory_time later = {strdup(path), modified};
+    if (later.path && vec_push(&u->directories, later) == 0)
+        return 0;
+    free(later.path);
+    return -ENOMEM;
+}
+
+/* Frees the list, and sets the times unless `result` is an error. Returns the new result. */
+static int finish_directories(struct unpack *u, int result, struct err *err)
+{
+    for (size_t i = 0; i < u->directories.n; i++) {
+        const struct directory_time *d = &u->directories.items[i];
+        if (result == 0)
+            result = set_time(u, d->path, d->modified, err);
+        free(d->path);
+    }
+    vec_free(&u->directories);
+    return result;
+}
+
 static int unpack_only(struct unpack *u, struct archive_entry *e, struct err *err)
 {
     if (archive_entry_filetype(e) == AE_IFDIR)
@@ -342,6 +393,8 @@ static int unpack_all(struct unpack *u, struct err *err)
         if (plain)
             return err_set(err, -EBADMSG, "archive is damaged: it is not compressed");
         int r = unpack_entry(u, e, err);
+        if (r == 0)
+            r = keep_time(u, e, err);
         if (r == 0 && u->skip && archive_entry_filetype(e) == AE_IFDIR)
             archive_read_disk_descend(u->in);
         if (r < 0)
@@ -371,6 +424,7 @@ int fetch_unpack(int fd, const char *kind, int dir_fd, const char *name, bool si
     struct unpack u = {
         .in = archive_read_new(), .tree = {dir_fd, limits->max_files}, .limits = limits};
     bool raw = false;
+    u.keeps_times = has_prefix(kind, "tar");
     int r = !u.in ? -ENOMEM : fetch_format_choose(u.in, kind, &raw) == ARCHIVE_OK ? 0 : -EOPNOTSUPP;
     if (raw)
         u.raw_name = name;
@@ -383,7 +437,7 @@ int fetch_unpack(int fd, const char *kind, int dir_fd, const char *name, bool si
     else if (archive_read_open_fd(u.in, fd, CHUNK) != ARCHIVE_OK)
         r = err_set(err, -EBADMSG, "not a %s archive: %s", kind, archive_error_string(u.in));
     else
-        r = unpack_all(&u, err);
+        r = finish_directories(&u, unpack_all(&u, err), err);
     archive_read_free(u.in);
     restore_names(before);
     return r;

@@ -4,6 +4,7 @@
 #include <limits.h>
 
 #include "client/fetch/fetch.h"
+#include "client/fetch/fetch_response.h"
 
 /* "tar.gz" for ".../x.tgz"; NULL: no archive. Pure. */
 const char *fetch_archive_of(const char *path);
@@ -18,6 +19,15 @@ int fetch_format_choose(struct archive *in, const char *kind, bool *ret_single_f
 /* Where a source is: scheme, detours ("git::", "github.com/..."), "//subdir". Fills url, git, s3
  * and subdir. */
 int fetch_locate(struct arena *a, const char *source, struct fetch_spec *s, struct err *err);
+/* Moves "//subdir" from the URL to s->subdir, for a source that an option has made an archive. */
+int fetch_split_subdir(struct arena *a, struct fetch_spec *s, struct err *err);
+
+/* Returns the value of one of the job's headers, whose names ignore case, or NULL. */
+const char *fetch_header(const struct fetch_spec *s, const char *name);
+/* Returns -EINVAL if HTTP cannot carry the header. The error does not quote the value. */
+int fetch_check_header(const char *name, const char *value, struct err *err);
+/* Returns the proxy for a URL, or "" for a direct connection. */
+const char *fetch_proxy_for(const struct fetch_spec *s, const char *url);
 
 static inline bool fetch_is_archive(const struct fetch_spec *s)
 {
@@ -30,6 +40,8 @@ static inline bool fetch_has_checksum(const struct fetch_spec *s)
 
 /* "a%20b" -> "a b". */
 const char *fetch_unescape(struct arena *a, struct str s);
+/* Returns the decoded path of a URL, or NULL if memory is short. */
+const char *fetch_path_of(struct arena *a, const char *url);
 /* Opens the regular file or directory of a file URL, if its links stay in s->allowed_paths.
  * ret_path gets its path without links. */
 int fetch_open_local(const struct fetch_spec *s, const char *path, char ret_path[PATH_MAX],
@@ -37,10 +49,13 @@ int fetch_open_local(const struct fetch_spec *s, const char *path, char ret_path
 
 /* "sha256:<hex>", "<hex>" or "file:<url>". -EINVAL. */
 int fetch_digest_parse(struct arena *a, const char *text, struct fetch_spec *s, struct err *err);
-/* The digest of `name` in a file of checksums: `<hex>  <name>`, `SHA256 (<name>) = <hex>`, or
- * nothing but the digest. -ENOENT. */
-int fetch_digest_find(struct arena *a, const char *text, const char *name, struct fetch_spec *s,
+/* Finds the digest of the file with that URL path in the list from s->digest_url. A line is
+ * `<hex>  <name>` or `SHA256 (<name>) = <hex>`, or the list is a bare digest. Among the lines with
+ * the file's base name, the one whose directories fit best is taken. -ENOENT. */
+int fetch_digest_find(struct arena *a, const char *text, const char *path, struct fetch_spec *s,
                       struct err *err);
+/* Checks a file against a digest from a response header, if this node has the algorithm. */
+int fetch_check_server_digest(int fd, const struct server_digest *digest, struct err *err);
 /* The whole content of fd. -EBADMSG names both digests. */
 int fetch_digest_check(int fd, const char *type, const char *want, struct err *err);
 
@@ -48,10 +63,15 @@ int fetch_digest_check(int fd, const char *type, const char *want, struct err *e
 int fetch_need_space(int fd, uint64_t bytes, struct err *err);
 
 typedef void (*fetch_progress_cb)(void *user, int64_t done, int64_t total);
-/* Into an open, empty file. After a broken connection it goes on where it was if the server can.
- * -EHOSTUNREACH: nobody answers or the server is at fault; -EFBIG, -ENOSPC, -EREMOTEIO. */
-int fetch_download(const struct fetch_spec *s, const char *url, int fd, fetch_progress_cb progress,
-                   void *user, struct err *err);
+/* Downloads exactly one whole version of s->url into an open, empty file. If `ret->coding` is not
+ * the identity, pass the file to fetch_decode_body(). Returns -EHOSTUNREACH for a failure that may
+ * be temporary, and otherwise -EFBIG, -ENOSPC, -EBADMSG, -EINVAL or -EREMOTEIO. */
+int fetch_download(const struct fetch_spec *s, int fd, fetch_progress_cb progress, void *user,
+                   struct file_version *ret, struct err *err);
+/* Returns 1 after writing the decoded content of `from` to the empty file `to`, and 0 if the job
+ * wants the encoded bytes. The job's digest, if it has one, must be known by now. */
+int fetch_decode_body(const struct fetch_spec *s, const struct file_version *version, int from,
+                      int to, struct err *err);
 /* Into a pipe, each byte once: after a broken connection the source is asked for `offset=N`. */
 int fetch_stream(const struct fetch_spec *s, int fd, fetch_progress_cb progress, void *user,
                  struct err *err);

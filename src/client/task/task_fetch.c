@@ -8,12 +8,14 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "base/read.h"
 #include "base/redact.h"
 #include "client/env/artifact_cache.h"
 #include "client/env/artifact_place.h"
 #include "client/env/secrets.h"
 #include "client/env/slot.h"
 #include "client/env/user.h"
+#include "client/fetch/netrc.h"
 #include "client/task/task_env.h"
 #include "client/task/task_runner.h"
 #include "drivers/secrets_tree.h"
@@ -260,8 +262,7 @@ static void split_file(struct arena *a, const char **rel, struct fetch_spec *s)
     *rel = z;
 }
 
-/* Passes the proxy variables to libcurl and git. They read http_proxy only in lower case, and would
- * use the proxy even for localhost. */
+/* Passes the proxy variables to the fetcher and git, which read them in lower case. */
 static int add_proxies(struct arena *a, struct fetch_spec *s)
 {
     static const char *const names[][2] = {{"http_proxy", "HTTP_PROXY"},
@@ -273,8 +274,6 @@ static int add_proxies(struct arena *a, struct fetch_spec *s)
         const char *v = getenv(names[i][0]);
         if (isempty(v))
             v = getenv(names[i][1]);
-        if (streq(names[i][0], "no_proxy"))
-            v = arena_printf(a, "%s%slocalhost,127.0.0.0/8,::1", nonull(v), isempty(v) ? "" : ",");
         if (!isempty(v))
             r = smap_set(a, &s->env, names[i][0], v);
     }
@@ -318,6 +317,25 @@ static int add_environment(struct download *o, const char *variables)
             r = -ENOMEM;
     }
     return r;
+}
+
+/* The agent's ~/.netrc serves only the default namespace. A file that the operator names in NETRC,
+ * and lists in set_environment_variables, serves all of them. */
+static int add_netrc_logins(struct download *o)
+{
+    cleanup_buf struct buf text = {0};
+    const char *path = smap_get(&o->spec.env, "NETRC"), *home = getenv("HOME");
+    if (isempty(home))
+        home = geteuid() == 0 ? "/root" : NULL;
+    if (isempty(path) && home && streq(o->f->tr->ctx->alloc->ns, "default"))
+        path = arena_printf(o->a, "%s/.netrc", home);
+    cleanup_fd int fd = isempty(path) ? -1 : open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    const int r = fd < 0 ? 0 : read_all(fd, NETRC_SIZE_MAX, &text);
+    if (r < 0)
+        log_warn("client", "cannot read %s: %s", path, strerror(-r));
+    return r == 0 && text.n
+               ? netrc_add_logins(o->a, buf_str(&text), o->network.namespace_path, &o->spec)
+               : 0;
 }
 
 /* Only a download that names files of the node gets to see the allowed directories. */
@@ -401,6 +419,8 @@ static int make_spec(struct download *o, struct err *err)
         r = choose_network(o);
     if (r == 0)
         r = add_environment(o, l->variables);
+    if (r == 0)
+        r = add_netrc_logins(o);
     limit_to_memory(o);
     return r;
 }

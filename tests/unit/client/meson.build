@@ -7,6 +7,9 @@ suites = {
   'test_csi_record.c': 'client-csi_record',
   'test_damping.c': 'client-damping',
   'test_fetch.c': 'client-fetch',
+  'test_fetch_access.c': 'client-fetch_access',
+  'test_fetch_http.c': 'client-fetch_http',
+  'test_fetch_property.c': 'client-fetch_property',
   'test_files.c': 'client-files',
   'test_hooks.c': 'client-hooks',
   'test_interpolation.c': 'client-interpolation',
@@ -39,11 +42,11 @@ suites = {
 }
 arguments = {'client-csi_record': files('../../golden/csi-mount-1.record')}
 program = executable(
-  'test-client', suites.keys(),
+  'test-client', suites.keys(), 'raw_server.c',
   c_args: '-DNOMAD_RENDER="@0@"'.format(nomad_render.full_path()),
   link_depends: nomad_render,
   c_pch: src_dir / 'rpc/pch.h',
-  dependencies: [client, jobspec, net_test, microhttpd, test_suites],
+  dependencies: [client, jobspec, net_test, microhttpd, zlib, test_suites],
 )
 foreach file, name : suites
   test(name, program, args: [file] + arguments.get(name, []), suite: 'unit')

@@ -66,6 +66,9 @@ static void sources_are_understood(void **state)
         {"http://x/a.7z?archive=7z", "http://x/a.7z", "7z", "a.7z"},
         {"file:///srv/plain?archive=false", "file:///srv/plain", "false", "plain"},
         {"https://x/a.zip//b/c?q=1", "https://x/a.zip?q=1", "zip", "a.zip", "b/c"},
+        {"https://x/dir//top/sub?archive=zip", "https://x/dir", "zip", "dir", "top/sub"},
+        {"https://x//a.zip?archive=zip", "https://x//a.zip", "zip", "a.zip"},
+        {"https://x/files/conf%2Fapp.conf", "https://x/files/conf%2Fapp.conf", "false", "app.conf"},
         {"https://x/y//tool", "https://x/y//tool", "false", "tool"},
         {"git::https://x/y.git//sub?ref=v1&depth=1", "https://x/y.git", "false", "y.git", "sub", "",
          "v1", true},
@@ -193,6 +196,8 @@ static void checksums_are_found_by_name(void **state)
 
 /* ---- archives ---- */
 
+#define PACKED_AT 1700000000
+
 struct entry {
     const char *path;
     int type; /* AE_IF..., or 0: hard link */
@@ -214,6 +219,7 @@ static int pack(const struct entry *list, size_t n)
         archive_entry_set_filetype(e, list[i].type ? (unsigned)list[i].type : AE_IFREG);
         archive_entry_set_perm(e, list[i].mode ? list[i].mode : 0644);
         archive_entry_set_size(e, (la_int64_t)list[i].size);
+        archive_entry_set_mtime(e, PACKED_AT, 0);
         if (list[i].type == AE_IFLNK)
             archive_entry_set_symlink(e, list[i].link);
         if (list[i].type == 0)
@@ -250,6 +256,9 @@ static void honest_archives_are_unpacked(void **state)
     assert_int_equal(st.st_size, 2000);
     assert_int_equal(st.st_mode & 07777, 0755);
     assert_int_equal(st.st_nlink, 2);
+    assert_int_equal(st.st_mtime, PACKED_AT);
+    assert_int_equal(fstatat(target_fd, "d", &st, 0), 0);
+    assert_int_equal(st.st_mtime, PACKED_AT);
     assert_true(there("d/again") && there("e/up"));
     assert_int_equal(fstatat(target_fd, "d/second", &st, 0), 0); /* of a link: a link */
     assert_int_equal(st.st_size, 2000);
@@ -576,6 +585,11 @@ static struct MHD_Response *long_response(struct MHD_Connection *c, const char *
             ? MHD_create_response_from_buffer(left, long_text + from, MHD_RESPMEM_PERSISTENT)
             : MHD_create_response_from_callback(left, 65536, give_a_part, (void *)(uintptr_t)from,
                                                 NULL);
+    char content_range[64];
+    snprintf(content_range, sizeof(content_range), "bytes %zu-%d/%d", from, LONG_SIZE - 1,
+             LONG_SIZE);
+    if (from)
+        MHD_add_response_header(r, "Content-Range", content_range);
     MHD_add_response_header(r, "ETag", changes && n_requests > 1 ? "\"v2\"" : "\"v1\"");
     return r;
 }
@@ -832,7 +846,7 @@ static void repositories_are_cloned(void **state)
     snprintf(served, sizeof(served), "%s/git", base);
     shell("mkdir -p %1$s && cd %1$s && git init -q r && cd r && git config user.email a@b && "
           "git config user.name a && echo 1 >f && git add f && git commit -qm 1 && git tag v1 && "
-          "echo 2 >f && git commit -qam 2 && git update-server-info",
+          "git branch dev && echo 2 >f && git commit -qam 2 && git update-server-info",
           served);
     struct MHD_Daemon *d = serve(&port);
     snprintf(out, sizeof(out), "%s/clone", base);
@@ -841,10 +855,14 @@ static void repositories_are_cloned(void **state)
     assert_string_equal(run_fetch(&s, port, "r/.git", 0), "OK 0\n");
     assert_true(holds("clone/f", "2\n"));
     shell("rm -rf %1$s && mkdir %1$s", out);
-    s.ref = "v1";
-    assert_string_equal(run_fetch(&s, port, "r/.git", 0), "OK 0\n");
-    assert_true(holds("clone/f", "1\n"));
-    shell("rm -rf %1$s && mkdir %1$s", out);
+    static const char *const refs[] = {"v1", "refs/tags/v1", "origin/dev", "refs/heads/dev",
+                                       "HEAD"};
+    for (size_t i = 0; i < ARRAY_LEN(refs); i++) {
+        s.ref = refs[i];
+        assert_string_equal(run_fetch(&s, port, "r/.git", 0), "OK 0\n");
+        assert_true(holds("clone/f", streq(s.ref, "HEAD") ? "2\n" : "1\n"));
+        shell("rm -rf %1$s && mkdir %1$s", out);
+    }
     s.ref = "v9";
     assert_non_null(strstr(run_fetch(&s, port, "r/.git", 1), "Remote branch v9 not found"));
     MHD_stop_daemon(d);

@@ -64,7 +64,7 @@ static void a_bad_source_is_refused_without_its_secret(void **state)
         {OBJECT "?aws_profile=p", "not supported: artifact option \"aws_profile\""},
         {OBJECT "?aws_access_token=HIDDEN", "lack aws_access_key_id"},
         {OBJECT "?aws_access_key_id=&aws_access_key_secret=", "is empty"},
-        {OBJECT "?aws_access_key_id=i&aws_access_key_secret=HIDDEN%0A", "line break"},
+        {OBJECT "?aws_access_key_id=i&aws_access_key_secret=HIDDEN%0Ax", "line break"},
         {OBJECT "?region=r:sts", "S3 region"},
         {OBJECT "/?version=1", "version cannot be specified"},
         {OBJECT "/?checksum=file:http://h/sums", "checksum cannot be specified"},
