@@ -3,6 +3,8 @@
 
 #include <errno.h>
 
+#include "model/checksum.h"
+
 /* The entry of `follows` with this suffix lists the variables that a field must never follow. */
 #define HIDDEN_SUFFIX " except"
 
@@ -125,7 +127,7 @@ static size_t count_paths(const char *written)
     return n;
 }
 
-/* `text` points to the job's image or artifact source. */
+/* `text` points to the job's image, or to the source, an option or a header of an artifact. */
 static int resolve_field(struct resolver *l, const char *field, const char **text)
 {
     const char *key = arena_printf(l->a, "%s %s", l->task, field), *value = NULL;
@@ -187,18 +189,58 @@ static int resolve_image(struct resolver *l, struct task *t)
     return 0;
 }
 
+static bool all_variables_exist(const struct resolver *l, const char *written)
+{
+    struct str left = str_of(written), before, path;
+    size_t n = 0;
+    while (next_part(&left, &before, &path)) {
+        const char *name = arena_str(l->a, path), *why = NULL;
+        uint64_t index;
+        if (!name || ++n > FOLLOW_PATHS_MAX || !l->v->find(l->v->ctx, l->a, name, "", &index, &why))
+            return false;
+    }
+    return true;
+}
+
+/* Resolves the options or the headers of an artifact. With `may_be_literal`, a value whose braces
+ * name no variable is left as it is. The quotes keep a field from ending in HIDDEN_SUFFIX. */
+static int resolve_values(struct resolver *l, const char *prefix, struct smap *values,
+                          bool may_be_literal)
+{
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < values->n; i++) {
+        struct skv *item = &values->items[i];
+        const bool has_braces = text_awaits_value(item->value);
+        if (!item->value || (!has_braces && !l->known.n) ||
+            (has_braces && may_be_literal && !l->stored && !all_variables_exist(l, item->value)))
+            continue;
+        const char *field = prefix ? arena_printf(l->a, "%s \"%s\"", prefix, item->key) : NULL;
+        r = field ? resolve_field(l, field, &item->value) : -ENOMEM;
+    }
+    return r;
+}
+
+/* Unlike a URL, a header can have braces of its own, as in a template for the server. */
+static int resolve_artifact(struct resolver *l, size_t number, struct artifact *x)
+{
+    const char *field = arena_printf(l->a, "artifact %zu", number);
+    const size_t earlier = l->n_paths;
+    int r = !field ? -ENOMEM : x->source ? resolve_field(l, field, &x->source) : 0;
+    if (r == 0 && x->options.n)
+        r = resolve_values(l, arena_printf(l->a, "%s option", field), &x->options, false);
+    if (r == 0 && x->headers.n)
+        r = resolve_values(l, arena_printf(l->a, "%s header", field), &x->headers,
+                           l->n_paths == earlier);
+    return r;
+}
+
 static int resolve_task(struct resolver *l, const struct task_group *g, struct task *t)
 {
     size_t n = 0;
     l->task = arena_printf(l->a, "%s/%s", g->name, t->name);
     int r = l->task ? resolve_image(l, t) : -ENOMEM;
-    OBJS_FOR (struct artifact, x, t->artifacts) {
-        const char *field = r == 0 ? arena_printf(l->a, "artifact %zu", ++n) : NULL;
-        r = field && x->source ? resolve_field(l, field, &x->source)
-            : r < 0            ? r
-            : field            ? 0
-                               : -ENOMEM;
-    }
+    OBJS_FOR (struct artifact, x, t->artifacts)
+        r = r < 0 ? r : resolve_artifact(l, ++n, x);
     return r;
 }
 
@@ -214,6 +256,14 @@ static int resolve_job(struct resolver *l, struct job *j)
     return r;
 }
 
+static bool any_awaits_value(const struct smap *values)
+{
+    for (size_t i = 0; i < values->n; i++)
+        if (text_awaits_value(values->items[i].value))
+            return true;
+    return false;
+}
+
 bool follow_reads_variables(const struct job *j)
 {
     OBJS_FOR (const struct task_group, g, j->task_groups)
@@ -222,7 +272,8 @@ bool follow_reads_variables(const struct job *j)
             if (image && text_awaits_value(image->s.p))
                 return true;
             OBJS_FOR (const struct artifact, x, t->artifacts)
-                if (text_awaits_value(x->source))
+                if (text_awaits_value(x->source) || any_awaits_value(&x->options) ||
+                    any_awaits_value(&x->headers))
                     return true;
         }
     return false;
@@ -249,6 +300,19 @@ int follow_each_new_path(struct arena *a, const struct job *j, const struct job 
         }
     }
     return r;
+}
+
+int follow_check_checksums(const struct job *j, struct err *err)
+{
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        OBJS_FOR (const struct task, t, g->tasks)
+            OBJS_FOR (const struct artifact, x, t->artifacts) {
+                const char *text = smap_get(&x->options, "checksum");
+                struct checksum parsed;
+                if (text && !strstr(text, "${") && checksum_parse(str_of(text), &parsed, err) < 0)
+                    return -EINVAL;
+            }
+    return 0;
 }
 
 int follow_resolve(struct arena *a, struct job *j, const struct follow_values *v,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Lets a job take its software version from a Nomad variable. A job "follows" a variable by naming
- * it in a container's `image` or in an artifact's `source`; in other fields, {{…}} is plain text:
+ * it in a container's `image` or in an artifact's `source`, `options` or `headers`; in other
+ * fields, {{…}} is plain text:
  *
  *   image = "web:{{ deployments/web }}"
  *
@@ -11,6 +12,7 @@
  * The server (server/follow.h) calls follow_resolve() when a job is submitted, and follow_refresh()
  * when variables change. All functions are pure. */
 #pragma once
+#include "base/err.h"
 #include "model/job.h"
 
 /* The limits on the number of variable references in a job, and on a value's size in bytes. */
@@ -51,3 +53,6 @@ int follow_resolve(struct arena *a, struct job *j, const struct follow_values *v
  * keeps its value. Returns 0 or -ENOMEM. */
 int follow_refresh(struct arena *a, const struct job *j, const struct follow_values *v,
                    struct job **ret);
+/* Returns -EINVAL if a new value has made an artifact's `checksum` option invalid. Call this for
+ * the result of follow_refresh(), which does not pass through job validation. */
+int follow_check_checksums(const struct job *j, struct err *err);

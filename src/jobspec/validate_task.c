@@ -24,7 +24,8 @@ static void validate_artifacts(struct findings *f, const struct task *t)
             find(f, "Artifact %zu validation failed: destination escapes allocation directory",
                  i + 1);
         /* A digest that is only known on the node cannot be judged here. */
-        if (sum && !strstr(sum, "${") && checksum_parse(str_of(sum), &digest, &err) < 0)
+        if (sum && !strstr(sum, "${") && !text_awaits_value(sum) &&
+            checksum_parse(str_of(sum), &digest, &err) < 0)
             find(f, "Artifact %zu validation failed: %s", i + 1, err.text);
     }
 }

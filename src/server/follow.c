@@ -171,7 +171,9 @@ int server_resolve_follows(struct server *s, struct rpc_call *call, struct job *
 static bool is_valid_job(const struct server *s, struct arena *a, const struct job *j)
 {
     struct strs errors = {0}, warnings = {0};
-    if (s->o->check_job && s->o->check_job(a, j, &errors, &warnings) < 0)
+    struct err err;
+    if ((s->o->check_job && s->o->check_job(a, j, &errors, &warnings) < 0) ||
+        (follow_check_checksums(j, &err) < 0 && strs_add(a, &errors, err.text) < 0))
         return false;
     if (errors.n)
         log_warn("server", "job %s of namespace %s does not follow its variables: %s", j->id, j->ns,

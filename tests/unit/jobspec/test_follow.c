@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <errno.h>
+
 #include "jobspec/follow.h"
 #include "jobspec/jobspec.h"
 #include "tests/unit/cmocka_all.h"
@@ -185,6 +187,54 @@ static void an_older_version_stays_and_a_plain_text_follows_nothing(void **state
     assert_int_equal(other->follows.n, 0);
 }
 
+static void options_and_headers_follow_like_the_source(void **state)
+{
+    struct world *w = *state;
+    struct job *j = job_of(w, "web:1", "http://h/x");
+    struct artifact *x = task_of(j)->artifacts.items[0];
+    const struct follow_values v = values(w);
+    struct strs errors = {0};
+    smap_set(w->a, &x->headers, "X-Version", "{{ app/version }}");
+    assert_true(follow_reads_variables(j));
+    smap_set(w->a, &x->options, "checksum", "file:http://h/{{ app/version }}/SUMS");
+    assert_int_equal(follow_resolve(w->a, j, &v, &errors), 0);
+    assert_int_equal(errors.n, 0);
+    assert_string_equal(smap_get(&x->options, "checksum"), "file:http://h/1.2/SUMS");
+    change(w, "1.3");
+    const struct artifact *fresh = task_of(looked_at(w, j))->artifacts.items[0];
+    assert_string_equal(smap_get(&fresh->options, "checksum"), "file:http://h/1.3/SUMS");
+    assert_string_equal(smap_get(&fresh->headers, "X-Version"), "1.3");
+    assert_string_equal(smap_get(&x->headers, "X-Version"), "1.2");
+}
+
+static int count_path(void *ctx, const char *path unused_arg, const char *hidden unused_arg)
+{
+    ++*(int *)ctx;
+    return 0;
+}
+
+static void a_header_is_checked_whatever_its_name_and_may_have_literal_braces(void **state)
+{
+    struct world *w = *state;
+    struct job *j = job_of(w, "web:1", "http://h/x");
+    struct artifact *x = task_of(j)->artifacts.items[0];
+    const struct follow_values v = values(w);
+    struct strs errors = {0};
+    int paths = 0;
+    smap_set(w->a, &x->headers, "X except", "{{ app/name }}");
+    smap_set(w->a, &x->headers, "X-Template", "{{ .Name }}");
+    assert_int_equal(follow_resolve(w->a, j, &v, &errors), 0);
+    assert_int_equal(errors.n, 0);
+    assert_string_equal(smap_get(&x->headers, "X-Template"), "{{ .Name }}");
+    assert_int_equal(follow_each_new_path(w->a, j, NULL, count_path, &paths), 0);
+    assert_int_equal(paths, 1);
+    smap_set(w->a, &x->headers, "X-Template", "plain");
+    smap_set(w->a, &x->options, "checksum", "sha256:{{ app/missing }}");
+    assert_int_equal(follow_resolve(w->a, j, &v, &errors), 0);
+    assert_int_equal(errors.n, 1);
+    assert_int_equal(follow_check_checksums(j, NULL), -EINVAL);
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, begin, end)
 
 int main(void)
@@ -193,6 +243,8 @@ int main(void)
         T(a_registered_job_has_the_values),
         T(a_value_cannot_name_another_variable),
         T(a_missing_value_is_named),
+        T(options_and_headers_follow_like_the_source),
+        T(a_header_is_checked_whatever_its_name_and_may_have_literal_braces),
         T(a_change_makes_a_new_version_once),
         T(a_value_that_has_gone_stays),
         T(an_older_version_stays_and_a_plain_text_follows_nothing),
