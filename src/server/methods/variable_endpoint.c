@@ -173,6 +173,23 @@ static void handle_apply(void *impl, struct rpc_call *call)
     server_write_derived(s, call, c, on_applied); /* The root key may be deleted meanwhile. */
 }
 
+static void on_renewal_confirmed(void *call, int r)
+{
+    if (r < 0)
+        server_refuse(call, r);
+    else
+        rpc_finish(call);
+}
+
+/* A leader that was paused or cut off may have a successor, whose timer for the lock is already
+ * running. The holder must not be told that it has a full TTL then. */
+static void confirm_renewal(struct server *s, struct rpc_call *call)
+{
+    const int r = s->env->confirm ? s->env->confirm(s->env, on_renewal_confirmed, call) : 0;
+    if (r < 0 || !s->env->confirm)
+        on_renewal_confirmed(call, r);
+}
+
 /* A renewal needs no log entry, because only the leader's timer expires a lock. */
 static void handle_renew(void *impl, struct rpc_call *call)
 {
@@ -193,7 +210,7 @@ static void handle_renew(void *impl, struct rpc_call *call)
         rpc_fail(call, 503, "out of memory");
     else {
         rpc_meta_of(call)->index = v->modify_index;
-        rpc_finish(call);
+        confirm_renewal(s, call);
     }
 }
 

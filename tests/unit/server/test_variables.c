@@ -4,9 +4,11 @@
 
 #include <errno.h>
 
+#include "rpc/messages_variable.h"
 #include "server/controllers/locks.h"
+#include "server/endpoints.h"
 #include "server/variable_rules.h"
-#include "tests/unit/server/fixture.h"
+#include "tests/unit/server/served.h"
 
 /* --- rules --- */
 
@@ -211,6 +213,53 @@ static void a_lock_that_is_not_renewed_is_free_after_its_delay(void **state)
     venv_free(&v);
 }
 
+static int leadership_result;
+
+static int confirm_leadership(struct server_env *env, void (*cb)(void *ctx, int r), void *ctx)
+{
+    cb(ctx, leadership_result);
+    return 0;
+}
+
+static void store_code(struct rpc_call *call)
+{
+    *(int *)call->ctx = call->code;
+    rpc_call_free(call);
+}
+
+static int renew_lock(struct srv *x)
+{
+    const struct variable_renew_args args = {.c.ns = "default", .path = "a", .lock_id = "me"};
+    struct rpc_call *call = rpc_call_new(x->rpc, "Variables.RenewLock");
+    call->args = model_copy(call->method->args, call->arena, &args);
+    call->done = store_code;
+    call->ctx = &x->code;
+    x->code = -1;
+    rpc_invoke(x->rpc, call);
+    srv_run_loop(x);
+    return x->code;
+}
+
+/* Its successor's timer for the lock has started earlier, and would expire before the holder's. */
+static void a_deposed_leader_does_not_confirm_a_renewal(void **state)
+{
+    struct srv *x = *state = srv_open();
+    size_t over = 0;
+    rpc_register_endpoint(x->rpc, &variable_endpoint, &x->s);
+    x->v.env.confirm = confirm_leadership;
+    add_key(x->f, 1, ROOT_KEY_ACTIVE);
+    apply(x->f, VARIABLE_LOCK, "1", 0, "me");
+    x->s.locks = locks_new(&x->v.env, x->f->st, on_over, &over);
+    locks_start(x->s.locks, fx_snap(x->f));
+    const int as_leader = renew_lock(x);
+    leadership_result = -ECANCELED;
+    const int as_deposed = renew_lock(x);
+    locks_stop(x->s.locks);
+    locks_free(x->s.locks);
+    assert_int_equal(as_leader, 0);
+    assert_int_equal(as_deposed, 500);
+}
+
 /* --- quotas --- */
 
 static void put_named(struct fx *f, enum command_type type, void *object)
@@ -311,6 +360,7 @@ int main(void)
         T(only_the_holder_changes_what_is_locked),
         T(one_key_is_active_and_one_that_is_needed_stays),
         T(a_lock_that_is_not_renewed_is_free_after_its_delay),
+        cmocka_unit_test_teardown(a_deposed_leader_does_not_confirm_a_renewal, srv_close),
         T(variables_of_all_namespaces_with_a_quota_share_its_limit),
         T(minus_one_allows_no_variables_and_0_any),
         T(a_new_variable_needs_its_namespace),
