@@ -159,7 +159,8 @@ int var_conflict(struct cli *c, uint64_t index, const struct variable *current)
          (unsigned long long)index, stored);
     if (stored)
         fail(c, "    The variable was last changed on %s.", time_text(c, current->modify_time));
-    return fail(c, "    To proceed anyway, add -force or -check-index=%llu.\n", stored);
+    return fail(c, "    To proceed anyway, %s -check-index=%llu.\n",
+                streq(c->cmd->name, "var put") ? "add -force or" : "use", stored);
 }
 
 int var_check_index(struct cli *c, uint64_t *ret, bool *ret_given)

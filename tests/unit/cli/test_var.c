@@ -109,7 +109,10 @@ static void a_conflict_says_which_index_would_do(void **state)
     struct ran r = run_with(changed, "var put a/b k=v");
     assert_int_equal(r.code, 1);
     has(r.err, "-check-index=7");
-    has(run_with(changed, "var purge -check-index=3 a/b").err, "The check-index 3");
+    has(r.err, "-force");
+    r = run_with(changed, "var purge -check-index=3 a/b");
+    has(r.err, "The check-index 3");
+    assert_null(strstr(r.err, "-force"));
     has(run_with(locked, "var put -force a/b k=v").err, "\"a/b\" is locked by another holder");
 }
 
