@@ -6,6 +6,7 @@ cli_lib = static_library(
   'complete.c', 'complete_objects.c', 'config_verbs.c', 'deployment.c', 'deployment_follow.c', 'deployment_verbs.c', 'drain_plan.c', 'drain_services.c', 'drain_text.c', 'drain_waits.c', 'eval_delete.c', 'eval_list.c', 'find.c', 'flags.c', 'fmt.c', 'gossip_verbs.c',
   'csi_snapshot.c', 'csi_spec.c', 'csi_status.c', 'csi_verbs.c', 'plugin_status.c', 'volume.c', 'volume_find.c',
   'job_logs.c', 'log_cursor.c', 'log_merge.c', 'stream_follow.c',
+  'process_tree.c', 'var_lease.c', 'var_renewal.c', 'var_supervisor.c',
   'http.c', 'plain_http.c', 'job_change.c', 'job_children.c', 'job_launch.c', 'job_plan.c', 'job_resize.c', 'rebalance.c', 'resize_wait.c',
   'job_usage.c', 'usage_advice.c', 'usage_text.c', 'scaling_verbs.c',
   'job_restart.c', 'job_run.c', 'job_start.c', 'job_status.c', 'job_versions.c', 'job_wait.c', 'jobfile.c', 'lists.c', 'login.c',

@@ -147,6 +147,19 @@ def test_variables_are_stored_copied_and_locked(agent):
     assert agent.get("/v1/var/db/web-copy")["Items"] == {"a": "b"}
 
 
+@pytest.mark.extended
+def test_a_lock_outlasts_a_frozen_agent_only_for_its_ttl(agent):
+    """The commands freeze the agent themselves. flock shows whether a process is left."""
+    signal = "systemctl kill --kill-whom=main nomad -s"
+    lock = "nomad var lock -ttl=10s -delay=6s"
+    shell(agent, f"{lock} short '{signal} STOP; sleep 9.5; {signal} CONT; sleep 4'")
+    work = f"flock /tmp/held setsid -f sleep 600; {signal} STOP; sleep 600"
+    output = shell(agent, f"{lock} long '{work}' || flock -n /tmp/held echo free", check=False)
+    shell(agent, f"{signal} CONT")
+    assert "the lock was lost" in output
+    assert "free" in output
+
+
 def test_a_namespace_is_kept_by_a_variable_and_gets_a_quota(agent):
     output = shell(agent, commands("deletion.md", "in-use"), check=False)
     assert "variable" in output.splitlines()[-1]

@@ -22,6 +22,7 @@ suites = {
   'test_unsupported.c': 'cli-unsupported',
   'test_usage_advice.c': 'cli-usage-advice',
   'test_var.c': 'cli-var',
+  'test_var_lock.c': 'cli-var-lock',
   'test_verbs.c': 'cli-verbs',
   'test_volumes.c': 'cli-volumes',
   'test_web.c': 'cli-web',
