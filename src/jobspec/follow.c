@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "base/name.h"
 #include "model/checksum.h"
 
 /* The entry of `follows` with this suffix lists the variables that a field must never follow. */
@@ -189,21 +190,20 @@ static int resolve_image(struct resolver *l, struct task *t)
     return 0;
 }
 
-static bool all_variables_exist(const struct resolver *l, const char *written)
+/* Returns whether all braces in the text have the form {{ a/b }}. The result must not depend on the
+ * variables or the submitter. Otherwise a user could store a reference as literal text, and have it
+ * expanded when somebody with more permissions reverts the job. */
+static bool has_only_nested_paths(const char *written)
 {
     struct str left = str_of(written), before, path;
-    size_t n = 0;
-    while (next_part(&left, &before, &path)) {
-        const char *name = arena_str(l->a, path), *why = NULL;
-        uint64_t index;
-        if (!name || ++n > FOLLOW_PATHS_MAX || !l->v->find(l->v->ctx, l->a, name, "", &index, &why))
+    while (next_part(&left, &before, &path))
+        if (!name_has_only(path, "-_~/") || !memchr(path.p, '/', path.n))
             return false;
-    }
     return true;
 }
 
-/* Resolves the options or the headers of an artifact. With `may_be_literal`, a value whose braces
- * name no variable is left as it is. The quotes keep a field from ending in HIDDEN_SUFFIX. */
+/* Resolves the options or the headers of an artifact. With `may_be_literal`, a value with other
+ * braces is left as it is. The quotes keep a field from ending in HIDDEN_SUFFIX. */
 static int resolve_values(struct resolver *l, const char *prefix, struct smap *values,
                           bool may_be_literal)
 {
@@ -212,7 +212,7 @@ static int resolve_values(struct resolver *l, const char *prefix, struct smap *v
         struct skv *item = &values->items[i];
         const bool has_braces = text_awaits_value(item->value);
         if (!item->value || (!has_braces && !l->known.n) ||
-            (has_braces && may_be_literal && !l->stored && !all_variables_exist(l, item->value)))
+            (has_braces && may_be_literal && !has_only_nested_paths(item->value)))
             continue;
         const char *field = prefix ? arena_printf(l->a, "%s \"%s\"", prefix, item->key) : NULL;
         r = field ? resolve_field(l, field, &item->value) : -ENOMEM;

@@ -228,7 +228,11 @@ static void a_header_is_checked_whatever_its_name_and_may_have_literal_braces(vo
     assert_string_equal(smap_get(&x->headers, "X-Template"), "{{ .Name }}");
     assert_int_equal(follow_each_new_path(w->a, j, NULL, count_path, &paths), 0);
     assert_int_equal(paths, 1);
+    smap_set(w->a, &x->headers, "X-Template", "{{ app/unreadable }}");
+    assert_int_equal(follow_resolve(w->a, j, &v, &errors), 0);
+    assert_int_equal(errors.n, 1);
     smap_set(w->a, &x->headers, "X-Template", "plain");
+    errors.n = 0;
     smap_set(w->a, &x->options, "checksum", "sha256:{{ app/missing }}");
     assert_int_equal(follow_resolve(w->a, j, &v, &errors), 0);
     assert_int_equal(errors.n, 1);
