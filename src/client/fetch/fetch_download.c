@@ -86,7 +86,7 @@ static int begin_body(struct exchange *x)
 {
     struct transfer *t = x->t;
     if (x->verdict.action == RESPONSE_REPLACE) {
-        t->restarts += t->file.size > 0;
+        t->restarts += t->file.size > 0 || t->file.closed_size >= 0;
         t->reported = 0;
         free(t->resource);
         if (!(t->resource = strdup(x->resource)))

@@ -182,7 +182,8 @@ void partial_begin_body(struct partial_file *have, const struct request_facts *r
                         const struct response_head *head, const struct response_verdict *verdict)
 {
     if (verdict->action == RESPONSE_REPLACE) {
-        const int64_t closed_size = is_same_version(have, request, head) ? have->closed_size : -1;
+        const int64_t closed_size =
+            versions_conflict(&have->version, &head->version) ? -1 : have->closed_size;
         *have = (struct partial_file){.closed_size = closed_size, .version = head->version};
         if (!request->has_job_range)
             choose_validator(have, head, request->now);
