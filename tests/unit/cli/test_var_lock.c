@@ -15,12 +15,12 @@
 #include "cli/var_lease.h"
 #include "tests/unit/cmocka_all.h"
 
-#define TTL (2 * NSEC_SEC)
+#define TTL (4 * NSEC_SEC)
 #define DELAY (4 * NSEC_SEC)
 #define HANG (20 * NSEC_SEC)
 /* One child has its own session and no parent, and all ignore SIGTERM. They end by themselves in
  * case the test fails. */
-#define STUBBORN "trap '' TERM; (setsid sleep 25 &); sleep 25 & echo $PPID; "
+#define STUBBORN "trap '' TERM; (setsid sh -c \"echo $PPID; exec sleep 25\" &); sleep 25 & "
 
 enum fault {
     NO_FAULT,
@@ -56,8 +56,8 @@ static const struct scenario scenarios[] = {
     {"a forwarded SIGTERM", "trap 'exit 0' TERM; sleep 25 & echo $PPID; wait", .signal = SIGTERM,
      .hits_cli_only = true, .releases = true},
     {"a lost response", "true", FIRST_RESPONSE_LOST, .releases = true},
-    {"a silent outage", "sleep 4", OUTAGE, .releases = true},
-    {"a proxy's 404", "sleep 4", NOT_FOUND, .releases = true},
+    {"a silent outage", "sleep 6", OUTAGE, .releases = true},
+    {"a proxy's 404", "sleep 6", NOT_FOUND, .releases = true},
 };
 
 struct agent {
@@ -79,7 +79,7 @@ static void send_response(int fd, int status, const char *body)
 static bool is_in_outage(struct agent *a)
 {
     a->outage_from = a->outage_from ? a->outage_from : now_mono();
-    return now_mono() < a->outage_from + TTL * 19 / 20;
+    return now_mono() < a->outage_from + TTL * 37 / 40;
 }
 
 /* A connection without a response stays open until the scenario's process exits. */
@@ -110,7 +110,7 @@ static void serve_request(struct agent *a, int fd)
         a->renewed_at = now_mono();
         a->is_released = releases;
         snprintf(body, sizeof(body),
-                 "{\"Path\":\"a\",\"Lock\":{\"ID\":\"%s\",\"TTL\":\"2s\",\"LockDelay\":\"4s\"}}",
+                 "{\"Path\":\"a\",\"Lock\":{\"ID\":\"%s\",\"TTL\":\"4s\",\"LockDelay\":\"4s\"}}",
                  id);
         send_response(fd, 200, body);
     }
@@ -135,7 +135,7 @@ static pid_t start_cli(const struct scenario *s, const char *fifo)
 {
     char command[512];
     snprintf(command, sizeof(command), "exec >%s; %s", fifo, s->command);
-    const char *argv[] = {"nomad",     "var",           "lock", "-ttl=2s",
+    const char *argv[] = {"nomad",     "var",           "lock", "-ttl=4s",
                           "-delay=4s", "-early-return", "a",    command};
     const pid_t pid = fork();
     if (pid != 0)
