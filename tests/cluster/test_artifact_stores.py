@@ -237,7 +237,7 @@ def test_the_manuals_repository_example_runs_as_printed(agent):
 
 def test_the_agents_ca_and_netrc_reach_only_the_jobs_that_the_manual_names(agent):
     source = f"https://127.0.0.1:{stand_in.PRIVATE_PORT}/who"
-    assert "certificate" in download(agent, artifact(source, {}))
+    assert "certificate" in download(agent, artifact(f"{source} else?token=wrong-token", {}))
     agent.host.write("/root/.netrc", f"machine {source.split('/')[2]} login me password pw\n")
     agent.stop()
     agent.config = config('set_environment_variables = "SSL_CERT_FILE"')

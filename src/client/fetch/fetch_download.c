@@ -201,6 +201,9 @@ static int explain_transport(const struct transfer *t, CURLcode code)
     switch (code) {
     case CURLE_OK:
         return err_set(t->err, -EHOSTUNREACH, "the response is incomplete");
+    case CURLE_SSL_CONNECT_ERROR: /* The connection may have broken during the handshake. */
+        return err_set(t->err, t->streams ? -EREMOTEIO : -EHOSTUNREACH, "%s",
+                       curl_easy_strerror(code));
     case CURLE_COULDNT_RESOLVE_HOST:
     case CURLE_COULDNT_RESOLVE_PROXY:
     case CURLE_COULDNT_CONNECT:

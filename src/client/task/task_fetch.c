@@ -121,6 +121,21 @@ static void hide_secrets(const struct task_runner *tr, char *text)
     redact_urls(text);
 }
 
+static void replace_character(char *text, char from, char to)
+{
+    for (char *p = text; (p = strchr(p, from)); p++)
+        *p = to;
+}
+
+/* redact_urls() would take a space for the end of the URL, and leave its query as it is. */
+static void hide_secrets_in_url(const struct task_runner *tr, char *url)
+{
+    task_runner_redact(tr, url);
+    replace_character(url, ' ', '\t');
+    redact_urls(url);
+    replace_character(url, '\t', ' ');
+}
+
 /* Records the first failure. advance_downloads() then cancels the rest. */
 static void fail_download(struct download *o, int error, const char *text)
 {
@@ -134,7 +149,7 @@ static void fail_download(struct download *o, int error, const char *text)
         isempty(o->spec.url) ? strndup(source, strcspn(source, "?")) : strdup(o->spec.url);
     cleanup_free char *why = strdup(isempty(text) ? strerror(-error) : text);
     if (url && why) { /* Redact before truncating, or half a password would go unnoticed. */
-        hide_secrets(f->tr, url);
+        hide_secrets_in_url(f->tr, url);
         hide_secrets(f->tr, why);
     }
     const bool unreachable = error == -EHOSTUNREACH || strstr(nonull(text), "response code: 407");

@@ -18,7 +18,7 @@ static void serve_connection(const struct raw_server *server, int fd)
     char request[8192] = "";
     size_t used = 0;
     for (ssize_t n; !strstr(request, "\r\n\r\n"); used += (size_t)n)
-        if ((n = read(fd, request + used, sizeof(request) - 1 - used)) <= 0)
+        if ((n = read(fd, request + used, sizeof(request) - 1 - used)) <= 0 || *request != 'G')
             return;
     server->respond(server->user, request, &out);
     (void)send(fd, out.p, out.n, MSG_NOSIGNAL);

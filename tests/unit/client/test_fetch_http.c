@@ -112,6 +112,13 @@ static void only_a_whole_file_counts_as_the_artifact(void **state)
     assert_fails(spec_of("/f", NULL, NULL), -EREMOTEIO, "redirects");
 }
 
+static void a_broken_tls_handshake_is_retried(void **state)
+{
+    SERVE("");
+    const char *source = arena_printf(fx.a, "https%s/f", fx.server.origin + strlen("http"));
+    assert_fails(spec_of(source, NULL, NULL), -EHOSTUNREACH, "");
+}
+
 static void the_rest_of_another_version_is_not_appended(void **state)
 {
     SERVE(RESPONSE(200, "ETag: \"a\"\r\n", 5, "HEL"),
@@ -264,6 +271,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_whole_file_counts_as_the_artifact),
+        cmocka_unit_test(a_broken_tls_handshake_is_retried),
         cmocka_unit_test(the_rest_of_another_version_is_not_appended),
         cmocka_unit_test(a_long_retry_after_is_not_cut_short),
         cmocka_unit_test(a_body_must_match_the_checksum_header),
