@@ -185,6 +185,7 @@ static void supervise_command(struct supervision *s, const char *const *argv, co
 
 static volatile sig_atomic_t forwarding_fd = -1;
 
+/* NOLINTBEGIN(bugprone-signal-handler): POSIX lets a handler save and restore errno. */
 static void forward_signal(int signal)
 {
     const int saved = errno;
@@ -192,6 +193,7 @@ static void forward_signal(int signal)
     (void)send(forwarding_fd, &request, sizeof(request), MSG_DONTWAIT | MSG_NOSIGNAL);
     errno = saved;
 }
+/* NOLINTEND(bugprone-signal-handler) */
 
 int supervisor_start(const char *const *argv, struct supervisor_deadline deadline,
                      struct supervisor *ret)

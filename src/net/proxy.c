@@ -90,9 +90,7 @@ static bool matches_no_proxy(const struct host *h, struct str word, bool dot_inc
         return false;
     if (w.family != AF_UNSPEC || h->family != AF_UNSPEC)
         return w.family == h->family && memcmp(w.ip, h->ip, w.family == AF_INET ? 4 : 16) == 0;
-    if (str_has_prefix(w.name, "*."))
-        w.name = str_n(w.name.p + 1, w.name.n - 1);
-    else if (dot_includes_domain && str_has_prefix(w.name, "."))
+    if (str_has_prefix(w.name, "*.") || (dot_includes_domain && str_has_prefix(w.name, ".")))
         w.name = str_n(w.name.p + 1, w.name.n - 1);
     w.name.n -= str_has_suffix(w.name, ".");
     if (!w.name.n || !ends_in(h->name, w.name))
