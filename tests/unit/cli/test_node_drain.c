@@ -562,7 +562,7 @@ static void a_service_that_cannot_be_read_is_not_taken_for_running(void **state)
 {
     static const struct canned answers[] = {
         DRAINED,
-        {"GET", "/v1/job/web", 500, "No cluster leader"},
+        {"GET", "/v1/job/web", 403, "Permission denied"},
         {NULL},
     };
     force_drain(answers, 1, "The drain is complete, but the status of job \"web\"");

@@ -64,7 +64,7 @@ static const struct response_sample {
     {CSI_GET_PLUGIN_INFO, "0a036e66731203312e301a060a0161120162",
      "{'Instance': {'Provider': 'nfs', 'ProviderVersion': '1.0'}}"},
     {CSI_GET_PLUGIN_CAPABILITIES, "0a040a0208010a0412020802",
-     "{'Instance': {'RequiresControllerPlugin': true}}"},
+     "{'Instance': {'RequiresControllerPlugin': true}, 'ExpandsOnlyOffline': true}"},
     {CSI_GET_PLUGIN_CAPABILITIES, "0a040a0208020a040a020803",
      "{'Instance': {'RequiresTopologies': true}}"},
     {CSI_CONTROLLER_GET_CAPABILITIES, "", "{'Instance': {'ControllerInfo': {}}}"},
