@@ -3,11 +3,14 @@
 
 #include <errno.h>
 
+#include "base/hash.h"
 #include "base/name.h"
 #include "model/checksum.h"
 
 /* The entry of `follows` with this suffix lists the variables that a field must never follow. */
 #define HIDDEN_SUFFIX " except"
+/* The entry of a task with this suffix has the digest of a release that was reverted. */
+#define REVERTED_SUFFIX " reverted"
 
 struct resolver {
     struct arena *a;
@@ -16,8 +19,9 @@ struct resolver {
     struct smap follows; /* Its new `follows`. */
     struct strs *errors;
     const char *task;
-    bool stored;    /* A stored job is being refreshed, so only changes count. */
-    uint64_t since; /* The stored job's follows_index. */
+    bool stored;     /* A stored job is being refreshed, so only changes count. */
+    uint64_t since;  /* The stored job's follows_index. */
+    uint64_t newest; /* The highest modify index of the variables that have been read. */
     bool changed;
     size_t n_paths; /* The number of references seen so far. */
 };
@@ -75,7 +79,7 @@ static int report_unresolved(const struct resolver *l, const char *field, const 
 
 /* Sets `*ret` to the substituted text. Leaves it NULL if a value is missing or none has changed.
  * Returns 0 or -ENOMEM. */
-static int substitute_values(const struct resolver *l, const char *field, const char *written,
+static int substitute_values(struct resolver *l, const char *field, const char *written,
                              const char *hidden, const char **ret)
 {
     cleanup_buf struct buf b = {0};
@@ -90,6 +94,7 @@ static int substitute_values(const struct resolver *l, const char *field, const 
         buf_add_str(&b, before);
         buf_addz(&b, nonull(value));
         changed |= index > l->since;
+        l->newest = MAX(l->newest, index);
         whole &= value != NULL;
     }
     buf_add_str(&b, before);
@@ -234,15 +239,130 @@ static int resolve_artifact(struct resolver *l, size_t number, struct artifact *
     return r;
 }
 
-static int resolve_task(struct resolver *l, const struct task_group *g, struct task *t)
+static int resolve_fields(struct resolver *l, struct task *t)
 {
     size_t n = 0;
-    l->task = arena_printf(l->a, "%s/%s", g->name, t->name);
-    int r = l->task ? resolve_image(l, t) : -ENOMEM;
+    int r = resolve_image(l, t);
     OBJS_FOR (struct artifact, x, t->artifacts)
         r = r < 0 ? r : resolve_artifact(l, ++n, x);
     return r;
 }
+
+/* --- reverted releases --- */
+
+static uint64_t add_text(uint64_t digest, const char *text)
+{
+    return hash_bytes(nonull(text), strlen(nonull(text)), digest);
+}
+
+static uint64_t add_values(uint64_t digest, const struct smap *values)
+{
+    for (size_t i = 0; i < values->n; i++)
+        digest = add_text(digest, values->items[i].value);
+    return digest;
+}
+
+/* A task's release consists of all texts that can follow a variable. The digest is stored. */
+static const char *release_digest(struct arena *a, const struct task *t)
+{
+    const struct val *image = image_of(t);
+    uint64_t digest = add_text(0, image ? image->s.p : NULL);
+    OBJS_FOR (const struct artifact, x, t->artifacts)
+        digest = add_values(add_values(add_text(digest, x->source), &x->options), &x->headers);
+    return arena_printf(a, "%016llx", (unsigned long long)digest);
+}
+
+/* Returns the digest of the release that the variables name now, or NULL if memory is short. */
+static const char *offered_digest(const struct resolver *l, const struct task *t,
+                                  uint64_t *ret_newest)
+{
+    struct resolver probe = {
+        .a = l->a, .v = l->v, .known = l->known, .task = l->task, .stored = true};
+    struct task *copy = model_copy(&task_schema, l->a, t);
+    if (!copy || resolve_fields(&probe, copy) < 0)
+        return NULL;
+    *ret_newest = probe.newest;
+    return release_digest(l->a, copy);
+}
+
+/* A variable is also written when another item changes, so its index does not prove that a reverted
+ * release is wanted again. The task stays as it is until the variables have named another one. */
+static int resolve_task(struct resolver *l, const struct task_group *g, struct task *t)
+{
+    l->task = arena_printf(l->a, "%s/%s", g->name, t->name);
+    const char *key = l->task ? arena_printf(l->a, "%s" REVERTED_SUFFIX, l->task) : NULL;
+    if (!key)
+        return -ENOMEM;
+    const char *reverted = smap_get(&l->known, key);
+    const uint64_t since = l->since;
+    if (!isempty(reverted) && l->stored) {
+        uint64_t newest;
+        const char *offered = offered_digest(l, t, &newest);
+        if (!offered)
+            return -ENOMEM;
+        if (streq(offered, reverted)) {
+            l->since = UINT64_MAX;
+        } else if (newest > since) {
+            reverted = NULL;
+            l->changed = true;
+        }
+    }
+    const int r = resolve_fields(l, t);
+    l->since = since;
+    return r < 0 || isempty(reverted) ? r : smap_set(l->a, &l->follows, key, reverted);
+}
+
+static bool has_references(const struct resolver *l)
+{
+    for (size_t i = 0; i < l->known.n; i++) {
+        const char *key = l->known.items[i].key;
+        if (has_prefix(key, l->task) && key[strlen(l->task)] == ' ')
+            return true;
+    }
+    return false;
+}
+
+static int note_reverted_task(struct resolver *l, const struct task *t, const struct job *undone,
+                              const struct task *undone_task)
+{
+    const char *key = arena_printf(l->a, "%s" REVERTED_SUFFIX, l->task);
+    const char *own = release_digest(l->a, t), *reverted = release_digest(l->a, undone_task);
+    uint64_t newest;
+    const char *offered = l->v ? offered_digest(l, t, &newest) : "";
+    if (!key || !own || !reverted || !offered)
+        return -ENOMEM;
+    if (streq(own, reverted) || (l->v && !streq(offered, reverted)))
+        reverted = smap_get(&undone->follows, key);
+    return !reverted || streq(own, reverted) ? 0 : smap_set(l->a, &l->follows, key, reverted);
+}
+
+int follow_note_revert(struct arena *a, struct job *j, const struct job *undone,
+                       const struct follow_values *v)
+{
+    struct resolver l = {.a = a, .v = v};
+    int r = 0;
+    for (size_t i = 0; r == 0 && i < j->follows.n; i++) {
+        const struct skv *entry = &j->follows.items[i];
+        if (!has_suffix(entry->key, REVERTED_SUFFIX))
+            r = smap_set(a, &l.known, entry->key, entry->value)
+                    ?: smap_set(a, &l.follows, entry->key, entry->value);
+    }
+    OBJS_FOR (const struct task_group, g, j->task_groups) {
+        const struct task_group *undone_group = l.known.n ? job_find_group(undone, g->name) : NULL;
+        OBJS_FOR (const struct task, t, g->tasks) {
+            const struct task *other = undone_group ? group_find_task(undone_group, t->name) : NULL;
+            if (r < 0 || !other)
+                continue;
+            if (!(l.task = arena_printf(a, "%s/%s", g->name, t->name)))
+                return -ENOMEM;
+            r = has_references(&l) ? note_reverted_task(&l, t, undone, other) : 0;
+        }
+    }
+    j->follows = l.follows;
+    return r;
+}
+
+/* --- jobs --- */
 
 static int resolve_job(struct resolver *l, struct job *j)
 {

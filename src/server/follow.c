@@ -165,6 +165,18 @@ int server_resolve_follows(struct server *s, struct rpc_call *call, struct job *
     return text ? strs_add(call->arena, errors, text) : -ENOMEM;
 }
 
+int server_note_revert(struct server *s, const struct snap *snap, struct arena *a, struct job *j,
+                       const struct job *undone)
+{
+    struct value_reader reader = {s, snap, NULL, j->ns};
+    const struct follow_values v = {lookup_value, find_unreadable, &reader, snap_index(snap)};
+    if (s->env->command_version < REVERTED_FOLLOWS_FORMAT)
+        return 0;
+    const int r = follow_note_revert(a, j, undone, &v);
+    reader_free(&reader);
+    return r;
+}
+
 /* --- the controller --- */
 
 /* A new value can make the job invalid for all nodes. The job then stays unchanged. */

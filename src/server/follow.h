@@ -15,3 +15,6 @@ int server_resolve_follows(struct server *s, struct rpc_call *call, struct job *
 int server_authorize_follows(const struct snap *snap, struct rpc_call *call, const struct job *j,
                              struct err *err);
 extern const struct controller_ops follow_controller; /* Its ctx is the server. */
+/* Calls follow_note_revert() for `job revert`, with the variables of `snap`. */
+int server_note_revert(struct server *s, const struct snap *snap, struct arena *a, struct job *j,
+                       const struct job *undone);

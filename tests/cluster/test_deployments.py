@@ -168,8 +168,8 @@ def test_a_bad_version_is_reverted_automatically(agent):
 
 
 def test_a_reverted_release_of_a_followed_variable_does_not_return(agent):
-    def release(name, value):
-        agent.put(f"/v1/var/{name}", {"Items": {"value": value}})
+    def release(name, value, **others):
+        agent.put(f"/v1/var/{name}", {"Items": {"value": value, **others}})
 
     def version(name):
         return agent.get(f"/v1/job/{name}")["Version"]
@@ -186,12 +186,18 @@ def test_a_reverted_release_of_a_followed_variable_does_not_return(agent):
     wait_until(lambda: agent.get("/v1/job/follows")["Stable"])
     release("follows", "2")
     wait_until(lambda: version("follows") >= 2, what="the revert")
+    release("follows", "2", other="item")
     # One pass of the leader examines both jobs.
     release("witness", "3")
     wait_until(lambda: version("witness") == 1)
     assert version("follows") == 2
     release("follows", "3")
     wait_until(lambda: version("follows") == 3, what="the next release")
+    agent.cli("job", "revert", "-detach", "follows", "0")
+    release("follows", "3", other="item")
+    release("witness", "1")
+    wait_until(lambda: version("witness") == 2)
+    assert version("follows") == 4
     for name in ("follows", "witness"):
         purge(agent, name)
     agent.host.run("systemctl", "stop", "releases")

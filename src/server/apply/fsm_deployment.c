@@ -5,6 +5,7 @@
 #include "model/deployment.h"
 
 #include "base/hash.h"
+#include "jobspec/follow.h"
 #include "sched/availability.h"
 #include "sched/sched.h"
 #include "model/resize.h"
@@ -149,8 +150,6 @@ void fsm_plan_finish_deployment(struct fsm_apply *f)
 
 /* --- failure --- */
 
-enum { REVERTED_FOLLOWS_FORMAT = 12 };
-
 /* Scaling is no part of an update that has failed, so a group keeps the count to which it was last
  * scaled since the stable version. Returns whether that has changed `j`, a copy of that version. */
 static bool keep_scaled_counts(struct fsm_apply *f, const struct job *stable, struct job *j)
@@ -180,15 +179,24 @@ static bool keep_scaled_counts(struct fsm_apply *f, const struct job *stable, st
     return has_changed;
 }
 
-/* Registers a copy of the stable version, with its source text, as the newest version. */
-static void restore_version(struct fsm_apply *f, const struct job *stable,
-                            const struct deployment *d, const char *why)
+static struct job *copy_for_revert(struct fsm_apply *f, const struct job *stable,
+                                   const struct job *failed)
 {
     struct job *j = model_copy(&job_schema, f->arena, stable);
+    if (!j || (f->cmd->version >= REVERTED_FOLLOWS_FORMAT &&
+               follow_note_revert(f->arena, j, failed, NULL) < 0))
+        abort();
+    return j;
+}
+
+/* Registers `j`, a copy of the stable version, with its source text, as the newest version. */
+static void restore_version(struct fsm_apply *f, const struct job *stable, struct job *j,
+                            const struct deployment *d, const char *why)
+{
     const struct job_submission *text =
         state_get_job_submission(f->snap, stable->ns, stable->id, stable->version);
     struct job_submission *own = text ? model_copy(&job_submission_schema, f->arena, text) : NULL;
-    if (!j || (text && !own))
+    if (text && !own)
         abort();
     const struct job *failed = state_get_job(f->snap, stable->ns, stable->id);
     j->resized_from_index =
@@ -226,7 +234,8 @@ static const char *revert_job(struct fsm_apply *f, const struct deployment *d, c
 {
     const struct job *stable = state_revert_target(f->snap, d),
                      *now = state_get_job(f->snap, d->ns, d->job_id);
-    bool same = stable && now && model_equal(&job_schema, stable, now, false);
+    struct job *restored = stable && now ? copy_for_revert(f, stable, now) : NULL;
+    bool same = restored && model_equal(&job_schema, restored, now, false);
     const char *text =
         !stable || !now
             ? arena_printf(f->arena, "%s - no stable job version to auto revert to", why)
@@ -239,7 +248,7 @@ static const char *revert_job(struct fsm_apply *f, const struct deployment *d, c
     if (!text)
         abort();
     if (stable && now && !same)
-        restore_version(f, stable, d, why);
+        restore_version(f, stable, restored, d, why);
     return text;
 }
 

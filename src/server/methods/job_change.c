@@ -61,6 +61,8 @@ static void handle_revert(void *impl, struct rpc_call *call)
     how.submission = source ? model_copy(&job_submission_schema, call->arena, source) : NULL;
     how.job_modify_index = ok ? now->job_modify_index : 0;
     how.derived = true;
+    if (j && server_note_revert(s, snap, call->arena, j, now) < 0)
+        j = NULL;
     state_unpin(snap);
     if (!ok)
         return;

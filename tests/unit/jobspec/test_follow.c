@@ -187,6 +187,51 @@ static void an_older_version_stays_and_a_plain_text_follows_nothing(void **state
     assert_int_equal(other->follows.n, 0);
 }
 
+/* Returns the first version after the second has been reverted, as auto_revert does it. */
+static struct job *reverted_from(struct world *w, const char *version)
+{
+    struct job *good = settled(w, "web:{{ app/version }}", "http://h/a");
+    change(w, version);
+    const struct job *bad = looked_at(w, good);
+    assert_int_equal(follow_note_revert(w->a, good, bad, NULL), 0);
+    good->follows_index = bad->follows_index;
+    return good;
+}
+
+static void a_reverted_release_returns_only_after_another(void **state)
+{
+    struct world *w = *state;
+    const struct job *j = reverted_from(w, "2");
+    change(w, "2"); /* Another item of the variable has changed. */
+    assert_null(looked_at(w, j));
+    change(w, "1.2");
+    j = looked_at(w, j);
+    assert_string_equal(image_of(j), "web:1.2");
+    assert_null(looked_at(w, j));
+    change(w, "2");
+    assert_string_equal(image_of(looked_at(w, j)), "web:2");
+}
+
+static void a_revert_of_the_reverted_version_changes_nothing(void **state)
+{
+    struct world *w = *state;
+    struct job *stable = settled(w, "web:{{ app/version }}", "http://h/a");
+    const struct job *j = reverted_from(w, "2");
+    assert_int_equal(follow_note_revert(w->a, stable, j, NULL), 0);
+    assert_true(model_equal(&job_schema, stable, j, false));
+}
+
+static void going_forward_again_does_not_ban_the_good_release(void **state)
+{
+    struct world *w = *state;
+    const struct job *j = reverted_from(w, "2");
+    struct job *again = settled(w, "web:{{ app/version }}", "http://h/a");
+    const struct follow_values v = values(w);
+    assert_int_equal(follow_note_revert(w->a, again, j, &v), 0);
+    change(w, "1.2");
+    assert_string_equal(image_of(looked_at(w, again)), "web:1.2");
+}
+
 static void options_and_headers_follow_like_the_source(void **state)
 {
     struct world *w = *state;
@@ -251,6 +296,9 @@ int main(void)
         T(a_header_is_checked_whatever_its_name_and_may_have_literal_braces),
         T(a_change_makes_a_new_version_once),
         T(a_value_that_has_gone_stays),
+        T(a_reverted_release_returns_only_after_another),
+        T(a_revert_of_the_reverted_version_changes_nothing),
+        T(going_forward_again_does_not_ban_the_good_release),
         T(an_older_version_stays_and_a_plain_text_follows_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
