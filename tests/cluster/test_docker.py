@@ -269,8 +269,10 @@ def test_a_denied_driver_starts_no_container(agent):
 def test_dockerd_may_go_away_and_come_back(agent):
     """Its containers go on, signals still reach them, no line is lost or comes twice, and nothing new
     is placed here meanwhile."""
-    alloc = run(agent, "patient", COUNT)
+    script = check("script", command="/bin/true", inner='check_restart {\n limit = 1\n grace = "0s"\n}', timeout="1m")
+    alloc = run(agent, "patient", COUNT, in_task=SERVICE % ("patient", 80, script))
     wait_until(lambda: output(agent, alloc), what="its output")
+    wait_status(agent, alloc, script="success")
     kill_engine(agent.host)
 
     def driver():
@@ -278,6 +280,7 @@ def test_dockerd_may_go_away_and_come_back(agent):
 
     wait_until(lambda: not driver()["Healthy"], what="a driver that is not healthy")
     assert "Connection refused" in driver()["HealthDescription"]
+    wait_status(agent, alloc, script="failure")
     agent.run_job(docker_job("later"))
     wait_until(lambda: waits(agent, "later"), what="its wait")
     start_dockerd(agent.host)

@@ -97,6 +97,16 @@ bool check_restarts_due(struct check_restarts *r, const struct service_check *c,
     return r->failures >= p->limit;
 }
 
+/* The shim exits with 255 if it cannot reach the engine. The client needs up to eight seconds to
+ * notice an engine that hangs, so a healthy one is believed only after that time. */
+bool check_restarts_excuse_run(struct check_restarts *r, int64_t exit_code, bool is_engine_healthy,
+                               nsec_t now)
+{
+    const bool is_unanswered = exit_code < 0 || exit_code == 255;
+    r->unanswered_since = is_unanswered && is_engine_healthy ? r->unanswered_since ?: now : 0;
+    return is_unanswered && (!is_engine_healthy || now - r->unanswered_since < 10 * NSEC_SEC);
+}
+
 /* ---- deployments ---- */
 
 bool check_is_acceptable(const struct service_check *c, enum check_status s)

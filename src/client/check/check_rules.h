@@ -39,12 +39,18 @@ nsec_t check_next_due(nsec_t due, nsec_t interval, nsec_t now);
 struct check_restarts {
     nsec_t grace_until;
     int64_t failures;
+    nsec_t unanswered_since; /* The first of the latest runs without an exit code, or 0. */
 };
 struct check_restarts check_restarts_begin(const struct service_check *c, nsec_t start);
 /* Counts a result and returns whether the task must restart. Call it after each run, and reset the
  * state with check_restarts_begin() when the task restarts. */
 bool check_restarts_due(struct check_restarts *r, const struct service_check *c,
                         enum check_status status, nsec_t now);
+
+/* A container's script runs through its engine. Returns whether the run must not be counted because
+ * the engine may have caused its failure. `exit_code` is -1 if the script has not exited. */
+bool check_restarts_excuse_run(struct check_restarts *r, int64_t exit_code, bool is_engine_healthy,
+                               nsec_t now);
 
 /* Returns whether this status lets a deployment continue, according to the check's `on_update`. */
 bool check_is_acceptable(const struct service_check *c, enum check_status s);

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "client/alloc/alloc_health.h"
 #include "client/check/internal.h"
+#include "drivers/traits.h"
 
 static void on_due(void *user);
 
@@ -147,6 +148,22 @@ static void apply_early_result(struct check *c, const struct check_outcome *f)
         check_apply_outcome(c, f);
 }
 
+/* Returns the task in which a script check runs, or NULL. */
+static struct task_runner *script_task(const struct check *c)
+{
+    struct alloc_context *ac = &c->parent->ar->ctx;
+    return c->about ?: ac->n_tasks == 1 ? ac->tasks : NULL;
+}
+
+static bool is_excused(struct check *c, const struct check_outcome *f)
+{
+    const struct task_runner *tr = streq(c->check->type, "script") ? script_task(c) : NULL;
+    if (!tr || !driver_uses_daemon(driver_find(tr->task->driver)))
+        return false;
+    const struct driver_info *engine = omap_get(&tr->ctx->env->node->drivers, tr->task->driver);
+    return check_restarts_excuse_run(&c->restarts, f->code, engine && engine->healthy, now_mono());
+}
+
 void check_run_done(void *user, const struct check_outcome *f)
 {
     struct check *c = user;
@@ -162,7 +179,7 @@ void check_run_done(void *user, const struct check_outcome *f)
     check_apply_outcome(c, f);
     c->due = check_next_due(c->due, c->check->interval, now);
     check_schedule(c, now);
-    if (c->subject.grace_from &&
+    if (c->subject.grace_from && !is_excused(c, f) &&
         check_restarts_due(&c->restarts, c->check, c->state.status, c->at)) {
         c->restarts = check_restarts_begin(c->check, c->at);
         restart_tasks(c);
@@ -170,13 +187,6 @@ void check_run_done(void *user, const struct check_outcome *f)
 }
 
 /* ---- runs ---- */
-
-/* Returns the task in which a script check runs, or NULL. */
-static struct task_runner *script_task(const struct check *c)
-{
-    struct alloc_context *ac = &c->parent->ar->ctx;
-    return c->about ?: ac->n_tasks == 1 ? ac->tasks : NULL;
-}
 
 static int run_script(struct check *c)
 {

@@ -75,6 +75,17 @@ static void a_check_keeps_its_beat_however_long_a_run_takes(void **state)
     assert_int_equal(check_next_due(100, 10, 1000000), 1000010);
 }
 
+static void a_script_is_excused_while_its_engine_may_be_away(void **state)
+{
+    struct check_restarts r = {0};
+    assert_false(check_restarts_excuse_run(&r, 2, false, NSEC_SEC));
+    assert_true(check_restarts_excuse_run(&r, 255, true, 2 * NSEC_SEC));
+    assert_true(check_restarts_excuse_run(&r, -1, false, 60 * NSEC_SEC));
+    assert_true(check_restarts_excuse_run(&r, -1, true, 61 * NSEC_SEC));
+    assert_true(check_restarts_excuse_run(&r, -1, true, 70 * NSEC_SEC));
+    assert_false(check_restarts_excuse_run(&r, -1, true, 71 * NSEC_SEC));
+}
+
 static void a_task_restarts_after_so_many_bad_results_in_a_row(void **state)
 {
     struct check_restart p = {.limit = 2, .grace = 100};
@@ -690,6 +701,7 @@ int main(void)
         cmocka_unit_test(checks_that_begin_together_run_spread_out),
         cmocka_unit_test(a_check_keeps_its_beat_however_long_a_run_takes),
         cmocka_unit_test(a_task_restarts_after_so_many_bad_results_in_a_row),
+        cmocka_unit_test(a_script_is_excused_while_its_engine_may_be_away),
         cmocka_unit_test(on_update_says_what_a_deployment_overlooks),
         cmocka_unit_test(no_check_counts_as_passing_while_consul_is_unavailable),
         cmocka_unit_test(a_record_says_how_checks_stood),
