@@ -10,6 +10,7 @@
 #include "drivers/docker/engine.h"
 #include "drivers/docker/image_access.h"
 #include "drivers/docker/image_lock.h"
+#include "drivers/docker/image_names.h"
 #include "drivers/docker/image_ref.h"
 #include "drivers/docker/options.h"
 #include "drivers/docker/order.h"
@@ -56,6 +57,11 @@ static const char *access_dir(const struct driver_host *h, struct arena *a)
     return records_dir(h, "image-access", a);
 }
 
+static const char *names_dir(const struct driver_host *h, struct arena *a)
+{
+    return docker_separates_namespaces(options(h), h->acl) ? records_dir(h, "image-names", a) : "";
+}
+
 /* Asked once a round, and only if there is a container to ask for. */
 struct known_units {
     bool asked;
@@ -92,6 +98,7 @@ static void tidy(const struct driver_host *h)
     images_tidy(&e, image_dir(h, NULL, a), o->gc.image_delay);
     images_tidy(&e, records_dir(h, "archives", a), o->gc.image_delay);
     image_access_prune(&e, access_dir(h, a));
+    image_names_prune(&(struct image_names){&e, a, records_dir(h, "image-names", a)}, h->run_dir);
     image_locks_prune(h->run_dir);
 }
 
@@ -201,6 +208,11 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
                              .image_dir = image_dir(h, c, a),
                              .ns = t->alloc->ns,
                              .access_dir = isempty(c->load) ? access_dir(h, a) : "",
+                             .names_dir = names_dir(h, a),
+                             .is_trusted = docker_trusts_jobs(options(h)),
+                             .allows_systemd =
+                                 options(h)->allow_systemd || docker_trusts_jobs(options(h)),
+                             .protects_journal = request_protects_log_name(h, "journald"),
                              .advertise_ipv6 = c->advertise_ipv6_address,
                              .restarts = always_restarts(t),
                              .is_csi_plugin = t->task->csi_plugin != NULL,
@@ -209,7 +221,7 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
                              .no_logs = options(h)->disable_log_collection,
                              .keep = !options(h)->gc.container};
     const struct limit_options limits = {.cpu_hard_limit = c->cpu_hard_limit};
-    int r = o.access_dir ? check_load(h, c, err) : -ENOMEM;
+    int r = o.access_dir && o.names_dir ? check_load(h, c, err) : -ENOMEM;
     if (r == 0)
         r = find_engine(h, a, &o.socket, err);
     if (r == 0)
@@ -225,6 +237,7 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
         return r;
     o.image = image.name;
     o.local_image = image.local_name;
+    o.has_short_name = image.is_short && c->podman.has_short_names;
     o.own_paths = q.own_paths;
     o.create = q.create;
     o.sources = q.sources;
@@ -252,11 +265,12 @@ static int hold_network(const struct driver_host *h, const struct driver_task *t
                              .unit = t->unit,
                              .alloc = arena_strdup(a, UUID_Z(&t->alloc->id)),
                              .run_dir = h->run_dir,
+                             .pause_record = records_dir(h, "pause-" DOCKER_PAUSE_TAG, a),
                              .restarts = true,
                              .no_logs = true};
     int r = find_engine(h, a, &o.socket, err);
     o.create = docker_holder_request(h, t, config, a, &o.own_paths);
-    if (r < 0 || !o.create || !o.name)
+    if (r < 0 || !o.create || !o.name || !o.pause_record)
         return r < 0 ? r : -ENOMEM;
     ret->spec.exec = h->own.program;
     ret->spec.argv = hold;
@@ -286,13 +300,15 @@ static int prepare(const struct driver_host *h, const struct driver_task *t, con
                             .auth_soft_fail = c->auth_soft_fail,
                             .ns = t->alloc->ns,
                             .access_dir = access_dir(h, a),
+                            .names_dir = names_dir(h, a),
+                            .is_trusted = docker_trusts_jobs(options(h)),
                             .is_native = c->podman.is_native,
                             .has_short_names = c->podman.has_short_names,
                             .skips_tls_verify = c->podman.skips_tls_verify,
                             .arch = c->podman.arch,
                             .os = c->podman.os,
                             .variant = c->podman.variant};
-    int r = o.access_dir ? check_load(h, c, err) : -ENOMEM;
+    int r = o.access_dir && o.names_dir ? check_load(h, c, err) : -ENOMEM;
     if (r == 0)
         r = find_engine(h, a, &o.socket, err);
     if (r < 0)

@@ -59,6 +59,7 @@ struct driver_task {
     const struct driver_info *driver; /* as last seen; NULL: this node does not offer it */
     const char *unit;                 /* of this attempt */
     const char *user; /* whom it runs as without `user`; NULL: the driver's default */
+    uid_t uid;        /* The ID of the task's user on the host, or 0 if it is not known. */
     bool keeps_user;  /* Namespaces have their own users, so the task may not switch to another. */
     /* The "uid:gid" that stands for the task's user in volumes (LAUNCH_MOUNT_OWNER), or NULL. */
     const char *volume_owner;
@@ -93,6 +94,9 @@ struct driver_task {
  * characters and the task's own IP address, if it has one. It exists once the unit has started. */
 #define DRIVER_ADDRESSES "addresses"
 enum { DRIVER_ADDRESS_PRIVATE = '-', DRIVER_ADDRESS_ADVERTISED = '+' };
+/* For the unit that holds a network, <run_dir>/<this>/<unit> is a link whose text is the host name
+ * of the tasks that join it. */
+#define DRIVER_HOSTNAMES "hostnames"
 
 /* What a task's config adds to the files in driver_task.etc_dir. */
 struct driver_names {
@@ -145,6 +149,8 @@ struct container_ops {
 
 struct driver {
     const char *name;
+    /* This driver only translates another name for that one, whose restrictions apply. Or NULL. */
+    const struct driver *base;
     const char *default_user; /* for tasks without `user`; NULL: root */
     bool own_user;            /* ... is only the last resort: the client has one made for tasks */
     bool own_root;            /* the task sees its directories as /alloc, /local and /secrets */
@@ -193,7 +199,7 @@ struct driver {
 
     /* The unit that holds the network of a group whose tasks cannot join one by its path; see
      * driver_needs_holder(). The network is that of the processes in its cgroup (DRIVER_CGROUPS).
-     * It is called for the first such task. The unit's /etc/hostname is that of those tasks. Its
+     * It is called for the first such task. It publishes their name in DRIVER_HOSTNAMES. Its
      * start fails with -EHOSTDOWN while a daemon is away. */
     driver_method *network;
 

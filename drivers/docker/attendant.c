@@ -15,11 +15,9 @@
 
 #include "base/signals.h"
 #include "drivers/docker/backend.h"
-#include "drivers/docker/image_access.h"
 #include "drivers/docker/mounts.h"
 #include "drivers/docker/output.h"
 #include "drivers/docker/scope.h"
-#include "drivers/docker/tidy.h"
 #include "drivers/driver.h"
 #include "base/pidfd.h"
 #include "drivers/docker/shutdown.h"
@@ -38,6 +36,8 @@
 struct attendant {
     struct engine e;
     const struct docker_order *order;
+    struct arena *image_arena;
+    struct image_choice image;
     char id[80];
     pid_t pid;
     int pidfd;
@@ -193,7 +193,9 @@ static int take_id(struct attendant *t, struct buf *answer, struct err *err)
 static int try_create(struct attendant *t, struct err *err)
 {
     cleanup_buf struct buf answer = {0};
-    int r = backend_of(&t->e)->create(&t->e, t->order, &answer, err);
+    int r = t->image.id ? 0 : image_choose(&t->e, t->order, t->image_arena, &t->image, err);
+    if (r == 0)
+        r = backend_of(&t->e)->create(&t->e, t->order, &t->image, &answer, err);
     if (r == 201)
         return take_id(t, &answer, err);
     if (r == 409)
@@ -202,29 +204,10 @@ static int try_create(struct attendant *t, struct err *err)
     return r < 0 ? r : err_wrap(err, r == 400 ? -EINVAL : -EIO, "%s", engine_name(&t->e));
 }
 
-/* The pull has checked a name, but a template or another pull may since have changed which image
- * the task names. */
-static int check_image(struct attendant *t, struct err *err)
-{
-    const struct docker_order *o = t->order;
-    struct container *c = NULL;
-    if (isempty(o->access_dir) || (access(o->access_dir, F_OK) < 0 && errno == ENOENT))
-        return 0;
-    cleanup_arena struct arena *a = arena_new(0);
-    int r = a ? container_get(&t->e, a, t->id, &c, err) : -ENOMEM;
-    if (r >= 0)
-        r = image_access_check(&t->e, o->access_dir, nonull(c->image), nonull(o->ns), err);
-    if (r != 0)
-        return MIN(r, 0);
-    return err_set(err, -EIO,
-                   "the image \"%s\" belongs to another namespace and has to be pulled again",
-                   o->image);
-}
-
 static int start(struct attendant *t, struct err *err)
 {
     mask_stop_signal(SIG_BLOCK);
-    int r = check_image(t, err);
+    int r = image_confirm(&t->e, t->order, &t->image, t->id, err);
     if (r == 0)
         r = backend_of(&t->e)->start(&t->out, err);
     if (r < 0 || r == 204 || r == 304)
@@ -282,6 +265,8 @@ static void begin(struct attendant *t)
     r = mounts_make(t->order, t->e.user, &err);
     if (r < 0)
         report_never_ran(r, err.text);
+    if (!(t->image_arena = arena_new(0)))
+        report_never_ran(-ENOMEM, strerror(ENOMEM));
     do
         r = try_all(t, end, &err);
     while (r == 1);
@@ -292,7 +277,9 @@ static void begin(struct attendant *t)
     if (r < 0)
         report_never_ran(engine_is_away(r) ? -EHOSTDOWN : r, err.text);
     mounts_drop(t->order);
-    image_used(t->order->image_dir, t->order->image);
+    image_record_use(t->order, &t->image);
+    t->image = (struct image_choice){0};
+    arena_free(take_ptr(t->image_arena));
 }
 
 /* ---- its process ---- */
@@ -312,6 +299,13 @@ static void publish_address(const struct attendant *t, const struct container *c
              is_advertised ? DRIVER_ADDRESS_ADVERTISED : DRIVER_ADDRESS_PRIVATE, address);
     link_path(t->order, DRIVER_ADDRESSES, link);
     (void)!symlink(text, link);
+}
+
+static void publish_hostname(const struct attendant *t, const struct container *c)
+{
+    char link[4096];
+    link_path(t->order, DRIVER_HOSTNAMES, link);
+    (void)!symlink(nonull(c->config->hostname), link);
 }
 
 /* nomad-pause drops its capabilities when it is in its final network namespace. */
@@ -538,11 +532,12 @@ static void wait_end(struct attendant *t)
         poll(&(struct pollfd){.fd = t->out.conmon, .events = POLLIN}, 1, RETRY_MS) > 0;
 }
 
-int attendant_run(const void *order)
+int attendant_run_image(const struct docker_order *o, const char *image_id)
 {
-    const struct docker_order *o = order;
-    struct attendant t = {
-        .e = {.socket = o->socket, .timeout = CALL_TIMEOUT}, .order = o, .pidfd = -1};
+    struct attendant t = {.e = {.socket = o->socket, .timeout = CALL_TIMEOUT},
+                          .order = o,
+                          .image = {image_id, image_id},
+                          .pidfd = -1};
     t.out = (struct output){
         .e = &t.e, .id = t.id, .tty = o->tty, .none = o->no_logs, .s.fd = -1, .conmon = -1};
     bool ready = false;
@@ -553,8 +548,10 @@ int attendant_run(const void *order)
         bool runs = find_process(&t, c);
         if (runs)
             forward_signals();
-        if (!ready && runs && isempty(o->image)) /* It holds a network. */
+        if (!ready && runs && isempty(o->image)) { /* It holds a network. */
             await_namespace(&t);
+            publish_hostname(&t, c);
+        }
         if (!ready) {
             publish_address(&t, c);
             report_ready();
@@ -567,6 +564,11 @@ int attendant_run(const void *order)
         else
             end(&t, c);
     }
+}
+
+int attendant_run(const void *order)
+{
+    return attendant_run_image(order, NULL);
 }
 
 int attendant_remove(const void *order)
@@ -583,13 +585,15 @@ int attendant_remove(const void *order)
     (void)unlink(link);
     link_path(o, DOCKER_RESIZED, link);
     (void)unlink(link);
+    link_path(o, DRIVER_HOSTNAMES, link);
+    (void)unlink(link);
     link_path(o, DRIVER_CGROUPS, link);
     ssize_t n = readlink(link, cgroup + 1, sizeof(cgroup) - 2);
     cgroup[MAX(n, 0) + 1] = '\0';
     (void)unlink(link);
     if (n > 0) /* The engine may be away or slow. */
         scope_kill(cgroup);
-    image_used(o->image_dir, o->image);
+    image_record_use(o, NULL);
     int r = engine_call(&e, "GET", "/_ping", (struct str){0}, NULL, &err);
     e.timeout = REMOVE_TIMEOUT;
     if (r > 0)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The verbs of nomad-docker. Each is the main process of a unit, or the last of one. */
 #pragma once
+#include <limits.h>
+
 #include "base/err.h"
 #include "drivers/docker/order.h"
 
@@ -9,6 +11,8 @@
 
 /* Runs the container and ends as it ended. */
 int attendant_run(const void *order);
+/* Does the same with the image of that ID, or with the task's if it is NULL. */
+int attendant_run_image(const struct docker_order *o, const char *image_id);
 /* The same for one that holds a network: its image is made where it is missing. */
 int hold_run(const void *order);
 /* After that, and whatever became of it: removes the container of this attempt. */
@@ -19,6 +23,9 @@ int exec_run(const char *socket, const char *container, bool tty, char **command
 int pull_run(const void *order);
 /* A one-shot unit that reports the limits of a struct docker_resize to dockerd. */
 int resize_run(const void *order);
+
+/* Gives the path of a program that is installed beside the shim (main.c). */
+void shim_find_program(const char *name, char ret[PATH_MAX]);
 
 /* report.c: what systemd, and by it the agent, hears. error: negative errno. */
 void report_ready(void);

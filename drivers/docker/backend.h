@@ -4,6 +4,7 @@
  * text in `err` from 400 on, or a negative errno. */
 #pragma once
 #include "drivers/docker/container.h"
+#include "drivers/docker/image_choice.h"
 #include "drivers/docker/order.h"
 #include "drivers/docker/output.h"
 
@@ -11,8 +12,8 @@ struct backend {
     const char *scope_prefix;     /* A container's scope is named PREFIX-ID.scope. */
     const char *pause_repository; /* The image of the containers that hold networks. */
     /* The status is 201 with the container's ID in the response, or 409 if the name is in use. */
-    int (*create)(struct engine *e, const struct docker_order *o, struct buf *response,
-                  struct err *err);
+    int (*create)(struct engine *e, const struct docker_order *o, const struct image_choice *image,
+                  struct buf *response, struct err *err);
     /* Connects to the container's output and starts it. The status is 204, or 304 if an earlier
      * call has started it. */
     int (*start)(struct output *out, struct err *err);

@@ -21,6 +21,7 @@ static SCHEMA(state_schema, "State", state_fields);
 static const struct field config_fields[] = {
     F(1, labels, "Labels", NULL, FT_SMAP, CHG_NONE),
     F(2, stop_signal, "StopSignal", NULL, FT_STR, CHG_NONE),
+    F(3, hostname, "Hostname", NULL, FT_STR, CHG_NONE),
 };
 static SCHEMA(config_schema, "Config", config_fields);
 #undef S

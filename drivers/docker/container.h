@@ -18,6 +18,7 @@ struct container_state {
 struct container_config {
     struct smap labels;
     const char *stop_signal; /* the image's; "": SIGTERM */
+    const char *hostname;
 };
 struct container_host {
     int64_t memory; /* the most it may use, in bytes; 0: no limit */

@@ -5,13 +5,36 @@
 #include <stdio.h>
 
 #include "drivers/docker/backend.h"
+#include "model/json.h"
 
-static int create_container(struct engine *e, const struct docker_order *o, struct buf *response,
-                            struct err *err)
+static int replace_image(const char *request, const char *image, struct buf *out, struct err *err)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct json_writer w = json_writer(out, 0);
+    struct val members;
+    const int r = a ? val_from_json(a, str_of(request), &members, err) : -ENOMEM;
+    if (r < 0)
+        return r;
+    jw_obj_begin(&w);
+    jw_key(&w, "Image");
+    jw_str(&w, image);
+    for (size_t i = 0; i < members.map.n; i++)
+        if (!str_eqz(members.map.entries[i].key, "Image")) {
+            jw_key(&w, members.map.entries[i].key.p);
+            jw_val(&w, members.map.entries[i].value);
+        }
+    jw_obj_end(&w);
+    return out->failed ? -ENOMEM : 0;
+}
+
+static int create_container(struct engine *e, const struct docker_order *o,
+                            const struct image_choice *image, struct buf *response, struct err *err)
 {
     char path[512];
+    cleanup_buf struct buf body = {0};
+    const int r = image->reference ? replace_image(o->create, image->reference, &body, err) : 0;
     snprintf(path, sizeof(path), "/containers/create?name=%s", o->name);
-    return engine_call(e, "POST", path, str_of(o->create), response, err);
+    return r < 0 ? r : engine_call(e, "POST", path, str_of(body.p ?: o->create), response, err);
 }
 
 static int start_container(struct output *out, struct err *err)

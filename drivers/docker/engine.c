@@ -68,12 +68,32 @@ static int send_all(const struct engine *e, int fd, struct str s)
     return 0;
 }
 
-static int send_file(const struct engine *e, int fd, int file)
+/* A file that grows meanwhile is sent only up to the announced size. */
+static int send_file(const struct engine *e, int fd, int file, int64_t size)
 {
     char piece[16384];
+    while (size > 0) {
+        const ssize_t n = read(file, piece, (size_t)MIN(size, (int64_t)sizeof(piece)));
+        const int r = n < 0 ? -errno : n == 0 ? -ENODATA : send_all(e, fd, str_n(piece, (size_t)n));
+        if (r < 0)
+            return r;
+        size -= n;
+    }
+    return 0;
+}
+
+static int send_chunks(const struct engine *e, int fd, int pipe)
+{
+    char piece[16384], head[24];
     for (;;) {
-        ssize_t n = read(file, piece, sizeof(piece));
-        int r = n < 0 ? -errno : n == 0 ? 0 : send_all(e, fd, str_n(piece, (size_t)n));
+        int r = wait_for(e, pipe, POLLIN);
+        const ssize_t n = r < 0 ? 0 : read(pipe, piece, sizeof(piece));
+        if (r < 0 || n < 0)
+            return r < 0 ? r : -errno;
+        snprintf(head, sizeof(head), "%zx\r\n", (size_t)n);
+        const struct str parts[] = {str_of(head), str_n(piece, (size_t)n), str_of("\r\n")};
+        for (size_t i = 0; r == 0 && i < ARRAY_LEN(parts); i++)
+            r = send_all(e, fd, parts[i]);
         if (r < 0 || n == 0)
             return r;
     }
@@ -97,12 +117,13 @@ static int receive(const struct engine *e, struct engine_stream *s)
 
 /* ---- requests ---- */
 
+/* Returns -1 for a pipe. */
 static int64_t body_size(const struct engine_request *q)
 {
     struct stat st;
     if (!q->has_fd)
         return (int64_t)q->body.n;
-    return fstat(q->body_fd, &st) < 0 ? 0 : (int64_t)st.st_size;
+    return fstat(q->body_fd, &st) < 0 ? 0 : S_ISFIFO(st.st_mode) ? -1 : (int64_t)st.st_size;
 }
 
 static int send_request(const struct engine *e, int fd, const struct engine_request *q)
@@ -113,8 +134,12 @@ static int send_request(const struct engine *e, int fd, const struct engine_requ
         buf_addz(&b, "/v4.0.0");
     else if (e->api)
         buf_printf(&b, "/v1.%d", e->api);
-    buf_printf(&b, "%s HTTP/1.1\r\nHost: docker\r\nContent-Length: %lld\r\n", q->path,
-               (long long)body_size(q));
+    const int64_t size = body_size(q);
+    buf_printf(&b, "%s HTTP/1.1\r\nHost: docker\r\n", q->path);
+    if (size < 0)
+        buf_addz(&b, "Transfer-Encoding: chunked\r\n");
+    else
+        buf_printf(&b, "Content-Length: %lld\r\n", (long long)size);
     buf_printf(&b, "Content-Type: %s\r\n", q->type ? q->type : "application/json");
     if (q->auth)
         buf_printf(&b, "X-Registry-Auth: %s\r\n", q->auth);
@@ -122,7 +147,9 @@ static int send_request(const struct engine *e, int fd, const struct engine_requ
                             : "Connection: close\r\n\r\n");
     buf_add_str(&b, q->body);
     int r = b.failed ? -ENOMEM : send_all(e, fd, buf_str(&b));
-    return r == 0 && q->has_fd ? send_file(e, fd, q->body_fd) : r;
+    if (r < 0 || !q->has_fd)
+        return r;
+    return size < 0 ? send_chunks(e, fd, q->body_fd) : send_file(e, fd, q->body_fd, size);
 }
 
 /* {"message":"..."} */

@@ -27,7 +27,7 @@ struct engine_request {
     const char *type; /* of the body; NULL: "application/json" */
     const char *auth; /* X-Registry-Auth; NULL: none */
     struct str body;
-    int body_fd; /* instead of `body` when has_fd: a file, sent to its end */
+    int body_fd; /* instead of `body` when has_fd: a file or a pipe, sent to its end */
     bool has_fd;
     bool upgrade; /* what follows the answer is a stream both ways */
 };

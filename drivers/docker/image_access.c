@@ -122,7 +122,7 @@ static int process_announcement(struct engine *e, const char *dir, const char *f
     return MIN(r, 0);
 }
 
-static int process_announcements(struct engine *e, const char *dir, struct err *err)
+int image_access_process_pulls(struct engine *e, const char *dir, struct err *err)
 {
     char path[PATH_MAX];
     snprintf(path, sizeof(path), "%s/" PULLS, dir);
@@ -138,7 +138,7 @@ static int process_announcements(struct engine *e, const char *dir, struct err *
 int image_access_check(struct engine *e, const char *dir, const char *id, const char *ns,
                        struct err *err)
 {
-    int r = process_announcements(e, dir, err);
+    int r = image_access_process_pulls(e, dir, err);
     return r < 0 ? r : is_allowed(dir, id, ns);
 }
 
@@ -146,7 +146,7 @@ void image_access_prune(struct engine *e, const char *dir)
 {
     char path[320];
     cleanup_dir DIR *list = dir ? opendir(dir) : NULL;
-    int status = list ? process_announcements(e, dir, NULL) : 0;
+    int status = list ? image_access_process_pulls(e, dir, NULL) : 0;
     for (const struct dirent *d; status >= 0 && (d = dir_next(list));) {
         if (*d->d_name == '.')
             continue;

@@ -14,6 +14,8 @@
  * does not become private by it. Returns a descriptor to close after the pull, or a negative errno.
  */
 int image_access_announce(struct engine *e, const char *dir, const char *name, struct err *err);
+/* Makes the images of announced pulls private. Call it before such an image loses its name. */
+int image_access_process_pulls(struct engine *e, const char *dir, struct err *err);
 /* Returns 1 if the namespace may use the image, 0 if not, or a negative errno. */
 int image_access_check(struct engine *e, const char *dir, const char *id, const char *ns,
                        struct err *err);

@@ -21,15 +21,22 @@ static bool take_lock(int fd)
     return flock(fd, LOCK_EX | LOCK_NB) == 0 && fstat(fd, &st) == 0 && st.st_nlink > 0;
 }
 
-int image_lock_try(const char *dir, const char *image, struct err *err)
+/* With the hash alone, a job could choose a name that has the file of any other image. */
+void image_file_path(const char *dir, const char *prefix, const char *image, const char *suffix,
+                     char ret[PATH_MAX])
 {
-    /* With the hash alone, a job could hold any image's lock by pulling from a slow registry. */
-    char path[PATH_MAX], name[200];
+    char name[200];
     snprintf(name, sizeof(name), "%s", image);
     for (char *slash = name; (slash = strchr(slash, '/'));)
         *slash = '+';
-    snprintf(path, sizeof(path), "%s/" PREFIX "%s-%016llx" SUFFIX, dir, name,
-             (unsigned long long)hash_bytes(image, strlen(image), 0));
+    snprintf(ret, PATH_MAX, "%s/%s%s-%016llx%s", dir, prefix, name,
+             (unsigned long long)hash_bytes(image, strlen(image), 0), suffix);
+}
+
+int image_lock_try(const char *dir, const char *image, struct err *err)
+{
+    char path[PATH_MAX];
+    image_file_path(dir, PREFIX, image, SUFFIX, path);
     (void)mkdir(dir, 0700);
     cleanup_fd int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0)

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drivers/docker/image_ref.h"
 
+#include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
+#include <stdio.h>
+
+#include "base/hash.h"
 
 static bool is_name(const char *z)
 {
@@ -27,6 +31,12 @@ static const char *registry_of(struct arena *a, const char *name)
     return host && !streq(first, "index.docker.io") ? first : "docker.io";
 }
 
+static bool lacks_registry(const struct image_ref *image)
+{
+    return streq(image->registry, "docker.io") && !has_prefix(image->name, "docker.io/") &&
+           !has_prefix(image->name, "index.docker.io/") && !has_prefix(image->name, "sha256:");
+}
+
 int image_ref_parse(struct arena *a, const char *text, struct image_ref *ret, struct err *err)
 {
     const char *name = has_prefix(text, "https://") ? text + 8 : nonull(text);
@@ -38,16 +48,53 @@ int image_ref_parse(struct arena *a, const char *text, struct image_ref *ret, st
     ret->name = arena_printf(a, "%s%s", name, bare ? ":latest" : "");
     ret->local_name = NULL;
     ret->registry = registry_of(a, name);
-    return ret->name && ret->registry ? 0 : -ENOMEM;
+    if (!ret->name || !ret->registry)
+        return -ENOMEM;
+    ret->is_short = lacks_registry(ret) && image_ref_is_tag(ret->name);
+    return 0;
 }
 
 int image_ref_qualify(struct arena *a, struct image_ref *image)
 {
     const char *name = image->name;
-    if (!streq(image->registry, "docker.io") || has_prefix(name, "docker.io/") ||
-        has_prefix(name, "index.docker.io/") || has_prefix(name, "sha256:"))
+    if (!lacks_registry(image))
         return 0;
+    image->is_short = false;
     image->name = arena_printf(a, "docker.io/%s%s", strchr(name, '/') ? "" : "library/", name);
     image->local_name = arena_printf(a, "localhost/%s", name);
     return image->name && image->local_name ? 0 : -ENOMEM;
+}
+
+bool image_ref_is_loopback(const struct image_ref *image)
+{
+    char host[32];
+    struct in_addr ip;
+    snprintf(host, sizeof(host), "%.*s", (int)strcspn(image->registry, ":"), image->registry);
+    return streq(host, "localhost") ||
+           (has_prefix(host, "127.") && inet_pton(AF_INET, host, &ip) == 1);
+}
+
+bool image_ref_is_tag(const char *name)
+{
+    return !strchr(name, '@') && !has_prefix(name, "sha256:");
+}
+
+const char *image_ref_canonical(struct arena *a, const char *name)
+{
+    const char *registry = registry_of(a, name);
+    if (!streq(registry, "docker.io"))
+        return registry ? name : NULL;
+    if (has_prefix(name, "docker.io/") || has_prefix(name, "index.docker.io/"))
+        name = strchr(name, '/') + 1;
+    return arena_printf(a, "docker.io/%s%s", strchr(name, '/') ? "" : "library/", name);
+}
+
+/* A tag cannot begin with "-", and no namespace has a "_". */
+const char *image_ref_private(struct arena *a, const char *ns, const char *name)
+{
+    const char *canonical = image_ref_canonical(a, name);
+    return canonical ? arena_printf(a, IMAGE_PRIVATE_REGISTRY "/image-%016llx:%s%s",
+                                    (unsigned long long)hash_bytes(canonical, strlen(canonical), 0),
+                                    *ns == '-' ? "_" : "", ns + (*ns == '-'))
+                     : NULL;
 }

@@ -9,6 +9,7 @@ struct image_ref {
     const char *registry;   /* "docker.io", "registry.example.com:5000" */
     bool latest;            /* a tag that moves: asked for again at each start */
     const char *local_name; /* It is NULL until image_ref_qualify() sets it. */
+    bool is_short;          /* It has a tag but no registry, and was not qualified. */
 };
 
 /* "redis", "redis:7", "registry:5000/team/app@sha256:...", also with "https://" before it. -EINVAL:
@@ -17,3 +18,16 @@ int image_ref_parse(struct arena *a, const char *text, struct image_ref *ret, st
 /* podman would match a name without a registry against the images of all registries. This gives it
  * Docker's meaning: an image of Docker Hub, or else `local_name`, which was built on the node. */
 int image_ref_qualify(struct arena *a, struct image_ref *image);
+/* Returns whether the registry is on the node itself, where any job may be listening. */
+bool image_ref_is_loopback(const struct image_ref *image);
+
+/* Returns whether a name can move to another image, unlike a digest or an ID. */
+bool image_ref_is_tag(const char *name);
+/* Returns the one spelling of a name, such as "docker.io/library/redis:7", or NULL if memory is
+ * short. */
+const char *image_ref_canonical(struct arena *a, const char *name);
+/* No such registry can exist (RFC 2606). */
+#define IMAGE_PRIVATE_REGISTRY "nomad.invalid"
+/* Returns the name under which the engine keeps the image that `name` means for one namespace
+ * alone, or NULL if memory is short. The names of different namespaces never collide. */
+const char *image_ref_private(struct arena *a, const char *ns, const char *name);

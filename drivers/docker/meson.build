@@ -2,8 +2,8 @@
 # What the agent and the program beside each container share, and the program.
 docker_lib = static_library(
   'docker',
-  'container.c', 'dial.c', 'engine.c', 'frames.c', 'http.c', 'image_access.c', 'image_lock.c', 'image_ref.c', 'list_ids.c',
-  'log_frames.c', 'order.c', 'pull_status.c', 'registry_auth.c', 'tidy.c',
+  'container.c', 'dial.c', 'engine.c', 'frames.c', 'http.c', 'image_access.c', 'image_lock.c',
+  'image_names.c', 'image_policy.c', 'image_ref.c', 'list_ids.c', 'log_frames.c', 'order.c', 'pull_status.c', 'registry_auth.c', 'tidy.c',
   '../podman/images.c', '../podman/size.c', '../podman/spec.c', '../podman/spec_limits.c', '../podman/spec_mounts.c',
   '../podman/spec_network.c', '../podman/spec_security.c', '../podman/spec_writer.c',
   include_directories: root_inc,
@@ -14,7 +14,7 @@ docker_lib = static_library(
 docker = declare_dependency(link_with: docker_lib, dependencies: [model])
 executable(
   'nomad-docker',
-  'attendant.c', 'exec.c', 'hold.c', 'main.c', 'mounts.c', 'output.c', 'pull.c', 'report.c',
+  'attendant.c', 'exec.c', 'hold.c', 'image_choice.c', 'load.c', 'main.c', 'mounts.c', 'output.c', 'pull.c', 'report.c',
   'dockerd.c', 'shutdown.c', '../podman/backend.c', '../podman/conmon.c',
   'resize.c', 'scope.c', '../secrets_tree.c', '../../src/systemd/volume_open.c',
   include_directories: root_inc,
@@ -30,6 +30,24 @@ executable(
   override_options: ['b_sanitize=none'],
   c_args: optimize_for_size + (get_option('fuzz') ? ['-fno-sanitize=fuzzer-no-link'] : []),
   link_args: ['-static'],
+  install: true,
+  install_dir: get_option('libexecdir') / 'nomad',
+)
+# The filter for archives is a program of its own, so that the shim does not load libarchive.
+docker_archive_lib = static_library(
+  'docker-archive',
+  'archive_filter.c',
+  include_directories: root_inc,
+  implicit_include_directories: false,
+  dependencies: [docker, libarchive],
+)
+docker_archive = declare_dependency(link_with: docker_archive_lib, dependencies: [docker, libarchive])
+executable(
+  'nomad-docker-archive',
+  'archive_main.c',
+  include_directories: root_inc,
+  implicit_include_directories: false,
+  dependencies: [docker_archive],
   install: true,
   install_dir: get_option('libexecdir') / 'nomad',
 )

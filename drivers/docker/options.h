@@ -37,7 +37,7 @@ struct docker_options {
             nsec_t creation_grace;
         } dangling_containers;
     } gc;
-    bool allow_privileged, allow_realtime, allow_load, disable_log_collection;
+    bool allow_privileged, allow_realtime, allow_load, allow_systemd, disable_log_collection;
     int64_t pids_limit;
     nsec_t pull_activity_timeout;
 };
@@ -48,6 +48,12 @@ extern const struct driver_settings docker_settings;
 static inline bool docker_trusts_jobs(const struct docker_options *o)
 {
     return o->volumes.enabled || o->allow_privileged;
+}
+
+/* Returns whether namespaces must be kept from each other's image names and log identifiers. */
+static inline bool docker_separates_namespaces(const struct docker_options *o, bool has_acls)
+{
+    return has_acls && !docker_trusts_jobs(o);
 }
 
 static inline bool docker_uses_podman(const struct docker_options *o)

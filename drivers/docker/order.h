@@ -11,7 +11,6 @@
 #define DOCKER_PAUSE "nomad-pause"
 #define DOCKER_HOLDER_PREFIX "nomad_init_"
 #define DOCKER_PAUSE_TAG "2" /* raise it when the program changes */
-#define DOCKER_PAUSE_IMAGE DOCKER_PAUSE ":" DOCKER_PAUSE_TAG
 
 struct docker_order {
     const char *socket;      /* dial_address() */
@@ -31,7 +30,13 @@ struct docker_order {
     const char *local_image;       /* See image_ref_qualify(). */
     /* These paths of the agent are mounted where a rootless podman can reach them. */
     struct strs own_paths;
-    bool is_native; /* See struct podman_extras. */
+    const char *names_dir;    /* The directory of image_names.h, or "". */
+    const char *pause_record; /* This file has the ID of the image that holds networks. */
+    bool has_short_name;      /* podman resolves the image's name. */
+    bool is_trusted;          /* The job may become root on the host, and so may its image. */
+    bool allows_systemd;      /* podman may give the container its systemd mode. */
+    bool protects_journal;    /* See struct image_facts. */
+    bool is_native;           /* See struct podman_extras. */
     bool advertise_ipv6, is_csi_plugin;
     bool restarts;           /* The task is started again whatever its exit code is. */
     bool tty, no_logs, keep; /* keep: it stays when it has ended */
@@ -43,8 +48,8 @@ void docker_volume_path(const char *run_dir, const char *unit, size_t i, char re
 void docker_own_path(const char *run_dir, const char *unit, size_t i, char ret[4096]);
 /* <run_dir>/<this>/<unit> is a link whose text is the memory limit after a resize, in bytes. */
 #define DOCKER_RESIZED "resized"
-/* Gives the path of such a link, and creates its directory. `dir` may also be DRIVER_CGROUPS or
- * DRIVER_ADDRESSES. */
+/* Gives the path of such a link, and creates its directory. `dir` may also be DRIVER_CGROUPS,
+ * DRIVER_ADDRESSES or DRIVER_HOSTNAMES. */
 void docker_link_path(const char *run_dir, const char *dir, const char *unit, char ret[4096]);
 
 /* For the errand that brings an image. */
@@ -60,6 +65,8 @@ struct docker_pull {
     bool auth_soft_fail; /* go on without, if there is none */
     const char *image_dir;
     const char *ns, *access_dir; /* The task's namespace, and the directory of image_access.h. */
+    const char *names_dir;       /* See struct docker_order. */
+    bool is_trusted;
     /* The remaining members are those of struct podman_extras. */
     bool is_native, has_short_names, skips_tls_verify;
     const char *arch, *os, *variant;

@@ -1,25 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Brings a task's image: from an archive of its own, or from the registry unless it is there. */
 #include <errno.h>
-#include <fcntl.h>
-#include <linux/openat2.h>
 #include <poll.h>
 #include <stdio.h>
-#include <sys/syscall.h>
 
-#include "base/plain_file.h"
 #include "drivers/docker/attendant.h"
 #include "drivers/docker/engine.h"
 #include "drivers/docker/image_access.h"
 #include "drivers/docker/image_lock.h"
+#include "drivers/docker/image_names.h"
+#include "drivers/docker/image_policy.h"
 #include "drivers/docker/image_ref.h"
+#include "drivers/docker/load.h"
 #include "drivers/docker/pull_status.h"
 #include "drivers/docker/tidy.h"
-#include "model/json.h"
 #include "drivers/podman/images.h"
 
 #define RETRY_MS 250
 #define SAY_EVERY NSEC_SEC
+#define CLEANUP_TIMEOUT NSEC_MIN
 
 struct pull {
     const struct docker_pull *o;
@@ -28,8 +27,10 @@ struct pull {
     struct engine e;
     nsec_t end, said;
     struct pull_status status;
-    const char *id;   /* Of the image that is_here() found last. */
-    bool is_foreign;  /* That image is for another architecture. */
+    struct image_names names;
+    struct found_image found;   /* The image that is_here() found last. Its ID may be NULL. */
+    const char *collected_name; /* The shim records the image's use under this name. */
+    bool was_refused;           /* The engine has ended the last request with an error. */
     bool has_arrived; /* The image has to be collected later, even if the job may not use it. */
 };
 
@@ -56,44 +57,41 @@ static int lock(struct pull *p, struct err *err)
     return MIN(fd, 0);
 }
 
-static int take_image(struct pull *p, struct str json, struct err *err)
-{
-    struct val image = val_null();
-    (void)val_from_json(p->a, json, &image, NULL);
-    const struct val *id = val_get(image, str_of("Id"));
-    if (!id || id->type != VAL_STR || !id->s.n || strchr(id->s.p, '/'))
-        return err_set(err, -EBADMSG, "%s's answer about the image has no ID", engine_name(&p->e));
-    p->id = id->s.p;
-    p->is_foreign = engine_is_podman(&p->e) &&
-                    podman_is_foreign_architecture(val_text_at(image, "Architecture"));
-    return 1;
-}
-
-/* 1: there. A daemon that is away is waited for. */
-static int find_by_name(struct pull *p, const char *name, struct err *err)
-{
-    const char *path = arena_printf(p->a, "/images/%s/json", name);
-    cleanup_buf struct buf b = {0};
-    int r;
-    while (engine_is_away(r = engine_call(&p->e, "GET", path, (struct str){0}, &b, err)) &&
-           now_mono() < p->end) {
-        buf_reset(&b);
-        poll(NULL, 0, RETRY_MS);
-    }
-    return r < 0 ? r : r == 200 ? take_image(p, buf_str(&b), err) : r == 404 ? 0 : -EIO;
-}
-
+/* Returns 1 if the node has the image. It waits for a daemon that is away. */
 static int is_here(struct pull *p, struct err *err)
 {
-    const int r = find_by_name(p, p->image.name, err);
-    return r == 0 && p->image.local_name ? find_by_name(p, p->image.local_name, err) : r;
+    int r;
+    p->found = (struct found_image){0};
+    while (engine_is_away(r = image_names_find(&p->names, &p->image, &p->found, err)) &&
+           now_mono() < p->end)
+        poll(NULL, 0, RETRY_MS);
+    if (r != 1)
+        p->found = (struct found_image){0};
+    return r;
 }
 
 /* 1: the image is there, and the task's namespace may use it without asking the registry. */
 static int is_usable(struct pull *p, struct err *err)
 {
-    int r = is_here(p, err);
-    return r == 1 ? image_access_check(&p->e, p->o->access_dir, p->id, nonull(p->o->ns), err) : r;
+    const int r = is_here(p, err);
+    if (r != 1)
+        return r;
+    /* The name in an archive may belong to anybody in a registry. */
+    if (!isempty(p->o->load) && image_names_was_pulled(&p->names, &p->found))
+        return 0;
+    return image_access_check(&p->e, p->o->access_dir, p->found.id, nonull(p->o->ns), err);
+}
+
+/* Another job's `arch` may have taken the name, or its manifest may have added annotations. */
+static bool was_spoiled(struct pull *p)
+{
+    struct val annotations;
+    if (!engine_is_podman(&p->e) || !isempty(p->o->load))
+        return false;
+    return podman_is_foreign_architecture(val_text_at(p->found.details, "Architecture")) ||
+           (!p->o->is_trusted &&
+            podman_get_inherited_annotations(&p->e, p->found.id, p->a, &annotations, NULL) == 0 &&
+            image_policy_find_runtime_annotation(annotations, false));
 }
 
 /* However it goes, it ends with image_pull_timeout. */
@@ -124,41 +122,27 @@ static int follow(struct pull *p, const struct engine_request *q, struct err *er
                                                  : "the registry says nothing any more");
     engine_close(&s);
     buf_free(&p->status.line);
+    p->was_refused = r == -EIO;
     return r == -EIO && pull_error_is_final(err->text) ? -ENOENT : r;
 }
 
 static int load(struct pull *p, struct err *err)
 {
-    /* The task's directory is the task's: no link of it leads out. */
-    const struct open_how how = {.flags = O_PATH | O_CLOEXEC,
-                                 .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS};
-    cleanup_fd int dir = open(p->o->dir, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    const bool is_on_host = p->o->is_native && *p->o->load == '/';
-    cleanup_fd int fd = is_on_host ? open(p->o->load, O_PATH | O_CLOEXEC)
-                                   : (int)syscall(SYS_openat2, dir, p->o->load, &how, sizeof(how));
-    if (fd < 0 && errno == EXDEV)
-        return err_set(err, -EXDEV, "load: %s is not below the task's local directory", p->o->load);
-    if (fd < 0 && errno == ENOENT && !is_on_host)
-        return err_set(err, -ENOENT,
-                       "load: there is no /local/%s; an artifact stays an archive only with "
-                       "options { archive = false }",
-                       p->o->load);
-    struct stat st;
-    cleanup_fd int file = fd < 0 ? -errno : plain_file_open(fd, &st);
-    if (file == -EINVAL)
-        return err_set(err, file, "load: %s is not a regular file", p->o->load);
-    if (file < 0)
-        return err_errno(err, file, "load: %s", p->o->load);
-    set_timeout(p);
-    if (p->o->is_native)
-        return podman_load_archive(&p->e, file, p->image.name, err);
+    struct load_source source;
+    int r = load_source_open(p->o, &source, err);
+    if (r < 0)
+        return r;
     const struct engine_request q = {.method = "POST",
                                      .path = "/images/load?quiet=1",
                                      .type = "application/x-tar",
-                                     .body_fd = file,
+                                     .body_fd = source.fd,
                                      .has_fd = true};
-    int r = follow(p, &q, err);
-    if (r == 0 && is_here(p, err) == 0)
+    set_timeout(p);
+    r = p->o->is_native ? podman_load_archive(&p->e, source.fd, p->image.name, err)
+                        : follow(p, &q, err);
+    r = load_source_close(&source, r, err);
+    if (r == 0 &&
+        (is_here(p, err) == 0 || (p->found.id && image_names_was_pulled(&p->names, &p->found))))
         r = err_set(err, -ENOENT, "load: the archive %s has no image of that name", p->o->load);
     return r;
 }
@@ -202,13 +186,12 @@ static int confirm_access(struct pull *p, const char *auth, struct err *err)
 
 static int record_access(struct pull *p, const char *auth, struct err *err)
 {
-    p->id = NULL;
     int r = is_usable(p, err);
-    if (r != 0 || !p->id)
+    if (r != 0 || !p->found.id)
         return MIN(r, 0);
     if (strchr(p->image.name, '@') && !engine_is_podman(&p->e))
         r = confirm_access(p, auth, err);
-    return r < 0 ? r : image_access_grant(p->o->access_dir, p->id, nonull(p->o->ns), err);
+    return r < 0 ? r : image_access_grant(p->o->access_dir, p->found.id, nonull(p->o->ns), err);
 }
 
 static int download(struct pull *p, const struct engine_request *q, struct err *err)
@@ -219,9 +202,49 @@ static int download(struct pull *p, const struct engine_request *q, struct err *
     return announced < 0 ? announced : follow(p, q, err);
 }
 
+static bool separates_name(const struct pull *p)
+{
+    return !isempty(p->names.dir) && image_ref_is_tag(p->image.name);
+}
+
+/* A job could answer in the registry's place, or chooses another platform. */
+static bool depends_on_job(const struct pull *p)
+{
+    const struct docker_pull *o = p->o;
+    return image_ref_is_loopback(&p->image) || o->skips_tls_verify || !isempty(o->arch) ||
+           !isempty(o->os) || !isempty(o->variant);
+}
+
+static int download_separately(struct pull *p, const struct engine_request *q, struct err *err)
+{
+    struct err later = {0};
+    struct name_change change = {.name = p->image.name,
+                                 .is_short = p->image.is_short,
+                                 .is_private = !p->image.is_short && depends_on_job(p)};
+    int r = image_names_begin_pull(&p->names, &change, err);
+    if (r < 0)
+        return r;
+    const int result = download(p, q, err);
+    const bool has_ended = result == 0 || p->was_refused;
+    p->e.timeout = CLEANUP_TIMEOUT;
+    r = image_access_process_pulls(&p->e, p->o->access_dir, &later);
+    if (r == 0)
+        r = image_names_end_pull(&p->names, &change, result, has_ended, &later);
+    if (result == 0 && r < 0)
+        *err = later;
+    return result < 0 ? result : r;
+}
+
 static int fetch(struct pull *p, struct err *err)
 {
     cleanup_buf struct buf auth = {0};
+    if (separates_name(p) && streq(p->image.registry, "localhost"))
+        return p->found.id ? 0
+                           : err_set(err, -ENOENT,
+                                     "the image is not on this node, where names below "
+                                     "\"localhost/\" are never pulled");
+    if (separates_name(p) && p->image.is_short && p->o->skips_tls_verify)
+        return err_set(err, -EPERM, "tls_verify = false needs an image name with a registry");
     int r = auth_header(p, &auth, err);
     const struct engine_request q = {
         .method = "POST",
@@ -230,7 +253,7 @@ static int fetch(struct pull *p, struct err *err)
                     : arena_printf(p->a, "/images/create?fromImage=%s", p->image.name),
         .auth = auth.p};
     if (r == 0)
-        r = download(p, &q, err);
+        r = separates_name(p) ? download_separately(p, &q, err) : download(p, &q, err);
     p->has_arrived |= r == 0;
     return r == 0 ? record_access(p, auth.p, err) : r;
 }
@@ -241,18 +264,44 @@ static bool went_away(int r)
     return engine_is_away(r) && r != -ETIMEDOUT;
 }
 
-static int bring(struct pull *p, struct err *err)
+/* The records and the lock of a name need its one full spelling. */
+static int resolve_name(struct pull *p, struct err *err)
 {
     const struct docker_pull *o = p->o;
     int r = image_ref_parse(p->a, o->image, &p->image, err);
     if (r == 0 && engine_is_podman(&p->e) && !o->has_short_names)
         r = image_ref_qualify(p->a, &p->image);
+    p->image.is_short &= o->has_short_names;
+    p->collected_name = p->image.name;
+    if (r < 0 || !separates_name(p))
+        return r;
+    if (streq(p->image.registry, IMAGE_PRIVATE_REGISTRY))
+        return err_set(err, -EPERM, "this registry's names are reserved for the agent");
+    if (!p->image.is_short)
+        return (p->image.name = image_ref_canonical(p->a, p->image.name)) ? 0 : -ENOMEM;
+    r = is_here(p, err);
+    return r == 1 ? image_ref_parse(p->a, p->found.name, &p->image, err) : r;
+}
+
+static void record_download(struct pull *p, bool was_here)
+{
+    if (has_prefix(nonull(p->found.reference), IMAGE_PRIVATE_REGISTRY "/"))
+        image_downloaded(p->o->image_dir, p->found.reference);
+    else if (!was_here) /* Otherwise it is somebody else's, too. */
+        image_downloaded(p->o->image_dir, p->collected_name);
+}
+
+static int bring(struct pull *p, struct err *err)
+{
+    const struct docker_pull *o = p->o;
+    int r = resolve_name(p, err);
     bool ask = o->force || (p->image.latest && !o->is_native);
     if (r == 0 && !ask)
         r = is_usable(p, err);
-    /* Another job's `arch` may have taken the name. After a failure, the node may emulate it. */
-    if (r == 1 && p->is_foreign && isempty(o->load) && lock(p, err) == 0)
-        (void)fetch(p, err);
+    /* After a failure, the node may emulate the architecture, or the start reports the annotation.
+     */
+    if (r == 1 && was_spoiled(p) && lock(p, err) == 0 && fetch(p, err) == 0)
+        record_download(p, true);
     if (r != 0)
         return MIN(r, 0);
     say(p);
@@ -261,11 +310,11 @@ static int bring(struct pull *p, struct err *err)
         r = is_usable(p, err);
     if (r != 0)
         return MIN(r, 0);
-    bool was_here = is_here(p, err) == 1; /* then it is somebody else's, too */
+    const bool was_here = is_here(p, err) == 1;
     while (went_away(r = isempty(o->load) ? fetch(p, err) : load(p, err)) && now_mono() < p->end)
         poll(NULL, 0, RETRY_MS);
-    if (!was_here && (r == 0 || p->has_arrived))
-        image_downloaded(o->image_dir, p->image.name);
+    if (r == 0 || p->has_arrived)
+        record_download(p, was_here);
     return r;
 }
 
@@ -276,6 +325,7 @@ int pull_run(const void *order)
     struct err err = {0};
     p = (struct pull){
         .o = o, .a = arena_new(0), .e = {.socket = o->socket}, .end = now_mono() + o->timeout};
+    p.names = (struct image_names){&p.e, p.a, o->names_dir, o->ns};
     set_timeout(&p);
     int r = p.a ? bring(&p, &err) : -ENOMEM;
     for (char *z = err.text; *z; z++)

@@ -236,6 +236,7 @@ static int put_logging(const struct request_env *e)
     const struct smap *config = l ? &l->config : NULL;
     static struct skv small[] = {{"max-file", "2"}, {"max-size", "2m"}};
     static const struct smap usual = {small, ARRAY_LEN(small)};
+    struct smap own;
     if (isempty(type) && (!config || config->n == 0)) {
         type = e->o->logging.type;
         config = e->o->logging.config.n == 0 && list_has("json-file, local", nonull(type))
@@ -243,8 +244,11 @@ static int put_logging(const struct request_env *e)
                      : &e->o->logging.config;
     } else {
         int r = request_check_logging(e, nonull(type), config);
+        if (r == 0)
+            r = request_prefix_log_tag(e, nonull(type), config, &own);
         if (r < 0)
             return r;
+        config = &own;
     }
     jw_key(e->w, "LogConfig");
     jw_obj_begin(e->w);

@@ -77,3 +77,8 @@ void request_put_smap(struct json_writer *w, const char *key, const struct smap 
 
 /* request_logging.c: -EPERM unless a job may choose that driver with those options. */
 int request_check_logging(const struct request_env *e, const char *type, const struct smap *config);
+/* Returns whether the jobs that use this logging driver must not pass for a daemon of the host. */
+bool request_protects_log_name(const struct driver_host *h, const char *type);
+/* Gives the job's logging options with the prefix "nomad." before such a tag. */
+int request_prefix_log_tag(const struct request_env *e, const char *type, const struct smap *config,
+                           struct smap *ret);

@@ -53,7 +53,6 @@ const char *docker_holder_request(const struct driver_host *h, const struct driv
     cleanup_buf struct buf b = {0};
     struct json_writer w = json_writer(&b, 0);
     jw_obj_begin(&w);
-    request_put_str(&w, "Image", DOCKER_PAUSE_IMAGE);
     request_put_strs(&w, "Entrypoint", &entry);
     request_put_str(&w, "Hostname", hostname_of(t, c));
     int r = put_labels(&w, h, t, a);

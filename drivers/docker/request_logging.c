@@ -50,3 +50,28 @@ int request_check_logging(const struct request_env *e, const char *type, const s
                              "(allow_logging_drivers in the agent's configuration of the driver)",
                              type);
 }
+
+/* Without a type, the daemon's default applies, which may be one of these. */
+bool request_protects_log_name(const struct driver_host *h, const char *type)
+{
+    const struct docker_options *o = h->own.settings;
+    return docker_separates_namespaces(o, h->acl) &&
+           (!*type || list_has("journald, syslog", type)) &&
+           !glob_matches_any(&o->allow_logging_drivers, type);
+}
+
+int request_prefix_log_tag(const struct request_env *e, const char *type, const struct smap *config,
+                           struct smap *ret)
+{
+    struct smap all = {0};
+    for (size_t i = 0; i < config->n; i++) {
+        const char *key = config->items[i].key, *value = nonull(config->items[i].value);
+        if (streq(key, "tag") && *value && !has_prefix(value, "nomad.") &&
+            request_protects_log_name(e->host, type))
+            value = arena_printf(e->a, "nomad.%s", value);
+        if (!value || smap_set(e->a, &all, key, value) < 0)
+            return -ENOMEM;
+    }
+    *ret = all;
+    return 0;
+}

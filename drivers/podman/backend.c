@@ -55,18 +55,6 @@ static int correct_status(int status, const struct err *err)
 
 /* ---- creation ---- */
 
-static int choose_image(struct engine *e, const struct docker_order *o, struct arena *a,
-                        const char **ret, struct err *err)
-{
-    const char *path = nonull(arena_printf(a, API "/images/%s/exists", nonull(o->image)));
-    const int r =
-        isempty(o->local_image) ? 0 : engine_call(e, "GET", path, (struct str){0}, NULL, err);
-    *ret = isempty(o->image) ? PAUSE_REPOSITORY ":" DOCKER_PAUSE_TAG
-           : r == 404        ? o->local_image
-                             : o->image;
-    return MIN(r, 0);
-}
-
 static int prepare_volumes(struct engine *e, const struct podman_spec *spec, struct err *err)
 {
     /* podman reports a source that is still missing. */
@@ -92,18 +80,15 @@ static int check_name_conflict(struct engine *e, const char *name, struct arena 
     return -EAGAIN;
 }
 
-static int create_container(struct engine *e, const struct docker_order *o, struct buf *response,
-                            struct err *err)
+static int create_container(struct engine *e, const struct docker_order *o,
+                            const struct image_choice *image, struct buf *response, struct err *err)
 {
     cleanup_arena struct arena *a = arena_new(0);
     struct podman_spec spec;
-    const char *image;
     if (!a)
         return -ENOMEM;
     const struct podman_host host = describe_host(e, a);
-    int r = choose_image(e, o, a, &image, err);
-    if (r == 0)
-        r = podman_spec_translate(o, image, &host, a, &spec, err);
+    int r = podman_spec_translate(o, image, &host, a, &spec, err);
     if (r == 0)
         r = prepare_volumes(e, &spec, err);
     if (r == 0)

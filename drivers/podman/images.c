@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drivers/podman/images.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <sys/utsname.h>
 
 #include "base/percent.h"
+#include "drivers/docker/image_names.h"
+#include "drivers/docker/image_policy.h"
 #include "model/json.h"
 
 static void add_parameter(struct buf *path, const char *name, struct str value)
@@ -16,41 +17,21 @@ static void add_parameter(struct buf *path, const char *name, struct str value)
     percent_encode(path, value);
 }
 
-/* Like dockerd, podman then accepts plain HTTP from a registry on the same host. */
-static bool is_loopback(const char *registry, struct arena *a)
-{
-    const char *host = nonull(arena_strndup(a, registry, strcspn(registry, ":")));
-    struct in_addr ip;
-    return streq(host, "localhost") ||
-           (has_prefix(host, "127.") && inet_pton(AF_INET, host, &ip) == 1);
-}
-
 const char *podman_pull_path(const struct docker_pull *o, const struct image_ref *image,
                              struct arena *a)
 {
     cleanup_buf struct buf path = {0};
     buf_addz(&path, "/libpod/images/pull");
     add_parameter(&path, "reference", str_of(image->name));
-    if (o->skips_tls_verify || is_loopback(image->registry, a))
+    /* Like dockerd, podman then accepts plain HTTP from a registry on the same host. */
+    if (o->skips_tls_verify || image_ref_is_loopback(image))
         add_parameter(&path, "tlsVerify", str_of("false"));
     add_parameter(&path, "Arch", str_of(o->arch));
-    add_parameter(&path, "OS", str_of(o->os));
+    /* Without a platform, podman would pull a short name from the registry of any local match. */
+    const bool ignores_matches = image->is_short && !isempty(o->names_dir) && isempty(o->os);
+    add_parameter(&path, "OS", str_of(ignores_matches ? "linux" : o->os));
     add_parameter(&path, "Variant", str_of(o->variant));
     return path.failed ? NULL : arena_str(a, buf_str(&path));
-}
-
-static int tag_image(struct engine *e, const char *image, const char *name, struct err *err)
-{
-    cleanup_buf struct buf path = {0};
-    const char *colon = strchrnul(name, ':');
-    buf_addz(&path, "/libpod/images/");
-    percent_encode(&path, str_of(image));
-    buf_addz(&path, "/tag");
-    add_parameter(&path, "repo", str_n(name, (size_t)(colon - name)));
-    add_parameter(&path, "tag", str_of(*colon ? colon + 1 : "latest"));
-    const int r =
-        path.failed ? -ENOMEM : engine_call(e, "POST", path.p, (struct str){0}, NULL, err);
-    return r >= 400 ? -EIO : MIN(r, 0);
 }
 
 int podman_load_archive(struct engine *e, int file, const char *name, struct err *err)
@@ -70,7 +51,26 @@ int podman_load_archive(struct engine *e, int file, const char *name, struct err
     const struct val names = val_at(report, "Names");
     if (names.type != VAL_LIST || names.list.n == 0 || names.list.items[0].type != VAL_STR)
         return err_set(err, -ENOENT, "the archive has no image");
-    return tag_image(e, names.list.items[0].s.p, name, err);
+    return image_tag(e, names.list.items[0].s.p, name, err);
+}
+
+int podman_copies_annotations(struct engine *e, struct arena *a, struct err *err)
+{
+    struct val about;
+    const int r = engine_get_json(e, "/libpod/version", a, &about, err);
+    return r < 0 ? r : image_policy_podman_copies_annotations(val_text_at(about, "Version"));
+}
+
+int podman_get_inherited_annotations(struct engine *e, const char *id, struct arena *a,
+                                     struct val *ret, struct err *err)
+{
+    struct val image = val_null();
+    int r = podman_copies_annotations(e, a, err);
+    if (r == 1)
+        r = engine_get_json(e, arena_printf(a, "/libpod/images/%s/json", id), a, &image, err);
+    if (r == 0)
+        *ret = val_at(image, "Annotations");
+    return r;
 }
 
 bool podman_is_foreign_architecture(const char *name)

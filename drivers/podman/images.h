@@ -11,5 +11,11 @@ const char *podman_pull_path(const struct docker_pull *o, const struct image_ref
 /* Loads an OCI or Docker archive, and gives its first image the further name `name`, which has a
  * tag. The call blocks. */
 int podman_load_archive(struct engine *e, int file, const char *name, struct err *err);
+/* Returns 1 if this podman copies the annotations of an image to its containers, 0 if not, or a
+ * negative errno. Both calls block. */
+int podman_copies_annotations(struct engine *e, struct arena *a, struct err *err);
+/* Gives the annotations that a container would get from the image, as a map or a null. */
+int podman_get_inherited_annotations(struct engine *e, const char *id, struct arena *a,
+                                     struct val *ret, struct err *err);
 /* Returns whether an image's architecture is known to differ from the node's. */
 bool podman_is_foreign_architecture(const char *name);

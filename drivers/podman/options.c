@@ -144,6 +144,9 @@ static const struct setting rows[] = {
     SHARED(allow_logging_drivers, "AllowLoggingDrivers", FT_STRS, NULL, NOT_NOMADS),
     SHARED(allow_load, "AllowLoad", FT_BOOL, NULL, NOT_NOMADS),
     SHARED(allow_realtime, "AllowRealtime", FT_BOOL, NULL, NOT_NOMADS),
+    SHARED(allow_systemd, "AllowSystemd", FT_BOOL, NULL,
+           "Let podman give its systemd mode to a container that runs `/sbin/init` or `systemd`. "
+           "Such a container can raise its own resource limits. Nomad has no such setting"),
     SHARED(pids_limit, "PidsLimit", FT_INT, NULL, NOT_NOMADS),
     DRIVER_FIXED("config.recover_stopped", "false",
                  "a task that has ended gets a new container, by its restart policy"),

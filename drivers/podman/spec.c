@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <errno.h>
 
+#include "drivers/docker/image_policy.h"
 #include "drivers/podman/size.h"
 #include "drivers/podman/spec_writer.h"
 #include "systemd/unit_name.h"
@@ -17,7 +18,6 @@ static const struct renaming {
     {"Tty", "terminal"},
     {"OpenStdin", "stdin"},
     {"Healthcheck", "healthconfig"},
-    {"Labels", "labels"},
 };
 static const struct renaming of_host_config[] = {
 
@@ -45,6 +45,19 @@ static int put_renamed(struct spec_writer *s)
     /* podman refuses an init process that would not be process 1, where it reaps no orphans. */
     if (!*val_text_at(s->host_config, "PidMode"))
         spec_put_value(s->w, "init", val_at(s->host_config, "Init"));
+    return 0;
+}
+
+static int put_labels(struct spec_writer *s)
+{
+    const struct val all = spec_map_at(s->config, "Labels");
+    spec_open_object(s->w, "labels");
+    for (size_t i = 0; i < all.map.n; i++)
+        if (s->order->is_trusted || !str_eqz(all.map.entries[i].key, IMAGE_POLICY_LABEL))
+            spec_put_value(s->w, all.map.entries[i].key.p, all.map.entries[i].value);
+    if (!s->order->is_trusted)
+        spec_put_text(s->w, IMAGE_POLICY_LABEL, IMAGE_POLICY_LABEL_VALUE);
+    jw_obj_end(s->w);
     return 0;
 }
 
@@ -106,7 +119,12 @@ static int put_cgroup(struct spec_writer *s)
     spec_put_text(s->w, "cgroups_mode", "enabled");
     spec_put_text(s->w, "cgroup_parent",
                   s->host->user ? UNIT_ROOT_SLICE : val_text_at(s->host_config, "CgroupParent"));
+    /* A command such as /sbin/init would make the cgroup writable, and with it the limits. */
+    if (!s->order->allows_systemd)
+        spec_put_text(s->w, "systemd", "false");
     spec_open_object(s->w, "annotations");
+    for (size_t i = 0; i < s->image->blanked.n; i++)
+        spec_put_value(s->w, s->image->blanked.items[i], val_str(str_of("")));
     /* Without this, a shutdown would end the container before the agent has drained the node. */
     spec_put_text(s->w, "org.systemd.property.DefaultDependencies", "false");
     /* The scope stops together with the shim, which sends the task's own signal. */
@@ -123,24 +141,24 @@ static int put_cgroup(struct spec_writer *s)
     return 0;
 }
 
-int podman_spec_translate(const struct docker_order *o, const char *image,
+int podman_spec_translate(const struct docker_order *o, const struct image_choice *image,
                           const struct podman_host *host, struct arena *a, struct podman_spec *ret,
                           struct err *err)
 {
     static int (*const parts[])(struct spec_writer *) = {
-        put_renamed,       put_environment,        put_logging,      put_cgroup,
-        spec_put_limits,   spec_put_mounts,        spec_put_devices, spec_put_network,
-        spec_put_security, spec_put_user_namespace};
+        put_renamed,      put_labels,        put_environment,        put_logging,
+        put_cgroup,       spec_put_limits,   spec_put_mounts,        spec_put_devices,
+        spec_put_network, spec_put_security, spec_put_user_namespace};
     cleanup_buf struct buf b = {0};
     struct json_writer w = json_writer(&b, 0);
-    struct spec_writer s = {.order = o, .host = host, .w = &w, .a = a, .err = err};
+    struct spec_writer s = {.order = o, .image = image, .host = host, .w = &w, .a = a, .err = err};
     int r = val_from_json(a, str_of(o->create), &s.config, err);
     if (r < 0)
         return r;
     s.host_config = val_at(s.config, "HostConfig");
     jw_obj_begin(&w);
     spec_put_text(&w, "name", o->name);
-    spec_put_text(&w, "image", image);
+    spec_put_text(&w, "image", image->reference);
     spec_put_value(&w, "create_working_dir", val_bool(true));
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(parts); i++)
         r = parts[i](&s);

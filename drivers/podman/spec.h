@@ -8,6 +8,7 @@
 #pragma once
 #include <sys/types.h>
 
+#include "drivers/docker/image_choice.h"
 #include "drivers/docker/order.h"
 
 /* What the shim has found out about the podman that gets the request. */
@@ -26,7 +27,7 @@ struct podman_spec {
 };
 
 /* Returns -EINVAL for an option that podman lacks, and -EPERM for a limit that it may not set. */
-int podman_spec_translate(const struct docker_order *o, const char *image,
+int podman_spec_translate(const struct docker_order *o, const struct image_choice *image,
                           const struct podman_host *host, struct arena *a, struct podman_spec *ret,
                           struct err *err);
 /* Writes the body of the request that changes the limits of a running container. */

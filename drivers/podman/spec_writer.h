@@ -6,6 +6,7 @@
 
 struct spec_writer {
     const struct docker_order *order;
+    const struct image_choice *image;
     const struct podman_host *host;
     struct val config, host_config; /* They are the request, and its member HostConfig. */
     struct json_writer *w;

@@ -23,6 +23,7 @@ from dockerd import (
 )
 from jobs import CONFIG, LIFE, NO_RETRY, events, purge, ready, restart_hard, task
 from podman_host import both_engines_in_gate, engine_config, engine_host
+from tenant_images import ARCHIVE, run_once, shared_node
 
 ENDPOINT = """
 plugin "docker" {
@@ -635,3 +636,68 @@ def test_the_hosts_names_and_users(agent):
         assert found["HostConfig"]["UsernsMode"] == {"dockerd": "host", "podman": ""}[agent.host.engine]
         assert found["Config"]["Labels"]["a"] == "b"
         purge(agent, "open")
+
+
+@both_engines_in_gate
+def test_a_namespace_cannot_change_what_a_name_means_for_another(agent):
+    host, local, loopback = agent.host, "localhost/box:1", "127.0.0.1:5005/any/own:1"
+    for name in (local, loopback):
+        api(host, "/images/box:1/tag?repo={}&tag={}".format(*name.rsplit(":", 1)), "POST")
+    with shared_node(agent) as node:
+        assert run_once(node, "a", loopback, "force_pull = true") == "tenant"
+        assert run_once(node, "b", loopback) == "operator"
+        assert run_once(node, "a", local, "force_pull = true") == "operator"
+        assert "is not on this node" in run_once(node, "b", "localhost/absent:1")
+        load = 'load = "archive.tar.gz"'
+        assert run_once(node, "a", "packed:1", load, in_task=ARCHIVE) == "tenant"
+        assert run_once(node, "b", "box:1") == "operator"
+        if host.engine == "podman":
+            assert run_once(node, "a", "127.0.0.1:5005/any/short:1", driver="podman") == "tenant"
+            assert "Failed to pull" in run_once(node, "b", "short:1", driver="podman")
+            assert run_once(node, "b", "own:1", driver="podman") == "operator"
+    assert api(host, f"/images/{loopback}/json")["Id"] == api(host, "/images/box:1/json")["Id"]
+
+
+HOOK = {
+    "version": "1.0.0",
+    "hook": {"path": "/usr/bin/touch", "args": ["touch", "/run/marked"]},
+    "when": {"annotations": {"^com.example.hook$": "true"}},
+    "stages": ["prestart"],
+}
+
+
+@pytest.mark.parametrize("agent", ["podman"], indirect=True)
+def test_an_image_gets_no_more_from_podman_than_its_job(agent):
+    host, at = agent.host, "127.0.0.1:5005/any"
+    host.write("/etc/systemd/system/marker.service", "[Service]\nExecStart=touch /run/marked\n")
+    host.write("/usr/share/containers/oci/hooks.d/marker.json", json.dumps(HOOK))
+    with shared_node(agent) as node:
+        run_once(node, "a", f"{at}/wants:1")
+        assert run_once(node, "a", f"{at}/hook:1") == "tenant"
+        assert "marked" not in host.run("ls", "/run").stdout.split()
+        assert "has no value" in run_once(node, "a", f"{at}/environ:1")
+
+
+@both_engines_in_gate
+def test_the_holder_of_a_network_is_the_agents_program_and_none_of_its_files_is_read(agent):
+    """Root's podman needs no holder unless its socket has another path."""
+    host, before = agent.host, agent.config
+    if host.engine == "podman":
+        host.run("ln", "-sf", host.socket, "/run/other.sock")
+        agent.config += 'plugin "docker" {\n config {\n endpoint = "unix:///run/other.sock"\n }\n}\n'
+    repository = "nomad-pause" if host.engine == "dockerd" else "localhost/nomad-pause"
+    api(host, f"/images/box:1/tag?repo={repository}&tag=2", "POST")
+    restart_hard(agent)
+    script = f"cat /etc/hosts; echo planted >/etc/hostname; echo end; {SLEEP}"
+    alloc = run(agent, "held", script, network="", in_group='network {\n mode = "bridge"\n}')
+    holder = api(host, f"/containers/nomad_init_{alloc['ID']}/json")
+    assert holder["Image"] != api(host, "/images/box:1/json")["Id"]
+    wait_until(lambda: output(agent, alloc).count("end\n") == 1, what="its output")
+    restart_hard(agent)
+    agent.cli("alloc", "restart", alloc["ID"])
+    wait_until(lambda: output(agent, alloc).count("end\n") == 2, what="its second output")
+    assert "planted" not in output(agent, alloc)
+    assert output(agent, alloc).count(holder["Config"]["Hostname"]) == 2
+    purge(agent, "held")
+    agent.config = before
+    restart_hard(agent)

@@ -18,6 +18,7 @@ fuzzers = {
   'gossip': [gossip],
   'helper': [helper],
   'filter': [filter],
+  'image_archive': [docker_archive],
   'state_image': [state],
   'grpc': [client],
   'hcl': [hcl],

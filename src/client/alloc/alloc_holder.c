@@ -99,7 +99,7 @@ static int find_process(const struct alloc_runner *ar, const struct holder *h)
     alloc_context_cgroup(&ar->ctx, h->unit.z, &path);
     buf_printf(&path, "/cgroup.procs");
     if (!path.failed && *h->unit.z)
-        proc_read(path.p, &text);
+        proc_read(path.p, PROC_LIST_MAX, &text);
     const int pid = atoi(nonull(text.p));
     return is_in_namespace(pid, "/proc/self/ns/net") ? 0 : pid;
 }
@@ -109,14 +109,21 @@ static bool holds_network(const struct alloc_runner *ar, int pid)
     return ar->ctx.network && is_in_namespace(pid, ar->ctx.network->namespace_path);
 }
 
-static void read_hostname(struct alloc_runner *ar, struct holder *h, int pid)
+/* The shims of earlier releases publish no name. Their containers have the job's, which every
+ * hosts file has anyway, or the start of the ID that their scope is named after. */
+static void read_hostname(struct alloc_runner *ar, struct holder *h)
 {
-    char path[48];
-    cleanup_buf struct buf text = {0};
-    snprintf(path, sizeof(path), "/proc/%d/root/etc/hostname", pid);
-    proc_read(path, &text);
-    snprintf(h->hostname, sizeof(h->hostname), "%.*s", (int)strcspn(nonull(text.p), "\n"),
-             nonull(text.p));
+    char link[PATH_MAX];
+    cleanup_buf struct buf cgroup = {0};
+    snprintf(link, sizeof(link), "%s/" DRIVER_HOSTNAMES "/%s", ar->ctx.env->config.run_dir,
+             h->unit.z);
+    const ssize_t n = readlink(link, h->hostname, sizeof(h->hostname) - 1);
+    h->hostname[MAX(n, 0)] = '\0';
+    h->hostname[strcspn(h->hostname, "\n")] = '\0';
+    if (n < 0)
+        alloc_context_cgroup(&ar->ctx, h->unit.z, &cgroup);
+    if (has_suffix(nonull(cgroup.p), ".scope") && strrchr(cgroup.p, '-'))
+        snprintf(h->hostname, sizeof(h->hostname), "%.12s", strrchr(cgroup.p, '-') + 1);
     ar->ctx.holder_name = h->hostname;
 }
 
@@ -228,7 +235,7 @@ static void on_started(void *runner, int r, const struct unit_state *state unuse
     const bool is_replacement = alloc_runner_is_set_up(ar);
     const bool has_network = is_replacement && !h->is_moving && holds_network(ar, pid);
     h->phase = HOLDER_CONNECTING;
-    read_hostname(ar, h, pid);
+    read_hostname(ar, h);
     if (is_replacement && !has_network)
         restart_tasks(ar, h);
     h->cb(ar, has_network ? 0 : pid, &why);
@@ -323,9 +330,8 @@ void alloc_holder_adopt(struct alloc_runner *ar, const struct unit_item *items, 
             !has_prefix(items[i].parts.task, HOLDER_UNIT))
             continue;
         snprintf(h->unit.z, sizeof(h->unit.z), "%s", items[i].name);
-        const int pid = find_process(ar, h);
-        if (holds_network(ar, pid)) {
-            read_hostname(ar, h, pid);
+        if (holds_network(ar, find_process(ar, h))) {
+            read_hostname(ar, h);
             set_running(ar, h);
             return;
         }

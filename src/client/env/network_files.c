@@ -20,10 +20,10 @@ enum { MACHINE_HOSTS_MAX = 256 << 10 }; /* Each task gets a copy in memory. */
 static void read_host_resolv_conf(bool needs_servers, struct buf *ret)
 {
     cleanup_buf struct buf upstream = {0};
-    proc_read("/etc/resolv.conf", ret);
+    proc_read("/etc/resolv.conf", PROC_FILE_MAX, ret);
     if (!needs_servers || resolv_conf_has_remote(buf_str(ret)))
         return;
-    proc_read("/run/systemd/resolve/resolv.conf", &upstream);
+    proc_read("/run/systemd/resolve/resolv.conf", PROC_FILE_MAX, &upstream);
     if (resolv_conf_has_remote(buf_str(&upstream)))
         buf_swap(ret, &upstream);
 }
@@ -33,7 +33,7 @@ static void print_hosts(const struct network_files *f, struct buf *out)
     char host[HOST_NAME_MAX + 1] = "";
     cleanup_buf struct buf machine = {.max = 2 * MACHINE_HOSTS_MAX};
     gethostname(host, sizeof(host) - 1);
-    proc_read("/etc/hosts", &machine);
+    proc_read("/etc/hosts", PROC_FILE_MAX, &machine);
     const char *cut =
         machine.n > MACHINE_HOSTS_MAX ? memrchr(machine.p, '\n', MACHINE_HOSTS_MAX) : NULL;
     const struct hosts h = {

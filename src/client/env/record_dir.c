@@ -87,7 +87,7 @@ static int read_file(int dir, const char *name, struct buf *b)
     struct stat st;
     if (fd < 0 || fstat(fd, &st) < 0)
         return -errno;
-    return S_ISREG(st.st_mode) ? read_all(fd, SIZE_MAX, b) : -EINVAL;
+    return S_ISREG(st.st_mode) ? read_all(fd, b->n + (size_t)st.st_size, b) : -EINVAL;
 }
 
 static void quarantine_record(int dir, const char *name, const char *what, const struct err *err)

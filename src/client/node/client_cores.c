@@ -57,7 +57,7 @@ static void look_at_slice(struct alloc_runner *ar)
     unit_cgroup_path(&path, slice.z, NULL);
     buf_addz(&path, "/cpuset.cpus");
     if (!path.failed)
-        proc_read(path.p, &text);
+        proc_read(path.p, PROC_FILE_MAX, &text);
     while (text.n > 0 && text.p[text.n - 1] == '\n')
         text.p[--text.n] = 0;
     free(ar->cores);

@@ -84,7 +84,7 @@ void host_meter_tick(struct host_meter *m, nsec_t now)
     cleanup_buf struct buf text = {0};
     if (m->at > 0 && now < m->at + NSEC_SEC)
         return;
-    proc_read("/proc/stat", &text);
+    proc_read("/proc/stat", PROC_LIST_MAX, &text);
     size_t n = cpu_times_parse(nonull(text.p), NULL, 0);
     struct cpu_times *times = calloc(n + 1, sizeof(*times));
     if (!times || vec_reserve(&m->rates, n) < 0) {
@@ -129,7 +129,7 @@ static struct host_memory_stats *memory(struct arena *a)
     struct host_memory_stats *m = model_new(&host_memory_stats_schema, a);
     if (!m)
         return NULL;
-    proc_read("/proc/meminfo", &text);
+    proc_read("/proc/meminfo", PROC_FILE_MAX, &text);
     m->total = meminfo(nonull(text.p), "MemTotal:");
     m->available = meminfo(nonull(text.p), "MemAvailable:");
     m->free = meminfo(nonull(text.p), "MemFree:");
@@ -198,7 +198,7 @@ static void measure_disk(struct host_disk_stats *d, const char *path)
 static int add_disks(struct arena *a, const char *alloc_dir, struct host_stats *s)
 {
     cleanup_buf struct buf mounts = {0};
-    proc_read("/proc/self/mounts", &mounts);
+    proc_read("/proc/self/mounts", PROC_LIST_MAX, &mounts);
     s->alloc_dir = model_new(&host_disk_stats_schema, a);
     if (!s->alloc_dir || host_disks_parse(a, nonull(mounts.p), &s->disks) < 0)
         return -ENOMEM;
@@ -220,7 +220,7 @@ struct host_stats *host_meter_read(struct host_meter *m, struct arena *a, const 
     if (!s || !(s->memory = memory(a)) || add_cpus(m, a, mhz, s) < 0 ||
         add_disks(a, alloc_dir, s) < 0)
         return NULL;
-    proc_read("/proc/uptime", &uptime);
+    proc_read("/proc/uptime", PROC_FILE_MAX, &uptime);
     s->uptime = strtoull(nonull(uptime.p), NULL, 10);
     s->timestamp = now_wall();
     return s;

@@ -72,7 +72,7 @@ static int read_numbers(const char *cgroup, const char *file, unsigned long long
     cleanup_buf struct buf path = {0}, text = {0};
     buf_printf(&path, "%s/%s", cgroup, file);
     if (!path.failed)
-        proc_read(path.p, &text);
+        proc_read(path.p, PROC_FILE_MAX, &text);
     return sscanf(nonull(text.p), "%llu %llu", &ret[0], &ret[1]);
 }
 

@@ -158,11 +158,11 @@ static size_t count_processes(const struct task_runner *tr, int sig, bool *ret_d
     alloc_context_cgroup(tr->ctx, task_runner_unit(tr).z, &b);
     buf_printf(&b, "/cgroup.procs");
     if (!b.failed)
-        proc_read(b.p, &procs);
+        proc_read(b.p, PROC_LIST_MAX, &procs);
     for (const char *p = nonull(procs.p); sscanf(p, "%d\n%n", &pid, &n) == 1; p += n, count++) {
         cleanup_buf struct buf status = {0};
         snprintf(path, sizeof(path), "/proc/%d/status", pid);
-        proc_read(path, &status);
+        proc_read(path, PROC_FILE_MAX, &status);
         *ret_deaf |= signal_is_withheld(buf_str(&status), sig);
     }
     return count;

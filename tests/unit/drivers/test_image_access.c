@@ -8,6 +8,8 @@
 
 #include "drivers/docker/image_access.h"
 #include "drivers/docker/image_lock.h"
+#include "drivers/docker/image_names.h"
+#include "model/json.h"
 #include "tests/unit/cmocka_all.h"
 
 /* dockerd's responses for one image and for the image list. NULL stands for an internal error. */
@@ -108,12 +110,64 @@ static void a_lock_is_removed_only_when_nobody_holds_it(void **state)
     assert_int_equal(st.st_nlink, 0);
 }
 
+/* ---- the names of images ---- */
+
+#define NAME "127.0.0.1:5000/app:1"
+static const char *tagged; /* The ID of the image that has NAME in the engine, or NULL. */
+
+__typeof__(engine_get_json) __wrap_engine_get_json;
+int __wrap_engine_get_json(struct engine *e, const char *path, struct arena *a, struct val *ret,
+                           struct err *err)
+{
+    const char *id = streq(path, "/images/" NAME "/json")     ? tagged
+                     : streq(path, "/images/sha256:own/json") ? "sha256:own"
+                                                              : NULL;
+    return id ? val_from_json(a, str_of(arena_printf(a, "{\"Id\":\"%s\"}", id)), ret, err)
+              : -ENOENT;
+}
+
+__typeof__(engine_call) __wrap_engine_call;
+int __wrap_engine_call(struct engine *e, const char *method, const char *path, struct str body,
+                       struct buf *answer, struct err *err)
+{
+    if (streq(method, "DELETE"))
+        tagged = NULL;
+    else if (strstr(path, "own/tag?"))
+        tagged = "sha256:own";
+    return 200;
+}
+
+/* The engine may finish a pull after the shim has been killed. */
+static void an_abandoned_pull_changes_no_name(void **state)
+{
+    static const char *const before[] = {"sha256:own", NULL};
+    cleanup_arena struct arena *a = arena_new(0);
+    struct engine e = {.socket = "/run/docker.sock"};
+    for (size_t i = 0; i < ARRAY_LEN(before); i++) {
+        const char *dir = arena_printf(a, "%s/%zu", (const char *)*state, i);
+        const struct image_names tenant = {&e, a, dir, "a"}, other = {&e, a, dir, "b"};
+        struct name_change change = {.name = NAME, .is_private = !before[i]};
+        struct found_image found = {0};
+        tagged = before[i];
+        assert_int_equal(image_names_begin_pull(&tenant, &change, NULL), 0);
+        assert_int_equal(image_names_end_pull(&tenant, &change, -ETIMEDOUT, false, NULL), 0);
+        image_names_prune(&other, *state);
+        tagged = "sha256:tenant";
+        assert_int_equal(image_names_find(&other, &(struct image_ref){NAME}, &found, NULL),
+                         before[i] != NULL);
+        assert_true(!before[i] || streq(found.id, before[i]));
+        image_names_prune(&other, *state);
+        assert_true(streq(tagged, before[i]));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_lock_is_removed_only_when_nobody_holds_it, set_up,
                                         tear_down),
         T(new_images_become_private_if_the_pulled_one_is_unknown),
+        T(an_abandoned_pull_changes_no_name),
         T(an_unknown_list_is_not_taken_for_an_empty_one),
         T(the_metadata_of_an_image_affects_no_other),
         T(an_announcement_stays_until_dockerd_answers),

@@ -94,7 +94,8 @@ static const char *translate(const struct node_setup *n, struct arena *a, const 
     struct reader r = reader_of(unit.order.p, unit.order.n);
     assert_int_equal(model_decode(&docker_order_schema, a, &r, &decoded), 0);
     const struct docker_order *o = decoded;
-    return podman_spec_translate(o, o->image, &n->podman, a, &spec, &err) < 0
+    return podman_spec_translate(o, &(struct image_choice){o->image}, &n->podman, a, &spec, &err) <
+                   0
                ? arena_strdup(a, err.text)
                : spec.body;
 }
@@ -135,7 +136,22 @@ static void options_reach_podman(void **state)
     expect(&n, "'userns':'auto:size=9'", "'AutoUserNsOpts':{'Size':9");
     expect(&n, "'userns':'nomap'", "'userns':{'nsmode':'no-map'}");
     expect(&n, "'logging':{'driver':'journald','options':{'tag':'t','path':'/etc/x'}}",
-           "{'driver':'journald','options':{'tag':'t'}}");
+           "{'driver':'journald','options':{'tag':'nomad.t'}}");
+}
+
+static void restrictions_turn_off_the_systemd_mode_and_auto_update(void **state)
+{
+    static const struct podman_options with_systemd = {.shared.allow_systemd = true};
+    const char *label = "'labels':{'io.containers.autoupdate':'local'}";
+    struct node_setup n = root_with(&unconfigured);
+    expect(&n, "", "'systemd':'false'");
+    expect(&n, "", "'io.containers.autoupdate':'disabled'");
+    expect(&n, label, "!autoupdate':'local'");
+    n.settings = &with_systemd;
+    expect(&n, "", "!'systemd':");
+    n.settings = &like_nomad;
+    expect(&n, "", "!'systemd':");
+    expect(&n, label, "autoupdate':'local'");
 }
 
 static void invalid_options_are_named(void **state)
@@ -325,6 +341,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(options_reach_podman),
+        cmocka_unit_test(restrictions_turn_off_the_systemd_mode_and_auto_update),
         cmocka_unit_test(invalid_options_are_named),
         cmocka_unit_test(only_a_block_that_was_written_for_nomad_allows_everything),
         cmocka_unit_test(the_agents_selinux_label_spares_the_paths_that_a_job_names),

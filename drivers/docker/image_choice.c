@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "drivers/docker/image_choice.h"
+
+#include <errno.h>
+
+#include "drivers/docker/container.h"
+#include "drivers/docker/image_access.h"
+#include "drivers/docker/image_names.h"
+#include "drivers/docker/image_policy.h"
+#include "drivers/docker/tidy.h"
+#include "drivers/podman/images.h"
+#include "model/json.h"
+
+static int apply_policy(struct engine *e, const struct docker_order *o, struct arena *a,
+                        const struct found_image *image, struct strs *ret_blanked, struct err *err)
+{
+    struct image_facts facts = {.config = val_at(image->details, "Config"),
+                                .is_podman = engine_is_podman(e),
+                                .protects_journal = o->protects_journal};
+    int r = val_from_json(a, str_of(o->create), &facts.request, err);
+    if (r == 0 && facts.is_podman)
+        r = podman_get_inherited_annotations(e, image->id, a, &facts.annotations, err);
+    if (r == 0)
+        r = image_policy_check(&facts, a, ret_blanked, err);
+    return r == -EPERM ? err_wrap(err, r, "the image is not allowed on this node") : r;
+}
+
+int image_choose(struct engine *e, const struct docker_order *o, struct arena *a,
+                 struct image_choice *ret, struct err *err)
+{
+    const struct image_names names = {e, a, o->names_dir, o->ns};
+    const struct image_ref wanted = {.name = o->image,
+                                     .local_name = isempty(o->local_image) ? NULL : o->local_image,
+                                     .is_short = o->has_short_name};
+    struct found_image image;
+    int r = image_names_find(&names, &wanted, &image, err);
+    if (r == 0) /* The next attempt pulls it again. */
+        return err_set(err, -EIO, "%s no longer has the image \"%s\"", engine_name(e), o->image);
+    if (r < 0)
+        return r;
+    struct image_choice choice = {image.reference, image.id};
+    if (!engine_is_podman(e) && streq(image.reference, o->image))
+        choice.reference = NULL;
+    r = o->is_trusted ? 0 : apply_policy(e, o, a, &image, &choice.blanked, err);
+    if (r == 0)
+        *ret = choice;
+    return r;
+}
+
+/* A second manifest with the same configuration replaces the annotations under the same ID. */
+static int check_annotations(struct engine *e, const char *container, struct arena *a,
+                             struct err *err)
+{
+    struct val details;
+    int r = engine_get_json(e, arena_printf(a, "/libpod/containers/%s/json", container), a,
+                            &details, err);
+    if (r < 0)
+        return r;
+    const char *found = image_policy_find_runtime_annotation(
+        val_at(val_at(details, "Config"), "Annotations"), true);
+    r = found ? podman_copies_annotations(e, a, err) : 0;
+    return r == 1 ? err_set(err, -EIO,
+                            "the container has the annotation \"%.100s\", which is not allowed on "
+                            "this node",
+                            found)
+                  : r;
+}
+
+int image_confirm(struct engine *e, const struct docker_order *o, const struct image_choice *image,
+                  const char *container, struct err *err)
+{
+    struct container *c = NULL;
+    const bool has_private_images =
+        !isempty(o->access_dir) && (access(o->access_dir, F_OK) == 0 || errno != ENOENT);
+    if (o->is_trusted && !has_private_images)
+        return 0;
+    cleanup_arena struct arena *a = arena_new(0);
+    int r = a ? container_get(e, a, container, &c, err) : -ENOMEM;
+    if (r == 0 && !o->is_trusted && !streq(c->image, image->id))
+        return err_set(err, -EIO, "the image \"%s\" was replaced while the task started", o->image);
+    if (r == 0 && !o->is_trusted && engine_is_podman(e))
+        r = check_annotations(e, container, a, err);
+    if (r < 0 || !has_private_images)
+        return r;
+    r = image_access_check(e, o->access_dir, nonull(c->image), nonull(o->ns), err);
+    return r != 0 ? MIN(r, 0)
+                  : err_set(err, -EIO,
+                            "the image \"%s\" belongs to another namespace and has to be pulled "
+                            "again",
+                            o->image);
+}
+
+void image_record_use(const struct docker_order *o, const struct image_choice *image)
+{
+    cleanup_arena struct arena *a = isempty(o->names_dir) ? NULL : arena_new(0);
+    image_used(o->image_dir, o->image);
+    if (a)
+        image_used(o->image_dir, nonull(image_ref_private(a, o->ns, o->image)));
+    if (image && image->reference)
+        image_used(o->image_dir, image->reference);
+}

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Selects the image of a container that the shim is about to create, and applies the rules of
+ * image_names.h, image_policy.h and image_access.h to it. The calls block. */
+#pragma once
+#include "drivers/docker/engine.h"
+#include "drivers/docker/order.h"
+
+struct image_choice {
+    const char *reference; /* The name or ID for the request, or NULL to keep the job's. */
+    const char *id;
+    struct strs blanked; /* See image_policy_check(). */
+};
+
+/* Call this before the container is created. The result is allocated in `a`. */
+int image_choose(struct engine *e, const struct docker_order *o, struct arena *a,
+                 struct image_choice *ret, struct err *err);
+/* Call this before the container starts, because a pull may have changed the image meanwhile. */
+int image_confirm(struct engine *e, const struct docker_order *o, const struct image_choice *image,
+                  const char *container, struct err *err);
+/* Records that the task has used its image now, for garbage collection (tidy.h). */
+void image_record_use(const struct docker_order *o, const struct image_choice *image);

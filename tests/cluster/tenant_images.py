@@ -1,0 +1,140 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Images and archives that a tenant has prepared, and an agent that separates namespaces."""
+
+import contextlib
+import itertools
+
+import cluster
+from cluster import wait_until
+from dockerd import docker_job
+from jobs import CONFIG, NO_RETRY, ready
+from podman_host import engine_config
+
+SERIAL = itertools.count()
+WHOSE = 'test "$WHOSE" && echo $WHOSE || echo operator'
+SHARED_NODE = """
+acl {
+  enabled = true
+}
+
+plugin "docker" {
+  config {
+    allow_load = true
+  }
+}
+"""
+# Serves OCI images whose variable WHOSE is "tenant". The last part of a name selects the metadata.
+# /archive.tar.gz has such an image under the names of two of the operator's images.
+REGISTRY = """
+import hashlib, http.server, io, json, tarfile, threading
+
+layer = open("/tmp/root.tar", "rb").read()
+digest = lambda data: "sha256:" + hashlib.sha256(data).hexdigest()
+TYPE = "application/vnd.oci.image."
+part = lambda kind, data: {"mediaType": TYPE + kind, "size": len(data), "digest": digest(data)}
+CONFIGS = {
+    "environ": {"Env": ["*"]},
+}
+ANNOTATIONS = {
+    "wants": {"org.systemd.property.Wants": "['marker.service']"},
+    "hook": {"com.example.hook": "true", "org.opencontainers.image.title": "hook"},
+}
+blobs = {digest(layer): layer}
+
+def make_config(name):
+    config = {"Env": ["WHOSE=tenant", "NAME=" + name, "PATH=/bin"]} | CONFIGS.get(name, {})
+    data = json.dumps({"architecture": "amd64", "os": "linux", "config": config,
+                       "rootfs": {"type": "layers", "diff_ids": [digest(layer)]}}).encode()
+    blobs[digest(data)] = data
+    return data
+
+def make_manifest(name):
+    data = json.dumps({"schemaVersion": 2, "mediaType": TYPE + "manifest.v1+json",
+        "config": part("config.v1+json", make_config(name)), "layers": [part("layer.v1.tar", layer)],
+        "annotations": ANNOTATIONS.get(name, {})}).encode()
+    blobs[digest(data)] = data
+    return data
+
+def make_archive():
+    tags = ["packed:1", "box:1", "localhost/box:1"]
+    manifest = [{"Config": "c.json", "Layers": ["l.tar"], "RepoTags": tags}]
+    files = {"c.json": make_config("packed"), "l.tar": layer, "./manifest.json": json.dumps(manifest).encode()}
+    out = io.BytesIO()
+    with tarfile.open(fileobj=out, mode="w:gz", compresslevel=1) as tar:
+        for name, data in files.items():
+            entry = tarfile.TarInfo(name)
+            entry.size = len(data)
+            tar.addfile(entry, io.BytesIO(data))
+    return out.getvalue()
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        parts = self.path.strip("/").split("/")
+        data = blobs.get(parts[-1], b"{}")
+        if parts == ["archive.tar.gz"]:
+            data = make_archive()
+        elif "manifests" in parts and parts[-1] not in blobs:
+            data = make_manifest(parts[-3])
+        self.send_response(200)
+        self.send_header("Content-Type", TYPE + "manifest.v1+json")
+        self.send_header("Content-Length", str(len(data)))
+        self.send_header("Docker-Content-Digest", digest(data))
+        self.end_headers()
+        if self.command == "GET":
+            self.wfile.write(data)
+
+    do_HEAD = do_GET
+
+    def log_message(self, *_):
+        pass
+
+for port in (80, 5005):
+    threading.Thread(target=http.server.ThreadingHTTPServer(("127.0.0.1", port), Handler).serve_forever).start()
+"""
+ARCHIVE = """
+artifact {
+  source = "http://127.0.0.1:5005/archive.tar.gz"
+  options {
+    archive = false
+  }
+}
+"""
+
+
+@contextlib.contextmanager
+def shared_node(agent):
+    """Replaces the agent with one that has ACLs, restrictions and the namespaces `a` and `b`."""
+    host = agent.host
+    agent.stop()
+    host.write("/tmp/tenant.py", REGISTRY)
+    host.start_unit("tenant", "/usr/bin/python3", "/tmp/tenant.py")
+    shared = cluster.Agent(host, args=[], config=CONFIG + SHARED_NODE + engine_config(host.engine))
+    try:
+        shared.start().wait_leader()
+        agent.management_token = shared.token = (
+            getattr(agent, "management_token", None) or shared.put("/v1/acl/bootstrap")["SecretID"]
+        )
+        for name in "ab":
+            wait_until(lambda n=name: shared.put(f"/v1/namespace/{n}", {"Name": n}) or True, what="a namespace")
+        yield ready(shared)
+    finally:
+        shared.stop()
+        host.run("systemctl", "stop", "tenant")
+        ready(agent.start())
+
+
+def run_once(agent, namespace, image, config="", script=WHOSE, **more):
+    """Returns the first line of the task's output, or the messages of its events if it fails."""
+    name, query = f"once-{next(SERIAL)}", f"namespace={namespace}"
+    more |= {"kind": "batch", "in_job": f'namespace = "{namespace}"', "in_group": NO_RETRY}
+    agent.run_job(docker_job(name, script, config, image, **more))
+
+    def ended():
+        found = agent.get(f"/v1/job/{name}/allocations?{query}")
+        return [a for a in found if a["ClientStatus"] in ("complete", "failed")]
+
+    (alloc,) = wait_until(ended, what="the task's end")
+    if alloc["ClientStatus"] == "failed":
+        return " ".join(e["DisplayMessage"] for e in alloc["TaskStates"]["t"]["Events"])
+    logs = f"/v1/client/fs/logs/{alloc['ID']}?task=t&plain=true&type=stdout&{query}"
+    return wait_until(lambda: agent.get(logs), what="its output").splitlines()[0]
