@@ -14,6 +14,36 @@
 
 #define WHERE " (volumes.enabled in the agent's configuration of the driver)"
 
+/* Returns whether the destination may be at, in or above `path`, which is in /alloc. */
+static bool destination_meets(const struct request_env *e, const char *destination,
+                              const char *path)
+{
+    const char *variable = strstr(nonull(destination), "${");
+    const char *known =
+        variable ? arena_strndup(e->a, destination, (size_t)(variable - destination)) : destination;
+    const char *place = isempty(known) ? NULL : path_clean(e->a, known);
+    if (!place || (!streq(place, "/alloc") && !path_is_below(place, "/alloc")))
+        return false;
+    return streq(place, path) || path_is_below(place, path) || path_is_below(path, place) ||
+           (variable && !has_suffix(known, "/") && has_prefix(path, place));
+}
+
+/* The agent writes a destination "alloc/..." to the shared directory. A source "alloc/..." that
+ * expects such a file follows it there. Any other stays a private directory of the task. */
+static const char *follow_destinations(const struct request_env *e, const char *path)
+{
+    const struct driver_task *t = e->t;
+    const char *own = path_is_below(path, t->task_dir) ? path + strlen(t->task_dir) : "";
+    bool meets = false;
+    OBJS_FOR (const struct template, x, t->task->templates)
+        meets |= destination_meets(e, x->dest, own);
+    OBJS_FOR (const struct artifact, x, t->task->artifacts)
+        meets |= destination_meets(e, x->destination, own);
+    return meets && has_prefix(own, "/alloc")
+               ? arena_printf(e->a, "%s%s", t->alloc_dir, own + strlen("/alloc"))
+               : path;
+}
+
 /* Where dockerd finds what a job calls `source`; relative paths begin at the task's directory. */
 static int find_source(const struct request_env *e, const char *source, const char **ret)
 {
@@ -21,7 +51,7 @@ static int find_source(const struct request_env *e, const char *source, const ch
     size_t root = strlen(t->alloc_dir) - strlen("/alloc");
     const char *path = path_clean(
         e->a, *source == '/' ? source : arena_printf(e->a, "%s/%s", t->task_dir, source));
-    if (!path)
+    if (!path || !(path = follow_destinations(e, path)))
         return -ENOMEM;
     if (strncmp(path, t->alloc_dir, root) == 0 && path[root] == '/') {
         char at[4096];
@@ -341,7 +371,7 @@ static int check_device(const struct request_env *e, const char **path)
     static const struct strs harmless = {harmless_devices, ARRAY_LEN(harmless_devices)};
     const struct strs *allowed = e->o->allow_devices.n > 0 ? &e->o->allow_devices : &harmless;
     char real[PATH_MAX];
-    if (e->o->volumes.enabled)
+    if (docker_trusts_jobs(e->o))
         return 0;
     const bool in_dev = path_is_below(*path, "/dev") && !strstr(*path, "/..");
     int r = path_resolve(*path, in_dev ? 0 : RESOLVE_NO_SYMLINKS, real);
@@ -442,8 +472,8 @@ static int put_cdi_devices(const struct request_env *e)
             return err_set(e->err, -EPERM,
                            "devices: a task with a device block cannot also name \"%s\"",
                            named->items[i]);
-        if (!e->o->volumes.enabled && (strstr(named->items[i], "..") ||
-                                       !glob_matches_any(&e->o->allow_devices, named->items[i])))
+        if (!docker_trusts_jobs(e->o) && (strstr(named->items[i], "..") ||
+                                          !glob_matches_any(&e->o->allow_devices, named->items[i])))
             return refuse_device(e, named->items[i]);
     }
     OBJS_FOR (const struct host_device, d, e->t->devices.own)

@@ -325,7 +325,7 @@ static int check_mode(const struct request_env *e)
 {
     const char *mode = nonull(e->c->network_mode);
     const bool joins = has_prefix(mode, "container:") || has_prefix(mode, "ns:");
-    if (!joins || request_joins_sibling(e, mode) ||
+    if (!joins || e->o->allow_privileged || request_joins_sibling(e, mode) ||
         (!strstr(mode, "/../") && glob_matches_any(&e->o->allowed_modes.network, mode)))
         return 0;
     return err_set(

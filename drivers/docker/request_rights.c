@@ -7,6 +7,7 @@
 #include "drivers/caps.h"
 #include "drivers/docker/request.h"
 #include "model/json.h"
+#include "base/plain_file.h"
 #include "base/read.h"
 
 #define PROFILE_MAX 262144
@@ -63,7 +64,7 @@ static int put_caps(const struct request_env *e)
 static int put_cgroupns(const struct request_env *e)
 {
     const char *mode = e->c->cgroupns;
-    if (!isempty(mode) && !streq(mode, "private") &&
+    if (!isempty(mode) && !streq(mode, "private") && !e->o->allow_privileged &&
         !strs_has(&e->o->allowed_modes.cgroupns, mode) && !strs_has(&e->o->allowed_modes.pid, mode))
         return err_set(e->err, -EPERM,
                        "cgroupns \"%s\" is not allowed on this node (allowed_modes.cgroupns in the "
@@ -100,7 +101,7 @@ static int put_modes(const struct request_env *e)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         if (isempty(rows[i].mode))
             continue;
-        if (!list_has(rows[i].harmless, rows[i].mode) &&
+        if (!e->o->allow_privileged && !list_has(rows[i].harmless, rows[i].mode) &&
             !glob_matches_any(rows[i].allowed, rows[i].mode) &&
             !is_confined_mode(e, rows[i].option, rows[i].mode))
             return err_set(e->err, -EPERM,
@@ -117,8 +118,9 @@ static int put_modes(const struct request_env *e)
 static int read_profile(const struct request_env *e, const char *path, const char **ret)
 {
     cleanup_buf struct buf text = {0};
-    cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    int r = fd < 0 ? -errno : read_all(fd, PROFILE_MAX, &text);
+    cleanup_fd int at = open(path, O_PATH | O_CLOEXEC);
+    cleanup_fd int fd = at < 0 ? -errno : plain_file_open(at, &(struct stat){0});
+    int r = fd < 0 ? fd : read_all(fd, PROFILE_MAX, &text);
     struct val v;
     if (r == -EFBIG)
         return err_set(e->err, r, "security_opt: seccomp profile %s is larger than %d KiB", path,

@@ -10,6 +10,10 @@
 #define ID "11111111-2222-3333-4444-555555555555"
 #define DIR "/srv/alloc/" ID
 
+static bool has_acls;
+static struct template site = {.dest = "alloc/data/site.conf"};
+static struct artifact pages = {.destination = "./alloc/www/${NOMAD_JOB_NAME}"};
+
 /* The request, or the error's text. `config` is JSON; its image is "redis:7". */
 static const char *request_of(const char *name, struct arena *a, const struct docker_options *o,
                               const char *config, struct docker_request *ret)
@@ -24,7 +28,12 @@ static const char *request_of(const char *name, struct arena *a, const struct do
     static struct network_resource own = {.ip = "10.0.0.2", .dynamic_ports = {own_ports, 1}};
     static void *networks[] = {&own};
     static struct allocated_task alone = {.networks = {networks, 1}};
-    static struct task task = {.name = "we b", .user = "1000"}, sibling = {.name = "db"};
+    static void *templates[] = {&site}, *artifacts[] = {&pages};
+    static struct task task = {.name = "we b",
+                               .user = "1000",
+                               .templates = {templates, 1},
+                               .artifacts = {artifacts, 1}},
+                       sibling = {.name = "db"};
     static void *tasks[] = {&task, &sibling};
     static struct task_group group = {.name = "g", .tasks = {tasks, 2}};
     static void *groups[] = {&group};
@@ -33,7 +42,7 @@ static const char *request_of(const char *name, struct arena *a, const struct do
     struct allocation alloc = {
         .job = &job, .ns = "default", .task_group = "g", .resources = &resources};
     const struct driver_host h = {
-        .own = {.settings = o}, .run_dir = "/run/nomad", .node_id = "node-1"};
+        .own = {.settings = o}, .run_dir = "/run/nomad", .node_id = "node-1", .acl = has_acls};
     const struct driver_task t = {.task = &task,
                                   .alloc = &alloc,
                                   .resources = streq(name, "alone") ? &alone : NULL,
@@ -290,6 +299,56 @@ static void each_permission_allows_what_it_names(void **state)
     check(&o, rows, ARRAY_LEN(rows));
 }
 
+static void allow_privileged_allows_the_hosts_modes_and_devices(void **state)
+{
+    static const struct row rows[] = {
+        {"\"pid_mode\":\"host\"", "\"PidMode\":\"host\""},
+        {"\"ipc_mode\":\"container:x\"", "\"IpcMode\":\"container:x\""},
+        {"\"uts_mode\":\"host\"", "\"UTSMode\":\"host\""},
+        {"\"userns_mode\":\"host\"", "\"UsernsMode\":\"host\""},
+        {"\"cgroupns\":\"host\"", "\"CgroupnsMode\":\"host\""},
+        {"\"network_mode\":\"container:x\"", "\"NetworkMode\":\"container:x\""},
+        {"\"devices\":[{\"host_path\":\"/dev/zero\"}]", "\"PathOnHost\":\"/dev/zero\""},
+        {"\"volumes\":[\"/etc:/x\"]", "volumes are not enabled"},
+    };
+    check(&(struct docker_options){.allow_privileged = true}, rows, ARRAY_LEN(rows));
+}
+
+static void a_log_tag_cannot_name_a_daemon_of_the_host(void **state)
+{
+#define TAGGED(TYPE) "\"logging\":{\"type\":\"" TYPE "\",\"config\":{\"tag\":\"sshd\"}}"
+    static const struct row restricted[] = {{TAGGED("journald"), "\"tag\":\"nomad.sshd\""},
+                                            {TAGGED("syslog"), "\"tag\":\"nomad.sshd\""},
+                                            {TAGGED("fluentd"), "\"tag\":\"sshd\""}};
+    static const struct row allowed = {TAGGED("journald"), "\"tag\":\"sshd\""};
+    static const char *journald[] = {"journald"};
+    check(&(struct docker_options){0}, &allowed, 1);
+    has_acls = true;
+    check(&(struct docker_options){0}, restricted, ARRAY_LEN(restricted));
+    check(&(struct docker_options){.allow_logging_drivers = {journald, 1}}, &allowed, 1);
+    check(&(struct docker_options){.allow_privileged = true}, &allowed, 1);
+    has_acls = false;
+}
+
+static void a_source_in_alloc_is_where_the_tasks_templates_and_artifacts_are(void **state)
+{
+    static const struct skv rows[] = {{"alloc/data/", "alloc/data"},
+                                      {"./alloc/data/site.conf", "alloc/data/site.conf"},
+                                      {"alloc", "alloc"},
+                                      {"alloc/www/shop/css", "alloc/www/shop/css"},
+                                      {"alloc/data/db", "web/alloc/data/db"},
+                                      {"alloc/dat", "web/alloc/dat"},
+                                      {".", "web"}};
+    cleanup_arena struct arena *a = arena_new(0);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct docker_request q = {0};
+        request(a, &(struct docker_options){0},
+                arena_printf(a, "\"volumes\":[\"%s:/x\"]", rows[i].key), &q);
+        assert_int_equal(q.sources.n, 1);
+        assert_string_equal(q.sources.items[0], rows[i].value);
+    }
+}
+
 static void an_archive_of_images_needs_permission(void **state)
 {
     static const struct docker_options rows[] = {
@@ -401,6 +460,9 @@ int main(void)
         cmocka_unit_test(mounts_are_limited),
         cmocka_unit_test(some_devices_may_be_allowed_alone),
         cmocka_unit_test(each_permission_allows_what_it_names),
+        cmocka_unit_test(allow_privileged_allows_the_hosts_modes_and_devices),
+        cmocka_unit_test(a_log_tag_cannot_name_a_daemon_of_the_host),
+        cmocka_unit_test(a_source_in_alloc_is_where_the_tasks_templates_and_artifacts_are),
         cmocka_unit_test(an_archive_of_images_needs_permission),
         cmocka_unit_test(what_the_agent_allows_is_done),
         cmocka_unit_test(the_allocations_own_files_are_held_by_mounts),
