@@ -33,6 +33,7 @@ struct driver_host driver_host_of(const struct driver_host *h, const struct driv
 
 const struct user_limits *driver_user_limits(const struct driver_host *h, const struct driver *d)
 {
+    d = d->base ?: d;
     return d->settings && d->settings->limits_users ? driver_host_of(h, d).own.settings : NULL;
 }
 
@@ -60,6 +61,9 @@ int driver_settings_check(const struct driver *d, const void *settings, const vo
 
 bool driver_is_offered(const struct driver_host *h, const char *name)
 {
+    const struct driver *d = driver_find(name);
+    if (d && d->base && list_has(h->except, d->base->name) && !list_has(h->only, name))
+        return false;
     return (isempty(h->only) || list_has(h->only, name)) && !list_has(h->except, name);
 }
 

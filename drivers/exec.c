@@ -182,6 +182,15 @@ bool exec_is_host_path(const char *path)
     return below_host_dirs(path);
 }
 
+bool exec_overlaps_secrets(const char *path)
+{
+    for (size_t i = 0; i < ARRAY_LEN(secrets); i++)
+        if (streq(path, secrets[i]) || path_is_below(path, secrets[i]) ||
+            path_is_below(secrets[i], path))
+            return true;
+    return false;
+}
+
 size_t exec_host_binds(const struct smap *more, struct launch_bind *ret)
 {
     _Static_assert(ARRAY_LEN(host_dirs) + ARRAY_LEN(secrets) == EXEC_HOST_BINDS, "the count");
@@ -279,7 +288,7 @@ static bool is_elsewhere(const struct driver_host *h, const struct driver_task *
                          const struct exec_call *c)
 {
     for (size_t i = 0; i < c->n_binds; i++)
-        if (streq(c->command, c->binds[i].target))
+        if (streq(c->command, c->binds[i].target) || path_is_below(c->command, c->binds[i].target))
             return true;
     return below_chroot_env(h->chroot_env, c->command) || exec_has_volume(t, c->command);
 }

@@ -66,6 +66,8 @@ bool exec_is_possible(const struct driver_host *h, struct driver_info *ret);
 size_t exec_host_binds(const struct smap *more, struct launch_bind *ret);
 /* Whether every sandbox has that path of the host. */
 bool exec_is_host_path(const char *path);
+/* Returns whether the path is, contains or is in one of the secrets that sandboxes hide. */
+bool exec_overlaps_secrets(const char *path);
 /* Writes the mounts of a group's `hosts` and `resolv.conf`, which are in `etc_dir`, and returns
  * their number. In the host's network, the host's `hosts` stays. If `etc_dir` is NULL, both do.
  * A file of the host is mounted if it is a link that would lead nowhere, even with `more`. */

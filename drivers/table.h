@@ -8,6 +8,7 @@
 #define DRIVERS(ROW)                                                                               \
     ROW(raw_exec_driver)                                                                           \
     ROW(exec_driver)                                                                               \
+    ROW(exec2_driver)                                                                              \
     ROW(java_driver)                                                                               \
     ROW(mock_driver)                                                                               \
     ROW(qemu_driver)                                                                               \

@@ -38,7 +38,7 @@ static const char *unreachable_reason(struct findings *f, const struct task *t,
     const char *port = nonull(s->port_label);
     int64_t number;
     if (streq(s->address_mode, "driver") &&
-        (!t || list_has("exec, raw_exec, java, qemu", nonull(t->driver))))
+        (!t || list_has("exec, exec2, raw_exec, java, qemu", nonull(t->driver))))
         return "address_mode = \"driver\" works only for the services of a container's task";
     if (!*port || strstr(port, "${") || parse_i64(str_of(port), &number) == 0 ||
         map_get(&f->group_ports, str_of(port)) || map_get(task_ports, str_of(port)))

@@ -29,6 +29,13 @@ plugin "exec" {
     }
   }
 }
+
+plugin "nomad-driver-exec2" {
+  config {
+    unveil_defaults = true
+    unveil_by_task  = true
+  }
+}
 """
 
 
@@ -193,3 +200,27 @@ def test_passwords_stay_hidden_when_the_host_replaces_their_file(hosts, what):
     script = "cat /etc/*shadow* | grep -c canary; grep -c ^root: /etc/passwd"
     seen = agent.cli("alloc", "exec", "-i=false", alloc["ID"], "sh", "-c", script)
     assert seen.stdout == "0\n1\n"
+
+
+UNVEILED = """
+mkdir -p /srv/tools /srv/out
+cp /bin/dash /srv/tools/sh
+chmod 777 /srv/tools /srv/out
+(umask 077; echo secret >/srv/tools/key)
+"""
+
+
+def test_an_exec2_job_sees_what_it_unveils_with_its_users_permissions(agent):
+    agent.host.run("sh", "-ec", UNVEILED)
+    script = "cat /srv/tools/key; touch /srv/tools/x; echo out >/srv/out/x; ls /srv/tools; "
+    script += "touch /local/x /alloc/x /secrets/x /tmp/x && cat /proc/self/oom_score_adj; exec sleep 100000"
+    config = 'unveil = ["rx:/srv/tools", "rwc:/srv/out", "r:/proc"]\n oom_score_adj = 500'
+    text = exec_job("two", script, config).replace('"exec"', '"exec2"')
+    agent.run_job(text.replace('"/bin/sh"', '"/srv/tools/sh"'))
+    (alloc,) = agent.wait_allocs("two")
+    wait_until(lambda: output(agent, alloc).endswith("500\n"), what="its output")
+    assert output(agent, alloc) == "key\nsh\n500\n"
+    assert agent.cli("alloc", "exec", alloc["ID"], "cat", "/srv/out/x").stdout == "out\n"
+    agent.run_job(text.replace('"two"', '"root"').replace("config {", 'user = "root"\nconfig {'))
+    wait_until(lambda: "is disallowed" in str(agent.allocs("root")), what="the refusal of root")
+    purge(agent, "two", "root")

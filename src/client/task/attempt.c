@@ -316,6 +316,7 @@ int attempt_translate(struct task_runner *tr, struct attempt *at, driver_method 
         r = interpolate_command(at, &dt, err);
     if (r < 0)
         return r;
+    dt.uid = at->user.uid;
     dt.terminal = at->terminal;
     dt.keeps_memory = at->keeps_memory;
     if (is_start && runtime_dir_is_needed(tr))

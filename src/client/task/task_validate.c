@@ -61,13 +61,14 @@ static int check_user(struct task_runner *tr, struct err *err)
     if (task_runner_replaced_user(tr) ||
         (isempty(tr->task->user) && streq(user.name, USER_OF_TASKS)))
         return 0; /* Our own users are allowed, whatever their IDs are. */
-    if (list_has(drivers ? drivers : DRIVERS_WITHOUT_ROOT, tr->task->driver) &&
+    const struct driver *d = driver_find(tr->task->driver);
+    drivers = drivers ?: DRIVERS_WITHOUT_ROOT;
+    if ((list_has(drivers, d->name) || (d->base && list_has(drivers, d->base->name))) &&
         list_has(denied ? denied : "root", user.uid ? user.name : "root"))
         return err_set(err, -EPERM,
                        "running as user \"%s\" is disallowed (user.denylist in the agent's "
                        "client.options)",
                        task_runner_user(tr));
-    const struct driver *d = driver_find(tr->task->driver);
     const struct user_limits *limits = driver_user_limits(&cf->host, d);
     const struct user_ids *root = *user.name ? NULL : user_cache_find(tr->ctx->env, "root");
     if (root) /* The task names no user, and root's groups may be denied. */

@@ -118,6 +118,28 @@ static int check_implied_networks(const struct snap *snap, struct arena *a, cons
     return r;
 }
 
+/* exec2 runs in the sandbox of exec, so it is no way around a rule against that. */
+static int check_translated_drivers(const struct snap *snap, struct arena *a, const struct job *j,
+                                    struct strs *errors)
+{
+    const struct namespace *ns = state_get_namespace(snap, j->ns);
+    const struct namespace_capabilities *c = ns ? ns->capabilities : NULL;
+    if (!c || !strs_has(&c->disabled_task_drivers, "exec") ||
+        strs_has(&c->enabled_task_drivers, "exec2"))
+        return 0;
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        OBJS_FOR (const struct task, t, g->tasks) {
+            if (!streq(t->driver, "exec2"))
+                continue;
+            const char *text = arena_printf(a,
+                                            "used task driver \"exec2\" is not allowed in "
+                                            "namespace \"%s\", which disables \"exec\"",
+                                            j->ns);
+            return text ? strs_add(a, errors, text) : -ENOMEM;
+        }
+    return 0;
+}
+
 static bool any_matches(const struct strs *patterns, const char *name)
 {
     for (size_t i = 0; i < patterns->n; i++)
@@ -212,7 +234,8 @@ static int check_unlimited_memory(const struct snap *snap, struct arena *a, cons
 int fsm_check_leader_rules(const struct snap *snap, struct arena *a, const struct job *j,
                            struct strs *errors)
 {
-    if (check_implied_networks(snap, a, j, errors) < 0 || check_all_pools(snap, a, j, errors) < 0)
+    if (check_implied_networks(snap, a, j, errors) < 0 || check_all_pools(snap, a, j, errors) < 0 ||
+        check_translated_drivers(snap, a, j, errors) < 0)
         return -ENOMEM;
     return check_unlimited_memory(snap, a, j, errors);
 }

@@ -10,6 +10,7 @@ struct err;
  *  - a forbidden network mode that it uses without a `network` block, which is the host's network
  *    for a group without such a block, or the `network_mode` of a container;
  *  - the pool "all", if that reaches pools which its namespace denies;
+ *  - the driver exec2, if its namespace disables exec;
  *  - memory without a limit, if the namespace's quota limits memory_max.
  * Returns 0 or -ENOMEM. */
 int fsm_check_leader_rules(const struct snap *snap, struct arena *a, const struct job *j,

@@ -8,6 +8,7 @@
 #include "drivers/exec.h"
 #include "drivers/qemu/options.h"
 #include "drivers/table.h"
+#include "drivers/unveil.h"
 #include "model/json.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -99,6 +100,75 @@ static void check(const struct driver *d, const struct qemu_options *o, const st
         if (!strstr(text, rows[i].expected))
             fail_msg("%s\nwants %s\ngot   %s", rows[i].config, rows[i].expected, text);
     }
+}
+
+/* Returns the kind and target of each mount that `unveil` adds, or the error's text. */
+static const char *unveil(struct arena *a, const struct unveil_rules *allowed, const char *modes,
+                          const char *path)
+{
+    const struct driver_host h = {.own.settings = allowed,
+                                  .run_dir = arena_printf(a, "%s/dev", base)};
+    const struct driver_task t = {.alloc_dir = arena_printf(a, "%s/alloc/id/alloc", base),
+                                  .uid = 7};
+    const char *entry =
+        arena_printf(a, "%s:%s%s", modes, *path == '/' ? "" : arena_printf(a, "%s/", base), path);
+    const char *mounts = "";
+    struct exec_call call = {0};
+    struct err err = {0};
+    if (unveil_make_binds(&h, &t, &(struct strs){&entry, 1}, a, &call, &err) < 0)
+        return arena_strdup(a, err.text);
+    for (size_t i = 0; i < call.n_binds; i++)
+        mounts = arena_printf(a, "%s%s:%s ", mounts, call.binds[i].kind,
+                              call.binds[i].target + strlen(base));
+    return arena_printf(a, "[%s]", mounts);
+}
+
+static void unveil_grants_no_more_than_the_agent_allows(void **state)
+{
+    static const struct {
+        bool by_task;
+        const char *modes, *path, *expected;
+    } rows[] = {
+        {false, "r", "/etc/mime.types", "[vr:/usr/lib ]"},
+        {false, "rwc", "/dev/shm", "[vr:/usr/lib ]"},
+        {false, "rx", "usr/lib/jvm", "[vr:/usr/lib ]"},
+        {false, "rwc", "usr/lib/jvm", "unveil_by_task"},
+        {false, "r", "usr/lib/../bin", "unveil_by_task"},
+        {false, "w", "/etc/hosts", "unveil_by_task"},
+        {true, "rwc", "usr/lib/jvm", "[vr:/usr/lib v:/usr/lib/jvm ]"},
+        {true, "r", "/", "overlaps"},
+        {true, "rw", "/etc", "overlaps"},
+        {true, "r", "alloc/data", "overlaps"},
+        {true, "r", "usr/to-data", "overlaps"},
+        {true, "r", "dev/kvm", "overlaps"},
+        {true, "r", "task/local", "a directory above it"},
+        {true, "r", "absent", "No such file"},
+        {true, "q", "usr", "is not of the form"},
+    };
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *paths[] = {arena_printf(a, "rx:%s/usr/lib", base)};
+    assert_int_equal(chmod(base, 0755), 0);
+    assert_int_equal(chmod(arena_printf(a, "%s/task", base), 0700), 0);
+    assert_int_equal(symlink("../alloc/data", arena_printf(a, "%s/usr/to-data", base)), 0);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        const struct unveil_rules allowed = {{paths, 1}, rows[i].by_task};
+        const char *result = unveil(a, &allowed, rows[i].modes, rows[i].path);
+        if (!strstr(result, rows[i].expected))
+            fail_msg("%s: wanted %s in %s", rows[i].path, rows[i].expected, result);
+    }
+    paths[0] = arena_printf(a, "rw:%s/usr/lib", base);
+    assert_non_null(
+        strstr(unveil(a, &(struct unveil_rules){{paths, 1}}, "r", "/etc"), "not supported"));
+    paths[0] = "wc:/var/log";
+    assert_int_equal(unveil_check_rules(&(struct unveil_rules){{paths, 1}}, NULL), -EINVAL);
+}
+
+static void a_node_that_denies_exec_denies_exec2(void **state)
+{
+    assert_true(driver_is_offered(&(struct driver_host){0}, "exec2"));
+    assert_false(driver_is_offered(&(struct driver_host){.except = "exec"}, "exec2"));
+    assert_true(
+        driver_is_offered(&(struct driver_host){.only = "exec2", .except = "exec"}, "exec2"));
 }
 
 static void a_java_task_is_a_jvm(void **state)
@@ -377,6 +447,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_java_task_is_a_jvm),
+        cmocka_unit_test(unveil_grants_no_more_than_the_agent_allows),
+        cmocka_unit_test(a_node_that_denies_exec_denies_exec2),
         cmocka_unit_test(a_qemu_task_is_an_emulator),
         cmocka_unit_test(the_agent_limits_what_a_machine_may_have),
         cmocka_unit_test(the_hosts_processes_and_ipc_need_permission),

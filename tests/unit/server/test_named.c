@@ -202,6 +202,24 @@ static int put_rules(struct srv *x, struct namespace_capabilities *c, struct nam
     return finish(x, call);
 }
 
+static void a_rule_against_exec_covers_exec2(void **state)
+{
+    struct srv *x = *state;
+    const char *exec[] = {"exec"}, *exec2[] = {"exec2"};
+    struct namespace_capabilities caps = {.disabled_task_drivers = {exec, 1}};
+    struct job *j = fx_job(x->f, "site", 1);
+    const struct task_group *g = j->task_groups.items[0];
+    struct err err;
+    j->ns = "safe";
+    ((struct task *)g->tasks.items[0])->driver = "exec2";
+    assert_int_equal(put_rules(x, &caps, NULL, NULL), 0);
+    assert_int_equal(fsm_check_old_version(fx_snap(x->f), x->f->a, j, &err), -EINVAL);
+    assert_non_null(strstr(err.text, "which disables \"exec\""));
+    caps.enabled_task_drivers = (struct strs){exec2, 1};
+    assert_int_equal(put_rules(x, &caps, NULL, NULL), 0);
+    assert_int_equal(fsm_check_old_version(fx_snap(x->f), x->f->a, j, &err), 0);
+}
+
 static void a_namespace_chooses_node_pools_and_network_modes(void **state)
 {
     struct srv *x = *state;
@@ -404,6 +422,7 @@ int main(void)
         T(names_are_checked),
         T(a_namespace_goes_when_its_jobs_are_over),
         T(a_namespace_may_refuse_drivers),
+        T(a_rule_against_exec_covers_exec2),
         T(a_namespace_chooses_node_pools_and_network_modes),
         T(network_modes_hold_without_a_network_block_and_for_containers),
         T(a_quota_stays_while_a_namespace_has_it),
