@@ -122,6 +122,8 @@ static int read_profile(const struct request_env *e, const char *path, const cha
     cleanup_fd int fd = at < 0 ? -errno : plain_file_open(at, &(struct stat){0});
     int r = fd < 0 ? fd : read_all(fd, PROFILE_MAX, &text);
     struct val v;
+    if (fd == -EINVAL)
+        return err_set(e->err, r, "security_opt: seccomp profile %s is not a regular file", path);
     if (r == -EFBIG)
         return err_set(e->err, r, "security_opt: seccomp profile %s is larger than %d KiB", path,
                        PROFILE_MAX >> 10);

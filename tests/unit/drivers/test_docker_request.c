@@ -418,12 +418,10 @@ static void the_allocations_own_files_are_held_by_mounts(void **state)
 
 static void a_seccomp_profile_that_is_too_large_is_reported_as_such(void **state)
 {
-    cleanup_arena struct arena *a = arena_new(0);
-    const struct docker_options o = {
-        .allow_security_opts = {(const char *[]){"seccomp=/dev/zero"}, 1}};
-    struct docker_request r;
-    assert_non_null(strstr(request(a, &o, "\"security_opt\":[\"seccomp=/dev/zero\"]", &r),
-                           "larger than 256 KiB"));
+    static const struct row rows[] = {
+        {"\"security_opt\":[\"seccomp=/proc/self/exe\"]", "/proc/self/exe is larger than 256 KiB"},
+        {"\"security_opt\":[\"seccomp=/dev/zero\"]", "/dev/zero is not a regular file"}};
+    check(&(struct docker_options){.allow_privileged = true}, rows, ARRAY_LEN(rows));
 }
 
 static void options_that_do_not_apply_are_warnings(void **state)
