@@ -243,7 +243,8 @@ int image_names_begin_pull(const struct image_names *n, struct name_change *c, s
     if (r < 0)
         return r;
     c->is_unsettled = guard.id != NULL;
-    c->is_private |= c->is_unsettled || (exists && !has_marker(n, c->name, shared.id, 0));
+    c->is_private |=
+        c->is_unsettled || (exists && !c->was_downloaded && !has_marker(n, c->name, shared.id, 0));
     if (!c->is_private)
         r = find_private(n, c->name, &own, err);
     if (!c->is_private && r == 0 && !exists)

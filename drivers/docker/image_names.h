@@ -33,10 +33,11 @@ int image_names_find(const struct image_names *n, const struct image_ref *image,
 bool image_names_was_pulled(const struct image_names *n, const struct found_image *image);
 
 struct name_change {
-    const char *name;  /* The name is canonical, unless podman resolves it. */
-    bool is_short;     /* podman resolves the name. */
-    bool is_private;   /* The caller sets this if the job can influence the pull's result. */
-    bool is_unsettled; /* An abandoned pull of the name may still be running in the engine. */
+    const char *name;    /* The name is canonical, unless podman resolves it. */
+    bool is_short;       /* podman resolves the name. */
+    bool is_private;     /* The caller sets this if the job can influence the pull's result. */
+    bool was_downloaded; /* The agent has pulled the name before, perhaps without a marker. */
+    bool is_unsettled;   /* An abandoned pull of the name may still be running in the engine. */
 };
 /* Call these around a pull, with the lock of the name (image_lock.h). The first may set
  * `is_private`. `result` is 0 or a negative errno, and `has_ended` says whether the engine has

@@ -220,7 +220,10 @@ static int download_separately(struct pull *p, const struct engine_request *q, s
     struct err later = {0};
     struct name_change change = {.name = p->image.name,
                                  .is_short = p->image.is_short,
-                                 .is_private = !p->image.is_short && depends_on_job(p)};
+                                 .is_private = !p->image.is_short && depends_on_job(p),
+                                 .was_downloaded =
+                                     !p->o->is_native &&
+                                     image_was_downloaded(p->o->image_dir, p->collected_name)};
     int r = image_names_begin_pull(&p->names, &change, err);
     if (r < 0)
         return r;

@@ -41,6 +41,16 @@ void image_used(const char *dir, const char *name)
     (void)utimensat(AT_FDCWD, path, NULL, 0);
 }
 
+bool image_was_downloaded(const char *dir, const char *name)
+{
+    char path[4096], text[1024] = "";
+    if (isempty(dir))
+        return false;
+    record_path(dir, name, path);
+    cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
+    return fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 && streq(text, name);
+}
+
 static void tidy_image(struct engine *e, int dir, const char *file, nsec_t before)
 {
     char name[1024], path[1100];

@@ -22,6 +22,12 @@ plugin "docker" {
     allow_load = true
   }
 }
+
+plugin "podman" {
+  config {
+    allow_load = true
+  }
+}
 """
 # Serves OCI images whose variable WHOSE is "tenant". The last part of a name selects the metadata.
 # /archive.tar.gz has such an image under the names of two of the operator's images.

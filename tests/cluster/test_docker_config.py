@@ -586,7 +586,7 @@ ONLY_DOCKERD_REPORTS = {"Init", "Runtime", "CgroupnsMode", "Sysctls", "LogConfig
 INSIDE = """
 pwd; hostname; ulimit -n; ulimit -Hn; cat /proc/sys/net/core/somaxconn; id -G
 grep -E 'CapBnd|NoNewPrivs' /proc/self/status; grep -c ' /stock ' /proc/mounts
-stat -c '%a %n' /scratch; grep db /etc/hosts; ls /dev/nothing /host/hostname
+stat -c '%a %n' /scratch; grep -w db /etc/hosts; ls /dev/nothing /host/hostname
 touch /data/x && echo writable; touch /srv/x || touch /x || echo readonly; echo over
 exec sleep 100000
 """
@@ -650,11 +650,13 @@ def test_a_namespace_cannot_change_what_a_name_means_for_another(agent):
         assert "is not on this node" in run_once(node, "b", "localhost/absent:1")
         load = 'load = "archive.tar.gz"'
         assert run_once(node, "a", "packed:1", load, in_task=ARCHIVE) == "tenant"
-        assert run_once(node, "b", "box:1") == "operator"
         if host.engine == "podman":
+            archive = "docker-archive:http://127.0.0.1:5005/archive.tar.gz"
+            assert run_once(node, "a", archive, driver="podman") == "tenant"
             assert run_once(node, "a", "127.0.0.1:5005/any/short:1", driver="podman") == "tenant"
             assert "Failed to pull" in run_once(node, "b", "short:1", driver="podman")
             assert run_once(node, "b", "own:1", driver="podman") == "operator"
+        assert run_once(node, "b", "box:1") == "operator"
     assert api(host, f"/images/{loopback}/json")["Id"] == api(host, "/images/box:1/json")["Id"]
 
 
