@@ -56,7 +56,8 @@ def make_config(name):
 
 def make_manifest(name):
     data = json.dumps({"schemaVersion": 2, "mediaType": TYPE + "manifest.v1+json",
-        "config": part("config.v1+json", make_config(name)), "layers": [part("layer.v1.tar", layer)],
+        "config": part("config.v1+json", make_config(name)),
+        "layers": [part("layer.v1.tar", layer)],
         "annotations": ANNOTATIONS.get(name, {})}).encode()
     blobs[digest(data)] = data
     return data
@@ -64,7 +65,8 @@ def make_manifest(name):
 def make_archive():
     tags = ["packed:1", "box:1", "localhost/box:1"]
     manifest = [{"Config": "c.json", "Layers": ["l.tar"], "RepoTags": tags}]
-    files = {"c.json": make_config("packed"), "l.tar": layer, "./manifest.json": json.dumps(manifest).encode()}
+    files = {"c.json": make_config("packed"), "l.tar": layer,
+             "./manifest.json": json.dumps(manifest).encode()}
     out = io.BytesIO()
     with tarfile.open(fileobj=out, mode="w:gz", compresslevel=1) as tar:
         for name, data in files.items():
@@ -95,7 +97,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 
 for port in (80, 5005):
-    threading.Thread(target=http.server.ThreadingHTTPServer(("127.0.0.1", port), Handler).serve_forever).start()
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", port), Handler)
+    threading.Thread(target=server.serve_forever).start()
 """
 ARCHIVE = """
 artifact {
@@ -121,7 +124,7 @@ def shared_node(agent):
             getattr(agent, "management_token", None) or shared.put("/v1/acl/bootstrap")["SecretID"]
         )
         for name in "ab":
-            wait_until(lambda n=name: shared.put(f"/v1/namespace/{n}", {"Name": n}) or True, what="a namespace")
+            shared.put(f"/v1/namespace/{name}", {"Name": name})
         yield ready(shared)
     finally:
         shared.stop()
