@@ -71,6 +71,10 @@ static int validate_config(const void *config, struct err *err)
     return unveil_check_syntax(&c->unveil, err);
 }
 
+/* driver_host_of() would make this file and the table of drivers depend on each other. */
+#define PLACE(NAME) PLACE_OF_##NAME,
+enum { DRIVERS(PLACE) };
+
 static int translate_task(const struct driver_host *h, const struct driver_task *t,
                           const void *config, struct arena *a, struct driver_unit *ret,
                           struct err *err)
@@ -79,8 +83,7 @@ static int translate_task(const struct driver_host *h, const struct driver_task 
     static const struct exec_options options = {
         .pid_mode = "private", .ipc_mode = "private", .cap_drop = {all, 1}};
     const struct exec2_config *c = config;
-    const struct driver_host base = driver_host_of(h, &exec_driver);
-    struct exec_call call = {base.own.settings, &options, c->command, &c->args};
+    struct exec_call call = {h->all[PLACE_OF_exec_driver].settings, &options, c->command, &c->args};
     const int r = unveil_make_binds(h, t, &c->unveil, a, &call, err);
     if (r < 0 && !t->command) /* A session joins a task that was allowed when it started. */
         return r;

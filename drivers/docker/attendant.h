@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The verbs of nomad-docker. Each is the main process of a unit, or the last of one. */
 #pragma once
-#include <limits.h>
-
 #include "base/err.h"
 #include "drivers/docker/order.h"
 
@@ -23,9 +21,6 @@ int exec_run(const char *socket, const char *container, bool tty, char **command
 int pull_run(const void *order);
 /* A one-shot unit that reports the limits of a struct docker_resize to dockerd. */
 int resize_run(const void *order);
-
-/* Gives the path of a program that is installed beside the shim (main.c). */
-void shim_find_program(const char *name, char ret[PATH_MAX]);
 
 /* report.c: what systemd, and by it the agent, hears. error: negative errno. */
 void report_ready(void);

@@ -12,6 +12,7 @@
 #include "base/read.h"
 #include "drivers/docker/attendant.h"
 #include "drivers/docker/backend.h"
+#include "drivers/docker/sibling.h"
 #include "drivers/podman/images.h"
 
 #define BLOCK 512 /* The block size of a tar archive. */
@@ -20,7 +21,7 @@ enum { PROGRAM_MAX = 64 << 20, ID_SIZE = sizeof("sha256:") + 64 };
 static int read_program(struct buf *ret, struct err *err)
 {
     char path[PATH_MAX];
-    shim_find_program(DOCKER_PAUSE, path);
+    sibling_find_program(DOCKER_PAUSE, path);
     cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
     const int r = fd < 0 ? -errno : read_all(fd, PROGRAM_MAX, ret);
     return r < 0 ? err_errno(err, r, "%s", path) : 0;

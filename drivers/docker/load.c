@@ -12,7 +12,7 @@
 
 #include "base/plain_file.h"
 #include "drivers/docker/archive_filter.h"
-#include "drivers/docker/attendant.h"
+#include "drivers/docker/sibling.h"
 
 static int open_archive(const struct docker_pull *o, struct err *err)
 {
@@ -45,7 +45,7 @@ static int start_filter(int file, const char *ns, struct load_source *ret, struc
 {
     char program[PATH_MAX];
     int ends[2];
-    shim_find_program(IMAGE_FILTER_PROGRAM, program);
+    sibling_find_program(IMAGE_FILTER_PROGRAM, program);
     cleanup_fd int message = memfd_create("message", MFD_CLOEXEC);
     if (message < 0 || pipe2(ends, O_CLOEXEC) < 0)
         return err_errno(err, -errno, "%s", program);

@@ -24,14 +24,6 @@ static int read_order(struct arena *a, const struct schema *schema, bool takes, 
     return e;
 }
 
-void shim_find_program(const char *name, char ret[PATH_MAX])
-{
-    char own[PATH_MAX / 2] = "";
-    (void)!readlink("/proc/self/exe", own, sizeof(own) - 1);
-    const char *slash = strrchr(own, '/');
-    snprintf(ret, PATH_MAX, "%.*s/%s", slash ? (int)(slash - own) : 0, own, name);
-}
-
 /* A session's command is no secret; its program comes after "exec". */
 static int run_exec(int argc, char **argv)
 {
