@@ -54,6 +54,7 @@ static bool is_at_work(const struct world *w)
     struct state_iter it;
     const struct allocation *a;
     const struct evaluation *e;
+    size_t blocked = 0;
     bool busy = false;
     state_iter_all(&it, snap, TABLE_ALLOCS);
     while (!busy && (a = state_next(&it))) {
@@ -61,11 +62,14 @@ static bool is_at_work(const struct world *w)
         busy = a->client_status == ALLOC_PENDING && !alloc_terminal(a) && n && !node_is_away(n);
     }
     state_iter_all(&it, snap, TABLE_EVALS);
-    while (!busy && (e = state_next(&it)))
+    while (!busy && (e = state_next(&it))) {
         busy = e->status == EVAL_PENDING && e->wait_until <= w->v.now;
+        blocked += e->status == EVAL_BLOCKED;
+    }
     state_unpin(snap);
     scheduling_stats(world_server()->scheduling, &s);
-    return busy || s.ready || s.outstanding;
+    /* An evaluation that has been woken stays blocked until its entry is applied. */
+    return busy || s.ready || s.outstanding || s.blocked < blocked;
 }
 
 static bool has_due_evaluation(const struct world *w)
