@@ -139,6 +139,7 @@ static void set_drain(const struct moment *m, const struct uuid *node_id, nsec_t
     if (deadline) {
         args->strategy = model_new(&drain_strategy_schema, call->arena);
         args->strategy->deadline = deadline;
+        args->strategy->allows_downtime = 0; /* Some stories have only one node. */
     }
     world_send(m->w, call);
 }
