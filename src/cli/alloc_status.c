@@ -6,6 +6,7 @@
 #include "cli/verbs.h"
 #include "drivers/cores.h"
 #include "model/job_services.h"
+#include "model/legacy_resources.h"
 #include "model/resize.h"
 #include "rpc/messages_stub.h"
 
@@ -260,7 +261,13 @@ int alloc_detail(struct cli *c, const char *prefix)
     if (r)
         return r;
     if (flag_on(c, "json")) {
-        say("%s", print_json(c, &allocation_schema, a));
+        struct buf text = {0};
+        struct json_writer w = json_writer(&text, JSONF_PRETTY | JSONF_SECRETS);
+        jw_obj(&w, &allocation_schema, a);
+        jw_obj_reopen(&w);
+        legacy_write_alloc(&w, a);
+        jw_obj_end(&w);
+        say("%s", print_text(c, &text));
         return 0;
     }
     web_page(c, "View allocation details", "/allocations/", UUID_Z(&a->id), NULL);

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "http/endpoints.h"
+#include "model/legacy_resources.h"
 #include "rpc/messages.h"
 #include "rpc/messages_client.h"
 #include "rpc/messages_launch.h"
@@ -47,7 +48,7 @@ const struct http_route http_alloc_routes[] = {
     {HTTP_GET, "/v1/allocations", "Alloc.List", .show = "Allocations",
      .params = "resources=Fields.Resources task_states=Fields.TaskStates", .flags = ROUTE_SHARED},
     {HTTP_GET, "/v1/allocation/*", "Alloc.GetAlloc", .id = "AllocID", .show = "Alloc",
-     .missing = "alloc not found", .more = http_legacy_alloc},
+     .missing = "alloc not found", .more = legacy_write_alloc},
     {HTTP_WRITE, "/v1/allocation/*/stop", "Alloc.Stop", .id = "AllocID",
      .params = "no_shutdown_delay=NoShutdownDelay reschedule=Reschedule"},
     {HTTP_GET | HTTP_WRITE, "/v1/client/allocation/*/restart", "Allocations.Restart",

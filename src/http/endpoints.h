@@ -9,7 +9,3 @@ extern const struct http_route http_job_routes[], http_node_routes[], http_alloc
     http_object_routes[], http_absent_routes[], http_deployment_routes[], http_keyring_routes[],
     http_service_routes[], http_variable_routes[], http_volume_routes[], http_csi_routes[],
     http_event_routes[], http_setup_routes[], http_ui_routes[];
-
-/* For http_route.more. */
-void http_legacy_node(struct json_writer *w, const void *obj);
-void http_legacy_alloc(struct json_writer *w, const void *obj);

@@ -3,7 +3,7 @@ http_deps = [jobspec, jwt, rpc, net, microhttpd, openssl, wslay, libdeflate, zst
 http_lib = static_library(
   'http',
   'absent.c', 'access.c', 'agents.c', 'allocs.c', 'audit.c', 'caller.c', 'deployments.c', 'digest.c', 'evals.c', 'exchange.c', 'fs.c', 'handshake.c',
-  'ignored.c', 'jobs.c', 'keyring.c', 'legacy.c', 'listen.c', 'objects.c', 'nodes.c', 'router.c', 'preauthorize.c', 'server.c', 'services.c', 'setup.c', 'stream.c',
+  'ignored.c', 'jobs.c', 'keyring.c', 'listen.c', 'objects.c', 'nodes.c', 'router.c', 'preauthorize.c', 'server.c', 'services.c', 'setup.c', 'stream.c',
   'tls_front.c', 'upload.c', 'uri.c', 'variables.c', 'volumes.c', 'csi.c', 'watch.c',
   get_option('websocket') ? 'websocket.c' : 'no_websocket.c',
   'response_cache.c', 'coding.c', 'rows.c', 'cached_routes.c', 'cross_site.c', 'events.c', 'ui.c', ui_assets,

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "http/endpoints.h"
+#include "model/legacy_resources.h"
 #include "rpc/messages.h"
 #include "rpc/messages_node.h"
 
@@ -32,9 +33,9 @@ const struct http_route http_node_routes[] = {
     {HTTP_GET, "/v1/nodes/diagnosis", "Node.Diagnose", .params = "node=NodeID", .show = "Diagnoses",
      .flags = ROUTE_SHARED | ROUTE_TIMED},
     {HTTP_GET, "/v1/node/*", "Node.GetNode", .id = "NodeID", .show = "Node",
-     .missing = "node not found", .more = http_legacy_node},
+     .missing = "node not found", .more = legacy_write_node},
     {HTTP_GET, "/v1/node/*/allocations", "Node.GetAllocs", .id = "NodeID", .show = "Allocs",
-     .more = http_legacy_alloc, .flags = ROUTE_SHARED | ROUTE_ANY_ID},
+     .more = legacy_write_alloc, .flags = ROUTE_SHARED | ROUTE_ANY_ID},
     {HTTP_WRITE, "/v1/node/*/purge", "Node.Deregister", .id = "NodeID"},
     {HTTP_WRITE, "/v1/node/*/evaluate", "Node.Evaluate", .id = "NodeID"},
     {HTTP_WRITE, "/v1/node/*/eligibility", "Node.UpdateEligibility", .id = "NodeID",

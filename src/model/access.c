@@ -53,8 +53,9 @@ static const struct field acl_token_fields[] = {
     F(7, global, "Global", NULL, FT_BOOL, B),
     F(8, hash, "Hash", NULL, FT_BYTES, B, .flags = FF_SERVER),
     F(9, create_time, "CreateTime", NULL, FT_TIME, B, .flags = FF_SERVER),
-    F(10, expiration_time, "ExpirationTime", NULL, FT_TIME, B, .flags = FF_OMIT),
-    F(11, expiration_ttl, "ExpirationTTL", NULL, FT_DUR, B, .flags = FF_TEXT | FF_OMIT),
+    F(10, expiration_time, "ExpirationTime", NULL, FT_TIME, B, .flags = FF_OMIT | FF_IN_API),
+    F(11, expiration_ttl, "ExpirationTTL", NULL, FT_DUR, B,
+      .flags = FF_TEXT | FF_BLANK | FF_OMIT | FF_IN_API),
     INDEXES(12),
 };
 SCHEMA(acl_token_schema, "ACLToken", acl_token_fields);
@@ -94,7 +95,7 @@ MESSAGE(acl_token_stub_schema, "ACLTokenListStub",
         F(6, roles, "Roles", NULL, FT_OBJS, B, .sub = &acl_role_link_schema),
         F(7, global, "Global", NULL, FT_BOOL, B), F(8, hash, "Hash", NULL, FT_BYTES, B),
         F(9, create_time, "CreateTime", NULL, FT_TIME, B),
-        F(10, expiration_time, "ExpirationTime", NULL, FT_TIME, B, .flags = FF_OMIT),
+        F(10, expiration_time, "ExpirationTime", NULL, FT_TIME, B, .flags = FF_OMIT | FF_IN_API),
         F(12, create_index, "CreateIndex", NULL, FT_UINT, B),
         F(13, modify_index, "ModifyIndex", NULL, FT_UINT, B));
 #undef S

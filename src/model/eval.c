@@ -24,6 +24,14 @@ static const char *const deployment_texts[] = {
 };
 const struct enum_def deployment_status_texts = {deployment_texts, ARRAY_LEN(deployment_texts)};
 
+#define S struct plan_annotations
+/* An evaluation does not keep the preempted allocations, because the allocations name each other.
+ */
+MESSAGE(eval_annotations_schema, "EvaluationAnnotations",
+        F(1, desired_tg_updates, "DesiredTGUpdates", NULL, FT_OMAP, B,
+          .sub = &desired_updates_schema));
+#undef S
+
 #define S struct evaluation
 /* What one tells of another. */
 static const struct field related_fields[] = {
@@ -62,22 +70,26 @@ static const struct field evaluation_fields[] = {
     F(11, status, "Status", NULL, FT_ENUM, B, .texts = &eval_status_texts),
     F(12, status_description, "StatusDescription", NULL, FT_STR, B),
     F(13, wait, "Wait", NULL, FT_DUR, B),
-    F(14, wait_until, "WaitUntil", NULL, FT_TIME, B),
+    F(14, wait_until, "WaitUntil", NULL, FT_TIME, B, .flags = FF_NO_NULL),
     F(15, next_eval, "NextEval", NULL, FT_UUID, B),
     F(16, previous_eval, "PreviousEval", NULL, FT_UUID, B),
     F(17, blocked_eval, "BlockedEval", NULL, FT_UUID, B),
-    F(18, failed_tg_allocs, "FailedTGAllocs", NULL, FT_OMAP, B, .sub = &alloc_metric_schema),
-    F(19, class_eligibility, "ClassEligibility", NULL, FT_BMAP, B),
+    F(18, failed_tg_allocs, "FailedTGAllocs", NULL, FT_OMAP, B, .sub = &alloc_metric_schema,
+      .flags = FF_NO_NULL),
+    F(19, class_eligibility, "ClassEligibility", NULL, FT_BMAP, B, .flags = FF_NO_NULL),
     F(20, quota_limit_reached, "QuotaLimitReached", NULL, FT_STR, B),
     F(21, escaped_computed_class, "EscapedComputedClass", NULL, FT_BOOL, B),
     F(22, annotate_plan, "AnnotatePlan", NULL, FT_BOOL, B),
-    F(23, queued_allocations, "QueuedAllocations", NULL, FT_IMAP, B),
+    F(23, queued_allocations, "QueuedAllocations", NULL, FT_IMAP, B, .flags = FF_NO_NULL),
     F(24, snapshot_index, "SnapshotIndex", NULL, FT_UINT, B),
     F(25, create_index, "CreateIndex", NULL, FT_UINT, B),
     F(26, modify_index, "ModifyIndex", NULL, FT_UINT, B),
     F(27, create_time, "CreateTime", NULL, FT_INT, B),
     F(28, modify_time, "ModifyTime", NULL, FT_INT, B),
-    F(29, related, "RelatedEvals", NULL, FT_OBJS, B, .flags = FF_WIRE, .sub = &related_eval_schema),
+    F(29, related, "RelatedEvals", NULL, FT_OBJS, B, .flags = FF_NO_NULL | FF_WIRE,
+      .sub = &related_eval_schema),
+    F(30, annotations, "PlanAnnotations", NULL, FT_OBJ, B, .flags = FF_OMIT,
+      .sub = &eval_annotations_schema),
 };
 SCHEMA(evaluation_schema, "Evaluation", evaluation_fields);
 #undef S

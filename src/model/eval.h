@@ -3,6 +3,8 @@
 #pragma once
 #include "model/alloc.h"
 
+enum { EVAL_DETAILS_FORMAT = 12 }; /* The log format that introduced evaluation.annotations. */
+
 enum eval_status {
     EVAL_PENDING,
     EVAL_BLOCKED,
@@ -20,10 +22,11 @@ struct evaluation {
     int32_t status; /* enum eval_status */
     uint64_t job_modify_index, node_modify_index, snapshot_index, create_index, modify_index;
     nsec_t wait;
-    nsec_t wait_until;              /* wall clock */
-    struct omap failed_tg_allocs;   /* alloc_metric by group */
-    struct imap class_eligibility;  /* computed class -> 0/1 */
-    struct imap queued_allocations; /* group -> count */
+    nsec_t wait_until;                    /* wall clock */
+    struct omap failed_tg_allocs;         /* alloc_metric by group */
+    struct imap class_eligibility;        /* computed class -> 0/1 */
+    struct imap queued_allocations;       /* group -> count */
+    struct plan_annotations *annotations; /* The changes that its last run planned, or NULL. */
     bool escaped_computed_class, annotate_plan;
     int64_t create_time, modify_time;
     struct objs related; /* evaluation; of an answer that was asked to have them */

@@ -68,10 +68,10 @@ static const struct field task_fields[] = {
     F(29, secrets, "Secrets", "secret", FT_OBJS, D, .flags = FF_BLOCK, .sub = &secret_schema),
     F(30, schedule, "Schedule", "schedule", FT_OBJ, I, .flags = FF_BLOCK,
       .sub = &task_schedule_schema),
-    F(31, systemd, "Systemd", "systemd", FT_OBJ, N, .flags = FF_BLOCK | FF_OMIT,
+    F(31, systemd, "Systemd", "systemd", FT_OBJ, N, .flags = FF_EXTENSION | FF_BLOCK | FF_OMIT,
       .sub = &task_systemd_schema),
-    F(32, csi_plugin, "CSIPluginConfig", "csi_plugin", FT_OBJ, N, .flags = FF_BLOCK | FF_OMIT,
-      .sub = &csi_plugin_config_schema),
+    F(32, csi_plugin, "CSIPluginConfig", "csi_plugin", FT_OBJ, N,
+      .flags = FF_IN_API | FF_BLOCK | FF_OMIT, .sub = &csi_plugin_config_schema),
 };
 SCHEMA(task_schema, "Task", task_fields);
 #undef S
@@ -172,13 +172,13 @@ static const struct field job_fields[] = {
     F(34, multiregion, "Multiregion", "multiregion", FT_OBJ, I, .flags = FF_BLOCK,
       .sub = &multiregion_schema),
     F(35, idempotency_token, "DispatchIdempotencyToken", NULL, FT_STR, I, .flags = FF_ECHO),
-    F(40, follows, "Follows", NULL, FT_SMAP, I, .flags = FF_ECHO | FF_OMIT),
+    F(40, follows, "Follows", NULL, FT_SMAP, I, .flags = FF_EXTENSION | FF_ECHO | FF_OMIT),
     F(41, follows_index, "FollowsIndex", NULL, FT_UINT, B, .flags = FF_SERVER | FF_OMIT),
     F(42, omitted_groups, "OmittedGroups", NULL, FT_UINT, B, .flags = FF_SERVER | FF_OMIT),
-    F(43, vault_ns, "VaultNamespace", NULL, FT_STR, B, .flags = FF_WIRE | FF_OMIT),
+    F(43, vault_ns, "VaultNamespace", NULL, FT_STR, B, .flags = FF_IN_API | FF_WIRE | FF_OMIT),
     F(44, resized_from_index, "ResizedFromIndex", NULL, FT_UINT, B, .flags = FF_SERVER | FF_OMIT),
     F(45, actor, "Actor", NULL, FT_STR, B, .flags = FF_SERVER | FF_LOCAL),
-    F(46, depends_on, "DependsOn", "depends_on", FT_STRS, I, .flags = FF_OMIT),
+    F(46, depends_on, "DependsOn", "depends_on", FT_STRS, I, .flags = FF_EXTENSION | FF_OMIT),
 };
 SCHEMA(job_schema, "Job", job_fields);
 #undef S

@@ -89,7 +89,7 @@ static const struct field migrate_fields[] = {
     F(2, health_check, "HealthCheck", "health_check", FT_STR, I),
     F(3, min_healthy_time, "MinHealthyTime", "min_healthy_time", FT_DUR, I, .flags = FF_OPT),
     F(4, healthy_deadline, "HealthyDeadline", "healthy_deadline", FT_DUR, I, .flags = FF_OPT),
-    F(5, start_first, "StartFirst", "start_first", FT_TRI, I, .flags = FF_OMIT),
+    F(5, start_first, "StartFirst", "start_first", FT_TRI, I, .flags = FF_EXTENSION | FF_OMIT),
 };
 SCHEMA(migrate_strategy_schema, "MigrateStrategy", migrate_fields);
 #undef S
@@ -118,7 +118,7 @@ SCHEMA(ephemeral_disk_schema, "EphemeralDisk", ephemeral_disk_fields);
 static const struct field periodic_fields[] = {
     F(1, enabled, "Enabled", "enabled", FT_BOOL, I, .def = "true"),
     F(2, spec, "Spec", "cron", FT_STR, I),
-    F(3, specs, "Specs", "crons", FT_STRS, I),
+    F(3, specs, "Specs", "crons", FT_STRS, I, .flags = FF_THERE),
     F(4, spec_type, "SpecType", NULL, FT_STR, I, .def = "cron"),
     F(5, prohibit_overlap, "ProhibitOverlap", "prohibit_overlap", FT_BOOL, I),
     F(6, time_zone, "TimeZone", "time_zone", FT_STR, I, .def = "UTC"),
@@ -147,7 +147,7 @@ static const struct field parameterized_fields[] = {
     F(1, payload, "Payload", "payload", FT_STR, I, .def = "optional"),
     F(2, meta_required, "MetaRequired", "meta_required", FT_STRS, I),
     F(3, meta_optional, "MetaOptional", "meta_optional", FT_STRS, I),
-    F(4, max_parallel, "MaxParallel", "max_parallel", FT_INT, I, .flags = FF_OMIT),
+    F(4, max_parallel, "MaxParallel", "max_parallel", FT_INT, I, .flags = FF_EXTENSION | FF_OMIT),
 };
 SCHEMA(parameterized_schema, "ParameterizedJobConfig", parameterized_fields);
 #undef S
@@ -187,11 +187,13 @@ static const struct field network_fields[] = {
     F(4, ip, "IP", "ip", FT_STR, D),
     F(5, hostname, "Hostname", "hostname", FT_STR, D),
     F(6, mbits, "MBits", "mbits", FT_INT, D),
-    F(7, dns, "DNS", "dns", FT_OBJ, N, .flags = FF_BLOCK, .sub = &dns_schema),
-    F(8, reserved_ports, "ReservedPorts", NULL, FT_OBJS, D, .sub = &port_schema),
+    F(7, dns, "DNS", "dns", FT_OBJ, N, .flags = FF_NO_NULL | FF_BLOCK, .sub = &dns_schema),
+    F(8, reserved_ports, "ReservedPorts", NULL, FT_OBJS, D, .sub = &port_schema,
+      .flags = FF_NO_NULL),
     /* In job files every `port` is one block; jobspec sorts static ones into ReservedPorts. */
-    F(9, dynamic_ports, "DynamicPorts", "port", FT_OBJS, D, .flags = FF_BLOCK, .sub = &port_schema),
-    F(10, cni, "CNI", "cni", FT_OBJ, N, .flags = FF_BLOCK, .sub = &cni_schema),
+    F(9, dynamic_ports, "DynamicPorts", "port", FT_OBJS, D, .flags = FF_NO_NULL | FF_BLOCK,
+      .sub = &port_schema),
+    F(10, cni, "CNI", "cni", FT_OBJ, N, .flags = FF_NO_NULL | FF_BLOCK, .sub = &cni_schema),
 };
 SCHEMA(network_resource_schema, "NetworkResource", network_fields);
 #undef S
@@ -231,7 +233,7 @@ static const struct field resources_fields[] = {
     F(9, devices, "Devices", "device", FT_OBJS, D, .flags = FF_BLOCK,
       .sub = &requested_device_schema),
     F(10, numa, "NUMA", "numa", FT_OBJ, D, .flags = FF_BLOCK, .sub = &numa_schema),
-    F(11, resize, "Resize", "resize", FT_STR, I, .flags = FF_OMIT),
+    F(11, resize, "Resize", "resize", FT_STR, I, .flags = FF_EXTENSION | FF_OMIT),
 };
 SCHEMA(resources_schema, "Resources", resources_fields);
 #undef S
@@ -403,7 +405,7 @@ static const struct field template_fields[] = {
     F(14, wait, "Wait", "wait", FT_OBJ, N, .flags = FF_BLOCK, .sub = &wait_schema),
     F(15, once, "Once", "once", FT_BOOL, D),
     F(16, error_missing_key, "ErrMissingKey", "error_on_missing_key", FT_BOOL, D),
-    F(17, rolling, "Rolling", "rolling", FT_BOOL, I, .flags = FF_OMIT),
+    F(17, rolling, "Rolling", "rolling", FT_BOOL, I, .flags = FF_EXTENSION | FF_OMIT),
 };
 SCHEMA(template_schema, "Template", template_fields);
 #undef S
@@ -426,7 +428,7 @@ static const struct field log_config_fields[] = {
     F(1, max_files, "MaxFiles", "max_files", FT_INT, I, .def = "10"),
     F(2, max_file_size_mb, "MaxFileSizeMB", "max_file_size", FT_INT, I, .def = "10"),
     F(3, disabled, "Disabled", "disabled", FT_BOOL, D),
-    F(4, journal, "Journal", "journal", FT_TRI, D, .flags = FF_OMIT),
+    F(4, journal, "Journal", "journal", FT_TRI, D, .flags = FF_EXTENSION | FF_OMIT),
 };
 SCHEMA(log_config_schema, "LogConfig", log_config_fields);
 #undef S

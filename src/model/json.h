@@ -22,6 +22,7 @@ enum json_flags {
                                defaults instead of null for FF_THERE */
     JSONF_EXACT = 1 << 4,   /* out: numbers of val_from_json_exact() as they were written */
     JSONF_REQUEST = 1 << 5, /* in: the text is the body of a request; see FF_SERVER_DEFAULT */
+    JSONF_EVENT = 1 << 6,   /* out: the object is the payload of an event; see FF_NO_NULL */
 };
 
 /* What the log can hold, where objects nest a level deeper than in a request. */

@@ -11,8 +11,9 @@ enum { ROOM = UINT8_MAX + FIELD_NAME_STEP + PLAIN_MAX };
 
 struct out {
     struct json_writer rare;
-    const char *limit; /* a pointer below it has ROOM */
-    char lost[ROOM];   /* written to once memory is short */
+    const char *limit;  /* a pointer below it has ROOM */
+    unsigned odd_flags; /* A field with one of these flags needs put_odd_member(). */
+    char lost[ROOM];    /* written to once memory is short */
 };
 
 /* The buffer gets what was written up to p, and may be used until take_over(). */
@@ -85,10 +86,10 @@ static char *put_rare(struct out *o, char *p, const struct field *f, const void 
         jw_val(w, *(const struct val *)v);
         return take_over(o);
     }
-    if (f->type == FT_DUR)
-        duration_format(&text, *(const nsec_t *)v);
-    else
+    if (f->type != FT_DUR)
         base64_encode(&text, *(const struct str *)v);
+    else if (*(const nsec_t *)v || !(f->flags & FF_BLANK))
+        duration_format(&text, *(const nsec_t *)v);
     w->out->failed |= text.failed;
     jw_strn(w, buf_str(&text));
     return take_over(o);
@@ -252,11 +253,18 @@ static char *put_field(struct out *o, char *p, const struct field *f, const void
     return f->type == FT_STR || f->type == FT_UUID ? PUT(p, "\"\"") : PUT(p, "null");
 }
 
+static bool omits_empty(const struct out *o, const struct field *f)
+{
+    if (f->flags & FF_NO_NULL && o->rare.flags & JSONF_EVENT)
+        return true;
+    return f->flags & FF_OMIT && !f->def && !(f->flags & FF_IN_API && o->rare.flags & JSONF_AGENT);
+}
+
 /* One that may be left out, is secret, or has a name of unknown length. */
 static char *put_odd_member(struct out *o, char *p, const struct field *f, const void *obj)
 {
     if ((f->flags & FF_LOCAL && !(o->rare.flags & JSONF_LOCAL)) ||
-        (f->flags & FF_OMIT && !f->def && (is_hidden(o, f) || field_is_empty(f, obj))))
+        (omits_empty(o, f) && (is_hidden(o, f) || field_is_empty(f, obj))))
         return p;
     p = PUT(put_str(o, room(o, p), f->name), ":");
     return PUT(put_field(o, room(o, p), f, obj), ",");
@@ -268,7 +276,7 @@ static char *put_obj(struct out *o, char *p, const struct schema *s, const void 
         return PUT(p, "null");
     *p++ = '{';
     for (const struct field *f = s->fields, *end = f + s->n_fields; f < end; f++) {
-        if (__builtin_expect(f->flags & (FF_LOCAL | FF_OMIT | FF_SECRET) || !f->name_n, false)) {
+        if (__builtin_expect(f->flags & o->odd_flags || !f->name_n, false)) {
             p = put_odd_member(o, p, f, obj);
             continue;
         }
@@ -281,6 +289,7 @@ static char *put_obj(struct out *o, char *p, const struct schema *s, const void 
 static char *begin(struct out *o, struct json_writer *w, struct buf *scratch)
 {
     o->rare = json_writer(jw_compact_begin(w, scratch), w->flags & ~(unsigned)JSONF_PRETTY);
+    o->odd_flags = FF_LOCAL | FF_OMIT | FF_SECRET | (w->flags & JSONF_EVENT ? FF_NO_NULL : 0);
     return take_over(o);
 }
 

@@ -82,7 +82,8 @@ static const struct field node_resources_fields[] = {
     F(5, node_networks, "NodeNetworks", NULL, FT_OBJS, B, .sub = &node_network_schema),
     F(6, min_dynamic_port, "MinDynamicPort", NULL, FT_INT, B, .def = "20000"),
     F(7, max_dynamic_port, "MaxDynamicPort", NULL, FT_INT, B, .def = "32000"),
-    F(8, devices, "Devices", NULL, FT_OBJS, B, .flags = FF_OMIT, .sub = &device_group_schema),
+    F(8, devices, "Devices", NULL, FT_OBJS, B, .flags = FF_OMIT | FF_IN_API,
+      .sub = &device_group_schema),
 };
 SCHEMA(node_resources_schema, "NodeResources", node_resources_fields);
 #undef S

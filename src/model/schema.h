@@ -120,10 +120,14 @@ enum field_flags {
     FF_SERVER = 1 << 14,  /* Only the server that answers sets it; it is reset in every request. */
     FF_RELAYED = 1 << 15, /* Only a server that sends the request on sets it. */
     FF_ECHO = 1 << 16,    /* Servers set it, and a caller may only repeat the stored value. */
-    FF_BLANK = 1 << 17,   /* FT_DUR: in JSON, "" is read as zero. FF_TEXT implies it. */
+    FF_BLANK = 1 << 17,   /* FT_DUR: in JSON, "" is read as zero. FF_TEXT implies it, and
+                                 with both flags zero is also written so. */
     FF_SERVER_DEFAULT = 1 << 18, /* With JSONF_REQUEST, it is zero unless the text sets it. */
     FF_COMMON = 1 << 19,         /* Its strings are often those of model/common_strings.h. */
     FF_HAS_NULLS = 1 << 20,      /* FT_OBJS: Nomad's JSON has null items, which are skipped. */
+    FF_NO_NULL = 1 << 21,        /* With JSONF_EVENT, it is left out when empty. */
+    FF_IN_API = 1 << 22,         /* With JSONF_AGENT, it is written in spite of FF_OMIT. */
+    FF_EXTENSION = 1 << 23,      /* It is a setting of jobs that Nomad's programs do not know. */
 };
 
 struct enum_def {

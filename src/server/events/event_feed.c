@@ -284,23 +284,27 @@ static void release_placed_version(struct event_feed *f, const struct store_chan
 static void on_changes(struct store_listener *l, const struct store_changes *c)
 {
     struct event_feed *f = container_of(l, struct event_feed, listener);
+    const size_t capacity = c->n * EVENTS_PER_CHANGE_MAX;
     struct batch *b =
-        c->cause == STATE_RESTORED ? NULL : malloc(sizeof(*b) + c->n * sizeof(struct event));
+        c->cause == STATE_RESTORED ? NULL : malloc(sizeof(*b) + capacity * sizeof(struct event));
     bool affects_acls = false;
     if (!b) {
         reset_feed(f, "subscription closed by server, client should resubscribe");
         return;
     }
     *b = (struct batch){.index = c->index};
-    for (size_t i = 0; i < c->n; i++)
-        if (event_of(c, &c->items[i], &b->events[b->n])) {
-            const struct event *e = &b->events[b->n++];
-            affects_acls |= e->kind->needs == CAP_MANAGEMENT;
-            /* A deletion adds no memory, and one collection must not cut off every reader. */
-            b->bytes += e->deleted ? 0 : state_object_bytes(e->object);
-            state_ref(e->object);
-            release_placed_version(f, &c->items[i]);
-        }
+    for (size_t i = 0; i < c->n; i++) {
+        const struct event *e = &b->events[b->n];
+        const size_t n = events_of(c, &c->items[i], &b->events[b->n]);
+        if (!n)
+            continue;
+        affects_acls |= e->kind->needs == CAP_MANAGEMENT;
+        /* A deletion adds no memory, and one collection must not cut off every reader. */
+        b->bytes += e->deleted ? 0 : state_object_bytes(e->object);
+        for (size_t k = 0; k < n; k++)
+            state_ref(b->events[b->n++].object);
+        release_placed_version(f, &c->items[i]);
+    }
     if (!b->n) { /* Many changes are no events. */
         free(b);
         return;

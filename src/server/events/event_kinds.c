@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "model/json.h"
+#include "model/legacy_resources.h"
 #include "server/apply/command.h"
 
 static struct event_kind event_kinds[STATE_TABLE_MAX] = {
@@ -127,14 +128,21 @@ static const char *event_type_of(int cause, const struct store_change *c)
     return c->table == TABLE_NODES ? "NodeStreamEvent" : "EvaluationUpdated";
 }
 
-bool event_of(const struct store_changes *all, const struct store_change *c, struct event *ret)
+size_t events_of(const struct store_changes *all, const struct store_change *c,
+                 struct event ret[EVENTS_PER_CHANGE_MAX])
 {
     const char *type =
         event_kinds[c->table].topic && (c->old || c->now) ? event_type_of(all->cause, c) : NULL;
-    if (type)
-        *ret = (struct event){&event_kinds[c->table], type, state_data(c->now ? c->now : c->old),
-                              !c->now};
-    return type;
+    if (!type)
+        return 0;
+    ret[0] =
+        (struct event){&event_kinds[c->table], type, state_data(c->now ? c->now : c->old), !c->now};
+    if (all->cause != CMD_PLAN || c->table != TABLE_EVALS)
+        return 1;
+    /* Nomad stores the result of an evaluation after its plan, so listeners wait for this type. */
+    ret[1] = ret[0];
+    ret[1].type = "EvaluationUpdated";
+    return 2;
 }
 
 /* --- filtering --- */
@@ -242,8 +250,16 @@ static void write_payload(struct json_writer *w, const struct event *e)
             undo_report(&a);
         a.job = NULL;
         jw_obj(w, s, &a);
+        jw_obj_reopen(w);
+        legacy_write_alloc(w, &a);
+        jw_obj_end(w);
         jw_key(w, "JobVersion");
         jw_uint(w, a.job_version);
+    } else if (s == &job_schema) {
+        struct job j = *(const struct job *)e->object;
+        struct update_strategy none = {0}; /* Nomad's is never null. */
+        j.update = j.update ?: &none;
+        jw_obj(w, s, &j);
     } else if (s == &acl_token_schema) {
         struct acl_token t = *(const struct acl_token *)e->object;
         t.secret_id = (struct uuid){{0}};
@@ -269,7 +285,7 @@ static void write_payload(struct json_writer *w, const struct event *e)
 
 void event_json(const struct event *e, uint64_t index, struct buf *out)
 {
-    struct json_writer w = json_writer(out, JSONF_AGENT);
+    struct json_writer w = json_writer(out, JSONF_AGENT | JSONF_EVENT);
     struct uuid_text scratch;
     jw_obj_begin(&w);
     write_text(&w, "Topic", e->kind->topic);

@@ -25,9 +25,10 @@ struct event {
     bool is_as_placed; /* It shows the allocation in `object` without its client's report. */
 };
 
-/* Fills in the event for a change, borrowing its object. Returns false if the change has no
- * event. */
-bool event_of(const struct store_changes *all, const struct store_change *c, struct event *ret);
+enum { EVENTS_PER_CHANGE_MAX = 2 };
+/* Fills in the events of a change, which borrow its object, and returns their number. */
+size_t events_of(const struct store_changes *all, const struct store_change *c,
+                 struct event ret[EVENTS_PER_CHANGE_MAX]);
 
 /* Returns whether an event with `is_as_placed` for `reported` shows exactly `placed`. */
 bool event_can_restore(const struct allocation *placed, const struct allocation *reported);

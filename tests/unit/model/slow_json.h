@@ -132,7 +132,8 @@ static void write_duration(struct json_writer *w, const struct field *f, nsec_t 
         jw_int(w, d);
         return;
     }
-    duration_format(&text, d);
+    if (d || !(f->flags & FF_BLANK))
+        duration_format(&text, d);
     buf_addc(&text, '\0');
     jw_str(w, text.failed ? "" : text.p);
 }
@@ -233,6 +234,8 @@ static void slow_field(struct json_writer *w, const struct field *f, const void 
 static bool is_left_out(const struct json_writer *w, const struct field *f, const void *obj)
 {
     bool hidden = f->flags & FF_SECRET && !(w->flags & JSONF_SECRETS);
+    if (f->flags & FF_IN_API && w->flags & JSONF_AGENT)
+        return false;
     return f->flags & (FF_LOCAL | FF_OMIT) &&
            ((f->flags & FF_LOCAL && !(w->flags & JSONF_LOCAL)) ||
             (f->flags & FF_OMIT && !f->def && (hidden || field_is_empty(f, obj))));
