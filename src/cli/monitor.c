@@ -121,6 +121,15 @@ int monitor(struct cli *c, const struct uuid *eval_id)
     }
 }
 
+/* Such a deployment says nothing about the present health of the job. */
+static bool has_ended_before(struct cli *c, const struct evaluation *e)
+{
+    struct deployment *d = NULL;
+    const char *path = arena_printf(c->arena, "/v1/deployment/%s", UUID_Z(&e->deployment_id));
+    return api_get(c, &deployment_schema, path, (void **)&d) == 0 && d && deployment_terminal(d) &&
+           d->modify_index <= e->snapshot_index;
+}
+
 int monitor_change(struct cli *c, const struct uuid *eval_id)
 {
     struct evaluation *e;
@@ -135,7 +144,7 @@ int monitor_change(struct cli *c, const struct uuid *eval_id)
         return fail(c, "==> No evaluation with id \"%s\" found: %s", UUID_Z(eval_id), c->err.text);
     if (!isempty(e->job_id) && (code = resize_wait(c, e)))
         return code;
-    if (!uuid_is_zero(&e->deployment_id))
+    if (!uuid_is_zero(&e->deployment_id) && !has_ended_before(c, e))
         return deployment_follow_all(c, &e->deployment_id);
     return isempty(e->job_id) ? 0 : job_wait(c, e);
 }

@@ -612,6 +612,25 @@ static bool waits_for_nodes(const struct call *c, const struct alloc_metric *m)
     return job_runs_everywhere(c->in->job) ? m->nodes_exhausted != 0 : !m->quota_exhausted.n;
 }
 
+/* Sums up the CPU and memory that the unplaced tasks need, if nodes were short of them. */
+static int sum_up_exhausted(struct arena *a, const struct task_group *g, struct alloc_metric *m)
+{
+    const int64_t n = m->coalesced_failures + 1;
+    const bool lacks_cpu = imap_get(&m->dimension_exhausted, "cpu", &(int64_t){0});
+    const bool lacks_memory = imap_get(&m->dimension_exhausted, "memory", &(int64_t){0});
+    m->resources_exhausted = (struct omap){0};
+    if (!m->dimension_exhausted.n)
+        return 0;
+    OBJS_FOR (const struct task, t, g->tasks) {
+        struct resources *sum = arena_new_of(a, struct resources);
+        if (!sum || omap_push(a, &m->resources_exhausted, t->name, sum) < 0)
+            return -ENOMEM;
+        sum->cpu = lacks_cpu && t->resources ? n * MAX(t->resources->cpu, (int64_t)0) : 0;
+        sum->memory_mb = lacks_memory && t->resources ? n * t->resources->memory_mb : 0;
+    }
+    return map_sort(a, &m->resources_exhausted);
+}
+
 /* What a blocked evaluation waits for: its quota, and the classes that would do for a group that
  * found no node. */
 static int sum_up_failures(struct call *c)
@@ -622,7 +641,9 @@ static int sum_up_failures(struct call *c)
     for (size_t i = 0; i < c->out->failed.n; i++) {
         const struct okv *kv = &c->out->failed.items[i];
         struct task_group *g = map_get(&groups, str_of(kv->key));
-        const struct alloc_metric *m = kv->value;
+        struct alloc_metric *m = kv->value;
+        if (g && sum_up_exhausted(c->a, g, m) < 0)
+            return -ENOMEM;
         bool for_quota = m->quota_exhausted.n, for_nodes = waits_for_nodes(c, m);
         int64_t n = for_quota || for_nodes ? m->coalesced_failures + 1 : 0;
         const char *quota = for_quota ? ledger_quota_name(c->p->l, c->in->job->ns) : NULL;
@@ -738,6 +759,7 @@ struct evaluation *sched_blocked_eval(struct arena *a, const struct evaluation *
     e->status = EVAL_BLOCKED;
     e->status_description = EVAL_BLOCKED_DESC;
     e->previous_eval = eval->id;
+    e->failed_tg_allocs = r->failed;
     e->class_eligibility = r->class_eligibility;
     e->escaped_computed_class = r->escaped;
     e->quota_limit_reached = r->quota_reached;

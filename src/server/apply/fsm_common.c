@@ -69,5 +69,7 @@ void fsm_add_eval(struct fsm_apply *f, const struct job *j, const char *trigger,
     e->status = EVAL_PENDING;
     if (n)
         e->node_id = n->id;
+    if (n && f->cmd->version >= EVAL_DETAILS_FORMAT)
+        e->node_modify_index = n->modify_index;
     fsm_put_eval(f, e);
 }

@@ -143,6 +143,10 @@ void fsm_job_deregister(struct fsm_apply *f)
         state_upsert_job(f->st, j, JOB_NEW_VERSION);
     }
     fsm_outdate_deployment(f, c->job_deregister.ns, c->job_deregister.job_id);
+    const struct job *now = state_get_job(f->snap, c->job_deregister.ns, c->job_deregister.job_id);
+    OBJS_FOR (struct evaluation, e, c->evals)
+        if (c->version >= EVAL_DETAILS_FORMAT)
+            e->job_modify_index = now ? now->job_modify_index : f->result->index;
     fsm_put_evals(f);
 }
 

@@ -162,12 +162,13 @@ static bool can_collect_alloc(const struct walk *w, const struct job *j, const s
            !links_to_stopping(w, x) && !halts_update(w, j, x);
 }
 
-/* A blocked evaluation has no placement failures of its own until it has been retried. */
+/* Until a blocked evaluation has been retried, the diagnosis reads the one that has created it. */
 static bool explains_blocked_eval(const struct walk *w, const struct evaluation *e)
 {
     const struct evaluation *blocked =
         e->failed_tg_allocs.n ? state_get_eval(w->snap, &e->blocked_eval) : NULL;
-    return blocked && blocked->status == EVAL_BLOCKED && !blocked->failed_tg_allocs.n;
+    return blocked && blocked->status == EVAL_BLOCKED &&
+           (!blocked->failed_tg_allocs.n || blocked->modify_index == blocked->create_index);
 }
 
 /* Sets *ret_changed to the last change of the evaluation or of its allocations. */

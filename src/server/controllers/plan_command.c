@@ -3,10 +3,15 @@
  * the last. */
 #include <errno.h>
 
+#include "model/deployment.h"
 #include "model/resize.h"
 #include "server/apply/command.h"
 #include "server/controllers/scheduling_parts.h"
 #include "state/job_waits.h"
+
+/* Beyond this size, a blocked evaluation does not repeat the placement failures of its predecessor,
+ * because both must fit into one log entry. */
+enum { REPEATED_FAILURES_MAX = 256 << 10 };
 
 static int add_stop(struct arena *a, struct command *c, const struct uuid *id, const char *text,
                     int32_t client_status)
@@ -95,7 +100,6 @@ static int add_blocked(struct eval_run *r, struct command *c, struct evaluation 
     if (streq(done->triggered_by, TRIGGER_QUEUED_ALLOCS)) {
         done->status = EVAL_BLOCKED;
         done->status_description = EVAL_BLOCKED_DESC;
-        done->snapshot_index = snap_index(r->snap);
         done->class_eligibility = r->placed->class_eligibility;
         done->escaped_computed_class = r->placed->escaped;
         done->quota_limit_reached = r->placed->quota_reached;
@@ -107,6 +111,8 @@ static int add_blocked(struct eval_run *r, struct command *c, struct evaluation 
     if (!b)
         return -ENOMEM;
     b->snapshot_index = snap_index(r->snap);
+    if (model_encoded_size(&evaluation_schema, done) > REPEATED_FAILURES_MAX)
+        b->failed_tg_allocs = (struct omap){0};
     done->blocked_eval = id;
     return objs_add(r->arena, &c->evals, b);
 }
@@ -155,6 +161,21 @@ static const char *describe_wait(const struct eval_run *r)
                                    : "the job waits for its dependencies";
 }
 
+/* Nomad's programs watch this deployment to learn the result of a submission, also if it has ended.
+ * The failure of another version is not the result of this one. */
+static struct uuid reported_deployment(const struct eval_run *r)
+{
+    if (!uuid_is_zero(&r->todo->deployment_id) || !r->job || r->job->stop)
+        return r->todo->deployment_id;
+    if (!uuid_is_zero(&r->begun_id))
+        return r->begun_id;
+    const struct deployment *d = state_latest_deployment(r->snap, r->job->ns, r->job->id);
+    const bool is_relevant =
+        d && (deployment_is_of(d, r->job) ||
+              (d->status == DEPLOYMENT_SUCCESSFUL && d->job_create_index == r->job->create_index));
+    return is_relevant ? d->id : (struct uuid){{0}};
+}
+
 static int add_last(struct eval_run *r, struct command *c)
 {
     struct evaluation *done = model_copy(&evaluation_schema, r->arena, r->eval);
@@ -163,7 +184,12 @@ static int add_last(struct eval_run *r, struct command *c)
     done->status = EVAL_COMPLETE;
     done->status_description = describe_wait(r);
     done->quota_limit_reached = NULL;
-    done->deployment_id = r->todo->deployment_id;
+    done->deployment_id = reported_deployment(r);
+    done->snapshot_index = snap_index(r->snap);
+    done->annotations = NULL;
+    if (r->s->env->command_version >= EVAL_DETAILS_FORMAT &&
+        !(done->annotations = reconcile_annotations(r->arena, r->todo)))
+        return -ENOMEM;
     /* Of this run: a blocked evaluation still holds those of the run before. */
     done->failed_tg_allocs = r->placed ? r->placed->failed : (struct omap){0};
     done->queued_allocations = r->placed ? r->placed->queued : (struct imap){0};
@@ -193,6 +219,8 @@ static int add_deployment(struct eval_run *r, struct command *c)
         reconcile_take_declined(r->todo, &r->placed->declined);
     c->plan.deployment_id = r->todo->deployment_id;
     c->plan.begun = r->todo->begun;
+    if (r->todo->begun)
+        r->begun_id = r->todo->begun->id;
     r->todo->begun = NULL;
     c->plan.deployed = r->last && r->todo->deployed;
     return r->last ? reconcile_resized(r->arena, r->todo, &c->plan.resized) : 0;

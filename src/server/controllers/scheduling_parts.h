@@ -61,7 +61,9 @@ struct eval_run {
     size_t n_allocs;
     uint64_t seed[2];
     nsec_t now;
+    nsec_t started, plan_started; /* These monotonic times are only for metrics. */
     struct reconcile_result *todo;
+    struct uuid begun_id; /* The deployment that this run has created, or zero. */
     size_t told; /* of todo's stops, in-place updates and unknown ones: they are in a plan entry */
     size_t resizes_told; /* So many of those are resizes. */
     struct place_result *placed;

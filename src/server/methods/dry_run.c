@@ -43,7 +43,10 @@ static int add_created_evals(struct eval_run *r, struct objs *ret)
     struct uuid id;
     env_uuid(r->s->env, &id);
     struct evaluation *e = sched_blocked_eval(r->arena, r->eval, &id, r->placed);
-    return e ? objs_add(r->arena, ret, e) : -ENOMEM;
+    if (!e)
+        return -ENOMEM;
+    e->create_time = e->modify_time = r->now;
+    return objs_add(r->arena, ret, e);
 }
 
 static void finish_dry_run(void *ctx)
