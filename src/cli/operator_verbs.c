@@ -183,6 +183,21 @@ static int merge_config(struct cli *c, struct scheduler_config *s)
     return 0;
 }
 
+/* The encoder omits RebalanceOnNodeReturn if it is false, and the server then keeps its value. */
+static const char *config_request(struct cli *c, const struct scheduler_config *s)
+{
+    cleanup_buf struct buf text = {0};
+    struct json_writer w = json_writer(&text, JSONF_PRETTY);
+    jw_obj(&w, &scheduler_config_schema, s);
+    if (!s->rebalance_on_node_return) {
+        jw_obj_reopen(&w);
+        jw_key(&w, "RebalanceOnNodeReturn");
+        jw_bool(&w, false);
+        jw_obj_end(&w);
+    }
+    return arena_str(c->arena, buf_str(&text));
+}
+
 static int run_set_config(struct cli *c)
 {
     const char *check = flag_text(c, "check-index");
@@ -203,8 +218,7 @@ static int run_set_config(struct cli *c)
         return r;
     const char *path =
         arena_printf(c->arena, "%s?cas=%llu", path_config, (unsigned long long)s->modify_index);
-    if (api_send(c, "PUT", path, format_json(c, &scheduler_config_schema, s), &updated_reply_schema,
-                 (void **)&reply) ||
+    if (api_send(c, "PUT", path, config_request(c, s), &updated_reply_schema, (void **)&reply) ||
         !reply)
         return fail_api(c, "setting scheduler configuration");
     if (!isempty(reply->warnings))

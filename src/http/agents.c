@@ -31,6 +31,11 @@ static int prepare_scheduler(struct http_request *req, void *args, struct http_r
                         &a->cas, resp);
     if (r == 0 && a->cas)
         a->config->modify_index = cas;
+    /* The body's key has the name of this argument, which can tell false from absent. */
+    struct scheduler_config_args *given;
+    if (r == 0 && model_from_json(&scheduler_config_args_schema, req->arena, req->body, "", 0,
+                                  (void **)&given, NULL) == 0)
+        a->rebalance_on_node_return = given->rebalance_on_node_return;
     return r;
 }
 

@@ -6,7 +6,9 @@
 #define S struct scheduler_config_args
 MESSAGE(scheduler_config_args_schema, "SchedulerSetConfigRequest", RPC_COMMON_FIELDS,
         F(1, config, "Config", NULL, FT_OBJ, CHG_NONE, .sub = &scheduler_config_schema),
-        F(2, cas, "CAS", NULL, FT_BOOL, CHG_NONE));
+        F(2, cas, "CAS", NULL, FT_BOOL, CHG_NONE),
+        F(3, rebalance_on_node_return, "RebalanceOnNodeReturn", NULL, FT_TRI, CHG_NONE,
+          .flags = FF_OMIT));
 #undef S
 
 #define S struct scheduler_config_reply

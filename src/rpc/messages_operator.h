@@ -8,6 +8,8 @@
 struct scheduler_config_args {
     struct rpc_common c;
     struct scheduler_config *config;
+    /* This tells false from absent, which `config` cannot. TRI_UNSET keeps the stored value. */
+    int8_t rebalance_on_node_return;
     bool cas; /* Check-and-set: config->modify_index must match the stored index. */
 };
 /* The response of Operator.SchedulerGetConfiguration. */

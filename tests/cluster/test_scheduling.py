@@ -110,7 +110,12 @@ def test_a_rebalancing_uses_a_new_node_once(agents):
     follow(agent, commands("rebalancing.md", "automatic"))
     config = agent.get("/v1/operator/scheduler/configuration")["SchedulerConfig"]
     assert config["RebalanceOnNodeReturn"]
+    # Nomad's programs send the configuration back without the setting that they do not know.
+    path = "/v1/operator/scheduler/configuration"
+    agent.put(path, {key: value for key, value in config.items() if key != "RebalanceOnNodeReturn"})
+    assert agent.get(path)["SchedulerConfig"]["RebalanceOnNodeReturn"]
     agent.cli("operator", "scheduler", "set-config", "-rebalance-on-node-return=false")
+    assert "RebalanceOnNodeReturn" not in agent.get(path)["SchedulerConfig"]
 
 
 def test_a_move_whose_replacement_fails_is_no_success(agents):

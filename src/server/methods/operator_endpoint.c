@@ -75,6 +75,11 @@ static void handle_set_config(void *impl, struct rpc_call *call)
         return;
     }
     c->scheduler_config.config = args->config;
+    if (args->rebalance_on_node_return == TRI_UNSET) { /* Nomad's programs do not know it. */
+        cleanup_snap struct snap *snap = state_pin(((struct server *)impl)->state);
+        args->config->rebalance_on_node_return |=
+            state_scheduler_config(snap)->rebalance_on_node_return;
+    }
     ((struct updated_reply *)call->reply)->warnings = warnings_of(args->config);
     if (args->config->preemption)
         args->config->preemption->former_system = false;

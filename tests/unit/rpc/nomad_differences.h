@@ -20,6 +20,7 @@ static const struct difference ours_alone[] = {
     {"DesiredTransition", "RebalanceNodeID"},
     {"DesiredTransition", "RebalanceOrder"},
     {"SchedulerConfiguration", "RebalanceOnNodeReturn"},
+    {"SchedulerSetConfigRequest", "RebalanceOnNodeReturn"},
     {"DesiredUpdates", "Resize"},
     {"AllocSpecificRequest", "OwnGroupOnly"},
     {"AllocsGetRequest", "OwnGroupOnly"},
@@ -67,8 +68,9 @@ static const struct difference ours_alone[] = {
 };
 
 /* Fields that only Nomad has. Most belong to unimplemented features, to Nomad Enterprise, or to
- * calls between Nomad's servers. The exceptions: http/legacy.c writes Node.Drain, JobUILink uses
- * Url for both spellings, and responses add the allocations of a HostVolume (HostVolumeView). */
+ * calls between Nomad's servers. The exceptions: model/legacy_resources.c writes Node.Drain,
+ * JobUILink uses Url for both spellings, and responses add the allocations of a HostVolume
+ * (HostVolumeView). */
 static const struct difference absent[] = {
     {"Job", "ConsulNamespace NomadTokenID"},
     {"ScalingPolicy", "Namespace"},
@@ -86,7 +88,7 @@ static const struct difference absent[] = {
     {"AllocMetric", "NodePool Scores"},
     {"TaskEvent", "DiskSize"},
     {"RescheduleTracker", "LastReschedule"},
-    {"Evaluation", "LeaderACL MissingNonNodeResources PlanAnnotations"},
+    {"Evaluation", "LeaderACL MissingNonNodeResources"},
     {"DesiredUpdates", "Disconnect Reconnect RescheduleLater RescheduleNow"},
     {"Namespace", "ConsulConfiguration Hash VaultConfiguration"},
     {"NodePool", "Hash SchedulerConfiguration"},
