@@ -357,7 +357,7 @@ int acl_parse(struct arena *a, struct str text, bool strict, struct acl_rules *r
         return err_set(err, -EINVAL, "the policy holds a NUL character");
     for (size_t i = 0; q == 0 && i < all.map.n; i++)
         q = read_entry(&r, &all.map.entries[i]);
-    if (q == 0 && !all.map.n && strict)
+    if (q == 0 && !all.map.n && text.n && strict) /* Nomad accepts only a text of no bytes. */
         return err_set(err, -EINVAL, "the policy is empty");
     if (q == 0)
         *ret = rules;

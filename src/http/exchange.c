@@ -343,6 +343,18 @@ static const char *header(const struct http_exchange *x, const char *name)
     return MHD_lookup_connection_value(x->conn, MHD_HEADER_KIND, name);
 }
 
+/* Returns the origin that http_api_response_headers allows, or NULL. */
+static const char *allowed_origin(const struct http_exchange *x)
+{
+    const char *allowed = NULL;
+    pthread_mutex_lock(&x->server->lock);
+    for (size_t i = 0; i < x->server->headers.n; i++)
+        if (strcasecmp(x->server->headers.items[i].key, "Access-Control-Allow-Origin") == 0)
+            allowed = arena_strdup(x->req.arena, x->server->headers.items[i].value);
+    pthread_mutex_unlock(&x->server->lock);
+    return allowed;
+}
+
 static bool is_forged(const struct http_exchange *x)
 {
     if (x->route->methods == HTTP_GET || !rpc_is_privileged(x->call->method))
@@ -351,14 +363,37 @@ static bool is_forged(const struct http_exchange *x)
         header(x, "Origin"),          header(x, "Host"),
         header(x, "Sec-Fetch-Site"),  header(x, "User-Agent"),
         header(x, "Accept-Language"), header(x, "X-Nomad-Token") || header(x, "X-Requested-With")};
-    const char *allowed = NULL;
-    pthread_mutex_lock(&x->server->lock);
-    for (size_t i = 0; i < x->server->headers.n; i++)
-        if (strcasecmp(x->server->headers.items[i].key, "Access-Control-Allow-Origin") == 0)
-            allowed = x->server->headers.items[i].value;
-    bool forged = may_be_forged(&r, allowed);
-    pthread_mutex_unlock(&x->server->lock);
-    return forged;
+    return may_be_forged(&r, allowed_origin(x));
+}
+
+/* A browser asks before it sends a token to another origin. Returns whether this was the request,
+ * and the configuration allows an origin. */
+static bool answer_preflight(struct http_exchange *x)
+{
+    static const struct skv headers[] = {
+        {"Access-Control-Allow-Methods", "GET, PUT, POST, DELETE"},
+        {"Access-Control-Allow-Headers",
+         "Authorization, Content-Type, X-Nomad-Token, X-Requested-With"},
+        {0},
+    };
+    if (x->req.method != HTTP_OPTIONS || !allowed_origin(x))
+        return false;
+    x->resp.status = 204;
+    x->resp.headers = headers;
+    return true;
+}
+
+/* An address that ends in a slash gives "//v1/jobs". The target is always a path of the API, so it
+ * cannot name another host. Returns whether the request was redirected. */
+static bool redirect_extra_slashes(struct http_exchange *x)
+{
+    const size_t n = strspn(x->raw_uri, "/");
+    if (n < 2 || !has_prefix(x->raw_uri + n, "v1/"))
+        return false;
+    const struct skv location[] = {{"Location", x->raw_uri + n - 1}, {0}};
+    x->resp.headers = arena_memdup(x->req.arena, location, sizeof(location));
+    x->resp.status = x->resp.headers ? 307 : 503;
+    return true;
 }
 
 static struct rpc_origin visitor_of(const struct http_exchange *x, char address[64])
@@ -447,6 +482,8 @@ static enum MHD_Result dispatch(struct http_exchange *x)
                                             x->server->upload_dir, strerror(-x->upload_error)));
     if (!x->route && uri_parse(req->arena, str_of(x->raw_uri), &req->uri) < 0)
         return exchange_refuse(x, 400, "Invalid path");
+    if (!x->route && (redirect_extra_slashes(x) || answer_preflight(x)))
+        return respond(x);
     if (!x->route && !(x->route = http_route(req, &x->resp)))
         return respond(x);
     if (!let_in(x))

@@ -11,6 +11,7 @@ enum http_methods {
     HTTP_GET = 1 << 0,
     HTTP_WRITE = 1 << 1, /* PUT and POST alike */
     HTTP_DELETE = 1 << 2,
+    HTTP_OPTIONS = 1 << 3, /* No route has it: exchange.c answers preflight requests. */
 };
 
 struct http_request {

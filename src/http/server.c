@@ -42,6 +42,8 @@ static unsigned method_of(const char *z)
         return HTTP_GET;
     if (streq(z, "PUT") || streq(z, "POST"))
         return HTTP_WRITE;
+    if (streq(z, "OPTIONS"))
+        return HTTP_OPTIONS;
     return streq(z, "DELETE") ? HTTP_DELETE : 0;
 }
 

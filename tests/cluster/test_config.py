@@ -58,11 +58,15 @@ def agent(host):
 def test_a_reload_takes_what_can_change_and_names_the_rest(agent):
     """SIGHUP changes level and headers at once; the rest waits for a restart, and says so."""
     assert agent.settings()["LogLevel"] == "INFO"
-    text = 'log_level = "DEBUG"\ndatacenter = "east"\nhttp_api_response_headers { X-Test = "1" }\n'
+    assert agent.host.http("OPTIONS", "/v1/client/stats")[0] == 405
+    headers = 'X-Test = "1"\nAccess-Control-Allow-Origin = "https://dash.test"'
+    text = f'log_level = "DEBUG"\ndatacenter = "east"\nhttp_api_response_headers {{\n{headers}\n}}\n'
     agent.write("30-new.hcl", text + 'acl { replication_token = "hidden" }\n')
     agent.reload()
     agent.said('needs a restart of the agent: datacenter: "dc1" -> "east"')
     assert agent.host.http("GET", "/v1/regions")[1]["X-Test"] == "1"
+    status, allowed, _ = agent.host.http("OPTIONS", "/v1/client/stats")
+    assert status == 204 and "X-Nomad-Token" in allowed["Access-Control-Allow-Headers"]
     assert agent.settings()["LogLevel"] == "DEBUG" and agent.settings()["Datacenter"] == "dc1"
     assert agent.alive() and agent.get("/v1/status/leader")
     agent.stop()

@@ -55,9 +55,10 @@ static void frame(struct buf *b, const struct fs_stream *s, struct str bytes, in
                   int64_t offset)
 {
     cleanup_buf struct buf file = {0};
-    buf_addz(&file, s->name);
     if (s->spec.is_log)
-        buf_printf(&file, ".%lld", (long long)number);
+        buf_printf(&file, "alloc/logs/%s.%lld", s->name, (long long)number);
+    else
+        buf_addz(&file, s->name);
     buf_addz(b, "{\"Data\":\"");
     base64_encode(b, bytes);
     buf_addz(b, "\",\"File\":");

@@ -128,7 +128,8 @@ RECORD(node_purge, EVALS, F(9, node_purge.id, "NodeID", NULL, FT_UUID, B));
 RECORD(node_drain, EVALS, F(9, node_drain.id, "NodeID", NULL, FT_UUID, B),
        F(50, node_drain.strategy, "Drain", NULL, FT_OBJ, B, .sub = &drain_strategy_schema),
        F(51, node_drain.mark_eligible, "MarkEligible", NULL, FT_BOOL, B),
-       F(52, node_drain.meta, "Meta", NULL, FT_SMAP, B), ACTOR);
+       F(52, node_drain.meta, "Meta", NULL, FT_SMAP, B),
+       F(53, node_drain.accessor_id, "AccessorID", NULL, FT_STR, B), ACTOR);
 RECORD(node_drained, EVALS, F(28, node_drained.ids, "NodeIDs", NULL, FT_UUIDS, B),
        F(29, node_drained.seen_index, "SeenIndex", NULL, FT_UINT, B),
        F(30, node_drained.left, "Left", NULL, FT_SMAP, B));

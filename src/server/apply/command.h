@@ -26,6 +26,7 @@
 #include "server/apply/entry.h"
 
 enum { COMMAND_VERSION = 12 };
+enum { DRAIN_ACCESSOR_FORMAT = 12 };
 
 enum command_type {
     CMD_NONE,
@@ -177,6 +178,7 @@ struct command {
             struct drain_strategy *strategy; /* NULL cancels the drain. */
             bool mark_eligible;
             struct smap meta;
+            const char *accessor_id; /* The caller's token. Since DRAIN_ACCESSOR_FORMAT. */
         } node_drain;
         struct {
             struct uuids ids; /* Nodes that are empty, unless they changed after seen_index. */

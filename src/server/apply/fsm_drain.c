@@ -12,6 +12,12 @@ static struct drain_metadata *metadata(struct fsm_apply *f, struct node *n)
     return n->last_drain;
 }
 
+static void record_accessor(const struct fsm_apply *f, struct drain_metadata *m)
+{
+    if (f->cmd->version >= DRAIN_ACCESSOR_FORMAT)
+        m->accessor_id = f->cmd->node_drain.accessor_id;
+}
+
 static void begin(struct fsm_apply *f, struct node *n)
 {
     struct drain_strategy *d = f->cmd->node_drain.strategy;
@@ -23,6 +29,7 @@ static void begin(struct fsm_apply *f, struct node *n)
     }
     m->status = DRAIN_DRAINING;
     m->allowed_downtime = d->allows_downtime == 1;
+    record_accessor(f, m);
     d->started_at = m->started_at;
     d->force_deadline = 0;
     if (d->deadline > 0 && __builtin_add_overflow(f->cmd->now, d->deadline, &d->force_deadline))
@@ -38,6 +45,7 @@ static void cancel(struct fsm_apply *f, struct node *n)
 {
     if (n->drain) {
         metadata(f, n)->status = DRAIN_CANCELED;
+        record_accessor(f, n->last_drain);
         fsm_node_event(f, n, "Drain", "Node drain disabled");
     }
     n->drain = NULL;

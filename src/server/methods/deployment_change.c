@@ -87,13 +87,13 @@ static struct command *build_command(struct server *s, struct rpc_call *call,
 static void handle_promote(void *impl, struct rpc_call *call)
 {
     const struct deployment_change_args *args = call->args;
+    struct command *c = build_command(impl, call, DEPLOYMENT_PROMOTE);
+    if (!c)
+        return;
     if (!args->all && !args->groups.n) {
         rpc_fail(call, 400, "missing groups to promote: name them, or set All");
         return;
     }
-    struct command *c = build_command(impl, call, DEPLOYMENT_PROMOTE);
-    if (!c)
-        return;
     if (!args->all)
         c->deployment.groups = args->groups;
     server_write(impl, call, c, on_change_applied);

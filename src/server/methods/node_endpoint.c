@@ -12,6 +12,7 @@
 #include "rpc/messages_node.h"
 #include "rpc/messages_stub.h"
 #include "rpc/move_token.h"
+#include "server/access/access.h"
 #include "server/access/identity_queue.h"
 #include "server/controllers/heartbeat.h"
 #include "server/methods/plan_endpoint.h"
@@ -518,6 +519,10 @@ static void handle_drain(void *impl, struct rpc_call *call)
     c->node_drain.strategy = args->strategy ? args->strategy : args->spec;
     c->node_drain.mark_eligible = args->mark_eligible;
     c->node_drain.meta = args->meta;
+    struct token_name token = {0};
+    if (s->env->command_version >= DRAIN_ACCESSOR_FORMAT)
+        server_describe_token(s, call, &token);
+    c->node_drain.accessor_id = token.accessor;
     if (!c->node_drain.strategy || decide_downtime(s, call, c->node_drain.strategy))
         server_write(s, call, c, node_changed);
 }

@@ -204,7 +204,7 @@ static void mistakes_are_named(void **state)
     assert_refused("namespace \"a\" { variables { } }", "has no path");
     assert_refused("namespace \"a\" {", "policy:1");
     assert_refused("{\"namespace\": {\"a\\u0000b\": {\"policy\": \"read\"}}}", "NUL");
-    assert_refused("", "empty");
+    assert_refused("# nothing\n", "empty");
 }
 
 static void an_old_policy_may_have_keys_that_nobody_knows(void **state)
