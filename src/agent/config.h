@@ -91,6 +91,7 @@ struct agent_config {
     struct telemetry {
         nsec_t collection_interval;
         const char *statsd_address, *statsite_address, *datadog_address;
+        const char *timestamp_format;
         struct strs datadog_tags, prefix_filter, allowed_metadata_keys_in_metrics;
         bool publish_allocation_metrics, publish_node_metrics, disable_hostname, use_node_name,
             filter_default, include_alloc_metadata_in_metrics,

@@ -33,6 +33,11 @@ static int check_log(const struct agent_config *c, struct err *err)
 static int check_telemetry(const struct agent_config *c, struct err *err)
 {
     const struct strs *l = &c->telemetry.prefix_filter;
+    const char *const *format = &c->telemetry.timestamp_format;
+    if (!streq(*format, "both") && !streq(*format, "nomad") && !streq(*format, "rfc3339"))
+        return config_refuse(c, format, err,
+                             "wants \"both\", \"nomad\" or \"rfc3339\", found \"%s\"",
+                             nonull(*format));
     for (size_t i = 0; i < l->n; i++)
         if (*l->items[i] != '+' && *l->items[i] != '-')
             return config_refuse(c, l, err, "wants `+` or `-` before each name, found \"%s\"",
@@ -353,7 +358,7 @@ int agent_config_finish(struct arena *a, struct agent_config *c, struct err *err
     }
     if (isempty(c->name))
         c->name = gethostname(host, sizeof(host)) == 0 ? arena_strdup(a, host) : "localhost";
-    if ((r = config_apply_legacy(a, c)) < 0)
+    if ((r = config_apply_legacy(a, c)) < 0 || (r = config_drop_discovery(a, c, err)) < 0)
         return r;
     if ((r = check_log(c, err)) < 0 || (r = config_find_addresses(a, c, err)) < 0 ||
         (r = check_paths(c, err)) < 0 || (r = check_telemetry(c, err)) < 0 ||

@@ -27,6 +27,9 @@ const char *config_alloc_dir(struct arena *a, const struct agent_config *c);
 int config_find_addresses(struct arena *a, struct agent_config *c, struct err *err);
 /* Names, addresses and ports that nobody could use; and what this machine does not have. */
 int config_check_net(const struct agent_config *c, struct err *err);
+/* Removes the `exec=` and `provider=` entries from the lists of servers, with a warning. Fails if
+ * the agent is left without an address. */
+int config_drop_discovery(struct arena *a, struct agent_config *c, struct err *err);
 int config_check_host(struct arena *a, const struct agent_config *c, struct err *err);
 /* Warns of addresses to listen on that this machine does not have: the file may be another's. */
 int config_warn_addresses(struct arena *a, struct agent_config *c);

@@ -8,9 +8,9 @@ configure_file(
 )
 agent_lib = static_library(
   'agent',
-  'access.c', 'agent.c', 'audit.c', 'audit_calls.c', 'audit_line.c', 'token_cache.c', 'certificates.c', 'command.c', 'config.c', 'config_check.c', 'config_compat.c', 'config_fixed.c',
+  'access.c', 'agent.c', 'audit.c', 'audit_calls.c', 'audit_line.c', 'token_cache.c', 'certificates.c', 'command.c', 'config.c', 'config_check.c', 'config_compat.c', 'config_discovery.c', 'config_fixed.c',
   'config_host.c', 'config_net.c',
-  'config_text.c', 'consul.c', 'consul_keys.c', 'peer_check.c', 'group_member.c', 'flags.c', 'host.c', 'joining.c', 'listen.c', 'log_file.c', 'log_outputs.c', 'methods.c', 'metric_set.c', 'metric_sinks.c', 'metrics.c', 'monitor.c', 'nomad_data.c', 'parse.c',
+  'config_text.c', 'consul.c', 'consul_keys.c', 'peer_check.c', 'group_member.c', 'flags.c', 'host.c', 'joining.c', 'listen.c', 'log_file.c', 'log_outputs.c', 'methods.c', 'metric_set.c', 'metric_sinks.c', 'metrics.c', 'process_metrics.c', 'monitor.c', 'nomad_data.c', 'parse.c',
   'log_history.c', 'monitor_export.c', 'token_owner.c', 'vault.c',
   'certificate_files.c', 'renewal.c', 'renewal_policy.c',
   'reload.c', 'settings.c', 'status.c', 'wire.c',

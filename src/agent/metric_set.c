@@ -2,6 +2,7 @@
 #include "agent/metric_set.h"
 
 #include <math.h>
+#include <time.h>
 
 #include "base/number.h"
 #include "model/json.h"
@@ -191,12 +192,31 @@ static void write_list(struct json_writer *w, const char *key, const struct metr
     jw_arr_end(w);
 }
 
+/* Go matches keys in any case and keeps the last value. With both keys, Telegraf and Nomad's
+ * library therefore get Nomad's format, and scripts that were written for earlier releases get RFC
+ * 3339. */
+static void write_timestamp(struct json_writer *w, const char *format, nsec_t now)
+{
+    const bool has_rfc3339 = !streq(format, "nomad");
+    const time_t seconds = now / NSEC_SEC;
+    struct tm tm;
+    char text[64];
+    if (has_rfc3339) {
+        jw_key(w, "Timestamp");
+        jw_time(w, now);
+    }
+    if (streq(format, "rfc3339"))
+        return;
+    strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S +0000 UTC", gmtime_r(&seconds, &tm));
+    jw_key(w, has_rfc3339 ? "timestamp" : "Timestamp");
+    jw_str(w, text);
+}
+
 void metric_set_json(const struct metric_set *s, nsec_t now, struct buf *b)
 {
     struct json_writer w = json_writer(b, 0);
     jw_obj_begin(&w);
-    jw_key(&w, "Timestamp");
-    jw_time(&w, now);
+    write_timestamp(&w, s->rules->t->timestamp_format, now);
     write_list(&w, "Gauges", s, METRIC_GAUGE);
     write_list(&w, "Points", s, -1);
     write_list(&w, "Counters", s, METRIC_COUNTER);

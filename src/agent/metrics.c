@@ -6,6 +6,7 @@
 
 #include "agent/metric_sinks.h"
 #include "agent/parts.h"
+#include "agent/process_metrics.h"
 #include "model/json.h"
 #include "rpc/messages_monitor.h"
 
@@ -107,6 +108,8 @@ void agent_handle_metrics(void *impl, struct rpc_call *call)
     }
     *x = (struct asked){a, call, {.rules = &a->metrics->rules, .arena = call->arena}};
     gather_here(a, metric_set_add, &x->set);
+    if (streq(((const struct agent_args *)call->args)->format, "prometheus"))
+        process_metrics(a->started, metric_set_add, &x->set);
     if (rpc_on_loop(a->rpc))
         on_loop(x);
     else if (rpc_post(a->rpc, on_loop, x) < 0)

@@ -734,6 +734,9 @@ static const struct setting own[] = {
             "Leave out the label `host`"),
     SETTING(telemetry.use_node_name, "Telemetry.UseNodeName", FT_BOOL, NULL, USE_START,
             "Use the agent's name instead of the host name for the label `host`"),
+    SETTING(telemetry.timestamp_format, "Telemetry.TimestampFormat", FT_STR, "both", USE_START,
+            "Format of `Timestamp` in `/v1/metrics`: `nomad`, `rfc3339`, or `both`, which adds "
+            "Nomad's format as `timestamp`"),
     SETTING(telemetry.prefix_filter, "Telemetry.PrefixFilter", FT_STRS, NULL, USE_START,
             "Name prefixes of metrics to exclude (`-nomad.raft`) or include (`+nomad.raft.apply`); "
             "the longest match applies"),

@@ -381,7 +381,9 @@ static void settings_that_contradict_are_refused(void **state)
         {"data_dir = \"/d\"\nclient {\n enabled = true\n}\nserver {\n bootstrap_expect = 1\n}\n",
          "server.bootstrap_expect requires server mode"},
         {"data_dir = \"/d\"\nserver {\n enabled = true\n retry_join = [\"provider=aws\"]\n}\n",
-         "one.hcl:4:2: server.retry_join wants an IP address or a name"},
+         "one.hcl:4:2: server.retry_join has no address, and discovery by a program"},
+        {SERVER "telemetry {\n timestamp_format = \"unix\"\n}\n",
+         "telemetry.timestamp_format wants \"both\""},
         {SERVER "tls {\n rpc = true\n}\n", "tls.ca_file is needed for TLS"},
         {SERVER "tls {\n http = true\n cert_file = \"/c\"\n}\n", "tls.key_file is needed for TLS"},
         {SERVER "telemetry {\n prefix_filter = [\"nomad.raft\"]\n}\n",
@@ -972,9 +974,26 @@ static void device_settings_without_their_effect_are_explained(void **state)
             strstr(strs_join(a, &finish_with(a, rows[i].key)->warnings), rows[i].value));
 }
 
+static void discovery_is_skipped_if_an_address_remains(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct agent_config *c = agent_config_new(a);
+    struct err err;
+    assert_null(read_text(a, c,
+                          "data_dir = \"/d\"\nclient {\n enabled = true\n server_join {\n"
+                          " retry_join = [\"exec=/bin/servers\", \"10.0.0.5\", \"region=x "
+                          "provider=aws key=hidden\"]\n }\n}\n"));
+    assert_int_equal(agent_config_finish(a, c, &err), 0);
+    assert_string_equal(strs_join(a, &c->client.server_join.retry_join), "10.0.0.5");
+    assert_non_null(
+        strstr(strs_join(a, &c->warnings), "client: an entry of retry_join is skipped"));
+    assert_null(strstr(strs_join(a, &c->warnings), "hidden"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(discovery_is_skipped_if_an_address_remains),
         cmocka_unit_test(open_gossip_beside_tls_is_a_warning),
         cmocka_unit_test(a_client_without_servers_relies_on_the_local_consul),
         cmocka_unit_test(a_partial_file_changes_what_it_names_and_nothing_else),

@@ -248,9 +248,28 @@ static void dropped_metrics_are_reported_once(void **state)
     assert_int_equal(n_warnings, 1);
 }
 
+static void the_timestamp_has_the_configured_formats(void **state)
+{
+    static const char *const cases[][2] = {
+        {"both", "{\"Timestamp\":\"2023-11-14T22:13:20Z\",\"timestamp\":\"2023-11-14 22:13:20 "
+                 "+0000 UTC\",\"Gauges\""},
+        {"nomad", "{\"Timestamp\":\"2023-11-14 22:13:20 +0000 UTC\",\"Gauges\""},
+        {"rfc3339", "{\"Timestamp\":\"2023-11-14T22:13:20Z\",\"Gauges\""},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        const struct telemetry t = {.timestamp_format = cases[i][0]};
+        const struct metric_set s = {.rules = &(struct metric_rules){.t = &t}};
+        cleanup_buf struct buf b = {0};
+        metric_set_json(&s, 1700000000 * NSEC_SEC, &b);
+        if (!has_prefix(b.p, cases[i][1]))
+            fail_msg("%s: %s", cases[i][0], b.p);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_timestamp_has_the_configured_formats),
         cmocka_unit_test(a_log_file_that_is_full_or_old_is_put_aside),
         cmocka_unit_test(half_a_line_is_taken_back),
         cmocka_unit_test(a_file_that_cannot_be_put_aside_is_written_on),
