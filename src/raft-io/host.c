@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/metric.h"
 #include "raft-io/host_internal.h"
 
 void raft_host_fatal(struct raft_host *h, const char *fmt, ...)
@@ -44,6 +45,7 @@ static void give_to_log(struct raft_host *h, struct raft_out *out)
         return;
     }
     j->kind = LOG_APPEND;
+    j->posted = now_mono();
     j->persist = out->persist;
     out->persist = (struct raft_persist){0};
     log_thread_post(&h->log, j);
@@ -107,13 +109,26 @@ static void check_leadership(struct raft_host *h)
         raft_host_fail_reads(h, -ECANCELED);
 }
 
+static void count_role_change(enum raft_role role)
+{
+    if (role == RAFT_LEADER)
+        metric_count("nomad.raft.state.leader", 1);
+    else if (role == RAFT_FOLLOWER)
+        metric_count("nomad.raft.state.follower", 1);
+    else if (role == RAFT_CANDIDATE)
+        metric_count("nomad.raft.state.candidate", 1);
+}
+
 int raft_host_step(struct raft_host *h, struct raft_event *ev)
 {
     struct raft_out out = {0};
     if (h->dead)
         return -ESHUTDOWN;
     ev->now = now_mono();
+    const enum raft_role role = raft_role(h->raft);
     int r = raft_step(h->raft, ev, &out);
+    if (raft_role(h->raft) != role)
+        count_role_change(raft_role(h->raft));
     __atomic_store_n(&h->behind_until, raft_behind_until(h->raft), __ATOMIC_RELEASE);
     if (r == -EUCLEAN && h->wal) /* After a recovery, the next start has to follow the leader. */
         wal_forget_commit(h->wal);
@@ -157,6 +172,10 @@ static void job_done(struct raft_host *h, const struct log_job *j)
     struct raft_event ev = {.type = RAFT_EV_PERSISTED, .seq = j->persist.seq};
     if (!raft_host_works(h))
         return;
+    if (j->kind == LOG_APPEND && j->persist.n_entries)
+        metric_time(raft_role(h->raft) == RAFT_LEADER ? "nomad.raft.leader.dispatchLog"
+                                                      : "nomad.raft.rpc.appendEntries",
+                    j->posted);
     if (j->r < 0)
         raft_host_fatal(h, "%s", h->log.err.text);
     else if (j->kind == LOG_ADOPT)

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "base/log.h"
+#include "base/metric.h"
 #include "raft-io/host_internal.h"
 
 #define APPLY_SLICE (5 * NSEC_MSEC)
@@ -52,7 +53,7 @@ int raft_host_propose(struct raft_host *h, const void *p, size_t n, raft_propose
     int r = admit(h, n);
     if (r < 0)
         return r;
-    struct proposal q = {.bytes = n, .cb = cb, .ctx = ctx};
+    struct proposal q = {.bytes = n, .proposed = now_mono(), .cb = cb, .ctx = ctx};
     q.entry = raft_entry_new(RAFT_ENTRY_COMMAND, p, n);
     if (!q.entry || vec_push(&h->queued, q) < 0) {
         raft_entry_unref(q.entry);
@@ -133,6 +134,7 @@ static int step_queued(struct raft_host *h, size_t n)
         h->inflight.items[h->inflight.n++] = p;
     }
     h->queued.n = 0;
+    metric_count("nomad.raft.apply", (double)n);
     struct raft_event ev = {.type = RAFT_EV_PROPOSE, .entries = entries, .n_entries = n};
     if (raft_host_step(h, &ev) < 0 && !h->dead)
         take_back(h, entries, n);
@@ -147,6 +149,7 @@ int raft_host_queue_change(struct raft_host *h, struct raft_entry *e, raft_propo
     struct proposal p = {.index = raft_last_index(h->raft) + 1,
                          .term = raft_term(h->raft),
                          .bytes = e->n,
+                         .proposed = now_mono(),
                          .cb = cb,
                          .ctx = ctx};
     int r = vec_push(&h->inflight, p);
@@ -210,8 +213,13 @@ static void apply_proposed(struct raft_host *h, const struct raft_entry *e)
 {
     void *result = NULL;
     struct proposal p;
-    if (e->type == RAFT_ENTRY_COMMAND)
+    if (is_awaited(h, e->index))
+        metric_time("nomad.raft.commitTime", h->inflight.items[h->inflight_head].proposed);
+    if (e->type == RAFT_ENTRY_COMMAND) {
+        const nsec_t start = now_mono();
         h->cb.apply(h->ctx, e->index, e->term, e->data, e->n, &result);
+        metric_time("nomad.raft.fsm.apply", start);
+    }
     if (take_proposal(h, e, &p))
         answer(h, &p, 0, e->index, result);
     else if (result && h->cb.result_free)

@@ -14,6 +14,7 @@ struct log_job {
     enum { LOG_APPEND, LOG_ADOPT, LOG_INSTALL, LOG_COMMIT } kind;
     struct raft_persist persist;
     uint64_t index, term, log_index, log_term; /* LOG_ADOPT; the others: the first two */
+    nsec_t posted;                             /* LOG_APPEND; monotonic */
     int r;
 };
 
@@ -46,6 +47,7 @@ struct host_task {
 struct proposal {
     uint64_t index, term; /* once in the log */
     size_t bytes;
+    nsec_t proposed;          /* monotonic */
     struct raft_entry *entry; /* until then */
     raft_proposed_cb cb;
     void *ctx;

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "base/metric.h"
 #include "server/keys/kek_sharing.h"
 #include "server/keys/signing.h"
 #include "server/regions/regions.h"
@@ -212,6 +213,21 @@ nsec_t cluster_healthy_since(const struct cluster *c, const struct uuid *id)
     return 0;
 }
 
+struct cluster_health cluster_health(struct server *s)
+{
+    const struct raft_config *c = raft_host_configuration(s->raft);
+    const struct uuid self = raft_host_id(s->raft);
+    struct cluster_health health = {.is_healthy = true};
+    int64_t healthy_voters = 0;
+    for (const struct raft_server *r = c->servers; r < c->servers + c->n; r++) {
+        const bool is_healthy = uuid_eq(&r->id, &self) || cluster_healthy_since(s->cluster, &r->id);
+        health.is_healthy &= is_healthy;
+        healthy_voters += is_healthy && r->voter;
+    }
+    health.failure_tolerance = MAX(healthy_voters - (int64_t)raft_config_voters(c) / 2 - 1, 0);
+    return health;
+}
+
 static void drop_tracks(struct cluster *cl, const struct raft_config *c)
 {
     for (size_t i = cl->n_tracks; i-- > 0;)
@@ -231,6 +247,7 @@ static void watch_health(struct server *s, const struct autopilot_config *c, nse
         if (!t)
             continue;
         t->alive = MAX(t->alive, peers[i].last_contact);
+        metric_time("nomad.raft.leader.lastContact", t->alive);
         bool healthy =
             now - peers[i].last_contact <= c->last_contact_threshold + server_heartbeat(s) &&
             peers[i].match + c->max_trailing_logs >= stats.last_log_index;

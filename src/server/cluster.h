@@ -21,6 +21,13 @@ void cluster_reset(struct server *s);
 /* Leader: when the server became healthy, monotonic; 0: it is not. */
 nsec_t cluster_healthy_since(const struct cluster *c, const struct uuid *id);
 
+struct cluster_health {
+    bool is_healthy;           /* All servers are healthy. */
+    int64_t failure_tolerance; /* So many more voters may fail without a loss of the quorum. */
+};
+/* Only the leader may call this. */
+struct cluster_health cluster_health(struct server *s);
+
 /* The newest version of commands that all of these servers read, this one up to `own`. One that was
  * not heard yet is taken to read `written`, the newest version in the log, which it has to apply.
  */

@@ -22,7 +22,7 @@ server_lib = static_library(
   'alloc_reports.c', 'methods/role_endpoint.c', 'methods/scaling_endpoint.c', 'methods/search_endpoint.c',
   'methods/search_fuzzy.c', 'methods/search_prefix.c', 'methods/service_endpoint.c', 'methods/snapshot_endpoint.c',
   'methods/status_endpoint.c', 'methods/system_endpoint.c', 'methods/node_event_endpoint.c',
-  'metrics.c', 'access/node_claims.c', 'node_limits.c', 'node_path.c', 'access/node_auth.c', 'page.c', 'access/proxy_token.c', 'query.c', 'regions/regions.c', 'regions/replicate.c', 'route.c', 'server.c', 'access/subject.c', 'uv_env.c',
+  'metrics.c', 'blocked_metrics.c', 'access/node_claims.c', 'node_limits.c', 'node_path.c', 'access/node_auth.c', 'page.c', 'access/proxy_token.c', 'query.c', 'regions/regions.c', 'regions/replicate.c', 'route.c', 'server.c', 'access/subject.c', 'uv_env.c',
   'write.c', 'regions/fanout.c', 'regions/region_watch.c', 'methods/job_regions.c',
   'apply/fsm_dependencies.c', 'apply/fsm_wait.c', 'apply/fsm_launch.c', 'controllers/periodic.c', 'methods/launch_endpoint.c',
   'events/event_feed.c', 'events/event_kinds.c', 'methods/event_endpoint.c',

@@ -2,6 +2,7 @@
 /* Figures for /v1/metrics, named as Nomad's. What the loop counts is copied a few times a second;
  * the rest is counted from the state on the caller's thread. */
 #include "diagnosis/diagnosis.h"
+#include "server/blocked_metrics.h"
 #include "server/cluster.h"
 #include "server/metrics.h"
 #include "server/controllers/heartbeat.h"
@@ -16,6 +17,7 @@ struct server_figures {
     struct scheduling_stats scheduling;
     struct raft_host_stats raft;
     struct replication_stats replication[OBJECT_KINDS_MAX];
+    struct cluster_health health; /* It is zero unless this server leads. */
     size_t nodes;
     bool leader, has_leader;
 };
@@ -37,6 +39,8 @@ void server_publish_metrics(struct server *s)
 {
     struct server_figures f = {.nodes = heartbeat_active(s->heartbeat), .leader = s->leader};
     f.has_leader = s->leader || cluster_leader(s);
+    if (s->leader)
+        f.health = cluster_health(s);
     scheduling_stats(s->scheduling, &f.scheduling);
     raft_host_stats(s->raft, &f.raft);
     replication_stats(s->replicator, f.replication);
@@ -99,6 +103,10 @@ static void loop_figures(struct server *s, const struct out *o)
     gauge(o, "nomad.nomad.broker.total_ready", (double)f.scheduling.ready);
     gauge(o, "nomad.nomad.broker.total_waiting", (double)f.scheduling.waiting);
     gauge(o, "nomad.nomad.broker.total_unacked", (double)f.scheduling.outstanding);
+    gauge(o, "nomad.nomad.broker.total_pending", (double)f.scheduling.behind_job);
+    /* This is the name of total_pending before Nomad 1.5. */
+    gauge(o, "nomad.nomad.broker.total_blocked", (double)f.scheduling.behind_job);
+    gauge(o, "nomad.nomad.plan.queue_depth", (double)f.scheduling.plans_queued);
     gauge(o, "nomad.nomad.blocked_evals.total_blocked", (double)f.scheduling.blocked);
     gauge(o, "nomad.nomad.plan.placements", (double)f.scheduling.placements);
     gauge(o, "nomad.nomad.plan.node_rejected", (double)f.scheduling.dropped);
@@ -106,18 +114,39 @@ static void loop_figures(struct server *s, const struct out *o)
     gauge(o, "nomad.raft.is_leader", f.leader);
     gauge(o, "nomad.raft.appliedIndex", (double)f.raft.applied_index);
     gauge(o, "nomad.raft.commitIndex", (double)f.raft.commit_index);
+    gauge(o, "nomad.raft.lastIndex", (double)f.raft.last_log_index);
+    gauge(o, "nomad.raft.peers", (double)f.raft.num_peers + 1);
+    gauge(o, "nomad.state.snapshotIndex", (double)f.raft.applied_index);
+    if (f.leader || !f.has_leader) { /* A follower does not know the health of the others. */
+        gauge(o, "nomad.nomad.autopilot.healthy", f.health.is_healthy);
+        gauge(o, "nomad.nomad.autopilot.failure_tolerance", (double)f.health.failure_tolerance);
+    }
     gauge(o, "nomad.raft.lastSnapshotIndex", (double)f.raft.last_snapshot_index);
     for (size_t i = 0; i < OBJECT_KINDS_MAX; i++)
         if (f.replication[i].kind)
             replication_figures(&f.replication[i], o);
 }
 
-static void group_figures(const struct job_summary *sum, const struct okv *group,
-                          const struct out *o)
+/* Adds the labels of a launched job, whose ID is "PARENT/periodic-ID" or "PARENT/dispatch-ID", and
+ * returns their number. */
+static size_t add_launch_labels(const struct job *j, struct metric_label ret[2])
+{
+    if (!j || isempty(j->parent_id) || !has_prefix(j->id, j->parent_id))
+        return 0;
+    const char *rest = j->id + strlen(j->parent_id), *dash = strchr(rest, '-');
+    ret[0] = (struct metric_label){"parent_id", j->parent_id};
+    ret[1] = (struct metric_label){has_prefix(rest, "/periodic-") ? "periodic_id" : "dispatch_id",
+                                   dash ? dash + 1 : rest};
+    return 2;
+}
+
+static void group_figures(const struct job_summary *sum, const struct job *j,
+                          const struct okv *group, const struct out *o)
 {
     const struct group_summary *g = group->value;
-    const struct metric_label labels[] = {
+    struct metric_label labels[5] = {
         {"job", sum->job_id}, {"namespace", sum->ns}, {"task_group", group->key}};
+    const size_t n_labels = 3 + add_launch_labels(j, &labels[3]);
     const struct figure all[] = {
         {"nomad.nomad.job_summary.queued", g->queued},
         {"nomad.nomad.job_summary.starting", g->starting},
@@ -125,8 +154,9 @@ static void group_figures(const struct job_summary *sum, const struct okv *group
         {"nomad.nomad.job_summary.failed", g->failed},
         {"nomad.nomad.job_summary.complete", g->complete},
         {"nomad.nomad.job_summary.lost", g->lost},
+        {"nomad.nomad.job_summary.unknown", g->unknown},
     };
-    labelled(o, all, ARRAY_LEN(all), labels, ARRAY_LEN(labels));
+    labelled(o, all, ARRAY_LEN(all), labels, n_labels);
 }
 
 /* From the registration on, so that a job that never succeeds is noticed. */
@@ -166,7 +196,7 @@ static void job_figures(const struct snap *snap, bool children, const struct out
         if (of && job_is_template(of) && !of->stop)
             run_figures(sum, o);
         for (size_t i = 0; i < sum->summary.n && (children || !of || isempty(of->parent_id)); i++)
-            group_figures(sum, &sum->summary.items[i], o);
+            group_figures(sum, of, &sum->summary.items[i], o);
     }
 }
 
@@ -187,13 +217,39 @@ static void health_figures(const struct snap *snap, nsec_t now, const struct out
     }
 }
 
+static void node_health_figures(const struct snap *snap, nsec_t now, const struct out *o)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct diagnoser *d = a ? diagnoser_new(a, &(struct diagnosis_input){snap, now}) : NULL;
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_NODES);
+    for (const struct node *n; d && (n = state_next(&it));) {
+        const struct diagnosis *result = diagnose_node(d, n);
+        if (!result)
+            return;
+        const struct metric_label labels[] = {{"node", n->name},
+                                              {"node_id", result->id},
+                                              {"datacenter", n->datacenter},
+                                              {"node_pool", n->node_pool},
+                                              {"cause", result->kind}};
+        labelled(o, &(struct figure){"nomad.nomad.node_health", result->health}, 1, labels, 4);
+        if (diagnosis_needs_attention(result->health))
+            labelled(o, &(struct figure){"nomad.nomad.node_problem", 1}, 1, labels, 5);
+    }
+}
+
 void server_metrics(struct server *s, bool children, metric_cb cb, void *ctx)
 {
     struct out o = {cb, ctx};
     cleanup_snap struct snap *snap = state_pin(s->state);
     loop_figures(s, &o);
     job_figures(snap, children, &o);
-    if (published_figures(s).has_leader) /* Otherwise the state may be out of date. */
+    const struct server_figures f = published_figures(s);
+    if (f.has_leader) { /* Otherwise the state may be out of date. */
         health_figures(snap, s->env->now(s->env), &o);
+        node_health_figures(snap, s->env->now(s->env), &o);
+    }
+    if (f.leader)
+        blocked_metrics(snap, cb, ctx);
     snapshot_schedule_metrics(s->snapshots, cb, ctx);
 }

@@ -45,6 +45,12 @@ def test_a_server_without_its_disk_is_a_new_one(servers):
     one.run_job(job("kept"), "kept")
     old = members(one)["h3"][0]
     three.kill()
+
+    def metrics():
+        return "".join(server.get("/v1/metrics?format=prometheus") for server in (one, two))
+
+    alarms = ("autopilot_healthy 0\n", "autopilot_failure_tolerance 0\n", "raft_leader_lastContact")
+    wait_until(lambda: all(alarm in metrics() for alarm in alarms), what="metrics of the failure")
     three.host.run("rm", "-rf", three.data_dir)
     three.start()
     wait_until(lambda: members(one).get("h3", (old,))[0] != old, 60, "a new server in h3's place")

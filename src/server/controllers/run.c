@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/log.h"
+#include "base/metric.h"
 #include "model/resize.h"
 #include "sched/csi_claims.h"
 #include "sched/resources.h"
@@ -239,7 +240,9 @@ static void run_place(void *ctx)
     if ((r->code = forget_ended(r)) < 0 || (r->code = forget_released_memory(r)) < 0)
         return;
     ledger_set_snapshot(r->lead->ledger, r->placer_snap);
+    const nsec_t start = now_mono();
     r->code = placer_place(r->lead->placer, r->arena, &r->in, &r->err, &r->placed);
+    metric_time("nomad.nomad.plan.evaluate", start);
     ledger_set_snapshot(r->lead->ledger, NULL);
 }
 
@@ -389,10 +392,20 @@ static void give_up(struct eval_run *r, const char *why, bool again)
 static void go_on(struct eval_run *r);
 static void restart(struct eval_run *r);
 
+static void measure_run(const struct eval_run *r)
+{
+    char name[64];
+    stpcpy(stpcpy(name, "nomad.nomad.worker.invoke_scheduler."),
+           enum_text(&job_type_texts, r->eval->type));
+    metric_time(name, r->started);
+}
+
 static void plan_applied(void *ctx, int code, const struct fsm_result *res)
 {
     struct eval_run *r = ctx;
     struct scheduling *s = r->s;
+    s->stats.plans_queued--;
+    metric_time("nomad.nomad.plan.submit", r->plan_started);
     if (code < 0) {
         release_claims(r, NULL);
         finished(r, true);
@@ -415,6 +428,7 @@ static void plan_applied(void *ctx, int code, const struct fsm_result *res)
         go_on(r);
     } else {
         s->stats.evals_done++;
+        measure_run(r);
         finished(r, false);
     }
 }
@@ -422,12 +436,15 @@ static void plan_applied(void *ctx, int code, const struct fsm_result *res)
 static void propose_plan(struct eval_run *r)
 {
     struct buf b = {0};
+    r->plan_started = now_mono();
+    r->s->stats.plans_queued++;
     int q = run_command(r, &b);
     if (q == 0)
         q = r->s->env->propose(r->s->env, b.p, b.n, plan_applied, r);
     buf_free(&b);
     if (q == 0)
         return;
+    r->s->stats.plans_queued--;
     release_claims(r, NULL);
     if (q == -EBADMSG) /* nor would it be better the next time */
         give_up(r, "the plan cannot be written to the log", false);
@@ -533,6 +550,7 @@ void run_start(struct scheduling *s, const struct uuid *eval_id, int attempt)
     r->lead_serial = s->lead->serial;
     r->eval_id = *eval_id;
     r->attempt = attempt;
+    r->started = now_mono();
     r->snap = state_pin(s->st);
     r->eval = state_get_eval(r->snap, eval_id);
     r->now = s->env->now(s->env);

@@ -482,4 +482,5 @@ void scheduling_stats(struct scheduling *s, struct scheduling_stats *ret)
     ret->ready = b.ready;
     ret->waiting = b.waiting;
     ret->outstanding = b.outstanding;
+    ret->behind_job = b.behind_job;
 }

@@ -38,6 +38,7 @@ void scheduling_dry_run_work(struct scheduling *s, struct arena *a, int (*work)(
 
 struct scheduling_stats {
     uint64_t evals_done, evals_failed, placements, dropped, no_room;
-    size_t blocked, ready, waiting, outstanding;
+    size_t blocked, ready, waiting, outstanding, behind_job;
+    size_t plans_queued; /* So many plans wait to be committed and applied. */
 };
 void scheduling_stats(struct scheduling *s, struct scheduling_stats *ret);

@@ -196,7 +196,6 @@ static void handle_health(void *impl, struct rpc_call *call)
     struct server *s = impl;
     const struct raft_config *c = raft_host_configuration(s->raft);
     struct servers_health_reply *reply = rpc_reply(call);
-    int64_t healthy = 0;
     int r = reply ? 0 : -ENOMEM;
     for (size_t i = 0; r == 0 && i < c->n; i++)
         r = add_health(s, call, &c->servers[i], s->env->mono(s->env));
@@ -204,12 +203,9 @@ static void handle_health(void *impl, struct rpc_call *call)
         rpc_fail(call, 503, "out of memory");
         return;
     }
-    reply->healthy = true;
-    OBJS_FOR (const struct server_health, h, reply->servers) {
-        healthy += h->healthy && h->voter;
-        reply->healthy &= h->healthy;
-    }
-    reply->failure_tolerance = MAX(healthy - (int64_t)raft_config_voters(c) / 2 - 1, 0);
+    const struct cluster_health health = cluster_health(s);
+    reply->healthy = health.is_healthy;
+    reply->failure_tolerance = health.failure_tolerance;
     rpc_finish(call);
 }
 
