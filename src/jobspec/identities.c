@@ -6,6 +6,7 @@
 
 #include "base/signals.h"
 #include "jobspec/validate.h"
+#include "model/json.h"
 
 enum { NAME_MAX_LEN = 128 };
 
@@ -45,9 +46,29 @@ static int canonical_identity(struct arena *a, struct identity *i)
     return signal ? 0 : -ENOMEM;
 }
 
+/* A JSON job can put a named identity into the place of the default one. Nomad then writes its
+ * token where the default token goes. */
+static int move_named_identity(struct arena *a, struct task *t)
+{
+    struct identity *named = t->identity;
+    if (!named || isempty(named->name) || is_default(named))
+        return 0;
+    if (named->file && isempty(named->filepath))
+        named->filepath = "secrets/nomad_token";
+    t->identity = NULL;
+    if (named->env) {
+        if (!(t->identity = model_new(&identity_schema, a)))
+            return -ENOMEM;
+        t->identity->env = true;
+    }
+    return objs_add(a, &t->identities, named);
+}
+
 int canonical_identities(struct arena *a, struct task *t)
 {
     int r = task_settle_identity(a, t);
+    if (r == 0)
+        r = move_named_identity(a, t);
     if (r == 0 && t->identity)
         r = canonical_identity(a, t->identity);
     OBJS_FOR (struct identity, i, t->identities)
@@ -128,9 +149,42 @@ static void warn_identity(struct findings *f, const struct task *t, const struct
              i->name, nonull(t->name));
 }
 
+static bool names_task_api(const char *text)
+{
+    return text && (strstr(text, "api.sock") || strstr(text, "NOMAD_UNIX_ADDR"));
+}
+
+static bool mentions_task_api(const struct task *t)
+{
+    cleanup_buf struct buf config = {0};
+    val_to_json(t->config, &config, 0);
+    bool found = !config.failed && names_task_api(config.p);
+    for (size_t i = 0; i < t->env.n; i++)
+        found |= names_task_api(t->env.items[i].value);
+    OBJS_FOR (const struct template, x, t->templates)
+        found |= names_task_api(x->data);
+    OBJS_FOR (const struct action, x, t->actions)
+        for (size_t i = 0; i < x->args.n; i++)
+            found |= names_task_api(x->args.items[i]);
+    return found;
+}
+
+static void warn_missing_task_api(struct findings *f, const struct task *t)
+{
+    bool has_socket = t->identity && (t->identity->env || t->identity->file);
+    OBJS_FOR (const struct identity, i, t->identities)
+        has_socket |= i->env || i->file;
+    if (!has_socket && mentions_task_api(t))
+        find(f,
+             "task \"%s\" mentions api.sock or NOMAD_UNIX_ADDR, but gets the Task API socket only "
+             "with an identity block that sets env or file",
+             nonull(t->name));
+}
+
 void warn_identities(struct findings *f, const struct task *t)
 {
     cleanup_map struct map seen = {0};
+    warn_missing_task_api(f, t);
     if (t->identity)
         warn_identity(f, t, t->identity);
     for (size_t k = 0; k < t->identities.n; k++) {

@@ -157,8 +157,27 @@ static void warn_task(struct findings *f, const struct task *t)
              nonull(t->name));
 }
 
+/* Nomad refuses both cases, but earlier releases have accepted such jobs. */
+static void warn_disconnect(struct findings *f, const struct task_group *g)
+{
+    static const char *choices[] = {"best_score", "longest_running", "keep_original",
+                                    "keep_replacement"};
+    const struct disconnect_strategy *d = g->disconnect;
+    if (d && !isempty(d->reconcile) &&
+        !strs_has(&(struct strs){choices, ARRAY_LEN(choices)}, d->reconcile))
+        find(f,
+             "reconcile \"%.64s\" is unknown and acts as best_score: the other values are "
+             "longest_running, keep_original and keep_replacement",
+             d->reconcile);
+    if (d ? d->lost_after > 0 && d->stop_on_client_after > 0
+          : g->max_client_disconnect > 0 && g->stop_after_client_disconnect > 0)
+        find(f, "with lost_after, the replacement does not wait for stop_on_client_after, so both "
+                "instances may run at once; Nomad refuses this combination");
+}
+
 static void warn_group(struct findings *f, const struct job *j, const struct task_group *g)
 {
+    warn_disconnect(f, g);
     warn_services(f, g, NULL);
     warn_ignored_fields(f, j, g);
     warn_csi_volumes(f, j, g);

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "jobspec/jobspec.h"
+#include "jobspec/round_trip.h"
 #include "model/device.h"
 #include "model/diff.h"
 #include "model/job_wait.h"
@@ -194,12 +195,13 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
         (s->o->check_job && s->o->check_job(a, j, ret_errors, ret_warnings) < 0))
         return -ENOMEM;
     cleanup_snap struct snap *snap = state_pin(s->state);
-    if (fsm_check_leader_rules(snap, a, j, ret_errors) < 0 || check_cost(a, j, ret_errors) < 0 ||
+    const struct job *stored = ret_errors->n ? NULL : state_get_job(snap, j->ns, j->id);
+    if ((stored && job_adopt_spelling(a, j, stored) < 0) ||
+        fsm_check_leader_rules(snap, a, j, ret_errors) < 0 || check_cost(a, j, ret_errors) < 0 ||
         check_canaries(a, j, max, ret_errors) < 0 ||
         warn_unused_update(snap, a, j, ret_warnings) < 0 ||
         (!ret_errors->n && volume_warn_of_unsticky_writers(snap, a, j, ret_warnings) < 0) ||
-        (!ret_errors->n && csi_warn_of_stranded_claims(snap, a, state_get_job(snap, j->ns, j->id),
-                                                       j, ret_warnings) < 0))
+        (!ret_errors->n && csi_warn_of_stranded_claims(snap, a, stored, j, ret_warnings) < 0))
         return -ENOMEM;
     if (j->update && !(j->update = job_update_summary(a, j)))
         return -ENOMEM;

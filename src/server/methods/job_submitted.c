@@ -3,6 +3,7 @@
 
 #include "base/hash.h"
 #include "jobspec/jobspec.h"
+#include "jobspec/round_trip.h"
 #include "model/csi.h"
 #include "model/multiregion.h"
 #include "rpc/messages_job.h"
@@ -19,6 +20,20 @@ static void detach_if_changed(struct job *j, const struct job *stored)
         return;
     j->parent_id = j->idempotency_token = NULL;
     j->dispatched = false;
+}
+
+/* Nomad's `job start` means the stored job, with all its settings. Returns false when memory is
+ * short. */
+static bool restore_extensions(struct arena *a, struct job **j, const struct job *stored)
+{
+    const int r = job_is_lossy_start(a, *j, stored);
+    if (r <= 0)
+        return r == 0;
+    if (!(*j = model_copy(&job_schema, a, stored)))
+        return false;
+    model_reset_fields(&job_schema, *j, FF_SERVER | FF_RELAYED);
+    (*j)->stop = false;
+    return true;
 }
 
 struct job *job_copy_submitted(struct server *s, struct rpc_call *call)
@@ -41,6 +56,10 @@ struct job *job_copy_submitted(struct server *s, struct rpc_call *call)
     const struct job *stored = state_get_job(snap, j->ns, nonull(j->id));
     job_fill_blanks(j, stored);
     model_keep_echoes(&job_schema, j, stored);
+    if (stored && !restore_extensions(call->arena, &j, stored)) {
+        rpc_fail(call, 503, "out of memory");
+        return NULL;
+    }
     if (is_copy) /* Without an index, it would replace the jobs of the other regions. */
         j->create_index = stored ? stored->create_index : 1;
     if (stored && (!isempty(j->parent_id) || j->dispatched))

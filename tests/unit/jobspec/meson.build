@@ -5,6 +5,7 @@ suites = {
   'test_follow.c': 'jobspec-follow',
   'test_json.c': 'jobspec-json',
   'test_limits.c': 'jobspec-limits',
+  'test_round_trip.c': 'jobspec-round-trip',
   'test_validate.c': 'jobspec-validate',
 }
 program = executable('test-jobspec', suites.keys(), 'jobs.c', dependencies: [jobspec, test_suites])

@@ -437,6 +437,17 @@ static void what_is_accepted_but_not_acted_upon_is_warned_of(void **state)
         {"", "", ID("a", "ttl = \"1h\"\n env = true"), "does not see a renewed environment"},
         {"", "", ID("a", "") ID("a", ""), "several identities \"a\": the last one counts"},
         {"", "", "action \"a\" {}", "of task \"main\" cannot be run: it has no command"},
+        {"", "", "config {\n args = [\"unix:///secrets/api.sock\"]\n}",
+         "gets the Task API socket only"},
+        {"", "", "identity {}\n env {\n A = \"${NOMAD_UNIX_ADDR}\"\n}",
+         "gets the Task API socket only"},
+        {"", "", "template {\n data = \"api.sock\"\n destination = \"local/x\"\n}",
+         "gets the Task API socket only"},
+        {"", "disconnect {\n reconcile = \"newest\"\n}", "", "reconcile \"newest\" is unknown"},
+        {"", "disconnect {\n lost_after = \"1h\"\n stop_on_client_after = \"1m\"\n}", "",
+         "does not wait for stop_on_client_after"},
+        {"", "max_client_disconnect = \"1h\"\n stop_after_client_disconnect = \"1m\"", "",
+         "does not wait for stop_on_client_after"},
     };
     for (size_t i = 0; i < ARRAY_LEN(warned); i++) {
         cleanup_arena struct arena *a = arena_new(0);
@@ -461,9 +472,21 @@ static void lists_of_findings_print_as_nomad_prints_them(void **state)
     assert_string_equal(job_warnings_text(a, &two), "2 warnings:\n\n* first\n* second\n");
 }
 
+static void a_task_with_the_socket_and_a_known_reconcile_get_no_warning(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct strs found;
+    const struct job *j =
+        group_with(a, "", "disconnect {\n lost_after = \"1h\"\n reconcile = \"keep_original\"\n}",
+                   "identity {\n env = true\n}\n env {\n A = \"api.sock\"\n}");
+    assert_int_equal(job_warnings(a, j, &found), 0);
+    assert_int_equal(found.n, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_task_with_the_socket_and_a_known_reconcile_get_no_warning),
         cmocka_unit_test(every_rule_finds_its_violation_and_says_where),
         cmocka_unit_test(the_text_of_a_template_is_read_before_anything_is_stopped),
         cmocka_unit_test(no_number_is_taken_that_means_nothing),
