@@ -70,7 +70,7 @@ int tz_parse(struct arena *a, struct str file, const struct tz **ret)
     return 0;
 }
 
-static int load_file(struct arena *a, const char *path, const struct tz **ret)
+static int read_file(struct arena *a, const char *path, struct str *ret)
 {
     cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
     struct stat st;
@@ -82,7 +82,18 @@ static int load_file(struct arena *a, const char *path, const struct tz **ret)
     if (!p)
         return -ENOMEM;
     ssize_t n = read(fd, p, (size_t)st.st_size);
-    return n < 0 ? -errno : tz_parse(a, str_n(p, (size_t)n), ret);
+    if (n < 0)
+        return -errno;
+    *ret = str_n(p, (size_t)n);
+    return 0;
+}
+
+int tz_read(struct arena *a, const char *name, struct str *ret)
+{
+    if (*name == '/' || strstr(name, ".."))
+        return -ENOENT;
+    const char *path = arena_printf(a, "/usr/share/zoneinfo/%s", name);
+    return path ? read_file(a, path, ret) : -ENOMEM;
 }
 
 int tz_load(struct arena *a, const char *name, const struct tz **ret)
@@ -93,10 +104,9 @@ int tz_load(struct arena *a, const char *name, const struct tz **ret)
         *ret = &utc;
         return 0;
     }
-    if (*name == '/' || strstr(name, ".."))
-        return -ENOENT;
-    const char *path = local ? own : arena_printf(a, "/usr/share/zoneinfo/%s", name);
-    return path ? load_file(a, path, ret) : -ENOMEM;
+    struct str file = {0};
+    const int r = local ? read_file(a, own, &file) : tz_read(a, name, &file);
+    return r < 0 ? r : tz_parse(a, file, ret);
 }
 
 static int64_t transition_at(const struct tz *z, size_t i)

@@ -19,6 +19,8 @@ struct tz_span {
  * zone. Returns 0, -ENOENT for an unknown zone, -EBADMSG for a corrupt file, or another negative
  * errno. */
 int tz_load(struct arena *a, const char *name, const struct tz **ret);
+/* Reads the zoneinfo file of a named zone for tz_parse(). It fails like tz_load(). */
+int tz_read(struct arena *a, const char *name, struct str *ret);
 /* Parses the content of a zoneinfo file, which must outlive the zone. Returns 0, -EBADMSG or
  * -ENOMEM. */
 int tz_parse(struct arena *a, struct str file, const struct tz **ret);

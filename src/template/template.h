@@ -25,6 +25,7 @@
  *   secrets PATH                  a sorted list of names
  *   pkiCert PATH [K=V …]          Cert, Key, CA, CAChain
  *   file PATH                     the file's content
+ *   timezone NAME                 the zone's zoneinfo file in base64
  *   sockaddr                      the addresses of template/address_template.h */
 #pragma once
 #include "base/clock.h"

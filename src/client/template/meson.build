@@ -25,6 +25,7 @@ client_sources += files(
   'source_nomad.c',
   'source_plugin.c',
   'source_sockaddr.c',
+  'source_timezone.c',
   'source_vault.c',
   'sources.c',
   'spawn.c',

@@ -70,7 +70,14 @@ struct template_source {
 /* All sources, NULL-terminated. */
 extern const struct template_source *const template_sources[];
 extern const struct template_source template_source_nomad, template_source_consul,
-    template_source_vault, template_source_plugin, template_source_sockaddr, template_source_env;
+    template_source_vault, template_source_plugin, template_source_sockaddr, template_source_env,
+    template_source_timezone;
+
+/* The `scope` function for a source whose values are the same for all tasks of the node. */
+static inline void template_scope_of_node(const struct template_reader *reader unused_arg,
+                                          const char *key unused_arg, struct buf *b unused_arg)
+{
+}
 
 /* The `scope` function for a source whose values are never shared between tasks. */
 static inline void template_scope_of_task(const struct template_reader *reader,

@@ -25,11 +25,6 @@ static void read_addresses(void *user)
         template_watch_publish(w, buf_str(&json));
 }
 
-static void write_no_scope(const struct template_reader *reader unused_arg,
-                           const char *key unused_arg, struct buf *b unused_arg)
-{
-}
-
 static int begin_polling(struct template_watch *w, struct err *err unused_arg)
 {
     w->state = env_timer_new(w->context->env, w);
@@ -45,5 +40,7 @@ static void end_polling(struct template_watch *w)
 }
 
 static const char *const functions[] = {"sockaddr", NULL};
-const struct template_source template_source_sockaddr = {
-    .functions = functions, .scope = write_no_scope, .begin = begin_polling, .end = end_polling};
+const struct template_source template_source_sockaddr = {.functions = functions,
+                                                         .scope = template_scope_of_node,
+                                                         .begin = begin_polling,
+                                                         .end = end_polling};

@@ -4,6 +4,7 @@
 
 #include "template/format.h"
 #include "template/function.h"
+#include "template/run.h"
 
 static int fn_not(const struct call *c, struct any *ret)
 {
@@ -11,10 +12,20 @@ static int fn_not(const struct call *c, struct any *ret)
     return 0;
 }
 
+/* The data of `-t` are JSON, in which an empty list or map is null. */
+static bool is_empty_collection(const struct call *c, struct any v)
+{
+    return !c->run->inputs && v.type == &any_type_pointer && any_kind(v) == ANY_NIL;
+}
+
 static int fn_len(const struct call *c, struct any *ret)
 {
     struct any v = c->args[0];
     enum any_kind kind = any_kind(v);
+    if (is_empty_collection(c, v)) {
+        *ret = any_int(0);
+        return 0;
+    }
     if (kind == ANY_NIL)
         return call_fail(c, v.type ? "len of nil pointer"
                                    : "reflect: call of reflect.Value.Type on zero Value");
@@ -61,7 +72,10 @@ static int index_value(const struct call *c, struct any v, struct any at, struct
     size_t n = any_len(v), i;
     switch (any_kind(v)) {
     case ANY_NIL:
-        return call_fail(c, "index of nil pointer");
+        if (!is_empty_collection(c, v) || !any_is_text(at))
+            return call_fail(c, "index of nil pointer");
+        *ret = any_strz("");
+        return 0;
     case ANY_MAP:
         return index_map(c, v, at, ret);
     case ANY_STRING:

@@ -35,7 +35,7 @@ static int in_zone(const struct call *c, struct str zone, struct any_time *t)
         return -ENOMEM;
     t->offset = 0;
     t->zone = "UTC";
-    int r = *name && !streq(name, "UTC") ? zone_at(c->arena, name, t) : 0;
+    int r = *name && !streq(name, "UTC") ? zone_at(c, name, t) : 0;
     return r < 0 && r != -ENOENT
                ? call_fail(c, "time zone \"%s\" is not known here: %s", name, strerror(-r))
                : 0;

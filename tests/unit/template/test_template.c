@@ -33,6 +33,7 @@ static const struct {
     {"plain", "plain"},
     {"{{.ID}} {{.Count}} {{.Load}} {{.Stop}} {{.None}}", "8b2f-7 3 0.5 false <nil>"},
     {"{{.Nothing}}", "<no value>"},
+    {"{{len .None}} [{{index .None \"key\"}}]", "0 []"},
     {"{{range .Groups}}{{.Name}}={{.Count}}{{\"\\n\"}}{{end}}", "front=2\nback=0\n"},
     {"{{range $i, $g := .Groups}}{{$i}}{{$g.Name}}{{$.Count}} {{end}}", "0front3 1back3 "},
     {"{{range $k, $v := .Meta}}{{$k}}:{{$v}};{{end}}", "k.1:v;z:w;"},
