@@ -31,6 +31,14 @@ job "%(name)s" {
       mode = "bridge"
       port "http" { to = 8080 }
     }
+    # Nomad's servers add these constraints to every group with a bridge.
+    dynamic "constraint" {
+      for_each = ["bridge", "firewall", "host-local", "loopback", "portmap"]
+      content {
+        attribute = "$${attr.plugins.cni.version.${constraint.value}}"
+        semver    = ">= 0.4.0"
+      }
+    }
     task "t" {
       driver = "%(driver)s"
       config {

@@ -114,9 +114,18 @@ static int add_mode(struct arena *a, struct node *n, const char *mode, const cha
 
 static int add_bridge(const struct client *c, struct arena *a, struct node *n)
 {
+    /* Nomad's servers constrain every group with a bridge to nodes that have these plugins. The
+     * helper does their work, so the version only serves to satisfy the constraints. */
+    static const char *const plugins[] = {
+        "plugins.cni.version.bridge",     "plugins.cni.version.firewall",
+        "plugins.cni.version.host-local", "plugins.cni.version.loopback",
+        "plugins.cni.version.portmap",
+    };
     if (!c->facts.supports_bridge)
         return 0;
     int r = add_mode(a, n, "bridge", c->env.config.bridge.name);
+    for (size_t i = 0; r >= 0 && i < ARRAY_LEN(plugins); i++)
+        r = smap_set(a, &n->attributes, plugins[i], "v1.0.0");
     return r < 0 ? r : smap_set(a, &n->attributes, "nomad.bridge.hairpin_mode", "true");
 }
 

@@ -27,6 +27,8 @@ struct alloc_registrations {
     struct list all;
 };
 
+#define DELETE_METHOD "ServiceRegistration.DeleteByID"
+
 /* One request, and the registrations that it is about. It lives in the call's arena. */
 struct batch {
     struct registry *registry;
@@ -85,10 +87,18 @@ static void schedule_resync(struct registry *r)
     env_timer_start(r->resync_timer, resend_all, CLIENT_RESYNC_MS);
 }
 
+/* With ACLs, Nomad's servers deny a node the deletion of a registration that does not exist. */
+static bool is_already_deleted(const struct rpc_call *call)
+{
+    return strstr(call->err.text, "service registration not found") ||
+           (streq(call->method->name, DELETE_METHOD) &&
+            has_suffix(call->err.text, "Permission denied"));
+}
+
 static void response_cb(struct client *c unused_arg, struct rpc_call *call, void *user)
 {
     const struct batch *b = user;
-    const bool is_done = !call->code || strstr(call->err.text, "service registration not found");
+    const bool is_done = !call->code || is_already_deleted(call);
     const struct registration *first = b->members.items[0];
     b->registry->calls--;
     if (!is_done && !streq(first->item.error, call->err.text))
@@ -128,7 +138,7 @@ static struct batch *batch_new(struct registration *g, const char *method)
 
 static int add_deletion(struct registration *g)
 {
-    struct batch *b = batch_new(g, "ServiceRegistration.DeleteByID");
+    struct batch *b = batch_new(g, DELETE_METHOD);
     const char *id = b ? arena_strdup(b->call->arena, g->id) : NULL;
     if (!id)
         return -ENOMEM;

@@ -67,7 +67,7 @@ static void respond(int code)
     if (code == 0)
         w.registered = streq(r.call->method->name, "ServiceRegistration.Upsert");
     r.call->code = code;
-    err_set(&r.call->err, 0, "%s", code ? "no" : "");
+    err_set(&r.call->err, 0, "%s", code == 403 ? "rpc error: Permission denied" : code ? "no" : "");
     r.cb(NULL, r.call, r.user);
     rpc_call_free(r.call);
 }
@@ -283,10 +283,27 @@ static void an_update_during_a_registration_is_sent_afterwards(void **state)
     respond(0);
 }
 
+static void a_denied_deletion_is_done_but_a_denied_registration_is_not(void **state)
+{
+    set_task_running(true);
+    wait_for_request();
+    respond(403);
+    run_for(MINUTE_MS);
+    assert_true(w.registered);
+    set_task_running(false);
+    wait_for_request();
+    respond(403);
+    w.requests = 0;
+    run_for(MINUTE_MS);
+    assert_int_equal(w.requests, 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_denied_deletion_is_done_but_a_denied_registration_is_not,
+                                        set_up, tear_down),
         TEST(a_late_deletion_by_the_previous_agent_process_is_repaired),
         TEST(a_deletion_that_timed_out_and_arrives_late_is_repaired),
         TEST(a_registration_that_timed_out_and_arrives_late_is_repaired),
