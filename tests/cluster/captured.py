@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Records an agent's responses to captured_requests.py: status, headers, fields and their types.
 
-To regenerate the reference, start a fresh Nomad agent with raw_exec enabled and run:
+To regenerate a reference, start a fresh Nomad agent with raw_exec, ACLs and an `event_buffer_size`
+of 1000, and run:
 
-    python3 tests/cluster/captured.py http://127.0.0.1:4646 >tests/cluster/captured.json
+    python3 tests/cluster/captured.py http://127.0.0.1:4646 >tests/cluster/captured-VERSION.json
 """
 
 import json
@@ -11,19 +12,20 @@ import re
 import sys
 import urllib.error
 import urllib.request
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any
 
-from captured_requests import REQUESTS, Ask
+from captured_requests import EVENTS, LAST_EVENT_KEY, REQUESTS, Ask
 from cluster import wait_until
-from shapes import missing, packed, shape, unpacked
+from shapes import missing, needless_nulls, packed, shape, unpacked
 
 Answer = tuple[int, Mapping[str, str], Any]
-Send = Callable[[str, str, Any], Answer]
+Send = Callable[[str, str, Any, str], Answer]
 Fact = dict[str, Any]
 
 # Longer texts are meant for people; no program matches them.
 SENTENCE = 90
+HEADERS = ("x-nomad-", "access-control-")
 
 
 def value_at(answer: Answer, path: str) -> Any:
@@ -59,6 +61,8 @@ def normalize(value: Any, kept: dict[str, Any]) -> Any:
 def substitute(template: Any, kept: dict[str, Any]) -> Any:
     if isinstance(template, dict):
         return {key: substitute(item, kept) for key, item in template.items()}
+    if isinstance(template, list):
+        return [substitute(item, kept) for item in template]
     if isinstance(template, str):
         return re.sub(r"\{(\w+)\}", lambda m: str(kept.get(m[1], m[0])), template)
     return template
@@ -69,6 +73,8 @@ def differences(theirs: Fact, ours: Fact) -> Iterator[str]:
     for name, value in theirs.items():
         if name == "shape":
             found = list(missing(value, ours.get(name, "no JSON")))
+            if theirs["ask"] == f"GET {EVENTS}":
+                found += needless_nulls(value, ours[name])
         elif name == "values":
             pairs = [(path, ours[name][path], wanted) for path, wanted in value.items()]
             found = [f" {path}: {a!r}, not {b!r}" for path, a, b in pairs if a != b]
@@ -82,7 +88,7 @@ def send_request(send: Send, step: Ask, kept: dict[str, Any]) -> Answer:
     path, body = substitute(step.path, kept), substitute(step.body, kept)
 
     def try_request() -> Answer | None:
-        answer = send(step.method, path, body)
+        answer = send(step.method, path, body, kept.get("secret", ""))
         done = all(value_or_missing(answer, where) == value for where, value in step.until.items())
         return answer if done else None
 
@@ -93,7 +99,7 @@ def fact(step: Ask, answer: Answer, kept: dict[str, Any]) -> Fact:
     status, headers, body = answer
     found: Fact = {"ask": f"{step.method} {step.path}", "status": status}
     names = [name.lower() for name in headers]
-    found["headers"] = sorted(name for name in names if name.startswith("x-nomad-"))
+    found["headers"] = sorted(name for name in names if name.startswith(HEADERS))
     found["type"] = headers.get("Content-Type", "").split(";")[0]
     if isinstance(body, str):
         if len(body) < SENTENCE and "\n" not in body.strip() and step.skip != "text":
@@ -116,16 +122,37 @@ def play(send: Send) -> Iterator[Fact]:
         yield fact(step, answer, kept)
 
 
+def events_by_kind(lines: Iterable[bytes]) -> dict[str, list[Any]]:
+    """Reads the event stream up to the last request's event. Groups the events by their topic,
+    their type and, for evaluations, their status."""
+    found: dict[str, list[Any]] = {}
+    for line in lines:
+        for event in json.loads(line).get("Events", []):
+            status = event["Payload"].get("Evaluation", {}).get("Status")
+            kind = "/".join(filter(None, (event["Topic"], event["Type"], status)))
+            found.setdefault(kind, []).append(event)
+            if event["Key"] == LAST_EVENT_KEY:
+                return found
+    raise EOFError("the event stream has ended")
+
+
 def sender(address: str) -> Send:
-    def send(method: str, path: str, body: Any) -> Answer:
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+    def send(method: str, path: str, body: Any, token: str) -> Answer:
         data = None if body is None else json.dumps(body).encode()
-        request = urllib.request.Request(address + path, data, method=method)
+        headers = {"X-Nomad-Token": token, "Origin": address}
+        request = urllib.request.Request(address + path, data, headers, method=method)
         try:
-            answer = urllib.request.urlopen(request, timeout=60)
+            answer = opener.open(request, timeout=60)
         except urllib.error.HTTPError as error:
             answer = error
         with answer:
+            if path == EVENTS:
+                return answer.status, {}, events_by_kind(answer)
             text = answer.read()
+        if "/fs/logs/" in path and "plain" not in path:  # Only the first frame is compared.
+            return answer.status, {}, json.JSONDecoder().raw_decode(text.decode())[0]
         if "json" in answer.headers.get("Content-Type", ""):
             return answer.status, answer.headers, json.loads(text) if text else None
         return answer.status, answer.headers, text.decode()

@@ -317,4 +317,114 @@ END = [
     Ask("GET", "/v1/job/web"),
 ]
 
-REQUESTS = TERRAFORM + SCRIPTS + PYTHON_NOMAD + END
+# All later requests carry the token that is saved as "secret".
+BOOTSTRAP = [
+    Ask("POST", "/v1/acl/bootstrap", keep={"secret": "SecretID"}),
+    Ask("GET", "/v1/nodes", until={"0.Status": "ready"}),
+]
+
+TOKEN = {"Name": "ci", "Type": "client", "Policies": ["read"], "Global": False}
+ANSIBLE = [
+    Ask("POST", "/v1/acl/policy/read", {"Name": "read", "Rules": 'node { policy = "read" }'}),
+    Ask("GET", "/v1/acl/policy/read"),
+    Ask("GET", "/v1/acl/policies"),
+    Ask("POST", "/v1/acl/policy/empty", {"Name": "empty", "Rules": ""}),
+    Ask("POST", "/v1/acl/token", TOKEN, ("ExpirationTTL",), {"accessor": "AccessorID"}),
+    Ask("GET", "/v1/acl/token/{accessor}", values=("ExpirationTTL", "ExpirationTime")),
+    Ask("POST", "/v1/acl/token/{accessor}", TOKEN | {"AccessorID": "{accessor}", "Name": "cd"}),
+    Ask("GET", "/v1/acl/tokens"),
+    Ask("GET", "/v1/acl/token/self"),
+    Ask("POST", "/v1/acl/token", TOKEN | {"ExpirationTTL": "1h"}, ("ExpirationTTL",)),
+    Ask("DELETE", "/v1/acl/token/{accessor}"),
+    Ask("POST", "/v1/acl/role", {"Name": "r", "Policies": [{"Name": "read"}]}, keep={"role": "ID"}),
+    Ask("GET", "/v1/acl/role/{role}"),
+    Ask("GET", "/v1/acl/roles"),
+    Ask("POST", "/v1/acl/token/onetime"),
+    Ask("PUT", "/v1/var/app", {"Items": {"a": "b"}}),
+    Ask("GET", "/v1/var/app"),
+    Ask("GET", "/v1/vars"),
+    Ask("PUT", "/v1/operator/keyring/rotate", values=("Key.CreateIndex",)),
+    Ask("GET", "/v1/operator/keyring/keys"),
+]
+
+
+def service_job(name: str, script: str, **resources: int) -> dict[str, Any]:
+    """Returns a service with a port and a registration, whose first failure ends its deployment."""
+    job = short_job(name, script) | {"Type": "service"}
+    group = job["TaskGroups"][0]
+    group["Tasks"][0]["Resources"] = {"CPU": 20, "MemoryMB": 16} | resources
+    group["Networks"] = [{"DynamicPorts": [{"Label": "http"}]}]
+    group["Services"] = [{"Name": name, "Provider": "nomad", "PortLabel": "http"}]
+    group["Update"] = {"MinHealthyTime": 0 if "sleep" in script else 60 * 10**9}
+    group["RestartPolicy"] = {"Attempts": 0, "Mode": "fail"}
+    group["ReschedulePolicy"] = {"Attempts": 0, "Unlimited": False}
+    return job
+
+
+def submit(job: dict[str, Any]) -> list[Ask]:
+    """Returns the requests with which nomad-pack and Levant find the deployment to watch."""
+    return [
+        Ask("PUT", "/v1/jobs", {"Job": job}, keep={"eval": "EvalID"}),
+        Ask("GET", "/v1/evaluation/{eval}", values=EVAL, until={"Status": "complete"}),
+    ]
+
+
+def deploy_twice(job: dict[str, Any], status: str) -> list[Ask]:
+    """Submits a job, waits for its deployment to end, and submits it again unchanged."""
+    path = f"/v1/job/{job['ID']}"
+    return [
+        *submit(job),
+        Ask("GET", f"{path}/deployment", keep={"deployment": "ID"}, until={"Status": status}),
+        *submit(job),
+        Ask("GET", "/v1/evaluation/{eval}", values=("DeploymentID",)),
+        Ask("GET", "/v1/deployment/{deployment}", values=("Status", "StatusDescription")),
+        Ask("GET", "/v1/deployment/allocations/{deployment}", keep={"alloc": "0.ID"}),
+        Ask("GET", "/v1/allocation/{alloc}"),
+        Ask("GET", f"{path}/summary"),
+        Ask("GET", f"{path}/deployments"),
+        Ask("PUT", f"{path}/plan", {"Job": job, "Diff": True}, ("Diff.Type",)),
+    ]
+
+
+HUGE = service_job("huge", "sleep 100000", MemoryMB=9999999)
+PERIODIC = {"Periodic": {"Spec": "0 0 1 1 *", "SpecType": "cron"}}
+STATES = [
+    *deploy_twice(service_job("good", "echo said; exec sleep 100000"), "successful"),
+    Ask("GET", "/v1/allocations?resources=true&task_states=true"),
+    Ask("GET", "/v1/services"),
+    Ask("GET", "/v1/service/good", until={"0.ServiceName": "good"}),
+    Ask("GET", "/v1/client/fs/stat/{alloc}?path=/alloc/logs/t.stdout.0", until={"Size": 5}),
+    Ask("GET", "/v1/client/fs/logs/{alloc}?task=t&type=stdout", values=("File",)),
+    Ask("GET", "/v1/nodes?resources=true&os=true"),
+    Ask("PUT", "/v1/deployment/promote/{deployment}", {"DeploymentID": "{deployment}"}),
+    *deploy_twice(service_job("bad", "exit 1"), "failed"),
+    Ask("PUT", "/v1/job/huge/plan", {"Job": HUGE, "Diff": True}),
+    *submit(HUGE),
+    Ask("GET", "/v1/evaluation/{eval}?related=true", keep={"blocked": "BlockedEval"}),
+    Ask("GET", "/v1/evaluation/{blocked}", values=EVAL),
+    Ask("GET", "/v1/job/huge/evaluations"),
+    Ask("GET", "/v1/job/huge/summary", values=("Summary.g.Queued",)),
+    Ask("GET", "/v1/deployments"),
+    Ask("PUT", "/v1/jobs", {"Job": short_job("cron", "true") | PERIODIC}),
+    Ask("PUT", "/v1/job/cron/periodic/force"),
+    Ask("GET", "/v1/job/cron"),
+    Ask("PUT", "/v1/jobs", {"Job": short_job("call", "true") | {"ParameterizedJob": {}}}),
+    Ask("PUT", "/v1/job/call/dispatch", {}, keep={"run": "DispatchedJobID"}),
+    Ask("GET", "/v1/job/{run}", until={"Status": "dead"}),
+    Ask("GET", "/v1/job/call/summary", until={"Children.Dead": 1}),
+    Ask("DELETE", "/v1/job/good", keep={"stop": "EvalID"}),
+    Ask("GET", "/v1/evaluation/{stop}", values=EVAL, until={"Status": "complete"}),
+    Ask("GET", "/v1/job/good/allocations", until={"0.ClientStatus": "complete"}),
+    Ask("GET", "/v1/jobs?meta=true"),
+    Ask("GET", "//v1/regions", values=("0",)),
+]
+
+EVENTS = "/v1/event/stream?index=1&namespace=*"
+LAST_EVENT_KEY = "last"
+LISTENERS = [
+    Ask("PUT", "/v1/node/pools", {"Name": LAST_EVENT_KEY}),
+    Ask("GET", EVENTS),
+]
+
+BASICS = TERRAFORM + SCRIPTS + PYTHON_NOMAD + END
+REQUESTS = BOOTSTRAP + BASICS + ANSIBLE + STATES + LISTENERS

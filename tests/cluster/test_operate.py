@@ -2,6 +2,7 @@
 """What operators do with jobs that are there: versions, counts, another look, figures."""
 
 import pytest
+from captured_requests import service_job, short_job
 from cluster import wait_until
 from conftest import need_binary
 from jobs import NO_RETRY, job, purge, ready, start_agent, wait_evals
@@ -79,12 +80,43 @@ def test_scheduling_pauses_and_goes_on(agent):
     purge(agent, "later")
 
 
+DASHBOARD_METRICS = """
+nomad_autopilot_failure_tolerance nomad_broker_total_pending nomad_job_summary_unknown nomad_node_health
+nomad_plan_queue_depth nomad_plan_submit nomad_plan_evaluate nomad_rpc_query nomad_rpc_request
+nomad_worker_invoke_scheduler_service raft_apply raft_commitTime raft_fsm_apply raft_leader_dispatchLog
+nomad_volume_list nomad_c_s_i_volume_list nomad_job_summary_get_job_summary nomad_job_summary
+"""
+
+
+def test_metrics_tell_of_blocked_and_launched_jobs(agent):
+    """Dashboards show the memory that waits, and alerts select runs by their parent."""
+    huge = agent.put("/v1/jobs", {"Job": service_job("huge", "sleep 1", MemoryMB=9999999)})
+    wait_until(lambda: agent.get(f"/v1/evaluation/{huge['EvalID']}")["BlockedEval"])
+    agent.put("/v1/jobs", {"Job": short_job("call", "true") | {"ParameterizedJob": {}}})
+    run = agent.put("/v1/job/call/dispatch", {})["DispatchedJobID"]
+    text = agent.get("/v1/metrics?format=prometheus")
+    assert 'blocked_evals_memory{datacenter="dc1",node_class="",node_pool="default"} 9999999\n' in text
+    assert f'parent_id="call",dispatch_id="{run.removeprefix("call/dispatch-")}"}}' in text
+    for name in ("huge", "call"):
+        purge(agent, name)
+    assert agent.http("DELETE", f"/v1/job/{run}?purge=true")[0] == 200
+
+
 def test_figures_come_as_json_and_for_prometheus(agent):
     """Counts of jobs and of this node's allocations follow what runs."""
+    agent.get("/v1/volumes?type=csi")
     agent.run_job(job("seen", count=2))
     agent.wait_allocs("seen", count=2)
+    agent.get("/v1/job/seen/summary")
     text = agent.get("/v1/metrics?format=prometheus")
     assert 'nomad_nomad_job_summary_running{job="seen",namespace="default",task_group="g"} 2\n' in text
+    assert "nomad_nomad_autopilot_healthy 1\n" in text
+    names = {line.split("{")[0].split()[0] for line in text.splitlines()}
+    assert not {f"nomad_{name}" for name in DASHBOARD_METRICS.split()} - names
+    assert {"process_cpu_seconds_total", "process_resident_memory_bytes", "process_open_fds"} <= names
+    alloc = agent.allocs("seen")[0]["ID"]
+    fields = "{{.Resources.CPU}} {{.TaskResources.t.CPU}} {{len .PreemptedAllocations}}"
+    assert agent.cli("alloc", "status", "-t", fields, alloc).stdout == "20 20 0\n"
 
     def of_node():
         gauges = {g["Name"]: g["Value"] for g in agent.get("/v1/metrics")["Gauges"] if not g["Labels"]}
