@@ -91,7 +91,7 @@ static char *put_rare(struct out *o, char *p, const struct field *f, const void 
     else if (*(const nsec_t *)v || !(f->flags & FF_BLANK))
         duration_format(&text, *(const nsec_t *)v);
     w->out->failed |= text.failed;
-    jw_strn(w, buf_str(&text));
+    jw_strn(w, text.n ? buf_str(&text) : str_of(""));
     return take_over(o);
 }
 
