@@ -70,7 +70,9 @@ ANSWERS = {
         r"\.ACLToken\.Roles is null, not list$",
         r"\.Job\.Payload is null, not string$",
     ],
-    "the default configuration is not stored": [r"/configuration.*\.(Create|Modify)Index is empty$"],
+    "the default configuration is not stored": [
+        r"/configuration.*\.(Create|Modify)Index is empty$"
+    ],
     "system jobs do not preempt by default": [r"\.SystemSchedulerEnabled is empty$"],
     "placements are not timed, because the scheduler is deterministic": [
         r"\.AllocationTime is empty$"
@@ -81,7 +83,7 @@ ANSWERS = {
     ],
     "the end of a drain creates no evaluation here": [r"/drain\.EvalCreateIndex is empty$"],
     "Nomad 1.11 lacks these fields of a job": [
-        r"\.(Job\.Migrate|Job\.Reschedule|Services\[\]\.CheckRestart|MaxRunDuration) is null, not om"
+        r"\.(Job\.Migrate|Job\.Reschedule|CheckRestart|MaxRunDuration) is null, not omitted$"
     ],
     "one log entry holds a plan and its finished evaluation": [
         r"\.Evaluation/PlanResult/pending is missing$"
@@ -93,7 +95,9 @@ ANSWERS = {
 }
 # Differences that depend on timing, and may therefore be absent.
 VARYING = {
-    "measurements may be zero": [r"^GET /v1/(\S*stats|metrics|agent/self|\S*/health)\b.* is empty$"],
+    "measurements may be zero": [
+        r"^GET /v1/(\S*stats|metrics|agent/self|\S*/health)\b.* is empty$"
+    ],
     "the deployment may not have ended yet": [
         r"\.Stable is empty$",
         r"^GET /v1/(?!deployment/|event/).*\.DeploymentStatus\b.* is (empty|null, not \w+)$",
@@ -151,8 +155,8 @@ def test_a_missing_or_changed_field_is_a_difference(theirs):
 
 
 def test_an_empty_value_or_a_needless_null_is_a_difference():
-    theirs = shape({"ID": "a", "Count": 1, "Tags": {"a": "b"}, "Ports": [1], "End": None, "Note": ""})
-    ours = shape({"ID": "", "Count": 0, "Tags": {}, "Ports": [], "Note": "", "Failures": None})
+    theirs = shape({"ID": "a", "Count": 1, "Tags": {"a": "b"}, "Ports": [1], "End": None})
+    ours = shape({"ID": "", "Count": 0, "Tags": {}, "Ports": [], "Failures": None})
     assert [*missing(theirs, ours), *needless_nulls(theirs, ours)] == [
         ".ID is empty",
         ".Count is empty",

@@ -31,14 +31,6 @@ job "%(name)s" {
       mode = "bridge"
       port "http" { to = 8080 }
     }
-    # Nomad's servers add these constraints to every group with a bridge.
-    dynamic "constraint" {
-      for_each = ["bridge", "firewall", "host-local", "loopback", "portmap"]
-      content {
-        attribute = "$${attr.plugins.cni.version.${constraint.value}}"
-        semver    = ">= 0.4.0"
-      }
-    }
     task "t" {
       driver = "%(driver)s"
       config {
@@ -147,6 +139,17 @@ def test_checks_probe_the_addresses_that_callers_use(pair):
     wait_status(agent, alloc, http="success", tcp="success", script="success")
     agent.cli("job", "stop", "-purge", "checked")
     wait_until(lambda: not network_leftovers(agent.host), what="nothing of the networks")
+
+
+def test_a_node_meets_the_constraints_that_nomad_adds_for_a_bridge(pair):
+    agent, _ = pair
+    job = agent.put("/v1/jobs/parse", {"JobHCL": JOB % {"name": "x", "count": 1, "driver": "exec"}})
+    version = {"Operand": "semver", "RTarget": ">= 0.4.0"}
+    job["TaskGroups"][0]["Constraints"] = [
+        {"LTarget": f"${{attr.plugins.cni.version.{name}}}"} | version
+        for name in ("bridge", "firewall", "host-local", "loopback", "portmap")
+    ]
+    assert not agent.put("/v1/job/x/plan", {"Job": job})["FailedTGAllocs"]
 
 
 def test_flushed_firewall_rules_are_restored(pair):

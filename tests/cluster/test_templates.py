@@ -49,7 +49,8 @@ def read(agent, alloc, path):
 def test_a_template_is_rendered_before_its_task_starts(agent):
     own = 'perms = "640"\n  uid = 65534\n  gid = 12'
     date = template('{{ sprig_toDate "2006-01-02" "2023-07-01" }}', "local/date")
-    date += template('{{ sprig_dateInZone "15:04 MST" 0 "Asia/Tokyo" }} {{ sprig_dateInZone "MST" 0 "No/Zone" }}', "local/zones")
+    zones = [f'{{{{ sprig_dateInZone "15:04 MST" 0 "{z}" }}}}' for z in ("Asia/Tokyo", "No/Zone")]
+    date += template(" ".join(zones), "local/zones")
     blocks = template("{{ if true }}yes{{ end }}") + template("plain", "secrets/a/b", own) + date
     agent.host.run("ln", "-sf", "/usr/share/zoneinfo/Europe/Vienna", "/etc/localtime")
     script = "cat $NOMAD_TASK_DIR/x >$NOMAD_TASK_DIR/seen; exec sleep 100000"
@@ -58,7 +59,7 @@ def test_a_template_is_rendered_before_its_task_starts(agent):
     wait_until(lambda: read(agent, alloc, "local/seen") == "yes\n", what="what the task saw")
     assert read(agent, alloc, "secrets/a/b") == "plain\n"
     assert read(agent, alloc, "local/date") == "2023-07-01 00:00:00 +0200 CEST\n"
-    assert read(agent, alloc, "local/zones") == "09:00 JST UTC\n"
+    assert read(agent, alloc, "local/zones") == "09:00 JST 00:00 UTC\n"
     path = alloc_path(agent, alloc, "t/secrets/a/b")
     assert agent.host.run("stat", "-Lc", "%a %u %g", path).stdout.split() == ["640", "65534", "12"]
     purge(agent, "thin")
