@@ -4,11 +4,10 @@
 #pragma once
 #include "template/value.h"
 
-struct call;
+struct tz;
 
 /* Returns "UTC" if that is the process's zone, and otherwise "Local". */
 const char *zone_local(void);
-/* Sets the offset and zone name of `t` to those of `zone` at that instant. "Local" is the process's
- * zone. Returns 0, -ENOENT if /usr/share/zoneinfo has no such zone or the response for it is still
- * missing, or another negative errno if it cannot be read. */
-int zone_at(const struct call *c, const char *zone, struct any_time *t);
+/* Sets the offset and zone name of `t` to those of `z` at that instant. NULL is the process's zone.
+ * Returns 0 or a negative errno. */
+int zone_at(struct arena *a, const struct tz *z, struct any_time *t);

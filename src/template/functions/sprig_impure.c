@@ -6,8 +6,10 @@
 
 #include "base/base64.h"
 #include "base/uuid.h"
+#include "calendar/tz.h"
 #include "template/functions/text.h"
 #include "template/functions/time.h"
+#include "template/run.h"
 #include "template/zone.h"
 
 /* ---- times ---- */
@@ -27,6 +29,22 @@ static struct any_time time_of(const struct call *c, struct any v)
     return seconds ? (struct any_time){.s = v.i, .zone = "UTC"} : current_time(c);
 }
 
+/* The renderer of a job's templates cannot open files, so it gets the zone's file as a response.
+ * Returns -ENOENT if the zone is unknown, or if the response is still missing. */
+static int load_zone(const struct call *c, const char *name, const struct tz **ret)
+{
+    const struct str word = str_of(name);
+    struct val response;
+    struct str file;
+    if (!c->run->inputs)
+        return tz_load(c->arena, name, ret);
+    int r = call_lookup(c, "timezone", &word, 1, &response);
+    if (r < 0 || response.type != VAL_STR)
+        return r < 0 ? r : -ENOENT;
+    r = base64_decode(c->arena, response.s, &file);
+    return r < 0 ? r : tz_parse(c->arena, file, ret);
+}
+
 /* Converts to the zone's local time, or to UTC if the zone is unknown. */
 static int in_zone(const struct call *c, struct str zone, struct any_time *t)
 {
@@ -35,7 +53,12 @@ static int in_zone(const struct call *c, struct str zone, struct any_time *t)
         return -ENOMEM;
     t->offset = 0;
     t->zone = "UTC";
-    int r = *name && !streq(name, "UTC") ? zone_at(c, name, t) : 0;
+    if (!*name || streq(name, "UTC"))
+        return 0;
+    const struct tz *z = NULL;
+    int r = streq(name, "Local") ? 0 : load_zone(c, name, &z);
+    if (r == 0)
+        r = zone_at(c->arena, z, t);
     return r < 0 && r != -ENOENT
                ? call_fail(c, "time zone \"%s\" is not known here: %s", name, strerror(-r))
                : 0;
