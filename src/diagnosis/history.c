@@ -33,7 +33,7 @@ struct job_view job_view_of(struct diagnoser *d, const struct job *j)
     return v;
 }
 
-/* A new blocked evaluation has no failures. They are in the one that was stored with it. */
+/* A new blocked evaluation may lack its failures, which the one stored with it has. */
 static bool is_later_result(const struct evaluation *e, const struct evaluation *than)
 {
     if (!than || e->modify_index != than->modify_index)
