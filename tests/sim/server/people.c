@@ -402,6 +402,8 @@ static void drain_node(struct world *w)
 {
     const struct host *h = any_host(w);
     struct drain_strategy d = {.deadline = range(w, -1, 20) * NSEC_SEC};
+    if (w->v.env.command_version >= DRAIN_DOWNTIME_FORMAT && d.deadline > 15 * NSEC_SEC)
+        d.allows_downtime = 1;
     d.ignore_system_jobs = venv_roll(&w->v, 2);
     set_drain(w, &h->id, venv_roll(&w->v, 3) ? &d : NULL);
 }
