@@ -200,26 +200,28 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
     const struct docker_config *c = config;
     struct docker_request q;
     struct image_ref image;
-    struct docker_order o = {.name = docker_container_name(a, t),
-                             .unit = t->unit,
-                             .alloc = arena_strdup(a, UUID_Z(&t->alloc->id)),
-                             .stop_signal = t->task->kill_signal,
-                             .run_dir = h->run_dir,
-                             .image_dir = image_dir(h, c, a),
-                             .ns = t->alloc->ns,
-                             .access_dir = isempty(c->load) ? access_dir(h, a) : "",
-                             .names_dir = names_dir(h, a),
-                             .is_trusted = docker_trusts_jobs(options(h)),
-                             .allows_systemd =
-                                 options(h)->allow_systemd || docker_trusts_jobs(options(h)),
-                             .protects_journal = request_protects_log_name(h, "journald"),
-                             .advertise_ipv6 = c->advertise_ipv6_address,
-                             .restarts = always_restarts(t),
-                             .is_csi_plugin = t->task->csi_plugin != NULL,
-                             .tty = c->tty,
-                             .is_native = c->podman.is_native,
-                             .no_logs = options(h)->disable_log_collection,
-                             .keep = !options(h)->gc.container};
+    struct docker_order o = {
+        .name = docker_container_name(a, t),
+        .unit = t->unit,
+        .alloc = arena_strdup(a, UUID_Z(&t->alloc->id)),
+        .stop_signal = t->task->kill_signal,
+        .run_dir = h->run_dir,
+        .image_dir = image_dir(h, c, a),
+        .ns = t->alloc->ns,
+        .access_dir = isempty(c->load) || docker_separates_namespaces(options(h), h->acl)
+                          ? access_dir(h, a)
+                          : "",
+        .names_dir = names_dir(h, a),
+        .is_trusted = docker_trusts_jobs(options(h)),
+        .allows_systemd = options(h)->allow_systemd || docker_trusts_jobs(options(h)),
+        .protects_journal = request_protects_log_name(h, "journald"),
+        .advertise_ipv6 = c->advertise_ipv6_address,
+        .restarts = always_restarts(t),
+        .is_csi_plugin = t->task->csi_plugin != NULL,
+        .tty = c->tty,
+        .is_native = c->podman.is_native,
+        .no_logs = options(h)->disable_log_collection,
+        .keep = !options(h)->gc.container};
     const struct limit_options limits = {.cpu_hard_limit = c->cpu_hard_limit};
     int r = o.access_dir && o.names_dir ? check_load(h, c, err) : -ENOMEM;
     if (r == 0)

@@ -25,21 +25,27 @@ static int apply_policy(struct engine *e, const struct docker_order *o, struct a
     return r == -EPERM ? err_wrap(err, r, "the image is not allowed on this node") : r;
 }
 
+static struct image_ref wanted_image(const struct docker_order *o)
+{
+    return (struct image_ref){.name = o->image,
+                              .local_name = isempty(o->local_image) ? NULL : o->local_image,
+                              .is_short = o->has_short_name};
+}
+
 int image_choose(struct engine *e, const struct docker_order *o, struct arena *a,
                  struct image_choice *ret, struct err *err)
 {
     const struct image_names names = {e, a, o->names_dir, o->ns};
-    const struct image_ref wanted = {.name = o->image,
-                                     .local_name = isempty(o->local_image) ? NULL : o->local_image,
-                                     .is_short = o->has_short_name};
+    const struct image_ref wanted = wanted_image(o);
     struct found_image image;
     int r = image_names_find(&names, &wanted, &image, err);
     if (r == 0) /* The next attempt pulls it again. */
         return err_set(err, -EIO, "%s no longer has the image \"%s\"", engine_name(e), o->image);
     if (r < 0)
         return r;
-    struct image_choice choice = {image.reference, image.id};
-    if (!engine_is_podman(e) && streq(image.reference, o->image))
+    struct image_choice choice = {image_names_display(&names, &image), image.id, image.is_own};
+    const bool is_jobs_spelling = image.is_own && choice.reference == image.name;
+    if (!engine_is_podman(e) && (is_jobs_spelling || streq(choice.reference, o->image)))
         choice.reference = NULL;
     r = o->is_trusted ? 0 : apply_policy(e, o, a, &image, &choice.blanked, err);
     if (r == 0)
@@ -70,8 +76,8 @@ int image_confirm(struct engine *e, const struct docker_order *o, const struct i
                   const char *container, struct err *err)
 {
     struct container *c = NULL;
-    const bool has_private_images =
-        !isempty(o->access_dir) && (access(o->access_dir, F_OK) == 0 || errno != ENOENT);
+    const bool has_private_images = !image->is_own && !isempty(o->access_dir) &&
+                                    (access(o->access_dir, F_OK) == 0 || errno != ENOENT);
     if (o->is_trusted && !has_private_images)
         return 0;
     cleanup_arena struct arena *a = arena_new(0);
@@ -94,8 +100,11 @@ void image_record_use(const struct docker_order *o, const struct image_choice *i
 {
     cleanup_arena struct arena *a = isempty(o->names_dir) ? NULL : arena_new(0);
     image_used(o->image_dir, o->image);
-    if (a)
-        image_used(o->image_dir, nonull(image_ref_private(a, o->ns, o->image)));
+    if (a) {
+        const struct image_ref wanted = wanted_image(o);
+        const struct image_names names = {.a = a, .ns = o->ns};
+        image_used(o->image_dir, nonull(image_names_binding(&names, &wanted)));
+    }
     if (image && image->reference)
         image_used(o->image_dir, image->reference);
 }

@@ -8,6 +8,7 @@
 struct image_choice {
     const char *reference; /* The name or ID for the request, or NULL to keep the job's. */
     const char *id;
+    bool is_own;         /* See found_image.is_own. */
     struct strs blanked; /* See image_policy_check(). */
 };
 

@@ -63,9 +63,9 @@ static int write_record(const struct image_names *n, const char *kind, const cha
     return r < 0 ? err_errno(err, r, "%s", path) : 0;
 }
 
-/* A guard is removed under the exclusive lock, so that a reader who has seen the engine's wrong
- * name also finds the guard. Returns a descriptor that holds the lock. */
-static int lock_guards(const struct image_names *n, int operation, struct err *err)
+/* A pull's records end under the exclusive lock, so that a reader who has seen the name that the
+ * pull wrote also finds them. Returns a descriptor that holds the lock. */
+static int lock_records(const struct image_names *n, int operation, struct err *err)
 {
     (void)mkdir(n->dir, 0700);
     cleanup_fd int fd = open(n->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -79,23 +79,19 @@ static void remove_record(const struct image_names *n, const char *kind, const c
     (void)unlink(path);
 }
 
-/* Returns whether the tag has a marker, or one of its short forms that is longer than `length`. A
- * marker that cannot be read counts. */
-static bool has_marker(const struct image_names *n, const char *tag, const char *id, size_t length)
+/* A pull of a short name may write that name below any registry, so the markers of a tag's short
+ * forms count too. A marker that cannot be read counts. */
+static bool was_written_by_job(const struct image_names *n, const char *tag, const char *id)
 {
-    for (const char *p = tag; strlen(p) > length; p += strcspn(p, "/") + (strchr(p, '/') != NULL)) {
+    if (has_prefix(tag, "localhost/"))
+        return false;
+    for (const char *p = tag; *p; p += strcspn(p, "/") + (strchr(p, '/') != NULL)) {
         struct record marker;
         if (read_record(n, MARKER, p, &marker, NULL) < 0 || streq(marker.id, id) ||
             streq(marker.id, ANY_IMAGE))
             return true;
     }
     return false;
-}
-
-bool image_names_was_pulled(const struct image_names *n, const struct found_image *image)
-{
-    return !isempty(n->dir) && !has_prefix(image->reference, IMAGE_PRIVATE_REGISTRY "/") &&
-           has_marker(n, image->name, image->id, 0);
 }
 
 /* ---- requests to the engine ---- */
@@ -111,7 +107,7 @@ static int inspect_image(const struct image_names *n, const char *reference,
     const char *id = val_text_at(details, "Id");
     if (!*id || strchr(id, '/'))
         return err_set(err, -EBADMSG, "%s's answer about the image has no ID", engine_name(n->e));
-    *ret = (struct found_image){id, reference, reference, details};
+    *ret = (struct found_image){id, reference, reference, .details = details};
     return 1;
 }
 
@@ -143,149 +139,226 @@ static int restore_name(const struct image_names *n, const struct record *guard,
 
 /* ---- lookup ---- */
 
+static const char *tag_at(const struct found_image *image, size_t i)
+{
+    const struct val tags = val_at(image->details, "RepoTags");
+    if (tags.type != VAL_LIST || i >= tags.list.n)
+        return NULL;
+    return tags.list.items[i].type == VAL_STR ? tags.list.items[i].s.p : "";
+}
+
+static bool is_private_name(const char *tag)
+{
+    return has_prefix(tag, IMAGE_PRIVATE_REGISTRY "/");
+}
+
+static bool matches_short_name(const char *tag, const char *short_name)
+{
+    const size_t length = strlen(short_name);
+    return has_suffix(tag, short_name) && strlen(tag) > length &&
+           tag[strlen(tag) - length - 1] == '/' && !is_private_name(tag);
+}
+
+enum { NOT_FOUND, OF_OPERATOR, OF_JOB };
+
+/* Returns who has supplied the image of a shared name, or a negative errno. */
 static int find_shared(const struct image_names *n, const char *name, struct found_image *ret,
                        struct err *err)
 {
     struct record guard;
     const char *canonical = image_ref_canonical(n->a, name);
-    cleanup_fd int lock = canonical ? lock_guards(n, LOCK_SH, err) : -ENOMEM;
+    cleanup_fd int lock = canonical ? lock_records(n, LOCK_SH, err) : -ENOMEM;
     int found = lock < 0 ? lock : inspect_image(n, name, ret, err);
     const int r = found < 0 ? found : read_record(n, GUARD, canonical, &guard, err);
     if (r < 0)
         return r;
     if (guard.id)
         found = streq(guard.id, NO_IMAGE) ? 0 : inspect_image(n, guard.id, ret, err);
-    if (found == 1)
-        ret->name = canonical;
-    return found;
+    if (found != 1)
+        return found;
+    ret->name = canonical;
+    return was_written_by_job(n, canonical, ret->id) ? OF_JOB : OF_OPERATOR;
 }
 
-static int find_private(const struct image_names *n, const char *name, struct found_image *ret,
-                        struct err *err)
+const char *image_names_binding(const struct image_names *n, const struct image_ref *image)
 {
-    const int r = inspect_image(n, image_ref_private(n->a, n->ns, name), ret, err);
-    return r == 1 && !(ret->name = image_ref_canonical(n->a, name)) ? -ENOMEM : r;
+    /* A short name need not mean the image of Docker Hub, which is its canonical form. */
+    const char *key = image->is_short
+                          ? arena_printf(n->a, IMAGE_PRIVATE_REGISTRY "/%s", image->name)
+                          : image->name;
+    return key ? image_ref_private(n->a, n->ns, key) : NULL;
+}
+
+static int find_own(const struct image_names *n, const struct image_ref *image,
+                    struct found_image *ret, struct err *err)
+{
+    const int r = inspect_image(n, image_names_binding(n, image), ret, err);
+    if (r != 1)
+        return r;
+    ret->is_own = true;
+    ret->name = image->is_short ? image->name : image_ref_canonical(n->a, image->name);
+    return ret->name ? 1 : -ENOMEM;
+}
+
+/* A digest can name an index, from which podman lets a job choose any platform. */
+static int find_digest(const struct image_names *n, const char *name, struct found_image *ret,
+                       struct err *err)
+{
+    const int r = inspect_image(n, name, ret, err);
+    for (size_t i = 0; r == 1 && tag_at(ret, i); i++)
+        if (is_private_name(tag_at(ret, i)))
+            return 0;
+    return r;
 }
 
 static int find_full_name(const struct image_names *n, const char *name, struct found_image *ret,
                           struct err *err)
 {
-    if (isempty(n->dir) || !image_ref_is_tag(name))
+    if (!image_names_binds(n, name))
         return inspect_image(n, name, ret, err);
-    const int r = find_private(n, name, ret, err);
-    return r == 0 ? find_shared(n, name, ret, err) : r;
+    int r = find_own(n, &(struct image_ref){name}, ret, err);
+    if (r != 0)
+        return r;
+    r = image_ref_is_tag(name) ? find_shared(n, name, ret, err) : find_digest(n, name, ret, err);
+    return r == OF_JOB ? 0 : r;
 }
 
-/* As a last resort, podman matches a short name against the images of all registries. Such a match
- * counts only if the operator has supplied it, or podman has pulled it for this very name. */
-static bool is_meant_by(const struct image_names *n, const char *short_name, const char *tag,
-                        const char *id)
-{
-    struct record marker;
-    const size_t length = strlen(short_name);
-    if (!has_suffix(tag, short_name) || strlen(tag) == length ||
-        tag[strlen(tag) - length - 1] != '/' || has_prefix(tag, IMAGE_PRIVATE_REGISTRY "/"))
-        return false;
-    return streq(tag, image_ref_canonical(n->a, short_name)) || !has_marker(n, tag, id, length) ||
-           (read_record(n, MARKER, short_name, &marker, NULL) == 0 && streq(marker.id, id));
-}
-
-static int find_short_name(const struct image_names *n, const char *name, struct found_image *ret,
-                           struct err *err)
+/* As a last resort, podman matches a short name against the images of all registries. */
+static int find_match(const struct image_names *n, const char *name, struct found_image *ret,
+                      struct err *err)
 {
     struct found_image match;
-    const char *local = arena_printf(n->a, "localhost/%s", name);
-    int r = local ? find_private(n, local, ret, err) : -ENOMEM;
+    int r = inspect_image(n, name, &match, err);
+    if (r != 1) /* Any job's image may match, even one whose description is too large to read. */
+        return r == -EMSGSIZE ? 0 : r;
+    r = 0;
+    for (size_t i = 0; r == 0 && tag_at(&match, i); i++)
+        if (matches_short_name(tag_at(&match, i), name))
+            r = find_full_name(n, tag_at(&match, i), ret, err);
+    return r;
+}
+
+static int find_short_name(const struct image_names *n, const struct image_ref *image,
+                           struct found_image *ret, struct err *err)
+{
+    const char *local = arena_printf(n->a, "localhost/%s", image->name);
+    int r = local ? find_full_name(n, local, ret, err) : -ENOMEM;
     if (r == 0)
-        r = find_private(n, name, ret, err);
-    if (r != 0 || (r = inspect_image(n, name, &match, err)) != 1)
-        return r;
-    const struct val tags = val_at(match.details, "RepoTags");
-    for (size_t i = 0; tags.type == VAL_LIST && i < tags.list.n; i++) {
-        const struct val tag = tags.list.items[i];
-        if (tag.type == VAL_STR && is_meant_by(n, name, tag.s.p, match.id) &&
-            (r = find_full_name(n, tag.s.p, ret, err)) != 0)
-            return r;
-    }
-    return 0;
+        r = find_own(n, image, ret, err);
+    if (r == 0)
+        r = find_own(n, &(struct image_ref){image->name}, ret, err);
+    return r == 0 ? find_match(n, image->name, ret, err) : r;
+}
+
+bool image_names_binds(const struct image_names *n, const char *name)
+{
+    return !isempty(n->dir) &&
+           (image_ref_is_tag(name) || (strchr(name, '@') && engine_is_podman(n->e)));
 }
 
 int image_names_find(const struct image_names *n, const struct image_ref *image,
                      struct found_image *ret, struct err *err)
 {
     if (!isempty(n->dir) && image->is_short)
-        return find_short_name(n, image->name, ret, err);
+        return find_short_name(n, image, ret, err);
     const int r = find_full_name(n, image->name, ret, err);
     return r == 0 && image->local_name ? find_full_name(n, image->local_name, ret, err) : r;
 }
 
+const char *image_names_display(const struct image_names *n, const struct found_image *image)
+{
+    struct found_image shared;
+    return image->is_own && inspect_image(n, image->name, &shared, NULL) == 1 &&
+                   streq(shared.id, image->id)
+               ? image->name
+               : image->reference;
+}
+
 /* ---- pulls ---- */
 
-/* With podman, an image of Docker Hub would take precedence over the operator's local one. */
-static int hides_local_image(const struct image_names *n, const char *name, struct err *err)
+/* The pull may write a name that does not exist yet, so the marker comes first. */
+static int begin_short_pull(const struct image_names *n, struct name_change *c, struct err *err)
 {
-    struct found_image local;
-    const char *hub = has_prefix(name, "docker.io/library/") ? "docker.io/library/" : "docker.io/";
-    if (!engine_is_podman(n->e) || !has_prefix(name, hub))
-        return 0;
-    return inspect_image(n, arena_printf(n->a, "localhost/%s", name + strlen(hub)), &local, err);
+    struct record marker;
+    const int r = read_record(n, MARKER, c->image.name, &marker, err);
+    c->is_unsettled = marker.id != NULL;
+    return r < 0 ? r : write_record(n, MARKER, c->image.name, ANY_IMAGE, err);
 }
 
 int image_names_begin_pull(const struct image_names *n, struct name_change *c, struct err *err)
 {
-    struct found_image shared = {.id = NO_IMAGE}, own;
-    struct record guard;
+    const char *name = c->image.name;
+    struct found_image shared;
+    struct record guard, marker;
     (void)mkdir(n->dir, 0700);
-    if (c->is_short)
-        return write_record(n, MARKER, c->name, ANY_IMAGE, err);
-    const int exists = find_shared(n, c->name, &shared, err);
-    int r = exists < 0 ? exists : read_record(n, GUARD, c->name, &guard, err);
+    if (!image_ref_is_tag(name))
+        return 0;
+    if (c->image.is_short)
+        return begin_short_pull(n, c, err);
+    const int origin = find_shared(n, name, &shared, err);
+    int r = origin < 0 ? origin : read_record(n, GUARD, name, &guard, err);
+    if (r == 0)
+        r = read_record(n, MARKER, name, &marker, err);
     if (r < 0)
         return r;
     c->is_unsettled = guard.id != NULL;
-    c->is_private |=
-        c->is_unsettled || (exists && !c->was_downloaded && !has_marker(n, c->name, shared.id, 0));
-    if (!c->is_private)
-        r = find_private(n, c->name, &own, err);
-    if (!c->is_private && r == 0 && !exists)
-        r = hides_local_image(n, c->name, err);
-    if (r < 0)
-        return r;
-    c->is_private |= r == 1;
-    return c->is_private ? write_record(n, GUARD, c->name, exists ? shared.id : NO_IMAGE, err)
-                         : write_record(n, MARKER, c->name, ANY_IMAGE, err);
+    c->is_restored |=
+        c->is_unsettled || (origin == OF_OPERATOR && (marker.id || !c->was_downloaded));
+    return c->is_restored ? write_record(n, GUARD, name, origin ? shared.id : NO_IMAGE, err)
+                          : write_record(n, MARKER, name, ANY_IMAGE, err);
 }
 
-static int end_shared_pull(const struct image_names *n, const struct name_change *c, int result,
+/* Replaces the marker of a short name by those of the names that podman has written. */
+static int end_short_pull(const struct image_names *n, const struct name_change *c, int result,
+                          struct err *err)
+{
+    struct found_image image = {.details = val_null()};
+    int r = result == 0 ? MIN(inspect_image(n, c->pulled, &image, err), 0) : 0;
+    for (size_t i = 0; r == 0 && tag_at(&image, i); i++)
+        if (matches_short_name(tag_at(&image, i), c->image.name))
+            r = write_record(n, MARKER, tag_at(&image, i), image.id, err);
+    if (r == 0 && !c->is_unsettled)
+        remove_record(n, MARKER, c->image.name);
+    return r;
+}
+
+static int end_marked_pull(const struct image_names *n, const struct name_change *c,
                            struct err *err)
 {
     struct found_image now;
-    const int r = c->is_short && result < 0 ? 0 : inspect_image(n, c->name, &now, err);
+    const int r = inspect_image(n, c->image.name, &now, err);
     if (r == 0)
-        remove_record(n, MARKER, c->name);
-    return r == 1 ? write_record(n, MARKER, c->name, now.id, err) : r;
+        remove_record(n, MARKER, c->image.name);
+    return r == 1 ? write_record(n, MARKER, c->image.name, now.id, err) : r;
+}
+
+static int end_guarded_pull(const struct image_names *n, const struct name_change *c,
+                            struct err *err)
+{
+    struct record guard;
+    int r = read_record(n, GUARD, c->image.name, &guard, err);
+    if (r == 0 && guard.id)
+        r = restore_name(n, &guard, err);
+    if (r == 0 && !c->is_unsettled)
+        remove_record(n, GUARD, c->image.name);
+    return r;
 }
 
 int image_names_end_pull(const struct image_names *n, const struct name_change *c, int result,
                          bool has_ended, struct err *err)
 {
-    struct record guard;
     if (!has_ended)
         return 0;
-    if (!c->is_private)
-        return end_shared_pull(n, c, result, err);
-    const char *own = image_ref_private(n->a, n->ns, c->name);
-    int r = !own ? -ENOMEM : result == 0 ? image_tag(n->e, c->name, own, err) : 0;
-    if (r == 0)
-        r = read_record(n, GUARD, c->name, &guard, err);
-    if (r == 0 && guard.id)
-        r = restore_name(n, &guard, err);
-    if (r < 0 || c->is_unsettled)
+    const char *own = image_names_binding(n, &c->image);
+    const int r = !own ? -ENOMEM : result == 0 ? image_tag(n->e, c->pulled, own, err) : 0;
+    if (r < 0 || !image_ref_is_tag(c->image.name))
         return r;
-    cleanup_fd int lock = lock_guards(n, LOCK_EX, err);
-    if (lock >= 0)
-        remove_record(n, GUARD, c->name);
-    return MIN(lock, 0);
+    cleanup_fd int lock = lock_records(n, LOCK_EX, err);
+    if (lock < 0)
+        return lock;
+    return c->image.is_short ? end_short_pull(n, c, result, err)
+           : c->is_restored  ? end_guarded_pull(n, c, err)
+                             : end_marked_pull(n, c, err);
 }
 
 /* ---- garbage collection ---- */
@@ -310,7 +383,7 @@ static void prune_record(const struct image_names *n, const char *file, const ch
         return;
     }
     cleanup_fd int lock = restore_name(n, &record, NULL) == 0 && is_old
-                              ? lock_guards(n, LOCK_EX | LOCK_NB, NULL)
+                              ? lock_records(n, LOCK_EX | LOCK_NB, NULL)
                               : -1;
     if (lock >= 0)
         (void)unlink(path);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Decides which image a name means for a Nomad namespace, so that no namespace can change that for
- * another. An engine has only one set of names, which are called shared here. If a job could
- * influence the result of a pull, or the pull would replace an image of the operator, the image
- * gets a private name instead (image_ref_private()), and the shared name is restored. A private
- * name takes precedence for its namespace.
+ * another. An engine has only one set of names, which are called shared here. A name means the
+ * image that the namespace itself has pulled or loaded for it, and otherwise the operator's image.
+ * A shared name that a job has written means nothing to anybody, and exists only for display.
  *
- * Two kinds of files record this. A guard exists while the engine may write a shared name for a
- * private pull, and has the ID that the name really means. A marker says that a job, and not the
- * operator, has brought the image of a shared name. All calls block. */
+ * The result of every pull is therefore bound to a private name (image_ref_private()). Two kinds of
+ * files keep the operator's names apart. A marker says that a job has written a shared name. A
+ * guard exists while a pull may overwrite a name that has to be restored, and has the ID that the
+ * name really means. All calls block. */
 #pragma once
 #include "drivers/docker/engine.h"
 #include "drivers/docker/image_ref.h"
@@ -22,26 +22,31 @@ struct image_names {
 struct found_image {
     const char *id;
     const char *reference; /* The engine knows the image by this name or ID. */
-    const char *name;      /* The full name that has matched, which a pull would refresh. */
+    const char *name;      /* The name that has matched, which a pull would refresh. */
+    bool is_own;           /* The namespace has pulled or loaded it, so `reference` is private. */
     struct val details;    /* The engine's description of the image, in Docker's form. */
 };
 
 /* Returns 1 if the node has the image, 0 if not, or a negative errno. */
 int image_names_find(const struct image_names *n, const struct image_ref *image,
                      struct found_image *ret, struct err *err);
-/* Returns whether a job of any namespace has pulled the image under its shared name. */
-bool image_names_was_pulled(const struct image_names *n, const struct found_image *image);
+/* Returns whether a pull of the name is bound to the namespace. An ID needs no binding. */
+bool image_names_binds(const struct image_names *n, const char *name);
+/* Returns the private name to which a pull of the image is bound, or NULL if memory is short. */
+const char *image_names_binding(const struct image_names *n, const struct image_ref *image);
+/* Returns the shared name of a found image if that has the same ID now, or else its reference. */
+const char *image_names_display(const struct image_names *n, const struct found_image *image);
 
 struct name_change {
-    const char *name;    /* The name is canonical, unless podman resolves it. */
-    bool is_short;       /* podman resolves the name. */
-    bool is_private;     /* The caller sets this if the job can influence the pull's result. */
-    bool was_downloaded; /* The agent has pulled the name before, perhaps without a marker. */
-    bool is_unsettled;   /* An abandoned pull of the name may still be running in the engine. */
+    struct image_ref image; /* Its name is canonical, unless podman resolves it. */
+    bool is_restored;       /* The shared name gets its old image back after the pull. */
+    bool was_downloaded;    /* The agent has pulled the name before, perhaps without a marker. */
+    bool is_unsettled;      /* An abandoned pull of the name may still be running in the engine. */
+    const char *pulled;     /* The caller sets this to the result's ID, or else its name. */
 };
-/* Call these around a pull, with the lock of the name (image_lock.h). The first may set
- * `is_private`. `result` is 0 or a negative errno, and `has_ended` says whether the engine has
- * reported that result. */
+/* Call these around a pull, with the lock of the name (image_lock.h). The first sets `is_restored`
+ * if the image is the operator's. `result` is 0 or a negative errno, and `has_ended` says whether
+ * the engine has reported that result. */
 int image_names_begin_pull(const struct image_names *n, struct name_change *c, struct err *err);
 int image_names_end_pull(const struct image_names *n, const struct name_change *c, int result,
                          bool has_ended, struct err *err);

@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
+#include <strings.h>
 
 #include "base/hash.h"
 
@@ -21,14 +22,18 @@ static bool is_name(const char *z)
 /* This chooses the agent's credentials, so it must agree with dockerd about where they go. The
  * first part is a host unless it could be a user of Docker Hub. Newer daemons count upper case as a
  * host. */
+static bool begins_with_host(const char *name)
+{
+    const size_t n = strcspn(name, "/");
+    return name[n] && (strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_-") < n ||
+                       has_prefix(name, "localhost/"));
+}
+
 static const char *registry_of(struct arena *a, const char *name)
 {
-    size_t n = strcspn(name, "/");
-    const char *first = arena_strndup(a, name, n);
-    bool host = name[n] && first &&
-                (first[strspn(first, "abcdefghijklmnopqrstuvwxyz0123456789_-")] ||
-                 streq(first, "localhost"));
-    return host && !streq(first, "index.docker.io") ? first : "docker.io";
+    return begins_with_host(name) && !has_prefix(name, "index.docker.io/")
+               ? arena_strndup(a, name, strcspn(name, "/"))
+               : "docker.io";
 }
 
 static bool lacks_registry(const struct image_ref *image)
@@ -72,6 +77,20 @@ bool image_ref_is_loopback(const struct image_ref *image)
     snprintf(host, sizeof(host), "%.*s", (int)strcspn(image->registry, ":"), image->registry);
     return streq(host, "localhost") ||
            (has_prefix(host, "127.") && inet_pton(AF_INET, host, &ip) == 1);
+}
+
+int image_ref_check_unambiguous(const struct image_ref *image, struct err *err)
+{
+    const char *name = image->name;
+    if (strcasecmp(image->registry, IMAGE_PRIVATE_REGISTRY) == 0)
+        return err_set(err, -EPERM, "this registry's names are reserved for the agent");
+    if (has_prefix(name, "sha256:") && strlen(name) != strlen("sha256:") + 64)
+        return err_set(err, -EPERM, "an image ID must be complete on this node");
+    /* dockerd would store "docker.io/example.com/app" as "example.com/app". */
+    if (streq(image->registry, "docker.io") && begins_with_host(name) &&
+        begins_with_host(strchr(name, '/') + 1))
+        return err_set(err, -EPERM, "a name of Docker Hub cannot begin with another registry");
+    return 0;
 }
 
 bool image_ref_is_tag(const char *name)

@@ -21,6 +21,8 @@ int image_ref_qualify(struct arena *a, struct image_ref *image);
 /* Returns whether the registry is on the node itself, where any job may be listening. */
 bool image_ref_is_loopback(const struct image_ref *image);
 
+/* Returns -EPERM for a name that an engine could take for that of another image. */
+int image_ref_check_unambiguous(const struct image_ref *image, struct err *err);
 /* Returns whether a name can move to another image, unlike a digest or an ID. */
 bool image_ref_is_tag(const char *name);
 /* Returns the one spelling of a name, such as "docker.io/library/redis:7", or NULL if memory is

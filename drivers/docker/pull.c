@@ -30,6 +30,7 @@ struct pull {
     struct image_names names;
     struct found_image found;   /* The image that is_here() found last. Its ID may be NULL. */
     const char *collected_name; /* The shim records the image's use under this name. */
+    bool has_shared_name;       /* The last pull has left its image under the shared name. */
     bool was_refused;           /* The engine has ended the last request with an error. */
     bool has_arrived; /* The image has to be collected later, even if the job may not use it. */
 };
@@ -74,11 +75,8 @@ static int is_here(struct pull *p, struct err *err)
 static int is_usable(struct pull *p, struct err *err)
 {
     const int r = is_here(p, err);
-    if (r != 1)
+    if (r != 1 || p->found.is_own)
         return r;
-    /* The name in an archive may belong to anybody in a registry. */
-    if (!isempty(p->o->load) && image_names_was_pulled(&p->names, &p->found))
-        return 0;
     return image_access_check(&p->e, p->o->access_dir, p->found.id, nonull(p->o->ns), err);
 }
 
@@ -129,7 +127,9 @@ static int follow(struct pull *p, const struct engine_request *q, struct err *er
 static int load(struct pull *p, struct err *err)
 {
     struct load_source source;
-    int r = load_source_open(p->o, &source, err);
+    const bool is_bound = !isempty(p->names.dir);
+    const char *name = is_bound ? image_names_binding(&p->names, &p->image) : p->image.name;
+    int r = name ? load_source_open(p->o, &source, err) : -ENOMEM;
     if (r < 0)
         return r;
     const struct engine_request q = {.method = "POST",
@@ -138,11 +138,10 @@ static int load(struct pull *p, struct err *err)
                                      .body_fd = source.fd,
                                      .has_fd = true};
     set_timeout(p);
-    r = p->o->is_native ? podman_load_archive(&p->e, source.fd, p->image.name, err)
-                        : follow(p, &q, err);
+    r = p->o->is_native ? podman_load_archive(&p->e, source.fd, name, err) : follow(p, &q, err);
     r = load_source_close(&source, r, err);
-    if (r == 0 &&
-        (is_here(p, err) == 0 || (p->found.id && image_names_was_pulled(&p->names, &p->found))))
+    p->has_shared_name = !is_bound;
+    if (r == 0 && (is_bound ? is_usable(p, err) : is_here(p, err)) == 0)
         r = err_set(err, -ENOENT, "load: the archive %s has no image of that name", p->o->load);
     return r;
 }
@@ -186,7 +185,9 @@ static int confirm_access(struct pull *p, const char *auth, struct err *err)
 
 static int record_access(struct pull *p, const char *auth, struct err *err)
 {
-    int r = is_usable(p, err);
+    int r = is_here(p, err);
+    if (r == 1)
+        r = image_access_check(&p->e, p->o->access_dir, p->found.id, nonull(p->o->ns), err);
     if (r != 0 || !p->found.id)
         return MIN(r, 0);
     if (strchr(p->image.name, '@') && !engine_is_podman(&p->e))
@@ -202,12 +203,8 @@ static int download(struct pull *p, const struct engine_request *q, struct err *
     return announced < 0 ? announced : follow(p, q, err);
 }
 
-static bool separates_name(const struct pull *p)
-{
-    return !isempty(p->names.dir) && image_ref_is_tag(p->image.name);
-}
-
-/* A job could answer in the registry's place, or chooses another platform. */
+/* A job could answer in the registry's place, or chooses another platform. The operator's own
+ * commands should not meet such an image under its shared name. */
 static bool depends_on_job(const struct pull *p)
 {
     const struct docker_pull *o = p->o;
@@ -215,12 +212,11 @@ static bool depends_on_job(const struct pull *p)
            !isempty(o->os) || !isempty(o->variant);
 }
 
-static int download_separately(struct pull *p, const struct engine_request *q, struct err *err)
+static int download_and_bind(struct pull *p, const struct engine_request *q, struct err *err)
 {
     struct err later = {0};
-    struct name_change change = {.name = p->image.name,
-                                 .is_short = p->image.is_short,
-                                 .is_private = !p->image.is_short && depends_on_job(p),
+    struct name_change change = {.image = p->image,
+                                 .is_restored = !p->image.is_short && depends_on_job(p),
                                  .was_downloaded =
                                      !p->o->is_native &&
                                      image_was_downloaded(p->o->image_dir, p->collected_name)};
@@ -229,6 +225,8 @@ static int download_separately(struct pull *p, const struct engine_request *q, s
         return r;
     const int result = download(p, q, err);
     const bool has_ended = result == 0 || p->was_refused;
+    change.pulled = *p->status.image ? p->status.image : p->image.name;
+    p->has_shared_name = !change.is_restored || !image_ref_is_tag(p->image.name);
     p->e.timeout = CLEANUP_TIMEOUT;
     r = image_access_process_pulls(&p->e, p->o->access_dir, &later);
     if (r == 0)
@@ -241,12 +239,14 @@ static int download_separately(struct pull *p, const struct engine_request *q, s
 static int fetch(struct pull *p, struct err *err)
 {
     cleanup_buf struct buf auth = {0};
-    if (separates_name(p) && streq(p->image.registry, "localhost"))
+    const bool is_shared_node = !isempty(p->names.dir);
+    p->has_shared_name = true;
+    if (is_shared_node && streq(p->image.registry, "localhost"))
         return p->found.id ? 0
                            : err_set(err, -ENOENT,
                                      "the image is not on this node, where names below "
                                      "\"localhost/\" are never pulled");
-    if (separates_name(p) && p->image.is_short && p->o->skips_tls_verify)
+    if (is_shared_node && p->image.is_short && p->o->skips_tls_verify)
         return err_set(err, -EPERM, "tls_verify = false needs an image name with a registry");
     int r = auth_header(p, &auth, err);
     const struct engine_request q = {
@@ -256,7 +256,8 @@ static int fetch(struct pull *p, struct err *err)
                     : arena_printf(p->a, "/images/create?fromImage=%s", p->image.name),
         .auth = auth.p};
     if (r == 0)
-        r = separates_name(p) ? download_separately(p, &q, err) : download(p, &q, err);
+        r = image_names_binds(&p->names, p->image.name) ? download_and_bind(p, &q, err)
+                                                        : download(p, &q, err);
     p->has_arrived |= r == 0;
     return r == 0 ? record_access(p, auth.p, err) : r;
 }
@@ -276,10 +277,10 @@ static int resolve_name(struct pull *p, struct err *err)
         r = image_ref_qualify(p->a, &p->image);
     p->image.is_short &= o->has_short_names;
     p->collected_name = p->image.name;
-    if (r < 0 || !separates_name(p))
+    if (r == 0 && !isempty(p->names.dir))
+        r = image_ref_check_unambiguous(&p->image, err);
+    if (r < 0 || !image_names_binds(&p->names, p->image.name))
         return r;
-    if (streq(p->image.registry, IMAGE_PRIVATE_REGISTRY))
-        return err_set(err, -EPERM, "this registry's names are reserved for the agent");
     if (!p->image.is_short)
         return (p->image.name = image_ref_canonical(p->a, p->image.name)) ? 0 : -ENOMEM;
     r = is_here(p, err);
@@ -288,9 +289,9 @@ static int resolve_name(struct pull *p, struct err *err)
 
 static void record_download(struct pull *p, bool was_here)
 {
-    if (has_prefix(nonull(p->found.reference), IMAGE_PRIVATE_REGISTRY "/"))
+    if (p->found.is_own)
         image_downloaded(p->o->image_dir, p->found.reference);
-    else if (!was_here) /* Otherwise it is somebody else's, too. */
+    if (p->has_shared_name && !was_here) /* Otherwise it is somebody else's, too. */
         image_downloaded(p->o->image_dir, p->collected_name);
 }
 

@@ -38,6 +38,8 @@ static int on_line(struct pull_status *s, struct err *err)
     const char *error = val_text_or_null(v, "error"), *id = val_text_or_null(v, "id");
     if (error)
         return err_set(err, -EIO, "%s", error);
+    if (id && val_get(v, str_of("images")))
+        snprintf(s->image, sizeof(s->image), "%s", id);
     /* Unpacking counts the same bytes again. */
     if (id && streq(val_text_at(v, "status"), "Downloading"))
         on_layer(s, id, val_get(v, str_of("progressDetail")));

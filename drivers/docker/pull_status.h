@@ -14,6 +14,7 @@ struct pull_status {
     } layers[PULL_LAYERS_MAX];
     size_t n_layers;
     int64_t done, total; /* bytes of all layers seen so far */
+    char image[72];      /* The ID of the result, which only podman reports. */
 };
 
 /* -EIO: it has failed, the text says why. */

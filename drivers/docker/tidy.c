@@ -51,6 +51,19 @@ bool image_was_downloaded(const char *dir, const char *name)
     return fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 && streq(text, name);
 }
 
+/* An engine refuses to remove only the last name of an image that a container uses. */
+static bool is_in_use(struct engine *e, const char *name)
+{
+    cleanup_buf struct buf path = {0}, image = {0}, containers = {0};
+    buf_printf(&path, "/images/%s/json", name);
+    if (path.failed || engine_list_ids(e, path.p, &image, NULL) != 200 || !image.n)
+        return false;
+    const char *id = image.p + (has_prefix(image.p, "sha256:") ? strlen("sha256:") : 0);
+    buf_reset(&path);
+    buf_printf(&path, "%s%.*s%s", LIST_BY("ancestor"), (int)strcspn(id, "\n"), id, LIST_END);
+    return !path.failed && engine_list_ids(e, path.p, &containers, NULL) == 200 && containers.n;
+}
+
 static void tidy_image(struct engine *e, int dir, const char *file, nsec_t before)
 {
     char name[1024], path[1100];
@@ -63,6 +76,8 @@ static void tidy_image(struct engine *e, int dir, const char *file, nsec_t befor
     if (n <= 0 || (nsec_t)st.st_mtim.tv_sec * NSEC_SEC > before)
         return;
     name[n] = '\0';
+    if (is_in_use(e, name))
+        return;
     snprintf(path, sizeof(path), "/images/%s", name);
     int r = engine_call(e, "DELETE", path, (struct str){0}, NULL, &err);
     if (r == 200)

@@ -32,7 +32,7 @@ plugin "podman" {
 # Serves OCI images whose variable WHOSE is "tenant". The last part of a name selects the metadata.
 # /archive.tar.gz has such an image under the names of two of the operator's images.
 REGISTRY = """
-import hashlib, http.server, io, json, tarfile, threading
+import hashlib, http.server, io, itertools, json, tarfile, threading
 
 layer = open("/tmp/root.tar", "rb").read()
 digest = lambda data: "sha256:" + hashlib.sha256(data).hexdigest()
@@ -46,9 +46,12 @@ ANNOTATIONS = {
     "hook": {"com.example.hook": "true", "org.opencontainers.image.title": "hook"},
 }
 blobs = {digest(layer): layer}
+releases = itertools.count(1)
 
 def make_config(name):
     config = {"Env": ["WHOSE=tenant", "NAME=" + name, "PATH=/bin"]} | CONFIGS.get(name, {})
+    if name == "moving":  # Each pull finds a new release.
+        config["Env"].append(f"RELEASE={next(releases)}")
     data = json.dumps({"architecture": "amd64", "os": "linux", "config": config,
                        "rootfs": {"type": "layers", "diff_ids": [digest(layer)]}}).encode()
     blobs[digest(data)] = data

@@ -638,6 +638,23 @@ def test_the_hosts_names_and_users(agent):
         purge(agent, "open")
 
 
+def check_short_names(node):
+    """Each namespace gets what it has pulled itself, also after the tag has moved."""
+    conf = "/etc/containers/registries.conf.d/search.conf"
+    search = 'unqualified-search-registries = ["127.0.0.1:5005"]\n'
+    node.host.write(conf, search + '[[registry]]\nlocation = "127.0.0.1:5005"\ninsecure = true\n')
+    node.host.run("systemctl", "try-restart", "podman.service")
+
+    def release(namespace, image="moving:1", config=""):
+        return run_once(node, namespace, image, config, "echo $RELEASE", driver="podman")
+
+    assert release("a") == "1"
+    assert release("a", config="force_pull = true") == "2"
+    assert release("b", "127.0.0.1:5005/moving:1") == "3"
+    assert (release("a"), release("b")) == ("2", "3")
+    node.host.run("rm", conf)
+
+
 @both_engines_in_gate
 def test_a_namespace_cannot_change_what_a_name_means_for_another(agent):
     host, local, loopback = agent.host, "localhost/box:1", "127.0.0.1:5005/any/own:1"
@@ -650,12 +667,15 @@ def test_a_namespace_cannot_change_what_a_name_means_for_another(agent):
         assert "is not on this node" in run_once(node, "b", "localhost/absent:1")
         load = 'load = "archive.tar.gz"'
         assert run_once(node, "a", "packed:1", load, in_task=ARCHIVE) == "tenant"
+        assert "must be complete" in run_once(node, "b", "sha256:0d")
         if host.engine == "podman":
             archive = "docker-archive:http://127.0.0.1:5005/archive.tar.gz"
             assert run_once(node, "a", archive, driver="podman") == "tenant"
             assert run_once(node, "a", "127.0.0.1:5005/any/short:1", driver="podman") == "tenant"
             assert "Failed to pull" in run_once(node, "b", "short:1", driver="podman")
             assert run_once(node, "b", "own:1", driver="podman") == "operator"
+            assert not [t for i in api(host, "/images/json") for t in i["RepoTags"] or [] if "archive" in t]
+            check_short_names(node)
         assert run_once(node, "b", "box:1") == "operator"
     assert api(host, f"/images/{loopback}/json")["Id"] == api(host, "/images/box:1/json")["Id"]
 

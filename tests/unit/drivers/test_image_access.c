@@ -146,7 +146,7 @@ static void an_abandoned_pull_changes_no_name(void **state)
     for (size_t i = 0; i < ARRAY_LEN(before); i++) {
         const char *dir = arena_printf(a, "%s/%zu", (const char *)*state, i);
         const struct image_names tenant = {&e, a, dir, "a"}, other = {&e, a, dir, "b"};
-        struct name_change change = {.name = NAME, .is_private = !before[i]};
+        struct name_change change = {.image = {NAME}, .is_restored = !before[i]};
         struct found_image found = {0};
         tagged = before[i];
         assert_int_equal(image_names_begin_pull(&tenant, &change, NULL), 0);
@@ -161,6 +161,27 @@ static void an_abandoned_pull_changes_no_name(void **state)
     }
 }
 
+static void a_name_that_a_job_has_pulled_means_nothing_to_other_namespaces(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct engine e = {.socket = "/run/docker.sock"};
+    const struct image_names tenant = {&e, a, *state, "a"}, other = {&e, a, *state, "b"};
+    struct name_change change = {.image = {NAME}, .pulled = NAME};
+    struct found_image found;
+    tagged = NULL;
+    assert_int_equal(image_names_begin_pull(&tenant, &change, NULL), 0);
+    tagged = "sha256:tenant";
+    assert_int_equal(image_names_find(&other, &change.image, &found, NULL), 0);
+    assert_int_equal(image_names_end_pull(&tenant, &change, 0, true, NULL), 0);
+    assert_int_equal(image_names_find(&other, &change.image, &found, NULL), 0);
+
+    tagged = "sha256:own"; /* The operator takes the name. */
+    assert_int_equal(image_names_find(&other, &change.image, &found, NULL), 1);
+    change.was_downloaded = true;
+    assert_int_equal(image_names_begin_pull(&tenant, &change, NULL), 0);
+    assert_true(change.is_restored);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -168,6 +189,7 @@ int main(void)
                                         tear_down),
         T(new_images_become_private_if_the_pulled_one_is_unknown),
         T(an_abandoned_pull_changes_no_name),
+        T(a_name_that_a_job_has_pulled_means_nothing_to_other_namespaces),
         T(an_unknown_list_is_not_taken_for_an_empty_one),
         T(the_metadata_of_an_image_affects_no_other),
         T(an_announcement_stays_until_dockerd_answers),

@@ -41,6 +41,26 @@ static void all_spellings_of_a_name_have_one_private_name_in_each_namespace(void
     assert_true(has_suffix(image_ref_private(a, "-team", "redis:7"), ":_team"));
 }
 
+static void names_that_an_engine_could_take_for_others_are_refused(void **state)
+{
+    static const struct ikv rows[] = {{"docker.io/team/app:1", 0},
+                                      {"team/a.b/c:1", 0},
+                                      {"example.com/a.b/c:1", 0},
+                                      {"docker.io/a.b:1", 0},
+                                      {"docker.io/localhost/app:1", -EPERM},
+                                      {"index.docker.io/10.0.0.2/app:1", -EPERM},
+                                      {"docker.io/docker.io/library/app:1", -EPERM},
+                                      {"nomad.invalid/image-0@sha256:0d", -EPERM},
+                                      {"sha256:0d", -EPERM}};
+    cleanup_arena struct arena *a = arena_new(0);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct image_ref image;
+        assert_int_equal(image_ref_parse(a, rows[i].key, &image, NULL), 0);
+        if (image_ref_check_unambiguous(&image, NULL) != rows[i].value)
+            fail_msg("%s", rows[i].key);
+    }
+}
+
 /* Returns the error's text, or the blanked annotations. */
 static const char *judge(struct arena *a, struct image_facts facts, const char *config,
                          const char *annotations)
@@ -162,6 +182,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_spellings_of_a_name_have_one_private_name_in_each_namespace),
+        cmocka_unit_test(names_that_an_engine_could_take_for_others_are_refused),
         cmocka_unit_test(metadata_that_reaches_the_host_is_refused_or_blanked),
         cmocka_unit_test(no_label_or_variable_becomes_the_syslog_identifier),
         cmocka_unit_test(an_archive_keeps_only_private_names),
