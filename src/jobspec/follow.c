@@ -9,7 +9,8 @@
 
 /* The entry of `follows` with this suffix lists the variables that a field must never follow. */
 #define HIDDEN_SUFFIX " except"
-/* The entry of a task with this suffix has the digest of a release that was reverted. */
+/* The entry of an image or an artifact with this suffix has the digest of a release that was
+ * reverted. */
 #define REVERTED_SUFFIX " reverted"
 
 struct resolver {
@@ -239,13 +240,10 @@ static int resolve_artifact(struct resolver *l, size_t number, struct artifact *
     return r;
 }
 
-static int resolve_fields(struct resolver *l, struct task *t)
+/* A task's software has parts: number 0 is its image, and its artifacts follow. */
+static int resolve_part(struct resolver *l, struct task *t, size_t part)
 {
-    size_t n = 0;
-    int r = resolve_image(l, t);
-    OBJS_FOR (struct artifact, x, t->artifacts)
-        r = r < 0 ? r : resolve_artifact(l, ++n, x);
-    return r;
+    return part ? resolve_artifact(l, part, t->artifacts.items[part - 1]) : resolve_image(l, t);
 }
 
 /* --- reverted releases --- */
@@ -262,100 +260,130 @@ static uint64_t add_values(uint64_t digest, const struct smap *values)
     return digest;
 }
 
-/* A task's release consists of all texts that can follow a variable. The digest is stored. */
-static const char *release_digest(struct arena *a, const struct task *t)
+/* A release consists of all texts of one part. The digest is stored. */
+static const char *release_digest(struct arena *a, const struct task *t, size_t part)
 {
     const struct val *image = image_of(t);
-    uint64_t digest = add_text(0, image ? image->s.p : NULL);
-    OBJS_FOR (const struct artifact, x, t->artifacts)
-        digest = add_values(add_values(add_text(digest, x->source), &x->options), &x->headers);
+    const struct artifact *x = part ? t->artifacts.items[part - 1] : NULL;
+    const uint64_t digest =
+        x ? add_values(add_values(add_text(0, x->source), &x->options), &x->headers)
+          : add_text(0, image ? image->s.p : NULL);
     return arena_printf(a, "%016llx", (unsigned long long)digest);
 }
 
 /* Returns the digest of the release that the variables name now, or NULL if memory is short. */
-static const char *offered_digest(const struct resolver *l, const struct task *t,
+static const char *offered_digest(const struct resolver *l, const struct task *t, size_t part,
                                   uint64_t *ret_newest)
 {
     struct resolver probe = {
         .a = l->a, .v = l->v, .known = l->known, .task = l->task, .stored = true};
-    struct task *copy = model_copy(&task_schema, l->a, t);
-    if (!copy || resolve_fields(&probe, copy) < 0)
+    struct artifact *x =
+        part ? model_copy(&artifact_schema, l->a, t->artifacts.items[part - 1]) : NULL;
+    struct task copy = *t;
+    if (part && !x)
+        return NULL;
+    copy.artifacts = (struct objs){(void *[]){x}, 1};
+    if ((x ? resolve_artifact(&probe, part, x) : resolve_image(&probe, &copy)) < 0)
         return NULL;
     *ret_newest = probe.newest;
-    return release_digest(l->a, copy);
+    return release_digest(l->a, &copy, x != NULL);
+}
+
+static const char *part_key(const struct resolver *l, size_t part, const char *suffix)
+{
+    return part ? arena_printf(l->a, "%s artifact %zu%s", l->task, part, suffix)
+                : arena_printf(l->a, "%s image%s", l->task, suffix);
 }
 
 /* A variable is also written when another item changes, so its index does not prove that a reverted
- * release is wanted again. The task stays as it is until the variables have named another one. */
+ * release is wanted again. The part stays as it is until the variables have named another one. */
+static int refresh_reverted_part(struct resolver *l, struct task *t, size_t part,
+                                 const char **reverted)
+{
+    const uint64_t since = l->since;
+    uint64_t newest;
+    const char *offered = offered_digest(l, t, part, &newest);
+    if (!offered)
+        return -ENOMEM;
+    if (streq(offered, *reverted) || newest <= since)
+        l->since = UINT64_MAX;
+    const int r = resolve_part(l, t, part);
+    if (l->since != UINT64_MAX) {
+        /* A text whose variable was not written still holds a reverted value back. */
+        *reverted = streq(offered, release_digest(l->a, t, part)) ? NULL : offered;
+        l->changed = true;
+    }
+    l->since = since;
+    return r;
+}
+
 static int resolve_task(struct resolver *l, const struct task_group *g, struct task *t)
 {
     l->task = arena_printf(l->a, "%s/%s", g->name, t->name);
-    const char *key = l->task ? arena_printf(l->a, "%s" REVERTED_SUFFIX, l->task) : NULL;
-    if (!key)
-        return -ENOMEM;
-    const char *reverted = smap_get(&l->known, key);
-    const uint64_t since = l->since;
-    if (!isempty(reverted) && l->stored) {
-        uint64_t newest;
-        const char *offered = offered_digest(l, t, &newest);
-        if (!offered)
-            return -ENOMEM;
-        if (streq(offered, reverted)) {
-            l->since = UINT64_MAX;
-        } else if (newest > since) {
-            reverted = NULL;
-            l->changed = true;
-        }
+    int r = l->task ? 0 : -ENOMEM;
+    for (size_t part = 0; r == 0 && part <= t->artifacts.n; part++) {
+        const char *key = l->known.n ? part_key(l, part, REVERTED_SUFFIX) : "";
+        const char *reverted = key ? smap_get(&l->known, key) : NULL;
+        r = !key                    ? -ENOMEM
+            : reverted && l->stored ? refresh_reverted_part(l, t, part, &reverted)
+                                    : resolve_part(l, t, part);
+        if (r == 0 && reverted)
+            r = smap_set(l->a, &l->follows, key, reverted);
     }
-    const int r = resolve_fields(l, t);
-    l->since = since;
-    return r < 0 || isempty(reverted) ? r : smap_set(l->a, &l->follows, key, reverted);
+    return r;
 }
 
-static bool has_references(const struct resolver *l)
+static bool has_references(const struct smap *follows, const char *key)
 {
-    for (size_t i = 0; i < l->known.n; i++) {
-        const char *key = l->known.items[i].key;
-        if (has_prefix(key, l->task) && key[strlen(l->task)] == ' ')
+    const size_t length = strlen(key);
+    for (size_t i = 0; i < follows->n; i++) {
+        const char *other = follows->items[i].key;
+        if (has_prefix(other, key) && (!other[length] || other[length] == ' '))
             return true;
     }
     return false;
 }
 
-static int note_reverted_task(struct resolver *l, const struct task *t, const struct job *undone,
-                              const struct task *undone_task)
+static int note_reverted_part(struct resolver *l, const struct task *t, size_t part,
+                              const struct job *undone, const struct task *undone_task)
 {
-    const char *key = arena_printf(l->a, "%s" REVERTED_SUFFIX, l->task);
-    const char *own = release_digest(l->a, t), *reverted = release_digest(l->a, undone_task);
-    uint64_t newest;
-    const char *offered = l->v ? offered_digest(l, t, &newest) : "";
-    if (!key || !own || !reverted || !offered)
+    const char *key = part_key(l, part, REVERTED_SUFFIX), *name = part_key(l, part, "");
+    const char *own = release_digest(l->a, t, part), *reverted = NULL;
+    if (!key || !name || !own)
         return -ENOMEM;
-    if (streq(own, reverted) || (l->v && !streq(offered, reverted)))
-        reverted = smap_get(&undone->follows, key);
+    if (!has_references(&l->known, name))
+        return 0;
+    if (undone_task && part <= undone_task->artifacts.n && has_references(&undone->follows, name)) {
+        uint64_t newest;
+        reverted = release_digest(l->a, undone_task, part);
+        const char *offered = l->v ? offered_digest(l, t, part, &newest) : reverted;
+        if (!reverted || !offered)
+            return -ENOMEM;
+        if (streq(reverted, own) || !streq(reverted, offered))
+            reverted = smap_get(&undone->follows, key);
+    }
+    reverted = reverted ?: smap_get(&l->known, key);
     return !reverted || streq(own, reverted) ? 0 : smap_set(l->a, &l->follows, key, reverted);
 }
 
 int follow_note_revert(struct arena *a, struct job *j, const struct job *undone,
                        const struct follow_values *v)
 {
-    struct resolver l = {.a = a, .v = v};
+    struct resolver l = {.a = a, .v = v, .known = j->follows};
     int r = 0;
-    for (size_t i = 0; r == 0 && i < j->follows.n; i++) {
-        const struct skv *entry = &j->follows.items[i];
-        if (!has_suffix(entry->key, REVERTED_SUFFIX))
-            r = smap_set(a, &l.known, entry->key, entry->value)
-                    ?: smap_set(a, &l.follows, entry->key, entry->value);
-    }
+    if (!j->follows.n)
+        return 0;
+    for (size_t i = 0; r == 0 && i < j->follows.n; i++)
+        if (!has_suffix(j->follows.items[i].key, REVERTED_SUFFIX))
+            r = smap_set(a, &l.follows, j->follows.items[i].key, j->follows.items[i].value);
     OBJS_FOR (const struct task_group, g, j->task_groups) {
-        const struct task_group *undone_group = l.known.n ? job_find_group(undone, g->name) : NULL;
+        const struct task_group *undone_group = job_find_group(undone, g->name);
         OBJS_FOR (const struct task, t, g->tasks) {
             const struct task *other = undone_group ? group_find_task(undone_group, t->name) : NULL;
-            if (r < 0 || !other)
-                continue;
             if (!(l.task = arena_printf(a, "%s/%s", g->name, t->name)))
                 return -ENOMEM;
-            r = has_references(&l) ? note_reverted_task(&l, t, undone, other) : 0;
+            for (size_t part = 0; r == 0 && part <= t->artifacts.n; part++)
+                r = note_reverted_part(&l, t, part, undone, other);
         }
     }
     j->follows = l.follows;

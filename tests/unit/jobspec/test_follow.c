@@ -212,6 +212,30 @@ static void a_reverted_release_returns_only_after_another(void **state)
     assert_string_equal(image_of(looked_at(w, j)), "web:2");
 }
 
+static void a_change_of_another_artifact_does_not_bring_a_reverted_image_back(void **state)
+{
+    struct world *w = *state;
+    struct job *j = settled(w, "web:{{ app/version }}", "http://h/{{ app/name }}");
+    change(w, "2");
+    assert_int_equal(follow_note_revert(w->a, j, looked_at(w, j), NULL), 0);
+    smap_set(w->a, &w->values, "app/name", "other");
+    change(w, "2");
+    j = looked_at(w, j);
+    assert_string_equal(source_of(j), "http://h/other");
+    assert_string_equal(image_of(j), "web:1.2");
+    change(w, "2");
+    assert_null(looked_at(w, j));
+}
+
+static void a_version_that_follows_nothing_leaves_the_memory_of_a_revert(void **state)
+{
+    struct world *w = *state;
+    struct job *j = reverted_from(w, "2");
+    assert_int_equal(follow_note_revert(w->a, j, settled(w, "web:9", "http://h/a"), NULL), 0);
+    change(w, "2");
+    assert_null(looked_at(w, j));
+}
+
 static void a_revert_of_the_reverted_version_changes_nothing(void **state)
 {
     struct world *w = *state;
@@ -297,6 +321,8 @@ int main(void)
         T(a_change_makes_a_new_version_once),
         T(a_value_that_has_gone_stays),
         T(a_reverted_release_returns_only_after_another),
+        T(a_change_of_another_artifact_does_not_bring_a_reverted_image_back),
+        T(a_version_that_follows_nothing_leaves_the_memory_of_a_revert),
         T(a_revert_of_the_reverted_version_changes_nothing),
         T(going_forward_again_does_not_ban_the_good_release),
         T(an_older_version_stays_and_a_plain_text_follows_nothing),
