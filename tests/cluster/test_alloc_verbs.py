@@ -305,9 +305,22 @@ def test_commands_that_follow_survive_a_restart_of_the_agent(agent):
     purge(agent, "followed")
 
 
+def test_a_restart_of_a_job_waits_for_the_agent_between_batches(agent):
+    host, argv = agent.host, ("job", "restart", "-yes", "-batch-wait=3s", "batches")
+    agent.run_job(job("batches", count=2))
+    agent.wait_allocs("batches", count=2)
+    host.start_unit("batches", cluster.NOMAD, *argv)
+    wait_until(lambda: "Waiting 3s" in host.journal("batches"), what="the first batch")
+    agent.stop()
+    wait_until(lambda: "Connection lost" in host.journal("batches"), what="the second batch")
+    ready(agent.start())
+    wait_until(lambda: "restarted successfully" in host.journal("batches"), what="the end")
+    purge(agent, "batches")
+
+
 def test_the_only_node_is_drained_at_once(agent):
-    agent.run_job(job("alone"))
-    agent.wait_allocs("alone")
+    agent.run_job(job("alone", count=2, in_group="ephemeral_disk {\n migrate = true\n}"))
+    agent.wait_allocs("alone", count=2)
     done = agent.cli("node", "drain", "-self", "-enable", "-yes", timeout=60)
     assert "the only node of its region" in done.stderr
     assert 'Service is down: group "g" of job "alone"' in done.stdout

@@ -104,22 +104,25 @@ static int reconcile_node(struct drain_pass *p, const struct node *n)
     const struct allocation *x;
     const struct drain_strategy *d = n->drain;
     bool over = drain_is_expired(d, p->now), others = has_non_system_allocs(p, n), empty = true;
+    /* On a region's only node, it is useless to wait for replacements. */
+    const bool replaces =
+        !over && (d->allows_downtime != 1 || snap_count(p->snap, TABLE_NODES) > 1);
     struct drained_volumes volumes = {0};
     int r = 0;
     p->out->busy = true;
     state_allocs_by_node(&it, p->snap, &n->id);
     while (r == 0 && (x = state_next(&it))) {
-        if (!over && must_reschedule_now(p, x)) {
+        if (replaces && must_reschedule_now(p, x)) {
             empty = false;
             r = force_reschedule(p, x);
         } else if (alloc_client_terminal(x)) {
-            empty = empty && !has_data_to_migrate(p, x, over);
+            empty = empty && !has_data_to_migrate(p, x, !replaces);
         }
         if (!must_leave(p, n, x))
             continue;
         empty = false;
         if (!csi_find_drain_holder(p->snap, n, x, p->now))
-            r = drain_alloc(p, x, over, others);
+            r = drain_alloc(p, x, x->job->type == JOB_SERVICE ? !replaces : over, others);
     }
     if (r == 0) /* Unused volumes can move without waiting for the other allocations. */
         r = drain_volumes(p->a, p->snap, n, p->now, &p->out->commands, &volumes);
