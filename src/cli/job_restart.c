@@ -314,6 +314,10 @@ static int restart_all(struct cli *c, struct restart *r, const struct objs *allo
         if (r->batch > 1)
             print_step(c, arena_printf(c->arena, "Restarting batch %zu of %zu allocations",
                                        i / r->batch + 1, end - i));
+        if (i > 0) /* Only a read is repeated, so this one waits for an agent that is restarting. */
+            (void)api_get(c, NULL,
+                          arena_printf(c->arena, "/v1/job/%s/summary", url_escape(c, r->job->id)),
+                          NULL);
         restart_batch(c, r, allocs->items + i, end - i);
         i = end;
         if (i < allocs->n && !should_continue(c, r, r->n_errors > errors))
