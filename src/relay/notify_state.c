@@ -37,18 +37,16 @@ static void apply_assignment(struct notify_state *s, struct str line, nsec_t now
     struct notify_report *r = &s->report;
     const bool is_starting = !(r->flags & NOTIFY_READY);
     nsec_t extension;
-    if (is_starting && str_eqz(line, "READY=1")) {
-        r->flags |= NOTIFY_READY;
-        r->extended_until = 0;
+    if (str_eqz(line, "WATCHDOG=1") || parse_microseconds(line, "WATCHDOG_USEC=", &r->watchdog)) {
         s->last_ping = now;
-    } else if (str_eqz(line, "WATCHDOG=1") ||
-               parse_microseconds(line, "WATCHDOG_USEC=", &r->watchdog)) {
-        s->last_ping = now;
+        if (!is_starting && !s->is_stopping)
+            r->extended_until = 0;
     } else if (str_eqz(line, NOTIFY_END_MARK)) {
         r->flags |= NOTIFY_DRAINED;
     } else if (str_eqz(line, "WATCHDOG=trigger")) {
         r->flags |= NOTIFY_WATCHDOG_TRIGGERED;
     } else if (!is_starting && str_eqz(line, "STOPPING=1")) {
+        s->is_stopping = true;
         r->extended_until = MAX(r->extended_until, now + STOPPING_TIMEOUT);
     } else if (parse_microseconds(line, "EXTEND_TIMEOUT_USEC=", &extension)) {
         r->extended_until = MAX(r->extended_until, now + extension);
@@ -60,6 +58,13 @@ static void apply_assignment(struct notify_state *s, struct str line, nsec_t now
 
 void notify_state_receive(struct notify_state *s, struct str message, nsec_t now)
 {
+    /* As in systemd, READY=1 takes effect before the other lines of its message. */
+    for (struct str rest = message; rest.n && !(s->report.flags & NOTIFY_READY);)
+        if (str_eqz(str_take_line(&rest), "READY=1")) {
+            s->report.flags |= NOTIFY_READY;
+            s->report.extended_until = 0;
+            s->last_ping = now;
+        }
     while (message.n)
         apply_assignment(s, str_take_line(&message), now);
 }

@@ -34,6 +34,7 @@ struct notify_report {
 struct notify_state {
     struct notify_report report, published;
     nsec_t last_ping;
+    bool is_stopping;
     struct pace pace;
 };
 

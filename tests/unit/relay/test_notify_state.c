@@ -45,8 +45,10 @@ static void stopping_and_extensions_defer_the_watchdog(void **state)
 {
     struct notify_state s = start_with_watchdog(3);
     send_at(&s, 1, "EXTEND_TIMEOUT_USEC=900000000\nREADY=1");
-    assert_int_equal(notify_state_next(&s), 4 * NSEC_SEC);
-    send_at(&s, 2, "EXTEND_TIMEOUT_USEC=20000000");
+    assert_int_equal(send_at(&s, 8, ""), NOTIFY_READY);
+    send_at(&s, 8, "WATCHDOG=1");
+    assert_int_equal(notify_state_next(&s), 11 * NSEC_SEC);
+    send_at(&s, 9, "EXTEND_TIMEOUT_USEC=20000000");
     assert_int_equal(send_at(&s, 21, "STOPPING=1"), NOTIFY_READY);
     assert_int_equal(send_at(&s, 110, ""), NOTIFY_READY);
     assert_int_equal(send_at(&s, 111, ""), NOTIFY_READY | NOTIFY_WATCHDOG_MISSED);
