@@ -61,14 +61,16 @@ static int list_foreign_allocs(struct arena *a, const struct agent_config *c, in
     return 0;
 }
 
-/* A task shows its allocation in at least one of these ways, even if it has overwritten its
- * environment, because it then still has its cgroup or its container's mount of /alloc. */
+/* A task that has overwritten its environment still has its cgroup, its container's mount of
+ * /alloc, or an executor whose arguments name a log file in the allocation's directory. */
 static const struct {
     const char *file, *before, *after;
+    const char *required; /* If it is not NULL, the file must have this text too. */
 } traces[] = {
     {"cgroup", "/", "."},
     {"environ", "NOMAD_ALLOC_ID=", ""},
     {"mountinfo", "/", "/alloc /alloc "},
+    {"cmdline", "/", "/", "/executor.out\""},
 };
 
 /* Returns the allocation of the process whose directory in /proc is `name`, or NULL. */
@@ -81,6 +83,9 @@ static const char *find_alloc_of_process(DIR *proc, const char *name, struct str
         cleanup_buf struct buf content = {0};
         if (fd >= 0)
             (void)read_all(fd, PROC_FILE_MAX, &content);
+        const char *required = traces[i].required;
+        if (required && !memmem(nonull(content.p), content.n, required, strlen(required)))
+            continue;
         for (size_t k = 0; content.n && k < ids.n; k++) {
             snprintf(text, sizeof(text), "%s%s%s", traces[i].before, ids.items[k], traces[i].after);
             if (memmem(content.p, content.n, text, strlen(text)))

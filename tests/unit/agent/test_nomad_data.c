@@ -92,6 +92,21 @@ static void a_client_does_not_start_beside_the_agent_or_the_tasks_of_nomad(void 
     assert_int_equal(beside_own_task, 0);
 }
 
+static void the_executor_shows_a_task_that_has_no_environment(void **state)
+{
+    char *argv[] = {"sh", "-c", "kill -STOP $$", "{\"LogFile\":\"/a/" ALLOC "/t/executor.out\"}",
+                    NULL};
+    pid_t executor;
+    close(put_file("client", "state.db", "allocations" ALLOC));
+    close(put_file("alloc/" ALLOC, "file", ""));
+    assert_int_equal(posix_spawn(&executor, "/bin/sh", NULL, NULL, argv, NULL), 0);
+    assert_int_equal(waitpid(executor, NULL, WUNTRACED), executor);
+    const int beside_executor = check();
+    kill(executor, SIGKILL);
+    waitpid(executor, NULL, 0);
+    assert_int_equal(beside_executor, -EEXIST);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -99,6 +114,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(
             a_client_does_not_start_beside_the_agent_or_the_tasks_of_nomad, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_executor_shows_a_task_that_has_no_environment, set_up,
+                                        tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
