@@ -2,6 +2,7 @@
 /* Adds a CSI plugin, a volume and its user to the histories of server_sim (--csi), and plays the
  * nodes' part in the claims. region_sim --csi has real clients, and checks the storage. */
 #include "rpc/messages_job.h"
+#include "server/volumes/csi_ownership.h"
 #include "server/write.h"
 #include "state/csi.h"
 #include "tests/sim/server/world.h"
@@ -46,7 +47,7 @@ static void write_entry(struct command *c)
     server_write_internal(world_server(), c);
 }
 
-static void store_volume(struct arena *a)
+static void store_volume(struct arena *a, const struct snap *snap)
 {
     struct command *c = command_new(a, CMD_CSI_VOLUME);
     struct volume_capability capability = {VOLUME_FILESYSTEM, CSI_MULTI_NODE_MULTI_WRITER};
@@ -63,7 +64,9 @@ static void store_volume(struct arena *a)
     smap_set(a, &v.secrets, "key", "secret");
     smap_set(a, &v.parameters, "tier", "fast");
     smap_set(a, &v.context, "server", "nas");
+    v.has_plugin_context = true;
     c->csi_volume.object = &v;
+    c->csi_volume.owner = csi_owner_new(a, snap, PLUGIN, "snap-1", true, "default");
     write_entry(c);
 }
 
@@ -118,7 +121,7 @@ void people_use_csi(struct world *w)
     cleanup_arena struct arena *a = arena_new(0);
     cleanup_snap struct snap *snap = state_pin(w->v.state);
     if (!state_get_csi_volume(snap, "default", VOLUME))
-        store_volume(a);
+        store_volume(a, snap);
     else if (!state_get_job(snap, "default", PLUGIN))
         submit_job(w, PLUGIN);
     else if (!venv_roll(&w->v, 8))

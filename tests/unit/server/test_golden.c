@@ -266,6 +266,31 @@ static void the_volumes_and_claims_of_format_11_keep_their_values(void **state)
     drop(st);
 }
 
+static void the_owners_and_drains_of_format_12_keep_their_values(void **state)
+{
+    cleanup_buf struct buf image = {0};
+    read_file("format-12", ".image", &image);
+    struct state *st = load_image("format-12", buf_str(&image));
+    struct snap *snap = state_pin(st);
+    struct state_iter it;
+    size_t owners = 0, drains = 0, stopped = 0;
+    state_iter_all(&it, snap, TABLE_CSI_OWNERS);
+    for (const struct csi_owner *o; (o = state_next(&it));)
+        owners += o->is_snapshot && streq(o->ns, "default") && streq(o->external_id, "snap-1");
+    state_iter_all(&it, snap, TABLE_NODES);
+    for (const struct node *n; (n = state_next(&it));)
+        drains += n->last_drain && n->last_drain->allowed_downtime;
+    state_iter_all(&it, snap, TABLE_ALLOCS);
+    for (const struct allocation *a; (a = state_next(&it));)
+        stopped += a->desired_status != ALLOC_RUN && a->stop_time >= a->create_time;
+    assert_true(state_get_csi_volume(snap, "default", "shared")->has_plugin_context);
+    assert_int_equal(owners, 1);
+    assert_true(drains > 0);
+    assert_true(stopped > 0);
+    state_unpin(snap);
+    drop(st);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -276,6 +301,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(the_cause_records_of_format_9_keep_their_values),
         cmocka_unit_test(the_devices_and_victims_of_format_10_keep_their_values),
         cmocka_unit_test(the_volumes_and_claims_of_format_11_keep_their_values),
+        cmocka_unit_test(the_owners_and_drains_of_format_12_keep_their_values),
     };
     assert(argc > 1);
     folder = argv[1];
