@@ -3,15 +3,12 @@
 
 #include <errno.h>
 
-#include "base/hash.h"
 #include "base/name.h"
 #include "model/checksum.h"
+#include "model/release.h"
 
 /* The entry of `follows` with this suffix lists the variables that a field must never follow. */
 #define HIDDEN_SUFFIX " except"
-/* The entry of an image or an artifact with this suffix has the digest of a release that was
- * reverted. */
-#define REVERTED_SUFFIX " reverted"
 
 struct resolver {
     struct arena *a;
@@ -169,16 +166,9 @@ static int resolve_field(struct resolver *l, const char *field, const char **tex
     return r < 0 ? r : smap_set(l->a, &l->follows, key, written);
 }
 
-static const struct val *image_of(const struct task *t)
-{
-    const struct val *image = val_get(t->config, str_of("image"));
-    return list_has("docker, podman", nonull(t->driver)) && image && image->type == VAL_STR ? image
-                                                                                            : NULL;
-}
-
 static int resolve_image(struct resolver *l, struct task *t)
 {
-    const struct val *image = image_of(t);
+    const struct val *image = task_followed_image(t);
     if (!image)
         return 0;
     const char *text = image->s.p;
@@ -240,36 +230,12 @@ static int resolve_artifact(struct resolver *l, size_t number, struct artifact *
     return r;
 }
 
-/* A task's software has parts: number 0 is its image, and its artifacts follow. */
 static int resolve_part(struct resolver *l, struct task *t, size_t part)
 {
     return part ? resolve_artifact(l, part, t->artifacts.items[part - 1]) : resolve_image(l, t);
 }
 
 /* --- reverted releases --- */
-
-static uint64_t add_text(uint64_t digest, const char *text)
-{
-    return hash_bytes(nonull(text), strlen(nonull(text)), digest);
-}
-
-static uint64_t add_values(uint64_t digest, const struct smap *values)
-{
-    for (size_t i = 0; i < values->n; i++)
-        digest = add_text(digest, values->items[i].value);
-    return digest;
-}
-
-/* A release consists of all texts of one part. The digest is stored. */
-static const char *release_digest(struct arena *a, const struct task *t, size_t part)
-{
-    const struct val *image = image_of(t);
-    const struct artifact *x = part ? t->artifacts.items[part - 1] : NULL;
-    const uint64_t digest =
-        x ? add_values(add_values(add_text(0, x->source), &x->options), &x->headers)
-          : add_text(0, image ? image->s.p : NULL);
-    return arena_printf(a, "%016llx", (unsigned long long)digest);
-}
 
 /* Returns the digest of the release that the variables name now, or NULL if memory is short. */
 static const char *offered_digest(const struct resolver *l, const struct task *t, size_t part,
@@ -287,12 +253,6 @@ static const char *offered_digest(const struct resolver *l, const struct task *t
         return NULL;
     *ret_newest = probe.newest;
     return release_digest(l->a, &copy, x != NULL);
-}
-
-static const char *part_key(const struct resolver *l, size_t part, const char *suffix)
-{
-    return part ? arena_printf(l->a, "%s artifact %zu%s", l->task, part, suffix)
-                : arena_printf(l->a, "%s image%s", l->task, suffix);
 }
 
 /* A variable is also written when another item changes, so its index does not prove that a reverted
@@ -322,7 +282,7 @@ static int resolve_task(struct resolver *l, const struct task_group *g, struct t
     l->task = arena_printf(l->a, "%s/%s", g->name, t->name);
     int r = l->task ? 0 : -ENOMEM;
     for (size_t part = 0; r == 0 && part <= t->artifacts.n; part++) {
-        const char *key = l->known.n ? part_key(l, part, REVERTED_SUFFIX) : "";
+        const char *key = l->known.n ? release_key(l->a, l->task, part) : "";
         const char *reverted = key ? smap_get(&l->known, key) : NULL;
         r = !key                    ? -ENOMEM
             : reverted && l->stored ? refresh_reverted_part(l, t, part, &reverted)
@@ -333,61 +293,19 @@ static int resolve_task(struct resolver *l, const struct task_group *g, struct t
     return r;
 }
 
-static bool has_references(const struct smap *follows, const char *key)
+static const char *find_offer(void *ctx, const char *task_name, const struct task *t, size_t part)
 {
-    const size_t length = strlen(key);
-    for (size_t i = 0; i < follows->n; i++) {
-        const char *other = follows->items[i].key;
-        if (has_prefix(other, key) && (!other[length] || other[length] == ' '))
-            return true;
-    }
-    return false;
-}
-
-static int note_reverted_part(struct resolver *l, const struct task *t, size_t part,
-                              const struct job *undone, const struct task *undone_task)
-{
-    const char *key = part_key(l, part, REVERTED_SUFFIX), *name = part_key(l, part, "");
-    const char *own = release_digest(l->a, t, part), *reverted = NULL;
-    if (!key || !name || !own)
-        return -ENOMEM;
-    if (!has_references(&l->known, name))
-        return 0;
-    if (undone_task && part <= undone_task->artifacts.n && has_references(&undone->follows, name)) {
-        uint64_t newest;
-        reverted = release_digest(l->a, undone_task, part);
-        const char *offered = l->v ? offered_digest(l, t, part, &newest) : reverted;
-        if (!reverted || !offered)
-            return -ENOMEM;
-        if (streq(reverted, own) || !streq(reverted, offered))
-            reverted = smap_get(&undone->follows, key);
-    }
-    reverted = reverted ?: smap_get(&l->known, key);
-    return !reverted || streq(own, reverted) ? 0 : smap_set(l->a, &l->follows, key, reverted);
+    struct resolver *l = ctx;
+    uint64_t newest;
+    l->task = task_name;
+    return offered_digest(l, t, part, &newest);
 }
 
 int follow_note_revert(struct arena *a, struct job *j, const struct job *undone,
                        const struct follow_values *v)
 {
     struct resolver l = {.a = a, .v = v, .known = j->follows};
-    int r = 0;
-    if (!j->follows.n)
-        return 0;
-    for (size_t i = 0; r == 0 && i < j->follows.n; i++)
-        if (!has_suffix(j->follows.items[i].key, REVERTED_SUFFIX))
-            r = smap_set(a, &l.follows, j->follows.items[i].key, j->follows.items[i].value);
-    OBJS_FOR (const struct task_group, g, j->task_groups) {
-        const struct task_group *undone_group = job_find_group(undone, g->name);
-        OBJS_FOR (const struct task, t, g->tasks) {
-            const struct task *other = undone_group ? group_find_task(undone_group, t->name) : NULL;
-            if (!(l.task = arena_printf(a, "%s/%s", g->name, t->name)))
-                return -ENOMEM;
-            for (size_t part = 0; r == 0 && part <= t->artifacts.n; part++)
-                r = note_reverted_part(&l, t, part, undone, other);
-        }
-    }
-    j->follows = l.follows;
-    return r;
+    return job_note_reverted_releases(a, j, undone, &(struct release_offers){find_offer, &l});
 }
 
 /* --- jobs --- */
@@ -416,7 +334,7 @@ bool follow_reads_variables(const struct job *j)
 {
     OBJS_FOR (const struct task_group, g, j->task_groups)
         OBJS_FOR (const struct task, t, g->tasks) {
-            const struct val *image = image_of(t);
+            const struct val *image = task_followed_image(t);
             if (image && text_awaits_value(image->s.p))
                 return true;
             OBJS_FOR (const struct artifact, x, t->artifacts)

@@ -18,8 +18,6 @@
 /* The limits on the number of variable references in a job, and on a value's size in bytes. */
 enum { FOLLOW_PATHS_MAX = 1000, FOLLOW_VALUE_MAX = 4096 };
 
-enum { REVERTED_FOLLOWS_FORMAT = 12 }; /* From this format on, a revert remembers the release. */
-
 /* The caller's callbacks for reading variables. */
 struct follow_values {
     /* Returns the value that `path` refers to, allocated in `a`, and sets *ret_index to the
@@ -55,9 +53,7 @@ int follow_resolve(struct arena *a, struct job *j, const struct follow_values *v
  * keeps its value. Returns 0 or -ENOMEM. */
 int follow_refresh(struct arena *a, const struct job *j, const struct follow_values *v,
                    struct job **ret);
-/* Records in `j`, an older version that replaces `undone`, the releases that the revert removes.
- * follow_refresh() does not deploy those again until the variables have named others. If `v` is not
- * NULL, only releases that the variables name now are recorded. Returns 0 or -ENOMEM. */
+/* Calls job_note_reverted_releases() of model/release.h with what the variables name now. */
 int follow_note_revert(struct arena *a, struct job *j, const struct job *undone,
                        const struct follow_values *v);
 /* Returns -EINVAL if a new value has made an artifact's `checksum` option invalid. Call this for

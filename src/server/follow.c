@@ -3,6 +3,7 @@
 
 #include "base/hash.h"
 #include "jobspec/follow.h"
+#include "model/release.h"
 #include "raft/types.h"
 #include "rpc/authorize.h"
 #include "server/follow.h"

@@ -5,7 +5,7 @@
 #include "model/deployment.h"
 
 #include "base/hash.h"
-#include "jobspec/follow.h"
+#include "model/release.h"
 #include "sched/availability.h"
 #include "sched/sched.h"
 #include "model/resize.h"
@@ -184,7 +184,7 @@ static struct job *copy_for_revert(struct fsm_apply *f, const struct job *stable
 {
     struct job *j = model_copy(&job_schema, f->arena, stable);
     if (!j || (f->cmd->version >= REVERTED_FOLLOWS_FORMAT &&
-               follow_note_revert(f->arena, j, failed, NULL) < 0))
+               job_note_reverted_releases(f->arena, j, failed, NULL) < 0))
         abort();
     return j;
 }

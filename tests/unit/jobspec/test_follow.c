@@ -3,6 +3,7 @@
 
 #include "jobspec/follow.h"
 #include "jobspec/jobspec.h"
+#include "model/release.h"
 #include "tests/unit/cmocka_all.h"
 
 struct world {
@@ -193,7 +194,7 @@ static struct job *reverted_from(struct world *w, const char *version)
     struct job *good = settled(w, "web:{{ app/version }}", "http://h/a");
     change(w, version);
     const struct job *bad = looked_at(w, good);
-    assert_int_equal(follow_note_revert(w->a, good, bad, NULL), 0);
+    assert_int_equal(job_note_reverted_releases(w->a, good, bad, NULL), 0);
     good->follows_index = bad->follows_index;
     return good;
 }
@@ -217,7 +218,7 @@ static void a_change_of_another_artifact_does_not_bring_a_reverted_image_back(vo
     struct world *w = *state;
     struct job *j = settled(w, "web:{{ app/version }}", "http://h/{{ app/name }}");
     change(w, "2");
-    assert_int_equal(follow_note_revert(w->a, j, looked_at(w, j), NULL), 0);
+    assert_int_equal(job_note_reverted_releases(w->a, j, looked_at(w, j), NULL), 0);
     smap_set(w->a, &w->values, "app/name", "other");
     change(w, "2");
     j = looked_at(w, j);
@@ -231,7 +232,8 @@ static void a_version_that_follows_nothing_leaves_the_memory_of_a_revert(void **
 {
     struct world *w = *state;
     struct job *j = reverted_from(w, "2");
-    assert_int_equal(follow_note_revert(w->a, j, settled(w, "web:9", "http://h/a"), NULL), 0);
+    assert_int_equal(job_note_reverted_releases(w->a, j, settled(w, "web:9", "http://h/a"), NULL),
+                     0);
     change(w, "2");
     assert_null(looked_at(w, j));
 }
@@ -241,7 +243,7 @@ static void a_revert_of_the_reverted_version_changes_nothing(void **state)
     struct world *w = *state;
     struct job *stable = settled(w, "web:{{ app/version }}", "http://h/a");
     const struct job *j = reverted_from(w, "2");
-    assert_int_equal(follow_note_revert(w->a, stable, j, NULL), 0);
+    assert_int_equal(job_note_reverted_releases(w->a, stable, j, NULL), 0);
     assert_true(model_equal(&job_schema, stable, j, false));
 }
 
