@@ -408,7 +408,7 @@ static void logs_are_read_and_followed(struct client_rig *r)
     for (int i = 0; i < 100 && !rd.ended; i++)
         rig_linger(r, 10);
     CHECK(str_eqz(buf_str(&rd.got),
-                  "{\"Data\":\"b25lCnR3bwo=\",\"File\":\"web.stdout.0\",\"Offset\":8}"),
+                  "{\"Data\":\"b25lCnR3bwo=\",\"File\":\"alloc/logs/web.stdout.0\",\"Offset\":8}"),
           "%s", nonull(rd.got.p));
     rpc_call_free(call);
     buf_free(&rd.got);

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests the registration and update of CSI volumes, the namespaces of their storage, and the commands
-that force their release."""
+"""Tests the registration and update of CSI volumes, the namespaces of their storage, and the
+commands that force their release."""
 
 import copy
 

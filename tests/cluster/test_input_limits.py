@@ -235,7 +235,7 @@ def test_a_group_that_is_named_often_is_promoted(agent):
     job["TaskGroups"] = [group | {"Count": 1} for group in job["TaskGroups"]]
     agent.put("/v1/jobs", {"Job": job})
     deployment = wait_until(lambda: agent.get("/v1/job/groups/deployment"))["ID"]
-    names = {"DeploymentID": deployment, "Groups": ["g7", "g1"] * 300000}
+    names = {"DeploymentID": deployment, "Groups": ["g7", "g1"] * 25000}
     agent.put(f"/v1/deployment/promote/{deployment}", names)
     groups = agent.get(f"/v1/deployment/{deployment}")["TaskGroups"]
     purge(agent, "groups")

@@ -43,8 +43,8 @@ MUTANTS = [
     Mutant(
         "a drain waits until the data of its allocations have been read",
         "src/server/controllers/drain.c",
-        "empty = empty && !has_data_to_migrate(p, x, over);",
-        "(void)has_data_to_migrate(p, x, over);",
+        "empty = empty && !has_data_to_migrate(p, x, !replaces);",
+        "(void)has_data_to_migrate(p, x, !replaces);",
         Case("server-drain", "a_node_is_needed_until_its_data_are_elsewhere"),
     ),
     Mutant(
