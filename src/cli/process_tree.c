@@ -26,19 +26,27 @@ bool process_tree_is_visible(void)
     return n > 0 && parse_pid(str_n(link, (size_t)n)) == getpid();
 }
 
-/* Returns -1 if the process is gone. The line is "PID (NAME) STATE PARENT ...", and the name may
- * contain any character. */
-static pid_t read_parent(pid_t pid)
+struct process_status {
+    pid_t parent, group; /* The parent is -1 if the process is gone. */
+    uint64_t ignored, caught;
+};
+
+/* The line is "PID (NAME) STATE PARENT ...", and the name may contain any character. The fields
+ * are numbered as in proc_pid_stat(5). */
+static struct process_status read_status(pid_t pid)
 {
-    char path[32], line[256] = "";
+    enum { STATE = 3, PARENT, GROUP, IGNORED = 33, CAUGHT };
+    char path[32], line[1024] = "";
+    uint64_t fields[CAUGHT + 1] = {0};
     snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
     cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
-    const char *name_end =
-        fd >= 0 && read(fd, line, sizeof(line) - 1) > 0 ? strrchr(line, ')') : NULL;
-    if (!name_end || strlen(name_end) < strlen(") S 1"))
-        return -1;
-    const char *parent = name_end + strlen(") S ");
-    return parse_pid(str_n(parent, strcspn(parent, " ")));
+    const char *p = fd >= 0 && read(fd, line, sizeof(line) - 1) > 0 ? strrchr(line, ')') : NULL;
+    if (!p)
+        return (struct process_status){.parent = -1};
+    for (int i = STATE; i <= CAUGHT && (p = strchr(p, ' ')); i++)
+        fields[i] = strtoull(++p, NULL, 10);
+    return (struct process_status){(pid_t)fields[PARENT], (pid_t)fields[GROUP], fields[IGNORED],
+                                   fields[CAUGHT]};
 }
 
 /* If an ancestor has just exited, the process has a new parent, and the search starts again. */
@@ -46,7 +54,7 @@ static bool is_descendant(pid_t pid, pid_t root)
 {
     pid_t ancestor = pid;
     for (int i = 0; i < ANCESTORS_MAX && ancestor > 0; i++) {
-        const pid_t parent = read_parent(ancestor);
+        const pid_t parent = read_status(ancestor).parent;
         if (parent == root)
             return true;
         ancestor = parent < 0 && ancestor != pid ? pid : parent;
@@ -78,4 +86,54 @@ int process_tree_signal(int signal)
     for (size_t i = 0; i < found.n; i++)
         r = send_signal(found.items[i], signal, r);
     return r;
+}
+
+static bool has_signal(uint64_t set, int signal)
+{
+    return set >> (signal - 1) & 1;
+}
+
+static bool is_notified(const struct notified_processes *notified, pid_t pid)
+{
+    for (size_t i = 0; i < notified->pids.n; i++)
+        if (notified->pids.items[i] == pid)
+            return true;
+    return false;
+}
+
+/* A shell catches SIGINT even without a trap, but never passes it on. A process therefore counts
+ * as a handler only if it also catches SIGTERM. */
+static bool needs_signal(pid_t pid, int signal, const struct notified_processes *notified)
+{
+    const pid_t self = getpid();
+    for (int i = 0; i < ANCESTORS_MAX && pid > 0 && !is_notified(notified, pid); i++) {
+        const struct process_status status = read_status(pid);
+        if (i > 0 && has_signal(status.caught, signal) && has_signal(status.caught, SIGTERM))
+            return false;
+        if (status.parent == self)
+            return true;
+        pid = status.parent;
+    }
+    return false;
+}
+
+int process_tree_forward(int signal, pid_t signalled_group, struct notified_processes *notified)
+{
+    cleanup_vec VEC(pid_t) found = {0};
+    cleanup_dir DIR *dir = process_tree_is_visible() ? opendir("/proc") : NULL;
+    if (!dir)
+        return -ENOENT;
+    for (const struct dirent *entry; (entry = dir_next(dir));) {
+        const pid_t pid = parse_pid(str_of(entry->d_name));
+        if (needs_signal(pid, signal, notified) && vec_push(&found, pid) < 0)
+            return -ENOMEM;
+    }
+    for (size_t i = 0; i < found.n; i++) {
+        const struct process_status status = read_status(found.items[i]);
+        if (!signalled_group || status.group != signalled_group)
+            (void)kill(found.items[i], signal);
+        if (!has_signal(status.ignored, signal))
+            (void)vec_push(&notified->pids, found.items[i]); /* At worst, it is signalled again. */
+    }
+    return 0;
 }

@@ -17,7 +17,6 @@ struct lock_state {
     struct cli *c;
     struct variable *v;   /* This is the variable to write, with the lock. */
     struct variable bare; /* It has only the path and the lock, for renewals and the release. */
-    bool has_given_id;    /* The variable's file names the lock's ID. */
     nsec_t first_sent_at; /* The first request with the current ID was sent then; 0 before it. */
     nsec_t acquired_at;   /* The successful request was sent then. */
     int64_t max_retries;
@@ -48,13 +47,13 @@ static int send_release(struct lock_state *h)
 }
 
 /* The ID is chosen here and not by the servers, so that an acquisition can be repeated if its
- * response is lost. */
+ * response is lost. An ID in the variable's file is replaced, because all who use it would hold the
+ * lock together. */
 static void choose_lock_id(struct lock_state *h)
 {
     struct uuid id;
     uuid_random(&id);
-    if (!h->has_given_id)
-        h->v->lock->id = arena_strdup(h->c->arena, UUID_Z(&id));
+    h->v->lock->id = arena_strdup(h->c->arena, UUID_Z(&id));
     h->first_sent_at = lease_clock();
 }
 
@@ -238,7 +237,6 @@ static int run_lock(struct cli *c)
         return 1;
     lock->ttl = lock->ttl ? lock->ttl : DEFAULT_DURATION;
     lock->delay = lock->delay ? lock->delay : DEFAULT_DURATION;
-    h.has_given_id = !isempty(lock->id);
     h.bare = (struct variable){.path = h.v->path, .ns = h.v->ns, .lock = lock};
     /* A later response would leave too little time for the first renewal. */
     c->timeout_ms = (long)(MIN(MAX(lock->ttl / 2, NSEC_SEC), REQUEST_TIMEOUT_MAX) / NSEC_MSEC);

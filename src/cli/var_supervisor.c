@@ -26,6 +26,7 @@
 /* A message to the supervisor has either a signal to forward or a new deadline. */
 struct request {
     int signal;
+    pid_t signalled_group; /* The terminal has sent the signal to this process group, or it is 0. */
     struct supervisor_deadline deadline;
 };
 
@@ -36,6 +37,9 @@ struct supervision {
     struct supervisor_deadline lease;
     struct supervisor_deadline own; /* It is set when the command or the caller has exited. */
     bool sent_term;
+    bool is_stopping; /* A signal has been forwarded, so the processes may take their time. */
+    struct notified_processes notified;
+    nsec_t notify_at; /* The processes that outlive the command get SIGTERM then. */
     struct supervisor_report report;
 };
 
@@ -61,15 +65,37 @@ static void end_after(struct supervision *s, nsec_t linger, nsec_t grace)
     s->own.kill_at = MIN(s->own.kill_at, at + grace);
 }
 
+static void forward_to_command(struct supervision *s, const struct request *request)
+{
+    s->is_stopping = true;
+    vec_free(&s->notified.pids);
+    if (process_tree_forward(request->signal, request->signalled_group, &s->notified) < 0 &&
+        s->command)
+        (void)kill(s->command, request->signal);
+}
+
+/* Ends the processes that outlive the command, and returns the time of the next call. After a
+ * forwarded signal, only those that have missed it get SIGTERM, and they have no time limit. */
+static nsec_t end_leftovers(struct supervision *s)
+{
+    if (lease_clock() < s->notify_at)
+        return s->notify_at;
+    if (s->is_stopping)
+        (void)process_tree_forward(SIGTERM, 0, &s->notified);
+    else
+        end_after(s, 0, LEFTOVER_GRACE);
+    s->notify_at = s->is_stopping ? lease_clock() + LEFTOVER_LINGER : NEVER;
+    return s->notify_at;
+}
+
 static void read_requests(struct supervision *s)
 {
     struct request request;
     ssize_t n;
     while ((n = recv(s->socket, &request, sizeof(request), MSG_DONTWAIT)) == sizeof(request))
-        if (request.signal && s->command)
-            (void)kill(s->command, request.signal);
-        else if (!request.signal &&
-                 (!s->report.expired || request.deadline.kill_at < s->lease.kill_at))
+        if (request.signal)
+            forward_to_command(s, &request);
+        else if (!s->report.expired || request.deadline.kill_at < s->lease.kill_at)
             s->lease = request.deadline;
     if (s->socket >= 0 && (n >= 0 || errno != EAGAIN)) { /* Nobody renews the lock any more. */
         close(take_fd(&s->socket));
@@ -89,7 +115,7 @@ static bool reap_children(struct supervision *s)
         if (pid == s->command) {
             s->command = 0;
             s->report.status = status;
-            end_after(s, LEFTOVER_LINGER, LEFTOVER_GRACE);
+            s->notify_at = lease_clock() + LEFTOVER_LINGER;
         }
     return pid == 0;
 }
@@ -175,7 +201,8 @@ static void supervise_command(struct supervision *s, const char *const *argv, co
     close(gate[1]);
     while (reap_children(s)) {
         read_requests(s);
-        wait_for_event(s, enforce_deadlines(s));
+        const nsec_t leftovers_at = end_leftovers(s), deadline = enforce_deadlines(s);
+        wait_for_event(s, MIN(leftovers_at, deadline));
     }
     raise_flag(s, &s->report.is_finished);
     _exit(0);
@@ -186,10 +213,11 @@ static void supervise_command(struct supervision *s, const char *const *argv, co
 static volatile sig_atomic_t forwarding_fd = -1;
 
 /* NOLINTBEGIN(bugprone-signal-handler): POSIX lets a handler save and restore errno. */
-static void forward_signal(int signal)
+static void forward_signal(int signal, siginfo_t *info, void *context unused_arg)
 {
     const int saved = errno;
-    const struct request request = {.signal = signal};
+    const struct request request = {.signal = signal,
+                                    .signalled_group = info->si_code == SI_KERNEL ? getpgrp() : 0};
     (void)send(forwarding_fd, &request, sizeof(request), MSG_DONTWAIT | MSG_NOSIGNAL);
     errno = saved;
 }
@@ -210,7 +238,8 @@ int supervisor_start(const char *const *argv, struct supervisor_deadline deadlin
     sigprocmask(SIG_SETMASK, &all, &mask);
     const pid_t pid = fork();
     if (pid == 0) {
-        struct supervision s = {.socket = theirs, .lease = deadline, .own = {NEVER, NEVER}};
+        struct supervision s = {
+            .socket = theirs, .lease = deadline, .own = {NEVER, NEVER}, .notify_at = NEVER};
         close(ours);
         supervise_command(&s, argv, &mask);
         fprintf(stderr, "Lock error: cannot start the command: %s\n", strerror(errno));
@@ -220,8 +249,10 @@ int supervisor_start(const char *const *argv, struct supervisor_deadline deadlin
     if (r == 0) {
         *ret = (struct supervisor){.pid = pid, .fd = take_fd(&ours)};
         forwarding_fd = ret->fd;
-        signal(SIGINT, forward_signal);
-        signal(SIGTERM, forward_signal);
+        const struct sigaction action = {.sa_sigaction = forward_signal,
+                                         .sa_flags = SA_SIGINFO | SA_RESTART};
+        sigaction(SIGINT, &action, NULL);
+        sigaction(SIGTERM, &action, NULL);
     }
     sigprocmask(SIG_SETMASK, &mask, NULL);
     return r;

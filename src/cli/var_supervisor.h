@@ -31,7 +31,7 @@ struct supervisor {
 };
 
 /* `argv[0]` is looked up in PATH. Returns 0 or a negative errno. Until the supervisor has finished,
- * the caller's SIGINT and SIGTERM are forwarded to the command. */
+ * the caller's SIGINT and SIGTERM are forwarded with process_tree_forward(). */
 int supervisor_start(const char *const *argv, struct supervisor_deadline deadline,
                      struct supervisor *ret);
 /* A later deadline has no effect once the supervisor has begun to end the command. */

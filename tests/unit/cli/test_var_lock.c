@@ -7,6 +7,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -21,6 +22,10 @@
 /* One child has its own session and no parent, and all ignore SIGTERM. They end by themselves in
  * case the test fails. */
 #define STUBBORN "trap '' TERM; (setsid sh -c \"echo $PPID; exec sleep 25\" &); sleep 25 & "
+
+/* The shell that `var lock` starts remains as the program's parent. */
+#define PROGRAM(trap) "sh -c 'trap \"" trap "\" INT TERM; sleep 25 & echo $PPID; wait'; true"
+#define EXPORTED_ID "exported"
 
 enum fault {
     NO_FAULT,
@@ -40,6 +45,8 @@ struct scenario {
     bool hits_cli_only;   /* Or to that process alone. */
     int exit_code;        /* -1 means that `var lock` is killed. */
     bool releases;
+    bool has_file;  /* The variable comes from a file that has a lock ID. */
+    bool says_done; /* A process of the command must get to print "done". */
 };
 
 static const struct scenario scenarios[] = {
@@ -55,6 +62,14 @@ static const struct scenario scenarios[] = {
     {"leftover children", "(setsid sleep 25 &); sleep 25 & exit 0", .releases = true},
     {"a forwarded SIGTERM", "trap 'exit 0' TERM; sleep 25 & echo $PPID; wait", .signal = SIGTERM,
      .hits_cli_only = true, .releases = true},
+    {"a slow shutdown below a shell", PROGRAM("kill \\$!; sleep 7 && echo done"), .signal = SIGTERM,
+     .hits_cli_only = true, .exit_code = 1, .releases = true, .says_done = true},
+    {"SIGINT below a shell", PROGRAM("kill \\$!; echo done"), .signal = SIGINT,
+     .hits_cli_only = true, .exit_code = 1, .releases = true, .says_done = true},
+    {"a command that stops its own children",
+     "trap 'wait $! && echo done' TERM; sleep 3 & echo $PPID; wait; true", .signal = SIGTERM,
+     .hits_cli_only = true, .releases = true, .says_done = true},
+    {"an exported lock", "true", .releases = true, .has_file = true},
     {"a lost response", "true", FIRST_RESPONSE_LOST, .releases = true},
     {"a silent outage", "sleep 6", OUTAGE, .releases = true},
     {"a proxy's 404", "sleep 6", NOT_FOUND, .releases = true},
@@ -133,13 +148,23 @@ static int listen_as_agent(void)
 /* The shell opens the FIFO, so that only the command's processes have it. */
 static pid_t start_cli(const struct scenario *s, const char *fifo)
 {
-    char command[512];
+    char command[512], file[64];
     snprintf(command, sizeof(command), "exec >%s; %s", fifo, s->command);
     const char *argv[] = {"nomad",     "var",           "lock", "-ttl=4s",
                           "-delay=4s", "-early-return", "a",    command};
     const pid_t pid = fork();
     if (pid != 0)
         return pid;
+    if (s->has_file) {
+        const int fd = memfd_create("variable", 0);
+        char link[64];
+        snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+        dprintf(fd, "{\"Path\":\"a\",\"Lock\":{\"ID\":\"" EXPORTED_ID "\"}}");
+        snprintf(file, sizeof(file), "@%s.json", fifo);
+        if (symlink(link, file + 1) < 0)
+            abort();
+        argv[6] = file;
+    }
     setpgid(0, 0);
     setenv("SHELL", "/bin/sh", 1);
     dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO);
@@ -147,11 +172,12 @@ static pid_t start_cli(const struct scenario *s, const char *fifo)
 }
 
 /* Returns false once all processes of the command have closed the FIFO. */
-static bool read_command_output(const struct scenario *s, int fd, pid_t cli)
+static bool read_command_output(const struct scenario *s, int fd, pid_t cli, bool *is_done)
 {
     char line[32] = "";
     if (read(fd, line, sizeof(line) - 1) <= 0)
         return false;
+    *is_done |= has_prefix(line, "done");
     const pid_t parent = (pid_t)strtol(line, NULL, 10);
     if (s->signal && parent > 1)
         kill(s->hits_supervisor ? parent : s->hits_cli_only ? cli : -cli, s->signal);
@@ -166,11 +192,11 @@ static const char *run_scenario(const struct scenario *s, const char *fifo)
                            {open(fifo, O_RDONLY | O_NONBLOCK | O_CLOEXEC), POLLIN}};
     const pid_t cli = start_cli(s, fifo);
     const nsec_t start = now_mono();
-    bool has_exited = false;
+    bool has_exited = false, is_done = false;
     int status = 0;
     while (!has_exited || fds[1].fd >= 0) {
         (void)poll(fds, ARRAY_LEN(fds), 20);
-        if (fds[1].revents && !read_command_output(s, fds[1].fd, cli)) {
+        if (fds[1].revents && !read_command_output(s, fds[1].fd, cli, &is_done)) {
             fds[1].fd = -1;
             if (!has_exited)
                 kill(cli, SIGCONT);
@@ -187,6 +213,10 @@ static const char *run_scenario(const struct scenario *s, const char *fifo)
             serve_request(&agent, accept4(fds[0].fd, NULL, NULL, SOCK_CLOEXEC));
         has_exited = has_exited || waitpid(cli, &status, WNOHANG) == cli;
     }
+    if (streq(agent.holder, EXPORTED_ID))
+        return "it shares the ID of another holder";
+    if (is_done != s->says_done)
+        return "the program could not shut down";
     return (WIFEXITED(status) ? WEXITSTATUS(status) : -1) != s->exit_code ? "wrong exit code"
            : agent.is_released != s->releases ? "the lock was wrongly kept or released"
                                               : NULL;
@@ -207,6 +237,8 @@ static void no_process_outlives_the_lock_and_short_outages_keep_it(void **state)
         const char *problem = run_scenario(&scenarios[i], fifo);
         if (problem)
             fprintf(stderr, "%s: %s\n", scenarios[i].name, problem);
+        unlink(fifo);
+        snprintf(fifo, sizeof(fifo), "%s/%zu.json", directory, i);
         unlink(fifo);
         _exit(problem != NULL);
     }
