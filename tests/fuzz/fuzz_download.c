@@ -21,12 +21,13 @@ static void judge_responses(struct str text)
         const struct request_facts request = {.same_resource = true,
                                               .resumes = partial_resume_offset(&have) >= 0};
         const struct response_verdict v = response_judge(&have, &request, &head);
+        partial_apply_head(&have, &request, &head, &v);
         if (v.action == RESPONSE_REPLACE || v.action == RESPONSE_APPEND) {
-            partial_begin_body(&have, &request, &head, &v);
-            if (v.offset < 0 || v.offset > have.size || (v.total >= 0 && v.end > v.total))
+            const struct body_facts body = {v.offset + 2, .ended_cleanly = text.n % 2};
+            if (v.offset < 0 || v.offset > have.size)
                 abort();
-            if (partial_end_body(&have, &head, &v, v.offset + 2, false) == BODY_INVALID)
-                have = PARTIAL_FILE_EMPTY;
+            if (partial_end_body(&have, &head, &v, &body) == BODY_INVALID)
+                partial_discard(&have);
         }
         head = (struct response_head){0};
     }

@@ -47,13 +47,16 @@ static struct str take_last_component(struct str *path)
 
 /* Says how well a name in a list fits a file, or returns 0 if it does not. The path relative to the
  * list is best. Otherwise each common component at the end counts, and a name without any other
- * directory breaks a tie. */
+ * directory breaks a tie. A name that contradicts the path below the list is another file's. */
 static size_t rank_name(struct str name, struct str path, struct str list_dir)
 {
     size_t common = 0;
-    for (struct str part; (part = take_last_component(&name)).n; common++)
+    for (struct str part; (part = take_last_component(&name)).n; common++) {
+        const bool is_below_list = path.n > list_dir.n && path.p[list_dir.n] == '/' &&
+                                   str_eq(str_n(path.p, list_dir.n), list_dir);
         if (!str_eq(part, take_last_component(&path)))
-            return 2 * common;
+            return is_below_list ? 0 : 2 * common;
+    }
     return common == 0 ? 0 : str_eq(path, list_dir) ? SIZE_MAX : 2 * common + 1;
 }
 

@@ -19,6 +19,7 @@
 #define REDIRECTS_MAX 10
 #define RESTARTS_MAX 10
 #define RETRY_AFTER_MAX NSEC_HOUR
+#define CONFIRMATION_WAIT_MAX (10 * NSEC_SEC)
 #define HEADERS_MAX_MIB 1 /* libcurl keeps all headers and trailers in memory. */
 #define HEADER_OVERHEAD 100
 #define ERROR_BODY_MAX (64 << 10)
@@ -42,7 +43,8 @@ struct transfer {
     nsec_t last_byte_at; /* This is monotonic time, or 0 before the first byte. */
     nsec_t retry_after;  /* The last response has requested this pause. */
     struct partial_file file;
-    char *resource; /* The result of fetch_url_resource() for the source of `file`. */
+    char *resource;     /* The result of fetch_url_resource() for the source of `file`. */
+    bool has_gzip_name; /* The name of `resource` is that of a gzip file. */
     int64_t reported, restarts, mismatches;
 };
 
@@ -53,7 +55,7 @@ struct exchange {
     const char *resource;
     struct response_head *head;
     size_t header_bytes;
-    bool is_judged, takes_body, has_stalled;
+    bool is_judged, takes_body, has_stalled, differs;
     struct response_verdict verdict;
     int64_t position;      /* The offset in the file of the body's next byte. */
     struct buf error_body; /* The beginning of a body that is not a part of the file. */
@@ -86,19 +88,19 @@ static int begin_body(struct exchange *x)
 {
     struct transfer *t = x->t;
     if (x->verdict.action == RESPONSE_REPLACE) {
-        t->restarts += t->file.size > 0 || t->file.closed_size >= 0;
         t->reported = 0;
+        t->has_gzip_name = fetch_has_gzip_name(x->resource);
         free(t->resource);
         if (!(t->resource = strdup(x->resource)))
             return -ENOMEM;
     }
-    partial_begin_body(&t->file, &x->facts, x->head, &x->verdict);
     x->position = x->verdict.offset;
-    if (ftruncate(t->fd, t->file.size) < 0 || lseek(t->fd, x->position, SEEK_SET) < 0)
+    if (ftruncate(t->fd, t->file.size) < 0 || lseek(t->fd, t->file.size, SEEK_SET) < 0)
         return err_errno(t->err, -errno, "cannot store it");
-    const int r = check_size(t, t->file.total);
-    return r == 0 && t->file.total > t->file.size
-               ? fetch_need_space(t->fd, (uint64_t)(t->file.total - t->file.size), t->err)
+    const int64_t total = t->file.known.total;
+    const int r = check_size(t, total);
+    return r == 0 && total > t->file.size
+               ? fetch_need_space(t->fd, (uint64_t)(total - t->file.size), t->err)
                : r;
 }
 
@@ -110,9 +112,13 @@ static void judge_head(struct exchange *x)
     x->verdict = response_judge(&t->file, &x->facts, x->head);
     x->is_judged = true;
     x->takes_body = x->verdict.action == RESPONSE_REPLACE || x->verdict.action == RESPONSE_APPEND;
-    if (x->takes_body && t->streams)
-        x->position = t->file.size;
-    else if (x->takes_body)
+    if (t->streams) {
+        x->position = x->takes_body ? t->file.size : 0;
+        return;
+    }
+    t->restarts += x->verdict.action == RESPONSE_REPLACE && t->file.size > 0;
+    partial_apply_head(&t->file, &x->facts, x->head, &x->verdict);
+    if (x->takes_body)
         x->failure = begin_body(x);
 }
 
@@ -130,6 +136,18 @@ static size_t on_header(char *p, size_t size, size_t n, void *user)
     return x->failure < 0 ? 0 : size * n;
 }
 
+static bool equals_stored(int fd, int64_t offset, struct str data)
+{
+    char stored[4096];
+    for (size_t at = 0, n; at < data.n; at += n) {
+        n = MIN(sizeof(stored), data.n - at);
+        if (pread(fd, stored, n, offset + (int64_t)at) != (ssize_t)n ||
+            memcmp(stored, data.p + at, n) != 0)
+            return false;
+    }
+    return true;
+}
+
 static size_t on_data(char *p, size_t size, size_t n, void *user)
 {
     struct exchange *x = user;
@@ -139,11 +157,16 @@ static size_t on_data(char *p, size_t size, size_t n, void *user)
         buf_add_str(&x->error_body, data);
         return x->error_body.failed ? 0 : data.n;
     }
+    const size_t overlap = MIN(data.n, (size_t)MAX(t->file.size - x->position, (int64_t)0));
+    x->differs = !equals_stored(t->fd, x->position, str_n(data.p, overlap));
+    if (x->differs)
+        return 0;
     x->position += (int64_t)data.n;
     if (!t->streams && x->verdict.end >= 0 && x->position > x->verdict.end)
         return 0;
     x->failure = check_size(t, x->position);
-    if (x->failure == 0 && (x->failure = write_all(t->fd, data)) < 0)
+    if (x->failure == 0 &&
+        (x->failure = write_all(t->fd, str_n(data.p + overlap, data.n - overlap))) < 0)
         err_errno(t->err, x->failure, "cannot store it");
     t->last_byte_at = now_mono();
     return x->failure < 0 ? 0 : data.n;
@@ -162,7 +185,7 @@ static int on_progress(void *user, curl_off_t total unused_arg, curl_off_t now,
     }
     if (t->progress && x->position - t->reported >= PROGRESS_STEP) {
         t->reported = x->position;
-        t->progress(t->user, x->position, MAX(t->file.total, (int64_t)0));
+        t->progress(t->user, x->position, MAX(t->file.known.total, (int64_t)0));
     }
     return 0;
 }
@@ -240,7 +263,7 @@ static int explain_verdict(const struct exchange *x, struct arena *a, bool is_si
 
 static int restart_download(struct transfer *t, const char *reason)
 {
-    t->file = PARTIAL_FILE_EMPTY;
+    partial_discard(&t->file);
     t->restarts++;
     return err_set(t->err, AGAIN_AT_ONCE, "%s", reason);
 }
@@ -251,6 +274,7 @@ static int verify_server_digest(struct transfer *t)
 {
     struct server_digest *digest = &t->file.version.digest;
     int r = 0;
+    t->file.is_unconfirmed = false;
     if (digest->type && !fetch_has_checksum(t->spec) && !fetch_header(t->spec, "Range"))
         r = fetch_check_server_digest(t->fd, digest, t->err);
     if (r == 0)
@@ -259,8 +283,16 @@ static int verify_server_digest(struct transfer *t)
         return r;
     if (t->file.version.coding != CODING_IDENTITY && !t->s3)
         return 0;
-    t->file = PARTIAL_FILE_EMPTY;
+    partial_discard(&t->file);
     return ++t->mismatches < t->spec->tries ? -EHOSTUNREACH : r;
+}
+
+static bool matches_digest(const struct transfer *t)
+{
+    const struct server_digest *digest = &t->file.version.digest;
+    if (!isempty(t->spec->digest_type))
+        return fetch_digest_check(t->fd, t->spec->digest_type, t->spec->digest, NULL) == 0;
+    return digest->type && fetch_digest_check(t->fd, digest->type, digest->hex, NULL) == 0;
 }
 
 static int finish_body(struct exchange *x, CURLcode code)
@@ -270,13 +302,18 @@ static int finish_body(struct exchange *x, CURLcode code)
         t->file.size = x->position;
         return code == CURLE_OK ? 0 : explain_transport(t, code);
     }
-    switch (partial_end_body(&t->file, x->head, &x->verdict, x->position, code == CURLE_OK)) {
+    const struct body_facts body = {
+        .position = x->position,
+        .ended_cleanly = code == CURLE_OK,
+        .differs = x->differs,
+        .matches_digest = code == CURLE_OK && !response_is_framed(x->head) && matches_digest(t)};
+    switch (partial_end_body(&t->file, x->head, &x->verdict, &body)) {
     case BODY_COMPLETES:
         return verify_server_digest(t);
     case BODY_CONTINUES:
         return err_set(t->err, AGAIN_AT_ONCE, "the server does not send the whole file");
     case BODY_INVALID:
-        return restart_download(t, "the length of the response contradicts its headers");
+        return restart_download(t, "the body contradicts its headers or an earlier response");
     default:
         return explain_transport(t, code);
     }
@@ -288,8 +325,10 @@ static int finish_exchange(struct exchange *x, struct arena *a, CURLcode code, b
     const int status = x->is_judged ? x->head->status : 0;
     if (t->s3)
         t->s3->status = status;
-    if (x->failure < 0)
+    if (x->failure < 0) {
+        t->file.is_unconfirmed &= !x->takes_body; /* More bytes have come, but cannot be stored. */
         return x->failure;
+    }
     if (code == CURLE_PEER_FAILED_VERIFICATION && !isempty(t->spec->other_name_url) &&
         t->url != t->spec->other_name_url) {
         t->url = t->spec->other_name_url;
@@ -301,6 +340,8 @@ static int finish_exchange(struct exchange *x, struct arena *a, CURLcode code, b
         return finish_body(x, code);
     if (x->verdict.action == RESPONSE_REDIRECT && !t->streams) /* No agent redirects. */
         return FOLLOW_REDIRECT;
+    if (x->verdict.action == RESPONSE_KEEP)
+        return verify_server_digest(t);
     if (x->verdict.action == RESPONSE_RESTART)
         return restart_download(t, x->verdict.reason);
     t->retry_after = x->verdict.retry_after;
@@ -377,7 +418,8 @@ static int attempt_download(struct transfer *t)
 static bool may_wait(const struct transfer *t, nsec_t wait)
 {
     const nsec_t until = now_mono() + wait, silence = t->spec->max_silence;
-    return t->retry_after <= RETRY_AFTER_MAX && (!t->deadline || until < t->deadline) &&
+    const nsec_t longest = t->file.is_unconfirmed ? CONFIRMATION_WAIT_MAX : RETRY_AFTER_MAX;
+    return t->retry_after <= longest && (!t->deadline || until < t->deadline) &&
            (!silence || !t->last_byte_at || until - t->last_byte_at < silence);
 }
 
@@ -424,7 +466,9 @@ static int run_transfer(struct transfer *t)
                   : t->spec->timeout > 0 ? now_mono() + t->spec->timeout
                                          : 0;
     t->curl = t->s3 ? t->s3->curl : curl_easy_init();
-    const int r = t->curl ? retry_download(t) : -ENOMEM;
+    int r = t->curl ? retry_download(t) : -ENOMEM;
+    if (r < 0 && t->file.is_unconfirmed)
+        r = verify_server_digest(t);
     if (!t->s3)
         curl_easy_cleanup(t->curl);
     free(t->resource);
@@ -434,7 +478,7 @@ static int run_transfer(struct transfer *t)
 }
 
 int fetch_download(const struct fetch_spec *s, int fd, fetch_progress_cb progress, void *user,
-                   struct file_version *ret, struct err *err)
+                   struct fetch_encoding *ret, struct err *err)
 {
     struct transfer t = {.spec = s,
                          .url = s->url,
@@ -445,7 +489,8 @@ int fetch_download(const struct fetch_spec *s, int fd, fetch_progress_cb progres
                          .err = err};
     const int r = run_transfer(&t);
     if (r == 0)
-        *ret = t.file.version;
+        *ret =
+            (struct fetch_encoding){t.file.version.coding, t.file.version.digest, t.has_gzip_name};
     return r;
 }
 

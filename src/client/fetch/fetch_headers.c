@@ -91,8 +91,7 @@ static void parse_content_codings(struct file_version *version, struct str list)
     }
 }
 
-/* Keeps the longest digest. Among equals the first one wins, which is that of the repository rather
- * than that of the storage to which it redirects. */
+/* Keeps the longest digest. */
 static void parse_digest(struct server_digest *digest, struct str algorithm, struct str value)
 {
     struct str hex;
@@ -128,7 +127,9 @@ static void parse_field(struct response_head *head, struct str name, struct str 
     else if (equals_folded(name, "Location") && !*head->location &&
              value.n < sizeof(head->location))
         snprintf(head->location, sizeof(head->location), STR_FMT, STR_ARG(value));
-    else if (name.n > prefix && equals_folded(str_n(name.p, prefix), "X-Checksum-"))
+    /* A repository knows better what the file should be than the storage to which it redirects. */
+    else if (!head->has_redirect_digest && name.n > prefix &&
+             equals_folded(str_n(name.p, prefix), "X-Checksum-"))
         parse_digest(&head->version.digest, str_n(name.p + prefix, name.n - prefix), value);
 }
 
@@ -140,6 +141,7 @@ static void parse_status_line(struct response_head *head, struct str line)
     const int64_t status = parse_count(take_until(&line, ' '));
     *head = (struct response_head){.status = status >= 100 && status <= 999 ? (int)status : -1,
                                    .is_http1 = str_has_prefix(protocol, "HTTP/1"),
+                                   .has_redirect_digest = digest.type != NULL,
                                    .length = -1,
                                    .first = -1,
                                    .last = -1,

@@ -71,9 +71,11 @@ static int split_subdir(struct arena *a, struct fetch_spec *s, bool has_director
 
 int fetch_split_subdir(struct arena *a, struct fetch_spec *s, struct err *err)
 {
-    /* In "host//releases/app.zip", the archive comes after the slashes. */
+    /* In "host//app" and "host/a//app.zip", the archive comes after the slashes. */
     const char *path = fetch_path_of(a, s->url);
-    return !path ? -ENOMEM : fetch_archive_of(path) ? 0 : split_subdir(a, s, true, err);
+    if (!path)
+        return -ENOMEM;
+    return has_prefix(path, "//") || fetch_archive_of(path) ? 0 : split_subdir(a, s, true, err);
 }
 
 static int locate_s3(struct arena *a, const char *source, struct fetch_spec *s, struct err *err)

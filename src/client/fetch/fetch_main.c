@@ -64,18 +64,18 @@ static int read_spec(int fd, struct fetch_run *r, struct err *err)
  * digest_url. A damaged list can only make the download fail. */
 static int download_checksums(const struct fetch_run *r, struct err *err)
 {
-    struct file_version version;
+    struct fetch_encoding encoding;
     struct fetch_spec small = *r->s;
     small.url = r->s->digest_url;
     small.login = r->s->digest_login;
-    small.archive = NULL;
+    small.archive = small.file_name = NULL;
     small.max_download = CHECKSUMS_MAX;
     cleanup_fd int fd = memfd_create("checksums", MFD_CLOEXEC);
     cleanup_fd int decoded = memfd_create("checksums", MFD_CLOEXEC);
-    int e = fd < 0 || decoded < 0 ? -errno : fetch_download(&small, fd, NULL, NULL, &version, err);
+    int e = fd < 0 || decoded < 0 ? -errno : fetch_download(&small, fd, NULL, NULL, &encoding, err);
     small.headers = (struct smap){0}; /* The list is decoded even if the artifact is not. */
-    if (e == 0 && version.coding != CODING_IDENTITY)
-        e = fetch_decode_body(&small, &version, fd, decoded, err);
+    if (e == 0 && encoding.coding != CODING_IDENTITY)
+        e = fetch_decode_body(&small, &encoding, fd, decoded, err);
     return e < 0 ? err_wrap(err, e, "%s", small.url) : take_fd(e > 0 ? &decoded : &fd);
 }
 
@@ -131,7 +131,7 @@ static int open_body(struct fetch_run *r, struct err *err)
 }
 
 /* An S3 object is stored as it was uploaded, whatever its Content-Encoding says. */
-static int download_body(struct fetch_run *r, int fd, struct file_version *ret, struct err *err)
+static int download_body(struct fetch_run *r, int fd, struct fetch_encoding *ret, struct err *err)
 {
     const struct fetch_spec *s = r->s;
     if (!fetch_is_s3(s))
@@ -141,13 +141,13 @@ static int download_body(struct fetch_run *r, int fd, struct file_version *ret, 
 }
 
 /* Replaces the temporary file and its descriptor with the decoded content, if that is wanted. */
-static int decode_body(struct fetch_run *r, const struct file_version *version, int fd,
+static int decode_body(struct fetch_run *r, const struct fetch_encoding *encoding, int fd,
                        struct err *err)
 {
     cleanup_fd int to =
         openat(r->dir_fd, DECODED_NAME, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
     int e = to < 0 ? err_errno(err, -errno, "cannot write to the target directory")
-                   : fetch_decode_body(r->s, version, fd, to, err);
+                   : fetch_decode_body(r->s, encoding, fd, to, err);
     if (e > 0 &&
         (renameat(r->dir_fd, DECODED_NAME, r->dir_fd, TMP_NAME) < 0 || dup3(to, fd, O_CLOEXEC) < 0))
         e = err_errno(err, -errno, "cannot store it");
@@ -159,18 +159,18 @@ static int fetch_body(struct fetch_run *r, const struct fetch_limits *l, struct 
 {
     const struct fetch_spec *s = r->s;
     bool archive = fetch_is_archive(s);
-    struct file_version version = {0};
+    struct fetch_encoding encoding = {0};
     struct stat st;
     if (s->mode == FETCH_DIR && !archive)
         return err_set(err, -EINVAL, "mode is \"dir\", but the source is no archive");
     cleanup_fd int fd = open_body(r, err);
     int e = fd < 0 ? fd : 0;
     if (e == 0 && isempty(s->local))
-        e = download_body(r, fd, &version, err);
+        e = download_body(r, fd, &encoding, err);
     if (e == 0 && !isempty(s->digest_url))
         e = look_up_digest(r, err);
-    if (e == 0 && version.coding != CODING_IDENTITY)
-        e = decode_body(r, &version, fd, err);
+    if (e == 0 && encoding.coding != CODING_IDENTITY)
+        e = decode_body(r, &encoding, fd, err);
     if (e == 0 && !isempty(s->digest_type))
         e = fetch_digest_check(fd, s->digest_type, s->digest, err);
     if (e == 0 && fstat(fd, &st) == 0)

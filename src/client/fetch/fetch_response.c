@@ -7,6 +7,8 @@
 #define RETRY_AFTER_MAX_SECONDS (INT64_C(365) * 24 * 3600)
 /* Without a Date header, this much is allowed for the difference between the clocks. */
 #define CLOCK_SKEW_SECONDS 60
+/* A generated file may be longer in each response. */
+#define CONFIRMATIONS_MAX 3
 
 /* ---- dates and validators ---- */
 
@@ -30,6 +32,11 @@ static nsec_t requested_pause(const struct response_head *head, nsec_t now)
     return MIN(MAX(seconds, (int64_t)0), RETRY_AFTER_MAX_SECONDS) * NSEC_SEC;
 }
 
+static bool is_strong_etag(const char *etag)
+{
+    return *etag == '"' && strlen(etag) > 2 && has_suffix(etag, "\"");
+}
+
 /* A date is a strong validator only if the file cannot change again within the same second
  * (8.8.2.2), and it may not stand in for a weak entity tag (13.1.5). An ETag without quotes, as
  * Artifactory sends it, is no entity tag. */
@@ -39,7 +46,7 @@ static void choose_validator(struct partial_file *have, const struct response_he
     const char *etag = head->version.etag;
     const int64_t modified = parse_date(head->version.last_modified), date = parse_date(head->date);
     const int64_t sent = date >= 0 ? date : now / NSEC_SEC - CLOCK_SKEW_SECONDS;
-    if (*etag == '"' && strlen(etag) > 2 && has_suffix(etag, "\""))
+    if (is_strong_etag(etag))
         have->validator = VALIDATOR_ETAG;
     else if (!has_prefix(etag, "W/") && modified > 0 && modified < sent)
         have->validator = VALIDATOR_DATE;
@@ -86,7 +93,69 @@ int64_t partial_resume_offset(const struct partial_file *have)
 {
     if (have->size == 0 || have->validator == VALIDATOR_NONE)
         return -1;
-    return have->total < 0 ? have->size - 1 : have->size;
+    return have->size < have->known.total ? have->size : have->size - 1;
+}
+
+/* ---- evidence ---- */
+
+/* A proxy may weaken an entity tag, although the file is the same. */
+static const char *opaque_tag(const char *etag)
+{
+    return has_prefix(etag, "W/") ? etag + strlen("W/") : etag;
+}
+
+static bool proves_change(const struct file_version *known, const struct file_version *seen)
+{
+    if (known->digest.type && streq(known->digest.type, seen->digest.type))
+        return strcasecmp(known->digest.hex, seen->digest.hex) != 0;
+    return fields_conflict(opaque_tag(known->etag), opaque_tag(seen->etag)) ||
+           fields_conflict(known->last_modified, seen->last_modified);
+}
+
+static bool is_range_response(const struct request_facts *request, const struct response_head *head)
+{
+    return head->status == 206 && !request->has_job_range;
+}
+
+/* Returns the size of the whole file according to this response, or -1. Some servers send a range
+ * as a plain 200, so its length counts only if the request's condition explains the status. */
+static int64_t stated_total(const struct partial_file *have, const struct request_facts *request,
+                            const struct response_head *head)
+{
+    if (!request->has_job_range && head->first >= 0)
+        return head->total;
+    const bool may_be_range = request->resumes && !proves_change(&have->version, &head->version);
+    return may_be_range || is_range_response(request, head) ? -1 : head->length;
+}
+
+/* Returns the evidence after a response that has the file or a part of it. */
+static struct file_evidence add_evidence(const struct partial_file *have,
+                                         const struct request_facts *request,
+                                         const struct response_head *head)
+{
+    const struct file_version *seen = &head->version;
+    const int64_t total = stated_total(have, request, head);
+    struct file_evidence known =
+        proves_change(&have->known.version, seen) ? FILE_EVIDENCE_NONE : have->known;
+    if (*seen->etag)
+        memcpy(known.version.etag, seen->etag, sizeof(seen->etag));
+    if (*seen->last_modified)
+        memcpy(known.version.last_modified, seen->last_modified, sizeof(seen->last_modified));
+    if (!known.version.digest.type)
+        known.version.digest = seen->digest;
+    /* Sizes count encoded bytes. The rest of a file need not name its coding. */
+    if (seen->coding != known.version.coding) {
+        if (request->resumes && head->status == 206)
+            return known;
+        known = (struct file_evidence){.total = -1, .version = known.version};
+        known.version.coding = seen->coding;
+    }
+    known.is_total_tagged &= request->same_resource;
+    if (total >= 0 && !known.is_total_tagged)
+        known = (struct file_evidence){.total = total,
+                                       .is_total_tagged = is_strong_etag(seen->etag),
+                                       .version = known.version};
+    return known;
 }
 
 /* ---- the verdict ---- */
@@ -105,11 +174,11 @@ static bool has_usable_range(const struct response_head *head)
 /* A 206 may omit Content-Encoding (15.3.7). Equal sizes then show that the coding is the same. */
 static bool is_same_encoding(const struct partial_file *have, const struct response_head *head)
 {
-    if (have->total >= 0 &&
-        (head->total >= 0 ? head->total != have->total : head->last >= have->total))
+    const int64_t total = have->known.total;
+    if (total >= 0 && (head->total >= 0 ? head->total != total : head->last >= total))
         return false;
     return head->version.coding == have->version.coding ||
-           (head->version.coding == CODING_IDENTITY && have->total >= 0 && head->total >= 0);
+           (head->version.coding == CODING_IDENTITY && total >= 0 && head->total >= 0);
 }
 
 static struct response_verdict judge_range(const struct partial_file *have,
@@ -117,7 +186,7 @@ static struct response_verdict judge_range(const struct partial_file *have,
                                            const struct response_head *head)
 {
     struct response_verdict verdict = {
-        .offset = head->first, .end = head->last + 1, .total = head->total};
+        .offset = head->first, .end = head->last + 1, .is_range = true};
     const enum response_action failure = request->resumes ? RESPONSE_RESTART : RESPONSE_REFUSE;
     if (!has_usable_range(head))
         return reject(failure, "the server sent a part of the file without a valid Content-Range");
@@ -131,32 +200,39 @@ static struct response_verdict judge_range(const struct partial_file *have,
     if (head->first > have->size || (verdict.end <= have->size && head->total != have->size))
         return reject(failure, "the server did not send the requested range");
     verdict.action = RESPONSE_APPEND;
-    verdict.total = head->total >= 0 ? head->total : have->total;
     return verdict;
 }
 
+/* If a range is answered with a 200 of the same version, the body may be the file or the range. It
+ * is therefore compared with the bytes that are there, and must have the known size. */
 static struct response_verdict judge_whole(const struct partial_file *have,
                                            const struct request_facts *request,
                                            const struct response_head *head)
 {
-    int64_t total = head->length;
-    /* Some servers send a range with status 200. */
+    const int64_t total = add_evidence(have, request, head).total;
+    const bool repeats =
+        head->version.coding == have->version.coding &&
+        (have->is_unconfirmed ? is_same_version(have, request, head)
+                              : request->resumes && !proves_change(&have->version, &head->version));
     if (head->has_range && !request->has_job_range && (request->resumes || head->first >= 0) &&
         (head->first != 0 || head->total != head->last + 1))
         return reject(request->resumes ? RESPONSE_RESTART : RESPONSE_REFUSE,
                       "the server sent only a part");
-    if (is_same_version(have, request, head) && have->total >= 0 &&
-        head->version.coding == have->version.coding) {
-        if (total >= 0 && total != have->total)
-            return reject(RESPONSE_RESTART, "the size of the file changed during the download");
-        total = have->total;
-    }
-    return (struct response_verdict){.action = RESPONSE_REPLACE, .end = total, .total = total};
+    if (total >= 0 ? head->length >= 0 && head->length != total : repeats && !have->is_unconfirmed)
+        return reject(RESPONSE_RESTART, "the response does not have the size of the file");
+    return (struct response_verdict){.action = repeats ? RESPONSE_APPEND : RESPONSE_REPLACE,
+                                     .end = head->length};
 }
 
-struct response_verdict response_judge(const struct partial_file *have,
-                                       const struct request_facts *request,
-                                       const struct response_head *head)
+/* A 203 is a whole representation that has passed a transforming proxy. */
+static bool has_file_content(const struct response_head *head)
+{
+    return head->is_complete && (head->status == 200 || head->status == 203 || head->status == 206);
+}
+
+static struct response_verdict judge_status(const struct partial_file *have,
+                                            const struct request_facts *request,
+                                            const struct response_head *head)
 {
     const int status = head->status;
     if (!head->is_complete)
@@ -168,56 +244,109 @@ struct response_verdict response_judge(const struct partial_file *have,
                                          .retry_after = requested_pause(head, request->now)};
     if (request->resumes && (status == 412 || status == 416))
         return reject(RESPONSE_RESTART, "the file changed during the download");
-    if (status != 200 && status != 206)
+    if (!has_file_content(head))
         return reject(RESPONSE_REFUSE, NULL);
     if (head->defect)
         return reject(RESPONSE_REFUSE, head->defect);
-    return status == 206 && !request->has_job_range ? judge_range(have, request, head)
-                                                    : judge_whole(have, request, head);
+    return is_range_response(request, head) ? judge_range(have, request, head)
+                                            : judge_whole(have, request, head);
 }
 
-/* ---- the body ---- */
+struct response_verdict response_judge(const struct partial_file *have,
+                                       const struct request_facts *request,
+                                       const struct response_head *head)
+{
+    const struct response_verdict verdict = judge_status(have, request, head);
+    if (!have->is_unconfirmed || verdict.action == RESPONSE_APPEND ||
+        verdict.action == RESPONSE_REDIRECT || verdict.action == RESPONSE_RETRY)
+        return verdict;
+    const bool shows_more = has_file_content(head) && is_same_version(have, request, head) &&
+                            add_evidence(have, request, head).total > have->size;
+    return shows_more ? verdict : reject(RESPONSE_KEEP, NULL);
+}
 
-void partial_begin_body(struct partial_file *have, const struct request_facts *request,
+/* ---- the partial file ---- */
+
+void partial_discard(struct partial_file *have)
+{
+    *have = (struct partial_file){.known = have->known};
+}
+
+void partial_apply_head(struct partial_file *have, const struct request_facts *request,
                         const struct response_head *head, const struct response_verdict *verdict)
 {
+    if (verdict->action == RESPONSE_KEEP)
+        return;
+    if (has_file_content(head))
+        have->known = add_evidence(have, request, head);
+    else if (head->status == 412)
+        have->known = FILE_EVIDENCE_NONE;
+    if (verdict->action == RESPONSE_REPLACE || verdict->action == RESPONSE_RESTART)
+        partial_discard(have);
     if (verdict->action == RESPONSE_REPLACE) {
-        const int64_t closed_size =
-            versions_conflict(&have->version, &head->version) ? -1 : have->closed_size;
-        *have = (struct partial_file){.closed_size = closed_size, .version = head->version};
+        have->version = head->version;
         if (!request->has_job_range)
             choose_validator(have, head, request->now);
-    } else if (!have->version.digest.type) {
-        have->version.digest = head->version.digest;
+    } else if (verdict->action == RESPONSE_APPEND && !is_same_version(have, request, head)) {
+        have->validator = VALIDATOR_NONE;
     }
-    have->total = verdict->total;
+    have->version.digest = have->known.version.digest;
+    have->is_unconfirmed &= have->known.total <= have->size;
 }
 
-/* A body without framing ends when the connection does, also if the server has crashed. If the file
- * has a validator, another request shows whether something is missing: either its range has the
- * size, or the server sends the whole file again and ends at the same byte. */
-static enum body_outcome end_unframed_body(struct partial_file *have)
+bool response_is_framed(const struct response_head *head)
 {
-    if (have->validator == VALIDATOR_NONE || have->closed_size == have->size)
-        return BODY_COMPLETES;
-    have->closed_size = have->size;
-    return BODY_CONTINUES;
+    return !head->is_http1 || head->is_chunked || head->length >= 0;
+}
+
+/* Judges a body that has ended without an error and claims to reach the end of the file. */
+static enum body_outcome end_whole_body(struct partial_file *have, const struct response_head *head,
+                                        const struct response_verdict *verdict)
+{
+    const struct file_evidence *known = &have->known;
+    /* The last chunk states the size, as a Content-Length does. */
+    if (response_is_framed(head))
+        return known->total < 0 || known->total == have->size ||
+                       (verdict->action == RESPONSE_REPLACE && !known->is_total_tagged)
+                   ? BODY_COMPLETES
+                   : BODY_INVALID;
+    if (have->size < MAX(known->total, known->min_size))
+        return BODY_BROKEN;
+    have->is_unconfirmed = known->total < 0 && have->validator != VALIDATOR_NONE &&
+                           have->confirmations++ < CONFIRMATIONS_MAX;
+    return have->is_unconfirmed ? BODY_CONTINUES : BODY_COMPLETES;
 }
 
 enum body_outcome partial_end_body(struct partial_file *have, const struct response_head *head,
-                                   const struct response_verdict *verdict, int64_t position,
-                                   bool ended_cleanly)
+                                   const struct response_verdict *verdict,
+                                   const struct body_facts *body)
 {
-    const bool is_framed = !head->is_http1 || head->is_chunked || head->length >= 0;
-    have->size = MAX(have->size, position);
-    if (verdict->end < 0 && !ended_cleanly)
-        return BODY_BROKEN;
-    if (verdict->end < 0)
-        return is_framed ? BODY_COMPLETES : end_unframed_body(have);
-    if (position > verdict->end || (position < verdict->end && ended_cleanly && is_framed))
+    struct file_evidence *known = &have->known;
+    const int64_t position = body->position;
+    const bool is_framed_end = body->ended_cleanly && response_is_framed(head);
+    if (body->differs)
+        return have->is_unconfirmed ? BODY_COMPLETES : BODY_INVALID;
+    if (have->is_unconfirmed && MAX(position, verdict->end) <= have->size)
+        return body->ended_cleanly ? BODY_COMPLETES : BODY_BROKEN;
+    have->is_unconfirmed = false;
+    if (verdict->end >= 0 &&
+        (position > verdict->end || (position < verdict->end && is_framed_end)))
         return BODY_INVALID;
-    if (have->size == have->total)
+    if (position < have->size && !verdict->is_range)
+        return is_framed_end ? BODY_INVALID : BODY_BROKEN;
+    have->size = MAX(have->size, position);
+    if (body->matches_digest)
         return BODY_COMPLETES;
-    return position == verdict->end && partial_resume_offset(have) >= 0 ? BODY_CONTINUES
-                                                                        : BODY_BROKEN;
+    if (known->total >= 0 && have->size > known->total) {
+        if (known->is_total_tagged)
+            return BODY_INVALID;
+        known->total = -1; /* A longer body proves that the file has changed. */
+    }
+    known->min_size = MAX(known->min_size, MAX(have->size, verdict->end));
+    if (verdict->end >= 0 && have->size == known->total)
+        return BODY_COMPLETES;
+    if (verdict->is_range)
+        return position == verdict->end && partial_resume_offset(have) >= 0 ? BODY_CONTINUES
+                                                                            : BODY_BROKEN;
+    return body->ended_cleanly ? end_whole_body(have, head, verdict) : BODY_BROKEN;
 }

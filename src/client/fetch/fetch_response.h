@@ -3,8 +3,12 @@
  * responses are combined only if a strong validator shows that they belong to the same version of
  * the same resource. All functions are pure.
  *
- * For each response, pass its header lines to response_add_line(), and then call response_judge().
- * If the body is wanted, call partial_begin_body() before it and partial_end_body() after it. */
+ * What the responses say about the file is evidence, and it accumulates over all attempts. A body
+ * is rejected only by evidence against it, and evidence is dropped only on proof of another
+ * version.
+ *
+ * For each response, pass its header lines to response_add_line(), and then call response_judge()
+ * and partial_apply_head(). If the body is wanted, call partial_end_body() after it. */
 #pragma once
 #include "base/clock.h"
 
@@ -35,6 +39,7 @@ struct response_head {
     int status;
     bool is_complete; /* The empty line after the headers of a final response has arrived. */
     bool is_http1, is_chunked, is_multipart;
+    bool has_redirect_digest;
     const char *defect; /* This static text says why the response is invalid, or is NULL. */
     int64_t length;
     bool has_range; /* There is a Content-Range. If it is invalid, `first` is -1. */
@@ -44,15 +49,27 @@ struct response_head {
     char location[RESPONSE_LOCATION_MAX];
 };
 
+/* What all responses together have said about the current version of the file. */
+struct file_evidence {
+    int64_t total;        /* The size of the whole file, or -1. */
+    int64_t min_size;     /* A response has delivered this many bytes. */
+    bool is_total_tagged; /* The total came with a strong ETag, so only a new ETag can change it. */
+    struct file_version version;
+};
+#define FILE_EVIDENCE_NONE ((struct file_evidence){.total = -1})
+
 /* The part of a file that has been received so far. */
 struct partial_file {
     int64_t size;
-    int64_t total;       /* The size of the whole file, or -1. */
-    int64_t closed_size; /* The size at which a body without framing ended last time, or -1. */
-    struct file_version version;
+    struct file_version version; /* The validators are those that came with these bytes. */
     enum { VALIDATOR_NONE, VALIDATOR_ETAG, VALIDATOR_DATE } validator; /* Only strong ones count. */
+    /* The body has ended with its connection. It counts as whole unless another response shows
+     * that more follows, also if no further request succeeds. */
+    bool is_unconfirmed;
+    int confirmations; /* The number of bodies that have been left unconfirmed. */
+    struct file_evidence known;
 };
-#define PARTIAL_FILE_EMPTY ((struct partial_file){.total = -1, .closed_size = -1})
+#define PARTIAL_FILE_EMPTY ((struct partial_file){.known.total = -1})
 
 /* The facts about a request that its response depends on. */
 struct request_facts {
@@ -64,8 +81,9 @@ struct request_facts {
 };
 
 enum response_action {
-    RESPONSE_REPLACE,  /* The body is the beginning of the file. */
-    RESPONSE_APPEND,   /* The body belongs to the partial file, at `offset`. */
+    RESPONSE_REPLACE, /* The body is the beginning of the file. */
+    RESPONSE_APPEND,  /* The body belongs at `offset`, and must equal the bytes that it overlaps. */
+    RESPONSE_KEEP,    /* The response says nothing against the unconfirmed file, which is whole. */
     RESPONSE_REDIRECT, /* Request head.location. */
     RESPONSE_RESTART,  /* Discard the partial file, and request the whole file. */
     RESPONSE_RETRY,    /* The server has a temporary problem. */
@@ -75,7 +93,7 @@ enum response_action {
 struct response_verdict {
     enum response_action action;
     int64_t offset, end; /* The body's place in the file. `end` is exclusive, or -1 if unknown. */
-    int64_t total;       /* The size of the whole file, or -1. */
+    bool is_range;       /* The body need not reach the end of the file. */
     nsec_t retry_after;  /* The server requests this pause before the next request. */
     const char *reason;  /* A static text, or NULL if the status code says it all. */
 };
@@ -84,7 +102,14 @@ enum body_outcome {
     BODY_COMPLETES, /* The file is whole. */
     BODY_CONTINUES, /* The response was whole, but another request is necessary. */
     BODY_BROKEN,    /* The response broke off. */
-    BODY_INVALID,   /* The body contradicts its headers, so the partial file must be discarded. */
+    BODY_INVALID,   /* The body contradicts the evidence. Call partial_discard(). */
+};
+
+struct body_facts {
+    int64_t position;    /* The offset after the last byte that arrived. */
+    bool ended_cleanly;  /* The transport has reported no error. */
+    bool differs;        /* The body was abandoned because it differs from the bytes it overlaps. */
+    bool matches_digest; /* The file has the job's or the server's digest. */
 };
 
 /* Takes one line as libcurl delivers it. It skips interim (1xx) responses and trailers. */
@@ -97,10 +122,13 @@ struct response_verdict response_judge(const struct partial_file *have,
 int64_t partial_resume_offset(const struct partial_file *have);
 /* Returns the value for If-Range. It is meaningful only if there is an offset to resume at. */
 const char *partial_validator(const struct partial_file *have);
-void partial_begin_body(struct partial_file *have, const struct request_facts *request,
+/* Records the response's evidence, and discards the bytes if the verdict says so. */
+void partial_apply_head(struct partial_file *have, const struct request_facts *request,
                         const struct response_head *head, const struct response_verdict *verdict);
-/* `position` is the offset after the last byte that arrived. `ended_cleanly` says that the
- * transport reported no error. */
 enum body_outcome partial_end_body(struct partial_file *have, const struct response_head *head,
-                                   const struct response_verdict *verdict, int64_t position,
-                                   bool ended_cleanly);
+                                   const struct response_verdict *verdict,
+                                   const struct body_facts *body);
+/* Forgets the bytes, and keeps the evidence. */
+void partial_discard(struct partial_file *have);
+/* Returns whether a body that is cut short can be told from a whole one. */
+bool response_is_framed(const struct response_head *head);

@@ -16,6 +16,7 @@
 
 #define PATH_LEN_MAX 4000
 #define CHUNK 65536
+#define PADDING_MAX (INT64_C(64) << 20)
 
 struct directory_time {
     char *path;
@@ -417,6 +418,19 @@ static void restore_names(locale_t before)
         freelocale(uselocale(before));
 }
 
+/* The last filter reads the file, and the one before it is the outermost compression. */
+static int verify_compression(const struct unpack *u, int fd, const char *kind, struct err *err)
+{
+    const int filters = archive_filter_count(u->in);
+    if (filters < 2)
+        return 0;
+    const bool is_gzip = archive_filter_code(u->in, filters - 2) == ARCHIVE_FILTER_GZIP;
+    const int64_t read =
+        MAX(archive_filter_bytes(u->in, 0), archive_filter_bytes(u->in, filters - 2));
+    return fetch_verify_compression(fd, is_gzip, has_prefix(kind, "tar"),
+                                    u->limits->max_bytes > 0 ? read + PADDING_MAX : 0, err);
+}
+
 int fetch_unpack(int fd, const char *kind, int dir_fd, const char *name, bool single,
                  const struct fetch_limits *limits, struct err *err)
 {
@@ -438,6 +452,8 @@ int fetch_unpack(int fd, const char *kind, int dir_fd, const char *name, bool si
         r = err_set(err, -EBADMSG, "not a %s archive: %s", kind, archive_error_string(u.in));
     else
         r = finish_directories(&u, unpack_all(&u, err), err);
+    if (r == 0)
+        r = verify_compression(&u, fd, kind, err);
     archive_read_free(u.in);
     restore_names(before);
     return r;

@@ -62,15 +62,24 @@ int fetch_digest_check(int fd, const char *type, const char *want, struct err *e
 /* -ENOSPC says what is needed and what is free. */
 int fetch_need_space(int fd, uint64_t bytes, struct err *err);
 
+/* What fetch_decode_body() needs to know about a download. */
+struct fetch_encoding {
+    enum content_coding coding;
+    struct server_digest digest; /* It is set if it does not match the encoded bytes. */
+    bool has_gzip_name;          /* This refers to the URL after all redirects. */
+};
+/* Returns whether the path of a URL ends with ".gz" or ".tgz". */
+bool fetch_has_gzip_name(const char *url);
+
 typedef void (*fetch_progress_cb)(void *user, int64_t done, int64_t total);
 /* Downloads exactly one whole version of s->url into an open, empty file. If `ret->coding` is not
  * the identity, pass the file to fetch_decode_body(). Returns -EHOSTUNREACH for a failure that may
  * be temporary, and otherwise -EFBIG, -ENOSPC, -EBADMSG, -EINVAL or -EREMOTEIO. */
 int fetch_download(const struct fetch_spec *s, int fd, fetch_progress_cb progress, void *user,
-                   struct file_version *ret, struct err *err);
+                   struct fetch_encoding *ret, struct err *err);
 /* Returns 1 after writing the decoded content of `from` to the empty file `to`, and 0 if the job
  * wants the encoded bytes. The job's digest, if it has one, must be known by now. */
-int fetch_decode_body(const struct fetch_spec *s, const struct file_version *version, int from,
+int fetch_decode_body(const struct fetch_spec *s, const struct fetch_encoding *encoding, int from,
                       int to, struct err *err);
 /* Into a pipe, each byte once: after a broken connection the source is asked for `offset=N`. */
 int fetch_stream(const struct fetch_spec *s, int fd, fetch_progress_cb progress, void *user,
@@ -103,6 +112,10 @@ struct fetch_limits {
  * compressed file ("gz"), and, with `single`, of the one file an archive may hold. */
 int fetch_unpack(int fd, const char *kind, int dir_fd, const char *name, bool single,
                  const struct fetch_limits *limits, struct err *err);
+/* Reads a compressed file to its end, so that all of its check values are verified. `is_tar`
+ * allows other data after the end of the archive. `max_bytes` limits the decompressed size unless
+ * it is 0. Returns -EBADMSG for a damaged file. */
+int fetch_verify_compression(int fd, bool is_gzip, bool is_tar, int64_t max_bytes, struct err *err);
 /* A directory of this machine, judged like an archive. */
 int fetch_copy_tree(const char *path, int dir_fd, const struct fetch_limits *limits,
                     struct err *err);

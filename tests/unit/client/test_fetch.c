@@ -68,6 +68,7 @@ static void sources_are_understood(void **state)
         {"https://x/a.zip//b/c?q=1", "https://x/a.zip?q=1", "zip", "a.zip", "b/c"},
         {"https://x/dir//top/sub?archive=zip", "https://x/dir", "zip", "dir", "top/sub"},
         {"https://x//a.zip?archive=zip", "https://x//a.zip", "zip", "a.zip"},
+        {"https://x//path/app?archive=zip", "https://x//path/app", "zip", "app"},
         {"https://x/files/conf%2Fapp.conf", "https://x/files/conf%2Fapp.conf", "false", "app.conf"},
         {"https://x/y//tool", "https://x/y//tool", "false", "tool"},
         {"git::https://x/y.git//sub?ref=v1&depth=1", "https://x/y.git", "false", "y.git", "sub", "",
@@ -889,6 +890,81 @@ static void a_url_without_a_path_is_saved_as_its_destination(void **state)
     }
 }
 
+/* Appends one compressed stream with the same noise each time, which compression leaves as it is.
+ */
+static void add_compressed(struct buf *out, int filter, bool is_tar)
+{
+    static char noise[200000], packed[2 * sizeof(noise)];
+    struct archive *writer = archive_write_new();
+    struct archive_entry *entry = archive_entry_new();
+    unsigned seed = 1;
+    size_t used;
+    for (size_t i = 0; i < sizeof(noise); i++)
+        noise[i] = (char)(rand_r(&seed) >> 8);
+    assert_int_equal(archive_write_add_filter(writer, filter), ARCHIVE_OK);
+    archive_write_set_format(writer, is_tar ? ARCHIVE_FORMAT_TAR_USTAR : ARCHIVE_FORMAT_RAW);
+    archive_write_set_bytes_in_last_block(writer, 1);
+    archive_write_open_memory(writer, packed, sizeof(packed), &used);
+    archive_entry_set_pathname(entry, "x");
+    archive_entry_set_mode(entry, AE_IFREG | 0644);
+    archive_entry_set_size(entry, sizeof(noise));
+    archive_write_header(writer, entry);
+    archive_write_data(writer, noise, sizeof(noise));
+    archive_entry_free(entry);
+    archive_write_free(writer);
+    buf_add(out, packed, used);
+}
+
+static void assert_unpacks(const struct buf *data, const char *kind, const char *what, int result)
+{
+    cleanup_fd int fd = memfd_create("archive", MFD_CLOEXEC);
+    struct err err = {0};
+    assert_int_equal(write(fd, data->p, data->n), data->n);
+    if (fetch_unpack(fd, kind, target_fd, "x", false, &(struct fetch_limits){0}, &err) != result)
+        fail_msg("%s, %s: %s", kind, what, *err.text ? err.text : "accepted");
+}
+
+static void damaged_compression_is_noticed(void **state)
+{
+    static const struct {
+        const char *kind, *tar;
+        int filter;
+    } rows[] = {{"gz", "tar.gz", ARCHIVE_FILTER_GZIP},
+                {"bz2", "tar.bz2", ARCHIVE_FILTER_BZIP2},
+                {"xz", "tar.xz", ARCHIVE_FILTER_XZ},
+                {"zst", "tar.zst", ARCHIVE_FILTER_ZSTD},
+                {"lz4", "tar.lz4", ARCHIVE_FILTER_LZ4}};
+    static const char padding[512];
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        cleanup_buf struct buf tar = {0}, two = {0};
+        add_compressed(&tar, rows[i].filter, true);
+        assert_unpacks(&tar, rows[i].tar, "intact", 0);
+        tar.n -= 2;
+        assert_unpacks(&tar, rows[i].tar, "cut trailer", -EBADMSG);
+        tar.n += 2;
+        /* The library writes zstd without a check value. */
+        if (rows[i].filter != ARCHIVE_FILTER_ZSTD) {
+            tar.p[tar.n / 2] ^= 1;
+            assert_unpacks(&tar, rows[i].tar, "flipped bit", -EBADMSG);
+            assert_unpacks(&tar, rows[i].kind, "flipped bit", -EBADMSG);
+            tar.p[tar.n / 2] ^= 1;
+        }
+        buf_add(&tar, padding, sizeof(padding));
+        if (rows[i].filter != ARCHIVE_FILTER_ZSTD) /* The library refuses it while unpacking. */
+            assert_unpacks(&tar, rows[i].tar, "padded", 0);
+        if (rows[i].filter == ARCHIVE_FILTER_GZIP) {
+            buf_addz(&tar, "signature");
+            assert_unpacks(&tar, rows[i].tar, "signed", 0);
+        }
+        add_compressed(&two, rows[i].filter, false);
+        const size_t second = two.n;
+        add_compressed(&two, rows[i].filter, false);
+        assert_unpacks(&two, rows[i].kind, "two members", 0);
+        two.p[second] ^= 1;
+        assert_unpacks(&two, rows[i].kind, "damaged second header", -EBADMSG);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -899,6 +975,7 @@ int main(void)
         cmocka_unit_test(a_digest_vouches_only_for_the_request_it_was_checked_with),
         cmocka_unit_test(checksums_are_found_by_name),
         cmocka_unit_test(honest_archives_are_unpacked),
+        cmocka_unit_test(damaged_compression_is_noticed),
         cmocka_unit_test(hostile_archives_are_refused),
         cmocka_unit_test(too_many_files_are_refused),
         cmocka_unit_test(an_empty_file_may_be_compressed),

@@ -95,12 +95,14 @@ static void assert_fails(struct fetch_spec s, int error, const char *message)
 
 static void only_a_whole_file_counts_as_the_artifact(void **state)
 {
-    static const int statuses[] = {201, 202, 203, 204, 205, 300, 302, 304, 416};
+    static const int statuses[] = {201, 202, 204, 205, 300, 302, 304, 416};
     for (size_t i = 0; i < ARRAY_LEN(statuses); i++) {
         SERVE(arena_printf(fx.a, "HTTP/1.1 %d X\r\nContent-Length: 0\r\n\r\n", statuses[i]));
         assert_fails(spec_of("/f", NULL, NULL), -EREMOTEIO,
                      arena_printf(fx.a, "bad response code: %d", statuses[i]));
     }
+    SERVE(RESPONSE(203, "", 5, "hello"));
+    assert_hello(spec_of("/f", NULL, NULL));
     SERVE(RESPONSE(206, "Content-Range: bytes 3-4/5\r\n", 2, "lo"));
     assert_fails(spec_of("/f", NULL, NULL), -EREMOTEIO, "only a part");
     assert_downloads(spec_of("/f", "Range", "bytes=3-"), str_of("lo"));
@@ -127,6 +129,61 @@ static void the_rest_of_another_version_is_not_appended(void **state)
     assert_contains(fx.requests[1], "Range: bytes=3-\r\n");
     assert_contains(fx.requests[1], "If-Range: \"a\"\r\n");
     assert_null(raw_header(fx.requests[2], "Range").p);
+}
+
+#define UNFRAMED(fields, body) "HTTP/1.1 200 X\r\n" fields "\r\n" body
+#define ETAG "ETag: \"a\"\r\n"
+#define MODIFIED "Last-Modified: Mon, 01 Jan 2024 00:00:00 GMT\r\n"
+
+static void an_unframed_body_counts_unless_more_is_shown(void **state)
+{
+    static const char *const later[] = {UNFRAMED("ETag: \"b\"\r\n" MODIFIED, "other"),
+                                        UNFRAMED(ETAG MODIFIED, "another size"),
+                                        RESPONSE(403, "", 0, ""),
+                                        RESPONSE(200, "", 7, "expired"),
+                                        RESPONSE(416, "", 0, ""),
+                                        RESPONSE(503, "Retry-After: 600\r\n", 0, ""),
+                                        ""};
+    for (size_t i = 0; i < ARRAY_LEN(later); i++) {
+        SERVE(UNFRAMED(ETAG MODIFIED, "hello"), later[i]);
+        assert_hello(spec_of("/f", NULL, NULL));
+    }
+    SERVE(UNFRAMED(ETAG, "hello"));
+    assert_hello(spec_of("/f?checksum=" HELLO_MD5, NULL, NULL));
+    assert_int_equal(fx.n_requests, 1);
+    SERVE(UNFRAMED(ETAG, "he"), UNFRAMED(ETAG, "hello"));
+    assert_hello(spec_of("/f", NULL, NULL));
+    SERVE(UNFRAMED(ETAG, "he"), RESPONSE(206, ETAG "Content-Range: bytes 1-4/5\r\n", 4, "e"), "");
+    assert_fails(spec_of("/f", NULL, NULL), -EHOSTUNREACH, "");
+}
+
+static void evidence_outlasts_the_attempt_that_brought_it(void **state)
+{
+    static const char *const pairs[][2] = {
+        {RESPONSE(200, "", 5, "hel"), UNFRAMED("", "hell")},
+        {RESPONSE(200, DIGEST_FIELD, 5, "hel"), RESPONSE(200, "", 5, "jello")},
+        {RESPONSE(200, ETAG, 5, "hel"), UNFRAMED("", "")},
+        {RESPONSE(200, ETAG, 5, "hel"), UNFRAMED("ETag: W/\"a\"\r\n", "hell")},
+        {RESPONSE(200, ETAG MODIFIED, 5, "hel"), UNFRAMED(MODIFIED, "hell")},
+        {RESPONSE(200, ETAG, 5, "hel"), RESPONSE(200, "", 2, "lo")},
+        {RESPONSE(200, ETAG, 5, "hel"), UNFRAMED(ETAG, "lo")},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(pairs); i++) {
+        SERVE(pairs[i][0], pairs[i][1], HELLO);
+        assert_hello(spec_of("/f", NULL, NULL));
+        SERVE(pairs[i][0], pairs[i][1], "");
+        assert_int_not_equal(raw_fetch(spec_of("/f", NULL, NULL), &fx.got), 0);
+    }
+    SERVE(RESPONSE(200, ETAG, 9, "old"), UNFRAMED("ETag: \"b\"\r\n", "hello"));
+    assert_hello(spec_of("/f", NULL, NULL));
+}
+
+static void a_redirects_digest_overrules_that_of_the_storage(void **state)
+{
+    SERVE(RESPONSE(302, "X-Checksum-Md5: 00000000000000000000000000000000\r\nLocation: /b\r\n", 0,
+                   ""),
+          RESPONSE(200, DIGEST_FIELD, 5, "hello"));
+    assert_fails(spec_of("/f", NULL, NULL), -EBADMSG, "X-Checksum");
 }
 
 static void a_long_retry_after_is_not_cut_short(void **state)
@@ -205,6 +262,25 @@ static void a_content_coding_is_removed_unless_it_is_the_file(void **state)
         spec_of(arena_printf(fx.a, "/f?checksum=file:%s/S", fx.server.origin), NULL, NULL));
 }
 
+static void a_gzip_file_is_known_by_any_of_its_names(void **state)
+{
+    cleanup_buf struct buf packed = {0};
+    raw_gzip(&packed, str_of("hello"));
+    SERVE(RESPONSE(302, "Location: /app.tgz?v=1\r\n", 0, ""), "");
+    fx.responses[1] = encoded_response("", buf_str(&packed));
+    assert_downloads(spec_of("/latest", NULL, NULL), buf_str(&packed));
+    assert_downloads(spec_of("/latest?filename=app.tgz", NULL, NULL), buf_str(&packed));
+}
+
+static void a_body_that_stays_encoded_must_match_the_checksum_header(void **state)
+{
+    cleanup_buf struct buf packed = {0};
+    raw_gzip(&packed, str_of("jello"));
+    SERVE("");
+    fx.responses[0] = encoded_response(DIGEST_FIELD, buf_str(&packed));
+    assert_fails(spec_of("/f", "Accept-Encoding", "gzip"), -EBADMSG, "X-Checksum");
+}
+
 static void a_header_is_trimmed_or_refused_by_name(void **state)
 {
     struct artifact x = {.source = "http://x/f"};
@@ -265,6 +341,11 @@ static void a_checksum_list_prefers_the_files_own_directory(void **state)
         SERVE(HELLO, arena_printf(fx.a, "HTTP/1.0 200 OK\r\n\r\n%s", lists[i]));
         assert_hello(spec_of(source, NULL, NULL));
     }
+    SERVE(HELLO, UNFRAMED("", HELLO_MD5 "  ./arm64/app\n"));
+    assert_fails(spec_of(source, NULL, NULL), -ENOENT, "has no checksum");
+    SERVE(HELLO, UNFRAMED("", HELLO_MD5 "  dist/app\n"));
+    assert_hello(spec_of(arena_printf(fx.a, "/rel/app?checksum=file:%s/rel/SUMS", fx.server.origin),
+                         NULL, NULL));
 }
 
 int main(void)
@@ -273,6 +354,11 @@ int main(void)
         cmocka_unit_test(only_a_whole_file_counts_as_the_artifact),
         cmocka_unit_test(a_broken_tls_handshake_is_retried),
         cmocka_unit_test(the_rest_of_another_version_is_not_appended),
+        cmocka_unit_test(an_unframed_body_counts_unless_more_is_shown),
+        cmocka_unit_test(evidence_outlasts_the_attempt_that_brought_it),
+        cmocka_unit_test(a_redirects_digest_overrules_that_of_the_storage),
+        cmocka_unit_test(a_gzip_file_is_known_by_any_of_its_names),
+        cmocka_unit_test(a_body_that_stays_encoded_must_match_the_checksum_header),
         cmocka_unit_test(a_long_retry_after_is_not_cut_short),
         cmocka_unit_test(a_body_must_match_the_checksum_header),
         cmocka_unit_test(a_content_coding_is_removed_unless_it_is_the_file),

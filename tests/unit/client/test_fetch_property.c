@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A download yields exactly one whole version of a file, or it fails. Each seed draws a server and
  * lets it break off, redirect, replace the file and answer ranges in many ways. If the server's
- * faults are few, the download must also succeed. */
+ * faults are few, the download must also succeed, and it always must if the first response is
+ * whole. A cut file is excused only if no response has given evidence against it. */
 #include <openssl/sha.h>
 #include <stdio.h>
 
@@ -35,8 +36,12 @@ enum range_style {
     WITHOUT_CONTENT_RANGE,
     WITHOUT_VALIDATOR,
     WITH_STATUS_200,
+    AS_PLAIN_200,
     RANGE_STYLES
 };
+
+/* What a server does after a whole first response. */
+enum sequel { SERVES_ON, FORBIDS, VANISHES, CHANGES_FILE, GENERATES_FILE, SEQUELS };
 
 struct world {
     struct random_stream random;
@@ -48,6 +53,13 @@ struct world {
     int faults;         /* The server breaks off or refuses this many times more. */
     bool always_breaks; /* Each response ends after a third of the file, so resuming is a must. */
     unsigned requests;
+    enum sequel sequel;
+    bool is_first_whole, has_responded;
+    bool has_told_size;    /* The client has been told the size of the current version. */
+    bool may_be_stale;     /* The version has changed, and the client may have no proof of it. */
+    struct buf excused[8]; /* These bodies were cut when the client could not know. */
+    size_t n_excused;
+    bool is_cut_shown; /* An exact range has shown where the file ends. */
 };
 
 static size_t draw(struct world *w, size_t n)
@@ -63,7 +75,8 @@ static bool has_strong_validator(const struct world *w)
 /* Weak validators stay the same in all versions. So do those of different URLs, which may. */
 static const char *add_validators(const struct world *w, struct buf *out, char strong[64])
 {
-    const size_t n = w->redirect >= PATH_PER_VERSION ? 0 : w->version;
+    const size_t n =
+        w->redirect >= PATH_PER_VERSION || w->sequel == GENERATES_FILE ? 0 : w->version;
     snprintf(strong, 64, "Mon, 01 Jan 2024 00:00:0%zu GMT", has_strong_validator(w) ? n : 0);
     buf_printf(out, "Date: %s\r\n",
                w->validator == FRESH_DATE ? strong : "Tue, 02 Jan 2024 00:00:00 GMT");
@@ -89,13 +102,27 @@ static void add_digest(const struct world *w, struct buf *out)
     buf_addz(out, "\r\n");
 }
 
-/* No client can notice that a body without framing is cut, unless it has something to compare. */
-static void add_body(struct world *w, struct buf *out, struct str body)
+static void change_version(struct world *w)
+{
+    if (w->version + 1 == VERSIONS)
+        return;
+    w->version++;
+    w->has_told_size = false;
+    w->may_be_stale = true;
+}
+
+/* `is_whole` says that the response claims to be the whole file, and `is_plain` that no range was
+ * requested. A client without proof of a new version is right to doubt a body without framing. */
+static void add_body(struct world *w, struct buf *out, struct str body, bool is_whole,
+                     bool is_plain)
 {
     enum framing framing = w->always_breaks ? BY_LENGTH : (enum framing)draw(w, FRAMINGS);
     const bool breaks = w->faults > 0 && draw(w, 4);
-    if (breaks && framing == BY_CLOSE && !has_strong_validator(w))
+    if (framing == BY_CLOSE && w->may_be_stale && !w->is_first_whole)
         framing = BY_CHUNKS;
+    if (!w->has_responded)
+        w->is_first_whole = !breaks && !w->always_breaks;
+    w->has_responded = true;
     if (framing == BY_LENGTH)
         buf_printf(out, "Content-Length: %zu\r\n", body.n);
     buf_addz(out, framing == BY_CHUNKS ? "Transfer-Encoding: chunked\r\n\r\n" : "\r\n");
@@ -110,12 +137,15 @@ static void add_body(struct world *w, struct buf *out, struct str body)
     buf_addz(out, framing == BY_CHUNKS ? "0\r\nETag: \"trailer\"\r\n\r\n" : "");
     if (w->always_breaks)
         out->n = MIN(out->n, head + 1 + w->sent[w->version].n / 3);
-    if (!breaks)
-        return;
-    w->faults--;
-    out->n = draw(w, 8) ? head + draw(w, out->n - head) : draw(w, head);
-    if (w->version + 1 < VERSIONS && draw(w, 2))
-        w->version++;
+    if (breaks) {
+        w->faults--;
+        out->n = draw(w, 8) ? head + draw(w, out->n - head) : draw(w, head);
+    }
+    w->has_told_size |= is_plain && framing == BY_LENGTH && out->n >= head;
+    if (breaks && is_whole && framing == BY_CLOSE && out->n >= head && !w->has_told_size)
+        buf_add(&w->excused[w->n_excused++], out->p + head, out->n - head);
+    if (w->is_first_whole ? w->sequel >= CHANGES_FILE : breaks && draw(w, 2))
+        change_version(w);
 }
 
 static void send_file(struct world *w, const char *request, struct buf *out)
@@ -135,6 +165,10 @@ static void send_file(struct world *w, const char *request, struct buf *out)
         style = IGNORED;
     else if (first >= file.n)
         style = UNSATISFIABLE;
+    else if (w->sequel == GENERATES_FILE)
+        style = IGNORED;
+    else if (style == AS_PLAIN_200 && w->version > 0)
+        style = EXACT; /* The tail of another version looks just like a whole file. */
     else if (style == WITHOUT_VALIDATOR && w->ignores_conditions && w->is_s3)
         style = EXACT; /* S3's preconditions are trusted. */
     if ((differs && w->is_s3) || style == UNSATISFIABLE) {
@@ -151,7 +185,7 @@ static void send_file(struct world *w, const char *request, struct buf *out)
     else if (style == SHORTER)
         end -= draw(w, end - first);
     buf_printf(out, "HTTP/1.1 %d OK\r\nConnection: close\r\n%s%s",
-               style == IGNORED || style == WITH_STATUS_200 ? 200 : 206,
+               style == IGNORED || style >= WITH_STATUS_200 ? 200 : 206,
                style == WITHOUT_VALIDATOR ? "" : fields.p,
                w->is_gzipped ? "Content-Encoding: gzip\r\n" : "");
     if (w->redirect == DIRECT)
@@ -162,11 +196,13 @@ static void send_file(struct world *w, const char *request, struct buf *out)
     }
     if (style == UNKNOWN_TOTAL)
         buf_printf(out, "Content-Range: bytes %zu-%zu/*\r\n", first, end - 1);
-    else if (style != IGNORED && style != WITHOUT_CONTENT_RANGE)
+    else if (style != IGNORED && style != WITHOUT_CONTENT_RANGE && style != AS_PLAIN_200)
         buf_printf(style == MULTIPART ? &parts : out, "Content-Range: bytes %zu-%zu/%zu\r\n", first,
                    end - 1, file.n);
     buf_add(&parts, file.p + first, end - first);
-    add_body(w, out, buf_str(&parts));
+    if (style == EXACT && w->version == 0 && w->faults == 0 && w->n_excused == 1)
+        w->is_cut_shown = true;
+    add_body(w, out, buf_str(&parts), style == IGNORED, !range.p);
 }
 
 static void respond(void *user, const char *request, struct buf *out)
@@ -175,7 +211,11 @@ static void respond(void *user, const char *request, struct buf *out)
     w->requests++;
     if (!draw(w, 8))
         buf_addz(out, "HTTP/1.1 103 Early Hints\r\nETag: \"hint\"\r\n\r\n");
-    if (w->faults > 0 && !draw(w, 10)) {
+    if (w->is_first_whole && w->sequel == VANISHES)
+        return;
+    if (w->is_first_whole && w->sequel == FORBIDS) {
+        buf_addz(out, "HTTP/1.1 403 Used\r\nContent-Length: 0\r\n\r\n");
+    } else if (w->faults > 0 && !draw(w, 10)) {
         w->faults--;
         buf_addz(out, "HTTP/1.1 503 Busy\r\nRetry-After: 0\r\nContent-Length: 4\r\n\r\nbusy");
     } else if (w->redirect != DIRECT && !has_prefix(request, "GET /blob")) {
@@ -204,6 +244,7 @@ static void draw_world(struct world *w, uint64_t seed)
     w->ignores_conditions = draw(w, 2);
     w->sends_digest = !draw(w, 5);
     w->faults = w->always_breaks ? 0 : (int)draw(w, 6);
+    w->sequel = w->faults == 0 && !w->always_breaks ? (enum sequel)draw(w, SEQUELS) : SERVES_ON;
     size_t size = draw(w, 30) ? 1 + draw(w, 3000) : 0;
     for (size_t v = 0; v < VERSIONS; v++) {
         for (size_t i = 0; i < size; i++)
@@ -240,9 +281,18 @@ static void a_download_is_one_whole_version_or_fails(void **state)
             buf_free(&w.plain[v]);
             buf_free(&w.sent[v]);
         }
-        if (r == 0 && !is_whole)
+        bool is_excused = false;
+        for (size_t i = 0; i < w.n_excused; i++) {
+            is_excused |=
+                !w.is_cut_shown && !w.sends_digest && str_eq(buf_str(&got), buf_str(&w.excused[i]));
+            buf_free(&w.excused[i]);
+        }
+        if (r == 0 && !is_whole && !is_excused)
             fail_msg("seed %d: the %zu bytes are no version of the file", (int)seed, got.n);
-        if (r < 0 && (must_succeed || !fetch_may_go_away(r)))
+        /* The digest or the content coding may be all that reveals a cut. */
+        if (r == -EBADMSG && w.n_excused)
+            continue;
+        if (r < 0 && (must_succeed || w.is_first_whole || !fetch_may_go_away(r)))
             fail_msg("seed %d: %s", (int)seed, got.p);
     }
     raw_server_stop(&server);
