@@ -93,7 +93,9 @@ static void send_response(int fd, int status, const char *body)
 
 static bool is_in_outage(struct agent *a)
 {
-    a->outage_from = a->outage_from ? a->outage_from : now_mono();
+    /* If a busy machine delays the first renewal, the outage must not end later for that. */
+    if (!a->outage_from)
+        a->outage_from = MIN(now_mono(), a->renewed_at + lease_schedule_of(TTL, DELAY).renew);
     return now_mono() < a->outage_from + TTL * 37 / 40;
 }
 
