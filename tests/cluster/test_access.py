@@ -195,6 +195,21 @@ def test_a_browser_is_signed_in_by_a_one_time_token(closed):
     assert server.http("PUT", exchange, secret, headers=nobody)[0] == 403
 
 
+def test_a_client_stops_while_a_write_waits_for_its_token_check(closed):
+    server, client = closed[:2]
+    token = new_token(server, "late", 'namespace "default" { policy = "write" }')
+    client.host.cut()
+    try:
+        put = ["var", "put", f"-address=http://{client.host.address}:4646", f"-token={token}"]
+        client.host.start_unit("writer", NOMAD, *put, "-force", "x", "a=b")
+        wait_until(lambda: client.host.run("ss", "-Htn", "dport = :4646").stdout)
+        client.stop()
+        assert client.host.unit("nomad", "Result")["Result"] == "success"
+    finally:
+        client.host.heal()
+        client.start()
+
+
 def test_a_new_node_is_introduced(closed):
     """This test uses the cluster last, because afterwards the servers admit no other node."""
     server, client = closed[0], closed[2]
@@ -380,18 +395,3 @@ def test_global_objects_are_replicated_from_the_authoritative_region(hosts):
     assert there.http("DELETE", own)[0] == 200
     assert home.http("GET", own)[0] == 404
     wait_until(lambda: there.http("GET", own)[0] == 404, what="the token to go")
-
-
-def test_a_client_stops_while_a_write_waits_for_its_token_check(closed):
-    server, client = closed[:2]
-    token = new_token(server, "late", 'namespace "default" { policy = "write" }')
-    client.host.cut()
-    try:
-        put = ["var", "put", f"-address=http://{client.host.address}:4646", f"-token={token}"]
-        client.host.start_unit("writer", NOMAD, *put, "-force", "x", "a=b")
-        wait_until(lambda: client.host.run("ss", "-Htn", "dport = :4646").stdout)
-        client.stop()
-        assert client.host.unit("nomad", "Result")["Result"] == "success"
-    finally:
-        client.host.heal()
-        client.start()
