@@ -34,7 +34,7 @@ enum fault {
     NOT_FOUND,
     CONFLICT,
     FIRST_RESPONSE_LOST,
-    OUTAGE, /* It swallows the requests for almost a TTL, from the first renewal on. */
+    OUTAGE, /* It swallows the requests from the first renewal on, and lets the lock lapse. */
 };
 
 struct scenario {
@@ -96,7 +96,7 @@ static bool is_in_outage(struct agent *a)
     /* If a busy machine delays the first renewal, the outage must not end later for that. */
     if (!a->outage_from)
         a->outage_from = MIN(now_mono(), a->renewed_at + lease_schedule_of(TTL, DELAY).renew);
-    return now_mono() < a->outage_from + TTL * 37 / 40;
+    return now_mono() < a->outage_from + TTL / 2;
 }
 
 /* A connection without a response stays open until the scenario's process exits. */
@@ -109,7 +109,9 @@ static void serve_request(struct agent *a, int fd)
             return;
     const char *given = strstr(request, "\"ID\":\"");
     const bool is_first = !*a->holder, releases = strstr(request, "?lock-release");
-    const bool has_lapsed = strstr(request, "?lock-renew") && now_mono() > a->renewed_at + TTL;
+    const bool has_lapsed =
+        strstr(request, "?lock-renew") &&
+        (now_mono() > a->renewed_at + TTL || (fault == OUTAGE && a->renewed_at < a->outage_from));
     if (!given || sscanf(given, "\"ID\":\"%63[^\"]", id) != 1)
         snprintf(id, sizeof(id), "generated-%d", is_first);
     if (is_first)
