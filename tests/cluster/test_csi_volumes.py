@@ -213,6 +213,8 @@ def test_the_storage_of_another_namespace_is_out_of_reach(agent, tenants):
     assert create_in(agent, "a", "handed-over", CloneID="vol-payroll") == 200
     b.cli("volume", "delete", "-namespace=b", "payroll")
     assert create_in(a, "a", "payroll") == 200
+    with pytest.raises(AssertionError, match="a snapshot of another namespace"):
+        take_snapshot(a, "a", "payroll", "nightly")
     assert create_in(a, "a", "stolen", SnapshotID="snap-nightly") == 403
     assert create_in(b, "b", "restored", SnapshotID="snap-nightly") == 200
     assert delete_snapshot(b, "b", "snap-nightly") == 200

@@ -106,7 +106,8 @@ static void store_owner(struct csi_operation *op, const char *id, const char *ns
     server_write_then(op->s, op->call, c, on_owner_stored);
 }
 
-/* Plugins identify a new snapshot by its name, so one may return the snapshot of another volume. */
+/* Plugins identify a new snapshot by its name, so one may return the snapshot of another volume,
+ * even of an earlier one with the same ID. That snapshot keeps its owner. */
 static void on_created(struct csi_operation *op, const struct csi_response *r)
 {
     cleanup_snap struct snap *snap = state_pin(op->s->state);
@@ -117,14 +118,15 @@ static void on_created(struct csi_operation *op, const struct csi_response *r)
     struct csi_snapshot *x = r->snapshots.n ? r->snapshots.items[0] : NULL;
     if (!x)
         rpc_fail(op->call, 500, "the plugin returned no snapshot");
-    else if (!streq(x->external_source_id, op->request->volume_id) &&
-             (csi_access_knows_snapshot(&access, x->id)
-                  ? !csi_access_allows_snapshot(&access, x->id, NULL)
-                  : !csi_access_allows_volume(&access, x->external_source_id)))
+    else if (csi_access_knows_snapshot(&access, x->id)
+                 ? !csi_access_allows_snapshot(&access, x->id, NULL)
+                 : !csi_access_allows_volume(&access, x->external_source_id))
         rpc_fail(op->call, 500, "the name \"%s\" belongs to a snapshot of another namespace",
                  op->request->name);
     else if (objs_add(op->call->arena, &op->reply.items, x) < 0)
         rpc_fail(op->call, 503, "out of memory");
+    else if (csi_access_knows_snapshot(&access, x->id))
+        change_next_snapshot(op);
     else
         store_owner(op, x->id, op->volume->ns);
 }
