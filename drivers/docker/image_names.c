@@ -16,8 +16,9 @@
 /* Both kinds of files have two lines: the name, and an image ID. */
 #define GUARD "guard-"
 #define MARKER "pulled-"
-#define NO_IMAGE "-"  /* A guard has this ID if the name did not exist. */
-#define ANY_IMAGE "*" /* A marker has this ID until the pull has ended. */
+#define SHORT_MARKER MARKER "short-" /* podman may write the name below any registry. */
+#define NO_IMAGE "-"                 /* A guard has this ID if the name did not exist. */
+#define ANY_IMAGE "*"                /* A marker has this ID until the pull has ended. */
 /* An engine may still finish a pull after its connection has been closed. */
 #define ABANDONED_PULL_TIME (10 * NSEC_MIN)
 enum { RECORD_MAX = 8192 };
@@ -79,19 +80,31 @@ static void remove_record(const struct image_names *n, const char *kind, const c
     (void)unlink(path);
 }
 
-/* A pull of a short name may write that name below any registry, so the markers of a tag's short
- * forms count too. A marker that cannot be read counts. */
-static bool was_written_by_job(const struct image_names *n, const char *tag, const char *id)
+/* dockerd records a digest for every image that it has pulled. podman has one for all images. */
+static bool was_never_pulled(const struct found_image *image)
+{
+    const struct val digests = val_at(image->details, "RepoDigests");
+    return digests.type == VAL_LIST && digests.list.n == 0;
+}
+
+/* A marker that cannot be read counts. */
+static bool has_marker(const struct image_names *n, const char *kind, const char *name,
+                       const struct found_image *image)
+{
+    struct record marker;
+    return read_record(n, kind, name, &marker, NULL) < 0 || streq(marker.id, image->id) ||
+           (streq(marker.id, ANY_IMAGE) && !was_never_pulled(image));
+}
+
+static bool was_written_by_job(const struct image_names *n, const char *tag,
+                               const struct found_image *image)
 {
     if (has_prefix(tag, "localhost/"))
         return false;
-    for (const char *p = tag; *p; p += strcspn(p, "/") + (strchr(p, '/') != NULL)) {
-        struct record marker;
-        if (read_record(n, MARKER, p, &marker, NULL) < 0 || streq(marker.id, id) ||
-            streq(marker.id, ANY_IMAGE))
+    for (const char *slash = strchr(tag, '/'); slash; slash = strchr(slash + 1, '/'))
+        if (has_marker(n, SHORT_MARKER, slash + 1, image))
             return true;
-    }
-    return false;
+    return has_marker(n, MARKER, tag, image);
 }
 
 /* ---- requests to the engine ---- */
@@ -129,6 +142,9 @@ int image_tag(struct engine *e, const char *image, const char *name, struct err 
 
 static int restore_name(const struct image_names *n, const struct record *guard, struct err *err)
 {
+    struct found_image now;
+    if (inspect_image(n, guard->name, &now, NULL) == 1 && was_never_pulled(&now))
+        return 0;
     int r = streq(guard->id, NO_IMAGE) ? -ENOENT : image_tag(n->e, guard->id, guard->name, err);
     if (r != -ENOENT)
         return r;
@@ -172,12 +188,12 @@ static int find_shared(const struct image_names *n, const char *name, struct fou
     const int r = found < 0 ? found : read_record(n, GUARD, canonical, &guard, err);
     if (r < 0)
         return r;
-    if (guard.id)
+    if (guard.id && !(found == 1 && was_never_pulled(ret)))
         found = streq(guard.id, NO_IMAGE) ? 0 : inspect_image(n, guard.id, ret, err);
     if (found != 1)
         return found;
     ret->name = canonical;
-    return was_written_by_job(n, canonical, ret->id) ? OF_JOB : OF_OPERATOR;
+    return was_written_by_job(n, canonical, ret) ? OF_JOB : OF_OPERATOR;
 }
 
 const char *image_names_binding(const struct image_names *n, const struct image_ref *image)
@@ -205,6 +221,9 @@ static int find_digest(const struct image_names *n, const char *name, struct fou
                        struct err *err)
 {
     const int r = inspect_image(n, name, ret, err);
+    if (r == 1 && streq(val_text_at(ret->details, "Os"), "linux") &&
+        !*val_text_at(ret->details, "Variant"))
+        return 1; /* The caller pulls a foreign architecture again. */
     for (size_t i = 0; r == 1 && tag_at(ret, i); i++)
         if (is_private_name(tag_at(ret, i)))
             return 0;
@@ -280,9 +299,9 @@ const char *image_names_display(const struct image_names *n, const struct found_
 static int begin_short_pull(const struct image_names *n, struct name_change *c, struct err *err)
 {
     struct record marker;
-    const int r = read_record(n, MARKER, c->image.name, &marker, err);
+    const int r = read_record(n, SHORT_MARKER, c->image.name, &marker, err);
     c->is_unsettled = marker.id != NULL;
-    return r < 0 ? r : write_record(n, MARKER, c->image.name, ANY_IMAGE, err);
+    return r < 0 ? r : write_record(n, SHORT_MARKER, c->image.name, ANY_IMAGE, err);
 }
 
 int image_names_begin_pull(const struct image_names *n, struct name_change *c, struct err *err)
@@ -318,7 +337,7 @@ static int end_short_pull(const struct image_names *n, const struct name_change 
         if (matches_short_name(tag_at(&image, i), c->image.name))
             r = write_record(n, MARKER, tag_at(&image, i), image.id, err);
     if (r == 0 && !c->is_unsettled)
-        remove_record(n, MARKER, c->image.name);
+        remove_record(n, SHORT_MARKER, c->image.name);
     return r;
 }
 

@@ -122,8 +122,9 @@ int __wrap_engine_get_json(struct engine *e, const char *path, struct arena *a, 
     const char *id = streq(path, "/images/" NAME "/json")     ? tagged
                      : streq(path, "/images/sha256:own/json") ? "sha256:own"
                                                               : NULL;
-    return id ? val_from_json(a, str_of(arena_printf(a, "{\"Id\":\"%s\"}", id)), ret, err)
-              : -ENOENT;
+    const char *text = arena_printf(a, "{\"Id\":\"%s\",\"RepoDigests\":[%s]}", nonull(id),
+                                    streq(id, "sha256:built") ? "" : "\"app@sha256:0\"");
+    return id ? val_from_json(a, str_of(text), ret, err) : -ENOENT;
 }
 
 __typeof__(engine_call) __wrap_engine_call;
@@ -161,6 +162,25 @@ static void an_abandoned_pull_changes_no_name(void **state)
     }
 }
 
+static void an_image_that_is_built_after_an_abandoned_pull_is_the_operators(void **state)
+{
+    static const char *const before[] = {"sha256:own", NULL};
+    cleanup_arena struct arena *a = arena_new(0);
+    struct engine e = {.socket = "/run/docker.sock"};
+    for (size_t i = 0; i < ARRAY_LEN(before); i++) {
+        const char *dir = arena_printf(a, "%s/%zu", (const char *)*state, i);
+        const struct image_names tenant = {&e, a, dir, "a"}, other = {&e, a, dir, "b"};
+        struct name_change change = {.image = {NAME}};
+        struct found_image found;
+        tagged = before[i];
+        assert_int_equal(image_names_begin_pull(&tenant, &change, NULL), 0);
+        tagged = "sha256:built";
+        image_names_prune(&other, *state);
+        assert_int_equal(image_names_find(&other, &change.image, &found, NULL), 1);
+        assert_string_equal(found.id, "sha256:built");
+    }
+}
+
 static void a_name_that_a_job_has_pulled_means_nothing_to_other_namespaces(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -189,6 +209,7 @@ int main(void)
                                         tear_down),
         T(new_images_become_private_if_the_pulled_one_is_unknown),
         T(an_abandoned_pull_changes_no_name),
+        T(an_image_that_is_built_after_an_abandoned_pull_is_the_operators),
         T(a_name_that_a_job_has_pulled_means_nothing_to_other_namespaces),
         T(an_unknown_list_is_not_taken_for_an_empty_one),
         T(the_metadata_of_an_image_affects_no_other),
