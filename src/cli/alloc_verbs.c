@@ -108,7 +108,7 @@ static const char *next_log_path(struct cli *c, void *ctx)
     cleanup_buf struct buf position = {0};
     log_cursor_begin(&f->cursor, &position);
     return log_path(c, f->log, f->error,
-                    arena_printf(c->arena, "follow=true&%s",
+                    arena_printf(c->arena, "follow=true&%s&until_end=true",
                                  f->cursor.has_position ? nonull(position.p) : f->log->how));
 }
 

@@ -72,7 +72,7 @@ const struct http_route http_fs_routes[] = {
      .prepare = prepare_stream},
     {HTTP_GET, "/v1/client/fs/logs/*", "FileSystem.Logs", .id = "AllocID",
      .params = "task=Task type=LogType offset=Offset origin=Origin plain=PlainText follow=Follow "
-               "lines=Lines file=File",
+               "lines=Lines file=File until_end=UntilEnd",
      .prepare = prepare_logs},
     {0},
 };

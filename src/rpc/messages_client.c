@@ -30,6 +30,7 @@ static const struct field fs_logs_args_fields[] = {
     F(7, follow, "Follow", NULL, FT_BOOL, CHG_NONE),
     F(8, lines, "Lines", NULL, FT_INT, CHG_NONE),
     F(9, file, "File", NULL, FT_INT, CHG_NONE, .flags = FF_OPT | FF_OMIT),
+    F(10, until_end, "UntilEnd", NULL, FT_BOOL, CHG_NONE, .flags = FF_OPT | FF_OMIT),
 };
 SCHEMA(fs_logs_args_schema, "FsLogsRequest", fs_logs_args_fields);
 #undef S

@@ -24,6 +24,7 @@ struct fs_logs_args {
     /* An offset from the start counts from the log file with this number. Not in Nomad. */
     int64_t file;
     bool plain_text, follow;
+    bool until_end; /* Frames end with the task, as plain text does. Not in Nomad. */
 };
 struct file_info {
     const char *name, *file_mode, *content_type;

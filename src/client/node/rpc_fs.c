@@ -175,7 +175,8 @@ static int send_log(struct client *c, struct alloc_runner *ar, const struct fs_l
                                   .follow = args->follow,
                                   .watch = dir,
                                   /* Nomad's own clients take the end of frames for an error. */
-                                  .is_complete = args->plain_text ? log_is_complete : NULL,
+                                  .is_complete =
+                                      args->plain_text || args->until_end ? log_is_complete : NULL,
                                   .user = o,
                                   .fd = -1};
     int r = alloc_dir_open_confined(&ar->ctx.dir, "alloc/logs", O_RDONLY | O_DIRECTORY, err);

@@ -51,7 +51,7 @@ static const struct difference ours_alone[] = {
     {"NodeDrainUpdateResponse", "Warnings"},
     {"NodeRegisterRequest", "CertificateKeyID"},
     {"ServiceRegistrationByNameRequest", "Critical"},
-    {"FsLogsRequest", "File Lines"},
+    {"FsLogsRequest", "File Lines UntilEnd"},
     {"JobSpecificRequest", "Diffs DiffTagName DiffVersion"},
     {"JobRegisterRequest", "ThisRegion Joint"},
     {"NodeListStub", "Release Rack"},
