@@ -3,6 +3,7 @@
 #include "cli/deployment.h"
 #include "cli/diagnosis.h"
 #include "cli/job_wait.h"
+#include "model/deployment.h"
 #include "rpc/messages_stub.h"
 
 struct seen {
@@ -127,7 +128,8 @@ static bool has_ended_before(struct cli *c, const struct evaluation *e)
     struct deployment *d = NULL;
     const char *path = arena_printf(c->arena, "/v1/deployment/%s", UUID_Z(&e->deployment_id));
     return api_get(c, &deployment_schema, path, (void **)&d) == 0 && d && deployment_terminal(d) &&
-           d->modify_index <= e->snapshot_index;
+           (d->modify_index <= e->snapshot_index ||
+            streq(d->status_description, DEPLOYMENT_STILL_FAILED));
 }
 
 int monitor_change(struct cli *c, const struct uuid *eval_id)
