@@ -140,7 +140,8 @@ def test_csi_volumes_and_plugins_need_their_own_permissions(agent):
     for path in ("db?namespace=a", "db/create?namespace=a"):
         body = {"Volumes": [volume | {"Namespace": "default"}]}
         assert agent.http("PUT", f"/v1/volume/csi/{path}", body, headers=headers)[0] == 403
-    agent.put("/v1/volume/csi/db?namespace=a", {"Volumes": [volume]}, headers=headers)
+    own = volume | {"ExternalID": "own"}
+    agent.put("/v1/volume/csi/db?namespace=a", {"Volumes": [own]}, headers=headers)
     listed = agent.get("/v1/volumes?type=csi&namespace=*", headers=headers)
     assert [v["Namespace"] for v in listed] == ["a"]
     assert "volume" in agent.cli("namespace", "delete", "a", check=False).stderr

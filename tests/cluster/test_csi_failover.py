@@ -138,7 +138,13 @@ def test_a_deletion_is_not_repeated_while_a_controller_may_be_working_on_it(serv
     storage.fail("DeleteVolume", code="DEADLINE_EXCEEDED", times=1)
     server.cli("volume", "delete", "stalled", check=False)
     storage.fail("Probe", "h4", not_ready=True)
-    csi.wait_plugin(server, nodes=2, controllers=1)
+    h4, h5 = (node_id(server, name) for name in ("h4", "h5"))
+
+    def only_h4_is_unhealthy():
+        found = server.get("/v1/plugin/csi/test")["Controllers"]
+        return (found[h4]["Healthy"], found[h5]["Healthy"]) == (False, True)
+
+    wait_until(only_h4_is_unhealthy)
     refusal = server.cli("volume", "delete", "stalled", check=False).stderr
     storage.heal("Probe", "h4")
     assert "may still be deleting" in refusal

@@ -149,7 +149,7 @@ def test_the_source_of_a_move_does_not_choose_the_request(agent):
         with source.accept()[0] as connection:
             connection.recv(4096)
             connection.sendall(b"HTTP/1.0 302 Found\r\nLocation: /chosen\r\n\r\n")
-        assert "redirects" in str(fill.exception())
+        assert "bad response code: 302" in str(fill.exception())
     one.request("Delete")
 
 

@@ -94,8 +94,8 @@ static void a_client_does_not_start_beside_the_agent_or_the_tasks_of_nomad(void 
 
 static void the_executor_shows_a_task_that_has_no_environment(void **state)
 {
-    char *argv[] = {"sh", "-c", "kill -STOP $$", "{\"LogFile\":\"/a/" ALLOC "/t/executor.out\"}",
-                    NULL};
+    char options[] = "{\"LogFile\":\"/a/" ALLOC "/t/executor.out\"}";
+    char *argv[] = {"sh", "-c", "kill -STOP $$", options, NULL};
     pid_t executor;
     close(put_file("client", "state.db", "allocations" ALLOC));
     close(put_file("alloc/" ALLOC, "file", ""));

@@ -34,7 +34,7 @@ enum fault {
     NOT_FOUND,
     CONFLICT,
     FIRST_RESPONSE_LOST,
-    OUTAGE, /* It swallows the requests from the first renewal on, and lets the lock lapse. */
+    OUTAGE, /* It swallows the requests for half a TTL, from the first renewal on. */
 };
 
 struct scenario {
@@ -109,9 +109,7 @@ static void serve_request(struct agent *a, int fd)
             return;
     const char *given = strstr(request, "\"ID\":\"");
     const bool is_first = !*a->holder, releases = strstr(request, "?lock-release");
-    const bool has_lapsed =
-        strstr(request, "?lock-renew") &&
-        (now_mono() > a->renewed_at + TTL || (fault == OUTAGE && a->renewed_at < a->outage_from));
+    const bool has_lapsed = strstr(request, "?lock-renew") && now_mono() > a->renewed_at + TTL;
     if (!given || sscanf(given, "\"ID\":\"%63[^\"]", id) != 1)
         snprintf(id, sizeof(id), "generated-%d", is_first);
     if (is_first)

@@ -3,6 +3,7 @@
  * lets it break off, redirect, replace the file and answer ranges in many ways. If the server's
  * faults are few, the download must also succeed, and it always must if the first response is
  * whole. A cut file is excused only if no response has given evidence against it. */
+#include <errno.h>
 #include <openssl/sha.h>
 #include <stdio.h>
 
@@ -161,16 +162,16 @@ static void send_file(struct world *w, const char *request, struct buf *out)
     const bool differs = range.p && !w->ignores_conditions && !str_eqz(condition, strong);
     enum range_style style = w->always_breaks ? EXACT : (enum range_style)draw(w, RANGE_STYLES);
     size_t first = range.p ? strtoul(range.p + strlen("bytes="), NULL, 10) : 0, end = file.n;
-    if (!range.p || (differs && !w->is_s3))
+    /* The tail of another version looks just like a whole file, and S3's preconditions are
+     * trusted. */
+    const bool is_undetectable = (style == AS_PLAIN_200 && w->version > 0) ||
+                                 (style == WITHOUT_VALIDATOR && w->ignores_conditions && w->is_s3);
+    if (!range.p || (differs && !w->is_s3) || (first < file.n && w->sequel == GENERATES_FILE))
         style = IGNORED;
     else if (first >= file.n)
         style = UNSATISFIABLE;
-    else if (w->sequel == GENERATES_FILE)
-        style = IGNORED;
-    else if (style == AS_PLAIN_200 && w->version > 0)
-        style = EXACT; /* The tail of another version looks just like a whole file. */
-    else if (style == WITHOUT_VALIDATOR && w->ignores_conditions && w->is_s3)
-        style = EXACT; /* S3's preconditions are trusted. */
+    else if (is_undetectable)
+        style = EXACT;
     if ((differs && w->is_s3) || style == UNSATISFIABLE) {
         buf_printf(out, "HTTP/1.1 %d No\r\nContent-Range: bytes */%zu\r\nContent-Length: 0\r\n\r\n",
                    differs ? 412 : 416, file.n);
