@@ -108,6 +108,7 @@ def test_long_texts_are_complete_or_say_what_is_missing(agent):
         ("mac_address", {"Config": {"image": "i", "mac_address": "02:00:00:00:00:01"}}),
     ],
 )
+@pytest.mark.extended
 def test_a_field_of_a_job_without_effect_is_named(agent, name, task):
     def warnings(fields):
         tasks = [{"Name": "t", "Driver": "docker", "Config": {"image": "i"}} | fields]
