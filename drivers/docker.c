@@ -10,13 +10,13 @@
 #include "drivers/docker/engine.h"
 #include "drivers/docker/image_access.h"
 #include "drivers/docker/image_lock.h"
-#include "drivers/docker/image_names.h"
 #include "drivers/docker/image_ref.h"
 #include "drivers/docker/options.h"
 #include "drivers/docker/order.h"
 #include "drivers/docker/request.h"
 #include "drivers/docker/tidy.h"
 #include "drivers/docker/warnings.h"
+#include "drivers/podman/digests.h"
 #include "drivers/table.h"
 #include "systemd/units_loaded.h"
 #include "base/hash.h"
@@ -57,9 +57,9 @@ static const char *access_dir(const struct driver_host *h, struct arena *a)
     return records_dir(h, "image-access", a);
 }
 
-static const char *names_dir(const struct driver_host *h, struct arena *a)
+static bool is_shared_node(const struct driver_host *h)
 {
-    return docker_separates_namespaces(options(h), h->acl) ? records_dir(h, "image-names", a) : "";
+    return docker_separates_namespaces(options(h), h->acl);
 }
 
 /* Asked once a round, and only if there is a container to ask for. */
@@ -98,7 +98,8 @@ static void tidy(const struct driver_host *h)
     images_tidy(&e, image_dir(h, NULL, a), o->gc.image_delay);
     images_tidy(&e, records_dir(h, "archives", a), o->gc.image_delay);
     image_access_prune(&e, access_dir(h, a));
-    image_names_prune(&(struct image_names){&e, a, records_dir(h, "image-names", a)}, h->run_dir);
+    if (is_shared_node(h) && engine_is_podman(&e))
+        podman_prune_lists(&e, h->run_dir);
     image_locks_prune(h->run_dir);
 }
 
@@ -208,10 +209,8 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
         .run_dir = h->run_dir,
         .image_dir = image_dir(h, c, a),
         .ns = t->alloc->ns,
-        .access_dir = isempty(c->load) || docker_separates_namespaces(options(h), h->acl)
-                          ? access_dir(h, a)
-                          : "",
-        .names_dir = names_dir(h, a),
+        .access_dir = isempty(c->load) || is_shared_node(h) ? access_dir(h, a) : "",
+        .is_shared_node = is_shared_node(h),
         .is_trusted = docker_trusts_jobs(options(h)),
         .allows_systemd = options(h)->allow_systemd || docker_trusts_jobs(options(h)),
         .protects_journal = request_protects_log_name(h, "journald"),
@@ -223,7 +222,7 @@ static int translate(const struct driver_host *h, const struct driver_task *t, c
         .no_logs = options(h)->disable_log_collection,
         .keep = !options(h)->gc.container};
     const struct limit_options limits = {.cpu_hard_limit = c->cpu_hard_limit};
-    int r = o.access_dir && o.names_dir ? check_load(h, c, err) : -ENOMEM;
+    int r = o.access_dir ? check_load(h, c, err) : -ENOMEM;
     if (r == 0)
         r = find_engine(h, a, &o.socket, err);
     if (r == 0)
@@ -302,7 +301,7 @@ static int prepare(const struct driver_host *h, const struct driver_task *t, con
                             .auth_soft_fail = c->auth_soft_fail,
                             .ns = t->alloc->ns,
                             .access_dir = access_dir(h, a),
-                            .names_dir = names_dir(h, a),
+                            .is_shared_node = is_shared_node(h),
                             .is_trusted = docker_trusts_jobs(options(h)),
                             .is_native = c->podman.is_native,
                             .has_short_names = c->podman.has_short_names,
@@ -310,7 +309,7 @@ static int prepare(const struct driver_host *h, const struct driver_task *t, con
                             .arch = c->podman.arch,
                             .os = c->podman.os,
                             .variant = c->podman.variant};
-    int r = o.access_dir && o.names_dir ? check_load(h, c, err) : -ENOMEM;
+    int r = o.access_dir ? check_load(h, c, err) : -ENOMEM;
     if (r == 0)
         r = find_engine(h, a, &o.socket, err);
     if (r < 0)

@@ -132,7 +132,7 @@ static int send_request(const struct engine *e, int fd, const struct engine_requ
     buf_printf(&b, "%s ", q->method);
     if (has_prefix(q->path, "/libpod/"))
         buf_addz(&b, "/v4.0.0");
-    else if (e->api)
+    else if (e->api && !has_prefix(q->path, ENGINE_LIBPOD_V3))
         buf_printf(&b, "/v1.%d", e->api);
     const int64_t size = body_size(q);
     buf_printf(&b, "%s HTTP/1.1\r\nHost: docker\r\n", q->path);
@@ -292,15 +292,23 @@ int engine_call(struct engine *e, const char *method, const char *path, struct s
     return engine_send(e, &q, answer, err);
 }
 
-int engine_get_json(struct engine *e, const char *path, struct arena *a, struct val *ret,
-                    struct err *err)
+int engine_request_json(struct engine *e, const struct engine_request *q, struct arena *a,
+                        struct val *ret, struct err *err)
 {
     cleanup_buf struct buf b = {0};
-    const int status = path ? engine_call(e, "GET", path, (struct str){0}, &b, err) : -ENOMEM;
-    if (status != 200)
+    const int status = q->path ? engine_send(e, q, &b, err) : -ENOMEM;
+    if (status != 200 && status != 201)
         return status < 0 ? status : status == 404 ? -ENOENT : -EIO;
     const int r = val_from_json_exact(a, buf_str(&b), ret, err);
     return r < 0 || ret->type == VAL_MAP
                ? r
-               : err_set(err, -EBADMSG, "%s's response to %s is no object", engine_name(e), path);
+               : err_set(err, -EBADMSG, "%s's response to %s is no object", engine_name(e),
+                         q->path);
+}
+
+int engine_get_json(struct engine *e, const char *path, struct arena *a, struct val *ret,
+                    struct err *err)
+{
+    return engine_request_json(e, &(struct engine_request){.method = "GET", .path = path}, a, ret,
+                               err);
 }

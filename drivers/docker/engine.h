@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* dockerd's API, with calls that block; each has a time to end by, because a
  * daemon may hang. A connection serves one request. podman offers the same API, and its own under
- * paths that begin with "/libpod/". */
+ * paths that begin with "/libpod/", or with ENGINE_LIBPOD_V3. */
 #pragma once
 #include <sys/types.h>
 
@@ -13,6 +13,7 @@
 /* The oldest version that knows all we ask for, and the newest we were made for. */
 #define ENGINE_API_MIN 41
 #define ENGINE_API_MAX 51
+#define ENGINE_LIBPOD_V3 "/v3.0.0/libpod"
 
 struct engine {
     const char *socket; /* dial_address() */
@@ -58,6 +59,9 @@ bool engine_is_away(int r);
 /* Gets a JSON object. Returns -ENOENT for the status 404, and -EIO for other refusals. */
 int engine_get_json(struct engine *e, const char *path, struct arena *a, struct val *ret,
                     struct err *err);
+/* Does the same for any request. Its path is NULL if memory was short. */
+int engine_request_json(struct engine *e, const struct engine_request *q, struct arena *a,
+                        struct val *ret, struct err *err);
 
 bool engine_is_podman(const struct engine *e);
 /* Returns "dockerd" or "podman", for messages. */

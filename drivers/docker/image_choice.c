@@ -35,7 +35,7 @@ static struct image_ref wanted_image(const struct docker_order *o)
 int image_choose(struct engine *e, const struct docker_order *o, struct arena *a,
                  struct image_choice *ret, struct err *err)
 {
-    const struct image_names names = {e, a, o->names_dir, o->ns};
+    const struct image_names names = {e, a, o->is_shared_node, o->ns};
     const struct image_ref wanted = wanted_image(o);
     struct found_image image;
     int r = image_names_find(&names, &wanted, &image, err);
@@ -43,9 +43,9 @@ int image_choose(struct engine *e, const struct docker_order *o, struct arena *a
         return err_set(err, -EIO, "%s no longer has the image \"%s\"", engine_name(e), o->image);
     if (r < 0)
         return r;
-    struct image_choice choice = {image_names_display(&names, &image), image.id, image.is_own};
-    const bool is_jobs_spelling = image.is_own && choice.reference == image.name;
-    if (!engine_is_podman(e) && (is_jobs_spelling || streq(choice.reference, o->image)))
+    struct image_choice choice = {image_names_display(&names, &image), image.id, image.reference,
+                                  image.is_own};
+    if (!engine_is_podman(e) && streq(choice.reference, o->image))
         choice.reference = NULL;
     r = o->is_trusted ? 0 : apply_policy(e, o, a, &image, &choice.blanked, err);
     if (r == 0)
@@ -98,13 +98,13 @@ int image_confirm(struct engine *e, const struct docker_order *o, const struct i
 
 void image_record_use(const struct docker_order *o, const struct image_choice *image)
 {
-    cleanup_arena struct arena *a = isempty(o->names_dir) ? NULL : arena_new(0);
+    cleanup_arena struct arena *a = o->is_shared_node ? arena_new(0) : NULL;
     image_used(o->image_dir, o->image);
     if (a) {
         const struct image_ref wanted = wanted_image(o);
         const struct image_names names = {.a = a, .ns = o->ns};
         image_used(o->image_dir, nonull(image_names_binding(&names, &wanted)));
     }
-    if (image && image->reference)
-        image_used(o->image_dir, image->reference);
+    if (image && image->stored_name)
+        image_used(o->image_dir, image->stored_name);
 }

@@ -8,8 +8,9 @@
 struct image_choice {
     const char *reference; /* The name or ID for the request, or NULL to keep the job's. */
     const char *id;
-    bool is_own;         /* See found_image.is_own. */
-    struct strs blanked; /* See image_policy_check(). */
+    const char *stored_name; /* The engine has the image under this name, which may be private. */
+    bool is_own;             /* See found_image.is_own. */
+    struct strs blanked;     /* See image_policy_check(). */
 };
 
 /* Call this before the container is created. The result is allocated in `a`. */

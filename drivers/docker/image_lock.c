@@ -22,21 +22,20 @@ static bool take_lock(int fd)
 }
 
 /* With the hash alone, a job could choose a name that has the file of any other image. */
-void image_file_path(const char *dir, const char *prefix, const char *image, const char *suffix,
-                     char ret[PATH_MAX])
+static void get_lock_path(const char *dir, const char *image, char ret[PATH_MAX])
 {
     char name[200];
     snprintf(name, sizeof(name), "%s", image);
     for (char *slash = name; (slash = strchr(slash, '/'));)
         *slash = '+';
-    snprintf(ret, PATH_MAX, "%s/%s%s-%016llx%s", dir, prefix, name,
-             (unsigned long long)hash_bytes(image, strlen(image), 0), suffix);
+    snprintf(ret, PATH_MAX, "%s/" PREFIX "%s-%016llx" SUFFIX, dir, name,
+             (unsigned long long)hash_bytes(image, strlen(image), 0));
 }
 
 int image_lock_try(const char *dir, const char *image, struct err *err)
 {
     char path[PATH_MAX];
-    image_file_path(dir, PREFIX, image, SUFFIX, path);
+    get_lock_path(dir, image, path);
     (void)mkdir(dir, 0700);
     cleanup_fd int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0)

@@ -2,8 +2,6 @@
 /* Per-image lock files in `dir`, with which the processes of tasks that need the same Docker image
  * take turns pulling it. */
 #pragma once
-#include <limits.h>
-
 #include "base/err.h"
 
 /* Tries to lock the image without blocking. Returns a descriptor that holds the lock until it is
@@ -11,6 +9,3 @@
 int image_lock_try(const char *dir, const char *image, struct err *err);
 /* Removes the lock files that nobody holds. */
 void image_locks_prune(const char *dir);
-/* Gives the path of a file in `dir` that belongs to an image's name. */
-void image_file_path(const char *dir, const char *prefix, const char *image, const char *suffix,
-                     char ret[PATH_MAX]);

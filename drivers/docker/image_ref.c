@@ -65,7 +65,7 @@ int image_ref_qualify(struct arena *a, struct image_ref *image)
     if (!lacks_registry(image))
         return 0;
     image->is_short = false;
-    image->name = arena_printf(a, "docker.io/%s%s", strchr(name, '/') ? "" : "library/", name);
+    image->name = image_ref_canonical(a, name);
     image->local_name = arena_printf(a, "localhost/%s", name);
     return image->name && image->local_name ? 0 : -ENOMEM;
 }
@@ -106,6 +106,12 @@ const char *image_ref_canonical(struct arena *a, const char *name)
     if (has_prefix(name, "docker.io/") || has_prefix(name, "index.docker.io/"))
         name = strchr(name, '/') + 1;
     return arena_printf(a, "docker.io/%s%s", strchr(name, '/') ? "" : "library/", name);
+}
+
+const char *image_ref_repository(struct arena *a, const char *name)
+{
+    const char *slash = strrchr(name, '/'), *last = slash ? slash : name;
+    return arena_strndup(a, name, (size_t)(last - name) + strcspn(last, ":@"));
 }
 
 /* A tag cannot begin with "-", and no namespace has a "_". */

@@ -28,6 +28,8 @@ bool image_ref_is_tag(const char *name);
 /* Returns the one spelling of a name, such as "docker.io/library/redis:7", or NULL if memory is
  * short. */
 const char *image_ref_canonical(struct arena *a, const char *name);
+/* Returns a name without its tag and digest, or NULL if memory is short. */
+const char *image_ref_repository(struct arena *a, const char *name);
 /* No such registry can exist (RFC 2606). */
 #define IMAGE_PRIVATE_REGISTRY "nomad.invalid"
 /* Returns the name under which the engine keeps the image that `name` means for one namespace

@@ -68,7 +68,7 @@ int load_source_open(const struct docker_pull *o, struct load_source *ret, struc
     cleanup_fd int file = open_archive(o, err);
     if (file < 0)
         return file;
-    if (!isempty(o->names_dir))
+    if (o->is_shared_node)
         return start_filter(file, o->ns, ret, err);
     *ret = (struct load_source){.fd = take_fd(&file), .message = -1};
     return 0;

@@ -2,9 +2,9 @@
 # What the agent and the program beside each container share, and the program.
 docker_lib = static_library(
   'docker',
-  'container.c', 'dial.c', 'engine.c', 'frames.c', 'http.c', 'image_access.c', 'image_lock.c',
+  'container.c', 'dial.c', 'engine.c', 'frames.c', 'http.c', 'image_access.c', 'image_digest.c', 'image_lock.c',
   'image_names.c', 'image_policy.c', 'image_ref.c', 'list_ids.c', 'log_frames.c', 'order.c', 'pull_status.c', 'registry_auth.c', 'tidy.c',
-  '../podman/images.c', '../podman/size.c', '../podman/spec.c', '../podman/spec_limits.c', '../podman/spec_mounts.c',
+  '../podman/digests.c', '../podman/images.c', '../podman/size.c', '../podman/spec.c', '../podman/spec_limits.c', '../podman/spec_mounts.c',
   '../podman/spec_network.c', '../podman/spec_security.c', '../podman/spec_writer.c',
   include_directories: root_inc,
   implicit_include_directories: false,

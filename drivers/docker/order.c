@@ -32,12 +32,12 @@ static const struct field fields[] = {
     F(22, own_paths, "own_paths", NULL, FT_STRS, CHG_NONE),
     F(23, is_native, "is_native", NULL, FT_BOOL, CHG_NONE),
     F(24, is_csi_plugin, "is_csi_plugin", NULL, FT_BOOL, CHG_NONE),
-    F(25, names_dir, "names_dir", NULL, FT_STR, CHG_NONE),
     F(26, pause_record, "pause_record", NULL, FT_STR, CHG_NONE),
     F(27, has_short_name, "has_short_name", NULL, FT_BOOL, CHG_NONE),
     F(28, is_trusted, "is_trusted", NULL, FT_BOOL, CHG_NONE),
     F(29, allows_systemd, "allows_systemd", NULL, FT_BOOL, CHG_NONE),
     F(30, protects_journal, "protects_journal", NULL, FT_BOOL, CHG_NONE),
+    F(31, is_shared_node, "is_shared_node", NULL, FT_BOOL, CHG_NONE),
 };
 SCHEMA(docker_order_schema, "docker_order", fields);
 #undef S
@@ -65,8 +65,8 @@ static const struct field pull_fields[] = {
     F(19, os, "os", NULL, FT_STR, CHG_NONE),
     F(20, variant, "variant", NULL, FT_STR, CHG_NONE),
     F(21, has_short_names, "has_short_names", NULL, FT_BOOL, CHG_NONE),
-    F(22, names_dir, "names_dir", NULL, FT_STR, CHG_NONE),
     F(23, is_trusted, "is_trusted", NULL, FT_BOOL, CHG_NONE),
+    F(24, is_shared_node, "is_shared_node", NULL, FT_BOOL, CHG_NONE),
 };
 SCHEMA(docker_pull_schema, "docker_pull", pull_fields);
 #undef S

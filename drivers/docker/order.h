@@ -30,8 +30,8 @@ struct docker_order {
     const char *local_image;       /* See image_ref_qualify(). */
     /* These paths of the agent are mounted where a rootless podman can reach them. */
     struct strs own_paths;
-    const char *names_dir;    /* The directory of image_names.h, or "". */
     const char *pause_record; /* This file has the ID of the image that holds networks. */
+    bool is_shared_node;      /* See image_names.h. */
     bool has_short_name;      /* podman resolves the image's name. */
     bool is_trusted;          /* The job may become root on the host, and so may its image. */
     bool allows_systemd;      /* podman may give the container its systemd mode. */
@@ -65,8 +65,7 @@ struct docker_pull {
     bool auth_soft_fail; /* go on without, if there is none */
     const char *image_dir;
     const char *ns, *access_dir; /* The task's namespace, and the directory of image_access.h. */
-    const char *names_dir;       /* See struct docker_order. */
-    bool is_trusted;
+    bool is_shared_node, is_trusted; /* See struct docker_order. */
     /* The remaining members are those of struct podman_extras. */
     bool is_native, has_short_names, skips_tls_verify;
     const char *arch, *os, *variant;

@@ -7,6 +7,7 @@
 #include "drivers/docker/attendant.h"
 #include "drivers/docker/engine.h"
 #include "drivers/docker/image_access.h"
+#include "drivers/docker/image_digest.h"
 #include "drivers/docker/image_lock.h"
 #include "drivers/docker/image_names.h"
 #include "drivers/docker/image_policy.h"
@@ -30,9 +31,7 @@ struct pull {
     struct image_names names;
     struct found_image found;   /* The image that is_here() found last. Its ID may be NULL. */
     const char *collected_name; /* The shim records the image's use under this name. */
-    bool has_shared_name;       /* The last pull has left its image under the shared name. */
-    bool was_refused;           /* The engine has ended the last request with an error. */
-    bool has_arrived; /* The image has to be collected later, even if the job may not use it. */
+    bool has_arrived;           /* The image has that name, even if the job may not use it. */
 };
 
 static void say(struct pull *p)
@@ -100,6 +99,16 @@ static void set_timeout(struct pull *p)
     p->e.timeout = MAX(MIN(silence, p->end - now_mono()), 1);
 }
 
+/* Explains a timeout, and returns -ENOENT for a refusal that another attempt would meet too. */
+static int classify_failure(const struct pull *p, int r, struct err *err)
+{
+    if (r == -ETIMEDOUT)
+        return err_set(err, r,
+                       now_mono() + NSEC_MSEC >= p->end ? "it took longer than image_pull_timeout"
+                                                        : "the registry says nothing any more");
+    return r == -EIO && pull_error_is_final(err->text) ? -ENOENT : r;
+}
+
 /* A status of 400 and more, or what comes inside of an answer of 200. */
 static int follow(struct pull *p, const struct engine_request *q, struct err *err)
 {
@@ -114,20 +123,15 @@ static int follow(struct pull *p, const struct engine_request *q, struct err *er
         say(p);
         set_timeout(p);
     }
-    if (r == -ETIMEDOUT)
-        err_set(err, r,
-                now_mono() + NSEC_MSEC >= p->end ? "it took longer than image_pull_timeout"
-                                                 : "the registry says nothing any more");
     engine_close(&s);
     buf_free(&p->status.line);
-    p->was_refused = r == -EIO;
-    return r == -EIO && pull_error_is_final(err->text) ? -ENOENT : r;
+    return classify_failure(p, r, err);
 }
 
 static int load(struct pull *p, struct err *err)
 {
     struct load_source source;
-    const bool is_bound = !isempty(p->names.dir);
+    const bool is_bound = p->names.is_shared;
     const char *name = is_bound ? image_names_binding(&p->names, &p->image) : p->image.name;
     int r = name ? load_source_open(p->o, &source, err) : -ENOMEM;
     if (r < 0)
@@ -140,9 +144,9 @@ static int load(struct pull *p, struct err *err)
     set_timeout(p);
     r = p->o->is_native ? podman_load_archive(&p->e, source.fd, name, err) : follow(p, &q, err);
     r = load_source_close(&source, r, err);
-    p->has_shared_name = !is_bound;
     if (r == 0 && (is_bound ? is_usable(p, err) : is_here(p, err)) == 0)
         r = err_set(err, -ENOENT, "load: the archive %s has no image of that name", p->o->load);
+    p->has_arrived = r == 0 && !is_bound;
     return r;
 }
 
@@ -160,6 +164,13 @@ static int auth_header(struct pull *p, struct buf *to, struct err *err)
             return r;
         auth = r > 0 ? &found : NULL;
     }
+    /* podman resolves a tag only with a password. Azure's registry, which issues identity tokens,
+     * accepts them as the password of this user. */
+    if (auth == &found && o->is_shared_node && engine_is_podman(&p->e) && isempty(found.password) &&
+        !isempty(found.token)) {
+        found.username = "00000000-0000-0000-0000-000000000000";
+        found.password = found.token;
+    }
     /* podman may look for a short name in several registries, which must not all get the agent's
      * credentials. */
     if (auth == &found && o->has_short_names && streq(p->image.registry, "docker.io"))
@@ -172,15 +183,10 @@ static int auth_header(struct pull *p, struct buf *to, struct err *err)
 /* dockerd answers a pull by digest from its cache, without asking the registry for the manifest. */
 static int confirm_access(struct pull *p, const char *auth, struct err *err)
 {
-    const char *path = arena_printf(p->a, "/distribution/%s/json", p->image.name);
-    const struct engine_request q = {.method = "GET", .path = path, .auth = auth};
-    struct engine_stream s;
+    const struct digest_query q = {&p->e, p->a, p->o, &p->image, auth};
     set_timeout(p);
-    int r = engine_open(&p->e, &q, &s, err);
-    engine_close(&s);
-    if (r < 0 || r == 200)
-        return MIN(r, 0);
-    return pull_error_is_final(err->text) ? -ENOENT : -EIO;
+    return classify_failure(
+        p, image_digest_ask_dockerd(&q, p->image.name, &(const char *){NULL}, err), err);
 }
 
 static int record_access(struct pull *p, const char *auth, struct err *err)
@@ -195,70 +201,68 @@ static int record_access(struct pull *p, const char *auth, struct err *err)
     return r < 0 ? r : image_access_grant(p->o->access_dir, p->found.id, nonull(p->o->ns), err);
 }
 
-static int download(struct pull *p, const struct engine_request *q, struct err *err)
+static int download(struct pull *p, const char *name, const char *auth, struct err *err)
 {
+    const struct engine_request q = {
+        .method = "POST",
+        .path = engine_is_podman(&p->e) ? podman_pull_path(p->o, &p->image, name, p->a)
+                                        : arena_printf(p->a, "/images/create?fromImage=%s", name),
+        .auth = auth};
+    if (!q.path)
+        return -ENOMEM;
     if (!registry_auth_is_set(p->o->auth))
-        return follow(p, q, err);
-    cleanup_fd int announced = image_access_announce(&p->e, p->o->access_dir, p->image.name, err);
-    return announced < 0 ? announced : follow(p, q, err);
+        return follow(p, &q, err);
+    cleanup_fd int announced = image_access_announce(&p->e, p->o->access_dir, name, err);
+    return announced < 0 ? announced : follow(p, &q, err);
 }
 
-/* A job could answer in the registry's place, or chooses another platform. The operator's own
- * commands should not meet such an image under its shared name. */
-static bool depends_on_job(const struct pull *p)
+static int bind_image(struct pull *p, const char *pinned, struct err *err)
 {
-    const struct docker_pull *o = p->o;
-    return image_ref_is_loopback(&p->image) || o->skips_tls_verify || !isempty(o->arch) ||
-           !isempty(o->os) || !isempty(o->variant);
-}
-
-static int download_and_bind(struct pull *p, const struct engine_request *q, struct err *err)
-{
-    struct err later = {0};
-    struct name_change change = {.image = p->image,
-                                 .is_restored = !p->image.is_short && depends_on_job(p),
-                                 .was_downloaded =
-                                     !p->o->is_native &&
-                                     image_was_downloaded(p->o->image_dir, p->collected_name)};
-    int r = image_names_begin_pull(&p->names, &change, err);
-    if (r < 0)
-        return r;
-    const int result = download(p, q, err);
-    const bool has_ended = result == 0 || p->was_refused;
-    change.pulled = *p->status.image ? p->status.image : p->image.name;
-    p->has_shared_name = !change.is_restored || !image_ref_is_tag(p->image.name);
+    const char *own = image_names_binding(&p->names, &p->image);
+    if (!own)
+        return -ENOMEM;
+    image_downloaded(p->o->image_dir, own);
     p->e.timeout = CLEANUP_TIMEOUT;
-    r = image_access_process_pulls(&p->e, p->o->access_dir, &later);
-    if (r == 0)
-        r = image_names_end_pull(&p->names, &change, result, has_ended, &later);
-    if (result == 0 && r < 0)
-        *err = later;
-    return result < 0 ? result : r;
+    const int r = image_tag(&p->e, *p->status.image ? p->status.image : pinned, own, err);
+    return r == -ENOENT ? err_wrap(err, -EIO, "the image was removed during its download") : r;
+}
+
+/* Docker Hub counts the question for a digest as a pull, but not the one of `docker pull`. */
+static bool may_keep_image(const struct pull *p, int r, const struct err *err)
+{
+    return r == -EIO && p->found.is_own && !p->o->force && strstr(err->text, "toomanyrequests");
+}
+
+static int download_and_bind(struct pull *p, const char *auth, struct err *err)
+{
+    const struct digest_query q = {&p->e, p->a, p->o, &p->image, auth};
+    const char *pinned = p->image.name;
+    set_timeout(p);
+    int r = image_ref_is_tag(pinned) ? image_digest_resolve(&q, &pinned, err) : 0;
+    if (r < 0)
+        return may_keep_image(p, r, err) ? 0 : classify_failure(p, r, err);
+    /* The engine may finish the download after this process has died, and a long one may outlast
+     * the first record. A digest that is here already has a record, or is the operator's. */
+    const char *records = image_names_has_only_digest(&p->names, pinned) ? NULL : p->o->image_dir;
+    image_downloaded(records, pinned);
+    r = download(p, pinned, auth, err);
+    image_downloaded(records, pinned);
+    return r < 0 ? r : bind_image(p, pinned, err);
 }
 
 static int fetch(struct pull *p, struct err *err)
 {
     cleanup_buf struct buf auth = {0};
-    const bool is_shared_node = !isempty(p->names.dir);
-    p->has_shared_name = true;
-    if (is_shared_node && streq(p->image.registry, "localhost"))
+    if (p->names.is_shared && streq(p->image.registry, "localhost"))
         return p->found.id ? 0
                            : err_set(err, -ENOENT,
                                      "the image is not on this node, where names below "
                                      "\"localhost/\" are never pulled");
-    if (is_shared_node && p->image.is_short && p->o->skips_tls_verify)
-        return err_set(err, -EPERM, "tls_verify = false needs an image name with a registry");
+    const bool is_bound = image_names_binds(&p->names, p->image.name);
     int r = auth_header(p, &auth, err);
-    const struct engine_request q = {
-        .method = "POST",
-        .path = engine_is_podman(&p->e)
-                    ? podman_pull_path(p->o, &p->image, p->a)
-                    : arena_printf(p->a, "/images/create?fromImage=%s", p->image.name),
-        .auth = auth.p};
     if (r == 0)
-        r = image_names_binds(&p->names, p->image.name) ? download_and_bind(p, &q, err)
-                                                        : download(p, &q, err);
-    p->has_arrived |= r == 0;
+        r = is_bound ? download_and_bind(p, auth.p, err) : download(p, p->image.name, auth.p, err);
+    p->has_arrived |= r == 0 && !is_bound;
     return r == 0 ? record_access(p, auth.p, err) : r;
 }
 
@@ -277,7 +281,7 @@ static int resolve_name(struct pull *p, struct err *err)
         r = image_ref_qualify(p->a, &p->image);
     p->image.is_short &= o->has_short_names;
     p->collected_name = p->image.name;
-    if (r == 0 && !isempty(p->names.dir))
+    if (r == 0 && p->names.is_shared)
         r = image_ref_check_unambiguous(&p->image, err);
     if (r < 0 || !image_names_binds(&p->names, p->image.name))
         return r;
@@ -291,7 +295,7 @@ static void record_download(struct pull *p, bool was_here)
 {
     if (p->found.is_own)
         image_downloaded(p->o->image_dir, p->found.reference);
-    if (p->has_shared_name && !was_here) /* Otherwise it is somebody else's, too. */
+    if (p->has_arrived && !was_here) /* Otherwise it is somebody else's, too. */
         image_downloaded(p->o->image_dir, p->collected_name);
 }
 
@@ -329,7 +333,7 @@ int pull_run(const void *order)
     struct err err = {0};
     p = (struct pull){
         .o = o, .a = arena_new(0), .e = {.socket = o->socket}, .end = now_mono() + o->timeout};
-    p.names = (struct image_names){&p.e, p.a, o->names_dir, o->ns};
+    p.names = (struct image_names){&p.e, p.a, o->is_shared_node, o->ns};
     set_timeout(&p);
     int r = p.a ? bring(&p, &err) : -ENOMEM;
     for (char *z = err.text; *z; z++)

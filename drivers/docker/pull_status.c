@@ -40,6 +40,7 @@ static int on_line(struct pull_status *s, struct err *err)
         return err_set(err, -EIO, "%s", error);
     if (id && val_get(v, str_of("images")))
         snprintf(s->image, sizeof(s->image), "%s", id);
+    (void)sscanf(val_text_at(v, "stream"), "Trying to pull %255[^@]", s->candidate);
     /* Unpacking counts the same bytes again. */
     if (id && streq(val_text_at(v, "status"), "Downloading"))
         on_layer(s, id, val_get(v, str_of("progressDetail")));

@@ -15,6 +15,7 @@ struct pull_status {
     size_t n_layers;
     int64_t done, total; /* bytes of all layers seen so far */
     char image[72];      /* The ID of the result, which only podman reports. */
+    char candidate[256]; /* The repository in which podman has last looked for a digest. */
 };
 
 /* -EIO: it has failed, the text says why. */

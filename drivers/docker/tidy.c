@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+#include "base/dir.h"
 #include "base/hash.h"
 #include "base/log.h"
 #include "drivers/docker/container.h"
@@ -41,14 +42,16 @@ void image_used(const char *dir, const char *name)
     (void)utimensat(AT_FDCWD, path, NULL, 0);
 }
 
-bool image_was_downloaded(const char *dir, const char *name)
+/* A digest is kept while its image has a tag. Whoever has set that tag still wants the image, which
+ * podman could remove together with the digest. */
+static bool has_tag(struct engine *e, const char *name)
 {
-    char path[4096], text[1024] = "";
-    if (isempty(dir))
+    struct val image;
+    cleanup_arena struct arena *a = arena_new(0);
+    if (!a || engine_get_json(e, arena_printf(a, "/images/%s/json", name), a, &image, NULL) < 0)
         return false;
-    record_path(dir, name, path);
-    cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
-    return fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 && streq(text, name);
+    const struct val tags = val_at(image, "RepoTags");
+    return tags.type == VAL_LIST && tags.list.n > 0;
 }
 
 /* An engine refuses to remove only the last name of an image that a container uses. */
@@ -64,7 +67,8 @@ static bool is_in_use(struct engine *e, const char *name)
     return !path.failed && engine_list_ids(e, path.p, &containers, NULL) == 200 && containers.n;
 }
 
-static void tidy_image(struct engine *e, int dir, const char *file, nsec_t before)
+static void tidy_image(struct engine *e, int dir, const char *file, nsec_t before,
+                       bool wants_digest)
 {
     char name[1024], path[1100];
     struct stat st;
@@ -76,7 +80,8 @@ static void tidy_image(struct engine *e, int dir, const char *file, nsec_t befor
     if (n <= 0 || (nsec_t)st.st_mtim.tv_sec * NSEC_SEC > before)
         return;
     name[n] = '\0';
-    if (is_in_use(e, name))
+    if (wants_digest != (strchr(name, '@') != NULL) || (wants_digest && has_tag(e, name)) ||
+        is_in_use(e, name))
         return;
     snprintf(path, sizeof(path), "/images/%s", name);
     int r = engine_call(e, "DELETE", path, (struct str){0}, NULL, &err);
@@ -88,13 +93,13 @@ static void tidy_image(struct engine *e, int dir, const char *file, nsec_t befor
 
 void images_tidy(struct engine *e, const char *path, nsec_t delay)
 {
-    DIR *dir = isempty(path) ? NULL : opendir(path);
-    struct dirent *d;
-    while (dir && (d = readdir(dir)))
-        if (d->d_name[0] != '.')
-            tidy_image(e, dirfd(dir), d->d_name, now_wall() - delay);
-    if (dir)
-        closedir(dir);
+    cleanup_dir DIR *dir = isempty(path) ? NULL : opendir(path);
+    for (int pass = 0; dir && pass < 2; pass++) { /* The tags go first. */
+        rewinddir(dir);
+        for (const struct dirent *d; (d = dir_next(dir));)
+            if (d->d_name[0] != '.')
+                tidy_image(e, dirfd(dir), d->d_name, now_wall() - delay, pass == 1);
+    }
 }
 
 /* ---- containers ---- */

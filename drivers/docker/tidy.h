@@ -8,9 +8,8 @@
  * last use. NULL or "": images stay. Names are those of image_ref.h. */
 void image_downloaded(const char *dir, const char *name);
 void image_used(const char *dir, const char *name);
-/* Returns whether the name has such a file. */
-bool image_was_downloaded(const char *dir, const char *name);
-/* Removes those that were not used for `delay`. dockerd keeps what a container needs. */
+/* Removes those that were not used for `delay`. dockerd keeps what a container needs. A name with
+ * a digest stays as long as its image has a tag. */
 void images_tidy(struct engine *e, const char *dir, nsec_t delay);
 
 struct container_tidy {

@@ -17,19 +17,23 @@ static void add_parameter(struct buf *path, const char *name, struct str value)
     percent_encode(path, value);
 }
 
+/* Like dockerd, podman then accepts plain HTTP from a registry on the same host. */
+bool podman_skips_tls_verify(const struct docker_pull *o, const struct image_ref *image)
+{
+    return o->skips_tls_verify || image_ref_is_loopback(image);
+}
+
 const char *podman_pull_path(const struct docker_pull *o, const struct image_ref *image,
-                             struct arena *a)
+                             const char *reference, struct arena *a)
 {
     cleanup_buf struct buf path = {0};
     buf_addz(&path, "/libpod/images/pull");
-    add_parameter(&path, "reference", str_of(image->name));
-    /* Like dockerd, podman then accepts plain HTTP from a registry on the same host. */
-    if (o->skips_tls_verify || image_ref_is_loopback(image))
+    add_parameter(&path, "reference", str_of(reference));
+    if (podman_skips_tls_verify(o, image))
         add_parameter(&path, "tlsVerify", str_of("false"));
     add_parameter(&path, "Arch", str_of(o->arch));
-    /* Without a platform, podman would pull a short name from the registry of any local match. */
-    const bool ignores_matches = image->is_short && !isempty(o->names_dir) && isempty(o->os);
-    add_parameter(&path, "OS", str_of(ignores_matches ? "linux" : o->os));
+    /* Without a platform, podman would pull a digest from the repository of any local match. */
+    add_parameter(&path, "OS", str_of(o->is_shared_node && isempty(o->os) ? "linux" : o->os));
     add_parameter(&path, "Variant", str_of(o->variant));
     return path.failed ? NULL : arena_str(a, buf_str(&path));
 }
@@ -73,12 +77,24 @@ int podman_get_inherited_annotations(struct engine *e, const char *id, struct ar
     return r;
 }
 
+static const struct skv architectures[] = {{"x86_64", "amd64"}, {"aarch64", "arm64"}};
+
+/* Linux and Go have the same names for ppc64le, riscv64 and s390x. */
+const char *podman_host_architecture(void)
+{
+    static _Thread_local struct utsname host;
+    (void)uname(&host);
+    for (size_t i = 0; i < ARRAY_LEN(architectures); i++)
+        if (streq(host.machine, architectures[i].key))
+            return architectures[i].value;
+    return host.machine;
+}
+
 bool podman_is_foreign_architecture(const char *name)
 {
-    static const struct skv names[] = {{"x86_64", "amd64"}, {"aarch64", "arm64"}};
-    struct utsname host;
-    for (size_t i = 0; *name && i < ARRAY_LEN(names); i++)
-        if (uname(&host) == 0 && streq(host.machine, names[i].key))
-            return !streq(name, names[i].value);
+    const char *host = podman_host_architecture();
+    for (size_t i = 0; *name && i < ARRAY_LEN(architectures); i++)
+        if (streq(host, architectures[i].value))
+            return !streq(name, host);
     return false;
 }

@@ -5,9 +5,11 @@
 #include "drivers/docker/image_ref.h"
 #include "drivers/docker/order.h"
 
-/* Returns the path of the request that pulls the image, or NULL if memory is short. It is pure. */
+/* Returns the path of the request that pulls `reference` for the task's `image`, or NULL if memory
+ * is short. Both functions are pure. */
 const char *podman_pull_path(const struct docker_pull *o, const struct image_ref *image,
-                             struct arena *a);
+                             const char *reference, struct arena *a);
+bool podman_skips_tls_verify(const struct docker_pull *o, const struct image_ref *image);
 /* Loads an OCI or Docker archive, and gives its first image the further name `name`, which has a
  * tag. The call blocks. */
 int podman_load_archive(struct engine *e, int file, const char *name, struct err *err);
@@ -17,5 +19,7 @@ int podman_copies_annotations(struct engine *e, struct arena *a, struct err *err
 /* Gives the annotations that a container would get from the image, as a map or a null. */
 int podman_get_inherited_annotations(struct engine *e, const char *id, struct arena *a,
                                      struct val *ret, struct err *err);
+/* Returns the name that images have for the node's architecture, such as "amd64". */
+const char *podman_host_architecture(void);
 /* Returns whether an image's architecture is known to differ from the node's. */
 bool podman_is_foreign_architecture(const char *name);

@@ -30,9 +30,11 @@ plugin "podman" {
 }
 """
 # Serves OCI images whose variable WHOSE is "tenant". The last part of a name selects the metadata.
-# /archive.tar.gz has such an image under the names of two of the operator's images.
+# "multi" has several platforms, and the blobs of "slow" wait while there is /run/hold. Port 5006
+# needs credentials. /archive.tar.gz has such an image under the names of two of the
+# operator's images.
 REGISTRY = """
-import hashlib, http.server, io, itertools, json, tarfile, threading
+import base64, hashlib, http.server, io, itertools, json, os, tarfile, threading, time
 
 layer = open("/tmp/root.tar", "rb").read()
 digest = lambda data: "sha256:" + hashlib.sha256(data).hexdigest()
@@ -45,6 +47,7 @@ ANNOTATIONS = {
     "wants": {"org.systemd.property.Wants": "['marker.service']"},
     "hook": {"com.example.hook": "true", "org.opencontainers.image.title": "hook"},
 }
+LOGIN = "Basic " + base64.b64encode(b"job:secret").decode()
 blobs = {digest(layer): layer}
 releases = itertools.count(1)
 
@@ -62,6 +65,16 @@ def make_manifest(name):
         "config": part("config.v1+json", make_config(name)),
         "layers": [part("layer.v1.tar", layer)],
         "annotations": ANNOTATIONS.get(name, {})}).encode()
+    blobs[digest(data)] = data
+    return data
+
+def make_index():
+    platforms = [("arm64", ""), ("amd64", ""), ("amd64", "v2")]
+    manifests = [part("manifest.v1+json", make_manifest(arch + variant))
+                 | {"platform": {"os": "linux", "architecture": arch, "variant": variant}}
+                 for arch, variant in platforms]
+    data = json.dumps({"schemaVersion": 2, "mediaType": TYPE + "index.v1+json",
+                       "manifests": manifests}).encode()
     blobs[digest(data)] = data
     return data
 
@@ -84,10 +97,19 @@ class Handler(http.server.BaseHTTPRequestHandler):
         data = blobs.get(parts[-1], b"{}")
         if parts == ["archive.tar.gz"]:
             data = make_archive()
-        elif "manifests" in parts and parts[-1] not in blobs:
-            data = make_manifest(parts[-3])
-        self.send_response(200)
-        self.send_header("Content-Type", TYPE + "manifest.v1+json")
+        elif "manifests" in parts and ":" not in parts[-1]:
+            data = make_index() if parts[-3] == "multi" else make_manifest(parts[-3])
+        elif "slow" in parts and "blobs" in parts and os.path.exists("/run/hold"):
+            open("/run/asked", "w").close()
+            while os.path.exists("/run/hold"):
+                time.sleep(.05)
+        status = 404 if parts[-1].startswith("sha256:") and parts[-1] not in blobs else 200
+        if self.server.server_port == 5006 and self.headers["Authorization"] != LOGIN:
+            status, data = 401, b"{}"
+        self.send_response(status)
+        self.send_header("WWW-Authenticate", 'Basic realm="test"')
+        kind = "index" if b'"manifests"' in data[:200] else "manifest"
+        self.send_header("Content-Type", TYPE + kind + ".v1+json")
         self.send_header("Content-Length", str(len(data)))
         self.send_header("Docker-Content-Digest", digest(data))
         self.end_headers()
@@ -99,7 +121,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def log_message(self, *_):
         pass
 
-for port in (80, 5005):
+for port in (80, 5005, 5006):
     server = http.server.ThreadingHTTPServer(("127.0.0.1", port), Handler)
     threading.Thread(target=server.serve_forever).start()
 """
@@ -114,13 +136,15 @@ artifact {
 
 
 @contextlib.contextmanager
-def shared_node(agent):
+def shared_node(agent, image_delay="1h"):
     """Replaces the agent with one that has ACLs, restrictions and the namespaces `a` and `b`."""
     host = agent.host
     agent.stop()
     host.write("/tmp/tenant.py", REGISTRY)
     host.start_unit("tenant", "/usr/bin/python3", "/tmp/tenant.py")
-    shared = cluster.Agent(host, args=[], config=CONFIG + SHARED_NODE + engine_config(host.engine))
+    gc = f'gc {{\n image = true\n image_delay = "{image_delay}"\n }}'
+    config = CONFIG + SHARED_NODE.replace("config {", "config {\n" + gc)
+    shared = cluster.Agent(host, args=[], config=config + engine_config(host.engine))
     try:
         shared.start().wait_leader()
         agent.management_token = shared.token = (
@@ -135,11 +159,25 @@ def shared_node(agent):
         ready(agent.start())
 
 
-def run_once(agent, namespace, image, config="", script=WHOSE, **more):
-    """Returns the first line of the task's output, or the messages of its events if it fails."""
-    name, query = f"once-{next(SERIAL)}", f"namespace={namespace}"
+def pull_as_operator(host, image):
+    if host.engine == "podman":
+        host.run("podman", "pull", "--tls-verify=false", image)
+    else:
+        url = f"http://d/images/create?fromImage={image}"
+        host.run("curl", "-sf", "-X", "POST", "--unix-socket", host.socket, url)
+
+
+def start_once(agent, namespace, image, config="", script=WHOSE, **more):
+    name = f"once-{next(SERIAL)}"
     more |= {"kind": "batch", "in_job": f'namespace = "{namespace}"', "in_group": NO_RETRY}
     agent.run_job(docker_job(name, script, config, image, **more))
+    return name
+
+
+def run_once(agent, namespace, image, config="", script=WHOSE, **more):
+    """Returns the first line of the task's output, or the messages of its events if it fails."""
+    name = start_once(agent, namespace, image, config, script, **more)
+    query = f"namespace={namespace}"
 
     def ended():
         found = agent.get(f"/v1/job/{name}/allocations?{query}")

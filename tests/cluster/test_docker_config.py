@@ -3,6 +3,7 @@
 
 import base64
 import json
+import re
 
 import cluster
 import pytest
@@ -23,7 +24,7 @@ from dockerd import (
 )
 from jobs import CONFIG, LIFE, NO_RETRY, events, purge, ready, restart_hard, task
 from podman_host import both_engines_in_gate, engine_config, engine_host
-from tenant_images import ARCHIVE, run_once, shared_node
+from tenant_images import ARCHIVE, pull_as_operator, run_once, shared_node, start_once
 
 ENDPOINT = """
 plugin "docker" {
@@ -640,8 +641,9 @@ def test_the_hosts_names_and_users(agent):
 
 def check_short_names(node):
     """Each namespace gets what it has pulled itself, also after the tag has moved."""
-    conf = "/etc/containers/registries.conf.d/search.conf"
-    search = 'unqualified-search-registries = ["127.0.0.1:5005"]\n'
+    conf = "/etc/containers/registries.conf"
+    search = 'unqualified-search-registries = ["127.0.0.1:5006", "127.0.0.1:5005"]\n'
+    node.host.run("mv", conf, conf + ".packaged")
     node.host.write(conf, search + '[[registry]]\nlocation = "127.0.0.1:5005"\ninsecure = true\n')
     node.host.run("systemctl", "try-restart", "podman.service")
 
@@ -651,8 +653,28 @@ def check_short_names(node):
     assert release("a") == "1"
     assert release("a", config="force_pull = true") == "2"
     assert release("b", "127.0.0.1:5005/moving:1") == "3"
-    assert (release("a"), release("b")) == ("2", "3")
-    node.host.run("rm", conf)
+    assert (release("a"), release("b", "127.0.0.1:5005/moving:1")) == ("2", "3")
+    node.host.run("mv", conf + ".packaged", conf)
+
+
+def tags(host):
+    """podman also lists digests among the tags."""
+    names = {name for one in api(host, "/images/json") for name in one["RepoTags"] or []}
+    return {name for name in names if "@" not in name}
+
+
+def check_interrupted_pull(node):
+    """The operator names an image while the engine is still pulling that name for a job."""
+    host, image = node.host, "127.0.0.1:5005/any/slow:1"
+    host.run("sh", "-c", "rm -f /run/asked; touch /run/hold")
+    start_once(node, "a", image)
+    wait_until(lambda: "asked" in host.run("ls", "/run").stdout.split(), what="the pull")
+    (unit,) = host.units("nomad-*-image:*")
+    host.run("systemctl", "kill", "--signal=KILL", unit)
+    host.run("rm", "/run/hold")
+    pull_as_operator(host, "127.0.0.1:5005/any/released:1")
+    api(host, f"/images/127.0.0.1:5005/any/released:1/tag?repo={image[:-2]}&tag=1", "POST")
+    assert run_once(node, "b", image, script="echo $NAME") == "released"
 
 
 @both_engines_in_gate
@@ -661,6 +683,7 @@ def test_a_namespace_cannot_change_what_a_name_means_for_another(agent):
     for name in (local, loopback):
         api(host, "/images/box:1/tag?repo={}&tag={}".format(*name.rsplit(":", 1)), "POST")
     with shared_node(agent) as node:
+        before = tags(host)
         assert run_once(node, "a", loopback, "force_pull = true") == "tenant"
         assert run_once(node, "b", loopback) == "operator"
         assert run_once(node, "a", local, "force_pull = true") == "operator"
@@ -672,12 +695,50 @@ def test_a_namespace_cannot_change_what_a_name_means_for_another(agent):
             archive = "docker-archive:http://127.0.0.1:5005/archive.tar.gz"
             assert run_once(node, "a", archive, driver="podman") == "tenant"
             assert run_once(node, "a", "127.0.0.1:5005/any/short:1", driver="podman") == "tenant"
-            assert "Failed to pull" in run_once(node, "b", "short:1", driver="podman")
+            assert '"short:1" did not resolve' in run_once(node, "b", "short:1", driver="podman")
             assert run_once(node, "b", "own:1", driver="podman") == "operator"
-            assert not [t for i in api(host, "/images/json") for t in i["RepoTags"] or [] if "archive" in t]
             check_short_names(node)
         assert run_once(node, "b", "box:1") == "operator"
+        assert not [tag for tag in tags(host) - before if "nomad.invalid/image-" not in tag]
+        check_interrupted_pull(node)
     assert api(host, f"/images/{loopback}/json")["Id"] == api(host, "/images/box:1/json")["Id"]
+
+
+@pytest.mark.extended
+def test_the_images_of_a_shared_node_are_pulled_by_digest_and_collected(agent):
+    host, at = agent.host, "127.0.0.1:5005/any"
+    auth = 'auth {\n username = "job"\n password = "secret"\n }'
+    remove_pulled_images(host)
+
+    def images():
+        return {one["Id"] for one in api(host, "/images/json")}
+
+    def name_of(namespace, image, config="", **more):
+        return run_once(node, namespace, image, config, "echo $NAME", **more)
+
+    before = images()
+    with shared_node(agent) as node:
+        assert name_of("a", f"{at}/multi:1") == "amd64"
+        if host.engine == "podman":
+            assert name_of("b", f"{at}/multi:1", 'variant = "v3"', driver="podman") == "amd64v2"
+            assert "no matching manifest" in name_of("b", f"{at}/multi:2", 'arch = "s390x"', driver="podman")
+            api(host, "/v4.0.0/libpod/manifests/nomad.invalid/lookup-abandoned:1", "POST")
+        assert name_of("a", "127.0.0.1:5006/any/secret:1", auth) == "secret"
+        assert "Failed to pull" in name_of("b", "127.0.0.1:5006/any/secret:1")
+        releases = {run_once(node, "a", f"{at}/moving", script="echo $RELEASE") for _ in "12"}
+        assert len(releases) == 2
+        start_once(node, "a", f"{at}/kept:1", script=SLEEP)
+        (container,) = wait_until(lambda: api(host, "/containers/json"), what="the container")
+        assert re.fullmatch(f"{at}/kept(:1)?@sha256:.*", container["Image"])
+        pull_as_operator(host, f"{at}/kept:1")
+        for job in node.get("/v1/jobs?namespace=a"):
+            node.cli("job", "stop", "-purge", "-detach", "-namespace=a", job["ID"])
+        wait_until(lambda: not api(host, "/containers/json"), what="the container's end")
+    kept = api(host, f"/images/{at}/kept:1/json")["Id"]
+    with shared_node(agent, image_delay="1ms"):
+        wait_until(lambda: images() <= before | {kept}, what="the collection")
+        wait_until(lambda: not any("nomad.invalid" in tag for tag in tags(host)), what="the names")
+    assert images() == before | {kept} and f"{at}/kept:1" in tags(host)
 
 
 HOOK = {

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 
 #include "drivers/docker/image_access.h"
+#include "drivers/docker/image_digest.h"
 #include "drivers/docker/image_lock.h"
-#include "drivers/docker/image_names.h"
 #include "model/json.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -110,96 +110,50 @@ static void a_lock_is_removed_only_when_nobody_holds_it(void **state)
     assert_int_equal(st.st_nlink, 0);
 }
 
-/* ---- the names of images ---- */
+/* ---- the digests of tags ---- */
 
-#define NAME "127.0.0.1:5000/app:1"
-static const char *tagged; /* The ID of the image that has NAME in the engine, or NULL. */
+static const char *known_path, *known_response; /* dockerd refuses all other requests. */
 
-__typeof__(engine_get_json) __wrap_engine_get_json;
-int __wrap_engine_get_json(struct engine *e, const char *path, struct arena *a, struct val *ret,
-                           struct err *err)
+__typeof__(engine_request_json) __wrap_engine_request_json;
+int __wrap_engine_request_json(struct engine *e, const struct engine_request *q, struct arena *a,
+                               struct val *ret, struct err *err)
 {
-    const char *id = streq(path, "/images/" NAME "/json")     ? tagged
-                     : streq(path, "/images/sha256:own/json") ? "sha256:own"
-                                                              : NULL;
-    const char *text = arena_printf(a, "{\"Id\":\"%s\",\"RepoDigests\":[%s]}", nonull(id),
-                                    streq(id, "sha256:built") ? "" : "\"app@sha256:0\"");
-    return id ? val_from_json(a, str_of(text), ret, err) : -ENOENT;
+    return streq(q->path, known_path) ? val_from_json(a, str_of(known_response), ret, err)
+                                      : err_set(err, -ENOENT, "%s is unknown", q->path);
 }
 
-__typeof__(engine_call) __wrap_engine_call;
-int __wrap_engine_call(struct engine *e, const char *method, const char *path, struct str body,
-                       struct buf *answer, struct err *err)
+static int resolve(struct arena *a, const char *name, const char **ret, struct err *err)
 {
-    if (streq(method, "DELETE"))
-        tagged = NULL;
-    else if (strstr(path, "own/tag?"))
-        tagged = "sha256:own";
-    return 200;
+    const struct digest_query q = {.e = &(struct engine){.socket = "/run/docker.sock"},
+                                   .a = a,
+                                   .image = &(struct image_ref){name}};
+    return image_digest_resolve(&q, ret, err);
 }
 
-/* The engine may finish a pull after the shim has been killed. */
-static void an_abandoned_pull_changes_no_name(void **state)
+static void docker_hub_is_asked_if_its_mirror_lacks_a_tag(void **state)
 {
-    static const char *const before[] = {"sha256:own", NULL};
     cleanup_arena struct arena *a = arena_new(0);
-    struct engine e = {.socket = "/run/docker.sock"};
-    for (size_t i = 0; i < ARRAY_LEN(before); i++) {
-        const char *dir = arena_printf(a, "%s/%zu", (const char *)*state, i);
-        const struct image_names tenant = {&e, a, dir, "a"}, other = {&e, a, dir, "b"};
-        struct name_change change = {.image = {NAME}, .is_restored = !before[i]};
-        struct found_image found = {0};
-        tagged = before[i];
-        assert_int_equal(image_names_begin_pull(&tenant, &change, NULL), 0);
-        assert_int_equal(image_names_end_pull(&tenant, &change, -ETIMEDOUT, false, NULL), 0);
-        image_names_prune(&other, *state);
-        tagged = "sha256:tenant";
-        assert_int_equal(image_names_find(&other, &(struct image_ref){NAME}, &found, NULL),
-                         before[i] != NULL);
-        assert_true(!before[i] || streq(found.id, before[i]));
-        image_names_prune(&other, *state);
-        assert_true(streq(tagged, before[i]));
+    const char *pinned;
+    struct err err;
+    known_path = "/distribution/registry-1.docker.io/team/app:1/json";
+    known_response = "{\"Descriptor\":{\"digest\":\"sha256:0f\"}}";
+    assert_int_equal(resolve(a, "docker.io/team/app:1", &pinned, &err), 0);
+    assert_string_equal(pinned, "docker.io/team/app@sha256:0f");
+    assert_int_equal(resolve(a, "docker.io/team/app:2", &pinned, &err), -EIO);
+    assert_string_equal(err.text, "/distribution/docker.io/team/app:2/json is unknown");
+}
+
+/* The digest becomes part of the request that pulls it, where it could name a tag. */
+static void a_registry_cannot_answer_with_anything_but_a_digest(void **state)
+{
+    static const char *const texts[] = {"", "sha256:", ":0f", "sha256:0f&tag=1", "a&tag=b:0f"};
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *pinned;
+    known_path = "/distribution/example.com:5000/app:1/json";
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+        known_response = arena_printf(a, "{\"Descriptor\":{\"digest\":\"%s\"}}", texts[i]);
+        assert_int_equal(resolve(a, "example.com:5000/app:1", &pinned, &(struct err){0}), -EBADMSG);
     }
-}
-
-static void an_image_that_is_built_after_an_abandoned_pull_is_the_operators(void **state)
-{
-    static const char *const before[] = {"sha256:own", NULL};
-    cleanup_arena struct arena *a = arena_new(0);
-    struct engine e = {.socket = "/run/docker.sock"};
-    for (size_t i = 0; i < ARRAY_LEN(before); i++) {
-        const char *dir = arena_printf(a, "%s/%zu", (const char *)*state, i);
-        const struct image_names tenant = {&e, a, dir, "a"}, other = {&e, a, dir, "b"};
-        struct name_change change = {.image = {NAME}};
-        struct found_image found;
-        tagged = before[i];
-        assert_int_equal(image_names_begin_pull(&tenant, &change, NULL), 0);
-        tagged = "sha256:built";
-        image_names_prune(&other, *state);
-        assert_int_equal(image_names_find(&other, &change.image, &found, NULL), 1);
-        assert_string_equal(found.id, "sha256:built");
-    }
-}
-
-static void a_name_that_a_job_has_pulled_means_nothing_to_other_namespaces(void **state)
-{
-    cleanup_arena struct arena *a = arena_new(0);
-    struct engine e = {.socket = "/run/docker.sock"};
-    const struct image_names tenant = {&e, a, *state, "a"}, other = {&e, a, *state, "b"};
-    struct name_change change = {.image = {NAME}, .pulled = NAME};
-    struct found_image found;
-    tagged = NULL;
-    assert_int_equal(image_names_begin_pull(&tenant, &change, NULL), 0);
-    tagged = "sha256:tenant";
-    assert_int_equal(image_names_find(&other, &change.image, &found, NULL), 0);
-    assert_int_equal(image_names_end_pull(&tenant, &change, 0, true, NULL), 0);
-    assert_int_equal(image_names_find(&other, &change.image, &found, NULL), 0);
-
-    tagged = "sha256:own"; /* The operator takes the name. */
-    assert_int_equal(image_names_find(&other, &change.image, &found, NULL), 1);
-    change.was_downloaded = true;
-    assert_int_equal(image_names_begin_pull(&tenant, &change, NULL), 0);
-    assert_true(change.is_restored);
 }
 
 int main(void)
@@ -208,9 +162,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_lock_is_removed_only_when_nobody_holds_it, set_up,
                                         tear_down),
         T(new_images_become_private_if_the_pulled_one_is_unknown),
-        T(an_abandoned_pull_changes_no_name),
-        T(an_image_that_is_built_after_an_abandoned_pull_is_the_operators),
-        T(a_name_that_a_job_has_pulled_means_nothing_to_other_namespaces),
+        cmocka_unit_test(docker_hub_is_asked_if_its_mirror_lacks_a_tag),
+        cmocka_unit_test(a_registry_cannot_answer_with_anything_but_a_digest),
         T(an_unknown_list_is_not_taken_for_an_empty_one),
         T(the_metadata_of_an_image_affects_no_other),
         T(an_announcement_stays_until_dockerd_answers),

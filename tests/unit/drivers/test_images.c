@@ -10,6 +10,7 @@
 #include "drivers/docker/archive_filter.h"
 #include "drivers/docker/image_policy.h"
 #include "drivers/docker/image_ref.h"
+#include "drivers/podman/digests.h"
 #include "model/json.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -178,6 +179,23 @@ static void an_archive_cannot_hide_its_names_behind_links(void **state)
     }
 }
 
+static void the_manifest_of_the_closest_platform_is_chosen(void **state)
+{
+    static const char *const rows[][3] = {
+        {"arm", "v6", "6"}, {"arm", "v8", "7"},   {"arm", "", "7"},     {"arm", "v5", NULL},
+        {"amd64", "", "1"}, {"amd64", "v2", "1"}, {"amd64", "v4", "3"}, {"s390x", "", NULL}};
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct val list = parse_json(
+        a, "[{'digest':'w','platform':{'os':'windows','architecture':'amd64'}},"
+           " {'digest':'3','platform':{'os':'linux','architecture':'amd64','variant':'v3'}},"
+           " {'digest':'1','platform':{'os':'linux','architecture':'amd64'}},"
+           " {'digest':'7','platform':{'os':'linux','architecture':'arm','variant':'v7'}},"
+           " {'digest':'6','platform':{'os':'linux','architecture':'arm','variant':'v6'}}]");
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+        assert_string_equal(nonull(podman_choose_manifest(list, "linux", rows[i][0], rows[i][1])),
+                            nonull(rows[i][2]));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -187,6 +205,7 @@ int main(void)
         cmocka_unit_test(no_label_or_variable_becomes_the_syslog_identifier),
         cmocka_unit_test(an_archive_keeps_only_private_names),
         cmocka_unit_test(an_archive_cannot_hide_its_names_behind_links),
+        cmocka_unit_test(the_manifest_of_the_closest_platform_is_chosen),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -297,10 +297,11 @@ static void certificates_are_verified_beyond_loopback(void **state)
     struct image_ref image;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         assert_int_equal(image_ref_parse(a, rows[i].key, &image, NULL), 0);
-        assert_true(has_suffix(podman_pull_path(&o, &image, a), rows[i].value));
+        assert_true(has_suffix(podman_pull_path(&o, &image, image.name, a), rows[i].value));
     }
     o = (struct docker_pull){.skips_tls_verify = true, .arch = "a&b"};
-    assert_true(has_suffix(podman_pull_path(&o, &image, a), "&tlsVerify=false&Arch=a%26b"));
+    assert_true(
+        has_suffix(podman_pull_path(&o, &image, image.name, a), "&tlsVerify=false&Arch=a%26b"));
 }
 
 static void the_owner_of_files_is_unknown_if_ids_may_be_mapped(void **state)
