@@ -6,6 +6,7 @@
 
 #include "base/hex.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "client/fetch/parts.h"
 #include "model/checksum.h"
 
@@ -91,6 +92,9 @@ int fetch_digest_find(struct arena *a, const char *text, const char *path, struc
     if (!list_dir.p)
         return -ENOMEM;
     (void)take_last_component(&list_dir);
+    struct str list = str_of(text);
+    (void)text_file_check("", &list, NULL); /* It removes a byte-order mark. */
+    text = list.p;
     for (const char *p = text; *(p += strspn(p, " \t\r\n"));) {
         const struct str line = str_n(p, strcspn(p, "\r\n"));
         type = gnu_line(line, &name, &hex);
@@ -106,7 +110,8 @@ int fetch_digest_find(struct arena *a, const char *text, const char *path, struc
         return 0;
     const char *only = text + strspn(text, " \t\r\n");
     type = checksum_type_at(str_of(only), &hex);
-    if (type && !only[hex.n + strspn(only + hex.n, " \t\r\n")])
+    /* sha256sum calls its standard input "-". */
+    if (type && !only[hex.n + strspn(only + hex.n, " \t\r\n*-")])
         return take(a, type, hex, s);
     name = take_last_component(&file);
     return err_set(err, -ENOENT, "%s has no checksum for \"%.*s\"", s->digest_url, STR_ARG(name));

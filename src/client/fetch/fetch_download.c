@@ -19,7 +19,6 @@
 #define REDIRECTS_MAX 10
 #define RESTARTS_MAX 10
 #define RETRY_AFTER_MAX NSEC_HOUR
-#define CONFIRMATION_WAIT_MAX (10 * NSEC_SEC)
 #define HEADERS_MAX_MIB 1 /* libcurl keeps all headers and trailers in memory. */
 #define HEADER_OVERHEAD 100
 #define ERROR_BODY_MAX (64 << 10)
@@ -325,10 +324,8 @@ static int finish_exchange(struct exchange *x, struct arena *a, CURLcode code, b
     const int status = x->is_judged ? x->head->status : 0;
     if (t->s3)
         t->s3->status = status;
-    if (x->failure < 0) {
-        t->file.is_unconfirmed &= !x->takes_body; /* More bytes have come, but cannot be stored. */
+    if (x->failure < 0)
         return x->failure;
-    }
     if (code == CURLE_PEER_FAILED_VERIFICATION && !isempty(t->spec->other_name_url) &&
         t->url != t->spec->other_name_url) {
         t->url = t->spec->other_name_url;
@@ -418,8 +415,7 @@ static int attempt_download(struct transfer *t)
 static bool may_wait(const struct transfer *t, nsec_t wait)
 {
     const nsec_t until = now_mono() + wait, silence = t->spec->max_silence;
-    const nsec_t longest = t->file.is_unconfirmed ? CONFIRMATION_WAIT_MAX : RETRY_AFTER_MAX;
-    return t->retry_after <= longest && (!t->deadline || until < t->deadline) &&
+    return t->retry_after <= RETRY_AFTER_MAX && (!t->deadline || until < t->deadline) &&
            (!silence || !t->last_byte_at || until - t->last_byte_at < silence);
 }
 
@@ -468,7 +464,8 @@ static int run_transfer(struct transfer *t)
     t->curl = t->s3 ? t->s3->curl : curl_easy_init();
     int r = t->curl ? retry_download(t) : -ENOMEM;
     if (r < 0 && t->file.is_unconfirmed)
-        r = verify_server_digest(t);
+        err_wrap(t->err, r,
+                 "the response has no length, and the server does not confirm where the file ends");
     if (!t->s3)
         curl_easy_cleanup(t->curl);
     free(t->resource);

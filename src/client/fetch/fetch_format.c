@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <archive.h>
+#include <unistd.h>
 
 #include "client/fetch/parts.h"
 
@@ -65,22 +66,60 @@ const char *fetch_archive_nearest(const char *kind)
     return nearest_name(str_of(kind), names, ARRAY_LEN(names));
 }
 
-int fetch_format_choose(struct archive *in, const char *kind, bool *ret_single_file)
+/* Returns the filter of a file's outermost compression, or ARCHIVE_FILTER_NONE if it is unknown. */
+static int find_outer_filter(int fd)
 {
-    /* Not filter_all(): that runs programs for what the library cannot do itself. */
+    static const struct {
+        const char *magic;
+        int filter;
+    } known[] = {{"\x1f\x8b", ARCHIVE_FILTER_GZIP},
+                 {"BZh", ARCHIVE_FILTER_BZIP2},
+                 {"\xfd\x37zXZ", ARCHIVE_FILTER_XZ},
+                 {"\x28\xb5\x2f\xfd", ARCHIVE_FILTER_ZSTD},
+                 {"\x04\x22\x4d\x18", ARCHIVE_FILTER_LZ4}};
+    char head[8] = "";
+    (void)!pread(fd, head, sizeof(head) - 1, 0);
+    for (size_t i = 0; i < ARRAY_LEN(known); i++)
+        if (has_prefix(head, known[i].magic))
+            return known[i].filter;
+    return ARCHIVE_FILTER_NONE;
+}
+
+/* Not filter_all(): that runs programs for what the library cannot do itself. */
+static void support_filters(struct archive *in)
+{
     archive_read_support_filter_gzip(in);
     archive_read_support_filter_bzip2(in);
     archive_read_support_filter_xz(in);
     archive_read_support_filter_lzma(in);
     archive_read_support_filter_zstd(in);
     archive_read_support_filter_lz4(in);
+}
+
+/* Left to itself, libarchive would also decompress a file that is inside, such as f.xz of f.xz.gz.
+ */
+static int choose_single_file(struct archive *in, int fd)
+{
+    const int filter = find_outer_filter(fd);
+    int r = ARCHIVE_OK;
+    if (filter == ARCHIVE_FILTER_NONE)
+        support_filters(in);
+    else
+        r = archive_read_append_filter(in, filter);
+    if (r == ARCHIVE_OK)
+        r = archive_read_support_format_empty(in);
+    return r == ARCHIVE_OK ? archive_read_support_format_raw(in) : r;
+}
+
+int fetch_format_choose(struct archive *in, int fd, const char *kind, bool *ret_single_file)
+{
     for (size_t i = 0; i < ARRAY_LEN(formats); i++)
         if (streq(kind, formats[i].name)) {
             *ret_single_file = !formats[i].support;
-            if (formats[i].support)
-                return formats[i].support(in);
-            int r = archive_read_support_format_empty(in);
-            return r == ARCHIVE_OK ? archive_read_support_format_raw(in) : r;
+            if (!formats[i].support)
+                return choose_single_file(in, fd);
+            support_filters(in);
+            return formats[i].support(in);
         }
     return ARCHIVE_FATAL;
 }

@@ -184,6 +184,9 @@ int fetch_git(const struct fetch_spec *s, const char *dir, struct err *err)
     if (is_commit(s->ref))
         return clone_revision(&c, err);
     r = clone_branch(&c, err);
+    /* git only warns if the repository's default branch does not exist. */
+    if (r == 0 && (r = GIT(&c, err, "-C", dir, "rev-parse", "--verify", "HEAD")) == -EREMOTEIO)
+        return err_set(err, r, "the repository's HEAD names no commit; set the option \"ref\"");
     if (r != -EREMOTEIO || !strstr(err->text, "Remote branch"))
         return r;
     /* If the ref does not exist at all, the first message is the clearer one. */

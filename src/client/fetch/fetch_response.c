@@ -7,8 +7,9 @@
 #define RETRY_AFTER_MAX_SECONDS (INT64_C(365) * 24 * 3600)
 /* Without a Date header, this much is allowed for the difference between the clocks. */
 #define CLOCK_SKEW_SECONDS 60
-/* A generated file may be longer in each response. */
-#define CONFIRMATIONS_MAX 3
+/* A generated file differs in each response, and is accepted after this many candidates. */
+#define CANDIDATES_OF_GENERATED_FILE 3
+#define CANDIDATES_MAX 10
 
 /* ---- dates and validators ---- */
 
@@ -88,10 +89,12 @@ static bool is_same_version(const struct partial_file *have, const struct reques
 }
 
 /* If the size is unknown, the last byte is requested again. The response is then a 206 with a
- * validator and the size, and not a 416 that need have neither. */
+ * validator and the size, and not a 416 that need have neither. If that has not confirmed the first
+ * candidate, later ones are compared with the whole file. */
 int64_t partial_resume_offset(const struct partial_file *have)
 {
-    if (have->size == 0 || have->validator == VALIDATOR_NONE)
+    if (have->size == 0 || have->validator == VALIDATOR_NONE || have->source.refuses_ranges ||
+        (have->is_unconfirmed && have->source.candidates > 1))
         return -1;
     return have->size < have->known.total ? have->size : have->size - 1;
 }
@@ -210,10 +213,9 @@ static struct response_verdict judge_whole(const struct partial_file *have,
                                            const struct response_head *head)
 {
     const int64_t total = add_evidence(have, request, head).total;
-    const bool repeats =
-        head->version.coding == have->version.coding &&
-        (have->is_unconfirmed ? is_same_version(have, request, head)
-                              : request->resumes && !proves_change(&have->version, &head->version));
+    const bool repeats = (have->is_unconfirmed || request->resumes) &&
+                         head->version.coding == have->version.coding &&
+                         !proves_change(&have->version, &head->version);
     if (head->has_range && !request->has_job_range && (request->resumes || head->first >= 0) &&
         (head->first != 0 || head->total != head->last + 1))
         return reject(request->resumes ? RESPONSE_RESTART : RESPONSE_REFUSE,
@@ -230,6 +232,11 @@ static bool has_file_content(const struct response_head *head)
     return head->is_complete && (head->status == 200 || head->status == 203 || head->status == 206);
 }
 
+static bool refuses_range(const struct request_facts *request, const struct response_head *head)
+{
+    return request->resumes && (head->status == 400 || head->status == 405 || head->status == 501);
+}
+
 static struct response_verdict judge_status(const struct partial_file *have,
                                             const struct request_facts *request,
                                             const struct response_head *head)
@@ -239,7 +246,7 @@ static struct response_verdict judge_status(const struct partial_file *have,
         return reject(RESPONSE_RETRY, "the connection was closed within the response headers");
     if (status == 301 || status == 302 || status == 303 || status == 307 || status == 308)
         return reject(*head->location ? RESPONSE_REDIRECT : RESPONSE_REFUSE, NULL);
-    if (status >= 500 || status == 408 || status == 429)
+    if (status >= 500 || status == 408 || status == 429 || refuses_range(request, head))
         return (struct response_verdict){.action = RESPONSE_RETRY,
                                          .retry_after = requested_pause(head, request->now)};
     if (request->resumes && (status == 412 || status == 416))
@@ -257,25 +264,29 @@ struct response_verdict response_judge(const struct partial_file *have,
                                        const struct response_head *head)
 {
     const struct response_verdict verdict = judge_status(have, request, head);
-    if (!have->is_unconfirmed || verdict.action == RESPONSE_APPEND ||
-        verdict.action == RESPONSE_REDIRECT || verdict.action == RESPONSE_RETRY)
+    if (!have->is_unconfirmed)
         return verdict;
-    const bool shows_more = has_file_content(head) && is_same_version(have, request, head) &&
-                            add_evidence(have, request, head).total > have->size;
-    return shows_more ? verdict : reject(RESPONSE_KEEP, NULL);
+    /* Without any validator, it may be a page that says that the link has expired. */
+    if (has_file_content(head) && !is_range_response(request, head) && !*head->version.etag &&
+        !*head->version.last_modified)
+        return reject(RESPONSE_RETRY, "the second response has no validator");
+    return verdict.action == RESPONSE_REFUSE && head->status >= 400 && !have->source.has_cut_body
+               ? reject(RESPONSE_KEEP, NULL)
+               : verdict;
 }
 
 /* ---- the partial file ---- */
 
 void partial_discard(struct partial_file *have)
 {
-    *have = (struct partial_file){.known = have->known};
+    *have = (struct partial_file){.source = have->source, .known = have->known};
 }
 
 void partial_apply_head(struct partial_file *have, const struct request_facts *request,
                         const struct response_head *head, const struct response_verdict *verdict)
 {
-    if (verdict->action == RESPONSE_KEEP)
+    have->source.refuses_ranges |= refuses_range(request, head);
+    if (verdict->action == RESPONSE_KEEP || verdict->action == RESPONSE_RETRY)
         return;
     if (has_file_content(head))
         have->known = add_evidence(have, request, head);
@@ -312,9 +323,14 @@ static enum body_outcome end_whole_body(struct partial_file *have, const struct 
                    : BODY_INVALID;
     if (have->size < MAX(known->total, known->min_size))
         return BODY_BROKEN;
-    have->is_unconfirmed = known->total < 0 && have->validator != VALIDATOR_NONE &&
-                           have->confirmations++ < CONFIRMATIONS_MAX;
-    return have->is_unconfirmed ? BODY_CONTINUES : BODY_COMPLETES;
+    struct source_history *source = &have->source;
+    const bool is_doubted =
+        source->has_cut_body ||
+        (have->validator != VALIDATOR_NONE && source->candidates < CANDIDATES_OF_GENERATED_FILE);
+    if (known->total >= 0 || !is_doubted)
+        return BODY_COMPLETES;
+    have->is_unconfirmed = ++source->candidates <= CANDIDATES_MAX;
+    return have->is_unconfirmed ? BODY_CONTINUES : BODY_INVALID;
 }
 
 enum body_outcome partial_end_body(struct partial_file *have, const struct response_head *head,
@@ -324,10 +340,18 @@ enum body_outcome partial_end_body(struct partial_file *have, const struct respo
     struct file_evidence *known = &have->known;
     const int64_t position = body->position;
     const bool is_framed_end = body->ended_cleanly && response_is_framed(head);
+    if (body->differs && have->is_unconfirmed)
+        *known = FILE_EVIDENCE_NONE; /* The file is generated anew, whatever its validator says. */
     if (body->differs)
-        return have->is_unconfirmed ? BODY_COMPLETES : BODY_INVALID;
-    if (have->is_unconfirmed && MAX(position, verdict->end) <= have->size)
-        return body->ended_cleanly ? BODY_COMPLETES : BODY_BROKEN;
+        return BODY_INVALID;
+    if (have->is_unconfirmed) {
+        const bool is_longer = MAX(position, verdict->end) > have->size;
+        if (!is_longer && position == have->size && body->ended_cleanly)
+            return BODY_COMPLETES;
+        have->source.has_cut_body |= is_longer;
+        if (!is_longer && !is_framed_end)
+            return BODY_BROKEN;
+    }
     have->is_unconfirmed = false;
     if (verdict->end >= 0 &&
         (position > verdict->end || (position < verdict->end && is_framed_end)))

@@ -7,6 +7,10 @@
  * is rejected only by evidence against it, and evidence is dropped only on proof of another
  * version.
  *
+ * A body that ends with its connection may have been cut. If it has a strong validator, it is only
+ * a candidate until a second response ends at the same byte. Any other response with the file
+ * extends or replaces the candidate.
+ *
  * For each response, pass its header lines to response_add_line(), and then call response_judge()
  * and partial_apply_head(). If the body is wanted, call partial_end_body() after it. */
 #pragma once
@@ -58,15 +62,20 @@ struct file_evidence {
 };
 #define FILE_EVIDENCE_NONE ((struct file_evidence){.total = -1})
 
+/* What the server has done so far, with any version of the file. */
+struct source_history {
+    int candidates;      /* The number of bodies that have needed a confirmation. */
+    bool has_cut_body;   /* One of them has proved to be short. */
+    bool refuses_ranges; /* A request for a range was answered as invalid. */
+};
+
 /* The part of a file that has been received so far. */
 struct partial_file {
     int64_t size;
     struct file_version version; /* The validators are those that came with these bytes. */
     enum { VALIDATOR_NONE, VALIDATOR_ETAG, VALIDATOR_DATE } validator; /* Only strong ones count. */
-    /* The body has ended with its connection. It counts as whole unless another response shows
-     * that more follows, also if no further request succeeds. */
-    bool is_unconfirmed;
-    int confirmations; /* The number of bodies that have been left unconfirmed. */
+    bool is_unconfirmed; /* The bytes are a candidate for the whole file. */
+    struct source_history source;
     struct file_evidence known;
 };
 #define PARTIAL_FILE_EMPTY ((struct partial_file){.known.total = -1})
@@ -83,7 +92,7 @@ struct request_facts {
 enum response_action {
     RESPONSE_REPLACE, /* The body is the beginning of the file. */
     RESPONSE_APPEND,  /* The body belongs at `offset`, and must equal the bytes that it overlaps. */
-    RESPONSE_KEEP,    /* The response says nothing against the unconfirmed file, which is whole. */
+    RESPONSE_KEEP,    /* The URL was good for only one request, so the candidate has to do. */
     RESPONSE_REDIRECT, /* Request head.location. */
     RESPONSE_RESTART,  /* Discard the partial file, and request the whole file. */
     RESPONSE_RETRY,    /* The server has a temporary problem. */

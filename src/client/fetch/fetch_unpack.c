@@ -390,7 +390,8 @@ static int unpack_all(struct unpack *u, struct err *err)
         if (a == ARCHIVE_EOF)
             return u->files > 0 ? 0 : err_set(err, -EBADMSG, "archive is empty");
         if (a < ARCHIVE_WARN)
-            return err_set(err, -EBADMSG, "archive is damaged: %s", archive_error_string(u->in));
+            return err_set(err, -EBADMSG, "archive is damaged: %s",
+                           archive_error_string(u->in) ?: "it ends too early");
         if (plain)
             return err_set(err, -EBADMSG, "archive is damaged: it is not compressed");
         int r = unpack_entry(u, e, err);
@@ -439,7 +440,9 @@ int fetch_unpack(int fd, const char *kind, int dir_fd, const char *name, bool si
         .in = archive_read_new(), .tree = {dir_fd, limits->max_files}, .limits = limits};
     bool raw = false;
     u.keeps_times = has_prefix(kind, "tar");
-    int r = !u.in ? -ENOMEM : fetch_format_choose(u.in, kind, &raw) == ARCHIVE_OK ? 0 : -EOPNOTSUPP;
+    int r = !u.in                                                     ? -ENOMEM
+            : fetch_format_choose(u.in, fd, kind, &raw) == ARCHIVE_OK ? 0
+                                                                      : -EOPNOTSUPP;
     if (raw)
         u.raw_name = name;
     else if (single)
@@ -454,6 +457,8 @@ int fetch_unpack(int fd, const char *kind, int dir_fd, const char *name, bool si
         r = finish_directories(&u, unpack_all(&u, err), err);
     if (r == 0)
         r = verify_compression(&u, fd, kind, err);
+    if (r == 0 && streq(kind, "zip"))
+        r = fetch_verify_zip(fd, err);
     archive_read_free(u.in);
     restore_names(before);
     return r;

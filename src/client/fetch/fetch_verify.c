@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Verifies a compressed file. Unpacking does not suffice: libarchive ignores gzip's CRC, takes a
- * damaged header of a later member for the end, and leaves the rest unread after a tar archive. */
+/* Verifies a compressed file or a zip archive. Unpacking does not suffice: libarchive ignores
+ * gzip's CRC, takes a damaged header of a later member for the end, leaves the rest unread after a
+ * tar archive, and accepts the directory of a zip archive that is stored inside a cut one. */
 #include <archive.h>
+#include <endian.h>
 #include <errno.h>
+#include <sys/stat.h>
 
 #include "client/fetch/gzip_reader.h"
 #include "client/fetch/parts.h"
@@ -58,8 +61,8 @@ static int read_other(struct verification *v, int fd, struct err *err)
     int r = 0;
     if (!in)
         return -ENOMEM;
-    /* Each kind of single file enables all filters. */
-    int status = fetch_format_choose(in, "xz", &is_single_file);
+    /* Each kind of single file detects the compression. */
+    int status = fetch_format_choose(in, fd, "xz", &is_single_file);
     if (status == ARCHIVE_OK)
         status = lseek(fd, 0, SEEK_SET) < 0 ? ARCHIVE_FATAL : archive_read_open_fd(in, fd, CHUNK);
     if (status == ARCHIVE_OK)
@@ -93,4 +96,55 @@ int fetch_verify_compression(int fd, bool is_gzip, bool is_tar, int64_t max_byte
     if (r == 0 && !(is_tar && v.final_zeros >= TAR_END_MARKER) && !is_padding(fd, v.end))
         r = err_set(err, -EBADMSG, "the data at byte %lld is not compressed", (long long)v.end);
     return r < 0 ? err_wrap(err, r, "archive is damaged") : 0;
+}
+
+/* ---- zip ---- */
+
+/* These are from APPNOTE.TXT, 4.3.15 and 4.3.16. The end record may have a comment of 64 KiB. */
+enum {
+    ZIP_END_SIZE = 22,
+    ZIP_END_DIRECTORY_AT = 16,
+    ZIP64_LOCATOR_SIZE = 20,
+    ZIP64_LOCATOR_END_AT = 8,
+    ZIP_TAIL_MAX = ZIP64_LOCATOR_SIZE + ZIP_END_SIZE + UINT16_MAX
+};
+
+static bool has_signature(int fd, uint64_t offset, const char *signature)
+{
+    char found[4];
+    return offset <= INT64_MAX && pread(fd, found, sizeof(found), (off_t)offset) == sizeof(found) &&
+           memcmp(found, signature, sizeof(found)) == 0;
+}
+
+static uint64_t read_little_endian(const char *p, size_t size)
+{
+    uint64_t value = 0;
+    memcpy(&value, p, size);
+    return le64toh(value);
+}
+
+/* Only an archive behind a program, such as a self-extracting one, may have relative offsets. */
+int fetch_verify_zip(int fd, struct err *err)
+{
+    struct stat st;
+    char tail[ZIP_TAIL_MAX];
+    if (!has_signature(fd, 0, "PK\3\4"))
+        return 0;
+    const ssize_t n = fstat(fd, &st) < 0 ? -1
+                                         : pread(fd, tail, sizeof(tail),
+                                                 MAX(st.st_size - (off_t)sizeof(tail), (off_t)0));
+    if (n < 0)
+        return err_errno(err, -errno, "cannot read the archive");
+    ssize_t end = n - ZIP_END_SIZE;
+    while (end >= ZIP64_LOCATOR_SIZE && memcmp(tail + end, "PK\5\6", 4) != 0)
+        end--;
+    if (end >= ZIP64_LOCATOR_SIZE) {
+        const char *locator = tail + end - ZIP64_LOCATOR_SIZE;
+        if (memcmp(locator, "PK\6\7", 4) == 0
+                ? has_signature(fd, read_little_endian(locator + ZIP64_LOCATOR_END_AT, 8), "PK\6\6")
+                : has_signature(fd, read_little_endian(tail + end + ZIP_END_DIRECTORY_AT, 4),
+                                "PK\1\2"))
+            return 0;
+    }
+    return err_set(err, -EBADMSG, "archive is damaged: its central directory is missing");
 }

@@ -14,7 +14,7 @@ const char *fetch_archive_named(const char *kind);
 const char *fetch_archive_nearest(const char *kind);
 struct archive;
 /* What the library needs to read it. < 0: it cannot. */
-int fetch_format_choose(struct archive *in, const char *kind, bool *ret_single_file);
+int fetch_format_choose(struct archive *in, int fd, const char *kind, bool *ret_single_file);
 
 /* Where a source is: scheme, detours ("git::", "github.com/..."), "//subdir". Fills url, git, s3
  * and subdir. */
@@ -116,6 +116,8 @@ int fetch_unpack(int fd, const char *kind, int dir_fd, const char *name, bool si
  * allows other data after the end of the archive. `max_bytes` limits the decompressed size unless
  * it is 0. Returns -EBADMSG for a damaged file. */
 int fetch_verify_compression(int fd, bool is_gzip, bool is_tar, int64_t max_bytes, struct err *err);
+/* Returns -EBADMSG unless the zip archive at `fd` ends with its own central directory. */
+int fetch_verify_zip(int fd, struct err *err);
 /* A directory of this machine, judged like an archive. */
 int fetch_copy_tree(const char *path, int dir_fd, const struct fetch_limits *limits,
                     struct err *err);

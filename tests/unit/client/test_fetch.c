@@ -12,6 +12,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
+#include "base/read.h"
 #include "client/fetch/parts.h"
 #include "model/job.h"
 #include "tests/unit/cmocka_all.h"
@@ -426,6 +427,37 @@ static void archives_of_every_kind_are_read(void **state)
             fail_msg("%s: %s", rows[i].kind, err.text);
         assert_true(holds("f", "content"));
     }
+}
+
+/* The cut leaves the directory of the inner archive as the last one in the file. */
+static void a_cut_zip_is_not_taken_for_an_archive_inside_it(void **state)
+{
+    cleanup_buf struct buf inner = {0}, outer = {0};
+    cleanup_fd int jar = pack_as(archive_write_set_format_zip, archive_write_add_filter_none),
+                   fd = memfd_create("archive", 0);
+    assert_int_equal(lseek(jar, 0, SEEK_SET), 0);
+    assert_int_equal(read_all(jar, SIZE_MAX, &inner), 0);
+    struct archive *out = archive_write_new();
+    struct archive_entry *e = archive_entry_new();
+    archive_write_set_format_zip(out);
+    archive_write_zip_set_compression_store(out);
+    archive_write_open_fd(out, fd);
+    archive_entry_set_pathname(e, "dep.jar");
+    archive_entry_set_mode(e, AE_IFREG | 0644);
+    archive_entry_set_size(e, (la_int64_t)inner.n);
+    archive_write_header(out, e);
+    archive_write_data(out, inner.p, inner.n);
+    archive_entry_free(e);
+    archive_write_free(out);
+    struct fetch_limits l = {0};
+    struct err err = {0};
+    assert_int_equal(fetch_unpack(fd, "zip", target_fd, "f", false, &l, &err), 0);
+
+    assert_int_equal(lseek(fd, 0, SEEK_SET), 0);
+    assert_int_equal(read_all(fd, SIZE_MAX, &outer), 0);
+    const char *start = memmem(outer.p + 1, outer.n - 1, inner.p, inner.n);
+    assert_int_equal(ftruncate(fd, start + inner.n - outer.p), 0);
+    assert_int_equal(fetch_unpack(fd, "zip", target_fd, "f", false, &l, &err), -EBADMSG);
 }
 
 /* The reader sees archives in the locale of a daemon, the writer makes them in one with letters. */
@@ -866,6 +898,12 @@ static void repositories_are_cloned(void **state)
     }
     s.ref = "v9";
     assert_non_null(strstr(run_fetch(&s, port, "r/.git", 1), "Remote branch v9 not found"));
+    s.ref = NULL;
+    shell("cd %s/r && git branch -m renamed && git symbolic-ref HEAD refs/heads/gone && git "
+          "update-server-info",
+          served);
+    shell("rm -rf %1$s && mkdir %1$s", out);
+    assert_non_null(strstr(run_fetch(&s, port, "r/.git", 1), "HEAD names no commit"));
     MHD_stop_daemon(d);
     served[0] = 0;
 }
@@ -981,6 +1019,7 @@ int main(void)
         cmocka_unit_test(an_empty_file_may_be_compressed),
         cmocka_unit_test(rubbish_is_no_archive),
         cmocka_unit_test(archives_of_every_kind_are_read),
+        cmocka_unit_test(a_cut_zip_is_not_taken_for_an_archive_inside_it),
         cmocka_unit_test(names_in_any_script_are_kept),
         cmocka_unit_test(a_file_with_several_names_in_a_cpio_archive_has_its_content),
         cmocka_unit_test(holes_in_a_file_take_no_room),

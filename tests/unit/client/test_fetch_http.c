@@ -19,7 +19,7 @@
 static struct {
     struct raw_server server;
     struct arena *a;
-    struct str responses[4];
+    struct str responses[5];
     char requests[16][1024];
     size_t n_responses, n_requests;
     struct buf got;
@@ -135,19 +135,37 @@ static void the_rest_of_another_version_is_not_appended(void **state)
 #define ETAG "ETag: \"a\"\r\n"
 #define MODIFIED "Last-Modified: Mon, 01 Jan 2024 00:00:00 GMT\r\n"
 
-static void an_unframed_body_counts_unless_more_is_shown(void **state)
+static void an_unframed_body_counts_once_it_is_confirmed(void **state)
 {
-    static const char *const later[] = {UNFRAMED("ETag: \"b\"\r\n" MODIFIED, "other"),
-                                        UNFRAMED(ETAG MODIFIED, "another size"),
-                                        RESPONSE(403, "", 0, ""),
-                                        RESPONSE(200, "", 7, "expired"),
-                                        RESPONSE(416, "", 0, ""),
-                                        RESPONSE(503, "Retry-After: 600\r\n", 0, ""),
-                                        ""};
-    for (size_t i = 0; i < ARRAY_LEN(later); i++) {
-        SERVE(UNFRAMED(ETAG MODIFIED, "hello"), later[i]);
+    /* These are the responses to a request for the end of a cut file, and the next ones. */
+    static const char *const corrections[] = {
+        RESPONSE(200, "ETag: \"b\"\r\n", 5, "hello"),
+        RESPONSE(200, "ETag: W/\"a\"\r\n", 5, "hello"),
+        RESPONSE(206, "ETag: \"b\"\r\nContent-Range: bytes 1-4/5\r\n", 4, "ello"),
+        RESPONSE(206, "Content-Range: bytes 1-4/5\r\n", 4, "ello"),
+        RESPONSE(416, "", 0, ""),
+        RESPONSE(501, "", 0, ""),
+        UNFRAMED(ETAG, "h")};
+    for (size_t i = 0; i < ARRAY_LEN(corrections); i++) {
+        SERVE(UNFRAMED(ETAG, "he"), corrections[i], UNFRAMED(ETAG, "hello"));
         assert_hello(spec_of("/f", NULL, NULL));
     }
+    static const char *const silences[] = {RESPONSE(200, "", 7, "expired"),
+                                           RESPONSE(503, "", 0, ""), ""};
+    for (size_t i = 0; i < ARRAY_LEN(silences); i++) {
+        SERVE(UNFRAMED(ETAG MODIFIED, "he"), silences[i]);
+        assert_fails(spec_of("/f", NULL, NULL), -EHOSTUNREACH, "where the file ends");
+    }
+    SERVE(UNFRAMED(ETAG, "hello"), RESPONSE(403, "", 0, "")); /* The URL was for one request. */
+    assert_hello(spec_of("/f", NULL, NULL));
+    SERVE(UNFRAMED(ETAG, "h"), UNFRAMED(ETAG, "he"), RESPONSE(403, "", 0, ""));
+    assert_fails(spec_of("/f", NULL, NULL), -EREMOTEIO, "403");
+    SERVE(UNFRAMED(ETAG, "h"), UNFRAMED(ETAG, "he"), UNFRAMED(ETAG, "hel"), UNFRAMED(ETAG, "hell"),
+          "");
+    assert_fails(spec_of("/f", NULL, NULL), -EHOSTUNREACH, "");
+    SERVE(RESPONSE(302, "Location: /blob?token=1\r\n", 0, ""), UNFRAMED(ETAG, "he"),
+          RESPONSE(302, "Location: /blob?token=2\r\n", 0, ""), RESPONSE(200, ETAG, 5, "hello"));
+    assert_hello(spec_of("/f", NULL, NULL));
     SERVE(UNFRAMED(ETAG, "hello"));
     assert_hello(spec_of("/f?checksum=" HELLO_MD5, NULL, NULL));
     assert_int_equal(fx.n_requests, 1);
@@ -155,6 +173,27 @@ static void an_unframed_body_counts_unless_more_is_shown(void **state)
     assert_hello(spec_of("/f", NULL, NULL));
     SERVE(UNFRAMED(ETAG, "he"), RESPONSE(206, ETAG "Content-Range: bytes 1-4/5\r\n", 4, "e"), "");
     assert_fails(spec_of("/f", NULL, NULL), -EHOSTUNREACH, "");
+}
+
+static void a_server_that_refuses_ranges_is_asked_for_the_whole_file(void **state)
+{
+    SERVE(RESPONSE(200, ETAG, 5, "he"), RESPONSE(400, "", 0, ""), RESPONSE(200, ETAG, 5, "hel"),
+          HELLO);
+    assert_hello(spec_of("/f", NULL, NULL));
+    assert_null(raw_header(fx.requests[3], "Range").p);
+}
+
+static void only_one_layer_of_compression_is_removed(void **state)
+{
+    cleanup_buf struct buf once = {0}, response = {0};
+    raw_gzip(&once, str_of("hello"));
+    buf_addz(&response, UNFRAMED("", ""));
+    raw_gzip(&response, buf_str(&once));
+    SERVE("");
+    fx.responses[0] = buf_str(&response);
+    struct fetch_spec s = spec_of("/f.gz", NULL, NULL);
+    s.mode = FETCH_FILE;
+    assert_downloads(s, buf_str(&once));
 }
 
 static void evidence_outlasts_the_attempt_that_brought_it(void **state)
@@ -334,6 +373,8 @@ static void a_checksum_list_prefers_the_files_own_directory(void **state)
         WRONG "dist/arm64/app\nMD5 (dist/amd64/app) = " HELLO_MD5 "\n",
         WRONG "old/rel/amd64/app\n" HELLO_MD5 "  amd64/app \n",
         WRONG "arm64/app\n" HELLO_MD5 " ?app\n",
+        "\xef\xbb\xbf" HELLO_MD5 "  app\r\n",
+        HELLO_MD5 "  -\n",
     };
     const char *source =
         arena_printf(fx.a, "/rel/amd64/app?checksum=file:%s/rel/SUMS", fx.server.origin);
@@ -354,7 +395,9 @@ int main(void)
         cmocka_unit_test(only_a_whole_file_counts_as_the_artifact),
         cmocka_unit_test(a_broken_tls_handshake_is_retried),
         cmocka_unit_test(the_rest_of_another_version_is_not_appended),
-        cmocka_unit_test(an_unframed_body_counts_unless_more_is_shown),
+        cmocka_unit_test(an_unframed_body_counts_once_it_is_confirmed),
+        cmocka_unit_test(a_server_that_refuses_ranges_is_asked_for_the_whole_file),
+        cmocka_unit_test(only_one_layer_of_compression_is_removed),
         cmocka_unit_test(evidence_outlasts_the_attempt_that_brought_it),
         cmocka_unit_test(a_redirects_digest_overrules_that_of_the_storage),
         cmocka_unit_test(a_gzip_file_is_known_by_any_of_its_names),

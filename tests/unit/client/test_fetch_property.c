@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A download yields exactly one whole version of a file, or it fails. Each seed draws a server and
  * lets it break off, redirect, replace the file and answer ranges in many ways. If the server's
- * faults are few, the download must also succeed, and it always must if the first response is
- * whole. A cut file is excused only if no response has given evidence against it. */
+ * faults are few, the download must also succeed. A cut file is excused only if it has no strong
+ * validator, or if the server has repeated or replaced it as often as the client asks. */
 #include <errno.h>
 #include <openssl/sha.h>
 #include <stdio.h>
@@ -60,7 +60,7 @@ struct world {
     bool may_be_stale;     /* The version has changed, and the client may have no proof of it. */
     struct buf excused[8]; /* These bodies were cut when the client could not know. */
     size_t n_excused;
-    bool is_cut_shown; /* An exact range has shown where the file ends. */
+    size_t n_unframed; /* This many responses for the whole file have ended with the connection. */
 };
 
 static size_t draw(struct world *w, size_t n)
@@ -142,6 +142,7 @@ static void add_body(struct world *w, struct buf *out, struct str body, bool is_
         w->faults--;
         out->n = draw(w, 8) ? head + draw(w, out->n - head) : draw(w, head);
     }
+    w->n_unframed += is_whole && framing == BY_CLOSE;
     w->has_told_size |= is_plain && framing == BY_LENGTH && out->n >= head;
     if (breaks && is_whole && framing == BY_CLOSE && out->n >= head && !w->has_told_size)
         buf_add(&w->excused[w->n_excused++], out->p + head, out->n - head);
@@ -201,8 +202,6 @@ static void send_file(struct world *w, const char *request, struct buf *out)
         buf_printf(style == MULTIPART ? &parts : out, "Content-Range: bytes %zu-%zu/%zu\r\n", first,
                    end - 1, file.n);
     buf_add(&parts, file.p + first, end - first);
-    if (style == EXACT && w->version == 0 && w->faults == 0 && w->n_excused == 1)
-        w->is_cut_shown = true;
     add_body(w, out, buf_str(&parts), style == IGNORED, !range.p);
 }
 
@@ -282,18 +281,23 @@ static void a_download_is_one_whole_version_or_fails(void **state)
             buf_free(&w.plain[v]);
             buf_free(&w.sent[v]);
         }
-        bool is_excused = false;
+        size_t equal_cuts = 0;
         for (size_t i = 0; i < w.n_excused; i++) {
-            is_excused |=
-                !w.is_cut_shown && !w.sends_digest && str_eq(buf_str(&got), buf_str(&w.excused[i]));
+            equal_cuts += str_eq(buf_str(&got), buf_str(&w.excused[i]));
             buf_free(&w.excused[i]);
         }
+        const bool is_excused = equal_cuts && !w.sends_digest &&
+                                (!has_strong_validator(&w) || equal_cuts > 1 || w.n_unframed > 3);
         if (r == 0 && !is_whole && !is_excused)
             fail_msg("seed %d: the %zu bytes are no version of the file", (int)seed, got.n);
         /* The digest or the content coding may be all that reveals a cut. */
         if (r == -EBADMSG && w.n_excused)
             continue;
-        if (r < 0 && (must_succeed || w.is_first_whole || !fetch_may_go_away(r)))
+        const bool needs_confirmation = w.n_unframed && has_strong_validator(&w);
+        const bool may_fail =
+            needs_confirmation ? !must_succeed || w.sequel == VANISHES || w.sequel == GENERATES_FILE
+                               : !must_succeed && !w.is_first_whole;
+        if (r < 0 && (!may_fail || !fetch_may_go_away(r)))
             fail_msg("seed %d: %s", (int)seed, got.p);
     }
     raw_server_stop(&server);
