@@ -123,7 +123,7 @@ static void retire_log(struct log_merge *m, struct merged_log *l)
 static void handle_failure(struct log_merge *m, struct merged_log *l, int status,
                            const struct err *err)
 {
-    if (status == 404 && !l->is_live) {
+    if (status == 404 && !l->is_live && !api_node_is_unreachable(status, err)) {
         if (!m->has_missed_log)
             (void)fail(m->c,
                        "Some logs are missing, because their nodes have garbage-collected them");

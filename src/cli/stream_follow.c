@@ -30,7 +30,7 @@ static int finish_request(struct cli *c, void *multi, struct follower *f)
     const int r = api_stream_finish(c, multi, take_ptr(f->request));
     const nsec_t now = now_mono();
     f->has_ended = r == 0;
-    if (r == 0 || (r > 0 && r < 500))
+    if (r == 0 || (r > 0 && r < 500 && !api_node_is_unreachable(r, &c->err)))
         return r;
     if (has_begun && (!f->deadline || now - f->started_at >= STABLE_AFTER)) {
         f->deadline = now + FOLLOW_TIMEOUT;

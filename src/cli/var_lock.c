@@ -90,9 +90,9 @@ static int wait_for_lock(struct lock_state *h)
     if (!isempty(backoff) && (duration_parse(str_of(backoff), &wait) < 0 || wait <= 0))
         return fail(c, "-backoff must be a duration such as 10s, found \"%s\"", backoff);
     log_verbose(c, "Attempting to acquire lock");
-    int64_t failures = 0;
+    int64_t failures = 0, max_retries = h->max_retries;
     for (int r; (r = acquire_lock(h));) {
-        if (r != 409 && (!is_temporary(r) || failures++ >= h->max_retries))
+        if (r != 409 && (!is_temporary(r) || failures++ >= max_retries))
             return fail(c, "Lock error: %s", c->err.text);
         if (r == 409 && flag_on(c, "early-return")) {
             log_verbose(c, "The lock is held by another process");
@@ -100,6 +100,9 @@ static int wait_for_lock(struct lock_state *h)
         }
         if (r == 409)
             failures = h->first_sent_at = 0;
+        /* A standby outlasts an outage like any command that follows something. */
+        if (r == 409 && !flag_text(c, "max-retry"))
+            max_retries = FOLLOW_TIMEOUT / RETRY_DELAY;
         pause_for(r == 409 ? wait : RETRY_DELAY);
     }
     return 0;
@@ -252,7 +255,8 @@ static const struct flag_def lock_flags[] = {
      "Time after which the lock expires unless renewed (default 15s)"},
     {"delay", FLAG_TEXT, "<duration>", "Time before an expired lock is available (default 15s)"},
     {"max-retry", FLAG_TEXT, "<number>",
-     "Retries after errors when acquiring or releasing the lock (default 5)"},
+     "Retries after errors when acquiring or releasing the lock (default 5, and 60 while waiting "
+     "for another holder)"},
     {"early-return", FLAG_BOOL, NULL, "Exit with 0 immediately if the lock is already held"},
     {"backoff", FLAG_TEXT, "<duration>", "Delay between attempts (default 1.1 times the TTL)"},
     {"shell", FLAG_BOOL, NULL, "Run the command with $SHELL -c (default true)"},
@@ -266,7 +270,8 @@ const struct cli_command var_lock_commands[] = {
      .help =
          "Waits for the lock of a variable, runs a command, and releases the lock when the "
          "command exits. If the lock is lost, the command and all its descendants are terminated "
-         "before another caller can acquire it. The variable's items are kept. Options must come "
+         "before another caller can acquire it. The variable's items are kept, unless a file has "
+         "items that replace them. Options must come "
          "before the path.",
      .example = "nomad var lock -ttl=30s locks/backup ./backup.sh"},
     {NULL},

@@ -43,6 +43,13 @@ static void *keep_url(void *ctx, const char *uri, struct MHD_Connection *conn)
     return NULL;
 }
 
+static ssize_t send_and_break(void *body, uint64_t at, char *to, size_t size)
+{
+    const size_t n = MIN(size, strlen(body) - at);
+    memcpy(to, (char *)body + at, n);
+    return n ? (ssize_t)n : MHD_CONTENT_READER_END_WITH_ERROR;
+}
+
 static enum MHD_Result answer(void *ctx, struct MHD_Connection *conn, const char *url,
                               const char *method, const char *version, const char *upload,
                               size_t *upload_size, void **seen)
@@ -67,7 +74,10 @@ static enum MHD_Result answer(void *ctx, struct MHD_Connection *conn, const char
     const struct canned *a = answer_for(method, url);
     const char *body = a ? a->body : "nothing here";
     struct MHD_Response *r =
-        MHD_create_response_from_buffer(strlen(body), (void *)body, MHD_RESPMEM_PERSISTENT);
+        a && a->breaks
+            ? MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, 1024, send_and_break,
+                                                (void *)body, NULL)
+            : MHD_create_response_from_buffer(strlen(body), (void *)body, MHD_RESPMEM_PERSISTENT);
     if (a && a->next_token)
         MHD_add_response_header(r, "X-Nomad-NextToken", a->next_token);
     enum MHD_Result q = MHD_queue_response(conn, a ? a->status : 404, r);

@@ -9,6 +9,7 @@ struct canned {
     unsigned status;
     const char *body;
     const char *next_token; /* The token of the next page, or NULL. */
+    bool breaks;            /* The connection is closed after the body, which has no end then. */
 };
 
 /* Answers by the first unused entry that fits, the last fitting one again and again; 404 for the

@@ -135,6 +135,11 @@ static void a_command_runs_while_its_lock_is_held(void **state)
     r = run_with(taken, "var lock -early-return a/b echo ran");
     assert_int_equal(r.code, 0);
     assert_string_equal(r.out, "");
+
+    struct canned outage[10] = {taken[0], [7] = list[0], list[1]};
+    for (size_t i = 1; i < 7; i++)
+        outage[i] = (struct canned){"PUT", "/v1/var/a/b", 500, "No cluster leader"};
+    has(run_with(outage, "var lock -backoff=1ms a/b echo ran").out, "ran\n");
 }
 
 static void a_root_key_is_removed_by_the_begin_of_its_id(void **state)

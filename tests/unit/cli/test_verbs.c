@@ -622,6 +622,25 @@ static void plan_exits_by_what_would_happen(void **state)
 
 /* ---- logs ---- */
 
+static void a_followed_log_waits_for_a_node_that_is_away(void **state)
+{
+    static const struct canned list[] = {
+        {"GET", "/v1/allocations", 200, "[{\"ID\":\"" ID1 "\"}]"},
+        {"GET", "/v1/allocation/" ID1, 200,
+         "{\"ID\":\"" ID1 "\",\"TaskGroup\":\"app\",\"Job\":{\"TaskGroups\":[{\"Name\":"
+         "\"app\",\"Tasks\":[{\"Name\":\"a\"}]}]}}"},
+        {"GET", "/v1/client/fs/logs/" ID1, 200,
+         "{\"File\":\"alloc/logs/a.stdout.0\",\"Offset\":2,\"Data\":\"MQo=\"}", .breaks = true},
+        {"GET", "/v1/client/fs/logs/" ID1, 404, "No path to node"},
+        {"GET", "/v1/client/fs/logs/" ID1, 200,
+         "{\"File\":\"alloc/logs/a.stdout.0\",\"Offset\":4,\"Data\":\"Mgo=\"}"},
+        {NULL},
+    };
+    const struct ran r = run_with(list, "alloc logs -f -stdout 11");
+    assert_int_equal(r.code, 0);
+    assert_string_equal(r.out, "1\n2\n");
+}
+
 static void logs_want_one_task_and_honest_numbers(void **state)
 {
     static const struct canned list[] = {
@@ -1095,6 +1114,7 @@ int main(void)
         cmocka_unit_test(jobs_as_json_are_read_too),
         cmocka_unit_test(plan_exits_by_what_would_happen),
         cmocka_unit_test(logs_want_one_task_and_honest_numbers),
+        cmocka_unit_test(a_followed_log_waits_for_a_node_that_is_away),
         cmocka_unit_test(namespaces_and_pools_are_found_shown_and_changed),
         cmocka_unit_test(specifications_are_read_from_files),
         cmocka_unit_test(words_that_are_no_command_are_refused_with_a_suggestion),
