@@ -88,8 +88,10 @@ static struct wait step_wait(struct diagnoser *d, const struct csi_claim *c)
     if (m.kind)
         w.clause = phrase(d, "%s has to wait, because %s", step, misfit_clause(d, &m, "that node"));
     else
-        w.clause =
-            phrase(d, "%s %s", step, w.failure ? "failed and will be retried" : "is in progress");
+        w.clause = phrase(d, "%s %s", step,
+                          !w.failure               ? "is in progress"
+                          : c->step == CSI_MOUNTED ? "has failed"
+                                                   : "failed and will be retried");
     if (m.kind == CSI_NO_PLUGIN && n)
         w.advice = "Run the plugin's job on that node again. A service job needs an instance that "
                    "no other node uses, and capacity for it there.";

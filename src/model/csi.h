@@ -107,12 +107,15 @@ struct csi_volume {
     int64_t create_time, modify_time; /* These are in ns since 1970. */
 };
 
-/* This records the namespace of a snapshot, or of a volume that was deregistered. It is not in
- * Nomad. server/volumes/csi_ownership.h has the rules. */
+/* This records the namespace of storage that is not a registered volume. It is not in Nomad.
+ * server/volumes/csi_ownership.h has the rules. */
 struct csi_owner {
-    struct uuid id; /* It is a digest of the next three members. */
-    const char *plugin_id, *external_id;
+    struct uuid id; /* See csi_owner_new(). */
+    const char *plugin_id;
+    const char *external_id; /* It is empty while the plugin has not confirmed the creation. */
+    const char *name;        /* The plugin was asked to create the storage under this name. */
     bool is_snapshot;
+    bool is_former; /* The volume was deleted, and the record stands for its snapshots. */
     const char *ns;
     uint64_t ns_index; /* A later namespace of the same name has another create index. */
     uint64_t create_index, modify_index;

@@ -220,7 +220,7 @@ def test_the_storage_of_another_namespace_is_out_of_reach(agent, tenants):
     assert delete_snapshot(b, "b", "snap-nightly") == 200
 
 
-def test_a_snapshot_without_a_record_belongs_to_the_owner_of_its_source(agent, storage, tenants):
+def test_storage_has_an_owner_although_the_plugins_response_is_lost(agent, storage, tenants):
     a, b = tenants
     assert create_in(b, "b", "ledger") == 200
     storage.fail("CreateSnapshot", after=True, times=1)
@@ -229,6 +229,40 @@ def test_a_snapshot_without_a_record_belongs_to_the_owner_of_its_source(agent, s
     assert "snap-unrecorded" not in listed(a, "a", "snapshot")
     assert delete_snapshot(a, "a", "snap-unrecorded") == 403
     assert delete_snapshot(b, "b", "snap-unrecorded") == 200
+
+    # A copy stays out of reach until its creation has been repeated.
+    storage.fail("CreateVolume", after=True, times=1)
+    assert create_in(b, "b", "copy", CloneID="vol-ledger") == 500
+    assert "vol-copy" not in listed(a, "a", "external")
+    assert create_in(a, "a", "stolen", CloneID="vol-copy") == 403
+    assert create_in(a, "a", "stolen", ExternalID="vol-copy", Context={"name": "copy"}) == 403
+    assert create_in(a, "a", "stolen", Name="copy") == 500
+    assert create_in(a, "a", "unrelated") == 200
+    storage.fail("CreateVolume", after=True, times=1)
+    assert create_in(agent, "default", "unowned") == 500
+    assert "vol-unowned" not in listed(a, "a", "external")
+    assert create_in(b, "b", "copy", CloneID="vol-ledger") == 200
+    assert "vol-unowned" in listed(a, "a", "external")
+
+    # The record of a snapshot that is gone must not cover a new one.
+    take_snapshot(a, "a", "unrelated", "weekly")
+    storage.fail("DeleteSnapshot", after=True, times=1)
+    assert delete_snapshot(a, "a", "snap-weekly") == 500
+    with pytest.raises(AssertionError, match="another namespace"):
+        take_snapshot(b, "b", "ledger", "weekly")
+    assert "snap-weekly" not in listed(agent, "a", "snapshot")
+
+    # A snapshot does not pass to whoever gets the ID of its source next.
+    storage.fail("CreateSnapshot", after=True, times=1)
+    with pytest.raises(AssertionError, match="could not create snapshot"):
+        take_snapshot(b, "b", "ledger", "last")
+    b.cli("volume", "delete", "-namespace=b", "ledger")
+    assert create_in(b, "b", "from-last", SnapshotID="snap-last") == 200
+    assert create_in(a, "a", "ledger") == 200
+    with pytest.raises(AssertionError, match="another namespace"):
+        take_snapshot(a, "a", "ledger", "last")
+    assert create_in(a, "a", "stolen", SnapshotID="snap-last") == 403
+    assert delete_snapshot(a, "a", "snap-last") == 403
 
 
 def test_requests_that_a_plugin_would_mishandle_are_refused(agent):

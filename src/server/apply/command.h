@@ -302,11 +302,12 @@ struct command {
             /* Its modify_time is that of the volume that it replaces, or 0. */
             struct csi_volume *object;
             bool removes, force; /* A forced removal drops the claims of ended allocations. */
-            /* The next two exist since version 12. A new volume is refused if another one with its
+            /* The rest exists since version 12. A new volume is refused if another one with its
              * storage was added after this index, at which the caller's access was checked. */
             uint64_t seen_index;
             /* It is stored, or deleted if it has no namespace. It may come without `object`. */
             struct csi_owner *owner;
+            struct uuid settled; /* This record of a creation is deleted, if it exists. */
         } csi_volume;
         struct {
             /* Each is a csi_claim with the stored step_index, or 0 if it is new. If one has

@@ -63,6 +63,8 @@ void fsm_csi_volume(struct fsm_apply *f)
     const struct csi_owner *owner = f->cmd->csi_volume.owner;
     if (f->cmd->csi_volume.object)
         change_volume(f, f->cmd->csi_volume.object);
+    if (!f->result->code && !uuid_is_zero(&f->cmd->csi_volume.settled))
+        state_delete_csi_owner(f->st, &f->cmd->csi_volume.settled);
     if (!owner || f->result->code)
         return;
     if (isempty(owner->ns))

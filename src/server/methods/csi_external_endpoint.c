@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements the methods for what only a CSI plugin knows: its snapshots and its list of volumes.
  */
+#include "server/volumes/csi_creation.h"
 #include "server/volumes/csi_operation.h"
 #include "server/volumes/csi_ownership.h"
 #include "server/write.h"
@@ -14,20 +15,28 @@ static bool supports_method(const struct csi_controller_info *c, int32_t method)
     return c && (method == CSI_LIST_SNAPSHOTS ? c->lists_snapshots : c->creates_snapshots);
 }
 
-static void call_if_supported(struct csi_operation *op, const char *plugin_id,
-                              const struct csi_request *request, csi_operation_cb cb)
+/* Fails the call and returns false unless the plugin has the method. */
+static bool require_method(struct csi_operation *op, const char *plugin_id, int32_t method)
 {
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     const struct csi_plugin *p = state_get_csi_plugin(snap, plugin_id);
     if (!p)
         rpc_fail(op->call, 500, "no such plugin \"%s\"", nonull(plugin_id));
-    else if (supports_method(p->controller, request->method))
-        csi_operation_call(op, plugin_id, request, cb);
-    else if (request->method == CSI_LIST_VOLUMES)
+    else if (supports_method(p->controller, method))
+        return true;
+    else if (method == CSI_LIST_VOLUMES)
         rpc_fail(op->call, 500, "unimplemented for this plugin");
     else
         rpc_fail(op->call, 500, "plugin \"%s\" does not support %ssnapshots", plugin_id,
-                 request->method == CSI_LIST_SNAPSHOTS ? "listing " : "");
+                 method == CSI_LIST_SNAPSHOTS ? "listing " : "");
+    return false;
+}
+
+static void call_if_supported(struct csi_operation *op, const char *plugin_id,
+                              const struct csi_request *request, csi_operation_cb cb)
+{
+    if (require_method(op, plugin_id, request->method))
+        csi_operation_call(op, plugin_id, request, cb);
 }
 
 /* --- lists --- */
@@ -88,8 +97,9 @@ static void on_owner_stored(struct server *s unused_arg, struct rpc_call *call,
     change_next_snapshot(csi_operation_of(call));
 }
 
-/* If this fails, the snapshot still belongs to the owner of its source. `ns` may be NULL. */
-static void store_owner(struct csi_operation *op, const char *id, const char *ns)
+/* Stores the owner, or removes it if it has no namespace. `owner` may be NULL. If this fails, the
+ * snapshot still belongs to the owner of its source. */
+static void store_owner(struct csi_operation *op, const struct csi_owner *owner)
 {
     if (op->s->env->command_version < CSI_OWNER_FORMAT) {
         change_next_snapshot(op);
@@ -98,10 +108,12 @@ static void store_owner(struct csi_operation *op, const char *id, const char *ns
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     struct arena *a = op->call->arena;
     struct command *c = command_new(a, CMD_CSI_VOLUME);
-    if (!c || !(c->csi_volume.owner = csi_owner_new(a, snap, op->plugin_id, id, true, ns))) {
+    if (!c || (owner && !(c->csi_volume.owner = csi_owner_new(a, snap, *owner)))) {
         rpc_fail(op->call, 503, "out of memory");
         return;
     }
+    if (op->creates)
+        c->csi_volume.settled = csi_creation_id(op, op->request->name, true);
     c->now = server_stamp(op->s);
     server_write_then(op->s, op->call, c, on_owner_stored);
 }
@@ -112,29 +124,41 @@ static void on_created(struct csi_operation *op, const struct csi_response *r)
 {
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     cleanup_csi_access struct csi_access access = {0};
-    if (csi_operation_failed(op, r, "could not create snapshot") ||
+    if (csi_creation_failed(op, r, "could not create snapshot") ||
         !csi_access_load(op->call, snap, op->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
         return;
     struct csi_snapshot *x = r->snapshots.n ? r->snapshots.items[0] : NULL;
+    const bool is_foreign =
+        x && (csi_access_knows_snapshot(&access, x->id)
+                  ? !csi_access_allows_snapshot(&access, x->id, NULL)
+                  : !csi_access_allows_volume(&access, isempty(x->external_source_id)
+                                                           ? op->request->volume_id
+                                                           : x->external_source_id));
+    if (is_foreign)
+        csi_creation_withdraw(op);
     if (!x)
         rpc_fail(op->call, 500, "the plugin returned no snapshot");
-    else if (csi_access_knows_snapshot(&access, x->id)
-                 ? !csi_access_allows_snapshot(&access, x->id, NULL)
-                 : !csi_access_allows_volume(&access, x->external_source_id))
+    else if (is_foreign)
         rpc_fail(op->call, 500, "the name \"%s\" belongs to a snapshot of another namespace",
                  op->request->name);
     else if (objs_add(op->call->arena, &op->reply.items, x) < 0)
         rpc_fail(op->call, 503, "out of memory");
     else if (csi_access_knows_snapshot(&access, x->id))
-        change_next_snapshot(op);
+        store_owner(op, NULL);
     else
-        store_owner(op, x->id, op->volume->ns);
+        store_owner(op, &(struct csi_owner){.plugin_id = op->plugin_id,
+                                            x->id,
+                                            op->request->name,
+                                            .is_snapshot = true,
+                                            .ns = op->volume->ns});
 }
 
 static void on_deleted(struct csi_operation *op, const struct csi_response *r)
 {
     if (!csi_operation_failed(op, r, "could not delete snapshot"))
-        store_owner(op, op->request->snapshot_id, NULL);
+        store_owner(op, &(struct csi_owner){.plugin_id = op->plugin_id,
+                                            op->request->snapshot_id,
+                                            .is_snapshot = true});
 }
 
 static void delete_snapshot(struct csi_operation *op)
@@ -145,20 +169,25 @@ static void delete_snapshot(struct csi_operation *op)
     call_if_supported(op, x->plugin_id, &request, on_deleted);
 }
 
+static void send_creation(struct csi_operation *op)
+{
+    const struct csi_snapshot *x = op->args->snapshots.items[op->next - 1];
+    struct csi_request request = {CSI_CREATE_SNAPSHOT, csi_volume_external_id(op->volume), x->name,
+                                  .secrets = x->secrets, .parameters = x->parameters};
+    if (csi_operation_add_secrets(op, &request.secrets))
+        csi_operation_call(op, op->volume->plugin_id, &request, on_created);
+}
+
 /* The volume's secrets must not go to another plugin. */
 static void create_snapshot(struct csi_operation *op, const struct csi_snapshot *x)
 {
-    struct csi_request request = {CSI_CREATE_SNAPSHOT, .name = x->name, .secrets = x->secrets,
-                                  .parameters = x->parameters};
-    if (!csi_operation_load_volume(op, x->source_id) ||
-        !csi_operation_add_secrets(op, &request.secrets))
+    if (!csi_operation_load_volume(op, x->source_id))
         return;
-    request.volume_id = csi_volume_external_id(op->volume);
     if (!isempty(x->plugin_id) && !streq(x->plugin_id, op->volume->plugin_id))
         rpc_fail(op->call, 400, "volume \"%s\" belongs to plugin \"%s\"", op->volume->id,
                  op->volume->plugin_id);
-    else
-        call_if_supported(op, op->volume->plugin_id, &request, on_created);
+    else if (require_method(op, op->volume->plugin_id, CSI_CREATE_SNAPSHOT))
+        csi_creation_begin(op, x->name, true, send_creation);
 }
 
 static void change_next_snapshot(struct csi_operation *op)

@@ -6,28 +6,37 @@
 #include "server/await.h"
 #include "server/methods/csi_view.h"
 #include "server/methods/job_submitted.h"
+#include "server/volumes/csi_creation.h"
 #include "server/volumes/csi_operation.h"
 #include "server/volumes/csi_ownership.h"
 #include "server/volumes/csi_spec.h"
 #include "server/write.h"
 
-/* A deregistered volume keeps its owner, and a deleted one loses it. Returns false on failure. */
-static bool add_owner(struct csi_operation *op, struct command *c)
+/* A deregistered volume keeps its owner, and a deleted one leaves it to its snapshots. A deletion
+ * has two commands, of which the first marks the volume. Returns false on failure. */
+static bool add_owner(struct csi_operation *op, bool removes, struct command *c)
 {
     const struct csi_volume *v = op->volume;
     cleanup_snap struct snap *snap = state_pin(op->s->state);
+    const struct csi_plugin *p = state_get_csi_plugin(snap, v->plugin_id);
+    const bool has_snapshots =
+        p && p->controller && (p->controller->creates_snapshots || p->controller->lists_snapshots);
+    if (!removes && !(v->is_deleting && has_snapshots))
+        return true;
     const bool keeps_data = streq(op->call->method->name, "CSIVolume.Deregister");
-    c->csi_volume.owner =
-        csi_owner_new(op->call->arena, snap, v->plugin_id, csi_volume_external_id(v), false,
-                      keeps_data ? v->ns : NULL);
-    return c->csi_volume.owner != NULL;
+    const struct csi_owner owner = {.plugin_id = v->plugin_id,
+                                    .external_id = csi_volume_external_id(v),
+                                    .name = v->has_plugin_context ? v->name : NULL,
+                                    .is_former = !removes,
+                                    .ns = keeps_data || !removes ? v->ns : NULL};
+    return (c->csi_volume.owner = csi_owner_new(op->call->arena, snap, owner)) != NULL;
 }
 
 static void write_volume(struct csi_operation *op, bool removes, server_applied_cb next)
 {
     const bool has_owners = op->s->env->command_version >= CSI_OWNER_FORMAT;
     struct command *c = command_new(op->call->arena, CMD_CSI_VOLUME);
-    if (!c || (has_owners && removes && !add_owner(op, c))) {
+    if (!c || (has_owners && !add_owner(op, removes, c))) {
         rpc_fail(op->call, 503, "out of memory");
         return;
     }
@@ -37,6 +46,8 @@ static void write_volume(struct csi_operation *op, bool removes, server_applied_
     c->csi_volume.removes = removes;
     c->csi_volume.force = op->args->force;
     c->csi_volume.seen_index = has_owners ? op->seen_index : 0;
+    if (!removes && !op->volume->is_deleting)
+        c->csi_volume.settled = csi_creation_id(op, op->volume->name, false);
     server_write_then(op->s, op->call, c, next);
 }
 
@@ -105,19 +116,23 @@ static uint64_t is_expanding(const struct rpc_call *call, const struct snap *sna
 }
 
 /* Returns whether the caller may use the external volume. Otherwise the call has failed. */
-static bool authorize_storage(struct csi_operation *op, const char *external_id)
+static bool authorize_storage(struct csi_operation *op, const char *external_id, bool was_created)
 {
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     cleanup_csi_access struct csi_access access = {0};
     if (!csi_access_load(op->call, snap, op->volume->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
         return false;
     op->seen_index = state_index(snap);
-    if (csi_access_allows_volume(&access, external_id))
+    if (was_created ? csi_access_allows_created_volume(&access, op->volume->name, external_id)
+                    : csi_access_allows_volume(&access, external_id))
         return true;
+    if (was_created)
+        csi_creation_withdraw(op);
     rpc_fail(op->call, 403,
              "Permission denied: the external volume \"%s\" belongs to a namespace in which this "
-             "token lacks csi-write-volume",
-             external_id);
+             "token lacks csi-write-volume%s",
+             external_id,
+             access.covers_unconfirmed ? "" : ", or may be a copy that such a namespace has begun");
     return false;
 }
 
@@ -157,7 +172,7 @@ static void on_created(struct csi_operation *op, const struct csi_response *r)
             : arena_printf(op->call->arena,
                            "volume \"%s\" already exists but is incompatible with these parameters",
                            v->name);
-    if (csi_operation_failed(op, r, context))
+    if (csi_creation_failed(op, r, context))
         return;
     if (!r->volumes.n) {
         rpc_fail(op->call, 500, "the plugin returned no volume");
@@ -175,13 +190,15 @@ static void on_created(struct csi_operation *op, const struct csi_response *r)
                         "may be empty. Check its data before you delete the source");
     /* Plugins identify new storage by its name alone, whatever the namespace. */
     cleanup_snap struct snap *snap = state_pin(op->s->state);
-    if (state_find_csi_twin(snap, v))
+    if (state_find_csi_twin(snap, v)) {
+        csi_creation_withdraw(op);
         rpc_fail(
             op->call, 500,
             "validation: the name \"%s\" belongs to another volume, perhaps in another namespace",
             v->name);
-    else if (authorize_storage(op, v->external_id))
+    } else if (authorize_storage(op, v->external_id, true)) {
         write_volume(op, false, on_stored);
+    }
 }
 
 static void create_storage(struct csi_operation *op)
@@ -189,14 +206,21 @@ static void create_storage(struct csi_operation *op)
     call_controller(op, CSI_CREATE_VOLUME, op->volume->secrets, on_created);
 }
 
+static void copy_storage(struct csi_operation *op)
+{
+    csi_creation_begin(op, op->volume->name, false, create_storage);
+}
+
 static void create_volume(struct csi_operation *op)
 {
     const struct csi_volume *v = op->volume;
     if (!isempty(v->snapshot_id))
         csi_operation_authorize_snapshot(op, v->plugin_id, v->snapshot_id, v->secrets,
-                                         create_storage);
-    else if (isempty(v->clone_id) || authorize_storage(op, v->clone_id))
+                                         copy_storage);
+    else if (isempty(v->clone_id))
         create_storage(op);
+    else if (authorize_storage(op, v->clone_id, false))
+        copy_storage(op);
 }
 
 static void on_expanded(struct csi_operation *op, const struct csi_response *r)
@@ -243,6 +267,7 @@ static void store_next_volume(struct csi_operation *op)
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     struct csi_volume v = *(const struct csi_volume *)op->args->volumes.items[op->next++];
     struct err err = {"out of memory"};
+    op->new_record = (struct uuid){0};
     if (isempty(v.ns))
         v.ns = op->args->c.ns;
     if (csi_spec_prepare(snap, &v, op->creates, &err) < 0 ||
@@ -261,7 +286,7 @@ static void store_next_volume(struct csi_operation *op)
         if (csi_spec_replace_context(op->volume, copy->context))
             add_warning(op, CONTEXT_IGNORED);
     }
-    if (!old && !op->creates && !authorize_storage(op, csi_volume_external_id(&v)))
+    if (!old && !op->creates && !authorize_storage(op, csi_volume_external_id(&v), false))
         return;
     if (op->creates && !old)
         create_volume(op);

@@ -24,7 +24,8 @@ struct csi_operation {
     bool creates, expands, was_deleting;
     uint64_t seen_index; /* The caller's access to the storage was checked at this index. */
     const struct csi_response *refusal;
-    void (*authorized)(struct csi_operation *op); /* See csi_operation_authorize_snapshot(). */
+    void (*authorized)(struct csi_operation *op); /* It continues after a check of the owner. */
+    struct uuid new_record; /* This request has added the record of csi_creation.h. */
     /* These describe the current call to a controller. */
     const char *plugin_id;
     const struct csi_request *request;

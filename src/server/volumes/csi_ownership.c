@@ -24,24 +24,43 @@ static bool may_use_record(const struct rpc_call *call, const struct snap *snap,
                                                  : caller_may(call, CAP_MANAGEMENT, NULL, NULL);
 }
 
+static bool add_volume(struct csi_access *access, const struct csi_volume *v, bool may)
+{
+    return add_verdict(access, &access->volumes, csi_volume_external_id(v), may) &&
+           (!v->has_plugin_context || add_verdict(access, &access->volume_names, v->name, may));
+}
+
+static bool add_record(struct csi_access *access, const struct csi_owner *o, bool may)
+{
+    struct map *ids = o->is_snapshot ? &access->snapshots : &access->volumes;
+    struct map *names = o->is_snapshot ? &access->snapshot_names : &access->volume_names;
+    if (o->is_former)
+        return add_verdict(access, &access->former_volumes, o->external_id, may);
+    if (isempty(o->external_id)) {
+        access->covers_unconfirmed &= may || o->is_snapshot;
+        return add_verdict(access, o->is_snapshot ? names : &access->unconfirmed_volume_names,
+                           o->name, may);
+    }
+    if (map_get(ids, str_of(o->external_id))) /* It has been registered again. */
+        return true;
+    return add_verdict(access, ids, o->external_id, may) &&
+           (isempty(o->name) || add_verdict(access, names, o->name, may));
+}
+
 bool csi_access_load(struct rpc_call *call, const struct snap *snap, const char *plugin_id,
                      enum capability capability, struct csi_access *ret)
 {
     struct state_iter it;
     bool ok = true;
-    *ret = (struct csi_access){.covers_plugin = true};
+    *ret = (struct csi_access){.covers_plugin = true, .covers_unconfirmed = true};
     state_iter_all(&it, snap, TABLE_CSI_VOLUMES);
     for (const struct csi_volume *v; ok && (v = state_next(&it));)
         if (streq(v->plugin_id, plugin_id))
-            ok = add_verdict(ret, &ret->volumes, csi_volume_external_id(v),
-                             caller_may(call, capability, v->ns, NULL));
+            ok = add_volume(ret, v, caller_may(call, capability, v->ns, NULL));
     state_iter_all(&it, snap, TABLE_CSI_OWNERS);
-    for (const struct csi_owner *o; ok && (o = state_next(&it));) {
-        struct map *verdicts = o->is_snapshot ? &ret->snapshots : &ret->volumes;
-        if (streq(o->plugin_id, plugin_id) && !map_get(verdicts, str_of(nonull(o->external_id))))
-            ok = add_verdict(ret, verdicts, o->external_id,
-                             may_use_record(call, snap, o, capability));
-    }
+    for (const struct csi_owner *o; ok && (o = state_next(&it));)
+        if (streq(o->plugin_id, plugin_id))
+            ok = add_record(ret, o, may_use_record(call, snap, o, capability));
     if (!ok)
         rpc_fail(call, 503, "out of memory");
     return ok;
@@ -50,39 +69,68 @@ bool csi_access_load(struct rpc_call *call, const struct snap *snap, const char 
 void csi_access_free(struct csi_access *access)
 {
     map_free(&access->volumes);
+    map_free(&access->former_volumes);
     map_free(&access->snapshots);
+    map_free(&access->volume_names);
+    map_free(&access->unconfirmed_volume_names);
+    map_free(&access->snapshot_names);
+}
+
+static const char *find_verdict(const struct map *verdicts, const char *key)
+{
+    return map_get(verdicts, str_of(nonull(key)));
 }
 
 bool csi_access_allows_volume(const struct csi_access *access, const char *external_id)
 {
-    return map_get(&access->volumes, str_of(nonull(external_id))) != &denied;
+    const char *verdict = find_verdict(&access->volumes, external_id);
+    return verdict ? verdict == &allowed : access->covers_unconfirmed;
+}
+
+bool csi_access_allows_created_volume(const struct csi_access *access, const char *name,
+                                      const char *external_id)
+{
+    return find_verdict(&access->volumes, external_id) != &denied &&
+           find_verdict(&access->unconfirmed_volume_names, name) != &denied;
+}
+
+bool csi_access_allows_name(const struct csi_access *access, const char *name, bool is_snapshot)
+{
+    return is_snapshot ? find_verdict(&access->snapshot_names, name) != &denied
+                       : find_verdict(&access->volume_names, name) != &denied &&
+                             find_verdict(&access->unconfirmed_volume_names, name) != &denied;
 }
 
 bool csi_access_knows_snapshot(const struct csi_access *access, const char *id)
 {
-    return map_get(&access->snapshots, str_of(nonull(id))) != NULL;
+    return find_verdict(&access->snapshots, id) != NULL;
 }
 
 bool csi_access_allows_snapshot(const struct csi_access *access, const char *id,
                                 const char *source_id)
 {
-    const char *verdict = map_get(&access->snapshots, str_of(nonull(id)))
-                              ?: map_get(&access->volumes, str_of(nonull(source_id)));
+    const char *former = find_verdict(&access->former_volumes, source_id);
+    const char *of_source =
+        former == &denied ? former : find_verdict(&access->volumes, source_id) ?: former;
+    const char *verdict = find_verdict(&access->snapshots, id) ?: of_source;
     return verdict ? verdict == &allowed : access->covers_plugin;
 }
 
-struct csi_owner *csi_owner_new(struct arena *a, const struct snap *snap, const char *plugin_id,
-                                const char *external_id, bool is_snapshot, const char *ns)
+/* Storage has one owner, but several namespaces may have asked for a name or deleted an ID. */
+struct csi_owner *csi_owner_new(struct arena *a, const struct snap *snap, struct csi_owner o)
 {
-    const struct namespace *stored = ns ? state_get_namespace(snap, ns) : NULL;
-    struct csi_owner o = {
-        .plugin_id = plugin_id, external_id, is_snapshot, ns, stored ? stored->create_index : 0};
+    const struct namespace *stored = o.ns ? state_get_namespace(snap, o.ns) : NULL;
+    const char *kind = o.is_snapshot ? "snapshot" : "volume";
     uint8_t digest[SHA256_SIZE];
-    /* The ID of a plugin has no slash. */
+    /* Neither the ID of a plugin nor a namespace has a slash. */
     const char *key =
-        arena_printf(a, "%s/%s/%s", plugin_id, is_snapshot ? "snapshot" : "volume", external_id);
+        o.is_former ? arena_printf(a, "%s/former/%s/%s", o.plugin_id, o.ns, o.external_id)
+        : isempty(o.external_id)
+            ? arena_printf(a, "%s/new-%s/%s/%s", o.plugin_id, kind, o.ns, nonull(o.name))
+            : arena_printf(a, "%s/%s/%s", o.plugin_id, kind, o.external_id);
     if (!key || !sha256_digest(str_of(key), digest))
         return NULL;
     memcpy(o.id.b, digest, sizeof(o.id.b));
+    o.ns_index = stored ? stored->create_index : 0;
     return arena_memdup(a, &o, sizeof(o));
 }

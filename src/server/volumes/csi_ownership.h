@@ -2,10 +2,14 @@
 /* Decides which of a CSI plugin's external volumes and snapshots a caller may use. A plugin knows
  * nothing of namespaces, so every external ID in a request or a response is checked here.
  *
+ * The owner must not depend on a response, which may be lost. Before a plugin copies data, the
+ * creation is therefore recorded under its name, and no other namespace may use that name.
+ *
  * A volume belongs to the namespaces in which it is registered, or else to the one that
- * deregistered it last. Anybody may take a volume that has no owner. A snapshot belongs to the
- * namespace that created it, or else to the owners of its source. If neither is known, the caller
- * needs access to every namespace that uses the plugin. Any thread may call these functions. */
+ * deregistered it last. Any other volume may be the result of an unconfirmed creation, and belongs
+ * to all namespaces that have one. A snapshot belongs to the namespace that created it, or else to
+ * all present and former owners of its source. If neither is known, the caller needs access to
+ * every namespace that uses the plugin. Any thread may call these functions. */
 #pragma once
 #include "base/hash.h"
 #include "model/csi_call.h"
@@ -14,8 +18,11 @@
 
 /* This holds one caller's access to one plugin. It borrows from the snapshot of the state. */
 struct csi_access {
-    struct map volumes, snapshots; /* These have a verdict for each external ID with an owner. */
-    bool covers_plugin;            /* The caller has the capability wherever the plugin is used. */
+    /* These have a verdict for each external ID or name that has an owner. */
+    struct map volumes, former_volumes, snapshots;
+    struct map volume_names, unconfirmed_volume_names, snapshot_names;
+    bool covers_plugin;      /* The caller has the capability wherever the plugin is used. */
+    bool covers_unconfirmed; /* It has it wherever the creation of a volume is unconfirmed. */
 };
 
 /* Looks up the owners, and whether the caller has the capability in their namespaces. If memory is
@@ -26,12 +33,16 @@ void csi_access_free(struct csi_access *access);
 #define cleanup_csi_access __attribute__((cleanup(csi_access_free)))
 
 bool csi_access_allows_volume(const struct csi_access *access, const char *external_id);
+/* Checks the volume that the plugin has just returned for the name. */
+bool csi_access_allows_created_volume(const struct csi_access *access, const char *name,
+                                      const char *external_id);
+/* Returns whether the plugin may copy data into a volume or a snapshot of that name. */
+bool csi_access_allows_name(const struct csi_access *access, const char *name, bool is_snapshot);
 /* `source_id` is the external ID of the snapshot's volume according to the plugin, or NULL. */
 bool csi_access_allows_snapshot(const struct csi_access *access, const char *id,
                                 const char *source_id);
 bool csi_access_knows_snapshot(const struct csi_access *access, const char *id);
 
-/* Returns a record for CMD_CSI_VOLUME that gives the volume or snapshot to the namespace `ns`, or
- * that removes its owner if `ns` is NULL. It borrows the strings. Returns NULL on failure. */
-struct csi_owner *csi_owner_new(struct arena *a, const struct snap *snap, const char *plugin_id,
-                                const char *external_id, bool is_snapshot, const char *ns);
+/* Returns a copy of the record with its ID and its namespace's index, for CMD_CSI_VOLUME. Without a
+ * namespace, it removes the owner. It borrows the strings. Returns NULL on failure. */
+struct csi_owner *csi_owner_new(struct arena *a, const struct snap *snap, struct csi_owner o);

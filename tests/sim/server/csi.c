@@ -66,7 +66,9 @@ static void store_volume(struct arena *a, const struct snap *snap)
     smap_set(a, &v.context, "server", "nas");
     v.has_plugin_context = true;
     c->csi_volume.object = &v;
-    c->csi_volume.owner = csi_owner_new(a, snap, PLUGIN, "snap-1", true, "default");
+    c->csi_volume.owner = csi_owner_new(
+        a, snap,
+        (struct csi_owner){.plugin_id = PLUGIN, "snap-1", .is_snapshot = true, .ns = "default"});
     write_entry(c);
 }
 

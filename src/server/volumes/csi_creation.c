@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/volumes/csi_creation.h"
+
+#include "server/volumes/csi_ownership.h"
+#include "server/write.h"
+
+static struct csi_owner *make_record(const struct csi_operation *op, const char *name,
+                                     bool is_snapshot)
+{
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    return csi_owner_new(op->call->arena, snap,
+                         (struct csi_owner){.plugin_id = op->volume->plugin_id,
+                                            .name = name,
+                                            .is_snapshot = is_snapshot,
+                                            .ns = op->volume->ns});
+}
+
+struct uuid csi_creation_id(const struct csi_operation *op, const char *name, bool is_snapshot)
+{
+    const struct csi_owner *record =
+        op->s->env->command_version >= CSI_OWNER_FORMAT ? make_record(op, name, is_snapshot) : NULL;
+    return record ? record->id : (struct uuid){0};
+}
+
+static void on_recorded(struct server *s unused_arg, struct rpc_call *call,
+                        const struct fsm_result *res unused_arg)
+{
+    struct csi_operation *op = csi_operation_of(call);
+    op->authorized(op);
+}
+
+static bool is_stored(const struct snap *snap, const struct uuid *id)
+{
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_CSI_OWNERS);
+    for (const struct csi_owner *o; (o = state_next(&it));)
+        if (uuid_eq(&o->id, id))
+            return true;
+    return false;
+}
+
+void csi_creation_begin(struct csi_operation *op, const char *name, bool is_snapshot,
+                        void (*next)(struct csi_operation *op))
+{
+    const char *plugin_id = op->volume->plugin_id;
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    cleanup_csi_access struct csi_access access = {0};
+    if (!csi_access_load(op->call, snap, plugin_id, CAP_CSI_WRITE_VOLUME, &access))
+        return;
+    struct command *c = command_new(op->call->arena, CMD_CSI_VOLUME);
+    op->new_record = (struct uuid){0};
+    op->authorized = next;
+    if (!csi_access_allows_name(&access, name, is_snapshot)) {
+        rpc_fail(op->call, 500, "the name \"%s\" belongs to a %s of another namespace", name,
+                 is_snapshot ? "snapshot" : "volume");
+    } else if (op->s->env->command_version < CSI_OWNER_FORMAT ||
+               !state_find_csi_controller(snap, plugin_id, NULL)) {
+        next(op); /* Without a controller, it fails before anything is sent. */
+    } else if (!c || !(c->csi_volume.owner = make_record(op, name, is_snapshot))) {
+        rpc_fail(op->call, 503, "out of memory");
+    } else {
+        if (!is_stored(snap, &c->csi_volume.owner->id))
+            op->new_record = c->csi_volume.owner->id;
+        c->now = server_stamp(op->s);
+        server_write_then(op->s, op->call, c, on_recorded);
+    }
+}
+
+static bool has_created_nothing(int32_t code)
+{
+    return grpc_code_is_refusal(code) || code == GRPC_NOT_FOUND || code == GRPC_ALREADY_EXISTS ||
+           code == GRPC_OUT_OF_RANGE || code == GRPC_RESOURCE_EXHAUSTED;
+}
+
+/* A refusal says nothing about an earlier request, whose record therefore stays. */
+void csi_creation_withdraw(struct csi_operation *op)
+{
+    struct command *c =
+        uuid_is_zero(&op->new_record) ? NULL : command_new(op->call->arena, CMD_CSI_VOLUME);
+    if (!c)
+        return;
+    c->now = server_stamp(op->s);
+    c->csi_volume.settled = op->new_record;
+    (void)server_write_internal(op->s, c);
+}
+
+bool csi_creation_failed(struct csi_operation *op, const struct csi_response *response,
+                         const char *context)
+{
+    if (has_created_nothing(response->code))
+        csi_creation_withdraw(op);
+    return csi_operation_failed(op, response, context);
+}

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Records that a plugin is about to copy the data of op->volume's namespace into new storage, so
+ * that the copy has an owner even if no response arrives (csi_ownership.h). The record ends when
+ * the storage itself is recorded, or when the plugin has refused. Everything runs on the event
+ * loop. */
+#pragma once
+#include "server/volumes/csi_operation.h"
+
+/* Stores the record and calls `next`. Fails the call if another namespace has the name. */
+void csi_creation_begin(struct csi_operation *op, const char *name, bool is_snapshot,
+                        void (*next)(struct csi_operation *op));
+/* Returns the ID of the record, which the command that stores the result has to delete. It is zero
+ * if the servers have no such records, or if memory is short. */
+struct uuid csi_creation_id(const struct csi_operation *op, const char *name, bool is_snapshot);
+/* Deletes the record if this request has added it. Call it before the call fails because the plugin
+ * has returned storage that has an owner already. */
+void csi_creation_withdraw(struct csi_operation *op);
+/* Works like csi_operation_failed(), and withdraws the record if nothing has been created. */
+bool csi_creation_failed(struct csi_operation *op, const struct csi_response *response,
+                         const char *context);
