@@ -72,6 +72,10 @@ static int on_header(struct http_answer *a)
         a->chunked = strcasecmp(v, "chunked") == 0;
     if ((v = value_of(a->line, "Api-Version")))
         snprintf(a->api_version, sizeof(a->api_version), "%s", v);
+    if ((v = value_of(a->line, "Libpod-Api-Version")))
+        snprintf(a->podman_version, sizeof(a->podman_version), "%s", v);
+    if ((v = value_of(a->line, "X-Docker-Container-Path-Stat")))
+        snprintf(a->path_stat, sizeof(a->path_stat), "%s", v);
     return 0;
 }
 

@@ -29,7 +29,9 @@ struct http_answer {
     bool chunked, sized;
     uint64_t left;
     char api_version[16]; /* "1.41" */
-    char line[256];       /* of the head; what is longer is cut */
+    char podman_version[16];
+    char path_stat[384]; /* The header X-Docker-Container-Path-Stat. */
+    char line[416];      /* of the head; what is longer is cut */
     size_t n_line;
 };
 

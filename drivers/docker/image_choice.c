@@ -9,6 +9,7 @@
 #include "drivers/docker/image_policy.h"
 #include "drivers/docker/tidy.h"
 #include "drivers/podman/images.h"
+#include "drivers/podman/user_files.h"
 #include "model/json.h"
 
 static int apply_policy(struct engine *e, const struct docker_order *o, struct arena *a,
@@ -64,7 +65,7 @@ static int check_annotations(struct engine *e, const char *container, struct are
         return r;
     const char *found = image_policy_find_runtime_annotation(
         val_at(val_at(details, "Config"), "Annotations"), true);
-    r = found ? podman_copies_annotations(e, a, err) : 0;
+    r = found ? podman_copies_annotations(e, err) : 0;
     return r == 1 ? err_set(err, -EIO,
                             "the container has the annotation \"%.100s\", which is not allowed on "
                             "this node",
@@ -86,6 +87,8 @@ int image_confirm(struct engine *e, const struct docker_order *o, const struct i
         return err_set(err, -EIO, "the image \"%s\" was replaced while the task started", o->image);
     if (r == 0 && !o->is_trusted && engine_is_podman(e))
         r = check_annotations(e, container, a, err);
+    if (r == 0 && !o->is_trusted && engine_is_podman(e) && !isempty(o->image))
+        r = podman_check_user_files(e, container, a, err);
     if (r < 0 || !has_private_images)
         return r;
     r = image_access_check(e, o->access_dir, nonull(c->image), nonull(o->ns), err);

@@ -20,16 +20,33 @@ int image_digest_ask_dockerd(const struct digest_query *q, const char *name, con
     return 0;
 }
 
-/* dockerd 20.10 asks only the first mirror of Docker Hub, although a pull would go on
- * to Docker Hub itself. Under its host's name, Docker Hub has no mirrors. */
+static bool ask_host(const struct digest_query *q, struct str host, const char **ret)
+{
+    const char *name =
+        arena_printf(q->a, "%.*s%s", STR_ARG(host), q->image->name + strlen("docker.io"));
+    return name && image_digest_ask_dockerd(q, name, ret, &(struct err){0}) == 0;
+}
+
+/* dockerd 20.10 asks only the first mirror of Docker Hub that responds, although a pull would go on
+ * to the others and to Docker Hub itself. */
 static int resolve_with_dockerd(const struct digest_query *q, const char **ret, struct err *err)
 {
-    const char *name = q->image->name;
-    const int r = image_digest_ask_dockerd(q, name, ret, err);
-    if (r != -EIO || !has_prefix(name, "docker.io/"))
+    struct val info = val_null();
+    const int r = image_digest_ask_dockerd(q, q->image->name, ret, err);
+    if (r != -EIO || !has_prefix(q->image->name, "docker.io/"))
         return r;
-    const char *direct = arena_printf(q->a, "registry-1.%s", name);
-    return direct && image_digest_ask_dockerd(q, direct, ret, &(struct err){0}) == 0 ? 0 : r;
+    (void)engine_request_json(q->e, &(struct engine_request){.method = "GET", .path = "/info"},
+                              q->a, &info, &(struct err){0});
+    const struct val mirrors = val_at(val_at(info, "RegistryConfig"), "Mirrors");
+    if (mirrors.type != VAL_LIST || mirrors.list.n == 0)
+        return r;
+    for (size_t i = 1; i < mirrors.list.n; i++) {
+        const char *at =
+            mirrors.list.items[i].type == VAL_STR ? strstr(mirrors.list.items[i].s.p, "://") : NULL;
+        if (at && ask_host(q, str_n(at + 3, strcspn(at + 3, "/")), ret))
+            return 0;
+    }
+    return ask_host(q, str_of("registry-1.docker.io"), ret) ? 0 : r;
 }
 
 static bool is_digest(const char *text)

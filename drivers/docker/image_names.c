@@ -90,18 +90,29 @@ static int find_own(const struct image_names *n, const struct image_ref *image,
     return ret->name ? 1 : -ENOMEM;
 }
 
-/* A digest can name an index, from which podman lets a job choose any platform. */
-static int find_digest(const struct image_names *n, const char *name, struct found_image *ret,
-                       struct err *err)
+static bool has_repository(const struct image_names *n, const struct found_image *image,
+                           const char *list, const char *name, bool as_short)
+{
+    for (size_t i = 0; text_at(image, list, i); i++)
+        if (image_ref_has_repository(n->a, text_at(image, list, i), name, as_short))
+            return true;
+    return false;
+}
+
+/* podman finds a digest in any repository, and a job's registry can make it compute any digest. A
+ * digest can also name an index, of which a job may have chosen any platform. So only an image
+ * that no job has pulled counts, and only in the right repository. */
+static int find_digest(const struct image_names *n, const char *name, bool is_short,
+                       struct found_image *ret, struct err *err)
 {
     const int r = inspect_image(n, name, ret, err);
-    if (r == 1 && streq(val_text_at(ret->details, "Os"), "linux") &&
-        !*val_text_at(ret->details, "Variant"))
-        return 1; /* The caller pulls a foreign architecture again. */
-    for (size_t i = 0; r == 1 && tag_at(ret, i); i++)
+    if (r != 1)
+        return r == -EMSGSIZE ? 0 : r;
+    for (size_t i = 0; tag_at(ret, i); i++)
         if (is_private_name(tag_at(ret, i)))
             return 0;
-    return r;
+    return has_repository(n, ret, "RepoDigests", name, false) ||
+           has_repository(n, ret, "RepoTags", name, is_short);
 }
 
 static int find_full_name(const struct image_names *n, const char *name, struct found_image *ret,
@@ -113,7 +124,7 @@ static int find_full_name(const struct image_names *n, const char *name, struct 
     if (r != 0)
         return r;
     return image_ref_is_tag(name) ? inspect_image(n, name, ret, err)
-                                  : find_digest(n, name, ret, err);
+                                  : find_digest(n, name, false, ret, err);
 }
 
 /* As a last resort, podman matches a short name against the images of all registries. */
@@ -140,7 +151,10 @@ static int find_short_name(const struct image_names *n, const struct image_ref *
         r = find_own(n, image, ret, err);
     if (r == 0)
         r = find_own(n, &(struct image_ref){image->name}, ret, err);
-    return r == 0 ? find_match(n, image->name, ret, err) : r;
+    if (r != 0)
+        return r;
+    return image_ref_is_tag(image->name) ? find_match(n, image->name, ret, err)
+                                         : find_digest(n, image->name, true, ret, err);
 }
 
 bool image_names_binds(const struct image_names *n, const char *name)
@@ -158,15 +172,6 @@ int image_names_find(const struct image_names *n, const struct image_ref *image,
     return r == 0 && image->local_name ? find_full_name(n, image->local_name, ret, err) : r;
 }
 
-/* Compares two names without their tags and digests. */
-static bool has_repository(const struct image_names *n, const char *stored, const char *wanted)
-{
-    const char *have =
-        nonull(image_ref_canonical(n->a, nonull(image_ref_repository(n->a, stored))));
-    const char *want = nonull(image_ref_repository(n->a, wanted));
-    return streq(have, image_ref_canonical(n->a, want)) || matches_short_name(have, want);
-}
-
 const char *image_names_display(const struct image_names *n, const struct found_image *image)
 {
     struct found_image shown;
@@ -175,7 +180,7 @@ const char *image_names_display(const struct image_names *n, const struct found_
     const char *tag = image_ref_is_tag(image->name) ? nonull(strrchr(image->name, ':')) : "";
     for (size_t i = 0; digest_at(image, i); i++) {
         const char *stored = digest_at(image, i), *digest = strchr(stored, '@');
-        if (!digest || !has_repository(n, stored, image->name))
+        if (!digest || !image_ref_has_repository(n->a, stored, image->name, true))
             continue;
         const char *name =
             arena_printf(n->a, "%.*s%s%s", (int)(digest - stored), stored, tag, digest);
@@ -194,9 +199,15 @@ bool image_names_has_only_digest(const struct image_names *n, const char *name)
     for (size_t i = 0; tag_at(&image, i); i++)
         if (!is_private_name(tag_at(&image, i)))
             return false;
-    /* podman 4.3 finds a digest in any repository. */
-    for (size_t i = 0; digest_at(&image, i); i++)
-        if (has_repository(n, digest_at(&image, i), name))
-            return true;
-    return false;
+    return has_repository(n, &image, "RepoDigests", name, true);
+}
+
+int image_names_inspect_digest(const struct image_names *n, const char *name, bool *ret_has_tag)
+{
+    struct found_image image;
+    const int r = inspect_image(n, name, &image, NULL);
+    if (r != 1 || !has_repository(n, &image, "RepoDigests", name, true))
+        return MIN(r, 0);
+    *ret_has_tag = tag_at(&image, 0) != NULL;
+    return 1;
 }

@@ -55,7 +55,7 @@ int image_ref_parse(struct arena *a, const char *text, struct image_ref *ret, st
     ret->registry = registry_of(a, name);
     if (!ret->name || !ret->registry)
         return -ENOMEM;
-    ret->is_short = lacks_registry(ret) && image_ref_is_tag(ret->name);
+    ret->is_short = lacks_registry(ret);
     return 0;
 }
 
@@ -112,6 +112,17 @@ const char *image_ref_repository(struct arena *a, const char *name)
 {
     const char *slash = strrchr(name, '/'), *last = slash ? slash : name;
     return arena_strndup(a, name, (size_t)(last - name) + strcspn(last, ":@"));
+}
+
+bool image_ref_has_repository(struct arena *a, const char *name, const char *wanted, bool as_short)
+{
+    const char *own = image_ref_repository(a, name), *other = image_ref_repository(a, wanted);
+    const char *full = own && other ? image_ref_canonical(a, own) : NULL;
+    if (!full)
+        return false;
+    return streq(full, image_ref_canonical(a, other)) ||
+           (as_short && !begins_with_host(other) && has_suffix(full, other) &&
+            full[strlen(full) - strlen(other) - 1] == '/');
 }
 
 /* A tag cannot begin with "-", and no namespace has a "_". */

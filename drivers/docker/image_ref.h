@@ -9,7 +9,7 @@ struct image_ref {
     const char *registry;   /* "docker.io", "registry.example.com:5000" */
     bool latest;            /* a tag that moves: asked for again at each start */
     const char *local_name; /* It is NULL until image_ref_qualify() sets it. */
-    bool is_short;          /* It has a tag but no registry, and was not qualified. */
+    bool is_short;          /* It has no registry, and was not qualified. */
 };
 
 /* "redis", "redis:7", "registry:5000/team/app@sha256:...", also with "https://" before it. -EINVAL:
@@ -30,6 +30,9 @@ bool image_ref_is_tag(const char *name);
 const char *image_ref_canonical(struct arena *a, const char *name);
 /* Returns a name without its tag and digest, or NULL if memory is short. */
 const char *image_ref_repository(struct arena *a, const char *name);
+/* Returns whether two names are equal apart from their spelling, tags and digests. If `wanted` has
+ * no registry and `as_short` is set, any registry will do. */
+bool image_ref_has_repository(struct arena *a, const char *name, const char *wanted, bool as_short);
 /* No such registry can exist (RFC 2606). */
 #define IMAGE_PRIVATE_REGISTRY "nomad.invalid"
 /* Returns the name under which the engine keeps the image that `name` means for one namespace

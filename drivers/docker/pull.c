@@ -44,11 +44,16 @@ static void say(struct pull *p)
     fflush(stdout);
 }
 
-/* One asks the registry; the others then find the image here. -ETIMEDOUT. */
+/* One asks the registry; the others then find the image here. On a shared node, each namespace
+ * has its own lock, so that none can delay another. -ETIMEDOUT. */
 static int lock(struct pull *p, struct err *err)
 {
     int fd; /* closed with the process */
-    while ((fd = image_lock_try(p->o->lock_dir, p->image.name, err)) == -EAGAIN) {
+    const char *name =
+        p->names.is_shared ? image_names_binding(&p->names, &p->image) : p->image.name;
+    if (!name)
+        return -ENOMEM;
+    while ((fd = image_lock_try(p->o->lock_dir, name, err)) == -EAGAIN) {
         if (now_mono() > p->end)
             return err_set(err, -ETIMEDOUT, "another download of it takes too long");
         say(p);
@@ -228,9 +233,10 @@ static int bind_image(struct pull *p, const char *pinned, struct err *err)
 }
 
 /* Docker Hub counts the question for a digest as a pull, but not the one of `docker pull`. */
-static bool may_keep_image(const struct pull *p, int r, const struct err *err)
+static bool may_keep_image(struct pull *p, int r, const struct err *err)
 {
-    return r == -EIO && p->found.is_own && !p->o->force && strstr(err->text, "toomanyrequests");
+    return r == -EIO && !p->o->force && strstr(err->text, "toomanyrequests") &&
+           is_usable(p, NULL) == 1;
 }
 
 static int download_and_bind(struct pull *p, const char *auth, struct err *err)

@@ -11,6 +11,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "drivers/docker/container.h"
+#include "drivers/docker/image_names.h"
 #include "drivers/docker/list_ids.h"
 #include "model/json.h"
 
@@ -42,18 +43,6 @@ void image_used(const char *dir, const char *name)
     (void)utimensat(AT_FDCWD, path, NULL, 0);
 }
 
-/* A digest is kept while its image has a tag. Whoever has set that tag still wants the image, which
- * podman could remove together with the digest. */
-static bool has_tag(struct engine *e, const char *name)
-{
-    struct val image;
-    cleanup_arena struct arena *a = arena_new(0);
-    if (!a || engine_get_json(e, arena_printf(a, "/images/%s/json", name), a, &image, NULL) < 0)
-        return false;
-    const struct val tags = val_at(image, "RepoTags");
-    return tags.type == VAL_LIST && tags.list.n > 0;
-}
-
 /* An engine refuses to remove only the last name of an image that a container uses. */
 static bool is_in_use(struct engine *e, const char *name)
 {
@@ -80,8 +69,17 @@ static void tidy_image(struct engine *e, int dir, const char *file, nsec_t befor
     if (n <= 0 || (nsec_t)st.st_mtim.tv_sec * NSEC_SEC > before)
         return;
     name[n] = '\0';
-    if (wants_digest != (strchr(name, '@') != NULL) || (wants_digest && has_tag(e, name)) ||
-        is_in_use(e, name))
+    cleanup_arena struct arena *a = arena_new(0);
+    bool has_tag = false;
+    if (!a || wants_digest != (strchr(name, '@') != NULL))
+        return;
+    if (wants_digest &&
+        image_names_inspect_digest(&(struct image_names){e, a}, name, &has_tag) == 0) {
+        (void)unlinkat(dir, file, 0);
+        return;
+    }
+    /* Whoever has set a tag still wants the image, which podman could remove with the digest. */
+    if (has_tag || is_in_use(e, name))
         return;
     snprintf(path, sizeof(path), "/images/%s", name);
     int r = engine_call(e, "DELETE", path, (struct str){0}, NULL, &err);

@@ -58,18 +58,21 @@ int podman_load_archive(struct engine *e, int file, const char *name, struct err
     return image_tag(e, names.list.items[0].s.p, name, err);
 }
 
-int podman_copies_annotations(struct engine *e, struct arena *a, struct err *err)
+/* The request for the version would wait for the lock of every container, also of a stalled one. */
+int podman_copies_annotations(struct engine *e, struct err *err)
 {
-    struct val about;
-    const int r = engine_get_json(e, "/libpod/version", a, &about, err);
-    return r < 0 ? r : image_policy_podman_copies_annotations(val_text_at(about, "Version"));
+    struct engine_stream s;
+    const int r =
+        engine_open(e, &(struct engine_request){.method = "GET", .path = "/_ping"}, &s, err);
+    engine_close(&s);
+    return r < 0 ? r : image_policy_podman_copies_annotations(s.answer.podman_version);
 }
 
 int podman_get_inherited_annotations(struct engine *e, const char *id, struct arena *a,
                                      struct val *ret, struct err *err)
 {
     struct val image = val_null();
-    int r = podman_copies_annotations(e, a, err);
+    int r = podman_copies_annotations(e, err);
     if (r == 1)
         r = engine_get_json(e, arena_printf(a, "/libpod/images/%s/json", id), a, &image, err);
     if (r == 0)

@@ -15,7 +15,7 @@ bool podman_skips_tls_verify(const struct docker_pull *o, const struct image_ref
 int podman_load_archive(struct engine *e, int file, const char *name, struct err *err);
 /* Returns 1 if this podman copies the annotations of an image to its containers, 0 if not, or a
  * negative errno. Both calls block. */
-int podman_copies_annotations(struct engine *e, struct arena *a, struct err *err);
+int podman_copies_annotations(struct engine *e, struct err *err);
 /* Gives the annotations that a container would get from the image, as a map or a null. */
 int podman_get_inherited_annotations(struct engine *e, const char *id, struct arena *a,
                                      struct val *ret, struct err *err);

@@ -51,19 +51,31 @@ LOGIN = "Basic " + base64.b64encode(b"job:secret").decode()
 blobs = {digest(layer): layer}
 releases = itertools.count(1)
 
+def make_fifo_layer():
+    out, entry = io.BytesIO(), tarfile.TarInfo("etc/passwd")
+    entry.type = tarfile.FIFOTYPE
+    with tarfile.open(fileobj=out, mode="w") as tar:
+        tar.addfile(entry)
+    blobs[digest(out.getvalue())] = out.getvalue()
+    return out.getvalue()
+
+def layers_of(name):
+    return [layer, make_fifo_layer()] if name == "fifo" else [layer]
+
 def make_config(name):
     config = {"Env": ["WHOSE=tenant", "NAME=" + name, "PATH=/bin"]} | CONFIGS.get(name, {})
     if name == "moving":  # Each pull finds a new release.
         config["Env"].append(f"RELEASE={next(releases)}")
     data = json.dumps({"architecture": "amd64", "os": "linux", "config": config,
-                       "rootfs": {"type": "layers", "diff_ids": [digest(layer)]}}).encode()
+                       "rootfs": {"type": "layers", "diff_ids": [*map(digest, layers_of(name))]}}
+                      ).encode()
     blobs[digest(data)] = data
     return data
 
 def make_manifest(name):
     data = json.dumps({"schemaVersion": 2, "mediaType": TYPE + "manifest.v1+json",
         "config": part("config.v1+json", make_config(name)),
-        "layers": [part("layer.v1.tar", layer)],
+        "layers": [part("layer.v1.tar", one) for one in layers_of(name)],
         "annotations": ANNOTATIONS.get(name, {})}).encode()
     blobs[digest(data)] = data
     return data
@@ -103,7 +115,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             open("/run/asked", "w").close()
             while os.path.exists("/run/hold"):
                 time.sleep(.05)
-        status = 404 if parts[-1].startswith("sha256:") and parts[-1] not in blobs else 200
+        is_unknown = parts[-1].startswith("sha256:") and parts[-1] not in blobs
+        status = 404 if is_unknown or "nothing" in parts else 200
         if self.server.server_port == 5006 and self.headers["Authorization"] != LOGIN:
             status, data = 401, b"{}"
         self.send_response(status)

@@ -654,6 +654,8 @@ def check_short_names(node):
     assert release("a", config="force_pull = true") == "2"
     assert release("b", "127.0.0.1:5005/moving:1") == "3"
     assert (release("a"), release("b", "127.0.0.1:5005/moving:1")) == ("2", "3")
+    pinned = "moving@" + digest_of(node.host, "127.0.0.1:5005/moving")
+    assert release("b", pinned, "force_pull = true") in ("1", "2", "3")
     node.host.run("mv", conf + ".packaged", conf)
 
 
@@ -661,6 +663,11 @@ def tags(host):
     """podman also lists digests among the tags."""
     names = {name for one in api(host, "/images/json") for name in one["RepoTags"] or []}
     return {name for name in names if "@" not in name}
+
+
+def digest_of(host, repository):
+    names = [name for one in api(host, "/images/json") for name in one["RepoDigests"] or []]
+    return next(name for name in names if name.startswith(repository + "@")).split("@")[1]
 
 
 def check_interrupted_pull(node):
@@ -704,6 +711,15 @@ def test_a_namespace_cannot_change_what_a_name_means_for_another(agent):
     assert api(host, f"/images/{loopback}/json")["Id"] == api(host, "/images/box:1/json")["Id"]
 
 
+def make_pinned_image(host, repository):
+    """The operator pulls an image by its digest alone. Returns that digest."""
+    pull_as_operator(host, f"{repository}:1")
+    digest = digest_of(host, repository)
+    api(host, f"/images/{repository}:1", "DELETE")
+    pull_as_operator(host, f"{repository}@{digest}")
+    return digest
+
+
 @pytest.mark.extended
 def test_the_images_of_a_shared_node_are_pulled_by_digest_and_collected(agent):
     host, at = agent.host, "127.0.0.1:5005/any"
@@ -727,6 +743,9 @@ def test_the_images_of_a_shared_node_are_pulled_by_digest_and_collected(agent):
         assert "Failed to pull" in name_of("b", "127.0.0.1:5006/any/secret:1")
         releases = {run_once(node, "a", f"{at}/moving", script="echo $RELEASE") for _ in "12"}
         assert len(releases) == 2
+        pinned = make_pinned_image(host, f"{at}/pinned")
+        assert "Failed to pull" in name_of("a", f"{at}/nothing@{pinned}", "force_pull = true")
+        before.add(api(host, f"/images/{at}/pinned@{pinned}/json")["Id"])
         start_once(node, "a", f"{at}/kept:1", script=SLEEP)
         (container,) = wait_until(lambda: api(host, "/containers/json"), what="the container")
         assert re.fullmatch(f"{at}/kept(:1)?@sha256:.*", container["Image"])
@@ -759,6 +778,11 @@ def test_an_image_gets_no_more_from_podman_than_its_job(agent):
         assert run_once(node, "a", f"{at}/hook:1") == "tenant"
         assert "marked" not in host.run("ls", "/run").stdout.split()
         assert "has no value" in run_once(node, "a", f"{at}/environ:1")
+        assert "/etc/passwd is not a regular file" in run_once(node, "a", f"{at}/fifo:1")
+
+        # podman finds a digest in any repository, and a registry can make it compute any digest.
+        digest = digest_of(host, f"{at}/hook")
+        assert "Failed to pull" in run_once(node, "b", f"{at}/nothing@{digest}")
 
 
 @both_engines_in_gate

@@ -118,6 +118,11 @@ __typeof__(engine_request_json) __wrap_engine_request_json;
 int __wrap_engine_request_json(struct engine *e, const struct engine_request *q, struct arena *a,
                                struct val *ret, struct err *err)
 {
+    if (streq(q->path, "/info"))
+        return val_from_json(a,
+                             str_of("{\"RegistryConfig\":{\"Mirrors\":[\"https://first.example/"
+                                    "\",\"https://second.example:5000/\"]}}"),
+                             ret, err);
     return streq(q->path, known_path) ? val_from_json(a, str_of(known_response), ret, err)
                                       : err_set(err, -ENOENT, "%s is unknown", q->path);
 }
@@ -130,7 +135,7 @@ static int resolve(struct arena *a, const char *name, const char **ret, struct e
     return image_digest_resolve(&q, ret, err);
 }
 
-static void docker_hub_is_asked_if_its_mirror_lacks_a_tag(void **state)
+static void the_other_sources_are_asked_if_a_mirror_lacks_a_tag(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
     const char *pinned;
@@ -139,6 +144,8 @@ static void docker_hub_is_asked_if_its_mirror_lacks_a_tag(void **state)
     known_response = "{\"Descriptor\":{\"digest\":\"sha256:0f\"}}";
     assert_int_equal(resolve(a, "docker.io/team/app:1", &pinned, &err), 0);
     assert_string_equal(pinned, "docker.io/team/app@sha256:0f");
+    known_path = "/distribution/second.example:5000/team/app:1/json";
+    assert_int_equal(resolve(a, "docker.io/team/app:1", &pinned, &err), 0);
     assert_int_equal(resolve(a, "docker.io/team/app:2", &pinned, &err), -EIO);
     assert_string_equal(err.text, "/distribution/docker.io/team/app:2/json is unknown");
 }
@@ -162,7 +169,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_lock_is_removed_only_when_nobody_holds_it, set_up,
                                         tear_down),
         T(new_images_become_private_if_the_pulled_one_is_unknown),
-        cmocka_unit_test(docker_hub_is_asked_if_its_mirror_lacks_a_tag),
+        cmocka_unit_test(the_other_sources_are_asked_if_a_mirror_lacks_a_tag),
         cmocka_unit_test(a_registry_cannot_answer_with_anything_but_a_digest),
         T(an_unknown_list_is_not_taken_for_an_empty_one),
         T(the_metadata_of_an_image_affects_no_other),
