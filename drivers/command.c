@@ -75,6 +75,11 @@ bool path_is_below(const char *path, const char *dir)
     return *dir && strncmp(path, dir, n) == 0 && path[n] == '/';
 }
 
+bool path_is_within(const char *path, const char *dir)
+{
+    return streq(path, dir) || path_is_below(path, dir);
+}
+
 char *path_clean(struct arena *a, const char *path)
 {
     char *out = arena_alloc(a, strlen(path) + 2);

@@ -15,6 +15,8 @@ int command_argv(struct arena *a, const char *command, const struct strs *args,
 
 /* Of paths as they are written; all are below "/", none below "". */
 bool path_is_below(const char *path, const char *dir);
+/* Also accepts the directory itself. */
+bool path_is_within(const char *path, const char *dir);
 /* Works like realpath(), which takes seconds on links that a task has prepared. `resolve` has the
  * flags of openat2(), and `ret` has room for PATH_MAX bytes. Returns 0 or a negative errno. */
 int path_resolve(const char *path, uint64_t resolve, char *ret);

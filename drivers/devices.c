@@ -140,8 +140,7 @@ const struct host_device *driver_devices_find_foreign(const struct driver_device
 {
     OBJS_FOR (const struct host_device, x, d->of_node)
         OBJS_FOR (const struct device_file, f, x->files)
-            if (!f->is_shared && (streq(f->host_path, path) || path_is_below(f->host_path, path)) &&
-                !host_device_find(d->own, x))
+            if (!f->is_shared && path_is_within(f->host_path, path) && !host_device_find(d->own, x))
                 return x;
     return NULL;
 }

@@ -154,7 +154,7 @@ static bool has_secrets_link(const struct driver_task *t)
 static const char *mount_point_of(struct arena *a, const struct driver_task *t, const char *target)
 {
     static const char link[] = "/secrets";
-    return has_secrets_link(t) && (streq(target, link) || path_is_below(target, link))
+    return has_secrets_link(t) && path_is_within(target, link)
                ? arena_printf(a, "%s%s", t->secrets_dir, target + strlen(link))
                : target;
 }
@@ -185,8 +185,7 @@ bool exec_is_host_path(const char *path)
 bool exec_overlaps_secrets(const char *path)
 {
     for (size_t i = 0; i < ARRAY_LEN(secrets); i++)
-        if (streq(path, secrets[i]) || path_is_below(path, secrets[i]) ||
-            path_is_below(secrets[i], path))
+        if (path_is_within(path, secrets[i]) || path_is_below(secrets[i], path))
             return true;
     return false;
 }
@@ -278,7 +277,7 @@ static int add_binds(const struct driver_host *h, const struct driver_task *t,
 bool exec_has_volume(const struct driver_task *t, const char *path)
 {
     for (size_t i = 0; i < t->n_mounts; i++)
-        if (streq(path, t->mounts[i].target) || path_is_below(path, t->mounts[i].target))
+        if (path_is_within(path, t->mounts[i].target))
             return true;
     return false;
 }
@@ -288,7 +287,7 @@ static bool is_elsewhere(const struct driver_host *h, const struct driver_task *
                          const struct exec_call *c)
 {
     for (size_t i = 0; i < c->n_binds; i++)
-        if (streq(c->command, c->binds[i].target) || path_is_below(c->command, c->binds[i].target))
+        if (path_is_within(c->command, c->binds[i].target))
             return true;
     return below_chroot_env(h->chroot_env, c->command) || exec_has_volume(t, c->command);
 }

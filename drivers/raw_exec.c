@@ -154,7 +154,7 @@ static int check_path(const struct strs *dirs, struct arena *a, const char *comm
         return err_errno(err, r, "command \"%s\"", command);
     for (size_t i = 0; i < dirs->n; i++) {
         const char *allowed = realpath(dirs->items[i], dir) ? dir : dirs->items[i];
-        if (streq(file, allowed) || path_is_below(file, allowed))
+        if (path_is_within(file, allowed))
             return (*path = arena_strdup(a, file)) ? 0 : -ENOMEM;
     }
     return err_set(err, -EPERM,
@@ -292,7 +292,7 @@ static const char *find_in_volumes(const struct driver_task *t, struct arena *a,
             *command == '/' ? command : arena_concat(a, t->task_dir, dirs[i], command);
         path = path ? path_clean(a, path) : NULL;
         for (size_t k = 0; path && k < t->n_mounts; k++)
-            if (streq(path, t->mounts[k].target) || path_is_below(path, t->mounts[k].target))
+            if (path_is_within(path, t->mounts[k].target))
                 return path;
     }
     return NULL;

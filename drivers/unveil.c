@@ -70,14 +70,9 @@ int unveil_check_rules(const struct unveil_rules *rules, struct err *err)
 
 /* ---- paths ---- */
 
-static bool is_within(const char *path, const char *dir)
-{
-    return streq(path, dir) || path_is_below(path, dir);
-}
-
 static bool is_within_any(const char *path, const char *const *dirs)
 {
-    while (*dirs && !is_within(path, *dirs))
+    while (*dirs && !path_is_within(path, *dirs))
         dirs++;
     return *dirs;
 }
@@ -99,7 +94,7 @@ static bool overlaps(const char *path, const char *dir)
     char real[PATH_MAX];
     if (!isempty(dir) && path_resolve(dir, 0, real) == 0)
         dir = real;
-    return !isempty(dir) && (is_within(path, dir) || is_within(dir, path));
+    return !isempty(dir) && (path_is_within(path, dir) || path_is_within(dir, path));
 }
 
 /* The tasks of other allocations may have the same user. */
@@ -163,7 +158,7 @@ static int make_bind(const struct driver_host *h, const struct driver_task *t,
 static bool is_covered(const struct entry *e, const struct entry *others, size_t n)
 {
     for (size_t i = 0; i < n; i++)
-        if (is_within(e->path, others[i].path) &&
+        if (path_is_within(e->path, others[i].path) &&
             (others[i].writes || others[i].creates || !(e->writes || e->creates)))
             return true;
     return false;

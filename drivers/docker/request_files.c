@@ -22,9 +22,9 @@ static bool destination_meets(const struct request_env *e, const char *destinati
     const char *known =
         variable ? arena_strndup(e->a, destination, (size_t)(variable - destination)) : destination;
     const char *place = isempty(known) ? NULL : path_clean(e->a, known);
-    if (!place || (!streq(place, "/alloc") && !path_is_below(place, "/alloc")))
+    if (!place || !path_is_within(place, "/alloc"))
         return false;
-    return streq(place, path) || path_is_below(place, path) || path_is_below(path, place) ||
+    return path_is_within(place, path) || path_is_below(path, place) ||
            (variable && !has_suffix(known, "/") && has_prefix(path, place));
 }
 
