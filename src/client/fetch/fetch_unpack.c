@@ -184,7 +184,7 @@ static int copy_data(struct unpack *u, int fd, const char *path, struct err *err
     while ((a = archive_read_data_block(u->in, &data, &n, &at)) != ARCHIVE_EOF) {
         if (a < ARCHIVE_OK || at < end)
             return err_set(err, -EBADMSG, "archive is damaged: %s",
-                           nonull(archive_error_string(u->in)));
+                           archive_error_string(u->in) ?: "it ends too early");
         r = count_bytes(u, at + (la_int64_t)n - end, err);
         if (r < 0)
             return r;

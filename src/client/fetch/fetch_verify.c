@@ -46,7 +46,7 @@ static int read_gzip(struct verification *v, int fd, struct err *err)
 /* The zstd filter reports data that is no frame as an error, whereas the others stop before it. */
 static int explain_failure(struct archive *in, struct err *err)
 {
-    const char *text = nonull(archive_error_string(in));
+    const char *text = archive_error_string(in) ?: "it ends too early";
     return strstr(text, "Unknown frame descriptor") ? 0 : err_set(err, -EBADMSG, "%s", text);
 }
 
@@ -65,6 +65,9 @@ static int read_other(struct verification *v, int fd, struct err *err)
     int status = fetch_format_choose(in, fd, "xz", &is_single_file);
     if (status == ARCHIVE_OK)
         status = lseek(fd, 0, SEEK_SET) < 0 ? ARCHIVE_FATAL : archive_read_open_fd(in, fd, CHUNK);
+    /* A stream that fails before its first output passes for an empty one, with only this trace. */
+    if (status == ARCHIVE_OK && archive_error_string(in))
+        status = ARCHIVE_FATAL;
     if (status == ARCHIVE_OK)
         status = archive_read_next_header(in, &entry);
     while (r == 0 && status == ARCHIVE_OK &&

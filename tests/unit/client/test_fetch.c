@@ -429,6 +429,32 @@ static void archives_of_every_kind_are_read(void **state)
     }
 }
 
+/* libarchive takes a stream that fails before its first output for an empty one. */
+static void no_cut_of_a_compressed_file_is_accepted(void **state)
+{
+    static const struct {
+        const char *kind;
+        int (*filter)(struct archive *);
+    } rows[] = {{"gz", archive_write_add_filter_gzip}, {"bz2", archive_write_add_filter_bzip2},
+                {"xz", archive_write_add_filter_xz},   {"zst", archive_write_add_filter_zstd},
+                {"lz4", archive_write_add_filter_lz4}, {"lzma", archive_write_add_filter_lzma}};
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct fetch_limits l = {0};
+        cleanup_fd int fd = pack_as(archive_write_set_format_raw, rows[i].filter);
+        char last = 0;
+        off_t size = lseek(fd, 0, SEEK_END);
+        while (!last) /* The writer pads the file. */
+            assert_int_equal(pread(fd, &last, 1, --size), 1);
+        for (; size >= 0; size--) {
+            struct err err = {0};
+            assert_int_equal(ftruncate(fd, size), 0);
+            if (fetch_unpack(fd, rows[i].kind, target_fd, "f", false, &l, &err) != -EBADMSG ||
+                has_suffix(err.text, ": "))
+                fail_msg("%s with %d bytes: \"%s\"", rows[i].kind, (int)size, err.text);
+        }
+    }
+}
+
 /* The cut leaves the directory of the inner archive as the last one in the file. */
 static void a_cut_zip_is_not_taken_for_an_archive_inside_it(void **state)
 {
@@ -1019,6 +1045,7 @@ int main(void)
         cmocka_unit_test(an_empty_file_may_be_compressed),
         cmocka_unit_test(rubbish_is_no_archive),
         cmocka_unit_test(archives_of_every_kind_are_read),
+        cmocka_unit_test(no_cut_of_a_compressed_file_is_accepted),
         cmocka_unit_test(a_cut_zip_is_not_taken_for_an_archive_inside_it),
         cmocka_unit_test(names_in_any_script_are_kept),
         cmocka_unit_test(a_file_with_several_names_in_a_cpio_archive_has_its_content),
