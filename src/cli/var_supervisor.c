@@ -82,7 +82,7 @@ static nsec_t end_leftovers(struct supervision *s)
         return s->notify_at;
     if (s->is_stopping)
         (void)process_tree_forward(SIGTERM, 0, &s->notified);
-    else
+    else if (!s->sent_term) /* Otherwise the command was a shell that died of that signal. */
         end_after(s, 0, LEFTOVER_GRACE);
     s->notify_at = s->is_stopping ? lease_clock() + LEFTOVER_LINGER : NEVER;
     return s->notify_at;

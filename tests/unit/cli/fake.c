@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "cli/cli.h"
+#include "base/macros.h"
 #include "tests/unit/cmocka_all.h"
 
 char fake_body[65536], fake_url[1024], fake_authorization[256], fake_secrets[256];

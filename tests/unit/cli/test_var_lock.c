@@ -45,8 +45,9 @@ struct scenario {
     bool hits_cli_only;   /* Or to that process alone. */
     int exit_code;        /* -1 means that `var lock` is killed. */
     bool releases;
-    bool has_file;  /* The variable comes from a file that has a lock ID. */
-    bool says_done; /* A process of the command must get to print "done". */
+    bool has_file;     /* The variable comes from a file that has a lock ID. */
+    bool says_done;    /* A process of the command must get to print "done". */
+    int delay_seconds; /* It replaces DELAY unless it is 0. */
 };
 
 static const struct scenario scenarios[] = {
@@ -69,6 +70,8 @@ static const struct scenario scenarios[] = {
     {"a command that stops its own children",
      "trap 'wait $! && echo done' TERM; sleep 3 & echo $PPID; wait; true", .signal = SIGTERM,
      .hits_cli_only = true, .releases = true, .says_done = true},
+    {"a slow shutdown after the loss of the lock", PROGRAM("kill \\$!; sleep 7 && echo done"),
+     CONFLICT, .exit_code = 1, .says_done = true, .delay_seconds = 30},
     {"an exported lock", "true", .releases = true, .has_file = true},
     {"a lost response", "true", FIRST_RESPONSE_LOST, .releases = true},
     {"a silent outage", "sleep 6", OUTAGE, .releases = true},
@@ -81,6 +84,11 @@ struct agent {
     nsec_t renewed_at, outage_from;
     bool is_released;
 };
+
+static int delay_seconds(const struct scenario *s)
+{
+    return s->delay_seconds ?: (int)(DELAY / NSEC_SEC);
+}
 
 static void send_response(int fd, int status, const char *body)
 {
@@ -127,8 +135,8 @@ static void serve_request(struct agent *a, int fd)
         a->renewed_at = now_mono();
         a->is_released = releases;
         snprintf(body, sizeof(body),
-                 "{\"Path\":\"a\",\"Lock\":{\"ID\":\"%s\",\"TTL\":\"4s\",\"LockDelay\":\"4s\"}}",
-                 id);
+                 "{\"Path\":\"a\",\"Lock\":{\"ID\":\"%s\",\"TTL\":\"4s\",\"LockDelay\":\"%ds\"}}",
+                 id, delay_seconds(a->scenario));
         send_response(fd, 200, body);
     }
 }
@@ -150,10 +158,10 @@ static int listen_as_agent(void)
 /* The shell opens the FIFO, so that only the command's processes have it. */
 static pid_t start_cli(const struct scenario *s, const char *fifo)
 {
-    char command[512], file[64];
+    char command[512], file[64], delay[32];
+    snprintf(delay, sizeof(delay), "-delay=%ds", delay_seconds(s));
     snprintf(command, sizeof(command), "exec >%s; %s", fifo, s->command);
-    const char *argv[] = {"nomad",     "var",           "lock", "-ttl=4s",
-                          "-delay=4s", "-early-return", "a",    command};
+    const char *argv[] = {"nomad", "var", "lock", "-ttl=4s", delay, "-early-return", "a", command};
     const pid_t pid = fork();
     if (pid != 0)
         return pid;
@@ -204,7 +212,8 @@ static const char *run_scenario(const struct scenario *s, const char *fifo)
                 kill(cli, SIGCONT);
         }
         const bool may_pass_on =
-            agent.is_released || (agent.renewed_at && now_mono() > agent.renewed_at + TTL + DELAY);
+            agent.is_released ||
+            (agent.renewed_at && now_mono() > agent.renewed_at + TTL + delay_seconds(s) * NSEC_SEC);
         const bool overlaps = fds[1].fd >= 0 && !fds[1].revents && may_pass_on;
         if (overlaps || now_mono() > start + HANG) {
             kill(-cli, SIGKILL);
