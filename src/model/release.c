@@ -54,6 +54,32 @@ static bool has_references(const struct job *j, const char *key)
     return false;
 }
 
+static bool has_references_of(const struct job *j, const struct job *other)
+{
+    for (size_t i = 0; i < other->follows.n; i++) {
+        const struct skv *entry = &other->follows.items[i];
+        if (!has_suffix(entry->key, REVERTED_SUFFIX) &&
+            !streq(smap_get(&j->follows, entry->key), entry->value))
+            return false;
+    }
+    return true;
+}
+
+int job_adopt_reverted_releases(struct arena *a, struct job *j, const struct job *stored)
+{
+    struct smap copy = {0};
+    if (!stored || !has_references_of(j, stored) || !has_references_of(stored, j))
+        return 0;
+    for (size_t i = 0; i < stored->follows.n; i++) {
+        const char *key = arena_strdup(a, stored->follows.items[i].key);
+        const char *value = arena_strdup(a, nonull(stored->follows.items[i].value));
+        if (!key || !value || smap_set(a, &copy, key, value) < 0)
+            return -ENOMEM;
+    }
+    j->follows = copy;
+    return 0;
+}
+
 struct revert {
     struct arena *a;
     const struct job *restored, *undone;

@@ -15,6 +15,10 @@ const char *release_digest(struct arena *a, const struct task *t, size_t part);
 /* Returns the key in job.follows. `task_name` has the form "group/task". */
 const char *release_key(struct arena *a, const char *task_name, size_t part);
 
+/* Gives a submitted job the stored job's follows if they differ only in their reverted releases.
+ * Returns 0 or -ENOMEM. */
+int job_adopt_reverted_releases(struct arena *a, struct job *j, const struct job *stored);
+
 struct release_offers {
     /* Returns the digest of the release that the variables name now. */
     const char *(*find)(void *ctx, const char *task_name, const struct task *t, size_t part);

@@ -184,6 +184,7 @@ def test_a_reverted_release_of_a_followed_variable_does_not_return(agent):
         artifact = 'artifact {\n source = "http://127.0.0.1:8099/{{ %s }}/run"\n}' % name
         agent.run_job(job(name, ". local/run", count, in_group=policy, in_task=artifact))
     wait_until(lambda: agent.get("/v1/job/follows")["Stable"])
+    earlier = agent.get("/v1/job/follows")
     release("follows", "2")
     wait_until(lambda: version("follows") >= 2, what="the revert")
     release("follows", "2", other="item")
@@ -198,6 +199,8 @@ def test_a_reverted_release_of_a_followed_variable_does_not_return(agent):
     release("witness", "1")
     wait_until(lambda: version("witness") == 2)
     assert version("follows") == 4
+    agent.put("/v1/jobs", {"Job": earlier})
+    assert earlier["Follows"].items() <= (agent.get("/v1/job/follows").get("Follows") or {}).items()
     for name in ("follows", "witness"):
         purge(agent, name)
     agent.host.run("systemctl", "stop", "releases")

@@ -6,6 +6,7 @@
 #include "jobspec/round_trip.h"
 #include "model/csi.h"
 #include "model/multiregion.h"
+#include "model/release.h"
 #include "rpc/messages_job.h"
 #include "rpc/messages_plan.h"
 #include "server/server_internal.h"
@@ -55,8 +56,9 @@ struct job *job_copy_submitted(struct server *s, struct rpc_call *call)
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct job *stored = state_get_job(snap, j->ns, nonull(j->id));
     job_fill_blanks(j, stored);
+    const int r = job_adopt_reverted_releases(call->arena, j, stored);
     model_keep_echoes(&job_schema, j, stored);
-    if (stored && !restore_extensions(call->arena, &j, stored)) {
+    if (r < 0 || (stored && !restore_extensions(call->arena, &j, stored))) {
         rpc_fail(call, 503, "out of memory");
         return NULL;
     }
