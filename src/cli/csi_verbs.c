@@ -71,9 +71,24 @@ int csi_delete_volume(struct cli *c, const char *id)
     return 0;
 }
 
+/* The same request would remove a registered volume of that ID. */
+static int abandon_creation(struct cli *c, const char *id)
+{
+    const int r = api_get(c, NULL, csi_volume_path(c, id, ""), NULL);
+    if (r == 0)
+        return fail(c, "Volume \"%s\" is registered, so its creation is not unconfirmed", id);
+    if (r != 404 || api_send(c, "DELETE", csi_volume_path(c, id, ""), NULL, NULL, NULL))
+        return fail_api(c, "deregistering volume");
+    say("The unconfirmed volume \"%s\" is forgotten. If the plugin has made it, it has no owner.",
+        id);
+    return 0;
+}
+
 static int run_deregister(struct cli *c)
 {
     struct any_volume v;
+    if (flag_on(c, "unconfirmed"))
+        return abandon_creation(c, c->args[0]);
     int r = volume_find_any(c, VOLUME_TYPE_CSI, c->args[0], true, &v);
     if (r)
         return r;
@@ -139,6 +154,8 @@ static int run_detach(struct cli *c)
 }
 
 static const struct flag_def deregister_flags[] = {
+    {"unconfirmed", FLAG_BOOL, NULL,
+     "Forget a clone or restore that the plugin has never confirmed"},
     {"force", FLAG_BOOL, NULL, "Also drop the claims of allocations that have ended"},
     {NULL},
 };

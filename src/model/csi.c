@@ -93,7 +93,8 @@ MESSAGE(csi_owner_schema, "CSIOwner", F(1, id, "ID", NULL, FT_UUID, B),
         F(6, ns_index, "NamespaceIndex", NULL, FT_UINT, B),
         F(7, create_index, "CreateIndex", NULL, FT_UINT, B),
         F(8, modify_index, "ModifyIndex", NULL, FT_UINT, B), F(9, name, "Name", NULL, FT_STR, B),
-        F(10, is_former, "IsFormer", NULL, FT_BOOL, B));
+        F(10, is_deleted, "IsDeleted", NULL, FT_BOOL, B),
+        F(11, volume_id, "VolumeID", NULL, FT_STR, B));
 #undef S
 
 static const char *const steps[] = {"waiting", "attaching",  "mounting",

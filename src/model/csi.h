@@ -115,9 +115,10 @@ struct csi_owner {
     const char *external_id; /* It is empty while the plugin has not confirmed the creation. */
     const char *name;        /* The plugin was asked to create the storage under this name. */
     bool is_snapshot;
-    bool is_former; /* The volume was deleted, and the record stands for its snapshots. */
+    bool is_deleted; /* The volume is gone, and the record only stands for its snapshots. */
     const char *ns;
-    uint64_t ns_index; /* A later namespace of the same name has another create index. */
+    const char *volume_id; /* An unconfirmed volume was to be registered with this ID. */
+    uint64_t ns_index;     /* A later namespace of the same name has another create index. */
     uint64_t create_index, modify_index;
 };
 

@@ -240,9 +240,22 @@ def test_storage_has_an_owner_although_the_plugins_response_is_lost(agent, stora
     assert create_in(a, "a", "unrelated") == 200
     storage.fail("CreateVolume", after=True, times=1)
     assert create_in(agent, "default", "unowned") == 500
+    assert create_in(b, "b", "namesake", Name="copy", ExternalID="vol-ledger", Context={"name": "ledger"}) == 200
+    b.cli("volume", "deregister", "-namespace=b", "namesake")
     assert "vol-unowned" not in listed(a, "a", "external")
     assert create_in(b, "b", "copy", CloneID="vol-ledger") == 200
     assert "vol-unowned" in listed(a, "a", "external")
+    storage.fail("CreateVolume", times=1)
+    assert create_in(b, "b", "given-up", CloneID="vol-ledger") == 500
+    assert "vol-unowned" not in listed(a, "a", "external")
+    b.cli("volume", "deregister", "-namespace=b", "-unconfirmed", "given-up")
+    assert "vol-unowned" in listed(a, "a", "external")
+
+    # Another namespace has registered the ID that the copy would get.
+    assert create_in(a, "a", "any", ExternalID="vol-unowned", Context={"name": "unowned"}) == 200
+    calls = len(storage.calls("CreateVolume"))
+    assert create_in(b, "b", "unowned", CloneID="vol-ledger") == 500
+    assert len(storage.calls("CreateVolume")) == calls
 
     # The record of a snapshot that is gone must not cover a new one.
     take_snapshot(a, "a", "unrelated", "weekly")
@@ -263,6 +276,27 @@ def test_storage_has_an_owner_although_the_plugins_response_is_lost(agent, stora
         take_snapshot(a, "a", "ledger", "last")
     assert create_in(a, "a", "stolen", SnapshotID="snap-last") == 403
     assert delete_snapshot(a, "a", "snap-last") == 403
+
+
+def test_a_snapshot_of_the_storage_system_stays_with_the_former_owners(agent, storage, tenants):
+    """The plugin "offline" has the same storage, and stands in for the system's own schedule."""
+    a, b = tenants
+    for name in ("deleted", "moved"):
+        assert create_in(b, "b", name) == 200
+        volume = {"ExternalID": f"vol-{name}", "Context": {"name": name}, "PluginID": "offline"}
+        assert create_in(agent, "default", f"of-{name}", **volume) == 200
+        take_snapshot(agent, "default", f"of-{name}", f"scheduled-{name}")
+    b.cli("volume", "delete", "-namespace=b", "deleted")
+    assert create_in(a, "a", "deleted") == 200
+    b.cli("volume", "deregister", "-namespace=b", "moved")
+    assert create_in(agent, "a", "moved", ExternalID="vol-moved", Context={"name": "moved"}) == 200
+    for name in ("deleted", "moved"):
+        assert create_in(a, "a", "stolen", SnapshotID=f"snap-scheduled-{name}") == 403
+        with pytest.raises(AssertionError, match="another namespace"):
+            take_snapshot(a, "a", name, f"scheduled-{name}")
+    registered = agent.get(csi.volume_path("moved") + "?namespace=a")["CreateTime"] // 10**9
+    wait_until(lambda: int(agent.host.run("date", "+%s").stdout) > registered)
+    take_snapshot(a, "a", "moved", "own")
 
 
 def test_requests_that_a_plugin_would_mishandle_are_refused(agent):

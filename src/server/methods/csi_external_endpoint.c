@@ -118,8 +118,18 @@ static void store_owner(struct csi_operation *op, const struct csi_owner *owner)
     server_write_then(op->s, op->call, c, on_owner_stored);
 }
 
-/* Plugins identify a new snapshot by its name, so one may return the snapshot of another volume,
- * even of an earlier one with the same ID. That snapshot keeps its owner. */
+/* Plugins identify a new snapshot by its name, so one may return an existing snapshot, even of an
+ * earlier volume with the same ID. One that is newer than the volume has only the volume's data. */
+static bool may_have_snapshot(const struct csi_operation *op, const struct csi_access *access,
+                              const struct csi_snapshot *x)
+{
+    const char *own = op->request->volume_id;
+    const char *source = isempty(x->external_source_id) ? own : x->external_source_id;
+    return csi_access_allows_snapshot(access, x->id, source) ||
+           (!csi_access_knows_snapshot(access, x->id) && streq(source, own) &&
+            x->create_time > op->volume->create_time / NSEC_SEC);
+}
+
 static void on_created(struct csi_operation *op, const struct csi_response *r)
 {
     cleanup_snap struct snap *snap = state_pin(op->s->state);
@@ -128,19 +138,13 @@ static void on_created(struct csi_operation *op, const struct csi_response *r)
         !csi_access_load(op->call, snap, op->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
         return;
     struct csi_snapshot *x = r->snapshots.n ? r->snapshots.items[0] : NULL;
-    const bool is_foreign =
-        x && (csi_access_knows_snapshot(&access, x->id)
-                  ? !csi_access_allows_snapshot(&access, x->id, NULL)
-                  : !csi_access_allows_volume(&access, isempty(x->external_source_id)
-                                                           ? op->request->volume_id
-                                                           : x->external_source_id));
-    if (is_foreign)
-        csi_creation_withdraw(op);
     if (!x)
         rpc_fail(op->call, 500, "the plugin returned no snapshot");
-    else if (is_foreign)
-        rpc_fail(op->call, 500, "the name \"%s\" belongs to a snapshot of another namespace",
-                 op->request->name);
+    else if (!may_have_snapshot(op, &access, x))
+        rpc_fail(
+            op->call, 500,
+            "the name \"%s\" belongs to a snapshot that may have the data of another namespace",
+            op->request->name);
     else if (objs_add(op->call->arena, &op->reply.items, x) < 0)
         rpc_fail(op->call, 503, "out of memory");
     else if (csi_access_knows_snapshot(&access, x->id))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements the methods that register, create, expand, deregister and delete CSI volumes. A
  * request's volumes are handled in order until one fails. */
+#include "base/log.h"
 #include "rpc/authorize.h"
 #include "sched/csi_claims.h"
 #include "server/await.h"
@@ -12,23 +13,18 @@
 #include "server/volumes/csi_spec.h"
 #include "server/write.h"
 
-/* A deregistered volume keeps its owner, and a deleted one leaves it to its snapshots. A deletion
- * has two commands, of which the first marks the volume. Returns false on failure. */
-static bool add_owner(struct csi_operation *op, bool removes, struct command *c)
+/* A deregistered volume keeps its owner, and a deleted one leaves it to its snapshots. Returns
+ * false on failure. */
+static bool add_owner(struct csi_operation *op, struct command *c)
 {
     const struct csi_volume *v = op->volume;
     cleanup_snap struct snap *snap = state_pin(op->s->state);
-    const struct csi_plugin *p = state_get_csi_plugin(snap, v->plugin_id);
-    const bool has_snapshots =
-        p && p->controller && (p->controller->creates_snapshots || p->controller->lists_snapshots);
-    if (!removes && !(v->is_deleting && has_snapshots))
-        return true;
-    const bool keeps_data = streq(op->call->method->name, "CSIVolume.Deregister");
     const struct csi_owner owner = {.plugin_id = v->plugin_id,
                                     .external_id = csi_volume_external_id(v),
                                     .name = v->has_plugin_context ? v->name : NULL,
-                                    .is_former = !removes,
-                                    .ns = keeps_data || !removes ? v->ns : NULL};
+                                    .is_deleted =
+                                        !streq(op->call->method->name, "CSIVolume.Deregister"),
+                                    .ns = v->ns};
     return (c->csi_volume.owner = csi_owner_new(op->call->arena, snap, owner)) != NULL;
 }
 
@@ -36,7 +32,7 @@ static void write_volume(struct csi_operation *op, bool removes, server_applied_
 {
     const bool has_owners = op->s->env->command_version >= CSI_OWNER_FORMAT;
     struct command *c = command_new(op->call->arena, CMD_CSI_VOLUME);
-    if (!c || (has_owners && !add_owner(op, removes, c))) {
+    if (!c || (has_owners && removes && !add_owner(op, c))) {
         rpc_fail(op->call, 503, "out of memory");
         return;
     }
@@ -46,7 +42,7 @@ static void write_volume(struct csi_operation *op, bool removes, server_applied_
     c->csi_volume.removes = removes;
     c->csi_volume.force = op->args->force;
     c->csi_volume.seen_index = has_owners ? op->seen_index : 0;
-    if (!removes && !op->volume->is_deleting)
+    if (op->has_created)
         c->csi_volume.settled = csi_creation_id(op, op->volume->name, false);
     server_write_then(op->s, op->call, c, next);
 }
@@ -126,13 +122,18 @@ static bool authorize_storage(struct csi_operation *op, const char *external_id,
     if (was_created ? csi_access_allows_created_volume(&access, op->volume->name, external_id)
                     : csi_access_allows_volume(&access, external_id))
         return true;
-    if (was_created)
-        csi_creation_withdraw(op);
+    const struct csi_owner *copy = was_created ? NULL : access.unconfirmed;
+    if (copy)
+        log_warn("csi",
+                 "access to an external volume was refused while the creation of volume \"%s\" in "
+                 "namespace \"%s\" is unconfirmed; repeat it, or run `nomad volume deregister "
+                 "-unconfirmed`",
+                 nonull(copy->volume_id), copy->ns);
     rpc_fail(op->call, 403,
              "Permission denied: the external volume \"%s\" belongs to a namespace in which this "
              "token lacks csi-write-volume%s",
              external_id,
-             access.covers_unconfirmed ? "" : ", or may be a copy that such a namespace has begun");
+             copy ? ", or may be its unconfirmed copy, which the leader's log names" : "");
     return false;
 }
 
@@ -182,7 +183,7 @@ static void on_created(struct csi_operation *op, const struct csi_response *r)
     v->external_id = created->external_id;
     v->capacity = created->capacity;
     v->topologies = created->topologies;
-    v->has_plugin_context = true;
+    v->has_plugin_context = op->has_created = true;
     if (csi_spec_replace_context(v, created->context))
         add_warning(op, CONTEXT_IGNORED);
     if (csi_spec_lacks_source(v, created))
@@ -191,7 +192,6 @@ static void on_created(struct csi_operation *op, const struct csi_response *r)
     /* Plugins identify new storage by its name alone, whatever the namespace. */
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     if (state_find_csi_twin(snap, v)) {
-        csi_creation_withdraw(op);
         rpc_fail(
             op->call, 500,
             "validation: the name \"%s\" belongs to another volume, perhaps in another namespace",
@@ -268,6 +268,7 @@ static void store_next_volume(struct csi_operation *op)
     struct csi_volume v = *(const struct csi_volume *)op->args->volumes.items[op->next++];
     struct err err = {"out of memory"};
     op->new_record = (struct uuid){0};
+    op->has_created = false;
     if (isempty(v.ns))
         v.ns = op->args->c.ns;
     if (csi_spec_prepare(snap, &v, op->creates, &err) < 0 ||
@@ -419,7 +420,19 @@ static uint64_t is_being_released(const struct rpc_call *call, const struct snap
     return has_claims;
 }
 
-static void remove_next_volume(struct server *s, struct rpc_call *call,
+static void begin_removal(struct csi_operation *op, const char *id)
+{
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    if (streq(op->call->method->name, "CSIVolume.Deregister") &&
+        !state_get_csi_volume(snap, op->args->c.ns, id) &&
+        csi_creation_abandon(op, id, remove_next_volume))
+        return;
+    if (csi_operation_load_volume(op, id))
+        server_await(op->s, op->call, TABLE_CSI_CLAIMS, is_being_released, CSI_CLAIM_WAIT,
+                     remove_volume);
+}
+
+static void remove_next_volume(struct server *s unused_arg, struct rpc_call *call,
                                const struct fsm_result *res unused_arg)
 {
     struct csi_operation *op = csi_operation_of(call);
@@ -427,8 +440,8 @@ static void remove_next_volume(struct server *s, struct rpc_call *call,
         rpc_fail(call, 500, "missing volume IDs");
     else if (op->next == op->args->ids.n)
         rpc_finish(call);
-    else if (csi_operation_load_volume(op, op->args->ids.items[op->next++]))
-        server_await(s, call, TABLE_CSI_CLAIMS, is_being_released, CSI_CLAIM_WAIT, remove_volume);
+    else
+        begin_removal(op, op->args->ids.items[op->next++]);
 }
 
 static void handle_remove(void *impl, struct rpc_call *call)

@@ -12,7 +12,8 @@ static struct csi_owner *make_record(const struct csi_operation *op, const char 
                          (struct csi_owner){.plugin_id = op->volume->plugin_id,
                                             .name = name,
                                             .is_snapshot = is_snapshot,
-                                            .ns = op->volume->ns});
+                                            .ns = op->volume->ns,
+                                            .volume_id = is_snapshot ? NULL : op->volume->id});
 }
 
 struct uuid csi_creation_id(const struct csi_operation *op, const char *name, bool is_snapshot)
@@ -69,25 +70,38 @@ void csi_creation_begin(struct csi_operation *op, const char *name, bool is_snap
 static bool has_created_nothing(int32_t code)
 {
     return grpc_code_is_refusal(code) || code == GRPC_NOT_FOUND || code == GRPC_ALREADY_EXISTS ||
-           code == GRPC_OUT_OF_RANGE || code == GRPC_RESOURCE_EXHAUSTED;
+           code == GRPC_OUT_OF_RANGE;
 }
 
 /* A refusal says nothing about an earlier request, whose record therefore stays. */
-void csi_creation_withdraw(struct csi_operation *op)
-{
-    struct command *c =
-        uuid_is_zero(&op->new_record) ? NULL : command_new(op->call->arena, CMD_CSI_VOLUME);
-    if (!c)
-        return;
-    c->now = server_stamp(op->s);
-    c->csi_volume.settled = op->new_record;
-    (void)server_write_internal(op->s, c);
-}
-
 bool csi_creation_failed(struct csi_operation *op, const struct csi_response *response,
                          const char *context)
 {
-    if (has_created_nothing(response->code))
-        csi_creation_withdraw(op);
+    struct command *c = has_created_nothing(response->code) && !uuid_is_zero(&op->new_record)
+                            ? command_new(op->call->arena, CMD_CSI_VOLUME)
+                            : NULL;
+    if (c) {
+        c->now = server_stamp(op->s);
+        c->csi_volume.settled = op->new_record;
+        (void)server_write_internal(op->s, c);
+    }
     return csi_operation_failed(op, response, context);
+}
+
+bool csi_creation_abandon(struct csi_operation *op, const char *volume_id, server_applied_cb next)
+{
+    struct state_iter it;
+    const struct csi_owner *o;
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    state_iter_all(&it, snap, TABLE_CSI_OWNERS);
+    while ((o = state_next(&it)) && (isempty(o->volume_id) || !streq(o->volume_id, volume_id) ||
+                                     !streq(o->ns, op->args->c.ns)))
+        continue;
+    struct command *c = o ? command_new(op->call->arena, CMD_CSI_VOLUME) : NULL;
+    if (!c)
+        return false;
+    c->now = server_stamp(op->s);
+    c->csi_volume.settled = o->id;
+    server_write_then(op->s, op->call, c, next);
+    return true;
 }

@@ -5,6 +5,7 @@
  * loop. */
 #pragma once
 #include "server/volumes/csi_operation.h"
+#include "server/write.h"
 
 /* Stores the record and calls `next`. Fails the call if another namespace has the name. */
 void csi_creation_begin(struct csi_operation *op, const char *name, bool is_snapshot,
@@ -12,9 +13,9 @@ void csi_creation_begin(struct csi_operation *op, const char *name, bool is_snap
 /* Returns the ID of the record, which the command that stores the result has to delete. It is zero
  * if the servers have no such records, or if memory is short. */
 struct uuid csi_creation_id(const struct csi_operation *op, const char *name, bool is_snapshot);
-/* Deletes the record if this request has added it. Call it before the call fails because the plugin
- * has returned storage that has an owner already. */
-void csi_creation_withdraw(struct csi_operation *op);
-/* Works like csi_operation_failed(), and withdraws the record if nothing has been created. */
+/* Works like csi_operation_failed(), and deletes the record if nothing has been created. */
 bool csi_creation_failed(struct csi_operation *op, const struct csi_response *response,
                          const char *context);
+/* Deletes the record of an unconfirmed volume that was to get that ID, and calls `next`. Returns
+ * false, and does nothing, if there is none. */
+bool csi_creation_abandon(struct csi_operation *op, const char *volume_id, server_applied_cb next);

@@ -22,6 +22,7 @@ struct csi_operation {
     size_t next; /* This many of the request's volumes or snapshots have been begun. */
     struct csi_volume *volume; /* This is a copy of the current one. */
     bool creates, expands, was_deleting;
+    bool has_created;    /* The plugin has confirmed the creation of the current volume. */
     uint64_t seen_index; /* The caller's access to the storage was checked at this index. */
     const struct csi_response *refusal;
     void (*authorized)(struct csi_operation *op); /* It continues after a check of the owner. */

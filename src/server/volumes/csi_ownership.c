@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/volumes/csi_ownership.h"
 
+#include <ctype.h>
+
 #include "rpc/authorize.h"
 #include "server/keys/sha256.h"
 
@@ -27,32 +29,43 @@ static bool may_use_record(const struct rpc_call *call, const struct snap *snap,
 static bool add_volume(struct csi_access *access, const struct csi_volume *v, bool may)
 {
     return add_verdict(access, &access->volumes, csi_volume_external_id(v), may) &&
+           add_verdict(access, &access->volume_owners, csi_volume_external_id(v), may) &&
            (!v->has_plugin_context || add_verdict(access, &access->volume_names, v->name, may));
 }
 
-static bool add_record(struct csi_access *access, const struct csi_owner *o, bool may)
+/* Puts the newest record of each volume into `latest`. */
+static bool add_record(struct csi_access *access, const struct csi_owner *o, bool may,
+                       struct map *latest)
 {
-    struct map *ids = o->is_snapshot ? &access->snapshots : &access->volumes;
-    struct map *names = o->is_snapshot ? &access->snapshot_names : &access->volume_names;
-    if (o->is_former)
-        return add_verdict(access, &access->former_volumes, o->external_id, may);
-    if (isempty(o->external_id)) {
-        access->covers_unconfirmed &= may || o->is_snapshot;
-        return add_verdict(access, o->is_snapshot ? names : &access->unconfirmed_volume_names,
-                           o->name, may);
+    const struct str id = str_of(nonull(o->external_id));
+    if (o->is_snapshot)
+        return (!id.n || add_verdict(access, &access->snapshots, o->external_id, may)) &&
+               (isempty(o->name) || add_verdict(access, &access->snapshot_names, o->name, may));
+    if (!id.n) {
+        access->unconfirmed = may ? access->unconfirmed : o;
+        return add_verdict(access, &access->unconfirmed_volume_names, o->name, may);
     }
-    if (map_get(ids, str_of(o->external_id))) /* It has been registered again. */
+    const struct csi_owner *other = map_get(latest, id);
+    return add_verdict(access, &access->volume_owners, o->external_id, may) &&
+           ((other && other->modify_index > o->modify_index) ||
+            map_put(latest, id, (void *)(uintptr_t)o, NULL) == 0);
+}
+
+static bool add_deregistered(struct csi_access *access, const struct csi_owner *o, bool may)
+{
+    if (o->is_deleted || map_get(&access->volumes, str_of(o->external_id)))
         return true;
-    return add_verdict(access, ids, o->external_id, may) &&
-           (isempty(o->name) || add_verdict(access, names, o->name, may));
+    return add_verdict(access, &access->volumes, o->external_id, may) &&
+           (isempty(o->name) || add_verdict(access, &access->volume_names, o->name, may));
 }
 
 bool csi_access_load(struct rpc_call *call, const struct snap *snap, const char *plugin_id,
                      enum capability capability, struct csi_access *ret)
 {
     struct state_iter it;
+    struct map latest = {0};
     bool ok = true;
-    *ret = (struct csi_access){.covers_plugin = true, .covers_unconfirmed = true};
+    *ret = (struct csi_access){.covers_plugin = true};
     state_iter_all(&it, snap, TABLE_CSI_VOLUMES);
     for (const struct csi_volume *v; ok && (v = state_next(&it));)
         if (streq(v->plugin_id, plugin_id))
@@ -60,7 +73,12 @@ bool csi_access_load(struct rpc_call *call, const struct snap *snap, const char 
     state_iter_all(&it, snap, TABLE_CSI_OWNERS);
     for (const struct csi_owner *o; ok && (o = state_next(&it));)
         if (streq(o->plugin_id, plugin_id))
-            ok = add_record(ret, o, may_use_record(call, snap, o, capability));
+            ok = add_record(ret, o, may_use_record(call, snap, o, capability), &latest);
+    state_iter_all(&it, snap, TABLE_CSI_OWNERS);
+    for (const struct csi_owner *o; ok && (o = state_next(&it));)
+        if (map_get(&latest, str_of(nonull(o->external_id))) == o)
+            ok = add_deregistered(ret, o, may_use_record(call, snap, o, capability));
+    map_free(&latest);
     if (!ok)
         rpc_fail(call, 503, "out of memory");
     return ok;
@@ -69,7 +87,7 @@ bool csi_access_load(struct rpc_call *call, const struct snap *snap, const char 
 void csi_access_free(struct csi_access *access)
 {
     map_free(&access->volumes);
-    map_free(&access->former_volumes);
+    map_free(&access->volume_owners);
     map_free(&access->snapshots);
     map_free(&access->volume_names);
     map_free(&access->unconfirmed_volume_names);
@@ -84,7 +102,7 @@ static const char *find_verdict(const struct map *verdicts, const char *key)
 bool csi_access_allows_volume(const struct csi_access *access, const char *external_id)
 {
     const char *verdict = find_verdict(&access->volumes, external_id);
-    return verdict ? verdict == &allowed : access->covers_unconfirmed;
+    return verdict ? verdict == &allowed : !access->unconfirmed;
 }
 
 bool csi_access_allows_created_volume(const struct csi_access *access, const char *name,
@@ -94,11 +112,26 @@ bool csi_access_allows_created_volume(const struct csi_access *access, const cha
            find_verdict(&access->unconfirmed_volume_names, name) != &denied;
 }
 
+static bool ends_foreign_id(const struct csi_access *access, const char *name)
+{
+    const struct map_slot *slot;
+    for (size_t at = 0; (slot = map_next(&access->volumes, &at));) {
+        const struct str id = slot->key;
+        const size_t start = id.n - MIN(id.n, strlen(name));
+        if (slot->value == &denied && str_has_suffix(id, name) &&
+            (start == 0 || !isalnum((unsigned char)id.p[start - 1])))
+            return true;
+    }
+    return false;
+}
+
 bool csi_access_allows_name(const struct csi_access *access, const char *name, bool is_snapshot)
 {
-    return is_snapshot ? find_verdict(&access->snapshot_names, name) != &denied
-                       : find_verdict(&access->volume_names, name) != &denied &&
-                             find_verdict(&access->unconfirmed_volume_names, name) != &denied;
+    if (is_snapshot)
+        return find_verdict(&access->snapshot_names, name) != &denied;
+    return find_verdict(&access->volume_names, name) != &denied &&
+           find_verdict(&access->unconfirmed_volume_names, name) != &denied &&
+           !ends_foreign_id(access, nonull(name));
 }
 
 bool csi_access_knows_snapshot(const struct csi_access *access, const char *id)
@@ -109,14 +142,13 @@ bool csi_access_knows_snapshot(const struct csi_access *access, const char *id)
 bool csi_access_allows_snapshot(const struct csi_access *access, const char *id,
                                 const char *source_id)
 {
-    const char *former = find_verdict(&access->former_volumes, source_id);
-    const char *of_source =
-        former == &denied ? former : find_verdict(&access->volumes, source_id) ?: former;
-    const char *verdict = find_verdict(&access->snapshots, id) ?: of_source;
+    const char *verdict =
+        find_verdict(&access->snapshots, id) ?: find_verdict(&access->volume_owners, source_id);
     return verdict ? verdict == &allowed : access->covers_plugin;
 }
 
-/* Storage has one owner, but several namespaces may have asked for a name or deleted an ID. */
+/* A snapshot has one record. Each namespace that has had a volume or asked for a name has its own.
+ */
 struct csi_owner *csi_owner_new(struct arena *a, const struct snap *snap, struct csi_owner o)
 {
     const struct namespace *stored = o.ns ? state_get_namespace(snap, o.ns) : NULL;
@@ -124,10 +156,10 @@ struct csi_owner *csi_owner_new(struct arena *a, const struct snap *snap, struct
     uint8_t digest[SHA256_SIZE];
     /* Neither the ID of a plugin nor a namespace has a slash. */
     const char *key =
-        o.is_former ? arena_printf(a, "%s/former/%s/%s", o.plugin_id, o.ns, o.external_id)
-        : isempty(o.external_id)
+        isempty(o.external_id)
             ? arena_printf(a, "%s/new-%s/%s/%s", o.plugin_id, kind, o.ns, nonull(o.name))
-            : arena_printf(a, "%s/%s/%s", o.plugin_id, kind, o.external_id);
+        : o.is_snapshot ? arena_printf(a, "%s/%s/%s", o.plugin_id, kind, o.external_id)
+                        : arena_printf(a, "%s/%s/%s/%s", o.plugin_id, kind, o.ns, o.external_id);
     if (!key || !sha256_digest(str_of(key), digest))
         return NULL;
     memcpy(o.id.b, digest, sizeof(o.id.b));

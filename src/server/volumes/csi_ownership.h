@@ -19,10 +19,11 @@
 /* This holds one caller's access to one plugin. It borrows from the snapshot of the state. */
 struct csi_access {
     /* These have a verdict for each external ID or name that has an owner. */
-    struct map volumes, former_volumes, snapshots;
-    struct map volume_names, unconfirmed_volume_names, snapshot_names;
-    bool covers_plugin;      /* The caller has the capability wherever the plugin is used. */
-    bool covers_unconfirmed; /* It has it wherever the creation of a volume is unconfirmed. */
+    struct map volumes, snapshots, volume_names, unconfirmed_volume_names, snapshot_names;
+    struct map volume_owners; /* Its verdicts cover the former owners too. */
+    const struct csi_owner
+        *unconfirmed;   /* This is a copy of a volume that the caller may not use. */
+    bool covers_plugin; /* The caller has the capability wherever the plugin is used. */
 };
 
 /* Looks up the owners, and whether the caller has the capability in their namespaces. If memory is
@@ -36,7 +37,8 @@ bool csi_access_allows_volume(const struct csi_access *access, const char *exter
 /* Checks the volume that the plugin has just returned for the name. */
 bool csi_access_allows_created_volume(const struct csi_access *access, const char *name,
                                       const char *external_id);
-/* Returns whether the plugin may copy data into a volume or a snapshot of that name. */
+/* Returns whether the plugin may copy data into a volume or a snapshot of that name. Many plugins
+ * end an ID with the name, so the copy could get an ID that another namespace has registered. */
 bool csi_access_allows_name(const struct csi_access *access, const char *name, bool is_snapshot);
 /* `source_id` is the external ID of the snapshot's volume according to the plugin, or NULL. */
 bool csi_access_allows_snapshot(const struct csi_access *access, const char *id,
