@@ -27,8 +27,8 @@ static bool ask_host(const struct digest_query *q, struct str host, const char *
     return name && image_digest_ask_dockerd(q, name, ret, &(struct err){0}) == 0;
 }
 
-/* dockerd 20.10 asks only the first mirror of Docker Hub that responds, although a pull would go on
- * to the others and to Docker Hub itself. */
+/* dockerd 20.10 asks only the first mirror of Docker Hub that names its API version, although a
+ * pull would try all of them and then Docker Hub itself. */
 static int resolve_with_dockerd(const struct digest_query *q, const char **ret, struct err *err)
 {
     struct val info = val_null();
@@ -40,7 +40,7 @@ static int resolve_with_dockerd(const struct digest_query *q, const char **ret, 
     const struct val mirrors = val_at(val_at(info, "RegistryConfig"), "Mirrors");
     if (mirrors.type != VAL_LIST || mirrors.list.n == 0)
         return r;
-    for (size_t i = 1; i < mirrors.list.n; i++) {
+    for (size_t i = 0; i < mirrors.list.n; i++) {
         const char *at =
             mirrors.list.items[i].type == VAL_STR ? strstr(mirrors.list.items[i].s.p, "://") : NULL;
         if (at && ask_host(q, str_n(at + 3, strcspn(at + 3, "/")), ret))

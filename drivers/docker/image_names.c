@@ -99,27 +99,46 @@ static bool has_repository(const struct image_names *n, const struct found_image
     return false;
 }
 
-/* podman finds a digest in any repository, and a job's registry can make it compute any digest. A
- * digest can also name an index, of which a job may have chosen any platform. So only an image
- * that no job has pulled counts, and only in the right repository. */
+static bool has_operators_tag(const struct found_image *image)
+{
+    for (size_t i = 0; tag_at(image, i); i++)
+        if (!is_private_name(tag_at(image, i)))
+            return true;
+    return false;
+}
+
+/* In podman, neither a digest nor an ID identifies the contents of an image. A job's registry can
+ * make it compute any digest, which it then finds in any repository. A job can choose any platform
+ * of an index, and pair a configuration with other layers. Only a tag shows whose an image is. */
 static int find_digest(const struct image_names *n, const char *name, bool is_short,
                        struct found_image *ret, struct err *err)
 {
     const int r = inspect_image(n, name, ret, err);
     if (r != 1)
         return r == -EMSGSIZE ? 0 : r;
+    return has_operators_tag(ret) && (has_repository(n, ret, "RepoDigests", name, false) ||
+                                      has_repository(n, ret, "RepoTags", name, is_short));
+}
+
+static int find_id(const struct image_names *n, const char *id, struct found_image *ret,
+                   struct err *err)
+{
+    const char *own = image_ref_private(n->a, n->ns, "any:1");
+    const int r = own ? inspect_image(n, id, ret, err) : -ENOMEM;
+    if (r != 1 || has_operators_tag(ret))
+        return r;
     for (size_t i = 0; tag_at(ret, i); i++)
-        if (is_private_name(tag_at(ret, i)))
-            return 0;
-    return has_repository(n, ret, "RepoDigests", name, false) ||
-           has_repository(n, ret, "RepoTags", name, is_short);
+        if (has_suffix(tag_at(ret, i), strrchr(own, ':')))
+            return 1;
+    return 0;
 }
 
 static int find_full_name(const struct image_names *n, const char *name, struct found_image *ret,
                           struct err *err)
 {
     if (!image_names_binds(n, name))
-        return inspect_image(n, name, ret, err);
+        return n->is_shared && engine_is_podman(n->e) ? find_id(n, name, ret, err)
+                                                      : inspect_image(n, name, ret, err);
     int r = find_own(n, &(struct image_ref){name}, ret, err);
     if (r != 0)
         return r;
@@ -194,19 +213,15 @@ const char *image_names_display(const struct image_names *n, const struct found_
 bool image_names_has_only_digest(const struct image_names *n, const char *name)
 {
     struct found_image image;
-    if (inspect_image(n, name, &image, NULL) != 1)
-        return false;
-    for (size_t i = 0; tag_at(&image, i); i++)
-        if (!is_private_name(tag_at(&image, i)))
-            return false;
-    return has_repository(n, &image, "RepoDigests", name, true);
+    return inspect_image(n, name, &image, NULL) == 1 && !has_operators_tag(&image) &&
+           has_repository(n, &image, "RepoDigests", name, true);
 }
 
-int image_names_inspect_digest(const struct image_names *n, const char *name, bool *ret_has_tag)
+int image_names_inspect_pinned(const struct image_names *n, const char *name, bool *ret_has_tag)
 {
     struct found_image image;
     const int r = inspect_image(n, name, &image, NULL);
-    if (r != 1 || !has_repository(n, &image, "RepoDigests", name, true))
+    if (r != 1 || (strchr(name, '@') && !has_repository(n, &image, "RepoDigests", name, true)))
         return MIN(r, 0);
     *ret_has_tag = tag_at(&image, 0) != NULL;
     return 1;

@@ -36,9 +36,9 @@ const char *image_names_binding(const struct image_names *n, const struct image_
 const char *image_names_display(const struct image_names *n, const struct found_image *image);
 /* Returns whether an image has that name with a digest, and no tag of the operator. */
 bool image_names_has_only_digest(const struct image_names *n, const char *name);
-/* Returns 1 if an image has that name with a digest, 0 if not, or a negative errno. podman's own
- * lookup would accept an image of any repository. */
-int image_names_inspect_digest(const struct image_names *n, const char *name, bool *ret_has_tag);
+/* Returns 1 if an image has that ID or name with a digest, 0 if not, or a negative errno. podman's
+ * own lookup would accept an image of any repository. */
+int image_names_inspect_pinned(const struct image_names *n, const char *name, bool *ret_has_tag);
 
 /* Gives an image a further name, which has a tag. Returns -ENOENT if there is no such image. */
 int image_tag(struct engine *e, const char *image, const char *name, struct err *err);

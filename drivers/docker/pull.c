@@ -45,7 +45,7 @@ static void say(struct pull *p)
 }
 
 /* One asks the registry; the others then find the image here. On a shared node, each namespace
- * has its own lock, so that none can delay another. -ETIMEDOUT. */
+ * has its own lock, so that none waits for another's. -ETIMEDOUT. */
 static int lock(struct pull *p, struct err *err)
 {
     int fd; /* closed with the process */
@@ -297,12 +297,16 @@ static int resolve_name(struct pull *p, struct err *err)
     return r == 1 ? image_ref_parse(p->a, p->found.name, &p->image, err) : r;
 }
 
-static void record_download(struct pull *p, bool was_here)
+/* `previous` is the image that the name meant before. Its ID is NULL if there was none. */
+static void record_download(struct pull *p, const struct found_image *previous)
 {
-    if (p->found.is_own)
-        image_downloaded(p->o->image_dir, p->found.reference);
-    if (p->has_arrived && !was_here) /* Otherwise it is somebody else's, too. */
-        image_downloaded(p->o->image_dir, p->collected_name);
+    const char *dir = p->o->image_dir;
+    if (p->found.is_own && !isempty(p->o->load))
+        image_downloaded_with_id(dir, p->found.reference, p->found.id, NULL);
+    else if (p->found.is_own)
+        image_downloaded(dir, p->found.reference);
+    else if (p->has_arrived)
+        image_downloaded_with_id(dir, p->collected_name, p->found.id, previous->id);
 }
 
 static int bring(struct pull *p, struct err *err)
@@ -314,8 +318,9 @@ static int bring(struct pull *p, struct err *err)
         r = is_usable(p, err);
     /* After a failure, the node may emulate the architecture, or the start reports the annotation.
      */
+    struct found_image previous = p->found;
     if (r == 1 && was_spoiled(p) && lock(p, err) == 0 && fetch(p, err) == 0)
-        record_download(p, true);
+        record_download(p, &previous);
     if (r != 0)
         return MIN(r, 0);
     say(p);
@@ -324,11 +329,12 @@ static int bring(struct pull *p, struct err *err)
         r = is_usable(p, err);
     if (r != 0)
         return MIN(r, 0);
-    const bool was_here = is_here(p, err) == 1;
+    (void)is_here(p, err);
+    previous = p->found;
     while (went_away(r = isempty(o->load) ? fetch(p, err) : load(p, err)) && now_mono() < p->end)
         poll(NULL, 0, RETRY_MS);
     if (r == 0 || p->has_arrived)
-        record_download(p, was_here);
+        record_download(p, &previous);
     return r;
 }
 

@@ -22,16 +22,60 @@ static void record_path(const char *dir, const char *name, char ret[4096])
     snprintf(ret, 4096, "%s/%016llx", dir, (unsigned long long)hash_bytes(name, strlen(name), 0));
 }
 
-void image_downloaded(const char *dir, const char *name)
+/* A record has the name, and optionally the ID on a second line. */
+struct record {
+    char name[1200];
+    const char *id;
+    nsec_t used_at;
+};
+
+static bool read_record(int dir, const char *file, struct record *ret)
+{
+    struct stat st;
+    cleanup_fd int fd = openat(dir, file, O_RDONLY | O_CLOEXEC);
+    const ssize_t n = fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode)
+                          ? -1
+                          : read(fd, ret->name, sizeof(ret->name) - 1);
+    if (n <= 0)
+        return false;
+    char *rest = ret->name;
+    rest[n] = '\0';
+    (void)strsep(&rest, "\n");
+    ret->id = rest;
+    ret->used_at = (nsec_t)st.st_mtim.tv_sec * NSEC_SEC;
+    return true;
+}
+
+static void write_record(const char *dir, const char *name, const char *id)
 {
     char path[4096];
-    if (isempty(dir))
-        return;
     record_path(dir, name, path);
     (void)mkdir(dir, 0700);
     cleanup_fd int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0 || write(fd, name, strlen(name)) < 0)
+    if (fd < 0 || dprintf(fd, "%s%s%s", name, id ? "\n" : "", nonull(id)) < 0)
         log_warn("docker", "cannot remember that image %s is to be removed", name);
+}
+
+void image_downloaded(const char *dir, const char *name)
+{
+    if (!isempty(dir))
+        write_record(dir, name, NULL);
+}
+
+void image_downloaded_with_id(const char *dir, const char *name, const char *id,
+                              const char *previous)
+{
+    char path[4096];
+    struct record old = {0};
+    if (isempty(dir))
+        return;
+    record_path(dir, name, path);
+    const bool has_record = read_record(AT_FDCWD, path, &old);
+    if (previous && (!has_record || (old.id && !streq(old.id, previous))))
+        return;
+    if ((previous ?: old.id) && !streq(previous ?: old.id, id))
+        write_record(dir, previous ?: old.id, NULL);
+    write_record(dir, name, id);
 }
 
 void image_used(const char *dir, const char *name)
@@ -56,29 +100,39 @@ static bool is_in_use(struct engine *e, const char *name)
     return !path.failed && engine_list_ids(e, path.p, &containers, NULL) == 200 && containers.n;
 }
 
-static void tidy_image(struct engine *e, int dir, const char *file, nsec_t before,
-                       bool wants_digest)
+static bool has_moved(struct engine *e, const struct record *record)
 {
-    char name[1024], path[1100];
-    struct stat st;
+    cleanup_buf struct buf path = {0}, id = {0};
+    if (!record->id)
+        return false;
+    buf_printf(&path, "/images/%s/json", record->name);
+    return !path.failed && engine_list_ids(e, path.p, &id, NULL) == 200 && id.n &&
+           !has_prefix(id.p, record->id);
+}
+
+static void tidy_image(struct engine *e, const char *dir_path, int dir, const char *file,
+                       nsec_t before, bool wants_tag)
+{
+    char path[1300];
+    struct record record;
     struct err err;
-    cleanup_fd int fd = openat(dir, file, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd < 0 || fstat(fd, &st) < 0 || !S_ISREG(st.st_mode)
-                    ? -1
-                    : read(fd, name, sizeof(name) - 1);
-    if (n <= 0 || (nsec_t)st.st_mtim.tv_sec * NSEC_SEC > before)
-        return;
-    name[n] = '\0';
     cleanup_arena struct arena *a = arena_new(0);
+    const char *name = record.name;
     bool has_tag = false;
-    if (!a || wants_digest != (strchr(name, '@') != NULL))
+    if (!a || !read_record(dir, file, &record) || record.used_at > before ||
+        wants_tag != image_ref_is_tag(name))
         return;
-    if (wants_digest &&
-        image_names_inspect_digest(&(struct image_names){e, a}, name, &has_tag) == 0) {
+    if (wants_tag && has_moved(e, &record)) {
+        image_downloaded(dir_path, record.id);
         (void)unlinkat(dir, file, 0);
         return;
     }
-    /* Whoever has set a tag still wants the image, which podman could remove with the digest. */
+    if (!wants_tag &&
+        image_names_inspect_pinned(&(struct image_names){e, a}, name, &has_tag) == 0) {
+        (void)unlinkat(dir, file, 0);
+        return;
+    }
+    /* Whoever has set a tag still wants the image, which would go with its digest or ID. */
     if (has_tag || is_in_use(e, name))
         return;
     snprintf(path, sizeof(path), "/images/%s", name);
@@ -96,7 +150,7 @@ void images_tidy(struct engine *e, const char *path, nsec_t delay)
         rewinddir(dir);
         for (const struct dirent *d; (d = dir_next(dir));)
             if (d->d_name[0] != '.')
-                tidy_image(e, dirfd(dir), d->d_name, now_wall() - delay, pass == 1);
+                tidy_image(e, path, dirfd(dir), d->d_name, now_wall() - delay, pass == 0);
     }
 }
 

@@ -15,11 +15,13 @@
 #define REMOVAL_TIMEOUT (10 * NSEC_SEC)
 
 /* A platform also runs the images of lower variants. If the task names none, the image without a
- * variant is the best, and otherwise the highest. */
+ * variant is the best, and otherwise the highest for arm and the lowest for the others. */
 const char *podman_choose_manifest(struct val manifests, const char *os, const char *arch,
                                    const char *variant)
 {
     const char *digest = NULL, *best = NULL;
+    arch = podman_architecture_name(arch);
+    const int direction = *variant || streq(arch, "arm") ? 1 : -1;
     for (size_t i = 0; manifests.type == VAL_LIST && i < manifests.list.n; i++) {
         const struct val entry = manifests.list.items[i], platform = val_at(entry, "platform");
         const char *offered = val_text_at(platform, "variant");
@@ -30,7 +32,8 @@ const char *podman_choose_manifest(struct val manifests, const char *os, const c
             continue;
         if (streq(offered, variant))
             return val_text_at(entry, "digest");
-        if ((!*variant || strcmp(offered, variant) < 0) && (!best || strcmp(offered, best) > 0)) {
+        if ((!*variant || strcmp(offered, variant) < 0) &&
+            (!best || direction * strcmp(offered, best) > 0)) {
             best = offered;
             digest = val_text_at(entry, "digest");
         }

@@ -83,14 +83,19 @@ int podman_get_inherited_annotations(struct engine *e, const char *id, struct ar
 static const struct skv architectures[] = {{"x86_64", "amd64"}, {"aarch64", "arm64"}};
 
 /* Linux and Go have the same names for ppc64le, riscv64 and s390x. */
+const char *podman_architecture_name(const char *name)
+{
+    for (size_t i = 0; i < ARRAY_LEN(architectures); i++)
+        if (streq(name, architectures[i].key))
+            return architectures[i].value;
+    return name;
+}
+
 const char *podman_host_architecture(void)
 {
     static _Thread_local struct utsname host;
     (void)uname(&host);
-    for (size_t i = 0; i < ARRAY_LEN(architectures); i++)
-        if (streq(host.machine, architectures[i].key))
-            return architectures[i].value;
-    return host.machine;
+    return podman_architecture_name(host.machine);
 }
 
 bool podman_is_foreign_architecture(const char *name)

@@ -19,7 +19,8 @@ int podman_copies_annotations(struct engine *e, struct err *err);
 /* Gives the annotations that a container would get from the image, as a map or a null. */
 int podman_get_inherited_annotations(struct engine *e, const char *id, struct arena *a,
                                      struct val *ret, struct err *err);
-/* Returns the name that images have for the node's architecture, such as "amd64". */
+/* Return the name that images have for an architecture or for the node's, such as "amd64". */
+const char *podman_architecture_name(const char *name);
 const char *podman_host_architecture(void);
 /* Returns whether an image's architecture is known to differ from the node's. */
 bool podman_is_foreign_architecture(const char *name);

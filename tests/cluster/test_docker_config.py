@@ -24,6 +24,7 @@ from dockerd import (
 )
 from jobs import CONFIG, LIFE, NO_RETRY, events, purge, ready, restart_hard, task
 from podman_host import both_engines_in_gate, engine_config, engine_host
+from tenant_images import REGISTRY as TENANT_REGISTRY
 from tenant_images import ARCHIVE, pull_as_operator, run_once, shared_node, start_once
 
 ENDPOINT = """
@@ -711,6 +712,33 @@ def test_a_namespace_cannot_change_what_a_name_means_for_another(agent):
     assert api(host, f"/images/{loopback}/json")["Id"] == api(host, "/images/box:1/json")["Id"]
 
 
+@pytest.mark.extended
+def test_the_collector_follows_a_name_that_has_moved(agent):
+    """It removes the images that the agent has downloaded, and not what their name means now."""
+    host, moving = agent.host, "127.0.0.1:5005/any/moving"
+    host.write("/tmp/tenant.py", TENANT_REGISTRY)
+    host.start_unit("tenant", "/usr/bin/python3", "/tmp/tenant.py")
+    wait_until(lambda: host.http("GET", "/v2/", port=5005))
+    releases = set()
+    for name in ("older", "newer"):
+        run(agent, name, image=moving)
+        releases.add(api(host, f"/images/{moving}/json")["Id"])
+        purge(agent, name)
+    api(host, f"/images/box:1/tag?repo={moving}&tag=latest", "POST")
+    agent.config = config_of(host).replace("config {", "config {" + TIDY, 1)
+    restart_hard(agent)
+
+    def images():
+        return {one["Id"] for one in api(host, "/images/json?all=1")}
+
+    wait_until(lambda: len(releases - images()) == 2, what="the removal of both releases")
+    assert f"{moving}:latest" in tags(host)
+    api(host, f"/images/{moving}", "DELETE")
+    host.run("systemctl", "stop", "tenant")
+    agent.config = config_of(host)
+    restart_hard(agent)
+
+
 def make_pinned_image(host, repository):
     """The operator pulls an image by its digest alone. Returns that digest."""
     pull_as_operator(host, f"{repository}:1")
@@ -783,6 +811,10 @@ def test_an_image_gets_no_more_from_podman_than_its_job(agent):
         # podman finds a digest in any repository, and a registry can make it compute any digest.
         digest = digest_of(host, f"{at}/hook")
         assert "Failed to pull" in run_once(node, "b", f"{at}/nothing@{digest}")
+        image_id = api(host, f"/images/{at}/hook@{digest}/json")["Id"]
+        assert "Failed to pull" in run_once(node, "b", image_id)
+        assert run_once(node, "a", image_id) == "tenant"
+        assert run_once(node, "b", api(host, "/images/box:1/json")["Id"]) == "operator"
 
 
 @both_engines_in_gate

@@ -144,6 +144,8 @@ static void the_other_sources_are_asked_if_a_mirror_lacks_a_tag(void **state)
     known_response = "{\"Descriptor\":{\"digest\":\"sha256:0f\"}}";
     assert_int_equal(resolve(a, "docker.io/team/app:1", &pinned, &err), 0);
     assert_string_equal(pinned, "docker.io/team/app@sha256:0f");
+    known_path = "/distribution/first.example/team/app:1/json";
+    assert_int_equal(resolve(a, "docker.io/team/app:1", &pinned, &err), 0);
     known_path = "/distribution/second.example:5000/team/app:1/json";
     assert_int_equal(resolve(a, "docker.io/team/app:1", &pinned, &err), 0);
     assert_int_equal(resolve(a, "docker.io/team/app:2", &pinned, &err), -EIO);

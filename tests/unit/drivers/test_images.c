@@ -182,8 +182,9 @@ static void an_archive_cannot_hide_its_names_behind_links(void **state)
 static void the_manifest_of_the_closest_platform_is_chosen(void **state)
 {
     static const char *const rows[][3] = {
-        {"arm", "v6", "6"}, {"arm", "v8", "7"},   {"arm", "", "7"},     {"arm", "v5", NULL},
-        {"amd64", "", "1"}, {"amd64", "v2", "1"}, {"amd64", "v4", "3"}, {"s390x", "", NULL}};
+        {"arm", "v6", "6"},   {"arm", "v8", "7"},  {"arm", "", "7"},
+        {"arm", "v5", NULL},  {"amd64", "", "1"},  {"amd64", "v2", "1"},
+        {"amd64", "v4", "3"}, {"s390x", "", NULL}, {"x86_64", "", "1"}};
     cleanup_arena struct arena *a = arena_new(0);
     const struct val list = parse_json(
         a, "[{'digest':'w','platform':{'os':'windows','architecture':'amd64'}},"
