@@ -95,8 +95,8 @@ static void tidy(const struct driver_host *h)
     if (o->gc.dangling_containers.enabled)
         containers_tidy(&e, &t);
     units_loaded_free(units.list);
-    images_tidy(&e, image_dir(h, NULL, a), o->gc.image_delay);
-    images_tidy(&e, records_dir(h, "archives", a), o->gc.image_delay);
+    images_tidy(&e, image_dir(h, NULL, a), h->run_dir, o->gc.image_delay);
+    images_tidy(&e, records_dir(h, "archives", a), h->run_dir, o->gc.image_delay);
     image_access_prune(&e, access_dir(h, a));
     if (is_shared_node(h) && engine_is_podman(&e))
         podman_prune_lists(&e, h->run_dir);

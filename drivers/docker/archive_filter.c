@@ -197,7 +197,7 @@ static int write_metadata(struct filter *f, const char *path, const struct buf *
 static int copy_archive(struct filter *f, int in, int out)
 {
     struct archive_entry *entry;
-    int r = 0, status;
+    int r, status;
     archive_read_support_format_tar(f->in);
     archive_read_support_filter_gzip(f->in);
     archive_read_support_filter_bzip2(f->in);
@@ -208,6 +208,8 @@ static int copy_archive(struct filter *f, int in, int out)
         return report_archive_error(f, f->in);
     if (archive_write_open_fd(f->out, out) != ARCHIVE_OK)
         return report_archive_error(f, f->out);
+    /* The engines detect a compression by the first bytes, which are the first entry's name. */
+    r = write_header(f, "filtered-by-nomad", 0, NULL);
     while (r == 0 && (status = archive_read_next_header(f->in, &entry)) != ARCHIVE_EOF)
         r = status == ARCHIVE_OK || status == ARCHIVE_WARN ? copy_entry(f, entry)
                                                            : report_archive_error(f, f->in);

@@ -149,8 +149,8 @@ static const struct setting rows[] = {
                    "names. Nomad has no such setting"),
     DRIVER_SETTING(
         allow_load, "AllowLoad", FT_BOOL, NULL,
-        "Allow `load` although ACLs are enabled. The images of such an archive replace those of "
-        "the same name for the tasks of all namespaces. Nomad has no such setting"),
+        "Allow `load` although ACLs are enabled. Except on a shared node, the images of such an "
+        "archive replace those of the same name for all tasks. Nomad has no such setting"),
     DRIVER_ALLOW_REALTIME,
     DRIVER_SETTING(pids_limit, "PidsLimit", FT_INT, NULL,
                    "Maximum number of processes in a container; 0 is no limit"),

@@ -18,6 +18,7 @@
 #include "drivers/podman/images.h"
 
 #define RETRY_MS 250
+#define LOCK_RETRY_MS 50
 #define SAY_EVERY NSEC_SEC
 #define CLEANUP_TIMEOUT NSEC_MIN
 
@@ -44,22 +45,37 @@ static void say(struct pull *p)
     fflush(stdout);
 }
 
-/* One asks the registry; the others then find the image here. On a shared node, each namespace
- * has its own lock, so that none waits for another's. -ETIMEDOUT. */
-static int lock(struct pull *p, struct err *err)
+/* Returns a descriptor that holds the lock, or a negative errno such as -ETIMEDOUT. */
+static int wait_for_lock(struct pull *p, const char *name, struct err *err)
 {
-    int fd; /* closed with the process */
-    const char *name =
-        p->names.is_shared ? image_names_binding(&p->names, &p->image) : p->image.name;
-    if (!name)
-        return -ENOMEM;
-    while ((fd = image_lock_try(p->o->lock_dir, name, err)) == -EAGAIN) {
+    int fd = -ENOMEM;
+    while (name && (fd = image_lock_try(p->o->lock_dir, name, err)) == -EAGAIN) {
         if (now_mono() > p->end)
             return err_set(err, -ETIMEDOUT, "another download of it takes too long");
         say(p);
-        poll(NULL, 0, RETRY_MS);
+        poll(NULL, 0, LOCK_RETRY_MS);
     }
+    return fd;
+}
+
+/* One asks the registry; the others then find the image here. The podman driver learns an archive's
+ * image by its name, which any other archive may have too. On a shared node, each namespace has its
+ * own locks, so that none waits for another's. The lock is released with the process. */
+static int lock(struct pull *p, struct err *err)
+{
+    const bool is_archive = p->o->is_native && !isempty(p->o->load);
+    const struct image_ref *image = is_archive ? &(struct image_ref){"@archives"} : &p->image;
+    const char *name = p->names.is_shared ? image_names_binding(&p->names, image) : image->name;
+    const int fd = wait_for_lock(p, name, err);
     return MIN(fd, 0);
+}
+
+static int add_tag(struct pull *p, const char *image, const char *name, struct err *err)
+{
+    const bool is_podman = engine_is_podman(&p->e);
+    cleanup_fd int held = is_podman ? wait_for_lock(p, IMAGE_TAGS_LOCK, err) : -1;
+    p->e.timeout = CLEANUP_TIMEOUT;
+    return is_podman && held < 0 ? held : image_tag(&p->e, image, name, err);
 }
 
 /* Returns 1 if the node has the image. It waits for a daemon that is away. */
@@ -147,8 +163,12 @@ static int load(struct pull *p, struct err *err)
                                      .body_fd = source.fd,
                                      .has_fd = true};
     set_timeout(p);
-    r = p->o->is_native ? podman_load_archive(&p->e, source.fd, name, err) : follow(p, &q, err);
+    const char *loaded = NULL;
+    r = p->o->is_native ? podman_load_archive(&p->e, source.fd, p->a, &loaded, err)
+                        : follow(p, &q, err);
     r = load_source_close(&source, r, err);
+    if (r == 0 && loaded)
+        r = add_tag(p, loaded, name, err);
     if (r == 0 && (is_bound ? is_usable(p, err) : is_here(p, err)) == 0)
         r = err_set(err, -ENOENT, "load: the archive %s has no image of that name", p->o->load);
     p->has_arrived = r == 0 && !is_bound;
@@ -227,8 +247,7 @@ static int bind_image(struct pull *p, const char *pinned, struct err *err)
     if (!own)
         return -ENOMEM;
     image_downloaded(p->o->image_dir, own);
-    p->e.timeout = CLEANUP_TIMEOUT;
-    const int r = image_tag(&p->e, *p->status.image ? p->status.image : pinned, own, err);
+    const int r = add_tag(p, *p->status.image ? p->status.image : pinned, own, err);
     return r == -ENOENT ? err_wrap(err, -EIO, "the image was removed during its download") : r;
 }
 

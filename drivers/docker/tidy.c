@@ -11,6 +11,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "drivers/docker/container.h"
+#include "drivers/docker/image_lock.h"
 #include "drivers/docker/image_names.h"
 #include "drivers/docker/list_ids.h"
 #include "model/json.h"
@@ -110,8 +111,13 @@ static bool has_moved(struct engine *e, const struct record *record)
            !has_prefix(id.p, record->id);
 }
 
-static void tidy_image(struct engine *e, const char *dir_path, int dir, const char *file,
-                       nsec_t before, bool wants_tag)
+struct collection {
+    const char *dir, *lock_dir;
+    nsec_t before; /* Images that were used later stay. */
+};
+
+static void tidy_image(struct engine *e, const struct collection *c, int dir, const char *file,
+                       bool wants_tag)
 {
     char path[1300];
     struct record record;
@@ -119,11 +125,11 @@ static void tidy_image(struct engine *e, const char *dir_path, int dir, const ch
     cleanup_arena struct arena *a = arena_new(0);
     const char *name = record.name;
     bool has_tag = false;
-    if (!a || !read_record(dir, file, &record) || record.used_at > before ||
+    if (!a || !read_record(dir, file, &record) || record.used_at > c->before ||
         wants_tag != image_ref_is_tag(name))
         return;
     if (wants_tag && has_moved(e, &record)) {
-        image_downloaded(dir_path, record.id);
+        image_downloaded(c->dir, record.id);
         (void)unlinkat(dir, file, 0);
         return;
     }
@@ -135,6 +141,9 @@ static void tidy_image(struct engine *e, const char *dir_path, int dir, const ch
     /* Whoever has set a tag still wants the image, which would go with its digest or ID. */
     if (has_tag || is_in_use(e, name))
         return;
+    cleanup_fd int lock = image_lock_try(c->lock_dir, IMAGE_TAGS_LOCK, NULL);
+    if (lock == -EAGAIN)
+        return;
     snprintf(path, sizeof(path), "/images/%s", name);
     int r = engine_call(e, "DELETE", path, (struct str){0}, NULL, &err);
     if (r == 200)
@@ -143,14 +152,15 @@ static void tidy_image(struct engine *e, const char *dir_path, int dir, const ch
         (void)unlinkat(dir, file, 0);
 }
 
-void images_tidy(struct engine *e, const char *path, nsec_t delay)
+void images_tidy(struct engine *e, const char *path, const char *lock_dir, nsec_t delay)
 {
     cleanup_dir DIR *dir = isempty(path) ? NULL : opendir(path);
     for (int pass = 0; dir && pass < 2; pass++) { /* The tags go first. */
         rewinddir(dir);
         for (const struct dirent *d; (d = dir_next(dir));)
             if (d->d_name[0] != '.')
-                tidy_image(e, path, dirfd(dir), d->d_name, now_wall() - delay, pass == 0);
+                tidy_image(e, &(struct collection){path, lock_dir, now_wall() - delay}, dirfd(dir),
+                           d->d_name, pass == 0);
     }
 }
 

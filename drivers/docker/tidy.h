@@ -15,7 +15,7 @@ void image_downloaded_with_id(const char *dir, const char *name, const char *id,
 void image_used(const char *dir, const char *name);
 /* Removes those that were not used for `delay`. dockerd keeps what a container needs. A name with
  * a digest, or an ID, stays as long as its image has a tag. */
-void images_tidy(struct engine *e, const char *dir, nsec_t delay);
+void images_tidy(struct engine *e, const char *dir, const char *lock_dir, nsec_t delay);
 
 struct container_tidy {
     const char *node_id;                            /* whose containers */

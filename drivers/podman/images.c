@@ -5,7 +5,6 @@
 #include <sys/utsname.h>
 
 #include "base/percent.h"
-#include "drivers/docker/image_names.h"
 #include "drivers/docker/image_policy.h"
 #include "model/json.h"
 
@@ -38,24 +37,25 @@ const char *podman_pull_path(const struct docker_pull *o, const struct image_ref
     return path.failed ? NULL : arena_str(a, buf_str(&path));
 }
 
-int podman_load_archive(struct engine *e, int file, const char *name, struct err *err)
+int podman_load_archive(struct engine *e, int file, struct arena *a, const char **ret,
+                        struct err *err)
 {
     const struct engine_request q = {.method = "POST",
                                      .path = "/libpod/images/load",
                                      .type = "application/x-tar",
                                      .body_fd = file,
                                      .has_fd = true};
-    cleanup_arena struct arena *a = arena_new(0);
     cleanup_buf struct buf response = {0};
     struct val report = val_null();
-    const int r = a ? engine_send(e, &q, &response, err) : -ENOMEM;
+    const int r = engine_send(e, &q, &response, err);
     if (r != 200)
         return r < 0 ? r : -EIO;
     (void)val_from_json(a, buf_str(&response), &report, NULL);
     const struct val names = val_at(report, "Names");
     if (names.type != VAL_LIST || names.list.n == 0 || names.list.items[0].type != VAL_STR)
         return err_set(err, -ENOENT, "the archive has no image");
-    return image_tag(e, names.list.items[0].s.p, name, err);
+    *ret = names.list.items[0].s.p;
+    return 0;
 }
 
 /* The request for the version would wait for the lock of every container, also of a stalled one. */

@@ -10,9 +10,10 @@
 const char *podman_pull_path(const struct docker_pull *o, const struct image_ref *image,
                              const char *reference, struct arena *a);
 bool podman_skips_tls_verify(const struct docker_pull *o, const struct image_ref *image);
-/* Loads an OCI or Docker archive, and gives its first image the further name `name`, which has a
- * tag. The call blocks. */
-int podman_load_archive(struct engine *e, int file, const char *name, struct err *err);
+/* Loads an OCI or Docker archive, and gives the name of its first image, or the ID if it has none.
+ * The call blocks. */
+int podman_load_archive(struct engine *e, int file, struct arena *a, const char **ret,
+                        struct err *err);
 /* Returns 1 if this podman copies the annotations of an image to its containers, 0 if not, or a
  * negative errno. Both calls block. */
 int podman_copies_annotations(struct engine *e, struct err *err);

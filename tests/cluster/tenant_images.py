@@ -90,10 +90,10 @@ def make_index():
     blobs[digest(data)] = data
     return data
 
-def make_archive():
+def make_archive(name):
     tags = ["packed:1", "box:1", "localhost/box:1"]
     manifest = [{"Config": "c.json", "Layers": ["l.tar"], "RepoTags": tags}]
-    files = {"c.json": make_config("packed"), "l.tar": layer,
+    files = {"c.json": make_config(name), "l.tar": layer,
              "./manifest.json": json.dumps(manifest).encode()}
     out = io.BytesIO()
     with tarfile.open(fileobj=out, mode="w:gz", compresslevel=1) as tar:
@@ -107,8 +107,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         parts = self.path.strip("/").split("/")
         data = blobs.get(parts[-1], b"{}")
-        if parts == ["archive.tar.gz"]:
-            data = make_archive()
+        if parts[-1] == "archive.tar.gz":
+            data = make_archive(parts[0])
         elif "manifests" in parts and ":" not in parts[-1]:
             data = make_index() if parts[-3] == "multi" else make_manifest(parts[-3])
         elif "slow" in parts and "blobs" in parts and os.path.exists("/run/hold"):
@@ -189,7 +189,10 @@ def start_once(agent, namespace, image, config="", script=WHOSE, **more):
 
 def run_once(agent, namespace, image, config="", script=WHOSE, **more):
     """Returns the first line of the task's output, or the messages of its events if it fails."""
-    name = start_once(agent, namespace, image, config, script, **more)
+    return outcome(agent, namespace, start_once(agent, namespace, image, config, script, **more))
+
+
+def outcome(agent, namespace, name):
     query = f"namespace={namespace}"
 
     def ended():

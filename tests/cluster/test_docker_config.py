@@ -25,7 +25,7 @@ from dockerd import (
 from jobs import CONFIG, LIFE, NO_RETRY, events, purge, ready, restart_hard, task
 from podman_host import both_engines_in_gate, engine_config, engine_host
 from tenant_images import REGISTRY as TENANT_REGISTRY
-from tenant_images import ARCHIVE, pull_as_operator, run_once, shared_node, start_once
+from tenant_images import ARCHIVE, outcome, pull_as_operator, run_once, shared_node, start_once
 
 ENDPOINT = """
 plugin "docker" {
@@ -786,6 +786,25 @@ def test_the_images_of_a_shared_node_are_pulled_by_digest_and_collected(agent):
         wait_until(lambda: images() <= before | {kept}, what="the collection")
         wait_until(lambda: not any("nomad.invalid" in tag for tag in tags(host)), what="the names")
     assert images() == before | {kept} and f"{at}/kept:1" in tags(host)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("agent", ["podman"], indirect=True)
+def test_concurrent_tasks_run_their_own_images(agent):
+    """podman tags an image by rewriting all its names, and these archives have the same name."""
+    with shared_node(agent) as node:
+        spaces = [f"team{i}" for i in range(6)]
+        for space in spaces:
+            node.put(f"/v1/namespace/{space}", {"Name": space})
+        for attempt in range(3):
+            archive = "docker-archive:http://127.0.0.1:5005/{}/archive.tar.gz"
+            builds = [f"build{attempt}{i}" for i in range(4)]
+            jobs = [start_once(node, "team0", archive.format(b), "", "echo $NAME", driver="podman") for b in builds]
+            assert [outcome(node, "team0", name) for name in jobs] == builds
+            image = f"127.0.0.1:5005/any/common{attempt}:1"
+            api(agent.host, f"/images/box:1/tag?repo={image[:-2]}&tag=1", "POST")
+            jobs = {space: start_once(node, space, image, "force_pull = true") for space in spaces}
+            assert {outcome(node, *job) for job in jobs.items()} == {"tenant"}
 
 
 HOOK = {

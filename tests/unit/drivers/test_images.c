@@ -162,6 +162,16 @@ static void an_archive_keeps_only_private_names(void **state)
     assert_true(contains(&out, "contents"));
 }
 
+/* The engines detect a compression by the first bytes, which in a tar archive are a file's name. */
+static void an_archive_cannot_pass_for_a_compressed_one(void **state)
+{
+    static const struct skv files[] = {{"chosen", "inner archive"}, {"manifest.json", "[]"}};
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_buf struct buf out = {0};
+    assert_int_equal(filter_archive(a, files, ARRAY_LEN(files), &out), 0);
+    assert_false(has_prefix(out.p, "chosen"));
+}
+
 static void an_archive_cannot_hide_its_names_behind_links(void **state)
 {
     static const struct skv rows[] = {{"index.json", "->x"},
@@ -206,6 +216,7 @@ int main(void)
         cmocka_unit_test(no_label_or_variable_becomes_the_syslog_identifier),
         cmocka_unit_test(an_archive_keeps_only_private_names),
         cmocka_unit_test(an_archive_cannot_hide_its_names_behind_links),
+        cmocka_unit_test(an_archive_cannot_pass_for_a_compressed_one),
         cmocka_unit_test(the_manifest_of_the_closest_platform_is_chosen),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
