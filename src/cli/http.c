@@ -127,6 +127,10 @@ void *api_handle(struct cli *c, const char *path, struct curl_slist **headers)
     *headers = curl_slist_append(*headers, "Expect:");
     curl_easy_setopt(h, CURLOPT_HTTPHEADER, *headers);
     curl_easy_setopt(h, CURLOPT_CONNECTTIMEOUT, 5L);
+    /* A blocking query or a stream would otherwise wait for ever for a machine that has died. */
+    curl_easy_setopt(h, CURLOPT_TCP_KEEPALIVE, 1L);
+    curl_easy_setopt(h, CURLOPT_TCP_KEEPIDLE, 10L);
+    curl_easy_setopt(h, CURLOPT_TCP_KEEPINTVL, 5L);
     curl_easy_setopt(h, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(h, CURLOPT_TIMEOUT_MS, c->timeout_ms);
     return h;

@@ -8,10 +8,11 @@
 #include <unistd.h>
 
 #include "base/dir.h"
+#include "base/read.h"
 #include "base/str.h"
 #include "base/vec.h"
 
-enum { ANCESTORS_MAX = 4096 };
+enum { ANCESTORS_MAX = 4096, SEARCHES_MAX = 16, CHILDREN_TEXT_MAX = 1 << 20 };
 
 static pid_t parse_pid(struct str text)
 {
@@ -49,14 +50,17 @@ static struct process_status read_status(pid_t pid)
                                    fields[CAUGHT]};
 }
 
-/* If an ancestor has just exited, the process has a new parent, and the search starts again. */
+/* If an ancestor has just exited, the process has a new parent, and the search starts again. An
+ * ancestor that /proc hides looks the same, so the searches are limited. */
 static bool is_descendant(pid_t pid, pid_t root)
 {
     pid_t ancestor = pid;
-    for (int i = 0; i < ANCESTORS_MAX && ancestor > 0; i++) {
+    for (int i = 0, searches = 0; i < ANCESTORS_MAX && ancestor > 0 && searches < SEARCHES_MAX;
+         i++) {
         const pid_t parent = read_status(ancestor).parent;
         if (parent == root)
             return true;
+        searches += parent < 0;
         ancestor = parent < 0 && ancestor != pid ? pid : parent;
     }
     return false;
@@ -65,6 +69,24 @@ static bool is_descendant(pid_t pid, pid_t root)
 static int send_signal(pid_t pid, int signal, int result)
 {
     return kill(pid, signal) < 0 && errno == EPERM ? -EPERM : result;
+}
+
+/* With hidepid or ProtectProc=, /proc omits even the caller's own processes if they are not
+ * dumpable. The caller is a subreaper, so each of them becomes its child in the end. */
+static int signal_hidden_children(int signal, int result)
+{
+    char path[64];
+    cleanup_buf struct buf text = {0};
+    snprintf(path, sizeof(path), "/proc/self/task/%d/children", (int)getpid());
+    cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0 || read_all(fd, CHILDREN_TEXT_MAX, &text) < 0)
+        return result;
+    for (char *rest = text.p, *word; (word = strsep(&rest, " "));) {
+        const pid_t pid = parse_pid(str_of(word));
+        if (pid > 0 && read_status(pid).parent < 0)
+            result = send_signal(pid, signal, result);
+    }
+    return result;
 }
 
 /* SIGKILL is sent at once, to outrun processes that keep forking. Other signals wait for the end of
@@ -85,7 +107,7 @@ int process_tree_signal(int signal)
     }
     for (size_t i = 0; i < found.n; i++)
         r = send_signal(found.items[i], signal, r);
-    return r;
+    return signal_hidden_children(signal, r);
 }
 
 static bool has_signal(uint64_t set, int signal)

@@ -233,6 +233,8 @@ static int run_lock(struct cli *c)
         return fail(c, "-max-retry must be a number, found \"%s\"", retries);
     if (read_args(c, &h.v, &first))
         return 1;
+    if (!isempty(h.v->ns)) /* A renewal takes the namespace only from its URL. */
+        c->ns = h.v->ns;
     if (!h.v->lock)
         h.v->lock = arena_new_of(c->arena, struct variable_lock);
     struct variable_lock *lock = h.v->lock;

@@ -159,6 +159,19 @@ def test_a_lock_outlasts_a_frozen_agent_only_for_its_ttl(agent):
     assert "the lock was lost" in output
     assert "free" in output
 
+    # This /proc hides a process that is not dumpable, even from its own user.
+    hide = "import ctypes, os, time; ctypes.CDLL(None).prctl(4, 0); os.fork() or time.sleep(600)"
+    agent.host.run("useradd", "--groups=nomad", "operator1")
+    unit = ["systemd-run", "--pipe", "--uid=operator1"]
+    unit += ["-pProtectProc=invisible", "-pRuntimeMaxSec=60"]
+    agent.host.run(*unit, "nomad", "var", "lock", "-shell=false", "hidden", "python3", "-c", hide)
+
+    agent.cli("namespace", "apply", "locks")
+    agent.host.write("/tmp/lock.json", '{"Namespace": "locks", "Path": "own"}')
+    agent.cli("var", "lock", "-ttl=10s", "@/tmp/lock.json", "sleep 2")
+    agent.cli("var", "purge", "-namespace=locks", "own")
+    agent.cli("namespace", "delete", "locks")
+
 
 def test_a_namespace_is_kept_by_a_variable_and_gets_a_quota(agent):
     output = shell(agent, commands("deletion.md", "in-use"), check=False)
