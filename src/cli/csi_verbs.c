@@ -71,16 +71,11 @@ int csi_delete_volume(struct cli *c, const char *id)
     return 0;
 }
 
-/* The same request would remove a registered volume of that ID. */
 static int abandon_creation(struct cli *c, const char *id)
 {
-    const int r = api_get(c, NULL, csi_volume_path(c, id, ""), NULL);
-    if (r == 0)
-        return fail(c, "Volume \"%s\" is registered, so its creation is not unconfirmed", id);
-    if (r != 404 || api_send(c, "DELETE", csi_volume_path(c, id, ""), NULL, NULL, NULL))
+    if (api_send(c, "DELETE", csi_volume_path(c, id, "?unconfirmed=true"), NULL, NULL, NULL))
         return fail_api(c, "deregistering volume");
-    say("The unconfirmed volume \"%s\" is forgotten. If the plugin has made it, it has no owner.",
-        id);
+    say("The unconfirmed copy \"%s\" is forgotten. Remove any remains on the storage system.", id);
     return 0;
 }
 
@@ -155,7 +150,7 @@ static int run_detach(struct cli *c)
 
 static const struct flag_def deregister_flags[] = {
     {"unconfirmed", FLAG_BOOL, NULL,
-     "Forget a clone or restore that the plugin has never confirmed"},
+     "Forget an unconfirmed clone or restore by its ID, or snapshot by its name"},
     {"force", FLAG_BOOL, NULL, "Also drop the claims of allocations that have ended"},
     {NULL},
 };

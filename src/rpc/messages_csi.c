@@ -76,7 +76,7 @@ MESSAGE(csi_write_args_schema, "CSIVolumeRegisterRequest", RPC_COMMON_FIELDS,
           .sub = &csi_volume_schema),
         F(2, policy_override, "PolicyOverride", NULL, FT_BOOL, B));
 MESSAGE(csi_deregister_args_schema, "CSIVolumeDeregisterRequest", RPC_COMMON_FIELDS, VOLUME_IDS,
-        FORCE);
+        FORCE, F(9, is_unconfirmed, "Unconfirmed", NULL, FT_BOOL, B, .flags = FF_OMIT));
 MESSAGE(csi_delete_args_schema, "CSIVolumeDeleteRequest", RPC_COMMON_FIELDS, VOLUME_IDS, SECRETS);
 MESSAGE(csi_detach_args_schema, "CSIVolumeDetachRequest", RPC_COMMON_FIELDS,
         F(1, id, "VolumeID", NULL, FT_STR, B), NODE_ID, FORCE);

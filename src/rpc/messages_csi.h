@@ -47,6 +47,7 @@ struct csi_args {
     struct objs snapshots; /* Each is a csi_snapshot. */
     struct smap secrets;
     bool force, policy_override;
+    bool is_unconfirmed; /* The IDs are those of unconfirmed copies. It is not in Nomad. */
 };
 
 /* Each response to users has a schema with some of these members. */

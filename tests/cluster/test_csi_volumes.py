@@ -248,7 +248,11 @@ def test_storage_has_an_owner_although_the_plugins_response_is_lost(agent, stora
     storage.fail("CreateVolume", times=1)
     assert create_in(b, "b", "given-up", CloneID="vol-ledger") == 500
     assert "vol-unowned" not in listed(a, "a", "external")
+    assert b.http("DELETE", csi.volume_path("given-up") + "?namespace=b")[0] == 500
+    assert create_in(b, "b", "given-up", Name="another", CloneID="vol-ledger") == 200
     b.cli("volume", "deregister", "-namespace=b", "-unconfirmed", "given-up")
+    assert create_in(b, "b", "twin", Name="another", CloneID="vol-ledger") == 500
+    wait_until(lambda: "vol-unowned" in listed(a, "a", "external"))
     assert "vol-unowned" in listed(a, "a", "external")
 
     # Another namespace has registered the ID that the copy would get.
@@ -297,6 +301,36 @@ def test_a_snapshot_of_the_storage_system_stays_with_the_former_owners(agent, st
     registered = agent.get(csi.volume_path("moved") + "?namespace=a")["CreateTime"] // 10**9
     wait_until(lambda: int(agent.host.run("date", "+%s").stdout) > registered)
     take_snapshot(a, "a", "moved", "own")
+
+
+def test_a_record_follows_its_namespace_and_not_its_name(agent, storage):
+    def member(namespace, token_name):
+        rules = f'namespace "{namespace}" {{ policy = "write" }}\nplugin {{ policy = "read" }}'
+        one = copy.copy(agent)
+        one.token = new_token(agent, token_name, rules)
+        return one
+
+    team = member("default", "team")
+    assert create_in(team, "default", "edited") == 200
+    take_snapshot(team, "default", "edited", "before-edit")
+    agent.cli("namespace", "apply", "-description=Edited", "default")
+    assert "snap-before-edit" in listed(team, "default", "snapshot")
+
+    agent.put("/v1/namespace", {"Name": "c"})
+    c = member("c", "c")
+    assert create_in(c, "c", "old") == 200
+    storage.fail("CreateSnapshot", after=True, times=1)
+    with pytest.raises(AssertionError, match="could not create snapshot"):
+        take_snapshot(c, "c", "old", "left")
+    c.cli("volume", "delete", "-namespace=c", "old")
+    agent.cli("namespace", "delete", "c")
+    agent.put("/v1/namespace", {"Name": "c"})
+    assert create_in(c, "c", "old") == 200
+    c.cli("volume", "delete", "-namespace=c", "old")
+    assert create_in(c, "c", "stolen", SnapshotID="snap-left") == 403
+    give_up = ("volume", "deregister", "-namespace=c", "-unconfirmed", "left")
+    assert c.cli(*give_up, check=False).returncode == 1
+    agent.cli(*give_up)
 
 
 def test_requests_that_a_plugin_would_mishandle_are_refused(agent):

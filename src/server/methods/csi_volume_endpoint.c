@@ -192,6 +192,7 @@ static void on_created(struct csi_operation *op, const struct csi_response *r)
     /* Plugins identify new storage by its name alone, whatever the namespace. */
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     if (state_find_csi_twin(snap, v)) {
+        csi_creation_withdraw(op);
         rpc_fail(
             op->call, 500,
             "validation: the name \"%s\" belongs to another volume, perhaps in another namespace",
@@ -420,19 +421,7 @@ static uint64_t is_being_released(const struct rpc_call *call, const struct snap
     return has_claims;
 }
 
-static void begin_removal(struct csi_operation *op, const char *id)
-{
-    cleanup_snap struct snap *snap = state_pin(op->s->state);
-    if (streq(op->call->method->name, "CSIVolume.Deregister") &&
-        !state_get_csi_volume(snap, op->args->c.ns, id) &&
-        csi_creation_abandon(op, id, remove_next_volume))
-        return;
-    if (csi_operation_load_volume(op, id))
-        server_await(op->s, op->call, TABLE_CSI_CLAIMS, is_being_released, CSI_CLAIM_WAIT,
-                     remove_volume);
-}
-
-static void remove_next_volume(struct server *s unused_arg, struct rpc_call *call,
+static void remove_next_volume(struct server *s, struct rpc_call *call,
                                const struct fsm_result *res unused_arg)
 {
     struct csi_operation *op = csi_operation_of(call);
@@ -440,8 +429,10 @@ static void remove_next_volume(struct server *s unused_arg, struct rpc_call *cal
         rpc_fail(call, 500, "missing volume IDs");
     else if (op->next == op->args->ids.n)
         rpc_finish(call);
-    else
-        begin_removal(op, op->args->ids.items[op->next++]);
+    else if (op->args->is_unconfirmed)
+        csi_creation_abandon(op, op->args->ids.items[op->next++], remove_next_volume);
+    else if (csi_operation_load_volume(op, op->args->ids.items[op->next++]))
+        server_await(s, call, TABLE_CSI_CLAIMS, is_being_released, CSI_CLAIM_WAIT, remove_volume);
 }
 
 static void handle_remove(void *impl, struct rpc_call *call)

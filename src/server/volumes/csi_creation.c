@@ -74,34 +74,56 @@ static bool has_created_nothing(int32_t code)
 }
 
 /* A refusal says nothing about an earlier request, whose record therefore stays. */
+void csi_creation_withdraw(struct csi_operation *op)
+{
+    struct command *c =
+        uuid_is_zero(&op->new_record) ? NULL : command_new(op->call->arena, CMD_CSI_VOLUME);
+    if (!c)
+        return;
+    c->now = server_stamp(op->s);
+    c->csi_volume.settled = op->new_record;
+    (void)server_write_internal(op->s, c);
+}
+
 bool csi_creation_failed(struct csi_operation *op, const struct csi_response *response,
                          const char *context)
 {
-    struct command *c = has_created_nothing(response->code) && !uuid_is_zero(&op->new_record)
-                            ? command_new(op->call->arena, CMD_CSI_VOLUME)
-                            : NULL;
-    if (c) {
-        c->now = server_stamp(op->s);
-        c->csi_volume.settled = op->new_record;
-        (void)server_write_internal(op->s, c);
+    if (has_created_nothing(response->code)) {
+        csi_creation_withdraw(op);
+    } else if (response->code != GRPC_OK && !uuid_is_zero(&op->new_record)) {
+        rpc_fail(
+            op->call, 500,
+            "%s: %s; the copy may exist, so repeat the command or run `nomad volume deregister "
+            "-unconfirmed`",
+            nonull(context), nonull(response->message));
+        return true;
     }
     return csi_operation_failed(op, response, context);
 }
 
-bool csi_creation_abandon(struct csi_operation *op, const char *volume_id, server_applied_cb next)
+static bool is_unconfirmed(const struct csi_owner *o, const char *ns, const char *id)
+{
+    return isempty(o->external_id) && streq(o->ns, ns) &&
+           streq(o->is_snapshot ? o->name : o->volume_id, id);
+}
+
+void csi_creation_abandon(struct csi_operation *op, const char *id, server_applied_cb next)
 {
     struct state_iter it;
     const struct csi_owner *o;
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     state_iter_all(&it, snap, TABLE_CSI_OWNERS);
-    while ((o = state_next(&it)) && (isempty(o->volume_id) || !streq(o->volume_id, volume_id) ||
-                                     !streq(o->ns, op->args->c.ns)))
+    while ((o = state_next(&it)) && !(is_unconfirmed(o, op->args->c.ns, id) &&
+                                      csi_may_use_record(op->call, snap, o, CAP_CSI_WRITE_VOLUME)))
         continue;
-    struct command *c = o ? command_new(op->call->arena, CMD_CSI_VOLUME) : NULL;
-    if (!c)
-        return false;
-    c->now = server_stamp(op->s);
-    c->csi_volume.settled = o->id;
-    server_write_then(op->s, op->call, c, next);
-    return true;
+    struct command *c = command_new(op->call->arena, CMD_CSI_VOLUME);
+    if (!o) {
+        rpc_fail(op->call, 404, "no unconfirmed volume or snapshot \"%s\" found", nonull(id));
+    } else if (!c) {
+        rpc_fail(op->call, 503, "out of memory");
+    } else {
+        c->now = server_stamp(op->s);
+        c->csi_volume.settled = o->id;
+        server_write_then(op->s, op->call, c, next);
+    }
 }

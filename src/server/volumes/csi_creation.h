@@ -13,9 +13,11 @@ void csi_creation_begin(struct csi_operation *op, const char *name, bool is_snap
 /* Returns the ID of the record, which the command that stores the result has to delete. It is zero
  * if the servers have no such records, or if memory is short. */
 struct uuid csi_creation_id(const struct csi_operation *op, const char *name, bool is_snapshot);
-/* Works like csi_operation_failed(), and deletes the record if nothing has been created. */
+/* Deletes the record if this request has added it. Call it if the plugin has created nothing. */
+void csi_creation_withdraw(struct csi_operation *op);
+/* Works like csi_operation_failed(), and withdraws the record after a clear refusal. */
 bool csi_creation_failed(struct csi_operation *op, const struct csi_response *response,
                          const char *context);
-/* Deletes the record of an unconfirmed volume that was to get that ID, and calls `next`. Returns
- * false, and does nothing, if there is none. */
-bool csi_creation_abandon(struct csi_operation *op, const char *volume_id, server_applied_cb next);
+/* Deletes the record of an unconfirmed volume with that ID or snapshot with that name, and calls
+ * `next`. Fails the call if the caller has none. */
+void csi_creation_abandon(struct csi_operation *op, const char *id, server_applied_cb next);

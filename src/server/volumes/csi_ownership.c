@@ -17,13 +17,21 @@ static bool add_verdict(struct csi_access *access, struct map *verdicts, const c
            map_put(verdicts, key, may ? &allowed : &denied, NULL) == 0;
 }
 
-/* What a deleted namespace has left is for operators, not for a later namespace of that name. */
-static bool may_use_record(const struct rpc_call *call, const struct snap *snap,
-                           const struct csi_owner *o, enum capability capability)
+/* `default` cannot be deleted, and its create index changes when it is first written. */
+static uint64_t index_of_namespace(const struct snap *snap, const char *name)
 {
-    const struct namespace *ns = state_get_namespace(snap, o->ns);
-    return ns && ns->create_index == o->ns_index ? caller_may(call, capability, o->ns, NULL)
-                                                 : caller_may(call, CAP_MANAGEMENT, NULL, NULL);
+    const struct namespace *ns = name ? state_get_namespace(snap, name) : NULL;
+    return !ns ? 0 : streq(name, "default") ? 1 : ns->create_index;
+}
+
+/* What a deleted namespace has left is for operators, not for a later namespace of that name. */
+bool csi_may_use_record(const struct rpc_call *call, const struct snap *snap,
+                        const struct csi_owner *o, enum capability capability)
+{
+    return streq(o->ns, "default") ||
+                   (o->ns_index && index_of_namespace(snap, o->ns) == o->ns_index)
+               ? caller_may(call, capability, o->ns, NULL)
+               : caller_may(call, CAP_MANAGEMENT, NULL, NULL);
 }
 
 static bool add_volume(struct csi_access *access, const struct csi_volume *v, bool may)
@@ -73,11 +81,11 @@ bool csi_access_load(struct rpc_call *call, const struct snap *snap, const char 
     state_iter_all(&it, snap, TABLE_CSI_OWNERS);
     for (const struct csi_owner *o; ok && (o = state_next(&it));)
         if (streq(o->plugin_id, plugin_id))
-            ok = add_record(ret, o, may_use_record(call, snap, o, capability), &latest);
+            ok = add_record(ret, o, csi_may_use_record(call, snap, o, capability), &latest);
     state_iter_all(&it, snap, TABLE_CSI_OWNERS);
     for (const struct csi_owner *o; ok && (o = state_next(&it));)
         if (map_get(&latest, str_of(nonull(o->external_id))) == o)
-            ok = add_deregistered(ret, o, may_use_record(call, snap, o, capability));
+            ok = add_deregistered(ret, o, csi_may_use_record(call, snap, o, capability));
     map_free(&latest);
     if (!ok)
         rpc_fail(call, 503, "out of memory");
@@ -151,18 +159,19 @@ bool csi_access_allows_snapshot(const struct csi_access *access, const char *id,
  */
 struct csi_owner *csi_owner_new(struct arena *a, const struct snap *snap, struct csi_owner o)
 {
-    const struct namespace *stored = o.ns ? state_get_namespace(snap, o.ns) : NULL;
+    o.ns_index = index_of_namespace(snap, o.ns);
+    const char *owner =
+        nonull(arena_printf(a, "%s/%llu", nonull(o.ns), (unsigned long long)o.ns_index));
     const char *kind = o.is_snapshot ? "snapshot" : "volume";
     uint8_t digest[SHA256_SIZE];
     /* Neither the ID of a plugin nor a namespace has a slash. */
     const char *key =
         isempty(o.external_id)
-            ? arena_printf(a, "%s/new-%s/%s/%s", o.plugin_id, kind, o.ns, nonull(o.name))
+            ? arena_printf(a, "%s/new-%s/%s/%s", o.plugin_id, kind, owner, nonull(o.name))
         : o.is_snapshot ? arena_printf(a, "%s/%s/%s", o.plugin_id, kind, o.external_id)
-                        : arena_printf(a, "%s/%s/%s/%s", o.plugin_id, kind, o.ns, o.external_id);
-    if (!key || !sha256_digest(str_of(key), digest))
+                        : arena_printf(a, "%s/%s/%s/%s", o.plugin_id, kind, owner, o.external_id);
+    if (!*owner || !key || !sha256_digest(str_of(key), digest))
         return NULL;
     memcpy(o.id.b, digest, sizeof(o.id.b));
-    o.ns_index = stored ? stored->create_index : 0;
     return arena_memdup(a, &o, sizeof(o));
 }

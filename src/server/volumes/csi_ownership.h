@@ -45,6 +45,9 @@ bool csi_access_allows_snapshot(const struct csi_access *access, const char *id,
                                 const char *source_id);
 bool csi_access_knows_snapshot(const struct csi_access *access, const char *id);
 
+bool csi_may_use_record(const struct rpc_call *call, const struct snap *snap,
+                        const struct csi_owner *o, enum capability capability);
+
 /* Returns a copy of the record with its ID and its namespace's index, for CMD_CSI_VOLUME. Without a
  * namespace, it removes the owner. It borrows the strings. Returns NULL on failure. */
 struct csi_owner *csi_owner_new(struct arena *a, const struct snap *snap, struct csi_owner o);
