@@ -206,6 +206,7 @@ def test_the_storage_of_another_namespace_is_out_of_reach(agent, tenants):
         assert delete_snapshot(a, "a", "snap-nightly") == 403
         if is_registered:
             b.cli("volume", "deregister", "-namespace=b", "payroll")
+    assert create_in(agent, "a", "stolen", Name="payroll") == 403
     assert listed(a, "a", "external", "&per_page=1") == ["vol-zoo"]
 
     # The owner and an operator keep their access, also to a snapshot that outlives its volume.
@@ -258,15 +259,19 @@ def test_storage_has_an_owner_although_the_plugins_response_is_lost(agent, stora
     # Another namespace has registered the ID that the copy would get.
     assert create_in(a, "a", "any", ExternalID="vol-unowned", Context={"name": "unowned"}) == 200
     calls = len(storage.calls("CreateVolume"))
-    assert create_in(b, "b", "unowned", CloneID="vol-ledger") == 500
+    for caller in (b, agent):
+        assert create_in(caller, "b", "unowned", CloneID="vol-ledger") == 500
+    assert create_in(a, "a", "early", CloneID="vol-future") == 403
     assert len(storage.calls("CreateVolume")) == calls
+    assert create_in(a, "a", "old-report") == create_in(b, "b", "report", CloneID="vol-ledger") == 200
 
     # The record of a snapshot that is gone must not cover a new one.
     take_snapshot(a, "a", "unrelated", "weekly")
     storage.fail("DeleteSnapshot", after=True, times=1)
     assert delete_snapshot(a, "a", "snap-weekly") == 500
-    with pytest.raises(AssertionError, match="another namespace"):
-        take_snapshot(b, "b", "ledger", "weekly")
+    for caller in (b, agent):
+        with pytest.raises(AssertionError, match="another namespace"):
+            take_snapshot(caller, "b", "ledger", "weekly")
     assert "snap-weekly" not in listed(agent, "a", "snapshot")
 
     # A snapshot does not pass to whoever gets the ID of its source next.

@@ -111,18 +111,17 @@ static uint64_t is_expanding(const struct rpc_call *call, const struct snap *sna
     return c && isempty(c->failure);
 }
 
-/* Returns whether the caller may use the external volume. Otherwise the call has failed. */
-static bool authorize_storage(struct csi_operation *op, const char *external_id, bool was_created)
+/* The next three return whether the external volume may be used. Otherwise the call has failed. */
+static bool authorize_storage(struct csi_operation *op, const char *external_id)
 {
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     cleanup_csi_access struct csi_access access = {0};
     if (!csi_access_load(op->call, snap, op->volume->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
         return false;
     op->seen_index = state_index(snap);
-    if (was_created ? csi_access_allows_created_volume(&access, op->volume->name, external_id)
-                    : csi_access_allows_volume(&access, external_id))
+    if (csi_access_allows_volume(&access, external_id))
         return true;
-    const struct csi_owner *copy = was_created ? NULL : access.unconfirmed;
+    const struct csi_owner *copy = access.unconfirmed;
     if (copy)
         log_warn("csi",
                  "access to an external volume was refused while the creation of volume \"%s\" in "
@@ -134,6 +133,38 @@ static bool authorize_storage(struct csi_operation *op, const char *external_id,
              "token lacks csi-write-volume%s",
              external_id,
              copy ? ", or may be its unconfirmed copy, which the leader's log names" : "");
+    return false;
+}
+
+static bool authorize_source(struct csi_operation *op, const char *external_id)
+{
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    cleanup_csi_access struct csi_access access = {0};
+    if (!csi_access_load(op->call, snap, op->volume->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
+        return false;
+    if (csi_access_allows_source(&access, external_id))
+        return true;
+    rpc_fail(op->call, 403,
+             "Permission denied: the external volume \"%s\" is not registered in a namespace in "
+             "which this token has csi-write-volume",
+             external_id);
+    return false;
+}
+
+static bool authorize_created(struct csi_operation *op)
+{
+    const struct csi_volume *v = op->volume;
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    cleanup_csi_access struct csi_access access = {0};
+    if (!csi_access_load_for_namespace(op->call, snap, v->plugin_id, v->ns, &access))
+        return false;
+    op->seen_index = state_index(snap);
+    if (csi_access_allows_created_volume(&access, v->name, v->external_id))
+        return true;
+    rpc_fail(op->call, 403,
+             "Permission denied: the name \"%s\" belongs to the external volume \"%s\" of another "
+             "namespace; `nomad volume register` moves a volume",
+             v->name, v->external_id);
     return false;
 }
 
@@ -197,7 +228,7 @@ static void on_created(struct csi_operation *op, const struct csi_response *r)
             op->call, 500,
             "validation: the name \"%s\" belongs to another volume, perhaps in another namespace",
             v->name);
-    } else if (authorize_storage(op, v->external_id, true)) {
+    } else if (authorize_created(op)) {
         write_volume(op, false, on_stored);
     }
 }
@@ -220,7 +251,7 @@ static void create_volume(struct csi_operation *op)
                                          copy_storage);
     else if (isempty(v->clone_id))
         create_storage(op);
-    else if (authorize_storage(op, v->clone_id, false))
+    else if (authorize_source(op, v->clone_id))
         copy_storage(op);
 }
 
@@ -288,7 +319,7 @@ static void store_next_volume(struct csi_operation *op)
         if (csi_spec_replace_context(op->volume, copy->context))
             add_warning(op, CONTEXT_IGNORED);
     }
-    if (!old && !op->creates && !authorize_storage(op, csi_volume_external_id(&v), false))
+    if (!old && !op->creates && !authorize_storage(op, csi_volume_external_id(&v)))
         return;
     if (op->creates && !old)
         create_volume(op);

@@ -46,7 +46,7 @@ void csi_creation_begin(struct csi_operation *op, const char *name, bool is_snap
     const char *plugin_id = op->volume->plugin_id;
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     cleanup_csi_access struct csi_access access = {0};
-    if (!csi_access_load(op->call, snap, plugin_id, CAP_CSI_WRITE_VOLUME, &access))
+    if (!csi_access_load_for_namespace(op->call, snap, plugin_id, op->volume->ns, &access))
         return;
     struct command *c = command_new(op->call->arena, CMD_CSI_VOLUME);
     op->new_record = (struct uuid){0};
@@ -110,12 +110,14 @@ static bool is_unconfirmed(const struct csi_owner *o, const char *ns, const char
 void csi_creation_abandon(struct csi_operation *op, const char *id, server_applied_cb next)
 {
     struct state_iter it;
-    const struct csi_owner *o;
+    const struct csi_owner *o = NULL;
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     state_iter_all(&it, snap, TABLE_CSI_OWNERS);
-    while ((o = state_next(&it)) && !(is_unconfirmed(o, op->args->c.ns, id) &&
-                                      csi_may_use_record(op->call, snap, o, CAP_CSI_WRITE_VOLUME)))
-        continue;
+    /* A snapshot goes first, because its record protects only a name. */
+    for (const struct csi_owner *x; (x = state_next(&it));)
+        if ((!o || x->is_snapshot) && is_unconfirmed(x, op->args->c.ns, id) &&
+            csi_may_use_record(op->call, snap, x, CAP_CSI_WRITE_VOLUME))
+            o = x;
     struct command *c = command_new(op->call->arena, CMD_CSI_VOLUME);
     if (!o) {
         rpc_fail(op->call, 404, "no unconfirmed volume or snapshot \"%s\" found", nonull(id));

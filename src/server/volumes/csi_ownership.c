@@ -25,20 +25,49 @@ static uint64_t index_of_namespace(const struct snap *snap, const char *name)
 }
 
 /* What a deleted namespace has left is for operators, not for a later namespace of that name. */
+static bool has_namespace(const struct snap *snap, const struct csi_owner *o)
+{
+    return streq(o->ns, "default") ||
+           (o->ns_index && index_of_namespace(snap, o->ns) == o->ns_index);
+}
+
 bool csi_may_use_record(const struct rpc_call *call, const struct snap *snap,
                         const struct csi_owner *o, enum capability capability)
 {
-    return streq(o->ns, "default") ||
-                   (o->ns_index && index_of_namespace(snap, o->ns) == o->ns_index)
-               ? caller_may(call, capability, o->ns, NULL)
-               : caller_may(call, CAP_MANAGEMENT, NULL, NULL);
+    return has_namespace(snap, o) ? caller_may(call, capability, o->ns, NULL)
+                                  : caller_may(call, CAP_MANAGEMENT, NULL, NULL);
+}
+
+/* The storage is judged either for a namespace, or for the caller's capability. */
+struct viewpoint {
+    struct rpc_call *call;
+    const char *ns;
+    enum capability capability;
+};
+
+static bool may_use_volume(const struct viewpoint *w, const struct csi_volume *v)
+{
+    return w->ns ? streq(w->ns, v->ns) : caller_may(w->call, w->capability, v->ns, NULL);
+}
+
+static bool may_use_record(const struct viewpoint *w, const struct snap *snap,
+                           const struct csi_owner *o)
+{
+    return w->ns ? streq(w->ns, o->ns) && has_namespace(snap, o)
+                 : csi_may_use_record(w->call, snap, o, w->capability);
+}
+
+static bool add_name(struct csi_access *access, const char *external_id, const char *name, bool may)
+{
+    return isempty(name) ? add_verdict(access, &access->imported_volumes, external_id, may)
+                         : add_verdict(access, &access->volume_names, name, may);
 }
 
 static bool add_volume(struct csi_access *access, const struct csi_volume *v, bool may)
 {
     return add_verdict(access, &access->volumes, csi_volume_external_id(v), may) &&
            add_verdict(access, &access->volume_owners, csi_volume_external_id(v), may) &&
-           (!v->has_plugin_context || add_verdict(access, &access->volume_names, v->name, may));
+           add_name(access, csi_volume_external_id(v), v->has_plugin_context ? v->name : NULL, may);
 }
 
 /* Puts the newest record of each volume into `latest`. */
@@ -64,11 +93,11 @@ static bool add_deregistered(struct csi_access *access, const struct csi_owner *
     if (o->is_deleted || map_get(&access->volumes, str_of(o->external_id)))
         return true;
     return add_verdict(access, &access->volumes, o->external_id, may) &&
-           (isempty(o->name) || add_verdict(access, &access->volume_names, o->name, may));
+           add_name(access, o->external_id, o->name, may);
 }
 
-bool csi_access_load(struct rpc_call *call, const struct snap *snap, const char *plugin_id,
-                     enum capability capability, struct csi_access *ret)
+static bool load_access(const struct viewpoint *w, const struct snap *snap, const char *plugin_id,
+                        struct csi_access *ret)
 {
     struct state_iter it;
     struct map latest = {0};
@@ -77,25 +106,38 @@ bool csi_access_load(struct rpc_call *call, const struct snap *snap, const char 
     state_iter_all(&it, snap, TABLE_CSI_VOLUMES);
     for (const struct csi_volume *v; ok && (v = state_next(&it));)
         if (streq(v->plugin_id, plugin_id))
-            ok = add_volume(ret, v, caller_may(call, capability, v->ns, NULL));
+            ok = add_volume(ret, v, may_use_volume(w, v));
     state_iter_all(&it, snap, TABLE_CSI_OWNERS);
     for (const struct csi_owner *o; ok && (o = state_next(&it));)
         if (streq(o->plugin_id, plugin_id))
-            ok = add_record(ret, o, csi_may_use_record(call, snap, o, capability), &latest);
+            ok = add_record(ret, o, may_use_record(w, snap, o), &latest);
     state_iter_all(&it, snap, TABLE_CSI_OWNERS);
     for (const struct csi_owner *o; ok && (o = state_next(&it));)
         if (map_get(&latest, str_of(nonull(o->external_id))) == o)
-            ok = add_deregistered(ret, o, csi_may_use_record(call, snap, o, capability));
+            ok = add_deregistered(ret, o, may_use_record(w, snap, o));
     map_free(&latest);
     if (!ok)
-        rpc_fail(call, 503, "out of memory");
+        rpc_fail(w->call, 503, "out of memory");
     return ok;
+}
+
+bool csi_access_load(struct rpc_call *call, const struct snap *snap, const char *plugin_id,
+                     enum capability capability, struct csi_access *ret)
+{
+    return load_access(&(struct viewpoint){call, NULL, capability}, snap, plugin_id, ret);
+}
+
+bool csi_access_load_for_namespace(struct rpc_call *call, const struct snap *snap,
+                                   const char *plugin_id, const char *ns, struct csi_access *ret)
+{
+    return load_access(&(struct viewpoint){call, ns}, snap, plugin_id, ret);
 }
 
 void csi_access_free(struct csi_access *access)
 {
     map_free(&access->volumes);
     map_free(&access->volume_owners);
+    map_free(&access->imported_volumes);
     map_free(&access->snapshots);
     map_free(&access->volume_names);
     map_free(&access->unconfirmed_volume_names);
@@ -113,6 +155,12 @@ bool csi_access_allows_volume(const struct csi_access *access, const char *exter
     return verdict ? verdict == &allowed : !access->unconfirmed;
 }
 
+bool csi_access_allows_source(const struct csi_access *access, const char *external_id)
+{
+    const char *verdict = find_verdict(&access->volumes, external_id);
+    return verdict ? verdict == &allowed : access->covers_plugin;
+}
+
 bool csi_access_allows_created_volume(const struct csi_access *access, const char *name,
                                       const char *external_id)
 {
@@ -123,7 +171,7 @@ bool csi_access_allows_created_volume(const struct csi_access *access, const cha
 static bool ends_foreign_id(const struct csi_access *access, const char *name)
 {
     const struct map_slot *slot;
-    for (size_t at = 0; (slot = map_next(&access->volumes, &at));) {
+    for (size_t at = 0; (slot = map_next(&access->imported_volumes, &at));) {
         const struct str id = slot->key;
         const size_t start = id.n - MIN(id.n, strlen(name));
         if (slot->value == &denied && str_has_suffix(id, name) &&

@@ -22,18 +22,25 @@ struct csi_access {
     struct map volumes, snapshots, volume_names, unconfirmed_volume_names, snapshot_names;
     struct map volume_owners; /* Its verdicts cover the former owners too. */
     const struct csi_owner
-        *unconfirmed;   /* This is a copy of a volume that the caller may not use. */
-    bool covers_plugin; /* The caller has the capability wherever the plugin is used. */
+        *unconfirmed;            /* This is a copy of a volume that the caller may not use. */
+    struct map imported_volumes; /* The plugin has these IDs under names that are unknown. */
+    bool covers_plugin;          /* The caller has the capability wherever the plugin is used. */
 };
 
 /* Looks up the owners, and whether the caller has the capability in their namespaces. If memory is
  * short, the call fails and the result is false. `ret` must be freed in both cases. */
 bool csi_access_load(struct rpc_call *call, const struct snap *snap, const char *plugin_id,
                      enum capability capability, struct csi_access *ret);
+/* Does the same for the namespace that is to get new storage. A name or a new ID must not be that
+ * of another namespace, even if the caller may write in both. */
+bool csi_access_load_for_namespace(struct rpc_call *call, const struct snap *snap,
+                                   const char *plugin_id, const char *ns, struct csi_access *ret);
 void csi_access_free(struct csi_access *access);
 #define cleanup_csi_access __attribute__((cleanup(csi_access_free)))
 
 bool csi_access_allows_volume(const struct csi_access *access, const char *external_id);
+/* An ID without an owner may not exist yet, and belong to anybody by the time it is copied. */
+bool csi_access_allows_source(const struct csi_access *access, const char *external_id);
 /* Checks the volume that the plugin has just returned for the name. */
 bool csi_access_allows_created_volume(const struct csi_access *access, const char *name,
                                       const char *external_id);
