@@ -21,7 +21,7 @@ const char *podman_choose_manifest(struct val manifests, const char *os, const c
 {
     const char *digest = NULL, *best = NULL;
     arch = podman_architecture_name(arch);
-    const int direction = *variant || streq(arch, "arm") ? 1 : -1;
+    const bool prefers_newest = *variant || streq(arch, "arm");
     for (size_t i = 0; manifests.type == VAL_LIST && i < manifests.list.n; i++) {
         const struct val entry = manifests.list.items[i], platform = val_at(entry, "platform");
         const char *offered = val_text_at(platform, "variant");
@@ -33,7 +33,7 @@ const char *podman_choose_manifest(struct val manifests, const char *os, const c
         if (streq(offered, variant))
             return val_text_at(entry, "digest");
         if ((!*variant || strcmp(offered, variant) < 0) &&
-            (!best || direction * strcmp(offered, best) > 0)) {
+            (!best || (prefers_newest ? strcmp(offered, best) > 0 : strcmp(offered, best) < 0))) {
             best = offered;
             digest = val_text_at(entry, "digest");
         }
