@@ -73,7 +73,8 @@ int csi_delete_volume(struct cli *c, const char *id)
 
 static int abandon_creation(struct cli *c, const char *id)
 {
-    if (api_send(c, "DELETE", csi_volume_path(c, id, "?unconfirmed=true"), NULL, NULL, NULL))
+    const char *path = arena_printf(c->arena, "/v1/volumes/unconfirmed?id=%s", url_escape(c, id));
+    if (api_send(c, "DELETE", path, NULL, NULL, NULL))
         return fail_api(c, "deregistering volume");
     say("The unconfirmed copy \"%s\" is forgotten. Remove any remains on the storage system.", id);
     return 0;

@@ -36,6 +36,17 @@ static int prepare_removal(struct http_request *req, void *p, struct http_respon
                                                          : parse_secrets(req, args, resp);
 }
 
+/* The name of a snapshot may contain slashes, so it cannot be a part of the path. */
+static int prepare_unconfirmed_removal(struct http_request *req, void *p,
+                                       struct http_response *resp)
+{
+    struct csi_args *args = p;
+    args->is_unconfirmed = true;
+    return strs_add(req->arena, &args->ids, nonull(uri_param(&req->uri, "id"))) < 0
+               ? http_error(resp, 503, "out of memory")
+               : 0;
+}
+
 static int prepare_snapshot_deletion(struct http_request *req, void *p, struct http_response *resp)
 {
     struct csi_args *args = p;
@@ -63,8 +74,10 @@ const struct http_route http_csi_routes[] = {
     {HTTP_GET, "/v1/volume/csi/*", "CSIVolume.Get", .id = "ID", .show = "Volume",
      .missing = "volume not found"},
     {HTTP_WRITE, "/v1/volume/csi/*", "CSIVolume.Register", STORES},
-    {HTTP_DELETE, "/v1/volume/csi/*", "CSIVolume.Deregister",
-     .params = "force=Force unconfirmed=Unconfirmed", REMOVES, .prepare = prepare_removal},
+    {HTTP_DELETE, "/v1/volume/csi/*", "CSIVolume.Deregister", .params = "force=Force", REMOVES,
+     .prepare = prepare_removal},
+    {HTTP_DELETE, "/v1/volumes/unconfirmed", "CSIVolume.Deregister", REMOVES,
+     .prepare = prepare_unconfirmed_removal},
     {HTTP_GET, "/v1/volumes/external", "CSIVolume.ListExternal", .params = "plugin_id=PluginID",
      .flags = CALLS_PLUGIN},
     {HTTP_GET, "/v1/volumes/snapshot", "CSIVolume.ListSnapshots", .params = "plugin_id=PluginID",

@@ -94,7 +94,9 @@ MESSAGE(csi_owner_schema, "CSIOwner", F(1, id, "ID", NULL, FT_UUID, B),
         F(7, create_index, "CreateIndex", NULL, FT_UINT, B),
         F(8, modify_index, "ModifyIndex", NULL, FT_UINT, B), F(9, name, "Name", NULL, FT_STR, B),
         F(10, is_deleted, "IsDeleted", NULL, FT_BOOL, B),
-        F(11, volume_id, "VolumeID", NULL, FT_STR, B));
+        F(11, volume_id, "VolumeID", NULL, FT_STR, B),
+        F(12, source_volume, "SourceVolume", NULL, FT_STR, B),
+        F(13, source_snapshot, "SourceSnapshot", NULL, FT_STR, B));
 #undef S
 
 static const char *const steps[] = {"waiting", "attaching",  "mounting",

@@ -10,6 +10,9 @@ bool csi_mode_is_read_only(const char *mode);
 /* An ID of a plugin or a volume becomes the name of a directory. */
 bool csi_id_is_valid(const char *id);
 #define CSI_ID_RULE "at most 128 bytes, no slash or control character, and not \".\" or \"..\""
+/* This limits the names and IDs that a plugin gets. The specification allows only 128 bytes. */
+enum { CSI_NAME_MAX = 1024 };
+#define CSI_NAME_RULE "at most 1024 bytes"
 
 bool csi_volume_is_writable(const struct csi_volume *v);
 /* Returns whether a node with this topology, which may be NULL, can access the volume. */

@@ -3,6 +3,8 @@
 commands that force their release."""
 
 import copy
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 
 import csi
 import pytest
@@ -241,7 +243,8 @@ def test_storage_has_an_owner_although_the_plugins_response_is_lost(agent, stora
     assert create_in(a, "a", "unrelated") == 200
     storage.fail("CreateVolume", after=True, times=1)
     assert create_in(agent, "default", "unowned") == 500
-    assert create_in(b, "b", "namesake", Name="copy", ExternalID="vol-ledger", Context={"name": "ledger"}) == 200
+    ledger = {"ExternalID": "vol-ledger", "Context": {"name": "ledger"}}
+    assert create_in(b, "b", "namesake", Name="copy", **ledger) == 200
     b.cli("volume", "deregister", "-namespace=b", "namesake")
     assert "vol-unowned" not in listed(a, "a", "external")
     assert create_in(b, "b", "copy", CloneID="vol-ledger") == 200
@@ -263,7 +266,8 @@ def test_storage_has_an_owner_although_the_plugins_response_is_lost(agent, stora
         assert create_in(caller, "b", "unowned", CloneID="vol-ledger") == 500
     assert create_in(a, "a", "early", CloneID="vol-future") == 403
     assert len(storage.calls("CreateVolume")) == calls
-    assert create_in(a, "a", "old-report") == create_in(b, "b", "report", CloneID="vol-ledger") == 200
+    assert create_in(a, "a", "old-report") == 200
+    assert create_in(b, "b", "report", CloneID="vol-ledger") == 200
 
     # The record of a snapshot that is gone must not cover a new one.
     take_snapshot(a, "a", "unrelated", "weekly")
@@ -280,6 +284,9 @@ def test_storage_has_an_owner_although_the_plugins_response_is_lost(agent, stora
         take_snapshot(b, "b", "ledger", "last")
     b.cli("volume", "delete", "-namespace=b", "ledger")
     assert create_in(b, "b", "from-last", SnapshotID="snap-last") == 200
+    assert create_in(a, "a", "ledger") == 403
+    for name in ("last", "unrecorded"):
+        b.cli("volume", "deregister", "-namespace=b", "-unconfirmed", name)
     assert create_in(a, "a", "ledger") == 200
     with pytest.raises(AssertionError, match="another namespace"):
         take_snapshot(a, "a", "ledger", "last")
@@ -303,9 +310,59 @@ def test_a_snapshot_of_the_storage_system_stays_with_the_former_owners(agent, st
         assert create_in(a, "a", "stolen", SnapshotID=f"snap-scheduled-{name}") == 403
         with pytest.raises(AssertionError, match="another namespace"):
             take_snapshot(a, "a", name, f"scheduled-{name}")
-    registered = agent.get(csi.volume_path("moved") + "?namespace=a")["CreateTime"] // 10**9
-    wait_until(lambda: int(agent.host.run("date", "+%s").stdout) > registered)
-    take_snapshot(a, "a", "moved", "own")
+    # The plugin's dates have whole seconds, and these requests probably share one.
+    for name in ("own", "own-too"):
+        a.cli("volume", "deregister", "-namespace=a", "moved")
+        assert create_in(a, "a", "moved", ExternalID="vol-moved", Context={"name": "moved"}) == 200
+        take_snapshot(a, "a", "moved", name)
+
+
+@contextmanager
+def held_creation(storage, method, *args, **fields):
+    """Yields the future of a create_in() while the plugin holds its call of the method."""
+    holds = len(storage.events("hold"))
+    storage.fail(method, hold=True, times=1)
+    with ThreadPoolExecutor() as pool:
+        try:
+            request = pool.submit(create_in, *args, **fields)
+            wait_until(lambda: len(storage.events("hold")) > holds, what=f"the call of {method}")
+            yield request
+        finally:
+            storage.heal(method)
+
+
+def test_the_source_of_an_unfinished_copy_stays_with_its_namespace(storage, tenants):
+    a, b = tenants
+    assert create_in(a, "a", "source") == create_in(b, "b", "other") == 200
+    take_snapshot(a, "a", "source", "base")
+    with held_creation(storage, "CreateVolume", a, "a", "restore", SnapshotID="snap-base"):
+        assert delete_snapshot(a, "a", "snap-base") == 200
+        with pytest.raises(AssertionError, match="another namespace"):
+            take_snapshot(b, "b", "other", "base")
+    with held_creation(storage, "CreateVolume", a, "a", "clone", CloneID="vol-source") as clone:
+        a.cli("volume", "delete", "-namespace=a", "source")
+        assert create_in(b, "b", "source", CloneID="vol-other") == 500
+        assert create_in(b, "b", "source") == 403
+        # A second call must not wait for its turn, by which time the record may have ended.
+        assert create_in(a, "a", "clone", CloneID="vol-source") == 500
+    assert clone.result() == 200
+    assert create_in(b, "b", "source") == 200
+
+
+def test_a_slow_call_neither_takes_nor_blocks_the_storage_of_others(storage, tenants):
+    a, b = tenants
+    fields = {"ExternalID": "vol-late", "Context": {"name": "late"}}
+    assert create_in(b, "b", "active") == 200
+    storage.fail("CreateVolume", after=True, times=2)
+    assert create_in(a, "a", "late") == 500
+    with held_creation(storage, "ValidateVolumeCapabilities", a, "a", "late", **fields) as late:
+        assert create_in(b, "b", "lost", CloneID="vol-active") == 500
+    assert late.result() == 403
+    assert create_in(b, "b", "lost", CloneID="vol-active") == 200
+
+    with held_creation(storage, "CreateVolume", a, "a", "vol-active") as slow:
+        take_snapshot(b, "b", "active", "meanwhile")
+        assert not slow.done()
 
 
 def test_a_record_follows_its_namespace_and_not_its_name(agent, storage):
@@ -324,18 +381,22 @@ def test_a_record_follows_its_namespace_and_not_its_name(agent, storage):
     agent.put("/v1/namespace", {"Name": "c"})
     c = member("c", "c")
     assert create_in(c, "c", "old") == 200
+    storage.fail("CreateSnapshot", times=1)
+    with pytest.raises(AssertionError, match="could not create snapshot"):
+        take_snapshot(c, "c", "old", "old/delete")
+    c.cli("volume", "deregister", "-namespace=c", "-unconfirmed", "old/delete")
     storage.fail("CreateSnapshot", after=True, times=1)
     with pytest.raises(AssertionError, match="could not create snapshot"):
         take_snapshot(c, "c", "old", "left")
     c.cli("volume", "delete", "-namespace=c", "old")
     agent.cli("namespace", "delete", "c")
     agent.put("/v1/namespace", {"Name": "c"})
-    assert create_in(c, "c", "old") == 200
-    c.cli("volume", "delete", "-namespace=c", "old")
-    assert create_in(c, "c", "stolen", SnapshotID="snap-left") == 403
     give_up = ("volume", "deregister", "-namespace=c", "-unconfirmed", "left")
     assert c.cli(*give_up, check=False).returncode == 1
     agent.cli(*give_up)
+    assert create_in(c, "c", "old") == 200
+    c.cli("volume", "delete", "-namespace=c", "old")
+    assert create_in(c, "c", "stolen", SnapshotID="snap-left") == 403
 
 
 def test_requests_that_a_plugin_would_mishandle_are_refused(agent):
@@ -351,6 +412,10 @@ def test_requests_that_a_plugin_would_mishandle_are_refused(agent):
     ):
         with pytest.raises(AssertionError, match=r"400 .*too many items: 17 \(the limit is 16\)"):
             agent.put(path, body)
+    with pytest.raises(AssertionError, match="at most 1024 bytes"):
+        create_volume(agent, "long", Name=1025 * "x")
+    with pytest.raises(AssertionError, match="at most 1024 bytes"):
+        agent.put("/v1/volumes/snapshot", {"Snapshots": [snapshot | {"Name": 1025 * "x"}]})
 
 
 def test_repeating_a_volume_file_keeps_the_context_of_the_plugin(agent):

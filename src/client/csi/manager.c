@@ -46,18 +46,26 @@ static void advance_user_call(struct csi_manager *m, struct user_call *u)
     static const struct csi_response in_use = {
         GRPC_FAILED_PRECONDITION,
         "the plugin expands only volumes that are not in use; stop the volume's jobs first"};
+    static const struct csi_response in_progress = {
+        GRPC_ABORTED, "the plugin is still working on an earlier request for this name"};
     const struct csi_node_args *args = u->call->args;
+    const struct csi_request *q = args->request;
     struct csi_local_instance *x = csi_instances_find(m, args->plugin_id, CSI_CONTROLLER);
+    const bool is_busy = csi_volume_is_busy(m, args->plugin_id, q->volume_id);
+    /* A copy does not wait, because the earlier call ends the record that protects its source. */
+    const bool copies =
+        q->method == CSI_CREATE_VOLUME && (!isempty(q->clone_id) || !isempty(q->snapshot_id));
     if (!x) {
         rpc_fail(take_call(u), 500, CSI_CONTROLLER_UNHEALTHY);
-    } else if (!csi_volume_is_busy(m, args->plugin_id, args->request->volume_id)) {
+    } else if (!is_busy || copies) {
         list_del(&u->node);
         u->is_sent = true;
-        if (args->request->method == CSI_CONTROLLER_EXPAND && args->request->is_in_use &&
-            x->expands_only_offline)
+        if (is_busy)
+            on_user_response(u, &in_progress);
+        else if (q->method == CSI_CONTROLLER_EXPAND && q->is_in_use && x->expands_only_offline)
             on_user_response(u, &in_use);
         else
-            csi_call_start(x, args->request, on_user_response, u);
+            csi_call_start(x, q, on_user_response, u);
     }
 }
 

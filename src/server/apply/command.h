@@ -302,8 +302,8 @@ struct command {
             /* Its modify_time is that of the volume that it replaces, or 0. */
             struct csi_volume *object;
             bool removes, force; /* A forced removal drops the claims of ended allocations. */
-            /* The rest exists since version 12. A new volume is refused if another one with its
-             * storage was added after this index, at which the caller's access was checked. */
+            /* The rest exists since version 12. A new volume is refused if its storage has got
+             * another owner after this index, at which the caller's access was checked. */
             uint64_t seen_index;
             /* It is stored, or deleted if it has no namespace. It may come without `object`. */
             struct csi_owner *owner;

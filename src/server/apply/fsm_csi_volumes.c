@@ -31,10 +31,29 @@ static bool is_in_use(const struct fsm_apply *f, struct objs claims)
     return false;
 }
 
-static bool has_unchecked_twin(const struct fsm_apply *f, const struct csi_volume *v)
+static bool may_own(const struct csi_owner *o, const struct csi_volume *v)
+{
+    const char *id = csi_volume_external_id(v);
+    if (!streq(o->plugin_id, v->plugin_id))
+        return false;
+    if (streq(o->source_volume, id))
+        return true;
+    return !o->is_snapshot &&
+           (isempty(o->external_id) ? !v->has_plugin_context : streq(o->external_id, id));
+}
+
+/* Returns whether the storage may have got another owner since the caller's access was checked. */
+static bool has_unchecked_owner(const struct fsm_apply *f, const struct csi_volume *v)
 {
     const uint64_t seen = f->cmd->csi_volume.seen_index;
-    const struct csi_volume *twin = seen ? state_find_csi_twin(f->snap, v) : NULL;
+    struct state_iter it;
+    if (!seen)
+        return false;
+    state_iter_all(&it, f->snap, TABLE_CSI_OWNERS);
+    for (const struct csi_owner *o; (o = state_next(&it));)
+        if (o->modify_index > seen && !streq(o->ns, v->ns) && may_own(o, v))
+            return true;
+    const struct csi_volume *twin = state_find_csi_twin(f->snap, v);
     return twin && twin->create_index > seen;
 }
 
@@ -44,7 +63,7 @@ static void change_volume(struct fsm_apply *f, const struct csi_volume *v)
     const struct csi_volume *old = state_get_csi_volume(f->snap, v->ns, v->id);
     state_csi_claims_by_volume(&it, f->snap, v->ns, v->id);
     const struct objs claims = fsm_copy_csi_claims(f, &it);
-    if (v->modify_time != (old ? old->modify_time : 0) || (!old && has_unchecked_twin(f, v))) {
+    if (v->modify_time != (old ? old->modify_time : 0) || (!old && has_unchecked_owner(f, v))) {
         fsm_refuse(f, 409, "another request has changed volume %s meanwhile; try again",
                    nonull(v->id));
     } else if ((f->cmd->csi_volume.removes || v->is_deleting) && is_in_use(f, claims)) {
@@ -58,6 +77,17 @@ static void change_volume(struct fsm_apply *f, const struct csi_volume *v)
     }
 }
 
+static bool is_being_restored(const struct snap *snap, const struct csi_owner *snapshot)
+{
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_CSI_OWNERS);
+    for (const struct csi_owner *o; (o = state_next(&it));)
+        if (streq(o->plugin_id, snapshot->plugin_id) &&
+            streq(o->source_snapshot, snapshot->external_id))
+            return true;
+    return false;
+}
+
 void fsm_csi_volume(struct fsm_apply *f)
 {
     const struct csi_owner *owner = f->cmd->csi_volume.owner;
@@ -67,8 +97,8 @@ void fsm_csi_volume(struct fsm_apply *f)
         state_delete_csi_owner(f->st, &f->cmd->csi_volume.settled);
     if (!owner || f->result->code)
         return;
-    if (isempty(owner->ns))
-        state_delete_csi_owner(f->st, &owner->id);
-    else
+    if (!isempty(owner->ns))
         state_upsert_csi_owner(f->st, owner);
+    else if (!is_being_restored(f->snap, owner))
+        state_delete_csi_owner(f->st, &owner->id);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements the methods for what only a CSI plugin knows: its snapshots and its list of volumes.
  */
+#include "model/csi_rules.h"
 #include "server/volumes/csi_creation.h"
 #include "server/volumes/csi_operation.h"
 #include "server/volumes/csi_ownership.h"
@@ -173,13 +174,30 @@ static void delete_snapshot(struct csi_operation *op)
     call_if_supported(op, x->plugin_id, &request, on_deleted);
 }
 
-static void send_creation(struct csi_operation *op)
+static void send_creation(void *server unused_arg, struct rpc_call *call)
 {
+    struct csi_operation *op = csi_operation_of(call);
     const struct csi_snapshot *x = op->args->snapshots.items[op->next - 1];
     struct csi_request request = {CSI_CREATE_SNAPSHOT, csi_volume_external_id(op->volume), x->name,
                                   .secrets = x->secrets, .parameters = x->parameters};
     if (csi_operation_add_secrets(op, &request.secrets))
         csi_operation_call(op, op->volume->plugin_id, &request, on_created);
+}
+
+/* If the volume's ID has had other owners, may_have_snapshot() needs a later second than that of
+ * the registration. */
+static void schedule_creation(struct csi_operation *op)
+{
+    const struct csi_volume *v = op->volume;
+    const int64_t delay = (v->create_time / NSEC_SEC + 1) * NSEC_SEC - op->s->env->now(op->s->env);
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    cleanup_csi_access struct csi_access access = {0};
+    if (!csi_access_load(op->call, snap, v->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
+        return;
+    if (delay > 0 && !csi_access_allows_snapshot(&access, NULL, csi_volume_external_id(v)))
+        csi_operation_delay(op, MIN(delay, NSEC_SEC), send_creation);
+    else
+        send_creation(op->s, op->call);
 }
 
 /* The volume's secrets must not go to another plugin. */
@@ -191,7 +209,7 @@ static void create_snapshot(struct csi_operation *op, const struct csi_snapshot 
         rpc_fail(op->call, 400, "volume \"%s\" belongs to plugin \"%s\"", op->volume->id,
                  op->volume->plugin_id);
     else if (require_method(op, op->volume->plugin_id, CSI_CREATE_SNAPSHOT))
-        csi_creation_begin(op, x->name, true, send_creation);
+        csi_creation_begin(op, x->name, true, schedule_creation);
 }
 
 static void change_next_snapshot(struct csi_operation *op)
@@ -201,8 +219,11 @@ static void change_next_snapshot(struct csi_operation *op)
         return;
     }
     const struct csi_snapshot *x = op->args->snapshots.items[op->next++];
-    if (isempty(op->creates ? x->name : x->id))
-        rpc_fail(op->call, 400, "missing snapshot %s", op->creates ? "name" : "ID");
+    const char *text = op->creates ? x->name : x->id, *noun = op->creates ? "name" : "ID";
+    if (isempty(text))
+        rpc_fail(op->call, 400, "missing snapshot %s", noun);
+    else if (strlen(text) > CSI_NAME_MAX)
+        rpc_fail(op->call, 400, "a snapshot %s has " CSI_NAME_RULE, noun);
     else if (op->creates)
         create_snapshot(op, x);
     else

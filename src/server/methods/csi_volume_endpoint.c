@@ -62,9 +62,14 @@ static void call_controller(struct csi_operation *op, enum csi_method method, st
 {
     const struct csi_volume *v = op->volume;
     cleanup_snap struct snap *snap = state_pin(op->s->state);
+    /* The node makes one call at a time for an ID. A new volume has only a name, and the ID in its
+     * definition may be that of any other volume. */
+    const char *id = method == CSI_CREATE_VOLUME
+                         ? arena_printf(op->call->arena, "new volume %s", nonull(v->name))
+                         : csi_volume_external_id(v);
     const struct csi_request request = {
         (int32_t)method,
-        csi_volume_external_id(v),
+        id,
         v->name,
         .snapshot_id = v->snapshot_id,
         .clone_id = v->clone_id,
@@ -286,7 +291,7 @@ static void on_validated(struct csi_operation *op, const struct csi_response *r)
                                  "the plugin does not confirm its capabilities: %s", r->message));
     if (csi_spec_check_confirmed(op->volume, r, &err) < 0)
         rpc_fail(op->call, 500, "%s", err.text);
-    else
+    else if (!op->is_new || authorize_storage(op, csi_volume_external_id(op->volume)))
         expand_and_store(op);
 }
 
@@ -309,6 +314,7 @@ static void store_next_volume(struct csi_operation *op)
         return;
     }
     const struct csi_volume *old = state_get_csi_volume(snap, v.ns, v.id);
+    op->is_new = !old;
     op->expands = csi_spec_expands(old, &v);
     if (old && csi_spec_keeps_context(old, op->creates)) {
         const struct csi_volume *copy = model_copy(&csi_volume_schema, op->call->arena, old);

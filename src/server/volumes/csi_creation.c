@@ -7,13 +7,17 @@
 static struct csi_owner *make_record(const struct csi_operation *op, const char *name,
                                      bool is_snapshot)
 {
+    const struct csi_volume *v = op->volume;
     cleanup_snap struct snap *snap = state_pin(op->s->state);
-    return csi_owner_new(op->call->arena, snap,
-                         (struct csi_owner){.plugin_id = op->volume->plugin_id,
-                                            .name = name,
-                                            .is_snapshot = is_snapshot,
-                                            .ns = op->volume->ns,
-                                            .volume_id = is_snapshot ? NULL : op->volume->id});
+    const struct csi_owner record = {.plugin_id = v->plugin_id,
+                                     .name = name,
+                                     .is_snapshot = is_snapshot,
+                                     .ns = v->ns,
+                                     .volume_id = is_snapshot ? NULL : v->id,
+                                     .source_volume =
+                                         is_snapshot ? csi_volume_external_id(v) : v->clone_id,
+                                     .source_snapshot = is_snapshot ? NULL : v->snapshot_id};
+    return csi_owner_new(op->call->arena, snap, record);
 }
 
 struct uuid csi_creation_id(const struct csi_operation *op, const char *name, bool is_snapshot)
@@ -23,11 +27,29 @@ struct uuid csi_creation_id(const struct csi_operation *op, const char *name, bo
     return record ? record->id : (struct uuid){0};
 }
 
+/* Returns whether the namespace may use the name. Otherwise the call has failed. */
+static bool authorize_name(struct csi_operation *op, const char *name, bool is_snapshot)
+{
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    cleanup_csi_access struct csi_access access = {0};
+    if (!csi_access_load_for_namespace(op->call, snap, op->volume->plugin_id, op->volume->ns,
+                                       &access))
+        return false;
+    if (csi_access_allows_name(&access, name, is_snapshot))
+        return true;
+    csi_creation_withdraw(op);
+    rpc_fail(op->call, 500, "the name \"%s\" belongs to a %s of another namespace", name,
+             is_snapshot ? "snapshot" : "volume");
+    return false;
+}
+
+/* Another namespace's entry may have been in the log when the name was first checked. */
 static void on_recorded(struct server *s unused_arg, struct rpc_call *call,
                         const struct fsm_result *res unused_arg)
 {
     struct csi_operation *op = csi_operation_of(call);
-    op->authorized(op);
+    if (authorize_name(op, op->copy_name, op->copies_to_snapshot))
+        op->authorized(op);
 }
 
 static bool is_stored(const struct snap *snap, const struct uuid *id)
@@ -43,19 +65,16 @@ static bool is_stored(const struct snap *snap, const struct uuid *id)
 void csi_creation_begin(struct csi_operation *op, const char *name, bool is_snapshot,
                         void (*next)(struct csi_operation *op))
 {
-    const char *plugin_id = op->volume->plugin_id;
-    cleanup_snap struct snap *snap = state_pin(op->s->state);
-    cleanup_csi_access struct csi_access access = {0};
-    if (!csi_access_load_for_namespace(op->call, snap, plugin_id, op->volume->ns, &access))
-        return;
-    struct command *c = command_new(op->call->arena, CMD_CSI_VOLUME);
     op->new_record = (struct uuid){0};
+    op->copy_name = name;
+    op->copies_to_snapshot = is_snapshot;
     op->authorized = next;
-    if (!csi_access_allows_name(&access, name, is_snapshot)) {
-        rpc_fail(op->call, 500, "the name \"%s\" belongs to a %s of another namespace", name,
-                 is_snapshot ? "snapshot" : "volume");
-    } else if (op->s->env->command_version < CSI_OWNER_FORMAT ||
-               !state_find_csi_controller(snap, plugin_id, NULL)) {
+    if (!authorize_name(op, name, is_snapshot))
+        return;
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    struct command *c = command_new(op->call->arena, CMD_CSI_VOLUME);
+    if (op->s->env->command_version < CSI_OWNER_FORMAT ||
+        !state_find_csi_controller(snap, op->volume->plugin_id, NULL)) {
         next(op); /* Without a controller, it fails before anything is sent. */
     } else if (!c || !(c->csi_volume.owner = make_record(op, name, is_snapshot))) {
         rpc_fail(op->call, 503, "out of memory");
@@ -113,7 +132,7 @@ void csi_creation_abandon(struct csi_operation *op, const char *id, server_appli
     const struct csi_owner *o = NULL;
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     state_iter_all(&it, snap, TABLE_CSI_OWNERS);
-    /* A snapshot goes first, because its record protects only a name. */
+    /* A snapshot goes first, because its record protects less. */
     for (const struct csi_owner *x; (x = state_next(&it));)
         if ((!o || x->is_snapshot) && is_unconfirmed(x, op->args->c.ns, id) &&
             csi_may_use_record(op->call, snap, x, CAP_CSI_WRITE_VOLUME))

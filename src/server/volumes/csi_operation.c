@@ -26,13 +26,19 @@ static uint64_t waits_for_timeout(const struct rpc_call *call unused_arg,
     return 1;
 }
 
+void csi_operation_delay(struct csi_operation *op, int64_t delay,
+                         void (*next)(void *server, struct rpc_call *call))
+{
+    server_await(op->s, op->call, TABLE_CSI_PLUGINS, waits_for_timeout, delay, next);
+}
+
 /* A node is out of reach while its agent restarts, and until its next heartbeat after the loss of
  * its server. Returns whether the request will be sent again, to the next controller. */
 static bool retry_later(struct csi_operation *op)
 {
     if (++op->attempts >= ATTEMPTS_MAX)
         return false;
-    server_await(op->s, op->call, TABLE_CSI_PLUGINS, waits_for_timeout, NSEC_SEC, send_request);
+    csi_operation_delay(op, NSEC_SEC, send_request);
     return true;
 }
 

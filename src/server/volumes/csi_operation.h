@@ -21,12 +21,15 @@ struct csi_operation {
     const struct csi_args *args;
     size_t next; /* This many of the request's volumes or snapshots have been begun. */
     struct csi_volume *volume; /* This is a copy of the current one. */
-    bool creates, expands, was_deleting;
+    bool creates, is_new, expands, was_deleting;
     bool has_created;    /* The plugin has confirmed the creation of the current volume. */
     uint64_t seen_index; /* The caller's access to the storage was checked at this index. */
     const struct csi_response *refusal;
     void (*authorized)(struct csi_operation *op); /* It continues after a check of the owner. */
-    struct uuid new_record; /* This request has added the record of csi_creation.h. */
+    /* These describe the current copy (csi_creation.h). */
+    const char *copy_name;
+    bool copies_to_snapshot;
+    struct uuid new_record; /* This request has added its record. */
     /* These describe the current call to a controller. */
     const char *plugin_id;
     const struct csi_request *request;
@@ -45,6 +48,9 @@ static inline struct csi_operation *csi_operation_of(const struct rpc_call *call
 /* Sends a copy of the request. If no controller responds, this fails the call instead of `cb`. */
 void csi_operation_call(struct csi_operation *op, const char *plugin_id,
                         const struct csi_request *request, csi_operation_cb cb);
+/* Calls `next` with the server and the call after that many nanoseconds. */
+void csi_operation_delay(struct csi_operation *op, int64_t delay,
+                         void (*next)(void *server, struct rpc_call *call));
 /* If the response is an error, this fails the call with the context before it, and returns true. */
 bool csi_operation_failed(struct csi_operation *op, const struct csi_response *response,
                           const char *context);

@@ -70,11 +70,20 @@ static bool add_volume(struct csi_access *access, const struct csi_volume *v, bo
            add_name(access, csi_volume_external_id(v), v->has_plugin_context ? v->name : NULL, may);
 }
 
-/* Puts the newest record of each volume into `latest`. */
+/* These map the external ID of a volume to a record. */
+struct volume_records {
+    struct map latest;
+    struct map readers; /* The volume is the source of this unconfirmed copy. */
+};
+
 static bool add_record(struct csi_access *access, const struct csi_owner *o, bool may,
-                       struct map *latest)
+                       struct volume_records *records)
 {
     const struct str id = str_of(nonull(o->external_id));
+    struct map *latest = &records->latest;
+    if (!isempty(o->source_volume) &&
+        map_put(&records->readers, str_of(o->source_volume), (void *)(uintptr_t)o, NULL) < 0)
+        return false;
     if (o->is_snapshot)
         return (!id.n || add_verdict(access, &access->snapshots, o->external_id, may)) &&
                (isempty(o->name) || add_verdict(access, &access->snapshot_names, o->name, may));
@@ -88,19 +97,29 @@ static bool add_record(struct csi_access *access, const struct csi_owner *o, boo
             map_put(latest, id, (void *)(uintptr_t)o, NULL) == 0);
 }
 
-static bool add_deregistered(struct csi_access *access, const struct csi_owner *o, bool may)
+static bool add_deregistered(struct csi_access *access, const struct csi_owner *o, bool may,
+                             const struct volume_records *records)
 {
-    if (o->is_deleted || map_get(&access->volumes, str_of(o->external_id)))
+    const struct str id = str_of(o->external_id);
+    if ((o->is_deleted && !map_get(&records->readers, id)) || map_get(&access->volumes, id))
         return true;
     return add_verdict(access, &access->volumes, o->external_id, may) &&
            add_name(access, o->external_id, o->name, may);
+}
+
+/* The source of a copy may never have had an owner. */
+static bool add_source(struct csi_access *access, const struct csi_owner *o, bool may)
+{
+    return map_get(&access->volumes, str_of(o->source_volume)) ||
+           (add_verdict(access, &access->volumes, o->source_volume, may) &&
+            add_name(access, o->source_volume, NULL, may));
 }
 
 static bool load_access(const struct viewpoint *w, const struct snap *snap, const char *plugin_id,
                         struct csi_access *ret)
 {
     struct state_iter it;
-    struct map latest = {0};
+    struct volume_records records = {0};
     bool ok = true;
     *ret = (struct csi_access){.covers_plugin = true};
     state_iter_all(&it, snap, TABLE_CSI_VOLUMES);
@@ -110,12 +129,16 @@ static bool load_access(const struct viewpoint *w, const struct snap *snap, cons
     state_iter_all(&it, snap, TABLE_CSI_OWNERS);
     for (const struct csi_owner *o; ok && (o = state_next(&it));)
         if (streq(o->plugin_id, plugin_id))
-            ok = add_record(ret, o, may_use_record(w, snap, o), &latest);
+            ok = add_record(ret, o, may_use_record(w, snap, o), &records);
     state_iter_all(&it, snap, TABLE_CSI_OWNERS);
     for (const struct csi_owner *o; ok && (o = state_next(&it));)
-        if (map_get(&latest, str_of(nonull(o->external_id))) == o)
-            ok = add_deregistered(ret, o, may_use_record(w, snap, o));
-    map_free(&latest);
+        if (map_get(&records.latest, str_of(nonull(o->external_id))) == o)
+            ok = add_deregistered(ret, o, may_use_record(w, snap, o), &records);
+    const struct map_slot *slot;
+    for (size_t at = 0; ok && (slot = map_next(&records.readers, &at));)
+        ok = add_source(ret, slot->value, may_use_record(w, snap, slot->value));
+    map_free(&records.latest);
+    map_free(&records.readers);
     if (!ok)
         rpc_fail(w->call, 503, "out of memory");
     return ok;

@@ -3,7 +3,12 @@
  * nothing of namespaces, so every external ID in a request or a response is checked here.
  *
  * The owner must not depend on a response, which may be lost. Before a plugin copies data, the
- * creation is therefore recorded under its name, and no other namespace may use that name.
+ * creation is therefore recorded under its name, and no other namespace may use that name. The
+ * plugin may read the source at any time until it responds, so the record also keeps the source's
+ * ID and name with their owner, even if the source is deleted.
+ *
+ * A check holds for the state that it has seen. Whatever waits afterwards, for a plugin or for the
+ * log, is checked again, here or by the state machine.
  *
  * A volume belongs to the namespaces in which it is registered, or else to the one that
  * deregistered it last. Any other volume may be the result of an unconfirmed creation, and belongs

@@ -16,6 +16,15 @@ static bool lacks_segments(struct objs topologies)
     return false;
 }
 
+static bool has_long_name(const struct csi_volume *v)
+{
+    const char *const names[] = {v->name, v->external_id, v->clone_id, v->snapshot_id};
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        if (strlen(nonull(names[i])) > CSI_NAME_MAX)
+            return true;
+    return false;
+}
+
 static int check_fields(const struct csi_volume *v, struct err *err)
 {
     const struct csi_topology_request *t = v->requested_topologies;
@@ -26,6 +35,7 @@ static int check_fields(const struct csi_volume *v, struct err *err)
         {isempty(v->id), "missing volume id"},
         {!isempty(v->id) && !csi_id_is_valid(v->id), "a volume id has " CSI_ID_RULE},
         {isempty(v->plugin_id), "missing plugin id"},
+        {has_long_name(v), "name, external_id, clone_id and snapshot_id have " CSI_NAME_RULE},
         {!isempty(v->snapshot_id) && !isempty(v->clone_id),
          "only one of snapshot_id and clone_id is allowed"},
         {!v->capabilities.n, "must include at least one capability block"},
