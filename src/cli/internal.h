@@ -173,10 +173,11 @@ int api_get(struct cli *c, const struct schema *s, const char *path, void **ret)
 /* Returns true, after a pause, if a request that has failed is worth repeating before `deadline`.
  */
 bool api_pause_for_retry(const struct cli *c, nsec_t deadline);
+#define NO_PATH_TO_NODE "No path to node"
 /* Returns whether a request has failed because a node's agent is not connected to the servers. */
 static inline bool api_node_is_unreachable(int status, const struct err *err)
 {
-    return status == 404 && strstr(err->text, "No path to node");
+    return status == 404 && strstr(err->text, NO_PATH_TO_NODE);
 }
 /* A command calls this before it waits for something. From then on, each GET is repeated for up to
  * FOLLOW_TIMEOUT while the agent or the leader is unavailable. */

@@ -93,9 +93,21 @@ static void restart_task(struct cli *c, const struct restart *r, struct slot *t,
             q[k++] = restart_request(c, t[i].alloc, task, !task && flag_on(c, "all-tasks"));
         }
     fflush(stdout);
-    (void)api_each(c, q, k, errors);
-    for (size_t i = 0; i < k; i++)
-        of[i]->error = errors[i];
+    /* A request for which there is no path to the node has not been delivered. */
+    for (const nsec_t deadline = now_mono() + FOLLOW_TIMEOUT; k > 0;) {
+        const size_t sent = k;
+        (void)api_each(c, q, sent, errors);
+        k = 0;
+        for (size_t i = 0; i < sent; i++) {
+            of[i]->error = errors[i];
+            if (strstr(nonull(errors[i]), NO_PATH_TO_NODE) && now_mono() < deadline) {
+                of[k] = of[i];
+                q[k++] = q[i];
+            }
+        }
+        if (k > 0)
+            sleep(1);
+    }
 }
 
 /* Waits briefly for a version that is newer than `index`, unless that is 0. */

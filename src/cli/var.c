@@ -141,7 +141,7 @@ int var_send(struct cli *c, const char *method, const char *url, const struct va
     int r = a.status == 200 || a.status == 204 ? 0 : a.status ? (int)a.status : -EIO;
     if ((a.status == 200 || a.status == 409) && a.body.n &&
         model_from_json(&variable_schema, c->arena, buf_str(&a.body), "", 0, (void **)ret,
-                        &c->err) < 0 &&
+                        r == 0 ? &c->err : &(struct err){0}) < 0 &&
         r == 0)
         r = -EBADMSG;
     buf_free(&body);

@@ -101,6 +101,7 @@ static void running_allocations_are_restarted_in_their_place(void **state)
         JOBS,
         {"GET", "/v1/job/web", 200, JOB("")},
         {"GET", "/v1/job/web/allocations", 200, STUB(ID1, "running", "")},
+        {"PUT", "/v1/client/allocation/" ID1 "/restart", 404, "No path to node"},
         {"PUT", "/v1/client/allocation/" ID1 "/restart", 200, "{}"},
         {NULL},
     };
