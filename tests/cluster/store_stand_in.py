@@ -14,6 +14,7 @@ import threading
 
 STORE_PORT, STORAGE_PORT = 8130, 8131
 PRIVATE_PORT, UPGRADE_PORT = 8132, 8133
+BOTH_VERSIONS_PORT, HTTP2_ONLY_PORT = 8134, 8135
 TOKEN, PASSWORD = "repository-token", "repository pass:word"
 LOGINS = [f"Bearer {TOKEN}", "Basic " + base64.b64encode(f"deploy:{PASSWORD}".encode()).decode()]
 LISTINGS = {
@@ -71,6 +72,43 @@ class Private(Handler):
         self.respond(200, self.headers.get("Authorization", "anonymous").encode())
 
 
+class Http2(Handler):
+    """Where it also has HTTP/1.1, it resets each HTTP/2 stream in the middle of the body."""
+
+    DATA, HEADERS, RST_STREAM, SETTINGS = 0, 1, 3, 4
+    END_STREAM, END_HEADERS = 1, 4
+
+    def send_frame(self, kind, flags, stream, payload=b""):
+        length = len(payload).to_bytes(3, "big")
+        self.wfile.write(length + bytes([kind, flags]) + stream.to_bytes(4, "big") + payload)
+
+    def handle(self):
+        has_both = self.server.server_port == BOTH_VERSIONS_PORT
+        is_http2 = self.connection.selected_alpn_protocol() == "h2"
+        if has_both and not is_http2:
+            super().handle()
+            return
+        self.send_frame(self.SETTINGS, 0, 0)
+        if not is_http2:
+            return
+        self.rfile.read(24)
+        kind = None
+        while kind != self.HEADERS:
+            header = self.rfile.read(9)
+            kind = header[3]
+            self.rfile.read(int.from_bytes(header[:3], "big"))
+        self.send_frame(self.HEADERS, self.END_HEADERS, 1, b"\x88")  # This is ":status 200".
+        self.send_frame(self.DATA, 0, 1, b"wh")
+        if has_both:
+            self.send_frame(self.RST_STREAM, 0, 1, bytes(4))
+        else:
+            self.send_frame(self.DATA, self.END_STREAM, 1, b"ole")
+        self.rfile.read()
+
+    def do_GET(self):
+        self.respond(200, b"whole")
+
+
 class Store(Handler):
     """The bucket's name selects the behaviour."""
 
@@ -107,6 +145,8 @@ def main(archive, certificate, private_certificate):
     servers = [
         (443, Repository, certificate),
         (PRIVATE_PORT, Private, private_certificate),
+        (BOTH_VERSIONS_PORT, Http2, certificate),
+        (HTTP2_ONLY_PORT, Http2, certificate),
         (UPGRADE_PORT, Upgrade, None),
         (STORE_PORT, Store, None),
         (STORAGE_PORT, Storage, None),
@@ -117,6 +157,7 @@ def main(archive, certificate, private_certificate):
         if prefix:
             tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             tls.load_cert_chain(f"{prefix}.crt", f"{prefix}.key")
+            tls.set_alpn_protocols(["h2", "http/1.1"] if handler is Http2 else ["http/1.1"])
             server.socket = tls.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, daemon=True).start()
     threading.Event().wait()

@@ -211,6 +211,12 @@ def test_a_retry_never_mixes_two_responses(agent):
     assert download(agent, "".join(artifact(f"{ODD_STORE}/{x}/{x}") for x in files)) == files
 
 
+def test_http2_is_used_only_if_the_server_has_nothing_else(agent):
+    ports = {"both": stand_in.BOTH_VERSIONS_PORT, "only": stand_in.HTTP2_ONLY_PORT}
+    blocks = [artifact(f"https://repo.example.com:{port}/{x}", {}) for x, port in ports.items()]
+    assert download(agent, "".join(blocks)) == {"both": "whole", "only": "whole"}
+
+
 def test_the_manuals_s3_example(agent, store):
     (blocks,) = blocks_of("artifacts.md", "S3-compatible stores")
     agent.put("/v1/var/nomad/jobs/site", {"Items": {"id": KEY_ID, "secret": SECRET}})

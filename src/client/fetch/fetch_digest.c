@@ -25,6 +25,7 @@ int fetch_digest_parse(struct arena *a, const char *text, struct fetch_spec *s, 
     int r = checksum_parse(str_of(text), &c, err);
     if (r < 0)
         return r;
+    s->digest_type = s->digest = s->digest_url = NULL; /* It replaces a checksum of either form. */
     if (c.type)
         return take(a, c.type, c.hex, s);
     s->digest_url = arena_str(a, c.url);

@@ -33,6 +33,8 @@ struct transfer {
     const char *agent_login;
     int fd;
     bool streams; /* The descriptor is a pipe, so each byte is written once. */
+    bool offers_http2;
+    bool is_job_range; /* The body is the part that the job's own Range header asks for. */
     fetch_progress_cb progress;
     void *user;
     struct s3_session *s3; /* It is NULL for other sources. */
@@ -88,6 +90,7 @@ static int begin_body(struct exchange *x)
     struct transfer *t = x->t;
     if (x->verdict.action == RESPONSE_REPLACE) {
         t->reported = 0;
+        t->is_job_range = x->facts.has_job_range && x->head->status == 206;
         t->has_gzip_name = fetch_has_gzip_name(x->resource);
         free(t->resource);
         if (!(t->resource = strdup(x->resource)))
@@ -193,6 +196,9 @@ static CURLcode perform_request(struct exchange *x)
 {
     const struct transfer *t = x->t;
     CURL *c = t->curl;
+    /* libcurl 7.88 takes the reset of an HTTP/2 stream without an error code for its end. */
+    if (!t->offers_http2)
+        curl_easy_setopt(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     curl_easy_setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L);
     curl_easy_setopt(c, CURLOPT_LOW_SPEED_TIME,
                      STALL_SECONDS + (t->streams ? (long)(t->file.size / SKIPPED_PER_SECOND) : 0));
@@ -274,7 +280,7 @@ static int verify_server_digest(struct transfer *t)
     struct server_digest *digest = &t->file.version.digest;
     int r = 0;
     t->file.is_unconfirmed = false;
-    if (digest->type && !fetch_has_checksum(t->spec) && !fetch_header(t->spec, "Range"))
+    if (digest->type && !fetch_has_checksum(t->spec) && !t->is_job_range)
         r = fetch_check_server_digest(t->fd, digest, t->err);
     if (r == 0)
         *digest = (struct server_digest){0};
@@ -318,6 +324,15 @@ static int finish_body(struct exchange *x, CURLcode code)
     }
 }
 
+/* A server that has only HTTP/2 refuses the handshake, sends its frames anyway, or responds with
+ * 505 (HTTP Version Not Supported). */
+static bool may_need_http2(const struct exchange *x, CURLcode code)
+{
+    return !x->t->offers_http2 && !x->t->streams && has_prefix(x->resource, "https:") &&
+           (x->is_judged ? x->head->status == 505
+                         : code == CURLE_SSL_CONNECT_ERROR || code == CURLE_UNSUPPORTED_PROTOCOL);
+}
+
 static int finish_exchange(struct exchange *x, struct arena *a, CURLcode code, bool is_signed)
 {
     struct transfer *t = x->t;
@@ -330,6 +345,10 @@ static int finish_exchange(struct exchange *x, struct arena *a, CURLcode code, b
         t->url != t->spec->other_name_url) {
         t->url = t->spec->other_name_url;
         return err_set(t->err, -EHOSTUNREACH, "%s", curl_easy_strerror(code));
+    }
+    if (may_need_http2(x, code)) {
+        t->offers_http2 = true;
+        return err_set(t->err, AGAIN_AT_ONCE, "the server does not respond in HTTP/1.1");
     }
     if (!x->is_judged)
         return explain_transport(t, code);

@@ -136,11 +136,10 @@ static void parse_field(struct response_head *head, struct str name, struct str 
 static void parse_status_line(struct response_head *head, struct str line)
 {
     const struct server_digest digest = head->version.digest;
-    const struct str protocol = take_until(&line, ' ');
+    (void)take_until(&line, ' '); /* This is the protocol's version. */
     line = text_trim_left(line);
     const int64_t status = parse_count(take_until(&line, ' '));
     *head = (struct response_head){.status = status >= 100 && status <= 999 ? (int)status : -1,
-                                   .is_http1 = str_has_prefix(protocol, "HTTP/1"),
                                    .has_redirect_digest = digest.type != NULL,
                                    .length = -1,
                                    .first = -1,

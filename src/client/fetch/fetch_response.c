@@ -307,7 +307,7 @@ void partial_apply_head(struct partial_file *have, const struct request_facts *r
 
 bool response_is_framed(const struct response_head *head)
 {
-    return !head->is_http1 || head->is_chunked || head->length >= 0;
+    return head->is_chunked || head->length >= 0;
 }
 
 /* Judges a body that has ended without an error and claims to reach the end of the file. */

@@ -7,9 +7,9 @@
  * is rejected only by evidence against it, and evidence is dropped only on proof of another
  * version.
  *
- * A body that ends with its connection may have been cut. If it has a strong validator, it is only
- * a candidate until a second response ends at the same byte. Any other response with the file
- * extends or replaces the candidate.
+ * A body that ends with its connection or its HTTP/2 stream may have been cut. If it has a strong
+ * validator, it is only a candidate until a second response ends at the same byte. Any other
+ * response with the file extends or replaces the candidate.
  *
  * For each response, pass its header lines to response_add_line(), and then call response_judge()
  * and partial_apply_head(). If the body is wanted, call partial_end_body() after it. */
@@ -42,7 +42,7 @@ struct file_version {
 struct response_head {
     int status;
     bool is_complete; /* The empty line after the headers of a final response has arrived. */
-    bool is_http1, is_chunked, is_multipart;
+    bool is_chunked, is_multipart;
     bool has_redirect_digest;
     const char *defect; /* This static text says why the response is invalid, or is NULL. */
     int64_t length;

@@ -29,7 +29,7 @@ struct unpack {
     const struct fetch_limits *limits;
     int64_t bytes, files;
     const char *raw_name; /* the one file of a "gz" and its like */
-    bool raw_is_empty;
+    bool raw_is_empty, has_only;
     const char *only; /* the one file that is wanted; its name */
     size_t skip;      /* of each path: where a tree on disk begins */
     bool keeps_times; /* As in Nomad, only tar archives do. */
@@ -337,8 +337,9 @@ static int unpack_only(struct unpack *u, struct archive_entry *e, struct err *er
 {
     if (archive_entry_filetype(e) == AE_IFDIR)
         return 0;
-    if (archive_entry_filetype(e) != AE_IFREG || archive_entry_hardlink(e) || u->bytes > 0)
+    if (archive_entry_filetype(e) != AE_IFREG || archive_entry_hardlink(e) || u->has_only)
         return err_set(err, -EINVAL, "mode is \"file\", but the archive holds more than one file");
+    u->has_only = true;
     return make_file(u, u->only, archive_entry_perm(e), err);
 }
 

@@ -602,7 +602,7 @@ static void one_file_of_an_archive_gets_the_name_that_was_asked_for(void **state
 {
     const struct entry one[] = {{"d/", AE_IFDIR, NULL, 0, 0755},
                                 {"d/prog", AE_IFREG, NULL, 9, 0755}};
-    const struct entry two[] = {{"a", AE_IFREG, NULL, 9, 0}, {"b", AE_IFREG, NULL, 9, 0}};
+    const struct entry two[] = {{"a", AE_IFREG, NULL, 0, 0}, {"b", AE_IFREG, NULL, 9, 0}};
     struct fetch_limits l = {0};
     struct err err = {0};
     cleanup_fd int fd = pack(one, 2), bad = pack(two, 2);

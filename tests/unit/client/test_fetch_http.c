@@ -301,6 +301,29 @@ static void a_content_coding_is_removed_unless_it_is_the_file(void **state)
         spec_of(arena_printf(fx.a, "/f?checksum=file:%s/S", fx.server.origin), NULL, NULL));
 }
 
+static void the_checksum_of_the_options_replaces_that_of_the_source(void **state)
+{
+    struct artifact x = {.source = arena_printf(fx.a, "%s/f?checksum=file:%s/S", fx.server.origin,
+                                                fx.server.origin)};
+    struct fetch_spec s;
+    struct err err = {0};
+    smap_set(fx.a, &x.options, "checksum", "md5:00000000000000000000000000000000");
+    assert_int_equal(fetch_spec_of(fx.a, &x, &s, &err), 0);
+    SERVE(HELLO, RESPONSE(200, "", 35, "5d41402abc4b2a76b9719d911017c592  f"));
+    assert_fails(s, -EBADMSG, "did not match");
+}
+
+static void a_whole_file_is_verified_although_the_job_asks_for_a_range(void **state)
+{
+#define WRONG_MD5 "X-Checksum-Md5: 00000000000000000000000000000000\r\n"
+    struct fetch_spec s = spec_of("/f", "Range", "bytes=3-");
+    s.tries = 1;
+    SERVE(RESPONSE(206, WRONG_MD5 "Content-Range: bytes 3-4/5\r\n", 2, "lo"));
+    assert_downloads(s, str_of("lo"));
+    SERVE(RESPONSE(200, WRONG_MD5, 5, "hello"));
+    assert_fails(s, -EBADMSG, "00000000000000000000000000000000");
+}
+
 static void a_gzip_file_is_known_by_any_of_its_names(void **state)
 {
     cleanup_buf struct buf packed = {0};
@@ -400,6 +423,8 @@ int main(void)
         cmocka_unit_test(only_one_layer_of_compression_is_removed),
         cmocka_unit_test(evidence_outlasts_the_attempt_that_brought_it),
         cmocka_unit_test(a_redirects_digest_overrules_that_of_the_storage),
+        cmocka_unit_test(the_checksum_of_the_options_replaces_that_of_the_source),
+        cmocka_unit_test(a_whole_file_is_verified_although_the_job_asks_for_a_range),
         cmocka_unit_test(a_gzip_file_is_known_by_any_of_its_names),
         cmocka_unit_test(a_body_that_stays_encoded_must_match_the_checksum_header),
         cmocka_unit_test(a_long_retry_after_is_not_cut_short),
