@@ -88,27 +88,42 @@ void image_used(const char *dir, const char *name)
     (void)utimensat(AT_FDCWD, path, NULL, 0);
 }
 
-/* An engine refuses to remove only the last name of an image that a container uses. */
-static bool is_in_use(struct engine *e, const char *name)
+/* The checks below return 1 or 0, or a negative errno if the engine has not told. An image is
+ * removed only if all of them have an answer. */
+
+static int list_ids(struct engine *e, const struct buf *path, struct buf *ids)
 {
-    cleanup_buf struct buf path = {0}, image = {0}, containers = {0};
-    buf_printf(&path, "/images/%s/json", name);
-    if (path.failed || engine_list_ids(e, path.p, &image, NULL) != 200 || !image.n)
-        return false;
-    const char *id = image.p + (has_prefix(image.p, "sha256:") ? strlen("sha256:") : 0);
-    buf_reset(&path);
-    buf_printf(&path, "%s%.*s%s", LIST_BY("ancestor"), (int)strcspn(id, "\n"), id, LIST_END);
-    return !path.failed && engine_list_ids(e, path.p, &containers, NULL) == 200 && containers.n;
+    const int status = path->failed ? -ENOMEM : engine_list_ids(e, path->p, ids, NULL);
+    if (status != 200)
+        return status < 0 ? status : status == 404 ? -ENOENT : -EIO;
+    return ids->failed ? -ENOMEM : ids->n > 0;
 }
 
-static bool has_moved(struct engine *e, const struct record *record)
+static int find_id(struct engine *e, const char *name, struct buf *id)
 {
-    cleanup_buf struct buf path = {0}, id = {0};
-    if (!record->id)
-        return false;
-    buf_printf(&path, "/images/%s/json", record->name);
-    return !path.failed && engine_list_ids(e, path.p, &id, NULL) == 200 && id.n &&
-           !has_prefix(id.p, record->id);
+    cleanup_buf struct buf path = {0};
+    buf_printf(&path, "/images/%s/json", name);
+    const int r = list_ids(e, &path, id);
+    return r == -ENOENT ? 0 : r == 0 ? -EIO : r;
+}
+
+/* An engine refuses to remove only the last name of an image that a container uses. */
+static int is_in_use(struct engine *e, const char *name)
+{
+    cleanup_buf struct buf path = {0}, image = {0}, containers = {0};
+    const int r = find_id(e, name, &image);
+    if (r != 1)
+        return r;
+    const char *id = image.p + (has_prefix(image.p, "sha256:") ? strlen("sha256:") : 0);
+    buf_printf(&path, "%s%.*s%s", LIST_BY("ancestor"), (int)strcspn(id, "\n"), id, LIST_END);
+    return list_ids(e, &path, &containers);
+}
+
+static int has_moved(struct engine *e, const struct record *record)
+{
+    cleanup_buf struct buf id = {0};
+    const int r = record->id ? find_id(e, record->name, &id) : 0;
+    return r == 1 ? !has_prefix(id.p, record->id) : r;
 }
 
 struct collection {
@@ -116,51 +131,59 @@ struct collection {
     nsec_t before; /* Images that were used later stay. */
 };
 
-static void tidy_image(struct engine *e, const struct collection *c, int dir, const char *file,
-                       bool wants_tag)
+static int remove_image(struct engine *e, const struct collection *c, const char *name)
 {
     char path[1300];
-    struct record record;
-    struct err err;
-    cleanup_arena struct arena *a = arena_new(0);
-    const char *name = record.name;
-    bool has_tag = false;
-    if (!a || !read_record(dir, file, &record) || record.used_at > c->before ||
-        wants_tag != image_ref_is_tag(name))
-        return;
-    if (wants_tag && has_moved(e, &record)) {
-        image_downloaded(c->dir, record.id);
-        (void)unlinkat(dir, file, 0);
-        return;
-    }
-    if (!wants_tag &&
-        image_names_inspect_pinned(&(struct image_names){e, a}, name, &has_tag) == 0) {
-        (void)unlinkat(dir, file, 0);
-        return;
-    }
-    /* Whoever has set a tag still wants the image, which would go with its digest or ID. */
-    if (has_tag || is_in_use(e, name))
-        return;
     cleanup_fd int lock = image_lock_try(c->lock_dir, IMAGE_TAGS_LOCK, NULL);
     if (lock == -EAGAIN)
-        return;
+        return 0;
     snprintf(path, sizeof(path), "/images/%s", name);
-    int r = engine_call(e, "DELETE", path, (struct str){0}, NULL, &err);
+    const int r = engine_call(e, "DELETE", path, (struct str){0}, NULL, &(struct err){0});
     if (r == 200)
         log_info("docker", "removed image %s, which no task uses any more", name);
-    if (r == 200 || r == 404)
-        (void)unlinkat(dir, file, 0);
+    return r < 0 ? r : r == 200 || r == 404;
+}
+
+/* Returns 1 if the record is no longer needed, 0 if it stays, or a negative errno. */
+static int collect_image(struct engine *e, const struct collection *c, const struct record *record)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *name = record->name;
+    bool has_tag = false;
+    int r;
+    if (!a)
+        return -ENOMEM;
+    if (image_ref_is_tag(name)) {
+        r = has_moved(e, record);
+        if (r == 1)
+            image_downloaded(c->dir, record->id);
+        if (r != 0)
+            return r;
+    } else if ((r = image_names_inspect_pinned(&(struct image_names){e, a}, name, &has_tag)) != 1) {
+        return r < 0 ? r : 1;
+    }
+    /* Whoever has set a tag still wants the image, which would go with its digest or ID. */
+    r = has_tag ? 1 : is_in_use(e, name);
+    return r != 0 ? MIN(r, 0) : remove_image(e, c, name);
 }
 
 void images_tidy(struct engine *e, const char *path, const char *lock_dir, nsec_t delay)
 {
+    const struct collection c = {path, lock_dir, now_wall() - delay};
     cleanup_dir DIR *dir = isempty(path) ? NULL : opendir(path);
     for (int pass = 0; dir && pass < 2; pass++) { /* The tags go first. */
         rewinddir(dir);
-        for (const struct dirent *d; (d = dir_next(dir));)
-            if (d->d_name[0] != '.')
-                tidy_image(e, &(struct collection){path, lock_dir, now_wall() - delay}, dirfd(dir),
-                           d->d_name, pass == 0);
+        for (const struct dirent *d; (d = dir_next(dir));) {
+            struct record record;
+            if (d->d_name[0] == '.' || !read_record(dirfd(dir), d->d_name, &record) ||
+                record.used_at > c.before || image_ref_is_tag(record.name) != (pass == 0))
+                continue;
+            const int r = collect_image(e, &c, &record);
+            if (r == 1)
+                (void)unlinkat(dirfd(dir), d->d_name, 0);
+            if (r == -ECANCELED || engine_is_away(r))
+                return;
+        }
     }
 }
 

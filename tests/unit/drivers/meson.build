@@ -18,6 +18,6 @@ endforeach
 # A test that replaces a part of the product or of a library needs a program of its own.
 test(
   'image-access',
-  executable('test-image-access', 'test_image_access.c', dependencies: [docker, cmocka], link_args: '-Wl,--wrap=engine_open,--wrap=engine_read,--wrap=engine_request_json'),
+  executable('test-image-access', 'test_image_access.c', dependencies: [docker, cmocka], link_args: '-Wl,--wrap=engine_open,--wrap=engine_read,--wrap=engine_request_json,--wrap=engine_get_json,--wrap=engine_call'),
   suite: 'unit',
 )

@@ -9,17 +9,22 @@
 #include "drivers/docker/image_access.h"
 #include "drivers/docker/image_digest.h"
 #include "drivers/docker/image_lock.h"
+#include "drivers/docker/tidy.h"
 #include "model/json.h"
 #include "tests/unit/cmocka_all.h"
 
 /* dockerd's responses for one image and for the image list. NULL stands for an internal error. */
-static const char *one_image, *all_images;
+static const char *one_image, *all_images, *containers;
+static int requests, failing_request, deletions; /* The requests are counted from 1. */
 
 __typeof__(engine_open) __wrap_engine_open;
 int __wrap_engine_open(struct engine *e, const struct engine_request *q, struct engine_stream *ret,
                        struct err *err)
 {
-    const char *text = streq(q->path, "/images/json") ? all_images : one_image;
+    const char *text = ++requests == failing_request         ? NULL
+                       : has_prefix(q->path, "/containers/") ? containers
+                       : streq(q->path, "/images/json")      ? all_images
+                                                             : one_image;
     *ret = (struct engine_stream){.fd = -1, .left = str_of(nonull(text))};
     return text ? 200 : 500;
 }
@@ -110,6 +115,55 @@ static void a_lock_is_removed_only_when_nobody_holds_it(void **state)
     assert_int_equal(st.st_nlink, 0);
 }
 
+/* ---- the collection of images ---- */
+
+__typeof__(engine_get_json) __wrap_engine_get_json;
+int __wrap_engine_get_json(struct engine *e, const char *path, struct arena *a, struct val *ret,
+                           struct err *err)
+{
+    return ++requests == failing_request ? -EIO : val_from_json(a, str_of(one_image), ret, err);
+}
+
+__typeof__(engine_call) __wrap_engine_call;
+int __wrap_engine_call(struct engine *e, const char *method, const char *path, struct str body,
+                       struct buf *answer, struct err *err)
+{
+    deletions += streq(method, "DELETE");
+    return 200;
+}
+
+/* Returns how many images a collection deletes if it has this record. */
+static int collect(const char *base, const char *name, const char *id, int failing)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    char *dir = arena_printf(a, "%s/records-XXXXXX", base);
+    assert_non_null(mkdtemp(dir));
+    if (id)
+        image_downloaded_with_id(dir, name, id, NULL);
+    else
+        image_downloaded(dir, name);
+    requests = deletions = 0;
+    failing_request = failing;
+    images_tidy(&(struct engine){.socket = "/run/docker.sock"}, dir, base, -NSEC_HOUR);
+    failing_request = 0;
+    return deletions;
+}
+
+static void no_image_is_removed_after_a_check_has_failed(void **state)
+{
+    one_image = "{\"Id\":\"sha256:0f\",\"RepoTags\":[\"operators:1\"]}";
+    containers = "[]";
+    assert_int_equal(collect(*state, "app:1", "sha256:0f", 0), 1);
+    for (int failing = 0; failing <= 4; failing++) {
+        containers = "[]";
+        assert_int_equal(collect(*state, "sha256:0f", NULL, failing), 0); /* It has a tag. */
+        containers = "[{\"Id\":\"user\"}]";
+        assert_int_equal(collect(*state, "app:1", "sha256:0f", failing), 0);
+    }
+    containers = "[]";
+    assert_int_equal(collect(*state, "operators:1", "sha256:earlier", 1), 0);
+}
+
 /* ---- the digests of tags ---- */
 
 static const char *known_path, *known_response; /* dockerd refuses all other requests. */
@@ -171,6 +225,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_lock_is_removed_only_when_nobody_holds_it, set_up,
                                         tear_down),
         T(new_images_become_private_if_the_pulled_one_is_unknown),
+        T(no_image_is_removed_after_a_check_has_failed),
         cmocka_unit_test(the_other_sources_are_asked_if_a_mirror_lacks_a_tag),
         cmocka_unit_test(a_registry_cannot_answer_with_anything_but_a_digest),
         T(an_unknown_list_is_not_taken_for_an_empty_one),
