@@ -5,6 +5,7 @@
 #include <archive_entry.h>
 #include <errno.h>
 
+#include "base/write.h"
 #include "drivers/docker/image_ref.h"
 #include "model/json.h"
 
@@ -19,7 +20,18 @@ struct filter {
     int64_t bytes_left;
     struct buf manifest, index; /* The rewritten files, which are written last. */
     struct err *err;
+    int out_fd;
+    bool has_failed;
 };
+
+static la_ssize_t write_block(struct archive *out, void *user, const void *data, size_t n)
+{
+    const struct filter *f = user;
+    const int r = f->has_failed ? 0 : write_all(f->out_fd, str_n(data, n));
+    if (r < 0)
+        archive_set_error(out, -r, "%s", strerror(-r));
+    return r < 0 ? -1 : (la_ssize_t)n;
+}
 
 static int report_archive_error(const struct filter *f, struct archive *which)
 {
@@ -194,7 +206,7 @@ static int write_metadata(struct filter *f, const char *path, const struct buf *
     return r == 0 && text->n ? write_data(f, buf_str(text)) : r;
 }
 
-static int copy_archive(struct filter *f, int in, int out)
+static int copy_archive(struct filter *f, int in)
 {
     struct archive_entry *entry;
     int r, status;
@@ -206,7 +218,7 @@ static int copy_archive(struct filter *f, int in, int out)
     archive_write_set_format_gnutar(f->out);
     if (archive_read_open_fd(f->in, in, CHUNK_SIZE) != ARCHIVE_OK)
         return report_archive_error(f, f->in);
-    if (archive_write_open_fd(f->out, out) != ARCHIVE_OK)
+    if (archive_write_open(f->out, f, NULL, write_block, NULL) != ARCHIVE_OK)
         return report_archive_error(f, f->out);
     /* The engines detect a compression by the first bytes, which are the first entry's name. */
     r = write_header(f, "filtered-by-nomad", 0, NULL);
@@ -226,9 +238,12 @@ static int copy_archive(struct filter *f, int in, int out)
 int archive_filter_run(int in, int out, const char *ns, int64_t max, struct err *err)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    struct filter f = {archive_read_new(), archive_write_new(), a, ns, max, .err = err};
-    const int r = f.in && f.out && a ? copy_archive(&f, in, out) : -ENOMEM;
+    struct filter f = {archive_read_new(), archive_write_new(), a, ns, max,
+                       .err = err,         .out_fd = out};
+    const int r = f.in && f.out && a ? copy_archive(&f, in) : -ENOMEM;
     archive_read_free(f.in);
+    /* Closing would pad the last file and end the archive, and the engine would load it. */
+    f.has_failed = r < 0;
     archive_write_free(f.out);
     buf_free(&f.manifest);
     buf_free(&f.index);

@@ -136,7 +136,10 @@ static int filter_archive(struct arena *a, const struct skv *files, size_t n, st
     assert_int_equal(lseek(in, 0, SEEK_SET), 0);
     const int r = archive_filter_run(in, out, "team", 8192, &(struct err){0});
     assert_int_equal(lseek(out, 0, SEEK_SET), 0);
+    const size_t before = ret->n;
     assert_int_equal(read_all(out, 1 << 20, ret), 0);
+    /* A refused archive must not be completed. These are smaller than a block of the output. */
+    assert_true(r == 0 || ret->n == before);
     return r;
 }
 
