@@ -41,6 +41,9 @@ int units_ensure_slice(struct units *u, const struct unit_spec *spec, units_done
  * requested limits were read back from its cgroup; else the unit was removed again. */
 int units_start(struct units *u, const struct unit_spec *spec, units_started_cb cb, void *user,
                 struct err *err);
+/* Waits for the start of a service that an earlier process has sent, and calls back as
+ * units_start() does. The limits are not read back. */
+int units_resume_start(struct units *u, const char *name, units_started_cb cb, void *user);
 /* StopUnit: KillSignal, SIGKILL after the unit's timeout. cb when the stop job has ended. */
 int units_stop(struct units *u, const char *name, units_done_cb cb, void *user);
 enum unit_kill_who { UNIT_KILL_MAIN, UNIT_KILL_ALL };

@@ -326,3 +326,19 @@ int units_start(struct units *u, const struct unit_spec *spec, units_started_cb 
     pump(u);
     return 0;
 }
+
+int units_resume_start(struct units *u, const char *name, units_started_cb cb, void *user)
+{
+    if (map_get(&u->starts, str_of(name)))
+        return -EEXIST;
+    struct unit_op *op = unit_op_new(u, name, user);
+    if (!op)
+        return -ENOMEM;
+    op->started_cb = cb;
+    op->again_cb = again_cb;
+    op->launched = op->in_flight = op->accepted = op->asking = true;
+    int r = map_put(&u->starts, str_of(op->name.z), op, NULL);
+    if (r >= 0)
+        r = units_query(u, name, queried_cb, op);
+    return r < 0 ? unit_op_drop(op, r) : 0;
+}

@@ -314,6 +314,28 @@ def test_dockerd_dies_while_a_container_starts(agent, step):
 
 
 @only_dockerd
+def test_a_start_is_awaited_across_a_restart_of_the_agent(agent):
+    host = agent.host
+    host.run("rm", "-f", f"{BLOCK}ed")
+    host.write(BLOCK, "start")
+    try:
+        agent.run_job(docker_job("slow", config='runtime = "slow"'))
+        wait_until(lambda: host.run("rm", f"{BLOCK}ed"), what="the start")
+        restart_hard(agent)
+        # The node reports this job after whatever it has found of the first.
+        agent.run_job(job("later", SLEEP))
+        agent.wait_allocs("later")
+        assert [alloc["ClientStatus"] for alloc in agent.allocs("slow")] == ["pending"]
+    finally:
+        host.run("rm", BLOCK)
+    (alloc,) = agent.wait_allocs("slow")
+    assert len(containers(host, alloc)) == 1
+    assert alloc["TaskStates"]["t"]["Restarts"] == 0
+    for name in ("slow", "later"):
+        purge(agent, name)
+
+
+@only_dockerd
 def test_a_stop_during_the_start_goes_to_the_container(agent):
     host = agent.host
     host.run("rm", "-f", f"{BLOCK}ed")

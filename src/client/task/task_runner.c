@@ -345,6 +345,8 @@ void task_runner_resume(struct task_runner *tr, const struct unit_item *item)
             task_runner_event(tr, &(struct task_fsm_event){.type = TFE_START_LOST});
             break;
         }
+        if (streq(item->state.active, "activating") && task_runner_resume_start(tr))
+            break;
         memcpy(tr->invocation_id, item->state.invocation_id, sizeof(tr->invocation_id));
         tr->has_invocation = true;
         resume_unit(tr, true);

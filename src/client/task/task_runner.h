@@ -271,6 +271,8 @@ void task_logs_rename_unit(struct task_runner *tr);
 
 /* Starts the unit for a new attempt (task_start.c). */
 void task_runner_start(struct task_runner *tr);
+/* Waits for a unit that an earlier agent has left activating. Returns false if it cannot. */
+bool task_runner_resume_start(struct task_runner *tr);
 
 /* Builds the task's environment with directories as the host sees them, for paths that the agent
  * opens itself (attempt.c). */

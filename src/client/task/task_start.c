@@ -124,3 +124,17 @@ void task_runner_start(struct task_runner *tr)
     if (task_save(tr, on_recorded) < 0)
         on_recorded(tr, -ENOMEM);
 }
+
+bool task_runner_resume_start(struct task_runner *tr)
+{
+    if (task_runner_watch(tr, false) < 0)
+        return false;
+    if (units_resume_start(tr->ctx->env->units, task_runner_unit(tr).z, on_started, tr) < 0) {
+        tr->watch = unit_watch_free(tr->watch);
+        return false;
+    }
+    task_restore_node_values(tr);
+    if (tr->fsm.killed)
+        task_runner_abort_start(tr);
+    return true;
+}

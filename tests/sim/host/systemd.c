@@ -314,6 +314,12 @@ int units_start(struct units *u, const struct unit_spec *spec, units_started_cb 
     return send_request(u, q);
 }
 
+/* No unit is ever listed as activating, because a start ends in the step that creates its unit. */
+int units_resume_start(struct units *u, const char *name, units_started_cb cb, void *user)
+{
+    return -ENOENT;
+}
+
 static void act_slice(struct bus_request *q)
 {
     if (!find_unit(q->b, q->name.z))
