@@ -136,16 +136,21 @@ def test_objects_and_prefixes_are_downloaded(agent, store, path, options, more, 
     assert download(agent, artifact(f"{STORE}/releases/{path}", options, more)) == files
 
 
+RARE_REFUSALS = [
+    (f"{STORE}/nothing/one", KEY, "NoSuchBucket"),
+    (f"{STORE}/releases/one", WRONG_KEY, "SignatureDoesNotMatch"),
+    (f"{STORE}/releases/one", KEY | {"aws_access_token": "wrong-token"}, "InvalidToken"),
+    (f"{STORE}/releases/one", KEY | {"region": "moon-1"}, "AuthorizationHeaderMalformed"),
+]
+
+
 @pytest.mark.parametrize(
     "source, options, reason",
     [
+        *(pytest.param(*case, marks=pytest.mark.extended) for case in RARE_REFUSALS),
         (f"{STORE}/releases/sit", KEY, "404 (NoSuchKey"),
         (f"{STORE}/releases/sit/", KEY, 'no object has the prefix "sit/"'),
-        (f"{STORE}/nothing/one", KEY, "NoSuchBucket"),
         (f"{STORE}/releases/one", {}, "AccessDenied: Access Denied.) for a request without cred"),
-        (f"{STORE}/releases/one", WRONG_KEY, "SignatureDoesNotMatch"),
-        (f"{STORE}/releases/one", KEY | {"aws_access_token": "wrong-token"}, "InvalidToken"),
-        (f"{STORE}/releases/one", KEY | {"region": "moon-1"}, "AuthorizationHeaderMalformed"),
         (f"{STORE}/releases/one", KEY | {"checksum": "md5:" + "0" * 32}, "0" * 32),
         (f"{STORE}/releases/a b?aws_access_key_secret={SECRET}", {}, "lack aws_access_key_id"),
         (f"{STORE}/releases/huge", KEY, "larger than 512 KiB"),
