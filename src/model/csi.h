@@ -118,8 +118,8 @@ struct csi_owner {
     bool is_deleted; /* The volume is gone, and the record only stands for its snapshots. */
     const char *ns;
     const char *volume_id; /* An unconfirmed volume was to be registered with this ID. */
-    const char *source_volume, *source_snapshot; /* An unconfirmed copy reads one of these IDs. */
-    uint64_t ns_index; /* A later namespace of the same name has another create index. */
+    int64_t held_until;    /* It is 0 unless this is a hold (server/volumes/csi_hold.h). */
+    uint64_t ns_index;     /* A later namespace of the same name has another create index. */
     uint64_t create_index, modify_index;
 };
 

@@ -61,6 +61,16 @@ static inline bool grpc_code_is_refusal(int32_t code)
            code == GRPC_UNAUTHENTICATED;
 }
 
+/* Returns whether a call with this result has certainly created and changed nothing. */
+static inline bool grpc_code_has_no_effect(int32_t code)
+{
+    return grpc_code_is_refusal(code) || code == GRPC_NOT_FOUND || code == GRPC_ALREADY_EXISTS ||
+           code == GRPC_OUT_OF_RANGE;
+}
+
+/* A node sends no user's call that has waited longer than this for the volume's earlier calls. */
+#define CSI_QUEUE_TIMEOUT (10 * NSEC_MIN)
+
 struct csi_request {
     int32_t method;        /* It is an enum csi_method. */
     const char *volume_id; /* This is the external ID. For CreateSnapshot, it is the source. */

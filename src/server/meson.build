@@ -35,7 +35,7 @@ server_lib = static_library(
   'controllers/delayed_evals.c',
   'apply/fsm_csi_claims.c', 'apply/fsm_csi_plugins.c', 'apply/fsm_csi_volumes.c', 'controllers/csi_controller.c', 'controllers/csi_instances.c',
   'methods/csi_claim_endpoint.c', 'methods/csi_external_endpoint.c', 'methods/csi_read_endpoint.c', 'methods/csi_view.c',
-  'methods/csi_volume_endpoint.c', 'methods/job_csi.c', 'volumes/csi_operation.c', 'volumes/csi_creation.c', 'volumes/csi_ownership.c', 'volumes/csi_spec.c',
+  'methods/csi_volume_endpoint.c', 'methods/job_csi.c', 'volumes/csi_operation.c', 'volumes/csi_creation.c', 'volumes/csi_hold.c', 'volumes/csi_ownership.c', 'volumes/csi_spec.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   c_pch: src_dir / 'server/pch.h',

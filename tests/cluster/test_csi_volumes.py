@@ -239,7 +239,9 @@ def test_storage_has_an_owner_although_the_plugins_response_is_lost(agent, stora
     assert "vol-copy" not in listed(a, "a", "external")
     assert create_in(a, "a", "stolen", CloneID="vol-copy") == 403
     assert create_in(a, "a", "stolen", ExternalID="vol-copy", Context={"name": "copy"}) == 403
-    assert create_in(a, "a", "stolen", Name="copy") == 500
+    calls = len(storage.calls("CreateVolume"))
+    assert create_in(a, "a", "stolen", Name="copy") == 403
+    assert len(storage.calls("CreateVolume")) == calls
     assert create_in(a, "a", "unrelated") == 200
     storage.fail("CreateVolume", after=True, times=1)
     assert create_in(agent, "default", "unowned") == 500
@@ -285,9 +287,7 @@ def test_storage_has_an_owner_although_the_plugins_response_is_lost(agent, stora
     b.cli("volume", "delete", "-namespace=b", "ledger")
     assert create_in(b, "b", "from-last", SnapshotID="snap-last") == 200
     assert create_in(a, "a", "ledger") == 403
-    for name in ("last", "unrecorded"):
-        b.cli("volume", "deregister", "-namespace=b", "-unconfirmed", name)
-    assert create_in(a, "a", "ledger") == 200
+    assert create_in(agent, "a", "ledger", **ledger) == 200
     with pytest.raises(AssertionError, match="another namespace"):
         take_snapshot(a, "a", "ledger", "last")
     assert create_in(a, "a", "stolen", SnapshotID="snap-last") == 403
@@ -331,22 +331,38 @@ def held_creation(storage, method, *args, **fields):
             storage.heal(method)
 
 
-def test_the_source_of_an_unfinished_copy_stays_with_its_namespace(storage, tenants):
+def test_storage_stays_with_its_namespace_while_a_call_may_use_it(agent, storage, tenants):
     a, b = tenants
-    assert create_in(a, "a", "source") == create_in(b, "b", "other") == 200
+    assert create_in(a, "a", "source") == create_in(a, "a", "second") == 200
+    assert create_in(b, "b", "other") == 200
     take_snapshot(a, "a", "source", "base")
-    with held_creation(storage, "CreateVolume", a, "a", "restore", SnapshotID="snap-base"):
-        assert delete_snapshot(a, "a", "snap-base") == 200
-        with pytest.raises(AssertionError, match="another namespace"):
-            take_snapshot(b, "b", "other", "base")
+    # The plugin "offline" has the same storage, so this snapshot has no record for "test".
+    twin = {"ExternalID": "vol-source", "Context": {"name": "source"}, "PluginID": "offline"}
+    assert create_in(agent, "default", "of-source", **twin) == 200
+    take_snapshot(agent, "default", "of-source", "scheduled")
+    for name in ("base", "scheduled"):
+        with held_creation(storage, "CreateVolume", a, "a", name, SnapshotID=f"snap-{name}"):
+            assert delete_snapshot(a, "a", f"snap-{name}") == 200
+            with pytest.raises(AssertionError, match="another namespace"):
+                take_snapshot(b, "b", "other", name)
+        take_snapshot(b, "b", "other", name)
+
     with held_creation(storage, "CreateVolume", a, "a", "clone", CloneID="vol-source") as clone:
+        # No other request ends the protection.
+        assert create_in(a, "a", "clone", CloneID="vol-second") == 500
+        a.cli("volume", "deregister", "-namespace=a", "-unconfirmed", "clone")
         a.cli("volume", "delete", "-namespace=a", "source")
         assert create_in(b, "b", "source", CloneID="vol-other") == 500
         assert create_in(b, "b", "source") == 403
-        # A second call must not wait for its turn, by which time the record may have ended.
-        assert create_in(a, "a", "clone", CloneID="vol-source") == 500
     assert clone.result() == 200
     assert create_in(b, "b", "source") == 200
+
+    # The plugin may still be working on a deletion that has timed out.
+    storage.fail("DeleteVolume", code="DEADLINE_EXCEEDED", times=1)
+    assert a.cli("volume", "delete", "-namespace=a", "second", check=False).returncode == 1
+    a.cli("volume", "delete", "-namespace=a", "second")
+    assert create_in(b, "b", "second") == 403
+    assert create_in(a, "a", "second") == 200
 
 
 def test_a_slow_call_neither_takes_nor_blocks_the_storage_of_others(storage, tenants):
@@ -394,7 +410,8 @@ def test_a_record_follows_its_namespace_and_not_its_name(agent, storage):
     give_up = ("volume", "deregister", "-namespace=c", "-unconfirmed", "left")
     assert c.cli(*give_up, check=False).returncode == 1
     agent.cli(*give_up)
-    assert create_in(c, "c", "old") == 200
+    assert create_in(c, "c", "old") == 403
+    assert create_in(agent, "c", "old", ExternalID="vol-old", Context={"name": "old"}) == 200
     c.cli("volume", "delete", "-namespace=c", "old")
     assert create_in(c, "c", "stolen", SnapshotID="snap-left") == 403
 

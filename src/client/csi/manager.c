@@ -11,6 +11,7 @@
 struct user_call {
     struct list node;      /* It is linked until the call is sent to the plugin. */
     struct rpc_call *call; /* It is NULL once the user has left. */
+    nsec_t queued_at;      /* This is monotonic time. */
     bool is_sent;
 };
 
@@ -47,20 +48,21 @@ static void advance_user_call(struct csi_manager *m, struct user_call *u)
         GRPC_FAILED_PRECONDITION,
         "the plugin expands only volumes that are not in use; stop the volume's jobs first"};
     static const struct csi_response in_progress = {
-        GRPC_ABORTED, "the plugin is still working on an earlier request for this name"};
+        GRPC_ABORTED, "the plugin is still working on an earlier request for this volume"};
     const struct csi_node_args *args = u->call->args;
     const struct csi_request *q = args->request;
     struct csi_local_instance *x = csi_instances_find(m, args->plugin_id, CSI_CONTROLLER);
     const bool is_busy = csi_volume_is_busy(m, args->plugin_id, q->volume_id);
-    /* A copy does not wait, because the earlier call ends the record that protects its source. */
+    const bool is_overdue = now_mono() - u->queued_at > CSI_QUEUE_TIMEOUT;
+    /* A copy does not wait, because the earlier call may end the record of its owner. */
     const bool copies =
         q->method == CSI_CREATE_VOLUME && (!isempty(q->clone_id) || !isempty(q->snapshot_id));
     if (!x) {
         rpc_fail(take_call(u), 500, CSI_CONTROLLER_UNHEALTHY);
-    } else if (!is_busy || copies) {
+    } else if (!is_busy || copies || is_overdue) {
         list_del(&u->node);
         u->is_sent = true;
-        if (is_busy)
+        if (is_busy || is_overdue)
             on_user_response(u, &in_progress);
         else if (q->method == CSI_CONTROLLER_EXPAND && q->is_in_use && x->expands_only_offline)
             on_user_response(u, &in_use);
@@ -81,6 +83,7 @@ void csi_manager_handle_call(struct csi_manager *m, struct rpc_call *call)
         rpc_fail(call, 503, "out of memory");
     } else {
         u->call = call;
+        u->queued_at = now_mono();
         call->waiter = u;
         call->cancel = cancel_user_call;
         list_add_tail(&m->user_calls, &u->node);

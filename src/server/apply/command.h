@@ -307,7 +307,7 @@ struct command {
             uint64_t seen_index;
             /* It is stored, or deleted if it has no namespace. It may come without `object`. */
             struct csi_owner *owner;
-            struct uuid settled; /* This record of a creation is deleted, if it exists. */
+            struct uuid settled; /* This record of a creation or a hold is deleted, if it exists. */
         } csi_volume;
         struct {
             /* Each is a csi_claim with the stored step_index, or 0 if it is new. If one has

@@ -33,13 +33,9 @@ static bool is_in_use(const struct fsm_apply *f, struct objs claims)
 
 static bool may_own(const struct csi_owner *o, const struct csi_volume *v)
 {
-    const char *id = csi_volume_external_id(v);
-    if (!streq(o->plugin_id, v->plugin_id))
-        return false;
-    if (streq(o->source_volume, id))
-        return true;
-    return !o->is_snapshot &&
-           (isempty(o->external_id) ? !v->has_plugin_context : streq(o->external_id, id));
+    return streq(o->plugin_id, v->plugin_id) && !o->is_snapshot &&
+           (isempty(o->external_id) ? !v->has_plugin_context
+                                    : streq(o->external_id, csi_volume_external_id(v)));
 }
 
 /* Returns whether the storage may have got another owner since the caller's access was checked. */
@@ -77,15 +73,20 @@ static void change_volume(struct fsm_apply *f, const struct csi_volume *v)
     }
 }
 
-static bool is_being_restored(const struct snap *snap, const struct csi_owner *snapshot)
+static void delete_expired_holds(struct fsm_apply *f)
 {
     struct state_iter it;
-    state_iter_all(&it, snap, TABLE_CSI_OWNERS);
-    for (const struct csi_owner *o; (o = state_next(&it));)
-        if (streq(o->plugin_id, snapshot->plugin_id) &&
-            streq(o->source_snapshot, snapshot->external_id))
-            return true;
-    return false;
+    struct objs ids = {0};
+    state_iter_all(&it, f->snap, TABLE_CSI_OWNERS);
+    for (const struct csi_owner *o; (o = state_next(&it));) {
+        if (!o->held_until || o->held_until > f->cmd->now)
+            continue;
+        struct uuid *id = arena_memdup(f->arena, &o->id, sizeof(o->id));
+        if (!id || objs_add(f->arena, &ids, id) < 0)
+            abort();
+    }
+    OBJS_FOR (const struct uuid, id, ids)
+        state_delete_csi_owner(f->st, id);
 }
 
 void fsm_csi_volume(struct fsm_apply *f)
@@ -97,8 +98,10 @@ void fsm_csi_volume(struct fsm_apply *f)
         state_delete_csi_owner(f->st, &f->cmd->csi_volume.settled);
     if (!owner || f->result->code)
         return;
-    if (!isempty(owner->ns))
-        state_upsert_csi_owner(f->st, owner);
-    else if (!is_being_restored(f->snap, owner))
+    if (owner->held_until)
+        delete_expired_holds(f);
+    if (isempty(owner->ns))
         state_delete_csi_owner(f->st, &owner->id);
+    else
+        state_upsert_csi_owner(f->st, owner);
 }

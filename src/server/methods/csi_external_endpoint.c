@@ -3,6 +3,7 @@
  */
 #include "model/csi_rules.h"
 #include "server/volumes/csi_creation.h"
+#include "server/volumes/csi_hold.h"
 #include "server/volumes/csi_operation.h"
 #include "server/volumes/csi_ownership.h"
 #include "server/write.h"
@@ -33,13 +34,6 @@ static bool require_method(struct csi_operation *op, const char *plugin_id, int3
     return false;
 }
 
-static void call_if_supported(struct csi_operation *op, const char *plugin_id,
-                              const struct csi_request *request, csi_operation_cb cb)
-{
-    if (require_method(op, plugin_id, request->method))
-        csi_operation_call(op, plugin_id, request, cb);
-}
-
 /* --- lists --- */
 
 /* Keeps the items that the caller may list. On error, fails the call and returns false. */
@@ -47,7 +41,7 @@ static bool filter_page(struct csi_operation *op, const struct csi_response *r)
 {
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     cleanup_csi_access struct csi_access access = {0};
-    if (!csi_access_load(op->call, snap, op->plugin_id, CAP_CSI_LIST_VOLUME, &access))
+    if (!csi_access_load(op, snap, op->plugin_id, CAP_CSI_LIST_VOLUME, &access))
         return false;
     struct objs *page = &op->reply.items;
     const bool has_volumes = op->request->method == CSI_LIST_VOLUMES;
@@ -84,8 +78,8 @@ static void handle_list(void *impl, struct rpc_call *call)
         .secrets = args->secrets, .max_entries = args->c.per_page,
         .starting_token = args->c.next_token};
     struct csi_operation *op = csi_operation_new(impl, call);
-    if (op)
-        call_if_supported(op, args->plugin_id, &request, on_listed);
+    if (op && require_method(op, args->plugin_id, request.method))
+        csi_operation_call(op, args->plugin_id, &request, on_listed);
 }
 
 /* --- creating and deleting snapshots --- */
@@ -136,7 +130,7 @@ static void on_created(struct csi_operation *op, const struct csi_response *r)
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     cleanup_csi_access struct csi_access access = {0};
     if (csi_creation_failed(op, r, "could not create snapshot") ||
-        !csi_access_load(op->call, snap, op->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
+        !csi_access_load(op, snap, op->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
         return;
     struct csi_snapshot *x = r->snapshots.n ? r->snapshots.items[0] : NULL;
     if (!x)
@@ -166,12 +160,21 @@ static void on_deleted(struct csi_operation *op, const struct csi_response *r)
                                             .is_snapshot = true});
 }
 
+static void send_deletion(struct csi_operation *op)
+{
+    const struct csi_snapshot *x = op->args->snapshots.items[op->next - 1];
+    /* The node makes one call at a time for a volume's ID, which this call does not send. */
+    const char *key = arena_printf(op->call->arena, "snapshot %s", x->id);
+    const struct csi_request request = {CSI_DELETE_SNAPSHOT, key, .snapshot_id = x->id,
+                                        .secrets = x->secrets};
+    csi_operation_call(op, x->plugin_id, &request, on_deleted);
+}
+
 static void delete_snapshot(struct csi_operation *op)
 {
     const struct csi_snapshot *x = op->args->snapshots.items[op->next - 1];
-    const struct csi_request request = {CSI_DELETE_SNAPSHOT, .snapshot_id = x->id,
-                                        .secrets = x->secrets};
-    call_if_supported(op, x->plugin_id, &request, on_deleted);
+    if (require_method(op, x->plugin_id, CSI_DELETE_SNAPSHOT))
+        csi_hold_take(op, x->plugin_id, x->id, true, send_deletion);
 }
 
 static void send_creation(void *server unused_arg, struct rpc_call *call)
@@ -192,7 +195,7 @@ static void schedule_creation(struct csi_operation *op)
     const int64_t delay = (v->create_time / NSEC_SEC + 1) * NSEC_SEC - op->s->env->now(op->s->env);
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     cleanup_csi_access struct csi_access access = {0};
-    if (!csi_access_load(op->call, snap, v->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
+    if (!csi_access_load(op, snap, v->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
         return;
     if (delay > 0 && !csi_access_allows_snapshot(&access, NULL, csi_volume_external_id(v)))
         csi_operation_delay(op, MIN(delay, NSEC_SEC), send_creation);

@@ -8,6 +8,7 @@
 #include "server/methods/csi_view.h"
 #include "server/methods/job_submitted.h"
 #include "server/volumes/csi_creation.h"
+#include "server/volumes/csi_hold.h"
 #include "server/volumes/csi_operation.h"
 #include "server/volumes/csi_ownership.h"
 #include "server/volumes/csi_spec.h"
@@ -116,12 +117,12 @@ static uint64_t is_expanding(const struct rpc_call *call, const struct snap *sna
     return c && isempty(c->failure);
 }
 
-/* The next three return whether the external volume may be used. Otherwise the call has failed. */
+/* The next four return whether the external volume may be used. Otherwise the call has failed. */
 static bool authorize_storage(struct csi_operation *op, const char *external_id)
 {
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     cleanup_csi_access struct csi_access access = {0};
-    if (!csi_access_load(op->call, snap, op->volume->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
+    if (!csi_access_load(op, snap, op->volume->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
         return false;
     op->seen_index = state_index(snap);
     if (csi_access_allows_volume(&access, external_id))
@@ -131,8 +132,8 @@ static bool authorize_storage(struct csi_operation *op, const char *external_id)
         log_warn("csi",
                  "access to an external volume was refused while the creation of volume \"%s\" in "
                  "namespace \"%s\" is unconfirmed; repeat it, or run `nomad volume deregister "
-                 "-unconfirmed`",
-                 nonull(copy->volume_id), copy->ns);
+                 "-namespace=%s -unconfirmed %s`",
+                 nonull(copy->volume_id), copy->ns, copy->ns, nonull(copy->volume_id));
     rpc_fail(op->call, 403,
              "Permission denied: the external volume \"%s\" belongs to a namespace in which this "
              "token lacks csi-write-volume%s",
@@ -145,7 +146,7 @@ static bool authorize_source(struct csi_operation *op, const char *external_id)
 {
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     cleanup_csi_access struct csi_access access = {0};
-    if (!csi_access_load(op->call, snap, op->volume->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
+    if (!csi_access_load(op, snap, op->volume->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
         return false;
     if (csi_access_allows_source(&access, external_id))
         return true;
@@ -161,7 +162,7 @@ static bool authorize_created(struct csi_operation *op)
     const struct csi_volume *v = op->volume;
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     cleanup_csi_access struct csi_access access = {0};
-    if (!csi_access_load_for_namespace(op->call, snap, v->plugin_id, v->ns, &access))
+    if (!csi_access_load_for_namespace(op, snap, v->plugin_id, v->ns, &access))
         return false;
     op->seen_index = state_index(snap);
     if (csi_access_allows_created_volume(&access, v->name, v->external_id))
@@ -170,6 +171,23 @@ static bool authorize_created(struct csi_operation *op)
              "Permission denied: the name \"%s\" belongs to the external volume \"%s\" of another "
              "namespace; `nomad volume register` moves a volume",
              v->name, v->external_id);
+    return false;
+}
+
+/* Otherwise the plugin would make an empty volume in the way of another namespace's copy. */
+static bool authorize_new_name(struct csi_operation *op)
+{
+    const struct csi_volume *v = op->volume;
+    cleanup_snap struct snap *snap = state_pin(op->s->state);
+    cleanup_csi_access struct csi_access access = {0};
+    if (!csi_access_load_for_namespace(op, snap, v->plugin_id, v->ns, &access))
+        return false;
+    if (csi_access_allows_created_volume(&access, v->name, NULL))
+        return true;
+    rpc_fail(
+        op->call, 403,
+        "Permission denied: the name \"%s\" belongs to an unconfirmed copy of another namespace",
+        v->name);
     return false;
 }
 
@@ -254,9 +272,9 @@ static void create_volume(struct csi_operation *op)
     if (!isempty(v->snapshot_id))
         csi_operation_authorize_snapshot(op, v->plugin_id, v->snapshot_id, v->secrets,
                                          copy_storage);
-    else if (isempty(v->clone_id))
+    else if (isempty(v->clone_id) && authorize_new_name(op))
         create_storage(op);
-    else if (authorize_source(op, v->clone_id))
+    else if (!isempty(v->clone_id) && authorize_source(op, v->clone_id))
         copy_storage(op);
 }
 
@@ -381,15 +399,22 @@ static void on_deleted(struct csi_operation *op, const struct csi_response *r)
     }
 }
 
+static void send_deletion(struct csi_operation *op)
+{
+    struct smap secrets = op->args->secrets;
+    if (csi_operation_add_secrets(op, &secrets))
+        call_controller(op, CSI_DELETE_VOLUME, secrets, on_deleted);
+}
+
 static void on_marked(struct server *s unused_arg, struct rpc_call *call,
                       const struct fsm_result *res unused_arg)
 {
     struct csi_operation *op = csi_operation_of(call);
-    struct smap secrets = op->args->secrets;
-    if (!csi_operation_load_volume(op, op->volume->id) || !csi_operation_add_secrets(op, &secrets))
+    if (!csi_operation_load_volume(op, op->volume->id))
         return;
     if (op->volume->is_deleting)
-        call_controller(op, CSI_DELETE_VOLUME, secrets, on_deleted);
+        csi_hold_take(op, op->volume->plugin_id, csi_volume_external_id(op->volume), false,
+                      send_deletion);
     else
         rpc_fail(call, 409, "volume %s has been registered again", op->volume->id);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/volumes/csi_creation.h"
 
+#include "server/volumes/csi_hold.h"
 #include "server/volumes/csi_ownership.h"
 #include "server/write.h"
 
@@ -13,10 +14,7 @@ static struct csi_owner *make_record(const struct csi_operation *op, const char 
                                      .name = name,
                                      .is_snapshot = is_snapshot,
                                      .ns = v->ns,
-                                     .volume_id = is_snapshot ? NULL : v->id,
-                                     .source_volume =
-                                         is_snapshot ? csi_volume_external_id(v) : v->clone_id,
-                                     .source_snapshot = is_snapshot ? NULL : v->snapshot_id};
+                                     .volume_id = is_snapshot ? NULL : v->id};
     return csi_owner_new(op->call->arena, snap, record);
 }
 
@@ -32,12 +30,12 @@ static bool authorize_name(struct csi_operation *op, const char *name, bool is_s
 {
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     cleanup_csi_access struct csi_access access = {0};
-    if (!csi_access_load_for_namespace(op->call, snap, op->volume->plugin_id, op->volume->ns,
-                                       &access))
+    if (!csi_access_load_for_namespace(op, snap, op->volume->plugin_id, op->volume->ns, &access))
         return false;
     if (csi_access_allows_name(&access, name, is_snapshot))
         return true;
     csi_creation_withdraw(op);
+    csi_operation_delete_record(op, &op->hold);
     rpc_fail(op->call, 500, "the name \"%s\" belongs to a %s of another namespace", name,
              is_snapshot ? "snapshot" : "volume");
     return false;
@@ -62,21 +60,14 @@ static bool is_stored(const struct snap *snap, const struct uuid *id)
     return false;
 }
 
-void csi_creation_begin(struct csi_operation *op, const char *name, bool is_snapshot,
-                        void (*next)(struct csi_operation *op))
+static void store_record(struct csi_operation *op)
 {
-    op->new_record = (struct uuid){0};
-    op->copy_name = name;
-    op->copies_to_snapshot = is_snapshot;
-    op->authorized = next;
-    if (!authorize_name(op, name, is_snapshot))
-        return;
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     struct command *c = command_new(op->call->arena, CMD_CSI_VOLUME);
-    if (op->s->env->command_version < CSI_OWNER_FORMAT ||
-        !state_find_csi_controller(snap, op->volume->plugin_id, NULL)) {
-        next(op); /* Without a controller, it fails before anything is sent. */
-    } else if (!c || !(c->csi_volume.owner = make_record(op, name, is_snapshot))) {
+    if (uuid_is_zero(&op->hold)) { /* The servers have no records, or nothing will be sent. */
+        op->authorized(op);
+    } else if (!c ||
+               !(c->csi_volume.owner = make_record(op, op->copy_name, op->copies_to_snapshot))) {
         rpc_fail(op->call, 503, "out of memory");
     } else {
         if (!is_stored(snap, &c->csi_volume.owner->id))
@@ -86,28 +77,32 @@ void csi_creation_begin(struct csi_operation *op, const char *name, bool is_snap
     }
 }
 
-static bool has_created_nothing(int32_t code)
+void csi_creation_begin(struct csi_operation *op, const char *name, bool is_snapshot,
+                        void (*next)(struct csi_operation *op))
 {
-    return grpc_code_is_refusal(code) || code == GRPC_NOT_FOUND || code == GRPC_ALREADY_EXISTS ||
-           code == GRPC_OUT_OF_RANGE;
+    const struct csi_volume *v = op->volume;
+    const bool restores = !is_snapshot && !isempty(v->snapshot_id);
+    const char *source = is_snapshot ? csi_volume_external_id(v)
+                         : restores  ? v->snapshot_id
+                                     : v->clone_id;
+    op->new_record = op->hold = (struct uuid){0};
+    op->copy_name = name;
+    op->copies_to_snapshot = is_snapshot;
+    op->authorized = next;
+    if (authorize_name(op, name, is_snapshot))
+        csi_hold_take(op, v->plugin_id, source, restores, store_record);
 }
 
 /* A refusal says nothing about an earlier request, whose record therefore stays. */
 void csi_creation_withdraw(struct csi_operation *op)
 {
-    struct command *c =
-        uuid_is_zero(&op->new_record) ? NULL : command_new(op->call->arena, CMD_CSI_VOLUME);
-    if (!c)
-        return;
-    c->now = server_stamp(op->s);
-    c->csi_volume.settled = op->new_record;
-    (void)server_write_internal(op->s, c);
+    csi_operation_delete_record(op, &op->new_record);
 }
 
 bool csi_creation_failed(struct csi_operation *op, const struct csi_response *response,
                          const char *context)
 {
-    if (has_created_nothing(response->code)) {
+    if (grpc_code_has_no_effect(response->code)) {
         csi_creation_withdraw(op);
     } else if (response->code != GRPC_OK && !uuid_is_zero(&op->new_record)) {
         rpc_fail(
@@ -132,7 +127,7 @@ void csi_creation_abandon(struct csi_operation *op, const char *id, server_appli
     const struct csi_owner *o = NULL;
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     state_iter_all(&it, snap, TABLE_CSI_OWNERS);
-    /* A snapshot goes first, because its record protects less. */
+    /* A snapshot goes first, because its record protects only a name. */
     for (const struct csi_owner *x; (x = state_next(&it));)
         if ((!o || x->is_snapshot) && is_unconfirmed(x, op->args->c.ns, id) &&
             csi_may_use_record(op->call, snap, x, CAP_CSI_WRITE_VOLUME))

@@ -7,7 +7,8 @@
 #include "server/volumes/csi_operation.h"
 #include "server/write.h"
 
-/* Stores the record and calls `next`. Fails the call if another namespace has the name. */
+/* Holds the source, stores the record and calls `next`. Fails the call if another namespace has the
+ * name. */
 void csi_creation_begin(struct csi_operation *op, const char *name, bool is_snapshot,
                         void (*next)(struct csi_operation *op));
 /* Returns the ID of the record, which the command that stores the result has to delete. It is zero

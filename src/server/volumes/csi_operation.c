@@ -4,6 +4,7 @@
 #include "rpc/authorize.h"
 #include "server/await.h"
 #include "server/volumes/csi_ownership.h"
+#include "server/write.h"
 
 enum { ATTEMPTS_MAX = 30 };
 
@@ -42,6 +43,23 @@ static bool retry_later(struct csi_operation *op)
     return true;
 }
 
+void csi_operation_delete_record(struct csi_operation *op, struct uuid *id)
+{
+    struct command *c = uuid_is_zero(id) ? NULL : command_new(op->call->arena, CMD_CSI_VOLUME);
+    if (c) {
+        c->now = server_stamp(op->s);
+        c->csi_volume.settled = *id;
+        (void)server_write_internal(op->s, c);
+    }
+    *id = (struct uuid){0};
+}
+
+/* After any other response, the plugin may still be working. */
+static bool has_ended(int32_t code)
+{
+    return code == GRPC_OK || code == GRPC_ABORTED || grpc_code_has_no_effect(code);
+}
+
 static void on_response(struct rpc_call *request)
 {
     struct csi_operation *op = request->ctx;
@@ -54,12 +72,17 @@ static void on_response(struct rpc_call *request)
                                rpc_failed_with(request, CSI_CONTROLLER_UNHEALTHY);
     call->cancel = NULL;
     call->waiter = NULL;
-    if (response)
+    /* An earlier attempt may have reached another controller. */
+    if (response && has_ended(response->code) && op->attempts == 0)
+        csi_operation_delete_record(op, &op->hold);
+    if (response) {
+        op->hold = (struct uuid){0};
         op->cb(op, response);
-    else if (!missed_plugin || call->cancelled || !retry_later(op))
+    } else if (!missed_plugin || call->cancelled || !retry_later(op)) {
         rpc_fail(call, 500, "the controller on node %.8s did not respond to %s: %s",
                  UUID_Z(&op->node_id), enum_text(&csi_method_texts, op->request->method),
                  request->err.text);
+    }
     rpc_call_free(request);
 }
 
@@ -163,7 +186,7 @@ static void on_snapshot_described(struct csi_operation *op, const struct csi_res
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     cleanup_csi_access struct csi_access access = {0};
     if (csi_operation_failed(op, r, "could not look up the snapshot") ||
-        !csi_access_load(op->call, snap, op->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
+        !csi_access_load(op, snap, op->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
         return;
     OBJS_FOR (const struct csi_snapshot, x, r->snapshots)
         if (streq(x->id, id))
@@ -182,7 +205,7 @@ void csi_operation_authorize_snapshot(struct csi_operation *op, const char *plug
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     const struct csi_plugin *p = state_get_csi_plugin(snap, plugin_id);
     cleanup_csi_access struct csi_access access = {0};
-    if (!csi_access_load(op->call, snap, plugin_id, CAP_CSI_WRITE_VOLUME, &access))
+    if (!csi_access_load(op, snap, plugin_id, CAP_CSI_WRITE_VOLUME, &access))
         return;
     op->authorized = authorized;
     if (csi_access_allows_snapshot(&access, id, NULL))

@@ -31,6 +31,8 @@ struct csi_operation {
     bool copies_to_snapshot;
     struct uuid new_record; /* This request has added its record. */
     /* These describe the current call to a controller. */
+    struct uuid hold;                       /* See csi_hold.h. It is zero if there is none. */
+    void (*held)(struct csi_operation *op); /* It continues once the hold is stored. */
     const char *plugin_id;
     const struct csi_request *request;
     struct uuid node_id;
@@ -54,6 +56,8 @@ void csi_operation_delay(struct csi_operation *op, int64_t delay,
 /* If the response is an error, this fails the call with the context before it, and returns true. */
 bool csi_operation_failed(struct csi_operation *op, const struct csi_response *response,
                           const char *context);
+/* Deletes the owner's record with that ID unless it is zero, without waiting, and zeroes the ID. */
+void csi_operation_delete_record(struct csi_operation *op, struct uuid *id);
 /* Sets op->volume. On error, fails the call and returns false. */
 bool csi_operation_load_volume(struct csi_operation *op, const char *id);
 /* Adds the secrets of op->volume that `secrets` lacks. On error, fails the call and returns false.

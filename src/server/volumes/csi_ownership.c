@@ -40,21 +40,21 @@ bool csi_may_use_record(const struct rpc_call *call, const struct snap *snap,
 
 /* The storage is judged either for a namespace, or for the caller's capability. */
 struct viewpoint {
-    struct rpc_call *call;
+    const struct csi_operation *op;
     const char *ns;
     enum capability capability;
 };
 
 static bool may_use_volume(const struct viewpoint *w, const struct csi_volume *v)
 {
-    return w->ns ? streq(w->ns, v->ns) : caller_may(w->call, w->capability, v->ns, NULL);
+    return w->ns ? streq(w->ns, v->ns) : caller_may(w->op->call, w->capability, v->ns, NULL);
 }
 
 static bool may_use_record(const struct viewpoint *w, const struct snap *snap,
                            const struct csi_owner *o)
 {
     return w->ns ? streq(w->ns, o->ns) && has_namespace(snap, o)
-                 : csi_may_use_record(w->call, snap, o, w->capability);
+                 : csi_may_use_record(w->op->call, snap, o, w->capability);
 }
 
 static bool add_name(struct csi_access *access, const char *external_id, const char *name, bool may)
@@ -70,20 +70,11 @@ static bool add_volume(struct csi_access *access, const struct csi_volume *v, bo
            add_name(access, csi_volume_external_id(v), v->has_plugin_context ? v->name : NULL, may);
 }
 
-/* These map the external ID of a volume to a record. */
-struct volume_records {
-    struct map latest;
-    struct map readers; /* The volume is the source of this unconfirmed copy. */
-};
-
+/* Puts the newest record of each volume into `latest`. */
 static bool add_record(struct csi_access *access, const struct csi_owner *o, bool may,
-                       struct volume_records *records)
+                       struct map *latest)
 {
     const struct str id = str_of(nonull(o->external_id));
-    struct map *latest = &records->latest;
-    if (!isempty(o->source_volume) &&
-        map_put(&records->readers, str_of(o->source_volume), (void *)(uintptr_t)o, NULL) < 0)
-        return false;
     if (o->is_snapshot)
         return (!id.n || add_verdict(access, &access->snapshots, o->external_id, may)) &&
                (isempty(o->name) || add_verdict(access, &access->snapshot_names, o->name, may));
@@ -97,29 +88,32 @@ static bool add_record(struct csi_access *access, const struct csi_owner *o, boo
             map_put(latest, id, (void *)(uintptr_t)o, NULL) == 0);
 }
 
-static bool add_deregistered(struct csi_access *access, const struct csi_owner *o, bool may,
-                             const struct volume_records *records)
+static bool add_deregistered(struct csi_access *access, const struct csi_owner *o, bool may)
 {
-    const struct str id = str_of(o->external_id);
-    if ((o->is_deleted && !map_get(&records->readers, id)) || map_get(&access->volumes, id))
+    if (o->is_deleted || map_get(&access->volumes, str_of(o->external_id)))
         return true;
     return add_verdict(access, &access->volumes, o->external_id, may) &&
            add_name(access, o->external_id, o->name, may);
 }
 
-/* The source of a copy may never have had an owner. */
-static bool add_source(struct csi_access *access, const struct csi_owner *o, bool may)
+/* A hold matters only for storage that has no owner, or no longer has one. */
+static bool add_hold(struct csi_access *access, const struct csi_owner *o)
 {
-    return map_get(&access->volumes, str_of(o->source_volume)) ||
-           (add_verdict(access, &access->volumes, o->source_volume, may) &&
-            add_name(access, o->source_volume, NULL, may));
+    if (map_get(o->is_snapshot ? &access->snapshots : &access->volumes, str_of(o->external_id)))
+        return true;
+    if (!o->is_snapshot)
+        return add_verdict(access, &access->volumes, o->external_id, false) &&
+               add_name(access, o->external_id, o->name, false);
+    return isempty(o->name)
+               ? add_verdict(access, &access->imported_snapshots, o->external_id, false)
+               : add_verdict(access, &access->snapshot_names, o->name, false);
 }
 
 static bool load_access(const struct viewpoint *w, const struct snap *snap, const char *plugin_id,
                         struct csi_access *ret)
 {
     struct state_iter it;
-    struct volume_records records = {0};
+    struct map latest = {0};
     bool ok = true;
     *ret = (struct csi_access){.covers_plugin = true};
     state_iter_all(&it, snap, TABLE_CSI_VOLUMES);
@@ -128,32 +122,33 @@ static bool load_access(const struct viewpoint *w, const struct snap *snap, cons
             ok = add_volume(ret, v, may_use_volume(w, v));
     state_iter_all(&it, snap, TABLE_CSI_OWNERS);
     for (const struct csi_owner *o; ok && (o = state_next(&it));)
-        if (streq(o->plugin_id, plugin_id))
-            ok = add_record(ret, o, may_use_record(w, snap, o), &records);
+        if (streq(o->plugin_id, plugin_id) && !o->held_until)
+            ok = add_record(ret, o, may_use_record(w, snap, o), &latest);
     state_iter_all(&it, snap, TABLE_CSI_OWNERS);
     for (const struct csi_owner *o; ok && (o = state_next(&it));)
-        if (map_get(&records.latest, str_of(nonull(o->external_id))) == o)
-            ok = add_deregistered(ret, o, may_use_record(w, snap, o), &records);
-    const struct map_slot *slot;
-    for (size_t at = 0; ok && (slot = map_next(&records.readers, &at));)
-        ok = add_source(ret, slot->value, may_use_record(w, snap, slot->value));
-    map_free(&records.latest);
-    map_free(&records.readers);
+        if (map_get(&latest, str_of(nonull(o->external_id))) == o)
+            ok = add_deregistered(ret, o, may_use_record(w, snap, o));
+    map_free(&latest);
+    const int64_t now = w->op->s->env->now(w->op->s->env);
+    state_iter_all(&it, snap, TABLE_CSI_OWNERS);
+    for (const struct csi_owner *o; ok && (o = state_next(&it));)
+        if (o->held_until > now && streq(o->plugin_id, plugin_id) && !may_use_record(w, snap, o))
+            ok = add_hold(ret, o);
     if (!ok)
-        rpc_fail(w->call, 503, "out of memory");
+        rpc_fail(w->op->call, 503, "out of memory");
     return ok;
 }
 
-bool csi_access_load(struct rpc_call *call, const struct snap *snap, const char *plugin_id,
+bool csi_access_load(const struct csi_operation *op, const struct snap *snap, const char *plugin_id,
                      enum capability capability, struct csi_access *ret)
 {
-    return load_access(&(struct viewpoint){call, NULL, capability}, snap, plugin_id, ret);
+    return load_access(&(struct viewpoint){op, NULL, capability}, snap, plugin_id, ret);
 }
 
-bool csi_access_load_for_namespace(struct rpc_call *call, const struct snap *snap,
+bool csi_access_load_for_namespace(const struct csi_operation *op, const struct snap *snap,
                                    const char *plugin_id, const char *ns, struct csi_access *ret)
 {
-    return load_access(&(struct viewpoint){call, ns}, snap, plugin_id, ret);
+    return load_access(&(struct viewpoint){op, ns}, snap, plugin_id, ret);
 }
 
 void csi_access_free(struct csi_access *access)
@@ -162,6 +157,7 @@ void csi_access_free(struct csi_access *access)
     map_free(&access->volume_owners);
     map_free(&access->imported_volumes);
     map_free(&access->snapshots);
+    map_free(&access->imported_snapshots);
     map_free(&access->volume_names);
     map_free(&access->unconfirmed_volume_names);
     map_free(&access->snapshot_names);
@@ -191,10 +187,10 @@ bool csi_access_allows_created_volume(const struct csi_access *access, const cha
            find_verdict(&access->unconfirmed_volume_names, name) != &denied;
 }
 
-static bool ends_foreign_id(const struct csi_access *access, const char *name)
+static bool ends_foreign_id(const struct map *verdicts, const char *name)
 {
     const struct map_slot *slot;
-    for (size_t at = 0; (slot = map_next(&access->imported_volumes, &at));) {
+    for (size_t at = 0; (slot = map_next(verdicts, &at));) {
         const struct str id = slot->key;
         const size_t start = id.n - MIN(id.n, strlen(name));
         if (slot->value == &denied && str_has_suffix(id, name) &&
@@ -207,10 +203,11 @@ static bool ends_foreign_id(const struct csi_access *access, const char *name)
 bool csi_access_allows_name(const struct csi_access *access, const char *name, bool is_snapshot)
 {
     if (is_snapshot)
-        return find_verdict(&access->snapshot_names, name) != &denied;
+        return find_verdict(&access->snapshot_names, name) != &denied &&
+               !ends_foreign_id(&access->imported_snapshots, nonull(name));
     return find_verdict(&access->volume_names, name) != &denied &&
            find_verdict(&access->unconfirmed_volume_names, name) != &denied &&
-           !ends_foreign_id(access, nonull(name));
+           !ends_foreign_id(&access->imported_volumes, nonull(name));
 }
 
 bool csi_access_knows_snapshot(const struct csi_access *access, const char *id)

@@ -3,9 +3,8 @@
  * nothing of namespaces, so every external ID in a request or a response is checked here.
  *
  * The owner must not depend on a response, which may be lost. Before a plugin copies data, the
- * creation is therefore recorded under its name, and no other namespace may use that name. The
- * plugin may read the source at any time until it responds, so the record also keeps the source's
- * ID and name with their owner, even if the source is deleted.
+ * creation is therefore recorded under its name, and no other namespace may use that name. A
+ * hold (csi_hold.h) protects the storage that a call reads or deletes.
  *
  * A check holds for the state that it has seen. Whatever waits afterwards, for a plugin or for the
  * log, is checked again, here or by the state machine.
@@ -14,11 +13,12 @@
  * deregistered it last. Any other volume may be the result of an unconfirmed creation, and belongs
  * to all namespaces that have one. A snapshot belongs to the namespace that created it, or else to
  * all present and former owners of its source. If neither is known, the caller needs access to
- * every namespace that uses the plugin. Any thread may call these functions. */
+ * every namespace that uses the plugin. Everything runs on the event loop. */
 #pragma once
 #include "base/hash.h"
 #include "model/csi_call.h"
 #include "rpc/rpc.h"
+#include "server/volumes/csi_operation.h"
 #include "state/csi.h"
 
 /* This holds one caller's access to one plugin. It borrows from the snapshot of the state. */
@@ -27,18 +27,19 @@ struct csi_access {
     struct map volumes, snapshots, volume_names, unconfirmed_volume_names, snapshot_names;
     struct map volume_owners; /* Its verdicts cover the former owners too. */
     const struct csi_owner
-        *unconfirmed;            /* This is a copy of a volume that the caller may not use. */
-    struct map imported_volumes; /* The plugin has these IDs under names that are unknown. */
-    bool covers_plugin;          /* The caller has the capability wherever the plugin is used. */
+        *unconfirmed; /* This is a copy of a volume that the caller may not use. */
+    /* The plugin has these IDs under names that are unknown. */
+    struct map imported_volumes, imported_snapshots;
+    bool covers_plugin; /* The caller has the capability wherever the plugin is used. */
 };
 
 /* Looks up the owners, and whether the caller has the capability in their namespaces. If memory is
  * short, the call fails and the result is false. `ret` must be freed in both cases. */
-bool csi_access_load(struct rpc_call *call, const struct snap *snap, const char *plugin_id,
+bool csi_access_load(const struct csi_operation *op, const struct snap *snap, const char *plugin_id,
                      enum capability capability, struct csi_access *ret);
 /* Does the same for the namespace that is to get new storage. A name or a new ID must not be that
  * of another namespace, even if the caller may write in both. */
-bool csi_access_load_for_namespace(struct rpc_call *call, const struct snap *snap,
+bool csi_access_load_for_namespace(const struct csi_operation *op, const struct snap *snap,
                                    const char *plugin_id, const char *ns, struct csi_access *ret);
 void csi_access_free(struct csi_access *access);
 #define cleanup_csi_access __attribute__((cleanup(csi_access_free)))
