@@ -25,6 +25,7 @@ LISTINGS = {
     "clash": ["d/a", "d/a/b"],
     "twice": ["d/a/b", "d/a//b"],
     "endless": [],
+    "cut": ["d/x"],
     "crowded": [f"d/{i}" for i in range(2000)],
 }
 
@@ -124,6 +125,8 @@ class Store(Handler):
             self.list_objects(bucket)
         elif bucket == "redirect":
             self.redirect()
+        elif bucket == "cut":
+            self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\nnew ")
         elif bucket == "busy" and is_first:
             self.respond(503, b"<Error><Code>SlowDown</Code></Error>")
         elif bucket in ("resumed", "replaced") and is_first:
@@ -136,7 +139,8 @@ class Store(Handler):
             self.respond(200, b"new data")
 
     def list_objects(self, bucket):
-        xml = "".join(f"<Contents><Key>{key}</Key></Contents>" for key in LISTINGS[bucket])
+        entry = "<Contents><Key>{}</Key><Size>8</Size></Contents>"
+        xml = "".join(entry.format(key) for key in LISTINGS[bucket])
         xml += "<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>"
         self.respond(200, f"<ListBucketResult>{xml}</ListBucketResult>".encode())
 

@@ -163,6 +163,7 @@ RARE_REFUSALS = [
         (f"{ODD_STORE}/clash/d/", KEY, "goes through a link or file"),
         (f"{ODD_STORE}/twice/d/", KEY, "File exists"),
         (f"{ODD_STORE}/endless/d/", KEY, "repeats a page"),
+        (f"{ODD_STORE}/cut/d/", KEY, "the response is incomplete"),
     ],
 )
 def test_a_failure_names_its_cause(agent, store, source, options, reason):

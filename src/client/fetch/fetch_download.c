@@ -38,6 +38,7 @@ struct transfer {
     fetch_progress_cb progress;
     void *user;
     struct s3_session *s3; /* It is NULL for other sources. */
+    int64_t listed_size;   /* An S3 listing has stated this size, unless it is 0. */
     struct err *err;
     CURL *curl;
     nsec_t deadline;     /* This is monotonic time, or 0 for no limit. */
@@ -477,6 +478,7 @@ static int retry_download(struct transfer *t)
 static int run_transfer(struct transfer *t)
 {
     t->file = PARTIAL_FILE_EMPTY;
+    t->file.known.total = t->listed_size ?: -1;
     t->deadline = t->s3                  ? t->s3->deadline
                   : t->spec->timeout > 0 ? now_mono() + t->spec->timeout
                                          : 0;
@@ -511,7 +513,7 @@ int fetch_download(const struct fetch_spec *s, int fd, fetch_progress_cb progres
 }
 
 int fetch_download_s3(struct s3_session *session, const char *url, int fd, int64_t max_bytes,
-                      fetch_progress_cb progress, void *user, struct err *err)
+                      int64_t listed_size, fetch_progress_cb progress, void *user, struct err *err)
 {
     const nsec_t deadline = session->deadline;
     struct fetch_spec spec = *session->spec;
@@ -523,7 +525,8 @@ int fetch_download_s3(struct s3_session *session, const char *url, int fd, int64
                          .progress = progress,
                          .user = user,
                          .err = err,
-                         .s3 = session};
+                         .s3 = session,
+                         .listed_size = listed_size};
     const int r = deadline && now_mono() >= deadline ? -EHOSTUNREACH : run_transfer(&t);
     if (r == -EHOSTUNREACH && deadline && now_mono() + NSEC_MSEC >= deadline)
         return err_set(err, r, "the download takes longer than client.artifact.s3_timeout");

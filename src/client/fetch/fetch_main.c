@@ -137,7 +137,8 @@ static int download_body(struct fetch_run *r, int fd, struct fetch_encoding *ret
     if (!fetch_is_s3(s))
         return fetch_download(s, fd, on_progress, r, ret, err);
     const char *url = s3_object_url(r->a, s->s3.bucket_url, s->s3.key, s->s3.version);
-    return url ? fetch_download_s3(&r->s3, url, fd, s->max_download, on_progress, r, err) : -ENOMEM;
+    return url ? fetch_download_s3(&r->s3, url, fd, s->max_download, 0, on_progress, r, err)
+               : -ENOMEM;
 }
 
 /* Replaces the temporary file and its descriptor with the decoded content, if that is wanted. */

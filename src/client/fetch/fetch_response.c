@@ -39,17 +39,23 @@ static bool is_strong_etag(const char *etag)
 }
 
 /* A date is a strong validator only if the file cannot change again within the same second
- * (8.8.2.2), and it may not stand in for a weak entity tag (13.1.5). An ETag without quotes, as
- * Artifactory sends it, is no entity tag. */
+ * (8.8.2.2). */
+static bool has_strong_date(const struct response_head *head, nsec_t now)
+{
+    const int64_t modified = parse_date(head->version.last_modified), date = parse_date(head->date);
+    const int64_t sent = date >= 0 ? date : now / NSEC_SEC - CLOCK_SKEW_SECONDS;
+    return modified > 0 && modified < sent;
+}
+
+/* A date may not stand in for a weak entity tag (13.1.5). An ETag without quotes, as Artifactory
+ * sends it, is no entity tag. */
 static void choose_validator(struct partial_file *have, const struct response_head *head,
                              nsec_t now)
 {
     const char *etag = head->version.etag;
-    const int64_t modified = parse_date(head->version.last_modified), date = parse_date(head->date);
-    const int64_t sent = date >= 0 ? date : now / NSEC_SEC - CLOCK_SKEW_SECONDS;
     if (is_strong_etag(etag))
         have->validator = VALIDATOR_ETAG;
-    else if (!has_prefix(etag, "W/") && modified > 0 && modified < sent)
+    else if (!has_prefix(etag, "W/") && has_strong_date(head, now))
         have->validator = VALIDATOR_DATE;
     else
         have->validator = VALIDATOR_NONE;
@@ -120,13 +126,14 @@ static bool is_range_response(const struct request_facts *request, const struct 
     return head->status == 206 && !request->has_job_range;
 }
 
-/* Returns the size of the whole file according to this response, or -1. Some servers send a range
- * as a plain 200, so its length counts only if the request's condition explains the status. */
+/* Returns the size of the file, or of the job's range, according to this response, or -1. Some
+ * servers send a range as a plain 200, so its length counts only if the request's condition
+ * explains the status. */
 static int64_t stated_total(const struct partial_file *have, const struct request_facts *request,
                             const struct response_head *head)
 {
-    if (!request->has_job_range && head->first >= 0)
-        return head->total;
+    if (head->first >= 0)
+        return request->has_job_range ? head->last + 1 - head->first : head->total;
     const bool may_be_range = request->resumes && !proves_change(&have->version, &head->version);
     return may_be_range || is_range_response(request, head) ? -1 : head->length;
 }
@@ -153,11 +160,13 @@ static struct file_evidence add_evidence(const struct partial_file *have,
         known = (struct file_evidence){.total = -1, .version = known.version};
         known.version.coding = seen->coding;
     }
-    known.is_total_tagged &= request->same_resource;
-    if (total >= 0 && !known.is_total_tagged)
-        known = (struct file_evidence){.total = total,
-                                       .is_total_tagged = is_strong_etag(seen->etag),
-                                       .version = known.version};
+    /* A validator says nothing about the file of another resource. */
+    known.has_validator &= request->same_resource || (!*seen->etag && !*seen->last_modified);
+    if (total >= 0 && !known.has_validator)
+        known = (struct file_evidence){.total = total, .version = known.version};
+    else if (known.total < 0)
+        known.total = total;
+    known.has_validator |= *seen->etag || has_strong_date(head, request->now);
     return known;
 }
 
@@ -311,14 +320,12 @@ bool response_is_framed(const struct response_head *head)
 }
 
 /* Judges a body that has ended without an error and claims to reach the end of the file. */
-static enum body_outcome end_whole_body(struct partial_file *have, const struct response_head *head,
-                                        const struct response_verdict *verdict)
+static enum body_outcome end_whole_body(struct partial_file *have, const struct response_head *head)
 {
     const struct file_evidence *known = &have->known;
-    /* The last chunk states the size, as a Content-Length does. */
+    /* A proxy may send a last chunk although its own source has broken off. */
     if (response_is_framed(head))
-        return known->total < 0 || known->total == have->size ||
-                       (verdict->action == RESPONSE_REPLACE && !known->is_total_tagged)
+        return have->size >= MAX(known->total, known->has_validator ? known->min_size : 0)
                    ? BODY_COMPLETES
                    : BODY_INVALID;
     if (have->size < MAX(known->total, known->min_size))
@@ -362,15 +369,15 @@ enum body_outcome partial_end_body(struct partial_file *have, const struct respo
     if (body->matches_digest)
         return BODY_COMPLETES;
     if (known->total >= 0 && have->size > known->total) {
-        if (known->is_total_tagged)
+        if (known->has_validator)
             return BODY_INVALID;
         known->total = -1; /* A longer body proves that the file has changed. */
     }
     known->min_size = MAX(known->min_size, MAX(have->size, verdict->end));
     if (verdict->end >= 0 && have->size == known->total)
-        return BODY_COMPLETES;
+        return known->has_validator && have->size < known->min_size ? BODY_INVALID : BODY_COMPLETES;
     if (verdict->is_range)
         return position == verdict->end && partial_resume_offset(have) >= 0 ? BODY_CONTINUES
                                                                             : BODY_BROKEN;
-    return body->ended_cleanly ? end_whole_body(have, head, verdict) : BODY_BROKEN;
+    return body->ended_cleanly ? end_whole_body(have, head) : BODY_BROKEN;
 }

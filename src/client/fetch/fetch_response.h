@@ -55,9 +55,11 @@ struct response_head {
 
 /* What all responses together have said about the current version of the file. */
 struct file_evidence {
-    int64_t total;        /* The size of the whole file, or -1. */
-    int64_t min_size;     /* A response has delivered this many bytes. */
-    bool is_total_tagged; /* The total came with a strong ETag, so only a new ETag can change it. */
+    int64_t total;    /* The size of the whole file, or -1. */
+    int64_t min_size; /* A response has delivered this many bytes. */
+    /* The sizes came with an ETag or a strong date, so only a new one can change them. Otherwise a
+     * response that states another size does. */
+    bool has_validator;
     struct file_version version;
 };
 #define FILE_EVIDENCE_NONE ((struct file_evidence){.total = -1})

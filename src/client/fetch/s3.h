@@ -39,8 +39,8 @@ const char *s3_list_url(struct arena *a, const char *bucket_url, const char *pre
 /* ---- s3_xml.c: responses ---- */
 
 struct s3_page {
-    struct strs keys;
-    const char *next_token; /* NULL on the last page. */
+    struct strs keys, sizes; /* They have an item for each object. A size may be empty. */
+    const char *next_token;  /* NULL on the last page. */
 };
 /* Parses a response to ListObjectsV2. Returns -EREMOTEIO if it is invalid. */
 int s3_parse_page(struct arena *a, struct str xml, struct s3_page *ret, struct err *err);
@@ -76,6 +76,7 @@ int s3_sign(const struct s3_session *s, struct arena *a, const char *url, struct
 /* ---- fetch_download.c ---- */
 
 /* Works like fetch_download() with a signed request and without the job's headers. A redirect is
- * followed without credentials. A `max_bytes` of 0 is no limit. */
+ * followed without credentials. A `max_bytes` of 0 is no limit. `listed_size` is the object's size
+ * according to a listing, or 0. */
 int fetch_download_s3(struct s3_session *session, const char *url, int fd, int64_t max_bytes,
-                      fetch_progress_cb progress, void *user, struct err *err);
+                      int64_t listed_size, fetch_progress_cb progress, void *user, struct err *err);

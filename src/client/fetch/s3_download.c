@@ -60,7 +60,8 @@ static int list_page(struct prefix_download *d, struct arena *a, const char *tok
     if (fd < 0)
         return -errno;
     const char *url = s3_list_url(a, d->session->spec->s3.bucket_url, d->prefix, token);
-    int r = url ? fetch_download_s3(d->session, url, fd, PAGE_BYTES_MAX, NULL, NULL, err) : -ENOMEM;
+    int r =
+        url ? fetch_download_s3(d->session, url, fd, PAGE_BYTES_MAX, 0, NULL, NULL, err) : -ENOMEM;
     if (r == -EREMOTEIO && !token && found_nothing(d->session))
         return -ENOENT;
     if (r == 0)
@@ -75,9 +76,10 @@ static void object_progress_cb(void *user, int64_t done, int64_t total unused_ar
 }
 
 static int download_object(struct prefix_download *d, struct arena *a, const char *key,
-                           struct err *err)
+                           const char *size_field, struct err *err)
 {
     const struct fetch_spec *s = d->session->spec;
+    int64_t listed_size = 0;
     const int64_t limit = s->max_download;
     struct stat st;
     char size[24];
@@ -93,7 +95,9 @@ static int download_object(struct prefix_download *d, struct arena *a, const cha
     if (!url)
         return -ENOMEM;
     const int64_t left = limit > 0 ? MAX(limit - d->bytes, (int64_t)1) : 0;
-    r = fetch_download_s3(d->session, url, fd, left, object_progress_cb, d, err);
+    (void)parse_i64(str_of(size_field), &listed_size);
+    r = fetch_download_s3(d->session, url, fd, left, MAX(listed_size, (int64_t)0),
+                          object_progress_cb, d, err);
     if (fstat(fd, &st) < 0)
         return -errno;
     d->bytes += st.st_size;
@@ -122,7 +126,7 @@ static int download_page(struct prefix_download *d, char **token, struct err *er
                        "client.artifact.decompression_file_count_limit)",
                        (long long)max_files);
     for (size_t i = 0; i < page.keys.n; i++)
-        if ((r = download_object(d, a, page.keys.items[i], err)) < 0)
+        if ((r = download_object(d, a, page.keys.items[i], page.sizes.items[i], err)) < 0)
             return err_wrap(err, r, "object \"%s\"", page.keys.items[i]);
     free(*token);
     *token = page.next_token ? strdup(page.next_token) : NULL;

@@ -83,6 +83,9 @@ int s3_parse_page(struct arena *a, struct str xml, struct s3_page *ret, struct e
         if (!is_element(node, "Contents"))
             continue;
         int r = add_key(a, node, streq(encoding, "url"), &page.keys, err);
+        const char *size = child_text(a, node, "Size");
+        if (r == 0)
+            r = size ? strs_add(a, &page.sizes, size) : -ENOMEM;
         if (r < 0)
             return r;
     }

@@ -175,6 +175,42 @@ static void an_unframed_body_counts_once_it_is_confirmed(void **state)
     assert_fails(spec_of("/f", NULL, NULL), -EHOSTUNREACH, "");
 }
 
+#define CHUNKED(status, fields, length, body)                                                      \
+    "HTTP/1.1 " #status " X\r\n" fields "Transfer-Encoding: chunked\r\n\r\n" #length "\r\n" body   \
+    "\r\n0\r\n\r\n"
+
+static void a_body_is_never_shorter_than_the_file_is_known_to_be(void **state)
+{
+    static const char *const validators[] = {MODIFIED, "ETag: a\r\n", "ETag: W/\"a\"\r\n", ""};
+    for (size_t i = 0; i < ARRAY_LEN(validators); i++) {
+        const char *cut = arena_printf(fx.a, RESPONSE(200, "%s", 5, "hel"), validators[i]);
+        const char *shorter = arena_printf(fx.a, CHUNKED(200, "%s", 2, "he"), validators[i]);
+        SERVE(cut, shorter);
+        assert_fails(spec_of("/f", NULL, NULL), -EHOSTUNREACH, "");
+        SERVE(cut, RESPONSE(200, "ETag: b\r\nLast-Modified: Tue, 02 Jan 2024 00:00:00 GMT\r\n", 2,
+                            "hi"));
+        assert_downloads(spec_of("/f", NULL, NULL), str_of("hi"));
+        if (!*validators[i])
+            continue;
+        SERVE(cut, RESPONSE(200, "", 7, "expired"));
+        assert_fails(spec_of("/f", NULL, NULL), -EHOSTUNREACH, "");
+        /* The first response has no length, but has delivered more. */
+        cut = arena_printf(fx.a, UNFRAMED("%sTransfer-Encoding: chunked\r\n", "3\r\nhel\r\n"),
+                           validators[i]);
+        SERVE(cut, shorter);
+        assert_fails(spec_of("/f", NULL, NULL), -EHOSTUNREACH, "");
+        SERVE(cut, arena_printf(fx.a, RESPONSE(200, "%s", 2, "he"), validators[i]));
+        assert_fails(spec_of("/f", NULL, NULL), -EHOSTUNREACH, "");
+    }
+    SERVE(CHUNKED(200, "Content-Range: bytes 0-4/5\r\n", 2, "he"));
+    assert_fails(spec_of("/f", NULL, NULL), -EHOSTUNREACH, "");
+    SERVE(CHUNKED(206, "Content-Range: bytes 1-3/5\r\n", 2, "el"));
+    assert_fails(spec_of("/f", "Range", "bytes=1-3"), -EHOSTUNREACH, "");
+    SERVE("HTTP/1.1 206 X\r\nContent-Range: bytes 1-3/5\r\n\r\nel",
+          CHUNKED(206, "Content-Range: bytes 1-3/5\r\n", 3, "ell"));
+    assert_downloads(spec_of("/f", "Range", "bytes=1-3"), str_of("ell"));
+}
+
 static void a_server_that_refuses_ranges_is_asked_for_the_whole_file(void **state)
 {
     SERVE(RESPONSE(200, ETAG, 5, "he"), RESPONSE(400, "", 0, ""), RESPONSE(200, ETAG, 5, "hel"),
@@ -425,6 +461,7 @@ int main(void)
         cmocka_unit_test(a_redirects_digest_overrules_that_of_the_storage),
         cmocka_unit_test(the_checksum_of_the_options_replaces_that_of_the_source),
         cmocka_unit_test(a_whole_file_is_verified_although_the_job_asks_for_a_range),
+        cmocka_unit_test(a_body_is_never_shorter_than_the_file_is_known_to_be),
         cmocka_unit_test(a_gzip_file_is_known_by_any_of_its_names),
         cmocka_unit_test(a_body_that_stays_encoded_must_match_the_checksum_header),
         cmocka_unit_test(a_long_retry_after_is_not_cut_short),

@@ -124,6 +124,11 @@ static void add_body(struct world *w, struct buf *out, struct str body, bool is_
     if (!w->has_responded)
         w->is_first_whole = !breaks && !w->always_breaks;
     w->has_responded = true;
+    /* A proxy ends its chunks properly, although its own source has broken off. */
+    const bool hides_break =
+        breaks && framing == BY_CHUNKS && is_whole && w->has_told_size && body.n && draw(w, 2);
+    if (hides_break)
+        body.n = draw(w, body.n);
     if (framing == BY_LENGTH)
         buf_printf(out, "Content-Length: %zu\r\n", body.n);
     buf_addz(out, framing == BY_CHUNKS ? "Transfer-Encoding: chunked\r\n\r\n" : "\r\n");
@@ -138,10 +143,9 @@ static void add_body(struct world *w, struct buf *out, struct str body, bool is_
     buf_addz(out, framing == BY_CHUNKS ? "0\r\nETag: \"trailer\"\r\n\r\n" : "");
     if (w->always_breaks)
         out->n = MIN(out->n, head + 1 + w->sent[w->version].n / 3);
-    if (breaks) {
-        w->faults--;
+    w->faults -= breaks;
+    if (breaks && !hides_break)
         out->n = draw(w, 8) ? head + draw(w, out->n - head) : draw(w, head);
-    }
     w->n_unframed += is_whole && framing == BY_CLOSE;
     w->has_told_size |= is_plain && framing == BY_LENGTH && out->n >= head;
     if (breaks && is_whole && framing == BY_CLOSE && out->n >= head && !w->has_told_size)
@@ -292,6 +296,12 @@ static void a_download_is_one_whole_version_or_fails(void **state)
             fail_msg("seed %d: the %zu bytes are no version of the file", (int)seed, got.n);
         /* The digest or the content coding may be all that reveals a cut. */
         if (r == -EBADMSG && w.n_excused)
+            continue;
+        /* Without proof of a new version, another size cannot be told from a hidden break. */
+        const bool has_hidden_change =
+            w.version > 0 && !w.sends_digest &&
+            (!has_strong_validator(&w) || w.redirect >= PATH_PER_VERSION);
+        if (r == -EHOSTUNREACH && has_hidden_change && strstr(got.p, "restarts"))
             continue;
         const bool needs_confirmation = w.n_unframed && has_strong_validator(&w);
         const bool may_fail =

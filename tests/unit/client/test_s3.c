@@ -97,7 +97,7 @@ static void no_request_begins_after_the_deadline(void **state)
     struct err err = {0};
     assert_int_equal(s3_session_open(&s, &session, &err), 0);
     session.deadline -= NSEC_MIN;
-    assert_int_equal(fetch_download_s3(&session, "", -1, 0, NULL, NULL, &err), -EHOSTUNREACH);
+    assert_int_equal(fetch_download_s3(&session, "", -1, 0, 0, NULL, NULL, &err), -EHOSTUNREACH);
     assert_non_null(strstr(err.text, "s3_timeout"));
 }
 
