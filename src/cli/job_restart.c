@@ -50,7 +50,7 @@ struct slot {
     const struct alloc_stub *alloc;
     const char *error;         /* NULL unless the restart has failed. */
     uint64_t stopped_at;       /* The Raft index of the stop request. */
-    struct allocation *before; /* Its state before the restart, if a task uses sd_notify. */
+    struct allocation *before; /* Its state before the restart. */
 };
 
 static bool discard_cb(void *ctx unused_arg, const char *p unused_arg, size_t n unused_arg)
@@ -120,12 +120,22 @@ static int fetch_allocation(struct cli *c, const struct uuid *id, uint64_t index
     return r || *ret ? r : err_set(&c->err, -ENOENT, "the allocation is gone");
 }
 
-static bool uses_notify(const struct task_group *g)
+/* The node responds before it has stopped the task, and the next batch must not stop meanwhile. */
+static int await_task_exit(struct cli *c, const struct allocation *before, const char *task)
 {
-    for (size_t i = 0; g && i < g->tasks.n; i++)
-        if (task_systemd(g->tasks.items[i])->notify)
-            return true;
-    return false;
+    const struct task_state *old = omap_get(&before->task_states, task);
+    if (!old || old->state != TASK_RUNNING)
+        return 0;
+    for (uint64_t index = 0;; index = c->last_index) {
+        struct allocation *a;
+        const int r = fetch_allocation(c, &before->id, index, &a);
+        if (r)
+            return r;
+        const struct task_state *s = omap_get(&a->task_states, task) ?: old;
+        if (s->state != TASK_RUNNING || s->started_at != old->started_at ||
+            alloc_client_terminal(a) || a->client_status == ALLOC_UNKNOWN)
+            return 0;
+    }
 }
 
 /* A restart beyond the requested one means that the new process has failed. -all-tasks counts none.
@@ -157,14 +167,14 @@ static int await_task_ready(struct cli *c, const struct allocation *before, cons
     }
 }
 
-static void await_readiness(struct cli *c, const struct restart *r, struct slot *t)
+static void await_restart(struct cli *c, const struct restart *r, struct slot *t)
 {
     const struct allocation *a = t->before;
     const struct task_group *g = a && a->job ? job_find_group(a->job, a->task_group) : NULL;
     for (size_t i = 0; g && !t->error && i < g->tasks.n; i++) {
         const struct task *task = g->tasks.items[i];
-        if (task_systemd(task)->notify && is_selected(r->tasks, task->name) &&
-            await_task_ready(c, a, task->name))
+        if (is_selected(r->tasks, task->name) &&
+            (task_systemd(task)->notify ? await_task_ready : await_task_exit)(c, a, task->name))
             t->error = arena_strdup(c->arena, c->err.text);
     }
 }
@@ -172,15 +182,14 @@ static void await_readiness(struct cli *c, const struct restart *r, struct slot 
 static void restart_in_place(struct cli *c, const struct restart *r, struct slot *t, size_t n)
 {
     for (size_t i = 0; i < n; i++)
-        if (uses_notify(job_find_group(r->job, t[i].alloc->task_group)) &&
-            fetch_allocation(c, &t[i].alloc->id, 0, &t[i].before))
+        if (fetch_allocation(c, &t[i].alloc->id, 0, &t[i].before))
             t[i].error = arena_strdup(c->arena, c->err.text);
     if (!*r->tasks)
         restart_task(c, r, t, n, NULL);
     for (const char **task = r->tasks; *task; task++)
         restart_task(c, r, t, n, *task);
     for (size_t i = 0; i < n; i++)
-        await_readiness(c, r, &t[i]);
+        await_restart(c, r, &t[i]);
 }
 
 /* Returns whether an evaluation since `index` failed to place the group, and sets c->err if so. */

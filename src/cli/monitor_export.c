@@ -2,9 +2,12 @@
 /* monitor export: prints the past log of an agent. */
 #include <errno.h>
 
+#include "cli/stream_follow.h"
 #include "cli/verbs.h"
 
 struct output {
+    const char *path;  /* It lacks the parameter logs_since. */
+    nsec_t printed_at; /* This is monotonic time. */
     size_t bytes;
     int error;
 };
@@ -13,6 +16,7 @@ static bool print_log_cb(void *ctx, const char *p, size_t n)
 {
     struct output *out = ctx;
     out->bytes += n;
+    out->printed_at = now_mono();
     if (!to_stdout(NULL, p, n))
         out->error = errno;
     return out->error == 0;
@@ -21,6 +25,17 @@ static bool print_log_cb(void *ctx, const char *p, size_t n)
 static const char *escaped_flag(struct cli *c, const char *name)
 {
     return url_escape(c, nonull(flag_text(c, name)));
+}
+
+/* A repeated request begins at the time when the last entry arrived. */
+static const char *next_path(struct cli *c, void *ctx)
+{
+    const struct output *out = ctx;
+    const char *since = out->bytes
+                            ? arena_printf(c->arena, "%lldus",
+                                           (long long)((now_mono() - out->printed_at) / NSEC_USEC))
+                            : escaped_flag(c, "logs-since");
+    return arena_printf(c->arena, "%s&logs_since=%s", out->path, since);
 }
 
 static int run_monitor_export(struct cli *c)
@@ -34,13 +49,15 @@ static int run_monitor_export(struct cli *c)
     int r = isempty(prefix) ? 0 : find_node(c, prefix, &node);
     if (r)
         return r;
-    const char *path = arena_printf(
-        c->arena,
-        "/v1/agent/monitor/export?plain=true&on_disk=%d&follow=%d&service_name=%s&logs_since=%s"
-        "&server_id=%s&node_id=%s",
-        flag_on(c, "on-disk"), flag_on(c, "follow"), escaped_flag(c, "service-name"),
-        escaped_flag(c, "logs-since"), escaped_flag(c, "server-id"), node ? UUID_Z(&node->id) : "");
-    if (api_stream(c, path, print_log_cb, &out))
+    out.path =
+        arena_printf(c->arena,
+                     "/v1/agent/monitor/export?plain=true&on_disk=%d&follow=%d&service_name=%s"
+                     "&server_id=%s&node_id=%s",
+                     flag_on(c, "on-disk"), flag_on(c, "follow"), escaped_flag(c, "service-name"),
+                     escaped_flag(c, "server-id"), node ? UUID_Z(&node->id) : "");
+    const struct followed_stream stream = {next_path, print_log_cb, &out};
+    if (flag_on(c, "follow") ? streams_follow(c, &stream, 1)
+                             : api_stream(c, next_path(c, &out), print_log_cb, &out))
         return fail_api(c, out.bytes ? "monitoring logs" : "starting monitor");
     if (out.error)
         return fail(c, "Error writing the log: %s", strerror(out.error));

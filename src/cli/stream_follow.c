@@ -30,7 +30,10 @@ static int finish_request(struct cli *c, void *multi, struct follower *f)
     const int r = api_stream_finish(c, multi, take_ptr(f->request));
     const nsec_t now = now_mono();
     f->has_ended = r == 0;
-    if (r == 0 || (r > 0 && r < 500 && !api_node_is_unreachable(r, &c->err)))
+    /* No server is known as "leader" during an election. */
+    const bool is_agent_away =
+        api_node_is_unreachable(r, &c->err) || strstr(c->err.text, "unknown Nomad server");
+    if (r == 0 || (r > 0 && r < 500 && !is_agent_away))
         return r;
     if (has_begun && (!f->deadline || now - f->started_at >= STABLE_AFTER)) {
         f->deadline = now + FOLLOW_TIMEOUT;

@@ -95,12 +95,37 @@ static void only_a_stopped_job_is_started(void **state)
     assert_int_equal(r.code, 1);
 }
 
+#define ALLOCATION(id, state)                                                                      \
+    {                                                                                              \
+        "GET", "/v1/allocation/" id, 200,                                                          \
+            "{\"ID\":\"" id                                                                        \
+            "\",\"TaskGroup\":\"app\",\"TaskStates\":{\"main\":{\"State\":\"" state                \
+            "\"}},\"Job\":{\"TaskGroups\":[{\"Name\":\"app\",\"Tasks\":[{\"Name\":\"main\"}]}]}}"  \
+    }
+
+static void a_restart_waits_until_the_task_has_exited(void **state)
+{
+    const struct canned list[] = {
+        JOBS,
+        {"GET", "/v1/job/web", 200, JOB("")},
+        {"GET", "/v1/job/web/allocations", 200, STUB(ID1, "running", "")},
+        {"PUT", "/v1/client/allocation/" ID1 "/restart", 200, "{}"},
+        ALLOCATION(ID1, "running"),
+        ALLOCATION(ID1, "running"),
+        ALLOCATION(ID1, "pending"),
+        {NULL},
+    };
+    assert_int_equal(run_with(list, "job restart web").code, 0);
+    has(fake_url, "/v1/allocation/" ID1);
+}
+
 static void running_allocations_are_restarted_in_their_place(void **state)
 {
     const struct canned list[] = {
         JOBS,
         {"GET", "/v1/job/web", 200, JOB("")},
         {"GET", "/v1/job/web/allocations", 200, STUB(ID1, "running", "")},
+        ALLOCATION(ID1, "pending"),
         {"PUT", "/v1/client/allocation/" ID1 "/restart", 404, "No path to node"},
         {"PUT", "/v1/client/allocation/" ID1 "/restart", 200, "{}"},
         {NULL},
@@ -127,6 +152,8 @@ static void a_whole_batch_is_restarted_and_each_failure_reported(void **state)
          "[{\"ID\":\"" ID1 "\",\"TaskGroup\":\"app\",\"DesiredStatus\":\"run\",\"ClientStatus\":"
          "\"running\"},{\"ID\":\"" ID2 "\",\"TaskGroup\":\"app\",\"DesiredStatus\":\"run\","
          "\"ClientStatus\":\"running\"}]"},
+        ALLOCATION(ID1, "pending"),
+        ALLOCATION(ID2, "pending"),
         {"PUT", "/v1/client/allocation/" ID1 "/restart", 500, "it is stuck"},
         {"PUT", "/v1/client/allocation/" ID2 "/restart", 200, "{}"},
         {NULL},
@@ -194,6 +221,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_change_is_followed_until_it_is_healthy_or_fails),
         cmocka_unit_test(only_a_stopped_job_is_started),
+        cmocka_unit_test(a_restart_waits_until_the_task_has_exited),
         cmocka_unit_test(running_allocations_are_restarted_in_their_place),
         cmocka_unit_test(a_whole_batch_is_restarted_and_each_failure_reported),
         cmocka_unit_test(a_restart_can_wait_for_what_comes_instead),

@@ -641,6 +641,21 @@ static void a_followed_log_waits_for_a_node_that_is_away(void **state)
     assert_string_equal(r.out, "1\n2\n");
 }
 
+static void a_followed_journal_waits_for_the_next_leader(void **state)
+{
+    static const struct canned list[] = {
+        {"GET", "/v1/agent/monitor/export", 200, "1\n", .breaks = true},
+        {"GET", "/v1/agent/monitor/export", 404, "unknown Nomad server"},
+        {"GET", "/v1/agent/monitor/export", 200, "2\n"},
+        {NULL},
+    };
+    const struct ran r = run_with(
+        list, "monitor export -service-name=nomad -server-id=leader -follow -logs-since=1h");
+    assert_int_equal(r.code, 0);
+    assert_string_equal(r.out, "1\n2\n");
+    assert_null(strstr(fake_url, "logs_since=1h"));
+}
+
 static void logs_want_one_task_and_honest_numbers(void **state)
 {
     static const struct canned list[] = {
@@ -1115,6 +1130,7 @@ int main(void)
         cmocka_unit_test(plan_exits_by_what_would_happen),
         cmocka_unit_test(logs_want_one_task_and_honest_numbers),
         cmocka_unit_test(a_followed_log_waits_for_a_node_that_is_away),
+        cmocka_unit_test(a_followed_journal_waits_for_the_next_leader),
         cmocka_unit_test(namespaces_and_pools_are_found_shown_and_changed),
         cmocka_unit_test(specifications_are_read_from_files),
         cmocka_unit_test(words_that_are_no_command_are_refused_with_a_suggestion),
