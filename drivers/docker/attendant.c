@@ -576,7 +576,7 @@ int attendant_remove(const void *order)
     const struct docker_order *o = order;
     struct err err;
     struct engine e = {.socket = o->socket, .timeout = PING_TIMEOUT};
-    struct container *c = NULL;
+    const char *id = NULL;
     cleanup_arena struct arena *a = arena_new(0);
     char link[4096], cgroup[4096] = "/";
     report_takes(2 * (PING_TIMEOUT + REMOVE_TIMEOUT));
@@ -597,12 +597,12 @@ int attendant_remove(const void *order)
     int r = engine_call(&e, "GET", "/_ping", (struct str){0}, NULL, &err);
     e.timeout = REMOVE_TIMEOUT;
     if (r > 0)
-        r = container_get(&e, a, o->name, &c, &err);
-    if (r < 0 || !streq(smap_get(&c->config->labels, LABEL_UNIT), o->unit))
+        r = container_find_of_unit(&e, a, o->name, o->unit, &id, &err);
+    if (r < 0)
         return 0;
-    r = o->keep ? container_post(&e, "", c->id, "kill", NULL, &err)
-                : backend_of(&e)->discard(&e, c->id, o, &err);
+    r = o->keep ? container_post(&e, "", id, "kill", NULL, &err)
+                : backend_of(&e)->discard(&e, id, o, &err);
     if (has_conmon_in_slice(&e))
-        shutdown_await_conmon(c->id);
+        shutdown_await_conmon(id);
     return r;
 }

@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "base/percent.h"
+#include "drivers/docker/list_ids.h"
 #include "model/json.h"
 #include "model/table.h"
 
@@ -90,6 +92,42 @@ int container_get(struct engine *e, struct arena *a, const char *name, struct co
         return err_set(err, -EBADMSG, "%s's answer about container %s is incomplete",
                        engine_name(e), name);
     *ret = c;
+    return 0;
+}
+
+/* This needs no part of the responses but the IDs. */
+static int scan_for_container(struct engine *e, struct arena *a, const char *name, const char *unit,
+                              const char **ret, struct err *err)
+{
+    cleanup_buf struct buf filter = {0}, path = {0}, named = {0}, labelled = {0};
+    buf_addz(&filter, "{\"label\":[");
+    val_to_json(val_str(str_of(nonull(arena_printf(a, LABEL_UNIT "=%s", unit)))), &filter, 0);
+    buf_addz(&filter, "]}");
+    buf_addz(&path, "/containers/json?all=1&filters=");
+    percent_encode(&path, buf_str(&filter));
+    const char *own = arena_printf(a, "/containers/%s/json", name);
+    int r = own && !filter.failed && !path.failed ? engine_list_ids(e, own, &named, err) : -ENOMEM;
+    if (r == 200)
+        r = engine_list_ids(e, path.p, &labelled, err);
+    if (r != 200)
+        return r < 0 ? r : r == 404 ? -ENOENT : -EIO;
+    if (!named.n || !strstr(nonull(labelled.p), named.p))
+        return -ENOENT;
+    return (*ret = arena_strndup(a, named.p, strcspn(named.p, "\n"))) ? 0 : -ENOMEM;
+}
+
+int container_find_of_unit(struct engine *e, struct arena *a, const char *name, const char *unit,
+                           const char **ret_id, struct err *err)
+{
+    struct container *c;
+    const int r = container_get(e, a, name, &c, err);
+    if (r < 0)
+        return r == -ENOENT || engine_is_away(r)
+                   ? r
+                   : scan_for_container(e, a, name, unit, ret_id, err);
+    if (!streq(smap_get(&c->config->labels, LABEL_UNIT), unit))
+        return -ENOENT;
+    *ret_id = c->id;
     return 0;
 }
 

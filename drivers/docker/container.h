@@ -46,6 +46,10 @@ const char *container_address(const struct container *c, bool prefers_ipv6, bool
 /* What dockerd knows of a container by name or id. -ENOENT: there is none. */
 int container_get(struct engine *e, struct arena *a, const char *name, struct container **ret,
                   struct err *err);
+/* Finds the container of that name if it belongs to the unit, even if its image has metadata that
+ * container_get() cannot read. Returns -ENOENT if there is none. */
+int container_find_of_unit(struct engine *e, struct arena *a, const char *name, const char *unit,
+                           const char **ret_id, struct err *err);
 /* Has dockerd ended it, without being asked by the task's unit? It does so when it is stopped or
  * starts again, unless it has live-restore. open: its output was still connected at the end, so a
  * dockerd that knows nothing of the end has been restarted since. */

@@ -226,3 +226,26 @@ int image_names_inspect_pinned(const struct image_names *n, const char *name, bo
     *ret_has_tag = tag_at(&image, 0) != NULL;
     return 1;
 }
+
+int image_names_expand_pulled(const struct image_names *n, const char **name)
+{
+    struct image_ref ref;
+    struct found_image image;
+    if (!engine_is_podman(n->e) || image_ref_parse(n->a, *name, &ref, NULL) < 0 || !ref.is_short)
+        return 1;
+    const int r = inspect_image(n, *name, &image, NULL);
+    const char *pulled = NULL;
+    bool is_shadowed = false;
+    for (size_t i = 0; r == 1 && tag_at(&image, i); i++) {
+        const char *tag = tag_at(&image, i);
+        if (matches_short_name(tag, *name) && has_prefix(tag, "localhost/"))
+            is_shadowed = true;
+        else if (matches_short_name(tag, *name))
+            pulled = tag;
+    }
+    if (!is_shadowed)
+        return r;
+    if (pulled)
+        *name = pulled;
+    return pulled != NULL;
+}

@@ -42,3 +42,7 @@ int image_names_inspect_pinned(const struct image_names *n, const char *name, bo
 
 /* Gives an image a further name, which has a tag. Returns -ENOENT if there is no such image. */
 int image_tag(struct engine *e, const char *image, const char *name, struct err *err);
+/* podman takes a short name for a tag below "localhost/" if there is one, although a pull writes
+ * another. This then replaces the name with the other tag.
+ * Returns 1 if `name` can be used, 0 if there is no such tag, or a negative errno. */
+int image_names_expand_pulled(const struct image_names *n, const char **name);

@@ -148,6 +148,7 @@ static int remove_image(struct engine *e, const struct collection *c, const char
 static int collect_image(struct engine *e, const struct collection *c, const struct record *record)
 {
     cleanup_arena struct arena *a = arena_new(0);
+    const struct image_names names = {e, a};
     const char *name = record->name;
     bool has_tag = false;
     int r;
@@ -159,9 +160,12 @@ static int collect_image(struct engine *e, const struct collection *c, const str
             image_downloaded(c->dir, record->id);
         if (r != 0)
             return r;
-    } else if ((r = image_names_inspect_pinned(&(struct image_names){e, a}, name, &has_tag)) != 1) {
-        return r < 0 ? r : 1;
+        r = image_names_expand_pulled(&names, &name);
+    } else {
+        r = image_names_inspect_pinned(&names, name, &has_tag);
     }
+    if (r != 1)
+        return r < 0 ? r : 1;
     /* Whoever has set a tag still wants the image, which would go with its digest or ID. */
     r = has_tag ? 1 : is_in_use(e, name);
     return r != 0 ? MIN(r, 0) : remove_image(e, c, name);
@@ -209,7 +213,7 @@ static int tidy_listed(struct engine *e, const char *path, const struct containe
     const int status = a ? engine_call(e, "GET", path, (struct str){0}, &b, &err) : -ENOMEM;
     if (status != 200)
         return MIN(status, 0);
-    if (val_from_json(a, buf_str(&b), &all, &err) < 0 || all.type != VAL_LIST)
+    if (val_from_json_exact(a, buf_str(&b), &all, &err) < 0 || all.type != VAL_LIST)
         return -EMSGSIZE;
     for (size_t i = 0; i < all.list.n; i++) {
         const char *id = val_text_or_null(all.list.items[i], "Id");

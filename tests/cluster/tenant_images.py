@@ -42,6 +42,7 @@ TYPE = "application/vnd.oci.image."
 part = lambda kind, data: {"mediaType": TYPE + kind, "size": len(data), "digest": digest(data)}
 CONFIGS = {
     "environ": {"Env": ["*"]},
+    "nul": {"Labels": {"x" + chr(0): "y"}},
 }
 ANNOTATIONS = {
     "wants": {"org.systemd.property.Wants": "['marker.service']"},

@@ -359,7 +359,7 @@ def test_large_labels_do_not_prevent_the_removal_of_containers(agent):
     labels = {"nomad.node_id": agent.get("/v1/nodes")[0]["ID"], "nomad.unit": "gone.service"}
     sizes = {"small": 0, "large-1": 9 << 20, "large-2": 9 << 20}
     for name, size in sizes.items():
-        body = {"Image": "box:1", "Cmd": ["true"], "Labels": {**labels, "more": "x" * size}}
+        body = {"Image": "box:1", "Cmd": ["true"], "Labels": {**labels, "more\0": "x" * size}}
         api(agent.host, f"/containers/create?name={name}", "POST", body)
     assert sizes.keys() <= containers(agent.host).keys()
     agent.config = config_of(agent.host).replace("config {", "config {" + TIDY, 1)
@@ -825,6 +825,8 @@ def test_an_image_gets_no_more_from_podman_than_its_job(agent):
         assert run_once(node, "a", f"{at}/hook:1") == "tenant"
         assert "marked" not in host.run("ls", "/run").stdout.split()
         assert "has no value" in run_once(node, "a", f"{at}/environ:1")
+        assert "NUL character" in run_once(node, "a", f"{at}/nul:1")
+        wait_until(lambda: not containers(host), what="the removal of the unreadable container")
         assert "/etc/passwd is not a regular file" in run_once(node, "a", f"{at}/fifo:1")
 
         # podman finds a digest in any repository, and a registry can make it compute any digest.

@@ -6,6 +6,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
+#include "drivers/docker/dial.h"
 #include "drivers/docker/image_access.h"
 #include "drivers/docker/image_digest.h"
 #include "drivers/docker/image_lock.h"
@@ -117,6 +118,9 @@ static void a_lock_is_removed_only_when_nobody_holds_it(void **state)
 
 /* ---- the collection of images ---- */
 
+static const char *engine_socket = "/run/docker.sock";
+static char last_path[128];
+
 __typeof__(engine_get_json) __wrap_engine_get_json;
 int __wrap_engine_get_json(struct engine *e, const char *path, struct arena *a, struct val *ret,
                            struct err *err)
@@ -129,6 +133,7 @@ int __wrap_engine_call(struct engine *e, const char *method, const char *path, s
                        struct buf *answer, struct err *err)
 {
     deletions += streq(method, "DELETE");
+    snprintf(last_path, sizeof(last_path), "%s", path);
     return 200;
 }
 
@@ -144,7 +149,7 @@ static int collect(const char *base, const char *name, const char *id, int faili
         image_downloaded(dir, name);
     requests = deletions = 0;
     failing_request = failing;
-    images_tidy(&(struct engine){.socket = "/run/docker.sock"}, dir, base, -NSEC_HOUR);
+    images_tidy(&(struct engine){.socket = engine_socket}, dir, base, -NSEC_HOUR);
     failing_request = 0;
     return deletions;
 }
@@ -162,6 +167,20 @@ static void no_image_is_removed_after_a_check_has_failed(void **state)
     }
     containers = "[]";
     assert_int_equal(collect(*state, "operators:1", "sha256:earlier", 1), 0);
+}
+
+/* podman would take the short name for the operator's. */
+static void a_short_name_is_removed_by_the_name_that_was_pulled(void **state)
+{
+    const char *dockerd = engine_socket;
+    engine_socket = DIAL_PODMAN "/run/podman.sock";
+    containers = "[]";
+    one_image = "{\"Id\":\"0f\",\"RepoTags\":[\"localhost/app:1\",\"example.com/app:1\"]}";
+    assert_int_equal(collect(*state, "app:1", "0f", 0), 1);
+    assert_string_equal(last_path, "/images/example.com/app:1");
+    one_image = "{\"Id\":\"0f\",\"RepoTags\":[\"localhost/app:1\"]}";
+    assert_int_equal(collect(*state, "app:1", "0f", 0), 0);
+    engine_socket = dockerd;
 }
 
 /* ---- the digests of tags ---- */
@@ -226,6 +245,7 @@ int main(void)
                                         tear_down),
         T(new_images_become_private_if_the_pulled_one_is_unknown),
         T(no_image_is_removed_after_a_check_has_failed),
+        T(a_short_name_is_removed_by_the_name_that_was_pulled),
         cmocka_unit_test(the_other_sources_are_asked_if_a_mirror_lacks_a_tag),
         cmocka_unit_test(a_registry_cannot_answer_with_anything_but_a_digest),
         T(an_unknown_list_is_not_taken_for_an_empty_one),
