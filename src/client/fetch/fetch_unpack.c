@@ -421,16 +421,25 @@ static void restore_names(locale_t before)
 }
 
 /* The last filter reads the file, and the one before it is the outermost compression. */
-static int verify_compression(const struct unpack *u, int fd, const char *kind, struct err *err)
+static int verify_stream(const struct unpack *u, int fd, const char *kind, struct err *err)
 {
+    enum { TAR_BLOCK = 512 };
     const int filters = archive_filter_count(u->in);
-    if (filters < 2)
-        return 0;
-    const bool is_gzip = archive_filter_code(u->in, filters - 2) == ARCHIVE_FILTER_GZIP;
-    const int64_t read =
-        MAX(archive_filter_bytes(u->in, 0), archive_filter_bytes(u->in, filters - 2));
-    return fetch_verify_compression(fd, is_gzip, has_prefix(kind, "tar"),
-                                    u->limits->max_bytes > 0 ? read + PADDING_MAX : 0, err);
+    const int outer = MAX(filters - 2, 0);
+    const int64_t end = archive_filter_bytes(u->in, 0);
+    const int64_t read = MAX(end, archive_filter_bytes(u->in, outer));
+    const bool is_tar = has_prefix(kind, "tar");
+    /* libarchive takes one block of zeros for the end marker, which has two. */
+    const bool has_half_marker =
+        is_tar && filters <= 2 && end - archive_read_header_position(u->in) == TAR_BLOCK;
+    const struct fetch_unpacked seen = {
+        .is_compressed = filters >= 2,
+        .is_gzip = archive_filter_code(u->in, outer) == ARCHIVE_FILTER_GZIP,
+        .is_tar = is_tar,
+        .max_bytes = u->limits->max_bytes > 0 ? read + PADDING_MAX : 0,
+        .size = u->raw_name ? u->bytes : -1,
+        .zeros_from = has_half_marker ? end : -1};
+    return fetch_verify_stream(fd, &seen, err);
 }
 
 int fetch_unpack(int fd, const char *kind, int dir_fd, const char *name, bool single,
@@ -457,9 +466,9 @@ int fetch_unpack(int fd, const char *kind, int dir_fd, const char *name, bool si
     else
         r = finish_directories(&u, unpack_all(&u, err), err);
     if (r == 0)
-        r = verify_compression(&u, fd, kind, err);
+        r = verify_stream(&u, fd, kind, err);
     if (r == 0 && streq(kind, "zip"))
-        r = fetch_verify_zip(fd, err);
+        r = fetch_verify_zip(fd, u.files, err);
     archive_read_free(u.in);
     restore_names(before);
     return r;

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Verifies a compressed file or a zip archive. Unpacking does not suffice: libarchive ignores
- * gzip's CRC, takes a damaged header of a later member for the end, leaves the rest unread after a
- * tar archive, and accepts the directory of a zip archive that is stored inside a cut one. */
+/* Verifies that unpacking has seen all of a compressed file or a tar archive. libarchive ignores
+ * gzip's CRC, takes a damaged header of a later member or entry for the end, and leaves the rest
+ * unread after a tar archive. */
 #include <archive.h>
-#include <endian.h>
 #include <errno.h>
-#include <sys/stat.h>
 
 #include "client/fetch/gzip_reader.h"
 #include "client/fetch/parts.h"
@@ -13,7 +11,8 @@
 enum { CHUNK = 1 << 16, TAR_END_MARKER = 1024 };
 
 struct verification {
-    int64_t max_bytes, bytes;
+    const struct fetch_unpacked *seen;
+    int64_t bytes;
     int64_t final_zeros; /* The decompressed data ends with this many zero bytes. */
     off_t end;           /* The compressed data ends at this offset. */
 };
@@ -26,7 +25,7 @@ static int count_output(struct verification *v, const unsigned char *data, size_
         used--;
     v->final_zeros = (used ? 0 : v->final_zeros) + (int64_t)(size - used);
     v->bytes += (int64_t)size;
-    return v->max_bytes > 0 && v->bytes > v->max_bytes
+    return v->seen->max_bytes > 0 && v->bytes > v->seen->max_bytes
                ? err_set(err, -EPERM, "it has too much data after its last entry")
                : 0;
 }
@@ -43,11 +42,14 @@ static int read_gzip(struct verification *v, int fd, struct err *err)
     return r;
 }
 
-/* The zstd filter reports data that is no frame as an error, whereas the others stop before it. */
-static int explain_failure(struct archive *in, struct err *err)
+/* The zstd filter reports data that is no frame as an error, whereas the others stop before it. It
+ * also drops its last output then, which only the end marker of a tar archive can rule out. */
+static int explain_failure(const struct verification *v, struct archive *in, struct err *err)
 {
     const char *text = archive_error_string(in) ?: "it ends too early";
-    return strstr(text, "Unknown frame descriptor") ? 0 : err_set(err, -EBADMSG, "%s", text);
+    return v->seen->is_tar && strstr(text, "Unknown frame descriptor")
+               ? 0
+               : err_set(err, -EBADMSG, "%s", text);
 }
 
 static int read_other(struct verification *v, int fd, struct err *err)
@@ -74,7 +76,7 @@ static int read_other(struct verification *v, int fd, struct err *err)
            (status = archive_read_data_block(in, &data, &size, &offset)) == ARCHIVE_OK)
         r = count_output(v, data, size, err);
     if (r == 0 && status != ARCHIVE_EOF)
-        r = explain_failure(in, err);
+        r = explain_failure(v, in, err);
     if (r == 0)
         v->end = archive_filter_bytes(in, -1);
     archive_read_free(in);
@@ -92,62 +94,34 @@ static bool is_padding(int fd, off_t offset)
     return n == 0;
 }
 
-int fetch_verify_compression(int fd, bool is_gzip, bool is_tar, int64_t max_bytes, struct err *err)
+static int refuse_early_end(const struct fetch_unpacked *seen, struct err *err)
 {
-    struct verification v = {.max_bytes = max_bytes};
-    int r = is_gzip ? read_gzip(&v, fd, err) : read_other(&v, fd, err);
-    if (r == 0 && !(is_tar && v.final_zeros >= TAR_END_MARKER) && !is_padding(fd, v.end))
-        r = err_set(err, -EBADMSG, "the data at byte %lld is not compressed", (long long)v.end);
+    return err_set(err, -EBADMSG, "the header before byte %lld is blank",
+                   (long long)seen->zeros_from);
+}
+
+static int verify_compressed(int fd, const struct fetch_unpacked *seen, struct err *err)
+{
+    struct verification v = {.seen = seen};
+    const int r = seen->is_gzip ? read_gzip(&v, fd, err) : read_other(&v, fd, err);
+    if (r < 0)
+        return r;
+    if (!(seen->is_tar && v.final_zeros >= TAR_END_MARKER) && !is_padding(fd, v.end))
+        return err_set(err, -EBADMSG, "the data at byte %lld is not compressed", (long long)v.end);
+    if (seen->size >= 0 && seen->size != v.bytes)
+        return err_set(err, -EBADMSG, "%lld of its %lld bytes could be unpacked",
+                       (long long)seen->size, (long long)v.bytes);
+    return seen->zeros_from >= 0 && v.bytes - v.final_zeros > seen->zeros_from
+               ? refuse_early_end(seen, err)
+               : 0;
+}
+
+int fetch_verify_stream(int fd, const struct fetch_unpacked *seen, struct err *err)
+{
+    int r = 0;
+    if (seen->is_compressed)
+        r = verify_compressed(fd, seen, err);
+    else if (seen->zeros_from >= 0 && !is_padding(fd, seen->zeros_from))
+        r = refuse_early_end(seen, err);
     return r < 0 ? err_wrap(err, r, "archive is damaged") : 0;
-}
-
-/* ---- zip ---- */
-
-/* These are from APPNOTE.TXT, 4.3.15 and 4.3.16. The end record may have a comment of 64 KiB. */
-enum {
-    ZIP_END_SIZE = 22,
-    ZIP_END_DIRECTORY_AT = 16,
-    ZIP64_LOCATOR_SIZE = 20,
-    ZIP64_LOCATOR_END_AT = 8,
-    ZIP_TAIL_MAX = ZIP64_LOCATOR_SIZE + ZIP_END_SIZE + UINT16_MAX
-};
-
-static bool has_signature(int fd, uint64_t offset, const char *signature)
-{
-    char found[4];
-    return offset <= INT64_MAX && pread(fd, found, sizeof(found), (off_t)offset) == sizeof(found) &&
-           memcmp(found, signature, sizeof(found)) == 0;
-}
-
-static uint64_t read_little_endian(const char *p, size_t size)
-{
-    uint64_t value = 0;
-    memcpy(&value, p, size);
-    return le64toh(value);
-}
-
-/* Only an archive behind a program, such as a self-extracting one, may have relative offsets. */
-int fetch_verify_zip(int fd, struct err *err)
-{
-    struct stat st;
-    char tail[ZIP_TAIL_MAX];
-    if (!has_signature(fd, 0, "PK\3\4"))
-        return 0;
-    const ssize_t n = fstat(fd, &st) < 0 ? -1
-                                         : pread(fd, tail, sizeof(tail),
-                                                 MAX(st.st_size - (off_t)sizeof(tail), (off_t)0));
-    if (n < 0)
-        return err_errno(err, -errno, "cannot read the archive");
-    ssize_t end = n - ZIP_END_SIZE;
-    while (end >= ZIP64_LOCATOR_SIZE && memcmp(tail + end, "PK\5\6", 4) != 0)
-        end--;
-    if (end >= ZIP64_LOCATOR_SIZE) {
-        const char *locator = tail + end - ZIP64_LOCATOR_SIZE;
-        if (memcmp(locator, "PK\6\7", 4) == 0
-                ? has_signature(fd, read_little_endian(locator + ZIP64_LOCATOR_END_AT, 8), "PK\6\6")
-                : has_signature(fd, read_little_endian(tail + end + ZIP_END_DIRECTORY_AT, 4),
-                                "PK\1\2"))
-            return 0;
-    }
-    return err_set(err, -EBADMSG, "archive is damaged: its central directory is missing");
 }

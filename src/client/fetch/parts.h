@@ -112,12 +112,19 @@ struct fetch_limits {
  * compressed file ("gz"), and, with `single`, of the one file an archive may hold. */
 int fetch_unpack(int fd, const char *kind, int dir_fd, const char *name, bool single,
                  const struct fetch_limits *limits, struct err *err);
-/* Reads a compressed file to its end, so that all of its check values are verified. `is_tar`
- * allows other data after the end of the archive. `max_bytes` limits the decompressed size unless
- * it is 0. Returns -EBADMSG for a damaged file. */
-int fetch_verify_compression(int fd, bool is_gzip, bool is_tar, int64_t max_bytes, struct err *err);
-/* Returns -EBADMSG unless the zip archive at `fd` ends with its own central directory. */
-int fetch_verify_zip(int fd, struct err *err);
+/* This is what unpacking has seen of a compressed file or a tar archive. */
+struct fetch_unpacked {
+    bool is_compressed, is_gzip, is_tar;
+    int64_t max_bytes;  /* It limits the decompressed size unless it is 0. */
+    int64_t size;       /* The decompressed data must have this size, unless it is -1. */
+    int64_t zeros_from; /* Only zeros may follow this offset of that data, unless it is -1. */
+};
+/* Reads the file to its end, so that all of its check values are verified. Other data may follow
+ * the end marker of a tar archive. Returns -EBADMSG for a damaged file. */
+int fetch_verify_stream(int fd, const struct fetch_unpacked *seen, struct err *err);
+/* Returns -EBADMSG unless the zip archive at `fd` ends with its own central directory, and that
+ * lists no more than `entries`, under the names that they have themselves. */
+int fetch_verify_zip(int fd, int64_t entries, struct err *err);
 /* A directory of this machine, judged like an archive. */
 int fetch_copy_tree(const char *path, int dir_fd, const struct fetch_limits *limits,
                     struct err *err);

@@ -12,9 +12,11 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
+#include "base/dir.h"
 #include "base/read.h"
 #include "client/fetch/parts.h"
 #include "model/job.h"
+#include "tests/unit/client/raw_server.h"
 #include "tests/unit/cmocka_all.h"
 
 static char base[64];
@@ -1029,6 +1031,112 @@ static void damaged_compression_is_noticed(void **state)
     }
 }
 
+enum { DAMAGE_FILES = 3, DAMAGE_FILE_SIZE = 100, TAR_BLOCK = 512 };
+
+/* Packs three files, or only one if the format is raw. */
+static void pack_for_damage(struct buf *out, int format, int filter)
+{
+    char packed[1 << 14], content[DAMAGE_FILE_SIZE];
+    struct archive *writer = archive_write_new();
+    size_t used;
+    memset(content, 'c', sizeof(content));
+    assert_int_equal(archive_write_add_filter(writer, filter), ARCHIVE_OK);
+    archive_write_set_format(writer, format);
+    archive_write_set_bytes_in_last_block(writer, 1);
+    archive_write_open_memory(writer, packed, sizeof(packed), &used);
+    for (int i = 0; i < (format == ARCHIVE_FORMAT_RAW ? 1 : DAMAGE_FILES); i++) {
+        struct archive_entry *entry = archive_entry_new();
+        archive_entry_set_pathname(entry, (const char *[]){"one", "two", "three"}[i]);
+        archive_entry_set_mode(entry, AE_IFREG | 0644);
+        archive_entry_set_size(entry, sizeof(content));
+        archive_write_header(writer, entry);
+        archive_write_data(writer, content, sizeof(content));
+        archive_entry_free(entry);
+    }
+    archive_write_free(writer);
+    buf_add(out, packed, used);
+}
+
+/* Returns the total size of the unpacked files, which it removes, or -1 if unpacking fails. */
+static off_t unpacked_size(const struct buf *data, const char *kind)
+{
+    cleanup_fd int fd = memfd_create("archive", MFD_CLOEXEC);
+    (void)mkdirat(target_fd, "damage", 0700);
+    cleanup_dir DIR *dir = fdopendir(openat(target_fd, "damage", O_RDONLY | O_DIRECTORY));
+    struct err err = {0};
+    struct stat st;
+    off_t total = 0;
+    assert_int_equal(write(fd, data->p, data->n), data->n);
+    const int r = fetch_unpack(fd, kind, dirfd(dir), "one", false, &(struct fetch_limits){0}, &err);
+    for (const struct dirent *d; (d = dir_next(dir));) {
+        assert_int_equal(fstatat(dirfd(dir), d->d_name, &st, AT_SYMLINK_NOFOLLOW), 0);
+        total += S_ISREG(st.st_mode) ? st.st_size : 0;
+        assert_int_equal(unlinkat(dirfd(dir), d->d_name, S_ISDIR(st.st_mode) ? AT_REMOVEDIR : 0),
+                         0);
+    }
+    return r < 0 ? -1 : total;
+}
+
+/* Damage need not be noticed if it costs no data. */
+static void no_damage_loses_data_silently(void **state)
+{
+    static const struct {
+        const char *kind;
+        int format, filter;
+    } rows[] = {{"gz", ARCHIVE_FORMAT_RAW, ARCHIVE_FILTER_GZIP},
+                {"bz2", ARCHIVE_FORMAT_RAW, ARCHIVE_FILTER_BZIP2},
+                {"xz", ARCHIVE_FORMAT_RAW, ARCHIVE_FILTER_XZ},
+                {"zst", ARCHIVE_FORMAT_RAW, ARCHIVE_FILTER_ZSTD},
+                {"lz4", ARCHIVE_FORMAT_RAW, ARCHIVE_FILTER_LZ4},
+                {"lzma", ARCHIVE_FORMAT_RAW, ARCHIVE_FILTER_LZMA},
+                {"tar", ARCHIVE_FORMAT_TAR_USTAR, ARCHIVE_FILTER_NONE},
+                {"tar.gz", ARCHIVE_FORMAT_TAR_USTAR, ARCHIVE_FILTER_GZIP},
+                {"tar.xz", ARCHIVE_FORMAT_TAR_USTAR, ARCHIVE_FILTER_XZ},
+                {"tar.zst", ARCHIVE_FORMAT_TAR_USTAR, ARCHIVE_FILTER_ZSTD},
+                {"zip", ARCHIVE_FORMAT_ZIP, ARCHIVE_FILTER_NONE},
+                {"7z", ARCHIVE_FORMAT_7ZIP, ARCHIVE_FILTER_NONE}};
+    static const unsigned char masks[] = {0x01, 0x40, 0xff};
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        cleanup_buf struct buf data = {0};
+        const char *kind = rows[i].kind;
+        const off_t all =
+            DAMAGE_FILE_SIZE * (rows[i].format == ARCHIVE_FORMAT_RAW ? 1 : DAMAGE_FILES);
+        pack_for_damage(&data, rows[i].format, rows[i].filter);
+        assert_int_equal(unpacked_size(&data, kind), all);
+        /* The library writes zstd without a check value, and lzma has none. */
+        const bool has_check = rows[i].filter != ARCHIVE_FILTER_ZSTD && !streq(kind, "lzma");
+        for (size_t at = 0; has_check && !streq(kind, "tar") && at < data.n; at++)
+            for (size_t k = 0; k < ARRAY_LEN(masks); k++) {
+                ((unsigned char *)data.p)[at] ^= masks[k];
+                const off_t size = unpacked_size(&data, kind);
+                if (size >= 0 && size != all)
+                    fail_msg("%s has %d bytes after a change at %zu", kind, (int)size, at);
+                ((unsigned char *)data.p)[at] ^= masks[k];
+            }
+        for (int zeros = 1; zeros <= 8; zeros++) {
+            buf_add(&data, "", 1);
+            const off_t size = unpacked_size(&data, kind);
+            if (size >= 0 && size != all)
+                fail_msg("%s has %d bytes with a padding of %d", kind, (int)size, zeros);
+        }
+    }
+}
+
+static void one_block_of_zeros_ends_a_tar_archive_only_at_its_end(void **state)
+{
+    for (int is_gzip = 0; is_gzip < 2; is_gzip++)
+        for (size_t zeroed = 1; zeroed <= DAMAGE_FILES; zeroed++) {
+            cleanup_buf struct buf tar = {0}, packed = {0};
+            const bool is_intact = zeroed == DAMAGE_FILES;
+            pack_for_damage(&tar, ARCHIVE_FORMAT_TAR_USTAR, ARCHIVE_FILTER_NONE);
+            memset(tar.p + zeroed * 2 * TAR_BLOCK, 0, TAR_BLOCK);
+            tar.n -= is_intact ? TAR_BLOCK : 0;
+            raw_gzip(&packed, buf_str(&tar));
+            assert_int_equal(unpacked_size(is_gzip ? &packed : &tar, is_gzip ? "tar.gz" : "tar"),
+                             is_intact ? DAMAGE_FILES * DAMAGE_FILE_SIZE : -1);
+        }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1040,6 +1148,8 @@ int main(void)
         cmocka_unit_test(checksums_are_found_by_name),
         cmocka_unit_test(honest_archives_are_unpacked),
         cmocka_unit_test(damaged_compression_is_noticed),
+        cmocka_unit_test(no_damage_loses_data_silently),
+        cmocka_unit_test(one_block_of_zeros_ends_a_tar_archive_only_at_its_end),
         cmocka_unit_test(hostile_archives_are_refused),
         cmocka_unit_test(too_many_files_are_refused),
         cmocka_unit_test(an_empty_file_may_be_compressed),
