@@ -53,11 +53,8 @@ enum { UNKNOWN = 1 };
  * Returns UNKNOWN after an internal error of dockerd. */
 static int list_ids(struct engine *e, const char *name, struct buf *out, struct err *err)
 {
-    cleanup_buf struct buf path = {0};
-    buf_printf(&path, "/images/%s%sjson", nonull(name), name ? "/" : "");
-    if (path.failed)
-        return -ENOMEM;
-    int r = engine_list_ids(e, path.p, out, err);
+    const int r = name ? engine_list_image_id(e, name, out, err)
+                       : engine_list_ids(e, "/images/json", out, err);
     if (engine_is_away(r) || r == -ECANCELED)
         return r;
     if (r < 0 || r >= 500)

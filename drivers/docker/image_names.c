@@ -12,12 +12,18 @@ static int inspect_image(const struct image_names *n, const char *reference,
 {
     struct val details;
     const char *path = reference ? arena_printf(n->a, "/images/%s/json", reference) : NULL;
-    const int r = engine_get_json(n->e, path, n->a, &details, err);
+    int r = engine_get_json(n->e, path, n->a, &details, err);
+    /* podman cannot give Docker's format to an image that exposes an SCTP port, for example. */
+    const bool is_native = r == -EIO && engine_is_podman(n->e);
+    if (is_native)
+        r = engine_get_json(n->e, arena_printf(n->a, "/libpod%s", path), n->a, &details, err);
     if (r < 0)
         return r == -ENOENT ? 0 : r;
     const char *id = val_text_at(details, "Id");
     if (!*id || strchr(id, '/'))
         return err_set(err, -EBADMSG, "%s's answer about the image has no ID", engine_name(n->e));
+    if (is_native && !(id = arena_printf(n->a, "sha256:%s", id)))
+        return -ENOMEM;
     *ret = (struct found_image){id, reference, reference, .details = details};
     return 1;
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "drivers/docker/list_ids.h"
 
+#include <errno.h>
+
 #include "base/name.h"
 
 struct scanner {
@@ -51,4 +53,20 @@ int engine_list_ids(struct engine *e, const char *path, struct buf *out, struct 
     engine_close(&s);
     return r < 0 ? err_errno(err, r, "cannot read %s's answer to %s", engine_name(e), path)
                  : status;
+}
+
+int engine_list_image_id(struct engine *e, const char *name, struct buf *out, struct err *err)
+{
+    cleanup_buf struct buf path = {0}, id = {0};
+    buf_printf(&path, "/libpod/images/%s/json", name);
+    if (path.failed)
+        return -ENOMEM;
+    int status = engine_list_ids(e, path.p + strlen("/libpod"), out, err);
+    /* podman cannot give Docker's format to every image. */
+    if (status != 500 || !engine_is_podman(e))
+        return status;
+    status = engine_list_ids(e, path.p, &id, err);
+    if (id.n)
+        buf_printf(out, "sha256:%s", id.p);
+    return id.failed ? -ENOMEM : status;
 }

@@ -91,9 +91,8 @@ void image_used(const char *dir, const char *name)
 /* The checks below return 1 or 0, or a negative errno if the engine has not told. An image is
  * removed only if all of them have an answer. */
 
-static int list_ids(struct engine *e, const struct buf *path, struct buf *ids)
+static int has_ids(int status, const struct buf *ids)
 {
-    const int status = path->failed ? -ENOMEM : engine_list_ids(e, path->p, ids, NULL);
     if (status != 200)
         return status < 0 ? status : status == 404 ? -ENOENT : -EIO;
     return ids->failed ? -ENOMEM : ids->n > 0;
@@ -101,9 +100,7 @@ static int list_ids(struct engine *e, const struct buf *path, struct buf *ids)
 
 static int find_id(struct engine *e, const char *name, struct buf *id)
 {
-    cleanup_buf struct buf path = {0};
-    buf_printf(&path, "/images/%s/json", name);
-    const int r = list_ids(e, &path, id);
+    const int r = has_ids(engine_list_image_id(e, name, id, NULL), id);
     return r == -ENOENT ? 0 : r == 0 ? -EIO : r;
 }
 
@@ -116,7 +113,8 @@ static int is_in_use(struct engine *e, const char *name)
         return r;
     const char *id = image.p + (has_prefix(image.p, "sha256:") ? strlen("sha256:") : 0);
     buf_printf(&path, "%s%.*s%s", LIST_BY("ancestor"), (int)strcspn(id, "\n"), id, LIST_END);
-    return list_ids(e, &path, &containers);
+    return path.failed ? -ENOMEM
+                       : has_ids(engine_list_ids(e, path.p, &containers, NULL), &containers);
 }
 
 static int has_moved(struct engine *e, const struct record *record)

@@ -42,6 +42,7 @@ TYPE = "application/vnd.oci.image."
 part = lambda kind, data: {"mediaType": TYPE + kind, "size": len(data), "digest": digest(data)}
 CONFIGS = {
     "environ": {"Env": ["*"]},
+    "ports": {"ExposedPorts": {"3868/sctp": {}, "53/UDP": {}}},
     "nul": {"Labels": {"x" + chr(0): "y"}},
 }
 ANNOTATIONS = {

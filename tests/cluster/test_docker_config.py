@@ -767,6 +767,7 @@ def test_the_images_of_a_shared_node_are_pulled_by_digest_and_collected(agent):
             assert name_of("b", f"{at}/multi:1", 'variant = "v3"', driver="podman") == "amd64v2"
             assert "no matching manifest" in name_of("b", f"{at}/multi:2", 'arch = "s390x"', driver="podman")
             api(host, "/v4.0.0/libpod/manifests/nomad.invalid/lookup-abandoned:1", "POST")
+        assert name_of("a", f"{at}/ports:1") == "ports"
         assert name_of("a", "127.0.0.1:5006/any/secret:1", auth) == "secret"
         assert "Failed to pull" in name_of("b", "127.0.0.1:5006/any/secret:1")
         releases = {run_once(node, "a", f"{at}/moving", script="echo $RELEASE") for _ in "12"}
@@ -824,6 +825,7 @@ def test_an_image_gets_no_more_from_podman_than_its_job(agent):
         run_once(node, "a", f"{at}/wants:1")
         assert run_once(node, "a", f"{at}/hook:1") == "tenant"
         assert "marked" not in host.run("ls", "/run").stdout.split()
+        assert run_once(node, "a", f"{at}/ports:1") == "tenant"
         assert "has no value" in run_once(node, "a", f"{at}/environ:1")
         assert "NUL character" in run_once(node, "a", f"{at}/nul:1")
         wait_until(lambda: not containers(host), what="the removal of the unreadable container")
