@@ -15,6 +15,12 @@ const struct csi_volume *state_get_csi_volume(const struct snap *v, const char *
     return table_data(v, TABLE_CSI_VOLUMES, &k);
 }
 
+const struct csi_owner *state_get_csi_owner(const struct snap *v, const struct uuid *id)
+{
+    const struct key k = key_of_uuid(id);
+    return table_data(v, TABLE_CSI_OWNERS, &k);
+}
+
 const struct csi_claim *state_get_csi_claim(const struct snap *v, const struct uuid *id)
 {
     const struct key k = key_of_uuid(id);

@@ -7,6 +7,7 @@
 
 const struct csi_plugin *state_get_csi_plugin(const struct snap *v, const char *id);
 const struct csi_volume *state_get_csi_volume(const struct snap *v, const char *ns, const char *id);
+const struct csi_owner *state_get_csi_owner(const struct snap *v, const struct uuid *id);
 const struct csi_claim *state_get_csi_claim(const struct snap *v, const struct uuid *id);
 
 /* Returns the newest other volume, of any namespace, with the same plugin and external ID. */

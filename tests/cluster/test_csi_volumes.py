@@ -3,6 +3,7 @@
 commands that force their release."""
 
 import copy
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
@@ -280,16 +281,16 @@ def test_storage_has_an_owner_although_the_plugins_response_is_lost(agent, stora
             take_snapshot(caller, "b", "ledger", "weekly")
     assert "snap-weekly" not in listed(agent, "a", "snapshot")
 
-    # A snapshot does not pass to whoever gets the ID of its source next.
+    # Neither a snapshot nor the ID of its source passes to another namespace.
     storage.fail("CreateSnapshot", after=True, times=1)
     with pytest.raises(AssertionError, match="could not create snapshot"):
         take_snapshot(b, "b", "ledger", "last")
     b.cli("volume", "delete", "-namespace=b", "ledger")
     assert create_in(b, "b", "from-last", SnapshotID="snap-last") == 200
     assert create_in(a, "a", "ledger") == 403
-    assert create_in(agent, "a", "ledger", **ledger) == 200
+    assert create_in(agent, "a", "ledger", **ledger) == 409
     with pytest.raises(AssertionError, match="another namespace"):
-        take_snapshot(a, "a", "ledger", "last")
+        take_snapshot(a, "a", "unrelated", "last")
     assert create_in(a, "a", "stolen", SnapshotID="snap-last") == 403
     assert delete_snapshot(a, "a", "snap-last") == 403
 
@@ -317,14 +318,18 @@ def test_a_snapshot_of_the_storage_system_stays_with_the_former_owners(agent, st
         take_snapshot(a, "a", "moved", name)
 
 
-@contextmanager
 def held_creation(storage, method, *args, **fields):
-    """Yields the future of a create_in() while the plugin holds its call of the method."""
+    return held_request(storage, method, lambda: create_in(*args, **fields))
+
+
+@contextmanager
+def held_request(storage, method, send, **fault):
+    """Yields the future of send() while the plugin holds its call of the method."""
     holds = len(storage.events("hold"))
-    storage.fail(method, hold=True, times=1)
+    storage.fail(method, hold=True, times=1, **fault)
     with ThreadPoolExecutor() as pool:
         try:
-            request = pool.submit(create_in, *args, **fields)
+            request = pool.submit(send)
             wait_until(lambda: len(storage.events("hold")) > holds, what=f"the call of {method}")
             yield request
         finally:
@@ -354,6 +359,7 @@ def test_storage_stays_with_its_namespace_while_a_call_may_use_it(agent, storage
         a.cli("volume", "delete", "-namespace=a", "source")
         assert create_in(b, "b", "source", CloneID="vol-other") == 500
         assert create_in(b, "b", "source") == 403
+        assert create_in(agent, "b", "source", **twin | {"PluginID": "test"}) == 409
     assert clone.result() == 200
     assert create_in(b, "b", "source") == 200
 
@@ -365,7 +371,11 @@ def test_storage_stays_with_its_namespace_while_a_call_may_use_it(agent, storage
     assert create_in(a, "a", "second") == 200
 
 
-def test_a_slow_call_neither_takes_nor_blocks_the_storage_of_others(storage, tenants):
+def last_log_index(agent):
+    return int(agent.get("/v1/agent/self")["stats"]["raft"]["last_log_index"])
+
+
+def test_a_slow_call_neither_takes_nor_blocks_the_storage_of_others(agent, storage, tenants):
     a, b = tenants
     fields = {"ExternalID": "vol-late", "Context": {"name": "late"}}
     assert create_in(b, "b", "active") == 200
@@ -379,6 +389,21 @@ def test_a_slow_call_neither_takes_nor_blocks_the_storage_of_others(storage, ten
     with held_creation(storage, "CreateVolume", a, "a", "vol-active") as slow:
         take_snapshot(b, "b", "active", "meanwhile")
         assert not slow.done()
+
+    def snapshot():
+        with pytest.raises(AssertionError, match="could not create snapshot"):
+            take_snapshot(b, "b", "active", "twice")
+
+    # The refusal of one request says nothing about another one with the same name.
+    refusing = held_request(storage, "CreateSnapshot", snapshot, code="INVALID_ARGUMENT")
+    with refusing as first, ThreadPoolExecutor() as pool:
+        index = last_log_index(agent)
+        second = pool.submit(snapshot)
+        wait_until(lambda: last_log_index(agent) >= index + 2, what="its hold and its record")
+        storage.fail("CreateSnapshot", after=True, times=1)
+        first.result()
+        second.result()
+    b.cli("volume", "deregister", "-namespace=b", "-unconfirmed", "twice")
 
 
 def test_a_record_follows_its_namespace_and_not_its_name(agent, storage):
@@ -414,6 +439,16 @@ def test_a_record_follows_its_namespace_and_not_its_name(agent, storage):
     assert create_in(agent, "c", "old", ExternalID="vol-old", Context={"name": "old"}) == 200
     c.cli("volume", "delete", "-namespace=c", "old")
     assert create_in(c, "c", "stolen", SnapshotID="snap-left") == 403
+
+    assert create_in(c, "c", "slow") == 200
+    second = agent.get(csi.volume_path("slow") + "?namespace=c")["CreateTime"] // 10**9
+    wait_until(lambda: time.time() > second + 1, what="a later second than the volume's")
+    with held_request(storage, "CreateSnapshot", lambda: take_snapshot(c, "c", "slow", "late")):
+        c.cli("volume", "deregister", "-namespace=c", "slow")
+        agent.cli("namespace", "delete", "c")
+        agent.put("/v1/namespace", {"Name": "c"})
+    assert "snap-late" in listed(agent, "c", "snapshot")
+    assert create_in(c, "c", "stolen", SnapshotID="snap-late") == 403
 
 
 def test_requests_that_a_plugin_would_mishandle_are_refused(agent):

@@ -233,7 +233,8 @@ RECORD(csi_volume, EVALS,
        F(32, csi_volume.force, "Force", NULL, FT_BOOL, B),
        F(33, csi_volume.seen_index, "SeenIndex", NULL, FT_UINT, B),
        F(34, csi_volume.owner, "Owner", NULL, FT_OBJ, B, .sub = &csi_owner_schema),
-       F(35, csi_volume.settled, "Settled", NULL, FT_UUID, B));
+       F(35, csi_volume.settled, "Settled", NULL, FT_UUID, B),
+       F(36, csi_volume.withdrawn_index, "WithdrawnIndex", NULL, FT_UINT, B));
 RECORD(csi_claims, EVALS,
        F(30, csi_claims.stored, "Stored", NULL, FT_OBJS, B, .sub = &csi_claim_schema),
        F(31, csi_claims.deleted, "Deleted", NULL, FT_OBJS, B, .sub = &csi_claim_schema),

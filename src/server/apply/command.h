@@ -308,6 +308,9 @@ struct command {
             /* It is stored, or deleted if it has no namespace. It may come without `object`. */
             struct csi_owner *owner;
             struct uuid settled; /* This record of a creation or a hold is deleted, if it exists. */
+            /* If this is set, only the request that was recorded at this index is withdrawn from
+             * `settled`, which stays while it has others. */
+            uint64_t withdrawn_index;
         } csi_volume;
         struct {
             /* Each is a csi_claim with the stored step_index, or 0 if it is new. If one has

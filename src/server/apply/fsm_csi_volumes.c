@@ -89,19 +89,40 @@ static void delete_expired_holds(struct fsm_apply *f)
         state_delete_csi_owner(f->st, id);
 }
 
+static void store_owner(struct fsm_apply *f, struct csi_owner o)
+{
+    const struct csi_owner *old = state_get_csi_owner(f->snap, &o.id);
+    if (o.held_until)
+        delete_expired_holds(f);
+    else if (isempty(o.external_id))
+        o.open_requests = (old ? old->open_requests : 0) + 1;
+    if (isempty(o.ns))
+        state_delete_csi_owner(f->st, &o.id);
+    else
+        state_upsert_csi_owner(f->st, &o);
+}
+
+static void settle_record(struct fsm_apply *f, const struct uuid *id)
+{
+    const struct csi_owner *o = state_get_csi_owner(f->snap, id);
+    const uint64_t withdrawn = f->cmd->csi_volume.withdrawn_index;
+    /* A record that was created after the request does not count it. */
+    if (!o || (withdrawn && o->create_index > withdrawn))
+        return;
+    struct csi_owner rest = *o;
+    if (withdrawn && --rest.open_requests > 0)
+        state_upsert_csi_owner(f->st, &rest);
+    else
+        state_delete_csi_owner(f->st, id);
+}
+
 void fsm_csi_volume(struct fsm_apply *f)
 {
-    const struct csi_owner *owner = f->cmd->csi_volume.owner;
     if (f->cmd->csi_volume.object)
         change_volume(f, f->cmd->csi_volume.object);
-    if (!f->result->code && !uuid_is_zero(&f->cmd->csi_volume.settled))
-        state_delete_csi_owner(f->st, &f->cmd->csi_volume.settled);
-    if (!owner || f->result->code)
+    if (f->result->code)
         return;
-    if (owner->held_until)
-        delete_expired_holds(f);
-    if (isempty(owner->ns))
-        state_delete_csi_owner(f->st, &owner->id);
-    else
-        state_upsert_csi_owner(f->st, owner);
+    settle_record(f, &f->cmd->csi_volume.settled);
+    if (f->cmd->csi_volume.owner)
+        store_owner(f, *f->cmd->csi_volume.owner);
 }

@@ -108,7 +108,7 @@ static void store_owner(struct csi_operation *op, const struct csi_owner *owner)
         return;
     }
     if (op->creates)
-        c->csi_volume.settled = csi_creation_id(op, op->request->name, true);
+        c->csi_volume.settled = op->copy->id;
     c->now = server_stamp(op->s);
     server_write_then(op->s, op->call, c, on_owner_stored);
 }
@@ -149,7 +149,8 @@ static void on_created(struct csi_operation *op, const struct csi_response *r)
                                             x->id,
                                             op->request->name,
                                             .is_snapshot = true,
-                                            .ns = op->volume->ns});
+                                            .ns = op->copy->ns,
+                                            .ns_index = op->copy->ns_index});
 }
 
 static void on_deleted(struct csi_operation *op, const struct csi_response *r)

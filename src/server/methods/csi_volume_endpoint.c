@@ -44,7 +44,7 @@ static void write_volume(struct csi_operation *op, bool removes, server_applied_
     c->csi_volume.force = op->args->force;
     c->csi_volume.seen_index = has_owners ? op->seen_index : 0;
     if (op->has_created)
-        c->csi_volume.settled = csi_creation_id(op, op->volume->name, false);
+        c->csi_volume.settled = csi_creation_id(op);
     server_write_then(op->s, op->call, c, next);
 }
 
@@ -126,7 +126,7 @@ static bool authorize_storage(struct csi_operation *op, const char *external_id)
         return false;
     op->seen_index = state_index(snap);
     if (csi_access_allows_volume(&access, external_id))
-        return true;
+        return csi_hold_allows_registration(op, snap, external_id);
     const struct csi_owner *copy = access.unconfirmed;
     if (copy)
         log_warn("csi",
@@ -246,7 +246,7 @@ static void on_created(struct csi_operation *op, const struct csi_response *r)
     /* Plugins identify new storage by its name alone, whatever the namespace. */
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     if (state_find_csi_twin(snap, v)) {
-        csi_creation_withdraw(op);
+        csi_operation_withdraw_copy(op);
         rpc_fail(
             op->call, 500,
             "validation: the name \"%s\" belongs to another volume, perhaps in another namespace",
@@ -322,7 +322,7 @@ static void store_next_volume(struct csi_operation *op)
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     struct csi_volume v = *(const struct csi_volume *)op->args->volumes.items[op->next++];
     struct err err = {"out of memory"};
-    op->new_record = (struct uuid){0};
+    op->copy_index = 0;
     op->has_created = false;
     if (isempty(v.ns))
         v.ns = op->args->c.ns;

@@ -18,61 +18,51 @@ static struct csi_owner *make_record(const struct csi_operation *op, const char 
     return csi_owner_new(op->call->arena, snap, record);
 }
 
-struct uuid csi_creation_id(const struct csi_operation *op, const char *name, bool is_snapshot)
+struct uuid csi_creation_id(const struct csi_operation *op)
 {
-    const struct csi_owner *record =
-        op->s->env->command_version >= CSI_OWNER_FORMAT ? make_record(op, name, is_snapshot) : NULL;
+    const struct csi_owner *record = op->s->env->command_version >= CSI_OWNER_FORMAT
+                                         ? make_record(op, op->volume->name, false)
+                                         : NULL;
     return record ? record->id : (struct uuid){0};
 }
 
 /* Returns whether the namespace may use the name. Otherwise the call has failed. */
-static bool authorize_name(struct csi_operation *op, const char *name, bool is_snapshot)
+static bool authorize_name(struct csi_operation *op)
 {
+    const struct csi_owner *copy = op->copy;
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     cleanup_csi_access struct csi_access access = {0};
-    if (!csi_access_load_for_namespace(op, snap, op->volume->plugin_id, op->volume->ns, &access))
+    if (!csi_access_load_for_namespace(op, snap, copy->plugin_id, copy->ns, &access))
         return false;
-    if (csi_access_allows_name(&access, name, is_snapshot))
+    if (csi_access_allows_name(&access, copy->name, copy->is_snapshot))
         return true;
-    csi_creation_withdraw(op);
-    csi_operation_delete_record(op, &op->hold);
-    rpc_fail(op->call, 500, "the name \"%s\" belongs to a %s of another namespace", name,
-             is_snapshot ? "snapshot" : "volume");
+    csi_operation_withdraw_copy(op);
+    csi_operation_release_hold(op);
+    rpc_fail(op->call, 500, "the name \"%s\" belongs to a %s of another namespace", copy->name,
+             copy->is_snapshot ? "snapshot" : "volume");
     return false;
 }
 
 /* Another namespace's entry may have been in the log when the name was first checked. */
 static void on_recorded(struct server *s unused_arg, struct rpc_call *call,
-                        const struct fsm_result *res unused_arg)
+                        const struct fsm_result *res)
 {
     struct csi_operation *op = csi_operation_of(call);
-    if (authorize_name(op, op->copy_name, op->copies_to_snapshot))
+    op->copy_index = res->index;
+    if (authorize_name(op))
         op->authorized(op);
-}
-
-static bool is_stored(const struct snap *snap, const struct uuid *id)
-{
-    struct state_iter it;
-    state_iter_all(&it, snap, TABLE_CSI_OWNERS);
-    for (const struct csi_owner *o; (o = state_next(&it));)
-        if (uuid_eq(&o->id, id))
-            return true;
-    return false;
 }
 
 static void store_record(struct csi_operation *op)
 {
-    cleanup_snap struct snap *snap = state_pin(op->s->state);
     struct command *c = command_new(op->call->arena, CMD_CSI_VOLUME);
     if (uuid_is_zero(&op->hold)) { /* The servers have no records, or nothing will be sent. */
         op->authorized(op);
-    } else if (!c ||
-               !(c->csi_volume.owner = make_record(op, op->copy_name, op->copies_to_snapshot))) {
+    } else if (!c) {
         rpc_fail(op->call, 503, "out of memory");
     } else {
-        if (!is_stored(snap, &c->csi_volume.owner->id))
-            op->new_record = c->csi_volume.owner->id;
         c->now = server_stamp(op->s);
+        c->csi_volume.owner = op->copy;
         server_write_then(op->s, op->call, c, on_recorded);
     }
 }
@@ -85,26 +75,22 @@ void csi_creation_begin(struct csi_operation *op, const char *name, bool is_snap
     const char *source = is_snapshot ? csi_volume_external_id(v)
                          : restores  ? v->snapshot_id
                                      : v->clone_id;
-    op->new_record = op->hold = (struct uuid){0};
-    op->copy_name = name;
-    op->copies_to_snapshot = is_snapshot;
+    op->hold = (struct uuid){0};
+    op->copy_index = 0;
     op->authorized = next;
-    if (authorize_name(op, name, is_snapshot))
+    if (!(op->copy = make_record(op, name, is_snapshot)))
+        rpc_fail(op->call, 503, "out of memory");
+    else if (authorize_name(op))
         csi_hold_take(op, v->plugin_id, source, restores, store_record);
-}
-
-/* A refusal says nothing about an earlier request, whose record therefore stays. */
-void csi_creation_withdraw(struct csi_operation *op)
-{
-    csi_operation_delete_record(op, &op->new_record);
 }
 
 bool csi_creation_failed(struct csi_operation *op, const struct csi_response *response,
                          const char *context)
 {
-    if (grpc_code_has_no_effect(response->code)) {
-        csi_creation_withdraw(op);
-    } else if (response->code != GRPC_OK && !uuid_is_zero(&op->new_record)) {
+    /* An earlier attempt may have reached another controller. */
+    if (grpc_code_has_no_effect(response->code) && op->attempts == 0) {
+        csi_operation_withdraw_copy(op);
+    } else if (response->code != GRPC_OK && op->copy_index) {
         rpc_fail(
             op->call, 500,
             "%s: %s; the copy may exist, so repeat the command or run `nomad volume deregister "

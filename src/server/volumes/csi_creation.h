@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Records that a plugin is about to copy the data of op->volume's namespace into new storage, so
  * that the copy has an owner even if no response arrives (csi_ownership.h). The record ends when
- * the storage itself is recorded, or when the plugin has refused. Everything runs on the event
- * loop. */
+ * the storage itself is recorded, or when the plugin has refused all requests for it. Everything
+ * runs on the event loop. */
 #pragma once
 #include "server/volumes/csi_operation.h"
 #include "server/write.h"
@@ -11,12 +11,10 @@
  * name. */
 void csi_creation_begin(struct csi_operation *op, const char *name, bool is_snapshot,
                         void (*next)(struct csi_operation *op));
-/* Returns the ID of the record, which the command that stores the result has to delete. It is zero
- * if the servers have no such records, or if memory is short. */
-struct uuid csi_creation_id(const struct csi_operation *op, const char *name, bool is_snapshot);
-/* Deletes the record if this request has added it. Call it if the plugin has created nothing. */
-void csi_creation_withdraw(struct csi_operation *op);
-/* Works like csi_operation_failed(), and withdraws the record after a clear refusal. */
+/* Returns the ID of the record under op->volume's name, which the command that stores the volume
+ * has to delete. It is zero if the servers have no such records, or if memory is short. */
+struct uuid csi_creation_id(const struct csi_operation *op);
+/* Works like csi_operation_failed(), and withdraws the request after a clear refusal. */
 bool csi_creation_failed(struct csi_operation *op, const struct csi_response *response,
                          const char *context);
 /* Deletes the record of an unconfirmed volume with that ID or snapshot with that name, and calls

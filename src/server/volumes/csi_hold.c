@@ -67,3 +67,21 @@ void csi_hold_take(struct csi_operation *op, const char *plugin_id, const char *
     op->held = next;
     server_write_then(s, op->call, c, on_stored);
 }
+
+bool csi_hold_allows_registration(struct csi_operation *op, const struct snap *snap,
+                                  const char *external_id)
+{
+    struct state_iter it;
+    const int64_t now = op->s->env->now(op->s->env);
+    state_iter_all(&it, snap, TABLE_CSI_OWNERS);
+    for (const struct csi_owner *o; (o = state_next(&it));)
+        if (o->held_until > now && !o->is_snapshot && streq(o->external_id, external_id) &&
+            streq(o->plugin_id, op->volume->plugin_id) && !streq(o->ns, op->volume->ns)) {
+            rpc_fail(op->call, 409,
+                     "a request of namespace \"%s\" may still copy or delete the external volume "
+                     "\"%s\"; try again when it has ended, or in %lld minutes",
+                     o->ns, external_id, (long long)((o->held_until - now) / NSEC_MIN + 1));
+            return false;
+        }
+    return true;
+}

@@ -12,3 +12,7 @@
  * after the check of the caller's access. csi_operation_call() ends the hold. */
 void csi_hold_take(struct csi_operation *op, const char *plugin_id, const char *external_id,
                    bool is_snapshot, void (*next)(struct csi_operation *op));
+/* Returns whether op->volume's namespace may register the external volume, whatever the token.
+ * Otherwise the call has failed, because a call of another namespace holds the volume. */
+bool csi_hold_allows_registration(struct csi_operation *op, const struct snap *snap,
+                                  const char *external_id);

@@ -43,15 +43,29 @@ static bool retry_later(struct csi_operation *op)
     return true;
 }
 
-void csi_operation_delete_record(struct csi_operation *op, struct uuid *id)
+static void settle_record(struct csi_operation *op, struct uuid id, uint64_t withdrawn_index)
 {
-    struct command *c = uuid_is_zero(id) ? NULL : command_new(op->call->arena, CMD_CSI_VOLUME);
+    struct command *c = command_new(op->call->arena, CMD_CSI_VOLUME);
     if (c) {
         c->now = server_stamp(op->s);
-        c->csi_volume.settled = *id;
+        c->csi_volume.settled = id;
+        c->csi_volume.withdrawn_index = withdrawn_index;
         (void)server_write_internal(op->s, c);
     }
-    *id = (struct uuid){0};
+}
+
+void csi_operation_release_hold(struct csi_operation *op)
+{
+    if (!uuid_is_zero(&op->hold))
+        settle_record(op, op->hold, 0);
+    op->hold = (struct uuid){0};
+}
+
+void csi_operation_withdraw_copy(struct csi_operation *op)
+{
+    if (op->copy_index)
+        settle_record(op, op->copy->id, op->copy_index);
+    op->copy_index = 0;
 }
 
 /* After any other response, the plugin may still be working. */
@@ -74,7 +88,7 @@ static void on_response(struct rpc_call *request)
     call->waiter = NULL;
     /* An earlier attempt may have reached another controller. */
     if (response && has_ended(response->code) && op->attempts == 0)
-        csi_operation_delete_record(op, &op->hold);
+        csi_operation_release_hold(op);
     if (response) {
         op->hold = (struct uuid){0};
         op->cb(op, response);

@@ -27,9 +27,8 @@ struct csi_operation {
     const struct csi_response *refusal;
     void (*authorized)(struct csi_operation *op); /* It continues after a check of the owner. */
     /* These describe the current copy (csi_creation.h). */
-    const char *copy_name;
-    bool copies_to_snapshot;
-    struct uuid new_record; /* This request has added its record. */
+    struct csi_owner *copy;
+    uint64_t copy_index; /* The request was recorded at this index. It is 0 if it is not. */
     /* These describe the current call to a controller. */
     struct uuid hold;                       /* See csi_hold.h. It is zero if there is none. */
     void (*held)(struct csi_operation *op); /* It continues once the hold is stored. */
@@ -56,8 +55,10 @@ void csi_operation_delay(struct csi_operation *op, int64_t delay,
 /* If the response is an error, this fails the call with the context before it, and returns true. */
 bool csi_operation_failed(struct csi_operation *op, const struct csi_response *response,
                           const char *context);
-/* Deletes the owner's record with that ID unless it is zero, without waiting, and zeroes the ID. */
-void csi_operation_delete_record(struct csi_operation *op, struct uuid *id);
+/* These two write to the log without waiting. They do nothing if there is no hold or record. */
+void csi_operation_release_hold(struct csi_operation *op);
+/* Withdraws the request from the record of its copy. Call it if the plugin has created nothing. */
+void csi_operation_withdraw_copy(struct csi_operation *op);
 /* Sets op->volume. On error, fails the call and returns false. */
 bool csi_operation_load_volume(struct csi_operation *op, const char *id);
 /* Adds the secrets of op->volume that `secrets` lacks. On error, fails the call and returns false.

@@ -227,7 +227,8 @@ bool csi_access_allows_snapshot(const struct csi_access *access, const char *id,
  */
 struct csi_owner *csi_owner_new(struct arena *a, const struct snap *snap, struct csi_owner o)
 {
-    o.ns_index = index_of_namespace(snap, o.ns);
+    if (!o.ns_index)
+        o.ns_index = index_of_namespace(snap, o.ns);
     const char *owner =
         nonull(arena_printf(a, "%s/%llu", nonull(o.ns), (unsigned long long)o.ns_index));
     const char *kind = o.is_snapshot ? "snapshot" : "volume";

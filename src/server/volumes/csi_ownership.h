@@ -61,6 +61,7 @@ bool csi_access_knows_snapshot(const struct csi_access *access, const char *id);
 bool csi_may_use_record(const struct rpc_call *call, const struct snap *snap,
                         const struct csi_owner *o, enum capability capability);
 
-/* Returns a copy of the record with its ID and its namespace's index, for CMD_CSI_VOLUME. Without a
- * namespace, it removes the owner. It borrows the strings. Returns NULL on failure. */
+/* Returns a copy of the record with its ID, for CMD_CSI_VOLUME. `ns_index` defaults to that of the
+ * present namespace. Without a namespace, it removes the owner. It borrows the strings. Returns
+ * NULL on failure. */
 struct csi_owner *csi_owner_new(struct arena *a, const struct snap *snap, struct csi_owner o);
