@@ -20,7 +20,7 @@ static bool exists_in(struct arena *a, const char *dir, const char *name)
 }
 
 /* A directory with our manifest is ours, even if Nomad's files have stayed beside it. */
-int nomad_data_check_server(struct arena *a, const struct agent_config *c, struct err *err)
+static int check_server(struct arena *a, const struct agent_config *c, struct err *err)
 {
     static const char *const signs[] = {"raft/raft.db", "raft/wal", "raft/peers.info"};
     const char *dir = nonull(config_server_dir(a, c));
@@ -95,7 +95,7 @@ static const char *find_alloc_of_process(DIR *proc, const char *name, struct str
     return NULL;
 }
 
-int nomad_data_check_tasks(struct arena *a, const struct agent_config *c, struct err *err)
+static int check_tasks(struct arena *a, const struct agent_config *c, struct err *err)
 {
     const char *path = arena_printf(a, "%s/state.db", nonull(config_client_dir(a, c)));
     cleanup_fd int database = open(nonull(path), O_RDONLY | O_CLOEXEC);
@@ -125,6 +125,46 @@ int nomad_data_check_tasks(struct arena *a, const struct agent_config *c, struct
                 e->d_name, id);
     }
     return 0;
+}
+
+/* --- the directories to examine --- */
+
+typedef int (*check_fn)(struct arena *a, const struct agent_config *c, struct err *err);
+
+/* Both packages own nomad.hcl, so ours may have replaced Nomad's and its data_dir. An unedited file
+ * leaves no copy. `has_run` says that the role has its own data, and so takes nothing over. */
+static int check_directories(struct arena *a, const struct agent_config *c, bool has_run,
+                             check_fn check, struct err *err)
+{
+    static const char *const copies[] = {NULL, "/etc/nomad.d/nomad.hcl.dpkg-old",
+                                         "/etc/nomad.d/nomad.hcl.rpmsave"};
+    int r = check(a, c, err);
+    if (has_run || !streq(c->data_dir, "/var/lib/nomad"))
+        return r;
+    for (size_t i = 0; r == 0 && i < ARRAY_LEN(copies); i++) {
+        struct agent_config *former = agent_config_new(a);
+        if (!former)
+            return err_set(err, -ENOMEM, "out of memory");
+        if (!copies[i])
+            former->data_dir = "/opt/nomad/data";
+        else /* The settings before an unknown one are still useful. */
+            (void)agent_config_read(a, former, copies[i], &(struct err){0});
+        if (!isempty(former->data_dir))
+            r = check(a, former, err);
+    }
+    return r;
+}
+
+int nomad_data_check_server(struct arena *a, const struct agent_config *c, struct err *err)
+{
+    const bool has_run = exists_in(a, nonull(config_server_dir(a, c)), "raft/MANIFEST");
+    return check_directories(a, c, has_run, check_server, err);
+}
+
+int nomad_data_check_tasks(struct arena *a, const struct agent_config *c, struct err *err)
+{
+    const bool has_run = exists_in(a, nonull(config_client_dir(a, c)), "allocs");
+    return check_directories(a, c, has_run, check_tasks, err);
 }
 
 int nomad_data_check(struct arena *a, const struct agent_config *c, struct err *err)

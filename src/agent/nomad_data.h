@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Recognizes what HashiCorp's Nomad has left in an agent's directories. This program can neither
- * read that state nor adopt those tasks, and would damage them by starting. The agent, `nomad
- * setup` and `nomad doctor` make this check. It blocks, and it changes nothing. */
+/* Recognizes what HashiCorp's Nomad has left in an agent's directories, or in those of a
+ * configuration that the package has replaced. This program can neither read that state nor adopt
+ * those tasks, and would damage them by starting. The agent, `nomad setup` and `nomad doctor` make
+ * this check. It blocks, and it changes nothing. */
 #pragma once
 #include "agent/config.h"
 

@@ -234,6 +234,17 @@ def test_it_protects_a_nomad_server_whose_package_it_replaces(installed):
         done = installed.run("timeout", "30", "nomad", command, "-config=/srv/old.hcl", check=False)
         assert "data of a HashiCorp Nomad server" in " ".join((done.stdout + done.stderr).split())
     assert installed.run("find", "/srv/old", "-type", "f").stdout.count("\n") == 1
+
+    # The package's nomad.hcl has replaced Nomad's, and names a directory that is still empty.
+    start = "mount -t tmpfs none /var/lib/nomad; timeout 5 nomad agent -config=/etc/nomad.d"
+    for file, text in (
+        ("/opt/nomad/data/server/raft/raft.db", ""),
+        ("/etc/nomad.d/nomad.hcl.dpkg-old", 'data_dir = "/srv/old"\n'),
+    ):
+        installed.write(file, text)
+        done = installed.run("unshare", "--mount", "sh", "-c", start, check=False)
+        installed.run("rm", file)
+        assert "data of a HashiCorp Nomad server" in " ".join((done.stdout + done.stderr).split())
     wait_until(lambda: agent_is_ready(installed), 60, "the agent's return")
 
 
@@ -289,6 +300,17 @@ def test_removed_the_task_goes_on_and_purged_nothing_is_left(installed):
     assert left.stdout == ""
     assert "nomad" not in installed.run("ls", "/usr/libexec").stdout
     assert "nomad" not in installed.run("sh", "-c", "nft list ruleset; ip link").stdout
+
+    # The agent has refused to start on each of these.
+    key = "/etc/nomad.d/tls/key.pem"
+    installed.run("dpkg", "--unpack", "/root/nomad.deb")
+    installed.run("cp", "/var/lib/dpkg/info/nomad.postrm", "/root")
+    for data in ("/var/lib/nomad/server/raft/raft.db", "/opt/nomad/data/client/state.db"):
+        installed.write(data, "")
+        installed.write(key, "secret")
+        assert "HashiCorp Nomad" in installed.run("sh", "/root/nomad.postrm", "purge").stdout
+        installed.run("rm", data, key)
+    installed.run("dpkg", "-P", "nomad")
 
 
 @pytest.mark.extended
