@@ -19,7 +19,7 @@ static const struct {
     {"tar.zst", NULL, true, archive_read_support_format_tar},
     {"tzst", "tar.zst", true, NULL},
     {"tar", NULL, true, archive_read_support_format_tar},
-    {"zip", NULL, true, archive_read_support_format_zip},
+    {"zip", NULL, true, NULL}, /* It has its own reader (zip_directory.h). */
     {"gz", NULL, true, NULL},
     {"bz2", NULL, true, NULL},
     {"xz", NULL, true, NULL},
@@ -76,6 +76,8 @@ static int find_outer_filter(int fd)
                  {"BZh", ARCHIVE_FILTER_BZIP2},
                  {"\xfd\x37zXZ", ARCHIVE_FILTER_XZ},
                  {"\x28\xb5\x2f\xfd", ARCHIVE_FILTER_ZSTD},
+                 {"\x50\x2a\x4d\x18", ARCHIVE_FILTER_ZSTD}, /* pzstd's skippable frame */
+                 {"\x5d", ARCHIVE_FILTER_LZMA},             /* the usual properties */
                  {"\x04\x22\x4d\x18", ARCHIVE_FILTER_LZ4}};
     char head[8] = "";
     (void)!pread(fd, head, sizeof(head) - 1, 0);

@@ -13,6 +13,7 @@
 
 #include "base/vec.h"
 #include "client/fetch/parts.h"
+#include "client/fetch/zip_data.h"
 
 #define PATH_LEN_MAX 4000
 #define CHUNK 65536
@@ -240,7 +241,8 @@ static int make_symlink(struct unpack *u, const char *path, const char *target, 
 {
     const char *name;
     if (!target || !link_stays_inside(path, target))
-        return refuse(err, path, "is a link that leads out of the directory");
+        return refuse(err, path,
+                      "is a link that leads out of the directory, or has \"..\" after a name");
     cleanup_fd int parent = open_parent(&u->tree, path, &name, err);
     if (parent < 0)
         return parent;
@@ -405,11 +407,28 @@ static int unpack_all(struct unpack *u, struct err *err)
     }
 }
 
-/* zip, 7z and iso have names in Unicode, which the library gives in the characters of the locale.
+static int unpack_zip(struct unpack *u, int fd, struct err *err)
+{
+    struct zip_directory directory;
+    struct zip_entry entry;
+    int r = zip_directory_open(fd, &directory, err);
+    while (r == 0 && (r = zip_directory_next(&directory, &entry, err)) == 1) {
+        struct zip_data data;
+        r = zip_data_open(fd, &entry, &data, err);
+        u->in = data.in;
+        if (r == 0)
+            r = unpack_entry(u, data.entry, err);
+        u->in = NULL;
+        zip_data_close(&data);
+    }
+    return r == -EPERM ? err_wrap(err, r, "archive refused") : r;
+}
+
+/* 7z and iso have names in Unicode, which the library gives in the characters of the locale.
  * In the others names are bytes, which it would change with one. NULL: there is none. */
 static locale_t use_names_of(const char *kind)
 {
-    bool unicode = streq(kind, "zip") || streq(kind, "7z") || streq(kind, "iso");
+    bool unicode = streq(kind, "7z") || streq(kind, "iso");
     locale_t l = unicode ? newlocale(LC_CTYPE_MASK, "C.UTF-8", NULL) : NULL;
     return l ? uselocale(l) : NULL;
 }
@@ -445,18 +464,21 @@ static int verify_stream(const struct unpack *u, int fd, const char *kind, struc
 int fetch_unpack(int fd, const char *kind, int dir_fd, const char *name, bool single,
                  const struct fetch_limits *limits, struct err *err)
 {
-    locale_t before = use_names_of(kind);
     struct unpack u = {
-        .in = archive_read_new(), .tree = {dir_fd, limits->max_files}, .limits = limits};
+        .tree = {dir_fd, limits->max_files}, .limits = limits, .only = single ? name : NULL};
+    if (streq(kind, "zip"))
+        return unpack_zip(&u, fd, err);
+    locale_t before = use_names_of(kind);
     bool raw = false;
+    u.in = archive_read_new();
     u.keeps_times = has_prefix(kind, "tar");
     int r = !u.in                                                     ? -ENOMEM
             : fetch_format_choose(u.in, fd, kind, &raw) == ARCHIVE_OK ? 0
                                                                       : -EOPNOTSUPP;
-    if (raw)
+    if (raw) {
         u.raw_name = name;
-    else if (single)
-        u.only = name;
+        u.only = NULL;
+    }
     if (r == 0 && lseek(fd, 0, SEEK_SET) < 0)
         r = -errno;
     if (r < 0)
@@ -467,8 +489,6 @@ int fetch_unpack(int fd, const char *kind, int dir_fd, const char *name, bool si
         r = finish_directories(&u, unpack_all(&u, err), err);
     if (r == 0)
         r = verify_stream(&u, fd, kind, err);
-    if (r == 0 && streq(kind, "zip"))
-        r = fetch_verify_zip(fd, u.files, err);
     archive_read_free(u.in);
     restore_names(before);
     return r;

@@ -122,9 +122,6 @@ struct fetch_unpacked {
 /* Reads the file to its end, so that all of its check values are verified. Other data may follow
  * the end marker of a tar archive. Returns -EBADMSG for a damaged file. */
 int fetch_verify_stream(int fd, const struct fetch_unpacked *seen, struct err *err);
-/* Returns -EBADMSG unless the zip archive at `fd` ends with its own central directory, and that
- * lists no more than `entries`, under the names that they have themselves. */
-int fetch_verify_zip(int fd, int64_t entries, struct err *err);
 /* A directory of this machine, judged like an archive. */
 int fetch_copy_tree(const char *path, int dir_fd, const struct fetch_limits *limits,
                     struct err *err);

@@ -1122,6 +1122,109 @@ static void no_damage_loses_data_silently(void **state)
     }
 }
 
+static void put_zip_entry(struct archive *writer, const char *name, mode_t mode, const char *text)
+{
+    struct archive_entry *entry = archive_entry_new();
+    archive_entry_set_pathname(entry, name);
+    archive_entry_set_mode(entry, mode);
+    if (S_ISLNK(mode))
+        archive_entry_set_symlink(entry, text);
+    else
+        archive_entry_set_size(entry, (la_int64_t)strlen(text));
+    assert_int_equal(archive_write_header(writer, entry), ARCHIVE_OK);
+    if (!S_ISLNK(mode))
+        archive_write_data(writer, text, strlen(text));
+    archive_entry_free(entry);
+}
+
+/* A decomposed accent, which libarchive would compose if the entry is marked as UTF-8. */
+#define ACCENTED "cafe\u0301"
+
+static void pack_zip_tree(struct buf *out, const char *options)
+{
+    char packed[1 << 12];
+    size_t used;
+    assert_non_null(setlocale(LC_CTYPE, "C.UTF-8"));
+    struct archive *writer = archive_write_new();
+    archive_write_set_format_zip(writer);
+    assert_int_equal(archive_write_set_options(writer, options), ARCHIVE_OK);
+    archive_write_set_bytes_in_last_block(writer, 1);
+    archive_write_open_memory(writer, packed, sizeof(packed), &used);
+    put_zip_entry(writer, "program", AE_IFREG | 0755, "code");
+    put_zip_entry(writer, "link", AE_IFLNK | 0777, "./program");
+    put_zip_entry(writer, "a\\x2db.mount", AE_IFREG | 0644, "unit");
+    put_zip_entry(writer, ACCENTED, AE_IFREG | 0644, "menu");
+    archive_write_free(writer);
+    setlocale(LC_CTYPE, "C");
+    buf_add(out, packed, used);
+}
+
+static void assert_has_zip_tree(const struct buf *data, const char *what)
+{
+    struct stat st;
+    assert_unpacks(data, "zip", what, 0);
+    assert_int_equal(fstatat(target_fd, "link", &st, 0), 0);
+    assert_int_equal(st.st_mode, S_IFREG | 0755);
+    assert_true(holds("link", "code") && holds("a\\x2db.mount", "unit") && holds(ACCENTED, "menu"));
+    assert_int_equal(unlinkat(target_fd, "program", 0), 0);
+}
+
+static void the_directory_of_a_zip_archive_gives_names_and_modes(void **state)
+{
+    static const char *const options[] = {"compression=store", "compression=deflate", "zip64"};
+    static const char padding[20000];
+    for (size_t i = 0; i < ARRAY_LEN(options); i++) {
+        cleanup_buf struct buf zip = {0}, program = {0};
+        pack_zip_tree(&zip, options[i]);
+        assert_has_zip_tree(&zip, options[i]);
+        buf_addz(&program, "#!/bin/sh\nexec java -jar \"$0\"\n");
+        buf_add(&program, zip.p, zip.n);
+        assert_has_zip_tree(&program, "behind a script");
+        buf_add(&zip, padding, sizeof(padding));
+        assert_has_zip_tree(&zip, "padded");
+        *(char *)memmem(zip.p, zip.n, "./program", strlen("./program")) = 'x';
+        assert_unpacks(&zip, "zip", "damaged link", -EBADMSG);
+    }
+}
+
+static void windows_may_separate_the_directories_of_a_zip_archive_with_backslashes(void **state)
+{
+    enum { SYSTEM_AT = 5 };
+    cleanup_buf struct buf zip = {0};
+    pack_zip_tree(&zip, "compression=store");
+    for (char *p = zip.p; (p = memmem(p, zip.n - (size_t)(p - zip.p), "PK\1\2", 4)); p++)
+        p[SYSTEM_AT] = 0;
+    assert_unpacks(&zip, "zip", "from Windows", 0);
+    assert_true(holds("a/x2db.mount", "unit"));
+}
+
+/* pzstd begins with a skippable frame, and lzma has no magic number. */
+static void a_compressed_file_is_decompressed_only_once(void **state)
+{
+    static const char skippable[] = "\x50\x2a\x4d\x18\0\0\0";
+    cleanup_buf struct buf inner = {0};
+    raw_gzip(&inner, str_of("content"));
+    for (int is_lzma = 0; is_lzma < 2; is_lzma++) {
+        cleanup_buf struct buf file = {0};
+        char packed[512];
+        size_t used;
+        struct archive *writer = archive_write_new();
+        struct archive_entry *entry = archive_entry_new();
+        archive_write_add_filter(writer, is_lzma ? ARCHIVE_FILTER_LZMA : ARCHIVE_FILTER_ZSTD);
+        archive_write_set_format_raw(writer);
+        archive_write_set_bytes_in_last_block(writer, 1);
+        archive_write_open_memory(writer, packed, sizeof(packed), &used);
+        archive_entry_set_filetype(entry, AE_IFREG);
+        archive_write_header(writer, entry);
+        archive_write_data(writer, inner.p, inner.n);
+        archive_entry_free(entry);
+        archive_write_free(writer);
+        buf_add(&file, skippable, is_lzma ? 0 : sizeof(skippable));
+        buf_add(&file, packed, used);
+        assert_int_equal(unpacked_size(&file, is_lzma ? "lzma" : "zst"), inner.n);
+    }
+}
+
 static void one_block_of_zeros_ends_a_tar_archive_only_at_its_end(void **state)
 {
     for (int is_gzip = 0; is_gzip < 2; is_gzip++)
@@ -1149,6 +1252,9 @@ int main(void)
         cmocka_unit_test(honest_archives_are_unpacked),
         cmocka_unit_test(damaged_compression_is_noticed),
         cmocka_unit_test(no_damage_loses_data_silently),
+        cmocka_unit_test(the_directory_of_a_zip_archive_gives_names_and_modes),
+        cmocka_unit_test(windows_may_separate_the_directories_of_a_zip_archive_with_backslashes),
+        cmocka_unit_test(a_compressed_file_is_decompressed_only_once),
         cmocka_unit_test(one_block_of_zeros_ends_a_tar_archive_only_at_its_end),
         cmocka_unit_test(hostile_archives_are_refused),
         cmocka_unit_test(too_many_files_are_refused),
