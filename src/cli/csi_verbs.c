@@ -73,7 +73,8 @@ int csi_delete_volume(struct cli *c, const char *id)
 
 static int abandon_creation(struct cli *c, const char *id)
 {
-    const char *path = arena_printf(c->arena, "/v1/volumes/unconfirmed?id=%s", url_escape(c, id));
+    const char *path = arena_printf(c->arena, "/v1/volumes/unconfirmed?id=%s%s", url_escape(c, id),
+                                    flag_on(c, "force") ? "&force=true" : "");
     if (api_send(c, "DELETE", path, NULL, NULL, NULL))
         return fail_api(c, "deregistering volume");
     say("The unconfirmed copy \"%s\" is forgotten. Remove any remains on the storage system.", id);
@@ -152,7 +153,9 @@ static int run_detach(struct cli *c)
 static const struct flag_def deregister_flags[] = {
     {"unconfirmed", FLAG_BOOL, NULL,
      "Forget an unconfirmed clone or restore by its ID, or snapshot by its name"},
-    {"force", FLAG_BOOL, NULL, "Also drop the claims of allocations that have ended"},
+    {"force", FLAG_BOOL, NULL,
+     "Also drop the claims of allocations that have ended, or forget a copy that may be in "
+     "progress"},
     {NULL},
 };
 

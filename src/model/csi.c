@@ -96,7 +96,8 @@ MESSAGE(csi_owner_schema, "CSIOwner", F(1, id, "ID", NULL, FT_UUID, B),
         F(10, is_deleted, "IsDeleted", NULL, FT_BOOL, B),
         F(11, volume_id, "VolumeID", NULL, FT_STR, B),
         F(12, held_until, "HeldUntil", NULL, FT_INT, B),
-        F(13, open_requests, "OpenRequests", NULL, FT_INT, B));
+        F(13, open_requests, "OpenRequests", NULL, FT_INT, B),
+        F(14, copy_id, "CopyID", NULL, FT_UUID, B));
 #undef S
 
 static const char *const steps[] = {"waiting", "attaching",  "mounting",

@@ -119,6 +119,7 @@ struct csi_owner {
     const char *ns;
     const char *volume_id; /* An unconfirmed volume was to be registered with this ID. */
     int64_t held_until;    /* It is 0 unless this is a hold (server/volumes/csi_hold.h). */
+    struct uuid copy_id;   /* A hold's call may create the unconfirmed copy with this ID. */
     int64_t open_requests; /* This many requests for an unconfirmed copy have not been refused. */
     uint64_t ns_index;     /* A later namespace of the same name has another create index. */
     uint64_t create_index, modify_index;

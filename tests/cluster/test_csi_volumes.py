@@ -257,7 +257,7 @@ def test_storage_has_an_owner_although_the_plugins_response_is_lost(agent, stora
     assert "vol-unowned" not in listed(a, "a", "external")
     assert b.http("DELETE", csi.volume_path("given-up") + "?namespace=b")[0] == 500
     assert create_in(b, "b", "given-up", Name="another", CloneID="vol-ledger") == 200
-    b.cli("volume", "deregister", "-namespace=b", "-unconfirmed", "given-up")
+    b.cli("volume", "deregister", "-namespace=b", "-unconfirmed", "-force", "given-up")
     assert create_in(b, "b", "twin", Name="another", CloneID="vol-ledger") == 500
     wait_until(lambda: "vol-unowned" in listed(a, "a", "external"))
     assert "vol-unowned" in listed(a, "a", "external")
@@ -309,8 +309,9 @@ def test_a_snapshot_of_the_storage_system_stays_with_the_former_owners(agent, st
     assert create_in(agent, "a", "moved", ExternalID="vol-moved", Context={"name": "moved"}) == 200
     for name in ("deleted", "moved"):
         assert create_in(a, "a", "stolen", SnapshotID=f"snap-scheduled-{name}") == 403
-        with pytest.raises(AssertionError, match="another namespace"):
-            take_snapshot(a, "a", name, f"scheduled-{name}")
+        for caller in (agent, a):
+            with pytest.raises(AssertionError, match="another namespace"):
+                take_snapshot(caller, "a", name, f"scheduled-{name}")
     # The plugin's dates have whole seconds, and these requests probably share one.
     for name in ("own", "own-too"):
         a.cli("volume", "deregister", "-namespace=a", "moved")
@@ -355,7 +356,9 @@ def test_storage_stays_with_its_namespace_while_a_call_may_use_it(agent, storage
     with held_creation(storage, "CreateVolume", a, "a", "clone", CloneID="vol-source") as clone:
         # No other request ends the protection.
         assert create_in(a, "a", "clone", CloneID="vol-second") == 500
-        a.cli("volume", "deregister", "-namespace=a", "-unconfirmed", "clone")
+        give_up = ("volume", "deregister", "-namespace=a", "-unconfirmed")
+        assert "may still be working" in a.cli(*give_up, "clone", check=False).stderr
+        a.cli(*give_up, "-force", "clone")
         a.cli("volume", "delete", "-namespace=a", "source")
         assert create_in(b, "b", "source", CloneID="vol-other") == 500
         assert create_in(b, "b", "source") == 403
@@ -403,7 +406,7 @@ def test_a_slow_call_neither_takes_nor_blocks_the_storage_of_others(agent, stora
         storage.fail("CreateSnapshot", after=True, times=1)
         first.result()
         second.result()
-    b.cli("volume", "deregister", "-namespace=b", "-unconfirmed", "twice")
+    b.cli("volume", "deregister", "-namespace=b", "-unconfirmed", "-force", "twice")
 
 
 def test_a_record_follows_its_namespace_and_not_its_name(agent, storage):
@@ -425,14 +428,14 @@ def test_a_record_follows_its_namespace_and_not_its_name(agent, storage):
     storage.fail("CreateSnapshot", times=1)
     with pytest.raises(AssertionError, match="could not create snapshot"):
         take_snapshot(c, "c", "old", "old/delete")
-    c.cli("volume", "deregister", "-namespace=c", "-unconfirmed", "old/delete")
+    c.cli("volume", "deregister", "-namespace=c", "-unconfirmed", "-force", "old/delete")
     storage.fail("CreateSnapshot", after=True, times=1)
     with pytest.raises(AssertionError, match="could not create snapshot"):
         take_snapshot(c, "c", "old", "left")
     c.cli("volume", "delete", "-namespace=c", "old")
     agent.cli("namespace", "delete", "c")
     agent.put("/v1/namespace", {"Name": "c"})
-    give_up = ("volume", "deregister", "-namespace=c", "-unconfirmed", "left")
+    give_up = ("volume", "deregister", "-namespace=c", "-unconfirmed", "-force", "left")
     assert c.cli(*give_up, check=False).returncode == 1
     agent.cli(*give_up)
     assert create_in(c, "c", "old") == 403

@@ -130,7 +130,7 @@ static void on_created(struct csi_operation *op, const struct csi_response *r)
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     cleanup_csi_access struct csi_access access = {0};
     if (csi_creation_failed(op, r, "could not create snapshot") ||
-        !csi_access_load(op, snap, op->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
+        !csi_access_load_for_namespace(op, snap, op->plugin_id, op->volume->ns, &access))
         return;
     struct csi_snapshot *x = r->snapshots.n ? r->snapshots.items[0] : NULL;
     if (!x)
@@ -196,7 +196,7 @@ static void schedule_creation(struct csi_operation *op)
     const int64_t delay = (v->create_time / NSEC_SEC + 1) * NSEC_SEC - op->s->env->now(op->s->env);
     cleanup_snap struct snap *snap = state_pin(op->s->state);
     cleanup_csi_access struct csi_access access = {0};
-    if (!csi_access_load(op, snap, v->plugin_id, CAP_CSI_WRITE_VOLUME, &access))
+    if (!csi_access_load_for_namespace(op, snap, v->plugin_id, v->ns, &access))
         return;
     if (delay > 0 && !csi_access_allows_snapshot(&access, NULL, csi_volume_external_id(v)))
         csi_operation_delay(op, MIN(delay, NSEC_SEC), send_creation);

@@ -204,8 +204,10 @@ static void add_to_reply(void *impl, struct rpc_call *call)
     if (expanding)
         add_warning(op, csi_view_claim_status(&w, expanding));
     if (v && state_find_csi_twin(snap, v))
-        add_warning(op, "another volume has the same plugin and external ID. If that is the same "
-                        "storage, it can have two writers");
+        add_warning(
+            op,
+            "another volume has the same plugin and external ID. If that is the same "
+            "storage, it can have two writers, and releasing one detaches the other from its node");
     if (!copy || objs_add(call->arena, &op->reply.items, copy) < 0)
         rpc_fail(call, 503, "out of memory");
     else

@@ -123,7 +123,7 @@ void csi_creation_abandon(struct csi_operation *op, const char *id, server_appli
         rpc_fail(op->call, 404, "no unconfirmed volume or snapshot \"%s\" found", nonull(id));
     } else if (!c) {
         rpc_fail(op->call, 503, "out of memory");
-    } else {
+    } else if (op->args->force || csi_hold_allows_abandonment(op, snap, o)) {
         c->now = server_stamp(op->s);
         c->csi_volume.settled = o->id;
         server_write_then(op->s, op->call, c, next);

@@ -18,5 +18,6 @@ struct uuid csi_creation_id(const struct csi_operation *op);
 bool csi_creation_failed(struct csi_operation *op, const struct csi_response *response,
                          const char *context);
 /* Deletes the record of an unconfirmed volume with that ID or snapshot with that name, and calls
- * `next`. Fails the call if the caller has none. */
+ * `next`. Fails the call if the caller has none, or if it may still be created and the request has
+ * no `force`. */
 void csi_creation_abandon(struct csi_operation *op, const char *id, server_applied_cb next);

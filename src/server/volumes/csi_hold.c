@@ -54,6 +54,8 @@ void csi_hold_take(struct csi_operation *op, const char *plugin_id, const char *
                              .is_snapshot = is_snapshot,
                              .ns = op->volume ? op->volume->ns : op->args->c.ns,
                              .held_until = now + HOLD_DURATION};
+    if (op->copy)
+        hold.copy_id = op->copy->id;
     adopt_owner(snap, &hold);
     struct command *c = command_new(op->call->arena, CMD_CSI_VOLUME);
     if (!c || !(c->csi_volume.owner = csi_owner_new(op->call->arena, snap, hold))) {
@@ -68,6 +70,29 @@ void csi_hold_take(struct csi_operation *op, const char *plugin_id, const char *
     server_write_then(s, op->call, c, on_stored);
 }
 
+static long long minutes_left(const struct csi_owner *hold, int64_t now)
+{
+    return (hold->held_until - now) / NSEC_MIN + 1;
+}
+
+bool csi_hold_allows_abandonment(struct csi_operation *op, const struct snap *snap,
+                                 const struct csi_owner *copy)
+{
+    struct state_iter it;
+    const int64_t now = op->s->env->now(op->s->env);
+    state_iter_all(&it, snap, TABLE_CSI_OWNERS);
+    for (const struct csi_owner *o; (o = state_next(&it));)
+        if (o->held_until > now && uuid_eq(&o->copy_id, &copy->id)) {
+            rpc_fail(
+                op->call, 409,
+                "the plugin may still be working on this copy, which every namespace could then "
+                "use; try again in %lld minutes, or add -force if you know that it has stopped",
+                minutes_left(o, now));
+            return false;
+        }
+    return true;
+}
+
 bool csi_hold_allows_registration(struct csi_operation *op, const struct snap *snap,
                                   const char *external_id)
 {
@@ -80,7 +105,7 @@ bool csi_hold_allows_registration(struct csi_operation *op, const struct snap *s
             rpc_fail(op->call, 409,
                      "a request of namespace \"%s\" may still copy or delete the external volume "
                      "\"%s\"; try again when it has ended, or in %lld minutes",
-                     o->ns, external_id, (long long)((o->held_until - now) / NSEC_MIN + 1));
+                     o->ns, external_id, minutes_left(o, now));
             return false;
         }
     return true;

@@ -16,3 +16,6 @@ void csi_hold_take(struct csi_operation *op, const char *plugin_id, const char *
  * Otherwise the call has failed, because a call of another namespace holds the volume. */
 bool csi_hold_allows_registration(struct csi_operation *op, const struct snap *snap,
                                   const char *external_id);
+/* Returns whether no call can still create the copy. Otherwise the call has failed. */
+bool csi_hold_allows_abandonment(struct csi_operation *op, const struct snap *snap,
+                                 const struct csi_owner *copy);
