@@ -8,6 +8,7 @@ suites = {
   'test_damping.c': 'client-damping',
   'test_fetch.c': 'client-fetch',
   'test_fetch_access.c': 'client-fetch_access',
+  'test_fetch_damage.c': 'client-fetch_damage',
   'test_fetch_http.c': 'client-fetch_http',
   'test_fetch_property.c': 'client-fetch_property',
   'test_files.c': 'client-files',
@@ -42,7 +43,7 @@ suites = {
 }
 arguments = {'client-csi_record': files('../../golden/csi-mount-1.record')}
 program = executable(
-  'test-client', suites.keys(), 'raw_server.c',
+  'test-client', suites.keys(), 'raw_server.c', 'target_dir.c',
   c_args: '-DNOMAD_RENDER="@0@"'.format(nomad_render.full_path()),
   link_depends: nomad_render,
   c_pch: src_dir / 'rpc/pch.h',

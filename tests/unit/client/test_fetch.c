@@ -12,32 +12,11 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
-#include "base/dir.h"
 #include "base/read.h"
 #include "client/fetch/parts.h"
 #include "model/job.h"
-#include "tests/unit/client/raw_server.h"
+#include "tests/unit/client/target_dir.h"
 #include "tests/unit/cmocka_all.h"
-
-static char base[64];
-static int target_fd = -1;
-
-static int set_up(void **state)
-{
-    snprintf(base, sizeof(base), "/tmp/nomad-fetch-XXXXXX");
-    if (!mkdtemp(base))
-        return -1;
-    target_fd = open(base, O_RDONLY | O_DIRECTORY);
-    return target_fd < 0;
-}
-
-static int tear_down(void **state)
-{
-    char cmd[128];
-    close(target_fd);
-    snprintf(cmd, sizeof(cmd), "rm -rf %s", base);
-    return system(cmd);
-}
 
 static bool there(const char *rel)
 {
@@ -395,13 +374,6 @@ static int pack_as(int (*format)(struct archive *), int (*filter)(struct archive
     return fd;
 }
 
-static bool holds(const char *rel, const char *text)
-{
-    char buf[256] = "";
-    cleanup_fd int fd = openat(target_fd, rel, O_RDONLY);
-    return fd >= 0 && read(fd, buf, sizeof(buf) - 1) >= 0 && streq(buf, text);
-}
-
 static void archives_of_every_kind_are_read(void **state)
 {
     static const struct {
@@ -427,7 +399,7 @@ static void archives_of_every_kind_are_read(void **state)
         (void)unlinkat(target_fd, "f", 0);
         if (fetch_unpack(fd, rows[i].kind, target_fd, "f", false, &l, &err) < 0)
             fail_msg("%s: %s", rows[i].kind, err.text);
-        assert_true(holds("f", "content"));
+        assert_true(target_holds("f", "content"));
     }
 }
 
@@ -531,7 +503,7 @@ static void names_in_any_script_are_kept(void **state)
         (void)unlinkat(target_fd, rows[i].name, 0);
         if (fetch_unpack(fd, rows[i].kind, target_fd, "f", false, &l, &err) < 0)
             fail_msg("%s: %s", rows[i].kind, err.text);
-        if (!holds(rows[i].name, "content"))
+        if (!target_holds(rows[i].name, "content"))
             fail_msg("%s: no \"%s\"", rows[i].kind, rows[i].name);
     }
 }
@@ -565,7 +537,7 @@ static void a_file_with_several_names_in_a_cpio_archive_has_its_content(void **s
     if (fetch_unpack(fd, "cpio", target_fd, "f", false, &l, &err) < 0)
         fail_msg("%s", err.text);
     for (size_t i = 0; i < ARRAY_LEN(names); i++)
-        assert_true(holds(names[i], "content"));
+        assert_true(target_holds(names[i], "content"));
     assert_int_equal(fstatat(target_fd, "one", &st, 0), 0);
     assert_int_equal(st.st_nlink, 3);
     assert_int_equal(st.st_mode & 07777, 0555);
@@ -732,7 +704,7 @@ static const char *run_fetch(struct fetch_spec *s, uint16_t port, const char *pa
     snprintf(url, sizeof(url), "http://127.0.0.1:%u/%s", port, nonull(path));
     if (path)
         s->url = url;
-    s->target = s->target ? s->target : base;
+    s->target = s->target ? s->target : target_path;
     if (!s->file_name)
         s->file_name = "got";
     s->backoff = NSEC_MSEC;
@@ -756,7 +728,7 @@ static void downloads_are_checked_and_placed(void **state)
     struct MHD_Daemon *d = serve(&port);
     struct fetch_spec s = {.tries = 1, .digest_type = "sha256", .digest = HELLO};
     assert_string_equal(run_fetch(&s, port, "x", 0), "OK 5\n");
-    assert_true(holds("got", "hello"));
+    assert_true(target_holds("got", "hello"));
     s = (struct fetch_spec){.tries = 1, .file_name = "bad", .digest_type = "md5", .digest = MD5};
     const char *out = run_fetch(&s, port, "x", 1);
     assert_non_null(strstr(out, "checksums did not match for md5: expected 0011"));
@@ -765,7 +737,7 @@ static void downloads_are_checked_and_placed(void **state)
     static const struct skv token = {"X-Token", "secret"};
     s = (struct fetch_spec){.tries = 1, .headers = {(struct skv *)&token, 1}};
     assert_string_equal(run_fetch(&s, port, "header", 0), "OK 6\n");
-    assert_true(holds("got", "secret"));
+    assert_true(target_holds("got", "secret"));
     MHD_stop_daemon(d);
 }
 
@@ -833,7 +805,7 @@ static void checksums_come_from_a_file_of_them(void **state)
 {
     uint16_t port;
     char url[128];
-    snprintf(served, sizeof(served), "%s/www", base);
+    snprintf(served, sizeof(served), "%s/www", target_path);
     shell("mkdir -p %1$s && cd %1$s && printf hello >tool && sha256sum tool >SUMS", served);
     struct MHD_Daemon *d = serve(&port);
     snprintf(url, sizeof(url), "http://127.0.0.1:%u/SUMS", port);
@@ -850,9 +822,9 @@ static void checksums_come_from_a_file_of_them(void **state)
 static void files_and_directories_of_this_machine_are_copied(void **state)
 {
     char file[128], tree[128], out[128];
-    snprintf(tree, sizeof(tree), "%s/tree", base);
-    snprintf(file, sizeof(file), "%s/tree/a/f", base);
-    snprintf(out, sizeof(out), "%s/out", base);
+    snprintf(tree, sizeof(tree), "%s/tree", target_path);
+    snprintf(file, sizeof(file), "%s/tree/a/f", target_path);
+    snprintf(out, sizeof(out), "%s/out", target_path);
     shell("mkdir -p %1$s/a/b && cd %1$s/a/b && printf text >../f && ln -s ../f l", tree);
     shell("mkdir -p %s", out);
     const struct strs allowed = {(const char *[]){tree}, 1};
@@ -863,11 +835,11 @@ static void files_and_directories_of_this_machine_are_copied(void **state)
                            .allowed_paths = allowed};
     s.digest = "1cb251ec0d568de6a929b520c4aed8d1";
     assert_string_equal(run_fetch(&s, 0, NULL, 0), "OK 4\n");
-    assert_true(holds("out/got", "text") && holds("tree/a/f", "text"));
+    assert_true(target_holds("out/got", "text") && target_holds("tree/a/f", "text"));
     s = (struct fetch_spec){
         .url = "file:///x", .local = tree, .target = out, .allowed_paths = allowed};
     assert_string_equal(run_fetch(&s, 0, NULL, 0), "OK 0\n");
-    assert_true(holds("out/a/b/l", "text"));
+    assert_true(target_holds("out/a/b/l", "text"));
     shell("ln -s /etc/passwd %s/out", tree);
     assert_non_null(strstr(run_fetch(&s, 0, NULL, 1), "leads out of the directory"));
 }
@@ -877,16 +849,17 @@ static void only_files_in_allowed_directories_are_read(void **state)
     static const char *const refused[] = {"closed/f", "open-not/f", "open/../closed/f",
                                           "open/out/f", "open/absolute"};
     cleanup_arena struct arena *a = arena_new(0);
-    const struct strs allowed = {(const char *[]){arena_printf(a, "%s//open/", base)}, 1};
+    const struct strs allowed = {(const char *[]){arena_printf(a, "%s//open/", target_path)}, 1};
     shell("cd %s && mkdir open open-not closed && printf hello >open/f && mkfifo open/fifo && "
           "echo " HELLO " | tee open-not/f >closed/f && ln -s ../closed open/out && "
           "ln -s $PWD/closed/f open/absolute",
-          base);
-    const struct fetch_spec good = {
-        .url = "file:///f", .local = arena_printf(a, "%s/open/f", base), .allowed_paths = allowed};
+          target_path);
+    const struct fetch_spec good = {.url = "file:///f",
+                                    .local = arena_printf(a, "%s/open/f", target_path),
+                                    .allowed_paths = allowed};
     for (size_t i = 0; i < ARRAY_LEN(refused); i++) {
         struct fetch_spec source = good, checksum = good;
-        source.local = arena_printf(a, "%s/%s", base, refused[i]);
+        source.local = arena_printf(a, "%s/%s", target_path, refused[i]);
         checksum.digest_url = arena_printf(a, "file://%s", source.local);
         assert_non_null(strstr(run_fetch(&source, 0, NULL, 1), "client.artifact.allowed_paths"));
         assert_non_null(strstr(run_fetch(&checksum, 0, NULL, 1), "client.artifact.allowed_paths"));
@@ -894,7 +867,7 @@ static void only_files_in_allowed_directories_are_read(void **state)
     struct fetch_spec s = good;
     s.file_name = "allowed";
     assert_string_equal(run_fetch(&s, 0, NULL, 0), "OK 5\n");
-    s.local = arena_printf(a, "%s/open/fifo", base);
+    s.local = arena_printf(a, "%s/open/fifo", target_path);
     assert_non_null(strstr(run_fetch(&s, 0, NULL, 1), "neither a file nor a directory"));
 }
 
@@ -904,24 +877,24 @@ static void repositories_are_cloned(void **state)
     char out[128];
     if (system("git --version >/dev/null 2>&1") != 0)
         skip(); /* git is not installed */
-    snprintf(served, sizeof(served), "%s/git", base);
+    snprintf(served, sizeof(served), "%s/git", target_path);
     shell("mkdir -p %1$s && cd %1$s && git init -q r && cd r && git config user.email a@b && "
           "git config user.name a && echo 1 >f && git add f && git commit -qm 1 && git tag v1 && "
           "git branch dev && echo 2 >f && git commit -qam 2 && git update-server-info",
           served);
     struct MHD_Daemon *d = serve(&port);
-    snprintf(out, sizeof(out), "%s/clone", base);
+    snprintf(out, sizeof(out), "%s/clone", target_path);
     shell("mkdir %s", out);
     struct fetch_spec s = {.git = true, .target = out};
     assert_string_equal(run_fetch(&s, port, "r/.git", 0), "OK 0\n");
-    assert_true(holds("clone/f", "2\n"));
+    assert_true(target_holds("clone/f", "2\n"));
     shell("rm -rf %1$s && mkdir %1$s", out);
     static const char *const refs[] = {"v1", "refs/tags/v1", "origin/dev", "refs/heads/dev",
                                        "HEAD"};
     for (size_t i = 0; i < ARRAY_LEN(refs); i++) {
         s.ref = refs[i];
         assert_string_equal(run_fetch(&s, port, "r/.git", 0), "OK 0\n");
-        assert_true(holds("clone/f", streq(s.ref, "HEAD") ? "2\n" : "1\n"));
+        assert_true(target_holds("clone/f", streq(s.ref, "HEAD") ? "2\n" : "1\n"));
         shell("rm -rf %1$s && mkdir %1$s", out);
     }
     s.ref = "v9";
@@ -956,290 +929,6 @@ static void a_url_without_a_path_is_saved_as_its_destination(void **state)
     }
 }
 
-/* Appends one compressed stream with the same noise each time, which compression leaves as it is.
- */
-static void add_compressed(struct buf *out, int filter, bool is_tar)
-{
-    static char noise[200000], packed[2 * sizeof(noise)];
-    struct archive *writer = archive_write_new();
-    struct archive_entry *entry = archive_entry_new();
-    unsigned seed = 1;
-    size_t used;
-    for (size_t i = 0; i < sizeof(noise); i++)
-        noise[i] = (char)(rand_r(&seed) >> 8);
-    assert_int_equal(archive_write_add_filter(writer, filter), ARCHIVE_OK);
-    archive_write_set_format(writer, is_tar ? ARCHIVE_FORMAT_TAR_USTAR : ARCHIVE_FORMAT_RAW);
-    archive_write_set_bytes_in_last_block(writer, 1);
-    archive_write_open_memory(writer, packed, sizeof(packed), &used);
-    archive_entry_set_pathname(entry, "x");
-    archive_entry_set_mode(entry, AE_IFREG | 0644);
-    archive_entry_set_size(entry, sizeof(noise));
-    archive_write_header(writer, entry);
-    archive_write_data(writer, noise, sizeof(noise));
-    archive_entry_free(entry);
-    archive_write_free(writer);
-    buf_add(out, packed, used);
-}
-
-static void assert_unpacks(const struct buf *data, const char *kind, const char *what, int result)
-{
-    cleanup_fd int fd = memfd_create("archive", MFD_CLOEXEC);
-    struct err err = {0};
-    assert_int_equal(write(fd, data->p, data->n), data->n);
-    if (fetch_unpack(fd, kind, target_fd, "x", false, &(struct fetch_limits){0}, &err) != result)
-        fail_msg("%s, %s: %s", kind, what, *err.text ? err.text : "accepted");
-}
-
-static void damaged_compression_is_noticed(void **state)
-{
-    static const struct {
-        const char *kind, *tar;
-        int filter;
-    } rows[] = {{"gz", "tar.gz", ARCHIVE_FILTER_GZIP},
-                {"bz2", "tar.bz2", ARCHIVE_FILTER_BZIP2},
-                {"xz", "tar.xz", ARCHIVE_FILTER_XZ},
-                {"zst", "tar.zst", ARCHIVE_FILTER_ZSTD},
-                {"lz4", "tar.lz4", ARCHIVE_FILTER_LZ4}};
-    static const char padding[512];
-    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        cleanup_buf struct buf tar = {0}, two = {0};
-        add_compressed(&tar, rows[i].filter, true);
-        assert_unpacks(&tar, rows[i].tar, "intact", 0);
-        tar.n -= 2;
-        assert_unpacks(&tar, rows[i].tar, "cut trailer", -EBADMSG);
-        tar.n += 2;
-        /* The library writes zstd without a check value. */
-        if (rows[i].filter != ARCHIVE_FILTER_ZSTD) {
-            tar.p[tar.n / 2] ^= 1;
-            assert_unpacks(&tar, rows[i].tar, "flipped bit", -EBADMSG);
-            assert_unpacks(&tar, rows[i].kind, "flipped bit", -EBADMSG);
-            tar.p[tar.n / 2] ^= 1;
-        }
-        buf_add(&tar, padding, sizeof(padding));
-        if (rows[i].filter != ARCHIVE_FILTER_ZSTD) /* The library refuses it while unpacking. */
-            assert_unpacks(&tar, rows[i].tar, "padded", 0);
-        if (rows[i].filter == ARCHIVE_FILTER_GZIP) {
-            buf_addz(&tar, "signature");
-            assert_unpacks(&tar, rows[i].tar, "signed", 0);
-        }
-        add_compressed(&two, rows[i].filter, false);
-        const size_t second = two.n;
-        add_compressed(&two, rows[i].filter, false);
-        assert_unpacks(&two, rows[i].kind, "two members", 0);
-        two.p[second] ^= 1;
-        assert_unpacks(&two, rows[i].kind, "damaged second header", -EBADMSG);
-    }
-}
-
-enum { DAMAGE_FILES = 3, DAMAGE_FILE_SIZE = 100, TAR_BLOCK = 512 };
-
-/* Packs three files, or only one if the format is raw. */
-static void pack_for_damage(struct buf *out, int format, int filter)
-{
-    char packed[1 << 14], content[DAMAGE_FILE_SIZE];
-    struct archive *writer = archive_write_new();
-    size_t used;
-    memset(content, 'c', sizeof(content));
-    assert_int_equal(archive_write_add_filter(writer, filter), ARCHIVE_OK);
-    archive_write_set_format(writer, format);
-    archive_write_set_bytes_in_last_block(writer, 1);
-    archive_write_open_memory(writer, packed, sizeof(packed), &used);
-    for (int i = 0; i < (format == ARCHIVE_FORMAT_RAW ? 1 : DAMAGE_FILES); i++) {
-        struct archive_entry *entry = archive_entry_new();
-        archive_entry_set_pathname(entry, (const char *[]){"one", "two", "three"}[i]);
-        archive_entry_set_mode(entry, AE_IFREG | 0644);
-        archive_entry_set_size(entry, sizeof(content));
-        archive_write_header(writer, entry);
-        archive_write_data(writer, content, sizeof(content));
-        archive_entry_free(entry);
-    }
-    archive_write_free(writer);
-    buf_add(out, packed, used);
-}
-
-/* Returns the total size of the unpacked files, which it removes, or -1 if unpacking fails. */
-static off_t unpacked_size(const struct buf *data, const char *kind)
-{
-    cleanup_fd int fd = memfd_create("archive", MFD_CLOEXEC);
-    (void)mkdirat(target_fd, "damage", 0700);
-    cleanup_dir DIR *dir = fdopendir(openat(target_fd, "damage", O_RDONLY | O_DIRECTORY));
-    struct err err = {0};
-    struct stat st;
-    off_t total = 0;
-    assert_int_equal(write(fd, data->p, data->n), data->n);
-    const int r = fetch_unpack(fd, kind, dirfd(dir), "one", false, &(struct fetch_limits){0}, &err);
-    for (const struct dirent *d; (d = dir_next(dir));) {
-        assert_int_equal(fstatat(dirfd(dir), d->d_name, &st, AT_SYMLINK_NOFOLLOW), 0);
-        total += S_ISREG(st.st_mode) ? st.st_size : 0;
-        assert_int_equal(unlinkat(dirfd(dir), d->d_name, S_ISDIR(st.st_mode) ? AT_REMOVEDIR : 0),
-                         0);
-    }
-    return r < 0 ? -1 : total;
-}
-
-/* Damage need not be noticed if it costs no data. */
-static void no_damage_loses_data_silently(void **state)
-{
-    static const struct {
-        const char *kind;
-        int format, filter;
-    } rows[] = {{"gz", ARCHIVE_FORMAT_RAW, ARCHIVE_FILTER_GZIP},
-                {"bz2", ARCHIVE_FORMAT_RAW, ARCHIVE_FILTER_BZIP2},
-                {"xz", ARCHIVE_FORMAT_RAW, ARCHIVE_FILTER_XZ},
-                {"zst", ARCHIVE_FORMAT_RAW, ARCHIVE_FILTER_ZSTD},
-                {"lz4", ARCHIVE_FORMAT_RAW, ARCHIVE_FILTER_LZ4},
-                {"lzma", ARCHIVE_FORMAT_RAW, ARCHIVE_FILTER_LZMA},
-                {"tar", ARCHIVE_FORMAT_TAR_USTAR, ARCHIVE_FILTER_NONE},
-                {"tar.gz", ARCHIVE_FORMAT_TAR_USTAR, ARCHIVE_FILTER_GZIP},
-                {"tar.xz", ARCHIVE_FORMAT_TAR_USTAR, ARCHIVE_FILTER_XZ},
-                {"tar.zst", ARCHIVE_FORMAT_TAR_USTAR, ARCHIVE_FILTER_ZSTD},
-                {"zip", ARCHIVE_FORMAT_ZIP, ARCHIVE_FILTER_NONE},
-                {"7z", ARCHIVE_FORMAT_7ZIP, ARCHIVE_FILTER_NONE}};
-    static const unsigned char masks[] = {0x01, 0x40, 0xff};
-    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        cleanup_buf struct buf data = {0};
-        const char *kind = rows[i].kind;
-        const off_t all =
-            DAMAGE_FILE_SIZE * (rows[i].format == ARCHIVE_FORMAT_RAW ? 1 : DAMAGE_FILES);
-        pack_for_damage(&data, rows[i].format, rows[i].filter);
-        assert_int_equal(unpacked_size(&data, kind), all);
-        /* The library writes zstd without a check value, and lzma has none. */
-        const bool has_check = rows[i].filter != ARCHIVE_FILTER_ZSTD && !streq(kind, "lzma");
-        for (size_t at = 0; has_check && !streq(kind, "tar") && at < data.n; at++)
-            for (size_t k = 0; k < ARRAY_LEN(masks); k++) {
-                ((unsigned char *)data.p)[at] ^= masks[k];
-                const off_t size = unpacked_size(&data, kind);
-                if (size >= 0 && size != all)
-                    fail_msg("%s has %d bytes after a change at %zu", kind, (int)size, at);
-                ((unsigned char *)data.p)[at] ^= masks[k];
-            }
-        for (int zeros = 1; zeros <= 8; zeros++) {
-            buf_add(&data, "", 1);
-            const off_t size = unpacked_size(&data, kind);
-            if (size >= 0 && size != all)
-                fail_msg("%s has %d bytes with a padding of %d", kind, (int)size, zeros);
-        }
-    }
-}
-
-static void put_zip_entry(struct archive *writer, const char *name, mode_t mode, const char *text)
-{
-    struct archive_entry *entry = archive_entry_new();
-    archive_entry_set_pathname(entry, name);
-    archive_entry_set_mode(entry, mode);
-    if (S_ISLNK(mode))
-        archive_entry_set_symlink(entry, text);
-    else
-        archive_entry_set_size(entry, (la_int64_t)strlen(text));
-    assert_int_equal(archive_write_header(writer, entry), ARCHIVE_OK);
-    if (!S_ISLNK(mode))
-        archive_write_data(writer, text, strlen(text));
-    archive_entry_free(entry);
-}
-
-/* A decomposed accent, which libarchive would compose if the entry is marked as UTF-8. */
-#define ACCENTED "cafe\u0301"
-
-static void pack_zip_tree(struct buf *out, const char *options)
-{
-    char packed[1 << 12];
-    size_t used;
-    assert_non_null(setlocale(LC_CTYPE, "C.UTF-8"));
-    struct archive *writer = archive_write_new();
-    archive_write_set_format_zip(writer);
-    assert_int_equal(archive_write_set_options(writer, options), ARCHIVE_OK);
-    archive_write_set_bytes_in_last_block(writer, 1);
-    archive_write_open_memory(writer, packed, sizeof(packed), &used);
-    put_zip_entry(writer, "program", AE_IFREG | 0755, "code");
-    put_zip_entry(writer, "link", AE_IFLNK | 0777, "./program");
-    put_zip_entry(writer, "a\\x2db.mount", AE_IFREG | 0644, "unit");
-    put_zip_entry(writer, ACCENTED, AE_IFREG | 0644, "menu");
-    archive_write_free(writer);
-    setlocale(LC_CTYPE, "C");
-    buf_add(out, packed, used);
-}
-
-static void assert_has_zip_tree(const struct buf *data, const char *what)
-{
-    struct stat st;
-    assert_unpacks(data, "zip", what, 0);
-    assert_int_equal(fstatat(target_fd, "link", &st, 0), 0);
-    assert_int_equal(st.st_mode, S_IFREG | 0755);
-    assert_true(holds("link", "code") && holds("a\\x2db.mount", "unit") && holds(ACCENTED, "menu"));
-    assert_int_equal(unlinkat(target_fd, "program", 0), 0);
-}
-
-static void the_directory_of_a_zip_archive_gives_names_and_modes(void **state)
-{
-    static const char *const options[] = {"compression=store", "compression=deflate", "zip64"};
-    static const char padding[20000];
-    for (size_t i = 0; i < ARRAY_LEN(options); i++) {
-        cleanup_buf struct buf zip = {0}, program = {0};
-        pack_zip_tree(&zip, options[i]);
-        assert_has_zip_tree(&zip, options[i]);
-        buf_addz(&program, "#!/bin/sh\nexec java -jar \"$0\"\n");
-        buf_add(&program, zip.p, zip.n);
-        assert_has_zip_tree(&program, "behind a script");
-        buf_add(&zip, padding, sizeof(padding));
-        assert_has_zip_tree(&zip, "padded");
-        *(char *)memmem(zip.p, zip.n, "./program", strlen("./program")) = 'x';
-        assert_unpacks(&zip, "zip", "damaged link", -EBADMSG);
-    }
-}
-
-static void windows_may_separate_the_directories_of_a_zip_archive_with_backslashes(void **state)
-{
-    enum { SYSTEM_AT = 5 };
-    cleanup_buf struct buf zip = {0};
-    pack_zip_tree(&zip, "compression=store");
-    for (char *p = zip.p; (p = memmem(p, zip.n - (size_t)(p - zip.p), "PK\1\2", 4)); p++)
-        p[SYSTEM_AT] = 0;
-    assert_unpacks(&zip, "zip", "from Windows", 0);
-    assert_true(holds("a/x2db.mount", "unit"));
-}
-
-/* pzstd begins with a skippable frame, and lzma has no magic number. */
-static void a_compressed_file_is_decompressed_only_once(void **state)
-{
-    static const char skippable[] = "\x50\x2a\x4d\x18\0\0\0";
-    cleanup_buf struct buf inner = {0};
-    raw_gzip(&inner, str_of("content"));
-    for (int is_lzma = 0; is_lzma < 2; is_lzma++) {
-        cleanup_buf struct buf file = {0};
-        char packed[512];
-        size_t used;
-        struct archive *writer = archive_write_new();
-        struct archive_entry *entry = archive_entry_new();
-        archive_write_add_filter(writer, is_lzma ? ARCHIVE_FILTER_LZMA : ARCHIVE_FILTER_ZSTD);
-        archive_write_set_format_raw(writer);
-        archive_write_set_bytes_in_last_block(writer, 1);
-        archive_write_open_memory(writer, packed, sizeof(packed), &used);
-        archive_entry_set_filetype(entry, AE_IFREG);
-        archive_write_header(writer, entry);
-        archive_write_data(writer, inner.p, inner.n);
-        archive_entry_free(entry);
-        archive_write_free(writer);
-        buf_add(&file, skippable, is_lzma ? 0 : sizeof(skippable));
-        buf_add(&file, packed, used);
-        assert_int_equal(unpacked_size(&file, is_lzma ? "lzma" : "zst"), inner.n);
-    }
-}
-
-static void one_block_of_zeros_ends_a_tar_archive_only_at_its_end(void **state)
-{
-    for (int is_gzip = 0; is_gzip < 2; is_gzip++)
-        for (size_t zeroed = 1; zeroed <= DAMAGE_FILES; zeroed++) {
-            cleanup_buf struct buf tar = {0}, packed = {0};
-            const bool is_intact = zeroed == DAMAGE_FILES;
-            pack_for_damage(&tar, ARCHIVE_FORMAT_TAR_USTAR, ARCHIVE_FILTER_NONE);
-            memset(tar.p + zeroed * 2 * TAR_BLOCK, 0, TAR_BLOCK);
-            tar.n -= is_intact ? TAR_BLOCK : 0;
-            raw_gzip(&packed, buf_str(&tar));
-            assert_int_equal(unpacked_size(is_gzip ? &packed : &tar, is_gzip ? "tar.gz" : "tar"),
-                             is_intact ? DAMAGE_FILES * DAMAGE_FILE_SIZE : -1);
-        }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1250,12 +939,6 @@ int main(void)
         cmocka_unit_test(a_digest_vouches_only_for_the_request_it_was_checked_with),
         cmocka_unit_test(checksums_are_found_by_name),
         cmocka_unit_test(honest_archives_are_unpacked),
-        cmocka_unit_test(damaged_compression_is_noticed),
-        cmocka_unit_test(no_damage_loses_data_silently),
-        cmocka_unit_test(the_directory_of_a_zip_archive_gives_names_and_modes),
-        cmocka_unit_test(windows_may_separate_the_directories_of_a_zip_archive_with_backslashes),
-        cmocka_unit_test(a_compressed_file_is_decompressed_only_once),
-        cmocka_unit_test(one_block_of_zeros_ends_a_tar_archive_only_at_its_end),
         cmocka_unit_test(hostile_archives_are_refused),
         cmocka_unit_test(too_many_files_are_refused),
         cmocka_unit_test(an_empty_file_may_be_compressed),
@@ -1276,5 +959,5 @@ int main(void)
         cmocka_unit_test(only_files_in_allowed_directories_are_read),
         cmocka_unit_test(repositories_are_cloned),
     };
-    return cmocka_run_group_tests(tests, set_up, tear_down);
+    return cmocka_run_group_tests(tests, target_create, target_remove);
 }

@@ -15,6 +15,7 @@
 #include "tests/unit/cmocka_all.h"
 
 /* dockerd's responses for one image and for the image list. NULL stands for an internal error. */
+static struct engine fake_engine = {.socket = "/run/docker.sock"};
 static const char *one_image, *all_images, *containers;
 static int requests, failing_request, deletions; /* The requests are counted from 1. */
 
@@ -49,7 +50,7 @@ static int set_up(void **state)
     assert_non_null(mkdtemp(dir));
     one_image = NULL;
     all_images = "[{\"Id\":\"sha256:old\"}]";
-    return close(image_access_announce(NULL, dir, "private:1", NULL));
+    return close(image_access_announce(&fake_engine, dir, "private:1", NULL));
 }
 
 static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *at)
@@ -81,7 +82,7 @@ static void an_announcement_stays_until_dockerd_answers(void **state)
 static void an_unknown_list_is_not_taken_for_an_empty_one(void **state)
 {
     const char *list = take_ptr(all_images);
-    assert_int_equal(close(image_access_announce(NULL, *state, "private:2", NULL)), 0);
+    assert_int_equal(close(image_access_announce(&fake_engine, *state, "private:2", NULL)), 0);
     all_images = list;
     assert_int_equal(image_access_check(NULL, *state, "sha256:old", "other", NULL), 1);
     one_image = "{\"Id\":\"sha256:new\"}";
