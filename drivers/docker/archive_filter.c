@@ -16,7 +16,7 @@ enum { METADATA_MAX = 4 << 20, CHUNK_SIZE = 65536 };
 struct filter {
     struct archive *in, *out;
     struct arena *a;
-    const char *ns;
+    const char *owner;
     int64_t bytes_left;
     struct buf manifest, index; /* The rewritten files, which are written last. */
     struct err *err;
@@ -56,7 +56,7 @@ static const char *find_private_name(const struct filter *f, struct val name)
     struct image_ref image;
     if (name.type != VAL_STR || image_ref_parse(f->a, name.s.p, &image, NULL) < 0)
         return NULL;
-    return image_ref_private(f->a, f->ns, image.name);
+    return image_ref_private(f->a, f->owner, image.name);
 }
 
 static int rewrite_manifest(struct filter *f, struct val images, struct json_writer *w)
@@ -235,10 +235,10 @@ static int copy_archive(struct filter *f, int in)
                                                                : r;
 }
 
-int archive_filter_run(int in, int out, const char *ns, int64_t max, struct err *err)
+int archive_filter_run(int in, int out, const char *owner, int64_t max, struct err *err)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    struct filter f = {archive_read_new(), archive_write_new(), a, ns, max,
+    struct filter f = {archive_read_new(), archive_write_new(), a, owner, max,
                        .err = err,         .out_fd = out};
     const int r = f.in && f.out && a ? copy_archive(&f, in) : -ENOMEM;
     archive_read_free(f.in);

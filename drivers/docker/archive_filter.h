@@ -14,4 +14,4 @@
 /* Reads a tar file, which may be compressed, and writes an uncompressed one. Returns -EINVAL for
  * an archive that is damaged or has entries that no image needs, and -EFBIG if its files have more
  * than `max` bytes. */
-int archive_filter_run(int in, int out, const char *ns, int64_t max, struct err *err);
+int archive_filter_run(int in, int out, const char *owner, int64_t max, struct err *err);

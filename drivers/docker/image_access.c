@@ -11,6 +11,7 @@
 #include "base/dir.h"
 #include "base/str.h"
 #include "base/uuid.h"
+#include "drivers/docker/image_ref.h"
 #include "drivers/docker/list_ids.h"
 
 /* Each file of this directory has the name that is pulled, and then the IDs that the node had
@@ -19,7 +20,7 @@
 #define INCOMPLETE "incomplete\n" /* This line ends a list of IDs that dockerd failed to give. */
 
 /* A file that exists but cannot be read allows nobody. */
-static bool is_allowed(const char *dir, const char *id, const char *ns)
+static bool is_allowed(const char *dir, const char *id, const char *owner)
 {
     char path[PATH_MAX], line[512];
     bool listed = false;
@@ -27,19 +28,22 @@ static bool is_allowed(const char *dir, const char *id, const char *ns)
     FILE *f = fopen(path, "re");
     if (!f)
         return errno == ENOENT;
-    while (!listed && fgets(line, sizeof(line), f))
-        listed = str_eqz(str_n(line, strcspn(line, "\n")), ns);
+    while (!listed && fgets(line, sizeof(line), f)) {
+        const struct str entry = str_n(line, strcspn(line, "\n"));
+        /* Earlier releases have recorded only the name. */
+        listed = str_eqz(entry, owner) || str_eq(entry, image_ref_owner_namespace(owner));
+    }
     fclose(f);
     return listed;
 }
 
-/* With an empty `ns` the image becomes private, and nobody is added. */
-int image_access_grant(const char *dir, const char *id, const char *ns, struct err *err)
+/* With an empty `owner` the image becomes private, and nobody is added. */
+int image_access_grant(const char *dir, const char *id, const char *owner, struct err *err)
 {
     char path[PATH_MAX];
     snprintf(path, sizeof(path), "%s/%s", dir, id);
     cleanup_fd int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-    return fd < 0 || (*ns && dprintf(fd, "%s\n", ns) < 0) || fsync(fd) < 0
+    return fd < 0 || (*owner && dprintf(fd, "%s\n", owner) < 0) || fsync(fd) < 0
                ? err_errno(err, -errno, "%s", path)
                : 0;
 }
@@ -132,11 +136,11 @@ int image_access_process_pulls(struct engine *e, const char *dir, struct err *er
     return r;
 }
 
-int image_access_check(struct engine *e, const char *dir, const char *id, const char *ns,
+int image_access_check(struct engine *e, const char *dir, const char *id, const char *owner,
                        struct err *err)
 {
     int r = image_access_process_pulls(e, dir, err);
-    return r < 0 ? r : is_allowed(dir, id, ns);
+    return r < 0 ? r : is_allowed(dir, id, owner);
 }
 
 void image_access_prune(struct engine *e, const char *dir)

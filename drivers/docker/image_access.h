@@ -17,9 +17,9 @@ int image_access_announce(struct engine *e, const char *dir, const char *name, s
 /* Makes the images of announced pulls private. Call it before such an image loses its name. */
 int image_access_process_pulls(struct engine *e, const char *dir, struct err *err);
 /* Returns 1 if the namespace may use the image, 0 if not, or a negative errno. */
-int image_access_check(struct engine *e, const char *dir, const char *id, const char *ns,
+int image_access_check(struct engine *e, const char *dir, const char *id, const char *owner,
                        struct err *err);
 /* Records that the registry gave a private image to that namespace. */
-int image_access_grant(const char *dir, const char *id, const char *ns, struct err *err);
+int image_access_grant(const char *dir, const char *id, const char *owner, struct err *err);
 /* Removes the files of images that dockerd no longer has. Accepts NULL for `dir`. */
 void image_access_prune(struct engine *e, const char *dir);

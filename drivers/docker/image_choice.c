@@ -36,7 +36,7 @@ static struct image_ref wanted_image(const struct docker_order *o)
 int image_choose(struct engine *e, const struct docker_order *o, struct arena *a,
                  struct image_choice *ret, struct err *err)
 {
-    const struct image_names names = {e, a, o->is_shared_node, o->ns};
+    const struct image_names names = {e, a, o->is_shared_node, o->owner};
     const struct image_ref wanted = wanted_image(o);
     struct found_image image;
     int r = image_names_find(&names, &wanted, &image, err);
@@ -91,7 +91,7 @@ int image_confirm(struct engine *e, const struct docker_order *o, const struct i
         r = podman_check_user_files(e, container, a, err);
     if (r < 0 || !has_private_images)
         return r;
-    r = image_access_check(e, o->access_dir, nonull(c->image), nonull(o->ns), err);
+    r = image_access_check(e, o->access_dir, nonull(c->image), nonull(o->owner), err);
     return r != 0 ? MIN(r, 0)
                   : err_set(err, -EIO,
                             "the image \"%s\" belongs to another namespace and has to be pulled "
@@ -105,7 +105,7 @@ void image_record_use(const struct docker_order *o, const struct image_choice *i
     image_used(o->image_dir, o->image);
     if (a) {
         const struct image_ref wanted = wanted_image(o);
-        const struct image_names names = {.a = a, .ns = o->ns};
+        const struct image_names names = {.a = a, .owner = o->owner};
         image_used(o->image_dir, nonull(image_names_binding(&names, &wanted)));
     }
     if (image && image->stored_name)

@@ -82,7 +82,7 @@ const char *image_names_binding(const struct image_names *n, const struct image_
     const char *key = image->is_short
                           ? arena_printf(n->a, IMAGE_PRIVATE_REGISTRY "/%s", image->name)
                           : image->name;
-    return key ? image_ref_private(n->a, n->ns, key) : NULL;
+    return key ? image_ref_private(n->a, n->owner, key) : NULL;
 }
 
 static int find_own(const struct image_names *n, const struct image_ref *image,
@@ -129,12 +129,12 @@ static int find_digest(const struct image_names *n, const char *name, bool is_sh
 static int find_id(const struct image_names *n, const char *id, struct found_image *ret,
                    struct err *err)
 {
-    const char *own = image_ref_private(n->a, n->ns, "any:1");
+    const char *own = image_ref_private(n->a, n->owner, "any:1");
     const int r = own ? inspect_image(n, id, ret, err) : -ENOMEM;
-    if (r != 1 || has_operators_tag(ret))
+    if (r != 1 || has_operators_tag(ret) || (!tag_at(ret, 0) && !engine_is_podman(n->e)))
         return r;
     for (size_t i = 0; tag_at(ret, i); i++)
-        if (has_suffix(tag_at(ret, i), strrchr(own, ':')))
+        if (streq(image_ref_private_suffix(tag_at(ret, i)), image_ref_private_suffix(own)))
             return 1;
     return 0;
 }
@@ -143,8 +143,8 @@ static int find_full_name(const struct image_names *n, const char *name, struct 
                           struct err *err)
 {
     if (!image_names_binds(n, name))
-        return n->is_shared && engine_is_podman(n->e) ? find_id(n, name, ret, err)
-                                                      : inspect_image(n, name, ret, err);
+        return n->is_shared && has_prefix(name, "sha256:") ? find_id(n, name, ret, err)
+                                                           : inspect_image(n, name, ret, err);
     int r = find_own(n, &(struct image_ref){name}, ret, err);
     if (r != 0)
         return r;

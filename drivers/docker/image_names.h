@@ -14,7 +14,7 @@ struct image_names {
     struct engine *e;
     struct arena *a; /* It owns all results. */
     bool is_shared;  /* The node is shared. Otherwise all namespaces have the same names. */
-    const char *ns;
+    const char *owner;
 };
 
 struct found_image {

@@ -19,6 +19,23 @@ static bool is_name(const char *z)
     return true;
 }
 
+/* A colon begins a registry's port or a tag. podman would take any other for the end of a
+ * transport, and it looks up local images by "containers-storage:". */
+static bool has_transport(const char *name)
+{
+    const char *last = strrchr(name, '/'), *colon = strchr(name, ':');
+    const char *end = name + strcspn(name, "@");
+    if (colon && last && colon < last) {
+        const size_t digits = strspn(colon + 1, "0123456789");
+        if (!digits || colon + 1 + digits != strchr(name, '/'))
+            return true;
+        colon = strchr(colon + 1, ':');
+    }
+    return has_prefix(name, "containers-storage:") ||
+           (colon && colon < end &&
+            ((last && colon < last) || memchr(colon + 1, ':', (size_t)(end - colon - 1))));
+}
+
 /* This chooses the agent's credentials, so it must agree with dockerd about where they go. The
  * first part is a host unless it could be a user of Docker Hub. Newer daemons count upper case as a
  * host. */
@@ -45,7 +62,7 @@ static bool lacks_registry(const struct image_ref *image)
 int image_ref_parse(struct arena *a, const char *text, struct image_ref *ret, struct err *err)
 {
     const char *name = has_prefix(text, "https://") ? text + 8 : nonull(text);
-    if (!is_name(name) || strstr(name, "..") || strstr(name, "//"))
+    if (!is_name(name) || strstr(name, "..") || strstr(name, "//") || has_transport(name))
         return err_set(err, -EINVAL, "\"%s\" is not the name of an image", nonull(text));
     const char *last = strrchr(name, '/'), *tag = strrchr(last ? last : name, ':');
     bool bare = !tag && !strchr(name, '@');
@@ -125,12 +142,31 @@ bool image_ref_has_repository(struct arena *a, const char *name, const char *wan
             full[strlen(full) - strlen(other) - 1] == '/');
 }
 
-/* A tag cannot begin with "-", and no namespace has a "_". */
-const char *image_ref_private(struct arena *a, const char *ns, const char *name)
+const char *image_ref_owner(struct arena *a, const char *ns, uint64_t ns_index)
+{
+    return ns_index ? arena_printf(a, "%s.%llu", ns, (unsigned long long)ns_index) : ns;
+}
+
+struct str image_ref_owner_namespace(const char *owner)
+{
+    return str_n(owner, strcspn(owner, "."));
+}
+
+/* A tag cannot begin with "-", and no namespace has a "_". A namespace may fill a whole tag. */
+const char *image_ref_private(struct arena *a, const char *owner, const char *name)
 {
     const char *canonical = image_ref_canonical(a, name);
-    return canonical ? arena_printf(a, IMAGE_PRIVATE_REGISTRY "/image-%016llx:%s%s",
+    const struct str ns = image_ref_owner_namespace(owner);
+    const bool has_dash = *owner == '-';
+    return canonical ? arena_printf(a, IMAGE_PRIVATE_REGISTRY "/image-%016llx%s:%s%.*s",
                                     (unsigned long long)hash_bytes(canonical, strlen(canonical), 0),
-                                    *ns == '-' ? "_" : "", ns + (*ns == '-'))
+                                    owner + ns.n, has_dash ? "_" : "", (int)ns.n - has_dash,
+                                    ns.p + has_dash)
                      : NULL;
+}
+
+const char *image_ref_private_suffix(const char *private_name)
+{
+    const char *image = private_name + strlen(IMAGE_PRIVATE_REGISTRY);
+    return image + strcspn(image, ".:");
 }

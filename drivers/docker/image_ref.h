@@ -3,6 +3,7 @@
 #pragma once
 #include "base/arena.h"
 #include "base/err.h"
+#include "base/str.h"
 
 struct image_ref {
     const char *name;       /* with its tag or digest, ":latest" if there was none */
@@ -35,6 +36,13 @@ const char *image_ref_repository(struct arena *a, const char *name);
 bool image_ref_has_repository(struct arena *a, const char *name, const char *wanted, bool as_short);
 /* No such registry can exist (RFC 2606). */
 #define IMAGE_PRIVATE_REGISTRY "nomad.invalid"
-/* Returns the name under which the engine keeps the image that `name` means for one namespace
- * alone, or NULL if memory is short. The names of different namespaces never collide. */
-const char *image_ref_private(struct arena *a, const char *ns, const char *name);
+/* Returns the owner of a task's images, such as "team.17". A later namespace of the same name has
+ * another create index, which is 0 for `default` and if the servers do not send it. Returns NULL if
+ * memory is short. */
+const char *image_ref_owner(struct arena *a, const char *ns, uint64_t ns_index);
+struct str image_ref_owner_namespace(const char *owner);
+/* Returns the name under which the engine keeps the image that `name` means for one owner
+ * alone, or NULL if memory is short. The names of different owners never collide. */
+const char *image_ref_private(struct arena *a, const char *owner, const char *name);
+/* Returns the end of such a name, which is the same for all names of one owner. */
+const char *image_ref_private_suffix(const char *private_name);

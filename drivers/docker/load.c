@@ -41,7 +41,7 @@ static int open_archive(const struct docker_pull *o, struct err *err)
     return take_fd(&file);
 }
 
-static int start_filter(int file, const char *ns, struct load_source *ret, struct err *err)
+static int start_filter(int file, const char *owner, struct load_source *ret, struct err *err)
 {
     char program[PATH_MAX];
     int ends[2];
@@ -54,7 +54,7 @@ static int start_filter(int file, const char *ns, struct load_source *ret, struc
     if (pid == 0) {
         if (dup2(file, STDIN_FILENO) >= 0 && dup2(to, STDOUT_FILENO) >= 0 &&
             dup2(message, STDERR_FILENO) >= 0)
-            execl(program, IMAGE_FILTER_PROGRAM, ns, NULL);
+            execl(program, IMAGE_FILTER_PROGRAM, owner, NULL);
         _exit(EXIT_FAILURE);
     }
     if (pid < 0)
@@ -69,7 +69,7 @@ int load_source_open(const struct docker_pull *o, struct load_source *ret, struc
     if (file < 0)
         return file;
     if (o->is_shared_node)
-        return start_filter(file, o->ns, ret, err);
+        return start_filter(file, o->owner, ret, err);
     *ret = (struct load_source){.fd = take_fd(&file), .message = -1};
     return 0;
 }

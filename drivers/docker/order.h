@@ -25,9 +25,9 @@ struct docker_order {
     struct strs
         read_only; /* those of `volumes` that are mounted read-only, by docker_volume_path() */
     const char *run_dir;
-    const char *ns, *access_dir;   /* for image_access.h; "": the image is not checked */
-    const char *image, *image_dir; /* its name, and where its use is recorded: tidy.h */
-    const char *local_image;       /* See image_ref_qualify(). */
+    const char *owner, *access_dir; /* for image_access.h; "": the image is not checked */
+    const char *image, *image_dir;  /* its name, and where its use is recorded: tidy.h */
+    const char *local_image;        /* See image_ref_qualify(). */
     /* These paths of the agent are mounted where a rootless podman can reach them. */
     struct strs own_paths;
     const char *pause_record; /* This file has the ID of the image that holds networks. */
@@ -64,7 +64,7 @@ struct docker_pull {
     const char *auth_file, *auth_helper;
     bool auth_soft_fail; /* go on without, if there is none */
     const char *image_dir;
-    const char *ns, *access_dir; /* The task's namespace, and the directory of image_access.h. */
+    const char *owner, *access_dir;  /* See image_ref_owner() and image_access.h. */
     bool is_shared_node, is_trusted; /* See struct docker_order. */
     /* The remaining members are those of struct podman_extras. */
     bool is_native, has_short_names, skips_tls_verify;

@@ -97,7 +97,7 @@ static int is_usable(struct pull *p, struct err *err)
     const int r = is_here(p, err);
     if (r != 1 || p->found.is_own)
         return r;
-    return image_access_check(&p->e, p->o->access_dir, p->found.id, nonull(p->o->ns), err);
+    return image_access_check(&p->e, p->o->access_dir, p->found.id, nonull(p->o->owner), err);
 }
 
 /* Another job's `arch` may have taken the name, or its manifest may have added annotations. */
@@ -218,12 +218,12 @@ static int record_access(struct pull *p, const char *auth, struct err *err)
 {
     int r = is_here(p, err);
     if (r == 1)
-        r = image_access_check(&p->e, p->o->access_dir, p->found.id, nonull(p->o->ns), err);
+        r = image_access_check(&p->e, p->o->access_dir, p->found.id, nonull(p->o->owner), err);
     if (r != 0 || !p->found.id)
         return MIN(r, 0);
     if (strchr(p->image.name, '@') && !engine_is_podman(&p->e))
         r = confirm_access(p, auth, err);
-    return r < 0 ? r : image_access_grant(p->o->access_dir, p->found.id, nonull(p->o->ns), err);
+    return r < 0 ? r : image_access_grant(p->o->access_dir, p->found.id, nonull(p->o->owner), err);
 }
 
 static int download(struct pull *p, const char *name, const char *auth, struct err *err)
@@ -364,7 +364,7 @@ int pull_run(const void *order)
     struct err err = {0};
     p = (struct pull){
         .o = o, .a = arena_new(0), .e = {.socket = o->socket}, .end = now_mono() + o->timeout};
-    p.names = (struct image_names){&p.e, p.a, o->is_shared_node, o->ns};
+    p.names = (struct image_names){&p.e, p.a, o->is_shared_node, o->owner};
     set_timeout(&p);
     int r = p.a ? bring(&p, &err) : -ENOMEM;
     for (char *z = err.text; *z; z++)

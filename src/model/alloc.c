@@ -273,6 +273,7 @@ static const struct field allocation_fields[] = {
     F(37, checks_failing, "ChecksFailing", NULL, FT_BOOL, B, .flags = FF_OMIT),
     F(38, check_failure, "CheckFailure", NULL, FT_STR, B, .flags = FF_OMIT),
     F(39, stop_time, "StopTime", NULL, FT_INT, B, .flags = FF_LOCAL),
+    F(40, ns_index, "NamespaceIndex", NULL, FT_UINT, B, .flags = FF_OMIT),
 };
 SCHEMA(allocation_schema, "Allocation", allocation_fields);
 #undef S

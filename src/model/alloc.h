@@ -171,6 +171,7 @@ struct allocation {
     int64_t create_time, modify_time; /* ns since 1970 */
     int64_t stop_time; /* The servers stopped it or lost its node then. It is 0 before that. */
     uint64_t modify_index;
+    uint64_t ns_index; /* Only a client gets it. It tells apart namespaces of the same name. */
     struct smap signed_identities; /* the default ones by task; sent to clients, kept nowhere */
 };
 

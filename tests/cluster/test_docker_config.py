@@ -709,6 +709,10 @@ def test_a_namespace_cannot_change_what_a_name_means_for_another(agent):
         assert run_once(node, "b", "box:1") == "operator"
         assert not [tag for tag in tags(host) - before if "nomad.invalid/image-" not in tag]
         check_interrupted_pull(node)
+        for expected, config in (("tenant", "force_pull = true"), ("operator", "")):
+            node.put("/v1/namespace/reused", {"Name": "reused"})
+            assert run_once(node, "reused", loopback, config) == expected
+            wait_until(lambda: node.http("DELETE", "/v1/namespace/reused")[0] == 200)
     assert api(host, f"/images/{loopback}/json")["Id"] == api(host, "/images/box:1/json")["Id"]
 
 

@@ -215,6 +215,21 @@ static struct allocation *with_identities(struct server *s, struct rpc_call *cal
     return copy;
 }
 
+/* The allocation of a deleted namespace gets an index that no namespace has. `default` is never
+ * deleted. Returns NULL if out of memory. */
+static const struct allocation *with_namespace_index(struct rpc_call *call, const struct snap *snap,
+                                                     const struct allocation *a)
+{
+    if (!a || streq(a->ns, "default"))
+        return a;
+    const struct namespace *ns = state_get_namespace(snap, a->ns);
+    struct allocation *copy = arena_memdup(call->arena, a, sizeof(*a));
+    if (copy)
+        copy->ns_index =
+            ns && ns->create_index < a->create_index ? ns->create_index : a->create_index;
+    return copy;
+}
+
 /* Returns each requested allocation that exists, once. Clients use this to fetch theirs. */
 static int read_allocs(struct server *s, struct rpc_call *call, const struct snap *snap,
                        struct state_key *ret_key)
@@ -230,7 +245,8 @@ static int read_allocs(struct server *s, struct rpc_call *call, const struct sna
             return read_error(call, 503, "out of memory");
         if (repeated)
             continue;
-        if (a && args->own_group_only && !(a = without_other_groups(call, a)))
+        if (a && args->own_group_only &&
+            !(a = with_namespace_index(call, snap, without_other_groups(call, a))))
             return read_error(call, 503, "out of memory");
         const struct node *n = a ? state_get_node(snap, &a->node_id) : NULL;
         struct allocation *sent = a && n ? adapt_for_client(call, a, n) : (struct allocation *)a;

@@ -226,6 +226,12 @@ static void images_have_names(void **state)
         {"a?x=1", NULL},
         {"a/../b", NULL},
         {"-a", NULL},
+        {"containers-storage:nomad.invalid/image-0d:b", NULL},
+        {"containers-storage:0d0d0d", NULL},
+        {"dir:srv/image", NULL},
+        {"docker-daemon:redis:7", NULL},
+        {"docker:24", "docker:24", "docker.io", false},
+        {"r:5000/a:1@sha256:00ff", "r:5000/a:1@sha256:00ff", "r:5000", false},
         {"a\r\nX: y", NULL},
     };
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

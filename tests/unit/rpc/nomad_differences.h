@@ -27,7 +27,7 @@ static const struct difference ours_alone[] = {
     {"Template", "Rolling"},
     {"JobSummary", "Runs Outcome Wait"},
     {"JobDispatchRequest", "Count DependsOn"},
-    {"Allocation", "Turn ChecksFailing CheckFailure"},
+    {"Allocation", "Turn ChecksFailing CheckFailure NamespaceIndex"},
     {"AllocListStub", "ChecksFailing ResizeState"},
     {"AllocDeploymentStatus", "Recovered"},
     {"LogConfig", "Journal"},
