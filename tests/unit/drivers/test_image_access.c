@@ -67,16 +67,16 @@ static int tear_down(void **state)
 static void new_images_become_private_if_the_pulled_one_is_unknown(void **state)
 {
     all_images = "[{\"Id\":\"sha256:old\"},{\"Id\":\"sha256:new\"}]";
-    assert_int_equal(image_access_check(NULL, *state, "sha256:new", "other", NULL), 0);
-    assert_int_equal(image_access_check(NULL, *state, "sha256:old", "other", NULL), 1);
+    assert_int_equal(image_access_check(&fake_engine, *state, "sha256:new", "other", NULL), 0);
+    assert_int_equal(image_access_check(&fake_engine, *state, "sha256:old", "other", NULL), 1);
 }
 
 static void an_announcement_stays_until_dockerd_answers(void **state)
 {
     all_images = NULL;
-    assert_int_equal(image_access_check(NULL, *state, "sha256:old", "other", NULL), 1);
+    assert_int_equal(image_access_check(&fake_engine, *state, "sha256:old", "other", NULL), 1);
     one_image = "{\"Id\":\"sha256:new\"}";
-    assert_int_equal(image_access_check(NULL, *state, "sha256:new", "other", NULL), 0);
+    assert_int_equal(image_access_check(&fake_engine, *state, "sha256:new", "other", NULL), 0);
 }
 
 static void an_unknown_list_is_not_taken_for_an_empty_one(void **state)
@@ -84,9 +84,9 @@ static void an_unknown_list_is_not_taken_for_an_empty_one(void **state)
     const char *list = take_ptr(all_images);
     assert_int_equal(close(image_access_announce(&fake_engine, *state, "private:2", NULL)), 0);
     all_images = list;
-    assert_int_equal(image_access_check(NULL, *state, "sha256:old", "other", NULL), 1);
+    assert_int_equal(image_access_check(&fake_engine, *state, "sha256:old", "other", NULL), 1);
     one_image = "{\"Id\":\"sha256:new\"}";
-    assert_int_equal(image_access_check(NULL, *state, "sha256:new", "other", NULL), 0);
+    assert_int_equal(image_access_check(&fake_engine, *state, "sha256:new", "other", NULL), 0);
 }
 
 static void the_metadata_of_an_image_affects_no_other(void **state)
@@ -98,8 +98,8 @@ static void the_metadata_of_an_image_affects_no_other(void **state)
         "\"Labels\":{\"Id\":\"sha256:built\"},\"Id\": \"sha256:new\",\"Parent\":\"sha256:built\"}");
     one_image = huge.p;
     all_images = "[{\"Id\":\"sha256:built\"},{\"Id\":\"sha256:new\"}]";
-    assert_int_equal(image_access_check(NULL, *state, "sha256:built", "other", NULL), 1);
-    assert_int_equal(image_access_check(NULL, *state, "sha256:new", "other", NULL), 0);
+    assert_int_equal(image_access_check(&fake_engine, *state, "sha256:built", "other", NULL), 1);
+    assert_int_equal(image_access_check(&fake_engine, *state, "sha256:new", "other", NULL), 0);
 }
 
 #define T(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
