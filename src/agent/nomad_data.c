@@ -131,40 +131,53 @@ static int check_tasks(struct arena *a, const struct agent_config *c, struct err
 
 typedef int (*check_fn)(struct arena *a, const struct agent_config *c, struct err *err);
 
-/* Both packages own nomad.hcl, so ours may have replaced Nomad's and its data_dir. An unedited file
- * leaves no copy. `has_run` says that the role has its own data, and so takes nothing over. */
-static int check_directories(struct arena *a, const struct agent_config *c, bool has_run,
-                             check_fn check, struct err *err)
+#define PACKAGED_CONFIG "/etc/nomad.d"
+#define PACKAGED_DATA "/var/lib/nomad"
+#define HASHICORP_DATA "/opt/nomad/data"
+
+/* This accepts the copies that package managers save, such as nomad.hcl.dpkg-old. */
+static bool may_be_config(const char *name)
 {
-    static const char *const copies[] = {NULL, "/etc/nomad.d/nomad.hcl.dpkg-old",
-                                         "/etc/nomad.d/nomad.hcl.rpmsave"};
+    return strstr(name, ".hcl") || strstr(name, ".json");
+}
+
+/* The package's nomad.hcl may have replaced Nomad's, or override a file that is read before it. An
+ * agent on the package's directory therefore examines every directory that any file names, and that
+ * of Nomad's unedited nomad.hcl, which leaves no copy. */
+static int check_directories(struct arena *a, const struct agent_config *c, check_fn check,
+                             struct err *err)
+{
     int r = check(a, c, err);
-    if (has_run || !streq(c->data_dir, "/var/lib/nomad"))
+    if (r < 0 || !streq(c->data_dir, PACKAGED_DATA))
         return r;
-    for (size_t i = 0; r == 0 && i < ARRAY_LEN(copies); i++) {
-        struct agent_config *former = agent_config_new(a);
-        if (!former)
+    r = check(a, &(struct agent_config){.data_dir = HASHICORP_DATA}, err);
+    cleanup_dir DIR *dir = opendir(PACKAGED_CONFIG);
+    for (const struct dirent *e; r == 0 && (e = dir_next(dir));) {
+        if (!may_be_config(e->d_name))
+            continue;
+        struct agent_config *named = agent_config_new(a);
+        const char *path = arena_printf(a, PACKAGED_CONFIG "/%s", e->d_name);
+        if (!named || !path)
             return err_set(err, -ENOMEM, "out of memory");
-        if (!copies[i])
-            former->data_dir = "/opt/nomad/data";
-        else /* The settings before an unknown one are still useful. */
-            (void)agent_config_read(a, former, copies[i], &(struct err){0});
-        if (!isempty(former->data_dir))
-            r = check(a, former, err);
+        /* The settings before an unknown one are still useful. */
+        (void)agent_config_read(a, named, path, &(struct err){0});
+        if (!isempty(named->data_dir))
+            r = check(a, named, err);
     }
     return r;
 }
 
+/* A server that has its own log starts no empty cluster. */
 int nomad_data_check_server(struct arena *a, const struct agent_config *c, struct err *err)
 {
-    const bool has_run = exists_in(a, nonull(config_server_dir(a, c)), "raft/MANIFEST");
-    return check_directories(a, c, has_run, check_server, err);
+    return exists_in(a, nonull(config_server_dir(a, c)), "raft/MANIFEST")
+               ? 0
+               : check_directories(a, c, check_server, err);
 }
 
 int nomad_data_check_tasks(struct arena *a, const struct agent_config *c, struct err *err)
 {
-    const bool has_run = exists_in(a, nonull(config_client_dir(a, c)), "allocs");
-    return check_directories(a, c, has_run, check_tasks, err);
+    return check_directories(a, c, check_tasks, err);
 }
 
 int nomad_data_check(struct arena *a, const struct agent_config *c, struct err *err)

@@ -240,11 +240,22 @@ def test_it_protects_a_nomad_server_whose_package_it_replaces(installed):
     for file, text in (
         ("/opt/nomad/data/server/raft/raft.db", ""),
         ("/etc/nomad.d/nomad.hcl.dpkg-old", 'data_dir = "/srv/old"\n'),
+        ("/etc/nomad.d/base.hcl", 'data_dir = "/srv/old"\n'),
     ):
         installed.write(file, text)
         done = installed.run("unshare", "--mount", "sh", "-c", start, check=False)
         installed.run("rm", file)
         assert "data of a HashiCorp Nomad server" in " ".join((done.stdout + done.stderr).split())
+
+    # systemd would give a state directory to root, with all that is in it.
+    installed.write("/var/lib/nomad/volume/file", "")
+    installed.run("chown", "-R", "nomad:", "/var/lib/nomad/volume")
+    installed.run("chown", "nomad:", "/var/lib/nomad")
+    installed.run("chmod", "755", "/var/lib/nomad")
+    installed.run("systemctl", "restart", "nomad")
+    look = ["stat", "-c", "%a %U", "/var/lib/nomad", "/var/lib/nomad/volume/file"]
+    assert installed.run(*look).stdout == "700 nomad\n644 nomad\n"
+    installed.run("sh", "-c", "chown root: /var/lib/nomad; rm -r /var/lib/nomad/volume")
     wait_until(lambda: agent_is_ready(installed), 60, "the agent's return")
 
 
@@ -301,14 +312,19 @@ def test_removed_the_task_goes_on_and_purged_nothing_is_left(installed):
     assert "nomad" not in installed.run("ls", "/usr/libexec").stdout
     assert "nomad" not in installed.run("sh", "-c", "nft list ruleset; ip link").stdout
 
-    # The agent has refused to start on each of these.
+    # The agent may have refused to start on each of these, also after an earlier trial.
     key = "/etc/nomad.d/tls/key.pem"
     installed.run("dpkg", "--unpack", "/root/nomad.deb")
-    installed.run("cp", "/var/lib/dpkg/info/nomad.postrm", "/root")
-    for data in ("/var/lib/nomad/server/raft/raft.db", "/opt/nomad/data/client/state.db"):
-        installed.write(data, "")
-        installed.write(key, "secret")
-        assert "HashiCorp Nomad" in installed.run("sh", "/root/nomad.postrm", "purge").stdout
+    for data in (
+        "/var/lib/nomad/server/raft/raft.db",
+        "/opt/nomad/data/client/state.db",
+        "/srv/nomad/server/raft/raft.db",
+    ):
+        for file in (data, key, "/var/lib/nomad/client/allocs/record"):
+            installed.write(file, "")
+        installed.write("/etc/nomad.d/nomad.hcl.dpkg-old", 'data_dir = "/srv/nomad"\n')
+        scripts = "cd /var/lib/dpkg/info; sh nomad.prerm remove; sh nomad.postrm purge"
+        assert "HashiCorp Nomad" in installed.run("sh", "-c", scripts).stdout
         installed.run("rm", data, key)
     installed.run("dpkg", "-P", "nomad")
 
