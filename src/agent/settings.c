@@ -1001,7 +1001,7 @@ static size_t add_drivers(struct setting *to)
 /* Before main(), as whoever looks at the table expects it to be there. */
 __attribute__((constructor)) static void join_tables(void)
 {
-    struct setting *all = calloc(ARRAY_LEN(own) + add_drivers(NULL), sizeof(*all));
+    struct setting *all = reallocarray(NULL, ARRAY_LEN(own) + add_drivers(NULL), sizeof(*all));
     if (!all)
         abort();
     for (size_t i = 0; i < ARRAY_LEN(own); i++)
