@@ -43,6 +43,7 @@ struct transfer {
     CURL *curl;
     nsec_t deadline;     /* This is monotonic time, or 0 for no limit. */
     nsec_t last_byte_at; /* This is monotonic time, or 0 before the first byte. */
+    bool is_last_try;    /* It waits for a slow server's response until the deadline. */
     nsec_t retry_after;  /* The last response has requested this pause. */
     struct partial_file file;
     char *resource;     /* The result of fetch_url_resource() for the source of `file`. */
@@ -181,7 +182,7 @@ static int on_progress(void *user, curl_off_t total unused_arg, curl_off_t now,
     struct exchange *x = user;
     struct transfer *t = x->t;
     /* libcurl's own limit includes the time that the sender may need before its first byte. */
-    if (t->streams && x->takes_body && now > 0 &&
+    if ((t->streams || t->is_last_try) && x->takes_body && now > 0 &&
         now_mono() - t->last_byte_at > STALL_SECONDS * NSEC_SEC) {
         x->has_stalled = true;
         return 1;
@@ -200,7 +201,7 @@ static CURLcode perform_request(struct exchange *x)
     /* libcurl 7.88 takes the reset of an HTTP/2 stream without an error code for its end. */
     if (!t->offers_http2)
         curl_easy_setopt(c, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-    curl_easy_setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L);
+    curl_easy_setopt(c, CURLOPT_LOW_SPEED_LIMIT, t->is_last_try ? 0L : 1L);
     curl_easy_setopt(c, CURLOPT_LOW_SPEED_TIME,
                      STALL_SECONDS + (t->streams ? (long)(t->file.size / SKIPPED_PER_SECOND) : 0));
     curl_easy_setopt(c, CURLOPT_HEADERFUNCTION, on_header);
@@ -454,6 +455,7 @@ static int retry_download(struct transfer *t)
     unsigned failures = 0;
     for (int64_t tries = 0;;) {
         const int64_t before = t->file.size;
+        t->is_last_try = !t->streams && t->deadline && tries + 1 >= s->tries;
         const int r = attempt_download(t);
         if (r != AGAIN_AT_ONCE && r != -EHOSTUNREACH)
             return r;

@@ -33,6 +33,7 @@ struct unpack {
     bool raw_is_empty, has_only;
     const char *only; /* the one file that is wanted; its name */
     size_t skip;      /* of each path: where a tree on disk begins */
+    bool lacks_holes; /* The current entry is known not to be sparse. */
     bool keeps_times; /* As in Nomad, only tar archives do. */
     VEC(struct directory_time) directories;
 };
@@ -194,7 +195,7 @@ static int copy_data(struct unpack *u, int fd, const char *path, struct err *err
             return err_errno(err, r, "cannot write \"%s\"", path);
         end = at + (la_int64_t)n;
     }
-    if (at <= end)
+    if (at <= end || u->lacks_holes)
         return 0;
     r = count_bytes(u, at - end, err);
     return r == 0 && ftruncate(fd, at) < 0 ? err_errno(err, -errno, "cannot write \"%s\"", path)
@@ -354,6 +355,9 @@ static int unpack_entry(struct unpack *u, struct archive_entry *e, struct err *e
                        (long long)u->limits->max_files);
     if (!raw)
         return refuse(err, "?", "has a name that cannot be read");
+    /* libarchive takes stray bytes in any GNU header for the size of a sparse file. */
+    u->lacks_holes = u->in && archive_format(u->in) == ARCHIVE_FORMAT_TAR_GNUTAR &&
+                     !archive_entry_sparse_count(e);
     if (archive_entry_size_is_set(e) && archive_entry_size(e) > 0 &&
         !archive_entry_sparse_count(e) &&
         fetch_need_space(u->tree.dir_fd, (uint64_t)archive_entry_size(e), err) < 0)

@@ -65,7 +65,9 @@ static int open_content(struct zip_data *data, const struct zip_entry *entry, st
     /* libarchive verifies nothing if there are no packed data. */
     if (!entry->packed_size && (entry->size || entry->crc))
         return refuse(entry, "its data are missing", err);
-    add_local_header(&data->chunk, entry);
+    /* libarchive fails on an empty LZMA stream, and an empty file has nothing to verify. */
+    const bool is_empty = !entry->size && !entry->crc;
+    add_local_header(&data->chunk, is_empty ? &(struct zip_entry){0} : entry);
     if (!buf_reserve(&data->chunk, MIN(entry->packed_size, (uint64_t)CHUNK)) ||
         data->chunk.failed || !(data->in = archive_read_new()))
         return err_set(err, -ENOMEM, "out of memory");

@@ -100,6 +100,22 @@ static struct end_record parse_end(int fd, const char *end, uint64_t at)
                                little_endian(end + END_DIRECTORY_AT, 4)};
 }
 
+/* Returns whether a local header ends at the offset, as before a jar inside another. */
+static bool follows_header(int fd, uint64_t offset)
+{
+    char before[LOCAL_SIZE + ZIP_NAME_MAX];
+    const size_t n = MIN(offset, sizeof(before));
+    if (!read_exactly(fd, offset - n, before, n))
+        return false;
+    for (size_t at = 0; at + LOCAL_SIZE <= n; at++)
+        if (memcmp(before + at, "PK\3\4", 4) == 0 &&
+            at + LOCAL_SIZE + little_endian(before + at + LOCAL_NAME_LENGTH_AT, 2) +
+                    little_endian(before + at + LOCAL_EXTRA_LENGTH_AT, 2) ==
+                n)
+            return true;
+    return false;
+}
+
 int zip_directory_open(int fd, struct zip_directory *ret, struct err *err)
 {
     char tail[TAIL_MAX];
@@ -124,7 +140,8 @@ int zip_directory_open(int fd, struct zip_directory *ret, struct err *err)
     /* Only an archive behind a program may have relative offsets. */
     ret->next = end.at - end.directory_size;
     ret->base = ret->next - end.directory_offset;
-    return !begins_as_zip && ret->base < ret->next && has_signature(fd, ret->next, "PK\1\2")
+    return !begins_as_zip && ret->base < ret->next && !follows_header(fd, ret->base) &&
+                   has_signature(fd, ret->next, "PK\1\2")
                ? 0
                : refuse(err, "its central directory is missing");
 }

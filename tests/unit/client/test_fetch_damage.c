@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <locale.h>
+#include <stdio.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 
@@ -246,6 +247,48 @@ static void the_directory_of_a_zip_archive_gives_names_and_modes(void **state)
     }
 }
 
+/* The cut leaves the directory of the inner archive as the last one in the file. */
+static void a_cut_executable_jar_is_not_taken_for_a_library_inside_it(void **state)
+{
+    cleanup_buf struct buf inner = {0}, outer = {0};
+    char packed[1 << 12];
+    size_t used;
+    pack_zip_tree(&inner, "compression=store");
+    struct archive *writer = archive_write_new();
+    struct archive_entry *entry = archive_entry_new();
+    archive_write_set_format_zip(writer);
+    archive_write_zip_set_compression_store(writer);
+    archive_write_set_bytes_in_last_block(writer, 1);
+    archive_write_open_memory(writer, packed, sizeof(packed), &used);
+    archive_entry_set_pathname(entry, "library.jar");
+    archive_entry_set_mode(entry, AE_IFREG | 0644);
+    archive_entry_set_size(entry, (la_int64_t)inner.n);
+    archive_write_header(writer, entry);
+    archive_write_data(writer, inner.p, inner.n);
+    archive_entry_free(entry);
+    archive_write_free(writer);
+    buf_addz(&outer, "#!/bin/sh\n");
+    buf_add(&outer, packed, used);
+    assert_int_equal(unpacked_size(&outer, "zip"), inner.n);
+    outer.n -= 30;
+    assert_int_equal(unpacked_size(&outer, "zip"), -1);
+}
+
+/* libarchive takes these bytes of any GNU header for the size of a sparse file. */
+static void a_stray_size_in_a_tar_header_does_not_extend_the_file(void **state)
+{
+    enum { REAL_SIZE_AT = 483, CHECKSUM_AT = 148, CHECKSUM_SIZE = 8 };
+    cleanup_buf struct buf tar = {0};
+    unsigned sum = 0;
+    pack_for_damage(&tar, ARCHIVE_FORMAT_TAR_GNUTAR, ARCHIVE_FILTER_NONE);
+    memcpy(tar.p + REAL_SIZE_AT, "4000", sizeof("4000"));
+    memset(tar.p + CHECKSUM_AT, ' ', CHECKSUM_SIZE);
+    for (size_t i = 0; i < TAR_BLOCK; i++)
+        sum += (unsigned char)tar.p[i];
+    snprintf(tar.p + CHECKSUM_AT, CHECKSUM_SIZE, "%06o", sum);
+    assert_int_equal(unpacked_size(&tar, "tar"), DAMAGE_FILES * DAMAGE_FILE_SIZE);
+}
+
 static void windows_may_separate_the_directories_of_a_zip_archive_with_backslashes(void **state)
 {
     enum { SYSTEM_AT = 5 };
@@ -305,6 +348,8 @@ int main(void)
         cmocka_unit_test(damaged_compression_is_noticed),
         cmocka_unit_test(no_damage_loses_data_silently),
         cmocka_unit_test(the_directory_of_a_zip_archive_gives_names_and_modes),
+        cmocka_unit_test(a_cut_executable_jar_is_not_taken_for_a_library_inside_it),
+        cmocka_unit_test(a_stray_size_in_a_tar_header_does_not_extend_the_file),
         cmocka_unit_test(windows_may_separate_the_directories_of_a_zip_archive_with_backslashes),
         cmocka_unit_test(a_compressed_file_is_decompressed_only_once),
         cmocka_unit_test(one_block_of_zeros_ends_a_tar_archive_only_at_its_end),
