@@ -29,6 +29,12 @@ static void use_local_agent(struct cli *c)
                   : "; no token was sent: set NOMAD_TOKEN, or run the command as root on a server";
 }
 
+void cli_rediscover_agent(struct cli *c)
+{
+    if (!flag_or_env(c, "address", "NOMAD_ADDR", NULL) && !streq(c->address, SETUP_SOCKET_URL))
+        use_local_agent(c);
+}
+
 void cli_environment(struct cli *c)
 {
     c->address = flag_or_env(c, "address", "NOMAD_ADDR", NULL);

@@ -135,6 +135,8 @@ struct cli {
 };
 /* Address, region, namespace, token and certificates, from flags or the environment. */
 void cli_environment(struct cli *c);
+/* Call this before a retry. The socket of an agent that was restarting may exist by now. */
+void cli_rediscover_agent(struct cli *c);
 bool flag_on(const struct cli *c, const char *name);          /* given, and not "=false" */
 const char *flag_text(const struct cli *c, const char *name); /* the last one, or NULL */
 /* All of a repeated flag, NULL-terminated. */

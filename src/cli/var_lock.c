@@ -104,6 +104,7 @@ static int wait_for_lock(struct lock_state *h)
         if (r == 409 && !flag_text(c, "max-retry"))
             max_retries = FOLLOW_TIMEOUT / RETRY_DELAY;
         pause_for(r == 409 ? wait : RETRY_DELAY);
+        cli_rediscover_agent(c);
     }
     return 0;
 }

@@ -369,6 +369,12 @@ def test_a_later_run_changes_only_what_its_options_change(server):
     assert "Nothing was changed" in shell(server, "nomad setup server").stdout
     assert_refused(server, "nomad setup server -region=us", "cannot be changed")
 
+    # A lock that is requested while the agent is away finds its socket later.
+    shell(server, "systemctl stop nomad")
+    lock = "nomad var lock -verbose -max-retry=30 cron echo ran 2>&1"
+    start = "{ read -r first; systemctl start nomad; cat; }"
+    assert "ran" in shell(server, f"{lock} | {start}").stdout.split()
+
 
 @pytest.mark.extended
 def test_a_failing_renewal_is_reported_and_retried(bare):
