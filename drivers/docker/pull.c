@@ -100,16 +100,11 @@ static int is_usable(struct pull *p, struct err *err)
     return image_access_check(&p->e, p->o->access_dir, p->found.id, nonull(p->o->owner), err);
 }
 
-/* Another job's `arch` may have taken the name, or its manifest may have added annotations. */
+/* Another job's `arch` may have taken the name. */
 static bool was_spoiled(struct pull *p)
 {
-    struct val annotations;
-    if (!engine_is_podman(&p->e) || !isempty(p->o->load))
-        return false;
-    return podman_is_foreign_architecture(val_text_at(p->found.details, "Architecture")) ||
-           (!p->o->is_trusted &&
-            podman_get_inherited_annotations(&p->e, p->found.id, p->a, &annotations, NULL) == 0 &&
-            image_policy_find_runtime_annotation(annotations, false));
+    return engine_is_podman(&p->e) && isempty(p->o->load) &&
+           podman_is_foreign_architecture(val_text_at(p->found.details, "Architecture"));
 }
 
 /* However it goes, it ends with image_pull_timeout. */
@@ -335,8 +330,7 @@ static int bring(struct pull *p, struct err *err)
     bool ask = o->force || (p->image.latest && !o->is_native);
     if (r == 0 && !ask)
         r = is_usable(p, err);
-    /* After a failure, the node may emulate the architecture, or the start reports the annotation.
-     */
+    /* After a failure, the node may emulate the architecture. */
     struct found_image previous = p->found;
     if (r == 1 && was_spoiled(p) && lock(p, err) == 0 && fetch(p, err) == 0)
         record_download(p, &previous);
@@ -357,6 +351,19 @@ static int bring(struct pull *p, struct err *err)
     return r;
 }
 
+/* podman has one manifest for all images with the same configuration, so a job's annotations would
+ * reach other namespaces and the operator's own containers. After a failure, the start reports
+ * them. */
+static void drop_runtime_annotations(struct pull *p)
+{
+    struct val annotations;
+    p->e.timeout = MAX(p->o->timeout, CLEANUP_TIMEOUT);
+    if (engine_is_podman(&p->e) && !p->o->is_trusted && p->found.id &&
+        podman_get_inherited_annotations(&p->e, p->found.id, p->a, &annotations, NULL) == 0 &&
+        image_policy_find_runtime_annotation(annotations, false))
+        (void)podman_drop_annotations(&p->e, p->found.id, p->a, &(struct err){0});
+}
+
 int pull_run(const void *order)
 {
     const struct docker_pull *o = order;
@@ -367,6 +374,7 @@ int pull_run(const void *order)
     p.names = (struct image_names){&p.e, p.a, o->is_shared_node, o->owner};
     set_timeout(&p);
     int r = p.a ? bring(&p, &err) : -ENOMEM;
+    drop_runtime_annotations(&p);
     for (char *z = err.text; *z; z++)
         *z = *z == '\n' ? ' ' : *z;
     if (r < 0)

@@ -2,9 +2,12 @@
 #include "drivers/podman/images.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 
 #include "base/percent.h"
+#include "base/write.h"
 #include "drivers/docker/image_policy.h"
 #include "model/json.h"
 
@@ -56,6 +59,30 @@ int podman_load_archive(struct engine *e, int file, struct arena *a, const char 
         return err_set(err, -ENOENT, "the archive has no image");
     *ret = names.list.items[0].s.p;
     return 0;
+}
+
+static int save_image(struct engine *e, const char *path, int file, struct err *err)
+{
+    struct engine_stream s;
+    struct str piece;
+    const int status =
+        engine_open(e, &(struct engine_request){.method = "GET", .path = path}, &s, err);
+    int r = status == 200 ? 0 : status < 0 ? status : -EIO;
+    while (r == 0 && (r = engine_read(e, &s, &piece)) > 0)
+        r = write_all(file, piece);
+    engine_close(&s);
+    return r == 0 && lseek(file, 0, SEEK_SET) < 0 ? -errno : r;
+}
+
+/* Docker's format has no annotations, and keeps the configuration and so the ID. */
+int podman_drop_annotations(struct engine *e, const char *id, struct arena *a, struct err *err)
+{
+    const char *path = arena_printf(a, "/libpod/images/%s/get?format=docker-archive", id), *loaded;
+    cleanup_fd int file = open("/var/tmp", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    if (file < 0)
+        return err_errno(err, -errno, "/var/tmp");
+    const int r = path ? save_image(e, path, file, err) : -ENOMEM;
+    return r < 0 ? r : podman_load_archive(e, file, a, &loaded, err);
 }
 
 /* The request for the version would wait for the lock of every container, also of a stalled one. */

@@ -14,6 +14,9 @@ bool podman_skips_tls_verify(const struct docker_pull *o, const struct image_ref
  * The call blocks. */
 int podman_load_archive(struct engine *e, int file, struct arena *a, const char **ret,
                         struct err *err);
+/* Replaces the image's manifest with one that has no annotations, by saving and loading it. The
+ * call blocks. */
+int podman_drop_annotations(struct engine *e, const char *id, struct arena *a, struct err *err);
 /* Returns 1 if this podman copies the annotations of an image to its containers, 0 if not, or a
  * negative errno. Both calls block. */
 int podman_copies_annotations(struct engine *e, struct err *err);

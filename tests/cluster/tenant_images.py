@@ -47,6 +47,7 @@ CONFIGS = {
 }
 ANNOTATIONS = {
     "wants": {"org.systemd.property.Wants": "['marker.service']"},
+    "annotated-base": {"run.oci.example": "1"},
     "hook": {"com.example.hook": "true", "org.opencontainers.image.title": "hook"},
 }
 LOGIN = "Basic " + base64.b64encode(b"job:secret").decode()
@@ -65,6 +66,7 @@ def layers_of(name):
     return [layer, make_fifo_layer()] if name == "fifo" else [layer]
 
 def make_config(name):
+    name = name.removeprefix("annotated-")  # It gets the ID of the image without that prefix.
     config = {"Env": ["WHOSE=tenant", "NAME=" + name, "PATH=/bin"]} | CONFIGS.get(name, {})
     if name == "moving":  # Each pull finds a new release.
         config["Env"].append(f"RELEASE={next(releases)}")

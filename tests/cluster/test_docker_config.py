@@ -829,6 +829,11 @@ def test_an_image_gets_no_more_from_podman_than_its_job(agent):
         run_once(node, "a", f"{at}/wants:1")
         assert run_once(node, "a", f"{at}/hook:1") == "tenant"
         assert "marked" not in host.run("ls", "/run").stdout.split()
+        # podman keeps one manifest for all images with the same configuration.
+        pull_as_operator(host, f"{at}/base:1")
+        run_once(node, "a", f"{at}/annotated-base:1")
+        assert not api(host, f"/v4.0.0/libpod/images/{at}/base:1/json")["Annotations"]
+        assert run_once(node, "b", f"{at}/base:1", script="echo $NAME") == "base"
         assert run_once(node, "a", f"{at}/ports:1") == "tenant"
         assert "has no value" in run_once(node, "a", f"{at}/environ:1")
         assert "NUL character" in run_once(node, "a", f"{at}/nul:1")
