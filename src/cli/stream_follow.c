@@ -30,9 +30,12 @@ static int finish_request(struct cli *c, void *multi, struct follower *f)
     const int r = api_stream_finish(c, multi, take_ptr(f->request));
     const nsec_t now = now_mono();
     f->has_ended = r == 0;
-    /* No server is known as "leader" during an election. */
+    /* No server is known as "leader" during an election, and a restarted server may not have
+     * applied its whole log yet. */
+    const char *text = c->err.text;
     const bool is_agent_away =
-        api_node_is_unreachable(r, &c->err) || strstr(c->err.text, "unknown Nomad server");
+        api_node_is_unreachable(r, &c->err) || strstr(text, "unknown Nomad server") ||
+        (f->deadline && (strstr(text, "Unknown allocation") || strstr(text, "Unknown node")));
     if (r == 0 || (r > 0 && r < 500 && !is_agent_away))
         return r;
     if (has_begun && (!f->deadline || now - f->started_at >= STABLE_AFTER)) {

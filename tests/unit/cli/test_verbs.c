@@ -646,6 +646,8 @@ static void a_followed_journal_waits_for_the_next_leader(void **state)
     static const struct canned list[] = {
         {"GET", "/v1/agent/monitor/export", 200, "1\n", .breaks = true},
         {"GET", "/v1/agent/monitor/export", 404, "unknown Nomad server"},
+        {"GET", "/v1/agent/monitor/export", 404, "Unknown node \"n\""},
+        {"GET", "/v1/agent/monitor/export", 404, "Unknown allocation \"a\""},
         {"GET", "/v1/agent/monitor/export", 200, "2\n"},
         {NULL},
     };
