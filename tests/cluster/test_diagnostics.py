@@ -117,7 +117,7 @@ def follow(server, node):
     server.host.start_unit("follow", *argv, properties=["StandardOutput=file:/tmp/followed"])
 
 
-def test_following_survives_a_rotation_and_ends_with_either_side(agents):
+def test_following_survives_a_rotation_and_a_restart_and_ends_with_its_reader(agents):
     server, client, node = agents
     follow(server, node)
     wait_until(lambda: has_journal_open(client))
@@ -131,8 +131,11 @@ def test_following_survives_a_rotation_and_ends_with_either_side(agents):
     wait_until(lambda: has_journal_open(client))
     client.stop()
     assert client.host.unit("nomad", "Result")["Result"] == "success"
-    wait_until(lambda: server.host.unit("follow", "MainPID")["MainPID"] == "0")
     client.start().wait_client()
+    wait_until(lambda: has_journal_open(client), what="the next request")
+    client.host.run("systemctl", "reload", "nomad")
+    wait_until(lambda: "Reloaded" in server.host.read("/tmp/followed"))
+    server.host.run("systemctl", "stop", "follow")
 
 
 def test_the_number_of_exports_is_limited(agents):
