@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <stdio.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -131,14 +132,20 @@ static int check_tasks(struct arena *a, const struct agent_config *c, struct err
 
 typedef int (*check_fn)(struct arena *a, const struct agent_config *c, struct err *err);
 
-#define PACKAGED_CONFIG "/etc/nomad.d"
+/* These include the copies that package managers save, such as nomad.hcl.dpkg-old, and preinst's.
+ */
+#define CONFIG_FILES "{/etc,/var/backups/nomad-hashicorp.*}/nomad.d/*.{hcl,json}*"
 #define PACKAGED_DATA "/var/lib/nomad"
 #define HASHICORP_DATA "/opt/nomad/data"
 
-/* This accepts the copies that package managers save, such as nomad.hcl.dpkg-old. */
-static bool may_be_config(const char *name)
+/* The other directories may come from the same file, or from the files that the agent has read. */
+static int check_data_dir(struct arena *a, const struct agent_config *c,
+                          const struct agent_config *named, check_fn check, struct err *err)
 {
-    return strstr(name, ".hcl") || strstr(name, ".json");
+    struct agent_config combined = *c;
+    combined.data_dir = named->data_dir;
+    const int r = check(a, named, err);
+    return r < 0 ? r : check(a, &combined, err);
 }
 
 /* The package's nomad.hcl may have replaced Nomad's, or override a file that is read before it. An
@@ -147,23 +154,25 @@ static bool may_be_config(const char *name)
 static int check_directories(struct arena *a, const struct agent_config *c, check_fn check,
                              struct err *err)
 {
+    glob_t files = {0};
     int r = check(a, c, err);
     if (r < 0 || !streq(c->data_dir, PACKAGED_DATA))
         return r;
-    r = check(a, &(struct agent_config){.data_dir = HASHICORP_DATA}, err);
-    cleanup_dir DIR *dir = opendir(PACKAGED_CONFIG);
-    for (const struct dirent *e; r == 0 && (e = dir_next(dir));) {
-        if (!may_be_config(e->d_name))
-            continue;
+    r = check_data_dir(a, c, &(struct agent_config){.data_dir = HASHICORP_DATA}, check, err);
+    (void)glob(CONFIG_FILES, GLOB_BRACE, NULL, &files);
+    for (size_t i = 0; r == 0 && i < files.gl_pathc; i++) {
         struct agent_config *named = agent_config_new(a);
-        const char *path = arena_printf(a, PACKAGED_CONFIG "/%s", e->d_name);
-        if (!named || !path)
-            return err_set(err, -ENOMEM, "out of memory");
+        const char *path = arena_strdup(a, files.gl_pathv[i]);
+        if (!named || !path) {
+            r = err_set(err, -ENOMEM, "out of memory");
+            break;
+        }
         /* The settings before an unknown one are still useful. */
         (void)agent_config_read(a, named, path, &(struct err){0});
         if (!isempty(named->data_dir))
-            r = check(a, named, err);
+            r = check_data_dir(a, c, named, check, err);
     }
+    globfree(&files);
     return r;
 }
 

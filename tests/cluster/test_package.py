@@ -29,6 +29,14 @@ job "web" {
 }
 """
 
+NOMADS_CONTROL = """\
+Package: nomad
+Version: 2.0.5-1
+Architecture: all
+Maintainer: test
+Description: stands in for HashiCorp's package
+"""
+
 FETCHES = """
 job "fetches" {
   type = "batch"
@@ -323,10 +331,20 @@ def test_removed_the_task_goes_on_and_purged_nothing_is_left(installed):
         for file in (data, key, "/var/lib/nomad/client/allocs/record"):
             installed.write(file, "")
         installed.write("/etc/nomad.d/nomad.hcl.dpkg-old", 'data_dir = "/srv/nomad"\n')
-        scripts = "cd /var/lib/dpkg/info; sh nomad.prerm remove; sh nomad.postrm purge"
-        assert "HashiCorp Nomad" in installed.run("sh", "-c", scripts).stdout
+        # dpkg runs no prerm for a package that is only unpacked.
+        said = installed.run("sh", "/var/lib/dpkg/info/nomad.postrm", "purge").stdout
+        assert "HashiCorp Nomad" in said and "rm -rf" not in said
         installed.run("rm", data, key)
     installed.run("dpkg", "-P", "nomad")
+
+    # dpkg itself deletes nomad.hcl in a purge.
+    installed.write("/root/other/DEBIAN/control", NOMADS_CONTROL)
+    installed.write("/root/other/DEBIAN/conffiles", "/etc/nomad.d/nomad.hcl\n")
+    installed.write("/root/other/etc/nomad.d/nomad.hcl", "# Nomad's\n")
+    swap = "dpkg-deb -b other other.deb; dpkg -i other.deb; dpkg --unpack nomad.deb; dpkg -P nomad"
+    installed.run("sh", "-ec", f"cd /root; {swap}")
+    saved = installed.run("sh", "-c", "cat /var/backups/nomad-hashicorp.*/nomad.d/nomad.hcl")
+    assert saved.stdout == "# Nomad's\n"
 
 
 @pytest.mark.extended
