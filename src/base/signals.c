@@ -12,15 +12,31 @@ static const struct {
     const char *name;
     int sig;
 } signals[] = {
-    {"SIGABRT", SIGABRT}, {"SIGALRM", SIGALRM}, {"SIGBUS", SIGBUS},     {"SIGCHLD", SIGCHLD},
-    {"SIGCONT", SIGCONT}, {"SIGFPE", SIGFPE},   {"SIGHUP", SIGHUP},     {"SIGILL", SIGILL},
-    {"SIGINT", SIGINT},   {"SIGIO", SIGIO},     {"SIGIOT", SIGIOT},     {"SIGKILL", SIGKILL},
-    {"SIGPIPE", SIGPIPE}, {"SIGPROF", SIGPROF}, {"SIGQUIT", SIGQUIT},   {"SIGSEGV", SIGSEGV},
-    {"SIGSTOP", SIGSTOP}, {"SIGSYS", SIGSYS},   {"SIGTERM", SIGTERM},   {"SIGTRAP", SIGTRAP},
-    {"SIGTSTP", SIGTSTP}, {"SIGTTIN", SIGTTIN}, {"SIGTTOU", SIGTTOU},   {"SIGURG", SIGURG},
-    {"SIGUSR1", SIGUSR1}, {"SIGUSR2", SIGUSR2}, {"SIGWINCH", SIGWINCH}, {"SIGXCPU", SIGXCPU},
-    {"SIGXFSZ", SIGXFSZ},
+    {"SIGABRT", SIGABRT}, {"SIGALRM", SIGALRM}, {"SIGBUS", SIGBUS},       {"SIGCHLD", SIGCHLD},
+    {"SIGCONT", SIGCONT}, {"SIGFPE", SIGFPE},   {"SIGHUP", SIGHUP},       {"SIGILL", SIGILL},
+    {"SIGINT", SIGINT},   {"SIGIO", SIGIO},     {"SIGIOT", SIGIOT},       {"SIGKILL", SIGKILL},
+    {"SIGPIPE", SIGPIPE}, {"SIGPROF", SIGPROF}, {"SIGQUIT", SIGQUIT},     {"SIGSEGV", SIGSEGV},
+    {"SIGSTOP", SIGSTOP}, {"SIGSYS", SIGSYS},   {"SIGTERM", SIGTERM},     {"SIGTRAP", SIGTRAP},
+    {"SIGTSTP", SIGTSTP}, {"SIGTTIN", SIGTTIN}, {"SIGTTOU", SIGTTOU},     {"SIGURG", SIGURG},
+    {"SIGUSR1", SIGUSR1}, {"SIGUSR2", SIGUSR2}, {"SIGWINCH", SIGWINCH},   {"SIGXCPU", SIGXCPU},
+    {"SIGXFSZ", SIGXFSZ}, {"SIGPWR", SIGPWR},   {"SIGVTALRM", SIGVTALRM}, {"SIGSTKFLT", SIGSTKFLT},
 };
+
+/* Parses names such as "SIGRTMIN+3" and "rtmax". */
+static int parse_realtime(const char *name, int *ret)
+{
+    int64_t offset = 0;
+    name += strncasecmp(name, "SIG", 3) == 0 ? 3 : 0;
+    const bool is_min = strncasecmp(name, "RTMIN", 5) == 0;
+    if (!is_min && strncasecmp(name, "RTMAX", 5) != 0)
+        return -EINVAL;
+    name += 5;
+    if (*name && (*name != (is_min ? '+' : '-') || parse_i64(str_of(name + 1), &offset) < 0 ||
+                  offset < 0 || offset > SIGRTMAX - SIGRTMIN))
+        return -EINVAL;
+    *ret = is_min ? SIGRTMIN + (int)offset : SIGRTMAX - (int)offset;
+    return 0;
+}
 
 int signal_parse(const char *name, int *ret)
 {
@@ -40,7 +56,7 @@ int signal_parse(const char *name, int *ret)
             *ret = signals[i].sig;
             return 0;
         }
-    return -EINVAL;
+    return parse_realtime(name, ret);
 }
 
 const char *signal_name(int sig, char buf[24])

@@ -3,7 +3,7 @@
 #pragma once
 #include "base/buf.h"
 
-/* "SIGHUP", "hup", "1"; NULL or "": 0. -EINVAL. */
+/* "SIGHUP", "hup", "SIGRTMIN+3", "1"; NULL or "": 0. -EINVAL. */
 int signal_parse(const char *name, int *ret);
 /* "SIGHUP"; "signal 33" for one without a name. */
 const char *signal_name(int sig, char buf[24]);

@@ -686,6 +686,12 @@ static void signals_are_known_by_name_and_number(void **state)
     assert_int_equal(sig, 2);
     assert_int_equal(signal_parse(NULL, &sig), 0);
     assert_int_equal(sig, 0);
+    assert_int_equal(signal_parse("SIGRTMIN+3", &sig), 0);
+    assert_int_equal(sig, 37);
+    assert_int_equal(signal_parse("rtmax-1", &sig), 0);
+    assert_int_equal(sig, 63);
+    assert_int_equal(signal_parse("SIGPWR", &sig), 0);
+    assert_int_equal(signal_parse("SIGRTMAX+1", &sig), -EINVAL);
     assert_int_equal(signal_parse("SIGFOO", &sig), -EINVAL);
     assert_int_equal(signal_parse("0", &sig), -EINVAL);
     assert_string_equal(signal_name(15, buf), "SIGTERM");
