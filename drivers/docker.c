@@ -290,6 +290,7 @@ static int prepare(const struct driver_host *h, const struct driver_task *t, con
     struct docker_pull o = {.image = c->image,
                             .load = c->load,
                             .dir = t->local_dir,
+                            .container = docker_container_name(a, t),
                             .lock_dir = h->run_dir,
                             .image_dir = image_dir(h, c, a),
                             .force = c->force_pull,

@@ -33,13 +33,34 @@ static struct image_ref wanted_image(const struct docker_order *o)
                               .is_short = o->has_short_name};
 }
 
+/* Only the agent writes the link, so the ID needs no check of its owner. */
+static int find_loaded(struct engine *e, struct arena *a, const char *link, struct found_image *ret,
+                       struct err *err)
+{
+    char id[128] = "";
+    if (readlink(link, id, sizeof(id) - 1) < 0)
+        return 0;
+    const struct image_ref image = {.name = arena_strdup(a, id)};
+    const int r =
+        image.name ? image_names_find(&(struct image_names){e, a}, &image, ret, err) : -ENOMEM;
+    return r == 0 ? err_set(err, -EIO, "%s no longer has the loaded image", engine_name(e)) : r;
+}
+
 int image_choose(struct engine *e, const struct docker_order *o, struct arena *a,
                  struct image_choice *ret, struct err *err)
 {
     const struct image_names names = {e, a, o->is_shared_node, o->owner};
     const struct image_ref wanted = wanted_image(o);
     struct found_image image;
-    int r = image_names_find(&names, &wanted, &image, err);
+    char link[PATH_MAX];
+    docker_link_path(o->run_dir, DOCKER_LOADED, o->name, link);
+    int r = find_loaded(e, a, link, &image, err);
+    if (!engine_is_away(r))
+        (void)unlink(link);
+    if (r == 1)
+        image.is_own = o->is_shared_node;
+    if (r == 0)
+        r = image_names_find(&names, &wanted, &image, err);
     if (r == 0) /* The next attempt pulls it again. */
         return err_set(err, -EIO, "%s no longer has the image \"%s\"", engine_name(e), o->image);
     if (r < 0)

@@ -67,6 +67,7 @@ static const struct field pull_fields[] = {
     F(21, has_short_names, "has_short_names", NULL, FT_BOOL, CHG_NONE),
     F(23, is_trusted, "is_trusted", NULL, FT_BOOL, CHG_NONE),
     F(24, is_shared_node, "is_shared_node", NULL, FT_BOOL, CHG_NONE),
+    F(25, container, "container", NULL, FT_STR, CHG_NONE),
 };
 SCHEMA(docker_pull_schema, "docker_pull", pull_fields);
 #undef S

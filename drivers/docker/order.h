@@ -48,6 +48,9 @@ void docker_volume_path(const char *run_dir, const char *unit, size_t i, char re
 void docker_own_path(const char *run_dir, const char *unit, size_t i, char ret[4096]);
 /* <run_dir>/<this>/<unit> is a link whose text is the memory limit after a resize, in bytes. */
 #define DOCKER_RESIZED "resized"
+/* <run_dir>/<this>/<container> is a link whose text is the ID of the image that the task has just
+ * loaded. Another task's archive may take the name before the container is created. */
+#define DOCKER_LOADED "loaded"
 /* Gives the path of such a link, and creates its directory. `dir` may also be DRIVER_CGROUPS,
  * DRIVER_ADDRESSES or DRIVER_HOSTNAMES. */
 void docker_link_path(const char *run_dir, const char *dir, const char *unit, char ret[4096]);
@@ -57,7 +60,8 @@ struct docker_pull {
     const char *socket, *image;
     const char *load; /* instead: an archive, this path below `dir` */
     const char *dir;
-    const char *lock_dir; /* where those who want the same image wait for each other */
+    const char *container; /* See DOCKER_LOADED. */
+    const char *lock_dir;  /* where those who want the same image wait for each other */
     bool force;
     nsec_t timeout, activity_timeout; /* of all of it, and of a registry that says nothing */
     struct registry_auth *auth;       /* the job's own; NULL: the agent's files are asked */

@@ -323,6 +323,17 @@ static void record_download(struct pull *p, const struct found_image *previous)
         image_downloaded_with_id(dir, p->collected_name, p->found.id, previous->id);
 }
 
+/* A podman job's archive has a name of its own. */
+static int pin_loaded_image(const struct pull *p, struct err *err)
+{
+    char path[PATH_MAX];
+    if (isempty(p->o->load) || p->o->is_native || isempty(p->o->container) || !p->found.id)
+        return 0;
+    docker_link_path(p->o->lock_dir, DOCKER_LOADED, p->o->container, path);
+    (void)unlink(path);
+    return symlink(p->found.id, path) < 0 ? err_errno(err, -errno, "%s", path) : 0;
+}
+
 static int bring(struct pull *p, struct err *err)
 {
     const struct docker_pull *o = p->o;
@@ -348,7 +359,7 @@ static int bring(struct pull *p, struct err *err)
         poll(NULL, 0, RETRY_MS);
     if (r == 0 || p->has_arrived)
         record_download(p, &previous);
-    return r;
+    return r == 0 && ask ? pin_loaded_image(p, err) : r;
 }
 
 /* podman has one manifest for all images with the same configuration, so a job's annotations would

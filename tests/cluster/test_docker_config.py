@@ -22,7 +22,7 @@ from dockerd import (
     run,
     start_dockerd,
 )
-from jobs import CONFIG, LIFE, NO_RETRY, events, purge, ready, restart_hard, task
+from jobs import CONFIG, LIFE, NO_RETRY, events, job, purge, ready, restart_hard, task
 from podman_host import both_engines_in_gate, engine_config, engine_host
 from tenant_images import REGISTRY as TENANT_REGISTRY
 from tenant_images import ARCHIVE, outcome, pull_as_operator, run_once, shared_node, start_once
@@ -810,6 +810,20 @@ def test_concurrent_tasks_run_their_own_images(agent):
             api(agent.host, f"/images/box:1/tag?repo={image[:-2]}&tag=1", "POST")
             jobs = {space: start_once(node, space, image, "force_pull = true") for space in spaces}
             assert {outcome(node, *job) for job in jobs.items()} == {"tenant"}
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("agent", ["dockerd"], indirect=True)
+def test_concurrent_tasks_run_the_archives_that_they_have_loaded(agent):
+    load = 'load = "archive.tar.gz"\n force_pull = true'
+    with shared_node(agent) as node:
+        for attempt in range(3):
+            builds = [f"build{attempt}{i}" for i in range(10)]
+            artifacts = [ARCHIVE.replace("/archive.tar", f"/{b}/archive.tar") for b in builds]
+            jobs = [start_once(node, "a", "packed:1", load, "echo $NAME", in_task=a) for a in artifacts]
+            # These starts widen the gap between a task's load and its own start.
+            node.run_job(job(f"burst{attempt}", "true", count=40, kind="batch", cpu=5))
+            assert [outcome(node, "a", name) for name in jobs] == builds
 
 
 HOOK = {
