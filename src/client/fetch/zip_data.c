@@ -66,8 +66,8 @@ static int open_content(struct zip_data *data, const struct zip_entry *entry, st
     if (!entry->packed_size && (entry->size || entry->crc))
         return refuse(entry, "its data are missing", err);
     /* libarchive fails on an empty LZMA stream, and an empty file has nothing to verify. */
-    const bool is_empty = !entry->size && !entry->crc;
-    add_local_header(&data->chunk, is_empty ? &(struct zip_entry){0} : entry);
+    const struct zip_entry empty = {0};
+    add_local_header(&data->chunk, entry->size || entry->crc ? entry : &empty);
     if (!buf_reserve(&data->chunk, MIN(entry->packed_size, (uint64_t)CHUNK)) ||
         data->chunk.failed || !(data->in = archive_read_new()))
         return err_set(err, -ENOMEM, "out of memory");

@@ -355,7 +355,7 @@ static void an_archive_of_images_needs_permission(void **state)
         {0}, {.allow_load = true}, {.volumes.enabled = true}, {0} /* without ACLs */};
     cleanup_arena struct arena *a = arena_new(0);
     const struct allocation alloc = {.ns = "default"};
-    const struct driver_task t = {.alloc = &alloc};
+    const struct driver_task t = {.alloc = &alloc, .task = &(struct task){.name = "t"}};
     const struct docker_config c = {.image = "redis:7", .load = "redis.tar"};
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         const struct driver_host h = {
