@@ -86,6 +86,7 @@ int alloc_of_group(struct cli *c, const char *job_id, const char *group, struct 
 
 struct log_of {
     const char *alloc, *task, *how; /* escaped; "origin=start&…" */
+    bool is_tail, is_empty_tail;
 };
 
 static const char *log_path(struct cli *c, const struct log_of *l, bool error, const char *query)
@@ -117,7 +118,21 @@ static bool print_log_frames(void *ctx, const char *p, size_t n)
     struct followed_log *f = ctx;
     cleanup_buf struct buf text = {0};
     f->is_malformed = log_cursor_feed(&f->cursor, str_n(p, n), &text) < 0;
-    return !f->is_malformed && (!text.n || to_stdout(f->file, text.p, text.n));
+    return !f->is_malformed && (!text.n || !f->file || to_stdout(f->file, text.p, text.n));
+}
+
+/* Prints the tail and finds its end, from which a repeated request continues. Only data tell the
+ * position, so an empty tail reads the last byte without printing it. */
+static int read_tail(struct cli *c, struct followed_log *f)
+{
+    const struct log_of *l = f->log;
+    const char *query = arena_printf(c->arena, "follow=false&%s",
+                                     l->is_empty_tail ? "origin=end&offset=1" : l->how);
+    f->file = l->is_empty_tail ? NULL : stdout;
+    const int r = api_stream(c, log_path(c, l, f->error, query), print_log_frames, f);
+    f->file = stdout;
+    log_cursor_caught_up(&f->cursor);
+    return r;
 }
 
 /* With both streams, each goes to its own descriptor as it arrives. */
@@ -127,7 +142,9 @@ static int follow_logs(struct cli *c, const struct log_of *l, bool error, bool b
                                   {l, true, stderr, {.tail = -1}}};
     const struct followed_stream streams[] = {{next_log_path, print_log_frames, &logs[0]},
                                               {next_log_path, print_log_frames, &logs[1]}};
-    int r = streams_follow(c, streams, both ? 2 : 1);
+    int r = l->is_tail ? read_tail(c, &logs[0]) : 0;
+    if (r == 0 && !logs[0].is_malformed)
+        r = streams_follow(c, streams, both ? 2 : 1);
     for (size_t i = 0; i < ARRAY_LEN(logs); i++) {
         log_cursor_end(&logs[i].cursor, NULL);
         if (logs[i].is_malformed)
@@ -164,7 +181,8 @@ static int run_logs(struct cli *c)
     else if (tail) /* an agent without `lines` takes Nomad's guess, 120 bytes each */
         how = arena_printf(c->arena, "%s&offset=%lld&lines=%lld", how, (long long)n * 120,
                            (long long)n);
-    const struct log_of l = {arena_strdup(c->arena, UUID_Z(&a->id)), url_escape(c, task), how};
+    const struct log_of l = {arena_strdup(c->arena, UUID_Z(&a->id)), url_escape(c, task), how, tail,
+                             tail && (bytes ? offset : n) == 0};
     bool error = flag_on(c, "stderr"), output = flag_on(c, "stdout"),
          both = flag_on(c, "f") && !tail && error == output;
     if (error && !both)

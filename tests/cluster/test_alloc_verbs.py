@@ -276,6 +276,10 @@ def test_all_tasks_and_one_task_exclude_each_other(agent, alloc):
     assert done.returncode == 1 and "-all-tasks option is not allowed" in done.stderr
 
 
+def open_files(host, unit):
+    return host.run("ls", "-l", f"/proc/{host.unit(unit, 'MainPID')['MainPID']}/fd", check=False).stdout
+
+
 def test_commands_that_follow_survive_a_restart_of_the_agent(agent):
     host = agent.host
     script = "mkfifo local/in; while :; do cat local/in | tee -a local/file; done"
@@ -302,6 +306,19 @@ def test_commands_that_follow_survive_a_restart_of_the_agent(agent):
             ready(agent.start())
     assert host.unit("monitor", "ActiveState")["ActiveState"] == "active"
     host.run("systemctl", "stop", *followers)
+    wait_until(lambda: "stdout.0" not in open_files(host, "nomad"), what="the end of the streams")
+
+    # This one has printed nothing when the agent stops.
+    argv = ["alloc", "logs", "-f", "-tail", "-n", "0", found["ID"]]
+    output = ["StandardOutput=file:/tmp/tail", "StandardError=journal"]
+    host.start_unit("tail", cluster.NOMAD, *argv, properties=output)
+    wait_until(lambda: "stdout.0" in open_files(host, "nomad"), what="the stream")
+    agent.stop()
+    host.run("sh", "-c", f"printf late >{fifo}")
+    wait_until(lambda: host.read(alloc_path(agent, found, "alloc/logs/t.stdout.0")).endswith("late"))
+    ready(agent.start())
+    wait_until(lambda: host.read("/tmp/tail") == "late", what="the output during the restart")
+    host.run("systemctl", "stop", "tail")
     purge(agent, "followed")
 
 

@@ -665,8 +665,11 @@ static void logs_want_one_task_and_honest_numbers(void **state)
         {"GET", "/v1/allocation/" ID1, 200,
          "{\"ID\":\"" ID1 "\",\"TaskGroup\":\"app\",\"Job\":{\"TaskGroups\":[{\"Name\":"
          "\"app\",\"Tasks\":[{\"Name\":\"a\"},{\"Name\":\"b\"}]}]}}"},
-        {"GET", "/v1/client/fs/logs/" ID1 "?task=b&type=stdout&follow=true", 200,
-         "{\"File\":\"alloc/logs/b.stdout.0\",\"Offset\":6,\"Data\":\"MQoyCjMK\"}"},
+        {"GET", "/v1/client/fs/logs/" ID1 "?task=b&type=stdout&follow=true", 200, ""},
+        {"GET",
+         "/v1/client/fs/logs/" ID1
+         "?task=b&type=stdout&follow=false&origin=end&offset=1200&lines=10",
+         200, "{\"File\":\"alloc/logs/b.stdout.0\",\"Offset\":6,\"Data\":\"MQoyCjMK\"}"},
         {"GET", "/v1/client/fs/logs/" ID1, 200, "1\n2\n3\n"},
         {NULL},
     };
@@ -681,7 +684,7 @@ static void logs_want_one_task_and_honest_numbers(void **state)
         {"alloc logs 11 a", "task=a&type=stdout&follow=false&plain=true&origin=start", ""},
         {"logs -n 2 11 b",
          "task=b&type=stdout&follow=false&plain=true&origin=end&offset=240&lines=2", ""},
-        {"alloc logs -f -tail -task b 11", "follow=true&origin=end&offset=1200&lines=10", ""},
+        {"alloc logs -f -tail -task b 11", "follow=true&origin=start&file=0&offset=6", ""},
         {"alloc logs -c 7 -stderr 11 b", "type=stderr&follow=false&plain=true&origin=end&offset=7",
          ""},
     };
