@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "base/signal_probe.h"
 #include "base/signals.h"
 #include "drivers/docker/backend.h"
 #include "drivers/docker/mounts.h"
@@ -56,12 +57,18 @@ struct attendant {
 /* ---- signals ---- */
 
 static volatile sig_atomic_t process = -1, stop_signal = SIGTERM, stopping, asked_to_end;
+static volatile sig_atomic_t proc_dir = -1; /* This is the directory of `process` in /proc. */
+static struct signal_probe probe_at_stop;
 
 static void on_signal(int sig)
 {
     int saved = errno;
     if (sig == DOCKER_STOP_SIGNAL) {
-        stopping = asked_to_end = 1;
+        if (!asked_to_end) {
+            signal_probe_take(proc_dir, &probe_at_stop);
+            stopping = 1;
+        }
+        asked_to_end = 1;
         sig = stop_signal;
     }
     (void)pidfd_send_signal(process, sig, NULL, 0);
@@ -114,9 +121,7 @@ static void end_the_deaf(const struct attendant *t)
     snprintf(path, sizeof(path), "/proc/%d/task/%d/children", (int)t->pid, (int)t->pid);
     if (access(path, R_OK) < 0 || read_file(path, text, sizeof(text)) > 0)
         return;
-    snprintf(path, sizeof(path), "/proc/%d/status", (int)t->pid);
-    size_t n = read_file(path, text, sizeof(text));
-    if (signal_is_withheld(str_n(text, n), stop_signal))
+    if (signal_probe_judge(&probe_at_stop, stop_signal) == SIGNAL_IS_DROPPED)
         (void)pidfd_send_signal(t->pidfd, SIGKILL, NULL, 0);
 }
 
@@ -363,6 +368,10 @@ static bool find_process(struct attendant *t, const struct container *c)
     if (fd < 0 || !is_process_of(t, (pid_t)c->state->pid))
         return false;
     t->pid = (pid_t)c->state->pid;
+    char path[32];
+    snprintf(path, sizeof(path), "/proc/%d", (int)t->pid);
+    cleanup_fd int previous_dir = proc_dir;
+    proc_dir = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
     int before = t->pidfd;
     process = t->pidfd = take_fd(&fd);
     if (before >= 0)

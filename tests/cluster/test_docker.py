@@ -206,6 +206,13 @@ def test_signals_reach_the_container(agent):
     assert exits(agent, alloc) == [(3, 0)]
     purge(agent, "signals")
 
+    alloc = run(agent, "deaf", "exec sleep 100000", in_task='kill_timeout = "1h"')
+    asleep = "for pid in $(pgrep -fx 'sleep 100000'); do cat /proc/$pid/wchan; done"
+    wait_until(lambda: "sleep" in agent.host.run("sh", "-c", asleep).stdout)
+    agent.cli("job", "stop", "-detach", "deaf")
+    agent.wait_allocs("deaf", status="complete")
+    purge(agent, "deaf")
+
 
 def test_who_does_not_listen_is_killed_in_time(agent):
     script = "trap '' TERM; echo up; while :; do sleep 1; done"

@@ -5,7 +5,7 @@ import pytest
 import sandbox
 from cluster import ROOT, Agent, wait_until
 from conftest import need_binary
-from jobs import CONFIG, job, purge, ready, start_agent
+from jobs import CONFIG, job, purge, ready, start_agent, units
 
 ROWS = sandbox.tables()[0]
 STRANGER = """
@@ -81,14 +81,42 @@ def test_a_task_can(found, what, expected):
     assert found[what] == expected
 
 
+SIGWAIT = """
+import signal, time
+signal.signal(2, signal.SIG_DFL)
+signal.pthread_sigmask(signal.SIG_BLOCK, [2])
+got = signal.sigwait([2])
+time.sleep(0.5)
+print(int(got))
+"""
+
+
+def waits_in(agent, alloc):
+    """Returns the kernel functions in which the processes of the allocation's task sleep."""
+    (unit,) = units(agent, alloc)
+    group = agent.host.unit(unit, "ControlGroup")["ControlGroup"]
+    script = f"for pid in $(cat /sys/fs/cgroup{group}/cgroup.procs); do cat /proc/$pid/wchan; done"
+    return agent.host.run("sh", "-c", script).stdout
+
+
 def test_a_lone_process_that_ignores_nothing_stops_at_once(agent):
     """The kernel keeps SIGTERM from process 1; nobody shall wait an hour for that."""
     agent.run_job(exec_job("deaf", "exec sleep 100000", task='kill_timeout = "1h"'))
     (alloc,) = agent.wait_allocs("deaf")
+    wait_until(lambda: "sleep" in waits_in(agent, alloc))
     agent.cli("job", "stop", "-detach", "deaf")
     agent.wait_allocs("deaf", status="complete")
     assert "Sent interrupt" in agent.cli("alloc", "status", alloc["ID"]).stdout
     purge(agent, "deaf")
+
+    # During sigwait(), the kernel shows the signal as neither blocked nor handled.
+    agent.run_job(exec_job("waiter", f"exec python3 -c '{SIGWAIT}'", task='kill_timeout = "1h"'))
+    (alloc,) = agent.wait_allocs("waiter")
+    wait_until(lambda: "sigtimedwait" in waits_in(agent, alloc))
+    agent.cli("job", "stop", "-detach", "waiter")
+    agent.wait_allocs("waiter", status="complete")
+    assert agent.cli("alloc", "logs", alloc["ID"]).stdout == "2\n"
+    purge(agent, "waiter")
 
 
 def test_a_task_is_nobody_and_alone(agent):

@@ -8,6 +8,7 @@
 #include "client/task/task_runner.h"
 #include "client/task/task_usage.h"
 #include "client/env/proc_read.h"
+#include "base/signal_probe.h"
 #include "base/signals.h"
 #include "drivers/traits.h"
 
@@ -149,7 +150,7 @@ void task_runner_abort_start(struct task_runner *tr)
 
 /* The processes of its unit; 0 where they cannot be read. One of them may be process 1 of the
  * task's PID namespace, from which the kernel keeps the signal. */
-static size_t count_processes(const struct task_runner *tr, int sig, bool *ret_deaf)
+static size_t count_processes(const struct task_runner *tr, int sig, enum signal_fate *ret_fate)
 {
     char path[40];
     int pid, n = 0;
@@ -160,10 +161,13 @@ static size_t count_processes(const struct task_runner *tr, int sig, bool *ret_d
     if (!b.failed)
         proc_read(b.p, PROC_LIST_MAX, &procs);
     for (const char *p = nonull(procs.p); sscanf(p, "%d\n%n", &pid, &n) == 1; p += n, count++) {
-        cleanup_buf struct buf status = {0};
-        snprintf(path, sizeof(path), "/proc/%d/status", pid);
-        proc_read(path, PROC_FILE_MAX, &status);
-        *ret_deaf |= signal_is_withheld(buf_str(&status), sig);
+        struct signal_probe probe;
+        snprintf(path, sizeof(path), "/proc/%d", pid);
+        cleanup_fd int dir = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+        signal_probe_take(dir, &probe);
+        const enum signal_fate fate = signal_probe_judge(&probe, sig);
+        if (fate != SIGNAL_ARRIVES)
+            *ret_fate = fate;
     }
     return count;
 }
@@ -175,12 +179,12 @@ static void on_stop_recorded(void *user, int r unused_arg)
     struct task_runner *tr = user;
     const struct driver *d = driver_find(tr->task->driver);
     int sig = task_runner_kill_signal(tr);
-    bool deaf = false;
+    enum signal_fate fate = SIGNAL_ARRIVES;
     if (tr->fsm.state != TFS_STOPPING || !tr->attempt)
         return;
-    size_t n = driver_is_sandboxed(d) && sig > 0 ? count_processes(tr, sig, &deaf) : 0;
+    size_t n = driver_is_sandboxed(d) && sig > 0 ? count_processes(tr, sig, &fate) : 0;
     r = units_stop(tr->ctx->env->units, task_runner_unit(tr).z, on_stopped, tr);
-    if (r >= 0 && deaf)
+    if (r >= 0 && (n > 1 ? fate != SIGNAL_ARRIVES : fate == SIGNAL_IS_DROPPED))
         (void)units_kill(tr->ctx->env->units, task_runner_unit(tr).z,
                          n > 1 ? UNIT_KILL_ALL : UNIT_KILL_MAIN, n > 1 ? sig : SIGKILL, on_stopped,
                          tr);
