@@ -327,6 +327,8 @@ def test_removed_the_task_goes_on_and_purged_nothing_is_left(installed):
         "/var/lib/nomad/server/raft/raft.db",
         "/opt/nomad/data/client/state.db",
         "/srv/nomad/server/raft/raft.db",
+        "/var/lib/nomad/server/server/raft/raft.db",
+        "/usr/local/bin/nomad",
     ):
         for file in (data, key, "/var/lib/nomad/client/allocs/record"):
             installed.write(file, "")
@@ -341,8 +343,9 @@ def test_removed_the_task_goes_on_and_purged_nothing_is_left(installed):
     installed.write("/root/other/DEBIAN/control", NOMADS_CONTROL)
     installed.write("/root/other/DEBIAN/conffiles", "/etc/nomad.d/nomad.hcl\n")
     installed.write("/root/other/etc/nomad.d/nomad.hcl", "# Nomad's\n")
-    swap = "dpkg-deb -b other other.deb; dpkg -i other.deb; dpkg --unpack nomad.deb; dpkg -P nomad"
-    installed.run("sh", "-ec", f"cd /root; {swap}")
+    link = "mv /etc/nomad.d/nomad.hcl /srv; ln -s /srv/nomad.hcl /etc/nomad.d"
+    swap = f"dpkg -i other.deb; {link}; dpkg --unpack nomad.deb; dpkg -P nomad; rm -f /srv/nomad.hcl"
+    installed.run("sh", "-ec", f"cd /root; dpkg-deb -b other other.deb; {swap}")
     saved = installed.run("sh", "-c", "cat /var/backups/nomad-hashicorp.*/nomad.d/nomad.hcl")
     assert saved.stdout == "# Nomad's\n"
 
