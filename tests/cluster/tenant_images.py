@@ -94,6 +94,15 @@ def make_index():
     blobs[digest(data)] = data
     return data
 
+def make_forgery(claimed):
+    # podman takes the digest of a signed manifest from its payload.
+    base = part("manifest.v1+json", make_manifest("base"))
+    encode = lambda data: base64.urlsafe_b64encode(data).rstrip(b"=").decode()
+    payload = json.dumps({"formatLength": 0, "formatTail": encode(claimed)}).encode()
+    signature = {"header": {"alg": "ES256"}, "signature": "AA", "protected": encode(payload)}
+    manifests = [base | {"platform": {"os": "linux", "architecture": "amd64"}}]
+    return json.dumps({"schemaVersion": 1, "manifests": manifests, "signatures": [signature]}).encode()
+
 def make_archive(name):
     tags = ["packed:1", "box:1", "localhost/box:1"]
     manifest = [{"Config": "c.json", "Layers": ["l.tar"], "RepoTags": tags}]
@@ -115,6 +124,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             data = make_archive(parts[0])
         elif "manifests" in parts and ":" not in parts[-1]:
             data = make_index() if parts[-3] == "multi" else make_manifest(parts[-3])
+        elif "forged" in parts and "manifests" in parts and data != make_manifest("base"):
+            data = make_forgery(data)
         elif "slow" in parts and "blobs" in parts and os.path.exists("/run/hold"):
             open("/run/asked", "w").close()
             while os.path.exists("/run/hold"):

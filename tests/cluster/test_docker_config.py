@@ -848,6 +848,11 @@ def test_an_image_gets_no_more_from_podman_than_its_job(agent):
         run_once(node, "a", f"{at}/annotated-base:1")
         assert not api(host, f"/v4.0.0/libpod/images/{at}/base:1/json")["Annotations"]
         assert run_once(node, "b", f"{at}/base:1", script="echo $NAME") == "base"
+        # A job can add any digest to the operator's image.
+        url = "http://127.0.0.1:5005/v2/any/newer/manifests/1"
+        newer = "sha256:" + host.run("sh", "-c", f"curl -s {url} | sha256sum").stdout.split()[0]
+        assert run_once(node, "a", f"{at}/forged@{newer}", script="echo $NAME") == "base"
+        assert run_once(node, "b", f"{at}/base@{newer}", script="echo $NAME") == "newer"
         assert run_once(node, "a", f"{at}/ports:1") == "tenant"
         assert "has no value" in run_once(node, "a", f"{at}/environ:1")
         assert "NUL character" in run_once(node, "a", f"{at}/nul:1")
