@@ -370,8 +370,10 @@ static bool find_process(struct attendant *t, const struct container *c)
     t->pid = (pid_t)c->state->pid;
     char path[32];
     snprintf(path, sizeof(path), "/proc/%d", (int)t->pid);
-    cleanup_fd int previous_dir = proc_dir;
+    const int previous_dir = proc_dir;
     proc_dir = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    if (previous_dir >= 0)
+        close(previous_dir);
     int before = t->pidfd;
     process = t->pidfd = take_fd(&fd);
     if (before >= 0)
