@@ -101,7 +101,8 @@ def make_forgery(claimed):
     payload = json.dumps({"formatLength": 0, "formatTail": encode(claimed)}).encode()
     signature = {"header": {"alg": "ES256"}, "signature": "AA", "protected": encode(payload)}
     manifests = [base | {"platform": {"os": "linux", "architecture": "amd64"}}]
-    return json.dumps({"schemaVersion": 1, "manifests": manifests, "signatures": [signature]}).encode()
+    forgery = {"schemaVersion": 1, "manifests": manifests, "signatures": [signature]}
+    return json.dumps(forgery).encode()
 
 def make_archive(name):
     tags = ["packed:1", "box:1", "localhost/box:1"]
