@@ -11,6 +11,8 @@
 
 #define CONTAINERD_NAME "io.containerd.image.name"
 #define OCI_NAME "org.opencontainers.image.ref.name"
+/* A manifest can add a digest to another's image, so it must leave a name there (image_names.h). */
+#define UNNAMED "unnamed:latest"
 enum { METADATA_MAX = 4 << 20, CHUNK_SIZE = 65536 };
 
 struct filter {
@@ -97,12 +99,15 @@ static int rewrite_index(struct filter *f, struct val index, struct json_writer 
     for (size_t i = 0; i < images.list.n; i++) {
         const struct val annotations = val_at(images.list.items[i], "annotations");
         const char *name = find_private_name(f, val_at(annotations, CONTAINERD_NAME))
-                               ?: find_private_name(f, val_at(annotations, OCI_NAME));
+                               ?: find_private_name(f, val_at(annotations, OCI_NAME))
+                               ?: image_ref_private(f->a, f->owner, UNNAMED);
+        if (!name)
+            return -ENOMEM;
         jw_obj_begin(w);
         copy_members(w, images.list.items[i], of_image);
         jw_key(w, "annotations");
         jw_obj_begin(w);
-        for (int k = 0; name && k < 2; k++) {
+        for (int k = 0; k < 2; k++) {
             jw_key(w, k ? OCI_NAME : CONTAINERD_NAME);
             jw_str(w, name);
         }

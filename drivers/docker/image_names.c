@@ -113,17 +113,36 @@ static bool has_operators_tag(const struct found_image *image)
     return false;
 }
 
+/* Returns 1 if no job has ever stored contents under the image's ID. A job's pull or load leaves a
+ * private name or a name with a digest, and podman remembers names after their removal. Only the
+ * registry of `pinned` can have served a pull of that very name. */
+static int is_untouched_by_jobs(const struct image_names *n, const char *id, const char *pinned,
+                                struct err *err)
+{
+    struct found_image native;
+    const char *path = arena_printf(n->a, "/libpod/images/%s/json", id), *name;
+    const int r = engine_get_json(n->e, path, n->a, &native.details, err);
+    if (r < 0)
+        return r == -ENOENT || r == -EMSGSIZE ? 0 : r;
+    for (size_t i = 0; (name = text_at(&native, "NamesHistory", i)); i++)
+        if (is_private_name(name) || (!image_ref_is_tag(name) && !streq(name, pinned)))
+            return 0;
+    return text_at(&native, "NamesHistory", 0) != NULL;
+}
+
 /* In podman, neither a digest nor an ID identifies the contents of an image. A job's registry can
  * make it compute any digest, which it then finds in any repository. A job can choose any platform
- * of an index, and pair a configuration with other layers. Only a tag shows whose an image is. */
+ * of an index, and pair a configuration with other layers. Only names show whose an image is. */
 static int find_digest(const struct image_names *n, const char *name, bool is_short,
                        struct found_image *ret, struct err *err)
 {
     const int r = inspect_image(n, name, ret, err);
     if (r != 1)
         return r == -EMSGSIZE ? 0 : r;
-    return has_operators_tag(ret) && (has_repository(n, ret, "RepoDigests", name, false) ||
-                                      has_repository(n, ret, "RepoTags", name, is_short));
+    if (!has_operators_tag(ret) || !(has_repository(n, ret, "RepoDigests", name, false) ||
+                                     has_repository(n, ret, "RepoTags", name, is_short)))
+        return 0;
+    return is_untouched_by_jobs(n, ret->id, name, err);
 }
 
 static int find_id(const struct image_names *n, const char *id, struct found_image *ret,

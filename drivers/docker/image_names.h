@@ -5,6 +5,9 @@
  * bound to a private name of its namespace (image_ref_private()). A name means the image that the
  * namespace itself has pulled or loaded for it, and otherwise the operator's image.
  *
+ * A job can make podman add any digest to any image. Everything that a job stores therefore has a
+ * name that shows it, and the digests of an image count only while it has never had such a name.
+ *
  * The engine holds all state, so an interrupted pull leaves nothing to undo. All calls block. */
 #pragma once
 #include "drivers/docker/engine.h"

@@ -107,13 +107,6 @@ static bool was_spoiled(struct pull *p)
            podman_is_foreign_architecture(val_text_at(p->found.details, "Architecture"));
 }
 
-/* A job can make podman add any digest to the operator's image, so only a pull proves a digest. */
-static bool has_unproven_digest(const struct pull *p)
-{
-    return strchr(p->image.name, '@') && image_names_binds(&p->names, p->image.name) &&
-           !p->found.is_own && isempty(p->o->load);
-}
-
 /* However it goes, it ends with image_pull_timeout. */
 static void set_timeout(struct pull *p)
 {
@@ -350,8 +343,7 @@ static int bring(struct pull *p, struct err *err)
         r = is_usable(p, err);
     /* After a failure, the node may emulate the architecture, or be offline. */
     struct found_image previous = p->found;
-    if (r == 1 && (was_spoiled(p) || has_unproven_digest(p)) && lock(p, err) == 0 &&
-        fetch(p, err) == 0)
+    if (r == 1 && was_spoiled(p) && lock(p, err) == 0 && fetch(p, err) == 0)
         record_download(p, &previous);
     if (r != 0)
         return MIN(r, 0);

@@ -853,6 +853,11 @@ def test_an_image_gets_no_more_from_podman_than_its_job(agent):
         newer = "sha256:" + host.run("sh", "-c", f"curl -s {url} | sha256sum").stdout.split()[0]
         assert run_once(node, "a", f"{at}/forged@{newer}", script="echo $NAME") == "base"
         assert run_once(node, "b", f"{at}/base@{newer}", script="echo $NAME") == "newer"
+        host.run("podman", "tag", f"{at}/base:1", "localhost/base:1")
+        assert "Failed to pull" in run_once(node, "b", f"localhost/base@{newer}")
+        host.run("podman", "import", "--change", "ENV NAME=local", "/tmp/root.tar", "local:1")
+        local = f"localhost/local@{digest_of(host, 'localhost/local')}"
+        assert run_once(node, "b", local, script="echo $NAME") == "local"
         assert run_once(node, "a", f"{at}/ports:1") == "tenant"
         assert "has no value" in run_once(node, "a", f"{at}/environ:1")
         assert "NUL character" in run_once(node, "a", f"{at}/nul:1")

@@ -152,7 +152,8 @@ static void an_archive_keeps_only_private_names(void **state)
 {
     static const struct skv files[] = {
         {".//manifest.json", "[{'Config':'c','RepoTags':['victim:1'],'repotags':['victim:2']}]"},
-        {"index.json", "{'manifests':[{'annotations':{'io.containerd.image.name':'victim:3'}}]}"},
+        {"index.json",
+         "{'manifests':[{'annotations':{'io.containerd.image.name':'victim:3'}},{}]}"},
         {"repositories", "{'victim':{'4':'c'}}"},
         {"a/layer.tar", "->../b/layer.tar"},
         {"b/layer.tar", "contents"}};
@@ -162,6 +163,7 @@ static void an_archive_keeps_only_private_names(void **state)
     assert_false(contains(&out, "victim"));
     assert_true(contains(&out, image_ref_private(a, "team", "victim:1")));
     assert_true(contains(&out, image_ref_private(a, "team", "victim:3")));
+    assert_true(contains(&out, image_ref_private(a, "team", "unnamed:latest")));
     assert_true(contains(&out, "contents"));
 }
 
