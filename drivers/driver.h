@@ -37,8 +37,9 @@ struct driver_host {
     struct driver_own own;        /* of the driver that is asked */
     int stop_fd;                  /* readable once nobody waits for a fingerprint; 0: never */
     nsec_t probe_timeout;         /* for a fingerprint; 0: 30 s for a program, 10 s for dockerd */
-    /* A fingerprint may reuse costly parts of this result. It is NULL once a minute. */
+    /* A fingerprint may reuse costly parts of this result, or those that it cannot get now. */
     const struct driver_info *previous;
+    bool refreshes; /* The costly parts are due again, which happens once a minute. */
 };
 
 /* A volume of the machine's that the task sees at `target`. */

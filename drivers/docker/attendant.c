@@ -32,6 +32,7 @@
 /* An engine that hangs must not hide the end of a service for longer. */
 #define END_TIMEOUT NSEC_MIN
 #define RETRY_MS 250
+#define REFUSALS_MAX 20
 #define RESTART_TIME NSEC_SEC /* a dockerd that tells of an end sooner was not restarted */
 
 struct attendant {
@@ -511,7 +512,15 @@ static struct container *look(struct attendant *t, struct arena *a)
     int r;
     if (t->ended && hurries)
         t->e.timeout = END_TIMEOUT;
-    while (comes_back(r = container_get(&t->e, a, t->id, &c, &err), until)) {
+    for (int refusals = 0;;) {
+        r = container_get(&t->e, a, t->id, &c, &err);
+        /* podman can respond with 500 while the container's process exits. */
+        if (r == -EIO && ++refusals <= REFUSALS_MAX) {
+            poll(NULL, 0, RETRY_MS);
+            continue;
+        }
+        if (!comes_back(r, until))
+            break;
         t->away = true;
         check_user_manager(t);
     }

@@ -85,7 +85,7 @@ int docker_describe_engine(const struct driver_host *h, const char *prefix, stru
     const int r = docker_find_engine(h->own.settings, h->own.program, a, &e.socket, err);
     if (r < 0)
         return r;
-    return is_podman ? podman_describe(&e, prefix, h->previous, a, ret, err)
+    return is_podman ? podman_describe(&e, prefix, h->previous, h->refreshes, a, ret, err)
                      : describe_dockerd(h, &e, a, ret, err);
 }
 

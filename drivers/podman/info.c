@@ -86,11 +86,14 @@ static const char *find_attribute(const struct driver_info *info, const char *pr
 }
 
 int podman_describe(struct engine *e, const char *prefix, const struct driver_info *previous,
-                    struct arena *a, struct driver_info *ret, struct err *err)
+                    bool refreshes, struct arena *a, struct driver_info *ret, struct err *err)
 {
-    const int r = previous && *find_attribute(previous, prefix, "version", a)
-                      ? reuse_attributes(e, prefix, &previous->attributes, a, &ret->attributes, err)
-                      : query_attributes(e, prefix, a, &ret->attributes, err);
+    const bool is_known = *find_attribute(previous, prefix, "version", a);
+    const bool queries = refreshes || !is_known;
+    int r = queries ? query_attributes(e, prefix, a, &ret->attributes, err) : 0;
+    /* The query waits for the lock of every container, which a job can make podman hold. */
+    if (is_known && (!queries || r == -ETIMEDOUT))
+        r = reuse_attributes(e, prefix, &previous->attributes, a, &ret->attributes, err);
     if (r < 0)
         return r;
     ret->detected = true;

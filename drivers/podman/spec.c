@@ -10,14 +10,9 @@
 static const struct renaming {
     const char *from, *to;
 } of_config[] = {
-    {"Entrypoint", "entrypoint"},
-    {"Cmd", "command"},
-    {"User", "user"},
-    {"WorkingDir", "work_dir"},
-    {"Hostname", "hostname"},
-    {"Tty", "terminal"},
+    {"Entrypoint", "entrypoint"}, {"Cmd", "command"},       {"User", "user"},
+    {"WorkingDir", "work_dir"},   {"Hostname", "hostname"}, {"Tty", "terminal"},
     {"OpenStdin", "stdin"},
-    {"Healthcheck", "healthconfig"},
 };
 static const struct renaming of_host_config[] = {
 
@@ -57,6 +52,20 @@ static int put_labels(struct spec_writer *s)
             spec_put_value(s->w, all.map.entries[i].key.p, all.map.entries[i].value);
     if (!s->order->is_trusted)
         spec_put_text(s->w, IMAGE_POLICY_LABEL, IMAGE_POLICY_LABEL_VALUE);
+    jw_obj_end(s->w);
+    return 0;
+}
+
+/* podman collects all output of an image's health check in a process outside the task's limits. */
+static int put_health_check(struct spec_writer *s)
+{
+    struct val none = val_str(str_of("NONE"));
+    if (s->order->is_trusted) {
+        spec_put_value(s->w, "healthconfig", val_at(s->config, "Healthcheck"));
+        return 0;
+    }
+    spec_open_object(s->w, "healthconfig");
+    spec_put_value(s->w, "Test", (struct val){.type = VAL_LIST, .list = {.items = &none, .n = 1}});
     jw_obj_end(s->w);
     return 0;
 }
@@ -146,9 +155,9 @@ int podman_spec_translate(const struct docker_order *o, const struct image_choic
                           struct err *err)
 {
     static int (*const parts[])(struct spec_writer *) = {
-        put_renamed,      put_labels,        put_environment,        put_logging,
-        put_cgroup,       spec_put_limits,   spec_put_mounts,        spec_put_devices,
-        spec_put_network, spec_put_security, spec_put_user_namespace};
+        put_renamed,      put_labels,       put_health_check,  put_environment,
+        put_logging,      put_cgroup,       spec_put_limits,   spec_put_mounts,
+        spec_put_devices, spec_put_network, spec_put_security, spec_put_user_namespace};
     cleanup_buf struct buf b = {0};
     struct json_writer w = json_writer(&b, 0);
     struct spec_writer s = {.order = o, .image = image, .host = host, .w = &w, .a = a, .err = err};

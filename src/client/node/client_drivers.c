@@ -95,7 +95,8 @@ static struct driver_info *ask(const struct driver_look *l, const struct driver 
     if (info && info->healthy && !l->fully && d->is_well && d->is_well(h))
         return info;
     struct driver_host again = *h;
-    again.previous = l->fully ? NULL : info;
+    again.previous = info;
+    again.refreshes = l->fully;
     info = model_new(&driver_info_schema, l->a);
     if (info)
         d->fingerprint(&again, l->a, info);

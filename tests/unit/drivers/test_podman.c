@@ -139,7 +139,7 @@ static void options_reach_podman(void **state)
            "{'driver':'journald','options':{'tag':'nomad.t'}}");
 }
 
-static void restrictions_turn_off_the_systemd_mode_and_auto_update(void **state)
+static void restrictions_turn_off_what_an_image_could_turn_on(void **state)
 {
     static const struct podman_options with_systemd = {.shared.allow_systemd = true};
     const char *label = "'labels':{'io.containers.autoupdate':'local'}";
@@ -147,11 +147,13 @@ static void restrictions_turn_off_the_systemd_mode_and_auto_update(void **state)
     expect(&n, "", "'systemd':'false'");
     expect(&n, "", "'io.containers.autoupdate':'disabled'");
     expect(&n, label, "!autoupdate':'local'");
+    expect(&n, "", "'healthconfig':{'Test':['NONE']}");
     n.settings = &with_systemd;
     expect(&n, "", "!'systemd':");
     n.settings = &like_nomad;
     expect(&n, "", "!'systemd':");
     expect(&n, label, "autoupdate':'local'");
+    expect(&n, "", "!healthconfig");
 }
 
 static void invalid_options_are_named(void **state)
@@ -342,7 +344,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(options_reach_podman),
-        cmocka_unit_test(restrictions_turn_off_the_systemd_mode_and_auto_update),
+        cmocka_unit_test(restrictions_turn_off_what_an_image_could_turn_on),
         cmocka_unit_test(invalid_options_are_named),
         cmocka_unit_test(only_a_block_that_was_written_for_nomad_allows_everything),
         cmocka_unit_test(the_agents_selinux_label_spares_the_paths_that_a_job_names),
