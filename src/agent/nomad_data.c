@@ -134,7 +134,7 @@ typedef int (*check_fn)(struct arena *a, const struct agent_config *c, struct er
 
 /* These include the copies that package managers save, such as nomad.hcl.dpkg-old, and preinst's.
  */
-#define CONFIG_FILES "{/etc,/var/backups/nomad-hashicorp.*}/nomad.d/*.{hcl,json}*"
+#define CONFIG_FILES "{/etc,/var/backups/nomad-config.*}/nomad.d/*.{hcl,json}*"
 #define PACKAGED_DATA "/var/lib/nomad"
 #define HASHICORP_DATA "/opt/nomad/data"
 

@@ -346,8 +346,14 @@ def test_removed_the_task_goes_on_and_purged_nothing_is_left(installed):
     link = "mv /etc/nomad.d/nomad.hcl /srv; ln -s /srv/nomad.hcl /etc/nomad.d"
     swap = f"dpkg -i other.deb; {link}; dpkg --unpack nomad.deb; dpkg -P nomad; rm -f /srv/nomad.hcl"
     installed.run("sh", "-ec", f"cd /root; dpkg-deb -b other other.deb; {swap}")
-    saved = installed.run("sh", "-c", "cat /var/backups/nomad-hashicorp.*/nomad.d/nomad.hcl")
+    saved = installed.run("sh", "-c", "cat /var/backups/nomad-config.*/nomad.d/nomad.hcl")
     assert saved.stdout == "# Nomad's\n"
+
+    # Nothing else shows a Nomad that has its program and its data in places of its own.
+    installed.write("/etc/nomad.d/server.hcl", "# installed by hand\n")
+    installed.run("sh", "-ec", "dpkg --unpack /root/nomad.deb; dpkg -P nomad")
+    saved = installed.run("sh", "-c", "cat /var/backups/nomad-config.*/nomad.d/server.hcl")
+    assert saved.stdout == "# installed by hand\n"
 
 
 @pytest.mark.extended
