@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "base/read.h"
 #include "base/signal_probe.h"
 #include "base/signals.h"
 #include "drivers/docker/backend.h"
@@ -103,14 +104,6 @@ static void forward_signals(void)
     mask_stop_signal(SIG_UNBLOCK);
 }
 
-static size_t read_file(const char *path, char *to, size_t size)
-{
-    cleanup_fd int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd < 0 ? -1 : read(fd, to, size - 1);
-    to[MAX(n, 0)] = '\0';
-    return (size_t)MAX(n, 0);
-}
-
 /* The kernel keeps the signal from process 1 of a container, and nobody else is in it who could end
  * in good order: waiting for the kill timeout would be for nothing. */
 static void end_the_deaf(const struct attendant *t)
@@ -120,7 +113,7 @@ static void end_the_deaf(const struct attendant *t)
         return;
     stopping = 0;
     snprintf(path, sizeof(path), "/proc/%d/task/%d/children", (int)t->pid, (int)t->pid);
-    if (access(path, R_OK) < 0 || read_file(path, text, sizeof(text)) > 0)
+    if (access(path, R_OK) < 0 || read_start(AT_FDCWD, path, text, sizeof(text)) > 0)
         return;
     if (signal_probe_judge(&probe_at_stop, stop_signal) == SIGNAL_IS_DROPPED)
         (void)pidfd_send_signal(t->pidfd, SIGKILL, NULL, 0);
@@ -130,7 +123,8 @@ static void end_the_deaf(const struct attendant *t)
 static long count(const struct attendant *t, const char *event)
 {
     char text[1024];
-    const char *line = read_file(t->events, text, sizeof(text)) ? strstr(text, event) : NULL;
+    const char *line =
+        read_start(AT_FDCWD, t->events, text, sizeof(text)) ? strstr(text, event) : NULL;
     return line ? atol(line + strlen(event)) : 0;
 }
 
@@ -320,7 +314,7 @@ static void await_namespace(const struct attendant *t)
     char path[64], status[4096];
     const nsec_t end = now_mono() + PING_TIMEOUT;
     snprintf(path, sizeof(path), "/proc/%d/status", (int)t->pid);
-    while (read_file(path, status, sizeof(status)) &&
+    while (read_start(AT_FDCWD, path, status, sizeof(status)) &&
            !strstr(status, "CapPrm:\t0000000000000000") && now_mono() < end)
         poll(NULL, 0, 1);
 }
@@ -342,7 +336,7 @@ static bool is_process_of(struct attendant *t, pid_t pid)
 {
     char path[64], text[4096];
     snprintf(path, sizeof(path), "/proc/%d/cgroup", (int)pid);
-    if (read_file(path, text, sizeof(text)) == 0 || !strstr(text, t->id))
+    if (read_start(AT_FDCWD, path, text, sizeof(text)) == 0 || !strstr(text, t->id))
         return false;
     char *cgroup = strstr(text, "0::/");
     char manager[SCOPE_MANAGER_MAX]; /* A rootless podman may name only its user's processes. */
@@ -388,7 +382,8 @@ static bool was_spared(const struct attendant *t)
 {
     char path[600], text[1024];
     snprintf(path, sizeof(path), "/sys/fs/cgroup/%s/memory.events", t->cgroup);
-    return *t->cgroup && read_file(path, text, sizeof(text)) && strstr(text, "\noom_kill 0\n");
+    return *t->cgroup && read_start(AT_FDCWD, path, text, sizeof(text)) &&
+           strstr(text, "\noom_kill 0\n");
 }
 
 /* Ends the task as failed, whatever its exit code. The unit's last step removes the container. */

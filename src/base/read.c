@@ -2,6 +2,7 @@
 #include "base/read.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <unistd.h>
 
 enum { CHUNK_SIZE = 16384 };
@@ -24,4 +25,12 @@ int read_all(int fd, size_t max, struct buf *to)
             return 0;
     }
     return -EFBIG;
+}
+
+size_t read_start(int dir, const char *path, char *ret, size_t size)
+{
+    cleanup_fd int fd = openat(dir, path, O_RDONLY | O_CLOEXEC);
+    const ssize_t n = fd < 0 ? 0 : read(fd, ret, size - 1);
+    ret[MAX(n, 0)] = '\0';
+    return (size_t)MAX(n, 0);
 }

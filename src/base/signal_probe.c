@@ -1,20 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/signal_probe.h"
 
-#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/read.h"
 #include "base/signals.h"
-
-static void read_start(int dir, const char *name, char *ret, size_t size)
-{
-    const int fd = openat(dir, name, O_RDONLY | O_CLOEXEC);
-    const ssize_t n = fd < 0 ? 0 : read(fd, ret, size - 1);
-    ret[n < 0 ? 0 : n] = '\0';
-    if (fd >= 0)
-        close(fd);
-}
 
 void signal_probe_take(int proc_dir, struct signal_probe *ret)
 {

@@ -120,26 +120,56 @@ static int fetch_allocation(struct cli *c, const struct uuid *id, uint64_t index
     return r || *ret ? r : err_set(&c->err, -ENOENT, "the allocation is gone");
 }
 
+/* Returns 1 if the wait is over, 0 if not, or a negative errno. */
+typedef int (*task_condition)(struct cli *c, const struct allocation *a, const char *task,
+                              const struct task_state *old, const struct task_state *s);
+
+static int await_task(struct cli *c, const struct allocation *before, const char *task,
+                      task_condition condition)
+{
+    const struct task_state *old = omap_get(&before->task_states, task);
+    int r = 0;
+    for (uint64_t index = 0; r == 0; index = c->last_index) {
+        struct allocation *a;
+        r = fetch_allocation(c, &before->id, index, &a);
+        if (r)
+            return r;
+        r = condition(c, a, task, old, omap_get(&a->task_states, task) ?: old);
+    }
+    return MIN(r, 0);
+}
+
+static int has_exited(struct cli *c, const struct allocation *a, const char *task,
+                      const struct task_state *old, const struct task_state *s)
+{
+    return s->state != TASK_RUNNING || s->started_at != old->started_at ||
+           alloc_client_terminal(a) || a->client_status == ALLOC_UNKNOWN;
+}
+
+/* Any restart but the requested one shows that the new process has failed. -all-tasks counts none.
+ */
+static int is_ready(struct cli *c, const struct allocation *a, const char *task,
+                    const struct task_state *old, const struct task_state *s)
+{
+    const bool has_failed = s->failed || s->restarts > old->restarts + !flag_on(c, "all-tasks") ||
+                            a->desired_status != ALLOC_RUN || a->client_status == ALLOC_FAILED;
+    if (!has_failed && s->state != TASK_PENDING && s->started_at != old->started_at)
+        return 1;
+    if (has_failed || task_is_paused(s) || alloc_client_terminal(a) ||
+        a->client_status == ALLOC_UNKNOWN)
+        return err_set(&c->err, -EIO,
+                       "task \"%s\" did not become ready; see `nomad alloc status %s`", task,
+                       id_short(c, &a->id));
+    return 0;
+}
+
 /* The node responds before it has stopped the task, and the next batch must not stop meanwhile. */
 static int await_task_exit(struct cli *c, const struct allocation *before, const char *task)
 {
     const struct task_state *old = omap_get(&before->task_states, task);
-    if (!old || old->state != TASK_RUNNING)
-        return 0;
-    for (uint64_t index = 0;; index = c->last_index) {
-        struct allocation *a;
-        const int r = fetch_allocation(c, &before->id, index, &a);
-        if (r)
-            return r;
-        const struct task_state *s = omap_get(&a->task_states, task) ?: old;
-        if (s->state != TASK_RUNNING || s->started_at != old->started_at ||
-            alloc_client_terminal(a) || a->client_status == ALLOC_UNKNOWN)
-            return 0;
-    }
+    return old && old->state == TASK_RUNNING ? await_task(c, before, task, has_exited) : 0;
 }
 
-/* A restart beyond the requested one means that the new process has failed. -all-tasks counts none.
- */
 static int await_task_ready(struct cli *c, const struct allocation *before, const char *task)
 {
     const struct task_state *old = omap_get(&before->task_states, task);
@@ -148,23 +178,7 @@ static int await_task_ready(struct cli *c, const struct allocation *before, cons
     say("    %s: Waiting for task \"%s\" in allocation \"%s\" to be ready",
         time_text(c, now_wall()), task, id_short(c, &before->id));
     fflush(stdout);
-    for (uint64_t index = 0;; index = c->last_index) {
-        struct allocation *a;
-        const int r = fetch_allocation(c, &before->id, index, &a);
-        if (r)
-            return r;
-        const struct task_state *s = omap_get(&a->task_states, task) ?: old;
-        const bool has_failed = s->failed ||
-                                s->restarts > old->restarts + !flag_on(c, "all-tasks") ||
-                                a->desired_status != ALLOC_RUN || a->client_status == ALLOC_FAILED;
-        if (!has_failed && s->state != TASK_PENDING && s->started_at != old->started_at)
-            return 0;
-        if (has_failed || task_is_paused(s) || alloc_client_terminal(a) ||
-            a->client_status == ALLOC_UNKNOWN)
-            return err_set(&c->err, -EIO,
-                           "task \"%s\" did not become ready; see `nomad alloc status %s`", task,
-                           id_short(c, &a->id));
-    }
+    return await_task(c, before, task, is_ready);
 }
 
 static void await_restart(struct cli *c, const struct restart *r, struct slot *t)
