@@ -47,6 +47,34 @@ static void write_entry(struct command *c)
     server_write_internal(world_server(), c);
 }
 
+static struct uuid store_record(struct arena *a, const struct snap *snap, struct csi_owner record)
+{
+    struct command *c = command_new(a, CMD_CSI_VOLUME);
+    record.plugin_id = PLUGIN;
+    record.ns = "default";
+    c->csi_volume.owner = csi_owner_new(a, snap, record);
+    const struct uuid id = c->csi_volume.owner->id;
+    write_entry(c);
+    return id;
+}
+
+/* Writes the records of three requests for one copy, of which the plugin refuses one. */
+static void request_copies(struct arena *a, const struct snap *snap)
+{
+    struct command *refusal = command_new(a, CMD_CSI_VOLUME);
+    struct uuid copy;
+    for (int i = 0; i < 3; i++)
+        copy = store_record(a, snap, (struct csi_owner){.name = "copy", .volume_id = "restored"});
+    refusal->csi_volume.settled = copy;
+    refusal->csi_volume.withdrawn_index = INT32_MAX;
+    write_entry(refusal);
+    store_record(a, snap, (struct csi_owner){.external_id = "vol-gone", .is_deleted = true});
+    store_record(a, snap, (struct csi_owner){.external_id = "vol-expired", .held_until = 1});
+    store_record(
+        a, snap,
+        (struct csi_owner){.external_id = "vol-held", .held_until = INT64_MAX, .copy_id = copy});
+}
+
 static void store_volume(struct arena *a, const struct snap *snap)
 {
     struct command *c = command_new(a, CMD_CSI_VOLUME);
@@ -70,6 +98,7 @@ static void store_volume(struct arena *a, const struct snap *snap)
         a, snap,
         (struct csi_owner){.plugin_id = PLUGIN, "snap-1", .is_snapshot = true, .ns = "default"});
     write_entry(c);
+    request_copies(a, snap);
 }
 
 static void submit_job(struct world *w, const char *id)

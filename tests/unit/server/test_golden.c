@@ -291,6 +291,33 @@ static void the_owners_and_drains_of_format_12_keep_their_values(void **state)
     drop(st);
 }
 
+static void the_holds_and_unconfirmed_copies_of_format_12_keep_their_values(void **state)
+{
+    cleanup_buf struct buf image = {0};
+    read_file("format-12-holds", ".image", &image);
+    struct state *st = load_image("format-12-holds", buf_str(&image));
+    struct snap *snap = state_pin(st);
+    struct state_iter it;
+    size_t holds = 0, deleted = 0;
+    state_iter_all(&it, snap, TABLE_CSI_OWNERS);
+    for (const struct csi_owner *o; (o = state_next(&it));) {
+        deleted += o->is_deleted && streq(o->external_id, "vol-gone");
+        if (!o->held_until)
+            continue;
+        const struct csi_owner *copy = state_get_csi_owner(snap, &o->copy_id);
+        assert_string_equal(o->external_id, "vol-held");
+        assert_non_null(copy);
+        assert_string_equal(copy->name, "copy");
+        assert_string_equal(copy->volume_id, "restored");
+        assert_int_equal(copy->open_requests, 2);
+        holds++;
+    }
+    assert_int_equal(holds, 1);
+    assert_int_equal(deleted, 1);
+    state_unpin(snap);
+    drop(st);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -302,6 +329,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(the_devices_and_victims_of_format_10_keep_their_values),
         cmocka_unit_test(the_volumes_and_claims_of_format_11_keep_their_values),
         cmocka_unit_test(the_owners_and_drains_of_format_12_keep_their_values),
+        cmocka_unit_test(the_holds_and_unconfirmed_copies_of_format_12_keep_their_values),
     };
     assert(argc > 1);
     folder = argv[1];
