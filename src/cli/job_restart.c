@@ -51,6 +51,7 @@ struct slot {
     const char *error;         /* NULL unless the restart has failed. */
     uint64_t stopped_at;       /* The Raft index of the stop request. */
     struct allocation *before; /* Its state before the restart. */
+    bool is_skipped;           /* It has ended before its turn. */
 };
 
 static bool discard_cb(void *ctx unused_arg, const char *p unused_arg, size_t n unused_arg)
@@ -206,23 +207,31 @@ static void restart_in_place(struct cli *c, const struct restart *r, struct slot
         await_restart(c, r, &t[i]);
 }
 
-/* Returns whether an evaluation since `index` failed to place the group, and sets c->err if so. */
-static bool placement_failed(struct cli *c, const struct restart *r, const char *group,
+/* Returns -ENOSPC if an evaluation since `index` failed to place the group, 1 if the scheduler has
+ * no more work for the job, and otherwise 0. */
+static int check_evaluations(struct cli *c, const struct restart *r, const char *group,
                              uint64_t index)
 {
     struct objs evals;
+    bool is_idle = true;
     const char *path = arena_printf(c->arena, "/v1/job/%s/evaluations", url_escape(c, r->job->id));
     if (api_get_list(c, &evaluation_schema, path, &evals))
-        return false;
+        return 0;
     OBJS_FOR (const struct evaluation, e, evals) {
+        is_idle &= eval_terminal(e);
         const struct alloc_metric *m = omap_get(&e->failed_tg_allocs, group);
         if (e->create_index < index || !m)
             continue;
-        err_set(&c->err, -ENOSPC, "Evaluation \"%s\" has placement failures for group \"%s\":\n%s",
-                id_short(c, &e->id), group, alloc_metrics_text(c, m, false, "    "));
-        return true;
+        return err_set(&c->err, -ENOSPC,
+                       "Evaluation \"%s\" has placement failures for group \"%s\":\n%s",
+                       id_short(c, &e->id), group, alloc_metrics_text(c, m, false, "    "));
     }
-    return false;
+    return is_idle;
+}
+
+static bool has_ended_unreplaced(const struct allocation *a)
+{
+    return !alloc_is_replaced(a) && (a->desired_status != ALLOC_RUN || alloc_client_terminal(a));
 }
 
 static bool has_failed_for_good(const struct allocation *a)
@@ -232,15 +241,18 @@ static bool has_failed_for_good(const struct allocation *a)
            !reschedule_time(a, &when);
 }
 
+/* An allocation and the evaluations are read separately, so one idle read proves nothing. */
+enum { IDLE_READS = 3 };
+
 /* Follows the replacements until one runs. */
 static int await_replacement(struct cli *c, const struct restart *r, const struct alloc_stub *old,
                              uint64_t stopped_at)
 {
     struct uuid id = old->id;
     uint64_t index = 0;
-    for (;;) {
+    for (int idle_reads = 0;;) {
         struct allocation *a;
-        const int q = fetch_allocation(c, &id, index, &a);
+        int q = fetch_allocation(c, &id, index, &a);
         if (q)
             return q;
         index = c->last_index;
@@ -249,6 +261,7 @@ static int await_replacement(struct cli *c, const struct restart *r, const struc
                 id_short(c, &id), id_short(c, &a->next_allocation));
             id = a->next_allocation;
             index = 0;
+            idle_reads = 0;
         } else if (!uuid_eq(&id, &old->id) && a->client_status == ALLOC_RUNNING &&
                    !has_failed_task(&a->task_states) &&
                    !group_awaits_main_task(a->job ? job_find_group(a->job, a->task_group) : NULL,
@@ -265,8 +278,14 @@ static int await_replacement(struct cli *c, const struct restart *r, const struc
             return err_set(&c->err, -EIO,
                            "its replacement \"%s\" has failed and will not be rescheduled",
                            id_short(c, &id));
-        } else if (placement_failed(c, r, old->task_group, stopped_at)) {
-            return -ENOSPC;
+        } else if ((q = check_evaluations(c, r, old->task_group, stopped_at)) < 0) {
+            return q;
+        } else if ((idle_reads = q && alloc_client_terminal(a) ? idle_reads + 1 : 0) ==
+                   IDLE_READS) {
+            return err_set(&c->err, -EIO,
+                           "allocation \"%s\" has ended without a replacement; the job may have "
+                           "been stopped or scaled down",
+                           id_short(c, &id));
         }
         fflush(stdout);
     }
@@ -275,6 +294,13 @@ static int await_replacement(struct cli *c, const struct restart *r, const struc
 static void stop_alloc(struct cli *c, const struct restart *r, struct slot *t)
 {
     const struct alloc_stub *a = t->alloc;
+    t->is_skipped =
+        fetch_allocation(c, &a->id, 0, &t->before) == 0 && has_ended_unreplaced(t->before);
+    if (t->is_skipped) {
+        say("    %s: Skipping allocation \"%s\", which has ended meanwhile",
+            time_text(c, now_wall()), id_short(c, &a->id));
+        return;
+    }
     const char *path =
         arena_printf(c->arena, "/v1/allocation/%s/stop?no_shutdown_delay=%s%s", UUID_Z(&a->id),
                      flag_on(c, "no-shutdown-delay") ? "true" : "false",
@@ -293,7 +319,7 @@ static void reschedule_batch(struct cli *c, const struct restart *r, struct slot
     for (size_t i = 0; i < n; i++)
         stop_alloc(c, r, &t[i]);
     for (size_t i = 0; i < n; i++)
-        if (!t[i].error && await_replacement(c, r, t[i].alloc, t[i].stopped_at))
+        if (!t[i].error && !t[i].is_skipped && await_replacement(c, r, t[i].alloc, t[i].stopped_at))
             t[i].error = arena_strdup(c->arena, c->err.text);
 }
 

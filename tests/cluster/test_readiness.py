@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """sd_notify and credentials, with systemd's own programs as tasks."""
 
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 from cluster import wait_until
 from jobs import (
@@ -145,6 +147,30 @@ def test_job_restart_ends_if_a_replacement_has_failed_for_good(agent):
     agent.wait_allocs("once")
     done = agent.cli("job", "restart", "-reschedule", "once", check=False)
     assert "has failed and will not be rescheduled" in done.stderr
+
+
+@pytest.mark.extended
+def test_job_restart_ends_if_an_allocation_gets_no_replacement(agent):
+    command = ("job", "restart", "-yes", "-on-error=fail", "-reschedule")
+    # The first replacement makes the other allocation finish before its turn.
+    script = (
+        "mkdir /run/first$NOMAD_ALLOC_INDEX || { touch /run/finish; exit 0; };"
+        " until [ -e /run/finish ]; do sleep 0.1; done"
+    )
+    agent.run_job(job("early", script, 2, kind="batch"))
+    agent.wait_allocs("early", count=2)
+    done = agent.cli(*command, "-batch-wait=9s", "early", timeout=60)
+    assert "Skipping allocation" in done.stdout
+
+    # The job is stopped while the replacement is not ready.
+    script = f"mkdir /run/left && systemd-notify --ready || touch /run/replaced; {SLEEP}"
+    agent.run_job(job("left", script, in_task=notify()))
+    agent.wait_allocs("left")
+    with ThreadPoolExecutor() as pool:
+        restart = pool.submit(agent.cli, *command, "left", check=False)
+        wait_until(lambda: "replaced" in agent.host.run("ls", "/run").stdout.split())
+        agent.cli("job", "stop", "-detach", "left")
+        assert "has ended without a replacement" in restart.result().stderr
 
 
 @pytest.mark.parametrize("name", ["restarted", "rebooted"])
