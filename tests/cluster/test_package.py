@@ -351,7 +351,13 @@ def test_removed_the_task_goes_on_and_purged_nothing_is_left(installed):
 
     # Nothing else shows a Nomad that has its program and its data in places of its own.
     installed.write("/etc/nomad.d/server.hcl", "# installed by hand\n")
+    # Nomad's podman driver puts its containers into the slice of our tasks.
+    scope = "--scope --slice=nomad.slice --unit=libpod-other sleep 1000"
+    installed.start_unit("other", "/usr/bin/systemd-run", *scope.split())
+    installed.run("systemd-run", "--slice=nomad-0.slice", "--unit=nomad-0-task", "sleep", "1000")
+    wait_until(lambda: installed.units("libpod-other.scope"), what="the other container")
     installed.run("sh", "-ec", "dpkg --unpack /root/nomad.deb; dpkg -P nomad")
+    assert installed.units("libpod-other.scope") and not installed.units("nomad-0-task.service")
     saved = installed.run("sh", "-c", "cat /var/backups/nomad-config.*/nomad.d/server.hcl")
     assert saved.stdout == "# installed by hand\n"
 
