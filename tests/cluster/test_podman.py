@@ -322,7 +322,8 @@ def test_a_task_restarts_when_its_conmon_is_killed(agent, socket):
     state = api(agent.host, f"/v4.0.0/libpod/containers/t-{alloc['ID']}/json")["State"]
     agent.host.run("kill", "-KILL", str(state["ConmonPid"]))
     wait_until(lambda: output(agent, alloc) == "up\nup\n", what="the second attempt")
-    assert "conmon" in events(agent, alloc, "Terminated")[0]["DisplayMessage"]
+    (end,) = wait_until(lambda: events(agent, alloc, "Terminated"), what="the node's report")
+    assert "conmon" in end["DisplayMessage"]
     assert not events(agent, alloc, "Driver Failure")
     purge(agent, "conmon")
 
