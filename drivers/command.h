@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The command of a task: words and the file they name. Shared by the drivers that run processes. */
 #pragma once
+#include "base/path.h"
 #include "base/arena.h"
 #include "base/err.h"
 #include "model/schema.h"
@@ -13,15 +14,9 @@ int command_split(struct arena *a, const char *line, struct strs *ret, struct er
 int command_argv(struct arena *a, const char *command, const struct strs *args,
                  const char *const **ret);
 
-/* Of paths as they are written; all are below "/", none below "". */
-bool path_is_below(const char *path, const char *dir);
-/* Also accepts the directory itself. */
-bool path_is_within(const char *path, const char *dir);
 /* Works like realpath(), which takes seconds on links that a task has prepared. `resolve` has the
  * flags of openat2(), and `ret` has room for PATH_MAX bytes. Returns 0 or a negative errno. */
 int path_resolve(const char *path, uint64_t resolve, char *ret);
-/* Seen from "/", without "//", "." and "..", as if there were no links. NULL: no memory. */
-char *path_clean(struct arena *a, const char *path);
 /* Returns a destination in a job as a clean path from the task's directory. It may begin with
  * ${NOMAD_TASK_DIR}, ${NOMAD_SECRETS_DIR} or ${NOMAD_ALLOC_DIR}. Returns NULL if memory is short.
  */

@@ -204,10 +204,15 @@ static int try_create(struct attendant *t, struct err *err)
     return r < 0 ? r : err_wrap(err, r == 400 ? -EINVAL : -EIO, "%s", engine_name(&t->e));
 }
 
+/* Returns 1 if the container has to be created again. */
 static int start(struct attendant *t, struct err *err)
 {
     mask_stop_signal(SIG_BLOCK);
-    int r = image_confirm(&t->e, t->order, &t->image, t->id, err);
+    int r = image_confirm(&t->e, t->order, &t->image, t->image_arena, t->id, err);
+    if (r == 1) {
+        r = container_remove(&t->e, t->id, err);
+        return r < 0 ? r : 1;
+    }
     if (r == 0)
         r = backend_of(&t->e)->start(&t->out, err);
     if (r < 0 || r == 204 || r == 304)

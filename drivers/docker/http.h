@@ -30,8 +30,8 @@ struct http_answer {
     uint64_t left;
     char api_version[16]; /* "1.41" */
     char podman_version[16];
-    char path_stat[384]; /* The header X-Docker-Container-Path-Stat. */
-    char line[416];      /* of the head; what is longer is cut */
+    char path_stat[1024]; /* The header X-Docker-Container-Path-Stat. */
+    char line[1056];      /* of the head; what is longer is cut */
     size_t n_line;
 };
 

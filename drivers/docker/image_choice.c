@@ -9,7 +9,7 @@
 #include "drivers/docker/image_policy.h"
 #include "drivers/docker/tidy.h"
 #include "drivers/podman/images.h"
-#include "drivers/podman/user_files.h"
+#include "drivers/podman/image_files.h"
 #include "model/json.h"
 
 static int apply_policy(struct engine *e, const struct docker_order *o, struct arena *a,
@@ -76,17 +76,10 @@ int image_choose(struct engine *e, const struct docker_order *o, struct arena *a
 }
 
 /* A second manifest with the same configuration replaces the annotations under the same ID. */
-static int check_annotations(struct engine *e, const char *container, struct arena *a,
-                             struct err *err)
+static int check_annotations(struct engine *e, struct val config, struct err *err)
 {
-    struct val details;
-    int r = engine_get_json(e, arena_printf(a, "/libpod/containers/%s/json", container), a,
-                            &details, err);
-    if (r < 0)
-        return r;
-    const char *found = image_policy_find_runtime_annotation(
-        val_at(val_at(details, "Config"), "Annotations"), true);
-    r = found ? podman_copies_annotations(e, err) : 0;
+    const char *found = image_policy_find_runtime_annotation(val_at(config, "Annotations"), true);
+    const int r = found ? podman_copies_annotations(e, err) : 0;
     return r == 1 ? err_set(err, -EIO,
                             "the container has the annotation \"%.100s\", which is not allowed on "
                             "this node",
@@ -94,23 +87,47 @@ static int check_annotations(struct engine *e, const char *container, struct are
                   : r;
 }
 
-int image_confirm(struct engine *e, const struct docker_order *o, const struct image_choice *image,
-                  const char *container, struct err *err)
+static int confirm_with_podman(struct engine *e, const struct docker_order *o,
+                               struct image_choice *image, struct arena *a, const char *container,
+                               struct err *err)
+{
+    struct val details;
+    const char *work_dir;
+    int r = engine_get_json(e, arena_printf(a, "/libpod/containers/%s/json", container), a,
+                            &details, err);
+    if (r < 0)
+        return r;
+    const struct val config = val_at(details, "Config");
+    r = check_annotations(e, config, err);
+    if (r < 0 || isempty(o->image))
+        return r;
+    r = podman_check_image_files(e, container, a, err);
+    if (r == 0)
+        r = podman_resolve_work_dir(e, container, val_text_at(config, "WorkingDir"), a, &work_dir,
+                                    err);
+    if (r != 0)
+        return MIN(r, 0);
+    if (image->work_dir)
+        return err_set(err, -EPERM, "the working directory %.200s cannot be resolved in the image",
+                       image->work_dir);
+    image->work_dir = work_dir;
+    return 1;
+}
+
+int image_confirm(struct engine *e, const struct docker_order *o, struct image_choice *image,
+                  struct arena *a, const char *container, struct err *err)
 {
     struct container *c = NULL;
     const bool has_private_images = !image->is_own && !isempty(o->access_dir) &&
                                     (access(o->access_dir, F_OK) == 0 || errno != ENOENT);
     if (o->is_trusted && !has_private_images)
         return 0;
-    cleanup_arena struct arena *a = arena_new(0);
-    int r = a ? container_get(e, a, container, &c, err) : -ENOMEM;
+    int r = container_get(e, a, container, &c, err);
     if (r == 0 && !o->is_trusted && !streq(c->image, image->id))
         return err_set(err, -EIO, "the image \"%s\" was replaced while the task started", o->image);
     if (r == 0 && !o->is_trusted && engine_is_podman(e))
-        r = check_annotations(e, container, a, err);
-    if (r == 0 && !o->is_trusted && engine_is_podman(e) && !isempty(o->image))
-        r = podman_check_user_files(e, container, a, err);
-    if (r < 0 || !has_private_images)
+        r = confirm_with_podman(e, o, image, a, container, err);
+    if (r != 0 || !has_private_images)
         return r;
     r = image_access_check(e, o->access_dir, nonull(c->image), nonull(o->owner), err);
     return r != 0 ? MIN(r, 0)

@@ -119,7 +119,7 @@ static bool has_operators_tag(const struct found_image *image)
 static int is_untouched_by_jobs(const struct image_names *n, const char *id, const char *pinned,
                                 struct err *err)
 {
-    struct found_image native;
+    struct found_image native = {0};
     const char *path = arena_printf(n->a, "/libpod/images/%s/json", id), *name;
     const int r = engine_get_json(n->e, path, n->a, &native.details, err);
     if (r < 0)

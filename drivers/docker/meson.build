@@ -15,7 +15,7 @@ docker = declare_dependency(link_with: docker_lib, dependencies: [model])
 executable(
   'nomad-docker',
   'attendant.c', 'exec.c', 'hold.c', 'image_choice.c', 'load.c', 'main.c', 'mounts.c', 'output.c', 'pull.c', 'report.c',
-  'dockerd.c', 'shutdown.c', '../podman/backend.c', '../podman/conmon.c', '../podman/user_files.c',
+  'dockerd.c', 'shutdown.c', '../podman/backend.c', '../podman/conmon.c', '../podman/image_files.c',
   'resize.c', 'scope.c', 'sibling.c', '../secrets_tree.c', '../../src/systemd/volume_open.c',
   include_directories: root_inc,
   implicit_include_directories: false,

@@ -10,9 +10,8 @@
 static const struct renaming {
     const char *from, *to;
 } of_config[] = {
-    {"Entrypoint", "entrypoint"}, {"Cmd", "command"},       {"User", "user"},
-    {"WorkingDir", "work_dir"},   {"Hostname", "hostname"}, {"Tty", "terminal"},
-    {"OpenStdin", "stdin"},
+    {"Entrypoint", "entrypoint"}, {"Cmd", "command"},  {"User", "user"},
+    {"Hostname", "hostname"},     {"Tty", "terminal"}, {"OpenStdin", "stdin"},
 };
 static const struct renaming of_host_config[] = {
 
@@ -59,13 +58,12 @@ static int put_labels(struct spec_writer *s)
 /* podman collects all output of an image's health check in a process outside the task's limits. */
 static int put_health_check(struct spec_writer *s)
 {
-    struct val none = val_str(str_of("NONE"));
     if (s->order->is_trusted) {
         spec_put_value(s->w, "healthconfig", val_at(s->config, "Healthcheck"));
         return 0;
     }
     spec_open_object(s->w, "healthconfig");
-    spec_put_value(s->w, "Test", (struct val){.type = VAL_LIST, .list = {.items = &none, .n = 1}});
+    spec_put_list(s->w, "Test", &(struct strs){(const char *[]){"NONE"}, 1});
     jw_obj_end(s->w);
     return 0;
 }
@@ -150,6 +148,24 @@ static int put_cgroup(struct spec_writer *s)
     return 0;
 }
 
+/* The probe is never started. It has the task's labels, so that a leftover one is collected. */
+static int format_probe(struct spec_writer *s)
+{
+    cleanup_buf struct buf b = {0};
+    struct json_writer w = json_writer(&b, 0);
+    s->result.probe_name = arena_printf(s->a, "nomad_probe_%s", s->order->name);
+    jw_obj_begin(&w);
+    spec_put_text(&w, "name", s->result.probe_name);
+    spec_put_text(&w, "image", s->image->id);
+    spec_put_text(&w, "image_volume_mode", "ignore");
+    spec_put_namespace(&w, "netns", "none");
+    spec_put_list(&w, "command", &(struct strs){(const char *[]){"none"}, 1});
+    spec_put_value(&w, "labels", val_at(s->config, "Labels"));
+    jw_obj_end(&w);
+    s->result.probe_body = b.failed ? NULL : arena_str(s->a, buf_str(&b));
+    return s->result.probe_name && s->result.probe_body ? 0 : -ENOMEM;
+}
+
 int podman_spec_translate(const struct docker_order *o, const struct image_choice *image,
                           const struct podman_host *host, struct arena *a, struct podman_spec *ret,
                           struct err *err)
@@ -168,9 +184,12 @@ int podman_spec_translate(const struct docker_order *o, const struct image_choic
     jw_obj_begin(&w);
     spec_put_text(&w, "name", o->name);
     spec_put_text(&w, "image", image->reference);
+    spec_put_text(&w, "work_dir", image->work_dir ?: val_text_at(s.config, "WorkingDir"));
     spec_put_value(&w, "create_working_dir", val_bool(true));
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(parts); i++)
         r = parts[i](&s);
+    if (r == 0 && s.reads_user_files && !o->is_trusted)
+        r = format_probe(&s);
     if (r < 0)
         return r;
     jw_obj_end(&w);

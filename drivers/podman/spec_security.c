@@ -59,16 +59,20 @@ int spec_put_security(struct spec_writer *s)
     return r;
 }
 
-static int put_id(struct spec_writer *s, const char *key, const char *text)
+static int parse_id(const char *text, int64_t *ret)
 {
-    uint64_t id;
-    if (parse_u64(str_of(text), &id) < 0 || id > UINT32_MAX)
-        return -EINVAL;
-    spec_put_value(s->w, key, val_int((int64_t)id));
-    return 0;
+    return parse_i64(str_of(text), ret) < 0 || *ret < 0 || *ret > UINT32_MAX ? -EINVAL : 0;
 }
 
-/* Writes the options of the form PREFIX "CONTAINER:HOST:COUNT". */
+static int put_id(struct spec_writer *s, const char *key, const char *text)
+{
+    int64_t id;
+    const int r = parse_id(text, &id);
+    if (r == 0)
+        spec_put_value(s->w, key, val_int(id));
+    return r;
+}
+
 static int put_mappings(struct spec_writer *s, const char *key, const char *prefix,
                         const struct strs *options)
 {
@@ -93,6 +97,7 @@ static int put_mappings(struct spec_writer *s, const char *key, const char *pref
 static int put_automatic_mappings(struct spec_writer *s, const char *text)
 {
     struct strs options = {0};
+    int64_t size = 0;
     int r = spec_split(s->a, text, ",", &options);
     spec_open_object(s->w, "idmappings");
     spec_put_value(s->w, "AutoUserNs", val_bool(true));
@@ -100,10 +105,14 @@ static int put_automatic_mappings(struct spec_writer *s, const char *text)
     for (size_t i = 0; r == 0 && i < options.n; i++) {
         const char *option = options.items[i];
         if (has_prefix(option, "size="))
-            r = put_id(s, "Size", option + strlen("size="));
+            r = parse_id(option + strlen("size="), &size);
         else if (!has_prefix(option, "uidmapping=") && !has_prefix(option, "gidmapping="))
             r = -EINVAL;
     }
+    size = size ?: s->host->userns_size;
+    s->reads_user_files = size == 0;
+    if (size)
+        spec_put_value(s->w, "Size", val_int(size));
     if (r == 0)
         r = put_mappings(s, "AdditionalUIDMappings", "uidmapping=", &options);
     if (r == 0)

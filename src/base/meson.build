@@ -2,7 +2,8 @@
 base_lib = static_library(
   'base',
   'address.c', 'arena.c', 'base64.c', 'budget.c', 'buf.c', 'child.c', 'cidr.c', 'clock.c', 'dir.c', 'err.c', 'fair_queue.c',
-  'hash.c', 'hex.c', 'json_repair.c', 'log.c', 'metric.c', 'name.c', 'number.c', 'percent.c', 'plain_file.c', 'program.c',
+  'hash.c', 'hex.c', 'json_repair.c', 'log.c', 'metric.c', 'name.c', 'number.c', 'path.c', 'percent.c',
+  'plain_file.c', 'program.c',
   'clock_random.c', 'quoted.c', 'read.c', 'redact.c', 'regex_cost.c', 'regex_syntax.c', 'retry.c', 'signal_probe.c', 'signals.c', 'str.c', 'strs.c', 'text.c', 'text_file.c', 'trie.c', 'trie_heap.c',
   'trie_write.c', 'uuid.c', 'value.c', 'write.c',
   include_directories: root_inc,

@@ -43,6 +43,7 @@ part = lambda kind, data: {"mediaType": TYPE + kind, "size": len(data), "digest"
 CONFIGS = {
     "environ": {"Env": ["*"]},
     "ports": {"ExposedPorts": {"3868/sctp": {}, "53/UDP": {}}},
+    "linked-workdir": {"WorkingDir": "/link/a/b"},
     "nul": {"Labels": {"x" + chr(0): "y"}},
 }
 ANNOTATIONS = {
@@ -54,16 +55,28 @@ LOGIN = "Basic " + base64.b64encode(b"job:secret").decode()
 blobs = {digest(layer): layer}
 releases = itertools.count(1)
 
-def make_fifo_layer():
-    out, entry = io.BytesIO(), tarfile.TarInfo("etc/passwd")
-    entry.type = tarfile.FIFOTYPE
+FILES = {  # An entry without a target is a pipe.
+    "fifo": {"etc/passwd": ""},
+    "linked-fifo": {"pipe": "", "etc/group": "/pipe"},
+    "linked-device": {"etc/group": "/dev/ptmx"},
+    "linked-passwd": {"etc/passwd": "/srv/host/passwd"},
+    "linked-dev": {"dev": "/srv/host"},
+    "linked-workdir": {"link": "/srv/host"},
+    "linked-policies": {"usr/share/crypto-policies/back-ends/FIPS": "/srv/host"},
+}
+
+def make_layer(files):
+    out = io.BytesIO()
     with tarfile.open(fileobj=out, mode="w") as tar:
-        tar.addfile(entry)
+        for path, target in files.items():
+            entry = tarfile.TarInfo(path)
+            entry.type, entry.linkname = tarfile.SYMTYPE if target else tarfile.FIFOTYPE, target
+            tar.addfile(entry)
     blobs[digest(out.getvalue())] = out.getvalue()
     return out.getvalue()
 
 def layers_of(name):
-    return [layer, make_fifo_layer()] if name == "fifo" else [layer]
+    return [layer, make_layer(FILES[name])] if name in FILES else [layer]
 
 def make_config(name):
     name = name.removeprefix("annotated-")  # It gets the ID of the image without that prefix.

@@ -834,6 +834,32 @@ HOOK = {
 }
 
 
+def check_paths_of_images(node, at):
+    """podman and runc follow some links of an image from the host."""
+    host = node.host
+    host.write("/srv/host/passwd", "user:x:5000:5000::/:/bin/sh\n")
+
+    def run_image(name, config="", script="pwd -P"):
+        return run_once(node, "a", f"{at}/{name}:1", config, script, driver="podman", network="none")
+
+    assert run_image("linked-workdir") == "/srv/host/a/b"
+    assert run_image("ports", 'working_dir = "' + 12 * "/.." + '/srv/host/c"') == "/srv/host/c"
+    assert "/dev is a symbolic link" in run_image("linked-dev")
+    assert "/etc/passwd is not a regular file" in run_image("fifo")
+    assert "/etc/group is not a regular file" in run_image("linked-fifo")
+    assert "/etc/group is not a regular file" in run_image("linked-device")
+    host.write("/etc/system-fips", "")
+    assert "FIPS has a symbolic link" in run_image("linked-policies")
+    host.run("rm", "/etc/system-fips")
+    # podman reads /etc/passwd for the size of a user namespace, even if a volume hides the file.
+    auto, size = 'userns = "auto"', "awk '{ print $3 }' /proc/self/uid_map"
+    assert run_image("linked-passwd", auto, size) == "65536"
+    assert run_image("ports", auto, size) == "65534"
+    assert "/etc/passwd is not" in run_image("fifo", auto + '\n volumes = ["local:/etc"]')
+    assert host.run("ls", "/srv/host").stdout == "passwd\n"
+    wait_until(lambda: not containers(host), what="the removal of all containers")
+
+
 @pytest.mark.parametrize("agent", ["podman"], indirect=True)
 def test_an_image_gets_no_more_from_podman_than_its_job(agent):
     host, at = agent.host, "127.0.0.1:5005/any"
@@ -862,7 +888,7 @@ def test_an_image_gets_no_more_from_podman_than_its_job(agent):
         assert "has no value" in run_once(node, "a", f"{at}/environ:1")
         assert "NUL character" in run_once(node, "a", f"{at}/nul:1")
         wait_until(lambda: not containers(host), what="the removal of the unreadable container")
-        assert "/etc/passwd is not a regular file" in run_once(node, "a", f"{at}/fifo:1")
+        check_paths_of_images(node, at)
 
         # podman finds a digest in any repository, and a registry can make it compute any digest.
         digest = digest_of(host, f"{at}/hook")

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "drivers/podman/image_files.h"
+
+#include <errno.h>
+#include <unistd.h>
+
+#include "base/base64.h"
+#include "base/path.h"
+#include "base/percent.h"
+#include "model/json.h"
+
+#define SIZE_MAX_MIB 64
+/* These are the bits of Go's fs.FileMode for a link, and for a device, a pipe and a socket. */
+#define SYMBOLIC_LINK (1 << 27)
+#define SPECIAL_FILE (1 << 26 | 1 << 25 | 1 << 24)
+/* On a host with this file, podman before 5.2.4 mounts the policies from the image. */
+#define FIPS_MARKER "/etc/system-fips"
+#define FIPS_POLICIES "/usr/share/crypto-policies/back-ends/FIPS"
+
+struct image_files {
+    struct engine *e;
+    const char *container;
+    struct arena *a;
+    struct err *err;
+};
+
+struct image_file {
+    int64_t mode, size;
+    const char *target; /* It is NULL unless the file is a link, and has no links itself. */
+};
+
+static int parse_description(const struct image_files *f, const char *header,
+                             struct image_file *ret)
+{
+    struct str json;
+    struct val stat;
+    if (base64url_decode(f->a, str_n(header, strcspn(header, "=")), &json) < 0 ||
+        val_from_json(f->a, json, &stat, NULL) < 0 || val_at(stat, "mode").type != VAL_INT ||
+        val_at(stat, "size").type != VAL_INT)
+        return -EBADMSG;
+    *ret = (struct image_file){val_at(stat, "mode").i, val_at(stat, "size").i};
+    if (ret->mode & SYMBOLIC_LINK)
+        ret->target = val_text_at(stat, "linkTarget");
+    return !ret->target || *ret->target == '/' ? 1 : -EBADMSG;
+}
+
+/* Works like lstat(). Returns 1 if the file exists, and 0 if not. */
+static int describe_file(const struct image_files *f, const char *path, struct image_file *ret)
+{
+    cleanup_buf struct buf url = {0};
+    struct engine_stream s = {.fd = -1};
+    *ret = (struct image_file){0};
+    /* podman would take the path for a pattern. */
+    if (strpbrk(path, "*?[\\"))
+        return err_set(f->err, -EPERM, "the path %.200s has one of the characters *?[\\", path);
+    buf_printf(&url, "/containers/%s/archive?path=", f->container);
+    percent_encode(&url, str_of(path));
+    const struct engine_request q = {.method = "HEAD", .path = url.p};
+    const int status = url.failed ? -ENOMEM : engine_open(f->e, &q, &s, f->err);
+    engine_close(&s);
+    if (status < 0)
+        return status;
+    /* A link whose target is missing has both the status 404 and a description. */
+    if (status == 404 && !*s.answer.path_stat)
+        return 0;
+    if ((status == 200 || status == 404) && parse_description(f, s.answer.path_stat, ret) == 1)
+        return 1;
+    return err_set(f->err, -EIO,
+                   "podman cannot describe %.200s in the image; it may be too long, or in a loop "
+                   "of links",
+                   path);
+}
+
+/* Replaces the links in a clean path with their targets, up to the first part that is missing. */
+static int resolve_links(const struct image_files *f, const char *path, const char **ret)
+{
+    const char *done = "", *rest = streq(path, "/") ? "" : path;
+    for (int r = 1; r == 1 && *rest;) {
+        struct image_file file;
+        const int length = 1 + (int)strcspn(rest + 1, "/");
+        done = arena_printf(f->a, "%s%.*s", done, length, rest);
+        rest += length;
+        r = done ? describe_file(f, done, &file) : -ENOMEM;
+        if (r < 0)
+            return r;
+        if (file.target)
+            done = streq(file.target, "/") ? "" : file.target;
+    }
+    *ret = arena_printf(f->a, "%s%s", done, *done || *rest ? rest : "/");
+    return *ret ? 0 : -ENOMEM;
+}
+
+/* The runtime reads the file again when the container has its own /dev, /proc and /sys. */
+static bool is_in_kernel_mount(const char *path)
+{
+    return path_is_within(path, "/dev") || path_is_within(path, "/proc") ||
+           path_is_within(path, "/sys");
+}
+
+/* Returns the number of the two files that are links. */
+static int check_user_files(const struct image_files *f)
+{
+    static const char *const paths[] = {"/etc/passwd", "/etc/group"};
+    int links = 0;
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+        struct image_file file;
+        int r = describe_file(f, paths[i], &file);
+        const char *target = file.target;
+        if (r == 1 && target)
+            r = describe_file(f, target, &file);
+        if (r < 0)
+            return r;
+        if ((target && is_in_kernel_mount(target)) || file.target || (file.mode & SPECIAL_FILE) ||
+            file.size > SIZE_MAX_MIB << 20)
+            return err_set(f->err, -EPERM, "the image's %s is not a regular file of at most %d MiB",
+                           paths[i], SIZE_MAX_MIB);
+        links += target != NULL;
+    }
+    return links;
+}
+
+static int check_fips_policies(const struct image_files *f)
+{
+    const char *resolved = FIPS_POLICIES;
+    const int r = access(FIPS_MARKER, F_OK) == 0 ? resolve_links(f, FIPS_POLICIES, &resolved) : 0;
+    return r < 0 || streq(resolved, FIPS_POLICIES)
+               ? r
+               : err_set(f->err, -EPERM, "the image's path " FIPS_POLICIES " has a symbolic link");
+}
+
+int podman_check_image_files(struct engine *e, const char *container, struct arena *a,
+                             struct err *err)
+{
+    const struct image_files f = {e, container, a, err};
+    struct image_file dev;
+    int r = describe_file(&f, "/dev", &dev);
+    if (dev.target)
+        return err_set(err, -EPERM, "the image's /dev is a symbolic link");
+    if (r >= 0)
+        r = check_user_files(&f);
+    return r < 0 ? r : check_fips_policies(&f);
+}
+
+int podman_resolve_work_dir(struct engine *e, const char *container, const char *work_dir,
+                            struct arena *a, const char **ret, struct err *err)
+{
+    const char *clean = path_clean(a, work_dir);
+    const int r =
+        clean ? resolve_links(&(struct image_files){e, container, a, err}, clean, ret) : -ENOMEM;
+    if (r < 0)
+        return r;
+    const char *rest = has_prefix(work_dir, *ret) ? work_dir + strlen(*ret) : NULL;
+    return rest && (!*rest || streq(rest, "/"));
+}
+
+int podman_may_read_user_files(struct engine *e, const char *container, struct arena *a,
+                               struct err *err)
+{
+    const struct image_files f = {e, container, a, err};
+    struct image_file etc;
+    int r = describe_file(&f, "/etc", &etc);
+    if (r >= 0)
+        r = check_user_files(&f);
+    return r < 0 ? r : r == 0 && !etc.target;
+}
