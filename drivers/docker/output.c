@@ -33,7 +33,7 @@ void output_missed(struct output *o)
 {
     engine_close(&o->s);
     o->attached = false;
-    o->log = (struct log_frames){.tty = o->tty};
+    o->log = (struct log_frames){0};
 }
 
 static void say(struct output *o, int stream, struct str s)
@@ -63,6 +63,7 @@ static void on_live(struct output *o, struct str piece)
 static int open_log(struct output *o, bool follow)
 {
     char since[40], path[512];
+    o->log.tty = o->tty;
     log_frames_begin(&o->log);
     log_frames_since(&o->log, since);
     snprintf(path, sizeof(path),

@@ -279,6 +279,8 @@ def test_dockerd_may_go_away_and_come_back(agent):
     script = check("script", command="/bin/true", inner='check_restart {\n limit = 1\n grace = "0s"\n}', timeout="1m")
     alloc = run(agent, "patient", COUNT, in_task=SERVICE % ("patient", 80, script))
     wait_until(lambda: output(agent, alloc), what="its output")
+    terminal = run(agent, "terminal", COUNT, config="tty = true")
+    wait_until(lambda: output(agent, terminal), what="the output on its terminal")
     wait_status(agent, alloc, script="success")
     kill_engine(agent.host)
 
@@ -292,12 +294,13 @@ def test_dockerd_may_go_away_and_come_back(agent):
     wait_until(lambda: waits(agent, "later"), what="its wait")
     start_dockerd(agent.host)
     agent.wait_allocs("later")
-    seen = output(agent, alloc).count("\n")
-    wait_until(lambda: output(agent, alloc).count("\n") > seen + 5, what="more of its output")
-    lines = output(agent, alloc).split("\n")[:-1]
-    assert lines == [str(i + 1) for i in range(len(lines))]
+    for one in (alloc, terminal):
+        seen = output(agent, one).count("\n")
+        wait_until(lambda: output(agent, one).count("\n") > seen + 5, what="more of its output")
+        lines = output(agent, one).replace("\r", "").split("\n")[:-1]
+        assert lines == [str(i + 1) for i in range(len(lines))]
     assert [event["Type"] for event in events(agent, alloc)][-1] == "Started"
-    purge(agent, "patient", "later")
+    purge(agent, "patient", "later", "terminal")
 
 
 @pytest.mark.parametrize("step", ["create", "start"])
