@@ -13,7 +13,8 @@
 #include "model/json.h"
 
 static int apply_policy(struct engine *e, const struct docker_order *o, struct arena *a,
-                        const struct found_image *image, struct strs *ret_blanked, struct err *err)
+                        const struct found_image *image, struct image_choice *choice,
+                        struct err *err)
 {
     struct image_facts facts = {.config = val_at(image->details, "Config"),
                                 .is_podman = engine_is_podman(e),
@@ -22,7 +23,10 @@ static int apply_policy(struct engine *e, const struct docker_order *o, struct a
     if (r == 0 && facts.is_podman)
         r = podman_get_inherited_annotations(e, image->id, a, &facts.annotations, err);
     if (r == 0)
-        r = image_policy_check(&facts, a, ret_blanked, err);
+        r = image_policy_check(&facts, a, &choice->blanked, err);
+    if (r == 0 && facts.is_podman)
+        r = podman_examine_image(e, image->id, o->name, val_at(facts.request, "Labels"), a,
+                                 &choice->has_linked_user_files, err);
     return r == -EPERM ? err_wrap(err, r, "the image is not allowed on this node") : r;
 }
 
@@ -69,7 +73,7 @@ int image_choose(struct engine *e, const struct docker_order *o, struct arena *a
                                   image.is_own};
     if (!engine_is_podman(e) && streq(choice.reference, o->image))
         choice.reference = NULL;
-    r = o->is_trusted ? 0 : apply_policy(e, o, a, &image, &choice.blanked, err);
+    r = o->is_trusted ? 0 : apply_policy(e, o, a, &image, &choice, err);
     if (r == 0)
         *ret = choice;
     return r;
@@ -101,10 +105,7 @@ static int confirm_with_podman(struct engine *e, const struct docker_order *o,
     r = check_annotations(e, config, err);
     if (r < 0 || isempty(o->image))
         return r;
-    r = podman_check_image_files(e, container, a, err);
-    if (r == 0)
-        r = podman_resolve_work_dir(e, container, val_text_at(config, "WorkingDir"), a, &work_dir,
-                                    err);
+    r = podman_resolve_work_dir(e, container, val_text_at(config, "WorkingDir"), a, &work_dir, err);
     if (r != 0)
         return MIN(r, 0);
     if (image->work_dir)

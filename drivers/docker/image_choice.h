@@ -11,6 +11,7 @@ struct image_choice {
     const char *stored_name; /* The engine has the image under this name, which may be private. */
     bool is_own;             /* See found_image.is_own. */
     struct strs blanked;     /* See image_policy_check(). */
+    bool has_linked_user_files; /* See podman_examine_image(). */
     const char *work_dir; /* It replaces a working directory that podman must not follow itself. */
 };
 

@@ -13,14 +13,12 @@
 #include "drivers/docker/list_ids.h"
 #include "drivers/docker/scope.h"
 #include "drivers/podman/conmon.h"
-#include "drivers/podman/image_files.h"
 #include "drivers/podman/spec.h"
 #include "base/pidfd.h"
 
 #define API "/libpod"
 #define PAUSE_REPOSITORY "localhost/" DOCKER_PAUSE
 #define ENDED_PREFIX "nomad_ended_"
-#define USERNS_SIZE_MAX 65536 /* podman chooses no larger size by default. */
 
 static const char *read_controllers(const char *cgroup, struct arena *a)
 {
@@ -82,35 +80,6 @@ static int check_name_conflict(struct engine *e, const char *name, struct arena 
     return -EAGAIN;
 }
 
-/* Returns the result of podman_may_read_user_files(). */
-static int run_probe(struct engine *e, const struct podman_spec *spec, struct arena *a,
-                     struct err *err)
-{
-    int r = container_remove(e, spec->probe_name, err);
-    if (r == 0)
-        r = engine_call(e, "POST", API "/containers/create", str_of(spec->probe_body), NULL, err);
-    if (r != 201)
-        return r < 0 ? r : -EIO;
-    r = podman_may_read_user_files(e, spec->probe_name, a, err);
-    (void)container_remove(e, spec->probe_name, NULL);
-    return r;
-}
-
-static int translate_request(struct engine *e, const struct docker_order *o,
-                             const struct image_choice *image, struct arena *a,
-                             struct podman_spec *ret, struct err *err)
-{
-    struct podman_host host = describe_host(e, a);
-    int r = podman_spec_translate(o, image, &host, a, ret, err);
-    if (r < 0 || !ret->probe_body)
-        return r;
-    r = run_probe(e, ret, a, err);
-    if (r != 0)
-        return MIN(r, 0);
-    host.userns_size = USERNS_SIZE_MAX;
-    return podman_spec_translate(o, image, &host, a, ret, err);
-}
-
 static int create_container(struct engine *e, const struct docker_order *o,
                             const struct image_choice *image, struct buf *response, struct err *err)
 {
@@ -118,7 +87,8 @@ static int create_container(struct engine *e, const struct docker_order *o,
     struct podman_spec spec;
     if (!a)
         return -ENOMEM;
-    int r = translate_request(e, o, image, a, &spec, err);
+    const struct podman_host host = describe_host(e, a);
+    int r = podman_spec_translate(o, image, &host, a, &spec, err);
     if (r == 0)
         r = prepare_volumes(e, &spec, err);
     if (r == 0)

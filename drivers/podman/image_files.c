@@ -7,7 +7,8 @@
 #include "base/base64.h"
 #include "base/path.h"
 #include "base/percent.h"
-#include "model/json.h"
+#include "drivers/docker/container.h"
+#include "drivers/podman/spec_writer.h"
 
 #define SIZE_MAX_MIB 64
 /* These are the bits of Go's fs.FileMode for a link, and for a device, a pipe and a socket. */
@@ -112,7 +113,7 @@ static int check_user_files(const struct image_files *f)
             return r;
         if ((target && is_in_kernel_mount(target)) || file.target || (file.mode & SPECIAL_FILE) ||
             file.size > SIZE_MAX_MIB << 20)
-            return err_set(f->err, -EPERM, "the image's %s is not a regular file of at most %d MiB",
+            return err_set(f->err, -EPERM, "its %s is not a regular file of at most %d MiB",
                            paths[i], SIZE_MAX_MIB);
         links += target != NULL;
     }
@@ -125,20 +126,56 @@ static int check_fips_policies(const struct image_files *f)
     const int r = access(FIPS_MARKER, F_OK) == 0 ? resolve_links(f, FIPS_POLICIES, &resolved) : 0;
     return r < 0 || streq(resolved, FIPS_POLICIES)
                ? r
-               : err_set(f->err, -EPERM, "the image's path " FIPS_POLICIES " has a symbolic link");
+               : err_set(f->err, -EPERM, "its path " FIPS_POLICIES " has a symbolic link");
 }
 
-int podman_check_image_files(struct engine *e, const char *container, struct arena *a,
-                             struct err *err)
+static int examine_probe(const struct image_files *f, bool *ret_has_linked_user_files)
 {
-    const struct image_files f = {e, container, a, err};
-    struct image_file dev;
-    int r = describe_file(&f, "/dev", &dev);
+    struct image_file dev, etc;
+    int r = describe_file(f, "/dev", &dev);
     if (dev.target)
-        return err_set(err, -EPERM, "the image's /dev is a symbolic link");
+        return err_set(f->err, -EPERM, "its /dev is a symbolic link");
     if (r >= 0)
-        r = check_user_files(&f);
-    return r < 0 ? r : check_fips_policies(&f);
+        r = describe_file(f, "/etc", &etc);
+    if (r >= 0)
+        r = check_user_files(f);
+    if (r < 0)
+        return r;
+    *ret_has_linked_user_files = r > 0 || etc.target;
+    return check_fips_policies(f);
+}
+
+static int create_probe(const struct image_files *f, const char *image_id, struct val labels)
+{
+    cleanup_buf struct buf body = {0};
+    struct json_writer w = json_writer(&body, 0);
+    jw_obj_begin(&w);
+    spec_put_text(&w, "name", f->container);
+    spec_put_text(&w, "image", image_id);
+    spec_put_text(&w, "image_volume_mode", "ignore");
+    spec_put_namespace(&w, "netns", "none");
+    spec_put_list(&w, "command", &(struct strs){(const char *[]){"none"}, 1});
+    spec_put_value(&w, "labels", labels);
+    jw_obj_end(&w);
+    const int r = body.failed ? -ENOMEM
+                              : engine_call(f->e, "POST", "/libpod/containers/create",
+                                            buf_str(&body), NULL, f->err);
+    return r == 201 ? 0 : r < 0 ? r : err_wrap(f->err, -EIO, "podman");
+}
+
+int podman_examine_image(struct engine *e, const char *image_id, const char *name,
+                         struct val labels, struct arena *a, bool *ret_has_linked_user_files,
+                         struct err *err)
+{
+    const struct image_files f = {e, arena_printf(a, "nomad_probe_%s", name), a, err};
+    int r = f.container ? container_remove(e, f.container, err) : -ENOMEM;
+    if (r == 0)
+        r = create_probe(&f, image_id, labels);
+    if (r < 0)
+        return r;
+    r = examine_probe(&f, ret_has_linked_user_files);
+    (void)container_remove(e, f.container, NULL);
+    return r;
 }
 
 int podman_resolve_work_dir(struct engine *e, const char *container, const char *work_dir,
@@ -151,15 +188,4 @@ int podman_resolve_work_dir(struct engine *e, const char *container, const char 
         return r;
     const char *rest = has_prefix(work_dir, *ret) ? work_dir + strlen(*ret) : NULL;
     return rest && (!*rest || streq(rest, "/"));
-}
-
-int podman_may_read_user_files(struct engine *e, const char *container, struct arena *a,
-                               struct err *err)
-{
-    const struct image_files f = {e, container, a, err};
-    struct image_file etc;
-    int r = describe_file(&f, "/etc", &etc);
-    if (r >= 0)
-        r = check_user_files(&f);
-    return r < 0 ? r : r == 0 && !etc.target;
 }

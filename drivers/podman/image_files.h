@@ -7,14 +7,14 @@
 #pragma once
 #include "drivers/docker/engine.h"
 
-/* Checks the paths that are used when the container starts, except for the working directory. */
-int podman_check_image_files(struct engine *e, const char *container, struct arena *a,
-                             struct err *err);
-/* Returns 1 if podman may create the working directory as it is written. Otherwise it returns 0,
- * with the same directory as a path without links and "..". */
+/* Checks all those paths but the working directory. A task's mounts and the image's volumes would
+ * hide them, so this creates and removes a probe without any. The probe gets the name and the
+ * labels of the task's container, so that a leftover one is collected. The result tells whether
+ * /etc/passwd or /etc/group is behind a link. */
+int podman_examine_image(struct engine *e, const char *image_id, const char *name,
+                         struct val labels, struct arena *a, bool *ret_has_linked_user_files,
+                         struct err *err);
+/* Returns 1 if podman may create the working directory of the task's container as it is written.
+ * Otherwise it returns 0, with the same directory as a path without links and "..". */
 int podman_resolve_work_dir(struct engine *e, const char *container, const char *work_dir,
                             struct arena *a, const char **ret, struct err *err);
-/* Returns 1 if podman may read /etc/passwd and /etc/group to choose the size of a user namespace,
- * and 0 if they are behind links. The container must have no mounts, which would hide the files. */
-int podman_may_read_user_files(struct engine *e, const char *container, struct arena *a,
-                               struct err *err);

@@ -148,24 +148,6 @@ static int put_cgroup(struct spec_writer *s)
     return 0;
 }
 
-/* The probe is never started. It has the task's labels, so that a leftover one is collected. */
-static int format_probe(struct spec_writer *s)
-{
-    cleanup_buf struct buf b = {0};
-    struct json_writer w = json_writer(&b, 0);
-    s->result.probe_name = arena_printf(s->a, "nomad_probe_%s", s->order->name);
-    jw_obj_begin(&w);
-    spec_put_text(&w, "name", s->result.probe_name);
-    spec_put_text(&w, "image", s->image->id);
-    spec_put_text(&w, "image_volume_mode", "ignore");
-    spec_put_namespace(&w, "netns", "none");
-    spec_put_list(&w, "command", &(struct strs){(const char *[]){"none"}, 1});
-    spec_put_value(&w, "labels", val_at(s->config, "Labels"));
-    jw_obj_end(&w);
-    s->result.probe_body = b.failed ? NULL : arena_str(s->a, buf_str(&b));
-    return s->result.probe_name && s->result.probe_body ? 0 : -ENOMEM;
-}
-
 int podman_spec_translate(const struct docker_order *o, const struct image_choice *image,
                           const struct podman_host *host, struct arena *a, struct podman_spec *ret,
                           struct err *err)
@@ -188,8 +170,6 @@ int podman_spec_translate(const struct docker_order *o, const struct image_choic
     spec_put_value(&w, "create_working_dir", val_bool(true));
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(parts); i++)
         r = parts[i](&s);
-    if (r == 0 && s.reads_user_files && !o->is_trusted)
-        r = format_probe(&s);
     if (r < 0)
         return r;
     jw_obj_end(&w);

@@ -18,16 +18,12 @@ struct podman_host {
     const char *delegated;   /* Those of them that podman's user may use. */
     /* Its OCI runtime may be as new as runc 1.4, for which a process limit of 0 is a limit. */
     bool is_recent;
-    uint32_t userns_size; /* Unless it is 0, it is the default size for `userns = "auto"`. */
 };
 
 struct podman_spec {
     const char *body;
     struct strs volumes;     /* The bodies of requests that must create named volumes first. */
     struct strs directories; /* dockerd would create these sources of mounts if they are missing. */
-    /* If it is set, podman would read the image's user files during the creation. This body creates
-     * a container of the same image in which they can be examined first (image_files.h). */
-    const char *probe_name, *probe_body;
 };
 
 /* Returns -EINVAL for an option that podman lacks, and -EPERM for a limit that it may not set. */

@@ -59,6 +59,8 @@ int spec_put_security(struct spec_writer *s)
     return r;
 }
 
+#define USERNS_SIZE_MAX 65536 /* podman chooses no larger size by default. */
+
 static int parse_id(const char *text, int64_t *ret)
 {
     return parse_i64(str_of(text), ret) < 0 || *ret < 0 || *ret > UINT32_MAX ? -EINVAL : 0;
@@ -109,8 +111,9 @@ static int put_automatic_mappings(struct spec_writer *s, const char *text)
         else if (!has_prefix(option, "uidmapping=") && !has_prefix(option, "gidmapping="))
             r = -EINVAL;
     }
-    size = size ?: s->host->userns_size;
-    s->reads_user_files = size == 0;
+    /* Without a size, podman would follow those links from the host. */
+    if (size == 0 && s->image->has_linked_user_files)
+        size = USERNS_SIZE_MAX;
     if (size)
         spec_put_value(s->w, "Size", val_int(size));
     if (r == 0)

@@ -13,7 +13,6 @@ struct spec_writer {
     struct arena *a;
     struct err *err;
     struct podman_spec result;
-    bool reads_user_files; /* podman chooses the size of the user namespace from them. */
 };
 
 /* Each of these writes some members of the body, and returns 0 or a negative errno. */

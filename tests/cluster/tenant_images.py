@@ -44,6 +44,8 @@ CONFIGS = {
     "environ": {"Env": ["*"]},
     "ports": {"ExposedPorts": {"3868/sctp": {}, "53/UDP": {}}},
     "linked-workdir": {"WorkingDir": "/link/a/b"},
+    "linked-dev": {"Volumes": {"/": {}}},
+    "linked-fifo": {"Volumes": {"/etc": {}}},
     "nul": {"Labels": {"x" + chr(0): "y"}},
 }
 ANNOTATIONS = {

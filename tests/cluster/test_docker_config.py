@@ -839,9 +839,12 @@ def check_paths_of_images(node, at):
     host = node.host
     host.write("/srv/host/passwd", "user:x:5000:5000::/:/bin/sh\n")
 
-    def run_image(name, config="", script="pwd -P"):
-        return run_once(node, "a", f"{at}/{name}:1", config, script, driver="podman", network="none")
+    def run_image(name, config="", script="pwd -P", **more):
+        more |= {"driver": "podman", "network": "none"}
+        return run_once(node, "a", f"{at}/{name}:1", config, script, **more)
 
+    users = 'template {\n data = "own:x:0:0::/:/bin/sh"\n destination = "local/users"\n}'
+    assert run_image("ports", 'volumes = ["local/users:/etc/passwd"]', "id -un", in_task=users) == "own"
     assert run_image("linked-workdir") == "/srv/host/a/b"
     assert run_image("ports", 'working_dir = "' + 12 * "/.." + '/srv/host/c"') == "/srv/host/c"
     assert "/dev is a symbolic link" in run_image("linked-dev")
