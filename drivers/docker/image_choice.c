@@ -25,7 +25,7 @@ static int apply_policy(struct engine *e, const struct docker_order *o, struct a
     if (r == 0)
         r = image_policy_check(&facts, a, &choice->blanked, err);
     if (r == 0 && facts.is_podman)
-        r = podman_examine_image(e, image->id, o->name, val_at(facts.request, "Labels"), a,
+        r = podman_examine_image(e, o, image, val_at(facts.request, "Labels"), a,
                                  &choice->has_linked_user_files, err);
     return r == -EPERM ? err_wrap(err, r, "the image is not allowed on this node") : r;
 }

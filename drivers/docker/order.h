@@ -51,6 +51,10 @@ void docker_own_path(const char *run_dir, const char *unit, size_t i, char ret[4
 /* <run_dir>/<this>/<container> is a link whose text is the ID of the image that the task has just
  * loaded. Another task's archive may take the name before the container is created. */
 #define DOCKER_LOADED "loaded"
+/* <run_dir>/<this>/<slot> is a link whose text names layers that have passed
+ * podman_examine_image().
+ */
+#define DOCKER_EXAMINED "examined"
 /* Gives the path of such a link, and creates its directory. `dir` may also be DRIVER_CGROUPS,
  * DRIVER_ADDRESSES or DRIVER_HOSTNAMES. */
 void docker_link_path(const char *run_dir, const char *dir, const char *unit, char ret[4096]);

@@ -2,15 +2,19 @@
 #include "drivers/podman/image_files.h"
 
 #include <errno.h>
+#include <limits.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #include "base/base64.h"
+#include "base/hash.h"
 #include "base/path.h"
 #include "base/percent.h"
 #include "drivers/docker/container.h"
 #include "drivers/podman/spec_writer.h"
 
 #define SIZE_MAX_MIB 64
+#define CACHE_SLOTS 1024
 /* These are the bits of Go's fs.FileMode for a link, and for a device, a pipe and a socket. */
 #define SYMBOLIC_LINK (1 << 27)
 #define SPECIAL_FILE (1 << 26 | 1 << 25 | 1 << 24)
@@ -120,10 +124,15 @@ static int check_user_files(const struct image_files *f)
     return links;
 }
 
+static bool is_fips_host(void)
+{
+    return access(FIPS_MARKER, F_OK) == 0;
+}
+
 static int check_fips_policies(const struct image_files *f)
 {
     const char *resolved = FIPS_POLICIES;
-    const int r = access(FIPS_MARKER, F_OK) == 0 ? resolve_links(f, FIPS_POLICIES, &resolved) : 0;
+    const int r = is_fips_host() ? resolve_links(f, FIPS_POLICIES, &resolved) : 0;
     return r < 0 || streq(resolved, FIPS_POLICIES)
                ? r
                : err_set(f->err, -EPERM, "its path " FIPS_POLICIES " has a symbolic link");
@@ -163,18 +172,45 @@ static int create_probe(const struct image_files *f, const char *image_id, struc
     return r == 201 ? 0 : r < 0 ? r : err_wrap(f->err, -EIO, "podman");
 }
 
-int podman_examine_image(struct engine *e, const char *image_id, const char *name,
-                         struct val labels, struct arena *a, bool *ret_has_linked_user_files,
-                         struct err *err)
+static int run_probe(const struct image_files *f, const char *image_id, struct val labels,
+                     bool *ret_has_linked_user_files)
 {
-    const struct image_files f = {e, arena_printf(a, "nomad_probe_%s", name), a, err};
-    int r = f.container ? container_remove(e, f.container, err) : -ENOMEM;
+    int r = container_remove(f->e, f->container, f->err);
     if (r == 0)
-        r = create_probe(&f, image_id, labels);
+        r = create_probe(f, image_id, labels);
     if (r < 0)
         return r;
-    r = examine_probe(&f, ret_has_linked_user_files);
-    (void)container_remove(e, f.container, NULL);
+    r = examine_probe(f, ret_has_linked_user_files);
+    (void)container_remove(f->e, f->container, NULL);
+    return r;
+}
+
+/* A probe takes as long as the rest of a start, so its result is cached. An image's ID does not
+ * identify its files, but the directory of its top layer does, whose name is a hash of all layers.
+ * Storage drivers other than overlay do not report it. */
+int podman_examine_image(struct engine *e, const struct docker_order *o,
+                         const struct found_image *image, struct val labels, struct arena *a,
+                         bool *ret_has_linked_user_files, struct err *err)
+{
+    const struct image_files f = {e, arena_printf(a, "nomad_probe_%s", o->name), a, err};
+    const char *layer =
+        val_text_at(val_at(val_at(image->details, "GraphDriver"), "Data"), "UpperDir");
+    const char *key = arena_printf(a, "%d%s", is_fips_host(), layer);
+    char slot[8], link[PATH_MAX], cached[PATH_MAX] = "";
+    if (!f.container || !key)
+        return -ENOMEM;
+    snprintf(slot, sizeof(slot), "%u", (unsigned)(hash_bytes(key, strlen(key), 0) % CACHE_SLOTS));
+    docker_link_path(o->run_dir, DOCKER_EXAMINED, slot, link);
+    if (readlink(link, cached, sizeof(cached) - 1) > 0 && streq(cached + 1, key)) {
+        *ret_has_linked_user_files = *cached == '1';
+        return 0;
+    }
+    const int r = run_probe(&f, image->id, labels, ret_has_linked_user_files);
+    if (r == 0 && *layer) {
+        snprintf(cached, sizeof(cached), "%d%s", *ret_has_linked_user_files, key);
+        (void)unlink(link);
+        (void)!symlink(cached, link);
+    }
     return r;
 }
 

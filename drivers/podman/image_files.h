@@ -5,15 +5,16 @@
  *
  * The calls block, and return -EPERM for an image that is not allowed. */
 #pragma once
-#include "drivers/docker/engine.h"
+#include "drivers/docker/image_names.h"
+#include "drivers/docker/order.h"
 
 /* Checks all those paths but the working directory. A task's mounts and the image's volumes would
- * hide them, so this creates and removes a probe without any. The probe gets the name and the
- * labels of the task's container, so that a leftover one is collected. The result tells whether
- * /etc/passwd or /etc/group is behind a link. */
-int podman_examine_image(struct engine *e, const char *image_id, const char *name,
-                         struct val labels, struct arena *a, bool *ret_has_linked_user_files,
-                         struct err *err);
+ * hide them, so this creates and removes a probe without any. The probe gets the `labels` of the
+ * task's container, so that a leftover one is collected. The result tells whether /etc/passwd or
+ * /etc/group is behind a link. */
+int podman_examine_image(struct engine *e, const struct docker_order *o,
+                         const struct found_image *image, struct val labels, struct arena *a,
+                         bool *ret_has_linked_user_files, struct err *err);
 /* Returns 1 if podman may create the working directory of the task's container as it is written.
  * Otherwise it returns 0, with the same directory as a path without links and "..". */
 int podman_resolve_work_dir(struct engine *e, const char *container, const char *work_dir,

@@ -843,6 +843,10 @@ def check_paths_of_images(node, at):
         more |= {"driver": "podman", "network": "none"}
         return run_once(node, "a", f"{at}/{name}:1", config, script, **more)
 
+    def count_probes():
+        created = host.run("podman", "events", "--stream=false", "--filter=event=create").stdout
+        return created.count("name=nomad_probe_")
+
     users = 'template {\n data = "own:x:0:0::/:/bin/sh"\n destination = "local/users"\n}'
     assert run_image("ports", 'volumes = ["local/users:/etc/passwd"]', "id -un", in_task=users) == "own"
     assert run_image("linked-workdir") == "/srv/host/a/b"
@@ -851,12 +855,16 @@ def check_paths_of_images(node, at):
     assert "/etc/passwd is not a regular file" in run_image("fifo")
     assert "/etc/group is not a regular file" in run_image("linked-fifo")
     assert "/etc/group is not a regular file" in run_image("linked-device")
+    assert run_image("linked-policies") == "/"
     host.write("/etc/system-fips", "")
     assert "FIPS has a symbolic link" in run_image("linked-policies")
     host.run("rm", "/etc/system-fips")
     # podman reads /etc/passwd for the size of a user namespace, even if a volume hides the file.
     auto, size = 'userns = "auto"', "awk '{ print $3 }' /proc/self/uid_map"
-    assert run_image("linked-passwd", auto, size) == "65536"
+    probes = count_probes()
+    for _ in range(2):
+        assert run_image("linked-passwd", auto, size) == "65536"
+    assert count_probes() == probes + 1
     assert run_image("ports", auto, size) == "65534"
     assert "/etc/passwd is not" in run_image("fifo", auto + '\n volumes = ["local:/etc"]')
     assert host.run("ls", "/srv/host").stdout == "passwd\n"
