@@ -22,6 +22,7 @@
 #include "drivers/docker/scope.h"
 #include "drivers/driver.h"
 #include "base/pidfd.h"
+#include "drivers/podman/image_files.h"
 #include "drivers/docker/shutdown.h"
 
 #define CALL_TIMEOUT (5 * NSEC_MIN) /* of a dockerd that is busy */
@@ -618,6 +619,8 @@ int attendant_remove(const void *order)
     e.timeout = REMOVE_TIMEOUT;
     if (r > 0)
         r = container_find_of_unit(&e, a, o->name, o->unit, &id, &err);
+    if (r == -ENOENT && engine_is_podman(&e))
+        podman_remove_probe(&e, o, a);
     if (r < 0)
         return 0;
     r = o->keep ? container_post(&e, "", id, "kill", NULL, &err)

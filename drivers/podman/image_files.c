@@ -154,6 +154,18 @@ static int examine_probe(const struct image_files *f, bool *ret_has_linked_user_
     return check_fips_policies(f);
 }
 
+static const char *name_probe(const struct docker_order *o, struct arena *a)
+{
+    return arena_printf(a, "nomad_probe_%s", o->name);
+}
+
+void podman_remove_probe(struct engine *e, const struct docker_order *o, struct arena *a)
+{
+    const char *name = name_probe(o, a);
+    if (name)
+        (void)container_remove(e, name, NULL);
+}
+
 static int create_probe(const struct image_files *f, const char *image_id, struct val labels)
 {
     cleanup_buf struct buf body = {0};
@@ -192,7 +204,7 @@ int podman_examine_image(struct engine *e, const struct docker_order *o,
                          const struct found_image *image, struct val labels, struct arena *a,
                          bool *ret_has_linked_user_files, struct err *err)
 {
-    const struct image_files f = {e, arena_printf(a, "nomad_probe_%s", o->name), a, err};
+    const struct image_files f = {e, name_probe(o, a), a, err};
     const char *layer =
         val_text_at(val_at(val_at(image->details, "GraphDriver"), "Data"), "UpperDir");
     const char *key = arena_printf(a, "%d%s", is_fips_host(), layer);

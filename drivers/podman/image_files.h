@@ -15,6 +15,8 @@
 int podman_examine_image(struct engine *e, const struct docker_order *o,
                          const struct found_image *image, struct val labels, struct arena *a,
                          bool *ret_has_linked_user_files, struct err *err);
+/* Removes the probe of a task that was stopped during the examination. */
+void podman_remove_probe(struct engine *e, const struct docker_order *o, struct arena *a);
 /* Returns 1 if podman may create the working directory of the task's container as it is written.
  * Otherwise it returns 0, with the same directory as a path without links and "..". */
 int podman_resolve_work_dir(struct engine *e, const char *container, const char *work_dir,

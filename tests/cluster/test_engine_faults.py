@@ -5,14 +5,16 @@ import cluster
 import pytest
 from cluster import wait_until
 from conftest import drop
-from jobs import CONFIG, ready
+from dockerd import containers
+from jobs import CONFIG, purge, ready
 from podman_host import engine_host
-from tenant_images import run_once
+from tenant_images import run_once, start_once
 
 pytestmark = pytest.mark.extended
 
-# It passes requests to podman, and logs them. It never answers `podman info` while /run/stall
-# exists, and refuses the first inspection of each container that has started.
+# It passes requests to podman. It never answers `podman info` while /run/stall exists, or a
+# question about a probe while /run/hold exists. It refuses the first inspection of each container
+# that has started.
 PROXY = r"""
 import os, re, socket, threading
 
@@ -33,6 +35,9 @@ def serve(client):
             started.remove(match[1])
             open("/run/refused", "w").close()
             return client.sendall(b"HTTP/1.1 500 Error\r\nContent-Length: 2\r\n\r\n{}")
+        if re.match(rb"HEAD \S+nomad_probe_", request) and os.path.exists("/run/hold"):
+            open("/run/held", "w").close()
+            return client.recv(1)
         if b"/libpod/info" in request and os.path.exists("/run/stall"):
             client.recv(1)
             return open("/run/given-up", "w").close()
@@ -70,6 +75,17 @@ def agent():
 
 def describe_driver(agent):
     return agent.get("/v1/nodes")[0]["Drivers"]["docker"]
+
+
+def test_a_stop_during_the_examination_of_an_image_leaves_no_probe(agent):
+    host = agent.host
+    host.run("sh", "-c", "touch /run/hold; rm -rf /run/nomad*/examined")
+    name = start_once(agent, "default", "box:1")
+    wait_until(lambda: "held" in host.run("ls", "/run").stdout.split(), what="the probe")
+    assert containers(host)
+    purge(agent, name)
+    host.run("rm", "/run/hold")
+    wait_until(lambda: not containers(host), what="the probe's removal")
 
 
 def test_one_refused_inspection_does_not_fail_a_task(agent):
