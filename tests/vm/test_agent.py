@@ -97,7 +97,12 @@ def run_job(agent):
         agent.sh(f"cat >/tmp/{name}.hcl <<'END'\n{job_text(name, command, *args, **more)}\nEND")
         agent.run(NOMAD, "job", "run", "-detach", f"/tmp/{name}.hcl")
         wanted = "|".join(statuses)
-        until(agent, f"job/{name}/allocations", f'any(.ClientStatus | test("^({wanted})$"))')
+        try:
+            until(agent, f"job/{name}/allocations", f'any(.ClientStatus | test("^({wanted})$"))')
+        except AssertionError:
+            for path in (f"job/{name}/evaluations", "nodes?resources=true"):
+                print(json.dumps(agent.get(path)))
+            raise
         return agent.get(f"job/{name}/allocations")[0]
 
     yield run
