@@ -341,7 +341,7 @@ static int bring(struct pull *p, struct err *err)
     bool ask = o->force || (p->image.latest && !o->is_native);
     if (r == 0 && !ask)
         r = is_usable(p, err);
-    /* After a failure, the node may emulate the architecture, or be offline. */
+    /* After a failure, the node may emulate the architecture. */
     struct found_image previous = p->found;
     if (r == 1 && was_spoiled(p) && lock(p, err) == 0 && fetch(p, err) == 0)
         record_download(p, &previous);

@@ -61,20 +61,21 @@ int spec_put_security(struct spec_writer *s)
 
 #define USERNS_SIZE_MAX 65536 /* podman chooses no larger size by default. */
 
-static int parse_id(const char *text, int64_t *ret)
+static int parse_id(const char *text, uint64_t *ret)
 {
-    return parse_i64(str_of(text), ret) < 0 || *ret < 0 || *ret > UINT32_MAX ? -EINVAL : 0;
+    return parse_u64(str_of(text), ret) < 0 || *ret > UINT32_MAX ? -EINVAL : 0;
 }
 
 static int put_id(struct spec_writer *s, const char *key, const char *text)
 {
-    int64_t id;
+    uint64_t id;
     const int r = parse_id(text, &id);
     if (r == 0)
-        spec_put_value(s->w, key, val_int(id));
+        spec_put_value(s->w, key, val_int((int64_t)id));
     return r;
 }
 
+/* Writes the options of the form PREFIX "CONTAINER:HOST:COUNT". */
 static int put_mappings(struct spec_writer *s, const char *key, const char *prefix,
                         const struct strs *options)
 {
@@ -99,7 +100,7 @@ static int put_mappings(struct spec_writer *s, const char *key, const char *pref
 static int put_automatic_mappings(struct spec_writer *s, const char *text)
 {
     struct strs options = {0};
-    int64_t size = 0;
+    uint64_t size = 0;
     int r = spec_split(s->a, text, ",", &options);
     spec_open_object(s->w, "idmappings");
     spec_put_value(s->w, "AutoUserNs", val_bool(true));
@@ -115,7 +116,7 @@ static int put_automatic_mappings(struct spec_writer *s, const char *text)
     if (size == 0 && s->image->has_linked_user_files)
         size = USERNS_SIZE_MAX;
     if (size)
-        spec_put_value(s->w, "Size", val_int(size));
+        spec_put_value(s->w, "Size", val_int((int64_t)size));
     if (r == 0)
         r = put_mappings(s, "AdditionalUIDMappings", "uidmapping=", &options);
     if (r == 0)
