@@ -86,6 +86,21 @@ static const char *used_text(struct cli *c, const struct volume *v)
                            : used;
 }
 
+/* Returns why the volume's node does not offer it, or NULL. The token may not read nodes. */
+static const char *find_failure(struct cli *c, const struct volume *v)
+{
+    struct node *n;
+    if (streq(v->state, VOLUME_READY) ||
+        api_get(c, &node_schema, arena_printf(c->arena, "/v1/node/%s", UUID_Z(&v->node_id)),
+                (void **)&n) ||
+        !n)
+        return NULL;
+    OBJS_FOR (const struct volume_report, r, n->volume_reports)
+        if (uuid_eq(&r->id, &v->id))
+            return r->failure;
+    return NULL;
+}
+
 static void add_basics(struct cli *c, struct table *t, const struct volume *v)
 {
     struct node_names names = {0};
@@ -99,6 +114,9 @@ static void add_basics(struct cli *c, struct table *t, const struct volume *v)
     table_row(t, "Capacity", v->capacity ? bytes_text(c, (double)v->capacity) : "not limited");
     table_row(t, "Used", used_text(c, v));
     table_row(t, "State", v->state);
+    const char *failure = find_failure(c, v);
+    if (!isempty(failure))
+        table_row(t, "Reason", failure);
     if (v->unconfirmed)
         table_row(t, "Unconfirmed", "its node has not confirmed it since a snapshot was restored");
     if (!isempty(v->conflict))

@@ -177,6 +177,7 @@ static const struct field volume_report_fields[] = {
     F(5, capacity_min, "RequestedCapacityMinBytes", NULL, FT_INT, B),
     F(6, capacity_max, "RequestedCapacityMaxBytes", NULL, FT_INT, B),
     F(7, capacity, "CapacityBytes", NULL, FT_INT, B),
+    F(8, failure, "Failure", NULL, FT_STR, B, .flags = FF_OMIT),
 };
 SCHEMA(volume_report_schema, "HostVolumeReport", volume_report_fields);
 #undef S

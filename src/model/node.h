@@ -98,6 +98,7 @@ struct volume_report {
     int64_t since; /* When the leader gave it to this node, in ns since 1970; 0 if unknown. */
     bool arriving; /* The node was the target of a move and has not heard that it succeeded. */
     int64_t capacity_min, capacity_max, capacity;
+    const char *failure; /* Why the node does not offer the volume, if it knows a reason. */
 };
 struct host_network {
     const char *name, *cidr, *interface, *reserved_ports;

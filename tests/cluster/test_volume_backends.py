@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests the volume backends of a node: plain directories and the operator's plugins."""
 
+import signal
 import socket
 import uuid
 from concurrent.futures import ThreadPoolExecutor, as_completed
@@ -105,12 +106,44 @@ def test_a_directory_is_made_once_and_removed(agent):
 
 
 def test_a_node_does_not_confirm_a_volume_whose_directory_is_missing(agent):
-    """The servers rely on this response when they delete the other copy of a volume."""
+    """The servers rely on this response when they delete the other copy of a volume. An empty
+    directory in its place, which a plugin or an unmounted disk leaves, is not the volume either."""
     one = Volume(agent, "missing")
     agent.host.run("rmdir", one.request("Create")["HostPath"])
     with pytest.raises(RuntimeError, match="unknown volume .* cannot read /srv/volumes/"):
         one.request("Usage")
     one.request("Delete")
+
+    host = agent.host
+    names = ("returns", "restored", "given-up", "unused")
+    returns, restored, given_up, unused = (Volume(agent, name, "shelf") for name in names)
+    paths = {v: v.request("Create")["HostPath"] for v in (returns, restored, given_up)}
+    unused.request("Create")
+    registered = Volume(agent, "registered", plugin="", HostPath="/srv/disk")
+    paths[registered] = "/srv/disk"
+    for path in paths.values():
+        host.write(f"{path}/file", "kept\n")
+    registered.request("Register")
+    for path in paths.values():
+        host.run("mv", path, f"{path}.away")
+    host.run("mkdir", "/srv/disk")
+    for _ in range(2):  # The second agent finds the directories that the plugin has made.
+        agent.kill()
+        ready(agent.start())
+        wait_until(unused.on_node, what="the volume that has always been empty")
+        for volume, path in paths.items():
+            with pytest.raises(RuntimeError, match=f"{path} has been replaced by an empty"):
+                volume.request("Usage")
+            assert not volume.on_node()
+    host.run("mv", "-T", f"{paths[returns]}.away", paths[returns])
+    host.write(f"{paths[restored]}/file", "from a backup\n")
+    agent.send(signal.SIGHUP)
+    wait_until(lambda: returns.on_node() and restored.on_node(), what="the volumes with data")
+    assert not given_up.on_node() and not registered.on_node()
+    registered.request("Register")
+    wait_until(registered.on_node, what="the directory that was registered again")
+    for volume in (*paths, unused):
+        volume.request("Delete")
 
 
 def test_deleting_a_volume_ends_the_transfer_into_it(agent):

@@ -3,12 +3,13 @@
 
 import json
 import re
+import signal
 
 import cluster
 import pytest
 from cluster import wait_until
 from conftest import need_binary
-from jobs import CONFIG, NO_RETRY, job, purge, ready
+from jobs import CONFIG, NO_RETRY, commands, events, job, purge, ready
 
 SPEC = """
 type         = "host"
@@ -34,6 +35,7 @@ volume_mount {
   destination = "/data"
 }
 """
+QUICK = 'update {\n min_healthy_time = "1ms"\n}\n'
 WRITES = "echo once >>/data/starts; exec sleep 100000"
 
 
@@ -61,9 +63,48 @@ def blocked(agent, name):
     )[0]
 
 
+def restart_without(agent, path):
+    agent.kill()
+    agent.host.run("systemctl", "stop", "nomad.slice")  # The agent takes this for a reboot.
+    agent.host.run("mv", path, "/srv/away")
+    ready(agent.start())
+    wait_until(lambda: agent.get("/v1/volumes?type=host")[0]["State"] == "unavailable")
+
+
+def lose_and_return(agent, path):
+    """The job "db" waits while the directory of its volume is missing."""
+    host = agent.host
+    restart_without(agent, path)
+    reason = f"{path} is missing"
+    assert reason in agent.cli("volume", "status", "data").stdout
+    (failed,) = agent.wait_allocs("db", status="failed")
+    assert any(reason in event["DisplayMessage"] for event in events(agent, failed))
+    assert reason in agent.cli("job", "why", "db", check=False).stdout
+    agent.cli("job", "eval", "-detach", "-force-reschedule", "db")
+    blocked(agent, "db")
+    resize = agent.cli("volume", "create", "-id", "data", "/tmp/volume.hcl", check=False)
+    assert reason in resize.stderr
+    assert host.run("test", "-e", path, check=False).returncode == 1
+    host.run("mv", "/srv/away", path)
+    agent.send(signal.SIGHUP)  # The agent would also try again within a minute.
+    wait_until(lambda: host.read(f"{path}/starts") == "once\n" * 3, what="a start with the data")
+
+
+def lose_and_replace(agent, path):
+    """Follows the manual, and returns the new volume."""
+    restart_without(agent, path)
+    agent.host.write("/root/data.volume.hcl", SPEC % "data")
+    text = volume_job("db", "data").replace(NO_RETRY, NO_RETRY + QUICK)
+    agent.host.write("/root/db.nomad.hcl", text)
+    agent.host.run("sh", "-ec", "cd /root\n" + commands("volumes.md", "lost"))
+    view = json.loads(agent.cli("volume", "status", "-json", "data").stdout)
+    wait_until(lambda: agent.host.read(f"{view['HostPath']}/starts") == "once\n", what="a start")
+    return view
+
+
 def test_a_job_waits_for_its_volume_and_keeps_it(agent):
     """The job starts when the volume appears and uses it exclusively. Its replacement finds the
-    data."""
+    data, and never gets an empty directory instead."""
     agent.run_job(volume_job("db", "data"))
     assert 'host volume "data" is not there: ' in blocked(agent, "db")
     volume = create(agent, "data")
@@ -87,6 +128,9 @@ def test_a_job_waits_for_its_volume_and_keeps_it(agent):
     wait_until(lambda: agent.host.read(path) == "once\nonce\n", what="the data of both")
     claims = agent.get("/v1/volumes/claims")
     assert [(c["AllocID"], c["VolumeID"]) for c in claims] == [(second["ID"], volume)]
+    lose_and_return(agent, view["HostPath"])
+    view = lose_and_replace(agent, view["HostPath"])
+    volume = view["ID"]
     purge(agent, "db")
     assert agent.get("/v1/volumes/claims") == []
     wait_until(

@@ -124,6 +124,7 @@ int client_reload(struct client *c, const struct omap *volumes)
 {
     int r = volumes_configure(&c->env, &c->volumes->arena, volumes);
     volume_manager_fingerprint(c->env.volumes);
+    volume_manager_retry(c->env.volumes);
     client_look(c);
     return r;
 }

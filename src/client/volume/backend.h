@@ -9,7 +9,10 @@
 struct client_config;
 
 enum backend_verb {
-    BACKEND_CREATE, /* Creates the volume, or grows an existing one to the new capacity. */
+    /* Creates the volume, or grows an existing one to the new capacity. After
+     * VOLUME_PHASE_CREATING, a volume that is gone is not created again, and the result is
+     * -ENOMEDIUM. */
+    BACKEND_CREATE,
     BACKEND_REMOVE,
     BACKEND_MEASURE,
     BACKEND_SNAPSHOT,

@@ -87,7 +87,9 @@ static int create_volume(const struct backend_request *req, struct arena *a, con
     struct volume_owner owner;
     bool fresh = access(ret->path, F_OK) < 0;
     int64_t used = 0;
-    int r = volume_owner_parse(&v->parameters, &owner, err);
+    int r = volume_dir_check_kept(v, ret->path, err);
+    if (r == 0)
+        r = volume_owner_parse(&v->parameters, &owner, err);
     if (r < 0)
         return r;
     if (mkdir(req->volumes_dir, 0700) < 0 && errno != EEXIST)

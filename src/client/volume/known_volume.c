@@ -18,6 +18,7 @@ void known_volume_free(struct known_volume *v)
 {
     list_del(&v->node);
     arena_free(v->a);
+    free(v->failure);
     free(v);
 }
 

@@ -228,7 +228,8 @@ static int ensure_volume(struct lvm *l, struct backend_result *ret, struct err *
     const int64_t bytes = volume_size_of(v);
     ret->capacity = bytes;
     if (!l->volume && v->phase != VOLUME_PHASE_CREATING)
-        return err_set(err, -ENOENT, "logical volume \"%s\" is gone: is its disk there?", l->name);
+        return err_set(err, -ENOMEDIUM, "logical volume \"%s\" is gone: is its disk there?",
+                       l->name);
     if (!l->volume || (l->volume->unfinished && v->phase == VOLUME_PHASE_CREATING))
         return create_or_clean_up(l, bytes, err);
     int r = mount_volume(l, l->volume, err);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Carries out a volume_change in stages: record the intent, run the backend, record the result. The
- * `plans` table holds what differs between the operations. */
+/* Carries out a volume_change in stages: record the intent, run the backend, verify the directory,
+ * record the result. The `plans` table holds what differs between the operations. */
 #include <errno.h>
 
 #include "base/log.h"
@@ -66,9 +66,11 @@ static bool save_record(struct volume_change *ch, int64_t phase)
     struct volume_record *r = ch->volume->record;
     int e = open_store(ch->mgr, &ch->err);
     r->phase = phase;
-    r->snapshot = phase == VOLUME_PHASE_RESTORING ? ch->snapshot : NULL;
+    if (phase != VOLUME_PHASE_RESTORING)
+        r->snapshot = NULL;
+    else if (ch->op == MANAGER_OP_RESTORE && !streq(r->snapshot, ch->snapshot))
+        r->snapshot = arena_strdup(ch->volume->a, ch->snapshot); /* A retry needs it. */
     record_serialize(&volume_record_kind, r, &b);
-    r->snapshot = NULL; /* The string belongs to the change's arena. */
     if (e == 0)
         e = b.failed ? -ENOMEM : record_store_save(ch->mgr->store, &r->id, &b, true, on_saved, ch);
     if (e < 0)
@@ -217,6 +219,31 @@ static bool start_backend(struct volume_change *ch)
     return r == 0;
 }
 
+/* ---- the directory ---- */
+
+static void run_verification(struct env_work *w)
+{
+    struct volume_change *ch = container_of(w, struct volume_change, work);
+    ch->error = volume_verify(ch->want, ch->result.path ?: ch->want->host_path, &ch->err);
+}
+
+/* A plugin has to run first, because it may mount the volume. Most plugins then create a missing
+ * directory without saying so. Returns true if the check has been started. */
+static bool start_verification(struct volume_change *ch)
+{
+    const bool registers = ch->op == MANAGER_OP_REGISTER;
+    if (ch->error || !(registers || ch->op == MANAGER_OP_CREATE) ||
+        volume_backend_find(ch->want->plugin_id))
+        return false;
+    if (registers && ch->is_requested) /* The operator vouches for the directory. */
+        ch->want->inode = ch->want->birth_time = 0;
+    ch->work = (struct env_work){
+        .run = run_verification, .done = on_backend_done, .own_thread = true, .lane = LANE_VOLUMES};
+    ch->work_pending = true;
+    env_work_queue_fairly(ch->mgr->env, &ch->work, ch->want->ns);
+    return true;
+}
+
 /* ---- the result ---- */
 
 static int apply_result(struct volume_change *ch)
@@ -293,15 +320,45 @@ static void send_response(struct volume_change *ch)
     rpc_finish(call);
 }
 
+static void mark_available(struct known_volume *v)
+{
+    if (v->failure)
+        log_info("client", "volume \"%s\" (%s) is available again", v->record->name,
+                 UUID_Z(&v->record->id));
+    free(take_ptr(v->failure));
+    v->available = true;
+}
+
+/* Returns the volume that the change's error makes or leaves unavailable, or NULL. */
+static struct known_volume *find_failed_volume(const struct volume_change *ch)
+{
+    struct known_volume *v = ch->error ? known_volume_find(ch->mgr, &ch->want->id) : NULL;
+    return v && (ch->error == -ENOMEDIUM || (!ch->is_requested && !v->available)) ? v : NULL;
+}
+
+/* Returns whether the reason is new. */
+static bool mark_unavailable(struct known_volume *v, const struct volume_change *ch)
+{
+    if (streq(v->failure, ch->err.text))
+        return false;
+    free(v->failure);
+    v->failure = strdup(ch->err.text);
+    v->is_missing = ch->error == -ENOMEDIUM;
+    v->available = false;
+    return true;
+}
+
 static void finish_change(struct volume_change *ch)
 {
     struct volume_manager *mgr = ch->mgr;
     const struct plan *p = &plans[ch->op];
     bool gone = ch->error ? ch->phase == VOLUME_PHASE_CREATING : p->after == FORGOTTEN;
-    if (ch->error)
+    struct known_volume *failed = gone ? NULL : find_failed_volume(ch);
+    const bool has_new_failure = failed && mark_unavailable(failed, ch);
+    if (ch->error && (!failed || has_new_failure))
         log_warn("client", "volume \"%s\" (%s): %s", nonull(ch->want->name), UUID_Z(&ch->want->id),
                  ch->err.text);
-    else if (p->done && ch->is_requested)
+    else if (!ch->error && p->done && ch->is_requested)
         log_info("client", "volume \"%s\" (%s) %s", ch->want->name, UUID_Z(&ch->want->id), p->done);
     if (ch->volume)
         ch->volume->change = NULL;
@@ -309,8 +366,8 @@ static void finish_change(struct volume_change *ch)
     if (has_changed && gone)
         forget_volume(ch);
     else if (has_changed)
-        ch->volume->available = true;
-    if (has_changed)
+        mark_available(ch->volume);
+    if (has_changed || has_new_failure)
         mgr->ops->changed(mgr->env);
     send_response(ch);
     volume_change_drop(ch);
@@ -350,6 +407,10 @@ static void advance_change(struct volume_change *ch)
             break;
         case CHANGE_RUN_BACKEND:
             if (start_backend(ch))
+                return;
+            break;
+        case CHANGE_VERIFY:
+            if (start_verification(ch))
                 return;
             break;
         case CHANGE_COMMIT:

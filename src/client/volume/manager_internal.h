@@ -15,6 +15,8 @@ struct known_volume {
     struct volume_record *record;
     bool available;               /* The volume is usable and is advertised to the servers. */
     struct volume_change *change; /* The change in progress, or NULL. */
+    char *failure;                /* Why the volume is unavailable, or NULL if that is not known. */
+    bool is_missing;              /* The failure is -ENOMEDIUM, and so quotes no plugin. */
 };
 
 struct volume_manager {
@@ -43,7 +45,13 @@ struct volume_manager {
     bool fingerprinted, started, listed, ready, cleared;
 };
 
-enum change_stage { CHANGE_RECORD_INTENT, CHANGE_RUN_BACKEND, CHANGE_COMMIT, CHANGE_END };
+enum change_stage {
+    CHANGE_RECORD_INTENT,
+    CHANGE_RUN_BACKEND,
+    CHANGE_VERIFY,
+    CHANGE_COMMIT,
+    CHANGE_END
+};
 
 struct volume_change {
     struct list node;

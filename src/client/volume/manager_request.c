@@ -135,8 +135,9 @@ static int prepare_change(struct volume_change *ch)
     if (ch->volume && !ch->volume->available && ch->op == MANAGER_OP_USAGE) {
         /* Its path may be an empty mount point. */
         r = refuse_change(ch, 503,
-                          err_set(&ch->err, -ENODEV, "volume %s is unavailable on its node",
-                                  UUID_Z(&ch->want->id)));
+                          err_set(&ch->err, -ENODEV, "volume %s is unavailable on its node: %s",
+                                  UUID_Z(&ch->want->id),
+                                  ch->volume->failure ?: "the agent has not restored it yet"));
     } else if (ch->volume) {
         r = merge_request(ch);
     } else if ((makes || registers) && !ch->must_exist) {
@@ -151,7 +152,9 @@ static int prepare_change(struct volume_change *ch)
                                   "unknown volume %s: its node has no record of it",
                                   UUID_Z(&ch->want->id)));
     }
-    if (r == 0 && registers)
+    if (r == 0 && registers && !ch->is_requested)
+        r = volume_dir_check_kept(ch->want, nonull(ch->want->host_path), &ch->err);
+    else if (r == 0 && registers)
         r = check_path(ch);
     else if (r == 0 && !ch->volume)
         r = replace_foreign_path(ch);

@@ -74,7 +74,7 @@ int plugin_environment(const struct plugin_node_info *p, const struct backend_re
     int r = parameters ? strs_add(a, ret, PLUGIN_PATH) : -ENOMEM;
     for (size_t i = 0; r == 0 && i < ARRAY_LEN(texts); i++)
         r = add_variable(a, ret, texts[i][0], texts[i][1]);
-    if (r == 0 && req->verb == BACKEND_REMOVE)
+    if (r == 0 && (req->verb == BACKEND_REMOVE || v->phase != VOLUME_PHASE_CREATING))
         r = add_variable(a, ret, "DHV_CREATED_PATH", v->host_path);
     if (r == 0 && req->verb == BACKEND_CREATE)
         r = add_bytes(a, ret, "DHV_CAPACITY_MIN_BYTES", v->capacity_min);

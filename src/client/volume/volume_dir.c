@@ -76,13 +76,23 @@ static int create_directory(const char *path, const struct volume_owner *owner)
     return r;
 }
 
+int volume_dir_check_kept(const struct volume_record *v, const char *path, struct err *err)
+{
+    if (v->phase == VOLUME_PHASE_CREATING || access(path, F_OK) == 0)
+        return 0;
+    return errno == ENOENT ? err_set(err, -ENOMEDIUM, "%s is missing: is its disk mounted?", path)
+                           : err_set(err, -ENOMEDIUM, "%s: %s", path, strerror(errno));
+}
+
 int volume_dir_make(const struct backend_request *req, const char *path, struct err *err)
 {
     struct volume_owner owner;
     int fd = dir_open_nofollow(AT_FDCWD, path);
     if (fd >= 0)
         return fd;
-    int r = volume_owner_parse(&req->volume->parameters, &owner, err);
+    int r = volume_dir_check_kept(req->volume, path, err);
+    if (r == 0)
+        r = volume_owner_parse(&req->volume->parameters, &owner, err);
     if (r < 0)
         return r;
     if (mkdir(req->volumes_dir, 0700) < 0 && errno != EEXIST)

@@ -17,8 +17,10 @@ int volume_owner_parse(const struct smap *parameters, struct volume_owner *ret, 
 
 /* Returns <volumes_dir>/<id>, or NULL if memory is short. */
 const char *volume_dir_path(const struct backend_request *req, struct arena *a);
-/* Creates the directory unless it exists. Returns a read-only descriptor, which the caller closes,
- * or a negative errno. */
+/* Returns -ENOMEDIUM if the volume has existed and nothing can be found at `path`. */
+int volume_dir_check_kept(const struct volume_record *v, const char *path, struct err *err);
+/* Opens the directory, after creating it if the volume is new. Returns a read-only descriptor,
+ * which the caller closes, or a negative errno. */
 int volume_dir_make(const struct backend_request *req, const char *path, struct err *err);
 /* Renames `path` to a temporary name and adds that to `ret->garbage`, for removal in the
  * background. A missing path is not an error. */

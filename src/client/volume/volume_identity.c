@@ -3,8 +3,22 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
+
+#include "client/volume/volume_dir.h"
+
+static int64_t inode_of(const struct statx *st)
+{
+    return (int64_t)(st->stx_ino & INT64_MAX);
+}
+
+static int64_t birth_time_of(const struct statx *st)
+{
+    return st->stx_mask & STATX_BTIME ? st->stx_btime.tv_sec * NSEC_SEC + st->stx_btime.tv_nsec : 0;
+}
 
 static bool handle_marker(const struct backend_request *req, int dir)
 {
@@ -30,9 +44,39 @@ int volume_identify(const struct backend_request *req, struct backend_result *re
         return err_errno(err, -errno, "cannot read %s", ret->path);
     if (streq(req->volume->plugin_id, volume_backend_lvm.name)) /* A thin pool is never shared. */
         return 0;
-    ret->inode = (int64_t)(st.stx_ino & INT64_MAX);
-    if (st.stx_mask & STATX_BTIME)
-        ret->birth_time = st.stx_btime.tv_sec * NSEC_SEC + st.stx_btime.tv_nsec;
+    ret->inode = inode_of(&st);
+    ret->birth_time = birth_time_of(&st);
     ret->marker_done = handle_marker(req, dir);
+    return 0;
+}
+
+/* A tmpfs of its own is meant to be new after each boot. */
+static bool is_persistent_directory(const char *path, const struct statx *st)
+{
+    struct statfs fs;
+    return S_ISDIR(st->stx_mode) && !(st->stx_attributes & STATX_ATTR_MOUNT_ROOT &&
+                                      statfs(path, &fs) == 0 && fs.f_type == TMPFS_MAGIC);
+}
+
+/* The birth time is preferred, because inode numbers are reused, and some change with each mount.
+ */
+static bool is_recorded_directory(const struct volume_record *v, const struct statx *st)
+{
+    return v->birth_time && birth_time_of(st) ? v->birth_time == birth_time_of(st)
+                                              : v->inode == inode_of(st);
+}
+
+int volume_verify(struct volume_record *v, const char *path, struct err *err)
+{
+    struct statx st;
+    if (statx(AT_FDCWD, path, 0, STATX_TYPE | STATX_INO | STATX_BTIME, &st) < 0)
+        return v->inode ? volume_dir_check_kept(v, path, err) : 0;
+    const bool is_persistent = is_persistent_directory(path, &st);
+    if (v->inode && is_persistent && !is_recorded_directory(v, &st) && access(path, R_OK) == 0 &&
+        volume_dir_is_empty(path))
+        return err_set(err, -ENOMEDIUM,
+                       "%s has been replaced by an empty directory: is its disk mounted?", path);
+    v->inode = is_persistent ? inode_of(&st) : 0;
+    v->birth_time = is_persistent ? birth_time_of(&st) : 0;
     return 0;
 }

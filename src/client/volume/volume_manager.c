@@ -32,15 +32,27 @@ const struct host_volume *volume_manager_recorded(const struct volume_manager *m
     return v && v->record->phase == VOLUME_PHASE_READY ? host_volume_of(a, v) : NULL;
 }
 
-static int add_report(struct arena *a, const struct volume_record *r, struct objs *to)
+const char *volume_manager_failure(const struct volume_manager *mgr, const char *name)
 {
+    const struct known_volume *v = known_volume_named(mgr, name);
+    return v ? v->failure : NULL;
+}
+
+/* A node's record is readable from every namespace, so it does not quote a plugin's output. */
+static int add_report(struct arena *a, const struct known_volume *v, struct objs *to)
+{
+    const struct volume_record *r = v->record;
+    const char *failure = !v->failure || v->is_missing
+                              ? v->failure
+                              : "its plugin has failed; see the log of its node";
     const struct volume_report report = {.id = r->id,
                                          .ns = r->ns,
                                          .since = r->since,
                                          .arriving = r->arriving,
                                          .capacity_min = r->capacity_min,
                                          .capacity_max = r->capacity_max,
-                                         .capacity = r->capacity};
+                                         .capacity = r->capacity,
+                                         .failure = failure};
     struct volume_report *copy = model_copy(&volume_report_schema, a, &report);
     return copy ? objs_add(a, to, copy) : -ENOMEM;
 }
@@ -63,7 +75,7 @@ int volume_manager_fill_node(const struct volume_manager *mgr, struct arena *a, 
     list_for_each (it, &mgr->volumes) {
         const struct known_volume *v = list_item(it, struct known_volume, node);
         if (r == 0)
-            r = add_report(a, v->record, &n->volume_reports);
+            r = add_report(a, v, &n->volume_reports);
         if (!v->available || r < 0)
             continue;
         struct host_volume *h = host_volume_of(a, v);

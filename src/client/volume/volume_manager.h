@@ -38,6 +38,9 @@ bool volume_manager_must_wait(const struct volume_manager *mgr, const char *name
 /* Returns the named volume according to its record, even if it is not available yet, or NULL. */
 const struct host_volume *volume_manager_recorded(const struct volume_manager *mgr, struct arena *a,
                                                   const char *name);
+/* Returns why the named volume is unavailable, or NULL. The text is valid until control returns to
+ * the event loop. */
+const char *volume_manager_failure(const struct volume_manager *mgr, const char *name);
 /* Returns whether the volume is known to have all its data here, so no move may overwrite it. */
 bool volume_manager_is_complete(const struct volume_manager *mgr, const struct uuid *id);
 /* Returns whether the volume has a project quota. Its limit holds only while its files stay in

@@ -26,6 +26,8 @@ static const struct field fields[] = {
     F(14, arriving, "Arriving", NULL, FT_BOOL, N),
     F(15, capabilities, "Capabilities", NULL, FT_OBJS, N, .sub = &volume_capability_schema),
     F(16, constraints, "Constraints", NULL, FT_OBJS, N, .sub = &constraint_schema),
+    F(17, inode, "Inode", NULL, FT_INT, N),
+    F(18, birth_time, "BirthTime", NULL, FT_INT, N),
 };
 SCHEMA(volume_record_schema, "VolumeRecord", fields);
 #undef S

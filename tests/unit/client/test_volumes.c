@@ -51,7 +51,8 @@ static bool has(const struct strs *l, const char *line)
 static void a_plugin_gets_the_same_input_as_in_nomad(void **state)
 {
     struct arena *a = *state;
-    const struct volume_record *v = sample(a);
+    struct volume_record *v = sample(a);
+    v->phase = VOLUME_PHASE_CREATING;
     const struct plugin_node_info place = {"/opt/plugins", "/srv", "gpu", &v->id};
     struct backend_request o = {.verb = BACKEND_CREATE, .volume = v};
     struct strs env;
@@ -71,6 +72,10 @@ static void a_plugin_gets_the_same_input_as_in_nomad(void **state)
         if (!has(&env, made[i]))
             fail_msg("%s", made[i]);
     assert_int_equal(env.n, ARRAY_LEN(made) + 1); /* and PATH */
+    v->phase =
+        VOLUME_PHASE_READY; /* Not in Nomad: the plugin learns that the volume has existed. */
+    assert_int_equal(plugin_environment(&place, &o, a, &env), 0);
+    assert_true(has(&env, "DHV_CREATED_PATH=/srv/data"));
     o.verb = BACKEND_REMOVE;
     assert_int_equal(plugin_environment(&place, &o, a, &env), 0);
     assert_true(has(&env, "DHV_OPERATION=delete"));
@@ -159,6 +164,7 @@ static void a_directory_is_made_kept_and_put_aside(void **state)
     char base[] = "/tmp/nomad-volumes.XXXXXX", file[200];
     struct volume_record *v = sample(a);
     v->parameters = (struct smap){0};
+    v->phase = VOLUME_PHASE_CREATING;
     assert_non_null(mkdtemp(base));
     const struct backend_request o = {.volume = v, .volumes_dir = base};
     struct backend_result x = {0};
@@ -178,6 +184,26 @@ static void a_directory_is_made_kept_and_put_aside(void **state)
     assert_int_equal(make(a, &o, BACKEND_REMOVE, &x, &err), 0); /* Removal is idempotent. */
     assert_int_equal(x.garbage.n, 1);
     assert_int_equal(system(file), 0);
+}
+
+static void no_backend_creates_a_lost_volume_again(void **state)
+{
+    struct arena *a = *state;
+    char base[] = "/tmp/nomad-volumes.XXXXXX";
+    struct volume_record *v = sample(a);
+    v->parameters = (struct smap){0};
+    assert_non_null(mkdtemp(base));
+    const struct backend_request o = {
+        .verb = BACKEND_CREATE, .volume = v, .volumes_dir = arena_printf(a, "%s/unmounted", base)};
+    const struct volume_backend *const all[] = {&volume_backend_mkdir, &volume_backend_quota,
+                                                &volume_backend_btrfs};
+    for (size_t i = 0; i < ARRAY_LEN(all); i++) {
+        struct backend_result x = {0};
+        struct err err = {0};
+        assert_int_equal(all[i]->run(&o, a, &x, &err), -ENOMEDIUM);
+        assert_non_null(strstr(err.text, ID " is missing"));
+    }
+    assert_int_equal(rmdir(base), 0); /* It is still empty. */
 }
 
 /* ---- records ---- */
@@ -211,6 +237,7 @@ int main(void)
         cmocka_unit_test(its_version_is_that_of_an_attribute),
         cmocka_unit_test(the_owner_of_a_directory_is_as_its_parameters_say),
         cmocka_unit_test(a_directory_is_made_kept_and_put_aside),
+        cmocka_unit_test(no_backend_creates_a_lost_volume_again),
         cmocka_unit_test(a_record_comes_back_or_is_refused),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
