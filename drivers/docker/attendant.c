@@ -464,16 +464,28 @@ static void correct_exit_code(const struct attendant *t, const struct container 
         c->state->exit_code = code;
 }
 
-/* Whoever handles the signal of a dockerd that ends its containers may well end with 0, which would
- * pass for work that is done. */
-static void end_by_dockerd(struct attendant *t, const struct container *c)
+/* If the output was connected until the end, a dockerd that knows nothing of that end has been
+ * restarted since. One that remembers the start has not. */
+static bool was_ended_by_restart(const struct attendant *t, const struct container_history *h)
 {
-    bool late = t->away || now_mono() - t->ended > RESTART_TIME || !t->open;
-    const struct backend *b = backend_of(&t->e);
-    if (!b->was_ended || !t->ended || !late || asked_to_end || !b->was_ended(&t->e, t->id, t->open))
+    const bool late = t->away || now_mono() - t->ended > RESTART_TIME || !t->open;
+    return t->ended && late && !h->has_start && (h->was_stopped || (t->open && !h->has_end));
+}
+
+/* A program that handles the engine's stop signal may well exit with 0, which would pass for
+ * finished work. */
+static void exit_if_interrupted(struct attendant *t, const struct container *c)
+{
+    struct container_history h;
+    if (asked_to_end || backend_of(&t->e)->get_history(&t->e, c, &h) < 0)
         return;
-    report_why(-ECONNABORTED, "dockerd was restarted and has ended the container, as it does "
-                              "without \"live-restore\" in its configuration");
+    if (was_ended_by_restart(t, &h))
+        report_why(-ECONNABORTED, "dockerd was restarted and has ended the container, as it does "
+                                  "without \"live-restore\" in its configuration");
+    else if (h.was_stopped && !c->state->oom_killed)
+        report_why(-ECANCELED, "the container was stopped from outside");
+    else
+        return;
     _exit(c->state->exit_code ? (int)c->state->exit_code : 128 + SIGTERM);
 }
 
@@ -490,7 +502,7 @@ static _Noreturn void end(struct attendant *t, const struct container *c)
     char text[64] = "OOM Killed";
     output_finish(&t->out);
     correct_exit_code(t, c);
-    end_by_dockerd(t, c);
+    exit_if_interrupted(t, c);
     bool killed = c->state->exit_code == 128 + SIGKILL && !t->was_spared;
     const long long limit = find_memory_limit(t, c);
     if (*t->events && count_ooms(t) <= t->ooms)

@@ -22,8 +22,8 @@ struct backend {
                   struct err *err);
     /* Ends a container of the allocation and frees its name. Returns as container_remove(). */
     int (*discard)(struct engine *e, const char *id, const struct docker_order *o, struct err *err);
-    /* See container_was_ended(). It is NULL if a restart of the engine ends no containers. */
-    bool (*was_ended)(struct engine *e, const char *id, bool open);
+    /* Finds out how a container has ended. Returns 0 or a negative errno. */
+    int (*get_history)(struct engine *e, const struct container *c, struct container_history *ret);
 };
 extern const struct backend dockerd_backend, podman_backend;
 

@@ -2,9 +2,12 @@
 #include "drivers/docker/container.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/percent.h"
+#include "base/signals.h"
 #include "drivers/docker/list_ids.h"
 #include "model/json.h"
 #include "model/table.h"
@@ -145,19 +148,53 @@ const char *container_address(const struct container *c, bool prefers_ipv6, bool
     return "";
 }
 
-bool container_was_ended(struct engine *e, const char *id, bool open)
+/* The event "stop" follows the container's end and may not be there yet, but "kill" precedes it.
+ * Other signals, such as one for a reload, do not stop a container. */
+static bool is_stop_event(struct val event, int stop_signal)
+{
+    const char *action = val_text_at(event, "Action");
+    const int sig = atoi(val_text_at(val_at(val_at(event, "Actor"), "Attributes"), "signal"));
+    return streq(action, "stop") ||
+           (streq(action, "kill") && (sig == stop_signal || sig == SIGKILL));
+}
+
+struct container_history container_parse_events(struct str events, int stop_signal)
+{
+    struct container_history h = {0};
+    for (size_t at = 0, n; at < events.n; at += n + 1) {
+        const char *line = events.p + at, *end = memchr(line, '\n', events.n - at);
+        cleanup_arena struct arena *a = arena_new(0);
+        struct val event;
+        struct err ignored;
+        n = end ? (size_t)(end - line) : events.n - at;
+        if (!a || val_from_json(a, str_n(line, n), &event, &ignored) < 0)
+            continue;
+        if (streq(val_text_at(event, "Action"), "start"))
+            h = (struct container_history){.has_start = true};
+        h.has_end |= streq(val_text_at(event, "Action"), "die");
+        h.was_stopped |= is_stop_event(event, stop_signal);
+    }
+    return h;
+}
+
+int container_get_history(struct engine *e, const struct container *c,
+                          struct container_history *ret)
 {
     char path[512];
     cleanup_buf struct buf b = {0};
     nsec_t now = now_wall();
+    int sig;
     snprintf(path, sizeof(path),
              "/events?since=1&until=%lld.%09lld&filters=%%7B%%22container%%22%%3A%%5B%%22%s%%22%%5D"
              "%%7D", /* {"container":["..."]} */
-             (long long)(now / NSEC_SEC), (long long)(now % NSEC_SEC), id);
-    if (engine_call(e, "GET", path, (struct str){0}, &b, NULL) != 200)
-        return false;
-    return strstr(nonull(b.p), "\"Action\":\"stop\"") ||
-           (open && !strstr(nonull(b.p), "\"Action\":\"die\""));
+             (long long)(now / NSEC_SEC), (long long)(now % NSEC_SEC), c->id);
+    const int r = engine_call(e, "GET", path, (struct str){0}, &b, NULL);
+    if (r != 200)
+        return r < 0 ? r : -EIO;
+    if (signal_parse(c->config->stop_signal, &sig) < 0 || sig <= 0)
+        sig = SIGTERM;
+    *ret = container_parse_events(buf_str(&b), sig);
+    return 0;
 }
 
 int container_remove(struct engine *e, const char *id, struct err *err)

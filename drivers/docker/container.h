@@ -50,10 +50,18 @@ int container_get(struct engine *e, struct arena *a, const char *name, struct co
  * container_get() cannot read. Returns -ENOENT if there is none. */
 int container_find_of_unit(struct engine *e, struct arena *a, const char *name, const char *unit,
                            const char **ret_id, struct err *err);
-/* Has dockerd ended it, without being asked by the task's unit? It does so when it is stopped or
- * starts again, unless it has live-restore. open: its output was still connected at the end, so a
- * dockerd that knows nothing of the end has been restarted since. */
-bool container_was_ended(struct engine *e, const char *id, bool open);
+/* This is what the engine knows about the container's last run. */
+struct container_history {
+    bool has_start, has_end; /* dockerd forgets both when it restarts, and after 256 events. */
+    /* Somebody has made the engine stop the container. The shim itself never does, because it sends
+     * signals to the process. dockerd does when it stops or starts without live-restore. */
+    bool was_stopped;
+};
+/* Reads dockerd's events of one container, which are lines of JSON. */
+struct container_history container_parse_events(struct str events, int stop_signal);
+/* Queries dockerd for those events. Returns 0 or a negative errno. */
+int container_get_history(struct engine *e, const struct container *c,
+                          struct container_history *ret);
 /* It ends at once, with what it wrote to anonymous volumes. Gone already is fine. */
 int container_remove(struct engine *e, const char *id, struct err *err);
 /* Posts to <api>/containers/<id>/<action>, where `api` is "" or "/libpod". `body` may be NULL.

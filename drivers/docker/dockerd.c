@@ -87,5 +87,5 @@ const struct backend dockerd_backend = {
     .start = start_container,
     .update = update_container,
     .discard = discard_container,
-    .was_ended = container_was_ended,
+    .get_history = container_get_history,
 };

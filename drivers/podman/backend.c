@@ -159,6 +159,26 @@ static int update_container(struct engine *e, const struct container *c,
     return r == 201 ? 200 : r;
 }
 
+/* ---- the end ---- */
+
+/* podman shows StoppedByUser from version 4.7 on. Its events cannot replace that, because "stop" is
+ * omitted whenever the container's cleanup is faster. */
+static int get_history(struct engine *e, const struct container *c, struct container_history *ret)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct val container;
+    struct err ignored;
+    const int r = a ? engine_get_json(e, arena_printf(a, API "/containers/%s/json", c->id), a,
+                                      &container, &ignored)
+                    : -ENOMEM;
+    if (r < 0)
+        return r;
+    const struct val flag = val_at(val_at(container, "State"), "StoppedByUser");
+    *ret = (struct container_history){
+        .has_start = true, .has_end = true, .was_stopped = flag.type == VAL_BOOL && flag.b};
+    return 0;
+}
+
 /* ---- removal ---- */
 
 static void remove_ended(struct engine *e, const char *alloc)
@@ -199,4 +219,5 @@ const struct backend podman_backend = {
     .start = start_container,
     .update = update_container,
     .discard = discard_container,
+    .get_history = get_history,
 };

@@ -382,8 +382,22 @@ def test_a_slow_dockerd_is_waited_for_at_the_end(agent):
 
 @only_dockerd
 def test_work_that_dockerd_has_ended_is_not_done(agent):
-    """Without live-restore it ends its containers when it is stopped, or when it starts again."""
+    """It ends a container for `docker stop`. Without live-restore it also ends its containers when
+    it is stopped, or when it starts again."""
     host, unit = agent.host, "/etc/systemd/system/dockerd.service"
+    script = "trap 'exit 0' TERM HUP; echo up; while :; do sleep .1; done"
+    for name, status in (("outside", "failed"), ("reloaded", "complete"), ("signalled", "complete")):
+        alloc = run(agent, name, script, kind="batch", in_group=NO_RETRY)
+        wait_until(lambda: output(agent, alloc), what="its handler")
+        if name == "signalled":
+            agent.cli("alloc", "signal", "-s", "SIGTERM", alloc["ID"])
+        else:
+            action = "stop" if name == "outside" else "kill?signal=HUP"
+            api(host, f"/containers/t-{alloc['ID']}/{action}", "POST")
+        (ended,) = wait_until(lambda: events(agent, alloc, "Terminated"), what="its end")
+        assert ("stopped from outside" in ended["DisplayMessage"]) == (status == "failed")
+        agent.wait_allocs(name, status=status)
+        purge(agent, name)
     host.run("sed", "-i", "s/--live-restore//", unit)
     host.run("systemctl", "daemon-reload")
     host.run("systemctl", "restart", "dockerd")

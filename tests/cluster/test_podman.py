@@ -359,6 +359,15 @@ def test_work_that_the_users_service_manager_has_ended_is_not_done(agent):
     assert ended["ExitCode"] != 0 and f"user@{UID}.service" in ended["DisplayMessage"]
     purge(agent, "ended")
 
+    # An older podman does not say whether it has stopped a container.
+    if [int(n) for n in api(agent.host, "/version")["Version"].split(".")[:2]] >= [4, 7]:
+        alloc = run(agent, "stopped", script, **ONCE)
+        wait_until(lambda: output(agent, alloc), what="its handler")
+        api(agent.host, f"/containers/t-{alloc['ID']}/stop", "POST")
+        (ended,) = wait_until(lambda: events(agent, alloc, "Terminated"), what="its end")
+        assert ended["ExitCode"] != 0 and "stopped from outside" in ended["DisplayMessage"]
+        purge(agent, "stopped")
+
 
 def test_a_user_cannot_pass_off_roots_socket_as_its_own(agent):
     path = f"/v1/node/{agent.get('/v1/nodes')[0]['ID']}"

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What dockerd says: answers, output, progress; and what registries are told. */
 #include <errno.h>
+#include <signal.h>
 
 #include "base/base64.h"
+#include "drivers/docker/container.h"
 #include "drivers/docker/dial.h"
 #include "drivers/docker/image_ref.h"
 #include "drivers/docker/http.h"
@@ -310,6 +312,32 @@ static void credentials_are_found_by_registry(void **state)
     assert_int_equal(registry_auth_of_helper(a, str_of("{\"Username\":\"\"}"), &auth, &err), 0);
 }
 
+#define EVENT(action, attributes)                                                                  \
+    "{\"Action\":\"" action "\",\"Actor\":{\"Attributes\":{" attributes "}}}\n"
+#define KILL(number) EVENT("kill", "\"signal\":\"" #number "\"")
+
+static void only_a_stop_of_the_last_run_interrupts_a_container(void **state)
+{
+    static const struct {
+        const char *events;
+        bool was_stopped;
+    } cases[] = {
+        {"", false},
+        {EVENT("start", "") EVENT("die", ""), false},
+        {EVENT("start", "") KILL(3) EVENT("die", ""), true}, /* "stop" has yet to come. */
+        {KILL(9) EVENT("die", ""), true},
+        {KILL(1) EVENT("die", ""), false},
+        {KILL(1) EVENT("die", "") EVENT("stop", ""), true}, /* docker stop --signal */
+        {KILL(3) EVENT("stop", "") EVENT("start", "") EVENT("die", ""), false},
+        {EVENT("die", "\"Action\":\"stop\""), false}, /* A job chooses its labels. */
+        {"[]\n{\n" EVENT("stop", "") "{\"Action\":", true},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+        if (container_parse_events(str_of(cases[i].events), SIGQUIT).was_stopped !=
+            cases[i].was_stopped)
+            fail_msg("%s", cases[i].events);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -323,6 +351,7 @@ int main(void)
         cmocka_unit_test(images_have_names),
         cmocka_unit_test(a_download_tells_its_size_and_its_failure),
         cmocka_unit_test(credentials_are_found_by_registry),
+        cmocka_unit_test(only_a_stop_of_the_last_run_interrupts_a_container),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
