@@ -57,6 +57,21 @@ job "fetches" {
 }
 """
 
+FINISHES = """
+job "finishes" {
+  type = "batch"
+  group "app" {
+    task "main" {
+      driver = "exec"
+      config {
+        command = "/bin/sh"
+        args    = ["-c", "echo ran >>/alloc/runs; until [ -e /alloc/go ]; do sleep 0.1; done"]
+      }
+    }
+  }
+}
+"""
+
 
 @pytest.fixture(scope="module")
 def installed(host, package):
@@ -283,9 +298,22 @@ def test_after_a_reboot_the_job_runs_again_once(installed):
 
 
 def test_installed_again_its_services_restart_without_a_loss(installed):
+    """Batch work that finishes without the package keeps its result."""
+
+    def batch():
+        (alloc,) = installed.http("GET", "/v1/job/finishes/allocations")[2]
+        return alloc
+
+    installed.run("nomad", "job", "run", "-detach", "-", stdin=FINISHES)
+    wait_until(lambda: batch()["ClientStatus"] == "running")
+    shared = f"/var/lib/nomad/alloc/{batch()['ID']}/alloc"
     installed.run("dpkg", "-r", "nomad")
     assert installed.unit("nomad-helper", "KillMode") == {"KillMode": "mixed"}
+    installed.write(f"{shared}/go", "")
+    wait_until(lambda: main_pid(installed), what="the end of the batch task")
     installed.run("dpkg", "-i", "/root/nomad.deb")
+    wait_until(lambda: batch()["ClientStatus"] == "complete")
+    assert installed.read(f"{shared}/runs") == "ran\n"
     assert "status: NOERROR" in installed.run("dig", "@127.0.0.46", "SOA", "nomad").stdout
     assert installed.unit("nomad", "ActiveState") == {"ActiveState": "active"}
     installed.run("systemctl", "restart", "nomad-relay")
