@@ -20,7 +20,7 @@ CPPCHECK += ["--template={file}:{line}: {message} [{id}]", "-D_GNU_SOURCE", "-Is
 # The tools around the tests. The tests themselves need no type annotations.
 TYPED = ["tests/runner.py", "tests/cluster/installation.py", "tests/cluster/peers.py"]
 TYPED += ["tests/cluster/peer_servers.py", "tests/cluster/consul_login.py"]
-TYPED += ["tests/support/work_count.py"]
+TYPED += ["tests/support/work_count.py", "tests/cluster/ledger.py"]
 # This script imports seeds.py under another name than the runner, so mypy reads it separately.
 TYPED_ALONE = ["tests/sim/mutants.py"]
 
