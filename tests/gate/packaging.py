@@ -52,7 +52,8 @@ def run_file(layers: Layers, part: str, file: Path) -> None:
 
 def test_upgrades(layers: Layers) -> None:
     if layers.builds.get("release"):
-        run_file(layers, "upgrade", ROOT / "tests/cluster/soak/test_package_upgrade.py")
+        for name in ("test_package_upgrade.py", "test_ledger_upgrade.py"):
+            run_file(layers, "upgrade", ROOT / "tests/cluster/soak" / name)
 
 
 def test_arm64(layers: Layers) -> None:

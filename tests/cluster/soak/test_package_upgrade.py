@@ -80,6 +80,12 @@ def exec_job(*args, **options):
     return job(*args, **options).replace('"raw_exec"', '"exec"')
 
 
+def old_package(commit):
+    """Returns the path of that commit's package, which the first call builds."""
+    build = [Path(__file__).with_name("old-package"), commit]
+    return subprocess.check_output(build, text=True).strip()
+
+
 class Cluster:
     def __init__(self, hosts, is_first_release):
         self.agents = [Agent(host) for host in hosts]
@@ -206,8 +212,7 @@ class Cluster:
 @pytest.mark.parametrize("order", ORDERS)
 @pytest.mark.parametrize("release", COMMITS)
 def test_tasks_outlive_the_upgrade(hosts, package, release, order):
-    build = [Path(__file__).with_name("old-package"), COMMITS[release]]
-    old = subprocess.check_output(build, text=True).strip()
+    old = old_package(COMMITS[release])
     cluster = Cluster(hosts(5), is_first_release=release == "0.1.0")
     cluster.start(old)
     agents = [cluster.agents[i] for i in ORDERS[order]]
