@@ -254,7 +254,7 @@ struct strs drain_migrations(struct cli *c, const char *node_id)
         return out;
     OBJS_FOR (const struct allocation, a, allocs) {
         const struct allocation *next = find_successor(c, a);
-        if (alloc_is_needed_by(a, next))
+        if (alloc_awaits_data_from(next, &a->node_id))
             strs_add(c->arena, &out,
                      arena_printf(c->arena, "Data of alloc \"%s\" is moving to node %s: %s%s",
                                   UUID_Z(&a->id), one_line(c->arena, next->node_name),

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "state/offline.h"
+#include "state/instances.h"
 
 /* A stored table that has no row here is printed under its internal name. */
 static const char *const table_keys[STATE_TABLE_MAX] = {
@@ -113,7 +114,8 @@ static void dump_indexes(struct json_writer *w, const struct snap *state)
     jw_key(w, "Indexes");
     jw_arr_begin(w);
     for (enum state_table t = 0; t < STATE_TABLE_MAX; t++) {
-        if (!state_stored_schema(t) || !snap_table_index(state, t))
+        if (!state_stored_schema(t) || !snap_table_index(state, t) ||
+            state_table_is_local_guess(state, t))
             continue;
         jw_obj_begin(w);
         jw_key(w, "Key");
@@ -158,7 +160,9 @@ static int dump_tables(struct cli *c, const struct state_dump *d, const struct f
     struct json_writer w = json_writer(&out, JSONF_PRETTY);
     jw_obj_begin(&w);
     for (enum state_table t = 0; t < STATE_TABLE_MAX; t++) {
-        int r = state_stored_schema(t) ? dump_table(c, &w, d->state, t, filter) : 0;
+        int r = state_stored_schema(t) && !state_table_is_local_guess(d->state, t)
+                    ? dump_table(c, &w, d->state, t, filter)
+                    : 0;
         if (r < 0)
             return r;
     }

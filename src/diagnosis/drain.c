@@ -7,6 +7,7 @@
 #include "diagnosis/node.h"
 #include "model/migration.h"
 #include "sched/csi_claims.h"
+#include "state/instances.h"
 
 void drain_add_origin(struct diagnoser *d, struct cause *c, const struct node *n)
 {
@@ -55,14 +56,8 @@ static struct cause *migration_cause(struct diagnoser *d, const struct allocatio
 
 static bool awaits_disk_transfer(const struct snap *snap, const struct allocation *x)
 {
-    enum { SUCCESSORS_MAX = 64 };
-    const struct job *j = state_get_job(snap, x->ns, x->job_id);
-    if (!j || j->stop || !alloc_wants_data(x) || !alloc_has_started(x))
-        return false;
-    const struct allocation *last = state_last_passing_data(snap, x, SUCCESSORS_MAX);
-    return uuid_is_zero(&last->next_allocation)
-               ? alloc_should_leave(x) && state_job_awaits_placement(snap, j)
-               : alloc_is_needed_by(x, state_get_alloc(snap, &last->next_allocation));
+    const struct instance *i = state_instance_of(snap, x);
+    return i && i->disk && uuid_eq(&i->disk->id, &x->id) && state_disk_transfer(snap, i);
 }
 
 /* Returns NULL if the drain does not wait for the allocation. System jobs stop last, at once. */

@@ -12,6 +12,7 @@
 #include "sched/availability.h"
 #include "sched/feasible.h"
 #include "sched/sched.h"
+#include "state/instances.h"
 
 enum { GROUP_CAUSES_MAX = 10 };
 
@@ -57,8 +58,10 @@ static void merge_cause(struct group_view *w, struct cause *c, const struct allo
 /* Returns whether the allocation takes one of the places that the group's count asks for. */
 static bool holds_place(const struct job_view *v, const struct allocation *x)
 {
+    const bool is_batch = v->job->type == JOB_BATCH || v->job->type == JOB_SYSBATCH;
+    const struct instance *i = is_batch ? state_instance_of(v->d->in.snap, x) : NULL;
     if (!alloc_terminal(x))
-        return !alloc_is_replaced(x) &&
+        return !alloc_is_replaced(x) && !instance_is_over(i, v->job) &&
                !(alloc_is_handing_over(x) && !uuid_is_zero(&x->next_allocation));
     if (v->job->type == JOB_SYSTEM) {
         const struct node *n = node_of(v->d, x);
@@ -67,25 +70,23 @@ static bool holds_place(const struct job_view *v, const struct allocation *x)
         if (!is_in_use || (x->job_version != v->job->version && v->job->stable))
             return false;
     }
-    /* No other node does the work that a sysbatch job has lost. */
-    if (v->job->type == JOB_SYSBATCH && streq(x->desired_description, STOP_LOST))
-        return uuid_is_zero(&x->next_allocation) && x->job_version == v->job->version;
-    /* While the scheduler tries to place it again, it counts as missing instead. */
-    if (is_unfinished_sysbatch_victim(v->job, x)) {
+    /* No other node does the work that a sysbatch job has lost. While the scheduler tries to place
+     * it again, it counts as missing instead. */
+    if (v->job->type == JOB_SYSBATCH && i && uuid_eq(&i->alloc_id, &x->id) &&
+        instance_awaits_successor(i)) {
         const struct node *n = node_of(v->d, x);
         return !n || !node_is_ready(n) || v->job->status == JOB_DEAD;
     }
-    return sched_needs_ended(v->job, x);
+    return state_alloc_has_result(v->d->in.snap, v->job, x);
 }
 
 static struct cause *cause_of(struct group_view *w, const struct allocation *x)
 {
     struct job_view *v = w->v;
-    if (!alloc_terminal(x) || x->client_status == ALLOC_FAILED ||
-        streq(x->client_description, ALLOC_TIMED_OUT))
+    const struct instance *i = alloc_terminal(x) ? state_instance_of(v->d->in.snap, x) : NULL;
+    if (!i || x->client_status == ALLOC_FAILED || i->result == RESULT_TIMED_OUT)
         return alloc_current_cause(v->d, x);
-    if (x->client_status == ALLOC_COMPLETE &&
-        (x->desired_status == ALLOC_RUN || !alloc_was_interrupted(x))) {
+    if (i->result == RESULT_FINISHED) {
         v->completed++;
         v->has_surplus_work |= alloc_name_index(x->name) >= w->g->count;
         return NULL;
@@ -218,6 +219,24 @@ static struct cause *missing_cause(struct group_view *w, int64_t missing)
     return c;
 }
 
+/* After a restore, a node may report finished work whose allocation the servers have lost. */
+static void count_recovered_results(struct group_view *w)
+{
+    const struct snap *snap = w->v->d->in.snap;
+    const struct job *j = w->v->job;
+    struct state_iter it;
+    if (!snap_restored(snap) || (j->type != JOB_BATCH && j->type != JOB_SYSBATCH))
+        return;
+    state_instances_by_job(&it, snap, j);
+    for (const struct instance *i; (i = state_next(&it));) {
+        const bool counts = streq(i->task_group, w->g->name) && i->result == RESULT_FINISHED &&
+                            instance_is_over(i, j) && !state_get_alloc(snap, &i->alloc_id);
+        w->present += counts;
+        w->healthy += counts;
+        w->v->completed += counts;
+    }
+}
+
 static void diagnose_group(struct job_view *v, const struct task_group *g, struct objs allocs)
 {
     struct group_view w = {.v = v, .g = g};
@@ -226,6 +245,7 @@ static void diagnose_group(struct job_view *v, const struct task_group *g, struc
     OBJS_FOR (const struct allocation, x, allocs)
         if (holds_place(v, x))
             count_alloc(&w, x);
+    count_recovered_results(&w);
     const int64_t desired = count_desired(&w);
     const struct cause *missing = missing_cause(&w, desired - w.present);
     if (missing)

@@ -148,7 +148,7 @@ struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation
     struct cause *c = NULL;
     if (x->desired_status == ALLOC_EVICT)
         c = preempted_cause(d, x, outcome);
-    else if (streq(x->desired_description, STOP_LOST) || x->client_status == ALLOC_UNKNOWN ||
+    else if (alloc_stop_reason(x) == STOP_LOST || x->client_status == ALLOC_UNKNOWN ||
              (x->client_status == ALLOC_LOST && x->desired_status == ALLOC_RUN))
         c = cause_new(d, CAUSE_LOST, "node \"%s\" went down and lost group \"%s\"%s",
                       nonull(x->node_name), nonull(x->task_group), outcome);
@@ -164,13 +164,12 @@ struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation
                       nonull(x->task_group), outcome);
     else if (alloc_should_migrate(x))
         c = drained_cause(d, x, n, outcome);
-    else if (streq(x->desired_description, STOP_RECONNECTED))
+    else if (alloc_stop_reason(x) == STOP_RECONNECTED)
         c = cause_new(d, CAUSE_RECONNECTED,
                       "group \"%s\" was stopped on node \"%s\", because it ran twice after a "
                       "reconnect or an abandoned move",
                       nonull(x->task_group), nonull(x->node_name));
-    else if (streq(x->desired_description, STOP_UPDATING) ||
-             streq(x->desired_description, STOP_NOT_NEEDED))
+    else if (alloc_stop_reason(x) == STOP_UPDATING || alloc_stop_reason(x) == STOP_NOT_NEEDED)
         c = updated_cause(v, x, next);
     if (!c)
         return NULL;
@@ -277,7 +276,7 @@ struct objs job_history(struct job_view *v)
         if (alloc_may_have_failed(x))
             keep_if_newest(&failed, x);
         if ((x->desired_status != ALLOC_RUN || alloc_is_replaced(x)) &&
-            !streq(x->desired_description, STOP_RESCHEDULED))
+            alloc_stop_reason(x) != STOP_RESCHEDULED)
             keep_if_newest(&stopped, x);
     }
     for (size_t i = 0; i < failed.n; i++)

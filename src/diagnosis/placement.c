@@ -4,6 +4,7 @@
 #include "diagnosis/job_view.h"
 #include "diagnosis/obstacle.h"
 #include "sched/sched.h"
+#include "state/instances.h"
 
 enum { TALLIES_MAX = 24 };
 
@@ -73,7 +74,7 @@ static bool covers_node(const struct fit *fit, const struct allocation *x)
     if (alloc_terminal(x) && j->type == JOB_SYSTEM && j->stable && x->job_version != j->version)
         return false;
     return x->job_create_index == j->create_index && streq(x->task_group, fit->f->group->name) &&
-           (!alloc_terminal(x) || sched_needs_ended(j, x)) &&
+           (!alloc_terminal(x) || state_alloc_has_result(fit->d->in.snap, j, x)) &&
            (!fit->replaces || x->job_version == j->version);
 }
 

@@ -5,6 +5,7 @@
 #include "model/job_services.h"
 #include "model/rebalance.h"
 #include "state/job_waits.h"
+#include "state/instances.h"
 
 /* An evaluation that has waited for this long is no longer part of normal operation. */
 #define SCHEDULING_TIMEOUT NSEC_MIN

@@ -145,6 +145,7 @@ static int canonical_group(struct arena *a, struct task_group *g, const struct j
     FILL(g->count, g->scaling ? g->scaling->min : 1);
     if (!g->ephemeral_disk && !(g->ephemeral_disk = model_new(&ephemeral_disk_schema, a)))
         return -ENOMEM;
+    g->ephemeral_disk->migrate |= g->ephemeral_disk->required;
     if (!g->restart && !(g->restart = model_new(&restart_policy_schema, a)))
         return -ENOMEM;
     fill_restart(g->restart, j->type);

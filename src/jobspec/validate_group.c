@@ -154,6 +154,11 @@ void validate_group(struct findings *f, const struct job *j, const struct task_g
         g->ephemeral_disk->migrate)
         find(f, "migrate.start_first cannot be used with ephemeral_disk.migrate: the disk moves "
                 "only after its allocation has ended");
+    if (disk_is_required(g->ephemeral_disk) && j->type == JOB_SERVICE && g->update &&
+        g->update->canary > 0)
+        find(f,
+             "update.canary cannot be used with ephemeral_disk.required: a canary starts with an "
+             "empty disk");
     validate_consul(f, NULL, g->consul);
     validate_constraints(f, &g->constraints, false);
     validate_affinities(f, j, &g->affinities);

@@ -18,6 +18,23 @@ const struct enum_def alloc_client_texts = {client_texts, ARRAY_LEN(client_texts
 static const char *const run_state_texts[] = {
     [TASK_PENDING] = "pending", [TASK_RUNNING] = "running", [TASK_DEAD] = "dead"};
 const struct enum_def task_run_state_texts = {run_state_texts, ARRAY_LEN(run_state_texts)};
+static const char *const end_texts[] = {[END_NONE] = "",
+                                        [END_FINISHED] = "finished",
+                                        [END_FAILED] = "failed",
+                                        [END_INTERRUPTED] = "interrupted",
+                                        [END_TIMED_OUT] = "timed-out"};
+const struct enum_def work_end_texts = {end_texts, ARRAY_LEN(end_texts)};
+static const char *const reason_texts[] = {[STOP_NONE] = "",
+                                           [STOP_NOT_NEEDED] = "not-needed",
+                                           [STOP_MIGRATING] = "migrating",
+                                           [STOP_UPDATING] = "updating",
+                                           [STOP_RESCHEDULED] = "rescheduled",
+                                           [STOP_FALLING_BACK] = "falling-back",
+                                           [STOP_RECONNECTED] = "duplicate",
+                                           [STOP_LOST] = "lost",
+                                           [STOP_PREEMPTED] = "preempted",
+                                           [STOP_OTHER] = "other"};
+const struct enum_def stop_reason_texts = {reason_texts, ARRAY_LEN(reason_texts)};
 
 #define S struct allocated_cpu
 static const struct field allocated_cpu_fields[] = {
@@ -130,6 +147,7 @@ static const struct field task_state_fields[] = {
     F(11, failed_resize_index, "FailedResizeIndex", NULL, FT_UINT, B, .flags = FF_OMIT),
     F(12, usage, "Usage", NULL, FT_OBJ, B, .flags = FF_OMIT, .sub = &task_usage_schema),
     F(13, status_text, "StatusText", NULL, FT_STR, B, .flags = FF_OMIT),
+    F(14, end, "End", NULL, FT_ENUM, B, .flags = FF_OMIT, .texts = &work_end_texts),
 };
 SCHEMA(task_state_schema, "TaskState", task_state_fields);
 #undef S
@@ -274,6 +292,8 @@ static const struct field allocation_fields[] = {
     F(38, check_failure, "CheckFailure", NULL, FT_STR, B, .flags = FF_OMIT),
     F(39, stop_time, "StopTime", NULL, FT_INT, B, .flags = FF_LOCAL),
     F(40, ns_index, "NamespaceIndex", NULL, FT_UINT, B, .flags = FF_OMIT),
+    F(41, stop_reason, "StopReason", NULL, FT_ENUM, B, .flags = FF_OMIT,
+      .texts = &stop_reason_texts),
 };
 SCHEMA(allocation_schema, "Allocation", allocation_fields);
 #undef S

@@ -13,6 +13,27 @@ enum alloc_client {
     ALLOC_UNKNOWN,
     ALLOC_CLIENT_MAX
 };
+/* How a task or an allocation has ended (model/ending.h). The numbers are part of the log. */
+enum work_end {
+    END_NONE,     /* It has not ended, or its client does not say how. */
+    END_FINISHED, /* It has succeeded before anybody began to stop it. */
+    END_FAILED,
+    END_INTERRUPTED, /* It was stopped or never ran, whatever its exit code. */
+    END_TIMED_OUT,
+};
+/* Why the servers have stopped an allocation. The numbers are part of the log. */
+enum stop_reason {
+    STOP_NONE,
+    STOP_NOT_NEEDED,
+    STOP_MIGRATING,
+    STOP_UPDATING,
+    STOP_RESCHEDULED,
+    STOP_FALLING_BACK,
+    STOP_RECONNECTED, /* Another allocation of its instance goes on, or has finished the work. */
+    STOP_LOST,
+    STOP_PREEMPTED,
+    STOP_OTHER, /* Nomad's servers have further reasons. */
+};
 enum task_run_state { TASK_PENDING, TASK_RUNNING, TASK_DEAD, TASK_RUN_STATE_MAX };
 
 struct allocated_cpu {
@@ -68,6 +89,7 @@ enum task_pause { PAUSE_NONE, PAUSE_SCHEDULED, PAUSE_FORCED, PAUSE_FORBIDDEN, PA
 extern const struct enum_def task_pause_texts;
 struct task_state {
     int32_t state; /* enum task_run_state */
+    int32_t end;   /* enum work_end */
     bool failed;
     int64_t restarts;
     nsec_t last_restart, started_at, finished_at;
@@ -154,6 +176,7 @@ struct allocation {
     struct allocated_resources *resources;
     struct alloc_metric *metrics;
     int32_t desired_status; /* enum alloc_desired */
+    int32_t stop_reason;    /* It is an enum stop_reason. Read it with alloc_stop_reason(). */
     const char *desired_description;
     struct desired_transition *desired_transition;
     int32_t client_status; /* enum alloc_client */
@@ -175,7 +198,8 @@ struct allocation {
     struct smap signed_identities; /* the default ones by task; sent to clients, kept nowhere */
 };
 
-extern const struct enum_def alloc_desired_texts, alloc_client_texts, task_run_state_texts;
+extern const struct enum_def alloc_desired_texts, alloc_client_texts, task_run_state_texts,
+    work_end_texts, stop_reason_texts;
 extern const struct schema allocation_schema, allocated_resources_schema, allocated_task_schema,
     allocated_cpu_schema, allocated_memory_schema, allocated_shared_schema, port_mapping_schema,
     task_state_schema, task_event_schema, alloc_metric_schema, node_score_schema,
@@ -197,6 +221,17 @@ static inline bool alloc_client_terminal(const struct allocation *a)
 {
     return a->client_status == ALLOC_COMPLETE || a->client_status == ALLOC_FAILED ||
            a->client_status == ALLOC_LOST;
+}
+/* Returns whether any task has failed. A client reports the allocation itself as failed only when
+ * its other tasks have ended too. */
+static inline bool has_failed_task(const struct omap *task_states)
+{
+    for (size_t i = 0; i < task_states->n; i++) {
+        const struct task_state *s = task_states->items[i].value;
+        if (s && s->state == TASK_DEAD && s->failed)
+            return true;
+    }
+    return false;
 }
 /* The server wants it gone, or it is gone. */
 static inline bool alloc_terminal(const struct allocation *a)

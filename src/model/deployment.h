@@ -75,16 +75,11 @@ static inline bool health_is_bad(const struct alloc_deployment_status *s)
 {
     return s && s->healthy == 0 && !s->recovered;
 }
-/* Returns whether any task has failed. A client reports the allocation itself as failed only when
- * its other tasks have ended too. */
-static inline bool has_failed_task(const struct omap *task_states)
+/* Returns whether it was found healthy or has recovered. An in-place update keeps that. */
+static inline bool alloc_was_healthy(const struct allocation *x)
 {
-    for (size_t i = 0; i < task_states->n; i++) {
-        const struct task_state *s = task_states->items[i].value;
-        if (s && s->state == TASK_DEAD && s->failed)
-            return true;
-    }
-    return false;
+    return health_is_good(x->deployment_status) ||
+           (deployment_health_of(x) == TRI_UNSET && x->healthy_before_update);
 }
 /* Returns the status description of a running deployment, which mentions a pending promotion. */
 const char *deployment_running_text(const struct deployment *d);

@@ -60,12 +60,17 @@ struct disconnect_strategy {
 };
 struct ephemeral_disk {
     bool sticky, migrate;
+    bool required; /* An instance never starts without its data. It implies `migrate`. */
     int64_t size_mb;
 };
 /* What replaces an allocation takes over its disk. Moving it implies that. NULL: no. */
 static inline bool disk_is_taken_over(const struct ephemeral_disk *d)
 {
     return d && (d->sticky || d->migrate);
+}
+static inline bool disk_is_required(const struct ephemeral_disk *d)
+{
+    return d && d->required;
 }
 struct periodic_config {
     bool enabled, prohibit_overlap;

@@ -110,6 +110,7 @@ static const struct field ephemeral_disk_fields[] = {
     F(1, sticky, "Sticky", "sticky", FT_BOOL, D),
     F(2, migrate, "Migrate", "migrate", FT_BOOL, D),
     F(3, size_mb, "SizeMB", "size", FT_INT, D, .def = "300"),
+    F(4, required, "Required", "required", FT_BOOL, D, .flags = FF_OMIT | FF_EXTENSION),
 };
 SCHEMA(ephemeral_disk_schema, "EphemeralDisk", ephemeral_disk_fields);
 #undef S

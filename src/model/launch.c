@@ -148,34 +148,3 @@ enum run_outcome outcome_of(int32_t desired, int32_t client, const char *client_
         return RUN_TIMED_OUT;
     return desired == ALLOC_RUN ? RUN_COMPLETE : RUN_STOPPED;
 }
-
-bool alloc_was_interrupted(const struct allocation *x)
-{
-    const struct task_group *g = job_find_group(x->job, x->task_group);
-    for (size_t i = 0; g && i < g->tasks.n; i++) {
-        const struct task *t = g->tasks.items[i];
-        const struct task_state *s = omap_get(&x->task_states, nonull(t->name));
-        if (!s ||
-            (t->lifecycle && (t->lifecycle->sidecar || !streq(t->lifecycle->hook, "poststart"))))
-            continue;
-        for (size_t k = 0; k < s->events.n; k++) {
-            const struct task_event *e = s->events.items[k];
-            if (!e)
-                continue;
-            if (streq(e->type, "Leader Task Dead"))
-                break; /* The leader's own events decide. */
-            if (streq(e->type, "Killing"))
-                return true;
-        }
-    }
-    return !alloc_has_started(x);
-}
-
-enum run_outcome alloc_outcome(const struct allocation *x)
-{
-    const bool finished_unseen = x->client_status == ALLOC_COMPLETE &&
-                                 streq(x->desired_description, STOP_LOST) &&
-                                 !alloc_was_interrupted(x);
-    return outcome_of(finished_unseen ? ALLOC_RUN : x->desired_status, x->client_status,
-                      x->client_description);
-}

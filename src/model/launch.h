@@ -5,12 +5,11 @@
 #pragma once
 #include "calendar/cron.h"
 #include "model/eval.h"
+#include "model/ending.h"
 
 /* A child job's ID is the parent's ID, one of these infixes, and a unique suffix. */
 #define PERIODIC_INFIX "/periodic-"
 #define DISPATCH_INFIX "/dispatch-"
-#define ALLOC_TIMED_OUT "allocation exceeded max_run_duration" /* A client_description. */
-#define STOP_LOST "alloc is lost since its node is down"       /* A desired_description. */
 enum { PAYLOAD_MAX = 16384 };
 
 static inline bool job_awaits_dispatch(const struct job *j)
@@ -52,9 +51,5 @@ struct job *job_child(struct arena *a, const struct job *parent, const char *id,
                       const struct dispatch *d);
 
 /* Returns the outcome of a run, given the statuses of a terminal allocation that was not
- * replaced. */
+ * replaced. It serves Nomad's servers and earlier log formats, which have no instances. */
 enum run_outcome outcome_of(int32_t desired, int32_t client, const char *client_description);
-/* Returns whether the node has ended a main or poststart task before it had finished. */
-bool alloc_was_interrupted(const struct allocation *x);
-/* This is outcome_of(), except that work counts which has finished while its node seemed lost. */
-enum run_outcome alloc_outcome(const struct allocation *x);

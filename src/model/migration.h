@@ -10,6 +10,7 @@
 #define ALLOC_TAKES_DATA "Takes over its data from another node"
 /* The task event of a replacement that is held back begins with this text. */
 #define ALLOC_AWAITS_PREVIOUS "Waiting for previous allocation"
+#define ALLOC_AWAITS_DATA "Waits for the data"       /* The prefix of a task event. */
 #define ALLOC_WITHOUT_DATA "Starts without the data" /* The prefix of a task event. */
 /* Keys in the details of a node's "drain complete" event. A key such as "volume db (0a1b2c3d)"
  * gives the reason why that volume stays. DRAIN_FAILED is "true" if data that should have moved is
@@ -70,6 +71,13 @@ static inline bool alloc_wants_data(const struct allocation *a)
     return g && g->ephemeral_disk && g->ephemeral_disk->migrate;
 }
 
+/* Returns whether the group asks for no replacement while an allocation's node is out of contact.
+ */
+static inline bool group_forbids_replacement(const struct task_group *g)
+{
+    return g->disconnect ? g->disconnect->replace == 0 : g->prevent_reschedule_on_lost;
+}
+
 /* Returns whether the allocation is terminal or disconnected and no task is known to have started.
  * Its replacement must then take the data from an earlier allocation. */
 static inline bool alloc_never_ran(const struct allocation *a)
@@ -77,28 +85,33 @@ static inline bool alloc_never_ran(const struct allocation *a)
     return (alloc_terminal(a) || a->client_status == ALLOC_UNKNOWN) && !alloc_has_started(a);
 }
 
-/* Returns whether `next` may still have to fetch the data that `before` left on its node. `next`
- * replaces `before`, directly or through allocations for which alloc_never_ran() is true. */
-static inline bool alloc_is_needed_by(const struct allocation *before,
-                                      const struct allocation *next)
+/* Returns whether the allocation may still have to fetch its instance's disk from that node. */
+static inline bool alloc_awaits_data_from(const struct allocation *x, const struct uuid *node)
 {
-    return next && alloc_wants_data(next) && !alloc_terminal(next) &&
-           !uuid_eq(&next->node_id, &before->node_id) && next->client_status == ALLOC_PENDING &&
-           (isempty(next->client_description) || streq(next->client_description, ALLOC_TAKES_DATA));
+    return x && alloc_wants_data(x) && !alloc_terminal(x) && !uuid_eq(&x->node_id, node) &&
+           x->client_status == ALLOC_PENDING &&
+           (isempty(x->client_description) || streq(x->client_description, ALLOC_TAKES_DATA));
+}
+
+/* Returns when the node's drain expires: INT64_MAX if never, and 0 if there is none. */
+static inline nsec_t node_drain_deadline(const struct node *n)
+{
+    const struct drain_strategy *d = n->drain;
+    return !d || d->deadline < 0 ? 0 : d->force_deadline ?: INT64_MAX;
 }
 
 /* Returns whether the node is draining and the deadline has not passed. */
 static inline bool drain_has_time(const struct node *n, nsec_t now)
 {
-    const struct drain_strategy *d = n->drain;
-    return d && d->deadline >= 0 && (!d->force_deadline || now < d->force_deadline);
+    return now < node_drain_deadline(n);
 }
 
 /* Returns whether to give up a transfer that has been failing since `since` (0 if it is not
- * failing). It is retried until the drain deadline of `from`, and for at least MOVE_RETRY_TIME. */
-static inline bool move_has_timed_out(const struct node *from, nsec_t since, nsec_t now)
+ * failing). It is retried until the node_drain_deadline() of the source, and for at least
+ * MOVE_RETRY_TIME. */
+static inline bool move_has_timed_out(nsec_t drain_deadline, nsec_t since, nsec_t now)
 {
-    return since && now >= since + MOVE_RETRY_TIME && !drain_has_time(from, now);
+    return since && now >= since + MOVE_RETRY_TIME && now >= drain_deadline;
 }
 
 /* Returns whether the drain is forced or its deadline has passed. */

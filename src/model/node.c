@@ -239,6 +239,8 @@ static const struct field node_fields[] = {
     F(37, csi_controllers, "CSIControllerPlugins", NULL, FT_OMAP, B, .flags = FF_THERE,
       .sub = &csi_instance_schema),
     F(38, csi_mounts, "CSIMounts", NULL, FT_OBJS, B, .flags = FF_OMIT, .sub = &csi_claim_schema),
+    F(40, owes_instance_reports, "OwesInstanceReports", NULL, FT_BOOL, B,
+      .flags = FF_SERVER | FF_LOCAL),
     F(39, certificate_key, "CertificateKeyID", NULL, FT_UUID, B, .flags = FF_SERVER | FF_LOCAL),
     F(28, last_drain, "LastDrain", NULL, FT_OBJ, B, .sub = &drain_metadata_schema,
       .flags = FF_SERVER),

@@ -130,6 +130,8 @@ struct node {
     struct omap csi_nodes, csi_controllers; /* These have a csi_instance by plugin ID. */
     /* A registration lists the csi_claim of each volume that may be mounted. It is not stored. */
     struct objs csi_mounts;
+    /* The node has not reported its instances since a restore (model/disk_sync.h). */
+    bool owes_instance_reports;
     bool outdated; /* This record is from a snapshot, and the node has not registered since. */
     struct uuid certificate_key; /* See state_node_is_revoked() in state/enrollment.h. */
     uint64_t create_index, modify_index;

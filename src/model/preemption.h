@@ -36,11 +36,3 @@ static inline bool alloc_follows_others(const struct allocation *a)
 {
     return !uuid_is_zero(&a->previous_allocation) || alloc_takes_others_resources(a);
 }
-
-/* Returns whether `x` is preempted work of `j`, which may be NULL, that only its own node can
- * repeat. */
-static inline bool is_unfinished_sysbatch_victim(const struct job *j, const struct allocation *x)
-{
-    return j && j->type == JOB_SYSBATCH && !j->stop && x->job_create_index == j->create_index &&
-           x->desired_status == ALLOC_EVICT && uuid_is_zero(&x->next_allocation);
-}

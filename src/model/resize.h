@@ -26,7 +26,8 @@ bool task_resizes_in_place(const struct job *j, const struct task *t);
  * at least one. */
 bool job_is_resized_in_place(const struct job *old, const struct job *fresh);
 
-/* Returns whether batch work has completed, and only `job resize` has changed the job since. */
+/* Returns whether batch work has completed, and only `job resize` has changed the job since. Only
+ * the rules of log formats before INSTANCE_FORMAT use it. */
 static inline bool is_done_before_resize(const struct job *j, const struct allocation *x)
 {
     return j->resized_from_index && x->job && x->job->job_modify_index >= j->resized_from_index &&

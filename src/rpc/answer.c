@@ -174,7 +174,7 @@ static void start_call(struct answer *a, struct reader *r)
         if (absent)
             err_set(&err, 0, "not supported yet: %s (%s)", absent, a->method);
         else
-            err_set(&err, 0, "rpc: can't find method %s", a->method);
+            err_set(&err, 0, RPC_UNKNOWN_METHOD " %s", a->method);
         refuse(a, err.text);
         return;
     }

@@ -173,6 +173,7 @@ struct rpc_stream {
     void *producer;
 };
 
+#define RPC_UNKNOWN_METHOD "rpc: can't find method"    /* Nomad's servers say the same. */
 #define RPC_ANSWER_TOO_LARGE "the answer is too large" /* in the error of such a call */
 
 /* Returns whether the call has failed with an error that begins with `text`. The rest of an error

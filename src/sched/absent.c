@@ -19,7 +19,7 @@ static struct absence absence_of(const struct allocation *x)
         return (struct absence){0, true};
     nsec_t lost = MAX(d ? d->lost_after : g->max_client_disconnect, (nsec_t)0),
            stop = group_stop_after(g);
-    bool replace = d ? d->replace != 0 : !g->prevent_reschedule_on_lost;
+    bool replace = !disk_is_required(g->ephemeral_disk) && !group_forbids_replacement(g);
     if (lost)
         return (struct absence){lost, replace};
     if (stop)
@@ -30,11 +30,6 @@ static struct absence absence_of(const struct allocation *x)
 bool sched_may_return(const struct allocation *x)
 {
     return !alloc_terminal(x) && absence_of(x).wait > 0;
-}
-
-bool sched_was_lost(const struct allocation *x)
-{
-    return x->client_status == ALLOC_LOST || streq(x->desired_description, STOP_LOST);
 }
 
 bool sched_forbids_duplicate(const struct allocation *x)
@@ -65,7 +60,7 @@ static int look_again(struct reconciler *r, nsec_t at)
 /* An interrupted handover has a replacement even if the group asks for none. */
 static bool has_live_successor(const struct reconciler *r, const struct allocation *x)
 {
-    for (size_t i = 0; !r->everywhere && i < r->in->n_allocs; i++) {
+    for (size_t i = 0; !is_everywhere(r) && i < r->in->n_allocs; i++) {
         const struct allocation *other = r->in->allocs[i];
         if (other->create_index > x->create_index && !alloc_terminal(other) &&
             !alloc_is_canary(other) && streq(other->name, x->name))
@@ -74,16 +69,28 @@ static bool has_live_successor(const struct reconciler *r, const struct allocati
     return false;
 }
 
+/* An allocation that has not claimed its required disk has no data to wait for. */
+static bool lacks_required_disk(struct reconciler *r, const struct allocation *x)
+{
+    const struct task_group *g = x->job ? job_find_group(x->job, x->task_group) : NULL;
+    if (!g || !disk_is_required(g->ephemeral_disk) || group_forbids_replacement(g) ||
+        group_stop_after(g))
+        return false;
+    const struct instance *i = instance_of(r, x);
+    return !i || !i->disk || !uuid_eq(&i->disk->id, &x->id);
+}
+
 int see_absent(struct reconciler *r, const struct allocation *x, enum absent *ret)
 {
     const struct node *n = r->in->node_cb(r->in->ctx, &x->node_id);
     struct absence a = absence_of(x);
-    bool asked = alloc_should_migrate(x) && !alloc_rebalance_target(x);
+    bool asked =
+        (alloc_should_migrate(x) && !alloc_rebalance_target(x)) || lacks_required_disk(r, x);
     bool replaced = !uuid_is_zero(&x->next_allocation);
     /* An allocation that never started must not return to displace its replacement, and a
      * deployment cannot wait for a service's canary. */
     bool dispensable = a.replace && ((x->client_status == ALLOC_PENDING && !alloc_has_started(x)) ||
-                                     (alloc_is_canary(x) && !r->everywhere));
+                                     (alloc_is_canary(x) && !is_everywhere(r)));
     nsec_t until = 0;
     if (n && !asked && !dispensable && a.wait &&
         __builtin_add_overflow(n->status_updated_at * NSEC_SEC, a.wait, &until))

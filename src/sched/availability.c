@@ -4,12 +4,6 @@
 #include "model/migration.h"
 #include "model/deployment.h"
 
-bool alloc_was_healthy(const struct allocation *x)
-{
-    return health_is_good(x->deployment_status) ||
-           (deployment_health_of(x) == TRI_UNSET && x->healthy_before_update);
-}
-
 static bool is_waiting(const struct task_state *s)
 {
     return s->state == TASK_PENDING && !task_is_paused(s);

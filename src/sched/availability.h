@@ -21,9 +21,6 @@ enum standing {
 /* Returns whether a main task waits for its start or restart. The allocation's status does not
  * tell, because it stays `running` as long as any task runs, such as a sidecar. */
 bool group_awaits_main_task(const struct task_group *g, const struct omap *task_states);
-/* Returns whether the last verdict on the allocation was "healthy", or it has recovered since. A
- * verdict counts beyond an in-place update, until the next one arrives. */
-bool alloc_was_healthy(const struct allocation *x);
 /* Returns whether an allocation that was found healthy is restarting a main task, fails a check or
  * has an unhealthy device. */
 bool alloc_has_relapsed(const struct allocation *x);

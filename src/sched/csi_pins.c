@@ -60,8 +60,8 @@ static bool comes_from(const struct reconciler *r, const struct place_request *p
  * request may go elsewhere. */
 static void direct_request(struct reconciler *r, struct place_request *p, const struct node *n)
 {
-    if (streq(p->stop_description, STOP_UPDATING) && uuid_eq(&p->previous->node_id, &n->id) &&
-        !p->job && !p->terms && job_targets(r->in->job, n) && group_fits(r, p->group, n))
+    if (p->stop_reason == STOP_UPDATING && uuid_eq(&p->previous->node_id, &n->id) && !p->job &&
+        !p->terms && job_targets(r->in->job, n) && group_fits(r, p->group, n))
         p->node = n;
     else
         p->first_choice = n;
@@ -135,7 +135,7 @@ static int pin_group(struct reconciler *r, const struct task_group *g)
 int pin_csi_plugins(struct reconciler *r)
 {
     const struct reconcile_input *in = r->in;
-    if (r->everywhere || !r->out->n_place || !in->n_nodes || !in->needed_cb || !in->holders_cb)
+    if (is_everywhere(r) || !r->out->n_place || !in->n_nodes || !in->needed_cb || !in->holders_cb)
         return 0;
     OBJS_FOR (const struct task_group, g, in->job->task_groups)
         if (group_has_csi_plugin(g) && pin_group(r, g) < 0)

@@ -85,7 +85,7 @@ static bool is_out_of_reach(const struct reconciler *r, const struct allocation 
                             const struct node *n)
 {
     bool moves = alloc_should_migrate(x);
-    return r->everywhere && !node_is_ready(n) && !node_is_lost(n) && !moves;
+    return is_everywhere(r) && !node_is_ready(n) && !node_is_lost(n) && !moves;
 }
 
 static int compare_groups(const void *left, const void *right)

@@ -42,7 +42,7 @@ static int replace_by_other_version(struct reconciler *r, struct place_request p
 {
     if (!r->versions.has_failed || !uuid_is_zero(&p.previous->deployment_id)) {
         p.tracker = NULL;
-        p.stop_description = p.job ? STOP_FALLING_BACK : STOP_UPDATING;
+        p.stop_reason = p.job ? STOP_FALLING_BACK : STOP_UPDATING;
     }
     out->updates.destructive++;
     if (fallback && versions_add_fallback(r, &p, fallback) < 0)
@@ -122,7 +122,7 @@ int replace_stuck(struct reconciler *r, struct task_group *g, const struct group
         if (!alloc_is_stuck(x) || node_lost(r, x))
             continue;
         struct place_request p = replacement_of(g, x, STOP_FALLING_BACK);
-        p.node = r->everywhere ? r->in->node_cb(r->in->ctx, &x->node_id) : NULL;
+        p.node = is_everywhere(r) ? r->in->node_cb(r->in->ctx, &x->node_id) : NULL;
         versions_choose(r, &p);
         if (!versions_skip_back_off(r, x, &p) || (p.node && !node_is_ready(p.node)))
             continue;

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 sched_lib = static_library(
   'sched',
-  'absent.c', 'availability.c', 'cores.c', 'distinct.c', 'failed.c', 'feasible.c', 'held.c', 'host_ports.c',
+  'absent.c', 'availability.c', 'cores.c', 'distinct.c', 'failed.c', 'feasible.c', 'held.c', 'host_ports.c', 'instances.c',
   'ledger.c', 'members.c', 'metric.c', 'migrate.c', 'names.c', 'offer.c', 'outgoing.c', 'placer.c', 'ports.c',
   'quotas.c', 'rechecks.c', 'reconcile.c', 'reconcile_group.c', 'reconcile_system.c', 'removed.c', 'requests.c', 'resize.c',
   'rescaled.c', 'reschedule.c', 'rollout.c', 'rollout_system.c', 'run.c', 'run_cost.c', 'score.c', 'surplus.c',

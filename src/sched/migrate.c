@@ -11,7 +11,7 @@ static int move_now(struct reconciler *r, struct task_group *g, const struct all
     const bool ends = is_dropped(r->in->job, x), lost = ends && node_lost(r, x);
     if (add_stop(r, x, lost ? STOP_LOST : STOP_MIGRATING, lost ? ALLOC_LOST : -1) < 0)
         return -ENOMEM;
-    return ends ? 0 : add_place(r, replacement_of(g, x, NULL), out);
+    return ends ? 0 : add_place(r, replacement_of(g, x, STOP_NONE), out);
 }
 
 /* The drain controller has marked only what the limit allowed, but an update or a failure may have

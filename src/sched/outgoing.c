@@ -27,7 +27,7 @@ int outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconc
     struct deployment *d = g ? deployment_new(r->a, j) : NULL;
     if (!d)
         return -ENOMEM;
-    if (!r->everywhere)
+    if (!is_everywhere(r))
         g->count = effective_count(o, g->count);
     j->task_groups.items[0] = g;
     d->status = DEPLOYMENT_FAILED;
@@ -72,6 +72,19 @@ static bool is_partial_successor(const struct reconciler *r, const struct outgoi
     return shares_task && lacks_task;
 }
 
+/* A version that has left the job's history is assumed to have written. */
+static bool has_written_for(const struct reconciler *r, const struct instance *i,
+                            const struct job *outgoing, const struct task_group *g)
+{
+    if (!g->volumes.n || i->started_version <= outgoing->version ||
+        job_find_group(outgoing, i->task_group))
+        return false;
+    const struct job *v = version_before(r, i->started_version + 1);
+    const struct task_group *own =
+        v && v->version == i->started_version ? job_find_group(v, i->task_group) : NULL;
+    return !own || group_writes_for(own, g);
+}
+
 static int find_successors(struct reconciler *r, const struct outgoing *o,
                            const struct task_group *g, struct successors *ret)
 {
@@ -92,13 +105,15 @@ static int find_successors(struct reconciler *r, const struct outgoing *o,
             alloc_list_add(r->a, &ret->displaceable, x) < 0)
             return -ENOMEM;
     }
+    OBJS_FOR (const struct instance, i, r->in->instances)
+        ret->have_written |= has_written_for(r, i, o->version, g);
     return 0;
 }
 
 /* A slot that the group gave up stays empty if a successor fills it or has used its data. */
 static bool may_place(struct successors *s, const struct place_request *p)
 {
-    if (was_wanted(p->previous) && !streq(p->previous->desired_description, STOP_UPDATING))
+    if (was_wanted(p->previous) && alloc_stop_reason(p->previous) != STOP_UPDATING)
         return true;
     const bool is_filled =
         p->node ? map_get(&s->nodes, uuid_key(&p->node->id)) != NULL : s->reserved-- > 0;
@@ -140,7 +155,7 @@ static int add_requests(struct reconciler *r, const struct outgoing *o,
     for (size_t i = 0; e == 0 && i < from->n_place; i++) {
         const struct place_request *p = &from->place[i];
         /* A system job's request without a node only serves to explain why no node fits. */
-        if ((p->node || !r->everywhere) && may_place(&s, p))
+        if ((p->node || !is_everywhere(r)) && may_place(&s, p))
             e = add_outgoing_request(r, o, *p);
     }
     map_free(&s.nodes);

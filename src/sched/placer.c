@@ -175,48 +175,75 @@ static bool makes_way(const struct place_request *q)
     const struct allocation *prev = q->previous;
     const bool stops = prev->desired_status != ALLOC_RUN ||
                        (alloc_should_migrate(prev) && !alloc_is_handing_over(prev));
-    return q->stop_description || (stops && (disk_is_taken_over(q->group->ephemeral_disk) ||
-                                             group_has_static_socket(q->group)));
+    return q->stop_reason || (stops && (disk_is_taken_over(q->group->ephemeral_disk) ||
+                                        group_has_static_socket(q->group)));
 }
 
-static int find_exceptions(struct call *c, const struct place_request *q, struct exceptions *x)
+/* A failed allocation takes a migrating disk along, so that it can leave the node where it fails.
+ * A predecessor may have a disk that its node has yet to report. */
+static const struct uuid *node_of_disk(const struct place_request *q)
 {
-    const struct allocation *prev = q->previous;
-    *x = (struct exceptions){.own = SLOT_NONE};
-    if (!prev)
-        return 0;
-    if (prev->client_status == ALLOC_FAILED)
+    const struct ephemeral_disk *d = q->group->ephemeral_disk;
+    if (!disk_is_taken_over(d) ||
+        (d->migrate && q->previous && q->previous->client_status == ALLOC_FAILED))
+        return NULL;
+    return q->disk_node ? q->disk_node : q->previous ? &q->previous->node_id : NULL;
+}
+
+static void add_penalties(struct call *c, const struct allocation *prev, struct exceptions *x)
+{
+    if (prev->client_status == ALLOC_FAILED || alloc_only_cleans_up(prev))
         add_penalty(c, x, &prev->node_id);
     if (prev->reschedule_tracker)
         for (size_t i = prev->reschedule_tracker->events.n; i-- > 0;)
             add_penalty(
                 c, x,
                 &((struct reschedule_event *)prev->reschedule_tracker->events.items[i])->prev_node);
-    uint32_t slot = ledger_slot(c->p->l, &prev->node_id);
-    if (slot == SLOT_NONE)
-        return 0;
-    const struct capacity u = alloc_usage(prev->resources);
-    struct capacity stopping = c->p->l->stopping[slot];
-    bool yields = makes_way(q) && alloc_holds_resources(prev) &&
-                  !residents_is_promised(&c->p->l->residents, &prev->id);
-    if (yields && alloc_is_member(prev))
-        capacity_add(&stopping, u);
-    /* If less is stopping there, it has ended since the evaluation read it. */
-    yields &= capacity_fits(u, stopping);
-    /* A disk's data matter more than an excess that lasts only until others have stopped. */
-    const bool keeps_disk = disk_is_taken_over(q->group->ephemeral_disk) && !q->node;
-    if (!keeps_disk && !yields)
-        return 0;
-    const struct capacity credit = keeps_disk ? stopping : u;
+}
+
+static void set_credit(struct exceptions *x, uint32_t slot, struct capacity credit)
+{
+    x->own = slot;
     x->credit = (struct score_ask){ledger_clamp(credit.cpu), ledger_clamp(credit.memory_mb),
                                    ledger_clamp(credit.disk_mb)};
-    x->own = slot;
-    x->credits_others = !capacity_fits(credit, yields ? u : (struct capacity){0});
-    if (!yields)
-        return 0;
-    x->yields = prev;
-    run_set_yielding(&c->run, slot, prev);
-    return 0;
+}
+
+/* Returns whether the predecessor gives its room to the request, and adds that to `stopping`. */
+static bool yields_room(const struct call *c, const struct place_request *q,
+                        struct capacity *stopping)
+{
+    const struct allocation *prev = q->previous;
+    const struct capacity u = alloc_usage(prev->resources);
+    if (!makes_way(q) || !alloc_holds_resources(prev) ||
+        residents_is_promised(&c->p->l->residents, &prev->id))
+        return false;
+    if (alloc_is_member(prev))
+        capacity_add(stopping, u);
+    /* If less is stopping there, it has ended since the evaluation read it. */
+    return capacity_fits(u, *stopping);
+}
+
+static void find_exceptions(struct call *c, const struct place_request *q, struct exceptions *x)
+{
+    const struct allocation *prev = q->previous;
+    const struct uuid *disk = q->node ? NULL : node_of_disk(q);
+    const uint32_t disk_slot = disk ? ledger_slot(c->p->l, disk) : SLOT_NONE;
+    const uint32_t slot = prev ? ledger_slot(c->p->l, &prev->node_id) : SLOT_NONE;
+    struct capacity stopping = slot == SLOT_NONE ? (struct capacity){0} : c->p->l->stopping[slot];
+    *x = (struct exceptions){.own = SLOT_NONE};
+    if (prev)
+        add_penalties(c, prev, x);
+    /* A disk's data matter more than an excess that lasts only until others have stopped. */
+    if (slot != SLOT_NONE && yields_room(c, q, &stopping)) {
+        const struct capacity u = alloc_usage(prev->resources);
+        set_credit(x, slot, slot == disk_slot ? stopping : u);
+        x->credits_others = slot == disk_slot && !capacity_fits(stopping, u);
+        x->yields = prev;
+        run_set_yielding(&c->run, slot, prev);
+    } else if (disk_slot != SLOT_NONE) {
+        set_credit(x, disk_slot, c->p->l->stopping[disk_slot]);
+        x->credits_others = !capacity_fits(c->p->l->stopping[disk_slot], (struct capacity){0});
+    }
 }
 
 static bool has_room(const struct call *c, uint32_t slot)
@@ -242,9 +269,10 @@ static uint32_t preferred(const struct call *c, const struct place_request *q)
 {
     if (is_rebalancing(q))
         return ledger_slot(c->p->l, alloc_rebalance_target(q->previous));
-    if (!q->previous || !(disk_is_taken_over(q->group->ephemeral_disk) || takes_over_socket(c, q)))
-        return SLOT_NONE;
-    return ledger_slot(c->p->l, &q->previous->node_id);
+    if (node_of_disk(q))
+        return ledger_slot(c->p->l, node_of_disk(q));
+    return q->previous && takes_over_socket(c, q) ? ledger_slot(c->p->l, &q->previous->node_id)
+                                                  : SLOT_NONE;
 }
 
 /* The best slot whose ports work out, or the one asked for. `out` stays as it is without one. */
@@ -253,7 +281,7 @@ static int choose(struct call *c, const struct place_request *q, const struct ex
 {
     uint32_t slot = q->node ? ledger_slot(c->p->l, &q->node->id) : preferred(c, q);
     for (;;) {
-        if (!q->node && !has_room(c, slot))
+        if (!q->node && !q->is_disk_trial && !has_room(c, slot))
             slot = run_best(&c->run);
         if (!has_room(c, slot))
             return 0;
@@ -352,9 +380,9 @@ static void record(struct call *c, const struct place_request *q, struct allocat
 {
     struct place_result *o = c->out;
     o->allocs.items[o->allocs.n++] = x;
-    if (!q->stop_description)
+    if (!q->stop_reason)
         return;
-    o->stop_descriptions[o->stops.n] = q->stop_description;
+    o->stop_reasons[o->stops.n] = q->stop_reason;
     o->stops.items[o->stops.n++] = (void *)q->previous;
 }
 
@@ -385,8 +413,8 @@ static int fail_node(struct call *c, const struct place_request *q)
     uint32_t slot = ledger_slot(c->p->l, &q->node->id);
     struct alloc_metric *m = map_get(&c->failed, str_of(q->group->name));
     if (!is_failure_on(c, slot)) {
-        c->out->is_late |= q->stop_description && (slot == SLOT_NONE || !c->p->l->ready[slot]);
-        return q->stop_description ? 0 : imap_add(c->a, &c->out->declined, q->group->name, 1);
+        c->out->is_late |= q->stop_reason && (slot == SLOT_NONE || !c->p->l->ready[slot]);
+        return q->stop_reason ? 0 : imap_add(c->a, &c->out->declined, q->group->name, 1);
     }
     if (m) {
         coalesce(c, q->group->name);
@@ -400,7 +428,7 @@ static int fail_node(struct call *c, const struct place_request *q)
 
 static const struct allocation *replaced_by(const struct place_request *q)
 {
-    return q->stop_description ? q->previous : NULL;
+    return q->stop_reason ? q->previous : NULL;
 }
 
 /* Where each allocation has its own volumes, others of the group may have failed before. `refused`
@@ -448,7 +476,7 @@ static int place_one(struct call *c, const struct place_request *q, enum attempt
     if (!run_charge_request(&c->run))
         return -E2BIG;
     uuid_from_seed(c->seed, &id);
-    if (q->stop_description && q->previous && alloc_is_member(q->previous)) {
+    if (q->stop_reason && q->previous && alloc_is_member(q->previous)) {
         prev_slot = ledger_slot(c->p->l, &q->previous->node_id);
         if (claim_stop(c, q->previous) < 0)
             return -ENOMEM;
@@ -510,11 +538,11 @@ static int place_version(struct call *c, const struct place_request *q, enum att
         e = place_one(c, q, attempt);
     /* The node classes of a blocked evaluation are those of the newest version. */
     c->out->escaped |= e == 0 && q->job;
-    const bool is_like_others = !q->node && !(c->run.any_uses & USES_REQUEST);
+    const bool is_like_others = !q->node && !q->is_disk_trial && !(c->run.any_uses & USES_REQUEST);
     return e == 0 && is_like_others ? map_put(&c->full, key, c, NULL) : e;
 }
 
-static int add_further_stop(struct call *c, const struct allocation *x, const char *why)
+static int add_further_stop(struct call *c, const struct allocation *x, enum stop_reason why)
 {
     struct stop_request *s = arena_new_of(c->a, struct stop_request);
     if (!s || claim_stop(c, x) < 0)
@@ -526,9 +554,9 @@ static int add_further_stop(struct call *c, const struct allocation *x, const ch
 /* A joint place overlaps with the other places on its node. */
 static int note_taken(struct call *c, const struct place_request *q, const struct vacancy *v)
 {
-    int e = q->stop_description ? add_further_stop(c, q->previous, q->stop_description) : 0;
+    int e = q->stop_reason ? add_further_stop(c, q->previous, q->stop_reason) : 0;
     OBJS_FOR (const struct allocation, x, v->others)
-        e = e < 0 ? e : add_further_stop(c, x, q->terms->stop_description);
+        e = e < 0 ? e : add_further_stop(c, x, q->terms->stop_reason);
     for (size_t i = 0; i < q->n_vacancies; i++)
         q->vacancies[i].is_spent |=
             q->vacancies[i].node == v->node && (v->others.n || q->vacancies[i].others.n);
@@ -548,7 +576,7 @@ static int place_in_vacancy(struct call *c, const struct place_request *q)
         v->is_spent = true;
         instead.node = v->node;
         instead.previous = v->alloc;
-        instead.stop_description = q->terms->stop_description;
+        instead.stop_reason = q->terms->stop_reason;
         const int e = place_version(c, &instead, ATTEMPT_TRIAL);
         if (e != 0)
             return e < 0 ? e : note_taken(c, q, v);
@@ -578,8 +606,21 @@ static int place_on_choices(struct call *c, struct place_request q)
     return e;
 }
 
+static int place_at_disk(struct call *c, const struct place_request *q)
+{
+    const int e = node_of_disk(q) && !is_rebalancing(q) && !q->first_choice
+                      ? place_version(c, q, ATTEMPT_TRIAL)
+                      : 0;
+    *q->is_placed = e > 0;
+    return MIN(e, 0);
+}
+
 static int place_request(struct call *c, const struct place_request *q)
 {
+    if (q->is_disk_trial)
+        return place_at_disk(c, q);
+    if (q->is_placed && *q->is_placed)
+        return 0;
     int e = q->first_choice ? place_on_choices(c, *q) : 0;
     if (e == 0)
         e = q->terms ? place_with_vacancies(c, q) : place_version(c, q, ATTEMPT_MAIN);
@@ -717,9 +758,9 @@ int placer_place(struct placer *p, struct arena *a, const struct place_input *in
         MIN(in->n_requests - in->first, in->dry_run ? SIZE_MAX : (size_t)SCHED_PIECE_MAX) + 1;
     c.out->allocs.items = arena_array(a, void *, most);
     c.out->stops.items = arena_array(a, void *, most);
-    c.out->stop_descriptions = arena_array(a, const char *, most);
+    c.out->stop_reasons = arena_array(a, enum stop_reason, most);
     c.blank = make_blank(&c);
-    bool ok = c.out->allocs.items && c.out->stops.items && c.out->stop_descriptions && c.blank;
+    bool ok = c.out->allocs.items && c.out->stops.items && c.out->stop_reasons && c.blank;
     p->x.budget = sched_budget(p->l->n, in->n_requests, a);
     p->x.budget.cancel = in->cancel;
     int e = ok ? place_all(&c) : -ENOMEM;

@@ -39,8 +39,8 @@ struct place_input {
 struct place_result {
     struct objs allocs; /* struct allocation, complete but for indexes; previous_allocation set */
     struct objs stops;  /* struct allocation (borrowed): the `previous` of the requests that were
-                           placed and carry a stop_description; n <= allocs.n */
-    const char **stop_descriptions; /* beside `stops` */
+                           placed and carry a stop_reason; n <= allocs.n */
+    enum stop_reason *stop_reasons; /* beside `stops` */
     /* These stop because a request has taken a vacancy, but are not its `previous`. */
     struct objs further_stops; /* struct stop_request */
     size_t next;               /* first request not looked at; n_requests when done */

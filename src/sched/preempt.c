@@ -180,7 +180,7 @@ static bool is_premature(const struct place_request *q, const struct placement *
         return false;
     if (q->previous->desired_status == ALLOC_EVICT)
         return alloc_holds_resources(q->previous);
-    if (!q->stop_description || q->previous->client_status != ALLOC_RUNNING)
+    if (!q->stop_reason || q->previous->client_status != ALLOC_RUNNING)
         return false;
     const struct uuids awaited = at->resources->shared->awaited;
     return awaited.n > 1 || (awaited.n && !uuid_eq(&awaited.items[0], &q->previous->id));

@@ -5,53 +5,25 @@
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
 
-static bool ran_successfully(const struct allocation *x)
-{
-    for (size_t i = 0; i < x->task_states.n; i++) {
-        const struct task_state *t = x->task_states.items[i].value;
-        if (t->state != TASK_DEAD || t->failed)
-            return false;
-    }
-    /* A node that returns ends the tasks that it has lost, and reports them as complete. It reports
-     * the same for tasks that were preempted. */
-    return x->task_states.n > 0 && x->desired_status != ALLOC_EVICT &&
-           !(streq(x->desired_description, STOP_LOST) && alloc_was_interrupted(x));
-}
-
-static bool work_is_done(const struct job *j, const struct allocation *x)
-{
-    return j && j->type == JOB_BATCH && !older(j, x) && x->desired_status == ALLOC_RUN &&
-           x->client_status == ALLOC_COMPLETE;
-}
-
-/* By one that was replaced while its node was away. */
-static bool returned_done(const struct job *j, const struct allocation *x)
-{
-    return !uuid_is_zero(&x->next_allocation) && work_is_done(j, x);
-}
-
-/* Also what has done its work: nobody else is to do it again. Of allocations that are away nobody
- * knows whether they live. */
+/* Of allocations that are away nobody knows whether they live. */
 static bool is_there(const struct reconciler *r, const struct allocation *x)
 {
-    if (alloc_terminal(x))
-        return work_is_done(r->in->job, x);
-    return !r->doubles || (x->client_status != ALLOC_UNKNOWN && !node_lost(r, x));
+    return !alloc_terminal(x) && (r->names != NAMES_MAY_REPEAT ||
+                                  (x->client_status != ALLOC_UNKNOWN && !node_lost(r, x)));
 }
 
 static const struct allocation *pick_one(const struct reconciler *r, const struct allocation *a,
                                          const struct allocation *b)
 {
-    if (alloc_terminal(a) || alloc_terminal(b))
-        return alloc_terminal(a) ? a : b;
     if (alloc_should_migrate(a) != alloc_should_migrate(b))
         return alloc_should_migrate(a) ? b : a;
     return pick_returned(r, a, b);
 }
 
-static int find_living(struct reconciler *r)
+static int find_living(struct reconciler *r, enum name_check names)
 {
-    for (size_t i = 0; i < r->in->n_allocs && !r->living_known; i++) {
+    r->names = names;
+    for (size_t i = 0; i < r->in->n_allocs; i++) {
         const struct allocation *x = r->in->allocs[i];
         const struct allocation *other = NULL, *loser;
         if (alloc_is_canary(x) || alloc_is_handing_over(x)) /* Another one has the same name. */
@@ -62,7 +34,7 @@ static int find_living(struct reconciler *r)
                 return -ENOMEM;
             continue;
         }
-        if (r->doubles && (other = map_get(&r->living, str_of(x->name)))) {
+        if (r->names == NAMES_MAY_REPEAT && (other = map_get(&r->living, str_of(x->name)))) {
             loser = pick_one(r, x, other) == x ? other : x;
             if (map_put(&r->surplus, uuid_key(&loser->id), (void *)loser, NULL) < 0)
                 return -ENOMEM;
@@ -71,7 +43,6 @@ static int find_living(struct reconciler *r)
         if (map_put(&r->living, str_of(x->name), (void *)x, NULL) < 0)
             return -ENOMEM;
     }
-    r->living_known = true;
     return 0;
 }
 
@@ -79,54 +50,26 @@ static int find_living(struct reconciler *r)
  * linked to it, such as the original that has returned with its node. */
 static int classify_failed(struct reconciler *r, struct group_sets *s, const struct allocation *x)
 {
-    if (find_living(r) < 0)
+    if (r->names == NAMES_UNREAD && find_living(r, NAMES_UNIQUE) < 0)
         return -ENOMEM;
     if (map_get(&r->living, str_of(x->name)))
-        return r->batch ? 0 : add_stop(r, x, STOP_NOT_NEEDED, -1);
+        return is_batch(r) ? 0 : add_stop(r, x, STOP_NOT_NEEDED, -1);
     return map_get(&r->held, str_of(x->name)) ? 0 : alloc_list_add(r->a, &s->failed, x);
 }
 
-/* Done with its node, by itself or because a person stopped it. */
-static bool sysbatch_is_done(const struct allocation *x)
-{
-    bool asked = alloc_should_migrate(x);
-    return asked || (x->client_status != ALLOC_LOST && x->desired_status == ALLOC_RUN);
-}
-
-bool sched_needs_ended(const struct job *j, const struct allocation *x)
-{
-    bool stopped = x->desired_status != ALLOC_RUN;
-    if (!j || j->stop || is_of_purged_job(j, x) ||
-        (!uuid_is_zero(&x->next_allocation) && !returned_done(j, x)))
-        return false;
-    /* Until the job is stable, a group that it no longer has may be outgoing. */
-    const bool may_keep_group = !j->stable && (j->type == JOB_SERVICE || j->type == JOB_SYSTEM);
-    if (!may_keep_group && !job_find_group(j, x->task_group))
-        return false;
-    switch ((enum job_type)j->type) {
-    case JOB_SERVICE:
-    case JOB_SYSTEM:
-        return !stopped && x->client_status == ALLOC_FAILED;
-    case JOB_BATCH:
-        return older(j, x) ? is_done_before_resize(j, x)
-                           : !stopped || ran_successfully(x) || is_dropped(j, x);
-    case JOB_SYSBATCH:
-        return sysbatch_is_done(x);
-    default:
-        return false;
-    }
-}
-
-/* Allocations that somebody asked to stop, or that ended. */
+/* A new version of a batch job begins afresh, whatever has become of the earlier one. */
 static int classify_terminal(struct reconciler *r, struct group_sets *s, const struct allocation *x)
 {
-    s->ignored += r->batch && older(r->in->job, x) && !is_done_before_resize(r->in->job, x);
-    if (!sched_needs_ended(r->in->job, x))
+    const struct instance *i = instance_of(r, x);
+    if (!is_last_of_instance(r, x))
         return 0;
-    if (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN &&
-        !is_dropped(r->in->job, x))
-        return classify_failed(r, s, x);
-    return alloc_list_add(r->a, &s->keep, x);
+    if (is_batch(r) && !instance_has_result_of(i, r->in->job)) {
+        s->ignored++;
+        return 0;
+    }
+    if (i->result != RESULT_FAILED)
+        return 0;
+    return i->is_canary ? rollout_see_canary(r, s, x) : classify_failed(r, s, x);
 }
 
 static int classify_absent(struct reconciler *r, struct group_sets *s, const struct allocation *x)
@@ -155,24 +98,17 @@ static bool is_surplus(const struct reconciler *r, const struct allocation *x)
 {
     struct str name = str_of(x->name);
     return map_get(&r->surplus, uuid_key(&x->id)) ||
-           (r->doubles && x->client_status == ALLOC_UNKNOWN &&
+           (r->names == NAMES_MAY_REPEAT && x->client_status == ALLOC_UNKNOWN &&
             (map_get(&r->living, name) || map_get(&r->held, name)));
 }
 
-/* What it was to do in another's place has been done. */
-static bool is_needless(const struct reconciler *r, const struct allocation *x)
-{
-    const struct allocation *other = r->doubles ? map_get(&r->living, str_of(x->name)) : NULL;
-    return other && alloc_terminal(other);
-}
-
 /* A run in a queue keeps its slot for as long as the allocation may return. */
-static int stop_duplicate_work(struct reconciler *r, const struct allocation *x)
+static int see_duplicate_work(struct reconciler *r, const struct allocation *x)
 {
     const struct job *j = r->in->job;
     enum absent a = ABSENT_OVER;
     if (!node_lost(r, x))
-        return add_stop(r, x, STOP_RECONNECTED, -1);
+        return is_needless_run(x) ? add_stop(r, x, STOP_RECONNECTED, -1) : 0;
     if (j->parameterized && j->parameterized->max_parallel > 0 && see_absent(r, x, &a) < 0)
         return -ENOMEM;
     return a > ABSENT_OVER ? 0 : add_stop(r, x, STOP_LOST, ALLOC_LOST);
@@ -183,12 +119,12 @@ static int classify(struct reconciler *r, struct group_sets *s, const struct all
     const struct job *j = r->in->job;
     s->ran |= x->desired_status == ALLOC_RUN && x->job_version == j->version &&
               x->job_create_index == j->create_index;
-    if (alloc_is_canary(x))
-        return rollout_see_canary(r, s, x);
     if (alloc_terminal(x))
         return classify_terminal(r, s, x);
-    if (is_needless(r, x))
-        return stop_duplicate_work(r, x);
+    if (alloc_is_canary(x))
+        return rollout_see_canary(r, s, x);
+    if (is_batch(r) && instance_is_over(instance_of(r, x), j))
+        return see_duplicate_work(r, x);
     if (is_dropped(r->in->job, x) && uuid_is_zero(&x->next_allocation))
         return alloc_list_add(r->a, &s->migrate, x);
     if (node_lost(r, x))
@@ -196,11 +132,13 @@ static int classify(struct reconciler *r, struct group_sets *s, const struct all
     if (alloc_is_handing_over(x))
         return alloc_list_add(r->a, &s->handing_over, x);
     if (is_surplus(r, x)) {
-        const char *why = alloc_should_migrate(x) ? STOP_MIGRATING : STOP_RECONNECTED;
+        const enum stop_reason why = alloc_should_migrate(x) ? STOP_MIGRATING : STOP_RECONNECTED;
         s->ignored += x->client_status == ALLOC_UNKNOWN;
         return x->client_status == ALLOC_UNKNOWN ? 0 : add_stop(r, x, why, -1);
     }
-    return alloc_list_add(r->a, alloc_should_migrate(x) ? &s->migrate : &s->keep, x);
+    if (alloc_should_migrate(x))
+        return alloc_list_add(r->a, &s->migrate, x);
+    return alloc_list_add(r->a, alloc_only_cleans_up(x) ? &s->failed : &s->keep, x);
 }
 
 /* A stopping allocation whose node died will never report its end. */
@@ -267,10 +205,43 @@ static int stop_purged(struct reconciler *r, size_t *of)
     return 0;
 }
 
+static int find_work_over(struct reconciler *r, struct group_sets *sets, size_t n_living)
+{
+    size_t k = 0;
+    OBJS_FOR (struct instance, i, r->in->instances) {
+        if (!instance_is_over(i, r->in->job) || !job_find_group(r->in->job, i->task_group))
+            continue;
+        k = group_index(r, i->task_group, k);
+        if (k < n_living && objs_add(r->a, &sets[k].over, i) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+/* Work that was queued in a restored snapshot may have run since, which only its node knows. */
+static int await_reports(struct reconciler *r)
+{
+    if (!r->in->awaits_reports || !r->out->n_place)
+        return 0;
+    const nsec_t wait = MAX(r->in->now - r->in->restored, NSEC_SEC);
+    struct evaluation *e = new_followup(r, r->in->now + wait, TRIGGER_WAIT_OVER, EVAL_REPORTS_DESC);
+    r->out->n_place = 0;
+    return e ? arena_push(r->a, r->out->followups, r->out->n_followups, r->cap_followups, e)
+             : -ENOMEM;
+}
+
+static bool has_replaced_survivor(const struct reconciler *r)
+{
+    for (size_t i = 0; i < r->in->n_allocs && !is_everywhere(r); i++)
+        if (!alloc_terminal(r->in->allocs[i]) && !uuid_is_zero(&r->in->allocs[i]->next_allocation))
+            return true;
+    return false;
+}
+
 static int run(struct reconciler *r, size_t n_living)
 {
     size_t *of = NULL;
-    int e = collect_groups(r, n_living, &of);
+    int e = read_instances(r) ?: collect_groups(r, n_living, &of);
     if (e == 0)
         e = stop_purged(r, of);
     const struct reconcile_input *in = r->in;
@@ -284,11 +255,8 @@ static int run(struct reconciler *r, size_t n_living)
         if (!sets[0].keep.items)
             return -ENOMEM;
     }
-    for (size_t i = 0; i < in->n_allocs && !r->everywhere; i++)
-        r->doubles |=
-            returned_done(in->job, in->allocs[i]) ||
-            (!alloc_terminal(in->allocs[i]) && !uuid_is_zero(&in->allocs[i]->next_allocation));
-    if (r->doubles && find_living(r) < 0)
+    if ((has_replaced_survivor(r) && find_living(r, NAMES_MAY_REPEAT) < 0) ||
+        (is_batch(r) && find_work_over(r, sets, n_living) < 0))
         return -ENOMEM;
     for (size_t i = 0; i < in->n_allocs; i++) {
         const struct allocation *x = in->allocs[i];
@@ -297,14 +265,14 @@ static int run(struct reconciler *r, size_t n_living)
             e = alloc_list_add(r->a, &r->removed, x);
         if (e == 0 && of[i] < n_living && older(in->job, x))
             e = alloc_list_add(r->a, &sets[of[i]].older, x);
-        if (e == 0 && of[i] < n_living && !r->everywhere)
+        if (e == 0 && of[i] < n_living && !is_everywhere(r))
             e = classify(r, &sets[of[i]], x);
         if (e < 0)
             return e;
     }
-    if (r->everywhere && n_living)
+    if (is_everywhere(r) && n_living)
         e = reconcile_everywhere(r, sets);
-    for (size_t i = 0; e == 0 && !r->everywhere && i < n_living; i++) {
+    for (size_t i = 0; e == 0 && !is_everywhere(r) && i < n_living; i++) {
         e = reconcile_group(r, in->job->task_groups.items[i], &sets[i], &r->out->groups[i]);
         r->out->rolling_left += r->out->groups[i].rolling_left;
     }
@@ -355,8 +323,10 @@ static struct reconciler reconciler_of(struct arena *a, const struct reconcile_i
         .a = a,
         .in = in,
         .out = arena_new_of(a, struct reconcile_result),
-        .batch = in->job && in->job->type == JOB_BATCH,
-        .everywhere = in->job && job_runs_everywhere(in->job),
+        .shape = !in->job                       ? SHAPE_SERVICE
+                 : job_runs_everywhere(in->job) ? SHAPE_EVERYWHERE
+                 : in->job->type == JOB_BATCH   ? SHAPE_BATCH
+                                                : SHAPE_SERVICE,
         .seed = {seed[0], seed[1]},
         .budget = budget,
     };
@@ -373,8 +343,8 @@ static void reconciler_clear(struct reconciler *r)
     map_free(&r->surplus);
     map_free(&r->taken);
     map_free(&r->held);
-    map_free(&r->newest);
-    map_free(&r->by_id);
+    map_free(&r->instances);
+    map_free(&r->named);
 }
 
 /* The second reconciler continues with the seed and the budget of the first. */
@@ -392,19 +362,36 @@ static int run_outgoing(struct reconciler *r, const struct outgoing *o)
     return ok ? outgoing_take_result(r, o, own.out) : -ENOMEM;
 }
 
+/* Of a job that launches others, `job plan` shows what a launch would do. */
+static int run_own_groups(struct reconciler *r)
+{
+    const struct job *j = r->in->job;
+    const bool is_living = j && !j->stop && (!job_is_template(j) || r->in->eval->annotate_plan);
+    return run(r, is_living ? j->task_groups.n : 0);
+}
+
+static int run_outgoing_groups(struct reconciler *r)
+{
+    int e = 0;
+    for (size_t i = 0; e == 0 && i < r->n_outgoing; i++)
+        e = run_outgoing(r, &r->outgoing[i]);
+    return e;
+}
+
+static int (*const phases[])(struct reconciler *r) = {
+    rollout_init,    run_own_groups, run_outgoing_groups, join_requests,
+    pin_csi_plugins, rollout_finish, await_reports,       put_disk_owners_first,
+};
+
 int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err,
               struct reconcile_result **ret)
 {
     assert(in->eval && in->node_cb && in->open_cb && in->planned_cb);
     assert(in->allocs || !in->n_allocs);
-    const struct job *j = in->job;
-    /* Of a job that launches others, `job plan` shows what a launch would do. */
-    bool living = j && !j->stop && (!job_is_template(j) || in->eval->annotate_plan);
     struct reconciler r = reconciler_of(a, in, in->seed, make_budget(a, in));
-    bool ok = r.out && rollout_init(&r) == 0 && run(&r, living ? j->task_groups.n : 0) == 0;
-    for (size_t i = 0; ok && i < r.n_outgoing; i++)
-        ok = run_outgoing(&r, &r.outgoing[i]) == 0;
-    ok = ok && join_requests(&r) == 0 && pin_csi_plugins(&r) == 0 && rollout_finish(&r) == 0;
+    bool ok = r.out;
+    for (size_t i = 0; ok && i < ARRAY_LEN(phases); i++)
+        ok = phases[i](&r) == 0;
     reconciler_clear(&r);
     if (r.budget.state)
         return budget_error(&r.budget, err, -E2BIG);

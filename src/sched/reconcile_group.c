@@ -26,6 +26,8 @@ static int index_names(struct reconciler *r, const struct task_group *g, struct 
     const size_t end = names_end(&s->handing_over, (size_t)MAX(g->count, (int64_t)0));
     if (name_index_init(r->a, &s->names, end) < 0)
         return -ENOMEM;
+    OBJS_FOR (const struct instance, i, s->over)
+        name_index_set(&s->names, alloc_name_index(i->name));
     take_names(&s->names, &s->keep);
     take_names(&s->names, &s->migrate);
     take_names(&s->names, &s->failed);
@@ -83,93 +85,37 @@ static int place_lost(struct reconciler *r, struct task_group *g, struct alloc_l
 {
     alloc_list_sort(l);
     for (size_t i = 0; i < l->n && *existing < g->count; i++, (*existing)++) {
-        if (add_place(r, replacement_of(g, l->items[i], NULL), out) < 0)
+        if (add_place(r, replacement_of(g, l->items[i], STOP_NONE), out) < 0)
             return -ENOMEM;
         out->updates.place++;
-    }
-    return 0;
-}
-
-/* An allocation that has outlived its replacements had the name until its own stop. `preceding`
- * has the IDs that others name as their predecessor. */
-static uint64_t index_of_tenure(const struct map *preceding, const struct allocation *x)
-{
-    return uuid_is_zero(&x->next_allocation) && map_get(preceding, uuid_key(&x->id))
-               ? x->alloc_modify_index
-               : x->create_index;
-}
-
-/* A canary shares its name with another allocation, but neither its version nor its disk. */
-static int index_newest(struct reconciler *r)
-{
-    cleanup_map struct map preceding = {0};
-    for (size_t i = 0; i < r->in->n_allocs; i++) {
-        const struct uuid *id = &r->in->allocs[i]->previous_allocation;
-        if (!uuid_is_zero(id) && map_put(&preceding, uuid_key(id), r, NULL) < 0)
-            return -ENOMEM;
-    }
-    for (size_t i = 0; i < r->in->n_allocs; i++) {
-        const struct allocation *x = r->in->allocs[i];
-        const struct allocation *other = map_get(&r->newest, str_of(x->name));
-        if (!alloc_is_canary(x) &&
-            (!other || index_of_tenure(&preceding, other) < index_of_tenure(&preceding, x)) &&
-            map_put(&r->newest, str_of(x->name), (void *)x, NULL) < 0)
-            return -ENOMEM;
     }
     return 0;
 }
 
 /* An allocation that migrates, is lost or is preempted stops even if its replacement has to wait
- * for a place. The allocation that takes its name later waits for its end, and gets its version and
- * its disk. So does the successor of a service's allocation that had ended before a snapshot was
- * restored. */
-static int find_predecessor(struct reconciler *r, struct place_request *p)
+ * for a place. The allocation that takes its name later waits for its end, and gets its version. */
+static const struct allocation *find_predecessor(struct reconciler *r, const char *name)
 {
-    if (r->newest.n == 0 && index_newest(r) < 0)
-        return -ENOMEM;
-    const struct allocation *x = map_get(&r->newest, str_of(p->name));
-    if (x && r->is_outgoing && streq(x->desired_description, STOP_UPDATING))
-        p->previous = x; /* It has made way for another group. */
-    if (!x || !uuid_is_zero(&x->next_allocation) || x->job_create_index != r->in->job->create_index)
-        return 0;
-    if (x->desired_status != ALLOC_RUN ? streq(x->desired_description, STOP_MIGRATING) ||
-                                             sched_was_lost(x) || x->desired_status == ALLOC_EVICT
-                                       : !r->batch && x->client_status == ALLOC_COMPLETE &&
-                                             disk_is_taken_over(p->group->ephemeral_disk))
-        p->previous = x;
-    return 0;
-}
-
-/* If there is room for only some instances, none may take the node that has another one's disk. */
-static void put_disk_owners_first(struct reconciler *r, const struct task_group *g, size_t first)
-{
-    struct place_request *all = r->out->place;
-    for (size_t i = first; i < r->out->n_place; i++) {
-        const struct place_request p = all[i];
-        const struct node *n = p.previous && disk_is_taken_over(p.group->ephemeral_disk)
-                                   ? r->in->node_cb(r->in->ctx, &p.previous->node_id)
-                                   : NULL;
-        if (!n || !node_is_ready(n) || !group_has_capacity(r, g, n, p.previous))
-            continue;
-        all[i] = all[first];
-        all[first++] = p;
-    }
+    const struct instance *i = find_instance(r, name, NULL, false);
+    const struct allocation *x = last_alloc_of(r, i);
+    if (x && r->is_outgoing && i->stop_reason == STOP_UPDATING)
+        return x; /* It has made way for another group. */
+    return x && instance_awaits_successor(i) && uuid_is_zero(&x->next_allocation) ? x : NULL;
 }
 
 static int place_new(struct reconciler *r, struct task_group *g, struct name_index *names,
                      int64_t existing, struct reconcile_group *out)
 {
-    const size_t first = r->out->n_place;
     for (; existing < g->count; existing++) {
         int64_t i = name_index_next(names);
         if (i < 0)
             break; /* only after duplicate names; the next evaluation finds a free one */
         struct place_request p = {.name = member_name(r, g, i), .group = g};
-        if (!p.name || find_predecessor(r, &p) < 0 || add_place(r, p, out) < 0)
+        p.previous = find_predecessor(r, p.name);
+        if (!p.name || add_place(r, p, out) < 0)
             return -ENOMEM;
         out->updates.place++;
     }
-    put_disk_owners_first(r, g, first);
     return 0;
 }
 
@@ -177,13 +123,13 @@ static int place_new(struct reconciler *r, struct task_group *g, struct name_ind
 static int place_missing(struct reconciler *r, struct task_group *g, struct group_sets *s,
                          struct reconcile_group *out)
 {
-    int64_t existing = (int64_t)(s->keep.n + s->migrate.n + s->failed.n);
+    int64_t existing = (int64_t)(s->over.n + s->keep.n + s->migrate.n + s->failed.n);
     if (place_lost(r, g, &s->lost, &existing, out) < 0 ||
         place_lost(r, g, &s->absent, &existing, out) < 0)
         return -ENOMEM;
     if (existing >= g->count || !versions_may_fill(r, g))
         return 0;
-    if (r->frozen) /* The newest version's count is not in force yet. */
+    if (is_frozen(r)) /* The newest version's count is not in force yet. */
         existing += MAX(g->count - job_find_group(r->versions.working, g->name)->count, (int64_t)0);
     return place_new(r, g, &s->names, existing, out);
 }
@@ -214,7 +160,7 @@ static int order_outdated(struct reconciler *r, struct alloc_list *l)
     const struct allocation **sorted = arena_memdup(r->a, l->items, l->n * sizeof(*sorted));
     if (!sorted)
         return -ENOMEM;
-    for (size_t i = 0; r->everywhere && i < l->n; i++)
+    for (size_t i = 0; is_everywhere(r) && i < l->n; i++)
         l->items[i] = sorted[(r->in->seed[0] % l->n + i) % l->n];
     return alloc_list_sort_by_standing(r, l);
 }
@@ -233,7 +179,7 @@ int place_destructive(struct reconciler *r, struct task_group *g, struct group_s
         if (!availability_take(v, standing_of(r, x), max_parallel))
             break;
         struct place_request p = replacement_of(g, x, STOP_UPDATING);
-        p.node = r->everywhere ? r->in->node_cb(r->in->ctx, &x->node_id) : NULL;
+        p.node = is_everywhere(r) ? r->in->node_cb(r->in->ctx, &x->node_id) : NULL;
         out->queued++;
         if (!(p.name = name_of_replacement(r, g, s, x)) ||
             arena_push(r->a, r->destructive, r->n_destructive, r->cap_destructive, p) < 0)
@@ -283,7 +229,7 @@ int reconcile_group(struct reconciler *r, struct task_group *g, struct group_set
     struct alloc_list outdated = {0}, all_outdated = {0};
     struct rollout ro;
     const size_t first_request = r->out->n_place;
-    out->updates.ignore += (int64_t)s->ignored;
+    out->updates.ignore += (int64_t)(s->ignored + s->over.n);
     s->progress.wanted = g->count;
     if (stop_lost(r, s, out) < 0 || stop_surplus(r, g, s, out) < 0 ||
         migrate_finish_handovers(r, g, s, out) < 0 || split_updates(r, g, s, &outdated, out) < 0 ||

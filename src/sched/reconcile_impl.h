@@ -33,8 +33,9 @@ struct group_progress {
 
 /* One task group's allocations, by what their state means for the count. */
 struct group_sets {
-    /* These three count towards the group's count. */
-    struct alloc_list keep;    /* They are to run. Batch work that is done is here too. */
+    /* These four count towards the group's count. */
+    struct objs over;          /* These instances of a batch job have nothing left to do. */
+    struct alloc_list keep;    /* They are to run. */
     struct alloc_list migrate; /* They are marked for migration. */
     struct alloc_list failed;  /* They have failed and have no replacement. */
     /* The places of these three are free. */
@@ -78,34 +79,52 @@ struct outgoing {
 
 struct feasible;
 
+enum job_shape { SHAPE_SERVICE, SHAPE_BATCH, SHAPE_EVERYWHERE };
+
+/* What holds the newest version back, apart from the status of its deployment. */
+enum rollout_hold {
+    HOLD_NONE,
+    HOLD_FROZEN, /* This region's turn has not come, so what runs stays or is replaced by its like.
+                  */
+    HOLD_PAUSED, /* The deployment that begins now takes over the pause of the last one. */
+};
+
+/* What is left to do before the running deployment succeeds. */
+enum rollout_rest { REST_UPDATES, REST_PLACEMENTS, REST_NOTHING };
+
+/* The state of the maps `living`, `held` and `surplus`. */
+enum name_check {
+    NAMES_UNREAD, /* They are filled when the first failed allocation is met. */
+    NAMES_UNIQUE,
+    NAMES_MAY_REPEAT, /* Some allocations were replaced while they were away. */
+};
+
 struct reconciler {
     struct arena *a;
     const struct reconcile_input *in;
     struct reconcile_result *out;
-    bool batch, everywhere;
+    enum job_shape shape;
+    enum rollout_hold hold;
+    enum rollout_rest rest; /* It is about the groups seen so far. */
+    enum name_check names;
     uint64_t seed[2];
     size_t cap_groups, cap_place, cap_stop, cap_inplace, cap_marks, cap_followups, cap_unknown;
     /* destructive requests are collected apart, they come first in the result */
     struct place_request *destructive;
     size_t n_destructive, cap_destructive;
-    struct map living;  /* owned: allocations by name; looked up when the first failed one is met */
-    struct map held;    /* owned: by name, those that are away and were not replaced */
-    struct map taken;   /* owned: by value, how many allocations have a distinct place */
-    bool taken_known;   /* those of the newest version are in it */
-    struct map surplus; /* owned: those that came back and have to yield, or their replacements */
-    struct map by_id;   /* It is owned, and filled when it is first needed. */
-    struct map newest;  /* owned: by name, ended ones too; filled when it is first needed */
-    nsec_t planned;     /* memo: then an evaluation looks at those that are away */
-    bool living_known;
-    bool doubles; /* some were replaced while they were away: names may live twice */
+    struct map living;    /* It is owned, and has allocations by name. */
+    struct map held;      /* owned: by name, those that are away and were not replaced */
+    struct map taken;     /* owned: by value, how many allocations have a distinct place */
+    bool taken_known;     /* those of the newest version are in it */
+    struct map surplus;   /* owned: those that came back and have to yield, or their replacements */
+    struct map instances; /* It is owned, and has the records. */
+    struct map named; /* It is owned, and has the stopped allocations that records name, by ID. */
+    nsec_t planned;   /* memo: then an evaluation looks at those that are away */
     const struct deployment *deployment; /* of the newest version, under way or failed; or NULL */
     const struct deployment *joint; /* of several regions: it has just begun here, or is done */
-    bool frozen; /* this region's turn has not come: what runs stays, or is replaced by its like */
-    bool has_steps;    /* A group of the job is updated in steps, so the job has deployments. */
-    bool stays_paused; /* The deployment that begins now takes over the pause of the last one. */
+    bool has_steps; /* A group of the job is updated in steps, so the job has deployments. */
     struct group_versions versions;
-    bool knows_first_rescaled;
-    uint64_t first_rescaled;  /* It caches first_rescaled_version(). */
+    uint64_t first_rescaled;  /* It caches first_rescaled_version() plus 1, or is 0. */
     int8_t is_like_milestone; /* It caches a comparison of the whole job; 0: none was made yet. */
     struct alloc_list
         removed; /* The job no longer has their groups, and they may_outlive_group(). */
@@ -113,8 +132,6 @@ struct reconciler {
     size_t n_outgoing, cap_outgoing;
     bool is_outgoing;         /* This reconciler has the input of one outgoing group. */
     bool steps_on;            /* of a system job: its update is looked at again after a pause */
-    bool all_done;            /* The groups seen so far need nothing but placements. */
-    bool places;              /* One of those groups needs a placement. */
     struct map changes;       /* It caches the results of version_change(). */
     struct budget budget;     /* of all checkers */
     struct feasible *checker; /* owned: of checker_group */
@@ -126,13 +143,27 @@ struct reconciler {
     struct map forbidden; /* It caches the results of forbidden_cb by version, as "y" or "n". */
 };
 
+static inline bool is_batch(const struct reconciler *r)
+{
+    return r->shape == SHAPE_BATCH;
+}
+static inline bool is_everywhere(const struct reconciler *r)
+{
+    return r->shape == SHAPE_EVERYWHERE;
+}
+static inline bool is_frozen(const struct reconciler *r)
+{
+    return r->hold == HOLD_FROZEN;
+}
+
 /* Returns whether the allocation belongs to an earlier job that had the same name. */
 static inline bool is_of_purged_job(const struct job *j, const struct allocation *x)
 {
     return j && x->job_create_index < j->create_index;
 }
 
-int add_stop(struct reconciler *r, const struct allocation *x, const char *why, int32_t client);
+int add_stop(struct reconciler *r, const struct allocation *x, enum stop_reason why,
+             int32_t client);
 bool node_lost(const struct reconciler *r, const struct allocation *x);
 enum standing standing_of(const struct reconciler *r, const struct allocation *x);
 /* A system job's allocation outside of a deployment counts as serving without a verdict. */
@@ -153,7 +184,7 @@ static inline bool older(const struct job *j, const struct allocation *x)
 /* Returns whether there is an allocation, and no change of the job has made it needless. */
 static inline bool was_wanted(const struct allocation *x)
 {
-    return x && !streq(x->desired_description, STOP_NOT_NEEDED);
+    return x && alloc_stop_reason(x) != STOP_NOT_NEEDED;
 }
 
 /* Batch work of a node that was drained ends for good, unless the job changes. */
@@ -162,6 +193,21 @@ static inline bool is_dropped(const struct job *j, const struct allocation *x)
     return j && j->type == JOB_BATCH && !older(j, x) && x->desired_transition &&
            x->desired_transition->migrate_disable_placement == 1;
 }
+
+/* instances.c. read_instances() comes first, and replaces `r->in`. */
+int read_instances(struct reconciler *r);
+/* These return a record or NULL. `node` is ignored unless the job runs everywhere. */
+const struct instance *find_instance(struct reconciler *r, const char *name,
+                                     const struct uuid *node, bool is_canary);
+const struct instance *instance_of(struct reconciler *r, const struct allocation *x);
+/* Returns the allocation that has stopped and left the instance vacant, or NULL. */
+const struct allocation *last_alloc_of(const struct reconciler *r, const struct instance *i);
+bool is_last_of_instance(struct reconciler *r, const struct allocation *x);
+/* Returns whether a live allocation must stop if its instance is over. */
+bool is_needless_run(const struct allocation *x);
+/* Names the node of each request's disk, and lets those requests try that node before all others.
+ */
+int put_disk_owners_first(struct reconciler *r);
 
 /* absent.c. What to do about a living allocation on a node that is lost. */
 enum absent {
@@ -227,7 +273,8 @@ void resize_memo_clear(struct resize_memo *m);
 bool is_scaled_since(struct reconciler *r, const struct deployment *d);
 /* Scaling down removes unhealthy allocations first, and with them the reason why the update had
  * halted. Returns whether only such allocations have tried what the job says now. */
-bool has_only_failed_trials(struct reconciler *r, const struct group_sets *s);
+bool has_only_failed_trials(struct reconciler *r, const struct task_group *g,
+                            const struct group_sets *s);
 
 /* migrate.c. Stops the allocations whose replacements serve, and removes them from their set. */
 int migrate_finish_handovers(struct reconciler *r, const struct task_group *g, struct group_sets *s,
@@ -315,10 +362,10 @@ int reconcile_group(struct reconciler *r, struct task_group *g, struct group_set
 int add_place(struct reconciler *r, struct place_request p, struct reconcile_group *out);
 int add_request(struct reconciler *r, struct place_request p, struct reconcile_group *out);
 static inline struct place_request replacement_of(struct task_group *g, const struct allocation *x,
-                                                  const char *stop_description)
+                                                  enum stop_reason stop_reason)
 {
     return (struct place_request){
-        .name = x->name, .group = g, .previous = x, .stop_description = stop_description};
+        .name = x->name, .group = g, .previous = x, .stop_reason = stop_reason};
 }
 /* Returns the allocation's name, or a free one if its index is beyond the count. NULL: memory. */
 const char *name_of_replacement(struct reconciler *r, const struct task_group *g,
@@ -353,7 +400,8 @@ enum change update_class(struct reconciler *r, const struct task_group *g,
  * the version `old`, if its node suits both. */
 enum change version_change(struct reconciler *r, const struct job *old, const struct job *fresh,
                            const struct task_group *g);
-/* Returns whether an allocation's index selects its volumes, so that indexes must be kept. */
+/* Returns whether an allocation's index selects its volumes or its disk, so that indexes must be
+ * kept. */
 bool group_is_indexed(const struct task_group *g);
 /* Returns whether `writer` may write to a volume that `reader` uses. */
 bool group_writes_for(const struct task_group *writer, const struct task_group *reader);

@@ -97,13 +97,10 @@ static bool has_capacity(const struct everywhere *e, const struct host *h)
 }
 
 static int place_here(struct everywhere *e, const struct host *h, const char *name,
-                      const struct allocation *previous, const char *stop)
+                      const struct allocation *previous, enum stop_reason stop)
 {
-    struct place_request p = {.name = name,
-                              .group = e->g,
-                              .node = h->node,
-                              .previous = previous,
-                              .stop_description = stop};
+    struct place_request p = {
+        .name = name, .group = e->g, .node = h->node, .previous = previous, .stop_reason = stop};
     /* A node that has no room for the group at all must not hold up its updates for ever. An
      * allocation that is still starting there counts as down all the same. */
     e->restarts +=
@@ -116,7 +113,7 @@ static int place_here(struct everywhere *e, const struct host *h, const char *na
     return arena_push(e->r->a, e->missing, e->n_missing, e->cap_missing, p);
 }
 
-static int stop_here(struct everywhere *e, const struct allocation *x, const char *why,
+static int stop_here(struct everywhere *e, const struct allocation *x, enum stop_reason why,
                      int32_t client)
 {
     e->out->updates.stop++;
@@ -170,6 +167,17 @@ static int update_living(struct everywhere *e, const struct host *h, const struc
     return take_update(e->r, x, c, &e->destructive, e->out);
 }
 
+/* A sysbatch job repeats its work only if a new version changes what its tasks do. */
+static bool is_over(struct everywhere *e, const struct host *h, const char *name)
+{
+    const struct job *j = e->r->in->job;
+    const struct instance *i =
+        j->type == JOB_SYSBATCH ? find_instance(e->r, name, &h->node->id, false) : NULL;
+    const struct allocation *last = last_alloc_of(e->r, i);
+    return instance_is_over(i, j) || (last && instance_is_over(i, last->job) &&
+                                      update_class(e->r, e->g, last) != CHG_DESTROY);
+}
+
 static int see_living(struct everywhere *e, const struct host *h, const struct allocation *x)
 {
     if (node_is_lost(h->node)) {
@@ -181,6 +189,10 @@ static int see_living(struct everywhere *e, const struct host *h, const struct a
     }
     if (alloc_should_migrate(x))
         return migrate(e, h, x);
+    if (is_over(e, h, x->name)) {
+        e->out->updates.ignore += !is_needless_run(x);
+        return is_needless_run(x) ? stop_here(e, x, STOP_RECONNECTED, -1) : 0;
+    }
     if (!node_is_ready(h->node)) { /* it stays as it is until the node may be used again */
         e->out->updates.ignore++;
         return rollout_has(e->r, x) ? alloc_list_add(e->r->a, &e->sets.keep, x) : 0;
@@ -206,11 +218,7 @@ static int see_missing(struct everywhere *e, const struct host *h, const char *n
         return 0;
     if (!job_targets(e->r->in->job, h->node))
         return note_vacated(e, h, last);
-    bool done = last && e->r->in->job->type == JOB_SYSBATCH &&
-                sched_needs_ended(e->r->in->job, last) &&
-                (is_done_before_resize(e->r->in->job, last) ||
-                 update_class(e->r, e->g, last) != CHG_DESTROY);
-    if (done) {
+    if (is_over(e, h, name)) {
         e->out->updates.ignore++;
         return 0;
     }
@@ -224,7 +232,7 @@ static int see_missing(struct everywhere *e, const struct host *h, const char *n
         e->out->updates.ignore++; /* the deployment is to fail by it */
         return alloc_list_add(e->r->a, &e->sets.keep, last);
     }
-    return place_here(e, h, name, last, NULL);
+    return place_here(e, h, name, last, STOP_NONE);
 }
 
 static int see_host(struct everywhere *e, const struct host *h)
@@ -232,6 +240,8 @@ static int see_host(struct everywhere *e, const struct host *h)
     int r = 0;
     for (size_t i = 0; r == 0 && i < e->count; i++) {
         const struct allocation *x = find_named(h, e->names[i]);
+        if (x && alloc_terminal(x) && !is_of_purged_job(e->r->in->job, x))
+            x = last_alloc_of(e->r, instance_of(e->r, x));
         e->sets.ran |= x && is_newest(e, x);
         r = x && !alloc_terminal(x) ? see_living(e, h, x) : see_missing(e, h, e->names[i], x);
     }
@@ -274,7 +284,7 @@ static int stop_displaced(struct everywhere *e, bool is_proven)
 static int restore_vacated(struct everywhere *e)
 {
     for (size_t i = 0; e->r->versions.holds_back && i < e->vacated.n; i++) {
-        struct place_request p = replacement_of(e->g, e->vacated.items[i], NULL);
+        struct place_request p = replacement_of(e->g, e->vacated.items[i], STOP_NONE);
         p.node = e->r->in->node_cb(e->r->in->ctx, &p.previous->node_id);
         versions_choose(e->r, &p);
         if (p.job && !system_restart_would_loop(e->r, p.previous) &&

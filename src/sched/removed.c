@@ -48,7 +48,7 @@ int stop_needless(struct reconciler *r, const struct allocation *x, struct recon
 bool may_outlive_group(const struct reconciler *r, const struct allocation *x)
 {
     return !alloc_terminal(x) && x->job && !node_lost(r, x) && !alloc_should_migrate(x) &&
-           (r->everywhere || !alloc_is_canary(x));
+           (is_everywhere(r) || !alloc_is_canary(x));
 }
 
 /* --- which groups are outgoing --- */
@@ -145,7 +145,7 @@ static int add_offers(struct removal *m, size_t k, const struct succession *s)
     if (!p->lacks_places || (m->offered.n && m->taker != s->successor))
         return 0;
     const int64_t own_count = job_find_group(s->last, r->out->groups[k].name)->count;
-    struct availability v = {.count = r->everywhere ? p->wanted : MIN(p->wanted, own_count),
+    struct availability v = {.count = is_everywhere(r) ? p->wanted : MIN(p->wanted, own_count),
                              .serving = group->serving + p->serving + s->namesakes};
     int64_t spare = 0;
     while (spare < group->serving && availability_take(&v, STANDING_SERVING, p->max_parallel))

@@ -80,11 +80,11 @@ bool node_lost(const struct reconciler *r, const struct allocation *x)
 
 /* --- stops, updates and placements --- */
 
-int add_stop(struct reconciler *r, const struct allocation *x, const char *why, int32_t client)
+int add_stop(struct reconciler *r, const struct allocation *x, enum stop_reason why, int32_t client)
 {
-    struct stop_request s = {.alloc = x, .description = why, .client_status = client};
+    struct stop_request s = {.alloc = x, .reason = why, .client_status = client};
     bool asked = alloc_should_migrate(x);
-    if (r->frozen && streq(why, STOP_NOT_NEEDED) && !asked && !alloc_is_canary(x) &&
+    if (is_frozen(r) && why == STOP_NOT_NEEDED && !asked && !alloc_is_canary(x) &&
         !is_of_purged_job(r->in->job, x))
         return 0; /* The new version may not be deployed yet. */
     return arena_push(r->a, r->out->stop, r->out->n_stop, r->cap_stop, s);
@@ -110,7 +110,7 @@ struct place_request reschedule_of(const struct reconciler *r, struct task_group
         .name = x->name,
         .group = g,
         .previous = x,
-        .stop_description = STOP_RESCHEDULED,
+        .stop_reason = STOP_RESCHEDULED,
         .tracker = tracker_next(r->a, x, r->in->now),
     };
 }
@@ -149,11 +149,11 @@ int add_place(struct reconciler *r, struct place_request p, struct reconcile_gro
     const struct place_request newest = p;
     versions_choose(r, &p);
     /* The newest version may be the only one that suits a node which joins. */
-    if (r->everywhere && p.job && !p.previous &&
+    if (is_everywhere(r) && p.job && !p.previous &&
         !(p.fallback = arena_memdup(r->a, &newest, sizeof(newest))))
         return -ENOMEM;
     /* A system job's earlier version returns only to a node that was meant to keep it. */
-    if ((!r->everywhere || was_wanted(p.previous)) && versions_add_fallback(r, &p, &p) < 0)
+    if ((!is_everywhere(r) || was_wanted(p.previous)) && versions_add_fallback(r, &p, &p) < 0)
         return -ENOMEM;
     return add_request(r, p, out);
 }
@@ -162,7 +162,8 @@ int add_place(struct reconciler *r, struct place_request p, struct reconcile_gro
 const char *name_of_replacement(struct reconciler *r, const struct task_group *g,
                                 struct group_sets *s, const struct allocation *x)
 {
-    if (r->everywhere || r->batch || alloc_name_index(x->name) < g->count || group_is_indexed(g))
+    if (is_everywhere(r) || is_batch(r) || alloc_name_index(x->name) < g->count ||
+        group_is_indexed(g))
         return x->name;
     const int64_t index = name_index_next(&s->names);
     return index >= 0 && index < g->count ? member_name(r, g, index) : x->name;

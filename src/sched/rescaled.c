@@ -22,11 +22,12 @@ static bool has_outdated_allocs(struct reconciler *r)
 static uint64_t first_rescaled_version(struct reconciler *r)
 {
     const struct job *j = r->in->job;
-    for (const struct job *v = j; !r->knows_first_rescaled && v && job_is_rescaled(v, j);
-         v = version_before(r, v->version))
-        r->first_rescaled = v->version;
-    r->knows_first_rescaled = true;
-    return r->first_rescaled;
+    if (!r->first_rescaled) {
+        r->first_rescaled = 1;
+        for (const struct job *v = j; v && job_is_rescaled(v, j); v = version_before(r, v->version))
+            r->first_rescaled = v->version + 1;
+    }
+    return r->first_rescaled - 1;
 }
 
 /* Returns whether the deployment has changed a group of which nothing has been healthy since, or
@@ -59,7 +60,8 @@ bool is_scaled_since(struct reconciler *r, const struct deployment *d)
            (has_outdated_allocs(r) || has_unproven_group(r, d));
 }
 
-bool has_only_failed_trials(struct reconciler *r, const struct group_sets *s)
+bool has_only_failed_trials(struct reconciler *r, const struct task_group *g,
+                            const struct group_sets *s)
 {
     uint64_t newest_bad = 0, newest_good = 0;
     for (size_t i = 0; i < s->older.n; i++) {
@@ -68,6 +70,10 @@ bool has_only_failed_trials(struct reconciler *r, const struct group_sets *s)
             health_is_bad(x->deployment_status))
             newest_bad = MAX(newest_bad, x->job_version);
     }
+    OBJS_FOR (const struct instance, i, r->in->instances)
+        if (!i->is_canary && i->unhealthy_version < r->in->job->version &&
+            streq(i->task_group, g->name))
+            newest_bad = MAX(newest_bad, i->unhealthy_version);
     for (size_t i = 0; newest_bad && i < s->keep.n; i++)
         if (alloc_was_healthy(s->keep.items[i]))
             newest_good = MAX(newest_good, s->keep.items[i]->job_version);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The reschedule policy of a failed allocation: delay functions, attempts, tracker. */
 #include "sched/reconcile_impl.h"
+#include "model/ending.h"
 
 #define UNLIMITED_EVENTS_KEPT 5
 
@@ -56,7 +57,8 @@ bool reschedule_time(const struct allocation *a, nsec_t *ret_time)
 {
     const struct reschedule_policy *p = alloc_policy(a);
     nsec_t failed = alloc_fail_time(a);
-    if (!p || a->desired_status != ALLOC_RUN || a->client_status != ALLOC_FAILED || !failed)
+    if (!p || a->desired_status != ALLOC_RUN || !failed ||
+        (a->client_status != ALLOC_FAILED && !alloc_only_cleans_up(a)))
         return false;
     nsec_t delay = reschedule_delay(a);
     bool eligible = p->unlimited == 1;

@@ -86,7 +86,7 @@ static bool is_held_by_deployment(const struct reconciler *r, const struct task_
 {
     const struct deployment *d = r->deployment;
     const struct deployment_state *s = d ? omap_get(&d->task_groups, g->name) : NULL;
-    return r->stays_paused || (d && !deployment_runs(d)) || (s && s->desired_canaries);
+    return r->hold == HOLD_PAUSED || (d && !deployment_runs(d)) || (s && s->desired_canaries);
 }
 
 static bool client_can_resize(const struct node *n, const struct task_group *was,

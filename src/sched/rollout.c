@@ -92,7 +92,7 @@ int rollout_init(struct reconciler *r)
     if (!deployment_is_of(d, j)) {
         if (d->status == DEPLOYMENT_FAILED)
             return is_scaled_since(r, d) ? inherit_failure(r, d) : 0;
-        r->stays_paused = d->paused_at && is_scaled_since(r, d);
+        r->hold = d->paused_at && is_scaled_since(r, d) ? HOLD_PAUSED : HOLD_NONE;
         return 0;
     }
     if (deployment_terminal(d) && d->status != DEPLOYMENT_FAILED)
@@ -103,8 +103,8 @@ int rollout_init(struct reconciler *r)
         return 0;
     }
     r->deployment = d;
-    r->frozen = unplanned;
-    r->all_done = true;
+    r->hold = unplanned ? HOLD_FROZEN : HOLD_NONE;
+    r->rest = REST_NOTHING;
     return 0;
 }
 
@@ -114,9 +114,6 @@ static int classify_dead_canary(struct reconciler *r, struct group_sets *s,
                                 const struct allocation *x)
 {
     nsec_t at = 0;
-    if (x->client_status != ALLOC_FAILED || x->desired_status != ALLOC_RUN ||
-        !uuid_is_zero(&x->next_allocation))
-        return 0;
     if (!awaits_promotion(r, x))
         return add_stop(r, x, STOP_NOT_NEEDED, -1);
     enum replace when = replace_when(r, x, &at);
@@ -231,7 +228,7 @@ static int place_canaries(struct reconciler *r, struct task_group *g, struct gro
 static bool uses_deployment(const struct reconciler *r, const struct update_strategy *u,
                             const struct group_sets *s)
 {
-    if (r->frozen || r->is_outgoing)
+    if (is_frozen(r) || r->is_outgoing)
         return true;
     if (!rollout_has_steps(r, u))
         return false;
@@ -246,7 +243,7 @@ static int64_t canaries_wanted(const struct reconciler *r, const struct update_s
         return deployment_waits_for_promotion(known) ? known->desired_canaries : 0;
     if (!n_replaced || r->deployment)
         return 0;
-    return r->everywhere ? system_canaries(u, n_replaced) : u->canary;
+    return is_everywhere(r) ? system_canaries(u, n_replaced) : u->canary;
 }
 
 /* Canaries that could not be placed so far must not take the capacity of a once-healthy allocation
@@ -270,16 +267,16 @@ int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets 
     const struct deployment *d = r->deployment;
     const struct update_strategy *u = rollout_strategy(r, g);
     *ro = (struct rollout){.on = uses_deployment(r, u, s)};
-    const bool held = r->stays_paused || (d && !deployment_runs(d));
+    const bool held = r->hold == HOLD_PAUSED || (d && !deployment_runs(d));
     if (ro->on) {
         ro->known = d ? omap_get(&d->task_groups, g->name) : NULL;
         ro->canaries = canaries_wanted(r, u, ro->known, outdated->n);
         ro->waits = held || ro->canaries > 0;
-        ro->spares_last = outdated->n && !r->everywhere && u && g->count <= u->max_parallel &&
-                          has_only_failed_trials(r, s);
+        ro->spares_last = outdated->n && !is_everywhere(r) && u && g->count <= u->max_parallel &&
+                          has_only_failed_trials(r, g, s);
     }
     versions_begin(r, s, ro->waits);
-    if (held || !ro->canaries || r->everywhere || would_take_place_of_failed(r, s, ro->known))
+    if (held || !ro->canaries || is_everywhere(r) || would_take_place_of_failed(r, s, ro->known))
         return 0;
     alloc_list_sort(outdated);
     return place_canaries(r, g, s, outdated, ro->canaries, out);
@@ -369,8 +366,10 @@ int rollout_end(struct reconciler *r, struct task_group *g, struct group_sets *s
     const bool is_at_once = g->update && g->update->max_parallel <= 0;
     if (ro->on && !is_at_once && r->in->job->version && !r->in->job->stable)
         record_progress(r, g, s, ro, out);
-    r->all_done &= is_group_deployed(r, s, out, ro, n_outdated);
-    r->places |= u->place || out->queued;
+    if (!is_group_deployed(r, s, out, ro, n_outdated))
+        r->rest = REST_UPDATES;
+    else if (r->rest == REST_NOTHING && (u->place || out->queued))
+        r->rest = REST_PLACEMENTS;
     /* Earlier formats mark a scaled version as stable before it is deployed. */
     const bool was_deployed = s->ran || (r->in->job->stable && r->in->has_format_6);
     const bool is_update = !was_deployed || n_outdated || u->in_place;
@@ -387,7 +386,7 @@ int rollout_finish(struct reconciler *r)
         if (map_sort(r->a, &out->begun->task_groups) < 0)
             return -ENOMEM;
         out->begun->status_description = deployment_running_text(out->begun);
-        if (r->stays_paused) {
+        if (r->hold == HOLD_PAUSED) {
             out->begun->status = DEPLOYMENT_PAUSED;
             out->begun->status_description = DEPLOYMENT_IS_PAUSED;
             out->begun->paused_at = r->in->now;
@@ -398,9 +397,9 @@ int rollout_finish(struct reconciler *r)
         return 0;
     out->deployment_id = d->id;
     bool may_end = !out->begun && deployment_runs(d);
-    out->deployed = may_end && ((r->all_done && !r->places) || r->joint);
-    if (r->everywhere && deployment_runs(d)) {
-        out->only_places = may_end && r->all_done;
+    out->deployed = may_end && (r->rest == REST_NOTHING || r->joint);
+    if (is_everywhere(r) && deployment_runs(d)) {
+        out->only_places = may_end && r->rest != REST_UPDATES;
         out->sized = d;
     }
     for (size_t i = 0; i < out->n_place; i++) {

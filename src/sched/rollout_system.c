@@ -19,14 +19,14 @@ int system_place(struct reconciler *r, struct place_request p, const struct roll
 {
     const struct deployment *d = r->deployment;
     bool failed = d && d->status == DEPLOYMENT_FAILED;
-    bool waits = r->frozen || (ro->on && d && d->status == DEPLOYMENT_PAUSED);
+    bool waits = is_frozen(r) || (ro->on && d && d->status == DEPLOYMENT_PAUSED);
     if ((waits && !was_wanted(p.previous)) || system_restart_would_loop(r, p.previous))
         return 0;
     /* A paused deployment starts no new attempt. */
     failed |= waits && p.previous->client_status == ALLOC_FAILED;
     p.canary = ro->canaries && !failed && (!p.previous || rollout_has(r, p.previous));
     out->updates.canary += p.canary;
-    out->updates.place += !p.stop_description;
+    out->updates.place += !p.stop_reason;
     return add_place(r, p, out);
 }
 
@@ -56,7 +56,7 @@ int system_step(struct reconciler *r, struct task_group *g, struct group_sets *s
                 struct alloc_list *outdated, struct availability *v, const struct rollout *ro,
                 struct reconcile_group *out)
 {
-    if (r->frozen)
+    if (is_frozen(r))
         return 0;
     const struct members m = count_members(r, g, s);
     const size_t first = r->n_destructive;

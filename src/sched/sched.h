@@ -17,20 +17,14 @@
 #include "model/eval.h"
 #include "model/quota.h"
 #include "model/launch.h"
+#include "model/instance.h"
 
-/* desired_description of stopped allocations */
-#define STOP_NOT_NEEDED "alloc not needed due to job update"
-#define STOP_MIGRATING "alloc is being migrated"
-#define STOP_UPDATING "alloc is being updated due to job update"
-#define STOP_RESCHEDULED "alloc was rescheduled because it failed"
-#define STOP_FALLING_BACK "alloc failed and was replaced by an earlier version of the job"
-
-#define STOP_RECONNECTED "alloc not needed due to disconnected client reconnect"
 #define ALLOC_UNKNOWN_DESC "alloc is unknown since its node is disconnected"
 
 #define EVAL_DISCONNECT_DESC "created for delayed disconnect timeout"
 #define EVAL_BLOCKED_DESC "created to place remaining allocations"
 #define EVAL_FOLLOWUP_DESC "created for delayed rescheduling"
+#define EVAL_REPORTS_DESC "created to wait for the reports of nodes after a restore"
 #define EVAL_ROLLING_DESC "created for the next step of a rolling update"
 
 #define SCHED_PIECE_MAX 1000 /* placements of one plan entry, and its stops beside them */
@@ -44,6 +38,8 @@ struct reconcile_input {
     struct job *job; /* the latest version; NULL when purged. `stop` set counts as stopped */
     const struct allocation *const *allocs; /* of that job, every state and version, any order */
     size_t n_allocs;
+    /* These are the job's records. An ended allocation counts only if one of them names it. */
+    struct objs instances;
     const struct evaluation *eval;
     /* The node, or NULL when it is gone. Called for allocations that are not terminal. */
     const struct node *(*node_cb)(void *ctx, const struct uuid *id);
@@ -71,17 +67,18 @@ struct reconcile_input {
     bool deploys; /* jobs get new ones: all servers can read them in the log */
     /* All servers read format 6 of the log, which lets any version of the job be placed. */
     bool has_format_6;
-    bool may_resize;  /* All servers read RESIZE_FORMAT. It requires `free_cb`. */
-    bool may_preempt; /* The placer will let the job preempt others. */
-    nsec_t restored;  /* It is the result of state_restore_time(). */
-    nsec_t now;       /* wall clock */
-    uint64_t seed[2]; /* for the ids of follow-up evaluations and of a deployment */
+    bool may_resize;     /* All servers read RESIZE_FORMAT. It requires `free_cb`. */
+    bool may_preempt;    /* The placer will let the job preempt others. */
+    nsec_t restored;     /* It is the result of state_restore_time(). */
+    bool awaits_reports; /* The job is from a snapshot, and nodes may yet report finished work. */
+    nsec_t now;          /* wall clock */
+    uint64_t seed[2];    /* for the ids of follow-up evaluations and of a deployment */
     struct budget_cancel cancel;
 };
 
 struct stop_request {
     const struct allocation *alloc;
-    const char *description;
+    enum stop_reason reason;
     int32_t client_status; /* enum alloc_client to be set (ALLOC_LOST), or -1: left alone */
 };
 
@@ -105,11 +102,11 @@ struct vacancy {
 
 /* The requests of one group share these terms, and the placer updates them. */
 struct vacancy_terms {
-    const char *stop_description;
+    enum stop_reason stop_reason;
     int64_t most, taken;
 };
 
-/* One allocation to place. With stop_description, `previous` is stopped in the same plan entry, and
+/* One allocation to place. With stop_reason, `previous` is stopped in the same plan entry, and
  * only when the placement succeeds; on its own node the room of `previous` counts as free. */
 struct place_request {
     const char *name; /* "job.group[3]" */
@@ -117,10 +114,15 @@ struct place_request {
     const struct node *node;            /* only there; NULL: on the best one, but of a system or
                                            sysbatch job on none: why does no node fit it? */
     const struct allocation *previous;  /* or NULL */
-    const char *stop_description;       /* NULL: nothing to stop with it */
+    enum stop_reason stop_reason;       /* STOP_NONE: nothing to stop with it */
     struct reschedule_tracker *tracker; /* of the new allocation; NULL unless rescheduled */
     struct job *job;    /* the version it is of, whose group `group` is; NULL: the newest */
     bool canary, joins; /* joins: it belongs to the deployment */
+    const struct uuid *disk_node; /* The instance's disk is there. It may be NULL. */
+    /* Before any request is placed elsewhere, a copy of each that has a disk tries only the disk's
+     * node. The two share `is_placed`, which is NULL if there is no such copy. */
+    bool is_disk_trial;
+    bool *is_placed;
     const struct node *first_choice; /* It is tried before the best node, and may be NULL. */
     /* These nodes are tried next. Requests share the list, and the placer clears a taken item. */
     struct objs *other_choices;
@@ -195,18 +197,11 @@ struct plan_annotations *reconcile_annotations(struct arena *a, const struct rec
 nsec_t reschedule_delay(const struct allocation *a);
 bool reschedule_time(const struct allocation *a, nsec_t *ret_time);
 
-/* Does this allocation, which ended, still say something? That its work is not to be done again, or
- * that it failed and is to be replaced, keeps its place, or is why a node lacks the system job.
- * Anything else may be forgotten. `job`: the one of its name now, or NULL. */
-bool sched_needs_ended(const struct job *job, const struct allocation *x);
-
 /* May a living allocation go on when its node is not heard of for a while (group's `disconnect`)?
  */
 bool sched_may_return(const struct allocation *x);
 /* Returns whether that block holds back a replacement while the allocation may still run. */
 bool sched_forbids_duplicate(const struct allocation *x);
-/* Returns whether it was given up with its node, which may have reported its end since. */
-bool sched_was_lost(const struct allocation *x);
 
 /* The blocked evaluation of `eval`'s failed placements: status blocked, trigger queued-allocs,
  * class eligibility. NULL when memory is short. */

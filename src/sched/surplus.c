@@ -27,21 +27,18 @@ static int rank_of(const struct reconciler *r, const struct task_group *g,
         return -2;
     if (alloc_terminal(x))
         return -1;
-    const int standing = r->batch ? 0 : (int)standing_of(r, x);
+    const int standing = is_batch(r) ? 0 : (int)standing_of(r, x);
     return 2 * standing + !alloc_should_migrate(x);
 }
 
-/* Batch work that is done cannot be stopped. */
 static size_t rank_list(const struct reconciler *r, const struct task_group *g,
-                        const struct alloc_list *l, bool with_ended, struct ranked *ret)
+                        const struct alloc_list *l, struct ranked *ret)
 {
-    size_t n = 0;
     for (size_t i = 0; i < l->n; i++) {
         const struct allocation *x = l->items[i];
-        if (with_ended || !alloc_terminal(x))
-            ret[n++] = (struct ranked){x, rank_of(r, g, x), alloc_name_index(x->name)};
+        ret[i] = (struct ranked){x, rank_of(r, g, x), alloc_name_index(x->name)};
     }
-    return n;
+    return l->n;
 }
 
 static void remove_stopped(struct alloc_list *l, const struct map *stopped)
@@ -57,15 +54,15 @@ int stop_surplus(struct reconciler *r, const struct task_group *g, struct group_
                  struct reconcile_group *out)
 {
     const size_t present = s->keep.n + s->migrate.n + s->failed.n;
-    const int64_t surplus = (int64_t)present - g->count;
+    const int64_t surplus = (int64_t)(present + s->over.n) - g->count;
     if (surplus <= 0)
         return 0;
-    struct ranked *all = arena_array(r->a, struct ranked, present);
+    struct ranked *all = arena_array(r->a, struct ranked, present + 1);
     if (!all)
         return -ENOMEM;
-    size_t n = rank_list(r, g, &s->failed, true, all);
-    n += rank_list(r, g, &s->migrate, false, all + n);
-    n += rank_list(r, g, &s->keep, false, all + n);
+    size_t n = rank_list(r, g, &s->failed, all);
+    n += rank_list(r, g, &s->migrate, all + n);
+    n += rank_list(r, g, &s->keep, all + n);
     qsort(all, n, sizeof(*all), by_rank);
     cleanup_map struct map stopped = {0};
     for (size_t i = 0; i < MIN(n, (size_t)surplus); i++) {

@@ -29,7 +29,7 @@ bool group_is_indexed(const struct task_group *g)
         if (q->per_alloc || q->sticky)
             return true;
     }
-    return false;
+    return disk_is_taken_over(g->ephemeral_disk);
 }
 
 /* "data" with `per_alloc` includes "data[0]". */
@@ -199,14 +199,12 @@ enum change update_class(struct reconciler *r, const struct task_group *g,
                          const struct allocation *x)
 {
     const struct job *j = r->in->job;
-    if (r->frozen || x->job == j ||
+    if (is_frozen(r) || x->job == j ||
         (x->job && x->job->job_modify_index == j->job_modify_index &&
          x->job_create_index == j->create_index))
         return 0;
     if (!x->job)
         return CHG_DESTROY;
-    if (r->batch && is_done_before_resize(j, x))
-        return 0;
     if (version_change(r, x->job, j, g) == CHG_DESTROY)
         return CHG_DESTROY;
     if (alloc_terminal(x))

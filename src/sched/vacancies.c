@@ -101,7 +101,7 @@ static int add_merged_vacancies(struct reconciler *r, struct vacancy_list *l)
 static struct str key_of(const struct reconciler *r, const struct task_group *g, const char *name,
                          const struct uuid *node_id)
 {
-    if (r->everywhere)
+    if (is_everywhere(r))
         return uuid_key(node_id);
     return str_of(group_is_indexed(g) ? nonull(strrchr(name, '[')) : "");
 }
@@ -135,7 +135,7 @@ static int index_vacancies(struct reconciler *r, const struct task_group *g,
 static void offer_to(const struct reconciler *r, const struct task_group *g,
                      const struct map *places, struct vacancy_terms *terms, struct place_request *p)
 {
-    if (!streq(p->group->name, g->name) || p->canary || (r->everywhere && !p->node))
+    if (!streq(p->group->name, g->name) || p->canary || (is_everywhere(r) && !p->node))
         return;
     /* An allocation that moves must stay the predecessor, for its disk and as a single writer. */
     if (p->previous && alloc_should_migrate(p->previous) && !alloc_client_terminal(p->previous))

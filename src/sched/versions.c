@@ -29,12 +29,13 @@ bool versions_is_usable(struct reconciler *r, const struct job *v, const struct 
 
 enum evidence { EVIDENCE_NONE, EVIDENCE_RUNS, EVIDENCE_SERVED, EVIDENCE_SERVES };
 
-static enum evidence evidence_of(const struct reconciler *r, const struct allocation *x)
+static enum evidence evidence_of(struct reconciler *r, const struct allocation *x)
 {
     const enum standing s = standing_of(r, x);
     if (s == STANDING_SERVING)
         return EVIDENCE_SERVES;
-    if (alloc_is_canary(x))
+    const struct instance *i = alloc_terminal(x) ? instance_of(r, x) : NULL;
+    if (alloc_is_canary(x) || (alloc_terminal(x) && !(i && uuid_eq(&i->healthy_id, &x->id))))
         return EVIDENCE_NONE;
     if (alloc_was_healthy(x))
         return EVIDENCE_SERVED;
@@ -100,17 +101,6 @@ void versions_begin(struct reconciler *r, const struct group_sets *s, bool holds
 
 /* --- the version of one allocation --- */
 
-/* Returns the allocation that `x` has replaced, or NULL if that is unknown or memory is short. */
-static const struct allocation *predecessor_of(struct reconciler *r, const struct allocation *x)
-{
-    for (size_t i = r->by_id.n; i < r->in->n_allocs; i++) {
-        const struct allocation *each = r->in->allocs[i];
-        if (map_put(&r->by_id, uuid_key(&each->id), (void *)each, NULL) < 0)
-            return NULL;
-    }
-    return map_get(&r->by_id, uuid_key(&x->previous_allocation));
-}
-
 /* A later version may have converted the data, so only the operator or auto_revert goes back. */
 static bool may_have_converted_data(struct reconciler *r, const struct allocation *x,
                                     const struct job *earlier)
@@ -122,10 +112,8 @@ static bool may_have_converted_data(struct reconciler *r, const struct allocatio
     const bool shares_data =
         (disk_is_taken_over(reader->ephemeral_disk) && disk_is_taken_over(g->ephemeral_disk)) ||
         group_writes_for(g, reader);
-    if (!shares_data || alloc_has_started(x) || uuid_is_zero(&x->previous_allocation))
-        return shares_data && alloc_has_started(x);
-    const struct allocation *before = predecessor_of(r, x);
-    return !before || before->job_version > earlier->version;
+    const struct instance *i = shares_data ? instance_of(r, x) : NULL;
+    return shares_data && (alloc_has_started(x) || (i && i->started_version > earlier->version));
 }
 
 static bool is_like(struct reconciler *r, const struct allocation *x, const struct job *v)
@@ -158,7 +146,7 @@ static struct job *held_version(struct reconciler *r, const struct task_group *g
     if (!working)
         return own && !is_broken ? own : newest;
     /* If the working version has stopped working, the two are tried in turns. */
-    if (is_broken && !v->working_serves && !r->everywhere && is_like(r, x, working))
+    if (is_broken && !v->working_serves && !is_everywhere(r) && is_like(r, x, working))
         return newest;
     if (may_have_converted_data(r, x, working))
         return own ? own : newest;
@@ -180,7 +168,7 @@ static struct job *filling_version(struct reconciler *r, const struct task_group
     struct job *v = working_version(r, g);
     const struct deployment *d = r->deployment ? r->deployment : r->in->deployment;
     const struct deployment_state *s = d ? omap_get(&d->task_groups, g->name) : NULL;
-    if (!v || r->everywhere || r->versions.working_serves || !s || !s->placed)
+    if (!v || is_everywhere(r) || r->versions.working_serves || !s || !s->placed)
         return v;
     return group_writes_for(g, job_find_group(v, g->name)) ? NULL : v;
 }
@@ -192,7 +180,7 @@ void versions_choose(struct reconciler *r, struct place_request *p)
     struct job *v = NULL;
     if (p->previous)
         v = held_version(r, p->group, p->previous);
-    else if (!r->everywhere || r->versions.has_failed)
+    else if (!is_everywhere(r) || r->versions.has_failed)
         v = filling_version(r, p->group);
     if (v)
         set_version(r, p, v);
@@ -201,7 +189,7 @@ void versions_choose(struct reconciler *r, struct place_request *p)
 bool versions_may_fill(struct reconciler *r, const struct task_group *g)
 {
     return !r->versions.holds_back || working_version(r, g) ||
-           ((r->versions.has_failed || r->versions.newest_has_worked) && !r->frozen &&
+           ((r->versions.has_failed || r->versions.newest_has_worked) && !is_frozen(r) &&
             r->in->has_format_6);
 }
 
@@ -232,5 +220,5 @@ bool versions_skip_back_off(struct reconciler *r, const struct allocation *faile
     if (!r->versions.holds_back)
         return older(r->in->job, failed);
     return p->job && p->job == working_version(r, p->group) && !is_like(r, failed, p->job) &&
-           (r->everywhere || allows_rescheduling(job_find_group(r->in->job, p->group->name)));
+           (is_everywhere(r) || allows_rescheduling(job_find_group(r->in->job, p->group->name)));
 }

@@ -60,6 +60,7 @@ static struct allocation as_reported(const struct allocation *old, const struct 
 {
     struct allocation now = *old;
     now.client_status = u->client_status;
+    now.client_description = u->client_description;
     now.task_states = u->task_states;
     now.checks_failing = u->checks_failing;
     if (u->deployment_status)
@@ -97,51 +98,25 @@ static const char *eval_trigger(const struct snap *snap, const struct allocation
         return NULL;
     const bool has_changed = old->client_status != u->client_status;
     const bool everywhere = job_runs_everywhere(old->job);
-    /* A long-running allocation completes only when it is stopped, so a restore has undone the
-     * stop. */
+    const struct allocation now = as_reported(old, u);
+    /* The node has stopped it by itself, or a restore has undone the stop. */
     if (has_changed && u->client_status == ALLOC_COMPLETE &&
-        (old->job->type == JOB_SERVICE || old->job->type == JOB_SYSTEM))
+        (old->job->type == JOB_SERVICE || old->job->type == JOB_SYSTEM ||
+         alloc_end(&now) == END_INTERRUPTED))
         return TRIGGER_ALLOC_STOP;
     if (has_changed && u->client_status == ALLOC_FAILED &&
         (!everywhere || may_fall_back(snap, old)))
         return TRIGGER_ALLOC_FAILURE;
+    if (alloc_only_cleans_up(&now) && !alloc_only_cleans_up(old))
+        return TRIGGER_ALLOC_FAILURE;
     if (has_changed && !everywhere && old->client_status == ALLOC_UNKNOWN)
         return TRIGGER_RECONNECT;
-    const struct allocation now = as_reported(old, u);
     if (alloc_is_stuck(&now) && !alloc_is_stuck(old) && may_fall_back(snap, old))
         return TRIGGER_DEPLOYMENT;
     if (alloc_client_terminal(u) || !frees_update_slot(snap, old, u) ||
         !job_waits_for_health(snap, old))
         return NULL;
     return uuid_is_zero(&old->deployment_id) ? TRIGGER_ROLLING_UPDATE : TRIGGER_DEPLOYMENT;
-}
-
-static bool was_killed(const struct task_state *t)
-{
-    OBJS_FOR (const struct task_event, e, t->events)
-        if (streq(e->type, "Killed"))
-            return true;
-    return false;
-}
-
-/* A killed batch allocation reports itself as complete. If a restored state wants it to run, the
- * report predates the restore and is ignored, because our client restarts it. Nomad's would not. */
-static bool predates_restore(const struct snap *snap, const struct allocation *old,
-                             const struct allocation *u)
-{
-    const struct node *n = state_get_node(snap, &old->node_id);
-    const struct task_group *g = job_find_group(old->job, old->task_group);
-    bool batch = old->job->type == JOB_BATCH || old->job->type == JOB_SYSBATCH;
-    if (!batch || !g || old->desired_status != ALLOC_RUN || u->client_status != ALLOC_COMPLETE ||
-        streq(u->client_description, ALLOC_TIMED_OUT) || !n ||
-        !smap_get(&n->attributes, "nomad.release"))
-        return false;
-    OBJS_FOR (const struct task, t, g->tasks) {
-        const struct task_state *state = omap_get(&u->task_states, t->name);
-        if (!t->lifecycle && (!state || !was_killed(state)))
-            return false;
-    }
-    return true;
 }
 
 static int add_eval(struct server *s, struct batch *b, const struct allocation *old,
@@ -217,7 +192,7 @@ static int add_report(struct server *s, struct batch *b, const struct snap *snap
         const struct allocation *old = state_get_alloc(snap, &u->id);
         if (!old)
             r = uuids_add(x->call->arena, &x->unknown, &u->id);
-        if (!old || predates_restore(snap, old, u))
+        if (!old)
             continue;
         const char *trigger = eval_trigger(snap, old, u);
         r = objs_add(b->arena, &b->command->alloc_client.allocs, u);

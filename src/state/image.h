@@ -26,8 +26,9 @@ uint64_t state_reader_entry_version(const struct state_reader *r);
 int state_reader_finish(struct state_reader *r, struct err *err);
 /* After a good finish: what was read. To be unpinned before the reader goes on. */
 struct snap *state_reader_pin(struct state_reader *r);
-/* After a good finish, sets node.outdated and volume.unconfirmed in all that was read. */
-void state_reader_mark_unconfirmed(struct state_reader *r);
+/* After a good finish, marks the nodes and the volumes that were read as waiting for the nodes'
+ * reports. `format` is that of the restore's log entry. */
+void state_reader_mark_unconfirmed(struct state_reader *r, uint64_t format);
 /* After a good finish, on the core loop, outside a transaction: the state is what was read. Pins on
  * what was before stay good; watches all fire; listeners hear STATE_RESTORED. */
 void state_install(struct state *st, struct state_reader *r);

@@ -5,6 +5,7 @@
 #include "state/image.h"
 #include "state/state_impl.h"
 #include "state/image_format.h"
+#include "model/instance.h"
 
 struct state_reader {
     struct state *st; /* being filled in one transaction */
@@ -200,6 +201,8 @@ static int get_end(struct state_reader *r, struct reader *in, uint32_t crc)
     if (records != r->records || want != crc)
         return -EBADMSG;
 #endif
+    if (r->entry_version < INSTANCE_FORMAT)
+        derive_instances(r->st);
     state_commit(r->st);
     r->open = false;
     r->ended = true;
@@ -329,13 +332,16 @@ static void renew_allocs(struct state *st, uint64_t raft_index)
 }
 
 /* Nobody else has seen these objects yet, either. */
-void state_reader_mark_unconfirmed(struct state_reader *r)
+void state_reader_mark_unconfirmed(struct state_reader *r, uint64_t format)
 {
     cleanup_snap struct snap *snap = state_reader_pin(r);
     struct state_iter it;
     state_iter_all(&it, snap, TABLE_NODES);
-    for (struct node *n; (n = (struct node *)state_next(&it));)
+    for (struct node *n; (n = (struct node *)state_next(&it));) {
         n->outdated = true;
+        n->owes_instance_reports =
+            format >= INSTANCE_FORMAT && smap_get(&n->attributes, DISKS_ATTRIBUTE);
+    }
     state_iter_all(&it, snap, TABLE_VOLUMES);
     for (struct volume *v; (v = (struct volume *)state_next(&it));)
         v->unconfirmed = true;

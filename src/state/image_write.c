@@ -9,6 +9,8 @@
 #include "state/image.h"
 #include "state/tables.h"
 #include "state/image_format.h"
+#include "model/instance.h"
+#include "state/instances.h"
 
 enum { PIECE = 64 * 1024 };
 
@@ -163,7 +165,7 @@ static bool is_written(const struct snap *v, size_t i)
                                                          : ENROLLMENT_FORMAT;
     if (t >= TABLE_CLUSTER_CA && snap_entry_version(v) < since && !snap_count(v, t))
         return false;
-    return table_defs[t].schema && !table_defs[t].derived &&
+    return table_defs[t].schema && !table_defs[t].derived && !state_table_is_local_guess(v, t) &&
            (i < IMAGE_LISTED || snap_table_index(v, t));
 }
 
@@ -194,7 +196,7 @@ uint64_t state_hash(const struct snap *v)
     for (size_t i = 0; i < IMAGE_TABLES; i++) {
         enum state_table t = image_table(i);
         struct trie_iter it;
-        if (!table_defs[t].schema || table_defs[t].derived ||
+        if (!table_defs[t].schema || table_defs[t].derived || state_table_is_local_guess(v, t) ||
             !snap_table_index(v, t)) /* a table of a later release changes nothing */
             continue;
         snap_iter(&it, v, t, str_of(""));

@@ -28,6 +28,5 @@ void state_delete_dependency(struct state *st, const struct job_dependency *d);
 /* These list the jobs that the open transaction has touched. A deleted one is NULL. */
 size_t state_count_touched_jobs(const struct state *st);
 const struct job *state_touched_job(const struct state *st, size_t i);
-/* Returns the outcome of the current version of a batch job, all of whose allocations have ended.
- */
-enum run_outcome state_outcome_of_version(const struct snap *v, const struct job *j);
+/* It is state_outcome_of_version() by the rules of the log's format, for the state machine. */
+enum run_outcome state_outcome_for_log(const struct snap *v, const struct job *j);

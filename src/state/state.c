@@ -185,18 +185,6 @@ const struct job *state_revert_target(const struct snap *v, const struct deploym
     return j;
 }
 
-const struct allocation *state_last_passing_data(const struct snap *v, const struct allocation *a,
-                                                 size_t limit)
-{
-    for (; limit > 0; limit--) {
-        const struct allocation *next = state_get_alloc(v, &a->next_allocation);
-        if (!next || !alloc_never_ran(next))
-            break;
-        a = next;
-    }
-    return a;
-}
-
 const struct evaluation *state_get_eval(const struct snap *v, const struct uuid *id)
 {
     struct key k = key_of_uuid(id);

@@ -47,6 +47,7 @@ enum state_table {
     TABLE_CSI_VOLUMES,
     TABLE_CSI_CLAIMS,
     TABLE_CSI_OWNERS,
+    TABLE_INSTANCES, /* See state/instances.h. */
 #define KIND(type, NAME, table_name, table, ...) TABLE_##NAME = (table),
 #include "model/kinds.def"
     STATE_TABLE_MAX = NEXT_TABLE
@@ -82,6 +83,7 @@ enum state_index {
     CSI_CLAIMS_BY_ALLOC,
     CSI_CLAIMS_BY_NODE,
     CSI_CLAIMS_BY_CONTROLLER,
+    INSTANCES_BY_NODE = 1,
 };
 
 /* Sums over the node's allocations: those that hold resources (alloc_holds_resources), and of these
@@ -152,10 +154,6 @@ const struct job_summary *state_get_job_summary(const struct snap *v, const char
 const struct allocation *state_get_alloc(const struct snap *v, const struct uuid *id);
 /* Returns whether an evaluation of the job is pending or blocked. */
 bool state_job_awaits_placement(const struct snap *v, const struct job *j);
-/* Follows at most `limit` successors of an allocation that only pass its data on, and returns the
- * last of them, or the allocation itself if there is none. */
-const struct allocation *state_last_passing_data(const struct snap *v, const struct allocation *a,
-                                                 size_t limit);
 const struct evaluation *state_get_eval(const struct snap *v, const struct uuid *id);
 const struct deployment *state_get_deployment(const struct snap *v, const struct uuid *id);
 /* Returns whether a deployment keeps replacements in the group from getting this, the newest,

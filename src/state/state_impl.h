@@ -73,5 +73,10 @@ void summarise_run(struct state *st, const struct job *child); /* it has just en
 void forget_services(struct state *st, const struct uuid *alloc_id);
 /* The job is gone: so are its claims on volumes. */
 void forget_claims(struct state *st, const char *ns, const char *job_id);
+/* write_instance.c. The first follows a change of an allocation, and `old` may be NULL. The last
+ * replaces all records by what the allocations suggest. */
+void note_instance(struct state *st, const struct allocation *old, const struct allocation *x);
+void forget_instances(struct state *st, const struct job *j);
+void derive_instances(struct state *st);
 /* May set modify_index in now's deployment_status. */
 void deploy_alloc(struct state *st, const struct allocation *old, struct allocation *now);

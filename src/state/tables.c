@@ -7,6 +7,7 @@
 #include "model/enrollment.h"
 #include "model/job_wait.h"
 #include "model/table.h"
+#include "model/instance.h"
 
 #define S struct node_usage
 static const struct field node_usage_fields[] = {
@@ -200,6 +201,37 @@ static size_t dependency_by_waiting(const struct obj *o, char *out)
     return key_be64(out, 0, DATA(o, job_dependency)->waiting);
 }
 
+/* A job's ID may fill a key by itself. The create index keeps jobs apart whatever the hashes are.
+ */
+struct key key_of_instances(uint64_t job_create_index, const char *job_id)
+{
+    struct key k;
+    k.n = key_be64(k.b, key_be64(k.b, 0, job_create_index),
+                   hash_bytes(job_id, strlen(nonull(job_id)), 0));
+    return k;
+}
+
+struct key key_of_instance(const struct instance *i)
+{
+    struct key k = key_of_instances(i->job_create_index, i->job_id);
+    k.n = key_be64(k.b, k.n, hash_bytes(i->name, strlen(nonull(i->name)), i->is_canary));
+    k.n = key_bytes(k.b, k.n, i->node_id.b, sizeof(i->node_id.b));
+    return k;
+}
+
+static size_t instance_by_id(const struct obj *o, char *out)
+{
+    const struct key k = key_of_instance(DATA(o, instance));
+    return key_bytes(out, 0, k.b, k.n);
+}
+
+static size_t instance_by_node(const struct obj *o, char *out)
+{
+    const struct instance *i = DATA(o, instance);
+    const struct uuid *node = i->disk ? &i->disk->node_id : &i->node_id;
+    return uuid_is_zero(node) ? STORE_NO_KEY : key_bytes(out, 0, node->b, sizeof(node->b));
+}
+
 static size_t alloc_in_turns(const struct obj *o, char *out)
 {
     return DATA(o, allocation)->turn ? alloc_by_job(o, out) : STORE_NO_KEY;
@@ -236,6 +268,7 @@ static const struct store_index alloc_indexes[] = {{"node", alloc_by_node},
                                                    {"eval", alloc_by_eval},
                                                    {"deployment", alloc_by_deployment},
                                                    {"turns", alloc_in_turns}};
+static const struct store_index instance_indexes[] = {{"node", instance_by_node}};
 static const struct store_index eval_indexes[] = {{"job", eval_by_job}};
 static const struct store_index deployment_indexes[] = {{"job", deployment_by_job},
                                                         {"active", deployment_active}};
@@ -291,6 +324,8 @@ const struct store_table state_tables[STATE_TABLE_MAX] = {
     [TABLE_CSI_CLAIMS] = {"csi_claims", csi_claim_by_id, csi_claim_indexes,
                           ARRAY_LEN(csi_claim_indexes)},
     [TABLE_CSI_OWNERS] = {"csi_owners", csi_owner_by_id, NULL, 0},
+    [TABLE_INSTANCES] = {"instances", instance_by_id, instance_indexes,
+                         ARRAY_LEN(instance_indexes)},
 #define KIND(type, NAME, table_name, ...) [TABLE_##NAME] = {table_name, type##_by_key},
 #include "model/kinds.def"
     [TABLE_ACL_TOKENS].indexes = token_indexes,
@@ -335,6 +370,7 @@ const struct table_def table_defs[STATE_TABLE_MAX] = {
     [TABLE_CSI_VOLUMES] = {STORED(csi_volume)},
     [TABLE_CSI_CLAIMS] = {STORED(csi_claim)},
     [TABLE_CSI_OWNERS] = {STORED(csi_owner)},
+    [TABLE_INSTANCES] = {STORED(instance)},
 #define KIND(type, NAME, ...) [TABLE_##NAME] = {STORED(type), &type##_kind},
 #include "model/kinds.def"
 };

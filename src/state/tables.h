@@ -4,6 +4,8 @@
 #include "state/record.h"
 #include "state/state.h"
 
+struct instance;
+
 struct table_def {
     const struct schema *schema;
     uint16_t create_index, modify_index; /* offsets; 0: it has none */
@@ -61,6 +63,9 @@ static inline void *table_data(const struct snap *v, enum state_table t, const s
     struct record *r = table_get(v, t, k);
     return r ? r->data : NULL;
 }
+/* The first is the prefix of the keys of all the job's instances. */
+struct key key_of_instances(uint64_t job_create_index, const char *job_id);
+struct key key_of_instance(const struct instance *i);
 struct key key_of_token(const char *ns, const char *parent_id, const char *token);
 /* Iterates over the objects whose key in the index begins with `k`. */
 void iter_key(struct state_iter *it, const struct snap *v, enum state_table t,

@@ -4,6 +4,7 @@
 #include "state/alloc_record.h"
 #include "state/image.h"
 #include "state/state_impl.h"
+#include "model/instance.h"
 
 const struct snap *state_begin(struct state *st, uint64_t raft_index, int cause)
 {
@@ -13,7 +14,11 @@ const struct snap *state_begin(struct state *st, uint64_t raft_index, int cause)
 
 void state_note_entry_version(struct state *st, uint64_t version)
 {
+    const bool upgrades =
+        version >= INSTANCE_FORMAT && snap_entry_version(state_txn(st)) < INSTANCE_FORMAT;
     store_note_entry_version(st->store, version);
+    if (upgrades)
+        derive_instances(st);
 }
 
 void state_commit(struct state *st)

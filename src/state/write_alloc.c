@@ -115,6 +115,7 @@ static int put_alloc(struct state *st, const struct allocation *given, bool by_c
         count_alloc(st, old, a);
         if (!old)
             link_previous(st, a);
+        note_instance(st, old, a);
         if (alloc_client_terminal(a))
             forget_services(st, &a->id);
         dirty_job(st, a->ns, a->job_id, false);

@@ -186,6 +186,7 @@ int state_delete_job(struct state *st, const char *ns, const char *id)
         summarise_child(st, j, j->status, JOB_DEAD);
     delete_versions(st, j->ns, j->id);
     forget_claims(st, j->ns, j->id);
+    forget_instances(st, j);
     delete_plain(st, TABLE_JOB_SUMMARIES, &k);
     delete_plain(st, TABLE_JOB_SCALING, &k);
     delete_plain(st, TABLE_PERIODIC_LAUNCHES, &k);

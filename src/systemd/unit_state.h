@@ -45,9 +45,10 @@ struct unit_exit {
     int code; /* EXIT, or the reserved status of SETUP */
     int sig;  /* SIGNAL, OOM */
     bool core;
-    bool stopped;        /* a stop was requested by us before the end was seen */
-    bool kill_timed_out; /* SIGTERM was ignored, SIGKILL followed */
-    nsec_t at;           /* wall clock; 0 if unknown */
+    bool stopped;              /* a stop was requested by us before the end was seen */
+    bool stopped_from_outside; /* The exit came during a stop that somebody else had requested. */
+    bool kill_timed_out;       /* SIGTERM was ignored, SIGKILL followed */
+    nsec_t at;                 /* wall clock; 0 if unknown */
     int error;      /* EXIT, SETUP: what the program reported of itself as negative errno, or 0 */
     char text[256]; /* "exit code 3", "OOM Killed: memory limit 64 MiB" */
 };
@@ -63,7 +64,7 @@ enum unit_launch {
 struct unit_decide {
     bool launched;     /* the program was our launcher: its reserved statuses mean "never ran" */
     bool start_failed; /* the start job ended as "failed": so do systemd's 200..243 */
-    bool stop_requested;
+    uint64_t stop_requested_usec; /* It is the monotonic time of our request, or 0. */
     enum unit_launch launch;
     uint16_t foreign_machine; /* The ELF machine that made the launch fail, or 0. */
 };

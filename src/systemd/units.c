@@ -18,8 +18,9 @@ static const char *const matches[] = {
     SENDER "interface='" SYSTEMD_MANAGER "',member='UnitRemoved'",
     SENDER "interface='" DBUS_PROPERTIES "',member='PropertiesChanged',"
            "path_namespace='/org/freedesktop/systemd1/unit',arg0='" SYSTEMD_SERVICE "'",
+    /* Only ActiveState and Job show a stop from outside, and the shutdown of the host. */
     SENDER "interface='" DBUS_PROPERTIES "',member='PropertiesChanged',"
-           "path='" SHUTDOWN_PATH "',arg0='" SYSTEMD_UNIT "'",
+           "path_namespace='/org/freedesktop/systemd1/unit',arg0='" SYSTEMD_UNIT "'",
     NULL,
 };
 

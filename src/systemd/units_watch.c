@@ -14,8 +14,9 @@ struct unit_watch {
     void *user;
     struct unit_state state;
     uint8_t invocation_id[16];
-    bool has_invocation, launched, stop_requested, told;
-    bool armed; /* the start was answered, or there is none of ours */
+    bool has_invocation, launched, told;
+    uint64_t stop_requested_usec; /* See struct unit_decide. */
+    bool armed;                   /* the start was answered, or there is none of ours */
     int launch_fd;
     uv_timer_t *kill_timer; /* It is NULL until a stop has timed out. */
     char name[];
@@ -42,10 +43,10 @@ static void decide(struct unit_watch *w)
 {
     struct unit_exit ex;
     const struct unit_decide d = {.launched = w->launched,
-                                  .stop_requested = w->stop_requested,
+                                  .stop_requested_usec = w->stop_requested_usec,
                                   .launch = units_launch_progress(w->launch_fd),
                                   .foreign_machine = units_launch_foreign_machine(w->launch_fd)};
-    if (w->told || !w->armed || (w->u->is_shutting_down && !w->stop_requested) ||
+    if (w->told || !w->armed || (w->u->is_shutting_down && !w->stop_requested_usec) ||
         !unit_exit_decide(&w->state, &d, &ex))
         return;
     w->told = true;
@@ -135,8 +136,8 @@ void units_watch_ask_all(struct units *u)
 void units_watch_stop_requested(struct units *u, const char *name)
 {
     struct unit_watch *w = map_get(&u->watches, str_of(name));
-    if (w)
-        w->stop_requested = true;
+    if (w && !w->stop_requested_usec)
+        w->stop_requested_usec = (uint64_t)(now_mono() / NSEC_USEC);
     if (w && w->armed && u->is_shutting_down) /* Its exit may have been held back. */
         (void)ask(w);
 }

@@ -17,12 +17,11 @@ static struct root root_of(const struct alloc_context *ac, size_t i)
                   : (struct root){ac->tasks[i - 1].task->name, "local"};
 }
 
-int alloc_data_roots(struct arena *a, const struct task_group *g, struct strs *ret)
+int alloc_data_roots(struct arena *a, const struct strs *tasks, struct strs *ret)
 {
     int r = strs_add(a, ret, "alloc/data");
-    for (size_t i = 0; r == 0 && g && i < g->tasks.n; i++) {
-        const struct task *t = g->tasks.items[i];
-        const char *path = arena_printf(a, "%s/local", t->name);
+    for (size_t i = 0; r == 0 && i < tasks->n; i++) {
+        const char *path = arena_printf(a, "%s/local", tasks->items[i]);
         r = path ? strs_add(a, ret, path) : -ENOMEM;
     }
     return r;

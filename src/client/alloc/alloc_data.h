@@ -4,9 +4,9 @@
 #pragma once
 #include "client/task/task_runner.h"
 
-/* Lists the data directories of group `g`, such as "alloc/data" and "web/local". Returns 0 or
- * -ENOMEM. */
-int alloc_data_roots(struct arena *a, const struct task_group *g, struct strs *ret);
+/* Lists the data directories of a group with these tasks, such as "alloc/data" and "web/local".
+ * Returns 0 or -ENOMEM. */
+int alloc_data_roots(struct arena *a, const struct strs *tasks, struct strs *ret);
 /* Returns whether `from` has any files that the allocation `to` would take over. */
 bool alloc_data_exists(const struct alloc_dir *from, const struct alloc_context *to);
 /* Moves the data directories from `from` into the allocation `to`. */

@@ -169,7 +169,7 @@ void alloc_runner_check_health(struct alloc_runner *ar)
     update_checks_failing(ar, deployment);
     const bool is_judged = ar->health != TRI_UNSET;
     if ((!deployment && ar->job->job->type != JOB_SERVICE) || (is_judged && ar->was_healthy) ||
-        ar->ctx.alloc->desired_status != ALLOC_RUN || ar->removed)
+        ar->ctx.alloc->desired_status != ALLOC_RUN || alloc_runner_is_removed(ar))
         return;
     struct health_times times = alloc_health_times(ar->ctx.group, deployment);
     if (times.by_people)

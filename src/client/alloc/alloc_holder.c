@@ -63,7 +63,7 @@ static bool is_needed_now(const struct alloc_runner *ar)
     for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
         const struct task_runner *tr = &ar->ctx.tasks[i];
         if (needs_holder(tr) && tr->fsm.state != TFS_DEAD &&
-            !(ar->restored && tr->fsm.state == TFS_WAIT &&
+            !(ar->origin != ORIGIN_SERVERS && tr->fsm.state == TFS_WAIT &&
               alloc_task_role(tr->task) == ROLE_POSTSTOP))
             return true;
     }
@@ -200,7 +200,7 @@ static bool retry_later(struct alloc_runner *ar, struct holder *h, int r, const 
             *why->text ? why->text : strerror(-r));
     set_outage(ar, text.text);
     h->phase = HOLDER_BACKOFF;
-    ar->setup_is_delayed = true;
+    alloc_runner_delay_setup(ar);
     env_timer_start(h->timer, start_unit, retry_delay_ms(&retry, &h->failures));
     task_poll_soon(ar->ctx.tasks);
     return true;

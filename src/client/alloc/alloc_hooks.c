@@ -5,8 +5,8 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "client/alloc/alloc_data.h"
-#include "client/alloc/alloc_runner.h"
+#include "client/alloc/alloc_claim.h"
+#include "client/alloc/alloc_disk.h"
 
 /* ---- record: written first, so that the next agent knows of everything else ---- */
 
@@ -41,8 +41,10 @@ const struct hook hook_alloc_record = {
 
 static int make_directory(void *owner, struct hook_failure *f)
 {
-    const struct alloc_runner *ar = owner;
+    struct alloc_runner *ar = owner;
     int r = 0;
+    if (alloc_disk_is_held(ar) && !alloc_dir_exists(&ar->ctx.dir))
+        r = alloc_disk_set_status(ar, DISK_PASSED_ON, &f->err);
     for (size_t i = 0; r == 0 && i < ar->ctx.n_tasks; i++)
         r = alloc_dir_check_task_name(ar->ctx.tasks[i].task->name, &f->err);
     return r < 0 ? r : alloc_dir_make(&ar->ctx.dir, &f->err);
@@ -122,41 +124,35 @@ const struct hook hook_alloc_memory = {
 
 /* ---- data: waits for the predecessor to end, then takes over its ephemeral disk ---- */
 
-static int inherit_data(struct alloc_runner *ar, struct hook_failure *f)
+/* healthy_deadline and max_run_duration count from the end of the wait. */
+static void restart_clocks(struct alloc_runner *ar)
 {
-    struct uuid id;
-    if (!alloc_runner_takes_data(ar))
-        return 0;
-    struct alloc_runner *before = alloc_runner_source(ar, &id);
-    if (!before && !alloc_runner_migrates(ar))
-        before = alloc_wait_earlier_disk(ar);
-    if (!before)
-        return alloc_runner_migrates(ar) ? alloc_migrate_begin(ar, &id) : 0;
-    /* If both are to run, the scheduler stops one of them. Poststop tasks do without the disk. */
-    if (!alloc_runner_is_gone(before))
-        return alloc_runner_is_stopping(ar) ? 0 : HOOK_WAITS;
-    ar->ctx.user = alloc_context_shared_user(&before->ctx); /* The data's owner. */
-    int r = alloc_data_move(&before->ctx.dir, &ar->ctx, &f->err);
-    before->data_taken = r == 0;
-    if (r == 0)
-        alloc_runner_drop_disk(before);
-    return r;
+    if (alloc_runner_is_held_back(ar))
+        ar->received_at = now_wall();
 }
 
 static void cancel_data(void *owner)
 {
     alloc_wait_cancel(owner);
-    alloc_migrate_cancel(owner);
+    alloc_claim_cancel(owner);
 }
 
-static int begin_data(void *owner, struct hook_failure *f)
+void alloc_data_complete(struct alloc_runner *ar, int r, const struct err *err)
+{
+    const struct hook_failure f = {.note = NOTE_SETUP_FAILURE, .err = *err};
+    restart_clocks(ar);
+    cancel_data(ar);
+    hooks_complete(&ar->hooks, r, &f);
+}
+
+static int begin_data(void *owner, struct hook_failure *f unused_arg)
 {
     struct alloc_runner *ar = owner;
-    int r = alloc_migrate_is_active(ar) ? HOOK_WAITS : alloc_wait_for_previous(ar, allocs_schedule);
+    int r = alloc_claim_is_active(ar) ? HOOK_WAITS : alloc_wait_for_previous(ar, allocs_schedule);
     if (r == 0)
-        r = inherit_data(ar, f);
+        r = alloc_claim_disk(ar);
     if (r != HOOK_WAITS) {
-        alloc_runner_unblock(ar);
+        restart_clocks(ar);
         cancel_data(ar);
     }
     return r;
@@ -233,12 +229,18 @@ static int make_slice(void *owner, struct hook_failure *f)
     return r < 0 ? r : HOOK_WAITS;
 }
 
+static void postpone_removal(struct alloc_runner *ar)
+{
+    if (ar->removal == REMOVAL_UNDOING)
+        ar->removal = REMOVAL_WANTED;
+}
+
 static void on_slice_stopped(void *user, int r, const struct err *err)
 {
     struct alloc_runner *ar = user;
     struct allocs *all = ar->allocs;
     if (r == -ECONNRESET) { /* The stop is retried when the system bus is back. */
-        ar->destroying = false;
+        postpone_removal(ar);
         allocs_schedule(all, ar);
     }
     complete_hook(ar, r == -ENOENT ? 0 : r, err);
@@ -250,7 +252,7 @@ static int stop_slice(void *owner, struct err *err)
     struct unit_name name = unit_name_slice(&ar->ctx.id);
     if (units_reap(ar->ctx.env->units, name.z, on_slice_stopped, ar) == 0)
         return HOOK_WAITS;
-    ar->destroying = false;
+    postpone_removal(ar);
     return err_errno(err, -ECONNRESET, "%s", name.z);
 }
 
@@ -305,9 +307,9 @@ static bool awaits_earlier_task(const struct alloc_runner *ar, const struct task
     for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
         const struct task_runner *tr = &ar->ctx.tasks[i];
         if (start_rank(tr->task) < start_rank(later->task) &&
-            (tr->fsm.state == TFS_DEAD
-                 ? ar->was_lost && restores_shared_files(tr) && !(is_poststop && tr->status.outages)
-                 : alloc_task_is_recovering(ar, tr) || is_becoming_ready(tr)))
+            (tr->fsm.state == TFS_DEAD ? ar->origin == ORIGIN_REBOOT && restores_shared_files(tr) &&
+                                             !(is_poststop && tr->status.outages)
+                                       : alloc_task_is_recovering(ar, tr) || is_becoming_ready(tr)))
             return true;
     }
     return false;

@@ -63,7 +63,7 @@ static int send_request(struct alloc_runner *ar, enum helper_verb verb, int proc
     struct client_env *env = ar->ctx.env;
     struct helper_op *op = helper_op_new(env, ar, done);
     int r = op ? fill_request(ar, verb, op, err) : -ENOMEM;
-    if (r == 0 && ar->restored)
+    if (r == 0 && ar->origin != ORIGIN_SERVERS)
         r = network_add_outdated_addresses(&env->config, op->a, ar->ctx.alloc,
                                            op->q.networks.items[0]);
     if (r == 0 && verb == HELPER_ADD)
@@ -73,10 +73,11 @@ static int send_request(struct alloc_runner *ar, enum helper_verb verb, int proc
         return r;
     }
     ((struct helper_network *)op->q.networks.items[0])->process = process;
-    if (verb == HELPER_REMOVE && !ar->restored) /* The helper has its own record of the plugins. */
+    if (verb == HELPER_REMOVE &&
+        ar->origin == ORIGIN_SERVERS) /* The helper has its own record of the plugins. */
         op->q.plugins = NULL;
     if (op->q.plugins)
-        op->q.plugins->ran_before = ar->restored;
+        op->q.plugins->ran_before = ar->origin != ORIGIN_SERVERS;
     if (has_prefix(network_mode_of(ar->ctx.group), "cni/"))
         op->work.lane = LANE_PLUGINS;
     helper_op_send_for(env, op, ar->ctx.alloc);

@@ -122,11 +122,10 @@ static int list_changes(struct owner_work *o, const struct alloc_context *ac, co
 static int begin_owner(void *owner, struct hook_failure *f)
 {
     struct alloc_runner *ar = owner;
-    struct uuid id;
     if (!*ar->ctx.namespace_user || !alloc_runner_takes_data(ar) || alloc_runner_has_begun(ar))
         return 0;
-    const struct alloc_runner *before = alloc_runner_source(ar, &id);
-    if (before ? *before->ctx.namespace_user : uuid_is_zero(&id))
+    const struct alloc_runner *before = allocs_find(ar->allocs, &ar->disk.source);
+    if (before ? *before->ctx.namespace_user : uuid_is_zero(&ar->disk.source))
         return 0;
     cleanup_arena struct arena *a = arena_new(0);
     struct owner_work *o = a ? arena_new_of(a, struct owner_work) : NULL;

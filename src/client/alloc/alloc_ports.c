@@ -106,7 +106,7 @@ struct port_wait {
 static bool holds_ports(const struct alloc_runner *ar)
 {
     return !alloc_runner_is_gone(ar) &&
-           (ar->has_ports || ar->ctx.network || alloc_runner_has_begun(ar));
+           (ar->ports != PORTS_UNCHECKED || ar->ctx.network || alloc_runner_has_begun(ar));
 }
 
 static bool is_ending(const struct alloc_runner *ar)
@@ -173,14 +173,14 @@ static void enforce_deadline(struct alloc_runner *ar, struct port_wait *w,
                              struct alloc_runner *holder)
 {
     const nsec_t now = now_wall();
-    if (streq(ar->ctx.alloc->ns, holder->ctx.alloc->ns) || holder->ports_revoked ||
+    if (streq(ar->ctx.alloc->ns, holder->ctx.alloc->ns) || holder->ports == PORTS_REVOKED ||
         !may_map_ports(holder) || !ar->ctx.env->config.settings->max_kill_timeout)
         return;
     if (now < w->deadline || !alloc_runner_is_stopping(holder)) {
         alloc_runner_wake_at(ar, &w->timer, MAX(w->deadline, now + NSEC_SEC));
         return;
     }
-    holder->ports_revoked = true;
+    holder->ports = PORTS_REVOKED;
     allocs_schedule(ar->allocs, holder);
 }
 
@@ -195,7 +195,8 @@ static int try_claim_ports(void *owner, struct hook_failure *f)
         r = alloc_evict_listeners(ar);
     if (r != 0)
         return r;
-    ar->has_ports = !holder;
+    if (ar->ports != PORTS_REVOKED)
+        ar->ports = holder ? PORTS_UNCHECKED : PORTS_TAKEN;
     if (!holder)
         return 0;
     if (is_ending(ar) && !is_ending(holder))

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
-#include "client/alloc/alloc_data.h"
+#include "client/alloc/alloc_disk.h"
 #include "client/alloc/alloc_runner.h"
 #include "model/launch.h"
 #include "model/migration.h"
@@ -15,8 +15,8 @@
 
 /* ---- predecessors ---- */
 
-/* Returns the predecessor if it is on this node. One that never started has no data of its own, so
- * callers continue with the one before it. */
+/* Returns the predecessor if it is on this node. One that never started may have been waiting
+ * itself, so callers continue with the one before it. */
 static struct alloc_runner *local_predecessor(const struct alloc_runner *ar)
 {
     return allocs_find(ar->allocs, &ar->ctx.alloc->previous_allocation);
@@ -28,56 +28,6 @@ static bool comes_after(const struct alloc_runner *ar, const struct alloc_runner
     while (at && at != before)
         at = alloc_runner_has_begun(at) ? NULL : local_predecessor(at);
     return at;
-}
-
-/* An allocation may have taken the place of one of another group, whose disk is not for it. */
-static struct alloc_runner *find_predecessor(const struct alloc_runner *ar, struct uuid *ret)
-{
-    const struct alloc_runner *at = ar;
-    for (bool is_own = true;;) {
-        struct alloc_runner *before = local_predecessor(at);
-        *ret = before || is_own ? at->ctx.alloc->previous_allocation : (struct uuid){0};
-        if (!before)
-            return NULL;
-        is_own = streq(before->ctx.alloc->task_group, ar->ctx.alloc->task_group);
-        if (is_own && (alloc_runner_has_begun(before) ||
-                       uuid_is_zero(&before->ctx.alloc->previous_allocation) ||
-                       alloc_data_exists(&before->ctx.dir, &ar->ctx)))
-            return before;
-        at = before;
-    }
-}
-
-/* An allocation that the servers show as running before it is set up starts again after a restore.
- * It has fetched its predecessor's disk long ago, and may not read it any more. */
-struct alloc_runner *alloc_runner_source(const struct alloc_runner *ar, struct uuid *ret)
-{
-    struct alloc_runner *before = find_predecessor(ar, ret);
-    if (!before && ar->ctx.alloc->client_status == ALLOC_RUNNING)
-        *ret = (struct uuid){0};
-    /* The other node's data may be newer than a kept disk. */
-    if (!before && !uuid_is_zero(ret) && !ar->previous_is_gone)
-        return NULL;
-    struct alloc_runner *kept = alloc_runner_find_kept_disk(ar, before);
-    if (kept)
-        *ret = kept->ctx.id;
-    return kept ? kept : before;
-}
-
-/* `data_taken` does not outlive the agent, and the allocations in between may be on other nodes. */
-const struct alloc_runner *alloc_runner_disk_taker(const struct alloc_runner *ar)
-{
-    const struct allocation *own = ar->ctx.alloc;
-    list_for_each (it, &ar->allocs->all) {
-        const struct alloc_runner *other = list_item(it, struct alloc_runner, node);
-        const struct allocation *x = other->ctx.alloc;
-        if (!other->removed && x->create_index > own->create_index && streq(x->name, own->name) &&
-            streq(x->ns, own->ns) && streq(x->job_id, own->job_id) &&
-            !uuid_is_zero(&x->previous_allocation) && !alloc_is_canary(x) &&
-            alloc_runner_takes_data(other) && alloc_data_exists(&other->ctx.dir, &other->ctx))
-            return other;
-    }
-    return NULL;
 }
 
 /* ---- state that others read ---- */
@@ -109,11 +59,24 @@ int32_t alloc_runner_status(struct alloc_runner *ar, const char **ret_text)
         return ar->client_status;
     }
     int32_t status = alloc_fsm_status(t, ar->ctx.n_tasks, ret_text);
-    if (status == ALLOC_PENDING && alloc_runner_migrates(ar))
+    if (status == ALLOC_PENDING && alloc_disk_is_migrating(ar))
         *ret_text = ALLOC_TAKES_DATA;
     if (status == ALLOC_COMPLETE && ar->timed_out)
         *ret_text = ALLOC_TIMED_OUT;
     return status;
+}
+
+enum work_end alloc_runner_end(struct alloc_runner *ar)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct allocation view = *ar->ctx.alloc;
+    view.client_status = alloc_runner_status(ar, &view.client_description);
+    for (size_t i = 0; a && i < ar->ctx.n_tasks; i++) {
+        struct task_state *s = task_status_copy(&ar->ctx.tasks[i].status, a);
+        if (!s || omap_push(a, &view.task_states, ar->ctx.tasks[i].task->name, s) < 0)
+            return END_NONE;
+    }
+    return a && map_sort(a, &view.task_states) == 0 ? alloc_end(&view) : END_NONE;
 }
 
 /* Returns whether the record must be synced to disk. A start needs no sync, because a power cut
@@ -121,7 +84,7 @@ int32_t alloc_runner_status(struct alloc_runner *ar, const char **ret_text)
  * again after a power cut. */
 static bool needs_sync(const struct alloc_runner *ar)
 {
-    bool must = ar->removed;
+    bool must = alloc_runner_is_removed(ar) || ar->disk.status == DISK_CLAIMING;
     for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
         const struct task_runner *tr = &ar->ctx.tasks[i];
         must |= tr->fsm.killed || tr->stop_requested || tr->fsm.state > TFS_RUNNING ||
@@ -134,16 +97,17 @@ static void encode_record(void *runner, struct buf *out)
 {
     struct alloc_runner *ar = runner;
     cleanup_arena struct arena *a = arena_new(0);
-    struct alloc_record rec = {.alloc = ar->ctx.alloc,
-                               .job = ar->ctx.alloc->job,
-                               .received_at = ar->received_at,
-                               .removed = ar->removed,
-                               .disk_kept_until = ar->disk_kept_until,
-                               .timed_out = ar->timed_out,
-                               .setup_unfinished =
-                                   ar->setup == SETUP_BEGUN || ar->setup == SETUP_FAILED,
-                               .namespace_user = *ar->ctx.namespace_user,
-                               .checks = ar->checks_record};
+    struct alloc_record rec = {
+        .alloc = ar->ctx.alloc,
+        .job = ar->ctx.alloc->job,
+        .received_at = ar->received_at,
+        .removed = alloc_runner_is_removed(ar),
+        .disk = alloc_runner_takes_data(ar) || ar->disk.status ? &ar->disk : NULL,
+        .disk_kept_until = ar->disk_kept_until,
+        .timed_out = ar->timed_out,
+        .setup_unfinished = ar->setup != SETUP_NONE && ar->setup != SETUP_DONE,
+        .namespace_user = *ar->ctx.namespace_user,
+        .checks = ar->checks_record};
     struct alloc_deployment_status health = alloc_runner_verdict(ar);
     rec.health = &health;
     rec.network = ar->ctx.network ? &ar->ctx.network->status : NULL;
@@ -222,8 +186,8 @@ static void wake_followers(const struct alloc_runner *ar)
     list_for_each (it, &ar->allocs->all) {
         struct alloc_runner *other = list_item(it, struct alloc_runner, node);
         if (alloc_runner_awaits_setup(other) &&
-            (ar->disk_kept_until || comes_after(other, ar) ||
-             alloc_wait_is_for(other, &ar->ctx.id) || uuid_eq(&other->port_holder, &ar->ctx.id)))
+            (comes_after(other, ar) || alloc_wait_is_for(other, &ar->ctx.id) ||
+             uuid_eq(&other->port_holder, &ar->ctx.id)))
             allocs_schedule(ar->allocs, other);
     }
 }
@@ -395,12 +359,10 @@ static int runner_new(struct allocs *all, const struct allocation *alloc,
         return -ENOMEM;
     }
     if (rec) {
-        ar->restored = true;
+        ar->origin = rec->is_recovering ? ORIGIN_REBOOT : ORIGIN_RECORD;
         ar->received_at = rec->received_at;
         ar->resumed_at = now_wall();
-        ar->was_lost = rec->is_recovering;
-        ar->removed = rec->removed;
-        ar->disk_kept_until = rec->disk_kept_until;
+        ar->removal = rec->removed ? REMOVAL_WANTED : REMOVAL_NONE;
         ar->timed_out = rec->timed_out;
         ar->setup = rec->setup_unfinished ? SETUP_BEGUN : SETUP_NONE;
         ar->checks_record = rec->checks ? strdup(rec->checks) : NULL;
@@ -420,6 +382,8 @@ static int runner_new(struct allocs *all, const struct allocation *alloc,
     }
     r = register_runner(ar, rec ? &rec->tasks : NULL);
     ar->phase = rec && all_dead(ar) ? PHASE_FOUND_ENDED : PHASE_ACTIVE;
+    if (r == 0 && rec)
+        alloc_disk_restore(ar, rec);
     if (r == 0 && !rec)
         r = alloc_runner_save(ar, NULL, NULL);
     if (r < 0) {
@@ -474,14 +438,6 @@ struct alloc_runner *alloc_runner_free(struct alloc_runner *ar)
 
 /* ---- how long its directory stays ---- */
 
-bool alloc_runner_migrates(const struct alloc_runner *ar)
-{
-    struct uuid id;
-    return alloc_runner_awaits_setup(ar) && !alloc_runner_has_begun(ar) &&
-           alloc_runner_takes_data(ar) && ar->ctx.group->ephemeral_disk->migrate &&
-           !alloc_runner_source(ar, &id) && !uuid_is_zero(&id);
-}
-
 static bool logs_are_pending(const struct alloc_runner *ar)
 {
     char dir[4200];
@@ -495,14 +451,23 @@ static bool links_to_previous(const struct alloc_runner *ar)
     return !alloc_runner_has_begun(ar) && alloc_follows_others(ar->ctx.alloc);
 }
 
+static bool is_needed_by(const struct alloc_runner *ar, const struct alloc_runner *other)
+{
+    if (other->disk.status == DISK_CLAIMING && uuid_eq(&other->disk.source, &ar->ctx.id))
+        return other != ar;
+    if (!alloc_runner_awaits_setup(other) || alloc_runner_is_done(other))
+        return false;
+    if (alloc_disk_is_awaited(other) && alloc_disk_is_held(ar) &&
+        alloc_disk_is_of_same_instance(ar, other))
+        return true;
+    return comes_after(other, ar) && (alloc_disk_is_awaited(other) || links_to_previous(ar));
+}
+
 bool alloc_runner_is_needed(const struct alloc_runner *ar)
 {
-    list_for_each (it, &ar->allocs->all) {
-        const struct alloc_runner *other = list_item(it, struct alloc_runner, node);
-        if (alloc_runner_awaits_setup(other) && !alloc_runner_is_done(other) &&
-            comes_after(other, ar) && (alloc_runner_takes_data(other) || links_to_previous(ar)))
+    list_for_each (it, &ar->allocs->all)
+        if (is_needed_by(ar, list_item(it, struct alloc_runner, node)))
             return true;
-    }
     return now_wall() < alloc_runner_ended_at(ar) + OUTPUT_MAX_TIME && logs_are_pending(ar);
 }
 
@@ -511,7 +476,7 @@ static void on_removal_timer(void *user)
     struct allocs *all = user;
     list_for_each (it, &all->all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (ar->removed)
+        if (alloc_runner_is_removed(ar))
             allocs_schedule(all, ar);
     }
 }
@@ -613,7 +578,7 @@ static void mark_ended(struct alloc_runner *ar, int r)
 static void on_end_recorded(void *user, int r)
 {
     struct alloc_runner *ar = user;
-    if (ar->removed)
+    if (alloc_runner_is_removed(ar))
         allocs_schedule(ar->allocs, ar);
     mark_ended(ar, r);
 }
@@ -662,7 +627,8 @@ static bool nothing_began(const struct alloc_runner *ar)
 static void resume_tasks(struct alloc_runner *ar)
 {
     if (ar->phase != PHASE_RETURNING ||
-        (alloc_runner_awaits_setup(ar) && !alloc_runner_is_stopping(ar) && !ar->setup_is_delayed))
+        (alloc_runner_awaits_setup(ar) && !alloc_runner_is_stopping(ar) &&
+         ar->setup != SETUP_DELAYED))
         return;
     ar->phase = PHASE_ACTIVE;
     for (size_t i = 0; i < ar->ctx.n_tasks; i++)
@@ -679,12 +645,12 @@ static enum alloc_fsm_goal goal_of(const struct alloc_runner *ar)
 void alloc_runner_reconcile(struct alloc_runner *ar)
 {
     struct alloc_fsm_answer answer;
-    if (ar->destroying || ar->phase == PHASE_HELD)
+    if (ar->removal == REMOVAL_UNDOING || ar->phase == PHASE_HELD)
         return;
     if (!ar->allocs->units_known && !ar->ctx.env->stopping)
         return;
     resume_tasks(ar);
-    if (ar->ports_revoked)
+    if (ar->ports == PORTS_REVOKED)
         alloc_runner_end_without_delay(ar, "Another allocation is waiting for a port of this one");
     if (alloc_wait_is_pointless(ar))
         alloc_runner_end_without_delay(ar, "The allocation was stopped while it waited for others, "
@@ -704,7 +670,7 @@ void alloc_runner_reconcile(struct alloc_runner *ar)
     if (alloc_runner_awaits_setup(ar) && !answer.done &&
         !(alloc_runner_is_stopping(ar) && nothing_began(ar))) {
         continue_setup(ar);
-        if (alloc_runner_awaits_setup(ar) && !ar->setup_is_delayed)
+        if (alloc_runner_awaits_setup(ar) && ar->setup != SETUP_DELAYED)
             return;
     }
     if (!answer.done)
@@ -729,18 +695,16 @@ void alloc_runner_reconcile(struct alloc_runner *ar)
         record_end(ar);
     tear_down(ar);
     /* Until the end is on disk, the next agent would resume the tasks, and they need all this. */
-    if (!alloc_runner_is_done(ar) || ar->phase == PHASE_RECORDING_END || !ar->removed ||
-        ar->ctx.placements > 0)
+    if (!alloc_runner_is_done(ar) || ar->phase == PHASE_RECORDING_END ||
+        !alloc_runner_is_removed(ar) || ar->ctx.placements > 0)
         return;
-    if (alloc_runner_keeps_disk(ar)) {
-        alloc_runner_wake_at(ar, &ar->clock_timer, ar->disk_kept_until);
+    if (alloc_disk_is_held(ar))
         return;
-    }
     if (alloc_runner_is_needed(ar)) {
         env_timer_start(ar->allocs->removal_timer, on_removal_timer, REMOVAL_POLL_MS);
         return;
     }
-    ar->destroying = true;
+    ar->removal = REMOVAL_UNDOING;
     hooks_assume_begun(&ar->hooks); /* The slice may have been created again meanwhile. */
     hooks_undo(&ar->hooks, true);   /* This frees `ar`, now or later. */
 }
@@ -791,26 +755,8 @@ void alloc_runner_update(struct alloc_runner *ar, const struct allocation *alloc
     alloc_runner_changed(ar);
 }
 
-bool alloc_runner_was_cut_short(const struct alloc_runner *ar, const struct allocation *alloc)
-{
-    bool batch = ar->ctx.alloc->job->type == JOB_BATCH || ar->ctx.alloc->job->type == JOB_SYSBATCH;
-    bool killed = false;
-    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
-        killed |=
-            ar->ctx.tasks[i].fsm.killed && alloc_task_role(ar->ctx.tasks[i].task) == ROLE_MAIN;
-    return batch && killed && ar->ctx.alloc->desired_status != ALLOC_RUN && !alloc_terminal(alloc);
-}
-
-void alloc_runner_drop_disk(struct alloc_runner *ar)
-{
-    if (!ar->disk_kept_until)
-        return;
-    ar->disk_kept_until = 0;
-    alloc_runner_changed(ar);
-}
-
 void alloc_runner_remove(struct alloc_runner *ar)
 {
-    ar->removed = true;
+    ar->removal = MAX(ar->removal, (enum alloc_removal)REMOVAL_WANTED);
     alloc_runner_changed(ar);
 }

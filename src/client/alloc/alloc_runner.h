@@ -13,6 +13,7 @@
 #include "client/alloc/alloc_fsm.h"
 #include "client/task/task_runner.h"
 #include "model/preemption.h"
+#include "model/disk_sync.h"
 
 struct alloc_runner;
 struct allocs;
@@ -90,13 +91,15 @@ struct restart_slot_state {
     struct client_timer *timer;
 };
 
-/* The progress of the allocation's hooks: NONE -> BEGUN -> DONE or FAILED. An agent that finds
- * running tasks starts at DONE. One that finds BEGUN or FAILED in the record starts at BEGUN. */
+/* The progress of the allocation's hooks: NONE -> BEGUN, perhaps DELAYED -> DONE or FAILED. An
+ * agent that finds running tasks starts at DONE. One that finds BEGUN or FAILED in the record
+ * starts at BEGUN. */
 enum alloc_setup {
     SETUP_NONE,
-    SETUP_BEGUN,  /* If the system bus is lost, the state stays and the hooks begin again. */
-    SETUP_DONE,   /* The directory, slice and network exist. */
-    SETUP_FAILED, /* No task may start. */
+    SETUP_BEGUN,   /* If the system bus is lost, the state stays and the hooks begin again. */
+    SETUP_DELAYED, /* It has begun, and waits for something that may take any time. */
+    SETUP_DONE,    /* The directory, slice and network exist. */
+    SETUP_FAILED,  /* No task may start. */
 };
 
 /* The life cycle of an allocation on this node. It is independent of the setup, because an
@@ -118,6 +121,26 @@ enum alloc_phase {
     PHASE_GONE,  /* Nothing of it is left running, or its end could not be recorded. */
 };
 
+enum alloc_origin {
+    ORIGIN_SERVERS,
+    ORIGIN_RECORD, /* An earlier agent has recorded it. */
+    ORIGIN_REBOOT, /* It is from a record, and had yet to recover from a reboot. */
+};
+
+/* NONE -> WANTED -> UNDOING. A restore takes WANTED back, and a lost system bus UNDOING. */
+enum alloc_removal {
+    REMOVAL_NONE,
+    /* It is forgotten or collected, and goes once its tasks are dead and its disk is released. */
+    REMOVAL_WANTED,
+    REMOVAL_UNDOING, /* All hooks are being undone. */
+};
+
+enum alloc_ports {
+    PORTS_UNCHECKED,
+    PORTS_TAKEN,   /* hook_alloc_ports has found its host ports free. */
+    PORTS_REVOKED, /* Another namespace has waited long enough, so all tasks are killed. */
+};
+
 struct alloc_runner {
     struct alloc_context ctx;
     struct allocs *allocs;
@@ -128,27 +151,20 @@ struct alloc_runner {
     struct hooks hooks;
     enum alloc_setup setup;
     enum alloc_phase phase;
+    enum alloc_origin origin;
+    enum alloc_removal removal;
+    enum alloc_ports ports;
     char *setup_error;     /* The reason for SETUP_FAILED. It is allocated, and may be NULL. */
     nsec_t stopping_since; /* The monotonic time when this agent saw the stop, or 0. */
     nsec_t stalled_since; /* The monotonic time since which its poststop tasks have waited, or 0. */
-    bool setup_is_delayed; /* The setup waits for a daemon, which may take any time. */
-    bool restored;         /* The runner was restored from an earlier agent's record. */
-    bool removed; /* The servers have forgotten it, so it is destroyed once all tasks are dead. */
-    /* The wait for the predecessor ended at an allocation whose disk is deleted. */
-    bool previous_is_gone;
-    bool is_stop_delayed;   /* This is the last result of allocs_ops.delays_stop. */
-    bool awaits_contact;    /* stop_on_client_after has expired, so no task may start. */
-    bool data_taken;        /* A replacement on this node has its ephemeral disk. */
-    nsec_t disk_kept_until; /* By the wall clock, or 0; see alloc_kept_disk.c. */
-    /* The client_allocs_reply.epoch of the last list that had the allocation, or 0. */
-    uint64_t listed_in;
-    bool has_taken_over; /* hook_alloc_data has completed in this agent. */
-    bool destroying;     /* All hooks are being undone. Reset if the system bus is lost. */
-    bool freeing;        /* Its record can no longer be encoded. */
-    int health;          /* The reported deployment health: true, false or TRI_UNSET. */
+    bool is_stop_delayed; /* This is the last result of allocs_ops.delays_stop. */
+    bool awaits_contact;  /* stop_on_client_after has expired, so no task may start. */
+    struct disk_record disk; /* See alloc_disk.h. */
+    nsec_t disk_kept_until;  /* A copy that is DISK_UNKNOWN expires at this wall-clock time. */
+    bool freeing;            /* Its record can no longer be encoded. */
+    int health;              /* The reported deployment health: true, false or TRI_UNSET. */
     bool was_healthy;    /* It was found healthy or has recovered. An in-place update keeps it. */
     bool checks_failing; /* Reported in the allocation's field of the same name. */
-    bool was_lost;       /* It had yet to recover from a reboot when this agent found it. */
     nsec_t received_at, health_at;
     nsec_t resumed_at; /* When this agent restored the runner, or 0. */
     struct client_timer *health_timer, *clock_timer;
@@ -161,9 +177,7 @@ struct alloc_runner {
     const char *client_description;
     uint64_t version, sent_version; /* Count the changes to report, and the last one sent. */
     struct restart_slot_state restart_slot;
-    struct uuid port_holder; /* The allocation whose port this one last waited for. */
-    bool has_ports;          /* hook_alloc_ports has found its host ports free. */
-    bool ports_revoked; /* Another namespace has waited long enough, so all tasks are killed. */
+    struct uuid port_holder;         /* The allocation whose port this one last waited for. */
     struct alloc_services *services; /* Owned by client/service. NULL if there are none. */
     struct stats_seen api_stats;
     struct slice_share share;
@@ -173,9 +187,15 @@ struct alloc_runner {
     unsigned confining; /* The number of changes of `cores` in progress. */
 };
 
+static inline bool alloc_runner_is_removed(const struct alloc_runner *ar)
+{
+    return ar->removal != REMOVAL_NONE;
+}
+
 static inline bool alloc_runner_is_stopping(const struct alloc_runner *ar)
 {
-    return ar->removed || ar->timed_out || ar->ctx.alloc->desired_status != ALLOC_RUN;
+    return alloc_runner_is_removed(ar) || ar->timed_out ||
+           ar->ctx.alloc->desired_status != ALLOC_RUN;
 }
 
 /* Returns whether the deferred pass has seen that all tasks are dead. That is final. */
@@ -192,7 +212,13 @@ static inline bool alloc_runner_is_gone(const struct alloc_runner *ar)
 /* Returns whether its setup has yet to succeed or fail. */
 static inline bool alloc_runner_awaits_setup(const struct alloc_runner *ar)
 {
-    return ar->setup == SETUP_NONE || ar->setup == SETUP_BEGUN;
+    return ar->setup < SETUP_DONE;
+}
+
+static inline void alloc_runner_delay_setup(struct alloc_runner *ar)
+{
+    if (alloc_runner_awaits_setup(ar))
+        ar->setup = SETUP_DELAYED;
 }
 
 /* Returns whether its directory, slice and network exist. */
@@ -200,6 +226,11 @@ static inline bool alloc_runner_is_set_up(const struct alloc_runner *ar)
 {
     return ar->setup == SETUP_DONE && ar->ctx.group;
 }
+
+/* Hooks for client_env.alloc_hooks, mostly in alloc_hooks.c. */
+extern const struct hook hook_alloc_record, hook_alloc_directory, hook_alloc_secrets,
+    hook_alloc_memory, hook_alloc_data, hook_alloc_tasks, hook_alloc_slice, hook_alloc_network,
+    hook_alloc_shares;
 
 /* Creates a runner from a copy of the servers' allocation, and adds it to `all`. */
 int alloc_runner_new(struct allocs *all, const struct allocation *alloc, struct alloc_runner **ret);
@@ -210,17 +241,11 @@ int alloc_runner_from_record(struct allocs *all, const struct alloc_record *rec,
 struct alloc_runner *alloc_runner_free(struct alloc_runner *ar);
 /* Applies a newer version of the allocation from the servers. */
 void alloc_runner_update(struct alloc_runner *ar, const struct allocation *alloc);
-/* Returns whether this is batch work that was stopped before it finished, although `alloc` says
- * that it should run because the servers were restored. Reporting its end would count the work as
- * done. */
-bool alloc_runner_was_cut_short(const struct alloc_runner *ar, const struct allocation *alloc);
 /* Decides and does what the allocation needs now. The deferred pass calls this. It may free
  * `ar`. */
 void alloc_runner_reconcile(struct alloc_runner *ar);
 /* Stops the tasks, then destroys the allocation and frees the runner. */
 void alloc_runner_remove(struct alloc_runner *ar);
-/* Reverts alloc_runner_keep_disk(), so that the disk can be deleted. */
-void alloc_runner_drop_disk(struct alloc_runner *ar);
 /* Saves the record, and schedules the deferred pass and a report to the servers. */
 void alloc_runner_changed(struct alloc_runner *ar);
 /* Enforces the time limits and schedules (alloc_clock.c). Returns the wall-clock time of the next
@@ -249,35 +274,19 @@ static inline bool alloc_runner_has_failed(const struct alloc_runner *ar)
             return true;
     return false;
 }
-/* Returns whether it has yet to see its predecessor or its victims end, or to get its data.
- * That time counts neither for healthy_deadline nor for max_run_duration. */
-static inline bool alloc_runner_is_held_back(const struct alloc_runner *ar)
-{
-    return alloc_follows_others(ar->ctx.alloc) && !ar->has_taken_over &&
-           alloc_runner_awaits_setup(ar) && !alloc_runner_has_begun(ar);
-}
-/* Ends the state that alloc_runner_is_held_back() tests. healthy_deadline and max_run_duration
- * count from now. */
-static inline void alloc_runner_unblock(struct alloc_runner *ar)
-{
-    if (alloc_runner_is_held_back(ar))
-        ar->received_at = now_wall();
-    ar->has_taken_over = true;
-}
-/* Returns whether it takes over the ephemeral disk of the allocation that it replaces. */
+/* Returns whether it takes over the ephemeral disk of its instance. */
 static inline bool alloc_runner_takes_data(const struct alloc_runner *ar)
 {
     return ar->ctx.group && disk_is_taken_over(ar->ctx.group->ephemeral_disk);
 }
-/* Finds the allocation whose data `ar` takes over: its predecessor or, if that never started and
- * has no data, the one before. Sets `*ret` to its ID, or to zero if there is none. Returns its
- * runner, or NULL if it is not on this node. */
-struct alloc_runner *alloc_runner_source(const struct alloc_runner *ar, struct uuid *ret);
-/* Returns a later allocation of this node that has taken over its ephemeral disk, or NULL. */
-const struct alloc_runner *alloc_runner_disk_taker(const struct alloc_runner *ar);
-/* Returns whether it is not set up yet and must migrate its data from another node. This is
- * reported from the first update on, so that a drain waits for it. */
-bool alloc_runner_migrates(const struct alloc_runner *ar);
+/* Returns whether it has yet to see its predecessor or its victims end, or to get its data.
+ * That time counts neither for healthy_deadline nor for max_run_duration. */
+static inline bool alloc_runner_is_held_back(const struct alloc_runner *ar)
+{
+    return (alloc_follows_others(ar->ctx.alloc) || alloc_runner_takes_data(ar)) &&
+           alloc_runner_awaits_setup(ar) && !alloc_runner_has_begun(ar) &&
+           !hooks_have_done(&ar->hooks, &hook_alloc_data);
+}
 /* Returns when its last task ended, or 0 if a task is not dead yet. */
 static inline nsec_t alloc_runner_ended_at(const struct alloc_runner *ar)
 {
@@ -296,26 +305,13 @@ bool alloc_runner_is_needed(const struct alloc_runner *ar);
 void alloc_runner_kill_all(struct alloc_runner *ar);
 /* Returns the current client status, and its description in `*ret_text`. */
 int32_t alloc_runner_status(struct alloc_runner *ar, const char **ret_text);
+/* Returns how its work has ended, as the servers would see it in a report. */
+enum work_end alloc_runner_end(struct alloc_runner *ar);
 /* Restarts a task as part of a user's restart of the whole allocation. Sidecars restart after the
  * tasks that they serve. `from_hook` is as for task_runner_restart(). */
 void alloc_runner_restart_task(struct alloc_runner *ar, struct task_runner *tr, bool from_hook);
 /* Reports to hook_alloc_tasks that all hooks of one task have been undone. */
 void alloc_runner_task_undone(struct alloc_runner *ar, bool broken);
-/* Hooks for client_env.alloc_hooks, mostly in alloc_hooks.c. */
-extern const struct hook hook_alloc_record, hook_alloc_directory, hook_alloc_secrets,
-    hook_alloc_memory, hook_alloc_data, hook_alloc_tasks, hook_alloc_slice, hook_alloc_network,
-    hook_alloc_shares;
-
-#define KEPT_DISK_TIME (24 * NSEC_HOUR)
-/* Keeps the sticky or migrating disk of an allocation that the servers have forgotten, for example
- * after a snapshot restore, for KEPT_DISK_TIME. The next allocation of the same name takes it over.
- * Call this before alloc_runner_remove() (alloc_kept_disk.c). */
-void alloc_runner_keep_disk(struct alloc_runner *ar);
-bool alloc_runner_keeps_disk(const struct alloc_runner *ar);
-/* Returns the allocation of the same name as `ar` that keeps the newest disk, or NULL. `rival` is
- * the allocation whose data `ar` would take otherwise, or NULL; the kept disk has to be newer. */
-struct alloc_runner *alloc_runner_find_kept_disk(const struct alloc_runner *ar,
-                                                 const struct alloc_runner *rival);
 
 /* A task hook that waits until the allocation is set up, or fails with it (alloc_hooks.c). */
 extern const struct hook hook_allocation;
@@ -337,17 +333,11 @@ int alloc_wait_for_previous(struct alloc_runner *ar, alloc_wait_cb changed_cb);
 void alloc_wait_cancel(struct alloc_runner *ar); /* Does nothing if there is no wait. */
 /* Returns whether the end of allocation `id` may end the wait of `ar`. */
 bool alloc_wait_is_for(const struct alloc_runner *ar, const struct uuid *id);
-/* Returns whether `ar` was stopped during its wait, and has no room of its own for poststop tasks.
- */
+/* Returns whether `ar` was stopped during its wait, and lacks the room or the disk for poststop
+ * tasks. */
 bool alloc_wait_is_pointless(const struct alloc_runner *ar);
-/* Returns the first local predecessor with a disk that the wait has come across, or NULL. */
-struct alloc_runner *alloc_wait_earlier_disk(const struct alloc_runner *ar);
-
-/* Migrates the data of allocation `of` from another node (alloc_migrate.c). After HOOK_WAITS it
- * calls hooks_complete(). Cancelling does nothing if no migration is active. */
-int alloc_migrate_begin(struct alloc_runner *ar, const struct uuid *of);
-void alloc_migrate_cancel(struct alloc_runner *ar);
-bool alloc_migrate_is_active(const struct alloc_runner *ar);
+/* Returns the allocation at which the wait has ended, because it had started, or zero. */
+struct uuid alloc_wait_last_started(const struct alloc_runner *ar);
 
 /* Updates the deployment health, by the rules in alloc_health.h. */
 void alloc_runner_check_health(struct alloc_runner *ar);
@@ -370,7 +360,7 @@ static inline bool task_restarts_soon(const struct task_runner *tr)
 static inline bool alloc_task_is_recovering(const struct alloc_runner *ar,
                                             const struct task_runner *tr)
 {
-    return ar->was_lost && tr->status.head.started_at < ar->resumed_at &&
+    return ar->origin == ORIGIN_REBOOT && tr->status.head.started_at < ar->resumed_at &&
            ((tr->lost && task_fsm_has_unit(&tr->fsm)) || tr->fsm.state == TFS_SETUP ||
             tr->fsm.state == TFS_STARTING || task_restarts_soon(tr));
 }

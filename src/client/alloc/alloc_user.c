@@ -3,7 +3,7 @@
  * that is missing. */
 #include <errno.h>
 
-#include "client/alloc/alloc_runner.h"
+#include "client/alloc/alloc_disk.h"
 #include "client/env/user_create.h"
 
 /* The hook has this state while it waits for one of the two. */
@@ -21,10 +21,10 @@ static void complete_hook(struct alloc_runner *ar, int r, const struct hook_fail
 /* A sticky disk that belongs to the namespace's user keeps it when the setting is turned off. */
 static void inherit_user(struct alloc_runner *ar)
 {
-    struct uuid id;
     if (*ar->ctx.namespace_user || !alloc_runner_takes_data(ar) || alloc_runner_has_begun(ar))
         return;
-    const struct alloc_runner *before = alloc_runner_source(ar, &id);
+    const struct alloc_runner *before =
+        alloc_disk_find_newest(ar) ?: allocs_find(ar->allocs, &ar->ctx.alloc->previous_allocation);
     if (before)
         memcpy(ar->ctx.namespace_user, before->ctx.namespace_user, USER_NAME_SIZE);
 }

@@ -8,7 +8,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
-#include "client/alloc/alloc_data.h"
+#include "client/alloc/alloc_disk.h"
 #include "client/alloc/alloc_room.h"
 #include "client/alloc/alloc_watch.h"
 #include "model/migration.h"
@@ -20,8 +20,11 @@ struct alloc_wait {
     struct alloc_watch watch;
     struct uuid awaited;  /* Zero once the wait is over. */
     struct uuid occupant; /* It still has resources that this allocation was given, or is zero. */
-    struct uuid earlier_disk; /* The wait has passed this local allocation, which has a disk. */
-    bool is_watching;         /* The watch has been started and has not called back. */
+    struct uuid last_started; /* It is the last awaited allocation, if that may have started. */
+    /* A predecessor has finished the work, so the servers are expected to stop this allocation
+     * before this wall-clock time. It is 0 otherwise. */
+    nsec_t stop_expected_by;
+    bool is_watching; /* The watch has been started and has not called back. */
     bool stops_here; /* The awaited allocation is local, and the servers have confirmed its stop. */
     struct client_timer *event_timer;
     alloc_wait_cb changed_cb;
@@ -31,6 +34,7 @@ static const char state_key;
 
 static void await_next(struct alloc_wait *w, const struct uuid *id)
 {
+    w->last_started = id ? (struct uuid){0} : w->awaited;
     w->awaited = id ? *id : (struct uuid){0};
     w->is_watching = w->stops_here = false;
     alloc_watch_stop(&w->watch);
@@ -48,6 +52,16 @@ static void report_unreadable(struct alloc_wait *w)
     alloc_watch_event(&w->watch, text);
 }
 
+/* The report that ends the wait also makes the servers stop a second run of finished work. */
+static void expect_stop(struct alloc_wait *w, const struct allocation *before, enum work_end end)
+{
+    const struct allocation *own = w->watch.ar->ctx.alloc;
+    if (end == END_FINISHED && (own->job->type == JOB_BATCH || own->job->type == JOB_SYSBATCH) &&
+        before->job && before->job->job_modify_index == own->job->job_modify_index &&
+        streq(before->name, own->name))
+        w->stop_expected_by = now_wall() + CLIENT_REPORT_TIME;
+}
+
 static void watch_cb(struct alloc_watch *watch, enum watched_state state,
                      const struct allocation *watched)
 {
@@ -58,9 +72,8 @@ static void watch_cb(struct alloc_watch *watch, enum watched_state state,
     } else {
         if (state == WATCHED_UNREADABLE)
             report_unreadable(w);
-        watch->ar->previous_is_gone = watched
-                                          ? uuid_eq(&watched->node_id, &watch->ar->ctx.env->node_id)
-                                          : state == WATCHED_FORGOTTEN;
+        if (state == WATCHED_ENDED)
+            expect_stop(w, watched, alloc_end(watched));
         const bool never_started =
             watched && state != WATCHED_RUNNING && !alloc_has_started(watched);
         await_next(w, never_started ? &watched->previous_allocation : NULL);
@@ -87,16 +100,6 @@ static void await_local(struct alloc_wait *w)
         env_timer_start(w->event_timer, report_local_cb, LOCAL_EVENT_DELAY_MS);
 }
 
-/* A sticky disk stays on this node while the replacements in between wait on other nodes. */
-static void remember_disk(struct alloc_wait *w, const struct alloc_runner *before)
-{
-    const struct alloc_runner *ar = w->watch.ar;
-    if (uuid_is_zero(&w->earlier_disk) && alloc_runner_takes_data(ar) &&
-        streq(before->ctx.alloc->task_group, ar->ctx.alloc->task_group) &&
-        alloc_data_exists(&before->ctx.dir, &ar->ctx))
-        w->earlier_disk = before->ctx.id;
-}
-
 static bool is_waiting(const struct alloc_runner *ar)
 {
     const struct alloc_wait *w = hooks_state(&ar->hooks, &state_key);
@@ -121,20 +124,26 @@ static bool await_occupants(struct alloc_wait *w)
     return occupant;
 }
 
+static void recheck_cb(void *user)
+{
+    struct alloc_wait *w = user;
+    w->changed_cb(w->watch.ar->allocs, w->watch.ar);
+}
+
 /* Returns whether the wait is over. */
 static bool advance_wait(struct alloc_wait *w)
 {
     const struct alloc_runner *ar = w->watch.ar;
     while (!uuid_is_zero(&w->awaited)) {
-        const struct alloc_runner *local = allocs_find(ar->allocs, &w->awaited);
+        struct alloc_runner *local = allocs_find(ar->allocs, &w->awaited);
         /* The servers show a node nothing on behalf of an allocation that they have forgotten. */
-        if (!local && ar->removed) {
+        if (!local && alloc_runner_is_removed(ar)) {
             await_next(w, NULL);
             break;
         }
         if (local && alloc_runner_is_gone(local)) {
             const bool has_begun = alloc_runner_has_begun(local);
-            remember_disk(w, local);
+            expect_stop(w, local->ctx.alloc, alloc_runner_end(local));
             await_next(w, has_begun ? NULL : &local->ctx.alloc->previous_allocation);
         } else if (local && (w->stops_here || alloc_runner_is_done(local) ||
                              alloc_runner_is_stopping(local))) {
@@ -147,7 +156,11 @@ static bool advance_wait(struct alloc_wait *w)
             return false;
         }
     }
-    return !await_occupants(w);
+    if (now_wall() >= w->stop_expected_by)
+        return !await_occupants(w);
+    env_timer_start(w->event_timer, recheck_cb,
+                    (uint64_t)((w->stop_expected_by - now_wall()) / NSEC_MSEC) + 1);
+    return false;
 }
 
 bool alloc_wait_is_for(const struct alloc_runner *ar, const struct uuid *id)
@@ -158,17 +171,21 @@ bool alloc_wait_is_for(const struct alloc_runner *ar, const struct uuid *id)
 
 bool alloc_wait_is_pointless(const struct alloc_runner *ar)
 {
-    if (!alloc_runner_is_stopping(ar) || !alloc_runner_is_held_back(ar))
+    if (!alloc_runner_is_stopping(ar))
         return false;
+    if (alloc_disk_is_awaited(ar) && alloc_runner_awaits_setup(ar))
+        return true;
     const struct alloc_wait *w = hooks_state(&ar->hooks, &state_key);
-    return ar->ctx.alloc->desired_status == ALLOC_EVICT ||
-           alloc_takes_others_resources(ar->ctx.alloc) || (w && !uuid_is_zero(&w->occupant));
+    return alloc_runner_is_held_back(ar) &&
+           (ar->ctx.alloc->desired_status == ALLOC_EVICT ||
+            alloc_takes_others_resources(ar->ctx.alloc) ||
+            (w && (!uuid_is_zero(&w->occupant) || w->stop_expected_by)));
 }
 
-struct alloc_runner *alloc_wait_earlier_disk(const struct alloc_runner *ar)
+struct uuid alloc_wait_last_started(const struct alloc_runner *ar)
 {
     const struct alloc_wait *w = hooks_state(&ar->hooks, &state_key);
-    return w ? allocs_find(ar->allocs, &w->earlier_disk) : NULL;
+    return w ? w->last_started : (struct uuid){0};
 }
 
 void alloc_wait_cancel(struct alloc_runner *ar)
@@ -196,7 +213,7 @@ static struct alloc_wait *wait_create(struct alloc_runner *ar)
 
 int alloc_wait_for_previous(struct alloc_runner *ar, alloc_wait_cb changed_cb)
 {
-    if (!alloc_runner_is_held_back(ar))
+    if (!alloc_runner_is_held_back(ar) || !alloc_follows_others(ar->ctx.alloc))
         return 0;
     struct alloc_wait *w = hooks_state(&ar->hooks, &state_key);
     if (!w && !(w = wait_create(ar)))

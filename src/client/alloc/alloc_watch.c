@@ -129,7 +129,8 @@ static void alloc_cb(struct client *c unused_arg, struct rpc_call *call, void *u
     w->failures = 0;
     if (!a)
         w->cb(w, WATCHED_FORGOTTEN, NULL);
-    else if (a->client_status == ALLOC_COMPLETE || a->client_status == ALLOC_FAILED)
+    else if (a->client_status == ALLOC_COMPLETE || a->client_status == ALLOC_FAILED ||
+             alloc_only_cleans_up(a))
         w->cb(w, WATCHED_ENDED, a);
     else if (a->client_status == ALLOC_LOST || a->client_status == ALLOC_UNKNOWN || w->node_is_lost)
         w->cb(w, WATCHED_LOST, a);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Queries the servers about an earlier allocation until it is no longer stopping. Both the wait for
- * a predecessor (alloc_wait.c) and the migration of its disk (alloc_migrate.c) embed a watch. A
+ * a predecessor (alloc_wait.c) and the claim of its disk (alloc_claim.h) embed a watch. A
  * watch has at most one query in flight, which is a blocking query only while the allocation is
  * stopping. Everything runs on the event loop. */
 #pragma once
@@ -8,7 +8,7 @@
 
 /* The outcome for the watched allocation. */
 enum watched_state {
-    WATCHED_ENDED,      /* Its client has reported that it is complete or has failed. */
+    WATCHED_ENDED,      /* Its client has reported its end, or it only cleans up. */
     WATCHED_LOST,       /* It is lost or unknown, or its node is down or purged. */
     WATCHED_RUNNING,    /* It has not ended, and the servers want it to run. */
     WATCHED_FORGOTTEN,  /* The servers do not know it. */

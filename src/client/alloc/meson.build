@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 client_sources += files(
+  'alloc_claim.c',
+  'alloc_claim_legacy.c',
   'alloc_clock.c',
   'alloc_data.c',
   'alloc_devices.c',
+  'alloc_disk.c',
   'alloc_fsm.c',
   'alloc_health.c',
   'alloc_holder.c',
   'alloc_job.c',
-  'alloc_kept_disk.c',
   'alloc_listeners.c',
   'alloc_migrate.c',
   'alloc_network.c',

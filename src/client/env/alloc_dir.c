@@ -248,6 +248,11 @@ int alloc_dir_open_or_make(const struct alloc_dir *d, const char *rel, struct er
     return r < 0 ? r : alloc_dir_open_confined(d, rel, flags, err);
 }
 
+bool alloc_dir_exists(const struct alloc_dir *d)
+{
+    return access(d->path, F_OK) == 0 || errno != ENOENT;
+}
+
 int alloc_dir_move(const struct alloc_dir *from, const struct alloc_dir *to, const char *dir,
                    const char *name, struct err *err)
 {

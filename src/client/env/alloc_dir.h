@@ -22,6 +22,7 @@ struct alloc_dir {
 int alloc_dir_of(const char *base, const char *run_dir, const struct uuid *alloc,
                  struct alloc_dir *ret);
 void alloc_dir_free(struct alloc_dir *d);
+bool alloc_dir_exists(const struct alloc_dir *d);
 /* Makes the shared part; already there is fine. */
 int alloc_dir_make(const struct alloc_dir *d, struct err *err);
 /* -EINVAL: a task name that cannot be a directory ("alloc", "..", with '/'). secrets go to uid. */

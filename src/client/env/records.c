@@ -62,6 +62,16 @@ static const struct field task_record_fields[] = {
 SCHEMA(task_record_schema, "TaskRecord", task_record_fields);
 #undef S
 
+#define S struct disk_record
+static const struct field disk_record_fields[] = {
+    F(1, status, "Status", NULL, FT_INT, N),
+    F(2, generation, "Generation", NULL, FT_UINT, N),
+    F(3, epoch, "Epoch", NULL, FT_UINT, N),
+    F(4, source, "Source", NULL, FT_UUID, N),
+};
+SCHEMA(disk_record_schema, "DiskRecord", disk_record_fields);
+#undef S
+
 #define S struct alloc_record
 static const struct field alloc_record_fields[] = {
     F(1, alloc, "Alloc", NULL, FT_OBJ, N, .sub = &allocation_schema),
@@ -78,6 +88,7 @@ static const struct field alloc_record_fields[] = {
     F(13, disk_kept_until, "DiskKeptUntil", NULL, FT_TIME, N),
     F(14, dropped_services, "DroppedServices", NULL, FT_STRS, N),
     F(15, is_recovering, "IsRecovering", NULL, FT_BOOL, N),
+    F(16, disk, "Disk", NULL, FT_OBJ, N, .sub = &disk_record_schema),
 };
 SCHEMA(alloc_record_schema, "AllocRecord", alloc_record_fields);
 #undef S

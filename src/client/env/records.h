@@ -57,13 +57,21 @@ struct task_record {
     bool withdraws_group_services, keeps_services, was_triggered;
 };
 
+/* The copy of an ephemeral disk in an allocation's directory (client/alloc/alloc_disk.h). */
+struct disk_record {
+    int64_t status;             /* enum disk_status */
+    uint64_t generation, epoch; /* See struct disk. The epoch is 0 if no server has confirmed it. */
+    struct uuid source;         /* The allocation takes or has taken over this one's disk. */
+};
+
 struct alloc_record {
     struct allocation *alloc; /* as the servers sent it last */
     struct job *job;          /* its job; records_decode() sets alloc->job */
     struct objs tasks;        /* task_record */
     struct alloc_deployment_status *health;
     struct alloc_network_status *network; /* NULL: the host's */
-    nsec_t disk_kept_until;               /* It is 0 unless the disk outlasts the removal. */
+    struct disk_record *disk; /* It is NULL without a disk, and in records of earlier releases. */
+    nsec_t disk_kept_until;   /* It is 0 unless the copy is DISK_UNKNOWN. */
     nsec_t received_at;
     bool removed; /* the servers forgot it: only clean-up is left */
     bool timed_out;
@@ -75,7 +83,7 @@ struct alloc_record {
 };
 
 extern const struct schema token_record_schema, user_record_schema, task_record_schema,
-    alloc_record_schema;
+    disk_record_schema, alloc_record_schema;
 
 #define RECORD_VERSION 1U
 

@@ -44,6 +44,7 @@
 #include "client/watch/watch.h"
 #include "relay/journal_writer.h"
 #include "systemd/relay_unit.h"
+#include "client/node/client_instances.h"
 
 const struct artifact_limits artifact_limits_default = {
     .http_read_timeout = 30 * NSEC_MIN,
@@ -72,6 +73,7 @@ static const struct {
     {client_drivers_new, client_drivers_free},
     {client_gc_new},
     {client_gone_new, client_gone_free},
+    {client_instances_new, client_instances_free},
     {client_leave_new},
     {client_meta_new, client_meta_free},
     {client_networks_new, client_networks_free},
@@ -436,8 +438,8 @@ void client_stop(struct client *c, void (*done_cb)(void *user), void *user)
         client_resume_held(c);
         list_for_each_safe (it, &c->allocs.all) {
             struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-            ar->removed = true;
-            ar->disk_kept_until = 0;
+            ar->removal = MAX(ar->removal, (enum alloc_removal)REMOVAL_WANTED);
+            ar->disk.status = DISK_RELEASED;
             if (!group_has_csi_plugin(ar->ctx.group)) /* A plugin waits for its users. */
                 alloc_runner_kill_all(ar);
             client_schedule(c, ar);

@@ -63,8 +63,8 @@ static void restart_users(struct client_env *env, const struct csi_claim *c)
 static bool is_lost_without_successor(const struct alloc_runner *ar)
 {
     const struct allocation *x = ar->ctx.alloc;
-    if (ar->removed ||
-        (x->client_status != ALLOC_LOST && !streq(x->desired_description, STOP_LOST)))
+    if (alloc_runner_is_removed(ar) ||
+        (x->client_status != ALLOC_LOST && alloc_stop_reason(x) != STOP_LOST))
         return false;
     list_for_each (it, &ar->allocs->all) {
         const struct alloc_runner *other = list_item(it, struct alloc_runner, node);

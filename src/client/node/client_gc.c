@@ -10,6 +10,8 @@
 #include "client/env/artifact_cache.h"
 #include "client/node/client_gone.h"
 #include "model/migration.h"
+#include "client/node/client_instances.h"
+#include "client/alloc/alloc_disk.h"
 
 struct client_gc {
     struct client_timer *timer;
@@ -51,45 +53,39 @@ const char *gc_reason(const struct gc_limits *l, const struct gc_usage *u, char 
 static bool has_ended(const struct alloc_runner *ar)
 {
     /* The servers must know how it ended: nobody could tell them afterwards. */
-    return alloc_runner_is_done(ar) && !ar->removed && ar->sent_version >= ar->version;
+    return alloc_runner_is_done(ar) && !alloc_runner_is_removed(ar) &&
+           ar->sent_version >= ar->version;
 }
 
-static bool may_be_replaced(const struct alloc_runner *ar)
-{
-    const struct allocation *a = ar->ctx.alloc;
-    return a->desired_status == ALLOC_RUN
-               ? ar->client_status == ALLOC_FAILED
-               : !streq(nonull(a->desired_description), "alloc not needed due to job update");
-}
+/* What the removal of a directory costs. The cheapest goes first. */
+enum loss { LOSS_NONE, LOSS_OF_COPY, LOSS_OF_DISK, LOSS_FORBIDDEN };
 
-/* A node is not told when another one has taken a disk over, so it keeps the disk for a while.
- * A forced collection takes it only if the job was stopped or scaled down, or has finished. */
-static bool may_still_migrate(const struct alloc_runner *ar, bool is_forced)
+/* A migration that is under way has an hour. */
+static enum loss loss_of(const struct alloc_runner *ar)
 {
-    return alloc_wants_data(ar->ctx.alloc) && !ar->data_taken &&
-           (!is_forced || may_be_replaced(ar)) &&
-           now_wall() < alloc_runner_ended_at(ar) + NSEC_HOUR;
-}
-
-/* A replacement can wait for room for any time. The servers forget the allocation when none does.
- */
-static bool has_wanted_disk(const struct alloc_runner *ar)
-{
-    return alloc_runner_takes_data(ar) && !ar->data_taken && may_be_replaced(ar);
+    if (!has_ended(ar) && !(alloc_runner_is_done(ar) && alloc_disk_outlasts_runner(ar)))
+        return LOSS_FORBIDDEN;
+    if (!alloc_disk_is_held(ar))
+        return LOSS_NONE;
+    if (ar->disk.status == DISK_KEPT || ar->disk.status == DISK_UNKNOWN)
+        return LOSS_OF_COPY;
+    const bool may_migrate =
+        alloc_wants_data(ar->ctx.alloc) && now_wall() < alloc_runner_ended_at(ar) + NSEC_HOUR;
+    return ar->disk.status == DISK_CURRENT && !may_migrate &&
+                   !disk_is_required(ar->ctx.group->ephemeral_disk)
+               ? LOSS_OF_DISK
+               : LOSS_FORBIDDEN;
 }
 
 /* The first to end after that time. */
-static struct alloc_runner *next_ended(const struct client *c, nsec_t after, bool spares_disks)
+static struct alloc_runner *next_ended(const struct client *c, nsec_t after, enum loss loss)
 {
     struct alloc_runner *found = NULL;
     nsec_t first = 0;
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         nsec_t ended = alloc_runner_ended_at(ar);
-        const bool is_forced = ended <= c->gc->all_before;
-        if (has_ended(ar) && ended > after && (!found || ended < first) &&
-            !may_still_migrate(ar, is_forced) &&
-            (is_forced || !spares_disks || !has_wanted_disk(ar))) {
+        if (loss_of(ar) == loss && ended > after && (!found || ended < first)) {
             found = ar;
             first = ended;
         }
@@ -97,11 +93,11 @@ static struct alloc_runner *next_ended(const struct client *c, nsec_t after, boo
     return found;
 }
 
-static struct alloc_runner *oldest(const struct client *c, bool spares_disks)
+static struct alloc_runner *oldest(const struct client *c, enum loss loss)
 {
-    struct alloc_runner *ar = next_ended(c, -1, spares_disks);
+    struct alloc_runner *ar = next_ended(c, -1, loss);
     while (ar && alloc_runner_is_needed(ar))
-        ar = next_ended(c, alloc_runner_ended_at(ar), spares_disks);
+        ar = next_ended(c, alloc_runner_ended_at(ar), loss);
     return ar;
 }
 
@@ -110,7 +106,7 @@ static size_t count_removed(const struct client *c)
     size_t n = 0;
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        n += ar->removed && !alloc_runner_keeps_disk(ar);
+        n += alloc_runner_is_removed(ar) && !alloc_disk_outlasts_runner(ar);
     }
     return n;
 }
@@ -121,7 +117,7 @@ static size_t count_spared(const struct client *c)
     size_t n = 0;
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        n += has_ended(ar) && has_wanted_disk(ar) && !may_still_migrate(ar, false);
+        n += alloc_disk_is_held(ar) && (has_ended(ar) || alloc_disk_outlasts_runner(ar));
     }
     return n;
 }
@@ -143,6 +139,8 @@ static void collect(struct alloc_runner *ar, const char *reason)
 {
     log_info("client", "garbage collecting allocation: alloc_id=%s reason=\"%s\"",
              UUID_Z(&ar->ctx.id), reason);
+    if (alloc_disk_is_held(ar))
+        client_instances_delete_disk(ar, reason);
     client_gone_add(client_of(ar), &ar->ctx.id, ar->ctx.alloc->alloc_modify_index);
     alloc_runner_remove(ar);
 }
@@ -176,12 +174,14 @@ static bool gc_step(struct client *c)
         return false; /* asked again when one is gone */
     if (reason && (int64_t)u.n_allocs <= l->max_allocs && shrink_cache(c))
         return false;
-    struct alloc_runner *ar = oldest(c, true);
-    /* A removal that is under way may free enough space. */
-    if (!ar && !removed && lacks_space(l, u) && !shrink_cache(c))
-        ar = oldest(c, false);
+    struct alloc_runner *ar = oldest(c, LOSS_NONE);
+    /* A removal that is under way may free enough space, and so may the servers' answer. */
+    const bool awaits_releases = client_instances_are_syncing(c);
+    if (!ar && !removed && !awaits_releases && lacks_space(l, u) && !shrink_cache(c))
+        ar = oldest(c, LOSS_OF_COPY) ?: oldest(c, LOSS_OF_DISK);
     if (!reason && (!ar || alloc_runner_ended_at(ar) > c->gc->all_before)) {
-        c->gc->all_before = 0;
+        if (!awaits_releases)
+            c->gc->all_before = 0;
         return false;
     }
     if (ar)
@@ -195,11 +195,24 @@ void client_gc(struct client *c)
         ;
 }
 
+/* Releases the copies that no job has claimed and that expire before `time`. */
+static void release_unknown_disks(struct client *c, nsec_t time)
+{
+    list_for_each (it, &c->allocs.all) {
+        struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
+        if (ar->disk.status == DISK_UNKNOWN && ar->disk_kept_until <= time)
+            alloc_disk_set_status(ar, DISK_RELEASED, NULL);
+    }
+}
+
 void client_on_gc_timer(void *user)
 {
     struct client *c = user;
     env_timer_start(c->gc->timer, client_on_gc_timer,
                     (uint64_t)(MAX(c->env.config.gc.interval, NSEC_SEC) / NSEC_MSEC));
+    release_unknown_disks(c, now_wall());
+    if (c->facts.restored)
+        client_instances_sync(c);
     client_gc(c);
 }
 
@@ -208,15 +221,15 @@ void client_on_gc_timer(void *user)
 void client_gc_all(struct client *c)
 {
     c->gc->all_before = now_wall();
-    list_for_each (it, &c->allocs.all)
-        alloc_runner_drop_disk(list_item(it, struct alloc_runner, node));
+    release_unknown_disks(c, INT64_MAX);
+    client_instances_sync(c);
     client_gc(c);
 }
 
 int client_gc_one(struct client *c, const struct uuid *alloc)
 {
     struct alloc_runner *ar = client_find(c, alloc);
-    if (!ar || !has_ended(ar) || alloc_runner_is_needed(ar) || may_still_migrate(ar, true))
+    if (!ar || loss_of(ar) != LOSS_NONE || alloc_runner_is_needed(ar))
         return -ENOENT;
     collect(ar, "forced collection");
     return 0;

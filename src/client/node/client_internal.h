@@ -42,6 +42,7 @@ struct client {
     struct client_drivers *drivers;
     struct client_gc *gc;
     struct client_gone *gone;
+    struct client_instances *instances;
     struct client_leave *leave;
     struct client_meta *meta;
     struct client_networks *networks;

@@ -187,7 +187,7 @@ static bool is_on_bridge(const struct alloc_runner *ar)
 static int add_network(struct helper_op *op, const struct alloc_runner *ar)
 {
     struct helper_network *w = network_for_helper(&ar->ctx.env->config, op->a, ar->ctx.alloc);
-    if (!w || (ar->restored &&
+    if (!w || (ar->origin != ORIGIN_SERVERS &&
                network_add_outdated_addresses(&ar->ctx.env->config, op->a, ar->ctx.alloc, w) < 0))
         return -ENOMEM;
     w->address = arena_strdup(op->a, ar->ctx.network->address);

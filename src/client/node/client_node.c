@@ -244,6 +244,8 @@ static int look(struct client *c, const struct fingerprint_input *in, struct are
     if (r == 0)
         r = smap_set(a, &n->attributes, CSI_ATTRIBUTE, "true");
     if (r == 0)
+        r = smap_set(a, &n->attributes, DISKS_ATTRIBUTE, "true");
+    if (r == 0)
         r = volumes_add_configured(&c->env, a, n);
     if (r == 0)
         r = client_peers_add(c, a, &n->attributes);

@@ -23,7 +23,7 @@ static size_t count_unfinished(const struct client *c)
     size_t n = 0;
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        n += !ar->removed && !alloc_runner_is_done(ar);
+        n += !alloc_runner_is_removed(ar) && !alloc_runner_is_done(ar);
     }
     return n;
 }
@@ -32,7 +32,7 @@ static size_t count_unfinished(const struct client *c)
 static bool has_allocs(const struct client *c)
 {
     list_for_each (it, &c->allocs.all)
-        if (!list_item(it, struct alloc_runner, node)->removed)
+        if (!alloc_runner_is_removed(list_item(it, struct alloc_runner, node)))
             return true;
     return false;
 }

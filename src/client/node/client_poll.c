@@ -13,6 +13,8 @@
 #include "client/node/client_update.h"
 #include "client/node/listing.h"
 #include "client/task/tokens.h"
+#include "client/node/client_instances.h"
+#include "client/alloc/alloc_disk.h"
 
 struct client_poll {
     struct client_timer *timer;
@@ -67,7 +69,7 @@ static uint64_t known_index(void *ctx, const struct uuid *id)
     if (!ar)
         return client_gone_index(ctx, id);
     uint64_t index = ar->ctx.alloc->alloc_modify_index;
-    const bool is_in_doubt = ar->phase == PHASE_HELD || alloc_runner_keeps_disk(ar);
+    const bool is_in_doubt = ar->phase == PHASE_HELD || alloc_disk_outlasts_runner(ar);
     return is_in_doubt && index ? index - 1 : index; /* A lower index fetches it again. */
 }
 
@@ -91,11 +93,19 @@ static void forget_versions(struct client *c)
     client_gone_keep(c, NULL);
 }
 
+/* The epochs of another state say nothing about these copies. */
+static void unconfirm_disks(struct client *c)
+{
+    list_for_each (it, &c->allocs.all)
+        list_item(it, struct alloc_runner, node)->disk.epoch = 0;
+    client_instances_doubt(c);
+}
+
 /* ---- allocations that the servers have forgotten ---- */
 
 static bool is_unfinished(const struct alloc_runner *ar)
 {
-    return !alloc_runner_is_done(ar) && !ar->removed;
+    return !alloc_runner_is_done(ar) && !alloc_runner_is_removed(ar);
 }
 
 static bool is_in_list(const struct client_allocs_reply *reply, const struct alloc_runner *ar)
@@ -110,33 +120,18 @@ static nsec_t restore_time(const struct client *c)
     return (nsec_t)MIN(c->poll->epoch, (uint64_t)(INT64_MAX / NSEC_MSEC)) * NSEC_MSEC;
 }
 
-/* Returns whether a restore, and not the garbage collection, has made the servers forget it. An
- * agent that has just started can only go by the times. */
-static bool is_undone_by_restore(const struct client *c, const struct alloc_runner *ar)
-{
-    const nsec_t restored = restore_time(c);
-    if (ar->listed_in)
-        return ar->listed_in != c->poll->epoch;
-    return ar->ctx.alloc->create_time < restored && now_wall() - restored < KEPT_DISK_TIME;
-}
-
-static void remove_forgotten(struct client *c, const struct client_allocs_reply *reply,
-                             bool is_other_state)
+static void remove_forgotten(struct client *c, const struct client_allocs_reply *reply)
 {
     list_for_each_safe (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        const bool is_listed = is_in_list(reply, ar);
-        if (is_listed)
-            ar->listed_in = c->poll->epoch;
-        if (ar->removed || is_listed)
+        if (alloc_runner_is_removed(ar) || is_in_list(reply, ar))
             continue;
         if (is_unfinished(ar))
             log_warn("client", "allocation %s (%s) stops: the servers do not know it",
                      UUID_Z(&ar->ctx.id), nonull(ar->ctx.alloc->name));
         else
             log_debug("client", "allocation %s was removed by the servers", UUID_Z(&ar->ctx.id));
-        if (is_other_state || is_unfinished(ar) || is_undone_by_restore(c, ar))
-            alloc_runner_keep_disk(ar);
+        client_instances_note_forgotten(ar);
         alloc_runner_remove(ar);
     }
 }
@@ -177,11 +172,10 @@ static void follow_later_snapshot(struct alloc_runner *ar, const struct allocati
 {
     const bool has_ended =
         alloc->client_status == ALLOC_COMPLETE || alloc->client_status == ALLOC_FAILED;
-    if (alloc_runner_keeps_disk(ar) && !has_ended) {
-        ar->removed = false;
-        alloc_runner_drop_disk(ar);
+    if (alloc_disk_outlasts_runner(ar) && !has_ended) {
+        ar->removal = REMOVAL_NONE;
+        alloc_runner_changed(ar);
     } else if (has_ended && is_unfinished(ar) && ar->phase != PHASE_HELD) {
-        alloc_runner_keep_disk(ar);
         alloc_runner_remove(ar);
     }
 }
@@ -194,15 +188,11 @@ static bool apply_allocation(struct client *c, const struct allocation *alloc)
     if (!ar)
         return start_allocation(c, alloc);
     follow_later_snapshot(ar, alloc);
-    if (!ar->removed && alloc_runner_was_cut_short(ar, alloc)) {
-        log_info("client", "allocation %s was stopped and is wanted again", UUID_Z(&ar->ctx.id));
-        alloc_runner_remove(ar);
-    }
     /* The host has rebooted, and the disk had no space to record the end that was reported. */
     if (ar->phase == PHASE_HELD &&
         (alloc->client_status == ALLOC_COMPLETE || alloc->client_status == ALLOC_FAILED))
         alloc_runner_remove(ar);
-    if (ar->removed)
+    if (alloc_runner_is_removed(ar))
         return alloc_terminal(alloc) && !holds_volumes(alloc);
     alloc_runner_update(ar, alloc);
     return true;
@@ -213,6 +203,7 @@ static void finish_list(struct client *c, uint64_t index)
     c->poll->allocs_index = index;
     client_end_orphans(c);
     client_resume_held(c);
+    client_instances_sync(c);
 }
 
 static void pull_batch(struct client *c);
@@ -300,7 +291,9 @@ static void apply_list(struct client *c, const struct client_allocs_reply *reply
         forget_versions(c);
     if (allocs_set_migrate_tokens(&c->allocs, &reply->migrate_tokens) < 0)
         log_warn("client", "out of memory: data on other nodes cannot be asked for yet");
-    remove_forgotten(c, reply, l->other_state);
+    if (l->other_state)
+        unconfirm_disks(c);
+    remove_forgotten(c, reply);
     client_gone_keep(c, &reply->allocs);
     if (l->fetch.n) {
         fetch_allocations(c, l, reply->m.index);
@@ -316,6 +309,8 @@ static void update_epoch(struct client *c, uint64_t epoch)
 {
     const uint64_t before = c->poll->epoch;
     c->poll->epoch = epoch;
+    if (epoch != before)
+        client_instances_doubt(c);
     if (epoch <= before)
         return;
     if (before)

@@ -160,14 +160,16 @@ static void resume_allocation(struct alloc_runner *ar, const struct unit_item *i
 {
     bool begun = false, lost = !has_slice(ar, items, n) || was_returning(ar);
     for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
-        ar->ctx.tasks[i].lost = lost || (ar->was_lost && ar->ctx.tasks[i].fsm.state == TFS_DEAD);
+        ar->ctx.tasks[i].lost =
+            lost || (ar->origin == ORIGIN_REBOOT && ar->ctx.tasks[i].fsm.state == TFS_DEAD);
         if (lost)
             task_runner_secrets_lost(&ar->ctx.tasks[i]);
         if (lost && ar->ctx.tasks[i].fsm.state != TFS_DEAD)
             ar->phase = PHASE_HELD;
         begun |= has_attempt(&ar->ctx.tasks[i]);
     }
-    ar->was_lost |= lost;
+    if (lost)
+        ar->origin = ORIGIN_REBOOT;
     if (begun && !lost)
         ar->setup = SETUP_DONE;
     alloc_holder_adopt(ar, items, n);

@@ -55,7 +55,7 @@ static bool is_about_us(const struct client *c, const struct rpc_call *call)
     if (call->method->subject.kind == SUBJECT_ALLOC) {
         /* If the servers have forgotten it, its namespace's name may belong to another team. */
         const struct alloc_runner *ar = client_find(c, rpc_subject_of(call));
-        return ar && !ar->removed;
+        return ar && !alloc_runner_is_removed(ar);
     }
     return !node || uuid_eq(node, &c->env.node_id);
 }

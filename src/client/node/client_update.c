@@ -11,6 +11,7 @@
 #include "client/task/task_usage.h"
 #include "client/template/restart_slot.h"
 #include "rpc/messages_node.h"
+#include "client/node/client_instances.h"
 
 struct client_update {
     struct client_timer *timer, *resync_timer;
@@ -103,6 +104,8 @@ static int add_states(struct arena *a, struct alloc_runner *ar, struct allocatio
             return -ENOMEM;
         if (!s || !name || omap_push(a, &to->task_states, name, s) < 0)
             return -ENOMEM;
+        if (s->end == END_INTERRUPTED && ar->timed_out)
+            s->end = END_TIMED_OUT;
         if (terminal && s->finished_at == 0)
             s->finished_at = now_wall();
     }
@@ -140,7 +143,7 @@ static int32_t status_to_report(struct alloc_runner *ar, const char **ret_text)
 static bool needs_report(struct alloc_runner *ar)
 {
     struct allocation now = {0};
-    if (ar->removed || ar->sent_version >= ar->version)
+    if (alloc_runner_is_removed(ar) || ar->sent_version >= ar->version)
         return false;
     now.client_status = status_to_report(ar, &now.client_description);
     return alloc_runner_is_gone(ar) || !alloc_client_terminal(&now);
@@ -190,6 +193,7 @@ static struct allocation *absent_view(struct arena *a, const struct allocation *
     for (size_t i = 0; copy && i < copy->task_states.n; i++) {
         struct task_state *s = copy->task_states.items[i].value;
         s->failed |= s->state != TASK_DEAD;
+        s->end = s->end ?: END_INTERRUPTED;
         s->state = TASK_DEAD;
         s->finished_at = s->finished_at ? s->finished_at : now_wall();
     }
@@ -224,20 +228,23 @@ static void on_updated(struct client *c, struct rpc_call *call, void *user)
     } else {
         c->update->failures = 0;
     }
-    bool more = false;
+    bool more = false, has_reported_end = false;
     for (size_t i = 0; i < args->allocs.n && !call->code; i++) {
         struct alloc_runner *ar = client_find(c, &sent[i].id);
         if (ar && ar->sent_version < sent[i].version)
             ar->sent_version = sent[i].version;
+        has_reported_end |= alloc_client_terminal(args->allocs.items[i]);
     }
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        more |= !ar->removed && ar->sent_version < ar->version;
+        more |= !alloc_runner_is_removed(ar) && ar->sent_version < ar->version;
     }
     if (more && call->code)
         retry_update(c);
     else if (more)
         start_timer(c);
+    if (has_reported_end)
+        client_instances_sync(c);
     client_gc(c); /* Allocations whose end is reported may be collected now. */
 }
 

@@ -99,7 +99,7 @@ static bool has_unknown_user(struct client_env *env, const char *volume)
 {
     list_for_each (it, &client_of_env(env)->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (ar->removed && !alloc_runner_is_done(ar) && uses_volume(ar, volume))
+        if (alloc_runner_is_removed(ar) && !alloc_runner_is_done(ar) && uses_volume(ar, volume))
             return true;
     }
     return false;
@@ -107,7 +107,8 @@ static bool has_unknown_user(struct client_env *env, const char *volume)
 
 void client_volumes_alloc_ended(struct alloc_runner *ar)
 {
-    if (ar->removed && ar->ctx.group && ar->ctx.group->volumes.n && !ar->ctx.env->stopping)
+    if (alloc_runner_is_removed(ar) && ar->ctx.group && ar->ctx.group->volumes.n &&
+        !ar->ctx.env->stopping)
         env_timer_start(client_of(ar)->volumes->timer, on_user_ended, 0);
 }
 

@@ -12,6 +12,7 @@ client_sources += files(
   'client_gc.c',
   'client_gone.c',
   'client_identity.c',
+  'client_instances.c',
   'client_leave.c',
   'client_meta.c',
   'client_methods.c',

@@ -16,6 +16,7 @@
 #include "rpc/messages_client.h"
 #include "rpc/messages_volume.h"
 #include "rpc/move_token.h"
+#include "client/alloc/alloc_disk.h"
 
 #define RECHECK_AFTER NSEC_SEC
 
@@ -101,7 +102,7 @@ static void on_confirmation(struct client *c, struct rpc_call *check, void *user
     s->work.waits = false;
     s->confirmed_until = now_mono() + RECHECK_AFTER;
     /* Servers of earlier releases sign the volume's ID alone, and confirm nothing. */
-    if (rpc_failed_with(check, "rpc: can't find method")) {
+    if (rpc_failed_with(check, RPC_UNKNOWN_METHOD)) {
         check->code = move_token_is_valid(s->token, &s->volume, &c->facts.secret_id) ? 0 : 403;
         err_set(&check->err, 0, "Permission denied");
     }
@@ -215,26 +216,21 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
 {
     struct client *c = impl;
     const struct fs_args *args = call->args;
-    struct alloc_runner *ar = client_find(c, &args->alloc_id);
-    struct alloc_runner *kept = ar ? alloc_runner_find_kept_disk(ar, ar) : NULL;
-    struct strs roots = {0};
-    const struct alloc_runner *taker;
+    struct alloc_runner *ar = alloc_disk_locate(&c->allocs, &args->alloc_id);
+    struct strs tasks = {0}, roots = {0};
     struct sender *s;
     if (!move_token_is_valid(args->c.auth_token, &args->alloc_id, &c->facts.secret_id))
         rpc_fail(call, 403, "Permission denied: it needs the token of this allocation's migration");
-    else if (!ar || (ar->removed && !alloc_runner_keeps_disk(ar)))
+    else if (!ar)
         rpc_fail(call, 404, PACK_GONE " \"%s\"", UUID_Z(&args->alloc_id));
-    else if (!alloc_runner_is_done(ar) || (kept && !alloc_runner_is_done(kept)))
+    else if (!alloc_disk_is_ready_to_send(ar))
         rpc_fail(call, 503, PACK_FAILURE ": allocation %s has not ended", UUID_Z(&args->alloc_id));
-    else if ((taker = alloc_runner_disk_taker(ar))) /* The remains would look like an empty disk. */
-        rpc_fail(call, 503, PACK_FAILURE ": allocation %.8s has taken them over",
-                 UUID_Z(&taker->ctx.id));
-    else if (alloc_data_roots(call->arena, ar->ctx.group, &roots) < 0 ||
+    else if (disk_list_tasks(call->arena, ar->ctx.group, &tasks) < 0 ||
+             alloc_data_roots(call->arena, &tasks, &roots) < 0 ||
              !(s = sender_new(c, call, stream)))
         rpc_fail(call, 503, "out of memory");
     else
-        open_directory(s, (kept ?: ar)->ctx.dir.path, &roots,
-                       alloc_context_user(&(kept ?: ar)->ctx), args->offset);
+        open_directory(s, ar->ctx.dir.path, &roots, alloc_context_user(&ar->ctx), args->offset);
 }
 
 void client_volume_data(void *impl, struct rpc_call *call, struct rpc_stream *stream)

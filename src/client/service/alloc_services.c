@@ -47,7 +47,8 @@ static bool group_is_up(const struct alloc_runner *ar)
 bool services_are_up(const struct alloc_runner *ar, const struct task_runner *tr)
 {
     /* A process that was lost with its host still counts as running for a moment. */
-    if (ar->removed || (tr && tr->lost && !tr->unit_started && task_fsm_has_unit(&tr->fsm)))
+    if (alloc_runner_is_removed(ar) ||
+        (tr && tr->lost && !tr->unit_started && task_fsm_has_unit(&tr->fsm)))
         return false;
     if (tr && tr->keeps_services)
         return tr->fsm.state != TFS_DEAD && !tr->fsm.killed;
@@ -299,7 +300,7 @@ void services_update(const struct service_providers *p, struct alloc_runner *ar)
         ar->services = calloc(1, sizeof(*ar->services) + (n + 1) * sizeof(struct service_set));
         for (size_t i = 0; ar->services && i <= n; i++)
             ar->services->sets[i].is_restored =
-                ar->restored &&
+                ar->origin != ORIGIN_SERVERS &&
                 (i < n ? ar->ctx.tasks[i].status.head.started_at : alloc_runner_has_begun(ar));
     }
     if (!ar->services)

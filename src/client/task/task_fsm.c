@@ -73,8 +73,9 @@ static void timer(struct turn *s, nsec_t delay)
     s->fx->delay = delay;
 }
 
-static void dead(struct turn *s)
+static void dead(struct turn *s, enum work_end end)
 {
+    s->fx->end = end;
     move(s, TFS_DEAD);
     run_state(s, TASK_DEAD);
     s->fx->what |= TFX_DEAD;
@@ -137,7 +138,10 @@ static void after_attempt(struct turn *s, struct restart_cause cause)
     default:
         break;
     }
-    dead(s);
+    const bool has_finished = cause.success && !s->c->on_success;
+    dead(s, has_finished                        ? END_FINISHED
+            : cause.killed || s->e->was_stopped ? END_INTERRUPTED
+                                                : END_FAILED);
 }
 
 static int on_begin(struct turn *s)
@@ -230,8 +234,8 @@ static int on_exited(struct turn *s)
     bool was_sick =
         s->f->state == TFS_STOPPING && !s->f->killed && !s->f->triggered && !s->f->rerun;
     s->f->triggered |= s->e->lost;
-    bool success =
-        !was_sick && s->e->code == 0 && s->e->sig == 0 && !s->e->oom && isempty(s->e->detail);
+    bool success = !was_sick && !s->e->was_stopped && s->e->code == 0 && s->e->sig == 0 &&
+                   !s->e->oom && isempty(s->e->detail);
     after_attempt(s, (struct restart_cause){.success = success});
     return 0;
 }
@@ -281,7 +285,7 @@ static int on_kill(struct turn *s)
             s->fx->what |= TFX_CANCEL_SETUP;
         if (s->f->state == TFS_BACKOFF)
             s->fx->what |= TFX_CANCEL_TIMER;
-        dead(s);
+        dead(s, END_INTERRUPTED);
         break;
     case TFS_RUNNING:
         stop_later(s);
@@ -332,7 +336,7 @@ static int on_fail(struct turn *s)
         return -EINVAL;
     s->fx->what |= TFX_CANCEL_TIMER | TFX_CANCEL_SETUP;
     event_note(s);
-    dead(s);
+    dead(s, END_FAILED);
     return 0;
 }
 

@@ -37,6 +37,7 @@ struct task_fsm_event {
     nsec_t max_delay; /* It limits the sum of both delays, unless it is 0. */
     int64_t code, sig;
     bool oom;
+    bool was_stopped;   /* The exit came during a stop, whoever had requested that. */
     bool lost;          /* went down with its host: starts again at once, no attempt is counted */
     const char *detail; /* exit message */
 };
@@ -59,6 +60,7 @@ struct task_fsm_effects {
     unsigned what; /* enum task_fsm_effect; notes come before the run state */
     nsec_t delay;
     enum task_run_state run_state;
+    enum work_end end; /* It goes with `run_state`. */
     struct task_note notes[TASK_FSM_NOTES];
     size_t n_notes;
     char reason[160]; /* what notes' texts may point to */

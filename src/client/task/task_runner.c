@@ -26,6 +26,11 @@ static void restore(struct task_runner *tr, const struct task_record *rec)
     tr->fsm.restart = (struct restart_tracker){rec->restart_count, rec->restart_interval_start,
                                                rec->restart_next};
     tr->fsm.killed = rec->killed;
+    /* Earlier releases did not record the end. */
+    if (tr->fsm.state == TFS_DEAD && !tr->status.head.end)
+        tr->status.head.end = rec->killed              ? END_INTERRUPTED
+                              : tr->status.head.failed ? END_FAILED
+                                                       : END_FINISHED;
     tr->fsm.triggered = rec->triggered;
     tr->fsm.was_triggered = rec->was_triggered;
     tr->fsm.rerun = rec->rerun;
@@ -206,8 +211,10 @@ static void apply(struct task_runner *tr, const struct task_fsm_effects *fx, nse
         task_emit_event(tr, &fx->notes[i]);
     if (fx->what & TFX_FORGET)
         task_status_forget(&tr->status);
-    if (fx->what & TFX_RUN_STATE)
+    if (fx->what & TFX_RUN_STATE) {
         task_status_set(&tr->status, fx->run_state, now);
+        tr->status.head.end = (int32_t)fx->end;
+    }
     if (fx->what & TFX_LAUNCHED)
         tr->status.head.started_at = now;
     if (fx->what & TFX_DEAD)

@@ -87,7 +87,10 @@ static void on_exit_seen(void *user, const struct unit_exit *ex,
     }
     struct unit_exit e = *ex;
     bool wanted = tr->stop_requested || e.stopped;
-    struct task_fsm_event ev = {.type = TFE_EXITED};
+    struct task_fsm_event ev = {.type = TFE_EXITED,
+                                .was_stopped = e.stopped || e.stopped_from_outside ||
+                                               e.end == UNIT_END_GONE || e.error == -ECANCELED ||
+                                               e.error == -ECONNABORTED};
     account_exit(tr, &e);
     switch (e.end) {
     case UNIT_END_EXIT:
@@ -107,13 +110,15 @@ static void on_exit_seen(void *user, const struct unit_exit *ex,
         break;
     case UNIT_END_GONE:
         ev.lost = tr->lost;
-        ev.detail = wanted ? NULL : tr->lost ? "the host restarted" : e.text;
-        ev.code = wanted ? 0 : -1;
+        ev.detail = tr->lost ? "the host restarted" : wanted ? NULL : e.text;
+        ev.code = wanted && !tr->lost ? 0 : -1;
         break;
     default:
         ev.code = e.code;
         ev.detail = e.text;
     }
+    if (e.stopped_from_outside && !wanted && !ev.detail)
+        ev.detail = "the unit was stopped from outside";
     task_runner_log(tr, LOGL_INFO, "unit=%s: %s", task_runner_unit(tr).z, e.text);
     hooks_undo(&tr->hooks, false);
     task_runner_forget_unit(tr);

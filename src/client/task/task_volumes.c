@@ -26,7 +26,7 @@ static const char *mount_target(struct arena *a, const char *destination, const 
 static int missing_volume_error(const struct client_env *env, const char *name, struct err *err)
 {
     const struct volume_config *v = omap_get(&env->config.volumes, name);
-    const char *failure = volume_manager_failure(env->volumes, name);
+    const char *failure = env->volumes ? volume_manager_failure(env->volumes, name) : NULL;
     if (failure)
         return err_set(err, -ENODEV, "volume \"%s\" is unavailable: %s", name, failure);
     return v ? err_set(err, -ENODEV, "volume \"%s\": %s is missing on this node", name, v->path)

@@ -148,20 +148,34 @@ static bool owns_keys(const struct rpc_call *call)
     return true;
 }
 
-/* Returns whether an allocation of the node may take over data from `source`, which is the ID of an
- * allocation or of a node. */
+/* Returns whether `own` may have to wait for `other`, or take over its data. */
+static bool follows(const struct allocation *own, const struct allocation *other)
+{
+    return uuid_eq(&own->previous_allocation, &other->id) ||
+           (!uuid_is_zero(&own->previous_allocation) && other->create_index < own->create_index &&
+            other->job_create_index == own->job_create_index && streq(other->name, own->name) &&
+            !alloc_has_started(own));
+}
+
+/* Returns whether an allocation of the node may follow `source`, which is the ID of an allocation
+ * or of a node. */
 static bool migrates_from(const struct snap *snap, const struct uuid *node,
                           const struct uuid *source)
 {
-    struct state_iter it;
-    const struct allocation *own;
+    const struct allocation *other = state_get_alloc(snap, source);
+    struct state_iter it, there;
     state_allocs_by_node(&it, snap, node);
-    while ((own = state_next(&it)))
-        for (const struct allocation *a = state_get_alloc(snap, &own->previous_allocation); a;
-             a = alloc_never_ran(a) ? state_get_alloc(snap, &a->previous_allocation) : NULL)
-            if ((uuid_eq(&a->id, source) || uuid_eq(&a->node_id, source)) &&
-                subject_node_may_read(state_get_node(snap, node), own))
+    for (const struct allocation *own; (own = state_next(&it));) {
+        if (uuid_is_zero(&own->previous_allocation) ||
+            !subject_node_may_read(state_get_node(snap, node), own))
+            continue;
+        if (other && follows(own, other))
+            return true;
+        state_allocs_by_node(&there, snap, source);
+        for (const struct allocation *x; (x = state_next(&there));)
+            if (follows(own, x))
                 return true;
+    }
     return false;
 }
 

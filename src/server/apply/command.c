@@ -17,6 +17,7 @@ static const struct field stop_fields[] = {
     F(1, id, "ID", NULL, FT_UUID, B),
     F(2, description, "Description", NULL, FT_STR, B),
     F(3, client_status, "ClientStatus", NULL, FT_INT, B, .def = "-1"),
+    F(4, reason, "Reason", NULL, FT_INT, B),
 };
 static SCHEMA(stop_schema, "StopRecord", stop_fields);
 #undef S
@@ -164,7 +165,9 @@ RECORD(reap, EVALS, F(15, reap.allocs, "IDs", NULL, FT_UUIDS, B),
        F(29, reap.seen_index, "SeenIndex", NULL, FT_UINT, B),
        F(78, reap.tokens, "Tokens", NULL, FT_UUIDS, B),
        F(79, reap.one_time_tokens, "OneTimeTokens", NULL, FT_UUIDS, B),
-       F(80, reap.cause_records, "CauseRecords", NULL, FT_OBJS, B, .sub = &cause_record_schema));
+       F(80, reap.cause_records, "CauseRecords", NULL, FT_OBJS, B, .sub = &cause_record_schema),
+       F(81, reap.instances, "Instances", NULL, FT_OBJS, B, .sub = &instance_schema),
+       F(82, reap.kept_disks, "KeptDisks", NULL, FT_OBJS, B, .sub = &instance_schema));
 RECORD(scheduler_config, EVALS,
        F(19, scheduler_config.replaced_index, "ReplacedIndex", NULL, FT_UINT, B),
        F(40, scheduler_config.config, "SchedulerConfig", NULL, FT_OBJ, B,
@@ -240,6 +243,13 @@ RECORD(csi_claims, EVALS,
        F(31, csi_claims.deleted, "Deleted", NULL, FT_OBJS, B, .sub = &csi_claim_schema),
        F(32, csi_claims.node_id, "NodeID", NULL, FT_UUID, B),
        F(33, csi_claims.reports, "Reports", NULL, FT_OBJS, B, .sub = &csi_report_schema));
+RECORD(instance_sync, EVALS, F(30, instance_sync.node_id, "NodeID", NULL, FT_UUID, B),
+       F(31, instance_sync.reports, "Reports", NULL, FT_OBJS, B, .sub = &instance_report_schema),
+       F(32, instance_sync.is_complete, "Complete", NULL, FT_BOOL, B),
+       F(33, instance_sync.claim, "Claim", NULL, FT_OBJ, B, .sub = &disk_claim_schema));
+RECORD(disk, EVALS, ACTOR, F(30, disk.ns, "Namespace", NULL, FT_STR, B),
+       F(31, disk.job_id, "JobID", NULL, FT_STR, B), F(32, disk.id, "ID", NULL, FT_UUID, B),
+       F(33, disk.restores, "Restores", NULL, FT_BOOL, B));
 /* add_object_entries() adapts a copy of this record to each kind. */
 RECORD(object_change, EVALS, F(30, objects.stored, "", NULL, FT_OBJS, B),
        F(32, objects.deleted, "Names", NULL, FT_STRS, B),
@@ -284,6 +294,8 @@ static struct command_kind command_kinds[CMD_TYPE_MAX] = {
     [CMD_ENROLLMENT] = {"enrollment", &enrollment, fsm_enrollment, 7},
     [CMD_CSI_VOLUME] = {"csi-volume", &csi_volume, fsm_csi_volume, CSI_FORMAT},
     [CMD_CSI_CLAIMS] = {"csi-claims", &csi_claims, fsm_csi_claims, CSI_FORMAT},
+    [CMD_INSTANCE_SYNC] = {"instance-sync", &instance_sync, fsm_instance_sync, INSTANCE_FORMAT},
+    [CMD_DISK] = {"disk", &disk, fsm_disk, INSTANCE_FORMAT},
 };
 
 /* Adds a row for each kind of model/kinds.def, unless the kind shares one of the entries above. */

@@ -24,8 +24,9 @@
 #include "model/kinds.h"
 #include "model/launch.h"
 #include "server/apply/entry.h"
+#include "model/disk_sync.h"
 
-enum { COMMAND_VERSION = 12 };
+enum { COMMAND_VERSION = 13 };
 enum { DRAIN_ACCESSOR_FORMAT = 12 };
 
 enum command_type {
@@ -65,6 +66,8 @@ enum command_type {
     CMD_ENROLLMENT, /* Since version 7. */
     CMD_CSI_VOLUME, /* This and the next exist since version 11. */
     CMD_CSI_CLAIMS,
+    CMD_INSTANCE_SYNC, /* This and the next exist since version 13. */
+    CMD_DISK,
 #define KIND(type, NAME, table_name, table, entry, ...) CMD_##NAME = (entry),
 #include "model/kinds.def"
     CMD_TYPE_MAX = NEXT_ENTRY
@@ -73,9 +76,14 @@ enum command_type {
 /* An allocation that a plan stops. */
 struct stop_record {
     struct uuid id;
-    const char *description;
-    int64_t client_status; /* enum alloc_client, or -1 */
+    const char *description; /* Versions before 13 have this instead of the reason. */
+    int64_t client_status;   /* enum alloc_client, or -1 */
+    int64_t reason;          /* enum stop_reason */
 };
+static inline enum stop_reason stop_record_reason(const struct stop_record *s)
+{
+    return stop_reason_or_guess(s->reason, s->description);
+}
 /* Links an allocation to its follow-up evaluation. */
 struct mark_record {
     struct uuid alloc_id, eval_id;
@@ -223,6 +231,9 @@ struct command {
             struct uuids tokens, one_time_tokens; /* Expired tokens. */
             /* These are stored first. One without a time is deleted instead. Since version 9. */
             struct objs cause_records;
+            /* Each is an instance with only its identity. Of the second list, only the copy
+             * `lost_id` is released. Both exist since version 13. */
+            struct objs instances, kept_disks;
         } reap;
         struct {
             struct scheduler_config *config;
@@ -319,6 +330,12 @@ struct command {
             struct uuid node_id;
             struct objs reports; /* Each is a csi_report of that node. */
         } csi_claims;
+        struct instance_sync instance_sync;
+        struct {
+            const char *ns, *job_id;
+            struct uuid id;
+            bool restores; /* Otherwise the disk is released. */
+        } disk;
         struct { /* This serves each kind of model/kinds.h that has its own type of entry. */
             struct objs stored;
             union object_keys deleted;

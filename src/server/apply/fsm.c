@@ -3,6 +3,27 @@
 
 #include "server/apply/fsm_csi.h"
 #include "server/apply/fsm_wait.h"
+#include "state/invariants.h"
+#include "base/log.h"
+
+#ifdef __SANITIZE_ADDRESS__
+/* The check reads the whole state, which would make the tests of large states too slow. */
+static void assert_invariants(struct state *st, uint64_t index)
+{
+    enum { CHECKED_ALLOCS_MAX = 2000 };
+    cleanup_snap struct snap *snap = state_pin(st);
+    struct err err;
+    if (snap_count(snap, TABLE_ALLOCS) > CHECKED_ALLOCS_MAX ||
+        state_check_invariants(snap, &err) == 0)
+        return;
+    log_error("state", "after entry %llu, %s", (unsigned long long)index, err.text);
+    abort();
+}
+#else
+static void assert_invariants(struct state *st unused_arg, uint64_t index unused_arg)
+{
+}
+#endif
 
 void fsm_apply(struct state *st, uint64_t index, const struct command *c, struct fsm_result **ret)
 {
@@ -20,6 +41,7 @@ void fsm_apply(struct state *st, uint64_t index, const struct command *c, struct
     fsm_advance_waits(&f);
     fsm_update_job_plugins(&f);
     state_commit(st);
+    assert_invariants(st, index);
     arena_free(a);
     *ret = r;
 }

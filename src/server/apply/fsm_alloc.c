@@ -7,6 +7,7 @@
 #include "model/resize.h"
 #include "model/usage.h"
 #include "server/apply/fsm_parts.h"
+#include "state/instances.h"
 
 /* The client reports the health and its timestamp. The canary flag belongs to the servers. */
 static void merge_health(struct fsm_apply *f, struct allocation *a,
@@ -50,12 +51,14 @@ static void merge_restart_slot(struct fsm_apply *f, struct allocation *a,
 }
 
 /* Older servers would ignore these fields. */
-static void drop_resource_reports(const struct fsm_apply *f, struct task_state *s)
+static void drop_newer_fields(const struct fsm_apply *f, struct task_state *s)
 {
     if (s && f->cmd->version < RESIZE_FORMAT)
         s->resize_index = s->failed_resize_index = 0;
     if (s && f->cmd->version < USAGE_FORMAT)
         s->usage = NULL;
+    if (s && f->cmd->version < INSTANCE_FORMAT)
+        s->end = END_NONE;
 }
 
 /* Only what the client owns is taken from its update; the rest is the servers'. */
@@ -74,7 +77,7 @@ static void merge_client_fields(struct fsm_apply *f, struct allocation *a,
         (!isempty(update->check_failure) || !alloc_terminal(a)))
         a->check_failure = update->check_failure;
     for (size_t i = 0; i < a->task_states.n; i++)
-        drop_resource_reports(f, a->task_states.items[i].value);
+        drop_newer_fields(f, a->task_states.items[i].value);
     if (update->network_status)
         a->network_status = update->network_status;
     if (update->deployment_status)
@@ -118,6 +121,18 @@ static bool is_stale_update(const struct allocation *old, const struct allocatio
     return behind;
 }
 
+/* A replacement may have been placed or may be waiting, and is now needless. */
+static void evaluate_late_finish(struct fsm_apply *f, const struct allocation *a)
+{
+    if (f->cmd->version < INSTANCE_FORMAT || a->client_status != ALLOC_COMPLETE ||
+        (a->desired_status == ALLOC_RUN && uuid_is_zero(&a->next_allocation)))
+        return;
+    const struct job *j = state_get_job(f->snap, a->ns, a->job_id);
+    const struct instance *i = state_instance_of(f->snap, a);
+    if (j && !j->stop && i && i->result == RESULT_FINISHED && i->modify_index == f->result->index)
+        fsm_add_eval(f, j, TRIGGER_RECONNECT, NULL);
+}
+
 void fsm_alloc_client(struct fsm_apply *f)
 {
     OBJS_FOR (struct allocation, u, f->cmd->alloc_client.allocs) {
@@ -143,6 +158,7 @@ void fsm_alloc_client(struct fsm_apply *f)
             state_upsert_alloc(f->st, a);
         else
             state_update_alloc_from_client(f->st, a);
+        evaluate_late_finish(f, state_get_alloc(f->snap, &u->id));
     }
     fsm_put_evals(f);
 }

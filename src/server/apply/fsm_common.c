@@ -15,6 +15,13 @@ void fsm_refuse(struct fsm_apply *f, int code, const char *fmt, ...)
     f->result->code = code;
 }
 
+void fsm_mark_stopped(const struct fsm_apply *f, struct allocation *a, enum stop_reason reason)
+{
+    a->desired_status = ALLOC_STOP;
+    a->desired_description = stop_reason_text(reason);
+    a->stop_reason = f->cmd->version >= INSTANCE_FORMAT ? (int32_t)reason : STOP_NONE;
+}
+
 void fsm_put_eval(struct fsm_apply *f, struct evaluation *e)
 {
     const struct evaluation *old = state_get_eval(f->snap, &e->id);

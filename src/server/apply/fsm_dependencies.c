@@ -35,7 +35,7 @@ static enum run_outcome outcome_now(const struct snap *snap, const struct job *j
         return RUN_STOPPED;
     return job_wait_is_pending(w) || (s && (s->live_allocs || s->live_evals))
                ? RUN_OPEN
-               : state_outcome_of_version(snap, j);
+               : state_outcome_for_log(snap, j);
 }
 
 /* --- checking --- */

@@ -325,8 +325,7 @@ static void stop_replaced(struct fsm_apply *f, const struct deployment *d, const
             abort();
     OBJS_FOR (const struct allocation, old, ended) {
         struct allocation *own = copy_alloc(f, old);
-        own->desired_status = ALLOC_STOP;
-        own->desired_description = STOP_NOT_NEEDED;
+        fsm_mark_stopped(f, own, STOP_NOT_NEEDED);
         state_upsert_alloc(f->st, own);
     }
 }

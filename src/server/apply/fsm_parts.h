@@ -41,6 +41,8 @@ void fsm_volume(struct fsm_apply *f);
 void fsm_volume_claim(struct fsm_apply *f);
 void fsm_csi_volume(struct fsm_apply *f);
 void fsm_csi_claims(struct fsm_apply *f);
+void fsm_instance_sync(struct fsm_apply *f);
+void fsm_disk(struct fsm_apply *f);
 void fsm_deployment(struct fsm_apply *f);
 void fsm_job_summaries(struct fsm_apply *f);
 void fsm_scheduler_config(struct fsm_apply *f);
@@ -67,6 +69,8 @@ void fsm_start_clock(struct fsm_apply *f, const struct job *j);
 /* fsm_variable.c. False: the root key went after the entry was made, which then changes nothing. */
 bool fsm_has_key(struct fsm_apply *f, struct str sealed, const struct uuid *key_id);
 
+/* Sets the desired status, the reason and the description of a copy of an allocation. */
+void fsm_mark_stopped(const struct fsm_apply *f, struct allocation *a, enum stop_reason reason);
 void fsm_put_eval(struct fsm_apply *f, struct evaluation *e);
 void fsm_put_evals(struct fsm_apply *f);
 /* Creates a pending evaluation, but at most one for each job and entry. `n` may be NULL. */

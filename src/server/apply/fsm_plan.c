@@ -14,6 +14,7 @@
 #include "sched/sched.h"
 #include "server/apply/fsm_csi.h"
 #include "server/apply/fsm_volumes.h"
+#include "state/instances.h"
 
 static struct allocation *copy_alloc(struct fsm_apply *f, const struct uuid *id)
 {
@@ -32,8 +33,8 @@ static void stop(struct fsm_apply *f, const struct stop_record *s)
     if (!a)
         return;
     if (a->desired_status != ALLOC_EVICT) {
-        a->desired_status = ALLOC_STOP;
-        a->desired_description = s->description;
+        fsm_mark_stopped(f, a, stop_record_reason(s));
+        a->desired_description = s->reason ? a->desired_description : s->description;
     }
     if (s->client_status >= 0 && !alloc_client_terminal(a))
         a->client_status = (int32_t)s->client_status;
@@ -217,10 +218,17 @@ static bool name_is_free(const struct map *names, struct str key, const struct a
     return !same || (old && uuid_eq(&same->id, &old->id));
 }
 
-/* Batch work that ended well while the plan to move it was made: it is not done again. */
-static bool is_done(struct fsm_apply *f, const struct job *j, const struct uuid *previous)
+/* Work may finish while the plan to move it is made. Earlier formats have no instances. */
+static bool is_done(struct fsm_apply *f, const struct job *j, const struct allocation *placed)
 {
-    const struct allocation *x = j->type == JOB_BATCH ? state_get_alloc(f->snap, previous) : NULL;
+    if (f->cmd->version >= INSTANCE_FORMAT) {
+        struct allocation own = *placed;
+        own.job = (struct job *)(uintptr_t)j;
+        own.job_create_index = j->create_index;
+        return instance_is_over(state_instance_of(f->snap, &own), j);
+    }
+    const struct allocation *x =
+        j->type == JOB_BATCH ? state_get_alloc(f->snap, &placed->previous_allocation) : NULL;
     return x && x->client_status == ALLOC_COMPLETE && x->desired_status == ALLOC_RUN &&
            (x->job_version == j->version || is_done_before_resize(j, x)) &&
            x->job_create_index == j->create_index;
@@ -295,9 +303,11 @@ static void apply_preemption(struct fsm_apply *f, const struct allocation *a,
         const struct job *newest = state_get_job(f->snap, x->ns, x->job_id);
         if (newest) /* Without an evaluation, the job would count as ended. */
             fsm_add_eval(f, newest, TRIGGER_PREEMPTION, NULL);
+        fsm_mark_stopped(f, x, STOP_PREEMPTED);
         x->desired_status = ALLOC_EVICT;
         x->preempted_by = a->id;
-        x->desired_description = arena_printf(f->arena, "Preempted by alloc ID %s", UUID_Z(&a->id));
+        x->desired_description =
+            arena_printf(f->arena, "%s %s", x->desired_description, UUID_Z(&a->id));
         if (!x->desired_description)
             abort();
         state_upsert_alloc(f->st, x);
@@ -315,8 +325,7 @@ static bool place(struct fsm_apply *f, const struct job *j, struct map *names, s
         j = state_job_of_alloc(f->snap, a); /* Its volumes are those of its own version. */
     if (!j || !n ||
         (!node_is_ready(n) && !csi_node_need(f->snap, n, j, job_find_group(j, a->task_group))) ||
-        state_get_alloc(f->snap, &a->id) || !name_is_free(names, key, old) ||
-        is_done(f, j, &a->previous_allocation))
+        state_get_alloc(f->snap, &a->id) || !name_is_free(names, key, old) || is_done(f, j, a))
         return false;
     struct admission check = {f->snap, f->arena, f->cmd->version, j, n, a, old};
     add_leaving(&check, old);

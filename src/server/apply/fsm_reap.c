@@ -5,6 +5,7 @@
 #include "server/apply/fsm_wait.h"
 #include "server/apply/references.h"
 #include "state/cause_records.h"
+#include "state/instances.h"
 
 static bool unchanged(const struct fsm_apply *f, uint64_t modify_index)
 {
@@ -26,6 +27,14 @@ static void reap_jobs(struct fsm_apply *f)
     }
 }
 
+/* A node may have reported it since, or its record may have stayed. */
+static bool has_disk(const struct fsm_apply *f, const struct allocation *a)
+{
+    const struct instance *i =
+        f->cmd->version >= INSTANCE_FORMAT ? state_instance_of(f->snap, a) : NULL;
+    return i && instance_find_disk(i, &a->id);
+}
+
 /* An orphan's job may have stayed, and then needs it. */
 static void reap_allocs(struct fsm_apply *f, const struct uuids *ids, bool orphans)
 {
@@ -35,8 +44,33 @@ static void reap_allocs(struct fsm_apply *f, const struct uuids *ids, bool orpha
             continue;
         const struct job *j = state_get_job(f->snap, a->ns, a->job_id);
         bool its_job = j && j->create_index == a->job_create_index;
-        if (orphans ? !its_job : !j || unchanged(f, j->job_modify_index))
+        if (orphans ? !its_job : !j || (unchanged(f, j->job_modify_index) && !has_disk(f, a)))
             state_delete_alloc(f->st, &ids->items[i]);
+    }
+}
+
+/* A new version of the job may want the instance again. */
+static void reap_instances(struct fsm_apply *f)
+{
+    OBJS_FOR (const struct instance, like, f->cmd->reap.instances) {
+        const struct instance *i = state_get_instance(f->snap, like);
+        const struct job *j = i ? state_get_job(f->snap, i->ns, i->job_id) : NULL;
+        if (j && unchanged(f, i->modify_index) && unchanged(f, j->job_modify_index))
+            state_delete_instance(f->st, like);
+    }
+}
+
+static void reap_kept_disks(struct fsm_apply *f)
+{
+    OBJS_FOR (const struct instance, like, f->cmd->reap.kept_disks) {
+        const struct instance *i = state_get_instance(f->snap, like);
+        if (!i || !unchanged(f, i->modify_index))
+            continue;
+        struct instance *own = model_copy(&instance_schema, f->arena, i);
+        if (!own)
+            abort();
+        instance_drop_disk(own, &like->lost_id);
+        state_upsert_instance(f->st, own);
     }
 }
 
@@ -111,6 +145,8 @@ void fsm_reap(struct fsm_apply *f)
 {
     update_cause_records(f);
     reap_jobs(f);
+    reap_instances(f);
+    reap_kept_disks(f);
     reap_allocs(f, &f->cmd->reap.orphans, true);
     reap_allocs(f, &f->cmd->reap.allocs, false);
     reap_evals(f);

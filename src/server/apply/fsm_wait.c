@@ -35,7 +35,7 @@ static bool update_queue_state(struct fsm_apply *f, const struct job *j)
         return false;
     }
     if (j->stop ||
-        (!is_queued && (!has_evals || state_outcome_of_version(f->snap, j) == RUN_COMPLETE))) {
+        (!is_queued && (!has_evals || state_outcome_for_log(f->snap, j) == RUN_COMPLETE))) {
         const bool was_in_queue = w;
         state_set_job_wait(f->st, j, NULL);
         return was_in_queue;

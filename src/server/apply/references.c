@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "state/csi.h"
+#include "state/instances.h"
 
 /* Describes a reference, and evaluates to true. */
 #define FOUND(why, ...) (err_set(why, 0, __VA_ARGS__), true)
@@ -120,6 +121,22 @@ static bool namespace_has_tags(const struct snap *snap, const void *ns, struct e
     return false;
 }
 
+static bool job_has_required_disks(const struct snap *snap, const void *object, struct err *why);
+
+/* Such a job is never collected either. */
+static bool namespace_has_required_disks(const struct snap *snap, const void *ns, struct err *why)
+{
+    struct state_iter it;
+    state_iter_id_prefix(&it, snap, TABLE_JOBS, ns, NULL);
+    for (const struct job *j; (j = state_next(&it));)
+        if (job_has_required_disks(snap, j, NULL))
+            return FOUND(why,
+                         "namespace \"%s\" contains job \"%s\", which has a required ephemeral "
+                         "disk. Release the disk or purge the job first",
+                         j->ns, j->id);
+    return false;
+}
+
 /* --- node pools and quotas --- */
 
 static bool pool_has_nodes(const struct snap *snap, const void *pool, struct err *why)
@@ -213,6 +230,29 @@ static bool job_has_live_runs(const struct snap *snap, const void *object, struc
     return false;
 }
 
+static bool has_required_disk(struct state_iter *instances, struct err *why)
+{
+    for (const struct instance *i; (i = state_next(instances));)
+        if (i->disk && i->disk->is_required)
+            return FOUND(why, "instance \"%s\" requires its ephemeral disk on node \"%s\"", i->name,
+                         nonull(i->disk->node_name));
+    return false;
+}
+
+static bool job_has_required_disks(const struct snap *snap, const void *object, struct err *why)
+{
+    struct state_iter it;
+    state_instances_by_job(&it, snap, object);
+    return has_required_disk(&it, why);
+}
+
+static bool node_has_required_disks(const struct snap *snap, const void *object, struct err *why)
+{
+    struct state_iter it;
+    state_instances_by_node(&it, snap, &((const struct node *)object)->id);
+    return has_required_disk(&it, why);
+}
+
 static bool deployment_has_allocs(const struct snap *snap, const void *object, struct err *why)
 {
     struct state_iter it;
@@ -259,6 +299,7 @@ static const struct {
     {TABLE_NAMESPACES, CSI_FORMAT, namespace_has_csi_volumes},
     {TABLE_NAMESPACES, 6, namespace_has_variables},
     {TABLE_NAMESPACES, 6, namespace_has_tags},
+    {TABLE_NAMESPACES, INSTANCE_FORMAT, namespace_has_required_disks},
     {TABLE_NAMESPACES, 1, namespace_has_objects},
     {TABLE_NODE_POOLS, 1, pool_has_nodes},
     {TABLE_NODE_POOLS, 1, pool_has_jobs},
@@ -268,10 +309,12 @@ static const struct {
     {TABLE_ROOT_KEYS, 6, key_may_have_signed},
     {TABLE_JOBS, 6, job_has_tags},
     {TABLE_JOBS, 6, job_has_live_runs},
+    {TABLE_JOBS, INSTANCE_FORMAT, job_has_required_disks},
     {TABLE_DEPLOYMENTS, 6, deployment_has_allocs},
     {TABLE_NODES, 1, node_has_allocs},
     {TABLE_NODES, 6, node_has_volumes},
     {TABLE_NODES, CSI_FORMAT, node_has_csi_claims},
+    {TABLE_NODES, INSTANCE_FORMAT, node_has_required_disks},
 };
 
 bool is_referenced(const struct snap *snap, enum state_table table, const void *object,

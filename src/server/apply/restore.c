@@ -72,7 +72,7 @@ bool restore_apply(struct restoring *r, struct state *st, uint64_t index, const 
     if (c->version >= 2)
         index = MAX(index, (uint64_t)(c->now / NSEC_MSEC));
     if (c->version >= 6)
-        state_reader_mark_unconfirmed(r->reader);
+        state_reader_mark_unconfirmed(r->reader, c->version);
     *ret_index = res->index = state_restore(st, r->reader, index);
     restore_forget(r);
     return true;

@@ -99,14 +99,22 @@ static void take_ids(struct uuids *from, struct uuids *to, size_t *room)
     *room -= n;
 }
 
+static void take_objects(struct objs *from, struct objs *to, size_t *room)
+{
+    const size_t n = MIN(from->n, *room);
+    if (!n)
+        return;
+    *to = (struct objs){from->items, n};
+    *from = (struct objs){from->items + n, from->n - n};
+    *room -= n;
+}
+
 static size_t take_piece(struct garbage *g, struct command *c)
 {
-    size_t room = PIECE, n = MIN(g->jobs.n, room);
-    c->reap.jobs = (struct objs){g->jobs.items, n};
-    if (n > 0)
-        g->jobs.items += n;
-    g->jobs.n -= n;
-    room -= n;
+    size_t room = PIECE;
+    take_objects(&g->jobs, &c->reap.jobs, &room);
+    take_objects(&g->instances, &c->reap.instances, &room);
+    take_objects(&g->kept_disks, &c->reap.kept_disks, &room);
     take_ids(&g->orphans, &c->reap.orphans, &room);
     take_ids(&g->allocs, &c->reap.allocs, &room);
     take_ids(&g->evals, &c->reap.evals, &room);
@@ -145,6 +153,8 @@ static void delete_next(struct collection *run)
     struct command *c = command_new(run->arena, CMD_REAP);
     if (env->command_version < DIAGNOSIS_FORMAT) /* An older server has joined meanwhile. */
         run->cause_records.n = 0;
+    if (env->command_version < INSTANCE_FORMAT)
+        run->found.instances.n = run->found.kept_disks.n = 0;
     const size_t records = c ? take_cause_records(&run->cause_records, c) : 0;
     size_t n = records + (c && !run->cause_records.n ? take_piece(&run->found, c) : 0);
     struct buf b = {0};

@@ -2,29 +2,20 @@
 #include "server/controllers/delayed_evals.h"
 
 #include "sched/sched.h"
-
-/* The original can complete on a node that was away while its replacement failed. */
-static bool was_done_by_another(const struct snap *snap, const struct job *j,
-                                const struct allocation *failed)
-{
-    struct state_iter it;
-    state_allocs_by_job(&it, snap, j->ns, j->id);
-    for (const struct allocation *x; (x = state_next(&it));)
-        if (x->client_status == ALLOC_COMPLETE && streq(x->name, failed->name) &&
-            sched_needs_ended(j, x))
-            return true;
-    return false;
-}
+#include "state/instances.h"
 
 static bool has_alloc_to_reschedule(const struct snap *snap, const struct job *j,
                                     const struct evaluation *e)
 {
     struct state_iter it;
-    state_allocs_by_job(&it, snap, j->ns, j->id);
-    for (const struct allocation *x; (x = state_next(&it));) {
+    state_instances_by_job(&it, snap, j);
+    for (const struct instance *i; (i = state_next(&it));) {
+        const struct allocation *x =
+            i->result == RESULT_FAILED ? state_get_alloc(snap, &i->alloc_id) : NULL;
         const struct task_group *g =
-            uuid_eq(&x->followup_eval_id, &e->id) ? alloc_latest_group(j, x) : NULL;
-        if (g && g->count > 0 && sched_needs_ended(j, x) && !was_done_by_another(snap, j, x))
+            x && uuid_eq(&x->followup_eval_id, &e->id) ? alloc_latest_group(j, x) : NULL;
+        if (g && g->count > 0 && state_alloc_has_result(snap, j, x) &&
+            (!j->stable || job_find_group(j, i->task_group)))
             return true;
     }
     return false;

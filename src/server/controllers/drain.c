@@ -9,6 +9,7 @@
 #include "server/controllers/drain_capacity.h"
 #include "server/controllers/drain_pass.h"
 #include "server/controllers/drain_volumes.h"
+#include "state/instances.h"
 
 /* --- one node --- */
 
@@ -52,16 +53,18 @@ static bool awaits_replacement(const struct drain_pass *p, const struct allocati
     return alloc_wants_data(x) && j && !j->stop && state_job_awaits_placement(p->snap, j);
 }
 
-/* Returns whether the replacement still has to read this allocation's data. */
-static bool has_data_to_migrate(const struct drain_pass *p, const struct allocation *x, bool over)
+/* Returns whether a replacement still has to read a disk of the node. A node that is away can hold
+ * up the drain only until its deadline. */
+static bool has_data_to_migrate(const struct drain_pass *p, const struct node *n, bool over)
 {
-    /* The limit ends a cycle, which only a damaged snapshot can contain. */
-    const struct allocation *last =
-        state_last_passing_data(p->snap, x, snap_count(p->snap, TABLE_ALLOCS));
-    const struct allocation *next = state_get_alloc(p->snap, &last->next_allocation);
-    const struct node *there = next ? state_get_node(p->snap, &next->node_id) : NULL;
-    return next ? there && !node_is_away(there) && alloc_is_needed_by(x, next)
-                : !over && (last != x || alloc_should_leave(x)) && awaits_replacement(p, last);
+    struct state_iter it;
+    state_instances_by_node(&it, p->snap, &n->id);
+    for (const struct instance *i; (i = state_next(&it));) {
+        const enum disk_transfer t = state_disk_transfer(p->snap, i);
+        if (t == TRANSFER_PENDING ? !over || !node_is_away(n) : t == TRANSFER_UNPLACED && !over)
+            return true;
+    }
+    return false;
 }
 
 /* A failed allocation's disk can leave only with its replacement, so that does not wait for the
@@ -115,8 +118,6 @@ static int reconcile_node(struct drain_pass *p, const struct node *n)
         if (replaces && must_reschedule_now(p, x)) {
             empty = false;
             r = force_reschedule(p, x);
-        } else if (alloc_client_terminal(x)) {
-            empty = empty && !has_data_to_migrate(p, x, !replaces);
         }
         if (!must_leave(p, n, x))
             continue;
@@ -129,7 +130,7 @@ static int reconcile_node(struct drain_pass *p, const struct node *n)
     const bool has_claims = csi_find_drain_holder(p->snap, n, NULL, p->now);
     if (has_claims && over)
         wake_at(p, p->now + CSI_DRAIN_GRACE / 10);
-    empty = empty && !volumes.moving && !has_claims;
+    empty = empty && !volumes.moving && !has_claims && !has_data_to_migrate(p, n, !replaces);
     if (r == 0 && empty)
         return volumes.left_behind.n ? finish_with_volumes(p, n, &volumes.left_behind)
                                      : uuids_add(p->a, &p->done->node_drained.ids, &n->id);
@@ -234,7 +235,8 @@ static bool is_relevant_change(const struct store_change *c, bool busy)
     return (n && n->drain) || (s && s->rebalancing) ||
            (busy &&
             (c->table == TABLE_NODES || c->table == TABLE_ALLOCS || c->table == TABLE_JOBS ||
-             c->table == TABLE_VOLUMES || c->table == TABLE_CSI_CLAIMS || c->table == TABLE_EVALS));
+             c->table == TABLE_INSTANCES || c->table == TABLE_VOLUMES ||
+             c->table == TABLE_CSI_CLAIMS || c->table == TABLE_EVALS));
 }
 
 const struct controller_ops drain_controller = {is_relevant_change, reconcile_drains};

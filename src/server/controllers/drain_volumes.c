@@ -214,7 +214,7 @@ bool drain_abandons_move(struct arena *a, const struct snap *snap, const struct 
     struct volume other = *v;
     if (!from || !v->failing_since || now < v->failing_since + MOVE_RETRY_TIME)
         return false;
-    if (move_has_timed_out(from, v->failing_since, now))
+    if (move_has_timed_out(node_drain_deadline(from), v->failing_since, now))
         return true;
     struct drain_targets t = {a, snap, from};
     const struct allocation *user;

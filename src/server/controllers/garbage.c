@@ -10,9 +10,7 @@
 #include "model/preemption.h"
 #include "sched/sched.h"
 #include "server/apply/references.h"
-
-/* A node that is down is kept at least this long if a victim of preemption needs it. */
-#define VICTIM_WAIT_TIME (24 * NSEC_HOUR)
+#include "server/controllers/garbage_instances.h"
 
 struct ended {
     const char *ns;
@@ -39,8 +37,7 @@ struct walk {
     const char *ns;            /* The current namespace, to which `cutoff` applies. */
     nsec_t count_cutoff;       /* The cutoff for all namespaces. */
     struct ended_list cutoffs; /* The cutoffs of the namespaces that use too much memory. */
-    bool awaits_placement;     /* The current job has a pending or blocked evaluation. */
-    bool keeps_results;        /* See has_surplus_work(). */
+    struct map named; /* It has the IDs of the allocations that the current job's records keep. */
 };
 
 static bool is_batch(int32_t type)
@@ -65,101 +62,15 @@ static bool is_unused(const struct walk *w, enum state_table table, const void *
     return !is_referenced(w->snap, table, object, COMMAND_VERSION, NULL);
 }
 
-/* A system job needs its ended allocation only as long as the node exists. */
-static bool is_needed(const struct walk *w, const struct job *j, const struct allocation *x)
+static bool is_old_alloc(const struct walk *w, const struct allocation *x)
 {
-    return (sched_needs_ended(j, x) || is_unfinished_sysbatch_victim(j, x)) &&
-           (!job_runs_everywhere(j) || state_get_node(w->snap, &x->node_id));
+    return alloc_client_terminal(x) && is_old(w, x->modify_time, eval_threshold(w, x->job->type));
 }
 
-/* Returns whether the allocation's replacement has yet to be placed. The allocation was drained,
- * preempted or lost, or it had ended before a snapshot was restored in which it should run. */
-static bool awaits_replacement(const struct walk *w, const struct allocation *x)
+static bool can_collect_alloc(const struct walk *w, const struct allocation *x)
 {
-    const bool is_undone = x->job->type == JOB_SERVICE && x->desired_status == ALLOC_RUN &&
-                           x->client_status == ALLOC_COMPLETE;
-    const struct node *n = state_get_node(w->snap, &x->node_id);
-    /* A system job has no evaluation while it waits for its node. */
-    const bool awaits_own_node =
-        n && job_runs_everywhere(x->job) && (!node_is_ready(n) || x->desired_status == ALLOC_EVICT);
-    return n && (w->awaits_placement || awaits_own_node) &&
-           (alloc_should_migrate(x) || is_undone || sched_was_lost(x) ||
-            x->desired_status == ALLOC_EVICT) &&
-           uuid_is_zero(&x->next_allocation);
-}
-
-/* A node deletes the directory of an allocation that the servers have forgotten. */
-static bool has_disk_to_pass_on(const struct walk *w, const struct allocation *x)
-{
-    enum { SUCCESSORS_MAX = 64 };
-    const struct allocation *last = state_last_passing_data(w->snap, x, SUCCESSORS_MAX);
-    const struct allocation *next = state_get_alloc(w->snap, &last->next_allocation);
-    if (next)
-        return !alloc_terminal(next) && !alloc_has_started(next);
-    if (!uuid_is_zero(&last->next_allocation))
-        return false;
-    if (!alloc_terminal(last) && alloc_never_ran(last))
-        return true; /* It takes the disk when its node returns. */
-    /* The next placement finds the disk by way of the allocations that never began. */
-    if (alloc_never_ran(last) && !uuid_is_zero(&last->previous_allocation) && w->awaits_placement)
-        return true;
-    const struct node *n = state_get_node(w->snap, &x->node_id);
-    return (n && n->drain) || awaits_replacement(w, last);
-}
-
-/* Only an ended allocation says where the job's ephemeral disk is, and that the job waits for the
- * volumes of that node. */
-static bool leads_to_data(const struct walk *w, const struct job *j, const struct allocation *x)
-{
-    if (!j || j->stop)
-        return false;
-    const struct task_group *g = alloc_latest_group(j, x);
-    const bool has_disk = alloc_wants_data(x) || (g && disk_is_taken_over(g->ephemeral_disk));
-    return (has_disk && has_disk_to_pass_on(w, x)) ||
-           (group_has_host_volume(g) && awaits_replacement(w, x));
-}
-
-/* A replacement follows allocations that never started back to the one that is still stopping. */
-static bool links_to_stopping(const struct walk *w, const struct allocation *x)
-{
-    enum { PREDECESSORS_MAX = 64 };
-    for (int i = 0; x && i < PREDECESSORS_MAX && alloc_client_terminal(x); i++)
-        x = alloc_has_started(x) ? NULL : state_get_alloc(w->snap, &x->previous_allocation);
-    return x && x->desired_status != ALLOC_RUN && !alloc_client_terminal(x);
-}
-
-/* After scaling down, only this allocation shows that the update under way does not work. */
-static bool halts_update(const struct walk *w, const struct job *j, const struct allocation *x)
-{
-    if (!j || j->type != JOB_SERVICE || !health_is_bad(x->deployment_status) ||
-        !streq(x->desired_description, STOP_NOT_NEEDED))
-        return false;
-    const struct deployment *d = state_latest_deployment(w->snap, j->ns, j->id);
-    return d && !deployment_terminal(d);
-}
-
-/* A batch job that is scaled down lets work with a higher index fill its count. Its outcome then
- * depends on the allocations of earlier versions. */
-static bool has_surplus_work(const struct walk *w, const struct job *j)
-{
-    struct state_iter it;
-    if (!j || j->type != JOB_BATCH || !j->version)
-        return false;
-    state_allocs_by_job(&it, w->snap, j->ns, j->id);
-    for (const struct allocation *x; (x = state_next(&it));) {
-        const struct task_group *g = job_find_group(j, x->task_group);
-        if (g && alloc_name_index(x->name) >= g->count &&
-            (!alloc_terminal(x) || x->job_version == j->version))
-            return true;
-    }
-    return false;
-}
-
-static bool can_collect_alloc(const struct walk *w, const struct job *j, const struct allocation *x)
-{
-    return alloc_client_terminal(x) && !w->keeps_results && !is_needed(w, j, x) &&
-           is_old(w, x->modify_time, eval_threshold(w, x->job->type)) && !leads_to_data(w, j, x) &&
-           !links_to_stopping(w, x) && !halts_update(w, j, x);
+    return is_old_alloc(w, x) && !map_get(&w->named, uuid_key(&x->id)) &&
+           !instance_needs_link(w->snap, x);
 }
 
 /* Until a blocked evaluation has been retried, the diagnosis reads the one that has created it. */
@@ -172,8 +83,7 @@ static bool explains_blocked_eval(const struct walk *w, const struct evaluation 
 }
 
 /* Sets *ret_changed to the last change of the evaluation or of its allocations. */
-static bool can_collect_eval(const struct walk *w, const struct job *j, const struct evaluation *e,
-                             nsec_t *ret_changed)
+static bool can_collect_eval(const struct walk *w, const struct evaluation *e, nsec_t *ret_changed)
 {
     struct state_iter it;
     const struct allocation *x;
@@ -183,7 +93,7 @@ static bool can_collect_eval(const struct walk *w, const struct job *j, const st
         return false;
     state_allocs_by_eval(&it, w->snap, &e->id);
     while ((x = state_next(&it))) {
-        if (!can_collect_alloc(w, j, x))
+        if (!can_collect_alloc(w, x))
             return false;
         changed = MAX(changed, x->modify_time);
     }
@@ -196,13 +106,6 @@ static bool job_is_finished(const struct job *j)
     return j && j->status == JOB_DEAD && (j->stop || is_batch(j->type));
 }
 
-/* Such a job counts as dead meanwhile. A launched run does not follow the changes of nodes. */
-static bool awaits_node(const struct walk *w, const struct job *j, const struct allocation *x)
-{
-    return is_unfinished_sysbatch_victim(j, x) && isempty(j->parent_id) &&
-           state_get_node(w->snap, &x->node_id);
-}
-
 /* Returns whether the job can be collected together with all its allocations and evaluations. */
 static bool can_collect_job(const struct walk *w, const struct job *j, nsec_t *ret_changed)
 {
@@ -212,9 +115,13 @@ static bool can_collect_job(const struct walk *w, const struct job *j, nsec_t *r
     nsec_t changed = j->submit_time;
     if (!is_unused(w, TABLE_JOBS, j))
         return false;
+    state_instances_by_job(&it, w->snap, j);
+    for (const struct instance *i; j->type == JOB_SYSBATCH && (i = state_next(&it));)
+        if (instance_awaits_node(w->snap, j, i))
+            return false;
     state_allocs_by_job(&it, w->snap, j->ns, j->id);
     while ((x = state_next(&it))) {
-        if (!alloc_client_terminal(x) || awaits_node(w, j, x))
+        if (!alloc_client_terminal(x))
             return false;
         changed = MAX(changed, x->modify_time);
     }
@@ -297,23 +204,64 @@ static int collect_job(struct walk *w, const struct job *j, nsec_t changed)
     return r;
 }
 
+static int add_identity(struct walk *w, struct objs *list, const struct instance *i,
+                        const struct uuid *disk)
+{
+    const struct instance identity = {.job_create_index = i->job_create_index,
+                                      .job_id = i->job_id,
+                                      .name = i->name,
+                                      .node_id = i->node_id,
+                                      .is_canary = i->is_canary,
+                                      .lost_id = disk ? *disk : (struct uuid){{0}}};
+    if (w->times)
+        return 0;
+    struct instance *copy = model_copy(&instance_schema, w->a, &identity);
+    return copy ? objs_add(w->a, list, copy) : -ENOMEM;
+}
+
+static int collect_expired_disk(struct walk *w, const struct instance *i)
+{
+    OBJS_FOR (const struct disk, d, i->kept) {
+        const struct allocation *x = state_get_alloc(w->snap, &d->id);
+        const nsec_t expiry = disk_expiry(d, state_get_node(w->snap, &d->node_id));
+        if (expiry && expiry <= w->now && (!x || alloc_client_terminal(x)))
+            return add_identity(w, &w->out->kept_disks, i, &d->id);
+    }
+    return 0;
+}
+
+static int walk_instances(struct walk *w, const struct job *j)
+{
+    struct state_iter it;
+    int r = 0;
+    state_instances_by_job(&it, w->snap, j);
+    for (const struct instance *i; r == 0 && (i = state_next(&it));) {
+        const struct allocation *last = state_get_alloc(w->snap, &i->alloc_id);
+        const bool is_recent = last && alloc_terminal(last) && !is_old_alloc(w, last);
+        if (is_recent || instance_is_needed(w->snap, j, i))
+            r = instance_add_named(w->snap, j, i, &w->named) ?: collect_expired_disk(w, i);
+        else
+            r = add_identity(w, &w->out->instances, i, NULL);
+    }
+    return r;
+}
+
 static int collect_job_history(struct walk *w, const struct job *j, const char *ns, const char *id)
 {
     struct state_iter it;
     const struct allocation *x;
     const struct evaluation *e;
     nsec_t changed;
-    int r = 0;
-    w->awaits_placement = j && state_job_awaits_placement(w->snap, j);
-    w->keeps_results = has_surplus_work(w, j);
+    int r = j ? walk_instances(w, j) : 0;
     state_allocs_by_job(&it, w->snap, ns, id);
     while (r == 0 && (x = state_next(&it)))
-        if (can_collect_alloc(w, j, x))
+        if (can_collect_alloc(w, x))
             r = collect_alloc(w, &w->out->allocs, x, x->modify_time);
     state_evals_by_job(&it, w->snap, ns, id);
     while (r == 0 && (e = state_next(&it)))
-        if (can_collect_eval(w, j, e, &changed))
+        if (can_collect_eval(w, e, &changed))
             r = collect_object(w, &w->out->evals, e, &e->id, changed);
+    map_free(&w->named);
     return r;
 }
 
@@ -401,11 +349,11 @@ static int find_size_cutoffs(struct ended_list *times, size_t max, struct ended_
     return 0;
 }
 
-/* Without this deployment, the job would continue to roll out the version that failed. */
-static bool blocks_failed_version(const struct walk *w, const struct deployment *d)
+/* The scheduler reads a job's latest deployment until a version has been rolled out. */
+static bool steers_job(const struct walk *w, const struct deployment *d)
 {
     const struct job *j = state_get_job(w->snap, d->ns, d->job_id);
-    return d->status == DEPLOYMENT_FAILED && j && !j->stop && deployment_is_of(d, j) &&
+    return j && !j->stop && (d->status != DEPLOYMENT_SUCCESSFUL || !j->stable) &&
            state_latest_deployment(w->snap, d->ns, d->job_id) == d;
 }
 
@@ -417,7 +365,7 @@ static int walk_deployments(struct walk *w)
     state_iter_all(&it, w->snap, TABLE_DEPLOYMENTS);
     while (r == 0 && (d = state_next(&it))) {
         enter_namespace(w, d->ns);
-        if (deployment_terminal(d) && !blocks_failed_version(w, d) &&
+        if (deployment_terminal(d) && !steers_job(w, d) &&
             is_old(w, d->modify_time, w->o->deployment_threshold) &&
             is_unused(w, TABLE_DEPLOYMENTS, d))
             r = collect_object(w, &w->out->deployments, d, &d->id, d->modify_time);
@@ -442,20 +390,17 @@ static int find_cutoffs(struct walk *w)
     return r;
 }
 
-/* A victim has ended, so its node would not keep the disk as it does for a running allocation that
- * the servers have forgotten. */
-static bool has_waiting_victim(const struct walk *w, const struct node *n)
+/* A node that has an instance's disk or its unfinished work gets a day to return. */
+static bool is_awaited(const struct walk *w, const struct node *n)
 {
     struct state_iter it;
-    if (w->now - n->status_updated_at * NSEC_SEC > VICTIM_WAIT_TIME)
+    if (w->now - n->status_updated_at * NSEC_SEC > DISK_KEEP_TIME)
         return false;
-    state_allocs_by_node(&it, w->snap, &n->id);
-    for (const struct allocation *x; (x = state_next(&it));) {
-        const struct job *j =
-            x->desired_status == ALLOC_EVICT ? state_get_job(w->snap, x->ns, x->job_id) : NULL;
-        struct walk of_job = *w;
-        of_job.awaits_placement = j && state_job_awaits_placement(w->snap, j);
-        if (leads_to_data(&of_job, j, x) || awaits_node(w, j, x))
+    state_instances_by_node(&it, w->snap, &n->id);
+    for (const struct instance *i; (i = state_next(&it));) {
+        const struct job *j = state_get_job(w->snap, i->ns, i->job_id);
+        if (j &&
+            (instance_awaits_node(w->snap, j, i) || (i->disk && instance_is_needed(w->snap, j, i))))
             return true;
     }
     return false;
@@ -469,7 +414,7 @@ static int walk_nodes(struct walk *w)
     state_iter_all(&it, w->snap, TABLE_NODES);
     while (r == 0 && (n = state_next(&it)))
         if (node_is_away(n) && w->now - n->status_updated_at * NSEC_SEC > w->o->node_threshold &&
-            is_unused(w, TABLE_NODES, n) && !has_waiting_victim(w, n))
+            is_unused(w, TABLE_NODES, n) && !is_awaited(w, n))
             r = uuids_add(w->a, &w->out->nodes, &n->id);
     return r;
 }

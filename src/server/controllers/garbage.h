@@ -4,8 +4,9 @@
  *  - a dead job that was stopped, or was batch work, goes with all its evaluations and allocations
  *    once nothing of it changed for job_threshold;
  *  - an allocation that its client ended goes after eval_threshold (of batch jobs:
- *    batch_eval_threshold), unless its job still needs it (sched_needs_ended): a batch job keeps
- *    what says that it ran, a system job what says so of the nodes there are;
+ *    batch_eval_threshold), unless the record of an instance names it (garbage_instances.h);
+ *  - a record that its job no longer needs goes with its last allocation, and a kept disk when it
+ *    has expired;
  *  - an evaluation goes after the same time and only with its last allocation, unless it alone says
  * why its job is blocked;
  *  - a deployment that is over, a node that is down: when no living allocation names them, and no
@@ -29,8 +30,9 @@ struct garbage_options {
 
 /* Lists are to be deleted in this order. */
 struct garbage {
-    struct objs jobs;     /* job_ref */
-    struct uuids orphans; /* allocations of these jobs: only once the job is gone */
+    struct objs jobs;                  /* job_ref */
+    struct objs instances, kept_disks; /* See command.reap. */
+    struct uuids orphans;              /* allocations of these jobs: only once the job is gone */
     struct uuids allocs, evals, deployments, nodes, tokens;
     struct uuids one_time_tokens; /* by the accessors of their tokens */
 };

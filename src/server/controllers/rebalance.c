@@ -10,6 +10,7 @@
 #include "sched/run.h"
 #include "server/controllers/feed.h"
 #include "state/by_group.h"
+#include "state/instances.h"
 
 enum { ROUNDS_MAX = 32 };
 #define UNHEALTHY_MEMBER "an unhealthy allocation, which `nomad alloc stop` replaces"
@@ -120,7 +121,7 @@ static int add_group(struct planner *p, const struct job *j, struct task_group *
     const char *obstacle = NULL;
     bool has_failed = false;
     OBJS_FOR (const struct allocation, x, allocs) {
-        has_failed |= x->client_status == ALLOC_FAILED && sched_needs_ended(j, x);
+        has_failed |= x->client_status == ALLOC_FAILED && state_alloc_has_result(p->in->snap, j, x);
         const struct node *n = alloc_terminal(x) ? NULL : state_get_node(p->in->snap, &x->node_id);
         if (!n || n->status != NODE_READY || n->drain || alloc_is_canary(x))
             continue;

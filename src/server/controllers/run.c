@@ -11,6 +11,7 @@
 #include "server/apply/fsm_namespace.h"
 #include "server/controllers/scheduling_parts.h"
 #include "state/job_waits.h"
+#include "state/instances.h"
 
 void run_free(struct eval_run *r)
 {
@@ -115,6 +116,18 @@ static int gather_allocs(struct eval_run *r)
     return 0;
 }
 
+static int gather_instances(struct eval_run *r, struct reconcile_input *in)
+{
+    struct state_iter it;
+    if (!r->job)
+        return 0;
+    in->awaits_reports = (r->job->type == JOB_BATCH || r->job->type == JOB_SYSBATCH) &&
+                         r->job->job_modify_index < snap_restored(r->snap) &&
+                         state_awaits_instance_reports(r->snap, r->now);
+    state_instances_by_job(&it, r->snap, r->job);
+    return state_collect(&it, r->arena, &in->instances);
+}
+
 static int gather_nodes(struct eval_run *r, struct reconcile_input *in)
 {
     struct state_iter it;
@@ -161,7 +174,7 @@ void run_reconcile(void *ctx)
         .seed = {r->seed[0], r->seed[1]},
         .cancel = r->cancel,
     };
-    if ((r->code = gather_allocs(r)) < 0)
+    if ((r->code = gather_allocs(r)) < 0 || (r->code = gather_instances(r, &in)) < 0)
         return;
     if (r->job && (job_runs_everywhere(r->job) || job_has_csi_plugin(r->job)) &&
         (r->code = gather_nodes(r, &in)) < 0)
@@ -178,7 +191,7 @@ static int forget_ended(struct eval_run *r)
     cleanup_snap struct snap *newest = state_pin(r->s->st);
     for (size_t i = r->in.first; i < r->todo->n_place; i++) {
         struct place_request *q = &r->todo->place[i];
-        if (!q->previous || !q->stop_description || alloc_client_terminal(q->previous))
+        if (!q->previous || !q->stop_reason || alloc_client_terminal(q->previous))
             continue;
         const struct allocation *now = state_get_alloc(newest, &q->previous->id);
         if (now && alloc_holds_resources(now))

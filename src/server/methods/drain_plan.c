@@ -152,7 +152,7 @@ static struct place_request request_of(const struct allocation *x, struct job *v
                                   .job = version,
                                   .group = job_find_group(version, x->task_group),
                                   .previous = x,
-                                  .stop_description = STOP_MIGRATING};
+                                  .stop_reason = STOP_MIGRATING};
 }
 
 /* A replacement keeps its version if the newest one lacks its group, is held back by a deployment

@@ -188,7 +188,8 @@ int server_check_job(struct server *s, struct rpc_call *call, struct job *j,
         server_prepare_services(s, a, j, ret_warnings) < 0 || server_prepare_consul(s, a, j) < 0 ||
         server_prepare_vault(s, a, j, ret_errors) < 0 || server_prepare_secrets(a, j) < 0 ||
         server_prepare_systemd(s, a, j, ret_errors) < 0 ||
-        server_prepare_csi(s, a, j, ret_errors) < 0 || check_type(s, a, j, ret_errors) < 0 ||
+        server_prepare_csi(s, a, j, ret_errors) < 0 ||
+        server_prepare_disks(s, a, j, ret_errors) < 0 || check_type(s, a, j, ret_errors) < 0 ||
         check_regions(s, a, j, ret_errors) < 0 || check_launches(s, a, j, ret_errors) < 0 ||
         check_resources(s, a, j, ret_errors) < 0 ||
         check_updates(s, a, j, ret_errors, ret_warnings) < 0 ||

@@ -25,6 +25,7 @@ int server_prepare_secrets(struct arena *a, struct job *j);
 int server_prepare_systemd(struct server *s, struct arena *a, struct job *j, struct strs *errors);
 /* Does the same for CSI plugins and volumes. */
 int server_prepare_csi(struct server *s, struct arena *a, struct job *j, struct strs *errors);
+int server_prepare_disks(struct server *s, struct arena *a, struct job *j, struct strs *errors);
 /* Removes the group's constraints with this target and operator, and adds `wanted` if it is needed.
  */
 int server_set_constraint(struct arena *a, struct task_group *g, struct constraint wanted,

@@ -25,6 +25,7 @@
 #include "server/volumes/volume_move.h"
 #include "server/write.h"
 #include "state/enrollment.h"
+#include "state/instances.h"
 
 static bool node_error(struct rpc_call *call, int code, const char *text)
 {
@@ -255,26 +256,28 @@ static bool moves(const struct allocation *a)
            alloc_wants_data(a);
 }
 
-/* Lets its node read them there: of the one that it replaces, as Nomad does, and of those before
- * while they may be the ones that have them, by their own IDs. */
+static int add_move_token(struct arena *a, const struct snap *snap, const struct allocation *alloc,
+                          const struct uuid *key, const struct uuid *source, struct smap *ret)
+{
+    const struct allocation *x = state_get_alloc(snap, source);
+    const struct node *n = x ? state_get_node(snap, &x->node_id) : NULL;
+    if (!n || uuid_eq(&n->id, &alloc->node_id))
+        return 0;
+    const char *id = arena_strdup(a, UUID_Z(key)),
+               *token = move_token_new(a, source, &n->secret_id);
+    return id && token ? smap_set(a, ret, id, token) : -ENOMEM;
+}
+
+/* These serve the clients that do not claim disks. Nomad's reads its predecessor's, and an earlier
+ * release also finds the token for the instance's disk, under that disk's ID. */
 static int add_move_tokens(struct arena *a, const struct snap *snap, const struct allocation *alloc,
                            struct smap *ret)
 {
-    const struct allocation *before = state_get_alloc(snap, &alloc->previous_allocation);
-    const struct uuid *key = &alloc->id;
-    while (before) {
-        const struct node *n = state_get_node(snap, &before->node_id);
-        if (n && !uuid_eq(&n->id, &alloc->node_id)) {
-            const char *id = arena_strdup(a, UUID_Z(key)),
-                       *token = move_token_new(a, &before->id, &n->secret_id);
-            if (!id || !token || smap_set(a, ret, id, token) < 0)
-                return -ENOMEM;
-        }
-        before =
-            alloc_never_ran(before) ? state_get_alloc(snap, &before->previous_allocation) : NULL;
-        key = before ? &before->id : NULL;
-    }
-    return 0;
+    const struct instance *i = state_instance_of(snap, alloc);
+    const int r = add_move_token(a, snap, alloc, &alloc->id, &alloc->previous_allocation, ret);
+    return r < 0 || !i || !i->disk || uuid_eq(&i->disk->id, &alloc->previous_allocation)
+               ? r
+               : add_move_token(a, snap, alloc, &i->disk->id, &i->disk->id, ret);
 }
 
 static int read_client_allocs(struct server *s, struct rpc_call *call, const struct snap *snap,
@@ -286,7 +289,7 @@ static int read_client_allocs(struct server *s, struct rpc_call *call, const str
     struct state_iter it;
     struct objs allocs = {0};
     *ret_key = state_key_uuid(TABLE_ALLOCS, ALLOCS_BY_NODE, &args->node_id);
-    reply->epoch = snap_restored(snap) + 1;
+    reply->epoch = state_epoch(snap);
     if (!n) /* Nomad's agents ask before they have registered */
         return 0;
     if (!uuid_eq(&n->secret_id, &args->secret_id))

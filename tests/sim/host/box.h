@@ -55,9 +55,10 @@ struct box_record {
     struct buf written, durable;
 };
 
-/* The ephemeral disk data of an allocation whose group migrates it. */
+/* The ephemeral disk data of an allocation. */
 struct box_data {
     struct uuid alloc;
+    uint64_t token;
     bool staged; /* The data is still in the staging directory of a transfer. */
 };
 
@@ -112,8 +113,13 @@ void box_each_task(struct box *b,
                    void (*cb)(struct box *b, const struct unit_name_parts *task, void *ctx),
                    void *ctx);
 
-bool box_has_data(const struct box *b, const struct uuid *alloc, bool staged);
-void box_set_data(struct box *b, const struct uuid *alloc, bool staged, bool present);
+/* Stops a running task as `systemctl stop` does. Its program exits with 0. */
+void box_stop_from_outside(struct box *b, uint64_t choice);
+
+/* The content of an ephemeral disk is one number, and 0 stands for an empty disk. */
+uint64_t box_read_token(const struct box *b, const struct uuid *alloc, bool staged);
+void box_remove_dir(struct box *b, const struct uuid *alloc);
+void box_write_token(struct box *b, const struct uuid *alloc, bool staged, uint64_t token);
 /* Extracts the allocation ID from the path of a staging directory. Returns false for other
  * paths. */
 bool box_parse_staging(const char *path, struct uuid *ret);

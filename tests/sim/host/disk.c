@@ -224,8 +224,7 @@ int records_load(const char *dir, records_load_cb cb, void *user, struct err *er
     return 0;
 }
 
-/* A directory that was made after its record is lost with it. */
-static void forget_dir(struct box *b, const struct uuid *alloc)
+void box_remove_dir(struct box *b, const struct uuid *alloc)
 {
     for (size_t i = 0; i < b->dirs.n; i++)
         if (uuid_eq(&b->dirs.items[i], alloc)) {
@@ -242,7 +241,7 @@ void box_forget_records(struct box *b, bool all)
             copy_buf(&r->written, &r->durable);
             continue;
         }
-        forget_dir(b, &r->alloc);
+        box_remove_dir(b, &r->alloc);
         drop_record(b, r);
     }
 }
@@ -258,18 +257,19 @@ static size_t find_data(const struct box *b, const struct uuid *alloc, bool stag
     return i;
 }
 
-bool box_has_data(const struct box *b, const struct uuid *alloc, bool staged)
+uint64_t box_read_token(const struct box *b, const struct uuid *alloc, bool staged)
 {
-    return find_data(b, alloc, staged) < b->data.n;
+    const size_t i = find_data(b, alloc, staged);
+    return i < b->data.n ? b->data.items[i].token : 0;
 }
 
-void box_set_data(struct box *b, const struct uuid *alloc, bool staged, bool present)
+void box_write_token(struct box *b, const struct uuid *alloc, bool staged, uint64_t token)
 {
-    const struct box_data d = {*alloc, staged};
-    size_t i = find_data(b, alloc, staged);
-    if (!present && i < b->data.n)
+    const struct box_data d = {*alloc, token, staged};
+    const size_t i = find_data(b, alloc, staged);
+    if (i < b->data.n)
         vec_swap_del(&b->data, i);
-    else if (present && i == b->data.n && vec_push(&b->data, d) < 0)
+    if (token && vec_push(&b->data, d) < 0)
         abort();
 }
 
@@ -317,6 +317,11 @@ static size_t find_dir_index(const struct alloc_dir *d)
     while (i < b->dirs.n && !uuid_eq(&b->dirs.items[i], &id))
         i++;
     return i < b->dirs.n ? i : SIZE_MAX;
+}
+
+bool alloc_dir_exists(const struct alloc_dir *d)
+{
+    return find_dir_index(d) != SIZE_MAX;
 }
 
 static int fail_no_space(struct err *err, const char *what)
@@ -373,7 +378,7 @@ int alloc_dir_open_in(const struct alloc_dir *d, const char *dir, const char *re
     struct uuid id;
     bool staged;
     if (streq(rel, "data") && parse_dir(d, &id, &staged) &&
-        box_has_data(box_current(), &id, staged))
+        box_read_token(box_current(), &id, staged))
         return open("/", flags | O_CLOEXEC); /* Any non-empty directory will do. */
     return err_errno(err, -ENOENT, "%s/%s", dir, rel);
 }
@@ -400,10 +405,10 @@ int alloc_dir_move(const struct alloc_dir *from, const struct alloc_dir *to, con
     struct uuid old, new;
     bool staged, unused;
     if (!streq(name, "data") || !parse_dir(from, &old, &staged) || !parse_dir(to, &new, &unused) ||
-        !box_has_data(b, &old, staged) || box_has_data(b, &new, false))
+        !box_read_token(b, &old, staged) || box_read_token(b, &new, false))
         return 0;
-    box_set_data(b, &old, staged, false);
-    box_set_data(b, &new, false, true);
+    box_write_token(b, &new, false, box_read_token(b, &old, staged));
+    box_write_token(b, &old, staged, 0);
     return 0;
 }
 
@@ -413,7 +418,7 @@ int alloc_dir_destroy(const struct alloc_dir *d, struct err *err)
     struct uuid id;
     bool staged;
     if (parse_dir(d, &id, &staged))
-        box_set_data(box_current(), &id, staged, false);
+        box_write_token(box_current(), &id, staged, 0);
     if (i != SIZE_MAX && box_should_fail(box_current()))
         return fail_no_space(err, "cannot remove the directory of an allocation");
     if (i != SIZE_MAX)

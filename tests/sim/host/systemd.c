@@ -16,7 +16,7 @@ struct box_unit {
     struct unit_state state;
     struct unit_exit end; /* UNIT_END_NONE for a running unit or a slice. */
     struct env_timer *life;
-    bool stopping;
+    bool stopping, is_stopped_from_outside;
     bool late; /* The agent died before systemd processed the start. */
 };
 
@@ -215,6 +215,8 @@ static void on_unit_exit(void *ctx)
     unit->end.at = b->world->now(b->world);
     if (!unit->stopping)
         b->ops->ended(b, &unit->parts, unit->end.code);
+    else if (unit->is_stopped_from_outside)
+        unit->end = (struct unit_exit){.end = UNIT_END_EXIT, .stopped_from_outside = true};
     else
         unit->end = (struct unit_exit){.end = UNIT_END_SIGNAL, .sig = 2, .stopped = true};
     notify_watches(unit);
@@ -233,6 +235,18 @@ static void stop_unit(struct box_unit *unit)
     if (unit->life)
         b->world->cancel(b->world, unit->life);
     unit->life = box_later(b, (nsec_t)box_random(b, 2000) * NSEC_MSEC, on_unit_exit, unit);
+}
+
+void box_stop_from_outside(struct box *b, uint64_t choice)
+{
+    for (size_t i = 0; i < b->units.n; i++) {
+        struct box_unit *unit = b->units.items[(choice + i) % b->units.n];
+        if (!unit_is_running(unit) || unit->stopping)
+            continue;
+        unit->is_stopped_from_outside = true;
+        stop_unit(unit);
+        return;
+    }
 }
 
 /* ---- operations ---- */

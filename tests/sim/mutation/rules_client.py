@@ -21,8 +21,8 @@ MUTANTS = [
     Mutant(
         "a client ends what the servers have forgotten",
         "src/client/node/client_poll.c",
-        "if (ar->removed || is_listed)",
-        "if (is_unfinished(ar) || ar->removed || is_listed)",
+        "if (alloc_runner_is_removed(ar) || is_listed)",
+        "if (is_unfinished(ar) || alloc_runner_is_removed(ar) || is_listed)",
         Search("region_sim", "", bound=200),
     ),
     Mutant(

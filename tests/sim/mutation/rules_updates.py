@@ -54,7 +54,7 @@ MUTANTS = [
     Mutant(
         "safety: serving allocations are the last surplus",
         "src/sched/surplus.c",
-        "r->batch ? 0 : (int)standing_of(r, x)",
+        "is_batch(r) ? 0 : (int)standing_of(r, x)",
         "0",
         STORIES,
         also=Search("server_updates", "", bound=23),

@@ -87,34 +87,16 @@ static nsec_t main_task_lifetime(const struct agent *m, const struct alloc_runne
     return !quiet && (f >> 24) % 6 == 0 ? (nsec_t)(1 + f % 20000) * NSEC_MSEC : 0;
 }
 
-static struct uuid *find_interrupted(struct agent *m, const struct uuid *alloc)
-{
-    for (size_t i = 0; i < m->cut_short.n; i++)
-        if (uuid_eq(&m->cut_short.items[i], alloc))
-            return &m->cut_short.items[i];
-    return NULL;
-}
-
 static void on_task_ended(struct box *b, const struct unit_name_parts *task, int code)
 {
-    struct agent *m = agent_of(b);
-    if (code == 0 && streq(task->task, "main") && vec_push(&m->done, task->alloc) < 0)
-        abort();
+    if (code == 0)
+        work_ledger_task_finishes(agent_of(b), task);
 }
 
 static void on_started_twice(struct box *b, const struct unit_name_parts *task)
 {
     world_fail(&agent_of(b)->g->w, "host %u runs task %s of %.8s twice", agent_of(b)->h->number,
                task->task, UUID_Z(&task->alloc));
-}
-
-/* A completed task must not run again, unless a snapshot was restored. */
-static void check_done(const struct agent *m, const struct alloc_runner *ar)
-{
-    for (size_t i = 0; i < m->done.n && !m->g->restored_at; i++)
-        if (uuid_eq(&m->done.items[i], &ar->ctx.id))
-            world_fail(&m->g->w, "host %u starts %s again, which has ended well", m->h->number,
-                       ar->ctx.alloc->name);
 }
 
 static bool was_wiped(const struct agent *m, const struct uuid *alloc,
@@ -137,7 +119,7 @@ static const struct allocation *find_data_source(const struct snap *snap,
     const struct node *n = a ? state_get_node(snap, &a->node_id) : NULL;
     bool ended = a && (a->client_status == ALLOC_COMPLETE || a->client_status == ALLOC_FAILED);
     /* The node of a lost allocation may have returned after its data had been given up. */
-    const bool was_away = ended && n && streq(a->desired_description, STOP_LOST) &&
+    const bool was_away = ended && n && alloc_stop_reason(a) == STOP_LOST &&
                           n->status_updated_at * NSEC_SEC >= ar->ctx.alloc->create_time - NSEC_SEC;
     return ended && !was_away && n && n->status == NODE_READY &&
                    n->status_updated_at * NSEC_SEC < a->modify_time - NSEC_SEC
@@ -149,18 +131,16 @@ static const struct allocation *find_data_source(const struct snap *snap,
 static void check_data(struct agent *m, const struct alloc_runner *ar)
 {
     struct voter *leader = region_leader(m->g);
-    if (!alloc_wants_data(ar->ctx.alloc) || box_has_data(&m->box, &ar->ctx.id, false))
-        return;
-    box_set_data(&m->box, &ar->ctx.id, false, true);
-    if (!leader || m->g->restored_at)
+    if (!alloc_wants_data(ar->ctx.alloc) || box_read_token(&m->box, &ar->ctx.id, false) ||
+        !leader || m->g->restored_at || disk_ledger_has_decision(m->g, ar->ctx.alloc))
         return;
     cleanup_snap struct snap *snap = state_pin(leader->v.state);
     const struct allocation *a = find_data_source(snap, ar);
     const struct agent *had = a ? &m->g->agents[a->node_id.b[0] / 2] : NULL;
     /* A drain does not wait for an heir that has been scaled away but does not know it yet. */
     const struct allocation *heir = state_get_alloc(snap, &ar->ctx.id);
-    const bool is_unwanted = heir && streq(heir->desired_description, STOP_NOT_NEEDED);
-    if (had && (box_has_data(&had->box, &a->id, false) ||
+    const bool is_unwanted = heir && alloc_stop_reason(heir) == STOP_NOT_NEEDED;
+    if (had && (box_read_token(&had->box, &a->id, false) ||
                 (!is_unwanted && was_wiped(had, &a->id, ar->ctx.alloc))))
         world_fail(&m->g->w, "host %u starts %s (%.8s) without the data that host %u %s",
                    m->h->number, ar->ctx.alloc->name, UUID_Z(&ar->ctx.id), had->h->number,
@@ -182,7 +162,7 @@ static void must_have_ended(struct box *b, const struct unit_name_parts *task, v
 }
 
 /* A predecessor that was stopped before its successor was placed must have ended, unless its node
- * has been lost since. */
+ * has been lost since, or it has failed and only its poststop tasks are left. */
 static void check_predecessors(struct agent *m, const struct alloc_runner *ar)
 {
     struct voter *leader = region_leader(m->g);
@@ -193,7 +173,7 @@ static void check_predecessors(struct agent *m, const struct alloc_runner *ar)
     for (; (a = state_get_alloc(snap, &next->previous_allocation)); next = a) {
         const struct node *n = state_get_node(snap, &a->node_id);
         if (a->desired_status != ALLOC_RUN && a->alloc_modify_index <= next->create_index &&
-            a->client_status == ALLOC_RUNNING && !node_is_lost(n))
+            a->client_status == ALLOC_RUNNING && !node_is_lost(n) && !alloc_only_cleans_up(a))
             box_each_task(&m->g->agents[a->node_id.b[0] / 2].box, must_have_ended,
                           &(struct overlap){ar, a});
         if (!alloc_never_ran(a))
@@ -242,8 +222,12 @@ static nsec_t on_task_start(struct box *b, const struct unit_name_parts *task, i
         (!ar->ctx.network || !box_has_network(b, &task->alloc)))
         world_fail(&m->g->w, "host %u starts %s without its network", m->h->number,
                    ar->ctx.alloc->name);
-    enum alloc_task_role role = alloc_task_role(alloc_context_task(&ar->ctx, task->task)->task);
+    const struct task_runner *tr = alloc_context_task(&ar->ctx, task->task);
+    const enum alloc_task_role role = alloc_task_role(tr->task);
     *ret_code = 0;
+    work_ledger_task_starts(m, ar, tr);
+    check_data(m, ar);
+    disk_ledger_task_starts(m, ar, tr);
     check_victims_have_ended(m, ar);
     if (world_has_csi)
         csi_storage_task_starts(m, ar->ctx.alloc);
@@ -251,11 +235,6 @@ static nsec_t on_task_start(struct box *b, const struct unit_name_parts *task, i
         return 0;
     if (role != ROLE_MAIN)
         return (nsec_t)(1 + box_random(b, 500)) * NSEC_MSEC;
-    struct uuid *cut = find_interrupted(m, &task->alloc);
-    if (cut)
-        vec_swap_del(&m->cut_short, (size_t)(cut - m->cut_short.items));
-    check_done(m, ar);
-    check_data(m, ar);
     check_predecessors(m, ar);
     return main_task_lifetime(m, ar, ret_code);
 }
@@ -285,10 +264,7 @@ static void on_task_stopping(struct box *b, const struct unit_name_parts *task)
     const struct task_runner *tr = ar ? alloc_context_task(&ar->ctx, task->task) : NULL;
     if (!tr || alloc_task_role(tr->task) != ROLE_MAIN)
         return;
-    if (is_batch(ar->ctx.alloc->job) && !find_interrupted(m, &task->alloc) &&
-        vec_push(&m->cut_short, task->alloc) < 0)
-        abort();
-    if (ar->removed && ar->ctx.alloc->desired_status == ALLOC_RUN)
+    if (alloc_runner_is_removed(ar) && ar->ctx.alloc->desired_status == ALLOC_RUN)
         check_unlisted(m, ar);
 }
 
@@ -299,6 +275,7 @@ static void kill_agent(struct agent *m)
     box_enter(&m->box);
     m->c = client_free(m->c);
     box_agent_died(&m->box);
+    work_ledger_agent_dies(m, !m->h->alive);
     m->in_touch_since = 0;
 }
 
@@ -392,7 +369,6 @@ void host_kill(struct host *h)
     cancel_timer(m, &m->start);
     kill_agent(m);
     box_cut_power(&m->box);
-    m->done.n = 0; /* A completion may not have reached the disk. */
 }
 
 size_t agent_end(const struct agent *m)
@@ -425,8 +401,6 @@ void agent_init(struct region *g, size_t number)
 
 void agent_free(struct agent *m)
 {
-    vec_free(&m->cut_short);
-    vec_free(&m->done);
     vec_free(&m->wiped);
     vec_free(&m->given_up);
     box_free(&m->box);
@@ -493,17 +467,30 @@ static void must_not_run(struct box *b, const struct unit_name_parts *task, void
                    ar->ctx.alloc->name);
 }
 
+static bool has_left(struct agent *m, const struct uuid *alloc)
+{
+    cleanup_snap struct snap *snap = state_pin(m->g->w.v.state);
+    const struct allocation *x = state_get_alloc(snap, alloc);
+    const struct alloc_runner *ar = m->c ? runner_of(m, alloc) : NULL;
+    return ar ? alloc_runner_is_done(ar)
+              : !x || x->client_status == ALLOC_COMPLETE || x->client_status == ALLOC_FAILED;
+}
+
 /* A node can be down after less than HEARTBEAT_GAP, and its drain then ends without it. */
 void agent_check_empty(struct agent *m, const struct node *n, uint64_t owed_until)
 {
     if (is_in_touch(m) && !node_is_away(n))
         box_each_task(&m->box, must_not_run, NULL);
-    while (m->box.data.n) {
-        const struct box_data d = m->box.data.items[0];
+    for (size_t i = m->box.data.n; i-- > 0;) {
+        const struct box_data d = m->box.data.items[i];
         const struct wiped wiped = {d.alloc, owed_until};
-        if (!d.staged && vec_push(&m->wiped, wiped) < 0)
+        if (d.staged || !has_left(m, &d.alloc))
+            continue;
+        if (vec_push(&m->wiped, wiped) < 0)
             abort();
-        box_set_data(&m->box, &d.alloc, d.staged, false);
+        disk_ledger_token_is_wiped(m->g, d.token);
+        box_write_token(&m->box, &d.alloc, false, 0);
+        box_remove_dir(&m->box, &d.alloc);
     }
 }
 
@@ -597,10 +584,6 @@ void agents_rest(struct region *g)
     state_iter_all(&it, snap, TABLE_ALLOCS);
     while ((a = state_next(&it))) {
         struct agent *m = &g->agents[a->node_id.b[0] / 2];
-        if (a->desired_status == ALLOC_RUN && a->client_status == ALLOC_COMPLETE &&
-            find_interrupted(m, &a->id))
-            world_fail(&g->w, "at rest: %s (%.8s) was stopped, and counts as done", a->name,
-                       UUID_Z(&a->id));
         if (a->client_status == ALLOC_RUNNING && m->h->alive && !box_runs_alloc(&m->box, &a->id))
             world_fail(&g->w, "at rest: %s does not run on host %u", a->name, m->h->number);
     }

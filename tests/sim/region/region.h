@@ -74,8 +74,6 @@ struct agent { /* a client agent, and its machine */
     size_t server;                   /* whom it calls */
     nsec_t in_touch_since, heard;    /* with, and of, a leader; 0: it is not */
     uint64_t listed;                 /* index of the last list of what is to run there */
-    VEC(struct uuid) done;           /* batch work that has ended well since the host started */
-    VEC(struct uuid) cut_short;      /* batch work that was stopped */
     VEC(struct wiped) wiped;         /* whose data went, as people do once a host is drained */
     VEC(struct given_up) given_up;
     struct random_stream crashes, server_choices;
@@ -114,6 +112,10 @@ struct region {
     nsec_t restored_at;                             /* or begun anew */
     bool blank; /* begun anew, and no copy has come back since */
     bool chaos;
+    struct map work;        /* It is work_ledger.c's record of each batch allocation, by ID. */
+    struct uuids overruled; /* An operator has released or displaced the disks of these. */
+    struct objs writings;   /* It is disk_ledger.c's record of each allocation with a disk. */
+    uint64_t last_token;
 };
 
 /* sim.c */
@@ -155,6 +157,22 @@ void agent_note_reaped(struct agent *m, const struct allocation *a);
 /* What runs on all hosts against what the servers say. */
 void agents_check(struct region *g);
 void agents_rest(struct region *g);
+
+/* work_ledger.c and disk_ledger.c have the ground truth about batch work and ephemeral disks. Their
+ * checks run after an entry has been applied for the first time. */
+struct alloc_runner;
+struct task_runner;
+void work_ledger_task_starts(struct agent *m, const struct alloc_runner *ar,
+                             const struct task_runner *tr);
+void work_ledger_task_finishes(struct agent *m, const struct unit_name_parts *task);
+void work_ledger_agent_dies(struct agent *m, bool loses_power);
+void work_ledger_check_entry(struct region *g, const struct command *c);
+void disk_ledger_task_starts(struct agent *m, const struct alloc_runner *ar,
+                             const struct task_runner *tr);
+void disk_ledger_token_is_wiped(struct region *g, uint64_t token);
+/* Returns whether an operator has released or restored a disk of the allocation's instance. */
+bool disk_ledger_has_decision(const struct region *g, const struct allocation *x);
+void disk_ledger_check_entry(struct region *g, const struct command *c, const struct fsm_result *r);
 
 /* steps.c: before the client of that environment has any allocation */
 struct client_env;

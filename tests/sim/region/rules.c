@@ -99,6 +99,8 @@ void rules_after(struct voter *m, const struct raft_entry *e, const struct fsm_r
     if (fresh.arena) {
         check_entry(&g->w, fresh.c, r);
         check_ends(g, fresh.c);
+        work_ledger_check_entry(g, fresh.c);
+        disk_ledger_check_entry(g, fresh.c, r);
         if (e->index % LOOK_EVERY == 0)
             check_state(&g->w);
         fresh.arena = arena_free(fresh.arena);

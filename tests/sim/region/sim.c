@@ -108,6 +108,8 @@ static void on_people(void *ctx)
             host_toggle_device(w)); /* A simulated agent detects only at its start. */
     if (begin_action(g, world_rebalances))
         people_rebalance(w);
+    if (begin_action(g, !runs_only_csi) && !world_decide(w, "disks", 6))
+        people_decide_on_disk(w);
     w->v.env.timer(&w->v.env, pause, on_people, g);
 }
 
@@ -282,8 +284,10 @@ static void rest(struct region *g)
     if (g->w.failure[0])
         return;
     people_end_deployments(&g->w);
-    for (int i = 0; !is_settled(g) && i < 10; i++)
+    for (int i = 0; !is_settled(g) && i < 10; i++) {
         g->w.failure[0] = 0;
+        people_release_awaited_disks(&g->w);
+    }
 }
 
 static void run_csi_step(struct region *g, void (*action)(struct region *g), nsec_t duration)
@@ -337,6 +341,7 @@ static void end(struct region *g)
     for (size_t i = 0; i < AGENTS; i++)
         agent_free(&g->agents[i]);
     vec_free(&g->applied);
+    map_free(&g->work);
     buf_free(&g->copy);
     venv_free(&g->w.v);
     check_end(&g->w);

@@ -7,6 +7,7 @@
 #include "client/node/client_internal.h"
 #include "rpc/move_token.h"
 #include "tests/sim/region/region.h"
+#include "client/alloc/alloc_disk.h"
 
 struct fetch_unit {
     struct box *b;
@@ -23,29 +24,14 @@ int fetch_unit_make_target(const struct client_env *env unused_arg, const char *
     return box_should_fail(box_current()) ? err_set(err, -ENOSPC, "no room for data") : 0;
 }
 
-/* Returns the machine whose agent can currently serve the data, or NULL. */
+/* Returns the machine that the token is for, or NULL. */
 static struct agent *find_source(const struct fetch_unit *u)
 {
     struct region *g = container_of(u->b, struct agent, box)->g;
-    for (size_t i = 0; i < AGENTS; i++) {
-        struct agent *m = &g->agents[i];
-        const struct alloc_runner *ar = m->c ? client_find(m->c, &u->from) : NULL;
-        if (ar && alloc_runner_is_done(ar) && (!ar->removed || alloc_runner_keeps_disk(ar)))
-            return m;
-    }
+    for (size_t i = 0; i < AGENTS; i++)
+        if (move_token_is_valid(u->token, &u->from, &g->agents[i].h->secret))
+            return &g->agents[i];
     return NULL;
-}
-
-/* An agent that is down may still have the allocation. */
-static bool is_deleted(const struct fetch_unit *u)
-{
-    struct region *g = container_of(u->b, struct agent, box)->g;
-    for (size_t i = 0; i < AGENTS; i++) {
-        const struct agent *m = &g->agents[i];
-        if (move_token_is_valid(u->token, &u->from, &m->h->secret))
-            return m->c && !client_find(m->c, &u->from);
-    }
-    return false;
 }
 
 static void on_transfer_end(void *ctx)
@@ -54,15 +40,18 @@ static void on_transfer_end(void *ctx)
     struct agent *m = find_source(u);
     struct oneshot_result r = {0};
     u->timer = NULL;
+    if (m && m->c)
+        box_enter(&m->box);
+    const struct alloc_runner *ar = m && m->c ? alloc_disk_locate(&m->c->allocs, &u->from) : NULL;
     box_enter(u->b);
-    if (is_deleted(u))
-        r = (struct oneshot_result){.error = -EREMOTEIO, .text = PACK_GONE};
-    else if (!m || box_should_fail(u->b))
-        r = (struct oneshot_result){.error = -EHOSTUNREACH, .text = "nobody answers"};
-    else if (!move_token_is_valid(u->token, &u->from, &m->h->secret))
+    if (!m)
         r = (struct oneshot_result){.error = -EACCES, .text = "Permission denied"};
+    else if (m->c && !ar)
+        r = (struct oneshot_result){.error = -EREMOTEIO, .text = PACK_GONE};
+    else if (!ar || !alloc_disk_is_ready_to_send(ar) || box_should_fail(u->b))
+        r = (struct oneshot_result){.error = -EHOSTUNREACH, .text = "nobody answers"};
     else
-        box_set_data(u->b, &u->to, true, box_has_data(&m->box, &u->from, false));
+        box_write_token(u->b, &u->to, true, box_read_token(&m->box, &ar->ctx.id, false));
     const struct fetch_unit_ops *ops = u->ops;
     void *user = u->user;
     free(u);

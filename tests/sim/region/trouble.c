@@ -141,6 +141,8 @@ static void make(struct region *g)
         use_copy(g, leader);
         return;
     }
+    struct box *b = &g->agents[roll(g, MIN(g->w.n_hosts, (size_t)2 * HOSTS))].box;
+    box_stop_from_outside(b, roll(g, 100));
     switch (roll(g, 10)) {
     case 0:
     case 1:

@@ -275,9 +275,9 @@ static void complete(struct sparse *s, const struct schema *schema, void *obj, c
 /* --- methods --- */
 
 static const struct rpc_endpoint *const tables[] = {
-    &job_endpoint,    &job_change_endpoint, &launch_endpoint, &rebalance_endpoint,
-    &eval_endpoint,   &alloc_endpoint,      &node_endpoint,   &operator_endpoint,
-    &object_endpoint, &search_endpoint,     &system_endpoint,
+    &job_endpoint,      &job_change_endpoint, &launch_endpoint, &rebalance_endpoint,
+    &instance_endpoint, &eval_endpoint,       &alloc_endpoint,  &node_endpoint,
+    &operator_endpoint, &object_endpoint,     &search_endpoint, &system_endpoint,
 };
 
 struct tried {

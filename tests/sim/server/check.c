@@ -6,6 +6,7 @@
 #include "sched/sched.h"
 #include "state/image.h"
 #include "tests/sim/server/world.h"
+#include "state/invariants.h"
 
 /* --- finished work --- */
 
@@ -27,7 +28,8 @@ static void note_finished(struct world *w, const struct allocation *a)
 {
     if (!a || a->desired_status != ALLOC_RUN || streq(a->node_name, ROGUE))
         return;
-    bool done = a->client_status == ALLOC_COMPLETE, over = done || a->client_status == ALLOC_FAILED;
+    bool done = alloc_end(a) == END_FINISHED && world_has_finished(w, a),
+         over = done || a->client_status == ALLOC_FAILED;
     struct str key = work_key(w->arena, a);
     if (((a->job->type == JOB_BATCH && done) || (a->job->type == JOB_SYSBATCH && over)) &&
         !map_get(&w->redone, key))
@@ -280,7 +282,7 @@ static void check_names(struct world *w, const struct snap *snap, struct arena *
     void *old = NULL;
     state_iter_all(&it, snap, TABLE_ALLOCS);
     while ((a = state_next(&it))) {
-        if (alloc_terminal(a) || a->client_status == ALLOC_UNKNOWN ||
+        if (alloc_terminal(a) || a->client_status == ALLOC_UNKNOWN || alloc_is_handing_over(a) ||
             !uuid_is_zero(&a->next_allocation)) /* back after it was replaced */
             continue;
         map_put(&names, name_key(arena, a), (void *)a, &old);
@@ -475,6 +477,9 @@ static size_t count_refused_disk_owners(struct world *w, const struct snap *snap
 void check_entry(struct world *w, const struct command *c, const struct fsm_result *r)
 {
     struct snap *snap = state_pin(w->v.state);
+    struct err err;
+    if (state_check_invariants(snap, &err) < 0)
+        world_fail(w, "%s", err.text);
     w->drops += r->dropped;
     const size_t expected =
         c->type == CMD_PLAN && r->dropped ? count_refused_disk_owners(w, snap, c) : 0;
@@ -534,6 +539,8 @@ void check_state(struct world *w)
     arena_free(a);
     if (state_index(snap) % DIAGNOSIS_INTERVAL == 0)
         check_diagnoses(w, snap, false);
+    if (state_index(snap) % COLLECTION_INTERVAL == 0)
+        check_collection(w, snap);
     state_unpin(snap);
 }
 

@@ -4,6 +4,7 @@
 
 #include "model/deployment.h"
 #include "tests/sim/server/world.h"
+#include "model/ending.h"
 
 static size_t host_number(const struct world *w, const struct uuid *node_id)
 {
@@ -25,6 +26,19 @@ static void dump_alloc(const struct world *w, const struct allocation *a)
         UUID_Z(&a->previous_allocation), UUID_Z(&a->next_allocation), UUID_Z(&a->followup_eval_id),
         UUID_Z(&a->deployment_id), deployment_health_of(a), (unsigned long long)a->create_index,
         (unsigned long long)a->modify_index);
+}
+
+static void dump_instance(const struct instance *i)
+{
+    printf("instance %s job %llu: %.8s is %s (%s) in v%llu", i->name,
+           (unsigned long long)i->job_create_index, UUID_Z(&i->alloc_id),
+           enum_text(&instance_result_texts, i->result),
+           enum_text(&stop_reason_texts, i->stop_reason), (unsigned long long)i->job_version);
+    if (i->disk)
+        printf("; disk %.8s%s", UUID_Z(&i->disk->id), i->disk->is_required ? " is required" : "");
+    OBJS_FOR (const struct disk, d, i->kept)
+        printf("; kept %.8s (%s)", UUID_Z(&d->id), d->loss);
+    printf("\n");
 }
 
 static void dump_eval(const struct evaluation *e)
@@ -67,6 +81,9 @@ void world_dump(const struct world *w)
     state_iter_all(&it, snap, TABLE_ALLOCS);
     while ((o = state_next(&it)))
         dump_alloc(w, o);
+    state_iter_all(&it, snap, TABLE_INSTANCES);
+    while ((o = state_next(&it)))
+        dump_instance(o);
     state_unpin(snap);
 }
 
@@ -77,7 +94,8 @@ static void trace_plan(const struct world *w, const struct command *c)
     printf(" of %s v%llu for eval %.8s", c->plan.job_id, (unsigned long long)c->plan.job_version,
            UUID_Z(&c->plan.eval_id));
     OBJS_FOR (const struct stop_record, s, c->plan.stops)
-        printf("; stop %.8s (%s)", UUID_Z(&s->id), nonull(s->description));
+        printf("; stop %.8s (%s)", UUID_Z(&s->id),
+               enum_text(&stop_reason_texts, stop_record_reason(s)));
     OBJS_FOR (const struct allocation, a, c->plan.placed) {
         printf("; place %.8s %s on host %zu after %.8s%s%s", UUID_Z(&a->id), a->name,
                host_number(w, &a->node_id), UUID_Z(&a->previous_allocation),
@@ -104,6 +122,17 @@ static void trace_job(const struct job *j)
     OBJS_FOR (const struct task_group, g, j->task_groups)
         printf("; %s: count %lld, %lld canaries", g->name, (long long)g->count,
                g->update ? (long long)MAX(g->update->canary, (int64_t)0) : 0);
+}
+
+static void trace_sync(const struct instance_sync *sync)
+{
+    OBJS_FOR (const struct instance_report, report, sync->reports)
+        printf("; %.8s has status %lld%s%s", UUID_Z(&report->alloc_id),
+               (long long)report->disk_status, report->finished_job_index ? ", finished" : "",
+               isempty(report->deletion) ? "" : ", deleted");
+    if (sync->claim)
+        printf("; %.8s claims %.8s %s", UUID_Z(&sync->claim->alloc_id),
+               UUID_Z(&sync->claim->source), nonull(sync->claim->loss));
 }
 
 static void trace_record(const struct world *w, const struct command *c)
@@ -142,6 +171,13 @@ static void trace_record(const struct world *w, const struct command *c)
             printf("; register %s", r->id);
         OBJS_FOR (const struct job_ref, ref, c->services.deleted)
             printf("; delete %s", ref->id);
+        break;
+    case CMD_INSTANCE_SYNC:
+        printf(" host %zu", host_number(w, &c->instance_sync.node_id));
+        trace_sync(&c->instance_sync);
+        break;
+    case CMD_DISK:
+        printf(" %.8s is %s", UUID_Z(&c->disk.id), c->disk.restores ? "restored" : "released");
         break;
     case CMD_DEPLOYMENT:
         printf(" %.8s, event %d", UUID_Z(&c->deployment.id), c->deployment.event);

@@ -106,6 +106,34 @@ static void reported(struct rpc_call *call)
     rpc_call_free(call);
 }
 
+/* Some batch work reaches its end although the servers have just stopped it. */
+static bool is_killed(const struct allocation *a)
+{
+    const bool is_batch = a->job->type == JOB_BATCH || a->job->type == JOB_SYSBATCH;
+    return a->desired_status != ALLOC_RUN &&
+           !(is_batch && a->client_status == ALLOC_RUNNING && (fate(a) >> 28) % 5 == 0);
+}
+
+/* These hosts report as Nomad's clients do, so only the events say how a task has ended. */
+static void add_last_events(struct arena *arena, const struct allocation *a, struct task_state *s)
+{
+    static const char *const killed[] = {"Killing", "Terminated", "Killed", NULL};
+    static const char *const finished[] = {"Terminated", NULL};
+    for (const char *const *type = is_killed(a) ? killed : finished; *type; type++) {
+        struct task_event *e = model_new(&task_event_schema, arena);
+        e->type = *type;
+        e->time = s->finished_at;
+        objs_add(arena, &s->events, e);
+    }
+    s->started_at = a->client_status == ALLOC_PENDING ? 0 : a->create_time;
+}
+
+bool world_has_finished(const struct world *w, const struct allocation *x)
+{
+    const struct task_state *s = omap_get(&x->task_states, "main");
+    return s && s->state == TASK_DEAD && !s->failed && s->events.n <= 1;
+}
+
 /* Every report repeats the resizes that are in force. */
 static struct allocation *report_of(struct host *h, struct arena *arena, const struct allocation *a,
                                     int status)
@@ -113,6 +141,10 @@ static struct allocation *report_of(struct host *h, struct arena *arena, const s
     struct allocation *report = host_report(arena, &a->id, a->job->type, status, h->w->v.now);
     report->check_failure = status == ALLOC_FAILED ? "Check \"alive\" failed" : NULL;
     struct task_state *model = omap_get(&report->task_states, "main");
+    if (status == ALLOC_COMPLETE)
+        add_last_events(arena, a, model);
+    else if (status == ALLOC_RUNNING)
+        model->started_at = a->create_time;
     for (size_t i = 0; a->resources && i < a->resources->tasks.n; i++) {
         const struct okv *kv = &a->resources->tasks.items[i];
         const struct allocated_task *t = kv->value;

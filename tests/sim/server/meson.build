@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 world_lib = static_library(
   'world',
-  'alone.c', 'check.c', 'claims.c', 'csi.c', 'dump.c', 'hosts.c', 'launches.c', 'people.c', 'quotas.c', 'rest.c', 'rollouts.c',
+  'alone.c', 'check.c', 'claims.c', 'collection.c', 'disks.c', 'csi.c', 'dump.c', 'hosts.c', 'launches.c', 'people.c', 'quotas.c', 'rest.c', 'rollouts.c',
   'devices.c', 'preemption.c', 'queues.c', 'rebalancing.c', 'diagnoses.c', 'enrollment.c', 'secrets.c', 'tally.c', 'update_events.c', 'update_region.c', 'update_rules.c', 'usage.c', 'volumes.c', 'world.c',
   c_pch: src_dir / 'server/pch.h',
   dependencies: [server_test, seed_range],

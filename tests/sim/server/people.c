@@ -25,7 +25,7 @@ static const struct {
     {"web", "team", JOB_BATCH, 6},      {"web-w", "default", JOB_SYSTEM, 1},
     {"sweep", "team", JOB_SYSBATCH, 2},
 };
-enum { KEEPS_DATA = 1 }; /* wherever it goes */
+enum { KEEPS_DATA = 1 /* wherever it goes */, STICKY_SERVICE = 3, STICKY_SYSTEM = 5 };
 
 static int64_t range(struct world *w, int64_t from, int64_t to)
 {
@@ -153,10 +153,11 @@ static struct task_group *make_group(struct world *w, struct arena *a, const cha
         add_update(w, a, g);
     if (jobs[n].type == JOB_SERVICE || jobs[n].type == JOB_BATCH)
         add_reschedule(w, a, g);
-    if (n == KEEPS_DATA) {
-        g->ephemeral_disk = model_new(&ephemeral_disk_schema, a);
-        g->ephemeral_disk->migrate = true;
-    }
+    g->ephemeral_disk = model_new(&ephemeral_disk_schema, a);
+    g->ephemeral_disk->migrate = n == KEEPS_DATA;
+    g->ephemeral_disk->required =
+        n == KEEPS_DATA && w->v.env.command_version >= INSTANCE_FORMAT && !venv_roll(&w->v, 3);
+    g->ephemeral_disk->sticky = n == STICKY_SERVICE || n == STICKY_SYSTEM;
     if (venv_roll(&w->v, 2))
         add_disconnect(w, a, g);
     if (jobs[n].type == JOB_SERVICE && n != KEEPS_DATA && venv_roll(&w->v, 2)) {

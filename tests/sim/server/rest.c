@@ -6,6 +6,7 @@
 #include "model/resize.h"
 #include "state/job_waits.h"
 #include "tests/sim/server/world.h"
+#include "state/instances.h"
 
 static bool distinct(const struct task_group *g)
 {
@@ -102,9 +103,9 @@ static bool is_held(const struct snap *snap, const struct allocation *a)
     return n && n->held;
 }
 
-static bool has_completed(const struct allocation *a)
+static bool has_completed(const struct world *w, const struct allocation *a)
 {
-    return a->client_status == ALLOC_COMPLETE && a->desired_status != ALLOC_EVICT;
+    return a->client_status == ALLOC_COMPLETE && world_has_finished(w, a);
 }
 
 static bool was_told(const struct allocation *a)
@@ -112,9 +113,18 @@ static bool was_told(const struct allocation *a)
     return a->desired_transition && a->desired_transition->migrate == 1;
 }
 
+/* After a restore, a node can report work of an allocation that the servers do not know. */
+static bool has_recovered_result(const struct world *w, const struct snap *snap,
+                                 const struct job *j, const struct instance *i)
+{
+    return i->result == RESULT_FINISHED && i->job_version == j->version &&
+           !state_get_alloc(snap, &i->alloc_id) &&
+           world_has_finished(w, &(struct allocation){.id = i->alloc_id});
+}
+
 /* Living, of the newest version; for batch also those that have done their work, or were ended by a
  * drain. */
-static int64_t good_members(const struct snap *snap, const struct job *j,
+static int64_t good_members(const struct world *w, const struct snap *snap, const struct job *j,
                             const struct task_group *g)
 {
     struct state_iter it;
@@ -125,14 +135,17 @@ static int64_t good_members(const struct snap *snap, const struct job *j,
         /* `job resize` does not repeat the work that is done. */
         const bool is_kept = j->resized_from_index &&
                              a->job->job_modify_index >= j->resized_from_index &&
-                             a->client_status == ALLOC_COMPLETE && a->desired_status == ALLOC_RUN;
+                             has_completed(w, a);
         bool ours = a->job_create_index == j->create_index &&
                     (a->job_version == j->version || is_kept) && streq(a->task_group, g->name);
         bool dropped = was_told(a) && a->desired_transition->migrate_disable_placement == 1;
-        bool done = j->type == JOB_BATCH && (dropped || has_completed(a));
+        bool done = j->type == JOB_BATCH && (dropped || has_completed(w, a));
         bool runs = a->client_status == ALLOC_RUNNING || is_held(snap, a);
         n += ours && (done || (!alloc_terminal(a) && runs));
     }
+    state_instances_by_job(&it, snap, j);
+    for (const struct instance *i; (i = state_next(&it));)
+        n += streq(i->task_group, g->name) && has_recovered_result(w, snap, j, i);
     return n;
 }
 
@@ -195,7 +208,7 @@ static bool has_given_up_update(const struct snap *snap, const struct job *j,
 static void rest_group(struct world *w, const struct snap *snap, const struct job *j,
                        const struct task_group *g)
 {
-    int64_t n = good_members(snap, j, g);
+    int64_t n = good_members(w, snap, j, g);
     rest_names(w, snap, j);
     const struct node *node;
     rest_queued(w, snap, j, g, n);
@@ -217,11 +230,15 @@ static void rest_group(struct world *w, const struct snap *snap, const struct jo
 
 /* The newest allocation of that name on the node: it runs, or did what there was to do. A system
  * job's that failed waits for the next look at the job. */
-static bool is_served(const struct snap *snap, const struct job *j, const struct node *n,
-                      const char *name)
+static bool is_served(const struct world *w, const struct snap *snap, const struct job *j,
+                      const struct node *n, const char *name)
 {
     struct state_iter it;
     const struct allocation *a, *last = NULL;
+    const struct instance *i = state_get_instance(
+        snap, &(struct instance){j->create_index, j->ns, j->id, .name = name, .node_id = n->id});
+    if (i && has_recovered_result(w, snap, j, i))
+        return true;
     state_allocs_by_node(&it, snap, &n->id);
     while ((a = state_next(&it)))
         if (streq(a->ns, j->ns) && a->job_create_index == j->create_index && streq(a->name, name) &&
@@ -232,7 +249,7 @@ static bool is_served(const struct snap *snap, const struct job *j, const struct
     if (!alloc_terminal(last))
         return last->client_status == ALLOC_RUNNING && last->job_version == j->version;
     return last->client_status == ALLOC_FAILED ||
-           (j->type == JOB_SYSBATCH && (has_completed(last) || was_told(last)));
+           (j->type == JOB_SYSBATCH && (has_completed(w, last) || was_told(last)));
 }
 
 /* The new version failed somewhere, and has not found room to try again or has ended its
@@ -301,7 +318,7 @@ static void rest_on_node(struct world *w, const struct snap *snap, const struct 
     const int64_t count = j->type == JOB_SYSBATCH && distinct(g) ? MIN(g->count, 1) : g->count;
     for (int64_t i = 0; i < count; i++) {
         snprintf(name, sizeof(name), "%s.%s[%lld]", j->id, g->name, (long long)i);
-        if (is_served(snap, j, n, name) || (has_member(snap, n, j, g) && is_held_up(snap, j)))
+        if (is_served(w, snap, j, n, name) || (has_member(snap, n, j, g) && is_held_up(snap, j)))
             continue;
         bool room = has_room(snap, j, g, n), waits = is_blocked(snap, j);
         if (room || !waits)

@@ -112,6 +112,7 @@ static void rest(struct world *w, uint64_t scenario)
         cut_off(w, &w->hosts[random_stream_below(&outage, w->n_hosts)]);
     for (nsec_t left = REST; left > 0; left -= CSI_STEP_TIME) {
         hosts_report_csi_steps(w);
+        people_release_awaited_disks(w);
         world_run(w, CSI_STEP_TIME);
     }
     for (int i = 0; i < 100 && !w->failure[0] && is_at_work(w); i++)
@@ -198,6 +199,8 @@ static const struct {
     {"queues", 2, people_use_queue},
     {"rebalancing", 2, people_rebalance},
     {"CSI", 1, people_use_csi},
+    {"disk decisions", 10, people_decide_on_disk},
+    {"deleted disks", 20, host_report_deleted_disk},
 };
 
 static void live(struct world *w, uint64_t scenario, size_t acts)
@@ -287,32 +290,6 @@ static void run_history(struct history *h, struct totals *t)
 
 /* --- killed --- */
 
-struct image {
-    struct state_reader *r;
-    struct err err;
-};
-
-static int to_reader(void *arg, const void *p, size_t n)
-{
-    struct image *i = arg;
-    return state_reader_feed(i->r, p, n, &i->err);
-}
-
-static struct state *restored(const struct snap *snap)
-{
-    struct image i = {.r = state_reader_new()};
-    struct state *st = state_new();
-    if (state_write(snap, to_reader, &i) < 0 || state_reader_finish(i.r, &i.err) < 0) {
-        printf("image: %s\n", i.err.text);
-        abort();
-    }
-    state_install(st, i.r);
-    state_reader_free(i.r);
-    while (state_reclaim(st))
-        ;
-    return st;
-}
-
 static uint64_t hash_of(struct state *st)
 {
     struct snap *snap = state_pin(st);
@@ -327,7 +304,7 @@ static void resurrect(struct history *h, struct venv *replay, size_t k, struct t
     static struct world w;
     char where[60];
     struct snap *snap = state_pin(replay->state);
-    struct state *st = restored(snap);
+    struct state *st = world_copy_state(snap);
     state_unpin(snap);
     snprintf(where, sizeof(where), "killed after entry %zu of %zu", k, h->log.n);
     world_init(&w, h->seed.timing * 1000 + k, h->log.items[k].at, st, replay->index);

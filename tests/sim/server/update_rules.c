@@ -6,13 +6,15 @@
 #include "sched/sched.h"
 #include "tests/sim/server/world.h"
 
-/* An allocation whose task has failed is still shown as running while its other tasks end. */
+/* An allocation whose task has failed is still shown as running while its other tasks end. So is
+ * one whose device has failed. */
 static bool has_task_down(const struct allocation *a)
 {
     const struct task_group *g = job_find_group(a->job, a->task_group);
     OBJS_FOR (const struct task, t, g->tasks) {
         const struct task_state *s = omap_get(&a->task_states, t->name);
         if (s && ((s->state == TASK_DEAD && s->failed) ||
+                  (s->state == TASK_RUNNING && smap_get(&s->outages, "devices")) ||
                   (!t->lifecycle && s->state == TASK_PENDING && !task_is_paused(s))))
             return true;
     }
@@ -62,22 +64,23 @@ static int64_t least_serving(const struct plan_view *p, const struct task_group 
                              const struct allocation *a, const struct stop_record *s)
 {
     const bool is_forced = alloc_should_migrate(a) && alloc_migrate_mode(a) == MIGRATE_NOW;
-    const bool is_chosen = streq(s->description, STOP_RECONNECTED) && g->disconnect &&
+    const bool is_chosen = stop_record_reason(s) == STOP_RECONNECTED && g->disconnect &&
                            has_prefix(nonull(g->disconnect->reconcile), "keep_");
     if (is_forced || is_chosen || s->client_status == ALLOC_LOST)
         return 0;
-    if (streq(s->description, STOP_UPDATING))
+    if (stop_record_reason(s) == STOP_UPDATING)
         return g->update && g->update->max_parallel ? g->count - g->update->max_parallel : 0;
-    if (streq(s->description, STOP_MIGRATING) && !alloc_is_handing_over(a))
+    if (stop_record_reason(s) == STOP_MIGRATING && !alloc_is_handing_over(a))
         return MAX(g->count - (g->migrate ? g->migrate->max_parallel : 1),
                    (int64_t)(alloc_migrate_mode(a) == MIGRATE_KEEP_LAST && !is_placed_again(p, a)));
-    return g->volumes.n ? 0 : g->count; /* Indexes that select volumes go from the highest. */
+    /* Indexes that select volumes or disks go from the highest. */
+    return g->volumes.n || disk_is_taken_over(g->ephemeral_disk) ? 0 : g->count;
 }
 
 static bool is_replacement(const struct allocation *a, const struct stop_record *s)
 {
-    return streq(s->description, STOP_UPDATING) ||
-           (streq(s->description, STOP_MIGRATING) && !alloc_is_handing_over(a));
+    return stop_record_reason(s) == STOP_UPDATING ||
+           (stop_record_reason(s) == STOP_MIGRATING && !alloc_is_handing_over(a));
 }
 
 /* A plan first removes what is surplus and then replaces, so this checks one of the two steps. Two
@@ -95,7 +98,7 @@ static void check_service_stops(struct world *w, const struct plan_view *p,
     state_allocs_by_job(&it, p->snap, p->job->ns, p->job->id);
     while ((a = state_next(&it))) {
         const struct stop_record *s = map_get(&p->stops, uuid_key(&a->id));
-        updated += replaces && s && streq(s->description, STOP_UPDATING) &&
+        updated += replaces && s && stop_record_reason(s) == STOP_UPDATING &&
                    streq(a->task_group, g->name) && check_serves(p->snap, a);
         if (streq(a->task_group, g->name) && (!s || (!replaces && is_replacement(a, s))) &&
             (check_serves(p->snap, a) || (a->desired_status != ALLOC_STOP && has_changed(p, a)))) {
@@ -108,10 +111,11 @@ static void check_service_stops(struct world *w, const struct plan_view *p,
         if (a && streq(a->task_group, g->name) && a->job_create_index == p->job->create_index &&
             is_replacement(a, s) == replaces && check_serves(p->snap, a) && !has_changed(p, a) &&
             !map_get(&left, str_of(a->name)) &&
-            serving + (streq(s->description, STOP_MIGRATING) ? updated : 0) <
+            serving + (stop_record_reason(s) == STOP_MIGRATING ? updated : 0) <
                 least_serving(p, g, a, s))
-            world_fail(w, "safety: %s stops (%s), and %lld of %lld serve", a->name, s->description,
-                       (long long)serving, (long long)g->count);
+            world_fail(w, "safety: %s stops (%s), and %lld of %lld serve", a->name,
+                       stop_reason_text(stop_record_reason(s)), (long long)serving,
+                       (long long)g->count);
     }
 }
 
@@ -137,7 +141,7 @@ static void check_renamed_stops(struct world *w, const struct plan_view *p,
         } else if (a->job_create_index == p->job->create_index &&
                    is_replacement(a, s) == replaces && !job_find_group(a->job, g->name) &&
                    check_serves(p->snap, a) && !has_changed(p, a) &&
-                   !streq(s->description, STOP_RECONNECTED) && !has_serving_replacement(p, a)) {
+                   stop_record_reason(s) != STOP_RECONNECTED && !has_serving_replacement(p, a)) {
             struct task_group both = *g;
             both.count = MIN(g->count, job_find_group(a->job, a->task_group)->count);
             least = least_serving(p, &both, a, s);
@@ -163,19 +167,21 @@ static void check_system_stops(struct world *w, const struct plan_view *p,
         if (has_changed(p, a)) {
             left++;
         } else if (s && check_serves(p->snap, a)) {
-            updated += streq(s->description, STOP_UPDATING);
-            displaced += streq(s->description, STOP_NOT_NEEDED) && a->job_version < p->job->version;
+            updated += stop_record_reason(s) == STOP_UPDATING;
+            displaced +=
+                stop_record_reason(s) == STOP_NOT_NEEDED && a->job_version < p->job->version;
         } else if (!alloc_terminal(a)) {
             left += !s;
             down += !check_serves(p->snap, a) &&
                     node_is_ready(state_get_node(p->snap, &a->node_id)) &&
-                    (!s || streq(s->description, STOP_UPDATING));
+                    (!s || stop_record_reason(s) == STOP_UPDATING);
         }
     }
+    /* A node without room for the new version gets an earlier one, and holds up no update. */
     OBJS_FOR (const struct allocation, x, p->c->plan.placed) {
         const struct allocation *a = state_get_alloc(p->snap, &x->previous_allocation);
-        down += a && streq(a->task_group, g->name) && a->client_status == ALLOC_FAILED &&
-                !has_changed(p, a);
+        down += a && x->job_version == p->job->version && streq(a->task_group, g->name) &&
+                a->client_status == ALLOC_FAILED && !has_changed(p, a);
     }
     if (updated && g->update && g->update->max_parallel && updated + down > g->update->max_parallel)
         world_fail(w, "safety: %lld allocations of %s stop while %lld are down", (long long)updated,

@@ -13,6 +13,7 @@
 
 #include "rpc/authorize.h"
 #include "rpc/table.h"
+#include "model/instance.h"
 
 static struct region_keys *the_keys; /* all servers have the outer key */
 static struct rpc_table *the_table;
@@ -80,6 +81,7 @@ struct rpc_table *world_table(void)
     rpc_register_endpoint(the_table, &job_change_endpoint, NULL);
     rpc_register_endpoint(the_table, &launch_endpoint, NULL);
     rpc_register_endpoint(the_table, &rebalance_endpoint, NULL);
+    rpc_register_endpoint(the_table, &instance_endpoint, NULL);
     rpc_register_endpoint(the_table, &deployment_change_endpoint, NULL);
     rpc_register_endpoint(the_table, &operator_endpoint, NULL);
     rpc_register_endpoint(the_table, &eval_endpoint, NULL);
@@ -216,6 +218,7 @@ struct node *host_describe(struct arena *a, const struct host *h)
         smap_set(a, &n->attributes, RESIZE_DRIVERS_ATTRIBUTE, "raw_exec");
     if (world_has_csi)
         smap_set(a, &n->attributes, CSI_ATTRIBUTE, "true");
+    smap_set(a, &n->attributes, DISKS_ATTRIBUTE, "true");
     d->detected = d->healthy = true;
     omap_set(a, &n->drivers, "raw_exec", d);
     return n;

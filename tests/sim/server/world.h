@@ -184,12 +184,24 @@ struct job *job_with_command(struct rpc_call *call);
 void people_launch(struct world *w);
 void people_end_launches(struct world *w);
 /* What they have stopped goes on. */
+void people_decide_on_disk(struct world *w);
+/* Gives up the required disks for which allocations are waiting. */
+void people_release_awaited_disks(struct world *w);
+void host_report_deleted_disk(struct world *w);
 void people_rest(struct world *w);
 void people_pause_scheduling(struct world *w, bool yes);
 /* The env's `propose`: somebody's change gets into the log just before a plan it makes impossible.
  */
 int people_propose(struct server_env *env, const void *p, size_t n, env_proposed_cb cb, void *ctx);
 
+/* Returns whether the tasks of this batch allocation have really reached their end. Each simulator
+ * knows that from its hosts. */
+bool world_has_finished(const struct world *w, const struct allocation *x);
+
+/* collection.c */
+enum { COLLECTION_INTERVAL = 16 }; /* The collector is checked after every so many log entries. */
+void check_collection(struct world *w, struct snap *snap);
+struct state *world_copy_state(const struct snap *snap); /* It writes and reads a snapshot. */
 /* claims.c */
 void check_volumes(struct world *w, const struct snap *snap);
 /* check.c */

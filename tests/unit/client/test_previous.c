@@ -157,28 +157,27 @@ static void the_wait_does_not_count_for_max_run_duration(void **state)
     assert_true(b->timed_out);
 }
 
-/* --- restarts of the agent --- */
-
-static struct alloc_runner *restart_agent(struct alloc_runner *runner, nsec_t downtime)
+/* The servers stop the replacement when they learn of the end, but that takes a moment. */
+static void a_replacement_does_not_repeat_work_that_its_predecessor_has_finished(void **state)
 {
-    struct alloc_record *record;
-    struct err err;
-    const struct buf *bytes = &w.box.records.items[0].written;
-    assert_int_equal(records_decode(w.arena, str_n(bytes->p, bytes->n), &record, &err), 0);
-    alloc_runner_free(runner);
-    pass(downtime);
-    assert_int_equal(alloc_runner_from_record(&w.allocs, record, &runner), 0);
-    allocs_schedule(&w.allocs, runner);
-    pass(2 * NSEC_SEC);
-    return runner;
+    w.job->type = JOB_BATCH;
+    struct alloc_runner *b = wait_for_a();
+    struct task_state *main = omap_get(&store(A, ALLOC_STOP, ALLOC_COMPLETE)->task_states, "main");
+    main->end = END_FINISHED;
+    pass(CLIENT_REPORT_TIME / 2);
+    assert_true(alloc_runner_awaits_setup(b));
+    pass(CLIENT_REPORT_TIME);
+    assert_false(alloc_runner_awaits_setup(b));
 }
+
+/* --- restarts of the agent --- */
 
 static void a_new_agent_continues_the_wait(void **state)
 {
-    struct alloc_runner *b = restart_agent(wait_for_a(), NSEC_SEC);
+    struct alloc_runner *b = restore_runner(wait_for_a(), NSEC_SEC);
     assert_true(alloc_runner_awaits_setup(b));
     store(A, ALLOC_STOP, ALLOC_COMPLETE);
-    b = restart_agent(b, 10 * NSEC_MIN);
+    b = restore_runner(b, 10 * NSEC_MIN);
     assert_false(alloc_runner_awaits_setup(b));
     assert_int_equal(b->health, TRI_UNSET);
 }
@@ -191,7 +190,7 @@ static void an_allocation_that_has_started_needs_no_servers_to_be_set_up_again(v
     alloc_runner_changed(b);
     pass(NSEC_SEC);
     w.error = 500;
-    assert_false(alloc_runner_awaits_setup(restart_agent(b, NSEC_SEC)));
+    assert_false(alloc_runner_awaits_setup(restore_runner(b, NSEC_SEC)));
 }
 
 /* --- chains, and predecessors on this node --- */
@@ -281,10 +280,10 @@ static void a_sticky_disk_is_not_taken_from_an_allocation_that_runs_on(void **st
     w.group->ephemeral_disk->sticky = true;
     struct alloc_runner *a = run_slow_predecessor_here();
     assert_true(alloc_runner_awaits_setup(run_here(B)));
-    assert_false(a->data_taken);
+    assert_int_not_equal(a->disk.status, DISK_PASSED_ON);
 }
 
-/* --- disks that migrate --- */
+/* --- disks that migrate, with servers that keep no records of disks --- */
 
 static struct alloc_runner *replace_lost_allocation_with_a_disk(int32_t node_status)
 {
@@ -339,6 +338,7 @@ int main(void)
         TEST(a_replacement_that_is_stopped_waits_no_longer),
         TEST(the_wait_does_not_count_for_the_healthy_deadline),
         TEST(the_wait_does_not_count_for_max_run_duration),
+        TEST(a_replacement_does_not_repeat_work_that_its_predecessor_has_finished),
         TEST(a_new_agent_continues_the_wait),
         TEST(an_allocation_that_has_started_needs_no_servers_to_be_set_up_again),
         TEST(the_wait_continues_past_a_remote_predecessor_that_never_started),

@@ -9,6 +9,7 @@
 #include "client/template/restart_slot.h"
 #include "rpc/messages_node.h"
 #include "tests/unit/cmocka_all.h"
+#include "client/node/client_instances.h"
 
 static struct world {
     struct client c;
@@ -83,6 +84,10 @@ struct rpc_call *rpc_call_free(struct rpc_call *call)
 }
 
 void client_gc(struct client *c)
+{
+}
+
+void client_instances_sync(struct client *c)
 {
 }
 

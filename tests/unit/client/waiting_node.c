@@ -4,6 +4,7 @@
 #include "rpc/messages.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_node.h"
+#include "rpc/messages_instance.h"
 
 static const struct client_settings settings;
 
@@ -13,13 +14,17 @@ struct waiting_node w;
 
 static struct rpc_call *begin_call(struct client *c, const char *method)
 {
-    static const struct rpc_method get_alloc = {.name = "Alloc.GetAlloc"},
-                                   get_node = {.name = "Node.GetNode"};
+    static const struct rpc_method methods[] = {
+        {"Alloc.GetAlloc", &alloc_args_schema, &alloc_reply_schema},
+        {"Node.GetNode", &node_args_schema, &node_reply_schema},
+        {"Node.SyncInstances", &instance_sync_args_schema, &instance_sync_reply_schema},
+    };
     struct rpc_call *call = arena_new_of(w.arena, struct rpc_call);
-    const bool is_alloc = streq(method, get_alloc.name);
-    call->method = is_alloc ? &get_alloc : &get_node;
-    call->args = model_new(is_alloc ? &alloc_args_schema : &node_args_schema, w.arena);
-    call->reply = model_new(is_alloc ? &alloc_reply_schema : &node_reply_schema, w.arena);
+    for (call->method = methods; !streq(call->method->name, method);)
+        call->method++;
+    call->arena = w.arena;
+    call->args = model_new(call->method->args, w.arena);
+    call->reply = model_new(call->method->reply, w.arena);
     return call;
 }
 
@@ -41,12 +46,33 @@ static void drop_call(struct rpc_call *call)
     w.call = NULL;
 }
 
+/* Every claim is accepted. */
+static void respond_to_sync(struct rpc_call *call)
+{
+    struct disk_claim *claim = ((struct instance_sync_args *)call->args)->sync.claim;
+    if (!w.order) {
+        call->code = err_set(&call->err, 500, RPC_UNKNOWN_METHOD " Node.SyncInstances");
+        return;
+    }
+    if (!claim->is_query) {
+        w.claim = claim;
+        w.order = model_new(&disk_order_schema, w.arena);
+        w.order->action = DISK_OWN;
+        w.order->source = disk_of_alloc(w.arena, w.stored[claim->alloc_id.b[0]], ++w.index, 1);
+        w.error = w.loses_answer_to_claim ? 500 : 0;
+        call->code = w.error;
+    }
+    ((struct instance_sync_reply *)call->reply)->order = w.order;
+}
+
 static void respond(void)
 {
     struct rpc_call *call = w.call;
     const struct alloc_args *args = call->args;
     if (w.error) {
         call->code = err_set(&call->err, w.error, "error %d", w.error);
+    } else if (streq(call->method->name, "Node.SyncInstances")) {
+        respond_to_sync(call);
     } else if (streq(call->method->name, "Node.GetNode")) {
         ((struct node_reply *)call->reply)->node = w.other_node;
     } else if (args->c.min_query_index >= w.index && w.clock.now < w.call_ends_at) {
@@ -75,12 +101,15 @@ struct allocation *store(unsigned number, int32_t desired, int32_t status)
     a->id.b[0] = (uint8_t)number;
     a->previous_allocation.b[0] = (uint8_t)(number - 1);
     a->node_name = "other";
+    if (allocs_find(&w.allocs, &a->id))
+        a->node_id = w.env.node_id;
     a->job = w.job;
     a->task_group = w.group->name;
     a->desired_status = desired;
     a->client_status = status;
     a->modify_index = a->alloc_modify_index = ++w.index;
     state->started_at = number == A;
+    state->end = END_INTERRUPTED;
     omap_set(w.arena, &a->task_states, "main", state);
     return a;
 }
@@ -143,11 +172,12 @@ int set_up(void **state)
                                           .cancel = cancel_task_hook},
                              alloc_hook = {
                                  .name = "alloc", .per_attempt = true, .undo = undo_alloc_hook};
-    static const struct hook *const alloc_hooks[] = {&hook_alloc_data, &alloc_hook, NULL},
+    static const struct hook *const alloc_hooks[] = {&hook_alloc_directory, &hook_alloc_data,
+                                                     &alloc_hook, NULL},
                                     *const task_hooks[] = {&task_hook, NULL};
     static const struct box_ops box_ops = {0};
     static const struct units_ops units_ops = {.relist_cb = bus_up_cb};
-    static const struct env_ops env_ops = {.disk_freed = freed_cb};
+    static const struct env_ops env_ops = {.disk_freed = freed_cb, .work_done = freed_cb};
     static const struct client_call_ops calls = {begin_call, send_call, drop_call};
     static const struct allocs_ops allocs_ops = {.pass_done = ignore_pass_cb,
                                                  .changed = ignore_runner_cb,
@@ -164,6 +194,7 @@ int set_up(void **state)
                                       .calls = &calls,
                                       .task_hooks = task_hooks,
                                       .alloc_hooks = alloc_hooks}};
+    list_init(&w.env.works);
     describe_job();
     w.other_node = model_new(&node_schema, w.arena);
     w.other_node->status = NODE_READY;
@@ -199,8 +230,9 @@ int tear_down(void **state)
 struct alloc_runner *run_here(unsigned number)
 {
     struct alloc_runner *runner = NULL;
-    assert_int_equal(alloc_runner_new(&w.allocs, store(number, ALLOC_RUN, ALLOC_PENDING), &runner),
-                     0);
+    struct allocation *own = store(number, ALLOC_RUN, ALLOC_PENDING);
+    own->node_id = w.env.node_id;
+    assert_int_equal(alloc_runner_new(&w.allocs, own, &runner), 0);
     allocs_schedule(&w.allocs, runner);
     pass(2 * NSEC_SEC);
     return runner;
@@ -218,6 +250,23 @@ struct alloc_runner *run_slow_predecessor_here(void)
     runner->ctx.tasks[0].status.head.started_at = now_wall();
     store(A, ALLOC_RUN, ALLOC_RUNNING);
     w.slow = runner;
+    return runner;
+}
+
+struct alloc_runner *restore_runner(struct alloc_runner *runner, nsec_t downtime)
+{
+    struct alloc_record *record;
+    struct err err;
+    const struct buf *bytes = NULL;
+    for (size_t i = 0; i < w.box.records.n; i++)
+        if (uuid_eq(&w.box.records.items[i].alloc, &runner->ctx.id))
+            bytes = &w.box.records.items[i].written;
+    assert_int_equal(records_decode(w.arena, str_n(bytes->p, bytes->n), &record, &err), 0);
+    alloc_runner_free(runner);
+    pass(downtime);
+    assert_int_equal(alloc_runner_from_record(&w.allocs, record, &runner), 0);
+    allocs_schedule(&w.allocs, runner);
+    pass(2 * NSEC_SEC);
     return runner;
 }
 

@@ -21,7 +21,10 @@ struct waiting_node {
     struct allocation *stored[ALLOCS_MAX];
     struct node *other_node;
     uint64_t index;
-    int error; /* Every query fails with this code, unless it is 0. */
+    int error;                      /* Every query fails with this code, unless it is 0. */
+    struct disk_order *order;       /* If it is NULL, the servers keep no records of disks. */
+    const struct disk_claim *claim; /* It is the last one. */
+    bool loses_answer_to_claim;     /* A claim is accepted, and sets `error`. */
     struct rpc_call *call;
     client_call_cb cb;
     void *user;
@@ -42,4 +45,6 @@ struct alloc_runner *run_here(unsigned number);
 void stop_here(struct alloc_runner *runner, int32_t status);
 /* Returns A, which has started on this node and whose teardown lasts until hooks_complete(). */
 struct alloc_runner *run_slow_predecessor_here(void);
+/* Returns the runner that a new agent restores from the record of this one. */
+struct alloc_runner *restore_runner(struct alloc_runner *runner, nsec_t downtime);
 size_t count_events(struct alloc_runner *runner, const char *text);

@@ -16,3 +16,13 @@ struct node *fx_node(struct arena *a, unsigned n);
 /* web.g[index] of that job version on node n, running. */
 struct allocation *fx_alloc(struct arena *a, struct job *j, unsigned n, int64_t index);
 void fx_failed(struct arena *a, struct allocation *x, nsec_t at);
+
+/* Returns the records of instances that the upgrade would derive from these allocations. */
+static inline struct objs fx_instances(struct arena *a, const struct job *j,
+                                       const struct allocation *const *allocs, size_t n)
+{
+    struct objs all = {arena_memdup(a, allocs, n * sizeof(*allocs)), n}, instances = {0};
+    if (instances_derive(a, j, all, &instances) < 0)
+        abort();
+    return instances;
+}

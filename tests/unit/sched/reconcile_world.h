@@ -89,6 +89,7 @@ static inline int try_run(struct world *w, struct err *err)
         .job = w->job,
         .allocs = w->allocs,
         .n_allocs = w->n,
+        .instances = fx_instances(w->a, w->job, w->allocs, w->n),
         .eval = &w->eval,
         .node_cb = find_node,
         .open_cb = is_open,

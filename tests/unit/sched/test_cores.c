@@ -92,7 +92,7 @@ static void a_destructive_update_keeps_to_the_cores_it_frees(void **state)
     w->n_requests = 0;
     struct place_request *q = ask(w, "web.g[0]");
     q->previous = old;
-    q->stop_description = STOP_UPDATING;
+    q->stop_reason = STOP_UPDATING;
     place(w);
     assert_int_equal(w->r->allocs.n, 1);
     assert_int_equal(cpu_of(placed(w, 0), "main")->reserved_cores.n, 3);
@@ -218,7 +218,7 @@ static void a_node_may_limit_its_allocations(void **state)
     w->n_requests = 0;
     struct place_request *q = ask(w, "web.g[0]");
     q->previous = old;
-    q->stop_description = STOP_UPDATING;
+    q->stop_reason = STOP_UPDATING;
     place(w);
     assert_int_equal(w->r->allocs.n, 1);
     assert_int_equal(node_of(placed(w, 0)), node_of(old));

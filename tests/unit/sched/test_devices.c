@@ -189,7 +189,7 @@ static void a_replacement_inherits_only_a_healthy_device(void **state)
         gpu->healthy = is_healthy;
         struct place_request *q = ask(w, "web.g[0]");
         q->previous = placed(w, 0);
-        q->stop_description = STOP_UPDATING;
+        q->stop_reason = STOP_UPDATING;
         assert_string_equal(assigned(w, 1), is_healthy ? "a-0" : "");
     }
 }

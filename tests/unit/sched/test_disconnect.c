@@ -25,7 +25,7 @@ static void what_may_return_is_replaced_but_not_given_up(void **state)
     assert_int_equal(w.r->n_place, 1);
     assert_string_equal(w.r->place[0].name, "web.g[1]");
     assert_ptr_equal(w.r->place[0].previous, nth(&w, 1));
-    assert_null(w.r->place[0].stop_description);
+    assert_null(w.r->place[0].stop_reason);
     assert_int_equal(w.r->n_followups, 1);
     assert_int_equal(w.r->followups[0]->wait_until, NOW + 50 * NSEC_SEC);
 
@@ -152,7 +152,7 @@ static void one_of_two_stays_when_a_node_returns(void **state)
         assert_int_equal(w.r->n_place, 0);
         assert_int_equal(w.r->n_stop, 1);
         assert_ptr_equal(w.r->stop[0].alloc, two[cases[i].keeps_original]);
-        assert_string_equal(w.r->stop[0].description, STOP_RECONNECTED);
+        assert_int_equal(w.r->stop[0].reason, STOP_RECONNECTED);
         /* Both allocations stay until the original has reported its status. */
         two[0]->client_status = ALLOC_UNKNOWN;
         run(&w);
@@ -200,6 +200,7 @@ static void work_done_on_a_node_that_was_away_is_not_done_again(void **state)
 
     /* Conversely, the replacement has completed and the original is back. */
     fresh->client_status = ALLOC_COMPLETE;
+    fresh->task_states = (struct omap){0};
     original->client_status = ALLOC_RUNNING;
     run(&w);
     assert_int_equal(w.r->n_place, 0);

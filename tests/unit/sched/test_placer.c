@@ -315,12 +315,12 @@ static void a_destructive_update_uses_the_room_it_frees(void **state)
     place(w);
     assert_int_equal(w->r->allocs.n, 0); /* a stranger does not fit */
     q->previous = old;
-    q->stop_description = STOP_UPDATING;
+    q->stop_reason = STOP_UPDATING;
     place(w);
     assert_int_equal(w->r->allocs.n, 1);
     assert_int_equal(w->r->stops.n, 1);
     assert_ptr_equal(w->r->stops.items[0], old);
-    assert_string_equal(w->r->stop_descriptions[0], STOP_UPDATING);
+    assert_int_equal(w->r->stop_reasons[0], STOP_UPDATING);
     assert_true(uuid_eq(&placed(w, 0)->previous_allocation, &old->id));
 
     /* the log applies both, then the old one ends */
@@ -336,7 +336,7 @@ static void a_destructive_update_uses_the_room_it_frees(void **state)
     assert_int_equal(used.cpu, 3000);
     assert_int_equal(ledger_claims(w->ledger), 0);
     q->previous = NULL;
-    q->stop_description = NULL;
+    q->stop_reason = STOP_NONE;
     place(w);
     assert_int_equal(number(&failure(w)->constraint_filtered, "distinct_hosts"), 1);
 }
@@ -350,7 +350,7 @@ static void a_failed_destructive_update_leaves_no_trace(void **state)
     ((struct task *)fx_group(w->job)->tasks.items[0])->resources->cpu = 9000;
     struct place_request *q = ask(w, "web.g[0]");
     q->previous = old;
-    q->stop_description = STOP_UPDATING;
+    q->stop_reason = STOP_UPDATING;
     place(w);
     assert_int_equal(w->r->allocs.n + w->r->stops.n, 0);
     assert_int_equal(ledger_claims(w->ledger), 0);
@@ -372,7 +372,7 @@ static void a_failed_node_is_avoided(void **state)
     assert_int_equal(node_of(placed(w, 0)), 1);
     ledger_release(w->ledger, &placed(w, 0)->id);
     q->previous = prev;
-    q->stop_description = STOP_RESCHEDULED;
+    q->stop_reason = STOP_RESCHEDULED;
     place(w);
     assert_int_equal(node_of(placed(w, 0)), 0);
     const struct node_score *s = placed(w, 0)->metrics->score_meta.items[1];
@@ -596,7 +596,7 @@ static void what_was_to_be_replaced_on_a_node_that_has_gone_is_judged_anew(void 
     ask_node(w, 0);
     place(w);
     w->requests[0].previous = placed(w, 0);
-    w->requests[0].stop_description = STOP_MIGRATING;
+    w->requests[0].stop_reason = STOP_MIGRATING;
     ledger_node(w->ledger, &w->nodes[0]->id, NULL);
     place(w);
     assert_int_equal(w->r->allocs.n, 0);
@@ -638,7 +638,7 @@ static void a_port_that_is_taken_on_its_node_stops_system_work(void **state)
     assert_int_equal(w->r->allocs.n, 0);
     assert_int_equal(failure(w)->nodes_exhausted, 1);
     w->requests[0].previous = old;
-    w->requests[0].stop_description = STOP_UPDATING;
+    w->requests[0].stop_reason = STOP_UPDATING;
     place(w);
     assert_int_equal(node_of(placed(w, 0)), 1);
 }

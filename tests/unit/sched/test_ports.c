@@ -192,7 +192,7 @@ static void an_update_does_not_inherit_a_port_that_was_only_shared(void **state)
         assert_int_equal(ledger_alloc(w->ledger, NULL, holders[i]), 0);
     }
     p->ignore_collision = false;
-    q->stop_description = STOP_UPDATING;
+    q->stop_reason = STOP_UPDATING;
     q->previous = holders[1];
     place(w);
     assert_int_equal(w->r->allocs.n, 0);

@@ -164,7 +164,7 @@ static void a_victims_replacement_does_not_inherit_the_port_that_it_has_lost(voi
     w->job = low;
     struct place_request *q = ask(w, "old");
     q->previous = victim;
-    q->stop_description = STOP_UPDATING;
+    q->stop_reason = STOP_UPDATING;
     assert_int_equal(preempt(w, 0), 0);
 }
 
@@ -378,7 +378,7 @@ static void the_room_of_a_predecessor_that_was_just_preempted_counts_once(void *
     struct place_request *q = ask(w, "old");
     q->node = w->nodes[1];
     q->previous = seen;
-    q->stop_description = STOP_UPDATING;
+    q->stop_reason = STOP_UPDATING;
     assert_int_equal(preempt(w, 0), 1);
 
     run_alone(w, 0, "neighbour", 50, 2000);

@@ -41,7 +41,7 @@ static void scaling_down_stops_the_highest_indexes(void **state)
     fx_group(w.job)->count = 3;
     expect(run(&w), (struct desired_updates){.stop = 2, .in_place = 3});
     assert_true(stops(&w, "web.g[4]") && stops(&w, "web.g[3]"));
-    assert_string_equal(w.r->stop[0].description, STOP_NOT_NEEDED);
+    assert_int_equal(w.r->stop[0].reason, STOP_NOT_NEEDED);
     assert_int_equal(w.r->stop[0].client_status, -1);
 }
 
@@ -112,7 +112,7 @@ static void allocations_of_a_lost_node_are_replaced_under_their_name(void **stat
     fill(&w, 3);
     w.nodes[1]->status = NODE_DOWN;
     expect(run(&w), (struct desired_updates){.place = 1, .stop = 1, .ignore = 2});
-    assert_string_equal(w.r->stop[0].description, STOP_LOST);
+    assert_int_equal(w.r->stop[0].reason, STOP_LOST);
     assert_int_equal(w.r->stop[0].client_status, ALLOC_LOST);
     assert_string_equal(w.r->place[0].name, "web.g[1]");
     assert_ptr_equal(w.r->place[0].previous, w.allocs[1]);
@@ -146,12 +146,12 @@ static void drained_allocations_migrate(void **state)
     nth(&w, 1)->desired_transition = model_new(&desired_transition_schema, w.a);
     nth(&w, 1)->desired_transition->migrate = 1;
     expect(run(&w), (struct desired_updates){.migrate = 1, .ignore = 1});
-    assert_string_equal(w.r->stop[0].description, STOP_MIGRATING);
+    assert_int_equal(w.r->stop[0].reason, STOP_MIGRATING);
     assert_string_equal(w.r->place[0].name, "web.g[1]");
     assert_ptr_equal(w.r->place[0].previous, w.allocs[1]);
 }
 
-static void a_replacement_that_had_to_wait_takes_the_disk_over(void **state)
+static void only_an_instance_that_was_wanted_has_a_predecessor(void **state)
 {
     WORLD(w, JOB_SERVICE, 2);
     fill(&w, 2);
@@ -159,11 +159,11 @@ static void a_replacement_that_had_to_wait_takes_the_disk_over(void **state)
     fx_group(w.job)->ephemeral_disk->migrate = true;
     for (size_t i = 0; i < 2; i++) {
         nth(&w, i)->desired_status = ALLOC_STOP;
-        nth(&w, i)->desired_description = i ? STOP_MIGRATING : STOP_NOT_NEEDED;
+        nth(&w, i)->stop_reason = i ? STOP_MIGRATING : STOP_NOT_NEEDED;
     }
     expect(run(&w), (struct desired_updates){.place = 2});
-    assert_ptr_equal(w.r->place[0].previous, w.allocs[1]); /* The disk's owner chooses first. */
-    assert_null(w.r->place[1].previous);
+    assert_null(w.r->place[0].previous);
+    assert_ptr_equal(w.r->place[1].previous, w.allocs[1]);
 }
 
 /* The replacement has to wait until its predecessor has ended. */
@@ -172,7 +172,7 @@ static void a_late_replacement_names_a_migrated_allocation_without_a_disk(void *
     WORLD(w, JOB_SERVICE, 1);
     fill(&w, 1);
     nth(&w, 0)->desired_status = ALLOC_STOP;
-    nth(&w, 0)->desired_description = STOP_MIGRATING;
+    nth(&w, 0)->stop_reason = STOP_MIGRATING;
     expect(run(&w), (struct desired_updates){.place = 1});
     assert_ptr_equal(w.r->place[0].previous, w.allocs[0]);
 }
@@ -214,6 +214,7 @@ static void a_late_replacement_names_the_allocation_that_was_lost(void **state)
     fx_group(w.job)->ephemeral_disk->migrate = true;
     for (size_t i = 0; i < 2; i++) {
         nth(&w, i)->desired_status = ALLOC_STOP;
+        nth(&w, i)->stop_reason = STOP_LOST;
         nth(&w, i)->client_status = ALLOC_LOST;
     }
     uuid_random(&nth(&w, 1)->previous_allocation);
@@ -466,7 +467,6 @@ static void batch_work_of_a_drained_node_is_stopped_and_not_replaced(void **stat
         x->client_status = later[i].client;
         expect(run(&w), (struct desired_updates){.ignore = 3});
         assert_int_equal(w.r->n_place, 0);
-        assert_true(sched_needs_ended(w.job, x));
     }
 }
 
@@ -500,7 +500,7 @@ static void a_failed_service_is_rescheduled_when_its_delay_is_over(void **state)
     expect(run(&w), (struct desired_updates){.place = 1, .stop = 1});
     const struct place_request *p = &w.r->place[0];
     assert_non_null(p->tracker);
-    assert_string_equal(p->stop_description, STOP_RESCHEDULED);
+    assert_int_equal(p->stop_reason, STOP_RESCHEDULED);
     assert_int_equal(p->tracker->events.n, 1);
     const struct reschedule_event *e = p->tracker->events.items[0];
     assert_true(uuid_eq(&e->prev_alloc, &w.allocs[0]->id));
@@ -636,8 +636,6 @@ static void completed_batch_work_is_done_and_never_run_again(void **state)
     WORLD(w, JOB_BATCH, 3);
     fill(&w, 3);
     nth(&w, 0)->client_status = ALLOC_COMPLETE;
-    fx_failed(w.a, nth(&w, 0), NOW);
-    nth(&w, 0)->client_status = ALLOC_COMPLETE;
     expect(run(&w), (struct desired_updates){.ignore = 3});
 }
 
@@ -676,7 +674,7 @@ static void task_changes_are_destructive(void **state)
     w.job = fx_next(w.a, w.job);
     ((struct task *)fx_group(w.job)->tasks.items[0])->resources->cpu = 600;
     expect(run(&w), (struct desired_updates){.destructive = 2});
-    assert_string_equal(w.r->place[0].stop_description, STOP_UPDATING);
+    assert_int_equal(w.r->place[0].stop_reason, STOP_UPDATING);
     assert_ptr_equal(w.r->place[0].previous, w.allocs[0]);
     assert_string_equal(w.r->place[1].name, "web.g[1]");
 }
@@ -885,7 +883,7 @@ int main(void)
         cmocka_unit_test(names_of_lost_allocations_are_not_given_twice),
         cmocka_unit_test(a_stopping_allocation_on_a_lost_node_becomes_lost),
         cmocka_unit_test(drained_allocations_migrate),
-        cmocka_unit_test(a_replacement_that_had_to_wait_takes_the_disk_over),
+        cmocka_unit_test(only_an_instance_that_was_wanted_has_a_predecessor),
         cmocka_unit_test(a_late_replacement_names_the_allocation_that_was_lost),
         cmocka_unit_test(scaling_down_keeps_the_indexes_that_select_volumes),
         cmocka_unit_test(a_drains_mark_waits_if_another_allocation_has_failed_since),

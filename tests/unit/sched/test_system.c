@@ -91,6 +91,7 @@ static struct desired_updates run(struct world *w)
         .job = w->job,
         .allocs = w->allocs,
         .n_allocs = w->n,
+        .instances = fx_instances(w->a, w->job, w->allocs, w->n),
         .eval = &eval,
         .node_cb = find_node,
         .open_cb = is_open,
@@ -171,7 +172,7 @@ static void a_lost_node_is_not_made_up_for_elsewhere(void **state)
     w.nodes[2]->status = NODE_DOWN;
     expect(run(&w), (struct desired_updates){.stop = 1, .ignore = 3});
     assert_int_equal(w.r->stop[0].client_status, ALLOC_LOST);
-    assert_string_equal(w.r->stop[0].description, STOP_LOST);
+    assert_int_equal(w.r->stop[0].reason, STOP_LOST);
     assert_int_equal(w.r->n_place, 0);
 }
 
@@ -199,7 +200,7 @@ static void a_stopped_allocation_comes_back_on_its_node_only_for_system_jobs(voi
         if (type == JOB_SYSTEM) {
             assert_true(placed_on(&w, 1));
             assert_ptr_equal(w.r->place[0].previous, nth(&w, 1));
-            assert_string_equal(w.r->place[0].stop_description, STOP_MIGRATING);
+            assert_int_equal(w.r->place[0].stop_reason, STOP_MIGRATING);
         }
     }
 }
@@ -330,7 +331,7 @@ static void what_the_new_version_may_not_use_is_cleared(void **state)
     next_version(&w, NULL);
     constrain(&w, "${node.unique.name}", "node-2");
     expect(run(&w), (struct desired_updates){.stop = 3, .in_place = 1});
-    assert_string_equal(w.r->stop[0].description, STOP_NOT_NEEDED);
+    assert_int_equal(w.r->stop[0].reason, STOP_NOT_NEEDED);
     assert_int_equal(w.r->n_place, 0);
 
     w.job->constraints = (struct objs){0};

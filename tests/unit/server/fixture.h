@@ -35,6 +35,8 @@ struct node *fx_with_gpu(struct fx *f, struct node *n, bool is_healthy);
 struct evaluation *fx_eval(struct fx *f, unsigned n, const char *job);
 /* job.g[index] as the placer would hand it in. */
 struct allocation *fx_alloc(struct fx *f, unsigned n, const char *job, unsigned node, int index);
+/* Gives a report the state of a task that has started. */
+void fx_set_started(struct fx *f, struct allocation *report);
 
 struct command *fx_command(struct fx *f, enum command_type type);
 /* Goes through the binary form, as entries do. */

@@ -50,6 +50,8 @@ static void report(struct fx *f, unsigned alloc, int32_t status, int8_t healthy)
     struct allocation *x = model_new(&allocation_schema, f->a);
     x->id = fx_id('a', alloc);
     x->client_status = status;
+    if (status == ALLOC_RUNNING || status == ALLOC_COMPLETE)
+        fx_set_started(f, x);
     x->deployment_status = model_new(&alloc_deployment_status_schema, f->a);
     x->deployment_status->healthy = healthy;
     objs_add(f->a, &c->alloc_client.allocs, x);
@@ -221,8 +223,13 @@ static void replace(struct fx *f, unsigned alloc, unsigned next, unsigned node)
     objs_add(f->a, &c->evals, fx_eval(f, 100 + next, job_of(next)));
     fx_apply(f, c);
     c = fx_plan(f, 100 + next, job_of(next));
-    struct allocation *x = fx_alloc(f, next, job_of(next), node, (int)(next % 10));
+    struct allocation *x = fx_alloc(f, next, job_of(next), node, 0);
+    struct stop_record *stop = arena_new_of(f->a, struct stop_record);
     x->previous_allocation = fx_id('a', alloc);
+    x->name = state_get_alloc(fx_snap(f), &x->previous_allocation)->name;
+    *stop = (struct stop_record){
+        .id = x->previous_allocation, .reason = STOP_MIGRATING, .client_status = -1};
+    objs_add(f->a, &c->plan.stops, stop);
     objs_add(f->a, &c->plan.placed, x);
     assert_int_equal(fx_apply(f, c)->dropped, 0);
 }

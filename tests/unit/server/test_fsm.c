@@ -631,10 +631,10 @@ static const char *changed_fields(struct fx *f, const struct allocation *a,
 static void each_change_of_an_allocation_changes_its_own_fields_only(void **state)
 {
     static const char *const changes[] = {
-        "EvalID JobVersion ",                         /* a new version of the job, in place */
-        "DesiredStatus DesiredDescription StopTime ", /* a stop */
-        "FollowupEvalID ",                            /* a mark */
-        "DesiredTransition ",                         /* a wish */
+        "EvalID JobVersion ", /* a new version of the job, in place */
+        "DesiredStatus DesiredDescription StopTime StopReason ",    /* a stop */
+        "FollowupEvalID ",                                          /* a mark */
+        "DesiredTransition ",                                       /* a wish */
         "ClientStatus ClientDescription TaskStates ChecksFailing ", /* a word of its client */
     };
     for (size_t k = 0; k < ARRAY_LEN(changes); k++) {

@@ -21,11 +21,17 @@ static struct garbage_options options = {
 
 /* --- histories --- */
 
-/* Evaluation `n` of the job places allocation `n` on node 1. */
+/* Evaluation `n` of the job places allocation `n` on node 1. It has the index 0 if it replaces
+ * one, and otherwise the next one. */
 static void place(struct fx *f, const char *job, unsigned n, unsigned previous)
 {
+    struct state_iter it;
+    int index = 0;
+    state_allocs_by_job(&it, fx_snap(f), "default", job);
+    while (!previous && state_next(&it))
+        index++;
     struct command *c = fx_plan(f, n, job);
-    struct allocation *x = fx_alloc(f, n, job, 1, (int)n);
+    struct allocation *x = fx_alloc(f, n, job, 1, index);
     x->eval_id = fx_id('e', n);
     if (previous)
         x->previous_allocation = fx_id('a', previous);
@@ -45,14 +51,30 @@ static void run_job(struct fx *f, int32_t type, const char *id, unsigned n)
     place(f, id, n, 0);
 }
 
+/* Only the first allocation ever starts. */
 static void client_says(struct fx *f, unsigned n, int32_t status)
 {
     struct command *c = fx_command(f, CMD_ALLOC_CLIENT);
     struct allocation *u = model_new(&allocation_schema, f->a);
     u->id = fx_id('a', n);
     u->client_status = status;
+    if (n == 1)
+        fx_set_started(f, u);
     objs_add(f->a, &c->alloc_client.allocs, u);
     assert_int_equal(fx_apply(f, c)->code, 0);
+}
+
+/* The scheduler has no more use for the allocation, and its client reports the end. */
+static void retire(struct fx *f, unsigned n)
+{
+    const struct uuid id = fx_id('a', n);
+    struct allocation *x = arena_memdup(f->a, state_get_alloc(fx_snap(f), &id), sizeof(*x));
+    x->desired_status = ALLOC_STOP;
+    x->stop_reason = STOP_NOT_NEEDED;
+    state_begin(f->st, ++f->index, 0);
+    state_upsert_alloc(f->st, x);
+    state_commit(f->st);
+    client_says(f, n, ALLOC_COMPLETE);
 }
 
 static void evaluate(struct fx *f, const char *job, unsigned n)
@@ -110,7 +132,7 @@ static void an_allocation_goes_when_it_ended_long_ago_and_its_evaluation_with_it
     run_job(f, JOB_SERVICE, "web", 1);
     struct garbage g = find(f, HOURS(100));
     assert_int_equal(size(&g), 0); /* it runs */
-    client_says(f, 1, ALLOC_COMPLETE);
+    retire(f, 1);
     evaluate(f, "web", 2);
     g = find(f, MINUTES(59));
     assert_int_equal(size(&g), 0);
@@ -125,10 +147,10 @@ static void an_evaluation_stays_as_long_as_one_of_its_allocations(void **state)
     run_job(f, JOB_SERVICE, "web", 1);
     evaluate(f, "web", 2);
     place(f, "web", 2, 0);
-    client_says(f, 1, ALLOC_COMPLETE);
+    retire(f, 1);
     struct garbage g = find(f, HOURS(2));
     assert_true(has(&g.evals, 'e', 1) && !has(&g.evals, 'e', 2));
-    client_says(f, 2, ALLOC_COMPLETE);
+    retire(f, 2);
     g = find(f, HOURS(2));
     assert_true(has(&g.evals, 'e', 2));
 }
@@ -174,8 +196,6 @@ static void the_way_to_a_disk_stays_while_its_job_waits_for_a_place(void **state
     struct fx *f = *state;
     replace_an_allocation_with_a_disk(f);
     client_says(f, 2, ALLOC_COMPLETE); /* It has never begun. */
-    assert_int_equal(find(f, HOURS(2)).allocs.n, 2);
-    evaluate(f, "web", 3);
     assert_int_equal(find(f, HOURS(2)).allocs.n, 0);
 }
 
@@ -195,6 +215,7 @@ static void the_sticky_disk_of_a_system_job_stays_until_its_node_is_back(void **
     drained->eligibility = NODE_INELIGIBLE;
     struct allocation *x = arena_memdup(f->a, state_get_alloc(fx_snap(f), &first), sizeof(*x));
     x->desired_status = ALLOC_STOP;
+    x->stop_reason = STOP_MIGRATING;
     x->desired_transition = model_new(&desired_transition_schema, f->a);
     x->desired_transition->migrate = 1;
     state_begin(f->st, ++f->index, 0);
@@ -211,6 +232,7 @@ static void a_replacement_that_never_began_stays_while_its_predecessor_stops(voi
     struct fx *f = *state;
     const struct uuid first = fx_id('a', 1);
     run_job(f, JOB_SERVICE, "web", 1);
+    client_says(f, 1, ALLOC_RUNNING);
     struct allocation *stopping =
         arena_memdup(f->a, state_get_alloc(fx_snap(f), &first), sizeof(*stopping));
     stopping->desired_status = ALLOC_STOP;
@@ -220,6 +242,8 @@ static void a_replacement_that_never_began_stays_while_its_predecessor_stops(voi
     evaluate(f, "web", 2);
     place(f, "web", 2, 1);
     client_says(f, 2, ALLOC_COMPLETE);
+    evaluate(f, "web", 3);
+    place(f, "web", 3, 2);
     assert_int_equal(find(f, HOURS(2)).allocs.n, 0);
     client_says(f, 1, ALLOC_COMPLETE);
     assert_int_equal(find(f, HOURS(2)).allocs.n, 2);
@@ -286,6 +310,9 @@ static void a_failed_deployment_stays_as_long_as_it_holds_its_version_back(void 
     struct garbage g = find(f, HOURS(100));
     assert_true(has(&g.deployments, 'd', 1) && !has(&g.deployments, 'd', 2));
     fx_add_job(f, fx_job(f, "web", 2), 3);
+    g = find(f, HOURS(100));
+    assert_false(has(&g.deployments, 'd', 2)); /* A scaled version inherits the failure. */
+    deploy(f, 4, DEPLOYMENT_RUNNING);
     g = find(f, HOURS(100));
     assert_true(has(&g.deployments, 'd', 1) && has(&g.deployments, 'd', 2));
 }
@@ -638,9 +665,9 @@ static void an_outdated_copy_of_a_job_counts_once_for_its_allocations(void **sta
         evaluate(f, "web", i);
         place(f, "web", i, 0);
         if (i > 1)
-            client_says(f, i - 1, ALLOC_COMPLETE);
+            retire(f, i - 1);
     }
-    client_says(f, 3, ALLOC_COMPLETE);
+    retire(f, 3);
     run_job(f, JOB_BATCH, "newest", 9);
     client_says(f, 9, ALLOC_COMPLETE);
     assert_int_equal(find_beyond(f, 3000000).allocs.n, 0);

@@ -344,7 +344,7 @@ static void an_awaited_stop_takes_effect_although_its_replacement_is_refused(voi
 {
     submit("high", "", "", 100);
     struct stop_record stop = {
-        .id = newest_alloc("high")->id, .description = STOP_MIGRATING, .client_status = -1};
+        .id = newest_alloc("high")->id, .reason = STOP_MIGRATING, .client_status = -1};
     struct allocation *waiting = fx_alloc(cluster.f, 1, "high", 1, 1);
     struct allocation *refused = fx_alloc(cluster.f, 2, "high", 2, 0); /* There is no node 2. */
     waiting->resources->shared = &(struct allocated_shared){.awaited = {&stop.id, 1}};

@@ -16,6 +16,7 @@
 #include "tests/support/net/rig.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
+#include "state/instances.h"
 
 struct world {
     struct fx *f;
@@ -332,8 +333,10 @@ static void batch_work_that_was_killed_and_is_to_run_is_not_done(void **state)
     struct command *c = fx_plan(f, 2, "once");
     objs_add(f->a, &c->plan.placed, fx_alloc(f, 12, "once", 2, 0));
     assert_int_equal(fx_apply(f, c)->dropped, 0);
-    assert_int_equal(status_after_end(w, g->tasks.items[0], true), ALLOC_PENDING);
-    assert_int_equal(status_after_end(w, g->tasks.items[0], false), ALLOC_COMPLETE);
+    assert_int_equal(status_after_end(w, g->tasks.items[0], true), ALLOC_COMPLETE);
+    const struct uuid id = fx_id('a', 12);
+    const struct snap *snap = fx_snap(f);
+    assert_true(instance_awaits_successor(state_instance_of(snap, state_get_alloc(snap, &id))));
 }
 
 /* ---- the long poll ---- */

@@ -34,8 +34,8 @@ static void each_way_to_end_is_told_apart(void **state)
         {CLD_EXITED, 3, "exit-code", {0}, UNIT_END_EXIT, 3, 0, false},
         {CLD_KILLED, 9, "signal", {0}, UNIT_END_SIGNAL, 0, 9, false},
         {CLD_DUMPED, 11, "core-dump", {0}, UNIT_END_SIGNAL, 0, 11, false},
-        {CLD_KILLED, 15, "success", {.stop_requested = true}, UNIT_END_SIGNAL, 0, 15, false},
-        {CLD_KILLED, 9, "timeout", {.stop_requested = true}, UNIT_END_SIGNAL, 0, 9, true},
+        {CLD_KILLED, 15, "success", {.stop_requested_usec = 1}, UNIT_END_SIGNAL, 0, 15, false},
+        {CLD_KILLED, 9, "timeout", {.stop_requested_usec = 1}, UNIT_END_SIGNAL, 0, 9, true},
         {CLD_KILLED, 9, "oom-kill", {0}, UNIT_END_OOM, 0, 9, false},
         {CLD_KILLED, 15, "oom-kill", {0}, UNIT_END_OOM, 0, 15, false},
         {CLD_EXITED, 137, "oom-kill", {0}, UNIT_END_OOM, 137, 0, false},
@@ -99,7 +99,7 @@ static void each_way_to_end_is_told_apart(void **state)
         assert_int_equal(ex.code, rows[i].exit_code);
         assert_int_equal(ex.sig, rows[i].sig);
         assert_int_equal(ex.kill_timed_out, rows[i].timed_out);
-        assert_int_equal(ex.stopped, rows[i].d.stop_requested);
+        assert_int_equal(ex.stopped, rows[i].d.stop_requested_usec != 0);
         assert_int_equal(ex.core, rows[i].code == CLD_DUMPED);
         assert_int_equal(ex.at, 1500 * NSEC_MSEC);
         assert_true(ex.text[0]);
@@ -181,7 +181,7 @@ static void a_vanished_unit_is_gone_and_says_whether_we_stopped_it(void **state)
     assert_true(unit_exit_decide(&s, &(struct unit_decide){0}, &ex));
     assert_int_equal(ex.end, UNIT_END_GONE);
     assert_false(ex.stopped);
-    assert_true(unit_exit_decide(&s, &(struct unit_decide){.stop_requested = true}, &ex));
+    assert_true(unit_exit_decide(&s, &(struct unit_decide){.stop_requested_usec = 1}, &ex));
     assert_true(ex.stopped);
 }
 

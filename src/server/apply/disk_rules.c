@@ -1,0 +1,295 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/apply/disk_rules.h"
+
+#include <errno.h>
+
+#include "model/migration.h"
+#include "state/instances.h"
+
+uint64_t disk_epoch(const struct disk_context *c)
+{
+    return MAX(state_epoch(c->snap), c->node->create_index + 1);
+}
+
+/* --- reports --- */
+
+/* What the servers know about the subject of a report. */
+struct subject {
+    const struct allocation *alloc; /* It is NULL if the servers do not know it. */
+    const struct job *job;          /* It is NULL if no job can be the report's. */
+    struct instance identity;
+    const struct instance *record;
+};
+
+/* A later namespace of the same name belongs to somebody else. */
+static const struct job *find_job(const struct disk_context *c,
+                                  const struct instance_report *report)
+{
+    const struct job *j = state_get_job(c->snap, nonull(report->ns), nonull(report->job_id));
+    const struct namespace *ns = j ? state_get_namespace(c->snap, j->ns) : NULL;
+    const bool is_same_namespace =
+        ns && (!report->ns_index || !report->epoch || report->ns_index == ns->create_index);
+    const char *name =
+        arena_printf(c->arena, "%s.%s[%lld]", nonull(report->job_id), nonull(report->task_group),
+                     (long long)alloc_name_index(report->name));
+    return is_same_namespace && node_in_pool(c->node, j->node_pool) && name &&
+                   streq(name, report->name)
+               ? j
+               : NULL;
+}
+
+static struct subject find_subject(const struct disk_context *c,
+                                   const struct instance_report *report)
+{
+    struct subject s = {state_get_alloc(c->snap, &report->alloc_id)};
+    if (s.alloc) {
+        const struct job *j = state_get_job(c->snap, s.alloc->ns, s.alloc->job_id);
+        s.identity = instance_of_alloc(s.alloc);
+        if (j && j->create_index == s.alloc->job_create_index &&
+            uuid_eq(&s.alloc->node_id, &c->node->id))
+            s.job = j;
+    } else if ((s.job = find_job(c, report))) {
+        const bool everywhere = job_runs_everywhere(s.job);
+        s.identity = (struct instance){s.job->create_index,
+                                       s.job->ns,
+                                       s.job->id,
+                                       report->task_group,
+                                       report->name,
+                                       everywhere ? c->node->id : (struct uuid){{0}},
+                                       !everywhere && report->is_canary};
+    }
+    s.record = s.job ? state_get_instance(c->snap, &s.identity) : NULL;
+    return s;
+}
+
+static const struct disk *find_named(const struct disk_context *c, const struct subject *s,
+                                     const struct instance_report *report)
+{
+    const struct disk *d = s->record ? instance_find_disk(s->record, &report->alloc_id) : NULL;
+    return d && uuid_eq(&d->node_id, &c->node->id) ? d : NULL;
+}
+
+/* Returns whether the servers may never have released the copy, but have lost their record of it.
+ * A copy from before the upgrade has no epoch. */
+static bool is_unconfirmed(const struct disk_context *c, const struct subject *s,
+                           const struct instance_report *report)
+{
+    if (report->disk_status < DISK_CURRENT || report->disk_status > DISK_UNKNOWN)
+        return false;
+    return report->disk_status == DISK_UNKNOWN ||
+           (report->epoch ? report->epoch != disk_epoch(c) : !s->alloc);
+}
+
+static bool wants_disk(const struct subject *s)
+{
+    const struct task_group *g =
+        s->job && !s->job->stop ? job_find_group(s->job, s->identity.task_group) : NULL;
+    const int64_t index = alloc_name_index(s->identity.name);
+    return g && disk_is_taken_over(g->ephemeral_disk) && index >= 0 && index < g->count &&
+           !s->identity.is_canary && !instance_is_over(s->record, s->job);
+}
+
+enum disk_status disk_status_of(const struct disk_context *c, const struct instance_report *report)
+{
+    const struct subject s = find_subject(c, report);
+    const struct disk *d = find_named(c, &s, report);
+    if (d && d != s.record->disk)
+        return DISK_KEPT;
+    if (d)
+        return d->is_required ? DISK_REQUIRED : DISK_CURRENT;
+    if (s.alloc && !alloc_terminal(s.alloc))
+        return DISK_NONE;
+    if (is_unconfirmed(c, &s, report))
+        return wants_disk(&s) ? DISK_NONE : DISK_UNKNOWN;
+    return DISK_RELEASED;
+}
+
+static void note_deletion(struct instance *i, const struct instance_report *report)
+{
+    if (i->disk && uuid_eq(&i->disk->id, &report->alloc_id)) {
+        i->lost_id = report->alloc_id;
+        i->loss = report->deletion;
+    }
+    instance_drop_disk(i, &report->alloc_id);
+}
+
+/* The newest copy wins, unless an allocation has been started with another one since, or is still
+ * using it. A copy that only the snapshot knows of is kept only if its node reports it. */
+static int recover_disk(const struct disk_context *c, const struct subject *s,
+                        const struct instance_report *report, struct instance *i)
+{
+    const struct task_group *g = job_find_group(s->job, i->task_group);
+    struct disk *d = (struct disk *)instance_find_disk(i, &report->alloc_id);
+    const bool is_in_use = report->is_in_use && s->alloc && !alloc_terminal(s->alloc) &&
+                           uuid_is_zero(&s->alloc->next_allocation);
+    const struct disk *rival = i->disk;
+    const bool is_displaceable =
+        !rival || rival->is_recovered || rival->generation < snap_restored(c->snap);
+    const bool wins = is_displaceable &&
+                      (is_in_use || (!d && (!rival || rival->generation < report->generation)));
+    const bool is_new = !d;
+    if (is_new && !(d = arena_new_of(c->arena, struct disk)))
+        return -ENOMEM;
+    if (is_new)
+        *d = (struct disk){report->alloc_id, c->node->id,        c->node->name,
+                           report->tasks,    report->generation, .is_recovered = true};
+    d->epoch = disk_epoch(c);
+    if (!wins)
+        return is_new
+                   ? instance_keep_disk(c->arena, i, d, "the servers had lost track of it", c->now)
+                   : 0;
+    d->is_required |= g && disk_is_required(g->ephemeral_disk);
+    d->is_recovered = !is_in_use;
+    if (is_in_use)
+        d->generation = snap_index(c->snap);
+    const bool keeps_rival = rival && rival->epoch >= state_epoch(c->snap);
+    return instance_replace_disk(c->arena, i, d,
+                                 keeps_rival ? "a node has reported a newer copy" : NULL, c->now);
+}
+
+/* Only the first report after a restore can bring a result, and only for the very same version. */
+static bool recovers_result(const struct disk_context *c, const struct subject *s,
+                            const struct instance_report *report)
+{
+    return !s->alloc && c->node->owes_instance_reports &&
+           (s->job->type == JOB_BATCH || s->job->type == JOB_SYSBATCH) &&
+           report->finished_job_index == s->job->job_modify_index &&
+           job_find_group(s->job, s->identity.task_group) && !instance_is_over(s->record, s->job);
+}
+
+int disk_apply_report(const struct disk_context *c, const struct instance_report *report,
+                      struct instance **ret)
+{
+    const struct subject s = find_subject(c, report);
+    const struct disk *named = find_named(c, &s, report);
+    const bool is_deleted = named && !isempty(report->deletion);
+    const bool is_recovered = isempty(report->deletion) && is_unconfirmed(c, &s, report) &&
+                              (named ? named->epoch != disk_epoch(c) : wants_disk(&s));
+    const bool has_finished = s.job && recovers_result(c, &s, report);
+    *ret = NULL;
+    if (!is_deleted && !is_recovered && !has_finished)
+        return 0;
+    struct instance *i = model_copy(&instance_schema, c->arena, s.record ?: &s.identity);
+    if (!i)
+        return -ENOMEM;
+    if (has_finished) {
+        i->alloc_id = report->alloc_id;
+        i->result = RESULT_FINISHED;
+        i->stop_reason = STOP_NONE;
+        i->job_version = s.job->version;
+        i->job_modify_index = s.job->job_modify_index;
+    } else if (is_deleted) {
+        note_deletion(i, report);
+    } else if (recover_disk(c, &s, report, i) < 0) {
+        return -ENOMEM;
+    }
+    *ret = i;
+    return 0;
+}
+
+/* --- claims --- */
+
+static const struct allocation *find_claimant(const struct disk_context *c, const struct uuid *id)
+{
+    const struct allocation *x = state_get_alloc(c->snap, id);
+    const struct job *j = x ? state_get_job(c->snap, x->ns, x->job_id) : NULL;
+    return j && j->create_index == x->job_create_index && uuid_eq(&x->node_id, &c->node->id) ? x
+                                                                                             : NULL;
+}
+
+static bool may_claim(const struct allocation *x)
+{
+    return x && !alloc_terminal(x) && x->client_status != ALLOC_UNKNOWN;
+}
+
+static bool requires_disk(const struct allocation *x, const struct disk *d)
+{
+    const struct task_group *g = job_find_group(x->job, x->task_group);
+    return d->is_required || (g && disk_is_required(g->ephemeral_disk));
+}
+
+/* Returns why the allocation cannot get the disk from another node, or NULL. */
+static const char *find_obstacle(const struct disk_context *c, const struct allocation *x,
+                                 const struct disk *d)
+{
+    const struct node *from = state_get_node(c->snap, &d->node_id);
+    if (!alloc_wants_data(x) && !d->is_required)
+        return "it is on another node, and the group does not set ephemeral_disk.migrate";
+    return !from || node_is_away(from) ? "its node is down" : NULL;
+}
+
+/* A group that waits for a silent node does so in a drain too, until the deadline. */
+static bool waits_for_drain(const struct disk_context *c, const struct allocation *x,
+                            const struct disk *d)
+{
+    const struct node *from = state_get_node(c->snap, &d->node_id);
+    return from && drain_has_time(from, c->now) && alloc_wants_data(x) &&
+           group_forbids_replacement(job_find_group(x->job, x->task_group));
+}
+
+static struct disk_order order_for_disk(const struct disk_context *c, const struct allocation *x,
+                                        const struct instance *i)
+{
+    struct disk *d = i->disk;
+    const struct allocation *holder = state_get_alloc(c->snap, &d->id);
+    const bool is_local = uuid_eq(&d->node_id, &x->node_id);
+    struct disk_order o = {DISK_TAKE, d, requires_disk(x, d), .lost_id = i->lost_id,
+                           .loss = i->loss};
+    if (!is_local && (o.reason = find_obstacle(c, x, d))) {
+        o.action = o.is_required || waits_for_drain(c, x, d) ? DISK_WAIT : DISK_GIVE_UP;
+    } else if (!is_local && holder && !alloc_client_terminal(holder)) {
+        o.action = DISK_WAIT;
+        o.reason = alloc_terminal(holder) ? "it has yet to stop" : "it is back with its node";
+    }
+    return o;
+}
+
+struct disk_order disk_order_for(const struct disk_context *c, const struct uuid *alloc_id)
+{
+    const struct allocation *x = find_claimant(c, alloc_id);
+    const struct instance *i = x ? state_instance_of(c->snap, x) : NULL;
+    const struct disk *own = i ? instance_find_disk(i, alloc_id) : NULL;
+    if (own && own == i->disk)
+        return (struct disk_order){DISK_OWN, i->disk, own->is_required};
+    if (!may_claim(x))
+        return (struct disk_order){DISK_WAIT, .reason = "the servers do not expect it to run"};
+    if (state_awaits_instance_reports(c->snap, c->now))
+        return (struct disk_order){DISK_WAIT, .reason = "nodes have yet to report their disks "
+                                                        "after the restore of a snapshot"};
+    if (i && i->disk)
+        return order_for_disk(c, x, i);
+    struct disk *lost = i && i->loss ? arena_new_of(c->arena, struct disk) : NULL;
+    if (lost)
+        lost->id = i->lost_id;
+    return (struct disk_order){lost ? DISK_GIVE_UP : DISK_START, lost,
+                               .reason = lost ? i->loss : NULL};
+}
+
+/* An allocation whose own directory has vanished claims its disk again, with a loss. */
+int disk_apply_claim(const struct disk_context *c, const struct disk_claim *claim,
+                     struct instance **ret)
+{
+    const struct allocation *x = find_claimant(c, &claim->alloc_id);
+    const bool has_loss = !isempty(claim->loss);
+    *ret = NULL;
+    if (claim->is_query || !may_claim(x) || state_awaits_instance_reports(c->snap, c->now))
+        return 0;
+    const struct instance identity = instance_of_alloc(x);
+    const struct instance *record = state_get_instance(c->snap, &identity) ?: &identity;
+    const struct disk *source = record->disk;
+    if (!uuid_eq(&claim->source, source ? &source->id : &record->lost_id) ||
+        (source && has_loss && requires_disk(x, source)))
+        return 0;
+    struct instance *i = model_copy(&instance_schema, c->arena, record);
+    struct disk *d = disk_of_alloc(c->arena, x, snap_index(c->snap), disk_epoch(c));
+    const bool is_left_behind = has_loss && !claim->is_source_gone;
+    if (!i || !d ||
+        instance_replace_disk(c->arena, i, d, is_left_behind ? claim->loss : NULL, c->now) < 0)
+        return -ENOMEM;
+    i->lost_id = has_loss ? claim->source : record->lost_id;
+    i->loss = has_loss ? claim->loss : record->loss;
+    if (uuid_is_zero(&i->alloc_id))
+        i->alloc_id = x->id;
+    *ret = i;
+    return 0;
+}

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Applies what nodes report of their instances, and what operators decide about disks. */
+#include <stdlib.h>
+
+#include "model/migration.h"
+#include "server/apply/disk_rules.h"
+#include "server/apply/fsm_parts.h"
+#include "state/instances.h"
+
+static void evaluate_job_of(struct fsm_apply *f, const struct instance *i, const char *trigger)
+{
+    fsm_add_eval(f, state_get_job(f->snap, i->ns, i->job_id), trigger, NULL);
+}
+
+void fsm_instance_sync(struct fsm_apply *f)
+{
+    const struct instance_sync *sync = &f->cmd->instance_sync;
+    struct node *n = fsm_node_change(f, &sync->node_id);
+    const struct disk_context c = {f->arena, f->snap, n, f->cmd->now};
+    struct instance *i;
+    if (!n)
+        return;
+    OBJS_FOR (const struct instance_report, report, sync->reports) {
+        if (disk_apply_report(&c, report, &i) < 0)
+            abort();
+        if (i && i->result == RESULT_FINISHED)
+            evaluate_job_of(f, i, TRIGGER_RECONNECT);
+        if (i)
+            state_upsert_instance(f->st, i);
+    }
+    if (sync->is_complete && n->owes_instance_reports) {
+        n->owes_instance_reports = false;
+        state_upsert_node(f->st, n);
+    }
+    if (!sync->claim)
+        return;
+    if (disk_apply_claim(&c, sync->claim, &i) < 0)
+        abort();
+    if (i)
+        state_upsert_instance(f->st, i);
+}
+
+/* --- `nomad disk release` and `nomad disk restore` --- */
+
+static struct instance *find_owner(struct fsm_apply *f)
+{
+    const struct job *j = state_get_job(f->snap, f->cmd->disk.ns, f->cmd->disk.job_id);
+    const struct instance *i = NULL;
+    struct state_iter it;
+    if (j)
+        state_instances_by_job(&it, f->snap, j);
+    while (j && (i = state_next(&it)) && !instance_find_disk(i, &f->cmd->disk.id))
+        ;
+    struct instance *copy = i ? model_copy(&instance_schema, f->arena, i) : NULL;
+    if (i && !copy)
+        abort();
+    if (!i)
+        fsm_refuse(f, 404, "job \"%s\" has no disk %s", nonull(f->cmd->disk.job_id),
+                   UUID_Z(&f->cmd->disk.id));
+    return copy;
+}
+
+/* It has the same effect as `alloc stop`. */
+static void replace_alloc(struct fsm_apply *f, const struct instance *i, const struct uuid *id)
+{
+    const struct allocation *old = state_get_alloc(f->snap, id);
+    if (!old || alloc_terminal(old))
+        return;
+    struct allocation *x = model_copy(&allocation_schema, f->arena, old);
+    if (!x || !(x->desired_transition = model_new(&desired_transition_schema, f->arena)))
+        abort();
+    x->desired_transition->migrate = 1;
+    x->desired_transition->actor = f->cmd->actor;
+    x->modify_time = f->cmd->now;
+    state_upsert_alloc(f->st, x);
+    evaluate_job_of(f, i, TRIGGER_ALLOC_STOP);
+}
+
+static bool is_running_there(const struct fsm_apply *f, const struct disk *d)
+{
+    const struct allocation *x = state_get_alloc(f->snap, &d->id);
+    const struct node *n = state_get_node(f->snap, &d->node_id);
+    return x && x->client_status == ALLOC_RUNNING && !alloc_terminal(x) && n && !node_is_away(n);
+}
+
+/* The current disk becomes a kept copy, so that a mistake can be undone. */
+static void release_disk(struct fsm_apply *f, struct instance *i, const struct disk *d)
+{
+    static const char loss[] = "an operator has released it";
+    const bool is_current = d == i->disk;
+    if (is_running_there(f, d)) {
+        fsm_refuse(f, 409, "allocation %.8s is running with this disk; stop it first",
+                   UUID_Z(&d->id));
+        return;
+    }
+    if (!is_current) {
+        instance_drop_disk(i, &d->id);
+    } else if (instance_replace_disk(f->arena, i, NULL, loss, f->cmd->now) < 0) {
+        abort();
+    } else {
+        i->lost_id = d->id;
+        i->loss = loss;
+    }
+    state_upsert_instance(f->st, i);
+    replace_alloc(f, i, &d->id);
+}
+
+static void restore_disk(struct fsm_apply *f, struct instance *i, struct disk *d)
+{
+    const struct allocation *holder = state_get_alloc(f->snap, &d->id);
+    const struct uuid user = i->disk ? i->disk->id : (struct uuid){{0}};
+    if (d == i->disk) {
+        fsm_refuse(f, 409, "this is the current disk of %s already", i->name);
+        return;
+    }
+    if (holder && !alloc_terminal(holder)) {
+        fsm_refuse(f, 409, "allocation %.8s may still be running with this disk; stop it first",
+                   UUID_Z(&d->id));
+        return;
+    }
+    d->generation = f->result->index;
+    d->is_required = true;
+    d->is_recovered = false;
+    if (instance_replace_disk(f->arena, i, d, "an operator has restored an earlier copy",
+                              f->cmd->now) < 0)
+        abort();
+    state_upsert_instance(f->st, i);
+    replace_alloc(f, i, &user);
+}
+
+void fsm_disk(struct fsm_apply *f)
+{
+    struct instance *i = find_owner(f);
+    struct disk *d = i ? (struct disk *)instance_find_disk(i, &f->cmd->disk.id) : NULL;
+    if (d && f->cmd->disk.restores)
+        restore_disk(f, i, d);
+    else if (d)
+        release_disk(f, i, d);
+}

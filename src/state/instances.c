@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "state/instances.h"
+
+#include "model/migration.h"
+#include "state/tables.h"
+
+const struct instance *state_get_instance(const struct snap *v, const struct instance *like)
+{
+    if (!snap_count(v, TABLE_INSTANCES))
+        return NULL;
+    const struct key k = key_of_instance(like);
+    return table_data(v, TABLE_INSTANCES, &k);
+}
+
+const struct instance *state_instance_of(const struct snap *v, const struct allocation *x)
+{
+    const struct instance like = instance_of_alloc(x);
+    return state_get_instance(v, &like);
+}
+
+void state_instances_by_job(struct state_iter *it, const struct snap *v, const struct job *j)
+{
+    const struct key k = key_of_instances(j->create_index, j->id);
+    snap_iter(&it->it, v, TABLE_INSTANCES, key_str(&k));
+}
+
+void state_instances_by_node(struct state_iter *it, const struct snap *v, const struct uuid *node)
+{
+    const struct key k = key_of_uuid(node);
+    iter_key(it, v, TABLE_INSTANCES, INSTANCES_BY_NODE, &k);
+}
+
+bool state_alloc_has_result(const struct snap *v, const struct job *j, const struct allocation *x)
+{
+    const struct instance *i = state_instance_of(v, x);
+    if (!i || j->stop || x->job_create_index != j->create_index || !uuid_eq(&i->alloc_id, &x->id))
+        return false;
+    if (j->type == JOB_SYSBATCH)
+        return instance_is_over(i, x->job);
+    return instance_is_over(i, j) ||
+           (i->result == RESULT_FAILED && (j->type != JOB_BATCH || instance_has_result_of(i, j)));
+}
+
+bool state_awaits_instance_reports(const struct snap *v, nsec_t now)
+{
+    const nsec_t restored = state_restore_time(v, now);
+    struct state_iter it;
+    if (!restored || now - restored >= CLIENT_REPORT_TIME)
+        return false;
+    state_iter_all(&it, v, TABLE_NODES);
+    for (const struct node *n; (n = state_next(&it));)
+        if (n->owes_instance_reports && !node_is_away(n))
+            return true;
+    return false;
+}
+
+enum disk_transfer state_disk_transfer(const struct snap *v, const struct instance *i)
+{
+    const struct job *j = state_get_job(v, i->ns, i->job_id);
+    const struct allocation *x = state_get_alloc(v, &i->alloc_id);
+    const struct allocation *holder = i->disk ? state_get_alloc(v, &i->disk->id) : NULL;
+    if (!i->disk || !j || j->stop || !x || (holder && !alloc_client_terminal(holder)))
+        return TRANSFER_NONE;
+    if (!alloc_terminal(x)) {
+        const struct node *there = state_get_node(v, &x->node_id);
+        return there && !node_is_away(there) && alloc_awaits_data_from(x, &i->disk->node_id)
+                   ? TRANSFER_PENDING
+                   : TRANSFER_NONE;
+    }
+    const bool leaves = x != holder || alloc_should_leave(x);
+    return leaves && alloc_wants_data(x) && state_job_awaits_placement(v, j) ? TRANSFER_UNPLACED
+                                                                             : TRANSFER_NONE;
+}
+
+/* A stop is a version of its own. A sysbatch job repeats its work only where it has changed. */
+static bool counts_for_version(const struct instance *i, const struct job *j)
+{
+    return j->type == JOB_SYSBATCH || instance_has_result_of(i, j) ||
+           (j->stop && i->job_version + 1 == j->version);
+}
+
+/* A batch job that is scaled down keeps its running work whatever the index, and does not repeat
+ * the work that this stands in for. Each index within the count must have finished all the same. */
+enum run_outcome state_outcome_of_version(const struct snap *v, const struct job *j)
+{
+    enum run_outcome worst = RUN_OPEN;
+    int64_t wanted = 0, finished = 0, finished_indexes = 0;
+    struct state_iter it;
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        wanted += g->count;
+    if (!wanted && j->version > 0)
+        return RUN_STOPPED; /* It was scaled to 0. */
+    state_instances_by_job(&it, v, j);
+    for (const struct instance *i; (i = state_next(&it));) {
+        const enum run_outcome o = instance_outcome(i);
+        const struct task_group *g = o == RUN_COMPLETE ? job_find_group(j, i->task_group) : NULL;
+        finished_indexes += g && alloc_name_index(i->name) < g->count;
+        if (!counts_for_version(i, j))
+            continue;
+        finished += o == RUN_COMPLETE;
+        worst = MAX(worst, o);
+    }
+    if (j->type == JOB_BATCH ? MIN(finished, finished_indexes) >= wanted : worst == RUN_COMPLETE)
+        return RUN_COMPLETE;
+    return worst > RUN_COMPLETE ? worst : j->stop ? RUN_STOPPED : RUN_FAILED;
+}

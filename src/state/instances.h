@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Reads and writes the records of instances (model/instance.h). Every change of an allocation
+ * updates its instance's record, and the deletion of a job removes its records.
+ *
+ * Until the first entry of INSTANCE_FORMAT, the table is only this server's guess. It is then not
+ * part of snapshots, and the state machine must not read it. That entry derives it from the
+ * allocations again, so that all servers have the same records. */
+#pragma once
+#include "model/instance.h"
+#include "state/state.h"
+
+/* Returns the record with the identity of `like`, or NULL. */
+const struct instance *state_get_instance(const struct snap *v, const struct instance *like);
+const struct instance *state_instance_of(const struct snap *v, const struct allocation *x);
+void state_instances_by_job(struct state_iter *it, const struct snap *v, const struct job *j);
+/* Iterates over the instances that belong to the node, or whose current disk is there. */
+void state_instances_by_node(struct state_iter *it, const struct snap *v, const struct uuid *node);
+
+/* Returns whether an allocation that has stopped still counts for the latest version `j`: its batch
+ * work is over, or it has failed and has not been replaced. */
+bool state_alloc_has_result(const struct snap *v, const struct job *j, const struct allocation *x);
+
+/* Returns a number that changes with each restore of a snapshot. It is never 0. */
+static inline uint64_t state_epoch(const struct snap *v)
+{
+    return snap_restored(v) + 1;
+}
+/* Returns whether a snapshot has just been restored, and some node has yet to report the disks and
+ * the results that it may lack. */
+bool state_awaits_instance_reports(const struct snap *v, nsec_t now);
+
+enum disk_transfer {
+    TRANSFER_NONE,
+    TRANSFER_UNPLACED, /* The allocation that is to fetch the disk has yet to be placed. */
+    TRANSFER_PENDING,  /* That allocation is on a node that is up. */
+};
+/* Returns whether the instance's disk is no longer in use, and is to leave its node. */
+enum disk_transfer state_disk_transfer(const struct snap *v, const struct instance *i);
+
+/* Returns how the latest version of a job has ended, if it has no live allocation. */
+enum run_outcome state_outcome_of_version(const struct snap *v, const struct job *j);
+
+/* These belong in a transaction (state/write.h). */
+void state_upsert_instance(struct state *st, const struct instance *i);
+void state_delete_instance(struct state *st, const struct instance *like);
+
+/* Returns whether each server derives the table for itself, so that snapshots leave it out. */
+static inline bool state_table_is_local_guess(const struct snap *v, enum state_table t)
+{
+    return t == TABLE_INSTANCES && snap_entry_version(v) < INSTANCE_FORMAT;
+}

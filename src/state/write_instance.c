@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Keeps the records of instances up to date as their allocations change. */
+#include <errno.h>
+
+#include "model/deployment.h"
+#include "model/migration.h"
+#include "state/instances.h"
+#include "state/state_impl.h"
+
+void state_upsert_instance(struct state *st, const struct instance *i)
+{
+    const struct key k = key_of_instance(i);
+    const struct instance *old = table_data(state_txn(st), TABLE_INSTANCES, &k);
+    if (!old || !model_equal(&instance_schema, old, i, true))
+        must(upsert_plain(st, TABLE_INSTANCES, &k, i), "storing an instance");
+}
+
+void state_delete_instance(struct state *st, const struct instance *like)
+{
+    const struct key k = key_of_instance(like);
+    delete_plain(st, TABLE_INSTANCES, &k);
+}
+
+void forget_instances(struct state *st, const struct job *j)
+{
+    struct state_iter it;
+    const struct instance *i;
+    do {
+        state_instances_by_job(&it, state_txn(st), j);
+        if ((i = state_next(&it)))
+            state_delete_instance(st, i);
+    } while (i);
+}
+
+/* --- disks --- */
+
+static const struct task_group *group_with_disk(const struct allocation *x)
+{
+    const struct task_group *g = job_find_group(x->job, x->task_group);
+    return g && disk_is_taken_over(g->ephemeral_disk) ? g : NULL;
+}
+
+static bool is_in_use(const struct snap *v, const struct disk *d)
+{
+    const struct allocation *holder = state_get_alloc(v, &d->id);
+    return holder && !alloc_terminal(holder);
+}
+
+/* Nomad's clients and earlier releases claim no disk. An allocation that has started there is
+ * assumed to have taken over the data of its predecessor, unless that one is still meant to run. */
+static void guess_disk(const struct snap *v, struct arena *a, struct instance *i,
+                       const struct allocation *x)
+{
+    if (instance_find_disk(i, &x->id) || (i->disk && i->disk->generation > x->create_index))
+        return;
+    const bool is_left_behind = i->disk && (i->disk->is_required || is_in_use(v, i->disk));
+    struct disk *d = disk_of_alloc(a, x, x->create_index, 0);
+    must(d ? instance_replace_disk(a, i, d,
+                                   is_left_behind ? "another allocation took its place" : NULL,
+                                   x->modify_time)
+           : -ENOMEM,
+         "recording a disk");
+}
+
+/* An allocation that has outlived its replacement, after a reconnect or an abandoned handover, goes
+ * on with its own disk, unless an operator has just released that. */
+static void return_to_survivor(struct state *st, struct arena *a, struct instance *i, nsec_t now)
+{
+    const struct snap *v = state_txn(st);
+    const struct allocation *holder = i->disk ? state_get_alloc(v, &i->disk->id) : NULL;
+    if (i->disk && (!holder || !alloc_terminal(holder) || i->disk->is_required))
+        return;
+    OBJS_FOR (struct disk, d, i->kept) {
+        const struct allocation *x = state_get_alloc(v, &d->id);
+        if (!x || alloc_terminal(x) || x->client_status == ALLOC_UNKNOWN ||
+            alloc_is_handing_over(x) || (!i->disk && uuid_eq(&i->lost_id, &d->id)))
+            continue;
+        d->generation = txn_index(st);
+        must(instance_replace_disk(a, i, d, "the allocation that it had replaced went on", now),
+             "recording a disk");
+        return;
+    }
+}
+
+/* A system job's instance keeps its disk until it is collected, so a stop does not cost it. */
+static bool has_no_use_for_disk(const struct snap *v, const struct instance *i, const struct job *j)
+{
+    if (i->disk && (i->disk->is_required || is_in_use(v, i->disk)))
+        return false;
+    return !job_runs_everywhere(j) &&
+           (instance_is_over(i, j) ||
+            (i->result != RESULT_NONE && i->stop_reason == STOP_NOT_NEEDED));
+}
+
+static void release_disks(struct instance *i)
+{
+    i->disk = NULL;
+    i->kept.n = 0;
+    instance_forget_loss(i);
+}
+
+/* The update that makes a disk sticky takes over the data of a version that had no such disk. */
+static void adopt_predecessor(const struct snap *v, struct arena *a, struct instance *i,
+                              const struct allocation *x)
+{
+    const struct allocation *before = state_get_alloc(v, &x->previous_allocation);
+    if (!i->disk && before && streq(before->task_group, x->task_group) &&
+        alloc_has_started(before) && !group_with_disk(before))
+        guess_disk(v, a, i, before);
+}
+
+static void note_disk(struct state *st, struct arena *a, struct instance *i, const struct job *j,
+                      const struct allocation *old, const struct allocation *x)
+{
+    const bool starts = alloc_has_started(x) && !(old && alloc_has_started(old));
+    if (!old && group_with_disk(x))
+        adopt_predecessor(state_txn(st), a, i, x);
+    if (starts && group_with_disk(x))
+        guess_disk(state_txn(st), a, i, x);
+    else if (starts && i->disk && i->disk->generation < x->create_index)
+        release_disks(i);
+    if (i->disk && uuid_eq(&i->disk->id, &x->id) && alloc_has_started(x))
+        instance_forget_loss(i);
+    return_to_survivor(st, a, i, x->modify_time);
+    if (has_no_use_for_disk(state_txn(st), i, j))
+        release_disks(i);
+}
+
+/* --- changes of allocations --- */
+
+static struct instance *copy_record(struct arena *a, const struct instance *i)
+{
+    struct instance *copy = a ? model_copy(&instance_schema, a, i) : NULL;
+    must(copy ? 0 : -ENOMEM, "changing an instance");
+    return copy;
+}
+
+/* A promoted canary brings the disk that it has started with. */
+static void promote(struct state *st, struct arena *a, struct instance *i,
+                    const struct allocation *canary)
+{
+    const struct instance *own = state_instance_of(state_txn(st), canary);
+    if (!own)
+        return;
+    if (own->disk)
+        must(instance_replace_disk(a, i, copy_record(a, own)->disk, NULL, 0), "recording a disk");
+    state_delete_instance(st, own);
+}
+
+/* The first allocation of an instance leaves nothing to record while it runs without a disk. */
+static bool needs_record(const struct allocation *old, const struct allocation *x)
+{
+    if (alloc_terminal(x) || !old)
+        return alloc_terminal(x) ? !old || !alloc_terminal(old) || alloc_end(x) != alloc_end(old)
+                                 : !uuid_is_zero(&x->previous_allocation);
+    return alloc_is_canary(old) != alloc_is_canary(x) ||
+           (!alloc_has_started(old) && alloc_has_started(x) && group_with_disk(x));
+}
+
+void note_instance(struct state *st, const struct allocation *old, const struct allocation *x)
+{
+    const struct instance identity = instance_of_alloc(x);
+    const struct instance *stored = state_get_instance(state_txn(st), &identity);
+    const struct job *j =
+        stored || needs_record(old, x) ? state_get_job(state_txn(st), x->ns, x->job_id) : NULL;
+    if (!j || j->create_index != x->job_create_index)
+        return;
+    cleanup_arena struct arena *a = arena_new(0);
+    struct instance *i = copy_record(a, stored ?: &identity);
+    const bool is_promoted = old && instance_of_alloc(old).is_canary != identity.is_canary;
+    if (is_promoted)
+        promote(st, a, i, old);
+    instance_note_alloc(i, j, is_promoted ? NULL : old, x);
+    note_disk(st, a, i, j, old, x);
+    state_upsert_instance(st, i);
+}
+
+/* --- the upgrade --- */
+
+static bool is_plain(const struct allocation *x)
+{
+    return !alloc_terminal(x) && !group_with_disk(x);
+}
+
+static void derive_disks(struct state *st, struct arena *a, const struct job *j, struct objs allocs)
+{
+    OBJS_FOR (const struct allocation, x, allocs) {
+        const struct instance *stored =
+            x->job_create_index == j->create_index ? state_instance_of(state_txn(st), x) : NULL;
+        if (!stored || alloc_stop_reason(x) == STOP_RECONNECTED ||
+            (!stored->disk && !group_with_disk(x)))
+            continue;
+        struct instance *i = copy_record(a, stored);
+        note_disk(st, a, i, j, NULL, x);
+        if (alloc_stop_reason(x) == STOP_NOT_NEEDED && !job_runs_everywhere(j))
+            instance_drop_disk(i, &x->id);
+        state_upsert_instance(st, i);
+    }
+}
+
+static void derive_job(struct state *st, struct arena *a, const struct job *j)
+{
+    struct objs allocs = {0}, derived = {0};
+    struct state_iter it;
+    bool has_history = false;
+    state_allocs_by_job(&it, state_txn(st), j->ns, j->id);
+    must(state_collect(&it, a, &allocs), "deriving instances");
+    OBJS_FOR (const struct allocation, x, allocs)
+        has_history = has_history || !is_plain(x);
+    if (!has_history)
+        return;
+    must(instances_derive(a, j, allocs, &derived), "deriving instances");
+    OBJS_FOR (const struct instance, i, derived)
+        state_upsert_instance(st, i);
+    derive_disks(st, a, j, allocs);
+}
+
+void derive_instances(struct state *st)
+{
+    struct state_iter it;
+    state_iter_all(&it, state_txn(st), TABLE_JOBS);
+    for (const struct job *j; (j = state_next(&it));) {
+        cleanup_arena struct arena *a = arena_new(0);
+        must(a ? 0 : -ENOMEM, "deriving instances");
+        forget_instances(st, j);
+        derive_job(st, a, j);
+    }
+    /* Servers differ in when their earlier guesses last changed. */
+    store_load_table_index(st->store, TABLE_INSTANCES, txn_index(st));
+}
