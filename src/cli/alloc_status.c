@@ -5,10 +5,18 @@
 #include "cli/usage_text.h"
 #include "cli/verbs.h"
 #include "drivers/cores.h"
+#include "model/ending.h"
 #include "model/job_services.h"
 #include "model/legacy_resources.h"
 #include "model/resize.h"
 #include "rpc/messages_stub.h"
+
+/* The client status "complete" does not say whether batch work has finished. */
+static bool is_unfinished_work(const struct allocation *a)
+{
+    return a->job && (a->job->type == JOB_BATCH || a->job->type == JOB_SYSBATCH) &&
+           a->client_status == ALLOC_COMPLETE && alloc_end(a) != END_FINISHED;
+}
 
 static void print_basic(struct cli *c, const struct allocation *a)
 {
@@ -26,6 +34,8 @@ static void print_basic(struct cli *c, const struct allocation *a)
         table_row(&t, "Job Version", number(c, a->job ? a->job->version : 0));
         table_row(&t, "Client Status", enum_text(&alloc_client_texts, a->client_status));
         table_row(&t, "Client Description", a->client_description);
+        if (is_unfinished_work(a))
+            table_row(&t, "End", enum_text(&work_end_texts, alloc_end(a)));
         table_row(&t, "Desired Status", enum_text(&alloc_desired_texts, a->desired_status));
         table_row(&t, "Desired Description", a->desired_description);
     }

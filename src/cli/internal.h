@@ -299,6 +299,8 @@ const char *alloc_table(struct cli *c, struct objs *stubs, bool shows_job); /* t
 const char *alloc_role_text(bool is_canary);
 struct alloc_stub;
 bool alloc_stub_is_canary(const struct alloc_stub *a);
+/* Returns alloc_end() for a stub of the job. Earlier releases and Nomad do not send the end. */
+enum work_end alloc_stub_end(const struct alloc_stub *a, const struct job *j);
 const char *job_table(struct cli *c, const struct objs *stubs);
 /* It adds each job's health, if the servers provide it. */
 const char *job_health_table(struct cli *c, const struct objs *stubs);
@@ -392,6 +394,7 @@ int complete_words(struct arena *a, int argc, char **argv, struct strs *ret,
 /* Returns the IDs or names that begin with `prefix`, or nothing after an error. `context` is one of
  * /v1/search, or one of those that complete_objects.c adds. */
 struct strs complete_objects(struct cli *c, const char *context, const char *prefix);
+#define DISKS_OF_JOB "disks of " /* A job's ID completes this context. */
 /* `complete -C nomad nomad` in bash and zsh: prints them for the line in COMP_LINE. Silent and
  * quick whatever fails. */
 int complete_main(struct arena *a, const char *line);

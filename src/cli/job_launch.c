@@ -51,22 +51,36 @@ static int exit_code_of(const struct alloc_stub *a)
     return code > 0 && code < 256 ? (int)code : 1;
 }
 
+static enum run_outcome outcome_of_end(const struct alloc_stub *a, const struct job *j)
+{
+    switch (alloc_stub_end(a, j)) {
+    case END_FINISHED:
+        return RUN_COMPLETE;
+    case END_FAILED:
+        return RUN_FAILED;
+    case END_TIMED_OUT:
+        return RUN_TIMED_OUT;
+    default:
+        return a->client_status == ALLOC_LOST ? RUN_FAILED : RUN_STOPPED;
+    }
+}
+
 /* Prints the outcome and returns the exit code. Nomad's servers always report RUN_OPEN, so the
  * outcome is then derived from the allocations. */
-static int report_outcome(struct cli *c, const char *id, enum run_outcome outcome,
+static int report_outcome(struct cli *c, const struct job *j, enum run_outcome outcome,
                           const struct objs *allocs)
 {
     const struct alloc_stub *blamed = NULL;
     enum run_outcome worst = RUN_COMPLETE;
     OBJS_FOR (const struct alloc_stub, a, *allocs) {
-        enum run_outcome o = outcome_of(a->desired_status, a->client_status, a->client_description);
+        enum run_outcome o = outcome_of_end(a, j);
         if (uuid_is_zero(&a->next) && o > worst) {
             worst = o;
             blamed = a;
         }
     }
     outcome = outcome == RUN_OPEN ? worst : outcome;
-    say("==> Job \"%s\" has ended: %s", id, run_outcome_texts.texts[outcome]);
+    say("==> Job \"%s\" has ended: %s", nonull(j->id), run_outcome_texts.texts[outcome]);
     if (!blamed)
         return outcome != RUN_COMPLETE;
     say("    Logs of %s: nomad alloc logs -stderr %s", nonull(blamed->name),
@@ -103,7 +117,7 @@ static int wait_for_end(struct cli *c, const char *id)
     if (s->wait && s->wait->state == WAIT_FAILED)
         return fail(c, "Job \"%s\" did not run, because its dependency \"%s\" %s", id,
                     nonull(s->wait->failed_dependency), nonull(s->wait->failure));
-    return report_outcome(c, id, (enum run_outcome)s->outcome, &allocs);
+    return report_outcome(c, j, (enum run_outcome)s->outcome, &allocs);
 }
 
 /* --- dispatch --- */

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cli/verbs.h"
+#include "model/ending.h"
 #include "model/deployment.h"
 #include "model/task_systemd.h"
 #include "rpc/messages_stub.h"
@@ -269,8 +270,7 @@ static int await_replacement(struct cli *c, const struct restart *r, const struc
             say("    %s: Allocation \"%s\" is \"running\"", time_text(c, now_wall()),
                 id_short(c, &id));
             return 0;
-        } else if (!uuid_eq(&id, &old->id) && a->client_status == ALLOC_COMPLETE &&
-                   a->desired_status == ALLOC_RUN) {
+        } else if (!uuid_eq(&id, &old->id) && alloc_end(a) == END_FINISHED) {
             say("    %s: Allocation \"%s\" is \"complete\"", time_text(c, now_wall()),
                 id_short(c, &id));
             return 0;

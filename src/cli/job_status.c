@@ -210,8 +210,7 @@ static void print_allocs(struct cli *c, const struct job *j, struct objs *allocs
     bool folds = j->dispatched && allocs->n > 20 && !flag_on(c, "verbose");
     struct objs shown = {allocs->items, 0};
     OBJS_FOR (struct alloc_stub, a, *allocs)
-        if (!folds || a->client_status != ALLOC_COMPLETE ||
-            outcome_of(a->desired_status, a->client_status, a->client_description) != RUN_COMPLETE)
+        if (!folds || alloc_stub_end(a, j) != END_FINISHED)
             shown.items[shown.n++] = a;
     say("%s", colorize(c, "\n[bold]Allocations[reset]"));
     if (shown.n || !folds)

@@ -2,6 +2,7 @@
 /* Formats tables of jobs and allocations. */
 #include "cli/internal.h"
 #include "model/diagnosis.h"
+#include "model/ending.h"
 #include "rpc/messages_stub.h"
 
 struct sort_offsets {
@@ -38,6 +39,17 @@ const char *alloc_role_text(bool is_canary)
 }
 
 /* Columns that Nomad lacks come last, because scripts count columns. */
+enum work_end alloc_stub_end(const struct alloc_stub *a, const struct job *j)
+{
+    const struct allocation x = {.job = (struct job *)j,
+                                 .task_group = a->task_group,
+                                 .desired_status = a->desired_status,
+                                 .client_status = a->client_status,
+                                 .client_description = a->client_description,
+                                 .task_states = a->task_states};
+    return a->end ? (enum work_end)a->end : alloc_end(&x);
+}
+
 const char *alloc_table(struct cli *c, struct objs *stubs, bool shows_job)
 {
     struct table t = {{0}};

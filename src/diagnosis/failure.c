@@ -2,7 +2,7 @@
 #include "diagnosis/failure.h"
 
 #include "model/deployment.h"
-#include "model/launch.h"
+#include "model/ending.h"
 #include "model/migration.h"
 #include "sched/availability.h"
 #include "sched/sched.h"
@@ -122,7 +122,7 @@ bool alloc_may_have_failed(const struct allocation *x)
             return true;
     return x->client_status == ALLOC_FAILED || became_healthy_late(x) ||
            (alloc_terminal(x) &&
-            (health_is_bad(x->deployment_status) || streq(x->client_description, ALLOC_TIMED_OUT)));
+            (health_is_bad(x->deployment_status) || alloc_end(x) == END_TIMED_OUT));
 }
 
 struct cause *alloc_last_failure(struct diagnoser *d, const struct allocation *x)
@@ -130,7 +130,7 @@ struct cause *alloc_last_failure(struct diagnoser *d, const struct allocation *x
     struct task_view t = {0};
     const struct task_failure f = find_failure(x, &t);
     struct cause *c = NULL;
-    if (streq(x->client_description, ALLOC_TIMED_OUT))
+    if (alloc_end(x) == END_TIMED_OUT)
         c = cause_new(d, CAUSE_TIMED_OUT,
                       "group \"%s\" timed out: it ran longer than its max_run_duration",
                       nonull(x->task_group));

@@ -63,6 +63,7 @@ static const struct field alloc_stub_fields[] = {
     F(28, checks_failing, "ChecksFailing", NULL, FT_BOOL, CHG_NONE, .flags = FF_OMIT),
     F(29, resize_state, "ResizeState", NULL, FT_ENUM, CHG_NONE, .flags = FF_OMIT,
       .texts = &resize_state_texts),
+    F(30, end, "End", NULL, FT_ENUM, CHG_NONE, .flags = FF_OMIT, .texts = &work_end_texts),
     F(27, preempted, "PreemptedAllocations", NULL, FT_UUIDS, CHG_NONE),
     F(22, create_index, "CreateIndex", NULL, FT_UINT, CHG_NONE),
     F(23, modify_index, "ModifyIndex", NULL, FT_UINT, CHG_NONE),

@@ -25,6 +25,7 @@ struct alloc_stub {
     int32_t job_type, desired_status, client_status;
     bool checks_failing;
     int32_t resize_state; /* enum resize_state */
+    int32_t end;          /* It is the result of alloc_end(). */
     uint64_t job_version, create_index, modify_index;
     struct omap task_states;
     struct alloc_deployment_status *deployment_status;

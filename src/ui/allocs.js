@@ -26,9 +26,19 @@ export function allocTone(a, d) {
   return d?.Healthy && isCurrent ? "good" : undefined;
 }
 
+/**
+ * Returns a tag for batch work that was ended early, because its status does not show that.
+ * @param {Alloc} a @param {string} [end] the end of the allocation or of one of its tasks
+ */
+export const unfinishedTag = (a, end) =>
+  (a.JobType ?? a.Job?.Type)?.endsWith("batch") &&
+  (end === "interrupted" || end === "timed-out") &&
+  tag(end.replace("-", " "));
+
 /** @param {Alloc} a @param {Diagnosis} [d] */
 export const allocStatus = (a, d) => [
   badge(presentCause(a, d)?.Status ?? a.ClientStatus, allocTone(a, d)),
+  unfinishedTag(a, a.End),
   a.DeploymentStatus?.Canary && tag("canary"),
   a.DesiredStatus === "evict" && tag("preempted"),
   isAlive(a) && a.DesiredStatus !== "run" && tag("stopping"),

@@ -137,6 +137,7 @@ interface TaskEvent {
 interface TaskState {
   State: string;
   Failed: boolean;
+  End?: string;
   Restarts: number;
   Paused: string;
   Events: List<TaskEvent>;
@@ -162,6 +163,9 @@ interface Alloc extends Named {
   NodeName: string;
   ClientStatus: string;
   ClientDescription: string;
+  /** Only the entries of lists have these two. */
+  End?: string;
+  JobType?: string;
   DesiredStatus: string;
   NextAllocation: string;
   CreateIndex: number;

@@ -5,6 +5,7 @@
 
 #include "server/methods/alloc_endpoint.h"
 #include "base/hash.h"
+#include "model/ending.h"
 #include "model/resize.h"
 #include "rpc/messages_alloc.h"
 #include "server/keys/signing.h"
@@ -40,6 +41,7 @@ struct alloc_stub *server_alloc_stub(struct arena *a, const struct allocation *x
         .task_states = x->task_states,
         .checks_failing = x->checks_failing,
         .resize_state = alloc_resize_state(x),
+        .end = alloc_end(x),
         .deployment_status = x->deployment_status,
         .reschedule_tracker = x->reschedule_tracker,
         .desired_transition = x->desired_transition,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The pages of an allocation and of its tasks.
-import { allocStatus, allocTone, causesOf, isAlive } from "../allocs.js";
+import { allocStatus, allocTone, causesOf, isAlive, unfinishedTag } from "../allocs.js";
 import { jobApi, send, url } from "../api.js";
 import { allocVolumeLinks } from "../csi.js";
 import { diagnoseJob } from "../diagnosis.js";
@@ -74,6 +74,7 @@ function taskSection({ alloc, diagnosis }, task, state) {
       { class: "card-title" },
       h("h2", null, `Task ${task}`),
       badge(status, status === "running" ? allocTone(alloc, diagnosis) : undefined),
+      unfinishedTag(alloc, state.End),
       muted(pluralize(state.Restarts, "restart")),
       h(
         "div",

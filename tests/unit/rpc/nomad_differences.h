@@ -28,7 +28,7 @@ static const struct difference ours_alone[] = {
     {"JobSummary", "Runs Outcome Wait"},
     {"JobDispatchRequest", "Count DependsOn"},
     {"Allocation", "Turn ChecksFailing CheckFailure NamespaceIndex StopReason"},
-    {"AllocListStub", "ChecksFailing ResizeState"},
+    {"AllocListStub", "ChecksFailing ResizeState End"},
     {"AllocDeploymentStatus", "Recovered"},
     {"LogConfig", "Journal"},
     {"Task", "Systemd"},
