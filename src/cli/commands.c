@@ -19,6 +19,7 @@ static const struct cli_command *const tables[] = {
     config_commands,
     csi_volume_commands,
     deployment_commands,
+    disk_commands,
     doctor_commands,
     eval_delete_commands,
     eval_list_commands,

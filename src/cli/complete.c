@@ -13,6 +13,7 @@ static const struct {
 } objects[] = {
     {"<job>", "jobs"},
     {"<allocation>", "allocs"},
+    {"<disk>", "disks"},
     {"<evaluation>", "evals"},
     {"<node>", "nodes"},
     {"<nodes>", "node_list"},
@@ -105,20 +106,24 @@ static int next_words(struct arena *a, const char *group, struct strs *ret)
 }
 
 /* Returns the context of the argument that follows the `n` words after the command's name. */
-static const char *argument_context(const struct cli_command *cmd, int n, char **words)
+static const char *argument_context(struct arena *a, const struct cli_command *cmd, int n,
+                                    char **words)
 {
+    const char *first = NULL;
     int n_args = 0;
     bool names_job = false;
     for (int i = 0; i < n; i++) {
         const char *name = words[i] + strspn(words[i], "-");
         if (words[i][0] != '-')
-            n_args++;
+            first = n_args++ ? first : words[i];
         else if (takes_value(cmd, words[i]))
             i++;
         else
             names_job |= streq(name, "job") || streq(name, "job=true");
     }
     const char *context = context_of(cmd->name, cmd->args, n_args);
+    if (streq(context, "disks"))
+        return arena_printf(a, DISKS_OF_JOB "%s", first);
     return names_job && streq(context, "allocs") ? "jobs" : context;
 }
 
@@ -147,7 +152,7 @@ int complete_words(struct arena *a, int argc, char **argv, struct strs *ret,
     if (!flag && last[0] == '-')
         return add_flags(a, c->flags, ret) < 0 ? -ENOMEM : add_flags(a, global_flags, ret);
     *ret_context = flag ? context_of(flag->name, flag->arg, 0)
-                        : argument_context(c, argc - 1 - used, argv + used);
+                        : argument_context(a, c, argc - 1 - used, argv + used);
     return 0;
 }
 

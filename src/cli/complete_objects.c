@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Queries the agent for the IDs and names that shell completion offers. */
+#include "cli/disk.h"
 #include "cli/node_names.h"
 #include "rpc/messages_service.h"
 
@@ -56,6 +57,19 @@ static void add_services(struct cli *c, const char *prefix, struct strs *out)
             add_word(c, s->name, prefix, out);
 }
 
+static void add_disks(struct cli *c, const char *job_id, const char *prefix, struct strs *out)
+{
+    struct objs instances;
+    if (disk_get_instances(c, job_id, 0, &instances))
+        return;
+    OBJS_FOR (const struct instance, i, instances) {
+        if (i->disk)
+            add_word(c, arena_strdup(c->arena, UUID_Z(&i->disk->id)), prefix, out);
+        OBJS_FOR (const struct disk, d, i->kept)
+            add_word(c, arena_strdup(c->arena, UUID_Z(&d->id)), prefix, out);
+    }
+}
+
 static void add_listed(struct cli *c, const char *path, const char *key, const char *prefix,
                        struct strs *out)
 {
@@ -108,6 +122,8 @@ struct strs complete_objects(struct cli *c, const char *context, const char *pre
         add_last_node_of_list(c, prefix, &out);
     } else if (streq(context, "services")) {
         add_services(c, prefix, &out);
+    } else if (has_prefix(context, DISKS_OF_JOB)) {
+        add_disks(c, context + strlen(DISKS_OF_JOB), prefix, &out);
     } else if (streq(context, "jobs_and_nodes")) {
         add_searched(c, "jobs", prefix, &out);
         add_nodes(c, prefix, &out);

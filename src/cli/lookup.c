@@ -34,6 +34,7 @@ const struct command_group command_groups[] = {
     {"alloc", "Inspect and control allocations"},
     {"config", "Check and document the agent configuration"},
     {"deployment", "Monitor and control deployments"},
+    {"disk", "List, release and restore ephemeral disks"},
     {"eval", "Inspect and delete scheduler evaluations"},
     {"job", "Submit, inspect and control jobs"},
     {"namespace", "Manage namespaces"},

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 cli_lib = static_library(
   'cli',
-  'device_status.c', 'diagnosis.c', 'doctor.c', 'why.c',
+  'device_status.c', 'diagnosis.c', 'disk_follow.c', 'disk_verbs.c', 'doctor.c', 'why.c',
   'unsupported.c', 'acl_auth_method.c', 'acl_binding_rule.c', 'acl_policy.c', 'acl_role.c', 'acl_token.c', 'alloc_checks.c', 'alloc_exec.c', 'alloc_fs.c', 'alloc_status.c', 'alloc_verbs.c', 'artifact_diff.c', 'oidc_callback.c', 'commands.c',
   'complete.c', 'complete_objects.c', 'config_verbs.c', 'deployment.c', 'deployment_follow.c', 'deployment_verbs.c', 'drain_plan.c', 'drain_services.c', 'drain_text.c', 'drain_waits.c', 'eval_delete.c', 'eval_list.c', 'find.c', 'flags.c', 'fmt.c', 'gossip_verbs.c',
   'csi_snapshot.c', 'csi_spec.c', 'csi_status.c', 'csi_verbs.c', 'plugin_status.c', 'volume.c', 'volume_find.c',

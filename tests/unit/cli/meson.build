@@ -5,6 +5,7 @@ suites = {
   'test_connection_error.c': 'cli-connection-error',
   'test_csi.c': 'cli-csi',
   'test_deployment.c': 'cli-deployment',
+  'test_disks.c': 'cli-disks',
   'test_flags.c': 'cli-flags',
   'test_hollow.c': 'cli-hollow',
   'test_log_cursor.c': 'cli-log-cursor',

@@ -35,6 +35,7 @@ static void words_flags_and_objects_are_offered(void **state)
     offers("nomad job run -check-index ", "", NULL);
     offers("nomad job stop ", "", "jobs");
     offers("nomad job stop -address x we", "", "jobs");
+    offers("nomad disk restore -yes db 5b", "", "disks of db");
     offers("nomad alloc logs ", "", "allocs");
     offers("nomad alloc logs -stderr 12ab ", "", NULL);
     offers("nomad alloc logs -job ", "", "jobs");
