@@ -10,6 +10,7 @@
 #include "model/cluster.h"
 #include "model/eval.h"
 #include "model/diff.h"
+#include "model/disk_sync.h"
 #include "model/host_stats.h"
 #include "model/login.h"
 #include "model/multiregion.h"
@@ -138,6 +139,11 @@ static const struct schema *const all_schemas[] = {
     &join_token_schema,
     &client_certificate_schema,
     &periodic_launch_schema,
+    &disk_schema,
+    &instance_schema,
+    &instance_report_schema,
+    &disk_claim_schema,
+    &disk_order_schema,
     &cause_schema,
     &cause_record_schema,
     &diagnosis_schema,
