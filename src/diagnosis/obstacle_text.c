@@ -132,10 +132,23 @@ static const char *absence_of(struct diagnoser *d, const struct uuid *node_id)
                                     : NULL;
 }
 
+/* Returns NULL if neither the servers nor the volume's node know an error. `n` may be NULL. */
+static const char *find_volume_error(const struct volume *v, const struct node *n)
+{
+    if (!isempty(v->failure) || !isempty(v->conflict))
+        return isempty(v->failure) ? v->conflict : v->failure;
+    for (size_t i = 0; n && i < n->volume_reports.n; i++) {
+        const struct volume_report *report = n->volume_reports.items[i];
+        if (report && uuid_eq(&report->id, &v->id))
+            return report->failure;
+    }
+    return NULL;
+}
+
 static struct cause *unready_volume_cause(struct diagnoser *d, const struct volume *v)
 {
     const struct node *n = state_get_node(d->in.snap, &v->node_id);
-    const char *error = isempty(v->failure) ? v->conflict : v->failure;
+    const char *error = find_volume_error(v, n);
     const bool is_move = streq(v->unfinished, VOLUME_MOVE);
     const char *reason =
         is_move ? absence_of(d, &v->from_node) ?: absence_of(d, &v->node_id) : NULL;

@@ -82,6 +82,8 @@ def lose_and_return(agent, path):
     assert reason in agent.cli("job", "why", "db", check=False).stdout
     agent.cli("job", "eval", "-detach", "-force-reschedule", "db")
     blocked(agent, "db")
+    headline = agent.cli("job", "why", "-t", "{{.Summary}}", "db").stdout
+    assert 'host volume "data" is not ready' in headline and reason in headline
     resize = agent.cli("volume", "create", "-id", "data", "/tmp/volume.hcl", check=False)
     assert reason in resize.stderr
     assert host.run("test", "-e", path, check=False).returncode == 1
