@@ -2,6 +2,7 @@
 #include "diagnosis/alloc.h"
 
 #include "diagnosis/csi.h"
+#include "diagnosis/disk.h"
 #include "diagnosis/failure.h"
 #include "model/deployment.h"
 #include "model/launch.h"
@@ -96,12 +97,13 @@ static struct cause *unreachable_cause(struct diagnoser *d, const struct allocat
                                 : n->is_overdue              ? "not responding"
                                                              : "disconnected",
                                 nonull(x->task_group));
+    const bool requires_disk = disk_explain_absence(d, c, x);
     if (n && n->is_overdue)
         cause_add_evidence(d, c, OVERDUE_EVIDENCE);
     else if (n && n->held)
         cause_add_evidence(
             d, c, "its allocations are not replaced, because too many nodes went down at once");
-    else if (sched_may_return(x))
+    else if (!requires_disk && sched_may_return(x))
         cause_add_evidence(d, c,
                            "the group's disconnect block lets the allocation wait for its node");
     if (n)
@@ -270,6 +272,7 @@ struct cause *alloc_current_cause(struct diagnoser *d, const struct allocation *
     if (!n || node_is_unreachable(n) || x->client_status == ALLOC_UNKNOWN)
         return cause_complete(d, unreachable_cause(d, x, n), x);
     struct cause *c = snap_count(d->in.snap, TABLE_CSI_CLAIMS) ? csi_alloc_cause(d, x) : NULL;
+    c = worse_of(c, disk_wait_cause(d, x));
     for (size_t i = 0; i < x->task_states.n; i++)
         c = worse_of(c, task_cause(d, task_at(x, i)));
     /* An outage or a crash is the reason why the allocation is not healthy. */

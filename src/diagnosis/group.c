@@ -30,7 +30,8 @@ struct group_view {
 static bool is_same_cause(const struct cause *a, const struct cause *b)
 {
     const bool needs_same_text = cause_is(a, CAUSE_EXITED) || cause_is(a, CAUSE_NODE_DOWN) ||
-                                 cause_is(a, CAUSE_MISSING_VALUE);
+                                 cause_is(a, CAUSE_MISSING_VALUE) ||
+                                 cause_is(a, CAUSE_DISK_REQUIRED);
     return streq(a->kind, b->kind) && streq(a->task, b->task) && a->job_version == b->job_version &&
            (!needs_same_text || streq(a->summary, b->summary));
 }
@@ -251,8 +252,8 @@ static void diagnose_group(struct job_view *v, const struct task_group *g, struc
     if (missing)
         list_append(v->d, &v->out->causes, missing);
     OBJS_FOR (struct cause, c, w.causes) {
-        if (w.healthy && cause_is(c, CAUSE_NODE_DOWN))
-            c->health = DIAGNOSIS_DEGRADED;
+        if (w.healthy && (cause_is(c, CAUSE_NODE_DOWN) || cause_is(c, CAUSE_DISK_REQUIRED)))
+            c->health = MIN(c->health, (int32_t)DIAGNOSIS_DEGRADED);
         if (c->alloc_ids.n > 1)
             cause_add_evidence(v->d, c, "this affects %zu allocations", c->alloc_ids.n);
         list_append(v->d, &v->out->causes, c);

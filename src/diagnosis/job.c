@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Puts the diagnosis of a job together: its present state, followed by its earlier events. */
+#include "diagnosis/disk.h"
 #include "diagnosis/job_view.h"
 
 /* An event that a present cause already mentions is left out. */
@@ -39,6 +40,7 @@ struct diagnosis *diagnose_view(struct job_view *v)
     out->ns = j->ns;
     out->type = enum_text(&job_type_texts, j->type);
     out->submit_time = j->submit_time;
+    disk_add_kept_copies(d, j, out);
     if (d->in.is_detailed || out->health == DIAGNOSIS_HEALTHY)
         add_history(d, out, job_history(v));
     return diagnosis_deliver(d, out);

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 diagnosis_lib = static_library(
   'diagnosis',
-  'alloc.c', 'cause.c', 'csi.c', 'drain.c', 'failure.c', 'group.c', 'history.c', 'host.c', 'job.c',
-  'job_list.c', 'launch.c', 'node.c', 'obstacle.c', 'obstacle_text.c', 'placement.c', 'records.c',
+  'alloc.c', 'cause.c', 'csi.c', 'disk.c', 'drain.c', 'failure.c', 'group.c', 'history.c', 'host.c',
+  'job.c', 'job_list.c', 'launch.c', 'node.c', 'obstacle.c', 'obstacle_text.c', 'placement.c', 'records.c',
   'task.c', 'text.c', 'update.c', 'wait.c', 'workload.c',
   include_directories: root_inc,
   implicit_include_directories: false,

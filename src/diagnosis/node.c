@@ -2,6 +2,7 @@
 /* Diagnoses a node: why it is down, why it gets no work, and what its drain waits for. */
 #include "diagnosis/node.h"
 
+#include "diagnosis/disk.h"
 #include "diagnosis/job_view.h"
 #include "diagnosis/obstacle.h"
 
@@ -29,6 +30,7 @@ static struct cause *down_cause(struct diagnoser *d, const struct node *n)
         cause_add_evidence(d, c,
                            "its allocations are not replaced, because too many nodes went down at "
                            "once; a drain releases them");
+    disk_add_waiting_instances(d, c, n);
     state_allocs_by_node(&it, d->in.snap, &n->id);
     for (const struct allocation *x; d->in.is_detailed && (x = state_next(&it));)
         if ((!alloc_terminal(x) || x->client_status == ALLOC_LOST) &&

@@ -4,8 +4,8 @@
 #include "diagnosis/job_view.h"
 #include "model/job_services.h"
 #include "model/rebalance.h"
-#include "state/job_waits.h"
 #include "state/instances.h"
+#include "state/job_waits.h"
 
 /* An evaluation that has waited for this long is no longer part of normal operation. */
 #define SCHEDULING_TIMEOUT NSEC_MIN

@@ -11,6 +11,7 @@ suites = {
   'test_delayed_evals.c': 'server-delayed_evals',
   'test_deployments.c': 'server-deployments',
   'test_diagnosis.c': 'server-diagnosis',
+  'test_diagnosis_disks.c': 'server-diagnosis_disks',
   'test_diagnosis_placement.c': 'server-diagnosis_placement',
   'test_drain.c': 'server-drain',
   'test_drain_plan.c': 'server-drain_plan',

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "diagnosis/disk.h"
+
+#include "diagnosis/failure.h"
+#include "model/migration.h"
+#include "state/instances.h"
+
+/* The task event of a transfer that has failed begins with this text. */
+#define TRANSFER_FAILED "Cannot take over the data"
+/* A node that is up usually hands over a disk within this time. */
+#define HANDOVER_GRACE NSEC_MIN
+enum { KEPT_CAUSES_MAX = 4 };
+
+static const char *disk_command(struct diagnoser *d, const char *verb, const struct instance *i,
+                                const struct disk *disk)
+{
+    return phrase(d, "%s %.8s", cause_command(d, verb, i->ns, i->job_id), UUID_Z(&disk->id));
+}
+
+/* --- required disks --- */
+
+static bool is_required_by(const struct allocation *x, const struct disk *disk)
+{
+    const struct task_group *g = job_find_group(x->job, x->task_group);
+    return disk->is_required || (g && disk_is_required(g->ephemeral_disk));
+}
+
+static void advise_release(struct diagnoser *d, struct cause *c, const struct instance *i)
+{
+    if (d->in.is_detailed)
+        c->advice = phrase(d, "To start with an empty disk instead, give the data up with `%s`.",
+                           disk_command(d, "disk release", i, i->disk));
+}
+
+/* Returns the event with which the node says that it cannot get the disk now, or NULL. */
+static const struct task_event *find_wait_event(const struct allocation *x)
+{
+    const struct task_event *last = NULL;
+    if (!x->task_states.n)
+        return NULL;
+    OBJS_FOR (const struct task_event, e, task_at(x, 0).state->events)
+        last = streq(e->type, "Alloc Unhealthy") ? last : e;
+    const char *message = last ? nonull(last->display_message) : "";
+    return has_prefix(message, ALLOC_AWAITS_DATA " of allocation") ||
+                   has_prefix(message, TRANSFER_FAILED)
+               ? last
+               : NULL;
+}
+
+/* Returns NULL if only the disk's last user has yet to stop, which is a part of every move. */
+static const char *obstacle_from_event(struct diagnoser *d, const struct allocation *x,
+                                       const struct disk *disk, const struct task_event *e)
+{
+    const struct allocation *holder = state_get_alloc(d->in.snap, &disk->id);
+    if (!e || (holder && holder != x && !alloc_client_terminal(holder)))
+        return NULL;
+    const char *reason = strstr(e->display_message, ": ");
+    return phrase_quote(d, reason ? reason + 2 : e->display_message);
+}
+
+struct cause *disk_wait_cause(struct diagnoser *d, const struct allocation *x)
+{
+    const struct instance *i =
+        x->client_status == ALLOC_PENDING ? state_instance_of(d->in.snap, x) : NULL;
+    if (!i || !i->disk || !is_required_by(x, i->disk))
+        return NULL;
+    const struct node *n = state_get_node(d->in.snap, &i->disk->node_id);
+    const struct task_event *e = find_wait_event(x);
+    const bool is_away = !n || node_is_away(n);
+    const char *why = !n ? "that node has been removed"
+                      : is_away
+                          ? phrase(d, "that node is %s", enum_text(&node_status_texts, n->status))
+                          : obstacle_from_event(d, x, i->disk, e);
+    if (!why)
+        return NULL;
+    struct cause *c =
+        cause_new(d, CAUSE_DISK_REQUIRED,
+                  "instance %s cannot start without its ephemeral disk %.8s on node \"%s\": %s",
+                  nonull(i->name), UUID_Z(&i->disk->id), nonull(i->disk->node_name), why);
+    c->time = e ? e->time : 0;
+    if (!is_away && time_since(d, x, x->create_time) < HANDOVER_GRACE)
+        c->health = DIAGNOSIS_PROGRESSING;
+    cause_add_evidence(d, c, "it starts by itself as soon as it gets the data");
+    advise_release(d, c, i);
+    if (n && is_away)
+        cause_suggest_for_node(d, c, "node why", n);
+    if (!c->command)
+        cause_suggest(d, c, "disk list", i->ns, i->job_id);
+    return c;
+}
+
+bool disk_explain_absence(struct diagnoser *d, struct cause *c, const struct allocation *x)
+{
+    const struct task_group *g = job_find_group(x->job, x->task_group);
+    const struct instance *i =
+        g && disk_is_required(g->ephemeral_disk) ? state_instance_of(d->in.snap, x) : NULL;
+    if (!i || !i->disk || !uuid_eq(&i->disk->id, &x->id))
+        return false;
+    cause_add_evidence(d, c,
+                       "instance %s is not replaced, because it requires its ephemeral disk %.8s "
+                       "on that node",
+                       nonull(i->name), UUID_Z(&x->id));
+    advise_release(d, c, i);
+    return true;
+}
+
+void disk_add_waiting_instances(struct diagnoser *d, struct cause *c, const struct node *n)
+{
+    struct state_iter it;
+    state_instances_by_node(&it, d->in.snap, &n->id);
+    for (const struct instance *i; d->in.is_detailed && (i = state_next(&it));) {
+        const struct allocation *x = state_get_alloc(d->in.snap, &i->alloc_id);
+        if (x && i->disk && !alloc_terminal(x) && is_required_by(x, i->disk))
+            cause_add_evidence(d, c, "an instance of %s waits for its ephemeral disk on this node",
+                               phrase_job(d, i->ns, i->job_id));
+    }
+}
+
+/* --- kept copies --- */
+
+static void add_expiry(struct diagnoser *d, struct cause *c, const struct disk *kept)
+{
+    cleanup_buf struct buf date = {0};
+    const nsec_t expiry = disk_expiry(kept, state_get_node(d->in.snap, &kept->node_id));
+    if (!expiry) {
+        cause_add_evidence(d, c, "the copy expires %d hours after its node has returned",
+                           (int)(DISK_KEEP_TIME / NSEC_HOUR));
+        return;
+    }
+    time_format_rfc3339(&date, expiry / NSEC_SEC * NSEC_SEC);
+    cause_add_evidence(d, c, "the copy expires at %s (%s)", nonull(date.p), phrase_due(d, expiry));
+}
+
+static struct cause *kept_copy_cause(struct diagnoser *d, const struct instance *i,
+                                     const struct disk *kept)
+{
+    struct cause *c =
+        cause_new(d, CAUSE_DISK_KEPT,
+                  "instance %s went on without its ephemeral disk %.8s, which node \"%s\" keeps",
+                  nonull(i->name), UUID_Z(&kept->id), nonull(kept->node_name));
+    c->group = i->task_group;
+    c->node_id = kept->node_id;
+    c->node_name = kept->node_name;
+    c->time = kept->lost_at;
+    cause_add_evidence(d, c, "the reason at that time: %s", phrase_quote(d, kept->loss));
+    add_expiry(d, c, kept);
+    c->advice = "A restore restarts the instance with these data, and keeps its present ones.";
+    c->command = disk_command(d, "disk restore", i, kept);
+    return c;
+}
+
+void disk_add_kept_copies(struct diagnoser *d, const struct job *j, struct diagnosis *out)
+{
+    struct state_iter it;
+    struct cause *last = NULL;
+    int64_t n = 0;
+    state_instances_by_job(&it, d->in.snap, j);
+    for (const struct instance *i; d->in.is_detailed && (i = state_next(&it));)
+        OBJS_FOR (const struct disk, kept, i->kept)
+            if (n++ < KEPT_CAUSES_MAX)
+                list_append(d, &out->causes, last = kept_copy_cause(d, i, kept));
+    if (n > KEPT_CAUSES_MAX)
+        cause_add_evidence(d, last, "the job has %lld kept copies, which `%s` shows", (long long)n,
+                           cause_command(d, "disk list", j->ns, j->id));
+}
