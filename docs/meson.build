@@ -35,7 +35,7 @@ install_data(
   'agent-internals.md', 'client-internals.md', 'server-internals.md', 'source-layout.md',
   'packages.md', 'devices.md', 'logs.md', 'resources.md', 'static-binary.md', 'systemd.md',
   'variables.md', 'volumes.md', 'web.md', 'web-ui.png', '../CHANGELOG.md',
-  'building.md', 'cli.md', 'rpm.md', 'preemption.md', 'rebalancing.md',
+  'building.md', 'cli.md', 'disks.md', 'rpm.md', 'preemption.md', 'rebalancing.md',
   install_dir: get_option('datadir') / 'doc' / 'nomad',
 )
 install_data(
