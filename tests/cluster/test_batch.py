@@ -91,6 +91,27 @@ def test_a_dispatch_delivers_its_payload_and_is_idempotent(agent):
     assert len(agent.get("/v1/jobs?prefix=convert/")) == 1
 
 
+def stop_a_run_from_outside(agent):
+    """A task that exits with 0 during `systemctl stop` has not finished its work."""
+    script = "trap 'exit 0' INT TERM; echo ready; while :; do sleep 0.1; done"
+    register(agent, job("polite", script, kind="batch", in_job=ON_DEMAND, in_group=ONCE))
+    how = ("-idempotency-token", "once", "polite")
+    _, child = dispatch(agent, "-detach", *how)
+    needs = f'depends_on = ["{child}"]'
+    register(agent, job("dependent", "true", kind="batch", in_job=needs))
+    (alloc,) = agent.wait_allocs(child)
+    wait_log(agent, child, "ready")
+    agent.host.run("systemctl", "stop", *units(agent, alloc))
+    done, _ = dispatch(agent, "-wait", *how)
+    assert done.returncode == 1 and "has ended: failed" in done.stdout
+    assert task_state(agent, alloc)["End"] == "interrupted"
+    headline = agent.cli("job", "why", child).stdout.splitlines()[0]
+    assert "is failing" in headline and "stopped from outside" in headline
+    why = ("job", "why", "-t", "{{.Kind}}", "dependent")
+    wait_until(lambda: "dependency-failed" in agent.cli(*why).stdout, what="the dependent's end")
+    assert not agent.allocs("dependent") and not runs(agent, "polite", "Succeeded")
+
+
 def test_waiting_for_a_run_ends_with_its_code(agent):
     register(agent, job("bad", "exit 7", kind="batch", in_job=ON_DEMAND, in_group=ONCE))
     assert dispatch(agent, "-wait", "bad")[0].returncode == 7
@@ -101,6 +122,9 @@ def test_waiting_for_a_run_ends_with_its_code(agent):
     (alloc,) = agent.allocs(child)
     assert alloc["ClientDescription"] == "allocation exceeded max_run_duration"
     assert events(agent, alloc, "Timed Out") and runs(agent, "long", "Failed") == 1
+    assert alloc["End"] == "timed-out"
+    assert re.search(r"\nEnd += timed-out\n", agent.cli("alloc", "status", alloc["ID"]).stdout)
+    stop_a_run_from_outside(agent)
 
 
 def test_an_array_larger_than_its_node_repeats_only_the_element_that_failed(agent):

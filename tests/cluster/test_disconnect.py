@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Nodes that are cut off and return: who runs meanwhile, and who stays."""
 
+import json
+import re
 from concurrent.futures import ThreadPoolExecutor
 
 import fleet
 import pytest
 from cluster import wait_until
-from jobs import job, main_pid, task_state
+from jobs import commands, job, main_pid, said, task_state
 
 SERVICE = 'service {\n name = "web"\n port = "80"\n provider = "nomad"\n }'
 # A machine that stands still for a moment has not lost its nodes.
@@ -128,8 +130,8 @@ def why(server, name):
 
 
 def test_a_volume_of_a_lost_node_is_waited_for(agents):
-    """Its data may still be written there: the job goes on there once the node is back, or elsewhere once
-    the operator says that it never will be."""
+    """Its data may still be written there: the job goes on there once the node is back, or
+    elsewhere once the operator says that it never will be."""
     server = agents[0]
     spec = 'type = "host"\nname = "data"\n'
     server.host.write("/tmp/volume.hcl", spec)
@@ -178,6 +180,150 @@ def test_a_disk_is_found_in_a_lost_allocation_that_took_it_but_never_started(age
     server.put("/v1/var/nomad/jobs/web", {"Items": {"k": "v"}})
     wait_status(server, last, "running")
     assert wait_until(lambda: server.cli("alloc", "logs", last["ID"]).stdout) == "run\nrun\n"
+
+
+# Each start adds its allocation to the disk, and prints the allocations that have used the disk.
+RECORDS_STARTS = "cd $NOMAD_ALLOC_DIR/data; echo $NOMAD_ALLOC_ID >>ids; cat ids; exec sleep 100000"
+HEALTHY_AT_ONCE = 'update { min_healthy_time = "1ms" }\nmigrate { min_healthy_time = "1ms" }'
+
+
+def starts_on_disk(server, alloc):
+    return wait_until(lambda: server.cli("alloc", "logs", alloc["ID"]).stdout).split()
+
+
+def diagnosis(server):
+    return json.loads(server.cli("job", "why", "-json", "db").stdout)
+
+
+def deploy_with_disk(server, option):
+    group = f"ephemeral_disk {{ {option} }}\n{HEALTHY_AT_ONCE}"
+    server.run_job(job("db", RECORDS_STARTS, in_group=group))
+    wait_until(lambda: server.get("/v1/job/db")["Stable"], what="the deployment")
+    (first,) = server.wait_allocs("db")
+    assert starts_on_disk(server, first) == [first["ID"]]
+    return first
+
+
+def wait_successor(server, alloc):
+    def is_running():
+        running = [a for a in server.allocs("db") if a["ClientStatus"] == "running"]
+        return [a for a in running if a["CreateIndex"] > alloc["CreateIndex"]]
+
+    return wait_until(is_running, 120, "a replacement that runs")[0]
+
+
+def wait_until_held(server, holder):
+    """The allocation's node is away, and no replacement is placed."""
+    wait_status(server, holder, "unknown")
+    assert max(a["CreateIndex"] for a in server.allocs("db")) == holder["CreateIndex"]
+    assert f"`nomad disk release db {holder['ID'][:8]}`" in server.cli("job", "why", "db").stdout
+
+
+def wait_for_lost_disk(server, holder):
+    """Returns the replacement, once its node has been told to wait."""
+
+    def waiting():
+        pending = [a for a in server.allocs("db") if a["ClientStatus"] == "pending"]
+        return [a for a in pending if "its node is down" in str(a["TaskStates"])]
+
+    (alloc,) = wait_until(waiting, 120, "a replacement that waits")
+    text = server.cli("job", "why", "db").stdout
+    disk = holder["ID"][:8]
+    assert re.match(f'.* failing: .*disk {disk} on node "{holder["NodeName"]}": that node is', text)
+    assert f"`nomad disk release db {disk}`" in text
+    return alloc
+
+
+def run_for_disk(server, script, disk):
+    env = (f"NOMAD_ADDR=http://{server.host.address}:{server.port}", "JOB=db", f"DISK={disk}")
+    return server.host.run("env", *env, "sh", "-ec", script).stdout
+
+
+def disk_states(server):
+    rows = [line.split() for line in server.cli("disk", "list", "db").stdout.splitlines()[1:]]
+    return {row[0]: row[4] for row in rows}
+
+
+@pytest.mark.extended
+def test_a_required_disk_is_waited_for_until_it_is_released(agents):
+    server = agents[0]
+    first = deploy_with_disk(server, "required = true")
+    away, other = split(agents, first)
+    refused = server.cli("disk", "release", "-yes", "db", first["ID"], check=False)
+    assert refused.returncode == 1 and "is running with this disk" in refused.stderr
+
+    away.host.cut()
+    wait_until_held(server, first)
+    text = server.cli("node", "why", away.host.label).stdout
+    assert 'job "db" waits for its ephemeral disk' in text
+    server.cli("node", "drain", "-enable", "-force", "-yes", "-detach", first["NodeID"])
+    wait_until(lambda: not server.get(f"/v1/node/{first['NodeID']}")["Drain"], what="the drain")
+    second = wait_for_lost_disk(server, first)
+    away.host.heal()
+    assert wait_successor(server, first)["ID"] == second["ID"]
+    assert starts_on_disk(server, second) == [first["ID"], second["ID"]]
+    assert disk_states(server) == {second["ID"][:8]: "required"}
+
+    server.cli("node", "eligibility", "-enable", first["NodeID"])
+    other.host.cut()
+    wait_until_held(server, second)
+    assert "Canceled" in server.cli("disk", "release", "db", second["ID"], stdin="n\n").stdout
+    assert disk_states(server) == {second["ID"][:8]: "required"}
+    run_for_disk(server, commands("disks.md", "release"), second["ID"][:8])
+    third = wait_successor(server, second)
+    assert starts_on_disk(server, third) == [third["ID"]]
+    (event,) = said(server, third, "Starts without the data")
+    assert "an operator has released it" in event
+    assert disk_states(server) == {third["ID"][:8]: "required", second["ID"][:8]: "kept"}
+
+
+@pytest.mark.extended
+def test_a_disk_that_was_left_behind_is_restored(agents):
+    server = agents[0]
+    first = deploy_with_disk(server, "migrate = true")
+    away, _ = split(agents, first)
+    disk = first["ID"][:8]
+    away.host.cut()
+    second = wait_successor(server, first)
+    assert starts_on_disk(server, second) == [second["ID"]]
+    assert said(server, second, f"Starts without the data of allocation {disk}: its node is down")
+    assert "not while its node is away" in server.cli("disk", "list", "db").stdout
+
+    away.host.heal()
+    wait_until(lambda: main_pid(away, first) is None, 60, "the end of the lost task")
+    wait_until(lambda: diagnosis(server)["Health"] == "healthy", what="a healthy job")
+    text = server.cli("job", "why", "db").stdout
+    assert f'disk {disk}, which node "{away.host.label}" keeps' in text
+    assert "The copy expires at 20" in text and f"Next:  nomad disk restore db {disk}\n" in text
+    server.cli("system", "gc")
+    listed = run_for_disk(server, commands("disks.md", "list"), disk)
+    assert re.search(f"{disk} .* {away.host.label} +kept .* from now +its node is down", listed)
+
+    output = run_for_disk(server, commands("disks.md", "restore"), disk)
+    assert f'has started with the data of disk "{disk}"' in output
+    third = wait_successor(server, second)
+    assert starts_on_disk(server, third) == [first["ID"], third["ID"]]
+    assert disk_states(server) == {third["ID"][:8]: "current", second["ID"][:8]: "kept"}
+
+    wait_status(server, second, "complete")
+    server.cli("disk", "release", "-yes", "db", second["ID"])
+    assert disk_states(server) == {third["ID"][:8]: "current"}
+    assert "disk-kept" not in str(diagnosis(server))
+
+
+@pytest.mark.extended
+def test_a_new_job_does_not_get_the_disk_of_a_purged_one(agents):
+    server = agents[0]
+    first = deploy_with_disk(server, "migrate = true")
+    away, other = split(agents, first)
+    away.host.cut()
+    wait_successor(server, first)
+    server.cli("job", "stop", "-purge", "-detach", "db")
+    away.host.heal()
+    server.wait_nodes(2, timeout=60)
+    wait_until(lambda: server.cli("system", "gc") and not server.get("/v1/allocations"))
+    server.cli("node", "eligibility", "-disable", other.host.label)
+    assert deploy_with_disk(server, "migrate = true")["NodeID"] == first["NodeID"]
 
 
 @pytest.mark.extended

@@ -51,16 +51,10 @@ def workload(hosts):
     return Workload(agents[:3], agents, SILENCE)
 
 
-def has_required_disks(agent):
-    text = Job("probe", "service", disk="required").text()
-    return agent.cli("job", "validate", "-", stdin=text, check=False).returncode == 0
-
-
 def test_results_are_true_and_disks_are_kept(workload, tmp_path):
     print(f"NOMAD_TEST_SEED={SEED} NOMAD_TEST_SCALE={SCALE}")
     for disk in DISKS:
-        if disk != "required" or has_required_disks(workload.server):
-            workload.submit(Job(disk, "service", count=3, disk=disk))
+        workload.submit(Job(disk, "service", count=3, disk=disk))
     workload.wait_serving(*workload.services())
     faults = Faults(workload, SEED)
     with workload.judging(tmp_path):
