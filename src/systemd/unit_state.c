@@ -221,8 +221,8 @@ static bool is_gone(const struct unit_state *s)
     return !s->loaded || (streq(s->active, "inactive") && streq(s->sub, "dead") && !s->job);
 }
 
-/* A unit remains active after its program has succeeded, and systemd announces a stop before it
- * signals the program. A unit that fails passes through "deactivating" too, but without a job. */
+/* Only the response to a query has ActiveState. A unit remains active after its program has
+ * succeeded. One that fails passes through "deactivating" too, but without a job. */
 static bool is_being_stopped(const struct unit_state *s, const struct unit_exit *ex)
 {
     const bool is_leaving = streq(s->active, "deactivating") || streq(s->active, "inactive");
@@ -236,7 +236,8 @@ bool unit_exit_decide(const struct unit_state *s, const struct unit_decide *d,
     if (s->exit_mono_usec && s->exec_main_code) {
         decide_exit(s, d, &ex);
         ex.stopped &= s->exit_mono_usec >= d->stop_requested_usec;
-        ex.stopped_from_outside = !d->stop_requested_usec && is_being_stopped(s, &ex);
+        ex.stopped_from_outside =
+            !d->stop_requested_usec && (d->has_job || is_being_stopped(s, &ex));
     } else if (is_gone(s)) {
         ex.end = UNIT_END_GONE;
         snprintf(ex.text, sizeof(ex.text),

@@ -65,6 +65,7 @@ struct unit_decide {
     bool launched;     /* the program was our launcher: its reserved statuses mean "never ran" */
     bool start_failed; /* the start job ended as "failed": so do systemd's 200..243 */
     uint64_t stop_requested_usec; /* It is the monotonic time of our request, or 0. */
+    bool has_job;                 /* A job has been announced since the start, and has not ended. */
     enum unit_launch launch;
     uint16_t foreign_machine; /* The ELF machine that made the launch fail, or 0. */
 };

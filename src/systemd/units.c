@@ -14,13 +14,15 @@
 #define SHUTDOWN_PATH SYSTEMD_PATH "/unit/shutdown_2etarget"
 #define SENDER "type='signal',sender='org.freedesktop.systemd1',"
 static const char *const matches[] = {
+    /* JobNew shows a stop from outside. The changes of ActiveState would too, but reading them
+     * would make the start of a task half as expensive again. */
+    SENDER "interface='" SYSTEMD_MANAGER "',member='JobNew'",
     SENDER "interface='" SYSTEMD_MANAGER "',member='JobRemoved'",
     SENDER "interface='" SYSTEMD_MANAGER "',member='UnitRemoved'",
     SENDER "interface='" DBUS_PROPERTIES "',member='PropertiesChanged',"
            "path_namespace='/org/freedesktop/systemd1/unit',arg0='" SYSTEMD_SERVICE "'",
-    /* Only ActiveState and Job show a stop from outside, and the shutdown of the host. */
     SENDER "interface='" DBUS_PROPERTIES "',member='PropertiesChanged',"
-           "path_namespace='/org/freedesktop/systemd1/unit',arg0='" SYSTEMD_UNIT "'",
+           "path='" SHUTDOWN_PATH "',arg0='" SYSTEMD_UNIT "'",
     NULL,
 };
 
@@ -154,6 +156,14 @@ static struct unit_op *waits_for(struct units *u, const char *job)
     return NULL;
 }
 
+static void job_new(struct units *u, sd_bus_message *m)
+{
+    uint32_t id;
+    const char *job, *unit;
+    if (sd_bus_message_read(m, "uos", &id, &job, &unit) >= 0)
+        units_watch_job(u, unit, id);
+}
+
 static void job_removed(struct units *u, sd_bus_message *m)
 {
     uint32_t id;
@@ -162,6 +172,7 @@ static void job_removed(struct units *u, sd_bus_message *m)
         return;
     if (!has_prefix(unit, "nomad"))
         return;
+    units_watch_job(u, unit, 0);
     struct unit_op *start = map_get(&u->starts, str_of(unit));
     if (start && start->in_flight)
         units_start_job_removed(start, result);
@@ -218,6 +229,8 @@ static void signal_cb(void *user, sd_bus_message *m)
         shutdown_changed(u, m);
     else if (sd_bus_message_is_signal(m, DBUS_PROPERTIES, "PropertiesChanged"))
         properties_changed(u, m);
+    else if (sd_bus_message_is_signal(m, SYSTEMD_MANAGER, "JobNew"))
+        job_new(u, m);
     else if (sd_bus_message_is_signal(m, SYSTEMD_MANAGER, "JobRemoved"))
         job_removed(u, m);
     else if (sd_bus_message_is_signal(m, SYSTEMD_MANAGER, "UnitRemoved"))

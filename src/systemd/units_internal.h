@@ -98,6 +98,8 @@ void units_ask_order(struct units *u);
 /* units_watch.c */
 void units_watch_changed(struct unit_watch *w, sd_bus_message *m);
 void units_watch_removed(struct unit_watch *w);
+/* Notes the job that a unit has got, or with 0 that its job has ended. */
+void units_watch_job(struct units *u, const char *name, uint32_t id);
 void units_watch_ask_all(struct units *u);
 void units_watch_stop_requested(struct units *u, const char *name);
 /* systemd does not signal a new limit, which the text of an OOM kill needs. 0 changes nothing. */

@@ -16,6 +16,7 @@ struct unit_watch {
     uint8_t invocation_id[16];
     bool has_invocation, launched, told;
     uint64_t stop_requested_usec; /* See struct unit_decide. */
+    bool has_job;                 /* See struct unit_decide. */
     bool armed;                   /* the start was answered, or there is none of ours */
     int launch_fd;
     uv_timer_t *kill_timer; /* It is NULL until a stop has timed out. */
@@ -38,28 +39,17 @@ uint16_t units_launch_foreign_machine(int fd)
     return at > LAUNCH_FAILED_POSITION ? (uint16_t)(at - LAUNCH_FAILED_POSITION) : 0;
 }
 
-/* While the start is under way its own callback comes first, and is the only one if it failed. */
-static void decide(struct unit_watch *w)
-{
-    struct unit_exit ex;
-    const struct unit_decide d = {.launched = w->launched,
-                                  .stop_requested_usec = w->stop_requested_usec,
-                                  .launch = units_launch_progress(w->launch_fd),
-                                  .foreign_machine = units_launch_foreign_machine(w->launch_fd)};
-    if (w->told || !w->armed || (w->u->is_shutting_down && !w->stop_requested_usec) ||
-        !unit_exit_decide(&w->state, &d, &ex))
-        return;
-    w->told = true;
-    struct unit_state state = w->state;
-    w->cb(w->user, &ex, &state);
-}
-
 static int ask(struct unit_watch *w);
+
+static bool is_process_left(const struct unit_watch *w)
+{
+    return kill(w->state.exec_main_pid, 0) == 0 || errno != ESRCH;
+}
 
 static void check_killed(uv_timer_t *timer)
 {
     struct unit_watch *w = timer->data;
-    if (!w->told && kill(w->state.exec_main_pid, 0) < 0 && errno == ESRCH)
+    if (!w->told && !is_process_left(w))
         (void)ask(w);
 }
 
@@ -68,12 +58,32 @@ static void check_killed(uv_timer_t *timer)
 static void watch_killed_process(struct unit_watch *w)
 {
     enum { INTERVAL_MS = 1000 };
-    if (w->kill_timer || !streq(w->state.result, "timeout") ||
-        !(w->kill_timer = malloc(sizeof(*w->kill_timer))))
+    if (w->kill_timer || !(w->kill_timer = malloc(sizeof(*w->kill_timer))))
         return;
     uv_timer_init(w->u->loop, w->kill_timer);
     w->kill_timer->data = w;
     uv_timer_start(w->kill_timer, check_killed, INTERVAL_MS, INTERVAL_MS);
+}
+
+/* While the start is under way its own callback comes first, and is the only one if it failed. */
+static void decide(struct unit_watch *w)
+{
+    struct unit_exit ex;
+    const struct unit_decide d = {.launched = w->launched,
+                                  .stop_requested_usec = w->stop_requested_usec,
+                                  .has_job = w->has_job,
+                                  .launch = units_launch_progress(w->launch_fd),
+                                  .foreign_machine = units_launch_foreign_machine(w->launch_fd)};
+    if (w->told || !w->armed || (w->u->is_shutting_down && !w->stop_requested_usec) ||
+        !unit_exit_decide(&w->state, &d, &ex))
+        return;
+    if (ex.kill_timed_out && !w->state.exec_main_code && is_process_left(w)) {
+        watch_killed_process(w);
+        return;
+    }
+    w->told = true;
+    struct unit_state state = w->state;
+    w->cb(w->user, &ex, &state);
 }
 
 static void free_timer(uv_handle_t *timer)
@@ -89,8 +99,14 @@ void units_watch_changed(struct unit_watch *w, sd_bus_message *m)
         return;
     w->state.loaded = true;
     unit_state_read(&w->state, m);
-    watch_killed_process(w);
     decide(w);
+}
+
+void units_watch_job(struct units *u, const char *name, uint32_t id)
+{
+    struct unit_watch *w = map_get(&u->watches, str_of(name));
+    if (w)
+        w->has_job = id && w->armed;
 }
 
 void units_watch_removed(struct unit_watch *w)
