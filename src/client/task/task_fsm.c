@@ -139,9 +139,9 @@ static void after_attempt(struct turn *s, struct restart_cause cause)
         break;
     }
     const bool has_finished = cause.success && !s->c->on_success;
-    dead(s, has_finished                        ? END_FINISHED
-            : cause.killed || s->e->was_stopped ? END_INTERRUPTED
-                                                : END_FAILED);
+    dead(s, has_finished                                      ? END_FINISHED
+            : cause.killed || s->e->was_stopped || s->e->lost ? END_INTERRUPTED
+                                                              : END_FAILED);
 }
 
 static int on_begin(struct turn *s)
@@ -233,9 +233,9 @@ static int on_exited(struct turn *s)
     /* What was stopped for its failing check has failed, however well it ended. */
     bool was_sick =
         s->f->state == TFS_STOPPING && !s->f->killed && !s->f->triggered && !s->f->rerun;
-    s->f->triggered |= s->e->lost;
-    bool success = !was_sick && !s->e->was_stopped && s->e->code == 0 && s->e->sig == 0 &&
-                   !s->e->oom && isempty(s->e->detail);
+    s->f->triggered |= s->e->lost && !s->c->runs_at_most_once;
+    bool success = !was_sick && !s->e->lost && !s->e->was_stopped && s->e->code == 0 &&
+                   s->e->sig == 0 && !s->e->oom && isempty(s->e->detail);
     after_attempt(s, (struct restart_cause){.success = success});
     return 0;
 }

@@ -71,7 +71,8 @@ struct task_fsm_config {
     const struct restart_policy *policy;
     bool on_success; /* restart_on_success() */
     nsec_t shutdown_delay, kill_timeout;
-    bool awaits_ready; /* See task_awaits_readiness(). */
+    bool awaits_ready;      /* See task_awaits_readiness(). */
+    bool runs_at_most_once; /* A reboot counts as a failed attempt. */
 };
 
 /* Everything but `state` is zero at first. The whole of it is persisted. */

@@ -7,13 +7,19 @@
 #include "client/task/task_metrics.h"
 #include "client/task/task_runner.h"
 #include "client/task/task_usage.h"
+#include "model/migration.h"
 
 static struct task_fsm_config config_of(const struct task_runner *tr)
 {
     const struct task *t = tr->task;
+    const struct restart_policy *policy = t->restart ? t->restart : tr->ctx->group->restart;
+    const bool on_success = restart_on_success(tr->ctx->alloc->job->type, t->lifecycle);
     return (struct task_fsm_config){
-        .policy = t->restart ? t->restart : tr->ctx->group->restart,
-        .on_success = restart_on_success(tr->ctx->alloc->job->type, t->lifecycle),
+        .policy = policy,
+        .on_success = on_success,
+        .runs_at_most_once = !on_success && !t->lifecycle && policy && !policy->attempts &&
+                             streq(policy->mode, "fail") &&
+                             group_forbids_replacement(tr->ctx->group),
         .shutdown_delay = t->shutdown_delay == INT_UNSET ? 0 : t->shutdown_delay,
         .kill_timeout = task_runner_kill_timeout(tr),
         .awaits_ready = task_awaits_readiness(tr),

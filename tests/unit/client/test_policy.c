@@ -393,6 +393,34 @@ static void a_task_lost_with_its_host_starts_at_once(void **state)
     assert_int_equal(f.restart.count, 0);
 }
 
+static void work_that_runs_at_most_once_fails_with_its_host(void **state)
+{
+    const struct restart_policy never = {.mode = "fail", .interval = NSEC_HOUR};
+    const struct task_fsm_config once = {.policy = &never, .runs_at_most_once = true};
+    struct task_fsm f = {0};
+    go_to_running(&f);
+    const struct task_fsm_effects fx =
+        step(&f, &once, (struct task_fsm_event){.type = TFE_EXITED, .lost = true});
+    assert_int_equal(f.state, TFS_DEAD);
+    assert_int_equal(fx.end, END_INTERRUPTED);
+}
+
+static void an_exit_with_0_is_a_success_only_without_a_stop(void **state)
+{
+    const struct task_fsm_config batch = {.policy = &two_in_a_minute};
+    struct task_fsm alone = {0}, stopped = {0}, killed = {0};
+    const struct task_fsm_event exit = {.type = TFE_EXITED},
+                                exit_in_stop = {.type = TFE_EXITED, .was_stopped = true};
+    go_to_running(&alone);
+    go_to_running(&stopped);
+    go_to_running(&killed);
+    assert_int_equal(step(&alone, &batch, exit).end, END_FINISHED);
+    step(&stopped, &batch, exit_in_stop);
+    assert_int_equal(stopped.state, TFS_BACKOFF);
+    step(&killed, &batch, (struct task_fsm_event){.type = TFE_KILL});
+    assert_int_equal(step(&killed, &batch, exit_in_stop).end, END_INTERRUPTED);
+}
+
 /* Not with the unit: its image may be gone meanwhile, and a kill must be able to call it off. */
 static void a_start_that_systemd_never_heard_of_begins_with_the_setup(void **state)
 {
@@ -745,6 +773,8 @@ int main(void)
         cmocka_unit_test(a_task_that_restarts_for_its_check_has_failed_however_it_ended),
         cmocka_unit_test(a_rerun_begins_with_the_lifecycle_hook_for_the_dead_too),
         cmocka_unit_test(a_task_lost_with_its_host_starts_at_once),
+        cmocka_unit_test(work_that_runs_at_most_once_fails_with_its_host),
+        cmocka_unit_test(an_exit_with_0_is_a_success_only_without_a_stop),
         cmocka_unit_test(a_start_that_systemd_never_heard_of_begins_with_the_setup),
         cmocka_unit_test(no_event_hurts_in_any_state),
         cmocka_unit_test(tasks_begin_in_lifecycle_order),
