@@ -139,11 +139,12 @@ static bool confirm_change(struct cli *c, const char *verb, const struct copy *c
                      "Canceled", ret_code);
 }
 
-static int send_change(struct cli *c, const char *verb, const struct copy *copy)
+static int send_change(struct cli *c, const char *verb, const struct copy *copy, bool deletes)
 {
     const char *path = arena_printf(c->arena, "/v1/job/%s/%s-disk",
                                     url_escape(c, nonull(copy->instance->job_id)), verb);
-    const char *body = arena_printf(c->arena, "{\"DiskID\":\"%s\"}", UUID_Z(&copy->disk->id));
+    const char *body = arena_printf(c->arena, "{\"DiskID\":\"%s\"%s}", UUID_Z(&copy->disk->id),
+                                    deletes ? ",\"Delete\":true" : "");
     return api_send(c, "PUT", path, body, NULL, NULL);
 }
 
@@ -151,6 +152,13 @@ static int run_release(struct cli *c)
 {
     const struct copy *copy = find_copy(c);
     int code = 1;
+    if (copy && is_current(copy) && flag_on(c, "delete"))
+        return fail(c, "The %s is the current one; only a kept copy can be deleted",
+                    copy_text(c, copy));
+    if (copy && !is_current(copy) && !flag_on(c, "delete")) {
+        say("The %s is a kept copy already, which -delete would delete", copy_text(c, copy));
+        return 0;
+    }
     if (!copy ||
         !confirm_change(c, "release", copy,
                         is_current(copy)
@@ -158,7 +166,7 @@ static int run_release(struct cli *c)
                             : "The node will delete this kept copy. That cannot be undone.",
                         &code))
         return code;
-    if (send_change(c, "release", copy))
+    if (send_change(c, "release", copy, flag_on(c, "delete")))
         return fail_api(c, "releasing the disk");
     say("Released %s", copy_text(c, copy));
     say("%s", is_current(copy) ? "It is now a kept copy, which `nomad disk restore` brings back"
@@ -178,7 +186,7 @@ static int run_restore(struct cli *c)
                                  "disk. Its present data become a kept copy.",
                                  &code))
         return code;
-    if (send_change(c, "restore", copy))
+    if (send_change(c, "restore", copy, false))
         return fail_api(c, "restoring the disk");
     say("Restoring %s", copy_text(c, copy));
     return flag_on(c, "detach") ? 0 : disk_follow_restore(c, copy->instance, &copy->disk->id);
@@ -191,6 +199,7 @@ static const struct flag_def list_flags[] = {
 };
 
 static const struct flag_def release_flags[] = {
+    {"delete", FLAG_BOOL, NULL, "Delete a kept copy"},
     {"yes", FLAG_BOOL, NULL, "Do not ask for confirmation"},
     VERBOSE_FLAG,
     {NULL},
@@ -213,7 +222,7 @@ const struct cli_command disk_commands[] = {
     {"disk release", "<job> <disk>", 2, 2, release_flags, run_release,
      .synopsis = "Give up an ephemeral disk or delete a kept copy",
      .help = "Gives up an instance's current disk, so that the instance starts with an empty one. "
-             "The released disk becomes a kept copy. If the disk is a kept copy already, its node "
+             "The released disk becomes a kept copy. With -delete, the node of a kept copy "
              "deletes it. The disk of a running allocation cannot be released.",
      .example = "nomad disk release db 5b1f09c2"},
     {"disk restore", "<job> <disk>", 2, 2, restore_flags, run_restore,

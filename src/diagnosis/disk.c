@@ -5,8 +5,6 @@
 #include "model/migration.h"
 #include "state/instances.h"
 
-/* The task event of a transfer that has failed begins with this text. */
-#define TRANSFER_FAILED "Cannot take over the data"
 /* A node that is up usually hands over a disk within this time. */
 #define HANDOVER_GRACE NSEC_MIN
 enum { KEPT_CAUSES_MAX = 4 };
@@ -42,7 +40,7 @@ static const struct task_event *find_wait_event(const struct allocation *x)
         last = streq(e->type, "Alloc Unhealthy") ? last : e;
     const char *message = last ? nonull(last->display_message) : "";
     return has_prefix(message, ALLOC_AWAITS_DATA " of allocation") ||
-                   has_prefix(message, TRANSFER_FAILED)
+                   has_prefix(message, ALLOC_TRANSFER_FAILED)
                ? last
                : NULL;
 }

@@ -51,5 +51,5 @@ struct job *job_child(struct arena *a, const struct job *parent, const char *id,
                       const struct dispatch *d);
 
 /* Returns the outcome of a run, given the statuses of a terminal allocation that was not
- * replaced. It serves Nomad's servers and earlier log formats, which have no instances. */
+ * replaced. It serves earlier log formats, which have no instances. */
 enum run_outcome outcome_of(int32_t desired, int32_t client, const char *client_description);

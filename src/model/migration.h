@@ -10,8 +10,9 @@
 #define ALLOC_TAKES_DATA "Takes over its data from another node"
 /* The task event of a replacement that is held back begins with this text. */
 #define ALLOC_AWAITS_PREVIOUS "Waiting for previous allocation"
-#define ALLOC_AWAITS_DATA "Waits for the data"       /* The prefix of a task event. */
-#define ALLOC_WITHOUT_DATA "Starts without the data" /* The prefix of a task event. */
+#define ALLOC_AWAITS_DATA "Waits for the data"            /* The prefix of a task event. */
+#define ALLOC_TRANSFER_FAILED "Cannot take over the data" /* The prefix of a task event. */
+#define ALLOC_WITHOUT_DATA "Starts without the data"      /* The prefix of a task event. */
 /* Keys in the details of a node's "drain complete" event. A key such as "volume db (0a1b2c3d)"
  * gives the reason why that volume stays. DRAIN_FAILED is "true" if data that should have moved is
  * still on the node. */

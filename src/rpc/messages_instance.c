@@ -28,5 +28,6 @@ MESSAGE(instances_reply_schema, "JobInstancesResponse", RPC_META_FIELDS,
 
 #define S struct disk_args
 MESSAGE(disk_args_schema, "JobDiskRequest", RPC_COMMON_FIELDS,
-        F(1, job_id, "JobID", NULL, FT_STR, B), F(2, disk_id, "DiskID", NULL, FT_UUID, B));
+        F(1, job_id, "JobID", NULL, FT_STR, B), F(2, disk_id, "DiskID", NULL, FT_UUID, B),
+        F(3, deletes, "Delete", NULL, FT_BOOL, B));
 #undef S

@@ -28,6 +28,7 @@ struct disk_args {
     struct rpc_common c;
     const char *job_id;
     struct uuid disk_id;
+    bool deletes; /* A release is about a kept copy. */
 };
 
 extern const struct schema instance_sync_args_schema, instance_sync_reply_schema,

@@ -98,7 +98,7 @@ int put_disk_owners_first(struct reconciler *r)
 {
     struct reconcile_result *out = r->out;
     struct place_request *all = NULL;
-    size_t n = 0, cap = 0;
+    size_t n = 0;
     for (size_t k = 0; k < out->n_place; k++) {
         struct place_request *p = &out->place[k];
         const struct disk *d = disk_to_stay_with(r, p);
@@ -107,18 +107,16 @@ int put_disk_owners_first(struct reconciler *r)
         p->disk_node = &d->node_id;
         if (out->n_place == 1)
             return 0;
-        struct place_request trial = *p;
-        trial.is_disk_trial = true;
-        if (!(trial.is_placed = p->is_placed = arena_new_of(r->a, bool)) ||
-            arena_push(r->a, all, n, cap, trial) < 0)
+        all = all ?: arena_array(r->a, struct place_request, 2 * out->n_place);
+        if (!all || !(p->is_placed = arena_new_of(r->a, bool)))
             return -ENOMEM;
+        all[n] = *p;
+        all[n++].is_disk_trial = true;
     }
-    for (size_t k = 0; all && k < out->n_place; k++)
-        if (arena_push(r->a, all, n, cap, out->place[k]) < 0)
-            return -ENOMEM;
     if (all) {
+        memcpy(all + n, out->place, out->n_place * sizeof(*all));
         out->place = all;
-        out->n_place = n;
+        out->n_place += n;
     }
     return 0;
 }

@@ -13,6 +13,7 @@
 #include "client/node/client_internal.h"
 #include "drivers/raw_exec.h"
 #include "drivers/table.h"
+#include "rpc/messages_instance.h"
 
 bool rig_failed;
 
@@ -141,7 +142,17 @@ void rig_take_report(struct client_rig *r)
     on_update(r, take_ptr(r->report));
 }
 
+/* Like Nomad's servers, the rig keeps no records of disks. */
+static void on_sync(void *impl unused_arg, struct rpc_call *call)
+{
+    rpc_fail(call, 500, RPC_UNKNOWN_METHOD " Node.SyncInstances");
+}
+
 static const struct rpc_method methods[] = {
+    {.name = "Node.SyncInstances",
+     .args = &instance_sync_args_schema,
+     .reply = &instance_sync_reply_schema,
+     .handle = on_sync},
     {.name = "Node.Register",
      .args = &node_register_args_schema,
      .reply = &node_update_reply_schema,

@@ -306,7 +306,7 @@ def test_a_disk_that_was_left_behind_is_restored(agents):
     assert disk_states(server) == {third["ID"][:8]: "current", second["ID"][:8]: "kept"}
 
     wait_status(server, second, "complete")
-    server.cli("disk", "release", "-yes", "db", second["ID"])
+    server.cli("disk", "release", "-yes", "-delete", "db", second["ID"])
     assert disk_states(server) == {third["ID"][:8]: "current"}
     assert "disk-kept" not in str(diagnosis(server))
 

@@ -296,7 +296,8 @@ def test_garbage_collection_spares_a_disk_that_has_yet_to_migrate(pool, collecto
     if collector == "servers":
         server.cli("system", "gc")
     else:
-        server.run_job(job("other", "true", kind="sysbatch"))
+        for name in ("other", "another"):
+            server.run_job(job(name, "true", kind="sysbatch"))
         wait_until(lambda: "garbage collecting allocation" in two.host.journal())
         (old,) = [a["ID"] for a in server.allocs("keeps") if a["NodeName"] == "h2"]
         two.put("/v1/client/gc")

@@ -126,13 +126,12 @@ def test_a_move_is_undone_and_done_again(agents, service):
     service.wait_starts(2)
     service.save("after")
     service.restore("before")
-    pattern = rf"\({service.name}.g\[0\]\) is kept for 24 hours in (\S+),"
-    kept = wait_until(lambda: re.search(pattern, three.journal()), what="the kept disk")[1]
-    wait_until(lambda: not three.run("pgrep", "-x", "sleep", check=False).stdout)
-    three.run("systemctl", "restart", "nomad")
-    assert three.run("cat", f"{kept}/alloc/data/runs").stdout == "run\n" * 2
-    service.restore("after")
     service.wait_starts(3)
+    assert service.nodes() == ["h2"]
+    three.run("systemctl", "restart", "nomad")
+    service.restore("after")
+    service.wait_starts(4)
+    assert service.nodes() == ["h3"]
 
 
 def test_a_restore_cancels_a_drain_whose_time_is_over(agents, service):

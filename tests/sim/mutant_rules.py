@@ -3,6 +3,7 @@
 
 from mutation import (
     rules_client,
+    rules_instances,
     rules_raft,
     rules_server,
     rules_simulators,
@@ -14,6 +15,7 @@ MUTANTS = [
     *rules_raft.MUTANTS,
     *rules_server.MUTANTS,
     *rules_updates.MUTANTS,
+    *rules_instances.MUTANTS,
     *rules_client.MUTANTS,
     *rules_tasks.MUTANTS,
     *rules_simulators.MUTANTS,

@@ -35,7 +35,7 @@ static void ask_later(struct claim *c)
 }
 
 /* After a reboot, the servers would otherwise take the tasks for running. */
-void claim_wait(struct claim *c, const char *why)
+static void wait_and_ask(struct claim *c, const char *why)
 {
     char text[ERR_TEXT_MAX + 64];
     if (c->order.source)
@@ -59,7 +59,7 @@ static void accept_disk(struct claim *c, uint64_t generation, uint64_t epoch)
     ar->disk.epoch = epoch;
     const int r =
         alloc_disk_set_status(ar, c->order.is_required ? DISK_REQUIRED : DISK_CURRENT, &err);
-    alloc_data_complete(ar, r, &err);
+    c->done_cb(ar, r, &err);
 }
 
 static void send_sync(struct claim *c, const struct disk_claim *claim);
@@ -73,7 +73,7 @@ static void on_recorded(void *user, int r)
                                      .loss = c->loss,
                                      .is_source_gone = c->is_source_gone};
     if (r < 0) {
-        alloc_data_complete(c->ar, err_errno(&err, r, "cannot record the allocation"), &err);
+        c->done_cb(c->ar, err_errno(&err, r, "cannot record the allocation"), &err);
         return;
     }
     c->step = CLAIM_SENT;
@@ -109,7 +109,7 @@ static void do_without_source(struct claim *c, const char *why, bool is_gone)
         return;
     }
     if (c->order.is_required) {
-        claim_wait(c, why);
+        wait_and_ask(c, why);
         return;
     }
     report_loss(c, &c->ar->disk.source, why);
@@ -120,7 +120,7 @@ static void do_without_source(struct claim *c, const char *why, bool is_gone)
 
 /* --- taking the data --- */
 
-void claim_fetched(struct claim *c, int r, const char *why)
+static void on_fetched(struct claim *c, int r, const char *why)
 {
     char text[2 * ERR_TEXT_MAX];
     cleanup_buf struct buf since = {0};
@@ -138,7 +138,7 @@ void claim_fetched(struct claim *c, int r, const char *why)
     }
     time_format_rfc3339(&since, c->failing_since);
     snprintf(c->failure, sizeof(c->failure), "%s", why);
-    snprintf(text, sizeof(text), "Cannot take over the data of allocation %.8s since %s: %s",
+    snprintf(text, sizeof(text), ALLOC_TRANSFER_FAILED " of allocation %.8s since %s: %s",
              UUID_Z(source), nonull(since.p), why);
     if (alloc_watch_event(&c->watch, text))
         log_warn("client", "allocation %s: %s", UUID_Z(&c->ar->ctx.id), text);
@@ -167,10 +167,10 @@ static void take_local(struct claim *c)
     if (!source)
         do_without_source(c, "this node has removed it", true);
     else if (source != c->ar && !alloc_runner_is_gone(source))
-        claim_wait(c, "it has yet to stop");
+        wait_and_ask(c, "it has yet to stop");
     else if (source->disk.status == DISK_CLAIMING && source != c->ar &&
              alloc_disk_set_status(source, DISK_CURRENT, &err) < 0)
-        alloc_data_complete(c->ar, -EIO, &err);
+        c->done_cb(c->ar, -EIO, &err);
     else
         record_claim(c);
 }
@@ -190,7 +190,7 @@ static bool adopt_source(struct claim *c)
     return true;
 }
 
-void claim_obey(struct claim *c)
+static void obey(struct claim *c)
 {
     struct alloc_runner *ar = c->ar;
     const struct disk_order *o = &c->order;
@@ -200,14 +200,14 @@ void claim_obey(struct claim *c)
     if (o->action == DISK_OWN && o->source && (ar->disk.status == DISK_CLAIMING || has_own_data(c)))
         accept_disk(c, o->source->generation, o->source->epoch);
     else if (o->action == DISK_WAIT || (o->action != DISK_START && !o->source))
-        claim_wait(c, o->reason);
+        wait_and_ask(c, o->reason);
     else if (!adopt_source(c))
-        alloc_data_complete(ar,
-                            err_set(&err, -ESTALE,
-                                    "the instance got another disk while the data of allocation "
-                                    "%.8s were fetched",
-                                    UUID_Z(&ar->disk.source)),
-                            &err);
+        c->done_cb(ar,
+                   err_set(&err, -ESTALE,
+                           "the instance got another disk while the data of allocation "
+                           "%.8s were fetched",
+                           UUID_Z(&ar->disk.source)),
+                   &err);
     else if (o->action == DISK_START)
         record_claim(c);
     else if (o->action == DISK_OWN)
@@ -233,7 +233,7 @@ static void on_synced(struct client *client unused_arg, struct rpc_call *call, v
         return;
     }
     if (!is_unsupported && (call->code || !reply->order)) {
-        claim_wait(c, call->err.text);
+        wait_and_ask(c, call->err.text);
         return;
     }
     arena_free(c->arena);
@@ -248,11 +248,11 @@ static void on_synced(struct client *client unused_arg, struct rpc_call *call, v
     if (c->arena && is_unsupported)
         claim_guess_order(c);
     else if (!order)
-        claim_wait(c, "out of memory");
+        wait_and_ask(c, "out of memory");
     else if (c->step == CLAIM_SENT && order->action != DISK_OWN)
         ask_later(c);
     else
-        claim_obey(c);
+        obey(c);
 }
 
 /* The servers may not know this node's copies for the instance, and must hear of them first. */
@@ -277,7 +277,7 @@ static void send_sync(struct claim *c, const struct disk_claim *claim)
     if (!sync || !(sync->claim = model_copy(&disk_claim_schema, call->arena, claim)) ||
         (claim->is_query && add_reports(c->ar, call->arena, &sync->reports) < 0)) {
         rpc_call_free(call);
-        claim_wait(c, "out of memory");
+        wait_and_ask(c, "out of memory");
         return;
     }
     sync->node_id = env->node_id;
@@ -317,14 +317,17 @@ void alloc_claim_cancel(struct alloc_runner *ar)
     hooks_drop_state(&ar->hooks, &state_key);
 }
 
-int alloc_claim_disk(struct alloc_runner *ar)
+int alloc_claim_disk(struct alloc_runner *ar, alloc_claim_cb done_cb)
 {
+    static const struct claim_ops ops = {obey, wait_and_ask, on_fetched};
     if (!alloc_disk_is_awaited(ar))
         return 0;
     struct claim *c = hooks_make_state(&ar->hooks, &state_key, sizeof(*c));
     if (!c)
         return -ENOMEM;
     c->ar = ar;
+    c->ops = &ops;
+    c->done_cb = done_cb;
     c->timer = env_timer_new(ar->ctx.env, c);
     if (alloc_watch_init(&c->watch, ar, claim_watch_cb) < 0 || !c->timer) {
         alloc_claim_cancel(ar);

@@ -11,9 +11,23 @@
 
 struct fetch_unit;
 
+/* `err` is read only if `r` is negative. */
+typedef void (*alloc_claim_cb)(struct alloc_runner *ar, int r, const struct err *err);
+
+/* The other two files return their results to alloc_claim.c through these. */
+struct claim;
+struct claim_ops {
+    void (*obey)(struct claim *c); /* Follows c->order. */
+    void (*wait)(struct claim *c, const char *why);
+    /* `r` is 0, -ENOENT if the source's node has no such data, or another negative errno. */
+    void (*fetched)(struct claim *c, int r, const char *why);
+};
+
 /* It is the state of hook_alloc_data, and is private to the three files. */
 struct claim {
     struct alloc_runner *ar;
+    const struct claim_ops *ops;
+    alloc_claim_cb done_cb;
     enum {
         CLAIM_PAUSED, /* The timer leads to the next query. */
         CLAIM_ASKING,
@@ -38,26 +52,18 @@ struct claim {
 };
 
 /* Begins the claim. Returns 0 if there is nothing to do, -ENOMEM, or HOOK_WAITS, after
- * which it calls alloc_data_complete(). */
-int alloc_claim_disk(struct alloc_runner *ar);
+ * which it calls `done_cb`. */
+int alloc_claim_disk(struct alloc_runner *ar, alloc_claim_cb done_cb);
 bool alloc_claim_is_active(const struct alloc_runner *ar);
 void alloc_claim_cancel(struct alloc_runner *ar); /* Does nothing if there is no claim. */
-/* Completes hook_alloc_data (alloc_hooks.c). `err` is read only if `r` is negative. */
-void alloc_data_complete(struct alloc_runner *ar, int r, const struct err *err);
 
-/* These three take the results of the other two files. */
-void claim_obey(struct claim *c);
-void claim_wait(struct claim *c, const char *why);
-/* `r` is 0, -ENOENT if the source's node has no such data, or another negative errno. */
-void claim_fetched(struct claim *c, int r, const char *why);
-
-/* Downloads the source of c->order into the allocation's directory, and calls claim_fetched(). */
+/* Downloads the source of c->order into the allocation's directory, and reports the result. */
 void claim_fetch(struct claim *c);
 void claim_cancel_fetch(struct claim *c);
 /* Removes the staging directories that an earlier agent has left. */
 void claim_remove_leftovers(const struct alloc_runner *ar);
 
-/* Fills c->order, and calls claim_obey() or claim_wait(). */
+/* Fills c->order and has it obeyed, or has the claim wait. */
 void claim_guess_order(struct claim *c);
 void claim_watch_cb(struct alloc_watch *watch, enum watched_state state,
                     const struct allocation *watched);

@@ -11,13 +11,13 @@ static void order_without_node(struct claim *c, enum disk_action action, const c
 {
     c->order.action = action;
     c->order.reason = reason;
-    claim_obey(c);
+    c->ops->obey(c);
 }
 
 static bool set_source(struct claim *c, const struct allocation *x)
 {
     if (!(c->order.source = disk_of_alloc(c->arena, x, 0, 0)))
-        claim_wait(c, "out of memory");
+        c->ops->wait(c, "out of memory");
     return c->order.source;
 }
 
@@ -35,7 +35,7 @@ static void on_node(struct client *client unused_arg, struct rpc_call *call, voi
     const struct node *from = call->code ? NULL : ((const struct node_reply *)call->reply)->node;
     c->call = NULL;
     if (call->code && call->code != 404) {
-        claim_wait(c, call->err.text);
+        c->ops->wait(c, call->err.text);
     } else if (!from || node_is_away(from)) {
         order_without_node(c, DISK_GIVE_UP, "its node is down");
     } else {
@@ -51,7 +51,7 @@ static void query_node(struct claim *c)
 {
     const struct client_env *env = c->ar->ctx.env;
     if (!(c->call = env->calls->create(env->client, "Node.GetNode"))) {
-        claim_wait(c, "out of memory");
+        c->ops->wait(c, "out of memory");
         return;
     }
     ((struct node_args *)c->call->args)->node_id = c->order.source->node_id;

@@ -68,7 +68,7 @@ static int move_source(struct alloc_runner *ar, struct err *err)
     const int r = alloc_data_move(&source->ctx.dir, &ar->ctx, err);
     if (r == 0) {
         source->disk.status = DISK_PASSED_ON;
-        alloc_runner_changed(source);
+        source->ctx.ops->changed(&source->ctx);
     }
     return r;
 }
@@ -87,7 +87,7 @@ int alloc_disk_set_status(struct alloc_runner *ar, enum disk_status status, stru
                  "the ephemeral disk of allocation %s (%s) is kept for 24 hours in %s, or until "
                  "the next allocation of that name takes it over",
                  UUID_Z(&ar->ctx.id), nonull(ar->ctx.alloc->name), ar->ctx.dir.path);
-    alloc_runner_changed(ar);
+    ar->ctx.ops->changed(&ar->ctx);
     return 0;
 }
 

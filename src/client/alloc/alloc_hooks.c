@@ -125,10 +125,11 @@ const struct hook hook_alloc_memory = {
 /* ---- data: waits for the predecessor to end, then takes over its ephemeral disk ---- */
 
 /* healthy_deadline and max_run_duration count from the end of the wait. */
-static void restart_clocks(struct alloc_runner *ar)
+static void end_wait(struct alloc_runner *ar)
 {
     if (alloc_runner_is_held_back(ar))
         ar->received_at = now_wall();
+    ar->has_taken_over = true;
 }
 
 static void cancel_data(void *owner)
@@ -137,10 +138,10 @@ static void cancel_data(void *owner)
     alloc_claim_cancel(owner);
 }
 
-void alloc_data_complete(struct alloc_runner *ar, int r, const struct err *err)
+static void complete_data(struct alloc_runner *ar, int r, const struct err *err)
 {
     const struct hook_failure f = {.note = NOTE_SETUP_FAILURE, .err = *err};
-    restart_clocks(ar);
+    end_wait(ar);
     cancel_data(ar);
     hooks_complete(&ar->hooks, r, &f);
 }
@@ -150,9 +151,9 @@ static int begin_data(void *owner, struct hook_failure *f unused_arg)
     struct alloc_runner *ar = owner;
     int r = alloc_claim_is_active(ar) ? HOOK_WAITS : alloc_wait_for_previous(ar, allocs_schedule);
     if (r == 0)
-        r = alloc_claim_disk(ar);
+        r = alloc_claim_disk(ar, complete_data);
     if (r != HOOK_WAITS) {
-        restart_clocks(ar);
+        end_wait(ar);
         cancel_data(ar);
     }
     return r;

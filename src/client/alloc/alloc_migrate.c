@@ -61,11 +61,11 @@ static void on_downloaded(void *user, const struct oneshot_result *result)
     const int r = result->error ? 0 : install_data(c, &err);
     discard_staging(c);
     if (r < 0)
-        alloc_data_complete(c->ar, r, &err);
+        c->done_cb(c->ar, r, &err);
     else if (result->error)
-        claim_fetched(c, strstr(result->text, PACK_GONE) ? -ENOENT : -EIO, result->text);
+        c->ops->fetched(c, strstr(result->text, PACK_GONE) ? -ENOENT : -EIO, result->text);
     else
-        claim_fetched(c, 0, NULL);
+        c->ops->fetched(c, 0, NULL);
 }
 
 /* The digest covers the tasks of the old group, which may have been renamed or removed since. */
@@ -116,7 +116,7 @@ void claim_fetch(struct claim *c)
     struct err err = {0};
     const int r = start_download(c, &err);
     if (r < 0)
-        claim_fetched(c, -EIO, *err.text ? err.text : strerror(-r));
+        c->ops->fetched(c, -EIO, *err.text ? err.text : strerror(-r));
 }
 
 void claim_cancel_fetch(struct claim *c)

@@ -66,19 +66,6 @@ int32_t alloc_runner_status(struct alloc_runner *ar, const char **ret_text)
     return status;
 }
 
-enum work_end alloc_runner_end(struct alloc_runner *ar)
-{
-    cleanup_arena struct arena *a = arena_new(0);
-    struct allocation view = *ar->ctx.alloc;
-    view.client_status = alloc_runner_status(ar, &view.client_description);
-    for (size_t i = 0; a && i < ar->ctx.n_tasks; i++) {
-        struct task_state *s = task_status_copy(&ar->ctx.tasks[i].status, a);
-        if (!s || omap_push(a, &view.task_states, ar->ctx.tasks[i].task->name, s) < 0)
-            return END_NONE;
-    }
-    return a && map_sort(a, &view.task_states) == 0 ? alloc_end(&view) : END_NONE;
-}
-
 /* Returns whether the record must be synced to disk. A start needs no sync, because a power cut
  * takes the unit along with the unwritten record. A task that has ended or is stopping must not run
  * again after a power cut. */

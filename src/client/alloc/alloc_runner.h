@@ -161,6 +161,7 @@ struct alloc_runner {
     bool awaits_contact;  /* stop_on_client_after has expired, so no task may start. */
     struct disk_record disk; /* See alloc_disk.h. */
     nsec_t disk_kept_until;  /* A copy that is DISK_UNKNOWN expires at this wall-clock time. */
+    bool has_taken_over;     /* hook_alloc_data has completed in this agent. */
     bool freeing;            /* Its record can no longer be encoded. */
     int health;              /* The reported deployment health: true, false or TRI_UNSET. */
     bool was_healthy;    /* It was found healthy or has recovered. An in-place update keeps it. */
@@ -284,8 +285,7 @@ static inline bool alloc_runner_takes_data(const struct alloc_runner *ar)
 static inline bool alloc_runner_is_held_back(const struct alloc_runner *ar)
 {
     return (alloc_follows_others(ar->ctx.alloc) || alloc_runner_takes_data(ar)) &&
-           alloc_runner_awaits_setup(ar) && !alloc_runner_has_begun(ar) &&
-           !hooks_have_done(&ar->hooks, &hook_alloc_data);
+           alloc_runner_awaits_setup(ar) && !alloc_runner_has_begun(ar) && !ar->has_taken_over;
 }
 /* Returns when its last task ended, or 0 if a task is not dead yet. */
 static inline nsec_t alloc_runner_ended_at(const struct alloc_runner *ar)

@@ -34,7 +34,8 @@ static const char state_key;
 
 static void await_next(struct alloc_wait *w, const struct uuid *id)
 {
-    w->last_started = id ? (struct uuid){0} : w->awaited;
+    if (!id)
+        w->last_started = w->awaited;
     w->awaited = id ? *id : (struct uuid){0};
     w->is_watching = w->stops_here = false;
     alloc_watch_stop(&w->watch);

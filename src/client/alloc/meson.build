@@ -15,6 +15,7 @@ client_sources += files(
   'alloc_network.c',
   'alloc_owner.c',
   'alloc_ports.c',
+  'alloc_result.c',
   'alloc_room.c',
   'alloc_runner.c',
   'alloc_secrets.c',

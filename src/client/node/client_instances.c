@@ -4,10 +4,9 @@
 #include <errno.h>
 
 #include "base/log.h"
+#include "base/retry.h"
 #include "client/alloc/alloc_disk.h"
 #include "client/node/client_calls.h"
-#include "client/node/client_gc.h"
-#include "client/node/client_servers.h"
 #include "rpc/messages_instance.h"
 
 enum { BATCH_MAX = 200, DELAY_MS = 50 };
@@ -21,9 +20,10 @@ struct client_instances {
     struct client_timer *timer;
     /* These reports are about runners that may be gone. A round removes those that it has sent. */
     struct report_list pending;
-    struct report_list round; /* It begins with copies of the pending reports. */
+    struct report_list round; /* It begins with the pending reports. */
     size_t sent;              /* This many of the round's reports have been answered. */
     size_t from_pending;
+    unsigned failures;
     enum { ROUND_NONE, ROUND_DUE, ROUND_RUNNING, ROUND_RUNNING_AND_DUE, ROUND_FAILED } state;
     /* A complete round is owed while these differ. */
     uint64_t doubts, settled_doubts;
@@ -115,13 +115,16 @@ static void apply_answer(struct client *c, const struct rpc_call *call, size_t i
 static void begin_round(void *user);
 static void send_batch(struct client *c);
 
+/* The collector waits for the end of a round, so both ends of one call it. */
 static void fail_round(struct client *c)
 {
+    static const struct retry_policy policy = {NSEC_SEC, 8 * NSEC_SEC};
     clear_list(&c->instances->round);
     c->instances->state = ROUND_FAILED;
     if (!c->env.stopping)
-        env_timer_start(c->instances->timer, begin_round, client_retry_ms(c));
-    client_gc(c);
+        env_timer_start(c->instances->timer, begin_round,
+                        retry_delay_ms(&policy, &c->instances->failures));
+    c->env.ops->disk_freed(&c->env);
 }
 
 static void end_round(struct client *c)
@@ -138,9 +141,10 @@ static void end_round(struct client *c)
     clear_list(&self->round);
     self->settled_doubts = self->round_doubts;
     self->state = ROUND_NONE;
+    self->failures = 0;
     if (is_due)
         client_instances_sync(c);
-    client_gc(c);
+    c->env.ops->disk_freed(&c->env);
 }
 
 static void on_batch(struct client *c, struct rpc_call *call, void *user unused_arg)

@@ -76,14 +76,6 @@ bool hooks_waiting_for(const struct hooks *s, const struct hook *hook)
     return s->phase == HOOKS_BEGIN && s->waits && s->table[s->current] == hook;
 }
 
-bool hooks_have_done(const struct hooks *s, const struct hook *hook)
-{
-    for (size_t i = 0; s->done >> i; i++)
-        if (s->table[i] == hook)
-            return s->done >> i & 1;
-    return false;
-}
-
 static size_t count_hooks(const struct hooks *s)
 {
     size_t n = 0;

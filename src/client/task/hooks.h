@@ -113,8 +113,6 @@ bool hooks_setup_done(const struct hooks *s);
 bool hooks_repeat(struct hooks *s, const struct hook *hook);
 /* Returns whether the `begin` of this hook is waiting. */
 bool hooks_waiting_for(const struct hooks *s, const struct hook *hook);
-/* Returns whether a run-once hook has succeeded in this agent. */
-bool hooks_have_done(const struct hooks *s, const struct hook *hook);
 /* Runs `begin` of each hook that is due, then calls `ops->ready` or `ops->failed`. */
 void hooks_begin(struct hooks *s);
 /* Works like hooks_begin(), for a single hook. */

@@ -249,7 +249,8 @@ RECORD(instance_sync, EVALS, F(30, instance_sync.node_id, "NodeID", NULL, FT_UUI
        F(33, instance_sync.claim, "Claim", NULL, FT_OBJ, B, .sub = &disk_claim_schema));
 RECORD(disk, EVALS, ACTOR, F(30, disk.ns, "Namespace", NULL, FT_STR, B),
        F(31, disk.job_id, "JobID", NULL, FT_STR, B), F(32, disk.id, "ID", NULL, FT_UUID, B),
-       F(33, disk.restores, "Restores", NULL, FT_BOOL, B));
+       F(33, disk.restores, "Restores", NULL, FT_BOOL, B),
+       F(34, disk.deletes, "Deletes", NULL, FT_BOOL, B));
 /* add_object_entries() adapts a copy of this record to each kind. */
 RECORD(object_change, EVALS, F(30, objects.stored, "", NULL, FT_OBJS, B),
        F(32, objects.deleted, "Names", NULL, FT_STRS, B),

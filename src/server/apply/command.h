@@ -335,6 +335,7 @@ struct command {
             const char *ns, *job_id;
             struct uuid id;
             bool restores; /* Otherwise the disk is released. */
+            bool deletes;  /* The release is about a kept copy. */
         } disk;
         struct { /* This serves each kind of model/kinds.h that has its own type of entry. */
             struct objs stored;

@@ -21,7 +21,8 @@ struct subject {
     const struct instance *record;
 };
 
-/* A later namespace of the same name belongs to somebody else. */
+/* A later namespace of the same name belongs to somebody else. A later job is the report's only if
+ * the servers have lost their state since, and not merely purged the earlier one. */
 static const struct job *find_job(const struct disk_context *c,
                                   const struct instance_report *report)
 {
@@ -32,7 +33,9 @@ static const struct job *find_job(const struct disk_context *c,
     const char *name =
         arena_printf(c->arena, "%s.%s[%lld]", nonull(report->job_id), nonull(report->task_group),
                      (long long)alloc_name_index(report->name));
-    return is_same_namespace && node_in_pool(c->node, j->node_pool) && name &&
+    const bool is_after_purge = j && report->epoch && report->epoch >= state_epoch(c->snap) &&
+                                j->create_index > report->generation;
+    return is_same_namespace && !is_after_purge && node_in_pool(c->node, j->node_pool) && name &&
                    streq(name, report->name)
                ? j
                : NULL;
@@ -215,7 +218,14 @@ static const char *find_obstacle(const struct disk_context *c, const struct allo
     const struct node *from = state_get_node(c->snap, &d->node_id);
     if (!alloc_wants_data(x) && !d->is_required)
         return "it is on another node, and the group does not set ephemeral_disk.migrate";
-    return !from || node_is_away(from) ? "its node is down" : NULL;
+    if (!from || from->status == NODE_DOWN)
+        return "its node is down";
+    /* A node that may return gets the time of a failing transfer, unless that prolongs an outage.
+     */
+    const struct allocation *holder = state_get_alloc(c->snap, &d->id);
+    const bool was_serving = holder && alloc_has_started(holder) && alloc_end(holder) == END_NONE;
+    return node_is_away(from) && (was_serving || requires_disk(x, d)) ? "its node is disconnected"
+                                                                      : NULL;
 }
 
 /* A group that waits for a silent node does so in a drain too, until the deadline. */

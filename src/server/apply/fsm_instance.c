@@ -83,11 +83,19 @@ static bool is_running_there(const struct fsm_apply *f, const struct disk *d)
     return x && x->client_status == ALLOC_RUNNING && !alloc_terminal(x) && n && !node_is_away(n);
 }
 
-/* The current disk becomes a kept copy, so that a mistake can be undone. */
+/* The current disk becomes a kept copy, so that a mistake can be undone. A request that is
+ * repeated must not delete that copy. */
 static void release_disk(struct fsm_apply *f, struct instance *i, const struct disk *d)
 {
     static const char loss[] = "an operator has released it";
     const bool is_current = d == i->disk;
+    if (!is_current && !f->cmd->disk.deletes)
+        return;
+    if (is_current && f->cmd->disk.deletes) {
+        fsm_refuse(f, 409, "this is the current disk of %s, and only a kept copy can be deleted",
+                   i->name);
+        return;
+    }
     if (is_running_there(f, d)) {
         fsm_refuse(f, 409, "allocation %.8s is running with this disk; stop it first",
                    UUID_Z(&d->id));

@@ -187,6 +187,7 @@ static void change_disk(struct server *s, struct rpc_call *call, bool restores)
     c->disk.job_id = args->job_id;
     c->disk.id = args->disk_id;
     c->disk.restores = restores;
+    c->disk.deletes = args->deletes;
     if (s->env->command_version < INSTANCE_FORMAT)
         rpc_fail(call, 501, NEEDS_UPGRADE);
     else

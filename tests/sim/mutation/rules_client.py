@@ -21,8 +21,8 @@ MUTANTS = [
     Mutant(
         "a client ends what the servers have forgotten",
         "src/client/node/client_poll.c",
-        "if (alloc_runner_is_removed(ar) || is_listed)",
-        "if (is_unfinished(ar) || alloc_runner_is_removed(ar) || is_listed)",
+        "if (alloc_runner_is_removed(ar) || is_in_list(reply, ar))",
+        "if (is_unfinished(ar) || alloc_runner_is_removed(ar) || is_in_list(reply, ar))",
         Search("region_sim", "", bound=200),
     ),
     Mutant(
@@ -35,8 +35,8 @@ MUTANTS = [
     Mutant(
         "who takes data from another node says so from the first report on",
         "src/client/alloc/alloc_runner.c",
-        "    if (status == ALLOC_PENDING && alloc_runner_migrates(ar))\n",
-        "    if (status == ALLOC_PENDING && alloc_runner_migrates(ar) && !ar)\n",
+        "    if (status == ALLOC_PENDING && alloc_disk_is_migrating(ar))\n",
+        "    if (status == ALLOC_PENDING && alloc_disk_is_migrating(ar) && !ar)\n",
         Case("client-previous", "an_allocation_reports_that_it_takes_data_from_another_node"),
     ),
     Mutant(
@@ -77,7 +77,7 @@ MUTANTS = [
     Mutant(
         "an allocation is torn down only after its end is on disk",
         "src/client/alloc/alloc_runner.c",
-        "ar->phase == PHASE_RECORDING_END || ",
+        " ar->phase == PHASE_RECORDING_END ||",
         "",
         Case("client-alloc_removal", "nothing_is_torn_down_before_the_end_is_on_disk"),
     ),

@@ -43,8 +43,8 @@ MUTANTS = [
     Mutant(
         "a drain waits until the data of its allocations have been read",
         "src/server/controllers/drain.c",
-        "empty = empty && !has_data_to_migrate(p, x, !replaces);",
-        "(void)has_data_to_migrate(p, x, !replaces);",
+        "!has_data_to_migrate(p, n, !replaces)",
+        "(has_data_to_migrate(p, n, !replaces) || n)",
         Case("server-drain", "a_node_is_needed_until_its_data_are_elsewhere"),
     ),
     Mutant(
@@ -57,13 +57,13 @@ MUTANTS = [
     Mutant(
         "before its deadline, a drain waits for a replacement that is not placed yet",
         "src/server/controllers/drain.c",
-        "!over && (last != x || alloc_should_leave(x)) && awaits_replacement(p, last)",
+        "t == TRANSFER_UNPLACED && !over",
         "false",
         Case("server-drain", "a_node_is_needed_while_its_data_pass_from_one_to_the_next"),
     ),
     Mutant(
         "a drain waits for data while the agent that takes them restarts",
-        "src/server/controllers/drain.c",
+        "src/state/instances.c",
         "!node_is_away(there)",
         "there->status == NODE_READY",
         Case("server-drain", "a_drain_waits_while_the_agent_that_takes_the_data_restarts"),

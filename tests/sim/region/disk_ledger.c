@@ -106,7 +106,7 @@ void disk_ledger_task_starts(struct agent *m, const struct alloc_runner *ar,
     if (!disk_is_taken_over(ar->ctx.group->ephemeral_disk) ||
         (own && own->token == box_read_token(&m->box, &x->id, false)))
         return;
-    if (!g->restored_at)
+    if (!g->restored_at && !is_overruled(g, &x->id))
         check_token(m, x, tr);
     if (!own) {
         own = arena_new_of(a, struct writing);

@@ -16,6 +16,8 @@
 #include "tests/sim/seed_range.h"
 #include "tests/sim/server/sparse.h"
 #include "tests/sim/server/world.h"
+#include "rpc/messages_instance.h"
+#include "state/instances.h"
 
 #define START (INT64_C(1700000000) * NSEC_SEC)
 
@@ -246,11 +248,19 @@ static void aim_resize(struct world *w, struct arena *a, struct job_resize_args 
                                          .memory_mb = 32};
 }
 
+/* These are the IDs of the disks that store_instance() invents. */
+static struct uuid some_disk(struct world *w)
+{
+    return (struct uuid){{(uint8_t)(1 + venv_roll(&w->v, 2))}};
+}
+
 /* Mostly what is taken: what only the generator made would be refused at the door. */
 static void complete(struct sparse *s, const struct schema *schema, void *obj, const char *id)
 {
     if (schema == &job_resize_args_schema && venv_roll(s->v, 2))
         aim_resize(container_of(s->v, struct world, v), s->a, obj);
+    if (schema == &disk_args_schema)
+        ((struct disk_args *)obj)->disk_id = some_disk(container_of(s->v, struct world, v));
     const struct field *job = schema_field(schema, str_of("Job")),
                        *node = schema_field(schema, str_of("Node")),
                        *target = schema_field(schema, str_of("Target")),
@@ -444,6 +454,19 @@ static void ask_routes_of(struct world *w, const char *method, const struct http
 
 /* --- the state itself --- */
 
+/* Neither its allocations nor its nodes exist. */
+static void store_instance(struct world *w, struct arena *a)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    const struct job *j = some(w, snap, TABLE_JOBS);
+    struct disk current = {{{1}}, {{1}}}, kept = {{{2}}, {{2}}, .loss = "unknown"};
+    if (!j)
+        return;
+    struct instance i = {j->create_index, j->ns, j->id, "g", "invented.g[0]", .disk = &current};
+    objs_add(a, &i.kept, &kept);
+    state_upsert_instance(w->v.state, &i);
+}
+
 /* Objects whose parents never were. */
 static void store_something(struct world *w, struct arena *a)
 {
@@ -451,6 +474,7 @@ static void store_something(struct world *w, struct arena *a)
     struct evaluation *e = sparse_new(&s, &evaluation_schema);
     struct deployment *d = sparse_new(&s, &deployment_schema);
     struct allocation *x = sparse_new(&s, &allocation_schema);
+    store_instance(w, a);
     switch (venv_roll(&w->v, 3)) {
     case 0:
         state_upsert_eval(w->v.state, e);

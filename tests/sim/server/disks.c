@@ -13,6 +13,7 @@ static void change_disk(struct world *w, const char *method, const struct instan
     args->c.ns = arena_strdup(call->arena, i->ns);
     args->job_id = arena_strdup(call->arena, i->job_id);
     args->disk_id = d->id;
+    args->deletes = d != i->disk && streq(method, "Job.ReleaseDisk");
     world_send(w, call);
 }
 
@@ -55,7 +56,9 @@ void people_release_awaited_disks(struct world *w)
     state_iter_all(&it, snap, TABLE_ALLOCS);
     for (const struct allocation *x; (x = state_next(&it));) {
         const struct instance *i = awaits_data(x) ? state_instance_of(snap, x) : NULL;
-        if (i && i->disk && i->disk->is_required)
+        if (i && i->disk &&
+            (i->disk->is_required ||
+             disk_is_required(job_find_group(x->job, x->task_group)->ephemeral_disk)))
             change_disk(w, "Job.ReleaseDisk", i, i->disk);
     }
 }

@@ -29,7 +29,7 @@ static bool has_member(const struct snap *snap, const struct node *n, const stru
     return false;
 }
 
-static bool fits(const struct job *j, const struct task_group *g, const struct node *n)
+bool check_fits(const struct job *j, const struct task_group *g, const struct node *n)
 {
     struct feasible *f = NULL;
     struct budget budget = constraint_budget(1);
@@ -68,7 +68,7 @@ static bool has_room(const struct snap *snap, const struct job *j, const struct 
                                 sum.disk_mb + u.disk_mb};
         objs_add(arena, &holders, (void *)a);
     }
-    return node_is_ready(n) && fits(j, g, n) && sum.cpu <= cap.cpu &&
+    return node_is_ready(n) && check_fits(j, g, n) && sum.cpu <= cap.cpu &&
            sum.memory_mb <= cap.memory_mb && sum.disk_mb <= cap.disk_mb &&
            group_cores(g) <= free_cores(holders) && node_has_free_devices(n, holders, g) &&
            !(distinct(g) && has_member(snap, n, j, g));
@@ -278,7 +278,7 @@ static bool is_rolled_out(const struct snap *snap, const struct job *j, const st
     for (const struct allocation *a; (a = state_next(&it));) {
         const struct node *n = state_get_node(snap, &a->node_id);
         if (alloc_terminal(a) || !streq(a->task_group, g->name) || !n || !node_is_ready(n) ||
-            !fits(j, g, n))
+            !check_fits(j, g, n))
             continue;
         if (a->job_version != j->version)
             return false;
@@ -309,7 +309,7 @@ static void rest_on_node(struct world *w, const struct snap *snap, const struct 
     char name[100];
     if (!node_is_ready(n))
         return;
-    if (!fits(j, g, n)) {
+    if (!check_fits(j, g, n)) {
         if (has_member(snap, n, j, g) && !awaits_end_of_update(snap, j, g, n))
             world_fail(w, "at rest: %s.%s runs on %s, where it may not", j->id, g->name, n->name);
         return;

@@ -153,7 +153,8 @@ static void check_renamed_stops(struct world *w, const struct plan_view *p,
                    (long long)serving);
 }
 
-/* A system job has no count. Its nodes are those where it runs or has just failed. */
+/* A system job has no count. Its nodes are those where it runs or has just failed, and where the
+ * new version may run. */
 static void check_system_stops(struct world *w, const struct plan_view *p,
                                const struct task_group *g)
 {
@@ -172,8 +173,8 @@ static void check_system_stops(struct world *w, const struct plan_view *p,
                 stop_record_reason(s) == STOP_NOT_NEEDED && a->job_version < p->job->version;
         } else if (!alloc_terminal(a)) {
             left += !s;
-            down += !check_serves(p->snap, a) &&
-                    node_is_ready(state_get_node(p->snap, &a->node_id)) &&
+            const struct node *n = state_get_node(p->snap, &a->node_id);
+            down += !check_serves(p->snap, a) && node_is_ready(n) && check_fits(p->job, g, n) &&
                     (!s || stop_record_reason(s) == STOP_UPDATING);
         }
     }

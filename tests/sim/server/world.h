@@ -212,6 +212,8 @@ void check_after(void *ctx, const struct command *c, const struct fsm_result *r)
 /* Its two halves: what this entry did, and all there is. */
 void check_entry(struct world *w, const struct command *c, const struct fsm_result *r);
 void check_state(struct world *w);
+/* Returns whether the node meets the constraints of the group. */
+bool check_fits(const struct job *j, const struct task_group *g, const struct node *n);
 /* update_rules.c. check_safety() takes a plan before it is applied, the others after. */
 bool check_serves(const struct snap *snap, const struct allocation *a);
 void check_safety(struct world *w, const struct snap *snap, const struct command *c,

@@ -261,6 +261,8 @@ struct alloc_runner *restore_runner(struct alloc_runner *runner, nsec_t downtime
     for (size_t i = 0; i < w.box.records.n; i++)
         if (uuid_eq(&w.box.records.items[i].alloc, &runner->ctx.id))
             bytes = &w.box.records.items[i].written;
+    if (!bytes)
+        abort();
     assert_int_equal(records_decode(w.arena, str_n(bytes->p, bytes->n), &record, &err), 0);
     alloc_runner_free(runner);
     pass(downtime);

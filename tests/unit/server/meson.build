@@ -21,6 +21,7 @@ suites = {
   'test_founding.c': 'server-founding',
   'test_fsm.c': 'server-fsm',
   'test_garbage.c': 'server-garbage',
+  'test_instances.c': 'server-instances',
   'test_golden.c': 'server-golden',
   'test_heartbeat.c': 'server-heartbeat',
   'test_identity.c': 'server-identity',

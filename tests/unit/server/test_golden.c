@@ -17,6 +17,7 @@
 #include "server/apply/fsm.h"
 #include "state/csi.h"
 #include "state/image.h"
+#include "state/instances.h"
 
 static const char *folder;
 
@@ -318,6 +319,26 @@ static void the_holds_and_unconfirmed_copies_of_format_12_keep_their_values(void
     drop(st);
 }
 
+static void the_instances_of_format_13_keep_their_values(void **state)
+{
+    cleanup_buf struct buf image = {0};
+    read_file("format-13", ".image", &image);
+    struct state *st = load_image("format-13", buf_str(&image));
+    struct snap *snap = state_pin(st);
+    struct state_iter it;
+    size_t finished = 0, disks = 0, kept = 0;
+    state_iter_all(&it, snap, TABLE_INSTANCES);
+    for (const struct instance *i; (i = state_next(&it));) {
+        finished += i->result == RESULT_FINISHED && state_get_alloc(snap, &i->alloc_id);
+        disks += i->disk && i->disk->generation && streq(i->disk->tasks.items[0], "main");
+        OBJS_FOR (const struct disk, d, i->kept)
+            kept += !isempty(d->loss) && d->lost_at;
+    }
+    assert_true(finished > 0 && disks > 0 && kept > 0);
+    state_unpin(snap);
+    drop(st);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -330,6 +351,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(the_volumes_and_claims_of_format_11_keep_their_values),
         cmocka_unit_test(the_owners_and_drains_of_format_12_keep_their_values),
         cmocka_unit_test(the_holds_and_unconfirmed_copies_of_format_12_keep_their_values),
+        cmocka_unit_test(the_instances_of_format_13_keep_their_values),
     };
     assert(argc > 1);
     folder = argv[1];

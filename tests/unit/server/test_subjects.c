@@ -220,7 +220,7 @@ static bool needs_no_check(struct srv *x, enum capability c)
     for (size_t i = 0; i < ARRAY_LEN(for_absent_methods); i++)
         if (for_absent_methods[i].capability == c)
             return !rpc_find(x->rpc, for_absent_methods[i].method);
-    return c == CAP_HOST_VOLUME_WRITE; /* It implies finer capabilities. */
+    return c == CAP_SUBMIT_JOB || c == CAP_HOST_VOLUME_WRITE; /* These imply finer capabilities. */
 }
 
 static void every_capability_that_a_policy_grants_is_enforced(void **state)
