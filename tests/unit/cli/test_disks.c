@@ -64,7 +64,7 @@ static void a_disk_is_selected_by_a_unique_prefix(void **state)
     expect(list, "disk restore -yes db 0a1", 1, "only a kept copy can be restored");
     expect(list, "disk release -yes db 0a2", 0, "is a kept copy already");
     expect(list, "disk release -yes -delete db 0a2", 0, "Its node will delete it");
-    assert_string_equal(fake_body, "{\"DiskID\":\"" KEPT "\"}");
+    assert_string_equal(fake_body, "{\"DiskID\":\"" KEPT "\",\"Delete\":true}");
     assert_non_null(strstr(fake_url, "namespace=prod"));
 }
 

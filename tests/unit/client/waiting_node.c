@@ -62,7 +62,8 @@ static void respond_to_sync(struct rpc_call *call)
         w.error = w.loses_answer_to_claim ? 500 : 0;
         call->code = w.error;
     }
-    ((struct instance_sync_reply *)call->reply)->order = w.order;
+    *(struct instance_sync_reply *)call->reply =
+        (struct instance_sync_reply){.epoch = 1, .order = w.order};
 }
 
 static void respond(void)

@@ -114,7 +114,7 @@ void fx_set_started(struct fx *f, struct allocation *report)
     struct task_state *s = model_new(&task_state_schema, f->a);
     s->state = alloc_client_terminal(report) ? TASK_DEAD : TASK_RUNNING;
     s->started_at = NOW;
-    omap_set(f->a, &report->task_states, "t", s);
+    omap_set(f->a, &report->task_states, "main", s);
 }
 
 struct command *fx_command(struct fx *f, enum command_type type)

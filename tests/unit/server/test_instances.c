@@ -335,7 +335,7 @@ static void a_drain_waits_for_a_silent_node_if_the_group_forbids_a_replacement(v
     assert_int_equal(action_for(f, 2, 2), DISK_WAIT);
     struct disk_context later = context(f, 2);
     const struct uuid id = fx_id('a', 2);
-    later.now += NSEC_HOUR;
+    later.now += 2 * NSEC_HOUR;
     assert_int_equal(disk_order_for(&later, &id).action, DISK_GIVE_UP);
 }
 
