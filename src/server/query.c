@@ -188,8 +188,7 @@ static bool answer(struct server *s, struct rpc_call *call, server_read_cb read,
         state_unpin(snap);
         return false;
     }
-    call->pin = snap;
-    call->release = server_release_snap;
+    server_pin_reply(call, snap);
     rpc_finish(call);
     return true;
 }

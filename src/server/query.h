@@ -62,6 +62,15 @@ static inline void server_release_snap(void *pin)
 {
     state_unpin(pin);
 }
+/* Gives the call a pinned snapshot for its reply to borrow from, and returns it. A handler can run
+ * twice, so this releases the one from before. */
+static inline struct snap *server_pin_reply(struct rpc_call *call, struct snap *snap)
+{
+    if (call->release)
+        call->release(call->pin);
+    call->release = server_release_snap;
+    return call->pin = snap;
+}
 /* Records the last contact with the leader, which responses report. The time is monotonic; it is
  * INT64_MAX on the leader, and 0 without a leader. A server without one may be cut off, so it ends
  * its blocking queries every RPC_HOLD, and their callers can turn to another. Call this regularly

@@ -17,8 +17,7 @@ static void reply_with_token(struct server *s, struct rpc_call *call, const stru
     struct snap *snap = state_pin(s->state);
     const struct acl_token *t = state_get_token(snap, &reply->token->accessor_id);
     reply->token = (void *)(t ? t : reply->token);
-    call->pin = snap;
-    call->release = server_release_snap;
+    server_pin_reply(call, snap);
 }
 
 static int add_role(const struct snap *snap, struct arena *a, const char *name, struct acl_token *t)

@@ -88,8 +88,7 @@ void object_reply_stored(struct server *s, struct rpc_call *call, const struct f
             reply->objects.items[kept++] = shown;
     }
     reply->objects.n = kept;
-    call->pin = snap;
-    call->release = server_release_snap;
+    server_pin_reply(call, snap);
 }
 
 void object_handle_upsert(void *server, struct rpc_call *call)

@@ -46,8 +46,7 @@ static void reply_with_token(struct server *s, struct rpc_call *call, const stru
     const struct acl_token *token = reply->object;
     reply->object =
         token_with_current_roles(call->arena, snap, state_get_token(snap, &token->accessor_id));
-    call->pin = snap;
-    call->release = server_release_snap;
+    server_pin_reply(call, snap);
 }
 
 static void handle_exchange(void *impl, struct rpc_call *call)

@@ -161,8 +161,7 @@ void handle_plan_drain(void *impl, struct rpc_call *call)
         rpc_fail(call, 503, "out of memory");
         return;
     }
-    struct snap *snap = call->pin = state_pin(s->state); /* The reply borrows from it. */
-    call->release = server_release_snap;
+    struct snap *snap = server_pin_reply(call, state_pin(s->state));
     run->call = call;
     run->in = (struct drain_plan_input){
         .snap = snap,

@@ -65,9 +65,8 @@ static void handle_rebalance(void *impl, struct rpc_call *call)
     if (!c)
         return;
     struct rebalance_run *run = arena_new_of(call->arena, struct rebalance_run);
-    struct snap *snap = call->pin = state_pin(s->state); /* The reply borrows from it. */
+    struct snap *snap = server_pin_reply(call, state_pin(s->state));
     const struct job *j = is_for_job ? state_get_job(snap, args->c.ns, args->job_id) : NULL;
-    call->release = server_release_snap;
     if (!run) {
         rpc_fail(call, 503, "out of memory");
     } else if (is_for_job && !j) {
