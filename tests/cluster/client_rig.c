@@ -50,6 +50,7 @@ static void on_register(void *impl, struct rpc_call *call)
         return;
     CHECK(n && n->attributes.n > 5 && n->resources && n->resources->cpu, "node is incomplete");
     r->n_registered++;
+    r->node_id = n->id;
     r->registered_status = n->status;
     struct node_update_reply *reply = rpc_reply(call);
     reply->heartbeat_ttl = 10 * NSEC_SEC;
@@ -445,6 +446,7 @@ struct task *rig_task(struct rig_alloc *a)
 
 void rig_put(struct client_rig *r, struct rig_alloc *a)
 {
+    a->alloc->node_id = r->node_id;
     a->alloc->alloc_modify_index = a->alloc->modify_index = ++r->index;
     answer_poll(r);
 }

@@ -43,6 +43,7 @@ struct client_rig {
     struct rpc_call *report;  /* the first Node.UpdateAlloc since `hold_report`, not answered */
     bool hold_report;
     unsigned n_registered, n_heartbeats;
+    struct uuid node_id;
     int32_t registered_status; /* what the node said of itself the last time */
     bool server_down, stopped;
     const char *only;

@@ -95,6 +95,7 @@ static void record_claim(struct claim *c)
         report_loss(c, &c->order.lost_id, c->order.loss);
     c->step = CLAIM_RECORDING;
     c->ar->disk.status = DISK_CLAIMING;
+    c->ar->disk.skips_source = c->order.action != DISK_TAKE;
     const int r = alloc_runner_save(c->ar, on_recorded, c);
     if (r < 0)
         on_recorded(c, r);

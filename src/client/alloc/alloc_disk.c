@@ -62,7 +62,7 @@ struct alloc_runner *alloc_disk_locate(const struct allocs *all, const struct uu
 static int move_source(struct alloc_runner *ar, struct err *err)
 {
     struct alloc_runner *source = alloc_disk_locate(ar->allocs, &ar->disk.source);
-    if (!source || source == ar)
+    if (!source || source == ar || ar->disk.skips_source)
         return 0;
     ar->ctx.user = alloc_context_shared_user(&source->ctx); /* It owns the data. */
     const int r = alloc_data_move(&source->ctx.dir, &ar->ctx, err);
@@ -84,9 +84,12 @@ int alloc_disk_set_status(struct alloc_runner *ar, enum disk_status status, stru
     ar->disk_kept_until = status == DISK_UNKNOWN ? now_wall() + DISK_KEEP_TIME : 0;
     if (status == DISK_UNKNOWN)
         log_warn("client",
-                 "the ephemeral disk of allocation %s (%s) is kept for 24 hours in %s, or until "
+                 "the ephemeral disk of allocation %s (%s) is kept%s in %s, or until "
                  "the next allocation of that name takes it over",
-                 UUID_Z(&ar->ctx.id), nonull(ar->ctx.alloc->name), ar->ctx.dir.path);
+                 UUID_Z(&ar->ctx.id), nonull(ar->ctx.alloc->name),
+                 ar->ctx.group && disk_is_required(ar->ctx.group->ephemeral_disk) ? ""
+                                                                                  : " for 24 hours",
+                 ar->ctx.dir.path);
     ar->ctx.ops->changed(&ar->ctx);
     return 0;
 }

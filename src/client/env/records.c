@@ -58,6 +58,7 @@ static const struct field task_record_fields[] = {
     F(28, was_triggered, "WasTriggered", NULL, FT_BOOL, N),
     F(29, leased_templates, "LeasedTemplates", NULL, FT_INT, N),
     F(30, meter, "Meter", NULL, FT_OBJ, N, .sub = &usage_meter_schema),
+    F(31, was_told_to_end, "WasToldToEnd", NULL, FT_BOOL, N),
 };
 SCHEMA(task_record_schema, "TaskRecord", task_record_fields);
 #undef S
@@ -68,6 +69,7 @@ static const struct field disk_record_fields[] = {
     F(2, generation, "Generation", NULL, FT_UINT, N),
     F(3, epoch, "Epoch", NULL, FT_UINT, N),
     F(4, source, "Source", NULL, FT_UUID, N),
+    F(5, skips_source, "SkipsSource", NULL, FT_BOOL, N),
 };
 SCHEMA(disk_record_schema, "DiskRecord", disk_record_fields);
 #undef S

@@ -54,6 +54,7 @@ struct task_record {
     struct user_record *user;  /* NULL: root, or not looked up yet */
     struct usage_meter *meter; /* It is NULL before the first start (model/usage.h). */
     nsec_t stop_at;
+    bool was_told_to_end; /* task_runner.was_told_to_end */
     bool withdraws_group_services, keeps_services, was_triggered;
 };
 
@@ -62,6 +63,7 @@ struct disk_record {
     int64_t status;             /* enum disk_status */
     uint64_t generation, epoch; /* See struct disk. The epoch is 0 if no server has confirmed it. */
     struct uuid source;         /* The allocation takes or has taken over this one's disk. */
+    bool skips_source; /* Its claim does without the source's data, which stay where they are. */
 };
 
 struct alloc_record {

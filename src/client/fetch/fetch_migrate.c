@@ -232,7 +232,7 @@ static int unpack_archive(struct receiver *m, struct err *err)
     return finish_directories(m, r, err);
 }
 
-/* The old copy of a volume is deleted as soon as the new one is reported to be complete. */
+/* The old copy may be deleted as soon as the new one is reported to be complete. */
 static int flush_to_disk(struct err *err)
 {
     cleanup_fd int fd = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -246,7 +246,7 @@ static int receive_tree(struct receiver *m, struct err *err)
     m->sync = whole ? tree_sync_new() : NULL;
     int r = whole && !m->sync ? -ENOMEM : unpack_archive(m, err);
     m->sync = tree_sync_free(m->sync);
-    return r == 0 && whole ? flush_to_disk(err) : r;
+    return r == 0 ? flush_to_disk(err) : r;
 }
 
 int fetch_move_from(const struct fetch_spec *s, int fd, int dir, struct err *err)

@@ -60,6 +60,11 @@ static bool has_ended(const struct alloc_runner *ar)
 /* What the removal of a directory costs. The cheapest goes first. */
 enum loss { LOSS_NONE, LOSS_OF_COPY, LOSS_OF_DISK, LOSS_FORBIDDEN };
 
+static bool requires_disk(const struct alloc_runner *ar)
+{
+    return ar->ctx.group && disk_is_required(ar->ctx.group->ephemeral_disk);
+}
+
 /* A migration that is under way has an hour. */
 static enum loss loss_of(const struct alloc_runner *ar)
 {
@@ -67,14 +72,12 @@ static enum loss loss_of(const struct alloc_runner *ar)
         return LOSS_FORBIDDEN;
     if (!alloc_disk_is_held(ar))
         return LOSS_NONE;
-    if (ar->disk.status == DISK_KEPT || ar->disk.status == DISK_UNKNOWN)
+    if (ar->disk.status == DISK_KEPT || (ar->disk.status == DISK_UNKNOWN && !requires_disk(ar)))
         return LOSS_OF_COPY;
     const bool may_migrate =
         alloc_wants_data(ar->ctx.alloc) && now_wall() < alloc_runner_ended_at(ar) + NSEC_HOUR;
-    return ar->disk.status == DISK_CURRENT && !may_migrate &&
-                   !disk_is_required(ar->ctx.group->ephemeral_disk)
-               ? LOSS_OF_DISK
-               : LOSS_FORBIDDEN;
+    return ar->disk.status == DISK_CURRENT && !may_migrate && !requires_disk(ar) ? LOSS_OF_DISK
+                                                                                 : LOSS_FORBIDDEN;
 }
 
 /* The first to end after that time. */
@@ -195,12 +198,14 @@ void client_gc(struct client *c)
         ;
 }
 
-/* Releases the copies that no job has claimed and that expire before `time`. */
-static void release_unknown_disks(struct client *c, nsec_t time)
+/* Releases the copies that no job has claimed, once they have expired. A required one never does.
+ */
+static void release_unknown_disks(struct client *c, bool is_forced)
 {
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (ar->disk.status == DISK_UNKNOWN && ar->disk_kept_until <= time)
+        if (ar->disk.status == DISK_UNKNOWN &&
+            (is_forced || (ar->disk_kept_until <= now_wall() && !requires_disk(ar))))
             alloc_disk_set_status(ar, DISK_RELEASED, NULL);
     }
 }
@@ -210,7 +215,7 @@ void client_on_gc_timer(void *user)
     struct client *c = user;
     env_timer_start(c->gc->timer, client_on_gc_timer,
                     (uint64_t)(MAX(c->env.config.gc.interval, NSEC_SEC) / NSEC_MSEC));
-    release_unknown_disks(c, now_wall());
+    release_unknown_disks(c, false);
     if (c->facts.restored)
         client_instances_sync(c);
     client_gc(c);
@@ -221,7 +226,7 @@ void client_on_gc_timer(void *user)
 void client_gc_all(struct client *c)
 {
     c->gc->all_before = now_wall();
-    release_unknown_disks(c, INT64_MAX);
+    release_unknown_disks(c, true);
     client_instances_sync(c);
     client_gc(c);
 }

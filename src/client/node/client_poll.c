@@ -63,13 +63,16 @@ static void call_failed(struct client *c, const struct rpc_call *call, const cha
 
 /* ---- local versions ---- */
 
+/* An earlier agent may have reported an end that it could not record. */
 static uint64_t known_index(void *ctx, const struct uuid *id)
 {
-    const struct alloc_runner *ar = client_find(ctx, id);
+    const struct client *c = ctx;
+    const struct alloc_runner *ar = client_find(c, id);
     if (!ar)
         return client_gone_index(ctx, id);
     uint64_t index = ar->ctx.alloc->alloc_modify_index;
-    const bool is_in_doubt = ar->phase == PHASE_HELD || alloc_disk_outlasts_runner(ar);
+    const bool is_in_doubt = ar->phase == PHASE_HELD || alloc_disk_outlasts_runner(ar) ||
+                             (!c->poll->allocs_index && !alloc_runner_is_done(ar));
     return is_in_doubt && index ? index - 1 : index; /* A lower index fetches it again. */
 }
 

@@ -10,6 +10,7 @@
 #include "client/node/client_route.h"
 #include "client/node/server_list.h"
 #include "rpc/route.h"
+#include "rpc/move_token.h"
 
 struct client_route {
     struct server_list servers; /* Used if the agent is not a server itself. */
@@ -53,6 +54,12 @@ static bool is_about_us(const struct client *c, const struct rpc_call *call)
 {
     const struct uuid *node = rpc_subject_id(call, SUBJECT_NODE);
     if (call->method->subject.kind == SUBJECT_ALLOC) {
+        /* The token of a migration names this node, which may have the disk of an allocation that
+         * the servers have forgotten. */
+        const struct rpc_common *common = call->args;
+        if (call->method->capability == CAP_NONE &&
+            move_token_is_valid(common->auth_token, rpc_subject_of(call), &c->facts.secret_id))
+            return true;
         /* If the servers have forgotten it, its namespace's name may belong to another team. */
         const struct alloc_runner *ar = client_find(c, rpc_subject_of(call));
         return ar && !alloc_runner_is_removed(ar);

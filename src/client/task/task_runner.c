@@ -13,11 +13,13 @@ static struct task_fsm_config config_of(const struct task_runner *tr)
 {
     const struct task *t = tr->task;
     const struct restart_policy *policy = t->restart ? t->restart : tr->ctx->group->restart;
-    const bool on_success = restart_on_success(tr->ctx->alloc->job->type, t->lifecycle);
+    const int32_t type = tr->ctx->alloc->job->type;
+    const bool on_success = restart_on_success(type, t->lifecycle),
+               is_batch = type == JOB_BATCH || type == JOB_SYSBATCH;
     return (struct task_fsm_config){
         .policy = policy,
         .on_success = on_success,
-        .runs_at_most_once = !on_success && !t->lifecycle && policy && !policy->attempts &&
+        .runs_at_most_once = !on_success && is_batch && policy && !policy->attempts &&
                              streq(policy->mode, "fail") &&
                              group_forbids_replacement(tr->ctx->group),
         .shutdown_delay = t->shutdown_delay == INT_UNSET ? 0 : t->shutdown_delay,
@@ -42,6 +44,7 @@ static void restore(struct task_runner *tr, const struct task_record *rec)
     tr->fsm.rerun = rec->rerun;
     tr->restart_due = (enum restart_due)rec->restart_due;
     tr->stop_requested = rec->stop_requested;
+    tr->was_told_to_end = rec->was_told_to_end;
     tr->stop_at = rec->stop_at;
     tr->leased_templates = (uint64_t)rec->leased_templates;
     tr->withdraws_group_services = rec->withdraws_group_services;
@@ -166,6 +169,7 @@ int task_runner_record(const struct task_runner *tr, struct arena *a, struct tas
     ret->restart_due = tr->restart_due;
     ret->setup_done = hooks_setup_done(&tr->hooks);
     ret->stop_requested = tr->stop_requested;
+    ret->was_told_to_end = tr->was_told_to_end;
     ret->meter = task_usage_meter(tr);
     ret->stop_at = tr->stop_at;
     ret->withdraws_group_services = tr->withdraws_group_services;

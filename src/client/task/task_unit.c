@@ -89,8 +89,8 @@ static void on_exit_seen(void *user, const struct unit_exit *ex,
     bool wanted = tr->stop_requested || e.stopped;
     struct task_fsm_event ev = {.type = TFE_EXITED,
                                 .was_stopped = e.stopped || e.stopped_from_outside ||
-                                               e.end == UNIT_END_GONE || e.error == -ECANCELED ||
-                                               e.error == -ECONNABORTED};
+                                               tr->was_told_to_end || e.end == UNIT_END_GONE ||
+                                               e.error == -ECANCELED || e.error == -ECONNABORTED};
     account_exit(tr, &e);
     switch (e.end) {
     case UNIT_END_EXIT:

@@ -124,6 +124,16 @@ static void a_disk_that_is_given_up_leaves_an_event_and_a_reason(void **state)
     assert_false(w.claim->is_source_gone);
 }
 
+static void a_released_disk_on_this_node_stays_where_it_is(void **state)
+{
+    struct alloc_runner *a = leave_disk_here();
+    w.order->action = DISK_GIVE_UP;
+    w.order->reason = "an operator has released it";
+    assert_int_equal(token_of(run_here(B)), 0);
+    assert_int_equal(token_of(a), TOKEN);
+    assert_true(alloc_disk_is_held(a));
+}
+
 /* Every transfer fails, because the order has no token. */
 static void a_required_disk_is_never_given_up(void **state)
 {
@@ -172,6 +182,7 @@ int main(void)
         TEST(a_forgotten_allocation_stays_until_its_disk_is_released),
         TEST(a_disk_whose_directory_has_vanished_is_reported_as_lost),
         TEST(a_disk_that_is_given_up_leaves_an_event_and_a_reason),
+        TEST(a_released_disk_on_this_node_stays_where_it_is),
         TEST(a_required_disk_is_never_given_up),
         TEST(a_poststop_task_does_not_run_without_the_disk),
         TEST(servers_without_records_leave_the_disk_to_the_predecessor),
