@@ -88,6 +88,35 @@ static int report_outcome(struct cli *c, const struct job *j, enum run_outcome o
     return worst == RUN_TIMED_OUT ? EXIT_TIMED_OUT : exit_code_of(blamed);
 }
 
+static bool has_stopping_alloc(const struct objs *allocs)
+{
+    OBJS_FOR (const struct alloc_stub, a, *allocs)
+        if (a->client_status == ALLOC_PENDING || a->client_status == ALLOC_RUNNING)
+            return true;
+    return false;
+}
+
+/* A dead job has no outcome while a drain is still stopping its work, which may have finished. */
+static int read_end(struct cli *c, const char *path, const struct job *j,
+                    struct job_summary **ret_summary, struct objs *ret_allocs)
+{
+    for (uint64_t index = 0;;) {
+        const char *url = arena_printf(c->arena, "%s/summary?index=%llu&wait=30s", path,
+                                       (unsigned long long)index);
+        if (api_get(c, &job_summary_schema, url, (void **)ret_summary) || !*ret_summary)
+            return -1;
+        index = c->last_index;
+        const int32_t outcome = (*ret_summary)->outcome;
+        *ret_allocs = (struct objs){0};
+        if (outcome != RUN_COMPLETE &&
+            api_get_list(c, &alloc_stub_schema, arena_printf(c->arena, "%s/allocations", path),
+                         ret_allocs))
+            return -1;
+        if (outcome != RUN_OPEN || j->stop || !has_stopping_alloc(ret_allocs))
+            return 0;
+    }
+}
+
 static int wait_for_end(struct cli *c, const char *id)
 {
     const char *path = arena_printf(c->arena, "/v1/job/%s", url_escape(c, id));
@@ -108,11 +137,7 @@ static int wait_for_end(struct cli *c, const char *id)
         if (j->status == JOB_DEAD)
             break;
     }
-    if (api_get(c, &job_summary_schema, arena_printf(c->arena, "%s/summary", path), (void **)&s) ||
-        !s ||
-        (s->outcome != RUN_COMPLETE &&
-         api_get_list(c, &alloc_stub_schema, arena_printf(c->arena, "%s/allocations", path),
-                      &allocs)))
+    if (read_end(c, path, j, &s, &allocs))
         return fail_api(c, "reading how the job ended");
     if (s->wait && s->wait->state == WAIT_FAILED)
         return fail(c, "Job \"%s\" did not run, because its dependency \"%s\" %s", id,

@@ -156,6 +156,9 @@ static void add_reschedule_evidence(struct diagnoser *d, struct cause *c,
         cause_add_evidence(d, c, "a job that runs on every node is not rescheduled");
     } else if (reschedule_time(x, &at)) {
         cause_add_evidence(d, c, "the next reschedule is due %s", phrase_due(d, at));
+    } else if (x->desired_status != ALLOC_RUN) {
+        cause_add_evidence(d, c, "it was stopped before it could be rescheduled");
+        c->status = "failed";
     } else {
         cause_add_evidence(d, c, "no reschedule attempt is left; `%s` makes another",
                            cause_command(d, "job eval -force-reschedule", x->ns, x->job_id));

@@ -165,10 +165,11 @@ struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation
     else if (alloc_should_migrate(x))
         c = drained_cause(d, x, n, outcome);
     else if (alloc_stop_reason(x) == STOP_RECONNECTED)
-        c = cause_new(d, CAUSE_RECONNECTED,
-                      "group \"%s\" was stopped on node \"%s\", because it ran twice after a "
-                      "reconnect or an abandoned move",
-                      nonull(x->task_group), nonull(x->node_name));
+        c = cause_new(
+            d, CAUSE_RECONNECTED,
+            "group \"%s\" was stopped on node \"%s\", because another allocation of its instance "
+            "went on or had finished the work",
+            nonull(x->task_group), nonull(x->node_name));
     else if (alloc_stop_reason(x) == STOP_UPDATING || alloc_stop_reason(x) == STOP_NOT_NEEDED)
         c = updated_cause(v, x, next);
     if (!c)

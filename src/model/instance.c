@@ -222,7 +222,8 @@ static enum instance_result result_of(const struct allocation *x)
         return RESULT_NONE;
     if (is_batch && end == END_FINISHED)
         return RESULT_FINISHED;
-    if (is_batch && end == END_TIMED_OUT && x->desired_status == ALLOC_RUN)
+    if (is_batch && end == END_TIMED_OUT &&
+        (x->desired_status == ALLOC_RUN || alloc_stop_reason(x) == STOP_LOST))
         return RESULT_TIMED_OUT;
     if (is_abandoned(x))
         return RESULT_ABANDONED;

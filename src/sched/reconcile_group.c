@@ -69,12 +69,13 @@ static int split_updates(struct reconciler *r, const struct task_group *g, struc
 }
 
 /* Adds the allocations that the newest version would replace, although they are about to be
- * replaced anyway. They need canaries like any others. */
+ * replaced anyway. They need canaries like any others, unless they have a replacement already. */
 static int add_outdated(struct reconciler *r, const struct task_group *g,
                         const struct alloc_list *from, struct alloc_list *to)
 {
     for (size_t i = 0; i < from->n; i++)
-        if (update_class(r, g, from->items[i]) == CHG_DESTROY &&
+        if (uuid_is_zero(&from->items[i]->next_allocation) &&
+            update_class(r, g, from->items[i]) == CHG_DESTROY &&
             alloc_list_add(r->a, to, from->items[i]) < 0)
             return -ENOMEM;
     return 0;

@@ -11,6 +11,7 @@
 #include "state/job_waits.h"
 #include "state/state_impl.h"
 #include "model/job_wait.h"
+#include "model/instance.h"
 
 static struct node_usage usage_of(const struct allocation *a)
 {
@@ -232,6 +233,8 @@ void summarise_run(struct state *st, const struct job *child)
     if (!old || isempty(child->parent_id) || job_is_template(child) || old->outcome == RUN_COMPLETE)
         return;
     const enum run_outcome o = state_outcome_for_log(state_txn(st), child);
+    if (o == RUN_OPEN && snap_entry_version(state_txn(st)) >= INSTANCE_FORMAT)
+        return;
     if (old->outcome != RUN_OPEN &&
         o != RUN_COMPLETE) /* a look at a dead job is no second failure */
         return;

@@ -79,6 +79,14 @@ static bool counts_for_version(const struct instance *i, const struct job *j)
            (j->stop && i->job_version + 1 == j->version);
 }
 
+/* The work of an allocation that is being stopped may have finished before. Only its node knows. */
+static bool may_yet_finish(const struct snap *v, const struct instance *i, const struct job *j)
+{
+    const struct allocation *x =
+        i->result == RESULT_ABANDONED && !j->stop ? state_get_alloc(v, &i->alloc_id) : NULL;
+    return x && !alloc_client_terminal(x);
+}
+
 /* A batch job that is scaled down keeps its running work whatever the index, and does not repeat
  * the work that this stands in for. Each index within the count must have finished all the same. */
 enum run_outcome state_outcome_of_version(const struct snap *v, const struct job *j)
@@ -97,6 +105,8 @@ enum run_outcome state_outcome_of_version(const struct snap *v, const struct job
         finished_indexes += g && alloc_name_index(i->name) < g->count;
         if (!counts_for_version(i, j))
             continue;
+        if (may_yet_finish(v, i, j))
+            return RUN_OPEN;
         finished += o == RUN_COMPLETE;
         worst = MAX(worst, o);
     }

@@ -68,7 +68,7 @@ void summarise_eval(struct state *st, const struct evaluation *e);
 void summarise_job(struct state *st, const struct job *j);
 /* A child moved from one status to another; -1: it is new, or gone. */
 void summarise_child(struct state *st, const struct job *child, int from, int to);
-void summarise_run(struct state *st, const struct job *child); /* it has just ended */
+void summarise_run(struct state *st, const struct job *child); /* It is dead. */
 /* The allocation has ended: its registrations go. */
 void forget_services(struct state *st, const struct uuid *alloc_id);
 /* The job is gone: so are its claims on volumes. */

@@ -51,7 +51,8 @@ static bool is_in_use(const struct snap *v, const struct disk *d)
 static void guess_disk(const struct snap *v, struct arena *a, struct instance *i,
                        const struct allocation *x)
 {
-    if (instance_find_disk(i, &x->id) || (i->disk && i->disk->generation > x->create_index))
+    if (instance_find_disk(i, &x->id) || uuid_eq(&i->lost_id, &x->id) ||
+        (i->disk && i->disk->generation > x->create_index))
         return;
     const bool is_left_behind = i->disk && (i->disk->is_required || is_in_use(v, i->disk));
     struct disk *d = disk_of_alloc(a, x, x->create_index, 0);
@@ -62,18 +63,20 @@ static void guess_disk(const struct snap *v, struct arena *a, struct instance *i
          "recording a disk");
 }
 
-/* An allocation that has outlived its replacement, after a reconnect or an abandoned handover, goes
- * on with its own disk, unless an operator has just released that. */
+/* An allocation that has outlived all its replacements, after a reconnect or an abandoned handover,
+ * goes on with its own disk, unless an operator has just released that. */
 static void return_to_survivor(struct state *st, struct arena *a, struct instance *i, nsec_t now)
 {
     const struct snap *v = state_txn(st);
     const struct allocation *holder = i->disk ? state_get_alloc(v, &i->disk->id) : NULL;
     if (i->disk && (!holder || !alloc_terminal(holder) || i->disk->is_required))
         return;
+    const struct allocation *last = state_get_alloc(v, &i->alloc_id);
     OBJS_FOR (struct disk, d, i->kept) {
         const struct allocation *x = state_get_alloc(v, &d->id);
-        if (!x || alloc_terminal(x) || x->client_status == ALLOC_UNKNOWN ||
-            alloc_is_handing_over(x) || (!i->disk && uuid_eq(&i->lost_id, &d->id)))
+        if (!x || (last && last != x && !alloc_terminal(last)) || alloc_terminal(x) ||
+            x->client_status == ALLOC_UNKNOWN || alloc_is_handing_over(x) ||
+            (!i->disk && uuid_eq(&i->lost_id, &d->id)))
             continue;
         d->generation = txn_index(st);
         must(instance_replace_disk(a, i, d, "the allocation that it had replaced went on", now),
@@ -85,8 +88,10 @@ static void return_to_survivor(struct state *st, struct arena *a, struct instanc
 /* A system job's instance keeps its disk until it is collected, so a stop does not cost it. */
 static bool has_no_use_for_disk(const struct snap *v, const struct instance *i, const struct job *j)
 {
-    if (i->disk && (i->disk->is_required || is_in_use(v, i->disk)))
+    if (i->disk && is_in_use(v, i->disk))
         return false;
+    if (i->disk && i->disk->is_required)
+        return i->result == RESULT_FINISHED && instance_is_over(i, j);
     return !job_runs_everywhere(j) &&
            (instance_is_over(i, j) ||
             (i->result != RESULT_NONE && i->stop_reason == STOP_NOT_NEEDED));
@@ -97,6 +102,14 @@ static void release_disks(struct instance *i)
     i->disk = NULL;
     i->kept.n = 0;
     instance_forget_loss(i);
+}
+
+/* The group no longer passes its disk on. One that was required is kept, in case that is a mistake.
+ */
+static void go_on_without_disk(struct arena *a, struct instance *i, nsec_t now)
+{
+    const char *loss = i->disk->is_required ? "the group no longer passes its disk on" : NULL;
+    must(instance_replace_disk(a, i, NULL, loss, now), "recording a disk");
 }
 
 /* The update that makes a disk sticky takes over the data of a version that had no such disk. */
@@ -118,7 +131,7 @@ static void note_disk(struct state *st, struct arena *a, struct instance *i, con
     if (starts && group_with_disk(x))
         guess_disk(state_txn(st), a, i, x);
     else if (starts && i->disk && i->disk->generation < x->create_index)
-        release_disks(i);
+        go_on_without_disk(a, i, x->modify_time);
     if (i->disk && uuid_eq(&i->disk->id, &x->id) && alloc_has_started(x))
         instance_forget_loss(i);
     return_to_survivor(st, a, i, x->modify_time);
@@ -137,14 +150,16 @@ static struct instance *copy_record(struct arena *a, const struct instance *i)
 
 /* A promoted canary brings the disk that it has started with. */
 static void promote(struct state *st, struct arena *a, struct instance *i,
-                    const struct allocation *canary)
+                    const struct allocation *canary, nsec_t now)
 {
     const struct instance *own = state_instance_of(state_txn(st), canary);
-    if (!own)
-        return;
-    if (own->disk)
-        must(instance_replace_disk(a, i, copy_record(a, own)->disk, NULL, 0), "recording a disk");
-    state_delete_instance(st, own);
+    const char *loss = i->disk && i->disk->is_required ? "a canary has been promoted" : NULL;
+    if (own && own->disk)
+        must(instance_replace_disk(a, i, copy_record(a, own)->disk, loss, now), "recording a disk");
+    else if (i->disk && !group_with_disk(canary))
+        go_on_without_disk(a, i, now);
+    if (own)
+        state_delete_instance(st, own);
 }
 
 /* The first allocation of an instance leaves nothing to record while it runs without a disk. */
@@ -169,7 +184,7 @@ void note_instance(struct state *st, const struct allocation *old, const struct 
     struct instance *i = copy_record(a, stored ?: &identity);
     const bool is_promoted = old && instance_of_alloc(old).is_canary != identity.is_canary;
     if (is_promoted)
-        promote(st, a, i, old);
+        promote(st, a, i, old, x->modify_time);
     instance_note_alloc(i, j, is_promoted ? NULL : old, x);
     note_disk(st, a, i, j, old, x);
     state_upsert_instance(st, i);

@@ -6,6 +6,7 @@
 
 #include "state/job_waits.h"
 #include "state/state_impl.h"
+#include "model/instance.h"
 
 enum {
     VERSIONS_KEPT = 6,
@@ -69,6 +70,9 @@ void settle_jobs(struct state *st)
             continue;
         enum job_status old = (enum job_status)j->status;
         enum job_status now = derive_status(st, j, d->evals_deleted);
+        /* A job is dead before its allocations have ended, and only then is its outcome known. */
+        if (now == old && now == JOB_DEAD && snap_entry_version(state_txn(st)) >= INSTANCE_FORMAT)
+            summarise_run(st, j);
         if (now == old)
             continue;
         const struct key k = key_of_id(j->ns, j->id);

@@ -92,7 +92,7 @@ def test_a_dispatch_delivers_its_payload_and_is_idempotent(agent):
 
 
 def stop_a_run_from_outside(agent):
-    """A task that exits with 0 during `systemctl stop` has not finished its work."""
+    """A task that exits with 0 during `systemctl stop` or after a signal has not finished."""
     script = "trap 'exit 0' INT TERM; echo ready; while :; do sleep 0.1; done"
     register(agent, job("polite", script, kind="batch", in_job=ON_DEMAND, in_group=ONCE))
     how = ("-idempotency-token", "once", "polite")
@@ -110,6 +110,13 @@ def stop_a_run_from_outside(agent):
     why = ("job", "why", "-t", "{{.Kind}}", "dependent")
     wait_until(lambda: "dependency-failed" in agent.cli(*why).stdout, what="the dependent's end")
     assert not agent.allocs("dependent") and not runs(agent, "polite", "Succeeded")
+
+    how = ("-idempotency-token", "signal", "polite")
+    _, child = dispatch(agent, "-detach", *how)
+    (alloc,) = agent.wait_allocs(child)
+    wait_log(agent, child, "ready")
+    agent.cli("alloc", "signal", "-s", "SIGTERM", alloc["ID"])
+    assert "has ended: failed" in dispatch(agent, "-wait", *how)[0].stdout
 
 
 def test_waiting_for_a_run_ends_with_its_code(agent):

@@ -224,7 +224,7 @@ def wait_for_lost_disk(server, holder):
 
     def waiting():
         pending = [a for a in server.allocs("db") if a["ClientStatus"] == "pending"]
-        return [a for a in pending if "its node is down" in str(a["TaskStates"])]
+        return [a for a in pending if re.search("node is (down|disc)", str(a["TaskStates"]))]
 
     (alloc,) = wait_until(waiting, 120, "a replacement that waits")
     text = server.cli("job", "why", "db").stdout

@@ -162,7 +162,7 @@ def test_the_wrong_snapshot_is_restored_first(service):
     service.wait_starts(5)
 
 
-def test_an_allocation_that_starts_again_does_not_repeat_its_migration(service):
+def test_an_allocation_that_starts_again_gets_the_latest_data(service):
     service.run(node="h3")
     service.wait_starts(2)
     service.save("moved")
@@ -170,7 +170,7 @@ def test_an_allocation_that_starts_again_does_not_repeat_its_migration(service):
     service.wait_starts(3)
     service.collect()
     service.restore("moved")
-    service.wait_starts(1)
+    service.wait_starts(4)
 
 
 def test_a_migration_does_not_wait_for_a_disk_that_was_deleted(agents, service):
@@ -188,7 +188,7 @@ def test_a_migration_does_not_wait_for_a_disk_that_was_deleted(agents, service):
     path = f"/var/lib/nomad/alloc/{source['ID']}"
     wait_until(lambda: two.host.run("test", "-e", path, check=False).returncode)
     service.restore("waiting")
-    service.wait_starts(1)
+    service.wait_starts(4)
 
 
 def test_a_kept_disk_does_not_replace_data_that_were_written_since(service):
@@ -197,12 +197,12 @@ def test_a_kept_disk_does_not_replace_data_that_were_written_since(service):
     service.wait_starts(2)
     service.restore("before")
     wait_until(lambda: service.nodes() == ["h2"])
-    service.wait_starts(2)
-    service.run(f"{RUNS} # written since")
     service.wait_starts(3)
+    service.run(f"{RUNS} # written since")
+    service.wait_starts(4)
     service.run(node="h3")
     wait_until(lambda: service.nodes() == ["h3"])
-    assert wait_until(service.starts) == 4
+    assert wait_until(service.starts) == 5
 
 
 def test_a_kept_disk_migrates_in_the_place_of_the_one_that_it_took_over(agents, service):

@@ -83,12 +83,13 @@ static bool is_unconfirmed(const struct disk_context *c, const struct subject *s
            (report->epoch ? report->epoch != disk_epoch(c) : !s->alloc);
 }
 
+/* A required disk outlasts a stop of its job and a lower count. */
 static bool wants_disk(const struct subject *s)
 {
-    const struct task_group *g =
-        s->job && !s->job->stop ? job_find_group(s->job, s->identity.task_group) : NULL;
+    const struct task_group *g = s->job ? job_find_group(s->job, s->identity.task_group) : NULL;
     const int64_t index = alloc_name_index(s->identity.name);
-    return g && disk_is_taken_over(g->ephemeral_disk) && index >= 0 && index < g->count &&
+    return g && disk_is_taken_over(g->ephemeral_disk) && index >= 0 &&
+           (disk_is_required(g->ephemeral_disk) || (!s->job->stop && index < g->count)) &&
            !s->identity.is_canary && !instance_is_over(s->record, s->job);
 }
 

@@ -121,6 +121,14 @@ static void restore_disk(struct fsm_apply *f, struct instance *i, struct disk *d
         fsm_refuse(f, 409, "this is the current disk of %s already", i->name);
         return;
     }
+    const struct task_group *g =
+        job_find_group(state_get_job(f->snap, i->ns, i->job_id), i->task_group);
+    if (!g || !disk_is_taken_over(g->ephemeral_disk)) {
+        fsm_refuse(f, 409,
+                   "group \"%s\" has no sticky or migrating disk; run a version with one first",
+                   nonull(i->task_group));
+        return;
+    }
     if (holder && !alloc_terminal(holder)) {
         fsm_refuse(f, 409, "allocation %.8s may still be running with this disk; stop it first",
                    UUID_Z(&d->id));

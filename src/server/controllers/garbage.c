@@ -116,8 +116,8 @@ static bool can_collect_job(const struct walk *w, const struct job *j, nsec_t *r
     if (!is_unused(w, TABLE_JOBS, j))
         return false;
     state_instances_by_job(&it, w->snap, j);
-    for (const struct instance *i; j->type == JOB_SYSBATCH && (i = state_next(&it));)
-        if (instance_awaits_node(w->snap, j, i))
+    for (const struct instance *i; (i = state_next(&it));)
+        if (i->kept.n || instance_awaits_node(w->snap, j, i))
             return false;
     state_allocs_by_job(&it, w->snap, j->ns, j->id);
     while ((x = state_next(&it))) {

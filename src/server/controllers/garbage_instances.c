@@ -49,13 +49,13 @@ static bool is_at_work(const struct snap *snap, const struct uuid *alloc_id)
 
 static bool needs_disks(const struct snap *snap, const struct job *j, const struct instance *i)
 {
-    if (i->disk && (i->disk->is_required || is_at_work(snap, &i->disk->id)))
+    if (i->kept.n || (i->disk && (i->disk->is_required || is_at_work(snap, &i->disk->id))))
         return true;
     const struct task_group *g = job_find_group(j, i->task_group);
     /* After a restore, a node may report the disk of an instance that has had no allocation. */
     const bool is_vacant =
         uuid_is_zero(&i->alloc_id) && g && !j->stop && alloc_name_index(i->name) < g->count;
-    return (i->disk || i->kept.n || i->loss) && has_node(snap, i) &&
+    return (i->disk || i->loss) && has_node(snap, i) &&
            (is_vacant || is_at_work(snap, &i->alloc_id) || needs_last_alloc(snap, j, i));
 }
 
@@ -63,8 +63,8 @@ bool instance_is_needed(const struct snap *snap, const struct job *j, const stru
 {
     if (needs_disks(snap, j, i))
         return true;
-    if (!has_node(snap, i))
-        return false;
+    if (!has_node(snap, i)) /* It may still show which version has worked. */
+        return is_updating(j) && !uuid_is_zero(&i->healthy_id);
     /* The outcome of batch work is that of its records, also after the job has been stopped. */
     return j->type == JOB_BATCH || j->type == JOB_SYSBATCH || is_updating(j) ||
            needs_last_alloc(snap, j, i) || is_at_work(snap, &i->started_id) ||

@@ -53,6 +53,7 @@ struct box_record {
     struct uuid alloc;
     /* Only `durable` survives a power cut. It is empty before a sync. */
     struct buf written, durable;
+    bool has_missed_write; /* A write has failed, so an agent may have found it out of date. */
 };
 
 /* The ephemeral disk data of an allocation. */
@@ -118,6 +119,7 @@ void box_stop_from_outside(struct box *b, uint64_t choice);
 
 /* The content of an ephemeral disk is one number, and 0 stands for an empty disk. */
 uint64_t box_read_token(const struct box *b, const struct uuid *alloc, bool staged);
+bool box_record_has_missed_write(struct box *b, const struct uuid *alloc);
 void box_remove_dir(struct box *b, const struct uuid *alloc);
 void box_write_token(struct box *b, const struct uuid *alloc, bool staged, uint64_t token);
 /* Extracts the allocation ID from the path of a staging directory. Returns false for other

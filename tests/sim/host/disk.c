@@ -69,6 +69,12 @@ static void apply_write(struct box *b, struct write *w)
         copy_buf(&r->durable, &w->bytes);
 }
 
+bool box_record_has_missed_write(struct box *b, const struct uuid *alloc)
+{
+    const struct box_record *r = find_record(b, alloc);
+    return r && r->has_missed_write;
+}
+
 static void drop_write(struct write *w)
 {
     list_del(&w->node);
@@ -91,8 +97,11 @@ static void on_written(void *ctx)
     void *user = w->user;
     bool refused = !w->remove && box_should_fail(b);
     encode_now(w);
+    struct box_record *r = find_record(b, &w->alloc);
     if (!refused)
         apply_write(b, w);
+    else if (r)
+        r->has_missed_write = true;
     drop_write(w);
     box_enter(b);
     if (cb)

@@ -218,7 +218,11 @@ static nsec_t on_task_start(struct box *b, const struct unit_name_parts *task, i
 {
     struct agent *m = agent_of(b);
     const struct alloc_runner *ar = runner_of(m, &task->alloc);
-    if (!streq(network_mode_of(ar->ctx.group), "host") &&
+    /* An agent that could not record an end may have died while it removed the allocation. The next
+     * one tries to start the task, which systemd refuses for lack of the network. */
+    const bool may_be_half_removed =
+        ar->origin != ORIGIN_SERVERS && box_record_has_missed_write(b, &task->alloc);
+    if (!streq(network_mode_of(ar->ctx.group), "host") && !may_be_half_removed &&
         (!ar->ctx.network || !box_has_network(b, &task->alloc)))
         world_fail(&m->g->w, "host %u starts %s without its network", m->h->number,
                    ar->ctx.alloc->name);

@@ -15,6 +15,7 @@ struct writing {
     bool is_canary, is_required;
     /* Several writings of an instance are latest while the servers may choose between them. */
     bool is_latest;
+    bool is_given_up;  /* These were the instance's disk when an operator released it. */
     bool is_released;  /* An operator has given these data up. */
     bool has_decision; /* An operator has released or restored a disk of the instance. */
     bool may_be_gone;  /* The simulation has deleted the data, or the servers have given them up. */
@@ -69,6 +70,9 @@ static void check_token(struct agent *m, const struct allocation *x, const struc
     OBJS_FOR (const struct writing, w, g->writings) {
         if (!is_of_instance(w, x))
             continue;
+        if (w->is_given_up && w->token == found)
+            world_fail(&g->w, "host %u starts %s (%.8s) with the released data of %.8s",
+                       m->h->number, x->name, UUID_Z(&x->id), UUID_Z(&w->alloc));
         if (w->create_index > x->create_index || (w->is_latest && w->token == found))
             return;
         missing = w->is_latest ? w : missing;
@@ -96,32 +100,37 @@ static bool is_overruled(const struct region *g, const struct uuid *alloc)
     return false;
 }
 
+static struct writing *add_writing(struct region *g, const struct allocation *x)
+{
+    struct arena *a = g->w.arena;
+    struct writing *w = arena_new_of(a, struct writing);
+    *w = (struct writing){
+        x->id,
+        x->node_id,
+        arena_strdup(a, x->ns),
+        arena_strdup(a, x->job_id),
+        arena_strdup(a, x->task_group),
+        arena_strdup(a, x->name),
+        x->job->create_index,
+        x->create_index,
+        .is_canary = is_canary(x),
+        .is_required = disk_is_required(job_find_group(x->job, x->task_group)->ephemeral_disk)};
+    objs_add(a, &g->writings, w);
+    return w;
+}
+
 void disk_ledger_task_starts(struct agent *m, const struct alloc_runner *ar,
                              const struct task_runner *tr)
 {
     const struct allocation *x = ar->ctx.alloc;
     struct region *g = m->g;
-    struct arena *a = g->w.arena;
     struct writing *own = find_writing(g, &x->id);
     if (!disk_is_taken_over(ar->ctx.group->ephemeral_disk) ||
         (own && own->token == box_read_token(&m->box, &x->id, false)))
         return;
     if (!g->restored_at && !is_overruled(g, &x->id))
         check_token(m, x, tr);
-    if (!own) {
-        own = arena_new_of(a, struct writing);
-        *own = (struct writing){x->id,
-                                x->node_id,
-                                arena_strdup(a, x->ns),
-                                arena_strdup(a, x->job_id),
-                                arena_strdup(a, x->task_group),
-                                arena_strdup(a, x->name),
-                                x->job->create_index,
-                                x->create_index,
-                                .is_canary = is_canary(x),
-                                .is_required = disk_is_required(ar->ctx.group->ephemeral_disk)};
-        objs_add(a, &g->writings, own);
-    }
+    own = own ?: add_writing(g, x);
     own->token = ++g->last_token;
     box_write_token(&m->box, &x->id, false, own->token);
     if (is_overruled(g, &x->id))
@@ -169,16 +178,24 @@ static void follow_placement(struct region *g, const struct snap *snap, const st
             w->name = arena_strdup(g->w.arena, x->name);
 }
 
-static void follow_stop(struct region *g, const struct allocation *x)
+static void follow_stop(struct region *g, const struct snap *snap, const struct allocation *x)
 {
     struct writing *own = find_writing(g, &x->id);
     bool has_rival = false;
-    OBJS_FOR (const struct writing, w, g->writings)
-        has_rival |= w != own && w->is_latest && is_of_instance(w, x);
-    if (alloc_stop_reason(x) == STOP_NOT_NEEDED && !has_rival)
+    OBJS_FOR (const struct writing, w, g->writings) {
+        const struct allocation *rival =
+            w != own && w->is_latest ? state_get_alloc(snap, &w->alloc) : NULL;
+        has_rival |= rival && !alloc_terminal(rival) && is_of_instance(w, x);
+    }
+    if (alloc_stop_reason(x) == STOP_NOT_NEEDED && !has_rival) {
         retire_instance(g, x);
-    else if (own && has_rival && alloc_stop_reason(x) == STOP_RECONNECTED)
+        /* A node that has yet to hear of the stop can still start this or an earlier allocation.
+         * This mark, which has no token, keeps their data from counting as the latest. */
+        if (disk_is_taken_over(job_find_group(x->job, x->task_group)->ephemeral_disk))
+            add_writing(g, x)->alloc = (struct uuid){{0}};
+    } else if (own && has_rival && alloc_stop_reason(x) == STOP_RECONNECTED) {
         own->is_latest = false;
+    }
 }
 
 static bool is_wanted(const struct snap *snap, const struct writing *w)
@@ -227,6 +244,8 @@ static void follow_decision(struct region *g, const struct snap *snap, const str
         token = token ?: box_read_token(&g->agents[k].box, &c->disk.id, false);
     OBJS_FOR (struct writing, w, g->writings) {
         w->is_released |= w->token == token && !c->disk.restores;
+        if (token && w->token == token)
+            w->is_given_up = !c->disk.restores;
         if (!i || w->job != i->job_create_index || !streq(w->name, i->name) ||
             !(uuid_is_zero(&i->node_id) || uuid_eq(&i->node_id, &w->node)))
             continue;
@@ -252,7 +271,7 @@ void disk_ledger_check_entry(struct region *g, const struct command *c, const st
         const struct stop_record *s = c->plan.stops.items[i];
         const struct allocation *x = state_get_alloc(snap, &s->id);
         if (x && x->desired_status != ALLOC_RUN)
-            follow_stop(g, x);
+            follow_stop(g, snap, x);
     }
     OBJS_FOR (struct writing, w, g->writings)
         follow_writing(g, snap, w);

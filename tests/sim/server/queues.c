@@ -92,13 +92,19 @@ static bool has_succeeded(const struct world *w, const struct snap *snap, const 
            map_get(&w->finished, str_of(j->id));
 }
 
+/* A job is dead once its allocations are told to stop, but their work may still finish. */
+static bool has_not_ended(const struct allocation *x)
+{
+    return !alloc_client_terminal(x);
+}
+
 static void check_dependencies(struct world *w, const struct snap *snap, const struct job *j,
                                const struct job_wait *wait)
 {
     bool has_open = false;
     for (size_t i = 0; i < j->depends_on.n; i++) {
         const struct job *other = state_get_job(snap, j->ns, j->depends_on.items[i]);
-        has_open |= other && other->status != JOB_DEAD;
+        has_open |= other && (other->status != JOB_DEAD || has_alloc(snap, other, has_not_ended));
         if (other && !has_succeeded(w, snap, other) && has_alloc(snap, j, alloc_holds_resources))
             world_fail(w, "%s runs before its dependency %s has succeeded", j->id, other->id);
     }

@@ -205,6 +205,18 @@ static bool has_given_up_update(const struct snap *snap, const struct job *j,
     return d && deployment_is_of(d, j) && d->status == DEPLOYMENT_FAILED && live == g->count;
 }
 
+/* An update waits for an allocation whose node is held, until its progress deadline. */
+static bool awaits_held_node(const struct snap *snap, const struct job *j)
+{
+    const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
+    struct state_iter it;
+    state_allocs_by_job(&it, snap, j->ns, j->id);
+    for (const struct allocation *a; deployment_runs(d) && (a = state_next(&it));)
+        if (!alloc_terminal(a) && is_held(snap, a))
+            return true;
+    return false;
+}
+
 static void rest_group(struct world *w, const struct snap *snap, const struct job *j,
                        const struct task_group *g)
 {
@@ -214,7 +226,7 @@ static void rest_group(struct world *w, const struct snap *snap, const struct jo
     rest_queued(w, snap, j, g, n);
     if (n == g->count && j->task_groups.n == 1)
         rest_deployment(w, snap, j);
-    if (n == g->count || (j->type == JOB_BATCH && n > g->count))
+    if (n == g->count || (n > g->count ? j->type == JOB_BATCH : awaits_held_node(snap, j)))
         return;
     if (n > g->count)
         world_fail(w, "at rest: %s.%s has %lld of %lld", j->id, g->name, (long long)n,
@@ -287,6 +299,16 @@ static bool is_rolled_out(const struct snap *snap, const struct job *j, const st
     return runs;
 }
 
+static bool fits_nowhere(const struct snap *snap, const struct job *j, const struct task_group *g)
+{
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_NODES);
+    for (const struct node *n; (n = state_next(&it));)
+        if (node_is_ready(n) && check_fits(j, g, n))
+            return false;
+    return true;
+}
+
 /* Where the new version of a system job may not run, the old one stops last (docs/updates.md). It
  * therefore still runs while the update waits for room on another node. */
 static bool awaits_end_of_update(const struct snap *snap, const struct job *j,
@@ -299,7 +321,8 @@ static bool awaits_end_of_update(const struct snap *snap, const struct job *j,
         if (!alloc_terminal(a) && uuid_eq(&a->node_id, &n->id) && a->job_version == j->version)
             return false;
     if (!d || !deployment_is_of(d, j))
-        return j->type == JOB_SYSTEM && is_blocked(snap, j) && !is_rolled_out(snap, j, g);
+        return j->type == JOB_SYSTEM && (is_blocked(snap, j) || fits_nowhere(snap, j, g)) &&
+               !is_rolled_out(snap, j, g);
     return deployment_runs(d) && streq(d->status_description, DEPLOYMENT_NEEDS_CAPACITY);
 }
 
@@ -425,7 +448,7 @@ static void rest_resizes(struct world *w, const struct snap *snap)
     struct state_iter it;
     state_iter_all(&it, snap, TABLE_ALLOCS);
     for (const struct allocation *a; (a = state_next(&it));) {
-        if (alloc_terminal(a) || a->client_status != ALLOC_RUNNING)
+        if (alloc_terminal(a) || a->client_status != ALLOC_RUNNING || is_held(snap, a))
             continue;
         if (alloc_resize_state(a) != RESIZE_DONE ||
             alloc_needs(a).memory_mb !=

@@ -60,6 +60,7 @@ static bool is_at_work(const struct world *w)
     while (!busy && (a = state_next(&it))) {
         const struct node *n = state_get_node(snap, &a->node_id);
         busy = a->client_status == ALLOC_PENDING && !alloc_terminal(a) && n && !node_is_away(n);
+        busy |= w->v.now - a->modify_time < NSEC_SEC / 20; /* The ledger may not know of it yet. */
     }
     state_iter_all(&it, snap, TABLE_EVALS);
     while (!busy && (e = state_next(&it))) {

@@ -227,6 +227,24 @@ static void the_end_of_a_second_run_does_not_undo_a_success(void **state)
     assert_int_equal(outcome(f), RUN_COMPLETE);
 }
 
+static void work_that_a_drain_stops_has_no_outcome_until_its_node_reports(void **state)
+{
+    struct fx *f = *state;
+    add_job(f, JOB_BATCH);
+    place(f, 1, 1);
+    struct command *c = fx_command(f, CMD_ALLOC_TRANSITION);
+    const struct uuid id = fx_id('a', 1);
+    uuids_add(f->a, &c->alloc_transition.ids, &id);
+    c->alloc_transition.transition = model_new(&desired_transition_schema, f->a);
+    c->alloc_transition.transition->migrate = 1;
+    c->alloc_transition.transition->migrate_disable_placement = 1;
+    assert_int_equal(fx_apply(f, c)->code, 0);
+    stop(f, 1, STOP_MIGRATING);
+    assert_int_equal(outcome(f), RUN_OPEN);
+    report(f, 1, ALLOC_COMPLETE, END_FINISHED);
+    assert_int_equal(outcome(f), RUN_COMPLETE);
+}
+
 static void a_node_reports_work_that_a_restore_has_forgotten(void **state)
 {
     struct fx *f = *state;
@@ -313,6 +331,18 @@ static void a_required_disk_is_awaited_until_an_operator_releases_it(void **stat
     assert_int_equal(status_of(f, 1, 1), DISK_RELEASED);
 }
 
+static void a_late_report_does_not_bring_back_a_deleted_disk(void **state)
+{
+    struct fx *f = *state;
+    add_service(f, false);
+    place(f, 1, 1);
+    claim(f, 1, 1, NULL);
+    assert_int_equal(decide(f, 1, false, false), 0);
+    assert_int_equal(decide(f, 1, false, true), 0);
+    report(f, 1, ALLOC_RUNNING, END_NONE);
+    assert_null(record(f)->disk);
+}
+
 static void a_drain_waits_for_a_silent_node_if_the_group_forbids_a_replacement(void **state)
 {
     struct fx *f = *state;
@@ -354,6 +384,34 @@ static void a_copy_from_another_epoch_repairs_the_record(void **state)
     assert_int_equal(status_of(f, 5, 1), DISK_KEPT);
 }
 
+static void a_required_disk_is_recovered_for_a_stopped_job(void **state)
+{
+    struct fx *f = *state;
+    add_service(f, true);
+    struct command *c = fx_command(f, CMD_JOB_DEREGISTER);
+    c->job_deregister.ns = "default";
+    c->job_deregister.job_id = "db";
+    assert_int_equal(fx_apply(f, c)->code, 0);
+    struct instance_report r = copy_of(f, 5, 1);
+    r.epoch = 0;
+    send_sync(f, 1, NULL, &r);
+    assert_int_equal(status_of(f, 5, 1), DISK_REQUIRED);
+    assert_int_equal(decide(f, 5, false, false), 0);
+    assert_int_equal(garbage_after(f, 5 * NSEC_HOUR).jobs.n, 0); /* It has a kept copy now. */
+}
+
+static void a_required_disk_is_kept_if_an_update_drops_the_option(void **state)
+{
+    struct fx *f = *state;
+    lose_first_node(f, true);
+    stop(f, 2, STOP_UPDATING);
+    fx_add_job(f, fx_job(f, "db", 1), 101);
+    assert_true(place(f, 3, 2));
+    report(f, 3, ALLOC_RUNNING, END_NONE);
+    assert_int_equal(status_of(f, 1, 1), DISK_KEPT);
+    assert_int_equal(decide(f, 1, true, false), 409);
+}
+
 /* The node has been collected meanwhile, which changes its epoch too. */
 static void the_disk_of_a_purged_job_is_not_given_to_the_next_one(void **state)
 {
@@ -373,14 +431,18 @@ int main(void)
         TEST(work_that_exits_with_0_during_a_stop_is_no_success),
         TEST(work_that_has_finished_is_not_placed_again),
         TEST(the_end_of_a_second_run_does_not_undo_a_success),
+        TEST(work_that_a_drain_stops_has_no_outcome_until_its_node_reports),
         TEST(a_node_reports_work_that_a_restore_has_forgotten),
         TEST(a_disk_is_released_only_when_its_successor_has_claimed_it),
         TEST(a_claim_for_another_source_is_refused),
         TEST(a_disk_that_is_left_behind_is_kept_for_a_day_after_its_node_returns),
         TEST(a_restored_copy_is_required_and_the_other_disk_is_kept),
         TEST(a_required_disk_is_awaited_until_an_operator_releases_it),
+        TEST(a_late_report_does_not_bring_back_a_deleted_disk),
         TEST(a_drain_waits_for_a_silent_node_if_the_group_forbids_a_replacement),
         TEST(a_copy_from_another_epoch_repairs_the_record),
+        TEST(a_required_disk_is_recovered_for_a_stopped_job),
+        TEST(a_required_disk_is_kept_if_an_update_drops_the_option),
         TEST(the_disk_of_a_purged_job_is_not_given_to_the_next_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
