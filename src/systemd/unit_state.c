@@ -222,11 +222,14 @@ static bool is_gone(const struct unit_state *s)
 }
 
 /* Only the response to a query has ActiveState. A unit remains active after its program has
- * succeeded. One that fails passes through "deactivating" too, but without a job. */
+ * succeeded. One that fails passes through "deactivating" too, but without a job. An inactive unit
+ * with a job was waiting for its start when it was queried. */
 static bool is_being_stopped(const struct unit_state *s, const struct unit_exit *ex)
 {
-    const bool is_leaving = streq(s->active, "deactivating") || streq(s->active, "inactive");
-    return is_leaving && (s->job || (ex->end == UNIT_END_EXIT && !ex->code));
+    const bool has_succeeded = ex->end == UNIT_END_EXIT && !ex->code;
+    if (streq(s->active, "inactive"))
+        return has_succeeded && !s->job;
+    return streq(s->active, "deactivating") && (has_succeeded || s->job);
 }
 
 bool unit_exit_decide(const struct unit_state *s, const struct unit_decide *d,

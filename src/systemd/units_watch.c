@@ -99,6 +99,8 @@ void units_watch_changed(struct unit_watch *w, sd_bus_message *m)
         return;
     w->state.loaded = true;
     unit_state_read(&w->state, m);
+    if (streq(w->state.result, "timeout"))
+        watch_killed_process(w);
     decide(w);
 }
 
@@ -131,6 +133,7 @@ static void asked_cb(void *user, int r, const struct unit_state *s, const struct
         w->state.loaded = false;
     else
         w->state = *s;
+    w->has_job &= s->job != 0; /* The signal for its end may have been lost with the bus. */
     decide(w);
 }
 

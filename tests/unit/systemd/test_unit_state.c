@@ -202,6 +202,17 @@ static void an_exit_belongs_to_a_stop_that_began_before_it(void **state)
     assert_true(ex.stopped_from_outside);
 }
 
+/* Signals update the exit, but not what an earlier query has said about the unit. */
+static void a_start_that_was_queued_is_no_stop(void **state)
+{
+    struct unit_state s = ended(CLD_EXITED, 0, "success");
+    struct unit_exit ex;
+    unit_state_set_str(&s, "ActiveState", "inactive");
+    s.job = 5;
+    assert_true(unit_exit_decide(&s, &(struct unit_decide){0}, &ex));
+    assert_false(ex.stopped_from_outside);
+}
+
 static void an_inactive_unit_is_gone_only_if_no_job_waits_for_it(void **state)
 {
     struct unit_state s = {.loaded = true, .active = "inactive", .sub = "dead", .job = 637};
@@ -257,6 +268,7 @@ int main(void)
         cmocka_unit_test(a_running_or_half_told_unit_is_not_done),
         cmocka_unit_test(a_vanished_unit_is_gone_and_says_whether_we_stopped_it),
         cmocka_unit_test(an_exit_belongs_to_a_stop_that_began_before_it),
+        cmocka_unit_test(a_start_that_was_queued_is_no_stop),
         cmocka_unit_test(an_inactive_unit_is_gone_only_if_no_job_waits_for_it),
         cmocka_unit_test(a_unit_without_a_process_failed_in_setup),
         cmocka_unit_test(properties_fill_the_state_and_unknown_ones_do_nothing),
