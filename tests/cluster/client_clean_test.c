@@ -99,6 +99,7 @@ static void a_sticky_disk_waits_for_a_replacement_that_cannot_start_yet(struct c
     rig_wait_status(r, a, ALLOC_COMPLETE);
     rig_shell("systemctl stop dbus.socket dbus.service");
     struct rig_alloc *b = with_sticky_disk(r, JOB_BATCH, "cat local/n", a, sticky);
+    b->alloc->job->job_modify_index++; /* The same version would not repeat finished work. */
     rig_put(r, b);
     rig_forget(r, a);
     rig_wait_status(r, b, ALLOC_PENDING);

@@ -96,7 +96,7 @@ static void record_claim(struct claim *c)
     c->step = CLAIM_RECORDING;
     c->ar->disk.status = DISK_CLAIMING;
     c->ar->disk.skips_source = c->order.action != DISK_TAKE;
-    const int r = alloc_runner_save(c->ar, on_recorded, c);
+    const int r = c->ar->ctx.ops->save(&c->ar->ctx, on_recorded, c);
     if (r < 0)
         on_recorded(c, r);
 }
@@ -187,7 +187,7 @@ static bool adopt_source(struct claim *c)
         return false;
     own->source = source;
     c->failing_since = 0;
-    alloc_runner_changed(c->ar);
+    c->ar->ctx.ops->changed(&c->ar->ctx);
     return true;
 }
 

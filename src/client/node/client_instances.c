@@ -65,6 +65,17 @@ static bool owes_complete_round(const struct client_instances *self)
 
 /* --- the answers --- */
 
+static bool has_waiting_successor(const struct alloc_runner *ar)
+{
+    list_for_each (it, &ar->allocs->all) {
+        const struct alloc_runner *other = list_item(it, struct alloc_runner, node);
+        if (other != ar && alloc_disk_is_awaited(other) && !alloc_runner_is_done(other) &&
+            !alloc_runner_is_removed(other) && alloc_disk_is_of_same_instance(other, ar))
+            return true;
+    }
+    return false;
+}
+
 /* Servers without records tell nothing, so the allocation's fate decides. A copy that they forget
  * at once with their state may be the only one. */
 static enum disk_status guess_status(const struct client *c, const struct alloc_runner *ar)
@@ -75,6 +86,8 @@ static enum disk_status guess_status(const struct client *c, const struct alloc_
         return DISK_NONE;
     if (ar->disk.status == DISK_CLAIMING)
         return DISK_RELEASED;
+    if (has_waiting_successor(ar))
+        return DISK_NONE;
     if (alloc_runner_is_removed(ar))
         return owes_complete_round(c->instances) || ar->sent_status < ALLOC_COMPLETE
                    ? DISK_UNKNOWN

@@ -168,13 +168,30 @@ static bool start_allocation(struct client *c, const struct allocation *alloc)
     return true;
 }
 
+static bool has_reported_end(const struct allocation *alloc)
+{
+    return alloc->client_status == ALLOC_COMPLETE || alloc->client_status == ALLOC_FAILED;
+}
+
+/* An earlier agent has reported the end, but could not record it. The tasks must not go on, and
+ * their files and logs stay. */
+static bool stop_if_reported(const struct client *c, struct alloc_runner *ar,
+                             const struct allocation *alloc)
+{
+    if (c->poll->allocs_index || !has_reported_end(alloc) || !is_unfinished(ar) ||
+        ar->phase == PHASE_HELD || alloc->alloc_modify_index != ar->ctx.alloc->alloc_modify_index)
+        return false;
+    ar->ctx.alloc->desired_status = ALLOC_STOP;
+    alloc_runner_changed(ar);
+    return true;
+}
+
 /* Two restores in a row can bring back an allocation that the first one has removed, and can end
  * one that it has started again. The replacement of the latter waits for it as for any unknown
  * allocation. */
 static void follow_later_snapshot(struct alloc_runner *ar, const struct allocation *alloc)
 {
-    const bool has_ended =
-        alloc->client_status == ALLOC_COMPLETE || alloc->client_status == ALLOC_FAILED;
+    const bool has_ended = has_reported_end(alloc);
     if (alloc_disk_outlasts_runner(ar) && !has_ended) {
         ar->removal = REMOVAL_NONE;
         alloc_runner_changed(ar);
@@ -190,10 +207,11 @@ static bool apply_allocation(struct client *c, const struct allocation *alloc)
     struct alloc_runner *ar = client_find(c, &alloc->id);
     if (!ar)
         return start_allocation(c, alloc);
+    if (stop_if_reported(c, ar, alloc))
+        return true;
     follow_later_snapshot(ar, alloc);
     /* The host has rebooted, and the disk had no space to record the end that was reported. */
-    if (ar->phase == PHASE_HELD &&
-        (alloc->client_status == ALLOC_COMPLETE || alloc->client_status == ALLOC_FAILED))
+    if (ar->phase == PHASE_HELD && has_reported_end(alloc))
         alloc_runner_remove(ar);
     if (alloc_runner_is_removed(ar))
         return alloc_terminal(alloc) && !holds_volumes(alloc);
