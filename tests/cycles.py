@@ -26,7 +26,6 @@ ALLOWED = {
     "src/raft": 7,
     "src/raft-io": 5,
     "src/rpc": 5,
-    "src/sched": 2,
     "src/server": 2,
     "src/server/controllers": 2,
     "src/server/methods": 2,

@@ -386,7 +386,7 @@ def test_work_that_dockerd_has_ended_is_not_done(agent):
     it is stopped, or when it starts again."""
     host, unit = agent.host, "/etc/systemd/system/dockerd.service"
     script = "trap 'exit 0' TERM HUP; echo up; while :; do sleep .1; done"
-    for name, status in (("outside", "failed"), ("reloaded", "complete"), ("signalled", "complete")):
+    for name, status in (("outside", "failed"), ("reloaded", "complete"), ("signalled", "failed")):
         alloc = run(agent, name, script, kind="batch", in_group=NO_RETRY)
         wait_until(lambda: output(agent, alloc), what="its handler")
         if name == "signalled":
@@ -395,7 +395,7 @@ def test_work_that_dockerd_has_ended_is_not_done(agent):
             action = "stop" if name == "outside" else "kill?signal=HUP"
             api(host, f"/containers/t-{alloc['ID']}/{action}", "POST")
         (ended,) = wait_until(lambda: events(agent, alloc, "Terminated"), what="its end")
-        assert ("stopped from outside" in ended["DisplayMessage"]) == (status == "failed")
+        assert ("stopped from outside" in ended["DisplayMessage"]) == (name == "outside")
         agent.wait_allocs(name, status=status)
         purge(agent, name)
     host.run("sed", "-i", "s/--live-restore//", unit)

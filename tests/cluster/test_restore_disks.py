@@ -4,7 +4,6 @@
 Each start of a task appends a line to a file on its disk.
 """
 
-import re
 import time
 
 import fleet
