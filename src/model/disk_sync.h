@@ -55,7 +55,9 @@ struct disk_order {
     int64_t action; /* enum disk_action */
     struct disk *source;
     bool is_required;
-    const char *reason; /* It explains DISK_WAIT and DISK_GIVE_UP. */
+    /* It explains DISK_WAIT and DISK_GIVE_UP. With DISK_OWN, it is why a node that lacks the data
+     * must wait. */
+    const char *reason;
     /* An earlier allocation has done without this disk, but has never started. `loss` may be NULL.
      */
     struct uuid lost_id;

@@ -200,7 +200,8 @@ static void obey(struct claim *c)
     c->is_source_gone = false;
     if (o->action == DISK_OWN && o->source && (ar->disk.status == DISK_CLAIMING || has_own_data(c)))
         accept_disk(c, o->source->generation, o->source->epoch);
-    else if (o->action == DISK_WAIT || (o->action != DISK_START && !o->source))
+    else if (o->action == DISK_WAIT || (o->action == DISK_OWN && !isempty(o->reason)) ||
+             (o->action != DISK_START && !o->source))
         wait_and_ask(c, o->reason);
     else if (!adopt_source(c))
         c->done_cb(ar,

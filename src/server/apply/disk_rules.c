@@ -260,13 +260,15 @@ struct disk_order disk_order_for(const struct disk_context *c, const struct uuid
     const struct allocation *x = find_claimant(c, alloc_id);
     const struct instance *i = x ? state_instance_of(c->snap, x) : NULL;
     const struct disk *own = i ? instance_find_disk(i, alloc_id) : NULL;
+    const char *doubt = state_awaits_instance_reports(c->snap, c->now)
+                            ? "nodes have yet to report their disks after the restore of a snapshot"
+                            : NULL;
     if (own && own == i->disk)
-        return (struct disk_order){DISK_OWN, i->disk, own->is_required};
+        return (struct disk_order){DISK_OWN, i->disk, own->is_required, doubt};
     if (!may_claim(x))
         return (struct disk_order){DISK_WAIT, .reason = "the servers do not expect it to run"};
-    if (state_awaits_instance_reports(c->snap, c->now))
-        return (struct disk_order){DISK_WAIT, .reason = "nodes have yet to report their disks "
-                                                        "after the restore of a snapshot"};
+    if (doubt)
+        return (struct disk_order){DISK_WAIT, .reason = doubt};
     if (i && i->disk)
         return order_for_disk(c, x, i);
     struct disk *lost = i && i->loss ? arena_new_of(c->arena, struct disk) : NULL;

@@ -56,6 +56,16 @@ static void no_task_starts_before_the_servers_have_accepted_the_claim(void **sta
     assert_int_equal(a->health, TRI_UNSET);
 }
 
+/* After a restore, another node may yet report the data. */
+static void a_vanished_disk_is_not_given_up_while_the_servers_are_in_doubt(void **state)
+{
+    order(DISK_OWN, A, "nodes have yet to report");
+    struct alloc_runner *a = run_here(A);
+    pass(NSEC_MIN);
+    assert_true(alloc_runner_awaits_setup(a));
+    assert_null(w.claim);
+}
+
 static void a_local_disk_moves_to_its_next_allocation(void **state)
 {
     struct alloc_runner *a = leave_disk_here(), *b = run_here(B);
@@ -176,6 +186,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_disk, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(no_task_starts_before_the_servers_have_accepted_the_claim),
+        TEST(a_vanished_disk_is_not_given_up_while_the_servers_are_in_doubt),
         TEST(a_local_disk_moves_to_its_next_allocation),
         TEST(a_new_agent_completes_a_claim_whose_answer_was_lost),
         TEST(the_source_of_an_unanswered_claim_outlasts_its_release),
