@@ -59,6 +59,7 @@ static void no_task_starts_before_the_servers_have_accepted_the_claim(void **sta
 /* After a restore, another node may yet report the data. */
 static void a_vanished_disk_is_not_given_up_while_the_servers_are_in_doubt(void **state)
 {
+    store(A, ALLOC_RUN, ALLOC_PENDING);
     order(DISK_OWN, A, "nodes have yet to report");
     struct alloc_runner *a = run_here(A);
     pass(NSEC_MIN);
