@@ -240,7 +240,7 @@ bool unit_exit_decide(const struct unit_state *s, const struct unit_decide *d,
         decide_exit(s, d, &ex);
         ex.stopped &= s->exit_mono_usec >= d->stop_requested_usec;
         ex.stopped_from_outside =
-            !d->stop_requested_usec && (d->has_job || is_being_stopped(s, &ex));
+            !ex.stopped && (d->has_job || (!d->stop_requested_usec && is_being_stopped(s, &ex)));
     } else if (is_gone(s)) {
         ex.end = UNIT_END_GONE;
         snprintf(ex.text, sizeof(ex.text),

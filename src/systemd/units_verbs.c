@@ -161,10 +161,9 @@ static int stop(struct units *u, const char *name, bool reap, units_done_cb cb, 
 
 int units_stop(struct units *u, const char *name, units_done_cb cb, void *user)
 {
-    int r = stop(u, name, false, cb, user);
-    if (r >= 0)
-        units_watch_stop_requested(u, name);
-    return r;
+    /* The program may obey the request before this process gets the CPU again. */
+    units_watch_stop_requested(u, name);
+    return stop(u, name, false, cb, user);
 }
 
 int units_reap(struct units *u, const char *name, units_done_cb cb, void *user)

@@ -44,7 +44,8 @@ static void restore(struct task_runner *tr, const struct task_record *rec)
     tr->fsm.rerun = rec->rerun;
     tr->restart_due = (enum restart_due)rec->restart_due;
     tr->stop_requested = rec->stop_requested;
-    tr->was_told_to_end = rec->was_told_to_end;
+    /* The time of an earlier agent's request is unknown, so any exit may have followed it. */
+    tr->was_told_to_end = rec->was_told_to_end || rec->stop_requested;
     tr->stop_at = rec->stop_at;
     tr->leased_templates = (uint64_t)rec->leased_templates;
     tr->withdraws_group_services = rec->withdraws_group_services;

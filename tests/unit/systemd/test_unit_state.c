@@ -192,6 +192,9 @@ static void an_exit_belongs_to_a_stop_that_began_before_it(void **state)
     struct unit_exit ex;
     assert_true(unit_exit_decide(&s, &(struct unit_decide){.stop_requested_usec = 8}, &ex));
     assert_false(ex.stopped);
+    assert_true(unit_exit_decide(
+        &s, &(struct unit_decide){.stop_requested_usec = 8, .has_job = true}, &ex));
+    assert_true(ex.stopped_from_outside);
     unit_state_set_str(&s, "ActiveState", "active");
     assert_true(unit_exit_decide(&s, &(struct unit_decide){0}, &ex));
     assert_false(ex.stopped_from_outside);
