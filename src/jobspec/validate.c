@@ -150,6 +150,12 @@ static void warn_task(struct findings *f, const struct task *t)
     warn_vault(f, t);
     warn_secrets(f, t);
     warn_actions(f, t);
+    if (t->leader && t->lifecycle && !t->lifecycle->sidecar &&
+        streq(t->lifecycle->hook, "prestart"))
+        find(f,
+             "the prestart task \"%s\" is the leader, so its end stops the main tasks before "
+             "they have started",
+             nonull(t->name));
     if (t->resources && t->resources->networks.n)
         find(f,
              "network in the resources of task \"%s\" is the form of before Nomad 0.12: write it "

@@ -12,6 +12,13 @@ from jobs import blocks_of, events, job, purge, restart_hard, start_agent, task_
 
 ONCE = "restart {\n attempts = 0\n}\nreschedule {\n attempts = 0\n}\n"
 ON_DEMAND = "parameterized {}"
+SIGNALS_CHANGE = """template {
+  data          = "{{ with nomadVar `nomad/jobs/reloading` }}{{ .a }}{{ end }}"
+  destination   = "local/a"
+  change_mode   = "signal"
+  change_signal = "SIGINT"
+  splay         = "0s"
+}"""
 OFTEN = 'periodic {\n crons = ["* * * * * * *"]\n prohibit_overlap = true\n}'
 
 
@@ -117,6 +124,14 @@ def stop_a_run_from_outside(agent):
     wait_log(agent, child, "ready")
     agent.cli("alloc", "signal", "-s", "SIGTERM", alloc["ID"])
     assert "has ended: failed" in dispatch(agent, "-wait", *how)[0].stdout
+
+    variable = ("var", "put", "-force", "nomad/jobs/reloading")
+    agent.cli(*variable, "a=1")
+    register(agent, job("reloading", script, kind="batch", in_group=ONCE, in_task=SIGNALS_CHANGE))
+    (alloc,) = agent.wait_allocs("reloading")
+    wait_log(agent, "reloading", "ready")
+    agent.cli(*variable, "a=2")
+    assert wait_until(lambda: task_state(agent, alloc).get("End")) == "interrupted"
 
 
 def test_waiting_for_a_run_ends_with_its_code(agent):

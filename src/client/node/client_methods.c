@@ -42,8 +42,6 @@ static void restart_each(struct alloc_runner *ar, struct task_runner *tr,
 static void signal_task(struct alloc_runner *ar unused_arg, struct task_runner *tr,
                         const struct task_action *v)
 {
-    tr->was_told_to_end |=
-        v->sig == SIGINT || v->sig == SIGTERM || v->sig == task_runner_kill_signal(tr);
     task_runner_signal(tr, v->sig, "User requested that a signal be sent");
 }
 

@@ -205,6 +205,7 @@ void task_runner_signal(struct task_runner *tr, int sig, const char *why)
 {
     char name[24];
     struct task_note n = {.type = NOTE_SIGNALING, .text = why, .detail = signal_name(sig, name)};
+    tr->was_told_to_end |= sig == SIGINT || sig == SIGTERM || sig == task_runner_kill_signal(tr);
     task_emit_event(tr, &n);
     task_changed(tr);
     (void)units_kill(tr->ctx->env->units, task_runner_unit(tr).z, UNIT_KILL_MAIN, sig,

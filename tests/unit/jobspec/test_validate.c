@@ -419,6 +419,8 @@ static void what_is_accepted_but_not_acted_upon_is_warned_of(void **state)
          "will not be registered: its port \"http\" is no"},
         {"", "", "service {\n port = \"http\"\n}",
          "will not be registered: its port \"http\" is no"},
+        {"", "", "leader = true\n lifecycle {\n hook = \"prestart\"\n}",
+         "is the leader, so its end"},
         {"", "max_run_duration = \"1m\"", "", "max_run_duration has an effect only in batch"},
         {"", "shutdown_delay = \"5s\"",
          "service {}\ntemplate {\n data = \"{{ key `k` }}\"\n destination = \"x\"\n}",
