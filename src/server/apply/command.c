@@ -155,7 +155,8 @@ RECORD(plan, F(3, plan.ns, "Namespace", NULL, FT_STR, B),
        F(111, plan.deployment_id, "DeploymentID", NULL, FT_UUID, B),
        F(112, plan.deployed, "Deployed", NULL, FT_BOOL, B),
        F(123, plan.resized, "Resized", NULL, FT_OMAP, B, .sub = &deployment_state_schema),
-       F(124, plan.resizes, "Resizes", NULL, FT_UUIDS, B));
+       F(124, plan.resizes, "Resizes", NULL, FT_UUIDS, B),
+       F(127, plan.snapshot_index, "SnapshotIndex", NULL, FT_UINT, B));
 RECORD(reap, EVALS, F(15, reap.allocs, "IDs", NULL, FT_UUIDS, B),
        F(16, reap.evals, "EvalIDs", NULL, FT_UUIDS, B),
        F(25, reap.jobs, "Jobs", NULL, FT_OBJS, B, .sub = &job_ref_schema),

@@ -211,6 +211,7 @@ struct command {
             struct uuid eval_id;
             const char *ns, *job_id;
             uint64_t job_version, job_modify_index;
+            uint64_t snapshot_index; /* The plan was made from this state. Since version 13. */
             /* Each is a stop_record. The stop of a replaced allocation is applied only with its
              * replacement. */
             struct objs stops;

@@ -371,7 +371,9 @@ static void apply_placed(struct fsm_apply *f, const struct job *j, const struct 
 void fsm_plan(struct fsm_apply *f)
 {
     const struct evaluation *e = state_get_eval(f->snap, &f->cmd->plan.eval_id);
-    if (!e || eval_terminal(e)) { /* somebody else finished it: nothing of this plan may count */
+    const uint64_t seen = f->cmd->plan.snapshot_index;
+    /* Somebody else has finished the evaluation, or a restore has replaced the plan's state. */
+    if (!e || eval_terminal(e) || (seen && seen < snap_restored(f->snap))) {
         f->result->dropped = f->cmd->plan.placed.n;
         fsm_refuse(f, 409, "evaluation is no longer pending");
         return;

@@ -242,6 +242,8 @@ int run_command(struct eval_run *r, struct buf *out)
     c->plan.ns = r->eval->ns;
     c->plan.job_id = r->eval->job_id;
     c->plan.eval_id = r->eval->id;
+    if (r->s->env->command_version >= INSTANCE_FORMAT)
+        c->plan.snapshot_index = snap_index(r->snap);
     if (r->job) {
         c->plan.job_version = r->job->version;
         c->plan.job_modify_index = r->job->job_modify_index;

@@ -4,6 +4,7 @@
 #include "model/deployment.h"
 #include "model/migration.h"
 #include "sched/sched.h"
+#include "model/preemption.h"
 #include "tests/sim/server/world.h"
 
 /* An allocation whose task has failed is still shown as running while its other tasks end. So is
@@ -153,6 +154,18 @@ static void check_renamed_stops(struct world *w, const struct plan_view *p,
                    (long long)serving);
 }
 
+/* The reconciler may have found the node full, and the placer a moment later with room. */
+static bool awaits_later_stop(const struct plan_view *p, const struct allocation *placed)
+{
+    for (size_t i = 0; i < alloc_awaited(placed).n; i++) {
+        const struct allocation *a = state_get_alloc(p->snap, &alloc_awaited(placed).items[i]);
+        if (a && !streq(a->job_id, p->job->id) &&
+            (!alloc_terminal(a) || a->modify_index > p->c->plan.snapshot_index))
+            return true;
+    }
+    return false;
+}
+
 /* A system job has no count. Its nodes are those where it runs or has just failed, and where the
  * new version may run. */
 static void check_system_stops(struct world *w, const struct plan_view *p,
@@ -182,7 +195,7 @@ static void check_system_stops(struct world *w, const struct plan_view *p,
     OBJS_FOR (const struct allocation, x, p->c->plan.placed) {
         const struct allocation *a = state_get_alloc(p->snap, &x->previous_allocation);
         down += a && x->job_version == p->job->version && streq(a->task_group, g->name) &&
-                a->client_status == ALLOC_FAILED && !has_changed(p, a);
+                a->client_status == ALLOC_FAILED && !has_changed(p, a) && !awaits_later_stop(p, x);
     }
     if (updated && g->update && g->update->max_parallel && updated + down > g->update->max_parallel)
         world_fail(w, "safety: %lld allocations of %s stop while %lld are down", (long long)updated,
