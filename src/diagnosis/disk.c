@@ -142,6 +142,12 @@ static struct cause *kept_copy_cause(struct diagnoser *d, const struct instance 
     c->time = kept->lost_at;
     cause_add_evidence(d, c, "the reason at that time: %s", phrase_quote(d, kept->loss));
     add_expiry(d, c, kept);
+    const struct task_group *g =
+        job_find_group(state_get_job(d->in.snap, i->ns, i->job_id), i->task_group);
+    if (!g || !disk_is_taken_over(g->ephemeral_disk)) {
+        c->advice = "A restore needs a version of the group with a sticky or migrating disk.";
+        return c;
+    }
     c->advice = "A restore restarts the instance with these data, and keeps its present ones.";
     c->command = disk_command(d, "disk restore", i, kept);
     return c;

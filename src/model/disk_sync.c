@@ -32,6 +32,7 @@ static const struct field disk_claim_fields[] = {
     F(3, source, "Source", NULL, FT_UUID, B),
     F(4, loss, "Loss", NULL, FT_STR, B),
     F(5, is_source_gone, "SourceGone", NULL, FT_BOOL, B),
+    F(6, is_takeover, "Takeover", NULL, FT_BOOL, B),
 };
 SCHEMA(disk_claim_schema, "DiskClaim", disk_claim_fields);
 #undef S

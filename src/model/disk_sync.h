@@ -40,6 +40,7 @@ struct disk_claim {
     struct uuid source;  /* It was told that this is the disk. It is zero if there was none. */
     const char *loss;    /* It says why the allocation lacks that disk's data, and may be NULL. */
     bool is_source_gone; /* There is no copy left that could be kept. */
+    bool is_takeover; /* It follows DISK_TAKE, so it is void once the source has been released. */
 };
 
 enum disk_action {

@@ -67,7 +67,9 @@ struct instance {
     uint64_t unhealthy_version; /* It is the last version that was found unhealthy here, or 0. */
 
     struct disk *disk; /* The next allocation starts with it. It may be NULL. */
-    struct objs kept;  /* Each is a disk that the instance has gone on without, the oldest first. */
+    /* Each is a disk that the instance has gone on without, the oldest first. No change of an
+     * allocation or of the job removes one: it expires, or an operator or its node deletes it. */
+    struct objs kept;
     /* Until an allocation has started without a disk, these say which one and why. `loss` may be
      * NULL. */
     struct uuid lost_id;

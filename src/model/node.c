@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "model/csi.h"
+#include "model/disk_sync.h"
 #include "model/table.h"
 
 #define B CHG_NONE
@@ -241,6 +242,8 @@ static const struct field node_fields[] = {
     F(38, csi_mounts, "CSIMounts", NULL, FT_OBJS, B, .flags = FF_OMIT, .sub = &csi_claim_schema),
     F(40, owes_instance_reports, "OwesInstanceReports", NULL, FT_BOOL, B,
       .flags = FF_SERVER | FF_LOCAL),
+    F(41, unclaimed_disks, "UnclaimedDisks", NULL, FT_OBJS, B, .flags = FF_SERVER | FF_LOCAL,
+      .sub = &instance_report_schema),
     F(39, certificate_key, "CertificateKeyID", NULL, FT_UUID, B, .flags = FF_SERVER | FF_LOCAL),
     F(28, last_drain, "LastDrain", NULL, FT_OBJ, B, .sub = &drain_metadata_schema,
       .flags = FF_SERVER),

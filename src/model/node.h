@@ -132,6 +132,9 @@ struct node {
     struct objs csi_mounts;
     /* The node has not reported its instances since a restore (model/disk_sync.h). */
     bool owes_instance_reports;
+    /* Each is the instance_report of a disk that no job wants yet. A job that is registered later
+     * gets its disks from here, before anything is placed. */
+    struct objs unclaimed_disks;
     bool outdated; /* This record is from a snapshot, and the node has not registered since. */
     struct uuid certificate_key; /* See state_node_is_revoked() in state/enrollment.h. */
     uint64_t create_index, modify_index;

@@ -6,6 +6,8 @@
 #include <openssl/evp.h>
 
 #include "base/base64.h"
+#include "rpc/rpc.h"
+#include "rpc/subject.h"
 
 #define MAC_LEN 64
 
@@ -41,4 +43,11 @@ bool move_token_is_valid(const char *token, const struct uuid *alloc, const stru
     const char *right = a ? move_token_new(a, alloc, secret) : NULL;
     return right && !isempty(token) && strlen(token) == strlen(right) &&
            CRYPTO_memcmp(token, right, strlen(right)) == 0;
+}
+
+bool move_token_authorizes(const struct rpc_call *call, const struct uuid *secret)
+{
+    const struct rpc_common *common = call->args;
+    return call->method->capability == CAP_NONE &&
+           move_token_is_valid(common->auth_token, rpc_subject_of(call), secret);
 }

@@ -7,6 +7,7 @@
 #include "rpc/messages_access.h"
 #include "rpc/messages_node.h"
 #include "rpc/messages_object.h"
+#include "rpc/move_token.h"
 #include "rpc/route.h"
 #include "server/access/login.h"
 #include "server/cluster.h"
@@ -124,6 +125,14 @@ void server_forget_nodes(struct server *s)
 
 /* ---- what a call is about ---- */
 
+/* The token of a migration names its node, which may have the disk of a forgotten allocation. */
+static bool fetches_local_disk(const struct server *s, const struct snap *snap,
+                               const struct rpc_call *call)
+{
+    const struct node *n = state_get_node(snap, &s->routing->local_node);
+    return n && move_token_authorizes(call, &n->secret_id);
+}
+
 /* The node a call of a client agent's method is for. 0: none is named; else an HTTP status. */
 static int node_meant(struct server *s, const struct rpc_call *call, struct uuid *ret,
                       struct err *err)
@@ -132,7 +141,7 @@ static int node_meant(struct server *s, const struct rpc_call *call, struct uuid
                       *node_id = rpc_subject_id(call, SUBJECT_NODE);
     cleanup_snap struct snap *snap = state_pin(s->state);
     const struct allocation *a = alloc_id ? state_get_alloc(snap, alloc_id) : NULL;
-    if (alloc_id && !a) {
+    if (alloc_id && !a && !fetches_local_disk(s, snap, call)) {
         err_set(err, 0, "Unknown allocation \"%s\"", UUID_Z(alloc_id));
         return 404;
     }

@@ -85,31 +85,31 @@ static void return_to_survivor(struct state *st, struct arena *a, struct instanc
     }
 }
 
+/* A promotion stops the old allocation first, and then makes its disk a kept copy. */
+static bool has_canary(const struct snap *v, const struct instance *i)
+{
+    struct instance like = *i;
+    like.is_canary = true;
+    const struct instance *canary = i->is_canary ? NULL : state_get_instance(v, &like);
+    return canary && canary->disk && is_in_use(v, canary->disk);
+}
+
 /* A system job's instance keeps its disk until it is collected, so a stop does not cost it. */
 static bool has_no_use_for_disk(const struct snap *v, const struct instance *i, const struct job *j)
 {
-    if (i->disk && is_in_use(v, i->disk))
+    if (!i->disk || is_in_use(v, i->disk))
         return false;
-    if (i->disk && i->disk->is_required)
+    if (i->disk->is_required)
         return i->result == RESULT_FINISHED && instance_is_over(i, j);
     return !job_runs_everywhere(j) &&
            (instance_is_over(i, j) ||
-            (i->result != RESULT_NONE && i->stop_reason == STOP_NOT_NEEDED));
+            (i->result != RESULT_NONE && i->stop_reason == STOP_NOT_NEEDED && !has_canary(v, i)));
 }
 
-static void release_disks(struct instance *i)
-{
-    i->disk = NULL;
-    i->kept.n = 0;
-    instance_forget_loss(i);
-}
-
-/* The group no longer passes its disk on. One that was required is kept, in case that is a mistake.
- */
 static void go_on_without_disk(struct arena *a, struct instance *i, nsec_t now)
 {
-    const char *loss = i->disk->is_required ? "the group no longer passes its disk on" : NULL;
-    must(instance_replace_disk(a, i, NULL, loss, now), "recording a disk");
+    must(instance_replace_disk(a, i, NULL, "the group no longer passes its disk on", now),
+         "recording a disk");
 }
 
 /* The update that makes a disk sticky takes over the data of a version that had no such disk. */
@@ -136,7 +136,7 @@ static void note_disk(struct state *st, struct arena *a, struct instance *i, con
         instance_forget_loss(i);
     return_to_survivor(st, a, i, x->modify_time);
     if (has_no_use_for_disk(state_txn(st), i, j))
-        release_disks(i);
+        must(instance_replace_disk(a, i, NULL, NULL, x->modify_time), "releasing a disk");
 }
 
 /* --- changes of allocations --- */
@@ -148,18 +148,22 @@ static struct instance *copy_record(struct arena *a, const struct instance *i)
     return copy;
 }
 
-/* A promoted canary brings the disk that it has started with. */
+/* A promoted canary brings the disk that it has started with, and its kept copies. */
 static void promote(struct state *st, struct arena *a, struct instance *i,
                     const struct allocation *canary, nsec_t now)
 {
     const struct instance *own = state_instance_of(state_txn(st), canary);
-    const char *loss = i->disk && i->disk->is_required ? "a canary has been promoted" : NULL;
-    if (own && own->disk)
-        must(instance_replace_disk(a, i, copy_record(a, own)->disk, loss, now), "recording a disk");
-    else if (i->disk && !group_with_disk(canary))
+    if (i->disk && !group_with_disk(canary))
         go_on_without_disk(a, i, now);
-    if (own)
-        state_delete_instance(st, own);
+    if (!own)
+        return;
+    const struct instance *brought = copy_record(a, own);
+    if (brought->disk)
+        must(instance_replace_disk(a, i, brought->disk, "a canary has been promoted", now),
+             "recording a disk");
+    OBJS_FOR (struct disk, d, brought->kept)
+        must(instance_keep_disk(a, i, d, d->loss, d->lost_at), "recording a disk");
+    state_delete_instance(st, own);
 }
 
 /* The first allocation of an instance leaves nothing to record while it runs without a disk. */

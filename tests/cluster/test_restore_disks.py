@@ -16,12 +16,19 @@ from test_drain import ON_NODE, RUNS, node_of
 ON_NODES = ON_NODE.replace("value", 'operator = "regexp"\n  value')
 SLOW_TO_STOP = "trap '' TERM INT; " + RUNS
 NO_RESTART = 'restart {\n attempts = 0\n mode = "fail"\n}'
+ALSO_A_CLIENT = 'client {\n enabled = true\n}\nplugin "raw_exec" {\n config {\n enabled = true\n}\n}'
 
 
 @pytest.fixture(scope="module")
 def agents(module_hosts):
     need_binary()
-    return fleet.start(module_hosts(3), fleet.FREQUENT_HEARTBEATS)
+    hosts = module_hosts(3)
+    server = fleet.server(hosts[0], fleet.FREQUENT_HEARTBEATS, ALSO_A_CLIENT).start()
+    server.wait_leader()
+    clients = [fleet.client(host, hosts[:1]).start() for host in hosts[1:]]
+    server.wait_nodes(3)
+    server.cli("node", "eligibility", "-disable", "-self")
+    return [server, *clients]
 
 
 class Service:
@@ -131,6 +138,14 @@ def test_a_move_is_undone_and_done_again(agents, service):
     service.restore("after")
     service.wait_starts(4)
     assert service.nodes() == ["h3"]
+
+    # The data come back from a server's own node, too.
+    agents[0].cli("node", "eligibility", "-enable", "-self")
+    service.run(node="h1")
+    service.wait_starts(5)
+    service.restore("before")
+    service.wait_starts(6)
+    assert service.nodes() == ["h2"]
 
 
 def test_a_restore_cancels_a_drain_whose_time_is_over(agents, service):

@@ -71,7 +71,8 @@ static void on_recorded(void *user, int r)
     const struct disk_claim claim = {.alloc_id = c->ar->ctx.id,
                                      .source = c->ar->disk.source,
                                      .loss = c->loss,
-                                     .is_source_gone = c->is_source_gone};
+                                     .is_source_gone = c->is_source_gone,
+                                     .is_takeover = !c->ar->disk.skips_source};
     if (r < 0) {
         c->done_cb(c->ar, err_errno(&err, r, "cannot record the allocation"), &err);
         return;

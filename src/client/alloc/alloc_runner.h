@@ -305,7 +305,7 @@ bool alloc_runner_is_needed(const struct alloc_runner *ar);
 void alloc_runner_kill_all(struct alloc_runner *ar);
 /* Returns the current client status, and its description in `*ret_text`. */
 int32_t alloc_runner_status(struct alloc_runner *ar, const char **ret_text);
-/* Returns how its work has ended, as the servers would see it in a report. */
+/* Returns how the servers would judge its work if the remaining tasks were stopped now. */
 enum work_end alloc_runner_end(struct alloc_runner *ar);
 /* Restarts a task as part of a user's restart of the whole allocation. Sidecars restart after the
  * tasks that they serve. `from_hook` is as for task_runner_restart(). */

@@ -206,7 +206,8 @@ static void release_unknown_disks(struct client *c, bool is_forced)
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
         if (ar->disk.status == DISK_UNKNOWN &&
             (is_forced || (ar->disk_kept_until <= now_wall() && !requires_disk(ar))))
-            alloc_disk_set_status(ar, DISK_RELEASED, NULL);
+            client_instances_delete_disk(ar, is_forced ? "forced full node collection"
+                                                       : "no job has claimed it");
     }
 }
 

@@ -56,9 +56,7 @@ static bool is_about_us(const struct client *c, const struct rpc_call *call)
     if (call->method->subject.kind == SUBJECT_ALLOC) {
         /* The token of a migration names this node, which may have the disk of an allocation that
          * the servers have forgotten. */
-        const struct rpc_common *common = call->args;
-        if (call->method->capability == CAP_NONE &&
-            move_token_is_valid(common->auth_token, rpc_subject_of(call), &c->facts.secret_id))
+        if (move_token_authorizes(call, &c->facts.secret_id))
             return true;
         /* If the servers have forgotten it, its namespace's name may belong to another team. */
         const struct alloc_runner *ar = client_find(c, rpc_subject_of(call));

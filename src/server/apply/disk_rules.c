@@ -170,8 +170,9 @@ int disk_apply_report(const struct disk_context *c, const struct instance_report
     const bool is_recovered = isempty(report->deletion) && is_unconfirmed(c, &s, report) &&
                               (named ? named->epoch != disk_epoch(c) : wants_disk(&s));
     const bool has_finished = s.job && recovers_result(c, &s, report);
+    const bool is_confirmed = named && named->epoch != disk_epoch(c);
     *ret = NULL;
-    if (!is_deleted && !is_recovered && !has_finished)
+    if (!is_deleted && !is_recovered && !has_finished && !is_confirmed)
         return 0;
     struct instance *i = model_copy(&instance_schema, c->arena, s.record ?: &s.identity);
     if (!i)
@@ -184,11 +185,46 @@ int disk_apply_report(const struct disk_context *c, const struct instance_report
         i->job_modify_index = s.job->job_modify_index;
     } else if (is_deleted) {
         note_deletion(i, report);
+    } else if (!is_recovered) {
+        ((struct disk *)instance_find_disk(i, &report->alloc_id))->epoch = disk_epoch(c);
     } else if (recover_disk(c, &s, report, i) < 0) {
         return -ENOMEM;
     }
     *ret = i;
     return 0;
+}
+
+bool disk_is_missing(const struct snap *snap, const struct disk *d)
+{
+    const struct node *n = state_get_node(snap, &d->node_id);
+    return snap_restored(snap) && d->epoch < state_epoch(snap) && n && !n->outdated &&
+           !n->owes_instance_reports && smap_get(&n->attributes, DISKS_ATTRIBUTE);
+}
+
+/* --- disks without a job --- */
+
+int disk_note_unclaimed(const struct disk_context *c, const struct instance_report *report,
+                        struct objs *list)
+{
+    enum { DISKS_MAX = 256, BYTES_MAX = 2048 };
+    const bool is_unclaimed =
+        isempty(report->deletion) && disk_status_of(c, report) == DISK_UNKNOWN;
+    size_t k = 0;
+    while (k < list->n &&
+           !uuid_eq(&((struct instance_report *)list->items[k])->alloc_id, &report->alloc_id))
+        k++;
+    if (is_unclaimed == (k < list->n) ||
+        (is_unclaimed &&
+         (list->n >= DISKS_MAX || model_encoded_size(&instance_report_schema, report) > BYTES_MAX)))
+        return 0;
+    struct objs changed = {0};
+    for (size_t i = 0; i < list->n; i++)
+        if (i != k && objs_add(c->arena, &changed, list->items[i]) < 0)
+            return -ENOMEM;
+    if (is_unclaimed && objs_add(c->arena, &changed, (void *)report) < 0)
+        return -ENOMEM;
+    *list = changed;
+    return 1;
 }
 
 /* --- claims --- */
@@ -291,7 +327,7 @@ int disk_apply_claim(const struct disk_context *c, const struct disk_claim *clai
     const struct instance *record = state_get_instance(c->snap, &identity) ?: &identity;
     const struct disk *source = record->disk;
     if (!uuid_eq(&claim->source, source ? &source->id : &record->lost_id) ||
-        (source && has_loss && requires_disk(x, source)))
+        (source ? has_loss && requires_disk(x, source) : claim->is_takeover))
         return 0;
     struct instance *i = model_copy(&instance_schema, c->arena, record);
     struct disk *d = disk_of_alloc(c->arena, x, snap_index(c->snap), disk_epoch(c));

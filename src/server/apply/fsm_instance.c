@@ -12,6 +12,51 @@ static void evaluate_job_of(struct fsm_apply *f, const struct instance *i, const
     fsm_add_eval(f, state_get_job(f->snap, i->ns, i->job_id), trigger, NULL);
 }
 
+/* Returns whether the list of unclaimed disks in `n`, which is a copy, has changed. */
+static bool apply_report(struct fsm_apply *f, struct node *n, const struct instance_report *report)
+{
+    const struct disk_context c = {f->arena, f->snap, n, f->cmd->now};
+    struct instance *i;
+    if (disk_apply_report(&c, report, &i) < 0)
+        abort();
+    if (i && report->finished_job_index)
+        evaluate_job_of(f, i, TRIGGER_RECONNECT);
+    if (i)
+        state_upsert_instance(f->st, i);
+    const int r = disk_note_unclaimed(&c, report, &n->unclaimed_disks);
+    if (r < 0)
+        abort();
+    return r;
+}
+
+static void adopt_disks_of_node(struct fsm_apply *f, const struct job *j, const struct node *stored)
+{
+    struct node *n = NULL;
+    bool has_changed = false;
+    OBJS_FOR (const struct instance_report, report, stored->unclaimed_disks)
+        if (streq(report->job_id, j->id) && streq(report->ns, j->ns)) {
+            n = n ?: fsm_node_change(f, &stored->id);
+            has_changed |= apply_report(f, n, report);
+        }
+    if (has_changed)
+        state_upsert_node(f->st, n);
+}
+
+void fsm_adopt_disks(struct fsm_apply *f, const struct job *j)
+{
+    struct state_iter it;
+    struct objs holders = {0};
+    bool has_disks = false;
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        has_disks |= disk_is_taken_over(g->ephemeral_disk);
+    state_iter_all(&it, f->snap, TABLE_NODES);
+    for (const struct node *n; has_disks && (n = state_next(&it));)
+        if (n->unclaimed_disks.n && objs_add(f->arena, &holders, (void *)n) < 0)
+            abort();
+    OBJS_FOR (const struct node, n, holders)
+        adopt_disks_of_node(f, j, n);
+}
+
 void fsm_instance_sync(struct fsm_apply *f)
 {
     const struct instance_sync *sync = &f->cmd->instance_sync;
@@ -20,18 +65,12 @@ void fsm_instance_sync(struct fsm_apply *f)
     struct instance *i;
     if (!n)
         return;
-    OBJS_FOR (const struct instance_report, report, sync->reports) {
-        if (disk_apply_report(&c, report, &i) < 0)
-            abort();
-        if (i && i->result == RESULT_FINISHED)
-            evaluate_job_of(f, i, TRIGGER_RECONNECT);
-        if (i)
-            state_upsert_instance(f->st, i);
-    }
-    if (sync->is_complete && n->owes_instance_reports) {
-        n->owes_instance_reports = false;
+    bool has_changed = sync->is_complete && n->owes_instance_reports;
+    OBJS_FOR (const struct instance_report, report, sync->reports)
+        has_changed |= apply_report(f, n, report);
+    n->owes_instance_reports &= !sync->is_complete;
+    if (has_changed)
         state_upsert_node(f->st, n);
-    }
     if (!sync->claim)
         return;
     if (disk_apply_claim(&c, sync->claim, &i) < 0)
@@ -127,6 +166,11 @@ static void restore_disk(struct fsm_apply *f, struct instance *i, struct disk *d
         fsm_refuse(f, 409,
                    "group \"%s\" has no sticky or migrating disk; run a version with one first",
                    nonull(i->task_group));
+        return;
+    }
+    if (disk_is_missing(f->snap, d)) {
+        fsm_refuse(f, 409, "only the restored snapshot has this copy; node \"%s\" no longer does",
+                   nonull(d->node_name));
         return;
     }
     if (holder && !alloc_terminal(holder)) {

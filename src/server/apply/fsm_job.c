@@ -81,6 +81,7 @@ void fsm_job_register(struct fsm_apply *f)
     }
     const struct job *now = state_get_job(f->snap, j->ns, j->id);
     f->result->job_modify_index = now->job_modify_index;
+    fsm_adopt_disks(f, now);
     if (waits)
         fsm_await_dependencies(f, now);
     if (has_new_limit)

@@ -114,6 +114,7 @@ void fsm_node_register(struct fsm_apply *f)
         n->last_drain = keep->last_drain;
         n->eligibility = old->eligibility;
         n->owes_instance_reports = old->owes_instance_reports;
+        n->unclaimed_disks = keep->unclaimed_disks;
         if (old->until_start) { /* the agent is back */
             n->eligibility = NODE_ELIGIBLE;
             n->drain = NULL;

@@ -42,6 +42,8 @@ void fsm_volume_claim(struct fsm_apply *f);
 void fsm_csi_volume(struct fsm_apply *f);
 void fsm_csi_claims(struct fsm_apply *f);
 void fsm_instance_sync(struct fsm_apply *f);
+/* Gives a job that has just been stored the unclaimed disks that its instances want. */
+void fsm_adopt_disks(struct fsm_apply *f, const struct job *j);
 void fsm_disk(struct fsm_apply *f);
 void fsm_deployment(struct fsm_apply *f);
 void fsm_job_summaries(struct fsm_apply *f);

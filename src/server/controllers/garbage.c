@@ -62,9 +62,14 @@ static bool is_unused(const struct walk *w, enum state_table table, const void *
     return !is_referenced(w->snap, table, object, COMMAND_VERSION, NULL);
 }
 
+static bool has_ended(const struct walk *w, const struct allocation *x)
+{
+    return alloc_client_terminal(x) && !alloc_may_report_success(w->snap, x, w->now);
+}
+
 static bool is_old_alloc(const struct walk *w, const struct allocation *x)
 {
-    return alloc_client_terminal(x) && is_old(w, x->modify_time, eval_threshold(w, x->job->type));
+    return has_ended(w, x) && is_old(w, x->modify_time, eval_threshold(w, x->job->type));
 }
 
 static bool can_collect_alloc(const struct walk *w, const struct allocation *x)
@@ -121,7 +126,7 @@ static bool can_collect_job(const struct walk *w, const struct job *j, nsec_t *r
             return false;
     state_allocs_by_job(&it, w->snap, j->ns, j->id);
     while ((x = state_next(&it))) {
-        if (!alloc_client_terminal(x))
+        if (!has_ended(w, x))
             return false;
         changed = MAX(changed, x->modify_time);
     }
@@ -390,7 +395,7 @@ static int find_cutoffs(struct walk *w)
     return r;
 }
 
-/* A node that has an instance's disk or its unfinished work gets a day to return. */
+/* A node that has an instance's disk, or work without a result, gets a day to return. */
 static bool is_awaited(const struct walk *w, const struct node *n)
 {
     struct state_iter it;
@@ -403,6 +408,10 @@ static bool is_awaited(const struct walk *w, const struct node *n)
             (instance_awaits_node(w->snap, j, i) || (i->disk && instance_is_needed(w->snap, j, i))))
             return true;
     }
+    state_allocs_by_node(&it, w->snap, &n->id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (!has_ended(w, x))
+            return true;
     return false;
 }
 

@@ -98,6 +98,21 @@ bool instance_needs_link(const struct snap *snap, const struct allocation *x)
            (is_at_work(snap, &i->started_id) || (i->disk && uuid_eq(&i->disk->id, &i->started_id)));
 }
 
+bool alloc_may_report_success(const struct snap *snap, const struct allocation *x, nsec_t now)
+{
+    if (x->client_status != ALLOC_LOST ||
+        (x->job->type != JOB_BATCH && x->job->type != JOB_SYSBATCH))
+        return false;
+    const struct job *j = state_get_job(snap, x->ns, x->job_id);
+    const struct node *n = state_get_node(snap, &x->node_id);
+    const struct instance *i = state_instance_of(snap, x);
+    if (!j || !n || j->stop || j->create_index != x->job_create_index ||
+        (i && i->result == RESULT_FINISHED && instance_has_result_of(i, j)))
+        return false;
+    return now - n->status_updated_at * NSEC_SEC <=
+           (node_is_away(n) ? DISK_KEEP_TIME : CLIENT_REPORT_TIME);
+}
+
 /* A launched run does not follow the changes of nodes. */
 bool instance_awaits_node(const struct snap *snap, const struct job *j, const struct instance *i)
 {

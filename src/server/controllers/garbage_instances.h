@@ -17,5 +17,9 @@ int instance_add_named(const struct snap *snap, const struct job *j, const struc
  * that is still stopping or still has the disk. */
 bool instance_needs_link(const struct snap *snap, const struct allocation *x);
 
+/* Returns whether `x` was declared lost, and its node may yet report that the work has finished.
+ * The servers accept that report only while they know both the allocation and the node. */
+bool alloc_may_report_success(const struct snap *snap, const struct allocation *x, nsec_t now);
+
 /* Returns whether only this node can finish the instance's work. */
 bool instance_awaits_node(const struct snap *snap, const struct job *j, const struct instance *i);

@@ -89,10 +89,13 @@ static int select_changes(const struct disk_context *c, const struct instance_sy
     struct instance *changed = NULL;
     *to = (struct instance_sync){all->node_id,
                                  .is_complete = all->is_complete && c->node->owes_instance_reports};
-    OBJS_FOR (struct instance_report, report, all->reports)
-        if (disk_apply_report(c, report, &changed) < 0 ||
-            (changed && objs_add(c->arena, &to->reports, report) < 0))
+    struct objs unclaimed = c->node->unclaimed_disks;
+    OBJS_FOR (struct instance_report, report, all->reports) {
+        const int r = disk_note_unclaimed(c, report, &unclaimed);
+        if (r < 0 || disk_apply_report(c, report, &changed) < 0 ||
+            ((r || changed) && objs_add(c->arena, &to->reports, report) < 0))
             return -ENOMEM;
+    }
     if (all->claim && disk_apply_claim(c, all->claim, &changed) < 0)
         return -ENOMEM;
     to->claim = all->claim && changed ? all->claim : NULL;

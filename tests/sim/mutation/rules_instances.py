@@ -39,8 +39,8 @@ MUTANTS = [
     Mutant(
         "instances: a required disk cannot be given up by a node",
         RULES,
-        "(source && has_loss && requires_disk(x, source))",
-        "false",
+        "has_loss && requires_disk(x, source) :",
+        "false :",
         Case("server-instances", "a_required_disk_is_awaited_until_an_operator_releases_it"),
     ),
     Mutant(
@@ -71,6 +71,20 @@ MUTANTS = [
         "    if (alloc_disk_is_held(ar))\n        return;\n",
         "",
         Case("client-claim", "a_forgotten_allocation_stays_until_its_disk_is_released"),
+    ),
+    Mutant(
+        "instances: a kept copy outlasts the release of the disk",
+        "src/state/write_instance.c",
+        "    if (has_no_use_for_disk(state_txn(st), i, j))\n",
+        "    if (has_no_use_for_disk(state_txn(st), i, j) && !(i->kept.n = 0))\n",
+        Case("server-instances", "a_kept_copy_outlasts_a_stop_of_its_instance"),
+    ),
+    Mutant(
+        "collector: it waits for the result of work on a silent node",
+        "src/server/controllers/garbage.c",
+        " && !alloc_may_report_success(w->snap, x, w->now)",
+        " && w",
+        Case("server-instances", "lost_work_and_its_node_stay_for_a_day"),
     ),
     Mutant(
         "collector: it spares the allocation that has an instance's disk",

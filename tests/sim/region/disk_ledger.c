@@ -15,10 +15,10 @@ struct writing {
     bool is_canary, is_required;
     /* Several writings of an instance are latest while the servers may choose between them. */
     bool is_latest;
-    bool is_given_up;  /* These were the instance's disk when an operator released it. */
-    bool is_released;  /* An operator has given these data up. */
-    bool has_decision; /* An operator has released or restored a disk of the instance. */
-    bool may_be_gone;  /* The simulation has deleted the data, or the servers have given them up. */
+    uint64_t given_up_index; /* An operator released the instance's disk with these data then. */
+    bool is_released;        /* An operator has given these data up. */
+    bool has_decision;       /* An operator has released or restored a disk of the instance. */
+    bool may_be_gone; /* The simulation has deleted the data, or the servers have given them up. */
 };
 
 static struct writing *find_writing(const struct region *g, const struct uuid *alloc)
@@ -70,7 +70,10 @@ static void check_token(struct agent *m, const struct allocation *x, const struc
     OBJS_FOR (const struct writing, w, g->writings) {
         if (!is_of_instance(w, x))
             continue;
-        if (w->is_given_up && w->token == found)
+        /* A release does not cancel a transfer that has begun. */
+        const bool was_in_transit =
+            !uuid_eq(&w->node, &x->node_id) && x->create_index < w->given_up_index;
+        if (w->given_up_index && w->token == found && !was_in_transit)
             world_fail(&g->w, "host %u starts %s (%.8s) with the released data of %.8s",
                        m->h->number, x->name, UUID_Z(&x->id), UUID_Z(&w->alloc));
         if (w->create_index > x->create_index || (w->is_latest && w->token == found))
@@ -245,7 +248,7 @@ static void follow_decision(struct region *g, const struct snap *snap, const str
     OBJS_FOR (struct writing, w, g->writings) {
         w->is_released |= w->token == token && !c->disk.restores;
         if (token && w->token == token)
-            w->is_given_up = !c->disk.restores;
+            w->given_up_index = c->disk.restores ? 0 : w->given_up_index ?: state_index(snap);
         if (!i || w->job != i->job_create_index || !streq(w->name, i->name) ||
             !(uuid_is_zero(&i->node_id) || uuid_eq(&i->node_id, &w->node)))
             continue;
@@ -254,6 +257,26 @@ static void follow_decision(struct region *g, const struct snap *snap, const str
         if (c->disk.restores)
             w->is_latest = w->token == token;
     }
+}
+
+/* Only the collector, an operator and a node's report may remove a kept copy. An instance's fourth
+ * copy is not followed, because a fifth replaces it. */
+static void check_kept_copies(struct region *g, const struct snap *snap, const struct command *c)
+{
+    const bool may_remove = c->type == CMD_REAP || c->type == CMD_DISK ||
+                            c->type == CMD_INSTANCE_SYNC || g->restored_at ||
+                            (c->type == CMD_JOB_DEREGISTER && c->job_deregister.purge);
+    for (size_t k = 0; !may_remove && k < g->kept.n; k++)
+        if (!find_owner(snap, &g->kept.items[k]))
+            world_fail(&g->w, "the kept copy %.8s is removed before it has expired",
+                       UUID_Z(&g->kept.items[k]));
+    struct state_iter it;
+    g->kept.n = 0;
+    state_iter_all(&it, snap, TABLE_INSTANCES);
+    for (const struct instance *i; (i = state_next(&it));)
+        for (size_t k = 0; k < i->kept.n && k < 3; k++)
+            if (vec_push(&g->kept, ((const struct disk *)i->kept.items[k])->id) < 0)
+                abort();
 }
 
 void disk_ledger_check_entry(struct region *g, const struct command *c, const struct fsm_result *r)
@@ -275,4 +298,5 @@ void disk_ledger_check_entry(struct region *g, const struct command *c, const st
     }
     OBJS_FOR (struct writing, w, g->writings)
         follow_writing(g, snap, w);
+    check_kept_copies(g, snap, c);
 }

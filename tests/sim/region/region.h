@@ -2,6 +2,7 @@
 /* A whole region in virtual time: servers with their log, disk, state and duties, the client agents
  * that call them, the people who use it, and all that goes wrong between them. */
 #pragma once
+#include "base/vec.h"
 #include "tests/sim/host/box.h"
 #include "tests/sim/seed_range.h"
 #include "tests/sim/server/world.h"
@@ -115,6 +116,7 @@ struct region {
     struct map work;        /* It is work_ledger.c's record of each batch allocation, by ID. */
     struct uuids overruled; /* An operator has released or displaced the disks of these. */
     struct objs writings;   /* It is disk_ledger.c's record of each allocation with a disk. */
+    VEC(struct uuid) kept;  /* These were kept copies after the last entry. */
     uint64_t last_token;
 };
 

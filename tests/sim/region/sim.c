@@ -342,6 +342,7 @@ static void end(struct region *g)
         agent_free(&g->agents[i]);
     vec_free(&g->applied);
     map_free(&g->work);
+    vec_free(&g->kept);
     buf_free(&g->copy);
     venv_free(&g->w.v);
     check_end(&g->w);

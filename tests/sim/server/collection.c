@@ -4,6 +4,7 @@
 #include "server/controllers/garbage.h"
 #include "server/controllers/scheduling_parts.h"
 #include "state/image.h"
+#include "state/instances.h"
 #include "tests/sim/server/world.h"
 #include "state/job_waits.h"
 
@@ -117,6 +118,26 @@ static void compare_plans(struct world *w, struct snap *before, struct snap *aft
                    was.p, is.p);
 }
 
+/* A node that has finished work out of contact needs a day in which it can report that. */
+static void check_late_results(struct world *w, const struct snap *before, const struct snap *after)
+{
+    struct state_iter it;
+    state_iter_all(&it, before, TABLE_ALLOCS);
+    for (const struct allocation *x; (x = state_next(&it));) {
+        const struct job *j = state_get_job(before, x->ns, x->job_id);
+        const struct node *n = state_get_node(before, &x->node_id);
+        const struct instance *i = state_instance_of(before, x);
+        if (x->client_status != ALLOC_LOST || !world_has_finished(w, x) || !j || j->stop ||
+            j->job_modify_index != x->job->job_modify_index || !n || !node_is_away(n) ||
+            w->v.now - n->status_updated_at * NSEC_SEC > 23 * NSEC_HOUR ||
+            (i && i->result == RESULT_FINISHED))
+            continue;
+        if (!state_get_alloc(after, &x->id) || !state_get_node(after, &n->id))
+            world_fail(w, "garbage collection discards the unreported success of %s (%.8s)",
+                       x->name, UUID_Z(&x->id));
+    }
+}
+
 void check_collection(struct world *w, struct snap *snap)
 {
     static const struct garbage_options all = {.max_ended = SIZE_MAX, .max_ended_bytes = SIZE_MAX};
@@ -133,6 +154,7 @@ void check_collection(struct world *w, struct snap *snap)
     state_iter_all(&it, snap, TABLE_JOBS);
     for (const struct job *j; (j = state_next(&it));)
         compare_plans(w, snap, after, j);
+    check_late_results(w, snap, after);
     state_unpin(after);
     while (state_reclaim(copy))
         ;

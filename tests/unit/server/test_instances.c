@@ -263,6 +263,21 @@ static void a_node_reports_work_that_a_restore_has_forgotten(void **state)
     assert_false(place(f, 1, 2));
 }
 
+static void lost_work_and_its_node_stay_for_a_day(void **state)
+{
+    struct fx *f = *state;
+    add_job(f, JOB_BATCH);
+    place(f, 1, 1);
+    set_status(f, 1, NODE_DOWN);
+    stop(f, 1, STOP_LOST);
+    assert_true(place(f, 2, 2));
+    const struct garbage early = garbage_after(f, 23 * NSEC_HOUR),
+                         late = garbage_after(f, 25 * NSEC_HOUR);
+    assert_int_equal(early.allocs.n + early.nodes.n, 0);
+    assert_int_equal(late.allocs.n, 1);
+    assert_int_equal(late.nodes.n, 1);
+}
+
 /* --- disks --- */
 
 static void a_disk_is_released_only_when_its_successor_has_claimed_it(void **state)
@@ -329,6 +344,80 @@ static void a_required_disk_is_awaited_until_an_operator_releases_it(void **stat
     assert_int_equal(status_of(f, 1, 1), DISK_KEPT);
     assert_int_equal(decide(f, 1, false, true), 0);
     assert_int_equal(status_of(f, 1, 1), DISK_RELEASED);
+}
+
+static void a_kept_copy_outlasts_a_stop_of_its_instance(void **state)
+{
+    struct fx *f = *state;
+    lose_first_node(f, false);
+    claim(f, 2, 2, "its node is down");
+    stop(f, 2, STOP_NOT_NEEDED);
+    report(f, 2, ALLOC_COMPLETE, END_INTERRUPTED);
+    assert_int_equal(status_of(f, 2, 2), DISK_RELEASED);
+    assert_int_equal(status_of(f, 1, 1), DISK_KEPT);
+}
+
+static void a_disk_that_is_released_after_a_stop_is_kept(void **state)
+{
+    struct fx *f = *state;
+    lose_first_node(f, true);
+    stop(f, 2, STOP_NOT_NEEDED);
+    assert_int_equal(decide(f, 1, false, false), 0);
+    report(f, 2, ALLOC_COMPLETE, END_INTERRUPTED);
+    assert_int_equal(status_of(f, 1, 1), DISK_KEPT);
+}
+
+static void end_canary(struct fx *f, unsigned alloc)
+{
+    const struct uuid id = fx_id('a', alloc);
+    struct allocation *x = model_copy(&allocation_schema, f->a, state_get_alloc(fx_snap(f), &id));
+    x->deployment_status->canary = false;
+    state_begin(f->st, ++f->index, 0);
+    state_upsert_alloc(f->st, x);
+    state_commit(f->st);
+}
+
+static void the_disk_that_a_promoted_canary_displaces_is_kept(void **state)
+{
+    struct fx *f = *state;
+    add_service(f, false);
+    place(f, 1, 1);
+    claim(f, 1, 1, NULL);
+    struct command *c = begin_plan(f);
+    struct allocation *canary = fx_alloc(f, 2, "db", 2, 0);
+    canary->deployment_status = model_new(&alloc_deployment_status_schema, f->a);
+    canary->deployment_status->canary = true;
+    objs_add(f->a, &c->plan.placed, canary);
+    assert_int_equal(fx_apply(f, c)->dropped, 0);
+    send_sync(f, 2, &(struct disk_claim){fx_id('a', 2)}, NULL);
+    stop(f, 1, STOP_NOT_NEEDED);
+    end_canary(f, 2);
+    assert_int_equal(status_of(f, 2, 2), DISK_CURRENT);
+    assert_int_equal(status_of(f, 1, 1), DISK_KEPT);
+}
+
+static void a_release_voids_the_takeover_of_that_disk(void **state)
+{
+    struct fx *f = *state;
+    lose_first_node(f, true);
+    assert_int_equal(decide(f, 1, false, false), 0);
+    send_sync(f, 2,
+              &(struct disk_claim){fx_id('a', 2), .source = fx_id('a', 1), .is_takeover = true},
+              NULL);
+    assert_null(record(f)->disk);
+}
+
+static void a_job_that_is_run_later_gets_its_unclaimed_disk_at_once(void **state)
+{
+    struct fx *f = *state;
+    fx_add_node(f, fx_node(f, 1));
+    struct instance_report r = copy_of(f, 5, 1);
+    r.epoch = 0;
+    send_sync(f, 1, NULL, &r);
+    assert_int_equal(context(f, 1).node->unclaimed_disks.n, 1);
+    add_service(f, true);
+    assert_int_equal(number_of(record(f)->disk), 5);
+    assert_int_equal(context(f, 1).node->unclaimed_disks.n, 0);
 }
 
 static void a_late_report_does_not_bring_back_a_deleted_disk(void **state)
@@ -438,6 +527,12 @@ int main(void)
         TEST(a_disk_that_is_left_behind_is_kept_for_a_day_after_its_node_returns),
         TEST(a_restored_copy_is_required_and_the_other_disk_is_kept),
         TEST(a_required_disk_is_awaited_until_an_operator_releases_it),
+        TEST(lost_work_and_its_node_stay_for_a_day),
+        TEST(a_kept_copy_outlasts_a_stop_of_its_instance),
+        TEST(a_disk_that_is_released_after_a_stop_is_kept),
+        TEST(the_disk_that_a_promoted_canary_displaces_is_kept),
+        TEST(a_release_voids_the_takeover_of_that_disk),
+        TEST(a_job_that_is_run_later_gets_its_unclaimed_disk_at_once),
         TEST(a_late_report_does_not_bring_back_a_deleted_disk),
         TEST(a_drain_waits_for_a_silent_node_if_the_group_forbids_a_replacement),
         TEST(a_copy_from_another_epoch_repairs_the_record),

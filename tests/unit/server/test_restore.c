@@ -3,8 +3,10 @@
 #include <unistd.h>
 
 #include "raft-io/snapshot.h"
+#include "server/apply/disk_rules.h"
 #include "server/machine.h"
 #include "server/server_internal.h"
+#include "state/instances.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -62,6 +64,51 @@ static void the_last_part_brings_the_saved_state_back(void **state)
     /* Who waits for a change of anything hears of it, and no index goes back. */
     struct state_key jobs = state_key_table(TABLE_JOBS);
     assert_true(res.index > before && state_key_index(now, &jobs) == res.index);
+    buf_free(&s.bytes);
+}
+
+/* The plan was proposed while the restore was being committed. */
+static void a_plan_for_the_replaced_state_is_refused(void **state)
+{
+    struct fx *f = *state;
+    struct restoring r = {0};
+    struct fsm_result res;
+    struct saved s;
+    fx_add_job(f, fx_job(f, "web", 1), 1);
+    save(f, &s);
+    struct command *plan = fx_plan(f, 1, "web");
+    plan->plan.snapshot_index = f->index;
+    assert_true(part(f, &r, 1, 0, true, buf_str(&s.bytes), &res));
+    assert_int_equal(fx_apply(f, plan)->code, 409);
+    plan->plan.snapshot_index = f->index;
+    assert_int_equal(fx_apply(f, plan)->code, 0);
+    buf_free(&s.bytes);
+}
+
+static void a_copy_that_only_the_snapshot_has_is_missing(void **state)
+{
+    struct fx *f = *state;
+    struct restoring r = {0};
+    struct fsm_result res;
+    struct saved s;
+    struct node *n = fx_node(f, 1);
+    smap_set(f->a, &n->attributes, DISKS_ATTRIBUTE, "true");
+    fx_add_node(f, n);
+    save(f, &s);
+    struct disk copy = {.node_id = fx_id('n', 1), .epoch = 1};
+    assert_false(disk_is_missing(fx_snap(f), &copy));
+    struct restore_part p = {.id = fx_id('r', 1), .last = true, .data = buf_str(&s.bytes)};
+    const struct command restore = {
+        .type = CMD_RESTORE, .version = COMMAND_VERSION, .now = NOW, .restore.part = &p};
+    assert_true(restore_apply(&r, f->st, f->index + 1, &restore, &res, &f->index));
+    assert_false(disk_is_missing(fx_snap(f), &copy)); /* The node has yet to report. */
+    fx_add_node(f, n);
+    struct command *c = fx_command(f, CMD_INSTANCE_SYNC);
+    c->instance_sync = (struct instance_sync){n->id, .is_complete = true};
+    assert_int_equal(fx_apply(f, c)->code, 0);
+    assert_true(disk_is_missing(fx_snap(f), &copy));
+    copy.epoch = state_epoch(fx_snap(f));
+    assert_false(disk_is_missing(fx_snap(f), &copy));
     buf_free(&s.bytes);
 }
 
@@ -243,6 +290,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         T(the_last_part_brings_the_saved_state_back),
+        T(a_plan_for_the_replaced_state_is_refused),
+        T(a_copy_that_only_the_snapshot_has_is_missing),
         T(restored_allocations_are_news_to_their_clients),
         T(a_state_of_a_longer_log_keeps_its_indexes),
         T(a_restored_state_begins_after_any_that_was_lost),
