@@ -41,6 +41,7 @@ class Faults:
         self.faults += [self.drain, self.stop_service_unit, self.stop_batch_unit]
         self.faults += [self.stop_alloc_without_capacity, self.scale_service, self.stop_service]
         self.faults += [self.change_leader, *self.requests]
+        self.last_restart = ledger.Absence("", 0, 0)
         workload.submit(QUEUE)
 
     def run_round(self):
@@ -116,8 +117,12 @@ class Faults:
 
     @contextlib.contextmanager
     def absence(self, agent):
-        """The absence ends in the ledger when the servers show the node as ready again."""
-        self.workload.ledger.absences.append(ledger.Absence(agent.host.label, time.time()))
+        """The absence ends in the ledger when the servers show the node as ready again. It includes
+        a restart of the agent after which that had no time to report."""
+        begin, restart = time.time(), self.last_restart
+        if restart.node == agent.host.label and begin < restart.end + ledger.REPORT_DELAY:
+            begin = restart.begin
+        self.workload.ledger.absences.append(ledger.Absence(agent.host.label, begin))
         self.workload.unreachable = agent
         yield
         self.wait_recovered(agent)
@@ -172,10 +177,12 @@ class Faults:
         end_agent = self.random.choice((agent.stop, agent.kill))
         log(f"{end_agent.__name__} and start the agent of {agent.host.label}")
         self.workload.unreachable = agent
+        begin = time.time()
         end_agent()
         self.hold(0, 2)
         agent.start()
         self.wait_recovered(agent)
+        self.last_restart = ledger.Absence(agent.host.label, begin, time.time())
 
     @contextlib.contextmanager
     def draining(self, agent):

@@ -90,7 +90,11 @@ def check_long(vm, before):
     for driver, alloc in before.items():
         if driver != "qemu":
             runs = f"{DATA}/alloc/{alloc}/alloc/data/runs"
-            vm.sh(f"until [ $(grep -c ran {runs}) = 2 ]; do sleep 0.5; done")
+            _, code = vm.sh(f"until [ $(grep -c ran {runs}) -ge 2 ]; do sleep 0.5; done", False)
+            assert not code and vm.run("cat", runs).split() == ["ran", "ran"], (
+                driver,
+                vm.get(f"allocation/{alloc}")["TaskStates"],
+            )
     until(vm, "job/long/allocations", 'all(.ClientStatus == "running")')
     assert {a["TaskGroup"]: a["ID"] for a in vm.get("job/long/allocations")} == before
     units = vm.sh("systemctl list-units --no-legend --plain 'nomad-*-t-*.service'").splitlines()
