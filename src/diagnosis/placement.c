@@ -78,14 +78,35 @@ static bool covers_node(const struct fit *fit, const struct allocation *x)
            (!fit->replaces || x->job_version == j->version);
 }
 
+/* The allocation that has finished sysbatch work may be gone, or may not be the node's newest. */
+static int64_t count_missing_work(const struct fit *fit, const struct node *n)
+{
+    const struct snap *snap = fit->d->in.snap;
+    const struct job *j = fit->f->job;
+    int64_t missing = fit->f->group->count;
+    struct state_iter it;
+    state_instances_by_node(&it, snap, &n->id);
+    for (const struct instance *i; budget_step(&fit->d->budget, 2) && (i = state_next(&it));)
+        missing -= i->job_create_index == j->create_index && streq(i->job_id, j->id) &&
+                   streq(i->task_group, fit->f->group->name) && instance_is_over(i, j);
+    state_allocs_by_node(&it, snap, &n->id);
+    for (const struct allocation *x; budget_step(&fit->d->budget, 2) && (x = state_next(&it));)
+        missing -= covers_node(fit, x) && !instance_is_over(state_instance_of(snap, x), j);
+    return missing;
+}
+
 /* Returns how many more allocations a job that runs on every node needs on this one. */
 static int64_t count_missing(const struct fit *fit, const struct node *n)
 {
     const struct allocation *x = alloc_on(fit, n);
     int64_t missing = fit->f->group->count;
     struct state_iter it;
+    if (missing == 1 && x && covers_node(fit, x))
+        return 0;
+    if (fit->f->job->type == JOB_SYSBATCH && (x || snap_restored(fit->d->in.snap)))
+        return count_missing_work(fit, n);
     if (!x || missing == 1)
-        return missing - (x && covers_node(fit, x));
+        return missing;
     state_allocs_by_node(&it, fit->d->in.snap, &n->id);
     while (missing > 0 && budget_step(&fit->d->budget, 2) && (x = state_next(&it)))
         missing -= covers_node(fit, x);

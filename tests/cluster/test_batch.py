@@ -124,6 +124,7 @@ def stop_a_run_from_outside(agent):
     wait_log(agent, child, "ready")
     agent.cli("alloc", "signal", "-s", "SIGTERM", alloc["ID"])
     assert "has ended: failed" in dispatch(agent, "-wait", *how)[0].stdout
+    assert "was told to end" in agent.cli("job", "why", child).stdout
 
     variable = ("var", "put", "-force", "nomad/jobs/reloading")
     agent.cli(*variable, "a=1")

@@ -283,6 +283,17 @@ static void a_sysbatch_job_that_loses_a_node_has_not_succeeded(void **state)
                    "failing: The work did not finish: node \"node-1\" went down*");
 }
 
+static void a_late_success_of_sysbatch_work_covers_its_node(void **state)
+{
+    deploy("sweep", "type = \"sysbatch\"", "");
+    struct allocation *late = report_of("sweep", ALLOC_COMPLETE, "Started,Terminated", 1);
+    set_node_down(1);
+    add_node(fx_node(cluster.f, 1));
+    assert_int_equal(newest_alloc("sweep")->client_status, ALLOC_PENDING);
+    send_report(late);
+    assert_matches(why_job("sweep"), "inactive: All allocations have completed*");
+}
+
 static void set_driver(unsigned node, bool is_detected)
 {
     struct node *n = fx_node(cluster.f, node);
@@ -423,6 +434,7 @@ int main(void)
         CLUSTER_TEST(a_new_node_says_that_work_does_not_move_by_itself),
         CLUSTER_TEST(an_ineligible_node_does_not_hide_a_failed_system_job),
         CLUSTER_TEST(a_sysbatch_job_that_loses_a_node_has_not_succeeded),
+        CLUSTER_TEST(a_late_success_of_sysbatch_work_covers_its_node),
         CLUSTER_TEST(a_system_job_misses_a_node_only_if_its_driver_is_broken),
         CLUSTER_TEST(a_task_that_waits_for_its_daemon_names_the_driver),
         CLUSTER_TEST(a_blocked_update_of_a_system_job_outlives_its_evaluations),
