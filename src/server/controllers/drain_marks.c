@@ -133,6 +133,9 @@ static int mark_followers(struct drain_pass *p)
 static bool starts_first(const struct drain_pass *p, const struct task_group *g,
                          const struct allocation *x, enum standing s)
 {
+    /* A handover that has begun is completed, even if a new version of the job has none. */
+    if (alloc_is_handing_over(x) && !uuid_is_zero(&x->next_allocation))
+        return true;
     const bool may_serve = s >= STANDING_UNPROVEN || x->healthy_before_update ||
                            alloc_migrate_mode(x) == MIGRATE_START_FIRST;
     return g->migrate && g->migrate->start_first == 1 && may_serve && !alloc_wants_data(x) &&

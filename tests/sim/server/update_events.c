@@ -280,6 +280,18 @@ static bool is_changed_in_place(const struct moment *m)
     return true;
 }
 
+static bool drops_start_first(const struct moment *m)
+{
+    const struct migrate_strategy *migrate = update_group(m->job)->migrate;
+    if (!migrate || migrate->start_first != 1)
+        return false;
+    struct rpc_call *call = world_call("Job.Register");
+    struct job *next = model_copy(&job_schema, call->arena, m->job);
+    update_group(next)->migrate->start_first = 0;
+    update_register(m->w, call, next);
+    return true;
+}
+
 /* The new version differs only by its check, which can be changed in place. */
 static bool check_is_changed(const struct moment *m, const char *path)
 {
@@ -421,6 +433,7 @@ static bool is_idle(const struct moment *m)
     X(good_renamed, "a good group is renamed", ACTION, is_renamed(m, VERSION_GOOD))                \
     X(bad_renamed, "a bad group is renamed", ACTION, is_renamed(m, VERSION_BAD))                   \
     X(in_place, "the priority changes", ACTION, is_changed_in_place(m))                            \
+    X(stop_first, "start_first is turned off", ACTION, drops_start_first(m))                       \
     X(up, "the count rises", ACTION, is_scaled(m, 1))                                              \
     X(down, "the count falls", ACTION, is_scaled(m, -1))                                           \
     X(reverted, "the job is reverted", ACTION, is_reverted(m))                                     \
