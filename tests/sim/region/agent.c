@@ -118,9 +118,9 @@ static const struct allocation *find_data_source(const struct snap *snap,
         a = state_get_alloc(snap, &a->previous_allocation);
     const struct node *n = a ? state_get_node(snap, &a->node_id) : NULL;
     bool ended = a && (a->client_status == ALLOC_COMPLETE || a->client_status == ALLOC_FAILED);
-    /* The node of a lost allocation may have returned after its data had been given up. */
-    const bool was_away = ended && n && alloc_stop_reason(a) == STOP_LOST &&
-                          n->status_updated_at * NSEC_SEC >= ar->ctx.alloc->create_time - NSEC_SEC;
+    /* The node may have returned after its data had been given up. */
+    const bool was_away =
+        ended && n && n->status_updated_at * NSEC_SEC >= ar->ctx.alloc->create_time - NSEC_SEC;
     return ended && !was_away && n && n->status == NODE_READY &&
                    n->status_updated_at * NSEC_SEC < a->modify_time - NSEC_SEC
                ? a
