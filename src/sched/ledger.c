@@ -17,7 +17,8 @@ struct claim {
     struct allocated_resources *planned; /* It is a copy of resize_request.planned in `arena`. */
     struct arena *arena;
     int64_t priority;
-    struct uuids awaited; /* The placement waits for these, which include its victims. */
+    struct uuids awaited; /* The placement waits for these, which begin with its victims. */
+    size_t n_victims;
     held_items items;
     void *receipts[N_COUNTABLES];
 };
@@ -372,8 +373,9 @@ static int count_promises(struct ledger *l, const struct allocation *x, int sign
 {
     if (!alloc_takes_others_resources(x))
         return 0;
-    const int e = residents_count_promises(&l->residents, x->preempted_allocations, sign);
-    return e < 0 ? e : residents_count_promises(&l->residents, alloc_awaited(x), sign);
+    const struct uuids victims = x->preempted_allocations;
+    const int e = residents_count_promises(&l->residents, victims, victims.n, sign);
+    return e < 0 ? e : residents_count_promises(&l->residents, alloc_awaited(x), 0, sign);
 }
 
 void ledger_set_snapshot(struct ledger *l, const struct snap *snap)
@@ -486,7 +488,7 @@ static void claim_undo(struct ledger *l, struct claim *c)
         residents_set_stop_claimed(&l->residents, &c->id, false);
     } else {
         use_room(l, c->slot, c->use, -1);
-        residents_count_promises(&l->residents, c->awaited, -1);
+        residents_count_promises(&l->residents, c->awaited, c->n_victims, -1);
     }
     countables_count_items(l, c->slot, &c->items, -1);
     members_add(c->job, c->slot, c->group, c->stop ? 1 : -1);
@@ -565,7 +567,8 @@ static int claim_awaited(struct ledger *l, struct claim *c, const struct allocat
     for (size_t i = 0; i < victims.n + others.n; i++)
         c->awaited.items[c->awaited.n++] =
             i < victims.n ? victims.items[i] : others.items[i - victims.n];
-    return residents_count_promises(&l->residents, c->awaited, 1);
+    c->n_victims = victims.n;
+    return residents_count_promises(&l->residents, c->awaited, c->n_victims, 1);
 }
 
 int ledger_claim(struct ledger *l, const struct allocation *placed)

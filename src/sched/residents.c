@@ -7,7 +7,7 @@
 
 struct promise {
     struct uuid id;
-    int64_t waiting;
+    int64_t waiting, preempting; /* The second ones are among the first. */
 };
 
 void residents_job_key(const char *ns, const char *job_id, struct buf *out)
@@ -23,8 +23,10 @@ bool residents_is_promised(const struct residents *all, const struct uuid *id)
 static void count_resident(struct residents *all, struct resident *x, int sign)
 {
     struct slot_residents *slot = &all->slots.items[x->slot];
+    /* A placement that merely awaits a stop does not cause it, and that stop's plan may fail. */
+    const struct promise *p = all->promised.n ? map_get(&all->promised, uuid_key(&x->id)) : NULL;
     if (sign > 0)
-        x->is_leaving = x->is_stopping || x->has_claimed_stop || residents_is_promised(all, &x->id);
+        x->is_leaving = x->is_stopping || x->has_claimed_stop || (p && p->preempting);
     slot->n_leaving += x->is_leaving ? sign : 0;
     slot->lowest_priority = 0;
     x->group->residents += sign;
@@ -121,13 +123,15 @@ static struct promise *add_promise(struct residents *all, const struct uuid *id)
     return p && map_put(&all->promised, uuid_key(&p->id), p, NULL) == 0 ? take_ptr(p) : NULL;
 }
 
-int residents_count_promises(struct residents *all, struct uuids ids, int sign)
+int residents_count_promises(struct residents *all, struct uuids ids, size_t n_victims, int sign)
 {
     for (size_t i = 0; i < ids.n; i++) {
         const struct uuid *id = &ids.items[i];
         struct promise *p = map_get(&all->promised, uuid_key(id));
         if (!p && sign > 0 && !(p = add_promise(all, id)))
             return -ENOMEM;
+        if (p && i < n_victims)
+            p->preempting += sign;
         if (p && (p->waiting += sign) == 0)
             free(map_del(&all->promised, uuid_key(id)));
         recount_resident(all, find_resident(all, id));

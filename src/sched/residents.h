@@ -54,8 +54,9 @@ void residents_set_stop_claimed(struct residents *all, const struct uuid *id, bo
 void residents_untrack(struct residents *all);
 void residents_clear(struct residents *all);
 
-/* Counts an allocation that waits for these (1), or that does so no longer (-1). */
-int residents_count_promises(struct residents *all, struct uuids ids, int sign);
+/* Counts an allocation that waits for these (1), or that does so no longer (-1). It preempts the
+ * first `n_victims` of them. */
+int residents_count_promises(struct residents *all, struct uuids ids, size_t n_victims, int sign);
 bool residents_is_promised(const struct residents *all, const struct uuid *id);
 
 /* Returns NULL if the slot has no residents. Otherwise, lowest_priority is known. */

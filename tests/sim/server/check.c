@@ -310,15 +310,14 @@ static bool is_to_stop(const struct command *c, const struct uuid *id)
     return false;
 }
 
-/* An allocation that must leave in any case, or has not started, may have given its room to another
- * placement. */
+/* An allocation that must leave in any case may have given its room to another placement. */
 static bool has_made_room(const struct snap *snap, const struct command *c,
                           const struct allocation *old)
 {
     OBJS_FOR (const struct allocation, x, c->plan.placed)
         for (size_t i = 0; i < alloc_awaited(x).n; i++)
             if (uuid_eq(&alloc_awaited(x).items[i], &old->id) && state_get_alloc(snap, &x->id))
-                return alloc_should_migrate(old) || old->client_status == ALLOC_PENDING;
+                return alloc_should_migrate(old);
     return false;
 }
 
