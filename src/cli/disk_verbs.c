@@ -97,7 +97,7 @@ static int run_list(struct cli *c)
     if (copies.n)
         say("%s", copy_table(c, copies));
     else
-        say("Job \"%s\" has no sticky or migrating ephemeral disks", job_id);
+        say("Job \"%s\" has no recorded ephemeral disks", job_id);
     return 0;
 }
 

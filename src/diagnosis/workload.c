@@ -3,6 +3,7 @@
 #include "diagnosis/alloc.h"
 #include "diagnosis/job_view.h"
 #include "model/job_services.h"
+#include "model/migration.h"
 #include "model/rebalance.h"
 #include "state/instances.h"
 #include "state/job_waits.h"
@@ -135,7 +136,10 @@ static void conclude_without_cause(const struct job_view *v)
 {
     struct diagnosis *out = v->out;
     const bool is_batch = v->job->type == JOB_BATCH || v->job->type == JOB_SYSBATCH;
-    const bool is_complete = is_batch && v->completed >= out->desired;
+    bool is_complete = is_batch && v->completed >= out->desired;
+    /* A second run that has begun goes on to its end. */
+    OBJS_FOR (const struct allocation, x, v->allocs)
+        is_complete &= alloc_terminal(x) || !alloc_has_started(x);
     out->kind = NULL;
     out->health = is_complete ? DIAGNOSIS_INACTIVE : DIAGNOSIS_HEALTHY;
     out->status = is_complete ? "complete" : is_batch ? "running" : "healthy";

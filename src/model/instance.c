@@ -33,6 +33,7 @@ static const struct field disk_fields[] = {
     F(8, loss, "Loss", NULL, FT_STR, B),
     F(9, lost_at, "LostAt", NULL, FT_TIME, B),
     F(10, is_recovered, "Recovered", NULL, FT_BOOL, B, .flags = FF_LOCAL),
+    F(12, source, "Source", NULL, FT_UUID, B, .flags = FF_LOCAL),
     F(11, expires_at, "ExpiresAt", NULL, FT_TIME, B, .flags = FF_WIRE),
 };
 SCHEMA(disk_schema, "Disk", disk_fields);

@@ -41,8 +41,9 @@ struct disk {
     bool is_required;
     const char *loss; /* It says why the instance went on without a kept copy. */
     nsec_t lost_at;
-    bool is_recovered; /* Only its node's report is known, so a newer copy may yet displace it. */
-    nsec_t expires_at; /* Only responses have it; see disk_expiry(). */
+    struct uuid source; /* It has the data of this copy, which is outdated since. It may be zero. */
+    bool is_recovered;  /* Only its node's report is known, so a newer copy may yet displace it. */
+    nsec_t expires_at;  /* Only responses have it; see disk_expiry(). */
 };
 
 struct instance {
@@ -99,6 +100,10 @@ bool instance_has_result_of(const struct instance *i, const struct job *j);
 /* Returns whether this version of a batch or sysbatch job has nothing left to do in the instance,
  * which may be NULL. */
 bool instance_is_over(const struct instance *i, const struct job *j);
+static inline bool instance_has_finished(const struct instance *i, const struct job *j)
+{
+    return instance_is_over(i, j) && i->result == RESULT_FINISHED;
+}
 /* Returns whether the last allocation has left, and the next one is to continue from it. */
 bool instance_awaits_successor(const struct instance *i);
 /* Returns how the result counts for a run of the job. */

@@ -41,6 +41,15 @@ bool state_alloc_has_result(const struct snap *v, const struct job *j, const str
            (i->result == RESULT_FAILED && (j->type != JOB_BATCH || instance_has_result_of(i, j)));
 }
 
+bool state_disk_lacks_mark(const struct snap *v, const struct instance *i)
+{
+    const struct job *j = i->disk && !i->disk->is_required && !i->is_canary
+                              ? state_get_job(v, i->ns, i->job_id)
+                              : NULL;
+    const struct task_group *g = j ? job_find_group(j, i->task_group) : NULL;
+    return g && disk_is_required(g->ephemeral_disk);
+}
+
 bool state_awaits_instance_reports(const struct snap *v, nsec_t now)
 {
     const nsec_t restored = state_restore_time(v, now);
@@ -96,8 +105,8 @@ enum run_outcome state_outcome_of_version(const struct snap *v, const struct job
     struct state_iter it;
     OBJS_FOR (const struct task_group, g, j->task_groups)
         wanted += g->count;
-    if (!wanted && j->version > 0)
-        return RUN_STOPPED; /* It was scaled to 0. */
+    if (!wanted)
+        return RUN_STOPPED; /* Its count is 0. */
     state_instances_by_job(&it, v, j);
     for (const struct instance *i; (i = state_next(&it));) {
         const enum run_outcome o = instance_outcome(i);

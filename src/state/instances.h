@@ -20,6 +20,10 @@ void state_instances_by_node(struct state_iter *it, const struct snap *v, const 
  * work is over, or it has failed and has not been replaced. */
 bool state_alloc_has_result(const struct snap *v, const struct job *j, const struct allocation *x);
 
+/* Returns whether the job's latest version requires the disk, and the disk does not say so. No
+ * stored record is in that state. */
+bool state_disk_lacks_mark(const struct snap *v, const struct instance *i);
+
 /* Returns a number that changes with each restore of a snapshot. It is never 0. */
 static inline uint64_t state_epoch(const struct snap *v)
 {

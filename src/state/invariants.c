@@ -30,6 +30,8 @@ static const char *check_instance(const struct snap *snap, const struct instance
         fault = fault ?: check_disk(snap, i, d);
     if (!j || j->create_index != i->job_create_index)
         return "its job does not exist";
+    if (state_disk_lacks_mark(snap, i))
+        return "its job requires its disk, and that is not marked";
     if (x && (x->job_create_index != i->job_create_index || !streq(x->name, i->name)))
         return "it names an allocation of another instance";
     if (x && alloc_terminal(x) != (i->result != RESULT_NONE))

@@ -77,6 +77,8 @@ void forget_claims(struct state *st, const char *ns, const char *job_id);
  * replaces all records by what the allocations suggest. */
 void note_instance(struct state *st, const struct allocation *old, const struct allocation *x);
 void forget_instances(struct state *st, const struct job *j);
+/* A disk is required as soon as the job says so, also before the update reaches its instance. */
+void mark_required_disks(struct state *st, const struct job *j);
 void derive_instances(struct state *st);
 /* May set modify_index in now's deployment_status. */
 void deploy_alloc(struct state *st, const struct allocation *old, struct allocation *now);

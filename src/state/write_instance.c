@@ -10,6 +10,14 @@
 void state_upsert_instance(struct state *st, const struct instance *i)
 {
     const struct key k = key_of_instance(i);
+    struct instance marked = *i;
+    struct disk required;
+    if (state_disk_lacks_mark(state_txn(st), i)) {
+        required = *i->disk;
+        required.is_required = true;
+        marked.disk = &required;
+        i = &marked;
+    }
     const struct instance *old = table_data(state_txn(st), TABLE_INSTANCES, &k);
     if (!old || !model_equal(&instance_schema, old, i, true))
         must(upsert_plain(st, TABLE_INSTANCES, &k, i), "storing an instance");
@@ -19,6 +27,23 @@ void state_delete_instance(struct state *st, const struct instance *like)
 {
     const struct key k = key_of_instance(like);
     delete_plain(st, TABLE_INSTANCES, &k);
+}
+
+void mark_required_disks(struct state *st, const struct job *j)
+{
+    struct state_iter it;
+    struct objs all = {0};
+    bool is_any_required = false;
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        is_any_required |= disk_is_required(g->ephemeral_disk);
+    if (!is_any_required)
+        return;
+    cleanup_arena struct arena *a = arena_new(0);
+    state_instances_by_job(&it, state_txn(st), j);
+    must(a ? state_collect(&it, a, &all) : -ENOMEM, "marking required disks");
+    OBJS_FOR (const struct instance, i, all)
+        if (state_disk_lacks_mark(state_txn(st), i))
+            state_upsert_instance(st, i);
 }
 
 void forget_instances(struct state *st, const struct job *j)
@@ -100,9 +125,9 @@ static bool has_no_use_for_disk(const struct snap *v, const struct instance *i, 
     if (!i->disk || is_in_use(v, i->disk))
         return false;
     if (i->disk->is_required)
-        return i->result == RESULT_FINISHED && instance_is_over(i, j);
+        return instance_has_finished(i, j);
     return !job_runs_everywhere(j) &&
-           (instance_is_over(i, j) ||
+           (instance_has_finished(i, j) ||
             (i->result != RESULT_NONE && i->stop_reason == STOP_NOT_NEEDED && !has_canary(v, i)));
 }
 

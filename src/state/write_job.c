@@ -159,6 +159,7 @@ int state_upsert_job(struct state *st, const struct job *given, enum job_upsert 
     must(put_version(st, r), "storing a job version");
     must(put_record(st, TABLE_JOBS, r), "storing a job");
     prune_versions(st, j);
+    mark_required_disks(st, j);
     summarise_job(st, j);
     if (j->status != old_status)
         summarise_child(st, j, old_status, j->status);

@@ -77,7 +77,10 @@ static const struct disk *find_named(const struct disk_context *c, const struct 
 static bool is_unconfirmed(const struct disk_context *c, const struct subject *s,
                            const struct instance_report *report)
 {
-    if (report->disk_status < DISK_CURRENT || report->disk_status > DISK_UNKNOWN)
+    const struct disk *current = s->record ? s->record->disk : NULL;
+    if (report->disk_status < DISK_CURRENT || report->disk_status > DISK_UNKNOWN ||
+        (current && uuid_eq(&current->source, &report->alloc_id) &&
+         report->generation < current->generation))
         return false;
     return report->disk_status == DISK_UNKNOWN ||
            (report->epoch ? report->epoch != disk_epoch(c) : !s->alloc);
@@ -90,7 +93,7 @@ static bool wants_disk(const struct subject *s)
     const int64_t index = alloc_name_index(s->identity.name);
     return g && disk_is_taken_over(g->ephemeral_disk) && index >= 0 &&
            (disk_is_required(g->ephemeral_disk) || (!s->job->stop && index < g->count)) &&
-           !s->identity.is_canary && !instance_is_over(s->record, s->job);
+           !s->identity.is_canary && !instance_has_finished(s->record, s->job);
 }
 
 enum disk_status disk_status_of(const struct disk_context *c, const struct instance_report *report)
@@ -335,6 +338,7 @@ int disk_apply_claim(const struct disk_context *c, const struct disk_claim *clai
     if (!i || !d ||
         instance_replace_disk(c->arena, i, d, is_left_behind ? claim->loss : NULL, c->now) < 0)
         return -ENOMEM;
+    d->source = claim->is_takeover && !has_loss ? claim->source : (struct uuid){{0}};
     i->lost_id = has_loss ? claim->source : record->lost_id;
     i->loss = has_loss ? claim->loss : record->loss;
     if (uuid_is_zero(&i->alloc_id))

@@ -109,13 +109,19 @@ static void update_in_place(struct fsm_apply *f, const struct job *j, struct all
     fsm_update_csi_claims(f, j, a);
 }
 
+/* Batch work that has ended since the plan was made has not run in the new version. */
 static void apply_inplace(struct fsm_apply *f, const struct job *j)
 {
+    bool has_missed_work = false;
     for (size_t i = 0; i < f->cmd->plan.inplace.n; i++) {
         struct allocation *a = copy_alloc(f, &f->cmd->plan.inplace.items[i]);
         if (a && !alloc_terminal(a))
             update_in_place(f, j, a);
+        else
+            has_missed_work = j->type == JOB_BATCH && f->cmd->version >= INSTANCE_FORMAT;
     }
+    if (has_missed_work)
+        fsm_add_eval(f, j, TRIGGER_JOB_REGISTER, NULL);
 }
 
 static void apply_marks(struct fsm_apply *f)

@@ -20,7 +20,8 @@ static bool has_node(const struct snap *snap, const struct instance *i)
 static bool has_left_node(const struct snap *snap, const struct job *j, const struct instance *i)
 {
     const struct node *n = state_get_node(snap, &i->node_id);
-    return n && node_is_ready(n) && i->stop_reason == STOP_NOT_NEEDED && !is_updating(j) &&
+    return n && node_is_ready(n) && i->result == RESULT_INTERRUPTED &&
+           i->stop_reason == STOP_NOT_NEEDED && !is_updating(j) &&
            !state_job_awaits_placement(snap, j);
 }
 
@@ -63,11 +64,12 @@ bool instance_is_needed(const struct snap *snap, const struct job *j, const stru
 {
     if (needs_disks(snap, j, i))
         return true;
+    /* The outcome of batch work is that of its records, whatever becomes of its job and nodes. */
+    if (j->type == JOB_BATCH || j->type == JOB_SYSBATCH)
+        return true;
     if (!has_node(snap, i)) /* It may still show which version has worked. */
         return is_updating(j) && !uuid_is_zero(&i->healthy_id);
-    /* The outcome of batch work is that of its records, also after the job has been stopped. */
-    return j->type == JOB_BATCH || j->type == JOB_SYSBATCH || is_updating(j) ||
-           needs_last_alloc(snap, j, i) || is_at_work(snap, &i->started_id) ||
+    return is_updating(j) || needs_last_alloc(snap, j, i) || is_at_work(snap, &i->started_id) ||
            (!uuid_is_zero(&i->healthy_id) && is_at_work(snap, &i->alloc_id));
 }
 
@@ -107,7 +109,7 @@ bool alloc_may_report_success(const struct snap *snap, const struct allocation *
     const struct node *n = state_get_node(snap, &x->node_id);
     const struct instance *i = state_instance_of(snap, x);
     if (!j || !n || j->stop || j->create_index != x->job_create_index ||
-        (i && i->result == RESULT_FINISHED && instance_has_result_of(i, j)))
+        instance_has_finished(i, j))
         return false;
     return now - n->status_updated_at * NSEC_SEC <=
            (node_is_away(n) ? DISK_KEEP_TIME : CLIENT_REPORT_TIME);

@@ -40,14 +40,6 @@ static bool is_of_instance(const struct work *w, const struct job *j, const char
            (j->type == JOB_BATCH || uuid_eq(&w->node, node));
 }
 
-/* A node that the servers have forgotten is a new node when it returns. */
-static bool has_rejoined(struct region *g, const struct allocation *x, const struct work *earlier)
-{
-    cleanup_snap struct snap *snap = state_pin(g->w.v.state);
-    const struct node *n = state_get_node(snap, &x->node_id);
-    return x->job->type == JOB_SYSBATCH && (!n || n->create_index > earlier->reported_index);
-}
-
 /* docs/batch.md names the cases in which finished work runs again. */
 static void check_repetition(struct agent *m, const struct allocation *x)
 {
@@ -60,8 +52,7 @@ static void check_repetition(struct agent *m, const struct allocation *x)
             continue;
         if (uuid_eq(&w->alloc, &x->id)
                 ? !w->has_lost_power
-                : !w->may_be_unrecorded && w->reported_index &&
-                      w->reported_index < x->create_index && !has_rejoined(g, x, w))
+                : !w->may_be_unrecorded && w->reported_index && w->reported_index < x->create_index)
             world_fail(&g->w, "host %u starts %s (%.8s), which %.8s has finished", m->h->number,
                        x->name, UUID_Z(&x->id), UUID_Z(&w->alloc));
     }

@@ -111,6 +111,9 @@ static void compare_plans(struct world *w, struct snap *before, struct snap *aft
     if (is_collected &&
         (job_wait_prevents_placement(state_job_wait(before, j)) || j->type == JOB_SYSBATCH))
         return;
+    if (!is_collected && (j->type == JOB_BATCH || j->type == JOB_SYSBATCH) &&
+        state_outcome_of_version(before, j) != state_outcome_of_version(after, j))
+        world_fail(w, "garbage collection changes the outcome of %s", j->id);
     describe_plan(w, before, j, &was);
     describe_plan(w, after, j, &is);
     if (!streq(was.p, is.p))

@@ -330,7 +330,8 @@ static void rest_on_node(struct world *w, const struct snap *snap, const struct 
                          const struct task_group *g, const struct node *n)
 {
     char name[100];
-    if (!node_is_ready(n))
+    /* A namespace can be deleted while its sysbatch job is dead and waits for a node. */
+    if (!node_is_ready(n) || !state_get_namespace(snap, j->ns))
         return;
     if (!check_fits(j, g, n)) {
         if (has_member(snap, n, j, g) && !awaits_end_of_update(snap, j, g, n))
@@ -338,8 +339,12 @@ static void rest_on_node(struct world *w, const struct snap *snap, const struct 
         return;
     }
     /* A request that `distinct_hosts` has declined waits for nothing, not even for a run's end. */
-    const int64_t count = j->type == JOB_SYSBATCH && distinct(g) ? MIN(g->count, 1) : g->count;
-    for (int64_t i = 0; i < count; i++) {
+    for (int64_t i = 0; j->type == JOB_SYSBATCH && distinct(g) && i < g->count; i++) {
+        snprintf(name, sizeof(name), "%s.%s[%lld]", j->id, g->name, (long long)i);
+        if (is_served(w, snap, j, n, name))
+            return;
+    }
+    for (int64_t i = 0; i < g->count; i++) {
         snprintf(name, sizeof(name), "%s.%s[%lld]", j->id, g->name, (long long)i);
         if (is_served(w, snap, j, n, name) || (has_member(snap, n, j, g) && is_held_up(snap, j)))
             continue;

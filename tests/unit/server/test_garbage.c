@@ -495,7 +495,8 @@ static void a_system_job_remembers_the_nodes_there_are(void **state)
     assert_int_equal(size(&g), 1);
     fx_apply(f, reap(f, &g, f->index));
     g = find(f, HOURS(100));
-    assert_true(has(&g.allocs, 'a', 1) && has(&g.allocs, 'a', 2));
+    assert_true(has(&g.allocs, 'a', 1));
+    assert_false(has(&g.allocs, 'a', 2)); /* The result of sysbatch work outlasts its node. */
 }
 
 /* --- the duty --- */

@@ -227,19 +227,24 @@ static void the_end_of_a_second_run_does_not_undo_a_success(void **state)
     assert_int_equal(outcome(f), RUN_COMPLETE);
 }
 
-static void work_that_a_drain_stops_has_no_outcome_until_its_node_reports(void **state)
+static void stop_at_drain_deadline(struct fx *f, unsigned alloc)
 {
-    struct fx *f = *state;
-    add_job(f, JOB_BATCH);
-    place(f, 1, 1);
     struct command *c = fx_command(f, CMD_ALLOC_TRANSITION);
-    const struct uuid id = fx_id('a', 1);
+    const struct uuid id = fx_id('a', alloc);
     uuids_add(f->a, &c->alloc_transition.ids, &id);
     c->alloc_transition.transition = model_new(&desired_transition_schema, f->a);
     c->alloc_transition.transition->migrate = 1;
     c->alloc_transition.transition->migrate_disable_placement = 1;
     assert_int_equal(fx_apply(f, c)->code, 0);
-    stop(f, 1, STOP_MIGRATING);
+    stop(f, alloc, STOP_MIGRATING);
+}
+
+static void work_that_a_drain_stops_has_no_outcome_until_its_node_reports(void **state)
+{
+    struct fx *f = *state;
+    add_job(f, JOB_BATCH);
+    place(f, 1, 1);
+    stop_at_drain_deadline(f, 1);
     assert_int_equal(outcome(f), RUN_OPEN);
     report(f, 1, ALLOC_COMPLETE, END_FINISHED);
     assert_int_equal(outcome(f), RUN_COMPLETE);
@@ -278,7 +283,86 @@ static void lost_work_and_its_node_stay_for_a_day(void **state)
     assert_int_equal(late.nodes.n, 1);
 }
 
+static void a_failure_of_sysbatch_work_outlasts_its_node(void **state)
+{
+    struct fx *f = *state;
+    add_job(f, JOB_SYSBATCH);
+    place(f, 1, 1);
+    struct command *c = begin_plan(f);
+    objs_add(f->a, &c->plan.placed, fx_alloc(f, 2, "db", 2, 0));
+    assert_int_equal(fx_apply(f, c)->dropped, 0);
+    report(f, 1, ALLOC_FAILED, END_FAILED);
+    const struct uuid node = fx_id('n', 1);
+    state_begin(f->st, ++f->index, 0);
+    state_delete_node(f->st, &node);
+    state_commit(f->st);
+    assert_int_equal(garbage_after(f, 100 * NSEC_HOUR).instances.n, 0);
+}
+
+static void work_that_ends_before_its_update_is_evaluated_again(void **state)
+{
+    struct fx *f = *state;
+    add_job(f, JOB_BATCH);
+    place(f, 1, 1);
+    struct command *c = begin_plan(f);
+    const struct uuid id = fx_id('a', 1);
+    uuids_add(f->a, &c->plan.inplace, &id);
+    report(f, 1, ALLOC_COMPLETE, END_FINISHED);
+    const size_t before = snap_count(fx_snap(f), TABLE_EVALS);
+    assert_int_equal(fx_apply(f, c)->code, 0);
+    assert_int_equal(snap_count(fx_snap(f), TABLE_EVALS), before + 1);
+}
+
+static void a_job_without_work_has_not_succeeded(void **state)
+{
+    struct fx *f = *state;
+    struct job *j = fx_job(f, "db", 0);
+    j->type = JOB_BATCH;
+    fx_add_job(f, j, 100);
+    assert_int_equal(outcome(f), RUN_STOPPED);
+}
+
 /* --- disks --- */
+
+static void unfinished_work_keeps_its_disk(void **state)
+{
+    struct fx *f = *state;
+    struct job *j = fx_job(f, "db", 1);
+    j->type = JOB_BATCH;
+    ((struct task_group *)j->task_groups.items[0])->ephemeral_disk->migrate = true;
+    fx_add_node(f, fx_node(f, 1));
+    fx_add_job(f, j, 100);
+    place(f, 1, 1);
+    claim(f, 1, 1, NULL);
+    stop_at_drain_deadline(f, 1);
+    report(f, 1, ALLOC_COMPLETE, END_INTERRUPTED);
+    assert_int_equal(status_of(f, 1, 1), DISK_CURRENT);
+}
+
+static void a_disk_is_required_before_the_update_reaches_it(void **state)
+{
+    struct fx *f = *state;
+    add_service(f, false);
+    place(f, 1, 1);
+    claim(f, 1, 1, NULL);
+    add_service(f, true);
+    stop(f, 1, STOP_NOT_NEEDED);
+    report(f, 1, ALLOC_COMPLETE, END_INTERRUPTED);
+    assert_int_equal(status_of(f, 1, 1), DISK_REQUIRED);
+}
+
+static void the_source_of_a_transfer_is_not_recovered(void **state)
+{
+    struct fx *f = *state;
+    lose_first_node(f, true);
+    struct instance_report source = copy_of(f, 1, 1);
+    source.epoch++;
+    send_sync(f, 2,
+              &(struct disk_claim){fx_id('a', 2), .source = fx_id('a', 1), .is_takeover = true},
+              NULL);
+    send_sync(f, 1, NULL, &source);
+    assert_int_equal(record(f)->kept.n, 0);
+}
 
 static void a_disk_is_released_only_when_its_successor_has_claimed_it(void **state)
 {
@@ -527,6 +611,12 @@ int main(void)
         TEST(a_disk_that_is_left_behind_is_kept_for_a_day_after_its_node_returns),
         TEST(a_restored_copy_is_required_and_the_other_disk_is_kept),
         TEST(a_required_disk_is_awaited_until_an_operator_releases_it),
+        TEST(a_failure_of_sysbatch_work_outlasts_its_node),
+        TEST(work_that_ends_before_its_update_is_evaluated_again),
+        TEST(a_job_without_work_has_not_succeeded),
+        TEST(unfinished_work_keeps_its_disk),
+        TEST(a_disk_is_required_before_the_update_reaches_it),
+        TEST(the_source_of_a_transfer_is_not_recovered),
         TEST(lost_work_and_its_node_stay_for_a_day),
         TEST(a_kept_copy_outlasts_a_stop_of_its_instance),
         TEST(a_disk_that_is_released_after_a_stop_is_kept),
