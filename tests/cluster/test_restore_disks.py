@@ -16,7 +16,11 @@ from test_drain import ON_NODE, RUNS, node_of
 ON_NODES = ON_NODE.replace("value", 'operator = "regexp"\n  value')
 SLOW_TO_STOP = "trap '' TERM INT; " + RUNS
 NO_RESTART = 'restart {\n attempts = 0\n mode = "fail"\n}'
-ALSO_A_CLIENT = 'client {\n enabled = true\n}\nplugin "raw_exec" {\n config {\n enabled = true\n}\n}'
+ALSO_A_CLIENT = """
+client { enabled = true }
+plugin "raw_exec" {
+  config { enabled = true }
+}"""
 
 
 @pytest.fixture(scope="module")
