@@ -199,6 +199,7 @@ static void on_image_install(void *ctx, uint64_t index, uint64_t term, void *ima
     restore_forget(&s->machine->restoring);
     cleanup_snap struct snap *snap = state_pin(s->state);
     s->machine->state_index = state_index(snap);
+    s->env->latest = MAX(s->env->latest, (nsec_t)snap_stamp(snap));
 }
 
 const struct raft_host_callbacks server_machine = {

@@ -238,6 +238,8 @@ static int get_record(struct state_reader *r, struct str body)
             store_load_restored(r->st->store, raft_index);
         if (reader_varint(&in, &r->entry_version) == 0)
             state_note_entry_version(r->st, r->entry_version);
+        if (reader_varint(&in, &raft_index) == 0)
+            store_note_stamp(r->st->store, raft_index);
         r->open = true;
         return 0;
     case IMAGE_TABLE:

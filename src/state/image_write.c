@@ -175,8 +175,9 @@ int state_write(const struct snap *v, state_sink_cb sink, void *arg)
     if (!w.keys)
         return -ENOMEM;
     buf_addz(&w.out, IMAGE_MAGIC);
-    int r = numbers(&w, IMAGE_META, 3,
-                    (uint64_t[]){snap_index(v), snap_restored(v), snap_entry_version(v)});
+    int r = numbers(
+        &w, IMAGE_META, snap_entry_version(v) < INSTANCE_FORMAT ? 3 : 4,
+        (uint64_t[]){snap_index(v), snap_restored(v), snap_entry_version(v), snap_stamp(v)});
     for (size_t i = 0; r == 0 && i < IMAGE_TABLES; i++)
         if (is_written(v, i))
             r = write_table(&w, v, image_table(i));

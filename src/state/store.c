@@ -175,6 +175,11 @@ uint64_t snap_restored(const struct snap *v)
     return v->restored;
 }
 
+uint64_t snap_stamp(const struct snap *v)
+{
+    return v->stamp;
+}
+
 uint64_t snap_entry_version(const struct snap *v)
 {
     return v->entry_version;

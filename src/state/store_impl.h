@@ -17,7 +17,7 @@ struct snap {
     struct store *store;
     uint64_t index;
     uint64_t restored; /* all of it counts as changed then, if not later */
-    uint64_t entry_version;
+    uint64_t entry_version, stamp;
     uint64_t *table_index;
     struct snap_ix ix[];
 };

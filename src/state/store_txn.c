@@ -16,6 +16,7 @@ void store_begin(struct store *s, uint64_t raft_index, int cause)
     v->index = raft_index;
     v->restored = s->current->restored;
     v->entry_version = s->current->entry_version;
+    v->stamp = s->current->stamp;
     s->work = v;
     s->cause = cause;
     s->failed = false;
@@ -159,6 +160,11 @@ void store_load_table_index(struct store *s, unsigned table, uint64_t raft_index
 void store_load_restored(struct store *s, uint64_t raft_index)
 {
     s->work->restored = raft_index;
+}
+
+void store_note_stamp(struct store *s, uint64_t stamp)
+{
+    s->work->stamp = stamp;
 }
 
 void store_note_entry_version(struct store *s, uint64_t version)

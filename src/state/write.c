@@ -21,6 +21,11 @@ void state_note_entry_version(struct state *st, uint64_t version)
         derive_instances(st);
 }
 
+void state_note_stamp(struct state *st, nsec_t now)
+{
+    store_note_stamp(st->store, (uint64_t)now);
+}
+
 void state_commit(struct state *st)
 {
     settle_jobs(st);

@@ -14,6 +14,7 @@ const struct snap *state_begin(struct state *st, uint64_t raft_index, int cause)
 const struct snap *state_txn(const struct state *st);
 /* The entry is of this version (server/apply/command.h). */
 void state_note_entry_version(struct state *st, uint64_t version);
+void state_note_stamp(struct state *st, nsec_t now); /* See snap_stamp(). */
 void state_commit(struct state *st); /* settles job statuses, publishes, calls listeners, watches */
 void state_abort(struct state *st);
 /* Frees a slice of what old snapshots held; true: call again soon. Cheap when there is nothing. */

@@ -35,6 +35,7 @@ void fsm_apply(struct state *st, uint64_t index, const struct command *c, struct
     struct fsm_apply f = {.st = st, .arena = a, .cmd = c, .result = r};
     f.snap = state_begin(st, index, c->type);
     state_note_entry_version(st, c->version);
+    state_note_stamp(st, c->now);
     const struct command_kind *k = command_kind(c->type);
     if (k->apply)
         k->apply(&f);

@@ -85,6 +85,19 @@ static void a_plan_for_the_replaced_state_is_refused(void **state)
     buf_free(&s.bytes);
 }
 
+static void a_snapshot_has_the_time_of_its_last_entry(void **state)
+{
+    struct fx *f = *state;
+    struct restoring r = {0};
+    struct fsm_result res;
+    struct saved s;
+    fx_add_job(f, fx_job(f, "web", 1), 1);
+    save(f, &s);
+    assert_true(part(f, &r, 1, 0, true, buf_str(&s.bytes), &res));
+    assert_int_equal(snap_stamp(fx_snap(f)), NOW);
+    buf_free(&s.bytes);
+}
+
 static void a_copy_that_only_the_snapshot_has_is_missing(void **state)
 {
     struct fx *f = *state;
@@ -291,6 +304,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         T(the_last_part_brings_the_saved_state_back),
         T(a_plan_for_the_replaced_state_is_refused),
+        T(a_snapshot_has_the_time_of_its_last_entry),
         T(a_copy_that_only_the_snapshot_has_is_missing),
         T(restored_allocations_are_news_to_their_clients),
         T(a_state_of_a_longer_log_keeps_its_indexes),
