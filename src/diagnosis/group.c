@@ -154,7 +154,8 @@ static int64_t count_desired(struct group_view *w)
     /* A launched run is only for the nodes of its time. */
     const bool follows_nodes = count && (j->type == JOB_SYSTEM || isempty(j->parent_id));
     const int64_t missing = follows_nodes ? placement_missing_everywhere(w->v, w->g) : 0;
-    w->may_lack_nodes = count && (!follows_nodes || w->v->d->budget.state);
+    w->may_lack_nodes = count && (!follows_nodes || w->v->d->budget.state ||
+                                  (j->type == JOB_SYSBATCH && w->v->has_open_evals));
     return MAX(w->present + missing, count);
 }
 

@@ -121,7 +121,8 @@ enum run_outcome instance_outcome(const struct instance *i)
         [RESULT_NONE] = RUN_OPEN,           [RESULT_FINISHED] = RUN_COMPLETE,
         [RESULT_TIMED_OUT] = RUN_TIMED_OUT, [RESULT_ABANDONED] = RUN_STOPPED,
         [RESULT_FAILED] = RUN_FAILED,       [RESULT_INTERRUPTED] = RUN_STOPPED};
-    const bool is_lost = i->stop_reason == STOP_LOST && i->result != RESULT_FINISHED;
+    const bool is_lost = i->stop_reason == STOP_LOST && i->result != RESULT_FINISHED &&
+                         i->result != RESULT_TIMED_OUT;
     return is_lost || (size_t)i->result >= ARRAY_LEN(outcomes) ? RUN_FAILED : outcomes[i->result];
 }
 
@@ -253,12 +254,13 @@ static void note_result(struct instance *i, const struct job *newest, const stru
     next.job_version = x->job_version;
     next.job_modify_index = x->job->job_modify_index;
     const bool finishes = next.result == RESULT_FINISHED && instance_has_result_of(&next, newest);
+    const bool times_out = next.result == RESULT_TIMED_OUT && instance_has_result_of(&next, newest);
     const bool is_settled =
         is_final(i->result) &&
         (x->job_version <= i->job_version || instance_has_result_of(i, newest)) &&
         (i->result == RESULT_FINISHED || !uuid_eq(&i->alloc_id, &x->id));
     if (finishes ? i->result != RESULT_FINISHED || !is_settled
-                 : !is_settled && takes_instance(i, old, x))
+                 : !is_settled && (times_out || takes_instance(i, old, x)))
         *i = next;
 }
 

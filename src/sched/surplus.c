@@ -20,9 +20,14 @@ static int by_rank(const void *left, const void *right)
     return uuid_cmp(&b->alloc->id, &a->alloc->id);
 }
 
-static int rank_of(const struct reconciler *r, const struct task_group *g,
-                   const struct allocation *x)
+/* Batch work beyond the count may go on, but a new version starts no work with such an index. */
+enum { RANK_OBSOLETE = -3 };
+
+static int rank_of(struct reconciler *r, const struct task_group *g, const struct allocation *x)
 {
+    if (is_batch(r) && alloc_name_index(x->name) >= g->count &&
+        update_class(r, g, x) == CHG_DESTROY)
+        return RANK_OBSOLETE;
     if (group_is_indexed(g) && alloc_name_index(x->name) >= g->count)
         return -2;
     if (alloc_terminal(x))
@@ -31,7 +36,7 @@ static int rank_of(const struct reconciler *r, const struct task_group *g,
     return 2 * standing + !alloc_should_migrate(x);
 }
 
-static size_t rank_list(const struct reconciler *r, const struct task_group *g,
+static size_t rank_list(struct reconciler *r, const struct task_group *g,
                         const struct alloc_list *l, struct ranked *ret)
 {
     for (size_t i = 0; i < l->n; i++) {
@@ -55,7 +60,7 @@ int stop_surplus(struct reconciler *r, const struct task_group *g, struct group_
 {
     const size_t present = s->keep.n + s->migrate.n + s->failed.n;
     const int64_t surplus = (int64_t)(present + s->over.n) - g->count;
-    if (surplus <= 0)
+    if (surplus <= 0 && !(is_batch(r) && r->in->job->version))
         return 0;
     struct ranked *all = arena_array(r->a, struct ranked, present + 1);
     if (!all)
@@ -65,7 +70,7 @@ int stop_surplus(struct reconciler *r, const struct task_group *g, struct group_
     n += rank_list(r, g, &s->keep, all + n);
     qsort(all, n, sizeof(*all), by_rank);
     cleanup_map struct map stopped = {0};
-    for (size_t i = 0; i < MIN(n, (size_t)surplus); i++) {
+    for (size_t i = 0; i < n && ((int64_t)i < surplus || all[i].rank == RANK_OBSOLETE); i++) {
         const struct allocation *x = all[i].alloc;
         if (add_stop(r, x, STOP_NOT_NEEDED, -1) < 0 ||
             map_put(&stopped, uuid_key(&x->id), &stopped, NULL) < 0)

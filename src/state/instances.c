@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "state/instances.h"
 
+#include "model/group_change.h"
 #include "model/migration.h"
 #include "state/tables.h"
 
@@ -35,8 +36,11 @@ bool state_alloc_has_result(const struct snap *v, const struct job *j, const str
     const struct instance *i = state_instance_of(v, x);
     if (!i || j->stop || x->job_create_index != j->create_index || !uuid_eq(&i->alloc_id, &x->id))
         return false;
-    if (j->type == JOB_SYSBATCH)
-        return instance_is_over(i, x->job);
+    if (j->type == JOB_SYSBATCH) {
+        const struct task_group *g = job_find_group(j, x->task_group);
+        return instance_is_over(i, j) ||
+               (g && instance_is_over(i, x->job) && group_change(x->job, j, g) != CHG_DESTROY);
+    }
     return instance_is_over(i, j) ||
            (i->result == RESULT_FAILED && (j->type != JOB_BATCH || instance_has_result_of(i, j)));
 }

@@ -19,11 +19,16 @@ static void on_recorded(void *user, int r)
     hooks_complete(&ar->hooks, r, &f);
 }
 
-static int write_record(void *owner, struct hook_failure *f unused_arg)
+/* A vanished disk is recorded before its directory is made again and looks like an empty disk. */
+static int write_record(void *owner, struct hook_failure *f)
 {
     struct alloc_runner *ar = owner;
     ar->setup = SETUP_BEGUN;
-    int r = alloc_runner_save(ar, on_recorded, ar);
+    int r = alloc_disk_is_held(ar) && !alloc_dir_exists(&ar->ctx.dir)
+                ? alloc_disk_set_status(ar, DISK_PASSED_ON, &f->err)
+                : 0;
+    if (r == 0)
+        r = alloc_runner_save(ar, on_recorded, ar);
     return r < 0 ? r : HOOK_WAITS;
 }
 
@@ -43,8 +48,6 @@ static int make_directory(void *owner, struct hook_failure *f)
 {
     struct alloc_runner *ar = owner;
     int r = 0;
-    if (alloc_disk_is_held(ar) && !alloc_dir_exists(&ar->ctx.dir))
-        r = alloc_disk_set_status(ar, DISK_PASSED_ON, &f->err);
     for (size_t i = 0; r == 0 && i < ar->ctx.n_tasks; i++)
         r = alloc_dir_check_task_name(ar->ctx.tasks[i].task->name, &f->err);
     return r < 0 ? r : alloc_dir_make(&ar->ctx.dir, &f->err);

@@ -240,9 +240,15 @@ static const struct allocation *find_claimant(const struct disk_context *c, cons
                                                                                              : NULL;
 }
 
-static bool may_claim(const struct allocation *x)
+/* An allocation whose disk an operator has displaced is about to be replaced. Its directory has a
+ * kept copy, and cannot take another disk. */
+static bool may_claim(const struct disk_context *c, const struct allocation *x)
 {
-    return x && !alloc_terminal(x) && x->client_status != ALLOC_UNKNOWN;
+    if (!x || alloc_terminal(x) || x->client_status == ALLOC_UNKNOWN)
+        return false;
+    const struct instance *i = alloc_should_migrate(x) ? state_instance_of(c->snap, x) : NULL;
+    const struct disk *own = i ? instance_find_disk(i, &x->id) : NULL;
+    return !own || own == i->disk;
 }
 
 static bool requires_disk(const struct allocation *x, const struct disk *d)
@@ -304,7 +310,7 @@ struct disk_order disk_order_for(const struct disk_context *c, const struct uuid
                             : NULL;
     if (own && own == i->disk)
         return (struct disk_order){DISK_OWN, i->disk, own->is_required, doubt};
-    if (!may_claim(x))
+    if (!may_claim(c, x))
         return (struct disk_order){DISK_WAIT, .reason = "the servers do not expect it to run"};
     if (doubt)
         return (struct disk_order){DISK_WAIT, .reason = doubt};
@@ -324,7 +330,7 @@ int disk_apply_claim(const struct disk_context *c, const struct disk_claim *clai
     const struct allocation *x = find_claimant(c, &claim->alloc_id);
     const bool has_loss = !isempty(claim->loss);
     *ret = NULL;
-    if (claim->is_query || !may_claim(x) || state_awaits_instance_reports(c->snap, c->now))
+    if (claim->is_query || !may_claim(c, x) || state_awaits_instance_reports(c->snap, c->now))
         return 0;
     const struct instance identity = instance_of_alloc(x);
     const struct instance *record = state_get_instance(c->snap, &identity) ?: &identity;

@@ -129,7 +129,8 @@ static void evaluate_late_finish(struct fsm_apply *f, const struct allocation *a
         return;
     const struct job *j = state_get_job(f->snap, a->ns, a->job_id);
     const struct instance *i = state_instance_of(f->snap, a);
-    if (j && !j->stop && i && i->result == RESULT_FINISHED && i->modify_index == f->result->index)
+    if (j && !j->stop && i && (i->result == RESULT_FINISHED || i->result == RESULT_TIMED_OUT) &&
+        i->modify_index == f->result->index)
         fsm_add_eval(f, j, TRIGGER_RECONNECT, NULL);
 }
 

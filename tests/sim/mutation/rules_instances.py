@@ -18,8 +18,8 @@ MUTANTS = [
     Mutant(
         "instances: a success is final",
         "src/model/instance.c",
-        "!is_settled && takes_instance(i, old, x)",
-        "takes_instance(i, old, x)",
+        "!is_settled && (times_out || takes_instance(i, old, x))",
+        "times_out || takes_instance(i, old, x)",
         Case("server-instances", "the_end_of_a_second_run_does_not_undo_a_success"),
     ),
     Mutant(

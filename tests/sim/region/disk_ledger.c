@@ -131,7 +131,8 @@ void disk_ledger_task_starts(struct agent *m, const struct alloc_runner *ar,
     if (!disk_is_taken_over(ar->ctx.group->ephemeral_disk) ||
         (own && own->token == box_read_token(&m->box, &x->id, false)))
         return;
-    if (!g->restored_at && !is_overruled(g, &x->id))
+    /* A real task fails if its directory has been deleted since the allocation's setup. */
+    if (!g->restored_at && !is_overruled(g, &x->id) && alloc_dir_exists(&ar->ctx.dir))
         check_token(m, x, tr);
     own = own ?: add_writing(g, x);
     own->token = ++g->last_token;

@@ -204,6 +204,31 @@ static void a_blocked_update_of_a_sysbatch_job_is_not_complete(void **state)
     assert_matches(why_job("web"), "*memory*");
 }
 
+static void the_result_of_other_tasks_does_not_complete_a_sysbatch_job(void **state)
+{
+    submit("web", "type = \"sysbatch\"", "", 100);
+    send_report(report_of("web", ALLOC_COMPLETE, "Started", 0));
+    set_node_down(1);
+    submit("web", "type = \"sysbatch\"\nmeta { v = 2 }", "", 100);
+    assert_matches(why_job("web"), "failing: *cannot be placed*");
+}
+
+static void a_new_version_runs_only_the_indexes_within_its_count(void **state)
+{
+    submit("web", BATCH, "count = 2", 100);
+    const struct allocation *x;
+    struct state_iter it;
+    state_allocs_by_job(&it, fx_snap(cluster.f), "default", "web");
+    while ((x = state_next(&it)) && alloc_name_index(x->name) != 0)
+        ;
+    struct allocation *finished = report_of("web", ALLOC_COMPLETE, "Started", 0);
+    finished->id = x->id;
+    send_report(finished);
+    submit("web", BATCH "\nmeta { v = 2 }", "count = 1", 100);
+    assert_string_equal(newest_alloc("web")->name, "web.g[0]");
+    assert_int_equal(newest_alloc("web")->job_version, 1);
+}
+
 static void a_sysbatch_job_misses_its_second_allocation_on_a_node(void **state)
 {
     add_node(fx_node(cluster.f, 2));
@@ -289,6 +314,8 @@ int main(void)
         CLUSTER_TEST(a_moving_volume_needs_attention_only_if_the_move_fails),
         CLUSTER_TEST(a_system_job_returns_to_a_node_on_which_it_failed_while_lost),
         CLUSTER_TEST(a_blocked_update_of_a_sysbatch_job_is_not_complete),
+        CLUSTER_TEST(the_result_of_other_tasks_does_not_complete_a_sysbatch_job),
+        CLUSTER_TEST(a_new_version_runs_only_the_indexes_within_its_count),
         CLUSTER_TEST(a_sysbatch_job_misses_its_second_allocation_on_a_node),
         CLUSTER_TEST(an_old_failure_does_not_hide_that_a_system_job_lacks_a_node),
         CLUSTER_TEST(a_blocked_update_keeps_its_diagnosis_while_it_is_retried),

@@ -313,6 +313,17 @@ static void work_that_ends_before_its_update_is_evaluated_again(void **state)
     assert_int_equal(snap_count(fx_snap(f), TABLE_EVALS), before + 1);
 }
 
+static void a_late_timeout_is_final(void **state)
+{
+    struct fx *f = *state;
+    add_job(f, JOB_BATCH);
+    place(f, 1, 1);
+    stop(f, 1, STOP_LOST);
+    assert_true(place(f, 2, 2));
+    report(f, 1, ALLOC_COMPLETE, END_TIMED_OUT);
+    assert_int_equal(outcome(f), RUN_TIMED_OUT);
+}
+
 static void a_job_without_work_has_not_succeeded(void **state)
 {
     struct fx *f = *state;
@@ -412,6 +423,8 @@ static void a_restored_copy_is_required_and_the_other_disk_is_kept(void **state)
     assert_int_equal(decide(f, 1, true, false), 0);
     assert_int_equal(status_of(f, 1, 1), DISK_REQUIRED);
     assert_int_equal(status_of(f, 2, 2), DISK_KEPT);
+    set_status(f, 1, NODE_READY);
+    assert_int_equal(action_for(f, 2, 2), DISK_WAIT); /* Only its replacement gets the copy. */
 }
 
 static void a_required_disk_is_awaited_until_an_operator_releases_it(void **state)
@@ -613,6 +626,7 @@ int main(void)
         TEST(a_required_disk_is_awaited_until_an_operator_releases_it),
         TEST(a_failure_of_sysbatch_work_outlasts_its_node),
         TEST(work_that_ends_before_its_update_is_evaluated_again),
+        TEST(a_late_timeout_is_final),
         TEST(a_job_without_work_has_not_succeeded),
         TEST(unfinished_work_keeps_its_disk),
         TEST(a_disk_is_required_before_the_update_reaches_it),

@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Says what a new version of a job means for the tasks of one group. The function is pure. Its
+ * result can differ between releases, so the state machine must not depend on it. */
+#pragma once
+#include "model/job.h"
+
+/* `g` is a group of `fresh`. Returns CHG_DESTROY if its tasks have to start anew, and otherwise
+ * CHG_INPLACE. */
+enum change group_change(const struct job *old, const struct job *fresh,
+                         const struct task_group *g);
