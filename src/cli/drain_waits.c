@@ -305,19 +305,21 @@ static bool disk_is_awaited(struct cli *c, const struct allocation *a)
            j->type == JOB_SERVICE;
 }
 
-/* Such a disk also outlasts a stop of its job and a lower count. */
-static bool has_required_disk(struct cli *c, const struct allocation *a)
+/* `next` is the successor that has got or is getting the data, or NULL. Earlier servers keep no
+ * records of disks. */
+static bool disk_stays(struct cli *c, const struct allocation *a, const struct allocation *next)
 {
     const struct task_group *g = a->job ? job_find_group(a->job, a->task_group) : NULL;
-    if (!g || !disk_is_required(g->ephemeral_disk) || !alloc_terminal(a))
+    if (!g || !disk_is_taken_over(g->ephemeral_disk) || !alloc_terminal(a))
         return false;
     const char *path = arena_printf(c->arena, "/v1/job/%s/instances?namespace=%s",
                                     url_escape(c, a->job_id), nonull(a->ns));
     const struct objs instances = api_try_list(c, &instance_schema, path);
     OBJS_FOR (const struct instance, i, instances)
         if (i->disk && uuid_eq(&i->disk->id, &a->id))
-            return true;
-    return false;
+            return i->disk->is_required ||
+                   (!next && alloc_wants_data(a) && !job_runs_everywhere(a->job));
+    return !instances.n && !next && disk_is_awaited(c, a);
 }
 
 struct strs drain_leftovers(struct cli *c, const struct node *n, bool *ret_failed)
@@ -331,7 +333,7 @@ struct strs drain_leftovers(struct cli *c, const struct node *n, bool *ret_faile
         return out;
     OBJS_FOR (const struct allocation, a, allocs) {
         const struct allocation *next = find_successor(c, a);
-        if ((!next && disk_is_awaited(c, a)) || has_required_disk(c, a))
+        if (disk_stays(c, a, next))
             strs_add(c->arena, &out,
                      arena_printf(c->arena,
                                   "Stays on the node: ephemeral disk of alloc \"%s\": no "
