@@ -286,7 +286,11 @@ static void check_names(struct world *w, const struct snap *snap, struct arena *
             !uuid_is_zero(&a->next_allocation)) /* back after it was replaced */
             continue;
         map_put(&names, name_key(arena, a), (void *)a, &old);
-        if (old)
+        /* A cancelled drain can leave two successors of one handover until the next evaluation. */
+        const struct allocation *before =
+            old ? state_get_alloc(snap, &a->previous_allocation) : NULL;
+        if (old && !(before && !alloc_terminal(before) &&
+                     uuid_eq(&((struct allocation *)old)->previous_allocation, &before->id)))
             world_fail(w, "two living allocations are called %s", a->name);
     }
     map_free(&names);
