@@ -90,7 +90,9 @@ def check_long(vm, before):
     for driver, alloc in before.items():
         if driver != "qemu":
             runs = f"{DATA}/alloc/{alloc}/alloc/data/runs"
-            _, code = vm.sh(f"until [ $(grep -c ran {runs}) -ge 2 ]; do sleep 0.5; done", False)
+            # An emulated dockerd on a busy machine needs minutes for its first container.
+            wait = f"until [ $(grep -c ran {runs}) -ge 2 ]; do sleep 0.5; done"
+            _, code = vm.sh(wait, check=False, timeout=420)
             assert not code and vm.run("cat", runs).split() == ["ran", "ran"], (
                 driver,
                 vm.get(f"allocation/{alloc}")["TaskStates"],
