@@ -106,7 +106,7 @@ static void add_rebalancing(const struct job_view *v)
     list_append(v->d, &v->out->causes, c);
 }
 
-/* The scheduler lets running work with any index fill the count of a job that is scaled down. */
+/* An earlier release let running work with any index fill the count of a job after scaling. */
 static void add_skipped_indexes(const struct job_view *v)
 {
     const struct job *j = v->job;

@@ -20,13 +20,12 @@ static int by_rank(const void *left, const void *right)
     return uuid_cmp(&b->alloc->id, &a->alloc->id);
 }
 
-/* Batch work beyond the count may go on, but a new version starts no work with such an index. */
+/* A version of a batch job runs exactly the indexes below its count. */
 enum { RANK_OBSOLETE = -3 };
 
 static int rank_of(struct reconciler *r, const struct task_group *g, const struct allocation *x)
 {
-    if (is_batch(r) && alloc_name_index(x->name) >= g->count &&
-        update_class(r, g, x) == CHG_DESTROY)
+    if (is_batch(r) && alloc_name_index(x->name) >= g->count && update_class(r, g, x))
         return RANK_OBSOLETE;
     if (group_is_indexed(g) && alloc_name_index(x->name) >= g->count)
         return -2;

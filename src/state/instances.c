@@ -100,8 +100,8 @@ static bool may_yet_finish(const struct snap *v, const struct instance *i, const
     return x && !alloc_client_terminal(x);
 }
 
-/* A batch job that is scaled down keeps its running work whatever the index, and does not repeat
- * the work that this stands in for. Each index within the count must have finished all the same. */
+/* An earlier release let running work with any index fill the count of a batch job that was scaled
+ * down. Each index within the count must then have finished in some version. */
 enum run_outcome state_outcome_of_version(const struct snap *v, const struct job *j)
 {
     enum run_outcome worst = RUN_OPEN;

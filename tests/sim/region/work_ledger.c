@@ -8,7 +8,7 @@
 /* One allocation's attempt at the work of an instance. */
 struct work {
     struct uuid alloc, node;
-    const char *name;
+    const char *name, *program;
     uint64_t job;              /* It is the job's create index. */
     uint64_t version;          /* It is the job's modify index, which in-place updates raise. */
     unsigned unfinished_tasks; /* It has a bit for each task that has yet to reach its end. */
@@ -25,6 +25,12 @@ static struct work *find_work(const struct region *g, const struct uuid *alloc)
 static bool is_batch(const struct job *j)
 {
     return j->type == JOB_BATCH || j->type == JOB_SYSBATCH;
+}
+
+/* The simulated users change what a group does through its first task's environment. */
+static const char *program_of(const struct task_group *g)
+{
+    return smap_get(&((const struct task *)g->tasks.items[0])->env, "V");
 }
 
 static unsigned task_bit(const struct task_runner *tr)
@@ -71,6 +77,7 @@ void work_ledger_task_starts(struct agent *m, const struct alloc_runner *ar,
     if (!w) {
         w = arena_new_of(g->w.arena, struct work);
         *w = (struct work){x->id, x->node_id, arena_strdup(g->w.arena, x->name),
+                           arena_strdup(g->w.arena, nonull(program_of(ar->ctx.group))),
                            x->job->create_index};
         for (size_t i = 0; i < ar->ctx.n_tasks; i++)
             w->unfinished_tasks |= task_bit(&ar->ctx.tasks[i]);
@@ -104,12 +111,14 @@ bool world_has_finished(const struct world *w, const struct allocation *x)
     return work && !work->unfinished_tasks;
 }
 
-static bool has_finished(const struct region *g, const struct job *j, const char *name)
+static bool has_finished(const struct region *g, const struct job *j, const char *name,
+                         const char *program)
 {
     const struct map_slot *slot;
     for (size_t i = 0; (slot = map_next(&g->work, &i));) {
         const struct work *w = slot->value;
-        if (!w->unfinished_tasks && is_of_instance(w, j, name, &w->node))
+        if (!w->unfinished_tasks && is_of_instance(w, j, name, &w->node) &&
+            streq(w->program, nonull(program)))
             return true;
     }
     return false;
@@ -123,7 +132,7 @@ static void check_success(struct region *g, const struct snap *snap, const struc
     OBJS_FOR (const struct task_group, group, j->task_groups)
         for (int64_t i = 0; i < group->count; i++) {
             snprintf(name, sizeof(name), "%s.%s[%lld]", j->id, group->name, (long long)i);
-            if (!has_finished(g, j, name))
+            if (!has_finished(g, j, name, program_of(group)))
                 world_fail(&g->w, "%s counts as a success, but %s has never finished", j->id, name);
         }
 }

@@ -212,7 +212,7 @@ static void finish_index(int index, enum alloc_client status)
     send_report(report);
 }
 
-/* Ends index 0 of a new run with `first`, scales the run, and lets indexes 1 and 2 succeed. */
+/* Ends index 0 of a new run with `first`, scales the run, and lets index 1 succeed. */
 static void run_scaled(int from, int to, enum alloc_client first)
 {
     set_limit(0);
@@ -225,7 +225,6 @@ static void run_scaled(int from, int to, enum alloc_client first)
     apply_with_eval(c, "web/a");
     collect_garbage();
     finish_index(1, ALLOC_COMPLETE);
-    finish_index(2, ALLOC_COMPLETE);
 }
 
 #define assert_outcome(expected)                                                                   \
@@ -256,6 +255,7 @@ a_disconnected_allocation_keeps_the_slot_after_its_replacement_has_finished(void
 static void a_scaled_run_counts_each_index_once(void **state)
 {
     run_scaled(2, 3, ALLOC_COMPLETE);
+    finish_index(2, ALLOC_COMPLETE);
     finish_index(0, ALLOC_FAILED);
     assert_outcome(RUN_FAILED);
 }
@@ -263,13 +263,15 @@ static void a_scaled_run_counts_each_index_once(void **state)
 static void an_index_beyond_the_count_does_not_make_up_for_a_failed_one(void **state)
 {
     run_scaled(3, 2, ALLOC_FAILED);
+    assert_outcome(RUN_OPEN);
+    finish_index(0, ALLOC_FAILED);
     assert_outcome(RUN_FAILED);
-    assert_matches(why_job("web/a"), "failing: The job was scaled down*");
 }
 
 static void a_run_that_is_scaled_down_can_succeed(void **state)
 {
     run_scaled(3, 2, ALLOC_COMPLETE);
+    finish_index(0, ALLOC_COMPLETE);
     assert_outcome(RUN_COMPLETE);
     assert_matches(why_job("web/a"), "inactive: *completed successfully.");
 }
@@ -296,7 +298,7 @@ static void an_earlier_success_of_an_index_does_not_hide_its_failure(void **stat
     submit_after("b", "\"web/a\"");
     finish_index(0, ALLOC_FAILED);
     submit("web/a", BATCH, NO_RESCHEDULE, 60);
-    finish_index(1, ALLOC_COMPLETE);
+    finish_index(0, ALLOC_FAILED);
     assert_matches(why_job("b"), "failing: *\"web/a\" has failed.");
 }
 
