@@ -97,7 +97,7 @@ static void three_years_have_each_launch_once_whoever_leads(void **state)
         assert_int_equal(launched.items[n - 1], t);
     }
     assert_int_equal(n, 365 + 366 + 365);
-    assert_int_equal(get_run_record().succeeded, n);
+    assert_int_equal(get_run_record().failed, n); /* A run without work counts as stopped. */
     assert_int_equal(get_run_record().missed, 0);
 }
 
