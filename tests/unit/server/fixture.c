@@ -131,7 +131,7 @@ const struct fsm_result *fx_apply(struct fx *f, const struct command *c)
 {
     struct buf b = {0};
     struct command *decoded;
-    command_encode(c, COMMAND_VERSION, &b);
+    command_encode(c, c->version ?: COMMAND_VERSION, &b);
     assert_int_equal(command_decode(f->a, b.p, b.n, &decoded), 0);
     buf_free(&b);
     free(f->r);

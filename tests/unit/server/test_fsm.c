@@ -466,6 +466,7 @@ static void what_is_replaced_goes_on_when_its_replacement_is_refused(void **stat
     assert_int_equal(eval(f, 2)->status, EVAL_PENDING);
 }
 
+/* This is the rule of the formats without instances. test_instances.c has the current one. */
 static void batch_work_that_ended_before_it_was_moved_is_not_done_again(void **state)
 {
     struct fx *f = *state;
@@ -481,6 +482,7 @@ static void batch_work_that_ended_before_it_was_moved_is_not_done_again(void **s
     fx_apply(f, e);
     client_says(f, 1, ALLOC_COMPLETE);
     c = fx_plan(f, 2, "web");
+    c->version = INSTANCE_FORMAT - 1;
     stop(f, c, 1, -1);
     place(f, c, 2, 2, 0);
     ((struct allocation *)c->plan.placed.items[0])->previous_allocation = fx_id('a', 1);
