@@ -4,7 +4,7 @@
 #pragma once
 #include "model/job.h"
 
-/* `g` is a group of `fresh`. Returns CHG_DESTROY if its tasks have to start anew, and otherwise
+/* `g` is a group of `fresh`. Returns CHG_DESTROY if its tasks have to be replaced, and otherwise
  * CHG_INPLACE. */
 enum change group_change(const struct job *old, const struct job *fresh,
                          const struct task_group *g);

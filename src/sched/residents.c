@@ -20,13 +20,18 @@ bool residents_is_promised(const struct residents *all, const struct uuid *id)
     return all->promised.n && map_get(&all->promised, uuid_key(id));
 }
 
+/* A placement that merely awaits a stop does not cause it, and that stop's plan may fail. */
+static bool is_victim(const struct residents *all, const struct uuid *id)
+{
+    const struct promise *p = all->promised.n ? map_get(&all->promised, uuid_key(id)) : NULL;
+    return p && p->preempting;
+}
+
 static void count_resident(struct residents *all, struct resident *x, int sign)
 {
     struct slot_residents *slot = &all->slots.items[x->slot];
-    /* A placement that merely awaits a stop does not cause it, and that stop's plan may fail. */
-    const struct promise *p = all->promised.n ? map_get(&all->promised, uuid_key(&x->id)) : NULL;
     if (sign > 0)
-        x->is_leaving = x->is_stopping || x->has_claimed_stop || (p && p->preempting);
+        x->is_leaving = x->is_stopping || x->has_claimed_stop || is_victim(all, &x->id);
     slot->n_leaving += x->is_leaving ? sign : 0;
     slot->lowest_priority = 0;
     x->group->residents += sign;
