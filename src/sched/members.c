@@ -60,7 +60,7 @@ static int rehash(struct members *m)
 {
     size_t live = 0, cap = 16;
     for (size_t i = 0; i < m->cap; i++)
-        live += m->cells[i].count > 0;
+        live += m->cells[i].count != 0;
     while (cap < live * 3)
         cap *= 2;
     struct member_cell *fresh = calloc(cap, sizeof(*fresh));
@@ -82,13 +82,11 @@ int members_add(struct members *m, uint32_t slot, uint16_t group, int delta)
         return -ENOMEM;
     uint64_t key = ((uint64_t)slot << 16 | group) + 1;
     struct member_cell *c = find(m->cells, m->cap, key);
-    if (delta < 0 && (!c->key || !c->count))
-        return 0;
     if (!c->key) {
         c->key = key;
         m->used++;
     }
-    c->count += (uint32_t)delta;
+    c->count += delta;
     m->total += (size_t)delta;
     return 0;
 }

@@ -6,7 +6,8 @@
 
 struct member_cell {
     uint64_t key; /* (slot << 16 | group) + 1; 0 = free */
-    uint32_t count;
+    /* It is negative while a stop is claimed for an allocation that has been preempted since. */
+    int32_t count;
 };
 
 struct members {
@@ -33,5 +34,5 @@ static inline uint16_t cell_group(const struct member_cell *c)
 int members_group(struct members *m, const char *name);
 /* The group's number; -1 when unknown. */
 int members_find_group(const struct members *m, const char *name);
-/* delta is 1 or -1; going below zero is ignored. -ENOMEM. */
+/* `delta` is 1 or -1. Returns 0 or -ENOMEM. */
 int members_add(struct members *m, uint32_t slot, uint16_t group, int delta);

@@ -389,9 +389,9 @@ static int count_members(struct run *r)
     int group = members_find_group(m, r->group->name);
     for (size_t i = 0; i < m->cap; i++) {
         uint32_t slot = cell_slot(&m->cells[i]);
-        if (m->cells[i].count && touch(r, slot) < 0)
+        if (m->cells[i].count > 0 && touch(r, slot) < 0)
             return -ENOMEM;
-        for (uint32_t k = 0; k < m->cells[i].count; k++)
+        for (int32_t k = 0; k < m->cells[i].count; k++)
             count_member(r, slot, cell_group(&m->cells[i]) == group, 1);
     }
     return 0;

@@ -479,6 +479,20 @@ static void stops_of_a_plan_that_came_to_nothing_are_forgotten(void **state)
     assert_int_equal(ledger_claims(w->ledger), 0);
 }
 
+/* An evaluation's snapshot can be older than the ledger. */
+static void a_stop_of_a_preempted_allocation_leaves_no_member_behind(void **state)
+{
+    WORLD(w, 1, 1);
+    constrain(w, &w->job->constraints, "", "distinct_hosts", "");
+    feed(w);
+    const struct allocation *outdated = fx_alloc(w->a, w->job, 0, 0);
+    assert_int_equal(ledger_claim_stop(w->ledger, outdated), 1);
+    ledger_release(w->ledger, &outdated->id);
+    ask_count(w, 1);
+    place(w);
+    assert_int_equal(w->r->allocs.n, 1);
+}
+
 static void large_plans_come_in_pieces(void **state)
 {
     WORLD(w, 400, 2500);
@@ -1087,6 +1101,7 @@ int main(void)
         cmocka_unit_test(a_dry_run_of_many_allocations_uses_each_place_once),
         cmocka_unit_test(a_dry_run_ends_when_its_caller_has_gone),
         cmocka_unit_test(stops_of_a_plan_that_came_to_nothing_are_forgotten),
+        cmocka_unit_test(a_stop_of_a_preempted_allocation_leaves_no_member_behind),
         cmocka_unit_test(large_plans_come_in_pieces),
         cmocka_unit_test(later_pieces_remember_what_failed_before),
         cmocka_unit_test(answers_about_classes_are_not_mixed_up),
