@@ -8,10 +8,18 @@
 #include "rpc/messages_volume.h"
 #include "model/instance.h"
 
+/* A drain also waits for the disk of an allocation that had been stopped before it began. */
+static bool has_left_disk_behind(const struct allocation *a)
+{
+    const enum stop_reason reason = alloc_stop_reason(a);
+    return (reason == STOP_PREEMPTED || reason == STOP_LOST) && alloc_wants_data(a) &&
+           !job_runs_everywhere(a->job);
+}
+
 static bool must_move(const struct allocation *a, const struct evaluation *e)
 {
     /* A running allocation counts even with a replacement, which may have been lost since. */
-    bool evicted = alloc_should_leave(a) && alloc_terminal(a);
+    bool evicted = (alloc_should_leave(a) || has_left_disk_behind(a)) && alloc_terminal(a);
     return streq(a->ns, e->ns) && streq(a->job_id, e->job_id) &&
            (evicted ? uuid_is_zero(&a->next_allocation) : !alloc_client_terminal(a));
 }

@@ -80,7 +80,8 @@ enum disk_transfer state_disk_transfer(const struct snap *v, const struct instan
                    ? TRANSFER_PENDING
                    : TRANSFER_NONE;
     }
-    const bool leaves = x != holder || alloc_should_leave(x);
+    const bool leaves = !job_runs_everywhere(j) &&
+                        (x != holder || alloc_should_leave(x) || instance_awaits_successor(i));
     return leaves && alloc_wants_data(x) && state_job_awaits_placement(v, j) ? TRANSFER_UNPLACED
                                                                              : TRANSFER_NONE;
 }

@@ -71,13 +71,21 @@ static bool is_in_use(const struct snap *v, const struct disk *d)
     return holder && !alloc_terminal(holder);
 }
 
+/* A node that was cut off can report the start of an allocation after its successor's claim. */
+static bool is_outdated(const struct instance *i, const struct allocation *x)
+{
+    bool has_later_copy = i->disk && i->disk->generation > x->create_index;
+    OBJS_FOR (const struct disk, d, i->kept)
+        has_later_copy |= alloc_terminal(x) && d->generation > x->create_index;
+    return has_later_copy;
+}
+
 /* Nomad's clients and earlier releases claim no disk. An allocation that has started there is
  * assumed to have taken over the data of its predecessor, unless that one is still meant to run. */
 static void guess_disk(const struct snap *v, struct arena *a, struct instance *i,
                        const struct allocation *x)
 {
-    if (instance_find_disk(i, &x->id) || uuid_eq(&i->lost_id, &x->id) ||
-        (i->disk && i->disk->generation > x->create_index))
+    if (instance_find_disk(i, &x->id) || uuid_eq(&i->lost_id, &x->id) || is_outdated(i, x))
         return;
     const bool is_left_behind = i->disk && (i->disk->is_required || is_in_use(v, i->disk));
     struct disk *d = disk_of_alloc(a, x, x->create_index, 0);

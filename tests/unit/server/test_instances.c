@@ -464,6 +464,33 @@ static void a_disk_that_is_released_after_a_stop_is_kept(void **state)
     assert_int_equal(status_of(f, 1, 1), DISK_KEPT);
 }
 
+/* The node was cut off before it could report either start. */
+static void a_late_start_of_an_earlier_allocation_does_not_undo_a_release(void **state)
+{
+    struct fx *f = *state;
+    add_service(f, false);
+    place(f, 1, 1);
+    claim(f, 1, 1, NULL);
+    stop(f, 1, STOP_UPDATING);
+    place(f, 2, 1);
+    claim(f, 2, 1, NULL);
+    assert_int_equal(decide(f, 2, false, false), 0);
+    report(f, 1, ALLOC_COMPLETE, END_INTERRUPTED);
+    assert_null(record(f)->disk);
+    assert_string_equal(record(f)->loss, "an operator has released it");
+}
+
+static void the_disk_of_a_preempted_allocation_awaits_its_replacement(void **state)
+{
+    struct fx *f = *state;
+    add_service(f, false);
+    place(f, 1, 1);
+    claim(f, 1, 1, NULL);
+    stop(f, 1, STOP_PREEMPTED);
+    report(f, 1, ALLOC_COMPLETE, END_INTERRUPTED);
+    assert_int_equal(state_disk_transfer(fx_snap(f), record(f)), TRANSFER_UNPLACED);
+}
+
 static void end_canary(struct fx *f, unsigned alloc)
 {
     const struct uuid id = fx_id('a', alloc);
@@ -633,6 +660,8 @@ int main(void)
         TEST(the_source_of_a_transfer_is_not_recovered),
         TEST(lost_work_and_its_node_stay_for_a_day),
         TEST(a_kept_copy_outlasts_a_stop_of_its_instance),
+        TEST(a_late_start_of_an_earlier_allocation_does_not_undo_a_release),
+        TEST(the_disk_of_a_preempted_allocation_awaits_its_replacement),
         TEST(a_disk_that_is_released_after_a_stop_is_kept),
         TEST(the_disk_that_a_promoted_canary_displaces_is_kept),
         TEST(a_release_voids_the_takeover_of_that_disk),
