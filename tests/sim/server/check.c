@@ -120,22 +120,29 @@ static bool promoted_since(const struct snap *snap, const struct command *c,
     return s && s->promoted && s->desired_canaries && e && d->modify_index > e->snapshot_index;
 }
 
+static bool starts_first(const struct job *j, const char *group)
+{
+    const struct task_group *g = job_find_group(j, group);
+    return g && g->migrate && g->migrate->start_first == 1;
+}
+
 /* A drain's deadline or a cancelled rebalancing has ended a handover since the plan was made, so
  * the plan is refused. The placement may also replace an earlier replacement. */
-static bool forced_since(const struct command *c, const struct allocation *a,
-                         const struct allocation *placed)
+static bool forced_since(const struct job *newest, const struct command *c,
+                         const struct allocation *a, const struct allocation *placed)
 {
     const struct evaluation *e = c->evals.n ? c->evals.items[0] : NULL;
-    const struct task_group *g = job_find_group(a->job, a->task_group);
     return (uuid_eq(&a->id, &placed->previous_allocation) || !uuid_is_zero(&a->next_allocation)) &&
-           (alloc_should_migrate(a) || (world_rebalances && !a->desired_transition)) && g &&
-           g->migrate && g->migrate->start_first == 1 && e && a->modify_index > e->snapshot_index;
+           (alloc_should_migrate(a) || (world_rebalances && !a->desired_transition)) &&
+           (starts_first(a->job, a->task_group) || starts_first(newest, a->task_group)) && e &&
+           a->modify_index > e->snapshot_index;
 }
 
 static bool name_lives(const struct snap *snap, const struct command *c,
                        const struct allocation *placed)
 {
-    bool everywhere = job_runs_everywhere(state_get_job(snap, c->plan.ns, c->plan.job_id));
+    const struct job *newest = state_get_job(snap, c->plan.ns, c->plan.job_id);
+    bool everywhere = job_runs_everywhere(newest);
     struct state_iter it;
     const struct allocation *a;
     state_allocs_by_job(&it, snap, c->plan.ns, c->plan.job_id);
@@ -144,8 +151,8 @@ static bool name_lives(const struct snap *snap, const struct command *c,
         bool away = a->client_status == ALLOC_UNKNOWN ||
                     (sched_may_return(a) && (uuid_eq(&a->id, &placed->previous_allocation) ||
                                              !uuid_is_zero(&a->next_allocation)));
-        bool stopped =
-            alloc_terminal(a) || away || alloc_is_handing_over(a) || forced_since(c, a, placed);
+        bool stopped = alloc_terminal(a) || away || alloc_is_handing_over(a) ||
+                       forced_since(newest, c, a, placed);
         for (size_t i = 0; i < c->plan.unknown.n; i++)
             stopped |= uuid_eq(&c->plan.unknown.items[i], &a->id);
         OBJS_FOR (const struct stop_record, s, c->plan.stops)
