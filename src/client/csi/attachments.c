@@ -30,7 +30,7 @@ static struct attachment *add_attachment(struct csi_manager *m, const struct csi
     if (!x || !(x->claim = model_copy(&csi_claim_schema, a, c)))
         return NULL;
     x->arena = take_ptr(a);
-    x->not_before = c->is_handed_over ? now_mono() + CSI_FRESH_FOR + NSEC_SEC : 0;
+    x->not_before = c->is_handed_over ? now_mono() + CSI_HANDOVER_DELAY : 0;
     list_add_tail(&m->attachments, &x->node);
     return x;
 }
@@ -80,8 +80,9 @@ static void advance_assignment(struct csi_manager *m, const struct csi_assignmen
                            "the plugin can no longer detach volumes");
         return;
     }
-    if (now_mono() < x->not_before) {
-        csi_wake_at(m, x->not_before);
+    const nsec_t not_before = MAX(x->not_before, csi_controller_takes_over_at(controller));
+    if (now_mono() < not_before) {
+        csi_wake_at(m, not_before);
         return;
     }
     if (!csi_retry_is_due(m, &x->retry, work->volume) ||

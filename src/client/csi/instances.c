@@ -78,6 +78,17 @@ struct csi_local_instance *csi_instances_find(const struct csi_manager *m, const
     return x && x->info.healthy ? x : NULL;
 }
 
+nsec_t csi_controller_takes_over_at(const struct csi_local_instance *x)
+{
+    list_for_each (it, &x->manager->instances) {
+        const struct csi_local_instance *other = list_item(it, struct csi_local_instance, node);
+        if (other != x && streq(other->info.plugin_id, x->info.plugin_id) &&
+            csi_config_has_role(other->spec.config, CSI_CONTROLLER))
+            return x->chosen_at + CSI_HANDOVER_DELAY;
+    }
+    return 0;
+}
+
 /* An agent that has just started has yet to examine its instances. */
 bool csi_instances_depend_on(const struct csi_manager *m, const char *plugin_id,
                              const struct uuid *alloc_id)
@@ -209,4 +220,9 @@ void csi_instances_advance(struct csi_manager *m)
 {
     list_for_each_safe (it, &m->instances)
         advance_instance(list_item(it, struct csi_local_instance, node));
+    list_for_each (it, &m->instances) {
+        struct csi_local_instance *x = list_item(it, struct csi_local_instance, node);
+        const bool is_chosen = x == csi_instances_find(m, x->info.plugin_id, CSI_CONTROLLER);
+        x->chosen_at = is_chosen ? x->chosen_at ?: now_mono() : 0;
+    }
 }
