@@ -131,7 +131,10 @@ static int finish_directories(struct receiver *m, int r, struct err *err)
 
 static int unpack_error(struct err *err, int r, const char *path, struct archive *a)
 {
-    return err_set(err, r, "cannot unpack \"%s\": %s", path, nonull(archive_error_string(a)));
+    /* libarchive's text for a full disk is only "Write failed". */
+    const bool is_full = archive_errno(a) == ENOSPC || archive_errno(a) == EDQUOT;
+    return err_set(err, r, "cannot unpack \"%s\": %s", path,
+                   is_full ? strerror(archive_errno(a)) : nonull(archive_error_string(a)));
 }
 
 /* archive_read_extract2() would report a refused entry or a full disk as a mere warning. */
