@@ -138,8 +138,8 @@ static void conclude_without_cause(const struct job_view *v)
     const bool is_batch = v->job->type == JOB_BATCH || v->job->type == JOB_SYSBATCH;
     bool is_complete = is_batch && v->completed >= out->desired;
     /* A second run that has begun goes on to its end. */
-    OBJS_FOR (const struct allocation, x, v->allocs)
-        is_complete &= alloc_terminal(x) || !alloc_has_started(x);
+    for (size_t i = 0; is_complete && i < v->allocs.n; i++)
+        is_complete = alloc_terminal(v->allocs.items[i]) || !alloc_has_started(v->allocs.items[i]);
     out->kind = NULL;
     out->health = is_complete ? DIAGNOSIS_INACTIVE : DIAGNOSIS_HEALTHY;
     out->status = is_complete ? "complete" : is_batch ? "running" : "healthy";

@@ -23,6 +23,14 @@ static int by_rank(const void *left, const void *right)
 /* A version of a batch job runs exactly the indexes below its count. */
 enum { RANK_OBSOLETE = -3 };
 
+static bool has_index_beyond_count(const struct task_group *g, const struct alloc_list *l)
+{
+    for (size_t i = 0; i < l->n; i++)
+        if (alloc_name_index(l->items[i]->name) >= g->count)
+            return true;
+    return false;
+}
+
 static int rank_of(struct reconciler *r, const struct task_group *g, const struct allocation *x)
 {
     if (is_batch(r) && alloc_name_index(x->name) >= g->count && update_class(r, g, x))
@@ -59,7 +67,11 @@ int stop_surplus(struct reconciler *r, const struct task_group *g, struct group_
 {
     const size_t present = s->keep.n + s->migrate.n + s->failed.n;
     const int64_t surplus = (int64_t)(present + s->over.n) - g->count;
-    if (surplus <= 0 && !(is_batch(r) && r->in->job->version))
+    const bool may_have_obsolete =
+        is_batch(r) && r->in->job->version &&
+        (has_index_beyond_count(g, &s->keep) || has_index_beyond_count(g, &s->migrate) ||
+         has_index_beyond_count(g, &s->failed));
+    if (surplus <= 0 && !may_have_obsolete)
         return 0;
     struct ranked *all = arena_array(r->a, struct ranked, present + 1);
     if (!all)
