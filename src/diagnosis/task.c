@@ -143,13 +143,12 @@ static struct cause *out_of_memory_cause(struct diagnoser *d, struct task_view t
 }
 
 /* An exit with 0 is a failure of such a task only after a signal that has asked it to end. */
-static bool is_batch_work(struct task_view t)
+static bool is_meant_to_end(struct task_view t)
 {
     const struct job *j = t.alloc->job;
     const struct task_group *g = job_find_group(j, t.alloc->task_group);
     const struct task *task = g ? group_find_task(g, t.name) : NULL;
-    return task && (j->type == JOB_BATCH || j->type == JOB_SYSBATCH) &&
-           !(task->lifecycle && task->lifecycle->sidecar);
+    return task && !restart_on_success(j->type, task->lifecycle);
 }
 
 static struct cause *exit_cause(struct diagnoser *d, struct task_view t, const struct task_event *e)
@@ -163,12 +162,12 @@ static struct cause *exit_cause(struct diagnoser *d, struct task_view t, const s
                                    signal_name((int)e->signal, name))
                       : e->exit_code || *message
                           ? phrase(d, "exited with code %lld", (long long)e->exit_code)
-                      : is_batch_work(t) ? "was told to end, and exited with code 0"
-                                         : "exited with code 0, but it has to keep running";
+                      : is_meant_to_end(t) ? "was told to end, and exited with code 0"
+                                           : "exited with code 0, but it has to keep running";
     struct cause *c =
         cause_new(d, is_wrong_architecture(message) ? CAUSE_ARCHITECTURE : CAUSE_EXITED,
                   "%s %s%s%s", task_subject(d, t), how, *message ? ": " : "", message);
-    if (!e->signal && !e->exit_code && !*message && !is_batch_work(t))
+    if (!e->signal && !e->exit_code && !*message && !is_meant_to_end(t))
         c->advice = "Keep the program in the foreground, or make this a batch job.";
     task_refer_to_logs(d, c, t);
     return c;

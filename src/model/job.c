@@ -265,3 +265,10 @@ int job_preserve(struct arena *a, struct job *j, const struct job *old, bool cou
     }
     return 0;
 }
+
+bool restart_on_success(int32_t job_type, const struct lifecycle *lifecycle)
+{
+    if (lifecycle && !isempty(lifecycle->hook))
+        return lifecycle->sidecar && !streq(lifecycle->hook, "poststop");
+    return job_type != JOB_BATCH && job_type != JOB_SYSBATCH;
+}

@@ -367,6 +367,8 @@ static inline bool job_runs_everywhere(const struct job *j)
 {
     return j->type == JOB_SYSTEM || j->type == JOB_SYSBATCH;
 }
+/* Returns whether a task is restarted even after an exit with 0, as services and sidecars are. */
+bool restart_on_success(int32_t job_type, const struct lifecycle *lifecycle);
 enum { JOB_ASSUMED_NODES = 64 };
 /* Returns how many allocations of a group the limits assume. `count` replaces the group's own
  * unless it is 0. */

@@ -5,13 +5,6 @@
 
 #include "base/hash.h"
 
-bool restart_on_success(int32_t job_type, const struct lifecycle *lifecycle)
-{
-    if (lifecycle && !isempty(lifecycle->hook))
-        return lifecycle->sidecar && !streq(lifecycle->hook, "poststop");
-    return job_type != JOB_BATCH && job_type != JOB_SYSBATCH;
-}
-
 static void answer(struct restart_answer *ret, enum restart_verdict verdict, nsec_t delay,
                    const char *reason)
 {
