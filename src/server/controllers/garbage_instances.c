@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "model/migration.h"
+#include "sched/feasible.h"
 
 /* Until then, an update may fall back to an earlier version or keep a group that it has removed. */
 static bool is_updating(const struct job *j)
@@ -16,13 +17,15 @@ static bool has_node(const struct snap *snap, const struct instance *i)
     return uuid_is_zero(&i->node_id) || state_get_node(snap, &i->node_id);
 }
 
-/* The scheduler has seen the node since it stopped the allocation, and has placed nothing there. */
+/* The scheduler has seen the node since it stopped the allocation, and has placed nothing there. If
+ * a distinct constraint was the reason, each evaluation asks for the place again. */
 static bool has_left_node(const struct snap *snap, const struct job *j, const struct instance *i)
 {
     const struct node *n = state_get_node(snap, &i->node_id);
-    return n && node_is_ready(n) && i->result == RESULT_INTERRUPTED &&
-           i->stop_reason == STOP_NOT_NEEDED && !is_updating(j) &&
-           !state_job_awaits_placement(snap, j);
+    const struct task_group *g = job_find_group(j, i->task_group);
+    return n && !(g && asks_distinct(j, g)) && node_is_ready(n) &&
+           i->result == RESULT_INTERRUPTED && i->stop_reason == STOP_NOT_NEEDED &&
+           !is_updating(j) && !state_job_awaits_placement(snap, j);
 }
 
 /* Returns whether the next plan may continue from the instance's last allocation. */
