@@ -11,7 +11,6 @@
 struct writes {
     struct map loads;          /* A struct write_load for each namespace. */
     struct map incoming_nodes; /* A struct incoming_node for each node ID. */
-    size_t restores;           /* So many last parts of restores are not applied yet. */
 };
 
 struct writes *writes_new(struct arena *a)
@@ -109,7 +108,7 @@ static int add_load(struct writing *w, const struct command *c)
 static void remove_load(const struct writing *w)
 {
     if (w->ends_restore)
-        w->s->writes->restores--;
+        w->s->env->restores--;
     if (!uuid_is_zero(&w->node))
         release_node(w);
     if (w->incoming && --w->incoming->count == 0)
@@ -123,7 +122,7 @@ static void remove_load(const struct writing *w)
 
 bool server_has_restore_in_flight(const struct server *s)
 {
-    return s->writes->restores > 0;
+    return s->env->restores > 0;
 }
 
 nsec_t server_stamp(struct server *s)
@@ -214,7 +213,7 @@ static int propose(const struct writing *how, const struct command *c)
     *w = *how;
     w->ends_restore = c->type == CMD_RESTORE && c->restore.part->last;
     if (w->ends_restore)
-        s->writes->restores++;
+        s->env->restores++;
     int r = w->call ? add_load(w, c) : 0;
     if (r == 0 && c->type == CMD_NODE_REGISTER)
         r = reserve_node(w, c->node_register.node);

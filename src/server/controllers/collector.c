@@ -164,7 +164,7 @@ static void delete_next(struct collection *run)
         c->reap.seen_index = run->seen_index;
         command_encode(c, env->command_version, &b);
         run->deleted += n - records;
-        r = b.failed ? -ENOMEM : env->propose(env, b.p, b.n, on_deleted, run);
+        r = b.failed ? -ENOMEM : env_propose_decision(env, b.p, b.n, on_deleted, run);
     }
     buf_free(&b);
     if (r < 0 || !n)

@@ -112,7 +112,7 @@ static int propose_command(struct controller_run *run, struct command *c)
     cleanup_buf struct buf b = {0};
     c->now = env_stamp(env);
     command_encode(c, env->command_version, &b);
-    return b.failed ? -ENOMEM : env->propose(env, b.p, b.n, on_applied, run);
+    return b.failed ? -ENOMEM : env_propose_decision(env, b.p, b.n, on_applied, run);
 }
 
 static void reconcile_on_worker(void *ctx)

@@ -3,6 +3,8 @@
  * log. The real one runs on libuv, threads and a raft host; simulation supplies virtual time and
  * runs workers and placer inline. All callbacks arrive on the core loop. */
 #pragma once
+#include <errno.h>
+
 #include "base/clock.h"
 #include "base/uuid.h"
 #include "server/apply/fsm.h"
@@ -17,6 +19,7 @@ struct server_env {
     void *owner;             /* of `propose` */
     nsec_t latest;           /* the latest time stamped into a command, applied ones included */
     uint8_t command_version; /* of what this server writes: every server reads it */
+    size_t restores;         /* So many last parts of restores are proposed and not applied yet. */
     nsec_t (*now)(struct server_env *env);  /* wall clock */
     nsec_t (*mono)(struct server_env *env); /* for timers and TTLs */
     uint64_t (*random)(struct server_env *env);
@@ -46,6 +49,14 @@ static inline nsec_t env_stamp(struct server_env *env)
 {
     env->latest = MAX(env->latest, env->now(env));
     return env->latest;
+}
+
+/* Proposes what the leader has concluded from its state. Behind a restore, the entry would be
+ * applied to another state, so it is refused with -EAGAIN. */
+static inline int env_propose_decision(struct server_env *env, const void *p, size_t n,
+                                       env_proposed_cb cb, void *ctx)
+{
+    return env->restores ? -EAGAIN : env->propose(env, p, n, cb, ctx);
 }
 
 static inline void env_uuid(struct server_env *env, struct uuid *ret)

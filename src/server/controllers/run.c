@@ -394,7 +394,7 @@ static void give_up(struct eval_run *r, const char *why, bool again)
         e->status_description = why;
         if (objs_add(r->arena, &c->evals, e) == 0 && (!again || add_follow_up(r, c, e) == 0)) {
             command_encode(c, s->env->command_version, &b);
-            q = b.failed ? -ENOMEM : s->env->propose(s->env, b.p, b.n, failed_applied, r);
+            q = b.failed ? -ENOMEM : env_propose_decision(s->env, b.p, b.n, failed_applied, r);
         }
     }
     buf_free(&b);
@@ -453,7 +453,7 @@ static void propose_plan(struct eval_run *r)
     r->s->stats.plans_queued++;
     int q = run_command(r, &b);
     if (q == 0)
-        q = r->s->env->propose(r->s->env, b.p, b.n, plan_applied, r);
+        q = env_propose_decision(r->s->env, b.p, b.n, plan_applied, r);
     buf_free(&b);
     if (q == 0)
         return;

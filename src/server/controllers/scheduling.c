@@ -138,7 +138,7 @@ static void set_status(struct scheduling *s, const struct snap *snap, const stru
     if (c && c->evals.n) {
         c->now = env_stamp(s->env);
         command_encode(c, s->env->command_version, &b);
-        if (!b.failed && s->env->propose(s->env, b.p, b.n, status_applied, s) == 0)
+        if (!b.failed && env_propose_decision(s->env, b.p, b.n, status_applied, s) == 0)
             s->in_flight++;
         else
             rescan_later(s);

@@ -56,10 +56,39 @@ static void the_pause_grows_with_the_objects_that_a_pass_has_read(void **state)
     assert_int_equal(pause_after(5000000), 10 * NSEC_SEC);
 }
 
+static int add_evaluation(void *f, struct arena *a, const struct snap *snap, nsec_t now,
+                          uint64_t seed[2], struct controller_result *ret)
+{
+    struct command *c = command_new(a, CMD_EVAL_UPDATE);
+    objs_add(a, &c->evals, fx_eval(f, 1, "web"));
+    return snap_count(snap, TABLE_EVALS) ? 0 : objs_add(a, &ret->commands, c);
+}
+
+static void nothing_is_proposed_behind_a_restore(void **state)
+{
+    static const struct controller_ops ops = {is_relevant, add_evaluation};
+    struct fx *f = *state;
+    struct venv v;
+    venv_init(&v, 1, NOW, f->st, 0);
+    struct controller *ctl = controller_new(&v.env, f->st, &ops, f);
+    v.env.restores = 1;
+    controller_start(ctl);
+    venv_run(&v, NOW + NSEC_MIN);
+    assert_int_equal(snap_count(fx_snap(f), TABLE_EVALS), 0);
+    v.env.restores = 0; /* The restore has failed. */
+    venv_run(&v, NOW + 2 * NSEC_MIN);
+    assert_int_equal(snap_count(fx_snap(f), TABLE_EVALS), 1);
+    controller_stop(ctl);
+    controller_free(ctl, on_freed, NULL);
+    venv_free(&v);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_pause_grows_with_the_objects_that_a_pass_has_read),
+        cmocka_unit_test_setup_teardown(nothing_is_proposed_behind_a_restore, fx_setup,
+                                        fx_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
