@@ -25,7 +25,8 @@ struct instance_report {
     const char *ns, *job_id, *task_group, *name;
     uint64_t ns_index; /* See allocation.ns_index. */
     bool is_canary;
-    /* It is not 0 if the allocation has finished the work of this version of its job. */
+    /* If the allocation has finished, this is the job_work_index() of its work. Otherwise it is 0.
+     */
     uint64_t finished_job_index;
     int64_t disk_status; /* enum disk_status */
     struct strs tasks;

@@ -8,6 +8,7 @@
 #include "model/deployment.h"
 #include "model/migration.h"
 #include "model/table.h"
+#include "model/work.h"
 
 #define B CHG_NONE
 
@@ -96,9 +97,13 @@ static bool is_final(int32_t result)
 bool instance_has_result_of(const struct instance *i, const struct job *j)
 {
     const bool is_complete = i->result == RESULT_FINISHED || i->result == RESULT_TIMED_OUT;
-    if (is_complete && j->resized_from_index && i->job_modify_index >= j->resized_from_index)
-        return true;
-    return i->result != RESULT_NONE && i->job_version == j->version;
+    if (i->result == RESULT_NONE || i->job_version == j->version)
+        return i->result != RESULT_NONE;
+    if (is_complete)
+        return i->job_modify_index >= job_work_index(j, i->task_group);
+    /* Work that has not succeeded gets another chance with other resources. */
+    const struct task_group *g = j->type == JOB_SYSBATCH ? job_find_group(j, i->task_group) : NULL;
+    return g && g->tasks_index && i->job_modify_index >= g->tasks_index;
 }
 
 bool instance_is_over(const struct instance *i, const struct job *j)
@@ -224,8 +229,7 @@ static enum instance_result result_of(const struct allocation *x)
         return RESULT_NONE;
     if (is_batch && end == END_FINISHED)
         return RESULT_FINISHED;
-    if (is_batch && end == END_TIMED_OUT &&
-        (x->desired_status == ALLOC_RUN || alloc_stop_reason(x) == STOP_LOST))
+    if (is_batch && alloc_timeout_is_final(x, end))
         return RESULT_TIMED_OUT;
     if (is_abandoned(x))
         return RESULT_ABANDONED;

@@ -95,7 +95,14 @@ void instance_note_alloc(struct instance *i, const struct job *newest, const str
 int instances_derive(struct arena *a, const struct job *newest, struct objs allocs,
                      struct objs *ret);
 
-/* Returns whether the result is about the work of this version. `job resize` changes no work. */
+/* Returns whether the allocation has timed out, other than during a stop that it knew of. */
+static inline bool alloc_timeout_is_final(const struct allocation *x, enum work_end end)
+{
+    return end == END_TIMED_OUT &&
+           (x->desired_status == ALLOC_RUN || alloc_stop_reason(x) == STOP_LOST);
+}
+
+/* Returns whether the result is about the work of this version (model/work.h). */
 bool instance_has_result_of(const struct instance *i, const struct job *j);
 /* Returns whether this version of a batch or sysbatch job has nothing left to do in the instance,
  * which may be NULL. */

@@ -299,6 +299,9 @@ struct task_group {
     nsec_t stop_after_client_disconnect, max_client_disconnect, max_run_duration;
     bool prevent_reschedule_on_lost;
     struct consul_access *consul;
+    /* In a sysbatch job, the work has been the same since the version with this job_modify_index,
+     * and the tasks with their resources since that one (model/work.h). */
+    uint64_t work_index, tasks_index;
 };
 static inline const struct consul_access *task_consul(const struct task_group *g,
                                                       const struct task *t)

@@ -4,6 +4,7 @@
  * which died is done again. */
 #include "model/deployment.h"
 #include "model/migration.h"
+#include "model/work.h"
 #include "sched/feasible.h"
 #include "sched/reconcile_impl.h"
 
@@ -173,7 +174,7 @@ static bool is_over(struct everywhere *e, const struct host *h, const char *name
     const struct job *j = e->r->in->job;
     const struct instance *i =
         j->type == JOB_SYSBATCH ? find_instance(e->r, name, &h->node->id, false) : NULL;
-    const struct allocation *last = last_alloc_of(e->r, i);
+    const struct allocation *last = group_lacks_work_index(j, e->g) ? last_alloc_of(e->r, i) : NULL;
     return instance_is_over(i, j) || (last && instance_is_over(i, last->job) &&
                                       update_class(e->r, e->g, last) != CHG_DESTROY);
 }

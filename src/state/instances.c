@@ -3,6 +3,7 @@
 
 #include "model/group_change.h"
 #include "model/migration.h"
+#include "model/work.h"
 #include "state/tables.h"
 
 const struct instance *state_get_instance(const struct snap *v, const struct instance *like)
@@ -39,7 +40,8 @@ bool state_alloc_has_result(const struct snap *v, const struct job *j, const str
     if (j->type == JOB_SYSBATCH) {
         const struct task_group *g = job_find_group(j, x->task_group);
         return instance_is_over(i, j) ||
-               (g && instance_is_over(i, x->job) && group_change(x->job, j, g) != CHG_DESTROY);
+               (group_lacks_work_index(j, g) && instance_is_over(i, x->job) &&
+                group_change(x->job, j, g) != CHG_DESTROY);
     }
     return instance_is_over(i, j) ||
            (i->result == RESULT_FAILED && (j->type != JOB_BATCH || instance_has_result_of(i, j)));

@@ -7,6 +7,7 @@
 #include "state/job_waits.h"
 #include "state/state_impl.h"
 #include "model/instance.h"
+#include "model/work.h"
 
 enum {
     VERSIONS_KEPT = 6,
@@ -143,6 +144,7 @@ static void number_job(const struct state *st, struct job *j, const struct job *
         j->version = old->version + 1;
     if (how == JOB_NEW_VERSION)
         j->tag = NULL; /* it may be made from one that has it */
+    job_number_work(j);
 }
 
 int state_upsert_job(struct state *st, const struct job *given, enum job_upsert how)

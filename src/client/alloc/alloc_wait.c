@@ -12,6 +12,7 @@
 #include "client/alloc/alloc_room.h"
 #include "client/alloc/alloc_watch.h"
 #include "model/migration.h"
+#include "model/work.h"
 
 /* Most allocations of this node stop sooner, and an event for each of them would be noise. */
 #define LOCAL_EVENT_DELAY_MS 1000
@@ -21,8 +22,8 @@ struct alloc_wait {
     struct uuid awaited;  /* Zero once the wait is over. */
     struct uuid occupant; /* It still has resources that this allocation was given, or is zero. */
     struct uuid last_started; /* It is the last awaited allocation, if that may have started. */
-    /* A predecessor has finished the work, so the servers are expected to stop this allocation
-     * before this wall-clock time. It is 0 otherwise. */
+    /* A predecessor has finished the work or has timed out, so the servers are expected to stop
+     * this allocation before this wall-clock time. It is 0 otherwise. */
     nsec_t stop_expected_by;
     bool is_watching; /* The watch has been started and has not called back. */
     bool stops_here; /* The awaited allocation is local, and the servers have confirmed its stop. */
@@ -57,9 +58,10 @@ static void report_unreadable(struct alloc_wait *w)
 static void expect_stop(struct alloc_wait *w, const struct allocation *before, enum work_end end)
 {
     const struct allocation *own = w->watch.ar->ctx.alloc;
-    if (end == END_FINISHED && (own->job->type == JOB_BATCH || own->job->type == JOB_SYSBATCH) &&
-        before->job && before->job->job_modify_index == own->job->job_modify_index &&
-        streq(before->name, own->name))
+    const bool is_final = end == END_FINISHED || alloc_timeout_is_final(before, end);
+    if (is_final && (own->job->type == JOB_BATCH || own->job->type == JOB_SYSBATCH) &&
+        before->job && streq(before->name, own->name) &&
+        job_work_index(before->job, own->task_group) == job_work_index(own->job, own->task_group))
         w->stop_expected_by = now_wall() + CLIENT_REPORT_TIME;
 }
 

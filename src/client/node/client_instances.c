@@ -8,6 +8,7 @@
 #include "client/alloc/alloc_disk.h"
 #include "client/node/client_calls.h"
 #include "rpc/messages_instance.h"
+#include "model/work.h"
 
 enum { BATCH_MAX = 200, DELAY_MS = 50 };
 
@@ -274,7 +275,7 @@ void client_instances_note_forgotten(struct alloc_runner *ar)
         return;
     struct instance_report *report = add_report(&self->pending, ar);
     if (report) {
-        report->finished_job_index = j->job_modify_index;
+        report->finished_job_index = job_work_index(j, ar->ctx.alloc->task_group);
         report->disk_status = DISK_NONE;
     }
 }

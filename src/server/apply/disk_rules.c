@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "model/migration.h"
+#include "model/work.h"
 #include "state/instances.h"
 
 uint64_t disk_epoch(const struct disk_context *c)
@@ -154,13 +155,13 @@ static int recover_disk(const struct disk_context *c, const struct subject *s,
                                  keeps_rival ? "a node has reported a newer copy" : NULL, c->now);
 }
 
-/* Only the first report after a restore can bring a result, and only for the very same version. */
+/* Only the first report after a restore can bring a result, and only for the very same work. */
 static bool recovers_result(const struct disk_context *c, const struct subject *s,
                             const struct instance_report *report)
 {
     return !s->alloc && c->node->owes_instance_reports &&
            (s->job->type == JOB_BATCH || s->job->type == JOB_SYSBATCH) &&
-           report->finished_job_index == s->job->job_modify_index &&
+           report->finished_job_index == job_work_index(s->job, s->identity.task_group) &&
            job_find_group(s->job, s->identity.task_group) && !instance_is_over(s->record, s->job);
 }
 

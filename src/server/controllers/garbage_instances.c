@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "model/migration.h"
+#include "model/work.h"
 #include "sched/feasible.h"
 
 /* Until then, an update may fall back to an earlier version or keep a group that it has removed. */
@@ -33,6 +34,8 @@ static bool needs_last_alloc(const struct snap *snap, const struct job *j, const
 {
     const struct task_group *g = job_find_group(j, i->task_group);
     const bool is_within_count = g ? alloc_name_index(i->name) < g->count : is_updating(j);
+    if (group_lacks_work_index(j, g) && i->result != RESULT_NONE && i->result != RESULT_INTERRUPTED)
+        return true;
     if (j->stop || i->result == RESULT_NONE || (!g && !is_updating(j)))
         return false;
     if (job_runs_everywhere(j))

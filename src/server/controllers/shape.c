@@ -73,6 +73,7 @@ static void describe_group(struct task_group g, struct buf *out)
     g.meta = (struct smap){0};
     g.tasks = g.services = (struct objs){0};
     g.scaling = NULL;
+    g.work_index = g.tasks_index = 0;
     model_encode(&task_group_schema, &g, out);
 }
 

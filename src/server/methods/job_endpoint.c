@@ -8,6 +8,8 @@
 #include "model/diff.h"
 #include "model/job_wait.h"
 #include "model/resize.h"
+#include "model/work.h"
+#include "model/instance.h"
 #include "rpc/authorize.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_eval.h"
@@ -257,7 +259,7 @@ bool server_accepts_jobs(struct server *s, struct rpc_call *call)
 /* What was taken from the stored job, or allowed because of it, holds only while that job stays as
  * it is. So the entry must not name a later index, and a job with fields that only the servers set
  * always names one. Returns false after failing the call. */
-static bool bind_to_stored(struct server *s, struct rpc_call *call, const struct job *j,
+static bool bind_to_stored(struct server *s, struct rpc_call *call, struct job *j,
                            struct registration *how)
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
@@ -268,8 +270,10 @@ static bool bind_to_stored(struct server *s, struct rpc_call *call, const struct
         rpc_fail(call, 500, "%s", err.text);
         return false;
     }
+    if (s->env->command_version >= INSTANCE_FORMAT)
+        job_compare_work(j, stored);
     if (how->job_modify_index == UINT64_MAX &&
-        (j->follows.n || !isempty(j->parent_id) || j->dispatched)) {
+        (j->follows.n || j->type == JOB_SYSBATCH || !isempty(j->parent_id) || j->dispatched)) {
         how->job_modify_index = index;
         how->derived = true;
     }

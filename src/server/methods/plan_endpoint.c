@@ -3,6 +3,7 @@
 
 #include "jobspec/jobspec.h"
 #include "model/multiregion.h"
+#include "model/work.h"
 #include "rpc/messages_node.h"
 #include "rpc/messages_plan.h"
 #include "rpc/messages_stub.h"
@@ -71,6 +72,8 @@ static void predict_indexes(struct job *j, const struct job *old, uint64_t index
     j->create_index = old ? old->create_index : index + 1;
     j->modify_index = old ? old->modify_index : 0;
     j->job_modify_index = old ? old->job_modify_index + !same : 0;
+    job_compare_work(j, old);
+    job_number_work(j);
 }
 
 void handle_plan(void *impl, struct rpc_call *call)

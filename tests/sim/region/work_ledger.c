@@ -14,6 +14,8 @@ struct work {
     unsigned unfinished_tasks; /* It has a bit for each task that has yet to reach its end. */
     bool may_be_unrecorded;    /* The agent or its machine has died since the start. */
     bool has_lost_power;
+    /* This is the sysbatch job as it was at the start, while no version has changed its work. */
+    const struct job *unchanged;
     uint64_t reported_index; /* This entry brought the allocation's end to the servers. */
 };
 
@@ -53,7 +55,9 @@ static void check_repetition(struct agent *m, const struct allocation *x)
     const struct map_slot *slot;
     for (size_t i = 0; !g->restored_at && (slot = map_next(&g->work, &i));) {
         const struct work *w = slot->value;
-        if (w->unfinished_tasks || w->version != x->job->job_modify_index ||
+        const bool is_same_work = w->version == x->job->job_modify_index ||
+                                  (w->unchanged && w->version < x->job->job_modify_index);
+        if (w->unfinished_tasks || !is_same_work ||
             !is_of_instance(w, x->job, x->name, &x->node_id))
             continue;
         if (uuid_eq(&w->alloc, &x->id)
@@ -61,6 +65,33 @@ static void check_repetition(struct agent *m, const struct allocation *x)
                 : !w->may_be_unrecorded && w->reported_index && w->reported_index < x->create_index)
             world_fail(&g->w, "host %u starts %s (%.8s), which %.8s has finished", m->h->number,
                        x->name, UUID_Z(&x->id), UUID_Z(&w->alloc));
+    }
+}
+
+static const struct job *copy_if_newest(struct region *g, const struct job *j)
+{
+    cleanup_snap struct snap *snap = state_pin(g->w.v.state);
+    const struct job *newest = state_get_job(snap, j->ns, j->id);
+    return j->type == JOB_SYSBATCH && newest && newest->job_modify_index == j->job_modify_index
+               ? model_copy(&job_schema, g->w.arena, newest)
+               : NULL;
+}
+
+/* Only a new count, a stop and a start are known to leave the work as it is. */
+static void note_version(struct region *g, const struct job *j)
+{
+    const struct map_slot *slot;
+    for (size_t i = 0; (slot = map_next(&g->work, &i));) {
+        struct work *w = slot->value;
+        if (!w->unchanged || !streq(w->unchanged->id, j->id))
+            continue;
+        cleanup_arena struct arena *a = arena_new(0);
+        struct job *same = model_copy(&job_schema, a, w->unchanged);
+        same->stop = j->stop;
+        OBJS_FOR (struct task_group, group, same->task_groups)
+            group->count = (job_find_group(j, group->name) ?: group)->count;
+        if (!model_equal(&job_schema, same, j, false))
+            w->unchanged = NULL;
     }
 }
 
@@ -79,6 +110,7 @@ void work_ledger_task_starts(struct agent *m, const struct alloc_runner *ar,
         *w = (struct work){x->id, x->node_id, arena_strdup(g->w.arena, x->name),
                            arena_strdup(g->w.arena, nonull(program_of(ar->ctx.group))),
                            x->job->create_index};
+        w->unchanged = copy_if_newest(g, x->job);
         for (size_t i = 0; i < ar->ctx.n_tasks; i++)
             w->unfinished_tasks |= task_bit(&ar->ctx.tasks[i]);
         map_put(&g->work, uuid_key(&w->alloc), w, NULL);
@@ -140,6 +172,8 @@ static void check_success(struct region *g, const struct snap *snap, const struc
 void work_ledger_check_entry(struct region *g, const struct command *c)
 {
     cleanup_snap struct snap *snap = state_pin(g->w.v.state);
+    if (c->type == CMD_JOB_REGISTER)
+        note_version(g, c->job_register.job);
     for (size_t i = 0; c->type == CMD_INSTANCE_SYNC && i < c->instance_sync.reports.n; i++) {
         const struct instance_report *report = c->instance_sync.reports.items[i];
         const struct work *w = find_work(g, &report->alloc_id);

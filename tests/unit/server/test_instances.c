@@ -5,6 +5,7 @@
 #include "state/instances.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/fixture.h"
+#include "model/work.h"
 
 /* --- histories of the instance "db.g[0]" --- */
 
@@ -266,6 +267,50 @@ static void a_node_reports_work_that_a_restore_has_forgotten(void **state)
     state_commit(f->st);
     send_sync(f, 1, NULL, &r);
     assert_false(place(f, 1, 2));
+}
+
+/* Registers a version of the sysbatch job as the leader would, and returns whether the work that
+ * has ended on node 1 still counts for it. */
+static bool counts_after(struct fx *f, int64_t count, int64_t memory_mb, bool is_resize)
+{
+    struct job *j = fx_job(f, "db", count);
+    const struct job *old = job_of(f);
+    const struct task_group *g = j->task_groups.items[0];
+    j->type = JOB_SYSBATCH;
+    j->resized_from_index = is_resize ? old->job_modify_index : 0;
+    ((struct task *)g->tasks.items[0])->resources->memory_mb = memory_mb;
+    job_compare_work(j, old);
+    fx_add_job(f, j, 100 + (unsigned)f->index);
+    struct instance like = {job_of(f)->create_index, "default", "db", .name = "db.g[0]",
+                            fx_id('n', 1)};
+    return instance_is_over(state_get_instance(f->snap, &like), job_of(f));
+}
+
+static void end_sysbatch_work(struct fx *f, int32_t status, enum work_end end)
+{
+    fx_add_node(f, fx_node(f, 1));
+    assert_false(counts_after(f, 1, 100, false));
+    assert_true(place(f, 1, 1));
+    report(f, 1, status, end);
+}
+
+static void finished_sysbatch_work_counts_until_its_tasks_change(void **state)
+{
+    struct fx *f = *state;
+    end_sysbatch_work(f, ALLOC_COMPLETE, END_FINISHED);
+    assert_true(counts_after(f, 0, 100, false));
+    assert_true(counts_after(f, 1, 200, true));
+    assert_true(counts_after(f, 2, 200, false));
+    assert_false(counts_after(f, 2, 300, false));
+    assert_false(counts_after(f, 1, 100, false));
+}
+
+static void failed_sysbatch_work_is_repeated_after_a_resize(void **state)
+{
+    struct fx *f = *state;
+    end_sysbatch_work(f, ALLOC_FAILED, END_FAILED);
+    assert_true(counts_after(f, 2, 100, false));
+    assert_false(counts_after(f, 2, 200, true));
 }
 
 static void lost_work_and_its_node_stay_for_a_day(void **state)
@@ -658,6 +703,8 @@ int main(void)
         TEST(unfinished_work_keeps_its_disk),
         TEST(a_disk_is_required_before_the_update_reaches_it),
         TEST(the_source_of_a_transfer_is_not_recovered),
+        TEST(finished_sysbatch_work_counts_until_its_tasks_change),
+        TEST(failed_sysbatch_work_is_repeated_after_a_resize),
         TEST(lost_work_and_its_node_stay_for_a_day),
         TEST(a_kept_copy_outlasts_a_stop_of_its_instance),
         TEST(a_late_start_of_an_earlier_allocation_does_not_undo_a_release),
