@@ -114,8 +114,8 @@ static const struct field group_fields[] = {
       .sub = &disconnect_schema),
     F(22, max_run_duration, "MaxRunDuration", "max_run_duration", FT_DUR, I, .flags = FF_OPT),
     F(23, consul, "Consul", "consul", FT_OBJ, N, .flags = FF_BLOCK, .sub = &consul_schema),
-    F(24, work_index, "WorkIndex", NULL, FT_UINT, B, .flags = FF_SERVER | FF_OMIT),
-    F(25, tasks_index, "TasksIndex", NULL, FT_UINT, B, .flags = FF_SERVER | FF_LOCAL),
+    F(24, work_index, "WorkIndex", NULL, FT_UINT, B, .flags = FF_OMIT),
+    F(25, tasks_index, "TasksIndex", NULL, FT_UINT, B, .flags = FF_LOCAL),
 };
 SCHEMA(task_group_schema, "TaskGroup", group_fields);
 #undef S

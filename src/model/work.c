@@ -2,14 +2,16 @@
 #include "model/work.h"
 
 #include "model/group_change.h"
+#include "model/instance.h"
 
 #define THIS_VERSION UINT64_MAX
 
-void job_compare_work(struct job *j, const struct job *old)
+void job_compare_work(struct job *j, const struct job *old, uint64_t format)
 {
-    if (j->type != JOB_SYSBATCH)
-        return;
     OBJS_FOR (struct task_group, g, j->task_groups) {
+        g->work_index = g->tasks_index = 0;
+        if (j->type != JOB_SYSBATCH || format < INSTANCE_FORMAT)
+            continue;
         const struct task_group *was = old ? job_find_group(old, g->name) : NULL;
         const bool has_changed = !was || group_change(old, j, g) == CHG_DESTROY;
         const bool is_resized = was && j->resized_from_index;

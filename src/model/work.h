@@ -8,9 +8,10 @@
 #pragma once
 #include "model/job.h"
 
-/* Sets the indexes of the groups of `j`, which is to replace `old`. That may be NULL. An index that
- * begins with `j` is complete only after job_number_work(). */
-void job_compare_work(struct job *j, const struct job *old);
+/* Overwrites the indexes of the groups of `j`, which is to replace `old` with an entry of that log
+ * format. `old` may be NULL. An index that begins with `j` is complete only after
+ * job_number_work(). */
+void job_compare_work(struct job *j, const struct job *old, uint64_t format);
 /* This follows the assignment of the job_modify_index. */
 void job_number_work(struct job *j);
 

@@ -5,7 +5,6 @@
 #include "jobspec/follow.h"
 #include "model/release.h"
 #include "model/work.h"
-#include "model/instance.h"
 #include "raft/types.h"
 #include "rpc/authorize.h"
 #include "server/follow.h"
@@ -200,8 +199,7 @@ static int add_job_update(struct server *s, struct arena *a, const struct snap *
                           uint64_t seed[2], struct controller_result *ret)
 {
     j->resized_from_index = 0;
-    if (s->env->command_version >= INSTANCE_FORMAT)
-        job_compare_work(j, state_get_job(snap, j->ns, j->id));
+    job_compare_work(j, state_get_job(snap, j->ns, j->id), s->env->command_version);
     const struct job_submission *source = state_get_job_submission(snap, j->ns, j->id, j->version);
     struct command *c = command_new(a, CMD_JOB_REGISTER);
     struct evaluation *e = controller_new_eval(a, seed, j, TRIGGER_JOB_REGISTER);

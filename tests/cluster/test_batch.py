@@ -161,6 +161,25 @@ def test_an_array_larger_than_its_node_repeats_only_the_element_that_failed(agen
     assert sorted(map(int, agent.host.read("/tmp/done").split())) == sorted([*range(30), 3])
     assert re.search(r"dead +complete .* 0 +0 +30 +1\n", agent.cli("job", "status", "many").stdout)
     assert "30 are complete" in agent.cli("job", "status", child).stdout
+    scale_finished_sysbatch_work(agent)
+
+
+def scale_finished_sysbatch_work(agent):
+    """A second group keeps the job from being collected."""
+    second = 'group "stays" {\n task "t" {\n driver = "raw_exec"\n config {\n'
+    second += 'command = "sleep"\n args = ["1000"]\n}\n}\n}'
+    register(agent, job("swept", "true", kind="sysbatch", in_job=second))
+    (done,) = agent.wait_allocs("swept", "complete")
+    agent.cli("job", "scale", "-detach", "swept", done["TaskGroup"], "0")
+
+    def is_collected():
+        agent.cli("system", "gc")
+        return len(agent.allocs("swept")) == 1
+
+    wait_until(is_collected, what="the collection of the finished allocation")
+    agent.cli("job", "scale", "swept", done["TaskGroup"], "1")
+    assert [alloc["TaskGroup"] for alloc in agent.allocs("swept")] == ["stays"]
+    purge(agent, "swept")
 
 
 def test_a_task_follows_its_schedule_unless_overridden(agent):

@@ -9,7 +9,6 @@
 #include "model/job_wait.h"
 #include "model/resize.h"
 #include "model/work.h"
-#include "model/instance.h"
 #include "rpc/authorize.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_eval.h"
@@ -270,8 +269,7 @@ static bool bind_to_stored(struct server *s, struct rpc_call *call, struct job *
         rpc_fail(call, 500, "%s", err.text);
         return false;
     }
-    if (s->env->command_version >= INSTANCE_FORMAT)
-        job_compare_work(j, stored);
+    job_compare_work(j, stored, s->env->command_version);
     if (how->job_modify_index == UINT64_MAX &&
         (j->follows.n || j->type == JOB_SYSBATCH || !isempty(j->parent_id) || j->dispatched)) {
         how->job_modify_index = index;

@@ -72,7 +72,6 @@ static void predict_indexes(struct job *j, const struct job *old, uint64_t index
     j->create_index = old ? old->create_index : index + 1;
     j->modify_index = old ? old->modify_index : 0;
     j->job_modify_index = old ? old->job_modify_index + !same : 0;
-    job_compare_work(j, old);
     job_number_work(j);
 }
 
@@ -104,6 +103,7 @@ void handle_plan(void *impl, struct rpc_call *call)
         return;
     }
     const struct job *old = state_get_job(snap, j->ns, j->id);
+    job_compare_work(j, old, s->env->command_version);
     predict_indexes(j, old, snap_index(snap));
     reply->job_modify_index = old ? old->job_modify_index : 0;
     reply->next_periodic_launch = job_next_launch(call->arena, j, s->env->now(s->env));

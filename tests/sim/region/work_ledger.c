@@ -70,8 +70,9 @@ static void check_repetition(struct agent *m, const struct allocation *x)
 
 static const struct job *copy_if_newest(struct region *g, const struct job *j)
 {
-    cleanup_snap struct snap *snap = state_pin(g->w.v.state);
-    const struct job *newest = state_get_job(snap, j->ns, j->id);
+    const struct voter *leader = region_leader(g);
+    cleanup_snap struct snap *snap = leader ? state_pin(leader->v.state) : NULL;
+    const struct job *newest = snap ? state_get_job(snap, j->ns, j->id) : NULL;
     return j->type == JOB_SYSBATCH && newest && newest->job_modify_index == j->job_modify_index
                ? model_copy(&job_schema, g->w.arena, newest)
                : NULL;

@@ -117,7 +117,8 @@ static bool was_told(const struct allocation *a)
 static bool has_recovered_result(const struct world *w, const struct snap *snap,
                                  const struct job *j, const struct instance *i)
 {
-    return i->result == RESULT_FINISHED && i->job_version == j->version &&
+    const bool is_resized = j->resized_from_index && i->job_modify_index >= j->resized_from_index;
+    return i->result == RESULT_FINISHED && (i->job_version == j->version || is_resized) &&
            !state_get_alloc(snap, &i->alloc_id) &&
            world_has_finished(w, &(struct allocation){.id = i->alloc_id});
 }

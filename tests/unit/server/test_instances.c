@@ -279,7 +279,7 @@ static bool counts_after(struct fx *f, int64_t count, int64_t memory_mb, bool is
     j->type = JOB_SYSBATCH;
     j->resized_from_index = is_resize ? old->job_modify_index : 0;
     ((struct task *)g->tasks.items[0])->resources->memory_mb = memory_mb;
-    job_compare_work(j, old);
+    job_compare_work(j, old, INSTANCE_FORMAT);
     fx_add_job(f, j, 100 + (unsigned)f->index);
     struct instance like = {job_of(f)->create_index, "default", "db", .name = "db.g[0]",
                             fx_id('n', 1)};
