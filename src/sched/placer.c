@@ -214,7 +214,8 @@ static bool yields_room(const struct call *c, const struct place_request *q,
 {
     const struct allocation *prev = q->previous;
     const struct capacity u = alloc_usage(prev->resources);
-    if (!makes_way(q) || !alloc_holds_resources(prev) ||
+    /* A victim's ports and devices may have passed on to a successor of its preemptor. */
+    if (!makes_way(q) || !alloc_holds_resources(prev) || prev->desired_status == ALLOC_EVICT ||
         residents_is_promised(&c->p->l->residents, &prev->id))
         return false;
     if (alloc_is_member(prev))
