@@ -183,14 +183,18 @@ static void grant_restart_slots(struct fsm_apply *f)
     }
 }
 
-/* A drain's conditional mark may arrive after the drain was cancelled, or after `alloc stop`. */
+/* A drain's conditional mark may arrive after the drain was cancelled, after `alloc stop`, or after
+ * a handover has begun. */
 static bool is_stale_mark(const struct fsm_apply *f, const struct allocation *x)
 {
     const struct desired_transition *t = f->cmd->alloc_transition.transition;
     if (!t || t->migrate_mode == MIGRATE_NOW)
         return false;
     const struct node *n = state_get_node(f->snap, &x->node_id);
-    return !n || !n->drain || (alloc_should_migrate(x) && alloc_migrate_mode(x) == MIGRATE_NOW);
+    const bool has_begun = f->cmd->version >= INSTANCE_FORMAT && alloc_is_handing_over(x) &&
+                           !uuid_is_zero(&x->next_allocation) && !alloc_rebalance_target(x);
+    return !n || !n->drain || has_begun ||
+           (alloc_should_migrate(x) && alloc_migrate_mode(x) == MIGRATE_NOW);
 }
 
 static void store_transition(struct fsm_apply *f, const struct allocation *old,

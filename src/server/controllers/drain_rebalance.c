@@ -75,7 +75,8 @@ static bool is_its_turn(const struct drain_pass *p, const struct allocation *x,
                     used.disk_mb + all->sum.disk_mb <= total.disk_mb));
 }
 
-/* Unlike a drain, a rebalancing does not have to go on until some replacement works. */
+/* Unlike a drain, a rebalancing does not have to go on until some replacement works. One on the
+ * same node is pointless, and would wait for a sticky disk that is still in use. */
 static bool has_failed_handover(const struct snap *snap, const struct allocation *x)
 {
     if (!alloc_is_being_rebalanced(x))
@@ -85,8 +86,9 @@ static bool has_failed_handover(const struct snap *snap, const struct allocation
     if (alloc_awaits_rebalancing(x))
         return false;
     const struct allocation *next = state_get_alloc(snap, &x->next_allocation);
-    return !next || alloc_terminal(next) || next->client_status == ALLOC_UNKNOWN ||
-           health_is_bad(next->deployment_status) || alloc_is_suspended(snap, next);
+    return !next || alloc_terminal(next) || uuid_eq(&next->node_id, &x->node_id) ||
+           next->client_status == ALLOC_UNKNOWN || health_is_bad(next->deployment_status) ||
+           alloc_is_suspended(snap, next);
 }
 
 static bool job_has_failed_handover(const struct snap *snap, const struct job *j)
