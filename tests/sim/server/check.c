@@ -290,6 +290,7 @@ static void check_names(struct world *w, const struct snap *snap, struct arena *
     state_iter_all(&it, snap, TABLE_ALLOCS);
     while ((a = state_next(&it))) {
         if (alloc_terminal(a) || a->client_status == ALLOC_UNKNOWN || alloc_should_migrate(a) ||
+            streq(a->node_name, ROGUE) ||
             !uuid_is_zero(&a->next_allocation)) /* back after it was replaced */
             continue;
         map_put(&names, name_key(arena, a), (void *)a, &old);

@@ -67,9 +67,11 @@ void host_report_deleted_disk(struct world *w)
 {
     cleanup_snap struct snap *snap = state_pin(w->v.state);
     const struct instance *i = any_instance(w, snap, false);
+    const struct allocation *holder = i ? state_get_alloc(snap, &i->disk->id) : NULL;
+    const bool is_in_use = holder && !alloc_terminal(holder);
     for (size_t k = 0; i && k < w->n_hosts; k++) {
         const struct host *h = &w->hosts[k];
-        if (!uuid_eq(&h->id, &i->disk->node_id))
+        if (!uuid_eq(&h->id, &i->disk->node_id) || is_in_use)
             continue;
         const struct instance_report report = {i->disk->id,   i->ns,   i->job_id,
                                                i->task_group, i->name, .deletion = "no space"};

@@ -59,7 +59,9 @@ static bool is_at_work(const struct world *w)
     state_iter_all(&it, snap, TABLE_ALLOCS);
     while (!busy && (a = state_next(&it))) {
         const struct node *n = state_get_node(snap, &a->node_id);
-        busy = a->client_status == ALLOC_PENDING && !alloc_terminal(a) && n && !node_is_away(n);
+        const bool is_changing =
+            alloc_terminal(a) ? !alloc_client_terminal(a) : a->client_status == ALLOC_PENDING;
+        busy = is_changing && n && !node_is_away(n);
         busy |= w->v.now - a->modify_time < NSEC_SEC / 20; /* The ledger may not know of it yet. */
     }
     state_iter_all(&it, snap, TABLE_EVALS);
