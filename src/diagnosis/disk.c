@@ -37,7 +37,9 @@ static const struct task_event *find_wait_event(const struct allocation *x)
     if (!x->task_states.n)
         return NULL;
     OBJS_FOR (const struct task_event, e, task_at(x, 0).state->events)
-        last = streq(e->type, "Alloc Unhealthy") ? last : e;
+        if (!streq(e->type, "Alloc Unhealthy") && !streq(e->type, "Restarting") &&
+            !streq(e->type, "Terminated"))
+            last = e;
     const char *message = last ? nonull(last->display_message) : "";
     return has_prefix(message, ALLOC_AWAITS_DATA " of allocation") ||
                    has_prefix(message, ALLOC_TRANSFER_FAILED)
