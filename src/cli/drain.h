@@ -84,6 +84,3 @@ struct service_report {
  * c->err set. */
 int drained_service_check(struct cli *c, const struct node *n, const struct drained_service *s,
                           nsec_t waited, struct service_report *ret);
-/* Returns whether an event since that time says that its migrating disk has not arrived, and stores
- * the event's text. */
-bool started_without_data(const struct allocation *next, nsec_t since, const char **ret);

@@ -288,18 +288,6 @@ static void add_volumes_left(struct cli *c, const struct node *n, struct strs *o
     *ret_failed = e && smap_get(&e->details, DRAIN_FAILED);
 }
 
-bool started_without_data(const struct allocation *next, nsec_t since, const char **ret)
-{
-    const struct task_state *t = next->task_states.n ? next->task_states.items[0].value : NULL;
-    for (size_t i = 0; t && i < t->events.n; i++) {
-        const struct task_event *e = t->events.items[i];
-        *ret = e->display_message;
-        if (e->time >= since && has_prefix(nonull(*ret), ALLOC_WITHOUT_DATA))
-            return true;
-    }
-    return false;
-}
-
 /* Returns whether the job still needs the ephemeral disk of an allocation without a successor. */
 static bool disk_is_awaited(struct cli *c, const struct allocation *a)
 {
@@ -348,7 +336,7 @@ struct strs drain_leftovers(struct cli *c, const struct node *n, bool *ret_faile
                                   "replacement runs with it yet%s",
                                   UUID_Z(&a->id), drain_job_suffix(c, a)));
         if (!next || uuid_eq(&next->node_id, &a->node_id) ||
-            !started_without_data(next, n->last_drain ? n->last_drain->started_at : 0, &why))
+            !alloc_started_without_data(next, n->last_drain ? n->last_drain->started_at : 0, &why))
             continue;
         strs_add(c->arena, &out,
                  arena_printf(c->arena, "Alloc \"%s\": %s%s", UUID_Z(&next->id),

@@ -5,6 +5,7 @@
 #include "model/deployment.h"
 #include "rpc/messages_rebalance.h"
 #include "rpc/messages_stub.h"
+#include "model/migration.h"
 
 enum { EXIT_INCOMPLETE = 2 };
 
@@ -81,7 +82,7 @@ static int follow_move(struct cli *c, const struct rebalance_move *m)
     say("%s %s on node \"%s\".", nonull(m->name),
         is_healthy ? "is healthy" : "did not become healthy", nonull(x->node_name));
     const char *loss;
-    if (started_without_data(x, 0, &loss)) {
+    if (alloc_started_without_data(x, 0, &loss)) {
         say("%s: %s", nonull(m->name), one_line(c->arena, loss));
         return EXIT_INCOMPLETE;
     }

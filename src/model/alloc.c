@@ -294,6 +294,7 @@ static const struct field allocation_fields[] = {
     F(40, ns_index, "NamespaceIndex", NULL, FT_UINT, B, .flags = FF_OMIT),
     F(41, stop_reason, "StopReason", NULL, FT_ENUM, B, .flags = FF_OMIT,
       .texts = &stop_reason_texts),
+    F(42, has_adopted_disk, "HasAdoptedDisk", NULL, FT_BOOL, B, .flags = FF_OMIT),
 };
 SCHEMA(allocation_schema, "Allocation", allocation_fields);
 #undef S

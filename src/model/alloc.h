@@ -184,7 +184,9 @@ struct allocation {
     struct omap task_states; /* task_state by task name */
     struct alloc_deployment_status *deployment_status;
     bool healthy_before_update; /* It is the verdict that an in-place update has cleared. */
-    bool checks_failing;        /* It was found healthy, but a check does not pass now. */
+    /* Its group passes no disk on, but the next version does, beginning with this directory. */
+    bool has_adopted_disk;
+    bool checks_failing; /* It was found healthy, but a check does not pass now. */
     /* It describes a check that fails, or that failed when the tasks last ran. It may be NULL. */
     const char *check_failure;
     struct alloc_network_status *network_status;

@@ -255,6 +255,10 @@ static void note_result(struct instance *i, const struct job *newest, const stru
     next.alloc_id = x->id;
     next.result = (int32_t)result_of(x);
     next.stop_reason = (int32_t)alloc_stop_reason(x);
+    /* The loss of its node does not make an instance wanted again. */
+    if (next.stop_reason == STOP_LOST && i->stop_reason == STOP_NOT_NEEDED &&
+        uuid_eq(&i->alloc_id, &x->id))
+        next.stop_reason = STOP_NOT_NEEDED;
     next.job_version = x->job_version;
     next.job_modify_index = x->job->job_modify_index;
     const bool finishes = next.result == RESULT_FINISHED && instance_has_result_of(&next, newest);

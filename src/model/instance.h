@@ -19,6 +19,9 @@ enum { INSTANCE_FORMAT = 13 }; /* This log format introduced instances, ends and
 /* A node has this attribute if it claims its ephemeral disks from the servers. */
 #define DISKS_ATTRIBUTE "nomad.disk_claims"
 
+#define DISK_NOT_MIGRATING                                                                         \
+    "it is on another node, and the group does not set ephemeral_disk.migrate"
+
 /* The numbers are part of the log. */
 enum instance_result {
     RESULT_NONE,     /* An allocation is at work. */

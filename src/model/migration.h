@@ -30,6 +30,20 @@ static inline bool alloc_has_started(const struct allocation *a)
     return false;
 }
 
+/* Returns whether an event since that time says that it lacks its data, and then has that text. */
+static inline bool alloc_started_without_data(const struct allocation *a, nsec_t since,
+                                              const char **ret)
+{
+    const struct task_state *t = a->task_states.n ? a->task_states.items[0].value : NULL;
+    for (size_t i = 0; t && i < t->events.n; i++) {
+        const struct task_event *e = t->events.items[i];
+        *ret = e->display_message;
+        if (e->time >= since && has_prefix(nonull(*ret), ALLOC_WITHOUT_DATA))
+            return true;
+    }
+    return false;
+}
+
 /* Returns whether a drain or `alloc stop` has requested a replacement. */
 static inline bool alloc_should_migrate(const struct allocation *a)
 {

@@ -341,8 +341,8 @@ void state_reader_mark_unconfirmed(struct state_reader *r, uint64_t format)
     state_iter_all(&it, snap, TABLE_NODES);
     for (struct node *n; (n = (struct node *)state_next(&it));) {
         n->outdated = true;
-        n->owes_instance_reports =
-            format >= INSTANCE_FORMAT && smap_get(&n->attributes, DISKS_ATTRIBUTE);
+        /* Only its next registration shows whether it has been upgraded since the snapshot. */
+        n->owes_instance_reports = format >= INSTANCE_FORMAT;
     }
     state_iter_all(&it, snap, TABLE_VOLUMES);
     for (struct volume *v; (v = (struct volume *)state_next(&it));)

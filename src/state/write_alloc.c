@@ -3,6 +3,7 @@
 
 #include "state/alloc_record.h"
 #include "model/deployment.h"
+#include "model/instance.h"
 #include "model/migration.h"
 #include "model/rebalance.h"
 
@@ -40,6 +41,10 @@ static void link_previous(struct state *st, const struct allocation *a)
         return;
     previous->next_allocation = a->id;
     previous->modify_index = txn_index(st);
+    if (snap_entry_version(state_txn(st)) >= INSTANCE_FORMAT && alloc_adopts_disk_of(a, previous)) {
+        previous->has_adopted_disk = true;
+        previous->alloc_modify_index = txn_index(st); /* Its node must keep the directory. */
+    }
 }
 
 /* Returns whether the allocation has kept its place, and all its replacements have been stopped.

@@ -80,6 +80,51 @@ static bool is_outdated(const struct instance *i, const struct allocation *x)
     return has_later_copy;
 }
 
+/* Returns why an allocation that claims no disk has not got this one, or NULL if it may have. */
+static const char *guess_loss(const struct snap *v, const struct disk *d,
+                              const struct allocation *x)
+{
+    const struct node *from = state_get_node(v, &d->node_id);
+    const char *event;
+    if (uuid_eq(&d->node_id, &x->node_id))
+        return NULL;
+    if (!from || node_is_away(from))
+        return "its node was out of contact";
+    if (!alloc_wants_data(x))
+        return DISK_NOT_MIGRATING;
+    return alloc_started_without_data(x, 0, &event) ? "it could not be fetched" : NULL;
+}
+
+/* Only a node that claims disks keeps a copy for the servers. */
+static const char *guess_reason_to_keep(const struct snap *v, const struct disk *d,
+                                        const struct allocation *x)
+{
+    const struct node *from = state_get_node(v, &d->node_id);
+    if (d->is_required || is_in_use(v, d))
+        return "another allocation took its place";
+    return from && smap_get(&from->attributes, DISKS_ATTRIBUTE) ? guess_loss(v, d, x) : NULL;
+}
+
+/* Every client takes the data over before these events, even if no task starts afterwards. */
+static bool has_prepared_task(const struct allocation *x)
+{
+    for (size_t k = 0; k < x->task_states.n; k++) {
+        const struct task_state *s = x->task_states.items[k].value;
+        OBJS_FOR (const struct task_event, e, s->events)
+            if (streq(e->display_message, "Building Task Directory") ||
+                streq(e->type, "Failed Artifact Download") || streq(e->type, "Driver Failure"))
+                return true;
+    }
+    return false;
+}
+
+static bool has_taken_disk(const struct snap *v, const struct instance *i,
+                           const struct allocation *x)
+{
+    return i->disk && !uuid_eq(&i->disk->id, &x->id) && !is_in_use(v, i->disk) &&
+           has_prepared_task(x) && !guess_loss(v, i->disk, x);
+}
+
 /* Nomad's clients and earlier releases claim no disk. An allocation that has started there is
  * assumed to have taken over the data of its predecessor, unless that one is still meant to run. */
 static void guess_disk(const struct snap *v, struct arena *a, struct instance *i,
@@ -87,13 +132,9 @@ static void guess_disk(const struct snap *v, struct arena *a, struct instance *i
 {
     if (instance_find_disk(i, &x->id) || uuid_eq(&i->lost_id, &x->id) || is_outdated(i, x))
         return;
-    const bool is_left_behind = i->disk && (i->disk->is_required || is_in_use(v, i->disk));
+    const char *loss = i->disk ? guess_reason_to_keep(v, i->disk, x) : NULL;
     struct disk *d = disk_of_alloc(a, x, x->create_index, 0);
-    must(d ? instance_replace_disk(a, i, d,
-                                   is_left_behind ? "another allocation took its place" : NULL,
-                                   x->modify_time)
-           : -ENOMEM,
-         "recording a disk");
+    must(d ? instance_replace_disk(a, i, d, loss, x->modify_time) : -ENOMEM, "recording a disk");
 }
 
 /* An allocation that has outlived all its replacements, after a reconnect or an abandoned handover,
@@ -145,13 +186,18 @@ static void go_on_without_disk(struct arena *a, struct instance *i, nsec_t now)
          "recording a disk");
 }
 
+bool alloc_adopts_disk_of(const struct allocation *x, const struct allocation *before)
+{
+    return group_with_disk(x) && streq(before->task_group, x->task_group) &&
+           !group_with_disk(before);
+}
+
 /* The update that makes a disk sticky takes over the data of a version that had no such disk. */
 static void adopt_predecessor(const struct snap *v, struct arena *a, struct instance *i,
                               const struct allocation *x)
 {
     const struct allocation *before = state_get_alloc(v, &x->previous_allocation);
-    if (!i->disk && before && streq(before->task_group, x->task_group) &&
-        alloc_has_started(before) && !group_with_disk(before))
+    if (!i->disk && before && alloc_adopts_disk_of(x, before) && alloc_has_started(before))
         guess_disk(v, a, i, before);
 }
 
@@ -159,9 +205,10 @@ static void note_disk(struct state *st, struct arena *a, struct instance *i, con
                       const struct allocation *old, const struct allocation *x)
 {
     const bool starts = alloc_has_started(x) && !(old && alloc_has_started(old));
-    if (!old && group_with_disk(x))
+    if (!old)
         adopt_predecessor(state_txn(st), a, i, x);
-    if (starts && group_with_disk(x))
+    if (group_with_disk(x) &&
+        (starts || (has_taken_disk(state_txn(st), i, x) && !(old && has_prepared_task(old)))))
         guess_disk(state_txn(st), a, i, x);
     else if (starts && i->disk && i->disk->generation < x->create_index)
         go_on_without_disk(a, i, x->modify_time);

@@ -4,6 +4,7 @@
 Each start of a task appends a line to a file on its disk.
 """
 
+import signal
 import time
 
 import fleet
@@ -273,6 +274,25 @@ def test_garbage_collection_spares_the_disk_of_a_replacement_that_waits(agents, 
     server.cli("system", "gc")
     server.cli("node", "eligibility", "-enable", node)
     assert wait_until(service.starts) == 2
+    collect_a_disk_that_an_update_has_adopted(agents, node)
+
+
+def collect_a_disk_that_an_update_has_adopted(agents, node):
+    server, plain = agents[0], Service(agents[0], "adopted")
+    without_disk = ON_NODE.replace("migrate = true", "") % "h2"
+    required = ON_NODE.replace("migrate", "required") % "h3"
+    server.run_job(job(plain.name, RUNS, in_group=without_disk))
+    plain.wait_starts(1)
+    agents[2].send(signal.SIGSTOP)
+    try:
+        text = job(plain.name, RUNS, in_group=required)
+        server.cli("job", "run", "-detach", "-", stdin=text)
+        wait_until(lambda: not plain.nodes(), what="the end of the first allocation")
+        server.put(f"/v1/client/gc?node_id={node}", {})
+    finally:
+        agents[2].send(signal.SIGCONT)
+    plain.wait_starts(2)
+    server.cli("job", "stop", "-purge", "-yes", plain.name)
 
 
 @pytest.mark.parametrize(

@@ -24,6 +24,15 @@ static enum disk_status guess_status(struct alloc_runner *ar)
                                         : DISK_NONE;
 }
 
+void alloc_disk_note_adoption(struct alloc_runner *ar)
+{
+    if (ar->ctx.alloc->has_adopted_disk && ar->disk.status == DISK_NONE &&
+        alloc_runner_has_begun(ar)) {
+        ar->disk.status = DISK_CURRENT;
+        ar->disk.generation = ar->ctx.alloc->create_index;
+    }
+}
+
 void alloc_disk_restore(struct alloc_runner *ar, const struct alloc_record *rec)
 {
     ar->disk_kept_until = rec->disk_kept_until;

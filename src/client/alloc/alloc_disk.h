@@ -34,6 +34,8 @@ static inline bool alloc_disk_is_ready_to_send(const struct alloc_runner *ar)
 
 /* Reads the copy's state from a record. An earlier release has stored none, so it is guessed. */
 void alloc_disk_restore(struct alloc_runner *ar, const struct alloc_record *rec);
+/* Holds the directory of an allocation without a disk if an update has made it one. */
+void alloc_disk_note_adoption(struct alloc_runner *ar);
 /* Stores the servers' word. An accepted claim first moves the data of a source on this node.
  * Returns 0, or a negative errno if that has failed and the copy is still DISK_CLAIMING. */
 int alloc_disk_set_status(struct alloc_runner *ar, enum disk_status status, struct err *err);

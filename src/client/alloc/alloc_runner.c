@@ -739,6 +739,7 @@ void alloc_runner_update(struct alloc_runner *ar, const struct allocation *alloc
     ar->share.is_resized |= was_resized;
     if (ar->share.is_resized)
         ar->allocs->ops->rebalance(ar);
+    alloc_disk_note_adoption(ar);
     alloc_runner_changed(ar);
 }
 

@@ -74,8 +74,8 @@ static enum loss loss_of(const struct alloc_runner *ar)
         return LOSS_NONE;
     if (ar->disk.status == DISK_KEPT || (ar->disk.status == DISK_UNKNOWN && !requires_disk(ar)))
         return LOSS_OF_COPY;
-    const bool may_migrate =
-        alloc_wants_data(ar->ctx.alloc) && now_wall() < alloc_runner_ended_at(ar) + NSEC_HOUR;
+    const bool may_migrate = (alloc_wants_data(ar->ctx.alloc) || ar->ctx.alloc->has_adopted_disk) &&
+                             now_wall() < alloc_runner_ended_at(ar) + NSEC_HOUR;
     return ar->disk.status == DISK_CURRENT && !may_migrate && !requires_disk(ar) ? LOSS_OF_DISK
                                                                                  : LOSS_FORBIDDEN;
 }

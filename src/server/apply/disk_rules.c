@@ -263,10 +263,10 @@ static const char *find_obstacle(const struct disk_context *c, const struct allo
                                  const struct disk *d)
 {
     const struct node *from = state_get_node(c->snap, &d->node_id);
-    if (!alloc_wants_data(x) && !d->is_required)
-        return "it is on another node, and the group does not set ephemeral_disk.migrate";
     if (!from || from->status == NODE_DOWN)
         return "its node is down";
+    if (!alloc_wants_data(x) && !d->is_required)
+        return DISK_NOT_MIGRATING;
     /* A node that may return gets the time of a failing transfer, unless that prolongs an outage.
      */
     const struct allocation *holder = state_get_alloc(c->snap, &d->id);

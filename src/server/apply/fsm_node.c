@@ -113,7 +113,8 @@ void fsm_node_register(struct fsm_apply *f)
         n->drain = keep->drain;
         n->last_drain = keep->last_drain;
         n->eligibility = old->eligibility;
-        n->owes_instance_reports = old->owes_instance_reports;
+        n->owes_instance_reports =
+            old->owes_instance_reports && smap_get(&n->attributes, DISKS_ATTRIBUTE);
         n->unclaimed_disks = keep->unclaimed_disks;
         if (old->until_start) { /* the agent is back */
             n->eligibility = NODE_ELIGIBLE;

@@ -11,6 +11,7 @@ struct difference {
 /* Fields that only we have. Nomad ignores them. */
 static const struct difference ours_alone[] = {
     {"Job", "Follows FollowsIndex OmittedGroups ResizedFromIndex DependsOn"},
+    {"TaskGroup", "WorkIndex"},
     {"ParameterizedJobConfig", "MaxParallel"},
     {"Resources", "Resize"},
     {"AllocatedTaskResources", "ResizeIndex"},
@@ -27,7 +28,7 @@ static const struct difference ours_alone[] = {
     {"Template", "Rolling"},
     {"JobSummary", "Runs Outcome Wait"},
     {"JobDispatchRequest", "Count DependsOn"},
-    {"Allocation", "Turn ChecksFailing CheckFailure NamespaceIndex StopReason"},
+    {"Allocation", "Turn ChecksFailing CheckFailure NamespaceIndex StopReason HasAdoptedDisk"},
     {"AllocListStub", "ChecksFailing ResizeState End"},
     {"AllocDeploymentStatus", "Recovered"},
     {"LogConfig", "Journal"},

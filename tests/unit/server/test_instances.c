@@ -536,6 +536,55 @@ static void the_disk_of_a_preempted_allocation_awaits_its_replacement(void **sta
     assert_int_equal(state_disk_transfer(fx_snap(f), record(f)), TRANSFER_UNPLACED);
 }
 
+static void add_claiming_node(struct fx *f, unsigned number)
+{
+    struct node *n = fx_node(f, number);
+    smap_set(f->a, &n->attributes, DISKS_ATTRIBUTE, "true");
+    fx_add_node(f, n);
+}
+
+static void a_disk_that_an_older_client_cannot_fetch_is_kept(void **state)
+{
+    struct fx *f = *state;
+    lose_first_node(f, false);
+    add_claiming_node(f, 1);
+    set_status(f, 1, NODE_DOWN);
+    report(f, 2, ALLOC_RUNNING, END_NONE);
+    assert_int_equal(number_of(record(f)->disk), 2);
+    assert_int_equal(status_of(f, 1, 1), DISK_KEPT);
+}
+
+static void an_older_client_has_taken_the_disk_even_if_no_task_starts(void **state)
+{
+    struct fx *f = *state;
+    add_service(f, false);
+    place(f, 1, 1);
+    report(f, 1, ALLOC_RUNNING, END_NONE);
+    stop(f, 1, STOP_UPDATING);
+    place(f, 2, 1);
+    struct task_event event = {.type = "Failed Artifact Download"};
+    struct task_state task = {.state = TASK_DEAD, .failed = true};
+    struct allocation failed = {.id = fx_id('a', 2), .client_status = ALLOC_FAILED};
+    struct command *c = fx_command(f, CMD_ALLOC_CLIENT);
+    objs_add(f->a, &task.events, &event);
+    omap_set(f->a, &failed.task_states, "main", &task);
+    objs_add(f->a, &c->alloc_client.allocs, &failed);
+    assert_int_equal(fx_apply(f, c)->code, 0);
+    assert_int_equal(number_of(record(f)->disk), 2);
+    assert_int_equal(record(f)->kept.n, 0);
+}
+
+static void the_loss_of_its_node_does_not_revive_a_stopped_instance(void **state)
+{
+    struct fx *f = *state;
+    add_job(f, JOB_BATCH);
+    place(f, 1, 1);
+    stop(f, 1, STOP_NOT_NEEDED);
+    stop(f, 1, STOP_LOST);
+    assert_false(instance_awaits_successor(record(f)));
+    assert_int_equal(outcome(f), RUN_STOPPED);
+}
+
 static void end_canary(struct fx *f, unsigned alloc)
 {
     const struct uuid id = fx_id('a', alloc);
@@ -709,6 +758,9 @@ int main(void)
         TEST(a_kept_copy_outlasts_a_stop_of_its_instance),
         TEST(a_late_start_of_an_earlier_allocation_does_not_undo_a_release),
         TEST(the_disk_of_a_preempted_allocation_awaits_its_replacement),
+        TEST(a_disk_that_an_older_client_cannot_fetch_is_kept),
+        TEST(an_older_client_has_taken_the_disk_even_if_no_task_starts),
+        TEST(the_loss_of_its_node_does_not_revive_a_stopped_instance),
         TEST(a_disk_that_is_released_after_a_stop_is_kept),
         TEST(the_disk_that_a_promoted_canary_displaces_is_kept),
         TEST(a_release_voids_the_takeover_of_that_disk),

@@ -125,6 +125,24 @@ static void a_copy_that_only_the_snapshot_has_is_missing(void **state)
     buf_free(&s.bytes);
 }
 
+static void a_node_may_have_been_upgraded_since_the_snapshot(void **state)
+{
+    struct fx *f = *state;
+    struct restoring r = {0};
+    struct fsm_result res;
+    struct saved s;
+    fx_add_node(f, fx_node(f, 1));
+    save(f, &s);
+    struct restore_part p = {.id = fx_id('r', 1), .last = true, .data = buf_str(&s.bytes)};
+    const struct command restore = {
+        .type = CMD_RESTORE, .version = COMMAND_VERSION, .now = NOW, .restore.part = &p};
+    assert_true(restore_apply(&r, f->st, f->index + 1, &restore, &res, &f->index));
+    assert_true(state_awaits_instance_reports(fx_snap(f), NOW));
+    fx_add_node(f, fx_node(f, 1)); /* It still claims no disks. */
+    assert_false(state_awaits_instance_reports(fx_snap(f), NOW));
+    buf_free(&s.bytes);
+}
+
 static void restored_allocations_are_news_to_their_clients(void **state)
 {
     struct fx *f = *state;
@@ -306,6 +324,7 @@ int main(void)
         T(a_plan_for_the_replaced_state_is_refused),
         T(a_snapshot_has_the_time_of_its_last_entry),
         T(a_copy_that_only_the_snapshot_has_is_missing),
+        T(a_node_may_have_been_upgraded_since_the_snapshot),
         T(restored_allocations_are_news_to_their_clients),
         T(a_state_of_a_longer_log_keeps_its_indexes),
         T(a_restored_state_begins_after_any_that_was_lost),
