@@ -89,8 +89,10 @@ static void note_version(struct region *g, const struct job *j)
         cleanup_arena struct arena *a = arena_new(0);
         struct job *same = model_copy(&job_schema, a, w->unchanged);
         same->stop = j->stop;
-        OBJS_FOR (struct task_group, group, same->task_groups)
-            group->count = (job_find_group(j, group->name) ?: group)->count;
+        OBJS_FOR (struct task_group, group, same->task_groups) {
+            const struct task_group *now = job_find_group(j, group->name);
+            group->count = now ? now->count : 0;
+        }
         if (!model_equal(&job_schema, same, j, false))
             w->unchanged = NULL;
     }
