@@ -12,7 +12,7 @@ struct writing {
     struct uuid alloc, node;
     const char *ns, *job_id, *group, *name;
     uint64_t job, create_index, token;
-    bool is_canary, is_required;
+    bool is_canary, is_required, is_of_node, is_purged;
     /* Several writings of an instance are latest while the servers may choose between them. */
     bool is_latest;
     uint64_t given_up_index; /* An operator released the instance's disk with these data then. */
@@ -117,6 +117,7 @@ static struct writing *add_writing(struct region *g, const struct allocation *x)
         x->job->create_index,
         x->create_index,
         .is_canary = is_canary(x),
+        .is_of_node = job_runs_everywhere(x->job),
         .is_required = disk_is_required(job_find_group(x->job, x->task_group)->ephemeral_disk)};
     objs_add(a, &g->writings, w);
     return w;
@@ -297,7 +298,12 @@ void disk_ledger_check_entry(struct region *g, const struct command *c, const st
         if (x && x->desired_status != ALLOC_RUN)
             follow_stop(g, snap, x);
     }
-    OBJS_FOR (struct writing, w, g->writings)
+    OBJS_FOR (struct writing, w, g->writings) {
         follow_writing(g, snap, w);
+        /* The instances of a system job end with their node. */
+        w->is_purged |= c->type == CMD_NODE_PURGE && w->is_of_node && !w->is_required &&
+                        !state_get_node(snap, &w->node);
+        w->is_latest &= !w->is_purged || state_get_node(snap, &w->node);
+    }
     check_kept_copies(g, snap, c);
 }

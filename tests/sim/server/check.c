@@ -31,6 +31,8 @@ static void note_finished(struct world *w, const struct allocation *a)
     bool done = alloc_end(a) == END_FINISHED && world_has_finished(w, a),
          over = done || a->client_status == ALLOC_FAILED;
     struct str key = work_key(w->arena, a);
+    if (done)
+        uuids_add(w->arena, &w->finishers, &a->id);
     if (((a->job->type == JOB_BATCH && done) || (a->job->type == JOB_SYSBATCH && over)) &&
         !map_get(&w->redone, key))
         map_put(&w->finished, key, w, NULL);
@@ -243,17 +245,18 @@ static void note_dropped(struct world *w, const struct snap *snap, const struct 
     }
 }
 
-/* A node can go down just before the deadline of its drain. The plan that replaces its lost batch
- * allocation may then reach the log after the drain has marked that allocation. The result is the
- * same as in the other order, in which the drain finds nothing to end. */
-static bool was_lost_before_drain_deadline(const struct world *w, const struct snap *snap,
-                                           const struct allocation *placed, struct str key)
+/* A node can go down just before the deadline of its drain, or an operator can run `alloc stop`.
+ * The plan that replaces the batch allocation may then reach the log after the drain has marked it.
+ * The result is the same as in the other order, in which the drain finds nothing to end. */
+static bool left_before_drain_deadline(const struct world *w, const struct snap *snap,
+                                       const struct allocation *placed, struct str key)
 {
     const uint64_t *dropped_at = map_get(&w->dropped_at, key);
     const struct allocation *old = state_get_alloc(snap, &placed->previous_allocation);
     const struct evaluation *e = state_get_eval(snap, &placed->eval_id);
     return dropped_at && e && e->create_index < *dropped_at && old &&
-           (old->client_status == ALLOC_LOST || old->client_status == ALLOC_UNKNOWN);
+           (old->client_status == ALLOC_LOST || old->client_status == ALLOC_UNKNOWN ||
+            streq(e->triggered_by, "alloc-stop"));
 }
 
 /* As stored: what was placed of work that had been done before. */
@@ -269,7 +272,7 @@ static void check_finished(struct world *w, const struct snap *snap, const struc
         if (is_rogue(c)) {
             map_del(&w->finished, key);
             map_put(&w->redone, key, w, NULL);
-        } else if (was_lost_before_drain_deadline(w, snap, a, key)) {
+        } else if (left_before_drain_deadline(w, snap, a, key)) {
             map_del(&w->finished, key);
             map_del(&w->dropped_at, key);
         } else if (map_get(&w->finished, key)) {
@@ -467,21 +470,33 @@ static struct host *host_of(struct world *w, const struct allocation *a)
     return NULL;
 }
 
-/* A replacement that stays with its disk gets the room of all that are to stop on its node. Returns
- * how many of those were refused right after such a stop was. */
+static bool awaits_unstopped(const struct snap *snap, const struct allocation *x)
+{
+    const struct uuids awaited = alloc_awaited(x);
+    for (size_t i = 0; i < awaited.n; i++) {
+        const struct allocation *other = state_get_alloc(snap, &awaited.items[i]);
+        if (other && !alloc_terminal(other))
+            return true;
+    }
+    return false;
+}
+
+/* A replacement that goes to its disk gets the room of all that are to stop on that node. Returns
+ * how many of those were refused right after such a stop was, or before it has been committed. */
 static size_t count_refused_disk_owners(struct world *w, const struct snap *snap,
                                         const struct command *c)
 {
     size_t n = 0;
     OBJS_FOR (const struct allocation, x, c->plan.placed) {
         const struct allocation *old = state_get_alloc(snap, &x->previous_allocation);
-        struct host *h = host_of(w, old);
-        if (!h || state_get_alloc(snap, &x->id))
+        struct host *from = host_of(w, old);
+        const struct host *to = host_of(w, x);
+        if (!from || !to || state_get_alloc(snap, &x->id))
             continue;
-        n += uuid_eq(&x->node_id, &h->id) && w->v.now - h->stop_refused_at <= NSEC_SEC &&
+        n += (w->v.now - to->stop_refused_at <= NSEC_SEC || awaits_unstopped(snap, x)) &&
              disk_is_taken_over(job_find_group(old->job, old->task_group)->ephemeral_disk);
         if (is_to_stop(c, &old->id) && !alloc_terminal(old))
-            h->stop_refused_at = w->v.now;
+            from->stop_refused_at = w->v.now;
     }
     return n;
 }
@@ -501,6 +516,8 @@ void check_entry(struct world *w, const struct command *c, const struct fsm_resu
     check_quota(w, snap, c);
     check_queues(w, snap);
     if (c->type == CMD_PLAN) {
+        if (r->dropped && !job_unchanged(snap, c))
+            uuids_add(w->arena, &w->overtaken, &c->plan.eval_id);
         check_planned(w, snap, c);
         check_preemptions(w, snap, c);
     }

@@ -131,6 +131,9 @@ static void add_last_events(struct arena *arena, const struct allocation *a, str
 bool world_has_finished(const struct world *w, const struct allocation *x)
 {
     const struct task_state *s = omap_get(&x->task_states, "main");
+    for (size_t i = 0; !x->job && i < w->finishers.n; i++)
+        if (uuid_eq(&w->finishers.items[i], &x->id))
+            return true;
     return s && s->state == TASK_DEAD && !s->failed && s->events.n <= 1;
 }
 

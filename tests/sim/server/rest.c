@@ -113,12 +113,14 @@ static bool was_told(const struct allocation *a)
     return a->desired_transition && a->desired_transition->migrate == 1;
 }
 
-/* After a restore, a node can report work of an allocation that the servers do not know. */
+/* After a restore, a node can report work of an allocation that the servers do not know. The work
+ * of a sysbatch job also outlives its version, whose allocations are collected. */
 static bool has_recovered_result(const struct world *w, const struct snap *snap,
                                  const struct job *j, const struct instance *i)
 {
     const bool is_resized = j->resized_from_index && i->job_modify_index >= j->resized_from_index;
-    return i->result == RESULT_FINISHED && (i->job_version == j->version || is_resized) &&
+    return i->result == RESULT_FINISHED &&
+           (i->job_version == j->version || is_resized || j->type == JOB_SYSBATCH) &&
            !state_get_alloc(snap, &i->alloc_id) &&
            world_has_finished(w, &(struct allocation){.id = i->alloc_id});
 }
@@ -378,6 +380,15 @@ static bool is_trying(const struct world *w, const struct snap *snap, const stru
     return (step || failed) && e->wait_until > w->v.now;
 }
 
+/* New versions of the job have used up some of its attempts. Its follow-up has done the work. */
+static bool was_overtaken(const struct world *w, const struct evaluation *e)
+{
+    size_t outdated_plans = 0;
+    for (size_t i = 0; i < w->overtaken.n; i++)
+        outdated_plans += uuid_eq(&w->overtaken.items[i], &e->id);
+    return outdated_plans >= 2 && has_prefix(nonull(e->status_description), "maximum attempts");
+}
+
 static void rest_evals(struct world *w, const struct snap *snap)
 {
     struct state_iter it;
@@ -393,7 +404,7 @@ static void rest_evals(struct world *w, const struct snap *snap)
         else if (e->status == EVAL_PENDING)
             world_fail(w, "at rest: evaluation %s of %s (%s) is pending", UUID_Z(&e->id), e->job_id,
                        e->triggered_by);
-        if (e->status == EVAL_FAILED)
+        if (e->status == EVAL_FAILED && !was_overtaken(w, e))
             world_fail(w, "at rest: evaluation %s of %s failed: %s", UUID_Z(&e->id), e->job_id,
                        e->status_description);
         if (e->status == EVAL_BLOCKED && (!j || j->stop))

@@ -46,7 +46,9 @@ struct world {
     bool rogues;              /* some plans are nonsense */
     bool loses_drained_nodes; /* A node goes down when its drain ends batch work. */
     char join_secret[JOIN_SECRET_DIGITS + 1]; /* The secret of the newest join token. */
-    nsec_t misled_at; /* by a rogue plan, or a restore: plans under way knew another state */
+    nsec_t misled_at;       /* by a rogue plan, or a restore: plans under way knew another state */
+    struct uuids overtaken; /* It has the evaluation of each plan for an outdated job version. */
+    struct uuids finishers; /* These allocations have finished, and may have been collected. */
     uint64_t counts[CMD_TYPE_MAX];
     uint64_t refused, drops; /* commands, placements */
     size_t forks, leads;
