@@ -78,9 +78,12 @@ enum disk_transfer state_disk_transfer(const struct snap *v, const struct instan
         return TRANSFER_NONE;
     if (!alloc_terminal(x)) {
         const struct node *there = state_get_node(v, &x->node_id);
-        return there && !node_is_away(there) && alloc_awaits_data_from(x, &i->disk->node_id)
-                   ? TRANSFER_PENDING
-                   : TRANSFER_NONE;
+        if (there && !node_is_away(there))
+            return alloc_awaits_data_from(x, &i->disk->node_id) ? TRANSFER_PENDING : TRANSFER_NONE;
+        /* Either that node returns or the allocation is replaced. The disk is needed in both cases.
+         */
+        return alloc_wants_data(x) && !uuid_eq(&x->node_id, &i->disk->node_id) ? TRANSFER_UNPLACED
+                                                                               : TRANSFER_NONE;
     }
     const bool leaves = !job_runs_everywhere(j) &&
                         (x != holder || alloc_should_leave(x) || instance_awaits_successor(i));

@@ -20,6 +20,14 @@ void state_instances_by_node(struct state_iter *it, const struct snap *v, const 
  * work is over, or it has failed and has not been replaced. */
 bool state_alloc_has_result(const struct snap *v, const struct job *j, const struct allocation *x);
 
+/* Returns whether a result of the job can count although its allocation is unknown. A node reports
+ * such results after a restore, and a sysbatch result outlives the allocations of its version. */
+static inline bool job_may_lack_allocs(const struct snap *v, const struct job *j)
+{
+    return j->type == JOB_SYSBATCH ? j->version || snap_restored(v)
+                                   : j->type == JOB_BATCH && snap_restored(v);
+}
+
 /* Returns whether the job's latest version requires the disk, and the disk does not say so. No
  * stored record is in that state. */
 bool state_disk_lacks_mark(const struct snap *v, const struct instance *i);
@@ -35,8 +43,8 @@ bool state_awaits_instance_reports(const struct snap *v, nsec_t now);
 
 enum disk_transfer {
     TRANSFER_NONE,
-    TRANSFER_UNPLACED, /* The allocation that is to fetch the disk has yet to be placed. */
-    TRANSFER_PENDING,  /* That allocation is on a node that is up. */
+    TRANSFER_UNPLACED, /* No node that is up has an allocation that could fetch the disk. */
+    TRANSFER_PENDING,  /* Such an allocation has yet to fetch it. */
 };
 /* Returns whether the instance's disk is no longer in use, and is to leave its node. */
 enum disk_transfer state_disk_transfer(const struct snap *v, const struct instance *i);

@@ -536,6 +536,20 @@ static void the_disk_of_a_preempted_allocation_awaits_its_replacement(void **sta
     assert_int_equal(state_disk_transfer(fx_snap(f), record(f)), TRANSFER_UNPLACED);
 }
 
+static void a_disk_still_has_to_move_while_the_node_of_its_heir_is_away(void **state)
+{
+    struct fx *f = *state;
+    add_service(f, false);
+    place(f, 1, 1);
+    claim(f, 1, 1, NULL);
+    stop(f, 1, STOP_MIGRATING);
+    place(f, 2, 2);
+    report(f, 1, ALLOC_COMPLETE, END_INTERRUPTED);
+    assert_int_equal(state_disk_transfer(fx_snap(f), record(f)), TRANSFER_PENDING);
+    set_status(f, 2, NODE_DOWN);
+    assert_int_equal(state_disk_transfer(fx_snap(f), record(f)), TRANSFER_UNPLACED);
+}
+
 static void add_claiming_node(struct fx *f, unsigned number)
 {
     struct node *n = fx_node(f, number);
@@ -758,6 +772,7 @@ int main(void)
         TEST(a_kept_copy_outlasts_a_stop_of_its_instance),
         TEST(a_late_start_of_an_earlier_allocation_does_not_undo_a_release),
         TEST(the_disk_of_a_preempted_allocation_awaits_its_replacement),
+        TEST(a_disk_still_has_to_move_while_the_node_of_its_heir_is_away),
         TEST(a_disk_that_an_older_client_cannot_fetch_is_kept),
         TEST(an_older_client_has_taken_the_disk_even_if_no_task_starts),
         TEST(the_loss_of_its_node_does_not_revive_a_stopped_instance),
