@@ -267,11 +267,19 @@ static size_t count_stranded(const struct everywhere *e)
     return e->displaced.n + e->vacated.n + (is_renamed ? removed->n : 0);
 }
 
+static bool may_need_distinct_place(const struct everywhere *e)
+{
+    bool has_room = e->sets.keep.n > 0;
+    for (size_t i = 0; e->distinct && !has_room && i < e->n_missing; i++)
+        has_room = group_has_capacity(e->r, e->g, e->missing[i].node, e->missing[i].previous);
+    return e->distinct && has_room;
+}
+
 /* Displaced allocations stop last, once the new version serves wherever the group stays. The
- * exception is a new allocation that may need their distinct place. */
+ * exception is a new allocation that has room and may need their distinct place. */
 static int stop_displaced(struct everywhere *e, bool is_proven)
 {
-    if (!is_proven && (!e->distinct || count_stranded(e))) {
+    if (!is_proven && e->displaced.n && e->count && !may_need_distinct_place(e)) {
         e->out->updates.ignore += (int64_t)e->displaced.n;
         return 0;
     }

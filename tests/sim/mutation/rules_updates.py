@@ -169,7 +169,7 @@ MUTANTS = [
     Mutant(
         "honesty: an update leaves no system job without a node",
         "src/sched/reconcile_system.c",
-        "if (!is_proven && (!e->distinct || count_stranded(e)))",
+        "if (!is_proven && e->displaced.n && e->count && !may_need_distinct_place(e))",
         "if (false)",
         STORIES,
     ),

@@ -340,6 +340,19 @@ static void what_the_new_version_may_not_use_is_cleared(void **state)
     expect(run(&w), (struct desired_updates){.stop = 3, .in_place = 1});
 }
 
+static void no_distinct_place_is_vacated_for_a_node_without_room(void **state)
+{
+    WORLD(w, JOB_SYSTEM);
+    struct constraint distinct = {"${node.datacenter}", "", "distinct_property"};
+    add(&w, 0);
+    next_version(&w, NULL);
+    constrain(&w, "${node.unique.name}", "node-2");
+    objs_add(w.a, &w.job->constraints, &distinct);
+    expect(run(&w), (struct desired_updates){.place = 1, .stop = 1});
+    w.full = w.nodes[2];
+    expect(run(&w), (struct desired_updates){.place = 1, .ignore = 1});
+}
+
 static void a_node_that_moves_to_another_pool_is_left(void **state)
 {
     WORLD(w, JOB_SYSTEM);
@@ -431,6 +444,7 @@ int main(void)
         cmocka_unit_test(no_node_holds_up_an_update_of_the_others),
         cmocka_unit_test(an_allocation_that_failed_before_the_update_counts_against_its_limit),
         cmocka_unit_test(what_the_new_version_may_not_use_is_cleared),
+        cmocka_unit_test(no_distinct_place_is_vacated_for_a_node_without_room),
         cmocka_unit_test(a_node_that_moves_to_another_pool_is_left),
         cmocka_unit_test(fewer_are_wanted_or_none),
         cmocka_unit_test(one_living_allocation_of_a_name_is_enough_for_a_node),
