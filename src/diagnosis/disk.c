@@ -25,9 +25,14 @@ static bool is_required_by(const struct allocation *x, const struct disk *disk)
 
 static void advise_release(struct diagnoser *d, struct cause *c, const struct instance *i)
 {
-    if (d->in.is_detailed)
-        c->advice = phrase(d, "To start with an empty disk instead, give the data up with `%s`.",
-                           disk_command(d, "disk release", i, i->disk));
+    const struct disk *kept = i->kept.n ? i->kept.items[i->kept.n - 1] : NULL;
+    if (!d->in.is_detailed)
+        return;
+    c->advice = phrase(d, "To start with an empty disk instead, give the data up with `%s`.",
+                       disk_command(d, "disk release", i, i->disk));
+    if (kept)
+        c->advice = phrase(d, "To start with the copy that was kept last, run `%s`. %s",
+                           disk_command(d, "disk restore", i, kept), c->advice);
 }
 
 /* Returns the event with which the node says that it cannot get the disk now, or NULL. */

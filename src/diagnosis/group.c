@@ -221,13 +221,12 @@ static struct cause *missing_cause(struct group_view *w, int64_t missing)
     return c;
 }
 
-/* After a restore, a node may report finished work whose allocation the servers have lost. */
-static void count_recovered_results(struct group_view *w)
+static void count_results_without_allocs(struct group_view *w)
 {
     const struct snap *snap = w->v->d->in.snap;
     const struct job *j = w->v->job;
     struct state_iter it;
-    if (!snap_restored(snap) || (j->type != JOB_BATCH && j->type != JOB_SYSBATCH))
+    if (!job_may_lack_allocs(snap, j))
         return;
     state_instances_by_job(&it, snap, j);
     for (const struct instance *i; (i = state_next(&it));) {
@@ -247,7 +246,7 @@ static void diagnose_group(struct job_view *v, const struct task_group *g, struc
     OBJS_FOR (const struct allocation, x, allocs)
         if (holds_place(v, x))
             count_alloc(&w, x);
-    count_recovered_results(&w);
+    count_results_without_allocs(&w);
     const int64_t desired = count_desired(&w);
     const struct cause *missing = missing_cause(&w, desired - w.present);
     if (missing)

@@ -4,6 +4,7 @@
 #include "diagnosis/job_view.h"
 #include "diagnosis/obstacle.h"
 #include "model/deployment.h"
+#include "model/instance.h"
 #include "model/migration.h"
 #include "model/rebalance.h"
 #include "sched/sched.h"
@@ -136,6 +137,15 @@ static struct cause *preempted_cause(struct diagnoser *d, const struct allocatio
     return c;
 }
 
+/* Batch work that a drain has given up would have run again after the loss of its node. */
+static bool was_lost(const struct allocation *x)
+{
+    if (x->job->type == JOB_BATCH && alloc_is_abandoned(x))
+        return false;
+    return alloc_stop_reason(x) == STOP_LOST || x->client_status == ALLOC_UNKNOWN ||
+           (x->client_status == ALLOC_LOST && x->desired_status == ALLOC_RUN);
+}
+
 struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation *x)
 {
     struct diagnoser *d = v->d;
@@ -148,8 +158,7 @@ struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation
     struct cause *c = NULL;
     if (x->desired_status == ALLOC_EVICT)
         c = preempted_cause(d, x, outcome);
-    else if (alloc_stop_reason(x) == STOP_LOST || x->client_status == ALLOC_UNKNOWN ||
-             (x->client_status == ALLOC_LOST && x->desired_status == ALLOC_RUN))
+    else if (was_lost(x))
         c = cause_new(d, CAUSE_LOST, "node \"%s\" went down and lost group \"%s\"%s",
                       nonull(x->node_name), nonull(x->task_group), outcome);
     else if (alloc_should_migrate(x) && alloc_rebalance_target(x))

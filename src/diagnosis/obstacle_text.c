@@ -3,6 +3,7 @@
  * nor their attributes or capacity. */
 #include "diagnosis/csi.h"
 #include "diagnosis/obstacle.h"
+#include "model/instance.h"
 
 static const char *nodes_phrase(struct diagnoser *d, int64_t count, int64_t total)
 {
@@ -50,6 +51,8 @@ static struct cause *constraint_cause(struct diagnoser *d, const struct obstacle
     add_actual_value(d, c, o->node, target_value(&o->constraint->l, o->node, &scratch));
     c->advice = needs_vault ? "Check the vault block of the nodes, and that they reach Vault."
                             : "Correct the constraint, or give a node that value.";
+    if (has_prefix(o->name, "${attr." DISKS_ATTRIBUTE "}"))
+        c->advice = "ephemeral_disk.required needs a client of this release, so upgrade the nodes.";
     cause_suggest_for_node(d, c, "node status -verbose", o->node);
     return c;
 }

@@ -103,7 +103,8 @@ static int64_t count_missing(const struct fit *fit, const struct node *n)
     struct state_iter it;
     if (missing == 1 && x && covers_node(fit, x))
         return 0;
-    if (fit->f->job->type == JOB_SYSBATCH && (x || snap_restored(fit->d->in.snap)))
+    if (fit->f->job->type == JOB_SYSBATCH &&
+        (x || job_may_lack_allocs(fit->d->in.snap, fit->f->job)))
         return count_missing_work(fit, n);
     if (!x || missing == 1)
         return missing;

@@ -212,7 +212,7 @@ nsec_t disk_expiry(const struct disk *kept, const struct node *n)
 
 /* --- following the allocations --- */
 
-static bool is_abandoned(const struct allocation *x)
+bool alloc_is_abandoned(const struct allocation *x)
 {
     if (x->job->type == JOB_SYSBATCH)
         return alloc_should_migrate(x);
@@ -231,7 +231,7 @@ static enum instance_result result_of(const struct allocation *x)
         return RESULT_FINISHED;
     if (is_batch && alloc_timeout_is_final(x, end))
         return RESULT_TIMED_OUT;
-    if (is_abandoned(x))
+    if (alloc_is_abandoned(x))
         return RESULT_ABANDONED;
     const bool is_current = x->desired_status == ALLOC_RUN && uuid_is_zero(&x->next_allocation);
     return end == END_FAILED && is_current ? RESULT_FAILED : RESULT_INTERRUPTED;

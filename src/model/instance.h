@@ -98,6 +98,8 @@ void instance_note_alloc(struct instance *i, const struct job *newest, const str
 int instances_derive(struct arena *a, const struct job *newest, struct objs allocs,
                      struct objs *ret);
 
+/* Returns whether its work was given up, as at a drain's deadline, and is not to run again. */
+bool alloc_is_abandoned(const struct allocation *x);
 /* Returns whether the allocation has timed out, other than during a stop that it knew of. */
 static inline bool alloc_timeout_is_final(const struct allocation *x, enum work_end end)
 {
