@@ -35,7 +35,6 @@
 #define END_TIMEOUT NSEC_MIN
 #define RETRY_MS 250
 #define REFUSALS_MAX 20
-#define RESTART_TIME NSEC_SEC /* a dockerd that tells of an end sooner was not restarted */
 
 struct attendant {
     struct engine e;
@@ -46,15 +45,15 @@ struct attendant {
     pid_t pid;
     int pidfd;
     struct output out;
-    char events[512];   /* memory.events of the allocation's cgroup */
-    char cgroup[512];   /* of the container, once it is known */
-    bool was_spared;    /* Its own cgroup has counted no OOM kill. */
-    long kills, ooms;   /* its oom_kill and oom before the container started */
-    nsec_t ended;       /* when its process was seen to have ended */
-    nsec_t noticed_end; /* when podman first reported a process that is gone */
-    bool lacks_conmon;  /* conmon had exited before podman was last queried. */
-    bool open;          /* the output was still connected as from the start */
-    bool away;          /* dockerd has not answered since */
+    char events[512];      /* memory.events of the allocation's cgroup */
+    char cgroup[512];      /* of the container, once it is known */
+    bool was_spared;       /* Its own cgroup has counted no OOM kill. */
+    long kills, ooms;      /* its oom_kill and oom before the container started */
+    nsec_t ended;          /* when its process was seen to have ended */
+    nsec_t noticed_end;    /* when podman first reported a process that is gone */
+    bool lacks_conmon;     /* conmon had exited before podman was last queried. */
+    bool open;             /* the output was still connected as from the start */
+    bool had_live_restore; /* dockerd had that option when the container started. */
 };
 
 /* ---- signals ---- */
@@ -267,6 +266,8 @@ static void begin(struct attendant *t)
     while (comes_back(r, end));
     if (r < 0)
         report_never_ran(engine_is_away(r) ? -EHOSTDOWN : r, err.text);
+    if (!engine_is_podman(&t->e))
+        (void)container_get_live_restore(&t->e, &t->had_live_restore);
     begin_to_count(t);
     r = mounts_make(t->order, t->e.user, &err);
     if (r < 0)
@@ -428,7 +429,6 @@ static void follow(struct attendant *t)
             t->was_spared = was_spared(t);
             report_takes(GRACE); /* until dockerd says how */
             t->ended = now_mono();
-            t->away = false;
             t->open = t->out.attached && t->out.s.fd >= 0;
             check_user_manager(t);
             output_drain(&t->out);
@@ -464,22 +464,35 @@ static void correct_exit_code(const struct attendant *t, const struct container 
         c->state->exit_code = code;
 }
 
-/* If the output was connected until the end, a dockerd that knows nothing of that end has been
- * restarted since. One that remembers the start has not. */
-static bool was_ended_by_restart(const struct attendant *t, const struct container_history *h)
+/* A dockerd that has been restarted knows nothing of the stops that its predecessor has made. An
+ * end that it has not seen can be trusted only if both had live-restore. */
+static bool was_ended_by_restart(struct attendant *t, const struct container_history *h)
 {
-    const bool late = t->away || now_mono() - t->ended > RESTART_TIME || !t->open;
-    return t->ended && late && !h->has_start && (h->was_stopped || (t->open && !h->has_end));
+    bool has_live_restore;
+    if (!h->was_restarted || (h->has_end && !h->was_stopped))
+        return false;
+    (void)container_get_live_restore(&t->e, &has_live_restore);
+    return !has_live_restore || (!h->was_stopped && !t->had_live_restore);
 }
 
 /* A program that handles the engine's stop signal may well exit with 0, which would pass for
  * finished work. */
 static void exit_if_interrupted(struct attendant *t, const struct container *c)
 {
+    const bool may_have_finished = !t->order->restarts && !c->state->exit_code;
+    const nsec_t until = now_mono() + GRACE;
     struct container_history h;
-    if (asked_to_end || backend_of(&t->e)->get_history(&t->e, c, &h) < 0)
+    int r;
+    if (asked_to_end)
         return;
-    if (was_ended_by_restart(t, &h))
+    do
+        r = backend_of(&t->e)->get_history(&t->e, c, &h);
+    while (may_have_finished && comes_back(r, until));
+    if (r < 0 && !(may_have_finished && engine_is_away(r)))
+        return;
+    if (r < 0)
+        report_why(-ECONNABORTED, "the engine is away, and may have stopped the container");
+    else if (was_ended_by_restart(t, &h))
         report_why(-ECONNABORTED, "dockerd was restarted and has ended the container, as it does "
                                   "without \"live-restore\" in its configuration");
     else if (h.was_stopped && !c->state->oom_killed)
@@ -534,7 +547,6 @@ static struct container *look(struct attendant *t, struct arena *a)
         }
         if (!comes_back(r, until))
             break;
-        t->away = true;
         check_user_manager(t);
     }
     if (r < 0) {

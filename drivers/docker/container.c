@@ -177,24 +177,49 @@ struct container_history container_parse_events(struct str events, int stop_sign
     return h;
 }
 
+/* Reads the events that dockerd remembers, of all objects if `filters` is empty. */
+static int get_events(struct engine *e, const char *filters, struct buf *ret)
+{
+    char path[512];
+    const nsec_t now = now_wall();
+    snprintf(path, sizeof(path), "/events?since=1&until=%lld.%09lld%s", (long long)(now / NSEC_SEC),
+             (long long)(now % NSEC_SEC), filters);
+    const int r = engine_call(e, "GET", path, (struct str){0}, ret, NULL);
+    return r == 200 ? 0 : r < 0 ? r : -EIO;
+}
+
 int container_get_history(struct engine *e, const struct container *c,
                           struct container_history *ret)
 {
-    char path[512];
-    cleanup_buf struct buf b = {0};
-    nsec_t now = now_wall();
+    enum { EVENTS_REMEMBERED = 256 };
+    char filters[256];
+    cleanup_buf struct buf own = {0}, all = {0};
+    size_t remembered = 0;
     int sig;
-    snprintf(path, sizeof(path),
-             "/events?since=1&until=%lld.%09lld&filters=%%7B%%22container%%22%%3A%%5B%%22%s%%22%%5D"
-             "%%7D", /* {"container":["..."]} */
-             (long long)(now / NSEC_SEC), (long long)(now % NSEC_SEC), c->id);
-    const int r = engine_call(e, "GET", path, (struct str){0}, &b, NULL);
-    if (r != 200)
-        return r < 0 ? r : -EIO;
+    snprintf(filters, sizeof(filters), /* {"container":["..."]} */
+             "&filters=%%7B%%22container%%22%%3A%%5B%%22%s%%22%%5D%%7D", c->id);
+    int r = get_events(e, filters, &own);
+    if (r < 0)
+        return r;
     if (signal_parse(c->config->stop_signal, &sig) < 0 || sig <= 0)
         sig = SIGTERM;
-    *ret = container_parse_events(buf_str(&b), sig);
-    return 0;
+    *ret = container_parse_events(buf_str(&own), sig);
+    if (ret->has_start)
+        return 0;
+    r = get_events(e, "", &all);
+    for (size_t i = 0; i < all.n; i++)
+        remembered += all.p[i] == '\n';
+    ret->was_restarted = remembered < EVENTS_REMEMBERED;
+    return r;
+}
+
+int container_get_live_restore(struct engine *e, bool *ret)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct val info = val_null();
+    const int r = a ? engine_get_json(e, "/info", a, &info, &(struct err){0}) : -ENOMEM;
+    *ret = r >= 0 && val_eq(val_at(info, "LiveRestoreEnabled"), val_bool(true));
+    return MIN(r, 0);
 }
 
 int container_remove(struct engine *e, const char *id, struct err *err)

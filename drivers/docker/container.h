@@ -53,6 +53,7 @@ int container_find_of_unit(struct engine *e, struct arena *a, const char *name, 
 /* This is what the engine knows about the container's last run. */
 struct container_history {
     bool has_start, has_end; /* dockerd forgets both when it restarts, and after 256 events. */
+    bool was_restarted;      /* dockerd has been restarted since the container's start. */
     /* Somebody has made the engine stop the container. The shim itself never does, because it sends
      * signals to the process. dockerd does when it stops or starts without live-restore. */
     bool was_stopped;
@@ -62,6 +63,8 @@ struct container_history container_parse_events(struct str events, int stop_sign
 /* Queries dockerd for those events. Returns 0 or a negative errno. */
 int container_get_history(struct engine *e, const struct container *c,
                           struct container_history *ret);
+/* Finds out whether dockerd lets its containers run on when it stops. */
+int container_get_live_restore(struct engine *e, bool *ret);
 /* It ends at once, with what it wrote to anonymous volumes. Gone already is fine. */
 int container_remove(struct engine *e, const char *id, struct err *err);
 /* Posts to <api>/containers/<id>/<action>, where `api` is "" or "/libpod". `body` may be NULL.

@@ -412,10 +412,18 @@ def test_work_that_dockerd_has_ended_is_not_done(agent):
         assert any("dockerd was restarted" in text for text in messages(agent, alloc))
         assert output(agent, alloc) == "up\nbye\n"
         purge(agent, name)
+    # A quick restart is over before the shim looks, and the new dockerd may have live-restore.
+    alloc = run(agent, "restarted", script, kind="batch", in_group=NO_RETRY)
+    wait_until(lambda: output(agent, alloc), what="its handler")
+    shim = f"nomad-{alloc['ID'].replace('-', '')}-*.service"
+    host.run("systemctl", "kill", "--kill-whom=main", "--signal=STOP", shim)
     host.run("sed", "-i", "s/--storage-driver/--live-restore &/", unit)
     host.run("systemctl", "daemon-reload")
     host.run("systemctl", "restart", "dockerd")
     start_dockerd(host)
+    host.run("systemctl", "kill", "--kill-whom=main", "--signal=CONT", shim)
+    agent.wait_allocs("restarted", status="failed")
+    purge(agent, "restarted")
 
 
 @pytest.mark.extended
