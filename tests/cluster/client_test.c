@@ -235,6 +235,44 @@ static const char *unit_of(struct client_rig *r, struct rig_alloc *a)
     return arena_strdup(a->arena, line);
 }
 
+static void a_directory_that_vanished_while_away_is_made_again(struct client_rig *r)
+{
+    struct rig_alloc *a = rig_alloc_new(r, JOB_SERVICE, "echo x >>starts; exec sleep 1000");
+    rig_task(a)->restart->attempts = 1;
+    rig_put(r, a);
+    rig_wait_file(r, rig_path(r, a, "/web/starts"), true);
+    rig_wait_status(r, a, ALLOC_RUNNING);
+    rig_wait_recorded(r, a);
+    rig_agent_stop(r);
+    rig_shell(
+        arena_printf(a->arena, "systemctl stop %s && rm -r %s", unit_of(r, a), rig_path(r, a, "")));
+    rig_agent_start(r);
+    rig_wait_text(r, rig_path(r, a, "/web/starts"), "x\n");
+    rig_stop_alloc(r, a);
+    rig_wait_status(r, a, ALLOC_COMPLETE);
+}
+
+static void work_that_finished_while_away_does_not_time_out(struct client_rig *r)
+{
+    struct rig_alloc *a = rig_alloc_new(r, JOB_BATCH, "until [ -e go ]; do sleep .05; done");
+    struct task_group *g = a->alloc->job->task_groups.items[0];
+    g->max_run_duration = 3 * NSEC_SEC;
+    rig_task(a)->leader = true;
+    rig_add_task(a, "second", "exec sleep 1000");
+    rig_put(r, a);
+    rig_wait_status(r, a, ALLOC_RUNNING);
+    const nsec_t limit = now_wall() + g->max_run_duration;
+    rig_wait_recorded(r, a);
+    rig_agent_stop(r);
+    rig_shell(arena_printf(a->arena, "touch %s", rig_path(r, a, "/web/go")));
+    while (now_wall() < limit)
+        rig_linger(r, 50);
+    rig_agent_start(r);
+    rig_wait_status(r, a, ALLOC_COMPLETE);
+    CHECK(rig_state(a, "second")->end == END_INTERRUPTED, "%s", rig_events(a, "second"));
+    CHECK(!strstr(rig_events(a, "web"), "Timed Out"), "%s", rig_events(a, "web"));
+}
+
 static void a_unit_that_vanished_while_away_counts_as_a_lost_attempt(struct client_rig *r)
 {
     struct rig_alloc *a = rig_alloc_new(r, JOB_SERVICE, "echo x >>starts; exec sleep 1000");
@@ -253,6 +291,13 @@ static void a_unit_that_vanished_while_away_counts_as_a_lost_attempt(struct clie
           rig_events(a, "web"));
     rig_stop_alloc(r, a);
     rig_wait_status(r, a, ALLOC_COMPLETE);
+}
+
+static void the_agent_catches_up_with_tasks_that_ended_while_it_was_away(struct client_rig *r)
+{
+    work_that_finished_while_away_does_not_time_out(r);
+    a_unit_that_vanished_while_away_counts_as_a_lost_attempt(r);
+    a_directory_that_vanished_while_away_is_made_again(r);
 }
 
 static void exec_has_a_root_of_its_own(struct client_rig *r)
@@ -510,7 +555,7 @@ int main(int argc, char **argv)
     RUN(&rig, starts_are_tried_again_after_the_loss_of_the_bus);
     run_artifact_tests(&rig);
     RUN(&rig, a_changed_host_is_registered_again);
-    RUN(&rig, a_unit_that_vanished_while_away_counts_as_a_lost_attempt);
+    RUN(&rig, the_agent_catches_up_with_tasks_that_ended_while_it_was_away);
     run_return_tests(&rig);
     RUN(&rig, exec_has_a_root_of_its_own);
     run_clean_tests(&rig);

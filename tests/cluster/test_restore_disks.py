@@ -11,7 +11,7 @@ import fleet
 import pytest
 from cluster import wait_until
 from conftest import need_binary
-from jobs import job
+from jobs import alloc_path, job
 from test_drain import ON_NODE, RUNS, node_of
 
 ON_NODES = ON_NODE.replace("value", 'operator = "regexp"\n  value')
@@ -131,11 +131,16 @@ def test_an_update_that_has_crashed_is_undone(service):
 
 
 def test_a_move_is_undone_and_done_again(agents, service):
-    three = agents[2].host
+    two, three = agents[1].host, agents[2].host
+    first = alloc_path(agents[1], service.running()[0], "")
+    # systemd then remembers the file of the allocation's slice even after it has removed it.
+    two.run("systemctl", "daemon-reload")
     service.save("before")
     service.run(node="h3")
     service.wait_starts(2)
     service.save("after")
+    service.collect()
+    wait_until(lambda: two.run("test", "-e", first, check=False).returncode, what="the removal")
     service.restore("before")
     service.wait_starts(3)
     assert service.nodes() == ["h2"]

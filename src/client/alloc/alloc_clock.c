@@ -61,12 +61,28 @@ static nsec_t check_task_pause(struct alloc_runner *ar, struct task_runner *tr)
     return until;
 }
 
+static bool has_ended(const struct task_runner *tr)
+{
+    return tr->fsm.state == TFS_DEAD || tr->has_exited_unseen;
+}
+
+/* The others are then stopped anyway, and only a poststop task can still take too long. */
+static bool has_leader_ended(const struct alloc_runner *ar)
+{
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        const struct task_runner *tr = &ar->ctx.tasks[i];
+        if (tr->task->leader && alloc_task_role(tr->task) != ROLE_POSTSTOP && has_ended(tr))
+            return true;
+    }
+    return false;
+}
+
 /* Sidecars end with the others, and so do poststop tasks that have not begun. */
-static bool counts_as_running(const struct task_runner *tr)
+static bool counts_as_running(const struct alloc_runner *ar, const struct task_runner *tr)
 {
     enum alloc_task_role role = alloc_task_role(tr->task);
-    return tr->fsm.state != TFS_DEAD && !alloc_task_is_sidecar(role) &&
-           (role != ROLE_POSTSTOP || tr->fsm.state != TFS_WAIT);
+    return !has_ended(tr) && !alloc_task_is_sidecar(role) &&
+           (role == ROLE_POSTSTOP ? tr->fsm.state != TFS_WAIT : !has_leader_ended(ar));
 }
 
 static nsec_t check_max_run(struct alloc_runner *ar)
@@ -78,7 +94,7 @@ static nsec_t check_max_run(struct alloc_runner *ar)
     if (now_wall() < end)
         return end;
     for (size_t i = 0; i < ar->ctx.n_tasks; i++)
-        if (counts_as_running(&ar->ctx.tasks[i])) {
+        if (counts_as_running(ar, &ar->ctx.tasks[i])) {
             ar->timed_out = true;
             task_emit_event(&ar->ctx.tasks[i],
                             &(struct task_note){.type = NOTE_TIMED_OUT, .text = ALLOC_TIMED_OUT});

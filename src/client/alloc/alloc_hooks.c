@@ -7,6 +7,7 @@
 
 #include "client/alloc/alloc_claim.h"
 #include "client/alloc/alloc_disk.h"
+#include "client/alloc/alloc_slice.h"
 
 /* ---- record: written first, so that the next agent knows of everything else ---- */
 
@@ -216,20 +217,7 @@ static void on_slice(void *user, int r, const struct err *err)
 
 static int make_slice(void *owner, struct hook_failure *f)
 {
-    struct alloc_runner *ar = owner;
-    struct unit_name name = unit_name_slice(&ar->ctx.id);
-    cleanup_free char *description = NULL;
-    struct unit_spec spec = UNIT_SPEC_INIT;
-    struct uuid_text node = uuid_text(&ar->ctx.env->node_id);
-    if (asprintf(&description, "nomad allocation %s of node %s", nonull(ar->ctx.alloc->name),
-                 node.z) < 0)
-        return -ENOMEM;
-    spec.name = name.z;
-    spec.description = description;
-    spec.node_id = node.z;
-    spec.limits_best_effort = true;
-    ar->allocs->ops->slice_limits(ar, &spec.limits);
-    int r = units_ensure_slice(ar->ctx.env->units, &spec, on_slice, ar, &f->err);
+    const int r = alloc_slice_ensure(owner, true, on_slice, owner, &f->err);
     return r < 0 ? r : HOOK_WAITS;
 }
 

@@ -9,6 +9,7 @@
 #include "base/dir.h"
 #include "client/alloc/alloc_claim.h"
 #include "client/alloc/alloc_data.h"
+#include "client/alloc/alloc_slice.h"
 #include "client/env/fetch_unit.h"
 #include "client/env/migration_request.h"
 #include "client/env/user.h"
@@ -111,16 +112,29 @@ static int start_download(struct claim *c, struct err *err)
     return r;
 }
 
-void claim_fetch(struct claim *c)
+static void on_slice(void *user, int r, const struct err *why)
 {
-    struct err err = {0};
-    const int r = start_download(c, &err);
+    struct claim *c = user;
+    struct err err = r < 0 && why ? *why : (struct err){0};
+    if (r >= 0)
+        r = start_download(c, &err);
     if (r < 0)
         c->ops->fetched(c, -EIO, *err.text ? err.text : strerror(-r));
 }
 
+/* systemd would make the fetcher's slice by itself, but not if it remembers the file of an earlier
+ * one with that name. An allocation that a restore has brought back may have had one. */
+void claim_fetch(struct claim *c)
+{
+    struct err err = {0};
+    const int r = alloc_slice_ensure(c->ar, false, on_slice, c, &err);
+    if (r < 0)
+        on_slice(c, r, &err);
+}
+
 void claim_cancel_fetch(struct claim *c)
 {
+    units_cancel(c->ar->ctx.env->units, c);
     if (c->unit)
         c->unit = fetch_unit_discard(c->unit);
     alloc_dir_free(&c->staging);

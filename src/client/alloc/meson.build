@@ -18,6 +18,7 @@ client_sources += files(
   'alloc_result.c',
   'alloc_room.c',
   'alloc_runner.c',
+  'alloc_slice.c',
   'alloc_secrets.c',
   'alloc_hooks.c',
   'alloc_user.c',

@@ -156,10 +156,23 @@ static bool was_returning(const struct alloc_runner *ar)
     return false;
 }
 
+/* The files of a task that has ended cannot be made again. The others then fail without their
+ * directories, and a new allocation begins with all tasks. */
+static bool must_be_rebuilt(struct alloc_runner *ar, const struct unit_item *items, size_t n)
+{
+    for (size_t i = 0; i < ar->ctx.n_tasks; i++)
+        if (ar->ctx.tasks[i].fsm.state == TFS_DEAD || find_unit(&ar->ctx.tasks[i], items, n))
+            return false;
+    return alloc_runner_has_begun(ar) && !alloc_dir_exists(&ar->ctx.dir);
+}
+
 static void resume_allocation(struct alloc_runner *ar, const struct unit_item *items, size_t n)
 {
-    bool begun = false, lost = !has_slice(ar, items, n) || was_returning(ar);
+    const bool is_rebuilt = must_be_rebuilt(ar, items, n);
+    bool begun = false, lost = !has_slice(ar, items, n) || was_returning(ar) || is_rebuilt;
     for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+        if (is_rebuilt)
+            hooks_repeat_all(&ar->ctx.tasks[i].hooks);
         ar->ctx.tasks[i].lost =
             lost || (ar->origin == ORIGIN_REBOOT && ar->ctx.tasks[i].fsm.state == TFS_DEAD);
         if (lost)

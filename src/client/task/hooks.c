@@ -62,6 +62,11 @@ bool hooks_setup_done(const struct hooks *s)
     return true;
 }
 
+void hooks_repeat_all(struct hooks *s)
+{
+    s->done = 0;
+}
+
 bool hooks_repeat(struct hooks *s, const struct hook *hook)
 {
     const uint64_t before = s->done;

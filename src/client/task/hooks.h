@@ -111,6 +111,7 @@ void hooks_init(struct hooks *s, const struct hook *const *table, const struct h
 bool hooks_setup_done(const struct hooks *s);
 /* Makes the next hooks_begin() repeat a run-once hook. Returns whether that hook had succeeded. */
 bool hooks_repeat(struct hooks *s, const struct hook *hook);
+void hooks_repeat_all(struct hooks *s);
 /* Returns whether the `begin` of this hook is waiting. */
 bool hooks_waiting_for(const struct hooks *s, const struct hook *hook);
 /* Runs `begin` of each hook that is due, then calls `ops->ready` or `ops->failed`. */

@@ -374,6 +374,7 @@ void task_runner_resume(struct task_runner *tr, const struct unit_item *item)
     case TFS_STOPPING:
         if (item && item->state.main_pid)
             alloc_context_ack_ooms(tr->ctx, tr);
+        tr->has_exited_unseen = !item || !item->state.main_pid;
         resume_unit(tr, item);
         break;
     default:

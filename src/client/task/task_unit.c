@@ -81,6 +81,7 @@ static void on_exit_seen(void *user, const struct unit_exit *ex,
                          const struct unit_state *state unused_arg)
 {
     struct task_runner *tr = user;
+    tr->has_exited_unseen = false;
     if (ex->end == UNIT_END_EXIT && !ex->code && hooks_delay_exit(&tr->hooks)) {
         tr->watch = unit_watch_free(tr->watch);
         return;
