@@ -21,6 +21,21 @@ static size_t names_end(const struct alloc_list *l, size_t end)
     return end;
 }
 
+/* Those whose name is free have no replacement now. They get one as absent ones do. */
+static int replace_handing_over(struct reconciler *r, struct group_sets *s, bool has_successor)
+{
+    for (size_t i = 0; i < s->handing_over.n; i++) {
+        const struct allocation *x = s->handing_over.items[i];
+        if (uuid_is_zero(&x->next_allocation) == has_successor ||
+            name_index_has(&s->names, alloc_name_index(x->name)))
+            continue;
+        name_index_set(&s->names, alloc_name_index(x->name));
+        if (alloc_list_add(r->a, &s->absent, x) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
 static int index_names(struct reconciler *r, const struct task_group *g, struct group_sets *s)
 {
     const size_t end = names_end(&s->handing_over, (size_t)MAX(g->count, (int64_t)0));
@@ -33,16 +48,10 @@ static int index_names(struct reconciler *r, const struct task_group *g, struct 
     take_names(&s->names, &s->failed);
     take_names(&s->names, &s->lost);
     take_names(&s->names, &s->absent);
-    /* Those whose name is free have no replacement yet. They get one as absent ones do. */
-    for (size_t i = 0; i < s->handing_over.n; i++) {
-        const struct allocation *x = s->handing_over.items[i];
-        if (name_index_has(&s->names, alloc_name_index(x->name)))
-            continue;
-        name_index_set(&s->names, alloc_name_index(x->name));
-        if (alloc_list_add(r->a, &s->absent, x) < 0)
-            return -ENOMEM;
-    }
-    return 0;
+    /* A successor can be handing over too. It is the one to replace, or it would be replaced again
+     * at its drain's deadline. */
+    const int e = replace_handing_over(r, s, false);
+    return e < 0 ? e : replace_handing_over(r, s, true);
 }
 
 /* Splits `keep`: in-place updates go to the result, destructive ones to the list. */

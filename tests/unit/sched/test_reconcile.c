@@ -177,6 +177,22 @@ static void a_late_replacement_names_a_migrated_allocation_without_a_disk(void *
     assert_ptr_equal(w.r->place[0].previous, w.allocs[0]);
 }
 
+static void the_last_of_two_handovers_gets_the_successor(void **state)
+{
+    WORLD(w, JOB_SERVICE, 3);
+    struct desired_transition mark = {.migrate = 1, .migrate_mode = MIGRATE_START_FIRST};
+    fill(&w, 2);
+    nth(&w, 1)->name = nth(&w, 0)->name;
+    nth(&w, 0)->desired_transition = nth(&w, 1)->desired_transition = &mark;
+    for (size_t last = 0; last < 2; last++) {
+        nth(&w, !last)->next_allocation = nth(&w, last)->id;
+        nth(&w, last)->next_allocation = (struct uuid){{0}};
+        run(&w);
+        assert_int_equal(w.r->n_place, 3);
+        assert_ptr_equal(w.r->place[0].previous, w.allocs[last]);
+    }
+}
+
 static void a_drains_mark_waits_if_another_allocation_has_failed_since(void **state)
 {
     WORLD(w, JOB_SERVICE, 3);
@@ -886,6 +902,7 @@ int main(void)
         cmocka_unit_test(only_an_instance_that_was_wanted_has_a_predecessor),
         cmocka_unit_test(a_late_replacement_names_the_allocation_that_was_lost),
         cmocka_unit_test(scaling_down_keeps_the_indexes_that_select_volumes),
+        cmocka_unit_test(the_last_of_two_handovers_gets_the_successor),
         cmocka_unit_test(a_drains_mark_waits_if_another_allocation_has_failed_since),
         cmocka_unit_test(a_late_replacement_names_a_migrated_allocation_without_a_disk),
         cmocka_unit_test(canaries_of_an_allocation_with_a_high_index_get_different_names),
