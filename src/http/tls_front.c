@@ -9,6 +9,7 @@
 #include "net/bridge.h"
 
 #define HANDSHAKE_TIMEOUT (5 * NSEC_SEC)
+#define LAST_BYTES_TIMEOUT (2 * NSEC_SEC)
 
 enum front_stage { FRONT_OPEN, FRONT_CLOSED, FRONT_GONE };
 
@@ -25,7 +26,15 @@ struct http_front {
     uv_loop_t loop; /* the rest is the thread's */
     struct net *net;
     struct net_listener *listener;
-    struct list callers;
+    struct list callers, connections;
+};
+
+/* A bridge does not notice the end of its local side while its peer takes no bytes. */
+struct connection {
+    struct list link;
+    struct net_bridge *bridge;
+    struct net_tick tick;
+    nsec_t deadline; /* It is set once the front is to end. */
 };
 
 /* A connection whose first byte is awaited, which comes after the handshake. */
@@ -48,6 +57,27 @@ static struct net_stream *forget(struct caller *c)
 
 static void on_bridge_ended(struct net_bridge *b, void *ctx)
 {
+    struct connection *c = ctx;
+    net_tick_remove(&c->tick);
+    list_del(&c->link);
+    free(c);
+}
+
+static void on_connection_tick(struct net_tick *t, nsec_t now)
+{
+    struct connection *c = container_of(t, struct connection, tick);
+    if (now >= c->deadline)
+        net_bridge_reset(c->bridge);
+}
+
+static void limit_connections(struct http_front *f)
+{
+    list_for_each (it, &f->connections) {
+        struct connection *c = list_item(it, struct connection, link);
+        c->deadline = now_mono() + LAST_BYTES_TIMEOUT;
+        c->tick.tick = on_connection_tick;
+        net_tick_add(f->net, &c->tick);
+    }
 }
 
 /* The library closes its end of the pair when it is done. */
@@ -62,13 +92,18 @@ static void on_first(struct net_stream *s, const void *p, size_t n)
         net_reset(s);
         return;
     }
-    struct net_stream *inside = net_adopt(f->net, pair[0]);
-    if (!inside || !net_bridge_new(s, inside, on_bridge_ended, f)) {
+    struct connection *open = calloc(1, sizeof(*open));
+    struct net_stream *inside = open ? net_adopt(f->net, pair[0]) : NULL;
+    if (!inside || !(open->bridge = net_bridge_new(s, inside, on_bridge_ended, open))) {
+        if (!open)
+            close(pair[0]);
         if (!inside)
             net_reset(s);
         close(pair[1]);
+        free(open);
         return;
     }
+    list_add_tail(&f->connections, &open->link);
     f->o.connected(f->o.ctx, pair[1], s->peer);
     s->user->data(s, p, n);
 }
@@ -127,8 +162,10 @@ static void on_wake(uv_async_t *h)
     f->closed = true;
     pthread_cond_signal(&f->changed);
     pthread_mutex_unlock(&f->lock);
-    if (wanted == FRONT_GONE)
+    if (wanted == FRONT_GONE) {
+        limit_connections(f);
         uv_close((uv_handle_t *)h, NULL); /* the loop ends with the last connection */
+    }
 }
 
 static void *front_main(void *arg)
@@ -195,6 +232,7 @@ struct http_front *http_front_start(const struct http_front_options *o, struct e
     if (!f->o.handshake_timeout)
         f->o.handshake_timeout = HANDSHAKE_TIMEOUT;
     list_init(&f->callers);
+    list_init(&f->connections);
     pthread_mutex_init(&f->lock, NULL);
     pthread_cond_init(&f->changed, NULL);
     uv_loop_init(&f->loop);

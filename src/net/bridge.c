@@ -45,6 +45,14 @@ static void on_ended(struct net_stream *s, const struct err *why)
     free(b);
 }
 
+void net_bridge_reset(struct net_bridge *b)
+{
+    b->ended(b, b->ctx);
+    net_reset(b->sides[0].s);
+    net_reset(b->sides[1].s);
+    free(b);
+}
+
 static const struct net_user side_user = {on_data, on_drained, on_ended};
 
 struct net_bridge *net_bridge_new(struct net_stream *a, struct net_stream *b,

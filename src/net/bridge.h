@@ -9,3 +9,5 @@ struct net_bridge;
  * both are closed. `ended` is the last call. */
 struct net_bridge *net_bridge_new(struct net_stream *a, struct net_stream *b,
                                   void (*ended)(struct net_bridge *b, void *ctx), void *ctx);
+/* Ends both streams at once, and drops what they are still owed. It calls `ended`. */
+void net_bridge_reset(struct net_bridge *b);

@@ -121,6 +121,21 @@ def test_everything_goes_over_tls_and_nothing_without(secured):
     assert "SSL" in secured.cli("status", NOMAD_TLS_SERVER_NAME="server.mars.nomad").stderr
     plain = secured.cli("status", NOMAD_ADDR=f"http://{secured.server.host.address}:4646")
     assert plain.returncode == 1 and "https://" in plain.stderr
+    stop_beside_a_stalled_reader(secured)
+
+
+def stop_beside_a_stalled_reader(secured):
+    far = secured.far
+    alloc = secured.run_job("large", "head -c 50M /dev/zero >../alloc/f; echo up; exec sleep 1000")
+    wait_until(lambda: secured.cli("alloc", "logs", alloc["ID"]).stdout, 60, "the file")
+    url = f"https://{far.host.address}:4646/v1/client/fs/cat/{alloc['ID']}?path=alloc/f"
+    curl = f"curl -sk --cert {DIR}/cert.pem --key {DIR}/key.pem '{url}'"
+    reader = f"{curl} | (head -c 1 >/tmp/begun; exec sleep 1000)"
+    far.host.start_unit("reader", "/bin/sh", "-c", reader)
+    wait_until(lambda: not far.host.run("test", "-s", "/tmp/begun", check=False).returncode)
+    far.host.run("systemctl", "stop", far.unit, timeout=200)
+    assert "timed out. Killing" not in far.host.journal(far.unit)
+    far.host.run("systemctl", "stop", "reader")
 
 
 def test_data_move_over_tls(secured):
