@@ -60,11 +60,13 @@ struct attendant {
 
 static volatile sig_atomic_t process = -1, stop_signal = SIGTERM, stopping, asked_to_end;
 static volatile sig_atomic_t proc_dir = -1; /* This is the directory of `process` in /proc. */
+static volatile sig_atomic_t has_passed_stop_signal; /* It came as a signal, not as a stop. */
 static struct signal_probe probe_at_stop;
 
 static void on_signal(int sig)
 {
     int saved = errno;
+    has_passed_stop_signal |= sig == stop_signal;
     if (sig == DOCKER_STOP_SIGNAL) {
         if (!asked_to_end) {
             signal_probe_take(proc_dir, &probe_at_stop);
@@ -485,6 +487,12 @@ static void exit_if_interrupted(struct attendant *t, const struct container *c)
     int r;
     if (asked_to_end)
         return;
+    /* The agent knows that SIGINT, SIGTERM and a job's kill_signal ask a task to end. */
+    if (may_have_finished && has_passed_stop_signal && isempty(t->order->stop_signal) &&
+        stop_signal != SIGINT && stop_signal != SIGTERM) {
+        report_why(-ECANCELED, "the container was told to end with its image's stop signal");
+        _exit(128 + stop_signal);
+    }
     do
         r = backend_of(&t->e)->get_history(&t->e, c, &h);
     while (may_have_finished && comes_back(r, until));

@@ -380,6 +380,18 @@ def test_a_slow_dockerd_is_waited_for_at_the_end(agent):
     purge(agent, "slow")
 
 
+def signal_with_the_images_stop_signal(agent, script):
+    model = {"Image": "box:1", "Cmd": ["true"], "StopSignal": "SIGHUP"}
+    api(agent.host, "/containers/create?name=model", "POST", model)
+    api(agent.host, "/commit?container=model&repo=hangs-up&tag=1", "POST", model)
+    api(agent.host, "/containers/model", "DELETE")
+    alloc = run(agent, "hangs-up", script, image="hangs-up:1", kind="batch", in_group=NO_RETRY)
+    wait_until(lambda: output(agent, alloc), what="its handler")
+    agent.cli("alloc", "signal", "-s", "SIGHUP", alloc["ID"])
+    agent.wait_allocs("hangs-up", status="failed")
+    purge(agent, "hangs-up")
+
+
 @only_dockerd
 def test_work_that_dockerd_has_ended_is_not_done(agent):
     """It ends a container for `docker stop`. Without live-restore it also ends its containers when
@@ -398,6 +410,7 @@ def test_work_that_dockerd_has_ended_is_not_done(agent):
         assert ("stopped from outside" in ended["DisplayMessage"]) == (name == "outside")
         agent.wait_allocs(name, status=status)
         purge(agent, name)
+    signal_with_the_images_stop_signal(agent, script)
     host.run("sed", "-i", "s/--live-restore//", unit)
     host.run("systemctl", "daemon-reload")
     host.run("systemctl", "restart", "dockerd")
