@@ -46,8 +46,9 @@ struct task_runner {
     uint32_t short_name_attempt;
     uint8_t invocation_id[16];
     bool has_invocation, stop_requested, unit_started;
-    bool was_told_to_end;   /* The agent has sent this attempt a signal that asks it to end. */
-    bool has_exited_unseen; /* It ended while no agent ran, and the watch has yet to say how. */
+    bool was_told_to_end;    /* The agent has sent this attempt a signal that asks it to end. */
+    bool has_exited_unseen;  /* It ended while no agent ran, and the watch has yet to say how. */
+    uint64_t unsent_signals; /* These wait until the record has was_told_to_end. */
     enum restart_due restart_due;
     bool has_acquired_devices; /* This is not stored, so it refers to the running agent. */
     bool lost;                 /* The host has rebooted since the task ran. */

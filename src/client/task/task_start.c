@@ -119,6 +119,7 @@ void task_runner_start(struct task_runner *tr)
     tr->attempt = tr->last_attempt = task_runner_next_attempt(tr);
     tr->next_attempt = 0;
     tr->stop_requested = tr->was_told_to_end = tr->has_invocation = tr->unit_started = false;
+    tr->unsent_signals = 0;
     tr->lost = false; /* A task that had no unit at the reboot still has this mark. */
     alloc_context_ack_ooms(tr->ctx, NULL);
     if (task_save(tr, on_recorded) < 0)

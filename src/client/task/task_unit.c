@@ -202,15 +202,37 @@ static void ignore_answer(void *user unused_arg, int r unused_arg, const struct 
 {
 }
 
+static void send_signal(struct task_runner *tr, int sig)
+{
+    (void)units_kill(tr->ctx->env->units, task_runner_unit(tr).z, UNIT_KILL_MAIN, sig,
+                     ignore_answer, tr);
+}
+
+static void on_signal_recorded(void *user, int r unused_arg)
+{
+    struct task_runner *tr = user;
+    for (int sig = 1; sig <= 64; sig++)
+        if (tr->unsent_signals & signal_bit(sig) && task_fsm_has_unit(&tr->fsm))
+            send_signal(tr, sig);
+    tr->unsent_signals = 0;
+}
+
+/* A signal that asks the task to end is recorded before it is sent, as a stop is. */
 void task_runner_signal(struct task_runner *tr, int sig, const char *why)
 {
     char name[24];
     struct task_note n = {.type = NOTE_SIGNALING, .text = why, .detail = signal_name(sig, name)};
-    tr->was_told_to_end |= sig == SIGINT || sig == SIGTERM || sig == task_runner_kill_signal(tr);
+    const bool asks_to_end = sig == SIGINT || sig == SIGTERM || sig == task_runner_kill_signal(tr);
+    tr->was_told_to_end |= asks_to_end;
     task_emit_event(tr, &n);
     task_changed(tr);
-    (void)units_kill(tr->ctx->env->units, task_runner_unit(tr).z, UNIT_KILL_MAIN, sig,
-                     ignore_answer, tr);
+    if (!asks_to_end || sig == SIGKILL) {
+        send_signal(tr, sig);
+        return;
+    }
+    tr->unsent_signals |= signal_bit(sig);
+    if (task_save(tr, on_signal_recorded) < 0)
+        on_signal_recorded(tr, 0);
 }
 
 /* An obeyed SIGTERM leaves nothing behind that could be read after an agent restart, so that the
