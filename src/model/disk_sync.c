@@ -21,6 +21,7 @@ static const struct field instance_report_fields[] = {
     F(12, epoch, "Epoch", NULL, FT_UINT, B),
     F(13, is_in_use, "InUse", NULL, FT_BOOL, B),
     F(14, deletion, "Deletion", NULL, FT_STR, B),
+    F(15, was_passed_over, "WasPassedOver", NULL, FT_BOOL, B),
 };
 SCHEMA(instance_report_schema, "InstanceReport", instance_report_fields);
 #undef S

@@ -32,6 +32,7 @@ struct instance_report {
     struct strs tasks;
     uint64_t generation, epoch; /* See struct disk. The epoch is 0 if it is not known. */
     bool is_in_use;
+    bool was_passed_over; /* It was a kept copy when the servers last knew it. */
     const char *deletion; /* It says why the node has deleted the copy, and may be NULL. */
 };
 

@@ -90,6 +90,8 @@ int alloc_disk_set_status(struct alloc_runner *ar, enum disk_status status, stru
     if (r < 0 || status == ar->disk.status)
         return r;
     ar->disk.status = status;
+    if (status != DISK_UNKNOWN)
+        ar->disk.was_passed_over = status == DISK_KEPT;
     ar->disk_kept_until = status == DISK_UNKNOWN ? now_wall() + DISK_KEEP_TIME : 0;
     if (status == DISK_UNKNOWN)
         log_warn("client",
@@ -115,6 +117,7 @@ struct instance_report *alloc_disk_report(struct arena *a, const struct alloc_ru
                                      .is_canary = alloc_is_canary(x),
                                      .disk_status = ar->disk.status,
                                      .generation = ar->disk.generation,
+                                     .was_passed_over = ar->disk.was_passed_over,
                                      .epoch = ar->disk.epoch,
                                      .is_in_use =
                                          !alloc_runner_is_removed(ar) && !alloc_runner_is_done(ar)};

@@ -70,6 +70,7 @@ static const struct field disk_record_fields[] = {
     F(3, epoch, "Epoch", NULL, FT_UINT, N),
     F(4, source, "Source", NULL, FT_UUID, N),
     F(5, skips_source, "SkipsSource", NULL, FT_BOOL, N),
+    F(6, was_passed_over, "WasPassedOver", NULL, FT_BOOL, N),
 };
 SCHEMA(disk_record_schema, "DiskRecord", disk_record_fields);
 #undef S

@@ -63,7 +63,8 @@ struct disk_record {
     int64_t status;             /* enum disk_status */
     uint64_t generation, epoch; /* See struct disk. The epoch is 0 if no server has confirmed it. */
     struct uuid source;         /* The allocation takes or has taken over this one's disk. */
-    bool skips_source; /* Its claim does without the source's data, which stay where they are. */
+    bool skips_source;    /* Its claim does without the source's data, which stay where they are. */
+    bool was_passed_over; /* The instance has gone on with another disk, however old that is. */
 };
 
 struct alloc_record {

@@ -133,14 +133,16 @@ static int recover_disk(const struct disk_context *c, const struct subject *s,
     const struct disk *rival = i->disk;
     const bool is_displaceable =
         !rival || rival->is_recovered || rival->generation < snap_restored(c->snap);
-    const bool wins = is_displaceable &&
-                      (is_in_use || (!d && (!rival || rival->generation < report->generation)));
+    /* A kept copy can be younger than the disk with which its instance has gone on. */
+    const uint64_t generation = report->was_passed_over ? 1 : report->generation;
+    const bool wins =
+        is_displaceable && (is_in_use || (!d && (!rival || rival->generation < generation)));
     const bool is_new = !d;
     if (is_new && !(d = arena_new_of(c->arena, struct disk)))
         return -ENOMEM;
     if (is_new)
-        *d = (struct disk){report->alloc_id, c->node->id,        c->node->name,
-                           report->tasks,    report->generation, .is_recovered = true};
+        *d = (struct disk){report->alloc_id, c->node->id, c->node->name,
+                           report->tasks,    generation,  .is_recovered = true};
     d->epoch = disk_epoch(c);
     if (!wins)
         return is_new

@@ -705,6 +705,20 @@ static void a_copy_from_another_epoch_repairs_the_record(void **state)
     assert_int_equal(status_of(f, 5, 1), DISK_KEPT);
 }
 
+static void a_younger_kept_copy_does_not_displace_the_disk_that_went_on(void **state)
+{
+    struct fx *f = *state;
+    add_service(f, false);
+    struct instance_report original = copy_of(f, 5, 1), discarded = copy_of(f, 6, 2);
+    original.epoch = discarded.epoch = 0;
+    discarded.generation++;
+    discarded.was_passed_over = true;
+    send_sync(f, 2, NULL, &discarded);
+    send_sync(f, 1, NULL, &original);
+    assert_int_equal(number_of(record(f)->disk), 5);
+    assert_int_equal(status_of(f, 6, 2), DISK_KEPT);
+}
+
 static void a_required_disk_is_recovered_for_a_stopped_job(void **state)
 {
     struct fx *f = *state;
@@ -783,6 +797,7 @@ int main(void)
         TEST(a_late_report_does_not_bring_back_a_deleted_disk),
         TEST(a_drain_waits_for_a_silent_node_if_the_group_forbids_a_replacement),
         TEST(a_copy_from_another_epoch_repairs_the_record),
+        TEST(a_younger_kept_copy_does_not_displace_the_disk_that_went_on),
         TEST(a_required_disk_is_recovered_for_a_stopped_job),
         TEST(a_required_disk_is_kept_if_an_update_drops_the_option),
         TEST(the_disk_of_a_purged_job_is_not_given_to_the_next_one),
