@@ -252,22 +252,43 @@ static void a_directory_that_vanished_while_away_is_made_again(struct client_rig
     rig_wait_status(r, a, ALLOC_COMPLETE);
 }
 
-static void work_that_finished_while_away_does_not_time_out(struct client_rig *r)
+/* Returns NULL if the machine was too slow to stop the agent within the limit. */
+static struct rig_alloc *finish_while_away(struct client_rig *r, nsec_t limit)
 {
-    struct rig_alloc *a = rig_alloc_new(r, JOB_BATCH, "until [ -e go ]; do sleep .05; done");
+    struct rig_alloc *a = rig_alloc_new(r, JOB_BATCH, "until [ -e ../go ]; do sleep .05; done");
     struct task_group *g = a->alloc->job->task_groups.items[0];
-    g->max_run_duration = 3 * NSEC_SEC;
+    const nsec_t earliest_end = now_wall() + limit;
+    g->max_run_duration = limit;
     rig_task(a)->leader = true;
     rig_add_task(a, "second", "exec sleep 1000");
     rig_put(r, a);
-    rig_wait_status(r, a, ALLOC_RUNNING);
-    const nsec_t limit = now_wall() + g->max_run_duration;
+    while (now_wall() < earliest_end && !(a->seen && rig_state(a, "web")->started_at))
+        rig_linger(r, 20);
+    if (now_wall() >= earliest_end)
+        return NULL;
+    const nsec_t latest_end = now_wall() + limit;
     rig_wait_recorded(r, a);
     rig_agent_stop(r);
-    rig_shell(arena_printf(a->arena, "touch %s", rig_path(r, a, "/web/go")));
-    while (now_wall() < limit)
+    const bool is_in_time = now_wall() < earliest_end;
+    rig_shell(
+        arena_printf(a->arena,
+                     "touch %s; while systemctl list-units --state=running 'nomad-%.8s*-web-*' "
+                     "| grep -q running; do sleep .05; done",
+                     rig_path(r, a, "/go"), UUID_Z(&a->alloc->id)));
+    while (now_wall() < latest_end)
         rig_linger(r, 50);
     rig_agent_start(r);
+    return is_in_time ? a : NULL;
+}
+
+static void work_that_finished_while_away_does_not_time_out(struct client_rig *r)
+{
+    struct rig_alloc *a = NULL;
+    for (nsec_t limit = 2 * NSEC_SEC; !a && limit < NSEC_MIN; limit *= 2)
+        a = finish_while_away(r, limit);
+    CHECK(a, "the task does not start");
+    if (!a)
+        return;
     rig_wait_status(r, a, ALLOC_COMPLETE);
     CHECK(rig_state(a, "second")->end == END_INTERRUPTED, "%s", rig_events(a, "second"));
     CHECK(!strstr(rig_events(a, "web"), "Timed Out"), "%s", rig_events(a, "web"));
