@@ -53,8 +53,8 @@ MUTANTS = [
     Mutant(
         "instances: the newest reported copy wins after a restore",
         RULES,
-        "rival->generation < report->generation",
-        "rival->generation != report->generation",
+        "rival->generation < generation",
+        "rival->generation != generation",
         Case("server-instances", "a_copy_from_another_epoch_repairs_the_record"),
     ),
     Mutant(
