@@ -25,8 +25,7 @@ struct instance_report {
     const char *ns, *job_id, *task_group, *name;
     uint64_t ns_index; /* See allocation.ns_index. */
     bool is_canary;
-    /* If the allocation has finished, this is the job_work_index() of its work. Otherwise it is 0.
-     */
+    /* This is the job_work_index() of its work if the allocation has finished, or else 0. */
     uint64_t finished_job_index;
     int64_t disk_status; /* enum disk_status */
     struct strs tasks;
@@ -61,8 +60,7 @@ struct disk_order {
     /* It explains DISK_WAIT and DISK_GIVE_UP. With DISK_OWN, it is why a node that lacks the data
      * must wait. */
     const char *reason;
-    /* An earlier allocation has done without this disk, but has never started. `loss` may be NULL.
-     */
+    /* An earlier allocation has done without this disk, but never started. `loss` may be NULL. */
     struct uuid lost_id;
     const char *loss;
     /* These three lead to a source on another node. */

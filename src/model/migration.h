@@ -86,8 +86,7 @@ static inline bool alloc_wants_data(const struct allocation *a)
     return g && g->ephemeral_disk && g->ephemeral_disk->migrate;
 }
 
-/* Returns whether the group asks for no replacement while an allocation's node is out of contact.
- */
+/* Returns whether the group asks for no replacement while a node is out of contact. */
 static inline bool group_forbids_replacement(const struct task_group *g)
 {
     return g->disconnect ? g->disconnect->replace == 0 : g->prevent_reschedule_on_lost;

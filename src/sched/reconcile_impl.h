@@ -84,8 +84,7 @@ enum job_shape { SHAPE_SERVICE, SHAPE_BATCH, SHAPE_EVERYWHERE };
 /* What holds the newest version back, apart from the status of its deployment. */
 enum rollout_hold {
     HOLD_NONE,
-    HOLD_FROZEN, /* This region's turn has not come, so what runs stays or is replaced by its like.
-                  */
+    HOLD_FROZEN, /* It is not this region's turn, so what runs stays or is replaced by its like. */
     HOLD_PAUSED, /* The deployment that begins now takes over the pause of the last one. */
 };
 
@@ -205,8 +204,7 @@ const struct allocation *last_alloc_of(const struct reconciler *r, const struct 
 bool is_last_of_instance(struct reconciler *r, const struct allocation *x);
 /* Returns whether a live allocation must stop if its instance is over. */
 bool is_needless_run(const struct allocation *x);
-/* Names the node of each request's disk, and lets those requests try that node before all others.
- */
+/* Names the node of each request's disk, and lets those requests try that node first. */
 int put_disk_owners_first(struct reconciler *r);
 
 /* absent.c. What to do about a living allocation on a node that is lost. */

@@ -80,8 +80,7 @@ enum disk_transfer state_disk_transfer(const struct snap *v, const struct instan
         const struct node *there = state_get_node(v, &x->node_id);
         if (there && !node_is_away(there))
             return alloc_awaits_data_from(x, &i->disk->node_id) ? TRANSFER_PENDING : TRANSFER_NONE;
-        /* Either that node returns or the allocation is replaced. The disk is needed in both cases.
-         */
+        /* The disk is needed whether that node returns or the allocation is replaced. */
         return alloc_wants_data(x) && !uuid_eq(&x->node_id, &i->disk->node_id) ? TRANSFER_UNPLACED
                                                                                : TRANSFER_NONE;
     }

@@ -76,8 +76,7 @@ void forget_claims(struct state *st, const char *ns, const char *job_id);
 /* write_instance.c. The first follows a change of an allocation, and `old` may be NULL. The last
  * replaces all records by what the allocations suggest. */
 void note_instance(struct state *st, const struct allocation *old, const struct allocation *x);
-/* Returns whether `x` is the first allocation with a disk, and begins with its predecessor's data.
- */
+/* Returns whether `x` is the first allocation with a disk, and takes its predecessor's data. */
 bool alloc_adopts_disk_of(const struct allocation *x, const struct allocation *before);
 void forget_instances(struct state *st, const struct job *j);
 /* A disk is required as soon as the job says so, also before the update reaches its instance. */

@@ -130,8 +130,7 @@ uint64_t snap_restored(const struct snap *v);
  * the state says. */
 void store_note_entry_version(struct store *s, uint64_t version);
 uint64_t snap_entry_version(const struct snap *v);
-/* It is the time of the last entry, or 0. A leader that starts from a snapshot continues from it.
- */
+/* It is the time of the last entry, or 0. A leader continues from it after a snapshot. */
 void store_note_stamp(struct store *s, uint64_t stamp);
 uint64_t snap_stamp(const struct snap *v);
 uint64_t snap_floor(const struct snap *v, unsigned table, unsigned index);

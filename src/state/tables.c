@@ -201,8 +201,7 @@ static size_t dependency_by_waiting(const struct obj *o, char *out)
     return key_be64(out, 0, DATA(o, job_dependency)->waiting);
 }
 
-/* A job's ID may fill a key by itself. The create index keeps jobs apart whatever the hashes are.
- */
+/* A job's ID may fill a key by itself. The create index keeps jobs with equal hashes apart. */
 struct key key_of_instances(uint64_t job_create_index, const char *job_id)
 {
     struct key k;

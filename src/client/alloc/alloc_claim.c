@@ -102,8 +102,7 @@ static void record_claim(struct claim *c)
         on_recorded(c, r);
 }
 
-/* The data may be here although their source is not, because an earlier attempt has fetched them.
- */
+/* The data may be here without their source, because an earlier attempt has fetched them. */
 static void do_without_source(struct claim *c, const char *why, bool is_gone)
 {
     if (has_own_data(c)) {

@@ -145,8 +145,7 @@ struct alloc_runner *alloc_disk_find_newest(const struct alloc_runner *ar)
     return newest;
 }
 
-/* Until the servers name the source, only a local predecessor that has had the data rules it out.
- */
+/* Until the servers name the source, only a local predecessor with the data rules it out. */
 bool alloc_disk_is_migrating(const struct alloc_runner *ar)
 {
     const struct allocation *x = ar->ctx.alloc;

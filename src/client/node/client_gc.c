@@ -198,8 +198,7 @@ void client_gc(struct client *c)
         ;
 }
 
-/* Releases the copies that no job has claimed, once they have expired. A required one never does.
- */
+/* Releases the expired copies that no job has claimed. A required one never expires. */
 static void release_unknown_disks(struct client *c, bool is_forced)
 {
     list_for_each (it, &c->allocs.all) {

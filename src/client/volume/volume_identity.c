@@ -58,8 +58,7 @@ static bool is_persistent_directory(const char *path, const struct statx *st)
                                       statfs(path, &fs) == 0 && fs.f_type == TMPFS_MAGIC);
 }
 
-/* The birth time is preferred, because inode numbers are reused, and some change with each mount.
- */
+/* The birth time is preferred, because inode numbers are reused, and a mount can change them. */
 static bool is_recorded_directory(const struct volume_record *v, const struct statx *st)
 {
     return v->birth_time && birth_time_of(st) ? v->birth_time == birth_time_of(st)

@@ -269,8 +269,7 @@ static const char *find_obstacle(const struct disk_context *c, const struct allo
         return "its node is down";
     if (!alloc_wants_data(x) && !d->is_required)
         return DISK_NOT_MIGRATING;
-    /* A node that may return gets the time of a failing transfer, unless that prolongs an outage.
-     */
+    /* A node that may return gets a failing transfer's time, unless that prolongs an outage. */
     const struct allocation *holder = state_get_alloc(c->snap, &d->id);
     const bool was_serving = holder && alloc_has_started(holder) && alloc_end(holder) == END_NONE;
     return node_is_away(from) && (was_serving || requires_disk(x, d)) ? "its node is disconnected"

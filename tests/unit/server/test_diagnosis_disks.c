@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Tests the diagnoses of ephemeral disks. tests/cluster/test_disconnect.py has them on real hosts.
- */
+/* Tests the diagnoses of ephemeral disks. tests/cluster/test_disconnect.py uses real hosts. */
 #include "diagnosis/cause.h"
 #include "model/disk_sync.h"
 #include "model/migration.h"
