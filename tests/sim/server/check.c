@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "model/job_wait.h"
 #include "model/migration.h"
+#include "model/rebalance.h"
 #include "sched/sched.h"
 #include "state/image.h"
 #include "tests/sim/server/world.h"
@@ -26,14 +27,15 @@ static struct str work_key(struct arena *a, const struct allocation *x)
 
 static void note_finished(struct world *w, const struct allocation *a)
 {
-    if (!a || a->desired_status != ALLOC_RUN || streq(a->node_name, ROGUE))
+    if (!a || streq(a->node_name, ROGUE))
         return;
     bool done = alloc_end(a) == END_FINISHED && world_has_finished(w, a),
          over = done || a->client_status == ALLOC_FAILED;
     struct str key = work_key(w->arena, a);
     if (done)
         uuids_add(w->arena, &w->finishers, &a->id);
-    if (((a->job->type == JOB_BATCH && done) || (a->job->type == JOB_SYSBATCH && over)) &&
+    if (a->desired_status == ALLOC_RUN &&
+        ((a->job->type == JOB_BATCH && done) || (a->job->type == JOB_SYSBATCH && over)) &&
         !map_get(&w->redone, key))
         map_put(&w->finished, key, w, NULL);
 }
@@ -135,7 +137,8 @@ static bool forced_since(const struct job *newest, const struct command *c,
 {
     const struct evaluation *e = c->evals.n ? c->evals.items[0] : NULL;
     return (uuid_eq(&a->id, &placed->previous_allocation) || !uuid_is_zero(&a->next_allocation)) &&
-           (alloc_should_migrate(a) || (world_rebalances && !a->desired_transition)) &&
+           (alloc_should_migrate(a) ||
+            (world_rebalances && (!a->desired_transition || alloc_awaits_rebalancing(a)))) &&
            (starts_first(a->job, a->task_group) || starts_first(newest, a->task_group)) && e &&
            a->modify_index > e->snapshot_index;
 }
