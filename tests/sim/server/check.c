@@ -494,11 +494,14 @@ static size_t count_refused_disk_owners(struct world *w, const struct snap *snap
         const struct allocation *old = state_get_alloc(snap, &x->previous_allocation);
         struct host *from = host_of(w, old);
         const struct host *to = host_of(w, x);
-        if (!from || !to || state_get_alloc(snap, &x->id))
+        /* After a restore, an instance can have a disk and no predecessor. */
+        const struct job *j = old ? old->job : state_get_job(snap, x->ns, x->job_id);
+        const struct task_group *g = j ? job_find_group(j, x->task_group) : NULL;
+        if (!g || !to || state_get_alloc(snap, &x->id))
             continue;
         n += (w->v.now - to->stop_refused_at <= NSEC_SEC || awaits_unstopped(snap, x)) &&
-             disk_is_taken_over(job_find_group(old->job, old->task_group)->ephemeral_disk);
-        if (is_to_stop(c, &old->id) && !alloc_terminal(old))
+             disk_is_taken_over(g->ephemeral_disk);
+        if (from && is_to_stop(c, &old->id) && !alloc_terminal(old))
             from->stop_refused_at = w->v.now;
     }
     return n;
