@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests that a snapshot restore preserves migrating ephemeral disks.
+"""Tests that a snapshot restore preserves migrating ephemeral disks and the results of work.
 
 Each start of a task appends a line to a file on its disk.
 """
@@ -434,3 +434,48 @@ def test_a_kept_disk_is_taken_if_the_restored_predecessor_has_been_collected(age
     server.run_job(text)
     assert wait_until(service.starts) == 3
     server.cli("job", "stop", "-purge", "-yes", service.name)
+
+
+POSTSTOP = """task "after" {
+  driver = "raw_exec"
+  lifecycle { hook = "poststop" }
+  config {
+    command = "/bin/sleep"
+    args    = ["%d"]
+  }
+  resources {
+    cpu    = 20
+    memory = 16
+  }
+}
+"""
+
+
+@pytest.mark.extended
+def test_a_restore_recovers_no_success_whose_poststop_task_has_not_finished(agents):
+    server = agents[0]
+    node = next(n["ID"] for n in server.get("/v1/nodes") if n["Name"] == "h2")
+    service = Service(server, "results")
+    groups = {
+        "done": POSTSTOP % 0,
+        "busy": POSTSTOP % 600,
+        "late": POSTSTOP % 600 + 'max_run_duration = "8s"',
+    }
+
+    def results(name):
+        return [i["Result"] for i in server.get(f"/v1/job/{name}/instances")]
+
+    def state_of_poststop(name):
+        return [(a["TaskStates"] or {}).get("after", {}).get("State") for a in server.allocs(name)]
+
+    server.cli("node", "eligibility", "-disable", node)
+    for name, more in groups.items():
+        server.run_job(job(name, "true", kind="batch", in_group=f"{ON_NODES % 'h2'}\n{more}"))
+    service.save("waiting")
+    server.cli("node", "eligibility", "-enable", node)
+    wait_until(lambda: results("done") == ["finished"] and results("late") == ["timed-out"])
+    wait_until(lambda: state_of_poststop("busy") == ["running"])
+    service.restore("waiting")
+    wait_until(lambda: results("done") == ["finished"], what="the node's report")
+    assert not any(results("busy") + results("late"))
+    server.cli("node", "eligibility", "-enable", node)

@@ -305,7 +305,10 @@ bool alloc_runner_is_needed(const struct alloc_runner *ar);
 void alloc_runner_kill_all(struct alloc_runner *ar);
 /* Returns the current client status, and its description in `*ret_text`. */
 int32_t alloc_runner_status(struct alloc_runner *ar, const char **ret_text);
-/* Returns how the servers would judge its work if the remaining tasks were stopped now. */
+/* Returns the end that the node reports for the task. */
+enum work_end alloc_runner_task_end(const struct alloc_runner *ar, const struct task_runner *tr);
+/* Returns how the servers would judge its work if the remaining tasks were stopped now. A stop does
+ * not end a poststop task, which may yet fail, so the result is END_NONE until that has ended. */
 enum work_end alloc_runner_end(struct alloc_runner *ar);
 /* Restarts a task as part of a user's restart of the whole allocation. Sidecars restart after the
  * tasks that they serve. `from_hook` is as for task_runner_restart(). */

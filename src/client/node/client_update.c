@@ -104,8 +104,7 @@ static int add_states(struct arena *a, struct alloc_runner *ar, struct allocatio
             return -ENOMEM;
         if (!s || !name || omap_push(a, &to->task_states, name, s) < 0)
             return -ENOMEM;
-        if (s->end == END_INTERRUPTED && ar->timed_out)
-            s->end = END_TIMED_OUT;
+        s->end = (int32_t)alloc_runner_task_end(ar, tr);
         if (terminal && s->finished_at == 0)
             s->finished_at = now_wall();
     }

@@ -17,6 +17,8 @@ struct work {
     /* This is the sysbatch job as it was at the start, while no version has changed its work. */
     const struct job *unchanged;
     uint64_t reported_index; /* This entry brought the allocation's end to the servers. */
+    nsec_t
+        recovered_after; /* Its node has reported it as finished after the restore at this time. */
 };
 
 static struct work *find_work(const struct region *g, const struct uuid *alloc)
@@ -98,6 +100,13 @@ static void note_version(struct region *g, const struct job *j)
     }
 }
 
+/* A task that is still at work could fail, so there cannot be a result yet. */
+static void check_not_recovered(struct region *g, const struct work *w)
+{
+    if (w && w->recovered_after && w->recovered_after == g->restored_at)
+        world_fail(&g->w, "a task of %s works on after its success was reported", w->name);
+}
+
 void work_ledger_task_starts(struct agent *m, const struct alloc_runner *ar,
                              const struct task_runner *tr)
 {
@@ -106,6 +115,7 @@ void work_ledger_task_starts(struct agent *m, const struct alloc_runner *ar,
     struct work *w = find_work(g, &x->id);
     if (!is_batch(x->job))
         return;
+    check_not_recovered(g, w);
     if (alloc_task_role(tr->task) == ROLE_MAIN)
         check_repetition(m, x);
     if (!w) {
@@ -124,6 +134,7 @@ void work_ledger_task_starts(struct agent *m, const struct alloc_runner *ar,
 void work_ledger_task_finishes(struct agent *m, const struct unit_name_parts *task)
 {
     struct work *w = find_work(m->g, &task->alloc);
+    check_not_recovered(m->g, w);
     if (w)
         w->unfinished_tasks &= ~(1u << *task->task % 32);
 }
@@ -179,9 +190,11 @@ void work_ledger_check_entry(struct region *g, const struct command *c)
         note_version(g, c->job_register.job);
     for (size_t i = 0; c->type == CMD_INSTANCE_SYNC && i < c->instance_sync.reports.n; i++) {
         const struct instance_report *report = c->instance_sync.reports.items[i];
-        const struct work *w = find_work(g, &report->alloc_id);
+        struct work *w = find_work(g, &report->alloc_id);
         if (report->finished_job_index && (!w || w->unfinished_tasks))
             world_fail(&g->w, "%s is reported as finished after a restore", report->name);
+        else if (report->finished_job_index)
+            w->recovered_after = g->restored_at;
     }
     for (size_t i = 0; c->type == CMD_ALLOC_CLIENT && i < c->alloc_client.allocs.n; i++) {
         const struct allocation *report = c->alloc_client.allocs.items[i];
