@@ -170,7 +170,7 @@ static int run_release(struct cli *c)
         return fail_api(c, "releasing the disk");
     say("Released %s", copy_text(c, copy));
     say("%s", is_current(copy) ? "It is now a kept copy, which `nomad disk restore` brings back"
-                               : "Its node will delete it");
+                               : "Its node will delete it with its next garbage collection");
     return 0;
 }
 

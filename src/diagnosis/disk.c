@@ -149,13 +149,16 @@ static struct cause *kept_copy_cause(struct diagnoser *d, const struct instance 
     c->time = kept->lost_at;
     cause_add_evidence(d, c, "the reason at that time: %s", phrase_quote(d, kept->loss));
     add_expiry(d, c, kept);
-    const struct task_group *g =
-        job_find_group(state_get_job(d->in.snap, i->ns, i->job_id), i->task_group);
+    const struct job *j = state_get_job(d->in.snap, i->ns, i->job_id);
+    const struct task_group *g = job_find_group(j, i->task_group);
     if (!g || !disk_is_taken_over(g->ephemeral_disk)) {
         c->advice = "A restore needs a version of the group with a sticky or migrating disk.";
         return c;
     }
-    c->advice = "A restore restarts the instance with these data, and keeps its present ones.";
+    c->advice =
+        instance_is_over(i, j)
+            ? "A restore keeps these data for the job's next version."
+            : "A restore restarts the instance with these data, and keeps its present ones.";
     c->command = disk_command(d, "disk restore", i, kept);
     return c;
 }
@@ -168,7 +171,7 @@ void disk_add_kept_copies(struct diagnoser *d, const struct job *j, struct diagn
     state_instances_by_job(&it, d->in.snap, j);
     for (const struct instance *i; d->in.is_detailed && (i = state_next(&it));)
         OBJS_FOR (const struct disk, kept, i->kept)
-            if (n++ < KEPT_CAUSES_MAX)
+            if (!state_disk_is_missing(d->in.snap, kept) && n++ < KEPT_CAUSES_MAX)
                 list_append(d, &out->causes, last = kept_copy_cause(d, i, kept));
     if (n > KEPT_CAUSES_MAX)
         cause_add_evidence(d, last, "the job has %lld kept copies, which `%s` shows", (long long)n,

@@ -20,7 +20,8 @@ struct group_view {
     struct job_view *v;
     const struct task_group *g;
     struct objs causes;
-    bool was_preempted; /* A preempted allocation has not been replaced. */
+    const struct allocation *stopping; /* It may yet finish work that has been given up. */
+    bool was_preempted;                /* A preempted allocation has not been replaced. */
     int64_t present, healthy, starting, outdated, leaving, canaries, ready_canaries;
     int64_t superseded;  /* These have ended, but the newest version may have to run again. */
     bool may_lack_nodes; /* Only the scheduler's result shows whether the group runs everywhere. */
@@ -81,6 +82,17 @@ static bool holds_place(const struct job_view *v, const struct allocation *x)
     return state_alloc_has_result(v->d->in.snap, v->job, x);
 }
 
+static struct cause *stopping_cause(struct diagnoser *d, const struct allocation *x)
+{
+    struct cause *c =
+        cause_new(d, CAUSE_STOPPED, "the work is being stopped, and may still finish%s",
+                  alloc_stop_progress(d, x));
+    c->health = DIAGNOSIS_PROGRESSING;
+    c->status = "stopping";
+    cause_suggest_for_alloc(d, c, "alloc status", x);
+    return c;
+}
+
 static struct cause *cause_of(struct group_view *w, const struct allocation *x)
 {
     struct job_view *v = w->v;
@@ -92,8 +104,10 @@ static struct cause *cause_of(struct group_view *w, const struct allocation *x)
         v->has_surplus_work |= alloc_name_index(x->name) >= w->g->count;
         return NULL;
     }
-    struct cause *c =
-        cause_wrap(v->d, CAUSE_INTERRUPTED, "the work did not finish", alloc_stop_cause(v, x));
+    struct cause *c = w->stopping && i->result == RESULT_ABANDONED
+                          ? stopping_cause(v->d, w->stopping)
+                          : cause_wrap(v->d, CAUSE_INTERRUPTED, "the work did not finish",
+                                       alloc_stop_cause(v, x));
     cause_set_alloc(c, x);
     return c;
 }
@@ -241,8 +255,12 @@ static void count_results_without_allocs(struct group_view *w)
 static void diagnose_group(struct job_view *v, const struct task_group *g, struct objs allocs)
 {
     struct group_view w = {.v = v, .g = g};
-    OBJS_FOR (const struct allocation, x, allocs)
+    OBJS_FOR (const struct allocation, x, allocs) {
         w.was_preempted |= x->desired_status == ALLOC_EVICT && !alloc_is_replaced(x);
+        if (x->desired_status != ALLOC_RUN && x->client_status == ALLOC_RUNNING &&
+            state_alloc_may_yet_finish(v->d->in.snap, v->job, x))
+            w.stopping = x;
+    }
     OBJS_FOR (const struct allocation, x, allocs)
         if (holds_place(v, x))
             count_alloc(&w, x);

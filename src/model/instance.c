@@ -35,6 +35,7 @@ static const struct field disk_fields[] = {
     F(9, lost_at, "LostAt", NULL, FT_TIME, B),
     F(10, is_recovered, "Recovered", NULL, FT_BOOL, B, .flags = FF_LOCAL),
     F(12, source, "Source", NULL, FT_UUID, B, .flags = FF_LOCAL),
+    F(13, is_restored, "Restored", NULL, FT_BOOL, B, .flags = FF_LOCAL),
     F(11, expires_at, "ExpiresAt", NULL, FT_TIME, B, .flags = FF_WIRE),
 };
 SCHEMA(disk_schema, "Disk", disk_fields);
@@ -174,7 +175,7 @@ int instance_keep_disk(struct arena *a, struct instance *i, struct disk *d, cons
         items[k] = i->kept.items[k];
     d->loss = loss;
     d->lost_at = now;
-    d->is_required = false;
+    d->is_required = d->is_restored = false;
     items[n] = d;
     i->kept = (struct objs){items, n + 1};
     return 0;

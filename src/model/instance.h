@@ -42,6 +42,7 @@ struct disk {
     /* The instance must not start without it, because its group says so or an operator has
      * restored it. */
     bool is_required;
+    bool is_restored; /* No allocation has claimed it since an operator has restored it. */
     const char *loss; /* It says why the instance went on without a kept copy. */
     nsec_t lost_at;
     struct uuid source; /* It has the data of this copy, which is outdated since. It may be zero. */

@@ -56,6 +56,13 @@ bool state_disk_lacks_mark(const struct snap *v, const struct instance *i)
     return g && disk_is_required(g->ephemeral_disk);
 }
 
+bool state_disk_is_missing(const struct snap *v, const struct disk *d)
+{
+    const struct node *n = state_get_node(v, &d->node_id);
+    return snap_restored(v) && d->epoch < state_epoch(v) && n && !n->outdated &&
+           !n->owes_instance_reports && smap_get(&n->attributes, DISKS_ATTRIBUTE);
+}
+
 bool state_awaits_instance_reports(const struct snap *v, nsec_t now)
 {
     const nsec_t restored = state_restore_time(v, now);
@@ -97,12 +104,24 @@ static bool counts_for_version(const struct instance *i, const struct job *j)
            (j->stop && i->job_version + 1 == j->version);
 }
 
-/* The work of an allocation that is being stopped may have finished before. Only its node knows. */
-static bool may_yet_finish(const struct snap *v, const struct instance *i, const struct job *j)
+bool state_alloc_may_yet_finish(const struct snap *v, const struct job *j,
+                                const struct allocation *x)
 {
-    const struct allocation *x =
-        i->result == RESULT_ABANDONED && !j->stop ? state_get_alloc(v, &i->alloc_id) : NULL;
-    return x && !alloc_client_terminal(x);
+    const struct instance *i =
+        j->stop || alloc_client_terminal(x) || x->job_create_index != j->create_index
+            ? NULL
+            : state_instance_of(v, x);
+    return i && i->result == RESULT_ABANDONED && counts_for_version(i, j);
+}
+
+static bool any_alloc_may_yet_finish(const struct snap *v, const struct job *j)
+{
+    struct state_iter it;
+    state_allocs_by_job(&it, v, j->ns, j->id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (state_alloc_may_yet_finish(v, j, x))
+            return true;
+    return false;
 }
 
 /* An earlier release let running work with any index fill the count of a batch job that was scaled
@@ -111,6 +130,7 @@ enum run_outcome state_outcome_of_version(const struct snap *v, const struct job
 {
     enum run_outcome worst = RUN_OPEN;
     int64_t wanted = 0, finished = 0, finished_indexes = 0;
+    bool has_abandoned = false;
     struct state_iter it;
     OBJS_FOR (const struct task_group, g, j->task_groups)
         wanted += g->count;
@@ -123,11 +143,12 @@ enum run_outcome state_outcome_of_version(const struct snap *v, const struct job
         finished_indexes += g && alloc_name_index(i->name) < g->count;
         if (!counts_for_version(i, j))
             continue;
-        if (may_yet_finish(v, i, j))
-            return RUN_OPEN;
+        has_abandoned |= i->result == RESULT_ABANDONED;
         finished += o == RUN_COMPLETE;
         worst = MAX(worst, o);
     }
+    if (has_abandoned && any_alloc_may_yet_finish(v, j))
+        return RUN_OPEN;
     if (j->type == JOB_BATCH ? MIN(finished, finished_indexes) >= wanted : worst == RUN_COMPLETE)
         return RUN_COMPLETE;
     return worst > RUN_COMPLETE ? worst : j->stop ? RUN_STOPPED : RUN_FAILED;

@@ -20,6 +20,11 @@ void state_instances_by_node(struct state_iter *it, const struct snap *v, const 
  * work is over, or it has failed and has not been replaced. */
 bool state_alloc_has_result(const struct snap *v, const struct job *j, const struct allocation *x);
 
+/* Returns whether the work of the allocation's instance has been given up, but the allocation is
+ * still stopping and may finish it. It need not be the instance's last one. */
+bool state_alloc_may_yet_finish(const struct snap *v, const struct job *j,
+                                const struct allocation *x);
+
 /* Returns whether a result of the job can count although its allocation is unknown. A node reports
  * such results after a restore, and a sysbatch result outlives the allocations of its version. */
 static inline bool job_may_lack_allocs(const struct snap *v, const struct job *j)
@@ -31,6 +36,8 @@ static inline bool job_may_lack_allocs(const struct snap *v, const struct job *j
 /* Returns whether the job's latest version requires the disk, and the disk does not say so. No
  * stored record is in that state. */
 bool state_disk_lacks_mark(const struct snap *v, const struct instance *i);
+/* Returns whether only a restored snapshot has the copy, and its node has not reported it. */
+bool state_disk_is_missing(const struct snap *v, const struct disk *d);
 
 /* Returns a number that changes with each restore of a snapshot. It is never 0. */
 static inline uint64_t state_epoch(const struct snap *v)

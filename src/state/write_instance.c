@@ -171,7 +171,7 @@ static bool has_canary(const struct snap *v, const struct instance *i)
 /* A system job's instance keeps its disk until it is collected, so a stop does not cost it. */
 static bool has_no_use_for_disk(const struct snap *v, const struct instance *i, const struct job *j)
 {
-    if (!i->disk || is_in_use(v, i->disk))
+    if (!i->disk || i->disk->is_restored || is_in_use(v, i->disk))
         return false;
     if (i->disk->is_required)
         return instance_has_finished(i, j);

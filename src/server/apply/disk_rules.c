@@ -200,13 +200,6 @@ int disk_apply_report(const struct disk_context *c, const struct instance_report
     return 0;
 }
 
-bool disk_is_missing(const struct snap *snap, const struct disk *d)
-{
-    const struct node *n = state_get_node(snap, &d->node_id);
-    return snap_restored(snap) && d->epoch < state_epoch(snap) && n && !n->outdated &&
-           !n->owes_instance_reports && smap_get(&n->attributes, DISKS_ATTRIBUTE);
-}
-
 /* --- disks without a job --- */
 
 int disk_note_unclaimed(const struct disk_context *c, const struct instance_report *report,

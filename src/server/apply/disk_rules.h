@@ -28,8 +28,6 @@ int disk_apply_claim(const struct disk_context *c, const struct disk_claim *clai
 int disk_note_unclaimed(const struct disk_context *c, const struct instance_report *report,
                         struct objs *list);
 
-/* Returns whether only a restored snapshot has the copy, and its node has not reported it. */
-bool disk_is_missing(const struct snap *snap, const struct disk *d);
 /* Returns the status of a reported copy, or DISK_NONE if the node is to ask again later. */
 enum disk_status disk_status_of(const struct disk_context *c, const struct instance_report *report);
 /* Returns what the node has to do before the allocation may start, without the source's address and

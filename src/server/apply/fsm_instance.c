@@ -168,7 +168,7 @@ static void restore_disk(struct fsm_apply *f, struct instance *i, struct disk *d
                    nonull(i->task_group));
         return;
     }
-    if (disk_is_missing(f->snap, d)) {
+    if (state_disk_is_missing(f->snap, d)) {
         fsm_refuse(f, 409, "only the restored snapshot has this copy; node \"%s\" no longer does",
                    nonull(d->node_name));
         return;
@@ -179,7 +179,7 @@ static void restore_disk(struct fsm_apply *f, struct instance *i, struct disk *d
         return;
     }
     d->generation = f->result->index;
-    d->is_required = true;
+    d->is_required = d->is_restored = true;
     d->is_recovered = false;
     if (instance_replace_disk(f->arena, i, d, "an operator has restored an earlier copy",
                               f->cmd->now) < 0)

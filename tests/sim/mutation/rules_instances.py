@@ -51,6 +51,13 @@ MUTANTS = [
         Case("server-instances", "a_restored_copy_is_required_and_the_other_disk_is_kept"),
     ),
     Mutant(
+        "instances: finished work releases no restored copy",
+        "src/state/write_instance.c",
+        "!i->disk || i->disk->is_restored || ",
+        "!i->disk || ",
+        Case("server-instances", "finished_work_does_not_release_a_restored_copy"),
+    ),
+    Mutant(
         "instances: the newest reported copy wins after a restore",
         RULES,
         "rival->generation < generation",

@@ -243,6 +243,8 @@ static void follow_decision(struct region *g, const struct snap *snap, const str
     for (size_t k = 0; c->disk.restores && k < g->overruled.n; k++)
         if (uuid_eq(&g->overruled.items[k], &c->disk.id))
             g->overruled.items[k--] = g->overruled.items[--g->overruled.n];
+    if (c->disk.restores)
+        uuids_add(g->w.arena, &g->restored_disks, &c->disk.id);
     if (left && left->lost_at == c->now)
         uuids_add(g->w.arena, &g->overruled, &left->id);
     for (size_t k = 0; k < g->w.n_hosts; k++)
@@ -261,8 +263,8 @@ static void follow_decision(struct region *g, const struct snap *snap, const str
     }
 }
 
-/* Only the collector, an operator and a node's report may remove a kept copy. An instance's fourth
- * copy is not followed, because a fifth replaces it. */
+/* Only the collector, an operator and a node's report may remove a kept copy, even after its
+ * restore. An instance's fourth copy is not followed, because a fifth replaces it. */
 static void check_kept_copies(struct region *g, const struct snap *snap, const struct command *c)
 {
     const bool may_remove = c->type == CMD_REAP || c->type == CMD_DISK ||
@@ -274,6 +276,11 @@ static void check_kept_copies(struct region *g, const struct snap *snap, const s
                        UUID_Z(&g->kept.items[k]));
     struct state_iter it;
     g->kept.n = 0;
+    for (size_t k = 0; k < g->restored_disks.n; k++) {
+        const struct instance *i = find_owner(snap, &g->restored_disks.items[k]);
+        if (i && i->kept.n < 3 && vec_push(&g->kept, g->restored_disks.items[k]) < 0)
+            abort();
+    }
     state_iter_all(&it, snap, TABLE_INSTANCES);
     for (const struct instance *i; (i = state_next(&it));)
         for (size_t k = 0; k < i->kept.n && k < 3; k++)

@@ -113,10 +113,11 @@ struct region {
     nsec_t restored_at;                             /* or begun anew */
     bool blank; /* begun anew, and no copy has come back since */
     bool chaos;
-    struct map work;        /* It is work_ledger.c's record of each batch allocation, by ID. */
-    struct uuids overruled; /* An operator has released or displaced the disks of these. */
-    struct objs writings;   /* It is disk_ledger.c's record of each allocation with a disk. */
-    VEC(struct uuid) kept;  /* These were kept copies after the last entry. */
+    struct map work;             /* It is work_ledger.c's record of each batch allocation, by ID. */
+    struct uuids overruled;      /* An operator has released or displaced the disks of these. */
+    struct uuids restored_disks; /* An operator has restored each of these. */
+    struct objs writings;        /* It is disk_ledger.c's record of each allocation with a disk. */
+    VEC(struct uuid) kept;       /* These were kept copies after the last entry. */
     uint64_t last_token;
 };
 

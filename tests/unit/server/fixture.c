@@ -207,3 +207,13 @@ struct node *fx_with_gpu(struct fx *f, struct node *n, bool is_healthy)
     objs_add(f->a, &n->resources->devices, model_copy(&device_group_schema, f->a, &g));
     return n;
 }
+
+struct command *fx_drain_deadline(struct fx *f, struct uuid alloc)
+{
+    struct command *c = fx_command(f, CMD_ALLOC_TRANSITION);
+    uuids_add(f->a, &c->alloc_transition.ids, &alloc);
+    c->alloc_transition.transition = model_new(&desired_transition_schema, f->a);
+    c->alloc_transition.transition->migrate = 1;
+    c->alloc_transition.transition->migrate_disable_placement = 1;
+    return c;
+}

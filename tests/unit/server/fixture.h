@@ -47,3 +47,5 @@ void fx_add_job(struct fx *f, struct job *j, unsigned n);
 void fx_add_node(struct fx *f, struct node *n);
 /* The plan of a job's evaluation, which it completes. */
 struct command *fx_plan(struct fx *f, unsigned eval, const char *job);
+/* Returns the command with which a drain gives batch work up at its deadline. */
+struct command *fx_drain_deadline(struct fx *f, struct uuid alloc);

@@ -257,6 +257,17 @@ static void a_drain_names_the_batch_job_that_it_waits_for(void **state)
     assert_matches(why_node(1), "progressing: *batch work of job \"report\" to finish*");
 }
 
+static void drained_work_has_not_failed_while_it_is_stopping(void **state)
+{
+    deploy("report", BATCH, "");
+    send_report(report_of("report", ALLOC_RUNNING, "Started", 1));
+    drain_node(1);
+    apply_with_eval(fx_drain_deadline(cluster.f, newest_alloc("report")->id), "report");
+    assert_matches(why_job("report"), "progressing: *may still finish*is still running.");
+    send_report(report_of("report", ALLOC_COMPLETE, "Started,Killing,Killed", 1));
+    assert_matches(why_job("report"), "failing: The work did not finish*");
+}
+
 static void a_new_node_says_that_work_does_not_move_by_itself(void **state)
 {
     deploy("web", "", "");
@@ -431,6 +442,7 @@ int main(void)
         CLUSTER_TEST(older_servers_get_no_records),
         CLUSTER_TEST(a_node_says_who_has_made_it_ineligible),
         CLUSTER_TEST(a_drain_names_the_batch_job_that_it_waits_for),
+        CLUSTER_TEST(drained_work_has_not_failed_while_it_is_stopping),
         CLUSTER_TEST(a_new_node_says_that_work_does_not_move_by_itself),
         CLUSTER_TEST(an_ineligible_node_does_not_hide_a_failed_system_job),
         CLUSTER_TEST(a_sysbatch_job_that_loses_a_node_has_not_succeeded),

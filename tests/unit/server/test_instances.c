@@ -230,13 +230,7 @@ static void the_end_of_a_second_run_does_not_undo_a_success(void **state)
 
 static void stop_at_drain_deadline(struct fx *f, unsigned alloc)
 {
-    struct command *c = fx_command(f, CMD_ALLOC_TRANSITION);
-    const struct uuid id = fx_id('a', alloc);
-    uuids_add(f->a, &c->alloc_transition.ids, &id);
-    c->alloc_transition.transition = model_new(&desired_transition_schema, f->a);
-    c->alloc_transition.transition->migrate = 1;
-    c->alloc_transition.transition->migrate_disable_placement = 1;
-    assert_int_equal(fx_apply(f, c)->code, 0);
+    assert_int_equal(fx_apply(f, fx_drain_deadline(f, fx_id('a', alloc)))->code, 0);
     stop(f, alloc, STOP_MIGRATING);
 }
 
@@ -246,6 +240,20 @@ static void work_that_a_drain_stops_has_no_outcome_until_its_node_reports(void *
     add_job(f, JOB_BATCH);
     place(f, 1, 1);
     stop_at_drain_deadline(f, 1);
+    assert_int_equal(outcome(f), RUN_OPEN);
+    report(f, 1, ALLOC_COMPLETE, END_FINISHED);
+    assert_int_equal(outcome(f), RUN_COMPLETE);
+}
+
+static void a_drained_replacement_leaves_the_outcome_to_its_predecessor(void **state)
+{
+    struct fx *f = *state;
+    add_job(f, JOB_BATCH);
+    place(f, 1, 1);
+    stop(f, 1, STOP_MIGRATING);
+    assert_true(place(f, 2, 1));
+    stop_at_drain_deadline(f, 2);
+    report(f, 2, ALLOC_COMPLETE, END_INTERRUPTED);
     assert_int_equal(outcome(f), RUN_OPEN);
     report(f, 1, ALLOC_COMPLETE, END_FINISHED);
     assert_int_equal(outcome(f), RUN_COMPLETE);
@@ -470,6 +478,28 @@ static void a_restored_copy_is_required_and_the_other_disk_is_kept(void **state)
     assert_int_equal(status_of(f, 2, 2), DISK_KEPT);
     set_status(f, 1, NODE_READY);
     assert_int_equal(action_for(f, 2, 2), DISK_WAIT); /* Only its replacement gets the copy. */
+}
+
+static void finished_work_does_not_release_a_restored_copy(void **state)
+{
+    struct fx *f = *state;
+    struct job *j = fx_job(f, "db", 1);
+    j->type = JOB_BATCH;
+    ((struct task_group *)j->task_groups.items[0])->ephemeral_disk->migrate = true;
+    for (unsigned n = 1; n <= 2; n++)
+        fx_add_node(f, fx_node(f, n));
+    fx_add_job(f, j, 100);
+    place(f, 1, 1);
+    claim(f, 1, 1, NULL);
+    stop(f, 1, STOP_LOST);
+    place(f, 2, 2);
+    claim(f, 2, 2, "its node is down");
+    assert_int_equal(decide(f, 1, true, false), 0);
+    stop(f, 2, STOP_MIGRATING);
+    report(f, 1, ALLOC_COMPLETE, END_FINISHED);
+    report(f, 2, ALLOC_COMPLETE, END_INTERRUPTED);
+    assert_int_equal(outcome(f), RUN_COMPLETE);
+    assert_int_equal(status_of(f, 1, 1), DISK_REQUIRED);
 }
 
 static void a_required_disk_is_awaited_until_an_operator_releases_it(void **state)
@@ -767,11 +797,13 @@ int main(void)
         TEST(work_that_has_finished_is_not_placed_again),
         TEST(the_end_of_a_second_run_does_not_undo_a_success),
         TEST(work_that_a_drain_stops_has_no_outcome_until_its_node_reports),
+        TEST(a_drained_replacement_leaves_the_outcome_to_its_predecessor),
         TEST(a_node_reports_work_that_a_restore_has_forgotten),
         TEST(a_disk_is_released_only_when_its_successor_has_claimed_it),
         TEST(a_claim_for_another_source_is_refused),
         TEST(a_disk_that_is_left_behind_is_kept_for_a_day_after_its_node_returns),
         TEST(a_restored_copy_is_required_and_the_other_disk_is_kept),
+        TEST(finished_work_does_not_release_a_restored_copy),
         TEST(a_required_disk_is_awaited_until_an_operator_releases_it),
         TEST(a_failure_of_sysbatch_work_outlasts_its_node),
         TEST(work_that_ends_before_its_update_is_evaluated_again),

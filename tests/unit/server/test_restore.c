@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "raft-io/snapshot.h"
-#include "server/apply/disk_rules.h"
+#include "state/instances.h"
 #include "server/machine.h"
 #include "server/server_internal.h"
 #include "state/instances.h"
@@ -109,19 +109,19 @@ static void a_copy_that_only_the_snapshot_has_is_missing(void **state)
     fx_add_node(f, n);
     save(f, &s);
     struct disk copy = {.node_id = fx_id('n', 1), .epoch = 1};
-    assert_false(disk_is_missing(fx_snap(f), &copy));
+    assert_false(state_disk_is_missing(fx_snap(f), &copy));
     struct restore_part p = {.id = fx_id('r', 1), .last = true, .data = buf_str(&s.bytes)};
     const struct command restore = {
         .type = CMD_RESTORE, .version = COMMAND_VERSION, .now = NOW, .restore.part = &p};
     assert_true(restore_apply(&r, f->st, f->index + 1, &restore, &res, &f->index));
-    assert_false(disk_is_missing(fx_snap(f), &copy)); /* The node has yet to report. */
+    assert_false(state_disk_is_missing(fx_snap(f), &copy)); /* The node has yet to report. */
     fx_add_node(f, n);
     struct command *c = fx_command(f, CMD_INSTANCE_SYNC);
     c->instance_sync = (struct instance_sync){n->id, .is_complete = true};
     assert_int_equal(fx_apply(f, c)->code, 0);
-    assert_true(disk_is_missing(fx_snap(f), &copy));
+    assert_true(state_disk_is_missing(fx_snap(f), &copy));
     copy.epoch = state_epoch(fx_snap(f));
-    assert_false(disk_is_missing(fx_snap(f), &copy));
+    assert_false(state_disk_is_missing(fx_snap(f), &copy));
     buf_free(&s.bytes);
 }
 
