@@ -191,6 +191,15 @@ static bool adopt_source(struct claim *c)
     return true;
 }
 
+/* A local source can vanish while the servers decide on the claim. */
+static bool has_lost_source(const struct claim *c)
+{
+    const struct disk_record *own = &c->ar->disk;
+    const struct alloc_runner *source = allocs_find(c->ar->allocs, &own->source);
+    return own->status == DISK_CLAIMING && !own->skips_source && source &&
+           !alloc_dir_exists(&source->ctx.dir) && !has_own_data(c);
+}
+
 static void obey(struct claim *c)
 {
     struct alloc_runner *ar = c->ar;
@@ -198,6 +207,8 @@ static void obey(struct claim *c)
     struct err err = {0};
     c->loss = NULL;
     c->is_source_gone = false;
+    if (o->action == DISK_OWN && has_lost_source(c))
+        ar->disk.status = DISK_NONE;
     if (o->action == DISK_OWN && o->source && (ar->disk.status == DISK_CLAIMING || has_own_data(c)))
         accept_disk(c, o->source->generation, o->source->epoch);
     else if (o->action == DISK_WAIT || (o->action == DISK_OWN && !isempty(o->reason)) ||
