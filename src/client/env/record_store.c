@@ -13,6 +13,7 @@
 
 /* What nobody waits for may wait for more of its kind. */
 #define LAZY_MS 100
+#define RETRY_MS 1000
 #define WRITING_MAX (16 << 20) /* Further records wait while this many bytes are being written. */
 
 struct waiter {
@@ -41,7 +42,8 @@ struct entry {
     record_encode_cb encode; /* If it is set, it has yet to fill `next`. */
     void *owner;
     bool has_next, remove_next, sync_next;
-    bool busy; /* a write is under way */
+    bool busy;     /* a write is under way */
+    bool is_retry; /* Its only bytes are those of a write that has failed. */
     struct waiters next_waiters;
     uv_work_t work;
     pthread_mutex_t lock; /* held during the write */
@@ -56,7 +58,7 @@ struct entry {
 
 struct record_store {
     uv_loop_t *loop;
-    uv_timer_t *lazy;
+    uv_timer_t *lazy, *retry;
     char *dir;
     struct list entries;
     struct list due; /* These entries wait only for room. */
@@ -88,15 +90,20 @@ int record_store_create(uv_loop_t *loop, const char *dir, struct record_store **
     if (r < 0)
         return err_errno(err, r, "cannot make %s", dir);
     struct record_store *s = calloc(1, sizeof(*s));
-    if (!s || !(s->dir = strdup(dir)) || !(s->lazy = calloc(1, sizeof(*s->lazy)))) {
-        if (s)
+    if (!s || !(s->dir = strdup(dir)) || !(s->lazy = calloc(1, sizeof(*s->lazy))) ||
+        !(s->retry = calloc(1, sizeof(*s->retry)))) {
+        if (s) {
             free(s->dir);
+            free(s->lazy);
+        }
         free(s);
         return -ENOMEM;
     }
     s->loop = loop;
     uv_timer_init(loop, s->lazy);
-    s->lazy->data = s;
+    uv_timer_init(loop, s->retry);
+    uv_unref((uv_handle_t *)s->retry); /* A full disk must not keep the agent from ending. */
+    s->lazy->data = s->retry->data = s;
     list_init(&s->entries);
     list_init(&s->due);
     *ret = s;
@@ -137,7 +144,7 @@ static void on_work(uv_work_t *w)
 
 static void log_failure(const struct entry *e)
 {
-    if (e->result < 0)
+    if (e->result < 0 && !e->is_retry)
         log_error("client", "%s", e->err.text);
 }
 
@@ -218,6 +225,17 @@ static int begin_or_wait(struct entry *e)
     return uv_is_active((uv_handle_t *)lazy) ? 0 : uv_timer_start(lazy, on_lazy, LAZY_MS, 0);
 }
 
+/* The next agent would take an outdated record for the truth. */
+static void retry_later(struct entry *e)
+{
+    e->next = e->bytes;
+    e->bytes = (struct buf){0};
+    e->sync_next = e->sync;
+    e->has_next = e->is_retry = true;
+    if (!uv_is_active((uv_handle_t *)e->store->retry))
+        uv_timer_start(e->store->retry, on_lazy, RETRY_MS, 0);
+}
+
 static void on_done(uv_work_t *w, int status unused_arg)
 {
     struct entry *e = container_of(w, struct entry, work);
@@ -232,9 +250,12 @@ static void on_done(uv_work_t *w, int status unused_arg)
     e->store->synced[e->id.b[0]] = result == 0 && e->sync && !e->remove ? e->hash : 0;
     e->busy = false;
     e->store->writing -= e->bytes.n;
+    const bool retries = result < 0 && !e->has_next && !e->remove && !e->bytes.failed;
+    if (retries)
+        retry_later(e);
     buf_free(&e->bytes);
     begin_due(e->store, WRITING_MAX);
-    if (!e->has_next || begin_or_wait(e) < 0)
+    if (!retries && (!e->has_next || begin_or_wait(e) < 0))
         entry_free(e);
     for (size_t i = 0; i < waiters.n; i++)
         if (waiters.items[i].cb)
@@ -254,7 +275,8 @@ static struct entry *find(struct record_store *s, const struct uuid *id)
 
 bool record_store_is_behind(struct record_store *s, const struct uuid *alloc)
 {
-    return find(s, alloc);
+    const struct entry *e = find(s, alloc);
+    return e && !e->is_retry;
 }
 
 static int put(struct record_store *s, const struct uuid *id, struct content c, bool sync,
@@ -284,6 +306,7 @@ static int put(struct record_store *s, const struct uuid *id, struct content c, 
         e->owner = c.owner;
         e->remove_next = !c.bytes && !c.encode;
         e->has_next = true;
+        e->is_retry = false;
         e->sync_next |= sync;
         r = e->busy ? 0 : begin_or_wait(e);
     }
@@ -358,6 +381,7 @@ struct record_store *record_store_free(struct record_store *s)
     list_for_each_safe (it, &s->entries)
         finish_and_detach(list_item(it, struct entry, node));
     uv_close((uv_handle_t *)s->lazy, free_timer);
+    uv_close((uv_handle_t *)s->retry, free_timer);
     free(s->dir);
     free(s);
     return NULL;

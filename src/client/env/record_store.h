@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Records on the thread pool: the loop never waits for a disk. Writes of one allocation keep their
- * order; several waiting ones become one. Loop thread only. */
+ * order; several waiting ones become one. Loop thread only.
+ *
+ * A write that fails is repeated every second, until it succeeds or a newer one replaces it. */
 #pragma once
 #include <uv.h>
 
@@ -30,7 +32,7 @@ int record_store_save_latest(struct record_store *s, const struct uuid *alloc,
                              record_encode_cb encode, void *owner, bool sync, record_saved_cb cb,
                              void *user);
 int record_store_remove(struct record_store *s, const struct uuid *alloc);
-/* Returns whether a write of this record is waiting or in progress. */
+/* Returns whether a write of this record is waiting or in progress, other than a repeated one. */
 bool record_store_is_behind(struct record_store *s, const struct uuid *alloc);
 /* Callbacks of this user will not run. If it owns a record that waits, that is encoded now. */
 void record_store_cancel(struct record_store *s, void *user);

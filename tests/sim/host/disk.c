@@ -22,7 +22,7 @@ struct write {
     struct buf bytes;
     record_encode_cb encode; /* If set, `bytes` has yet to be encoded. */
     void *owner;
-    bool remove, sync;
+    bool remove, sync, is_retry;
     record_saved_cb cb;
     void *user;
 };
@@ -89,6 +89,16 @@ static void encode_now(struct write *w)
     w->encode = NULL;
 }
 
+static bool has_later_write(const struct write *w)
+{
+    list_for_each (it, &w->store->writes) {
+        const struct write *other = list_item(it, struct write, node);
+        if (other != w && uuid_eq(&other->alloc, &w->alloc))
+            return true;
+    }
+    return false;
+}
+
 static void on_written(void *ctx)
 {
     struct write *w = ctx;
@@ -102,7 +112,13 @@ static void on_written(void *ctx)
         apply_write(b, w);
     else if (r)
         r->has_missed_write = true;
-    drop_write(w);
+    if (refused && !has_later_write(w)) {
+        w->cb = NULL;
+        w->is_retry = true;
+        w->timer = box_later(b, NSEC_SEC, on_written, w);
+    } else {
+        drop_write(w);
+    }
     box_enter(b);
     if (cb)
         cb(user, refused ? -ENOSPC : 0);
@@ -171,9 +187,11 @@ int record_store_remove(struct record_store *s, const struct uuid *alloc)
 
 bool record_store_is_behind(struct record_store *s, const struct uuid *alloc)
 {
-    list_for_each (it, &s->writes)
-        if (uuid_eq(&list_item(it, struct write, node)->alloc, alloc))
+    list_for_each (it, &s->writes) {
+        const struct write *w = list_item(it, struct write, node);
+        if (uuid_eq(&w->alloc, alloc) && !w->is_retry)
             return true;
+    }
     return false;
 }
 

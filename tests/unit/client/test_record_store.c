@@ -209,6 +209,24 @@ static void only_a_record_that_is_synced_already_is_not_written_again(void **sta
     uv_run(&loop, UV_RUN_DEFAULT);
 }
 
+static void a_failed_write_is_repeated_until_it_succeeds(void **state)
+{
+    uv_timer_t wake;
+    assert_int_equal(rmdir(dir), 0);
+    save(1, "ended", NULL);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    assert_false(record_store_is_behind(store, &(struct uuid){{1}}));
+    assert_int_equal(mkdir(dir, 0700), 0);
+    uv_timer_init(&loop, &wake);
+    uv_timer_start(&wake, on_timer, 50, 50);
+    while (!streq(stored(1), "ended") && callbacks < 1200)
+        uv_run(&loop, UV_RUN_ONCE);
+    assert_string_equal(stored(1), "ended");
+    uv_close((uv_handle_t *)&wake, NULL);
+    store = record_store_free(store);
+    uv_run(&loop, UV_RUN_DEFAULT);
+}
+
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -219,6 +237,7 @@ int main(void)
         T(a_record_waits_for_room_before_it_is_encoded),
         T(the_record_of_an_owner_that_leaves_is_still_written),
         T(a_write_that_the_pool_reaches_late_is_not_repeated),
+        T(a_failed_write_is_repeated_until_it_succeeds),
         T(only_a_record_that_is_synced_already_is_not_written_again),
     };
     /* With one thread, one blocked work item holds up all writes. */
