@@ -121,6 +121,14 @@ static bool is_stale_update(const struct allocation *old, const struct allocatio
     return behind;
 }
 
+/* An agent that could not record an end may report another one after its restart. */
+static bool contradicts_end(const struct fsm_apply *f, const struct allocation *old,
+                            const struct allocation *u)
+{
+    return f->cmd->version >= INSTANCE_FORMAT && u->client_status != old->client_status &&
+           (old->client_status == ALLOC_COMPLETE || old->client_status == ALLOC_FAILED);
+}
+
 /* A replacement may have been placed or may be waiting, and is now needless. */
 static void evaluate_late_finish(struct fsm_apply *f, const struct allocation *a)
 {
@@ -142,7 +150,7 @@ void fsm_alloc_client(struct fsm_apply *f)
         /* Skip deleted allocations and stale updates. An update from a node on which the allocation
          * was declared lost must not revive it after its replacement started. */
         if (!old || (alloc_client_terminal(old) && !alloc_client_terminal(u)) ||
-            (f->cmd->version >= 4 && is_stale_update(old, u)))
+            contradicts_end(f, old, u) || (f->cmd->version >= 4 && is_stale_update(old, u)))
             continue;
         /* Storing makes a deep copy anyway, so the large parts that stay or go are left out. */
         struct allocation changing = *old;

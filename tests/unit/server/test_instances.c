@@ -259,6 +259,16 @@ static void a_drained_replacement_leaves_the_outcome_to_its_predecessor(void **s
     assert_int_equal(outcome(f), RUN_COMPLETE);
 }
 
+static void a_later_report_does_not_undo_a_failure(void **state)
+{
+    struct fx *f = *state;
+    add_job(f, JOB_BATCH);
+    place(f, 1, 1);
+    report(f, 1, ALLOC_FAILED, END_FAILED);
+    report(f, 1, ALLOC_COMPLETE, END_FINISHED);
+    assert_int_equal(outcome(f), RUN_FAILED);
+}
+
 static void a_node_reports_work_that_a_restore_has_forgotten(void **state)
 {
     struct fx *f = *state;
@@ -798,6 +808,7 @@ int main(void)
         TEST(the_end_of_a_second_run_does_not_undo_a_success),
         TEST(work_that_a_drain_stops_has_no_outcome_until_its_node_reports),
         TEST(a_drained_replacement_leaves_the_outcome_to_its_predecessor),
+        TEST(a_later_report_does_not_undo_a_failure),
         TEST(a_node_reports_work_that_a_restore_has_forgotten),
         TEST(a_disk_is_released_only_when_its_successor_has_claimed_it),
         TEST(a_claim_for_another_source_is_refused),
