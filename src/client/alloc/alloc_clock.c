@@ -183,10 +183,8 @@ static void end_poststop_retries(struct alloc_runner *ar)
     }
 }
 
-nsec_t alloc_runner_check_clock(struct alloc_runner *ar)
+static nsec_t check_limits(struct alloc_runner *ar)
 {
-    if (!ar->ctx.group || alloc_runner_is_done(ar))
-        return 0;
     if (alloc_runner_is_stopping(ar) || alloc_runner_has_failed(ar))
         end_poststop_retries(ar);
     if (alloc_runner_is_stopping(ar)) {
@@ -204,4 +202,12 @@ nsec_t alloc_runner_check_clock(struct alloc_runner *ar)
     for (size_t i = 0; i < ar->ctx.n_tasks; i++)
         at = MIN(at, check_task_pause(ar, &ar->ctx.tasks[i]));
     return at == INT64_MAX ? 0 : MIN(at, now_wall() + RECHECK_INTERVAL);
+}
+
+nsec_t alloc_runner_check_clock(struct alloc_runner *ar)
+{
+    if (!ar->ctx.group || alloc_runner_is_done(ar))
+        return 0;
+    const nsec_t limit = check_limits(ar), wait = alloc_runner_awaits_servers_until(ar);
+    return limit && wait ? MIN(limit, wait) : limit ?: wait;
 }

@@ -315,7 +315,8 @@ static int await_allocation(void *owner, struct hook_failure *f)
     f->final = true;
     if (ar->setup == SETUP_FAILED)
         return err_set(&f->err, -EIO, "%s", nonull(ar->setup_error));
-    return ar->setup == SETUP_DONE && !ar->awaits_contact && !awaits_earlier_task(ar, tr)
+    return ar->setup == SETUP_DONE && !ar->awaits_contact &&
+                   !alloc_runner_awaits_servers_until(ar) && !awaits_earlier_task(ar, tr)
                ? 0
                : HOOK_WAITS;
 }

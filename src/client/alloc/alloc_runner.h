@@ -268,6 +268,13 @@ static inline bool alloc_runner_has_begun(const struct alloc_runner *ar)
             return true;
     return false;
 }
+/* Returns until when a new agent starts none of its tasks, or 0. It may have been stopped or
+ * replaced meanwhile, but the work goes on if no server answers. */
+static inline nsec_t alloc_runner_awaits_servers_until(const struct alloc_runner *ar)
+{
+    const nsec_t now = now_wall(), until = ar->resumed_at + 10 * NSEC_SEC;
+    return ar->ctx.env->servers_in_doubt && now >= ar->resumed_at && now < until ? until : 0;
+}
 static inline bool alloc_runner_has_failed(const struct alloc_runner *ar)
 {
     for (size_t i = 0; i < ar->ctx.n_tasks; i++)

@@ -208,9 +208,19 @@ static void send_signal(struct task_runner *tr, int sig)
                      ignore_answer, tr);
 }
 
-static void on_signal_recorded(void *user, int r unused_arg)
+/* Without the record, the next agent would take an exit with 0 for finished work. */
+static void on_signal_recorded(void *user, int r)
 {
     struct task_runner *tr = user;
+    if (r < 0 && tr->unsent_signals &&
+        !restart_on_success(tr->ctx->alloc->job->type, tr->task->lifecycle)) {
+        char text[128];
+        snprintf(text, sizeof(text), "The signal was not sent, because it cannot be recorded: %s",
+                 strerror(-r));
+        tr->unsent_signals = 0;
+        task_emit_event(tr, &(struct task_note){.type = NOTE_DRIVER_MESSAGE, .text = text});
+        task_changed(tr);
+    }
     for (int sig = 1; sig <= 64; sig++)
         if (tr->unsent_signals & signal_bit(sig) && task_fsm_has_unit(&tr->fsm))
             send_signal(tr, sig);
@@ -231,8 +241,9 @@ void task_runner_signal(struct task_runner *tr, int sig, const char *why)
         return;
     }
     tr->unsent_signals |= signal_bit(sig);
-    if (task_save(tr, on_signal_recorded) < 0)
-        on_signal_recorded(tr, 0);
+    const int r = task_save(tr, on_signal_recorded);
+    if (r < 0)
+        on_signal_recorded(tr, r);
 }
 
 /* An obeyed SIGTERM leaves nothing behind that could be read after an agent restart, so that the
