@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Explains a job that waits for its dependencies or in a queue. */
 #include "diagnosis/job_view.h"
+#include "state/instances.h"
 #include "state/job_waits.h"
 
 /* Finding the position reads the queue, so a list of all jobs does without. */
@@ -50,6 +51,13 @@ struct cause *job_wait_cause(struct job_view *v)
                                 "the job did not run, because its dependency \"%s\" %s",
                                 nonull(w->failed_dependency), nonull(w->failure));
     c->advice = "Run the dependency again, and then submit or dispatch this job again.";
+    const struct job *other =
+        state_get_job(v->d->in.snap, v->job->ns, nonull(w->failed_dependency));
+    if (other && other->type == JOB_BATCH &&
+        state_outcome_of_version(v->d->in.snap, other) == RUN_COMPLETE) {
+        c->summary = phrase(v->d, "%s That job has succeeded since.", c->summary);
+        c->advice = "Submit or dispatch this job again. The dependency need not run again.";
+    }
     cause_suggest(v->d, c, "job why", v->job->ns, w->failed_dependency);
     return c;
 }

@@ -153,6 +153,16 @@ static void a_failure_ends_the_chain_until_it_is_submitted_again(void **state)
     assert_running("b");
 }
 
+static void a_dependency_that_has_succeeded_since_need_not_run_again(void **state)
+{
+    submit_after("a", "");
+    submit_after("b", "\"a\"");
+    finish("a", ALLOC_FAILED);
+    submit("a", BATCH, "", 60);
+    finish("a", ALLOC_COMPLETE);
+    assert_matches(why_job("b"), "failing: *\"a\" has failed. That job has succeeded since.");
+}
+
 static void a_failed_wait_leaves_a_time_for_garbage_collection(void **state)
 {
     struct state_iter it;
@@ -383,6 +393,7 @@ int main(void)
         CLUSTER_TEST(work_whose_poststart_task_was_killed_is_repeated),
         CLUSTER_TEST(an_earlier_success_of_an_index_does_not_hide_its_failure),
         CLUSTER_TEST(a_stopped_or_purged_dependency_is_no_success),
+        CLUSTER_TEST(a_dependency_that_has_succeeded_since_need_not_run_again),
         CLUSTER_TEST(a_failed_wait_leaves_a_time_for_garbage_collection),
         CLUSTER_TEST(a_dependency_that_is_scaled_to_zero_is_no_success),
         CLUSTER_TEST(cycles_and_impossible_dependencies_are_refused),
