@@ -263,6 +263,15 @@ static void follow_decision(struct region *g, const struct snap *snap, const str
     }
 }
 
+/* A promotion adds a canary's copies to those of the instance that it replaces. */
+static size_t count_copies_ahead(const struct snap *snap, const struct instance *i)
+{
+    struct instance like = *i;
+    like.is_canary = false;
+    const struct instance *replaced = i->is_canary ? state_get_instance(snap, &like) : NULL;
+    return replaced ? replaced->kept.n + (replaced->disk != NULL) : 0;
+}
+
 /* Only the collector, an operator and a node's report may remove a kept copy, even after its
  * restore. An instance's fourth copy is not followed, because a fifth replaces it. */
 static void check_kept_copies(struct region *g, const struct snap *snap, const struct command *c)
@@ -283,7 +292,7 @@ static void check_kept_copies(struct region *g, const struct snap *snap, const s
     }
     state_iter_all(&it, snap, TABLE_INSTANCES);
     for (const struct instance *i; (i = state_next(&it));)
-        for (size_t k = 0; k < i->kept.n && k < 3; k++)
+        for (size_t k = 0; k < i->kept.n && k + count_copies_ahead(snap, i) < 3; k++)
             if (vec_push(&g->kept, ((const struct disk *)i->kept.items[k])->id) < 0)
                 abort();
 }
