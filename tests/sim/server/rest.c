@@ -333,8 +333,10 @@ static void rest_on_node(struct world *w, const struct snap *snap, const struct 
                          const struct task_group *g, const struct node *n)
 {
     char name[100];
-    /* A namespace can be deleted while its sysbatch job is dead and waits for a node. */
-    if (!node_is_ready(n) || !state_get_namespace(snap, j->ns))
+    /* A namespace can be deleted while its sysbatch job is dead and waits for a node. A later
+     * namespace of that name does not evaluate the job. */
+    const struct namespace *ns = state_get_namespace(snap, j->ns);
+    if (!node_is_ready(n) || !ns || ns->create_index > j->job_modify_index)
         return;
     if (!check_fits(j, g, n)) {
         if (has_member(snap, n, j, g) && !awaits_end_of_update(snap, j, g, n))
