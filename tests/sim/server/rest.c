@@ -243,6 +243,17 @@ static void rest_group(struct world *w, const struct snap *snap, const struct jo
                    (long long)n, (long long)g->count);
 }
 
+/* Sysbatch work that has failed or was given up is not repeated while its tasks stay the same. */
+static bool has_collected_failure(const struct snap *snap, const struct job *j,
+                                  const struct instance *i)
+{
+    const struct task_group *g = job_find_group(j, i->task_group);
+    return j->type == JOB_SYSBATCH &&
+           (i->result == RESULT_FAILED || i->result == RESULT_ABANDONED) &&
+           i->job_version < j->version && i->job_modify_index >= g->tasks_index &&
+           !state_get_alloc(snap, &i->alloc_id);
+}
+
 /* The newest allocation of that name on the node: it runs, or did what there was to do. A system
  * job's that failed waits for the next look at the job. */
 static bool is_served(const struct world *w, const struct snap *snap, const struct job *j,
@@ -252,7 +263,7 @@ static bool is_served(const struct world *w, const struct snap *snap, const stru
     const struct allocation *a, *last = NULL;
     const struct instance *i = state_get_instance(
         snap, &(struct instance){j->create_index, j->ns, j->id, .name = name, .node_id = n->id});
-    if (i && has_recovered_result(w, snap, j, i))
+    if (i && (has_recovered_result(w, snap, j, i) || has_collected_failure(snap, j, i)))
         return true;
     state_allocs_by_node(&it, snap, &n->id);
     while ((a = state_next(&it)))
