@@ -219,10 +219,14 @@ static inline bool alloc_is_canary(const struct allocation *a)
 {
     return a->deployment_status && a->deployment_status->canary;
 }
+/* Returns whether its node has reported its end. The servers alone declare an allocation lost. */
+static inline bool alloc_has_reported_end(const struct allocation *a)
+{
+    return a->client_status == ALLOC_COMPLETE || a->client_status == ALLOC_FAILED;
+}
 static inline bool alloc_client_terminal(const struct allocation *a)
 {
-    return a->client_status == ALLOC_COMPLETE || a->client_status == ALLOC_FAILED ||
-           a->client_status == ALLOC_LOST;
+    return alloc_has_reported_end(a) || a->client_status == ALLOC_LOST;
 }
 /* Returns whether any task has failed. A client reports the allocation itself as failed only when
  * its other tasks have ended too. */

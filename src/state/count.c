@@ -273,7 +273,7 @@ static int64_t *client_counter(struct group_summary *g, int32_t status)
 /* What ended stays counted under how it ended, when it changes again or is deleted. */
 static bool leaves_its_counter(const struct allocation *old, const struct allocation *now)
 {
-    if (!old || old->client_status == ALLOC_COMPLETE || old->client_status == ALLOC_FAILED)
+    if (!old || alloc_has_reported_end(old))
         return false;
     return now || old->client_status != ALLOC_LOST;
 }

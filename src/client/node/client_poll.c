@@ -189,17 +189,12 @@ static bool start_allocation(struct client *c, const struct allocation *alloc)
     return true;
 }
 
-static bool has_reported_end(const struct allocation *alloc)
-{
-    return alloc->client_status == ALLOC_COMPLETE || alloc->client_status == ALLOC_FAILED;
-}
-
 /* An earlier agent has reported the end, but could not record it. The tasks must not go on, and
  * their files and logs stay. */
 static bool stop_if_reported(const struct client *c, struct alloc_runner *ar,
                              const struct allocation *alloc)
 {
-    if (c->poll->allocs_index || !has_reported_end(alloc) || !is_unfinished(ar) ||
+    if (c->poll->allocs_index || !alloc_has_reported_end(alloc) || !is_unfinished(ar) ||
         ar->phase == PHASE_HELD || alloc->alloc_modify_index != ar->ctx.alloc->alloc_modify_index)
         return false;
     ar->ctx.alloc->desired_status = ALLOC_STOP;
@@ -212,7 +207,7 @@ static bool stop_if_reported(const struct client *c, struct alloc_runner *ar,
  * allocation. */
 static void follow_later_snapshot(struct alloc_runner *ar, const struct allocation *alloc)
 {
-    const bool has_ended = has_reported_end(alloc);
+    const bool has_ended = alloc_has_reported_end(alloc);
     if (alloc_disk_outlasts_runner(ar) && !has_ended) {
         ar->removal = REMOVAL_NONE;
         alloc_runner_changed(ar);
@@ -232,7 +227,7 @@ static bool apply_allocation(struct client *c, const struct allocation *alloc)
         return true;
     follow_later_snapshot(ar, alloc);
     /* The host has rebooted, and the disk had no space to record the end that was reported. */
-    if (ar->phase == PHASE_HELD && has_reported_end(alloc))
+    if (ar->phase == PHASE_HELD && alloc_has_reported_end(alloc))
         alloc_runner_remove(ar);
     if (alloc_runner_is_removed(ar))
         return alloc_terminal(alloc) && !holds_volumes(alloc);

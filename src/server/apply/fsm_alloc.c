@@ -126,7 +126,7 @@ static bool contradicts_end(const struct fsm_apply *f, const struct allocation *
                             const struct allocation *u)
 {
     return f->cmd->version >= INSTANCE_FORMAT && u->client_status != old->client_status &&
-           (old->client_status == ALLOC_COMPLETE || old->client_status == ALLOC_FAILED);
+           alloc_has_reported_end(old);
 }
 
 /* A replacement may have been placed or may be waiting, and is now needless. */
