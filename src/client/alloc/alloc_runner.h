@@ -272,8 +272,10 @@ static inline bool alloc_runner_has_begun(const struct alloc_runner *ar)
  * replaced meanwhile, but the work goes on if no server answers. */
 static inline nsec_t alloc_runner_awaits_servers_until(const struct alloc_runner *ar)
 {
+    if (!ar->ctx.env->servers_in_doubt)
+        return 0;
     const nsec_t now = now_wall(), until = ar->resumed_at + 10 * NSEC_SEC;
-    return ar->ctx.env->servers_in_doubt && now >= ar->resumed_at && now < until ? until : 0;
+    return now >= ar->resumed_at && now < until ? until : 0;
 }
 static inline bool alloc_runner_has_failed(const struct alloc_runner *ar)
 {

@@ -239,13 +239,8 @@ static bool apply_allocation(struct client *c, const struct allocation *alloc)
 static void finish_list(struct client *c, uint64_t index)
 {
     c->poll->allocs_index = index;
-    list_for_each (it, &c->allocs.all) {
-        struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (alloc_runner_awaits_servers_until(ar))
-            client_schedule(c, ar);
-    }
-    client_end_orphans(c);
     client_resume_held(c);
+    client_end_orphans(c);
     client_instances_sync(c);
 }
 

@@ -198,9 +198,10 @@ void client_resume_held(struct client *c)
 {
     list_for_each (it, &c->allocs.all) {
         struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (ar->phase != PHASE_HELD)
+        if (ar->phase == PHASE_HELD)
+            ar->phase = PHASE_RETURNING;
+        else if (!alloc_runner_awaits_servers_until(ar))
             continue;
-        ar->phase = PHASE_RETURNING;
         client_schedule(c, ar);
     }
 }
