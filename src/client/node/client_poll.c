@@ -148,23 +148,15 @@ static bool holds_volumes(const struct allocation *alloc)
     return alloc->client_status == ALLOC_LOST && g && g->volumes.n;
 }
 
-/* A record can be damaged, or lack a start after a power cut. Batch work that must not be restarted
- * then fails. After a restore, the servers may also know of a start whose record is rightly gone.
- */
-static void fail_unrecorded_starts(const struct client *c, struct alloc_runner *ar,
-                                   const struct allocation *alloc)
+/* After a restore, the servers may know of a start whose record is rightly gone. */
+static void check_recorded_starts(const struct client *c, struct alloc_runner *ar,
+                                  const struct allocation *alloc)
 {
-    if (alloc->create_index < c->poll->epoch ||
-        (alloc->job->type != JOB_BATCH && alloc->job->type != JOB_SYSBATCH))
-        return;
-    for (size_t i = 0; i < ar->ctx.n_tasks; i++) {
+    for (size_t i = 0; alloc->create_index >= c->poll->epoch && i < ar->ctx.n_tasks; i++) {
         struct task_runner *tr = &ar->ctx.tasks[i];
         const struct task_state *s = omap_get(&alloc->task_states, nonull(tr->task->name));
-        const struct restart_policy *policy = tr->task->restart ?: ar->ctx.group->restart;
-        if (s && s->started_at && !tr->status.head.started_at && !tr->last_attempt &&
-            tr->fsm.state != TFS_DEAD && policy && !policy->attempts && streq(policy->mode, "fail"))
-            task_runner_fail(tr, TFE_FAIL, NOTE_NOT_RESTARTING, true,
-                             "The node has lost its record of the task, which has started before");
+        if (s && s->started_at)
+            task_runner_confirm_start(tr);
     }
 }
 
@@ -184,7 +176,7 @@ static bool start_allocation(struct client *c, const struct allocation *alloc)
         log_error("client", "cannot take allocation %s: %s", UUID_Z(&alloc->id), strerror(-r));
         return false;
     }
-    fail_unrecorded_starts(c, ar, alloc);
+    check_recorded_starts(c, ar, alloc);
     client_schedule(c, ar);
     return true;
 }
@@ -232,7 +224,7 @@ static bool apply_allocation(struct client *c, const struct allocation *alloc)
     if (alloc_runner_is_removed(ar))
         return alloc_terminal(alloc) && !holds_volumes(alloc);
     alloc_runner_update(ar, alloc);
-    fail_unrecorded_starts(c, ar, alloc);
+    check_recorded_starts(c, ar, alloc);
     return true;
 }
 

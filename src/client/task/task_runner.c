@@ -9,18 +9,27 @@
 #include "client/task/task_usage.h"
 #include "model/migration.h"
 
+static const struct restart_policy *policy_of(const struct task_runner *tr)
+{
+    return tr->task->restart ?: tr->ctx->group->restart;
+}
+
+static bool is_batch_without_restarts(const struct task_runner *tr)
+{
+    const struct restart_policy *policy = policy_of(tr);
+    const int32_t type = tr->ctx->alloc->job->type;
+    return (type == JOB_BATCH || type == JOB_SYSBATCH) && policy && !policy->attempts &&
+           streq(policy->mode, "fail");
+}
+
 static struct task_fsm_config config_of(const struct task_runner *tr)
 {
     const struct task *t = tr->task;
-    const struct restart_policy *policy = t->restart ? t->restart : tr->ctx->group->restart;
-    const int32_t type = tr->ctx->alloc->job->type;
-    const bool on_success = restart_on_success(type, t->lifecycle),
-               is_batch = type == JOB_BATCH || type == JOB_SYSBATCH;
+    const bool on_success = restart_on_success(tr->ctx->alloc->job->type, t->lifecycle);
     return (struct task_fsm_config){
-        .policy = policy,
+        .policy = policy_of(tr),
         .on_success = on_success,
-        .runs_at_most_once = !on_success && is_batch && policy && !policy->attempts &&
-                             streq(policy->mode, "fail") &&
+        .runs_at_most_once = !on_success && is_batch_without_restarts(tr) &&
                              group_forbids_replacement(tr->ctx->group),
         .shutdown_delay = t->shutdown_delay == INT_UNSET ? 0 : t->shutdown_delay,
         .kill_timeout = task_runner_kill_timeout(tr),
@@ -271,6 +280,14 @@ void task_runner_fail(struct task_runner *tr, enum task_fsm_event_type type,
     struct task_note n = {.type = note, .text = text, .fails_task = type == TFE_FAIL};
     task_runner_event(
         tr, &(struct task_fsm_event){.type = type, .note = &n, .unrecoverable = unrecoverable});
+}
+
+void task_runner_confirm_start(struct task_runner *tr)
+{
+    if (!tr->status.head.started_at && !tr->last_attempt && tr->fsm.state != TFS_DEAD &&
+        is_batch_without_restarts(tr))
+        task_runner_fail(tr, TFE_FAIL, NOTE_NOT_RESTARTING, true,
+                         "The node has lost its record of the task, which has started before");
 }
 
 void task_runner_kill(struct task_runner *tr, const struct task_note *cause, nsec_t delay)

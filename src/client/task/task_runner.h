@@ -206,6 +206,9 @@ void task_runner_event(struct task_runner *tr, struct task_fsm_event *e);
 /* Feeds a failure to the state machine, together with the task event that describes it. */
 void task_runner_fail(struct task_runner *tr, enum task_fsm_event_type type,
                       enum task_note_type note, bool unrecoverable, const char *text);
+/* Call this when the servers know of a start. The node's record may lack it, after damage or a
+ * power cut. Batch work that must not be restarted then fails. */
+void task_runner_confirm_start(struct task_runner *tr);
 /* Stops the task for good. `delay` is the group's shutdown_delay, which precedes the task's own. A
  * negative value skips both. */
 void task_runner_kill(struct task_runner *tr, const struct task_note *cause, nsec_t delay);
