@@ -39,6 +39,13 @@ const char *alloc_stop_progress(struct diagnoser *d, const struct allocation *x)
     return "";
 }
 
+void alloc_mark_stopping(struct diagnoser *d, struct cause *c, const struct allocation *x)
+{
+    c->health = DIAGNOSIS_PROGRESSING;
+    c->status = "stopping";
+    cause_suggest_for_alloc(d, c, "alloc status", x);
+}
+
 const char *alloc_unusable_driver(const struct allocation *x, const struct node *n)
 {
     const struct task_group *g = job_find_group(x->job, x->task_group);

@@ -14,6 +14,8 @@ struct cause *alloc_last_failure(struct diagnoser *d, const struct allocation *x
 bool alloc_may_have_failed(const struct allocation *x);
 /* Returns a text such as `: task "a" is still running (...)`, or "". */
 const char *alloc_stop_progress(struct diagnoser *d, const struct allocation *x);
+/* Marks the cause as a stop that is in progress, and suggests a look at the allocation. */
+void alloc_mark_stopping(struct diagnoser *d, struct cause *c, const struct allocation *x);
 /* Returns the name of a driver that the allocation needs and that its node cannot use now. */
 const char *alloc_unusable_driver(const struct allocation *x, const struct node *n);
 

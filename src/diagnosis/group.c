@@ -87,9 +87,7 @@ static struct cause *stopping_cause(struct diagnoser *d, const struct allocation
     struct cause *c =
         cause_new(d, CAUSE_STOPPED, "the work is being stopped, and may still finish%s",
                   alloc_stop_progress(d, x));
-    c->health = DIAGNOSIS_PROGRESSING;
-    c->status = "stopping";
-    cause_suggest_for_alloc(d, c, "alloc status", x);
+    alloc_mark_stopping(d, c, x);
     return c;
 }
 

@@ -24,11 +24,9 @@ static struct cause *stopped_cause(const struct job_view *v)
             c->time = MAX(c->time, alloc_event_time(x));
     }
     if (stopping) {
-        c->health = DIAGNOSIS_PROGRESSING;
-        c->status = "stopping";
         c->summary =
             phrase(d, "%s It is still stopping%s.", c->summary, alloc_stop_progress(d, stopping));
-        cause_suggest_for_alloc(d, c, "alloc status", stopping);
+        alloc_mark_stopping(d, c, stopping);
     } else {
         cause_suggest(d, c, "job start", v->job->ns, v->job->id);
     }
