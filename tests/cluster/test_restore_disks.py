@@ -11,7 +11,7 @@ import fleet
 import pytest
 from cluster import wait_until
 from conftest import need_binary
-from jobs import alloc_path, job
+from jobs import LIFE, alloc_path, job, task
 from test_drain import ON_NODE, RUNS, node_of
 
 ON_NODES = ON_NODE.replace("value", 'operator = "regexp"\n  value')
@@ -436,19 +436,8 @@ def test_a_kept_disk_is_taken_if_the_restored_predecessor_has_been_collected(age
     server.cli("job", "stop", "-purge", "-yes", service.name)
 
 
-POSTSTOP = """task "after" {
-  driver = "raw_exec"
-  lifecycle { hook = "poststop" }
-  config {
-    command = "/bin/sleep"
-    args    = ["%d"]
-  }
-  resources {
-    cpu    = 20
-    memory = 16
-  }
-}
-"""
+def poststop(seconds):
+    return task("after", "raw_exec", f"sleep {seconds}", LIFE % ("poststop", "false"))
 
 
 @pytest.mark.extended
@@ -457,9 +446,9 @@ def test_a_restore_recovers_no_success_whose_poststop_task_has_not_finished(agen
     node = next(n["ID"] for n in server.get("/v1/nodes") if n["Name"] == "h2")
     service = Service(server, "results")
     groups = {
-        "done": POSTSTOP % 0,
-        "busy": POSTSTOP % 600,
-        "late": POSTSTOP % 600 + 'max_run_duration = "8s"',
+        "done": poststop(0),
+        "busy": poststop(600),
+        "late": poststop(600) + 'max_run_duration = "8s"',
     }
 
     def results(name):

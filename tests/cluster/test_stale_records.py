@@ -5,7 +5,7 @@ import fleet
 import pytest
 from cluster import wait_until
 from conftest import need_binary
-from jobs import LIFE, TASK, job, quoted
+from jobs import LIFE, job, task
 
 RECORDS = "/var/lib/nomad/client/allocs"
 AT_MOST_ONCE = """
@@ -19,13 +19,8 @@ reschedule {
 }
 """
 WORK = "trap 'exit 0' TERM; echo $NOMAD_JOB_NAME >>/tmp/starts; while :; do sleep 0.1; done"
-GATE = quoted("until [ -e /tmp/gate ]; do sleep 0.1; done; touch /tmp/passed")
-PRESTART = TASK % {
-    "name": "before",
-    "driver": "raw_exec",
-    "more": LIFE % ("prestart", "false"),
-    "config": f'command = "/bin/sh"\nargs = ["-c", {GATE}]',
-}
+GATE = "until [ -e /tmp/gate ]; do sleep 0.1; done; touch /tmp/passed"
+PRESTART = task("before", "raw_exec", GATE, LIFE % ("prestart", "false"))
 
 
 @pytest.mark.extended

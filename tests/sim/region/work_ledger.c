@@ -17,8 +17,8 @@ struct work {
     /* This is the sysbatch job as it was at the start, while no version has changed its work. */
     const struct job *unchanged;
     uint64_t reported_index; /* This entry brought the allocation's end to the servers. */
-    nsec_t
-        recovered_after; /* Its node has reported it as finished after the restore at this time. */
+    /* Its node has reported it as finished after the restore at this time. */
+    nsec_t recovered_after;
 };
 
 static struct work *find_work(const struct region *g, const struct uuid *alloc)
