@@ -125,6 +125,20 @@ static void a_disk_whose_directory_has_vanished_is_reported_as_lost(void **state
     assert_true(w.claim->is_source_gone);
 }
 
+static void a_disk_that_vanishes_during_its_claim_is_reported_as_lost(void **state)
+{
+    struct alloc_runner *a = leave_disk_here();
+    w.loses_answer_to_claim = true;
+    struct alloc_runner *b = run_here(B);
+    box_write_token(&w.box, &a->ctx.id, false, 0);
+    box_remove_dir(&w.box, &a->ctx.id);
+    w.loses_answer_to_claim = false;
+    w.error = 0;
+    pass(10 * NSEC_SEC);
+    assert_int_equal(count_events(b, ALLOC_WITHOUT_DATA), 1);
+    assert_true(w.claim->is_source_gone);
+}
+
 static void a_disk_that_is_given_up_leaves_an_event_and_a_reason(void **state)
 {
     store(A, ALLOC_STOP, ALLOC_LOST);
@@ -193,6 +207,7 @@ int main(void)
         TEST(the_source_of_an_unanswered_claim_outlasts_its_release),
         TEST(a_forgotten_allocation_stays_until_its_disk_is_released),
         TEST(a_disk_whose_directory_has_vanished_is_reported_as_lost),
+        TEST(a_disk_that_vanishes_during_its_claim_is_reported_as_lost),
         TEST(a_disk_that_is_given_up_leaves_an_event_and_a_reason),
         TEST(a_released_disk_on_this_node_stays_where_it_is),
         TEST(a_required_disk_is_never_given_up),
