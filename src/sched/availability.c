@@ -62,7 +62,7 @@ enum standing alloc_standing(const struct allocation *x, const struct node *node
     if (alloc_terminal(x) || x->client_status == ALLOC_UNKNOWN || !node || node_is_away(node) ||
         health_is_bad(x->deployment_status) || has_failed_task(&x->task_states))
         return STANDING_UNHEALTHY;
-    if (alloc_has_relapsed(x))
+    if (alloc_has_relapsed(x) || (!gets_verdict(x) && has_failed_device(x)))
         return STANDING_RELAPSED;
     if (x->client_status != ALLOC_RUNNING || awaits_main_task(x))
         return STANDING_STARTING;

@@ -15,6 +15,7 @@ struct world {
     uint64_t seed;
     const char *trigger;
     const struct node *full; /* This node has no CPU time left. */
+    bool deploys;
     struct reconcile_result *r;
 };
 
@@ -93,6 +94,7 @@ static struct desired_updates run(struct world *w)
         .n_allocs = w->n,
         .instances = fx_instances(w->a, w->job, w->allocs, w->n),
         .eval = &eval,
+        .deploys = w->deploys,
         .node_cb = find_node,
         .open_cb = is_open,
         .planned_cb = is_planned,
@@ -308,6 +310,25 @@ static void an_allocation_that_failed_before_the_update_counts_against_its_limit
     expect(run(&w), (struct desired_updates){.place = 1, .destructive = 1, .ignore = 2});
 }
 
+/* Outside a deployment, it has never been found healthy. */
+static void an_allocation_whose_device_has_failed_counts_against_the_limit(void **state)
+{
+    WORLD(w, JOB_SYSTEM);
+    struct update_strategy u = {.max_parallel = 1, .stagger = 30 * NSEC_SEC};
+    struct task_state running = {.state = TASK_RUNNING};
+    const struct task *t = fx_group(w.job)->tasks.items[0];
+    w.deploys = true;
+    fill(&w);
+    smap_set(w.a, &running.outages, "devices", "device a is unhealthy");
+    omap_set(w.a, &nth(&w, 0)->task_states, t->name, &running);
+    next_version(&w, "nobody");
+    fx_group(w.job)->update = &u;
+    for (; w.seed < NODES; w.seed++) {
+        expect(run(&w), (struct desired_updates){.destructive = 1, .ignore = 3});
+        assert_true(placed_on(&w, 0));
+    }
+}
+
 /* The start of each replacement causes an evaluation, which would restart those on other nodes. */
 static void a_crashing_earlier_version_is_not_restarted_in_a_loop(void **state)
 {
@@ -443,6 +464,7 @@ int main(void)
         cmocka_unit_test(an_update_goes_everywhere_at_once_unless_it_is_told_to_roll),
         cmocka_unit_test(no_node_holds_up_an_update_of_the_others),
         cmocka_unit_test(an_allocation_that_failed_before_the_update_counts_against_its_limit),
+        cmocka_unit_test(an_allocation_whose_device_has_failed_counts_against_the_limit),
         cmocka_unit_test(what_the_new_version_may_not_use_is_cleared),
         cmocka_unit_test(no_distinct_place_is_vacated_for_a_node_without_room),
         cmocka_unit_test(a_node_that_moves_to_another_pool_is_left),
