@@ -61,6 +61,14 @@ static bool reports_loss(const struct task_runner *tr)
     return false;
 }
 
+static bool is_listed(struct uuids ids, const struct uuid *id)
+{
+    for (size_t i = 0; i < ids.n; i++)
+        if (uuid_eq(&ids.items[i], id))
+            return true;
+    return false;
+}
+
 static void check_token(struct agent *m, const struct allocation *x, const struct task_runner *tr)
 {
     struct region *g = m->g;
@@ -76,7 +84,8 @@ static void check_token(struct agent *m, const struct allocation *x, const struc
         if (w->given_up_index && w->token == found && !was_in_transit)
             world_fail(&g->w, "host %u starts %s (%.8s) with the released data of %.8s",
                        m->h->number, x->name, UUID_Z(&x->id), UUID_Z(&w->alloc));
-        if (w->create_index > x->create_index || (w->is_latest && w->token == found))
+        const bool may_go_on = w->is_latest || is_listed(g->survivors, &w->alloc);
+        if (w->create_index > x->create_index || (may_go_on && w->token == found))
             return;
         missing = w->is_latest ? w : missing;
     }
@@ -97,10 +106,7 @@ static void check_token(struct agent *m, const struct allocation *x, const struc
 /* A node can go on to start an allocation whose disk an operator has just released or displaced. */
 static bool is_overruled(const struct region *g, const struct uuid *alloc)
 {
-    for (size_t i = 0; i < g->overruled.n; i++)
-        if (uuid_eq(&g->overruled.items[i], alloc))
-            return true;
-    return false;
+    return is_listed(g->overruled, alloc);
 }
 
 static struct writing *add_writing(struct region *g, const struct allocation *x)
@@ -233,6 +239,16 @@ static const struct instance *find_owner(const struct snap *snap, const struct u
     return i;
 }
 
+/* After a release, an allocation that is still meant to run can go on with its own kept copy. */
+static void note_survivors(struct region *g, const struct snap *snap, const struct instance *i)
+{
+    OBJS_FOR (const struct disk, d, i->kept) {
+        const struct allocation *x = state_get_alloc(snap, &d->id);
+        if (x && !alloc_terminal(x) && !uuid_eq(&d->id, &i->lost_id))
+            uuids_add(g->w.arena, &g->survivors, &d->id);
+    }
+}
+
 /* A restored copy has the only latest data, or none if it is empty. A released disk becomes a kept
  * copy, and a released copy leaves the record. */
 static void follow_decision(struct region *g, const struct snap *snap, const struct command *c)
@@ -245,6 +261,8 @@ static void follow_decision(struct region *g, const struct snap *snap, const str
             g->overruled.items[k--] = g->overruled.items[--g->overruled.n];
     if (c->disk.restores)
         uuids_add(g->w.arena, &g->restored_disks, &c->disk.id);
+    if (i && !i->disk)
+        note_survivors(g, snap, i);
     if (left && left->lost_at == c->now)
         uuids_add(g->w.arena, &g->overruled, &left->id);
     for (size_t k = 0; k < g->w.n_hosts; k++)
