@@ -186,7 +186,7 @@ struct allocation {
     bool healthy_before_update; /* It is the verdict that an in-place update has cleared. */
     /* Its group passes no disk on, but the next version does, beginning with this directory. */
     bool has_adopted_disk;
-    bool checks_failing; /* It was found healthy, but a check does not pass now. */
+    bool checks_failing; /* It was found healthy or gets no verdict, and a check does not pass. */
     /* It describes a check that fails, or that failed when the tasks last ran. It may be NULL. */
     const char *check_failure;
     struct alloc_network_status *network_status;

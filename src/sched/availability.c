@@ -62,13 +62,15 @@ enum standing alloc_standing(const struct allocation *x, const struct node *node
     if (alloc_terminal(x) || x->client_status == ALLOC_UNKNOWN || !node || node_is_away(node) ||
         health_is_bad(x->deployment_status) || has_failed_task(&x->task_states))
         return STANDING_UNHEALTHY;
-    if (alloc_has_relapsed(x) || (!gets_verdict(x) && has_failed_device(x)))
+    if (alloc_has_relapsed(x))
         return STANDING_RELAPSED;
     if (x->client_status != ALLOC_RUNNING || awaits_main_task(x))
         return STANDING_STARTING;
     if (alloc_is_canary(x) && !job_runs_everywhere(x->job))
         return STANDING_UNPROVEN;
-    return alloc_was_healthy(x) || !gets_verdict(x) ? STANDING_SERVING : STANDING_UNPROVEN;
+    if (gets_verdict(x))
+        return alloc_was_healthy(x) ? STANDING_SERVING : STANDING_UNPROVEN;
+    return x->checks_failing || has_failed_device(x) ? STANDING_RELAPSED : STANDING_SERVING;
 }
 
 bool alloc_is_ready_canary(const struct allocation *x, const struct node *node)

@@ -14,7 +14,7 @@ enum standing {
     STANDING_UNHEALTHY, /* Unhealthy, terminal, or on an unresponsive node. */
     STANDING_STARTING,  /* Its tasks are not running yet, or are waiting for a restart. */
     STANDING_UNPROVEN,  /* Running and possibly serving, but not yet found healthy. */
-    STANDING_RELAPSED,  /* See alloc_has_relapsed(). It may recover at any moment. */
+    STANDING_RELAPSED,  /* It would serve but for a fault, which may end at any moment. */
     STANDING_SERVING,
 };
 

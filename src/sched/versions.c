@@ -39,7 +39,7 @@ static enum evidence evidence_of(struct reconciler *r, const struct allocation *
         return EVIDENCE_NONE;
     if (alloc_was_healthy(x))
         return EVIDENCE_SERVED;
-    return s == STANDING_UNPROVEN ? EVIDENCE_RUNS : EVIDENCE_NONE;
+    return s >= STANDING_UNPROVEN ? EVIDENCE_RUNS : EVIDENCE_NONE;
 }
 
 const struct job *versions_milestone(const struct reconciler *r)

@@ -121,13 +121,17 @@ static bool is_killing_a_main_task(const struct alloc_runner *ar)
     return false;
 }
 
-/* The servers must know whether a healthy allocation still serves. */
+/* The servers must know whether a healthy allocation still serves. They also rely on one of a
+ * system job outside a deployment, which gets no verdict. Its update block applies all the same. */
 static void update_checks_failing(struct alloc_runner *ar, bool deployment)
 {
-    const bool is_failing = ar->was_healthy && !alloc_runner_is_stopping(ar) &&
-                            (alloc_runner_has_failed(ar) || is_killing_a_main_task(ar) ||
-                             (ar->allocs->ops->passing_since(ar) == 0 &&
-                              alloc_health_times(ar->ctx.group, deployment).by_checks));
+    const bool is_system = ar->job->job->type == JOB_SYSTEM;
+    const bool is_relied_on = ar->was_healthy || (is_system && !deployment);
+    const bool is_failing =
+        is_relied_on && !alloc_runner_is_stopping(ar) &&
+        (alloc_runner_has_failed(ar) || is_killing_a_main_task(ar) ||
+         (ar->allocs->ops->passing_since(ar) == 0 &&
+          alloc_health_times(ar->ctx.group, deployment || is_system).by_checks));
     if (is_failing == ar->checks_failing)
         return;
     ar->checks_failing = is_failing;

@@ -62,6 +62,7 @@ foreach name : ['orphans', 'pass', 'servers', 'silence', 'update']
   )
 endforeach
 suites = {
+  'test_checks_failing.c': 'client-checks_failing',
   'test_claim.c': 'client-claim',
   'test_previous.c': 'client-previous',
   'test_room.c': 'client-room',

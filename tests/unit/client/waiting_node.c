@@ -150,7 +150,7 @@ static void freed_cb(struct client_env *env)
 
 static nsec_t passing_since_cb(const struct alloc_runner *runner)
 {
-    return 1;
+    return w.checks_fail ? 0 : 1;
 }
 
 static void describe_job(void)

@@ -17,6 +17,7 @@ struct waiting_node {
     struct arena *arena;
     struct job *job;
     struct task_group *group;
+    bool checks_fail;
     /* The servers' side: */
     struct allocation *stored[ALLOCS_MAX];
     struct node *other_node;

@@ -310,23 +310,38 @@ static void an_allocation_that_failed_before_the_update_counts_against_its_limit
     expect(run(&w), (struct desired_updates){.place = 1, .destructive = 1, .ignore = 2});
 }
 
-/* Outside a deployment, it has never been found healthy. */
+/* Checks that an update replaces only the allocation on the first node. The allocations are outside
+ * a deployment, so none has ever been found healthy. */
+static void expect_update_of_first_node(struct world *w)
+{
+    static struct update_strategy u = {.max_parallel = 1, .stagger = 30 * NSEC_SEC};
+    next_version(w, "nobody");
+    fx_group(w->job)->update = &u;
+    for (; w->seed < NODES; w->seed++) {
+        expect(run(w), (struct desired_updates){.destructive = 1, .ignore = 3});
+        assert_true(placed_on(w, 0));
+    }
+}
+
 static void an_allocation_whose_device_has_failed_counts_against_the_limit(void **state)
 {
     WORLD(w, JOB_SYSTEM);
-    struct update_strategy u = {.max_parallel = 1, .stagger = 30 * NSEC_SEC};
     struct task_state running = {.state = TASK_RUNNING};
     const struct task *t = fx_group(w.job)->tasks.items[0];
     w.deploys = true;
     fill(&w);
     smap_set(w.a, &running.outages, "devices", "device a is unhealthy");
     omap_set(w.a, &nth(&w, 0)->task_states, t->name, &running);
-    next_version(&w, "nobody");
-    fx_group(w.job)->update = &u;
-    for (; w.seed < NODES; w.seed++) {
-        expect(run(&w), (struct desired_updates){.destructive = 1, .ignore = 3});
-        assert_true(placed_on(&w, 0));
-    }
+    expect_update_of_first_node(&w);
+}
+
+static void an_allocation_whose_check_fails_counts_against_the_limit(void **state)
+{
+    WORLD(w, JOB_SYSTEM);
+    w.deploys = true;
+    fill(&w);
+    nth(&w, 0)->checks_failing = true;
+    expect_update_of_first_node(&w);
 }
 
 /* The start of each replacement causes an evaluation, which would restart those on other nodes. */
@@ -465,6 +480,7 @@ int main(void)
         cmocka_unit_test(no_node_holds_up_an_update_of_the_others),
         cmocka_unit_test(an_allocation_that_failed_before_the_update_counts_against_its_limit),
         cmocka_unit_test(an_allocation_whose_device_has_failed_counts_against_the_limit),
+        cmocka_unit_test(an_allocation_whose_check_fails_counts_against_the_limit),
         cmocka_unit_test(what_the_new_version_may_not_use_is_cleared),
         cmocka_unit_test(no_distinct_place_is_vacated_for_a_node_without_room),
         cmocka_unit_test(a_node_that_moves_to_another_pool_is_left),
