@@ -156,7 +156,7 @@ static void conclude_ready(struct diagnoser *d, const struct node *n, struct dia
     const struct allocation *x;
     const int64_t count = out->allocations;
     state_allocs_by_node(&it, d->in.snap, &n->id);
-    while ((x = state_next(&it)) && (alloc_terminal(x) || job_runs_everywhere(x->job)))
+    while ((x = state_next(&it)) && (alloc_client_terminal(x) || job_runs_everywhere(x->job)))
         ;
     out->health = DIAGNOSIS_HEALTHY;
     out->status = "ready";

@@ -11,25 +11,31 @@
 /* An evaluation that has waited for this long is no longer part of normal operation. */
 #define SCHEDULING_TIMEOUT NSEC_MIN
 
+/* Completes the cause of a job that wants no allocations. Returns whether one has not ended yet. */
+static bool add_stop_progress(const struct job_view *v, struct cause *c)
+{
+    const struct allocation *stopping = NULL;
+    OBJS_FOR (const struct allocation, x, v->allocs)
+        stopping = alloc_client_terminal(x) ? stopping : x;
+    if (!stopping)
+        return false;
+    c->summary =
+        phrase(v->d, "%s It is still stopping%s.", c->summary, alloc_stop_progress(v->d, stopping));
+    alloc_mark_stopping(v->d, c, stopping);
+    return true;
+}
+
 static struct cause *stopped_cause(const struct job_view *v)
 {
     struct diagnoser *d = v->d;
-    const struct allocation *stopping = NULL;
     struct cause *c =
         cause_new(d, CAUSE_STOPPED, "the job was stopped%s", phrase_actor(d, v->job->actor));
     /* A version that stops a job keeps the submit time of the version before it. */
-    OBJS_FOR (const struct allocation, x, v->allocs) {
-        stopping = alloc_client_terminal(x) ? stopping : x;
+    OBJS_FOR (const struct allocation, x, v->allocs)
         if (x->alloc_modify_index >= v->job->job_modify_index)
             c->time = MAX(c->time, alloc_event_time(x));
-    }
-    if (stopping) {
-        c->summary =
-            phrase(d, "%s It is still stopping%s.", c->summary, alloc_stop_progress(d, stopping));
-        alloc_mark_stopping(d, c, stopping);
-    } else {
+    if (!add_stop_progress(v, c))
         cause_suggest(d, c, "job start", v->job->ns, v->job->id);
-    }
     return c;
 }
 
@@ -125,6 +131,7 @@ static struct cause *scaled_to_zero_cause(const struct job_view *v)
     struct cause *c = cause_new(v->d, CAUSE_SCALED, "the job was scaled to a count of 0%s",
                                 phrase_actor(v->d, j->actor));
     c->time = j->submit_time;
+    add_stop_progress(v, c);
     cause_suggest(v->d, c, "job scaling-events", j->ns, j->id);
     return c;
 }

@@ -268,6 +268,17 @@ static void drained_work_has_not_failed_while_it_is_stopping(void **state)
     assert_matches(why_job("report"), "failing: The work did not finish*");
 }
 
+static void a_service_that_is_scaled_to_zero_is_active_until_it_has_stopped(void **state)
+{
+    deploy("web", "", "");
+    submit("web", "", "count = 0", 100);
+    assert_matches(why_job("web"), "progressing: *count of 0*It is still stopping*");
+    assert_matches(why_node(1), "healthy: *has 1 allocation.");
+    send_report(report_of("web", ALLOC_COMPLETE, "Started,Killing,Killed", 1));
+    assert_matches(why_job("web"), "inactive: *count of 0*");
+    assert_matches(why_node(1), "inactive: *has no work*");
+}
+
 static void a_new_node_says_that_work_does_not_move_by_itself(void **state)
 {
     deploy("web", "", "");
@@ -443,6 +454,7 @@ int main(void)
         CLUSTER_TEST(a_node_says_who_has_made_it_ineligible),
         CLUSTER_TEST(a_drain_names_the_batch_job_that_it_waits_for),
         CLUSTER_TEST(drained_work_has_not_failed_while_it_is_stopping),
+        CLUSTER_TEST(a_service_that_is_scaled_to_zero_is_active_until_it_has_stopped),
         CLUSTER_TEST(a_new_node_says_that_work_does_not_move_by_itself),
         CLUSTER_TEST(an_ineligible_node_does_not_hide_a_failed_system_job),
         CLUSTER_TEST(a_sysbatch_job_that_loses_a_node_has_not_succeeded),
