@@ -72,6 +72,7 @@ struct everywhere {
     struct reconcile_group *out;
     size_t elsewhere; /* nodes the group may not run on */
     size_t restarts;  /* These requests replace an allocation that has failed or was stopped. */
+    bool serves_on_ineligible;   /* The newest version serves on a node that is not eligible. */
     struct alloc_list displaced; /* They run where the newest version may not. */
     struct alloc_list vacated;   /* They have ended on such a node. */
     struct objs bare;            /* These are such nodes, but no allocation has ended there. */
@@ -195,6 +196,8 @@ static int see_living(struct everywhere *e, const struct host *h, const struct a
         return is_needless_run(x) ? stop_here(e, x, STOP_RECONNECTED, -1) : 0;
     }
     if (!node_is_ready(h->node)) { /* it stays as it is until the node may be used again */
+        e->serves_on_ineligible |=
+            !h->node->drain && is_newest(e, x) && standing_of(e->r, x) == STANDING_SERVING;
         e->out->updates.ignore++;
         return rollout_has(e->r, x) ? alloc_list_add(e->r->a, &e->sets.keep, x) : 0;
     }
@@ -260,7 +263,8 @@ static int see_host(struct everywhere *e, const struct host *h)
 /* Returns on how many nodes the group ran, if its newest version may run on none. */
 static size_t count_stranded(const struct everywhere *e)
 {
-    if (e->sets.keep.n || e->n_missing || !e->count || e->r->in->job->type != JOB_SYSTEM)
+    if (e->sets.keep.n || e->serves_on_ineligible || e->n_missing || !e->count ||
+        e->r->in->job->type != JOB_SYSTEM)
         return 0;
     const struct alloc_list *removed = &e->r->removed;
     const bool is_renamed = removed->n && !job_find_group(removed->items[0]->job, e->g->name);
@@ -349,9 +353,10 @@ static int place_all(struct everywhere *e)
     struct availability v =
         count_available(r, &e->sets, &e->destructive, (int64_t)(e->sets.keep.n + e->restarts));
     const size_t stranded = count_stranded(e);
+    const bool serves = v.serving > 0 || e->serves_on_ineligible;
     int q = rollout_begin(r, e->g, &e->sets, &e->destructive, &ro, e->out);
     if (q == 0)
-        q = stop_displaced(e, v.serving > 0 && !e->destructive.n && !ro.waits);
+        q = stop_displaced(e, serves && !e->destructive.n && !ro.waits);
     r->versions.holds_back |= stranded > 0;
     for (size_t i = 0; q == 0 && i < e->n_missing; i++)
         q = system_place(r, e->missing[i], &ro, e->out);

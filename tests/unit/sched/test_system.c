@@ -376,6 +376,19 @@ static void what_the_new_version_may_not_use_is_cleared(void **state)
     expect(run(&w), (struct desired_updates){.stop = 3, .in_place = 1});
 }
 
+static void a_version_that_serves_only_on_an_ineligible_node_displaces_the_old_one(void **state)
+{
+    WORLD(w, JOB_SYSTEM);
+    add(&w, 0);
+    next_version(&w, NULL);
+    constrain(&w, "${node.unique.name}", "node-2");
+    w.nodes[2]->eligibility = NODE_INELIGIBLE;
+    assert_int_equal(run(&w).stop, 0);
+    add(&w, 2);
+    expect(run(&w), (struct desired_updates){.stop = 1, .ignore = 1});
+    assert_int_equal(w.r->n_place, 0);
+}
+
 static void no_distinct_place_is_vacated_for_a_node_without_room(void **state)
 {
     WORLD(w, JOB_SYSTEM);
@@ -482,6 +495,7 @@ int main(void)
         cmocka_unit_test(an_allocation_whose_device_has_failed_counts_against_the_limit),
         cmocka_unit_test(an_allocation_whose_check_fails_counts_against_the_limit),
         cmocka_unit_test(what_the_new_version_may_not_use_is_cleared),
+        cmocka_unit_test(a_version_that_serves_only_on_an_ineligible_node_displaces_the_old_one),
         cmocka_unit_test(no_distinct_place_is_vacated_for_a_node_without_room),
         cmocka_unit_test(a_node_that_moves_to_another_pool_is_left),
         cmocka_unit_test(fewer_are_wanted_or_none),
