@@ -67,8 +67,9 @@ static bool holds_place(const struct job_view *v, const struct allocation *x)
                !(alloc_is_handing_over(x) && !uuid_is_zero(&x->next_allocation));
     if (v->job->type == JOB_SYSTEM) {
         const struct node *n = node_of(v->d, x);
-        const bool is_in_use = n && n->status == NODE_READY && !n->drain &&
-                               (node_is_ready(n) || node_ineligibility_event(n));
+        const bool is_in_use = n && n->status == NODE_READY &&
+                               ((!n->drain && (node_is_ready(n) || node_ineligibility_event(n))) ||
+                                placement_owes_plugin(v, job_find_group(v->job, x->task_group), n));
         if (!is_in_use || (x->job_version != v->job->version && v->job->stable))
             return false;
     }

@@ -49,6 +49,10 @@ struct cause *history_event(struct cause *c, bool is_failure);
  * outdated one. */
 struct cause *placement_cause(struct job_view *v, const struct task_group *g,
                               const struct alloc_metric *metric, bool replaces);
+/* Returns whether a node that takes no other work is to run a CSI plugin of the job. A NULL group
+ * stands for any. */
+bool placement_owes_plugin(const struct job_view *v, const struct task_group *g,
+                           const struct node *n);
 /* Returns how many allocations of a system or sysbatch group are missing on suitable nodes. */
 int64_t placement_missing_everywhere(struct job_view *v, const struct task_group *g);
 

@@ -3,6 +3,8 @@
  * closest to running it, and the obstacles of the other nodes are evidence. */
 #include "diagnosis/job_view.h"
 #include "diagnosis/obstacle.h"
+#include "model/migration.h"
+#include "sched/csi_claims.h"
 #include "sched/sched.h"
 #include "state/instances.h"
 
@@ -254,6 +256,13 @@ struct cause *placement_cause(struct job_view *v, const struct task_group *g,
     return c;
 }
 
+bool placement_owes_plugin(const struct job_view *v, const struct task_group *g,
+                           const struct node *n)
+{
+    return !(n->drain && drain_is_expired(n->drain, v->d->in.now)) &&
+           csi_node_need(v->d->in.snap, n, v->job, g) != CSI_NEED_NONE;
+}
+
 int64_t placement_missing_everywhere(struct job_view *v, const struct task_group *g)
 {
     const struct objs nodes = all_nodes(v->d);
@@ -264,7 +273,8 @@ int64_t placement_missing_everywhere(struct job_view *v, const struct task_group
         return 0;
     for (size_t i = 0; i < nodes.n && budget_step(&v->d->budget, 1); i++) {
         const struct node *n = nodes.items[i];
-        const int64_t missing = node_is_ready(n) ? count_missing(&fit, n) : 0;
+        const int64_t missing =
+            node_is_ready(n) || placement_owes_plugin(v, g, n) ? count_missing(&fit, n) : 0;
         if (missing <= 0)
             continue;
         /* A node that has never had the driver or the CSI plugin is not meant to run the job. */

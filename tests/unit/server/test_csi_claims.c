@@ -514,6 +514,25 @@ static void only_an_ineligible_node_with_a_mount_gets_its_plugin_again(void **st
     assert_true(alloc_terminal(newest_alloc("web")));
 }
 
+static void a_plugin_is_not_healthy_while_a_draining_node_lacks_it(void **state)
+{
+    for (int has_failed = 0; has_failed < 2; has_failed++, reset_cluster()) {
+        start_writer((struct plugin){.skips_attach = true}, NULL);
+        if (!has_failed)
+            stop_job("plugin", false);
+        send_report(report_of("plugin", has_failed ? ALLOC_FAILED : ALLOC_COMPLETE,
+                              has_failed ? LAST_CRASH : "Killed", 1));
+        submit("squatter", "", "", 1010);
+        drain_node(1);
+        add_node(fx_node(cluster.f, 2));
+        if (!has_failed)
+            submit_plugin("plugin");
+        send_report(report_of("plugin", ALLOC_RUNNING, "Started", 1));
+        assert_matches(why_job("plugin"),
+                       has_failed ? "failing: *code 3." : "degraded: *cannot be placed in full*");
+    }
+}
+
 /* `alloc stop` and a drain both do this. Returns the ID of the allocation. */
 static struct uuid migrate_plugin(void)
 {
@@ -899,6 +918,7 @@ int main(void)
         TEST(a_released_writer_has_time_to_stop_itself_even_if_its_job_is_purged),
         TEST(a_released_writer_has_the_longest_time_that_an_update_gave_it),
         TEST(only_an_ineligible_node_with_a_mount_gets_its_plugin_again),
+        TEST(a_plugin_is_not_healthy_while_a_draining_node_lacks_it),
         TEST(a_plugin_that_is_stopped_during_a_drain_is_replaced),
         TEST(a_plugin_returns_after_a_drain_has_given_up_on_its_volume),
         TEST(a_service_plugins_successor_goes_to_the_node_of_its_users),
