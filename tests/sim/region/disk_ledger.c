@@ -189,14 +189,23 @@ static void follow_placement(struct region *g, const struct snap *snap, const st
             w->name = arena_strdup(g->w.arena, x->name);
 }
 
+/* One plan can prefer a returning allocation to its duplicate `x`, and replace it for an update. */
+static bool has_won_and_is_updated(const struct allocation *rival, const struct allocation *x)
+{
+    return alloc_stop_reason(x) == STOP_RECONNECTED && alloc_stop_reason(rival) == STOP_UPDATING &&
+           rival->alloc_modify_index == x->alloc_modify_index;
+}
+
 static void follow_stop(struct region *g, const struct snap *snap, const struct allocation *x)
 {
     struct writing *own = find_writing(g, &x->id);
     bool has_rival = false;
-    OBJS_FOR (const struct writing, w, g->writings) {
+    OBJS_FOR (struct writing, w, g->writings) {
         const struct allocation *rival =
-            w != own && w->is_latest ? state_get_alloc(snap, &w->alloc) : NULL;
-        has_rival |= rival && !alloc_terminal(rival) && is_of_instance(w, x);
+            w != own && is_of_instance(w, x) ? state_get_alloc(snap, &w->alloc) : NULL;
+        const bool has_won = rival && has_won_and_is_updated(rival, x);
+        w->is_latest |= has_won;
+        has_rival |= has_won || (rival && w->is_latest && !alloc_terminal(rival));
     }
     if (alloc_stop_reason(x) == STOP_NOT_NEEDED && !has_rival) {
         retire_instance(g, x);
@@ -249,13 +258,38 @@ static void note_survivors(struct region *g, const struct snap *snap, const stru
     }
 }
 
+static uint64_t token_in_directory(const struct region *g, const struct uuid *alloc)
+{
+    uint64_t token = 0;
+    for (size_t k = 0; k < g->w.n_hosts; k++)
+        token = token ?: box_read_token(&g->agents[k].box, alloc, false);
+    return token;
+}
+
+/* A node moves the data of a local disk only once it has heard that its claim was accepted. */
+static uint64_t token_of_disk(const struct region *g, const struct uuid *disk)
+{
+    uint64_t token = token_in_directory(g, disk);
+    OBJS_FOR (const struct disk_claim, claim, g->takeovers)
+        if (!token && uuid_eq(&claim->alloc_id, disk))
+            token = token_in_directory(g, &claim->source);
+    return token;
+}
+
+static void follow_claim(struct region *g, const struct snap *snap, const struct disk_claim *claim)
+{
+    if (claim && !claim->is_query && claim->is_takeover && isempty(claim->loss) &&
+        find_owner(snap, &claim->alloc_id))
+        objs_add(g->w.arena, &g->takeovers, model_copy(&disk_claim_schema, g->w.arena, claim));
+}
+
 /* A restored copy has the only latest data, or none if it is empty. A released disk becomes a kept
  * copy, and a released copy leaves the record. */
 static void follow_decision(struct region *g, const struct snap *snap, const struct command *c)
 {
     const struct instance *i = find_owner(snap, &c->disk.id);
     const struct disk *left = i && i->kept.n ? i->kept.items[i->kept.n - 1] : NULL;
-    uint64_t token = 0;
+    const uint64_t token = token_of_disk(g, &c->disk.id);
     for (size_t k = 0; c->disk.restores && k < g->overruled.n; k++)
         if (uuid_eq(&g->overruled.items[k], &c->disk.id))
             g->overruled.items[k--] = g->overruled.items[--g->overruled.n];
@@ -265,8 +299,6 @@ static void follow_decision(struct region *g, const struct snap *snap, const str
         note_survivors(g, snap, i);
     if (left && left->lost_at == c->now)
         uuids_add(g->w.arena, &g->overruled, &left->id);
-    for (size_t k = 0; k < g->w.n_hosts; k++)
-        token = token ?: box_read_token(&g->agents[k].box, &c->disk.id, false);
     OBJS_FOR (struct writing, w, g->writings) {
         w->is_released |= w->token == token && !c->disk.restores;
         if (token && w->token == token)
@@ -320,6 +352,8 @@ void disk_ledger_check_entry(struct region *g, const struct command *c, const st
     cleanup_snap struct snap *snap = state_pin(g->w.v.state);
     if (c->type == CMD_DISK && !r->code)
         follow_decision(g, snap, c);
+    if (c->type == CMD_INSTANCE_SYNC && !r->code)
+        follow_claim(g, snap, c->instance_sync.claim);
     for (size_t i = 0; c->type == CMD_PLAN && i < c->plan.placed.n; i++) {
         const struct allocation *planned = c->plan.placed.items[i];
         const struct allocation *x = state_get_alloc(snap, &planned->id);

@@ -113,9 +113,10 @@ struct region {
     nsec_t restored_at;                             /* or begun anew */
     bool blank; /* begun anew, and no copy has come back since */
     bool chaos;
-    struct map work;             /* It is work_ledger.c's record of each batch allocation, by ID. */
-    struct uuids overruled;      /* An operator has released or displaced the disks of these. */
-    struct uuids survivors;      /* These were meant to run when another one's disk was released. */
+    struct map work;        /* It is work_ledger.c's record of each batch allocation, by ID. */
+    struct objs takeovers;  /* These are the claims with which allocations have taken a disk. */
+    struct uuids overruled; /* An operator has released or displaced the disks of these. */
+    struct uuids survivors; /* These were meant to run when another one's disk was released. */
     struct uuids restored_disks; /* An operator has restored each of these. */
     struct objs writings;        /* It is disk_ledger.c's record of each allocation with a disk. */
     VEC(struct uuid) kept;       /* These were kept copies after the last entry. */
