@@ -80,7 +80,8 @@ static void advance_assignment(struct csi_manager *m, const struct csi_assignmen
                            "the plugin can no longer detach volumes");
         return;
     }
-    const nsec_t not_before = MAX(x->not_before, csi_controller_takes_over_at(controller));
+    const nsec_t not_before =
+        MAX(x->not_before, csi_instance_takes_over_at(controller, CSI_CONTROLLER));
     if (now_mono() < not_before) {
         csi_wake_at(m, not_before);
         return;

@@ -78,13 +78,13 @@ struct csi_local_instance *csi_instances_find(const struct csi_manager *m, const
     return x && x->info.healthy ? x : NULL;
 }
 
-nsec_t csi_controller_takes_over_at(const struct csi_local_instance *x)
+nsec_t csi_instance_takes_over_at(const struct csi_local_instance *x, enum csi_role role)
 {
     list_for_each (it, &x->manager->instances) {
         const struct csi_local_instance *other = list_item(it, struct csi_local_instance, node);
         if (other != x && streq(other->info.plugin_id, x->info.plugin_id) &&
-            csi_config_has_role(other->spec.config, CSI_CONTROLLER))
-            return x->chosen_at + CSI_HANDOVER_DELAY;
+            csi_config_has_role(other->spec.config, role))
+            return x->chosen_at[role] + CSI_HANDOVER_DELAY;
     }
     return 0;
 }
@@ -222,7 +222,9 @@ void csi_instances_advance(struct csi_manager *m)
         advance_instance(list_item(it, struct csi_local_instance, node));
     list_for_each (it, &m->instances) {
         struct csi_local_instance *x = list_item(it, struct csi_local_instance, node);
-        const bool is_chosen = x == csi_instances_find(m, x->info.plugin_id, CSI_CONTROLLER);
-        x->chosen_at = is_chosen ? x->chosen_at ?: now_mono() : 0;
+        for (enum csi_role role = CSI_NODE; role < CSI_ROLES; role++) {
+            const bool is_chosen = x == csi_instances_find(m, x->info.plugin_id, role);
+            x->chosen_at[role] = is_chosen ? x->chosen_at[role] ?: now_mono() : 0;
+        }
     }
 }

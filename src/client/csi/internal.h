@@ -7,7 +7,7 @@
 
 /* A list of claims allows calls for this long after it was requested. */
 #define CSI_FRESH_FOR (5 * NSEC_SEC)
-/* A controller that takes over from another one first waits for this long. */
+/* An instance that takes over from another one first waits for this long. */
 #define CSI_HANDOVER_DELAY (CSI_FRESH_FOR + NSEC_SEC)
 
 /* This is the latest list of the claims for one role of this node. */
@@ -70,7 +70,7 @@ struct csi_local_instance {
     bool was_healthy, is_probing, expands_only_offline;
     size_t step; /* This is the position in the series of calls that examine it. */
     nsec_t probe_at, deadline;
-    nsec_t chosen_at; /* It has been the node's controller of its plugin since then, or it is 0. */
+    nsec_t chosen_at[CSI_ROLES]; /* The node has used it in that role since then, or it is 0. */
     unsigned failures;
 };
 
@@ -102,9 +102,9 @@ struct csi_local_instance *csi_instances_find(const struct csi_manager *m, const
 /* Returns whether this allocation's instance serves the plugin's mounts, or is about to. */
 bool csi_instances_depend_on(const struct csi_manager *m, const char *plugin_id,
                              const struct uuid *alloc_id);
-/* Returns when the chosen controller may take over from the node's other instances of its plugin,
+/* Returns when the chosen instance may take over a role from the node's others of its plugin,
  * which may still be working on a call whose response nobody awaits. */
-nsec_t csi_controller_takes_over_at(const struct csi_local_instance *x);
+nsec_t csi_instance_takes_over_at(const struct csi_local_instance *x, enum csi_role role);
 void csi_instances_advance(struct csi_manager *m);
 int csi_instances_describe(const struct csi_manager *m, struct arena *a, enum csi_role role,
                            struct omap *ret);

@@ -210,6 +210,16 @@ static void skip_needless_undos(struct csi_mount *mount, struct csi_mount *heir)
     }
 }
 
+/* An undo must not overtake a call that another instance is still working on. */
+static bool may_undo_with(const struct csi_local_instance *x, const struct csi_claim *c)
+{
+    const nsec_t not_before = csi_instance_takes_over_at(x, CSI_NODE);
+    if (now_mono() >= not_before)
+        return !csi_volume_is_busy(x->manager, c->plugin_id, c->external_id);
+    csi_wake_at(x->manager, not_before);
+    return false;
+}
+
 static void advance_down(struct csi_mount *mount)
 {
     struct csi_manager *m = mount->manager;
@@ -226,8 +236,7 @@ static void advance_down(struct csi_mount *mount)
         mount->step = MOUNT_PREPARE;
         csi_wake_at(m, now_mono());
     } else if (csi_retry_is_due(m, &mount->retry, NULL) &&
-               (!csi_mount_step_is_call(mount->step) ||
-                (x && !csi_volume_is_busy(m, c->plugin_id, c->external_id)))) {
+               (!csi_mount_step_is_call(mount->step) || (x && may_undo_with(x, c)))) {
         csi_mount_start_step(mount, x, NULL);
     }
 }
