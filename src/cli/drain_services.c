@@ -7,7 +7,7 @@
 #include "model/migration.h"
 #include "rpc/messages_stub.h"
 #include "rpc/messages_volume.h"
-#include "sched/availability.h"
+#include "sched/rules/availability.h"
 
 /* A task that crashes at its start is reported as running for a moment. */
 #define MIN_RUN_TIME (3 * NSEC_SEC)

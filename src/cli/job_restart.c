@@ -10,8 +10,8 @@
 #include "model/deployment.h"
 #include "model/task_systemd.h"
 #include "rpc/messages_stub.h"
-#include "sched/availability.h"
-#include "sched/sched.h"
+#include "sched/rules/availability.h"
+#include "sched/reconcile/reconcile.h"
 
 struct restart {
     const struct job *job;

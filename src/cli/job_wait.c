@@ -8,7 +8,7 @@
 #include "model/deployment.h"
 #include "model/job_services.h"
 #include "rpc/messages_stub.h"
-#include "sched/availability.h"
+#include "sched/rules/availability.h"
 
 #define DEFAULT_MIN_HEALTHY_TIME (10 * NSEC_SEC)
 #define DEFAULT_PROGRESS_DEADLINE (10 * NSEC_MIN)

@@ -7,8 +7,8 @@
 #include "model/deployment.h"
 #include "model/launch.h"
 #include "model/migration.h"
-#include "sched/availability.h"
-#include "sched/sched.h"
+#include "sched/rules/availability.h"
+#include "sched/reconcile/reconcile.h"
 
 /* Checks usually fail while a program initializes. A failure is pointed out after the first time,
  * and needs attention after the second if the allocation has been healthy before. */

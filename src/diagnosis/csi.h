@@ -2,7 +2,7 @@
 /* Explains why a CSI volume cannot be used or released. */
 #pragma once
 #include "diagnosis/cause.h"
-#include "sched/csi_claims.h"
+#include "sched/rules/csi_claims.h"
 
 /* Describes a misfit on the nodes that the phrase `nodes` names. */
 struct cause *csi_misfit_cause(struct diagnoser *d, const struct csi_misfit *m, const char *nodes);

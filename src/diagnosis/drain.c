@@ -6,7 +6,7 @@
 #include "diagnosis/job_view.h"
 #include "diagnosis/node.h"
 #include "model/migration.h"
-#include "sched/csi_claims.h"
+#include "sched/rules/csi_claims.h"
 #include "state/instances.h"
 
 void drain_add_origin(struct diagnoser *d, struct cause *c, const struct node *n)

@@ -4,8 +4,8 @@
 #include "model/deployment.h"
 #include "model/ending.h"
 #include "model/migration.h"
-#include "sched/availability.h"
-#include "sched/sched.h"
+#include "sched/rules/availability.h"
+#include "sched/reconcile/reconcile.h"
 #include "state/cause_records.h"
 
 /* A task that has crashed counts as recovered once it has run for at least this long. */

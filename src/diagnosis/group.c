@@ -9,9 +9,9 @@
 #include "model/launch.h"
 #include "model/migration.h"
 #include "model/preemption.h"
-#include "sched/availability.h"
-#include "sched/feasible.h"
-#include "sched/sched.h"
+#include "sched/rules/availability.h"
+#include "sched/rules/feasible.h"
+#include "sched/reconcile/reconcile.h"
 #include "state/instances.h"
 
 enum { GROUP_CAUSES_MAX = 10 };

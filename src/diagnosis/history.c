@@ -7,7 +7,7 @@
 #include "model/instance.h"
 #include "model/migration.h"
 #include "model/rebalance.h"
-#include "sched/sched.h"
+#include "sched/reconcile/reconcile.h"
 #include "state/cause_records.h"
 
 /* Failures and stops each have these limits, so that neither displaces the other. */

@@ -2,8 +2,8 @@
 #include "diagnosis/obstacle.h"
 
 #include "model/migration.h"
-#include "sched/resources.h"
-#include "sched/volumes.h"
+#include "sched/rules/resources.h"
+#include "sched/place/volumes.h"
 
 enum { STEPS_PER_NODE = 10, STEPS_PER_GROUP = 100 };
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Finds what keeps a task group off one node. It applies the scheduler's rules (sched/feasible.h)
- * to the snapshot, because an evaluation records only counts, and nothing about nodes that are not
- * ready. Call fit_init(), then fit_obstacle() for each node. Once the diagnoser's budget is used
- * up, the results are wrong and must be discarded. */
+/* Finds what keeps a task group off one node. It applies the scheduler's rules
+ * (sched/rules/feasible.h) to the snapshot, because an evaluation records only counts, and nothing
+ * about nodes that are not ready. Call fit_init(), then fit_obstacle() for each node. Once the
+ * diagnoser's budget is used up, the results are wrong and must be discarded. */
 #pragma once
 #include "diagnosis/cause.h"
-#include "sched/csi_fit.h"
-#include "sched/feasible.h"
+#include "sched/rules/csi_fit.h"
+#include "sched/rules/feasible.h"
 
 /* A node is checked in this order, so one with a later obstacle is closer to running the group. */
 enum obstacle_kind {

@@ -4,8 +4,8 @@
 #include "diagnosis/job_view.h"
 #include "diagnosis/obstacle.h"
 #include "model/migration.h"
-#include "sched/csi_claims.h"
-#include "sched/sched.h"
+#include "sched/rules/csi_claims.h"
+#include "sched/reconcile/reconcile.h"
 #include "state/instances.h"
 
 enum { TALLIES_MAX = 24 };

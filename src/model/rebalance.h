@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* A rebalancing moves allocations of services in two steps. First, a plan (sched/rebalance.h)
+/* A rebalancing moves allocations of services in two steps. First, a plan (sched/place/rebalance.h)
  * stores a target node in each of them. The drain controller then marks them for migration within
  * their groups' limits, and their replacements prefer the targets. */
 #pragma once

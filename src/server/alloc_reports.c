@@ -7,7 +7,7 @@
 #include "base/pace.h"
 #include "model/deployment.h"
 #include "rpc/messages_node.h"
-#include "sched/availability.h"
+#include "sched/rules/availability.h"
 #include "server/alloc_reports.h"
 #include "server/server_internal.h"
 #include "server/write.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <errno.h>
 
-#include "sched/sched.h"
+#include "sched/reconcile/reconcile.h"
 #include "server/controllers/collector.h"
 #include "server/controllers/csi_controller.h"
 #include "server/controllers/deployments.h"

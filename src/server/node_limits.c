@@ -5,7 +5,7 @@
 
 #include "base/hash.h"
 #include "model/device.h"
-#include "sched/ports.h"
+#include "sched/rules/ports.h"
 
 enum {
     NAME_BYTES_MAX = 512,

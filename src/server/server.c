@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "raft-io/raft_net.h"
-#include "sched/sched.h"
+#include "sched/reconcile/reconcile.h"
 #include "server/access/access.h"
 #include "server/cluster.h"
 #include "server/endpoints.h"

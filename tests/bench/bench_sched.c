@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "sched/placer.h"
+#include "sched/place/placer.h"
 
 struct fleet {
     struct arena *a;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Keeps the records of CSI plugins in step with the nodes and jobs that have them. */
-#include "sched/csi_claims.h"
+#include "sched/rules/csi_claims.h"
 #include "server/apply/fsm_csi.h"
 
 static bool requests_volume(const struct job *j, const char *volume_id)

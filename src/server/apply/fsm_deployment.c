@@ -6,8 +6,8 @@
 
 #include "base/hash.h"
 #include "model/release.h"
-#include "sched/availability.h"
-#include "sched/sched.h"
+#include "sched/rules/availability.h"
+#include "sched/reconcile/reconcile.h"
 #include "model/resize.h"
 #include "server/apply/fsm_parts.h"
 #include "state/by_group.h"

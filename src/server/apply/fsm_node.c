@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sched/feasible.h"
+#include "sched/rules/feasible.h"
 #include "server/apply/fsm_csi.h"
 #include "server/apply/fsm_volumes.h"
 

@@ -2,7 +2,7 @@
 /* Applies changes to dynamic host volumes. A volume is recorded before its node creates it, and
  * removed after its node has deleted it, so a crash neither loses nor repeats an operation. */
 #include "base/hash.h"
-#include "sched/volumes.h"
+#include "sched/place/volumes.h"
 #include "server/apply/fsm_volumes.h"
 
 /* --- users of a volume --- */

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "model/constraint.h"
-#include "sched/feasible.h"
+#include "sched/rules/feasible.h"
 #include "server/apply/fsm_namespace.h"
 
 static struct budget loop_budget(void)

@@ -3,8 +3,8 @@
 
 #include <errno.h>
 
-#include "sched/csi_claims.h"
-#include "sched/volumes.h"
+#include "sched/rules/csi_claims.h"
+#include "sched/place/volumes.h"
 #include "server/controllers/csi_instances.h"
 
 /* A step that has been failing for this long is tried in another way. */

@@ -5,7 +5,7 @@
 
 #include "diagnosis/obstacle.h"
 #include "model/migration.h"
-#include "sched/csi_claims.h"
+#include "sched/rules/csi_claims.h"
 
 /* Neither evaluations nor freed capacity start a pass, so a move that has to wait is polled. */
 #define POLL_INTERVAL (5 * NSEC_SEC)

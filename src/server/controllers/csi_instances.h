@@ -5,6 +5,6 @@
 #include "server/controllers/controller.h"
 
 /* Adds a command that marks at most one allocation for migration, as `nomad alloc stop` does. The
- * scheduler then prefers that node (sched/csi_pins.c). Returns 0 or -ENOMEM. */
+ * scheduler then prefers that node (sched/reconcile/csi_pins.c). Returns 0 or -ENOMEM. */
 int csi_move_spare_instance(struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
                             struct controller_result *out);

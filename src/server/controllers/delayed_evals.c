@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/controllers/delayed_evals.h"
 
-#include "sched/sched.h"
+#include "sched/reconcile/reconcile.h"
 #include "state/instances.h"
 
 static bool has_alloc_to_reschedule(const struct snap *snap, const struct job *j,

@@ -7,8 +7,8 @@
 #include "model/constraint.h"
 #include "model/migration.h"
 #include "model/resize.h"
-#include "sched/availability.h"
-#include "sched/sched.h"
+#include "sched/rules/availability.h"
+#include "sched/reconcile/reconcile.h"
 #include "server/apply/fsm_namespace.h"
 #include "server/controllers/system_slots.h"
 #include "state/by_group.h"
@@ -216,7 +216,8 @@ static int has_too_few_slots(struct deployment_pass *l, const struct task_group 
                   : -ENOMEM;
 }
 
-/* A group that the update has renamed runs until its successor serves (sched/removed.c). */
+/* A group that the update has renamed runs until its successor serves (sched/reconcile/removed.c).
+ */
 static bool has_outgoing_group(const struct deployment_pass *l, const struct map *by_group)
 {
     struct map_slot *slot;

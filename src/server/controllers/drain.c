@@ -4,8 +4,8 @@
 #include <errno.h>
 
 #include "model/migration.h"
-#include "sched/csi_claims.h"
-#include "sched/sched.h"
+#include "sched/rules/csi_claims.h"
+#include "sched/reconcile/reconcile.h"
 #include "server/controllers/drain_capacity.h"
 #include "server/controllers/drain_pass.h"
 #include "server/controllers/drain_volumes.h"

@@ -4,8 +4,8 @@
 
 #include "model/migration.h"
 #include "model/rebalance.h"
-#include "sched/availability.h"
-#include "sched/csi_claims.h"
+#include "sched/rules/availability.h"
+#include "sched/rules/csi_claims.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/controllers/drain_capacity.h"
 #include "server/controllers/drain_pass.h"

@@ -7,7 +7,7 @@
 #include "diagnosis/obstacle.h"
 #include "model/deployment.h"
 #include "model/migration.h"
-#include "sched/availability.h"
+#include "sched/rules/availability.h"
 #include "server/controllers/drain_pass.h"
 #include "server/controllers/rebalance.h"
 

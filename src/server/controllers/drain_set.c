@@ -5,9 +5,9 @@
 
 #include "model/migration.h"
 #include "model/volume.h"
-#include "sched/availability.h"
-#include "sched/feasible.h"
-#include "sched/resources.h"
+#include "sched/rules/availability.h"
+#include "sched/rules/feasible.h"
+#include "sched/rules/resources.h"
 #include "server/apply/fsm_volumes.h"
 
 /* --- finding the members and volumes --- */

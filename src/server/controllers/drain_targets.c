@@ -5,7 +5,7 @@
 
 #include "model/constraint.h"
 #include "model/volume.h"
-#include "sched/feasible.h"
+#include "sched/rules/feasible.h"
 #include "server/apply/volume_rules.h"
 
 void drain_targets_clear(struct drain_targets *t)

@@ -5,8 +5,8 @@
 
 #include "model/constraint.h"
 #include "model/migration.h"
-#include "sched/feasible.h"
-#include "sched/volumes.h"
+#include "sched/rules/feasible.h"
+#include "sched/place/volumes.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/controllers/drain_targets.h"
 

@@ -2,7 +2,8 @@
 /* Keeps the placer's ledger equal to the state: the whole of it at the start, then every change in
  * log order, as messages to the placer's thread. References are taken and dropped on the loop. */
 #pragma once
-#include "sched/placer.h"
+#include "sched/place/placer.h"
+#include "sched/reconcile/reconcile.h"
 #include "server/controllers/env.h"
 
 struct feed;

@@ -8,7 +8,7 @@
 #include "model/deployment.h"
 #include "model/migration.h"
 #include "model/preemption.h"
-#include "sched/sched.h"
+#include "sched/reconcile/reconcile.h"
 #include "server/apply/references.h"
 #include "server/controllers/garbage_instances.h"
 

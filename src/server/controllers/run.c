@@ -6,12 +6,9 @@
 #include "base/log.h"
 #include "base/metric.h"
 #include "model/resize.h"
-#include "sched/csi_claims.h"
-#include "sched/resources.h"
-#include "server/apply/fsm_namespace.h"
+#include "server/controllers/job_reader.h"
 #include "server/controllers/scheduling_parts.h"
 #include "state/job_waits.h"
-#include "state/instances.h"
 
 void run_free(struct eval_run *r)
 {
@@ -22,166 +19,13 @@ void run_free(struct eval_run *r)
     s->n_runs--;
 }
 
-static const struct node *find_node(void *ctx, const struct uuid *id)
-{
-    struct eval_run *r = ctx;
-    return state_get_node(r->snap, id);
-}
-
-static bool is_open(void *ctx, const struct uuid *eval_id)
-{
-    const struct evaluation *e = state_get_eval(((struct eval_run *)ctx)->snap, eval_id);
-    return e && !eval_terminal(e);
-}
-
-static bool is_planned(void *ctx, nsec_t at)
-{
-    struct eval_run *r = ctx;
-    struct state_iter it;
-    const struct evaluation *e;
-    state_evals_by_job(&it, r->snap, r->eval->ns, r->eval->job_id);
-    while ((e = state_next(&it)))
-        if (e->status == EVAL_PENDING && e->wait_until == at && !uuid_eq(&e->id, &r->eval->id))
-            return true;
-    return false;
-}
-
-static bool is_forbidden(void *ctx, const struct job *version)
-{
-    const struct eval_run *r = ctx;
-    struct err err;
-    return fsm_check_old_version(r->snap, r->arena, version, &err) < 0;
-}
-
-static const struct job *find_version(void *ctx, uint64_t below)
-{
-    const struct eval_run *r = ctx;
-    struct state_iter it;
-    const struct job *v;
-    state_job_versions(&it, r->snap, r->eval->ns, r->eval->job_id);
-    while ((v = state_next(&it)) && v->version >= below)
-        ;
-    return v;
-}
-
-static struct capacity find_free(void *ctx, const struct node *n)
-{
-    const struct node_usage used = state_node_usage(((struct eval_run *)ctx)->snap, &n->id);
-    const struct capacity all = node_capacity(n);
-    return (struct capacity){.cpu = all.cpu - used.cpu,
-                             .memory_mb = all.memory_mb - used.memory_mb,
-                             .disk_mb = all.disk_mb - used.disk_mb};
-}
-
-static int find_csi_need(void *ctx, const struct node *n, const struct task_group *g)
-{
-    const struct eval_run *r = ctx;
-    return (int)csi_node_need(r->snap, n, r->job, g);
-}
-
-static int find_holders(void *ctx, const struct node *n, struct arena *a, struct objs *out)
-{
-    return node_list_holders(((struct eval_run *)ctx)->snap, n, a, out);
-}
-
-static bool may_preempt(const struct eval_run *r)
-{
-    return r->job && r->s->env->command_version >= PREEMPTION_FORMAT &&
-           scheduler_preempts_for(state_scheduler_config(r->snap), r->job->type);
-}
-
-static const struct quota *find_quota(void *ctx, struct quota_use *ret_used)
-{
-    const struct eval_run *r = ctx;
-    const struct quota *q = state_quota_of(r->snap, r->eval->ns);
-    if (q)
-        *ret_used = state_quota_used(r->snap, q->name);
-    return q;
-}
-
-static int gather_allocs(struct eval_run *r)
-{
-    struct state_iter it;
-    const struct allocation *a;
-    size_t n = 0, i = 0;
-    state_allocs_by_job(&it, r->snap, r->eval->ns, r->eval->job_id);
-    while (state_next(&it))
-        n++;
-    if (!(r->allocs = arena_array(r->arena, const struct allocation *, n)))
-        return -ENOMEM;
-    state_allocs_by_job(&it, r->snap, r->eval->ns, r->eval->job_id);
-    while ((a = state_next(&it)))
-        r->allocs[i++] = a;
-    r->n_allocs = n;
-    return 0;
-}
-
-static int gather_instances(struct eval_run *r, struct reconcile_input *in)
-{
-    struct state_iter it;
-    if (!r->job)
-        return 0;
-    in->awaits_reports = (r->job->type == JOB_BATCH || r->job->type == JOB_SYSBATCH) &&
-                         r->job->job_modify_index < snap_restored(r->snap) &&
-                         state_awaits_instance_reports(r->snap, r->now);
-    state_instances_by_job(&it, r->snap, r->job);
-    return state_collect(&it, r->arena, &in->instances);
-}
-
-static int gather_nodes(struct eval_run *r, struct reconcile_input *in)
-{
-    struct state_iter it;
-    const struct node *n;
-    size_t count = 0;
-    state_iter_all(&it, r->snap, TABLE_NODES);
-    while (state_next(&it))
-        count++;
-    const struct node **nodes = arena_array(r->arena, const struct node *, count);
-    if (!nodes)
-        return -ENOMEM;
-    state_iter_all(&it, r->snap, TABLE_NODES);
-    while ((n = state_next(&it)))
-        nodes[in->n_nodes++] = n;
-    in->nodes = nodes;
-    return 0;
-}
-
 void run_reconcile(void *ctx)
 {
     struct eval_run *r = ctx;
+    struct job_reader reader = {r->arena, r->snap, r->eval, r->job, r->s->env->command_version};
     struct reconcile_input in = {
-        .ns = r->eval->ns,
-        .job_id = r->eval->job_id,
-        .job = r->job,
-        .eval = r->eval,
-        .node_cb = find_node,
-        .open_cb = is_open,
-        .planned_cb = is_planned,
-        .forbidden_cb = is_forbidden,
-        .version_cb = find_version,
-        .free_cb = find_free,
-        .holders_cb = find_holders,
-        .needed_cb = find_csi_need,
-        .quota_cb = find_quota,
-        .ctx = r,
-        .deployment = state_latest_deployment(r->snap, r->eval->ns, r->eval->job_id),
-        .deploys = r->s->env->command_version >= 5,
-        .has_format_6 = r->s->env->command_version >= 6,
-        .may_resize = r->s->env->command_version >= RESIZE_FORMAT,
-        .may_preempt = may_preempt(r),
-        .restored = state_restore_time(r->snap, r->now),
-        .now = r->now,
-        .seed = {r->seed[0], r->seed[1]},
-        .cancel = r->cancel,
-    };
-    if ((r->code = gather_allocs(r)) < 0 || (r->code = gather_instances(r, &in)) < 0)
-        return;
-    if (r->job && (job_runs_everywhere(r->job) || job_has_csi_plugin(r->job)) &&
-        (r->code = gather_nodes(r, &in)) < 0)
-        return;
-    in.allocs = r->allocs;
-    in.n_allocs = r->n_allocs;
-    r->code = reconcile(r->arena, &in, &r->err, &r->todo);
+        .now = r->now, .seed = {r->seed[0], r->seed[1]}, .cancel = r->cancel};
+    r->code = job_reader_fill(&reader, &in) ?: reconcile(r->arena, &in, &r->err, &r->todo);
 }
 
 /* The placer lends a replacement its predecessor's room. What ended since the run's snapshot has
@@ -241,7 +85,7 @@ void run_place_input(struct eval_run *r)
         .n_stops = r->todo->n_stop,
         .resizes = r->todo->resizes,
         .empty_first = state_scheduler_config(r->snap)->algorithm == SCHEDULER_SPREAD,
-        .may_preempt = may_preempt(r),
+        .may_preempt = job_preempts_in(r->snap, r->job, r->s->env->command_version),
         .cancel = r->cancel,
     };
 }

@@ -2,7 +2,8 @@
 /* One leadership and the runs of evaluations in it. */
 #pragma once
 #include "base/pace.h"
-#include "sched/placer.h"
+#include "sched/place/placer.h"
+#include "sched/reconcile/reconcile.h"
 #include "server/controllers/blocked.h"
 #include "server/controllers/broker.h"
 #include "server/controllers/feed.h"
@@ -57,8 +58,6 @@ struct eval_run {
     struct snap *placer_snap; /* This is the ledger's state during a turn on the placer, or NULL. */
     const struct evaluation *eval;
     struct job *job;
-    const struct allocation **allocs;
-    size_t n_allocs;
     uint64_t seed[2];
     nsec_t now;
     nsec_t started, plan_started; /* These monotonic times are only for metrics. */

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "base/hash.h"
-#include "sched/feasible.h"
+#include "sched/rules/feasible.h"
 
 static bool is_usable_node(const struct feasible *f, const struct node *n)
 {

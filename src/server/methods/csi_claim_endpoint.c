@@ -3,7 +3,7 @@
  * which an operator ends the claims of a node. */
 #include <errno.h>
 
-#include "sched/csi_claims.h"
+#include "sched/rules/csi_claims.h"
 #include "server/access/node_auth.h"
 #include "server/access/subject.h"
 #include "server/await.h"

@@ -3,7 +3,7 @@
  * request's volumes are handled in order until one fails. */
 #include "base/log.h"
 #include "rpc/authorize.h"
-#include "sched/csi_claims.h"
+#include "sched/rules/csi_claims.h"
 #include "server/await.h"
 #include "server/methods/csi_view.h"
 #include "server/methods/job_submitted.h"

@@ -4,8 +4,8 @@
 #include <errno.h>
 
 #include "base/hash.h"
-#include "sched/csi_claims.h"
-#include "sched/placer.h"
+#include "sched/rules/csi_claims.h"
+#include "sched/place/placer.h"
 #include "server/controllers/drain_volumes.h"
 #include "server/controllers/feed.h"
 

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "model/job_services.h"
-#include "sched/feasible.h"
+#include "sched/rules/feasible.h"
 #include "server/methods/job_endpoint.h"
 #include "server/server_internal.h"
 

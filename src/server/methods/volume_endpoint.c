@@ -3,7 +3,7 @@
 #include <errno.h>
 
 #include "rpc/authorize.h"
-#include "sched/volumes.h"
+#include "sched/place/volumes.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/apply/references.h"
 #include "server/apply/volume_rules.h"

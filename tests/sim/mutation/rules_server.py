@@ -49,7 +49,7 @@ MUTANTS = [
     ),
     Mutant(
         "a processor that a task has reserved is its alone",
-        "src/sched/cores.c",
+        "src/sched/place/cores.c",
         "if (!held_has(cores_on(r->l, o->slot)->held, all.items[i]))",
         "",
         Case("sched-cores", "two_allocations_on_one_node_get_different_cores"),
@@ -94,7 +94,7 @@ MUTANTS = [
     ),
     Mutant(
         "scheduling: the ledger counts the holders of a device",
-        "src/sched/devices_run.c",
+        "src/sched/place/devices_run.c",
         "x->is_healthy && !x->holders",
         "x->is_healthy",
         Case("sched-devices", "a_block_gets_free_healthy_instances_of_one_group"),
@@ -116,7 +116,7 @@ MUTANTS = [
     ),
     Mutant(
         "CSI: a lost writer that cannot be fenced keeps its claim",
-        "src/sched/csi_claims.c",
+        "src/sched/rules/csi_claims.c",
         "if (!csi_claim_is_sole_writer(v, c))",
         "if (c)",
         Case("server-csi_claims", "a_lost_writer_keeps_its_volume_unless_it_can_be_fenced"),
@@ -149,7 +149,7 @@ MUTANTS = [
     ),
     Mutant(
         "batch work that a drain has ended is not placed again",
-        "src/sched/migrate.c",
+        "src/sched/reconcile/migrate.c",
         "return ends ? 0 : add_place(",
         "return add_place(",
         Case("sched-reconcile", "batch_work_of_a_drained_node_is_stopped_and_not_replaced"),
@@ -157,7 +157,7 @@ MUTANTS = [
     ),
     Mutant(
         "batch work that a drain has ended is not replaced when its node is lost",
-        "src/sched/reconcile.c",
+        "src/sched/reconcile/reconcile.c",
         "    if (is_dropped(r->in->job, x) && uuid_is_zero(&x->next_allocation))\n",
         "    if (false)\n",
         Case("sched-reconcile", "batch_work_of_a_node_that_dies_while_it_drains_is_not_replaced"),

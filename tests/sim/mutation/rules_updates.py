@@ -8,7 +8,7 @@ STORIES = Case("update-stories", "what_happens_during_an_update_is_what_the_manu
 MUTANTS = [
     Mutant(
         "safety: a renamed group runs until its successor serves",
-        "src/sched/rollout.c",
+        "src/sched/reconcile/rollout.c",
         "(p->serving < p->wanted || ro->waits)",
         "(p->serving < MIN(p->wanted, (int64_t)1) || ro->waits)",
         STORIES,
@@ -16,14 +16,14 @@ MUTANTS = [
     ),
     Mutant(
         "safety: a renamed group makes way max_parallel at a time",
-        "src/sched/removed.c",
+        "src/sched/reconcile/removed.c",
         "(struct vacancy_terms){STOP_UPDATING, m.most}",
         "(struct vacancy_terms){STOP_UPDATING, INT64_MAX}",
         STORIES,
     ),
     Mutant(
         "liveness: a renamed group returns to the places that it gave up",
-        "src/sched/outgoing.c",
+        "src/sched/reconcile/outgoing.c",
         "return !s->have_written && ",
         "return false && ",
         STORIES,
@@ -37,7 +37,7 @@ MUTANTS = [
     ),
     Mutant(
         "safety: whatever is down counts against max_parallel",
-        "src/sched/availability.c",
+        "src/sched/rules/availability.c",
         "        return v->count - v->serving;",
         "        return v->starting;",
         Case("sched-reconcile", "an_update_rolls_by_max_parallel"),
@@ -45,7 +45,7 @@ MUTANTS = [
     ),
     Mutant(
         "safety: failed allocations are the first surplus",
-        "src/sched/surplus.c",
+        "src/sched/reconcile/surplus.c",
         "        return -1;",
         "        return 100;",
         Case("sched-reconcile", "scaling_down_keeps_the_indexes_that_select_volumes"),
@@ -53,7 +53,7 @@ MUTANTS = [
     ),
     Mutant(
         "safety: serving allocations are the last surplus",
-        "src/sched/surplus.c",
+        "src/sched/reconcile/surplus.c",
         "is_batch(r) ? 0 : (int)standing_of(r, x)",
         "0",
         STORIES,
@@ -69,7 +69,7 @@ MUTANTS = [
     ),
     Mutant(
         "safety: the restart of a system job's failed allocation counts against max_parallel",
-        "src/sched/reconcile_system.c",
+        "src/sched/reconcile/reconcile_system.c",
         "e->sets.keep.n + e->restarts",
         "e->sets.keep.n",
         Case(
@@ -79,28 +79,28 @@ MUTANTS = [
     ),
     Mutant(
         "safety: a drain keeps the last instance",
-        "src/sched/migrate.c",
+        "src/sched/reconcile/migrate.c",
         "if ((is_last && ",
         "if ((!is_last && ",
         Case("sched-reconcile", "a_drains_mark_waits_if_another_allocation_has_failed_since"),
     ),
     Mutant(
         "safety: start_first waits until the replacement serves",
-        "src/sched/migrate.c",
+        "src/sched/reconcile/migrate.c",
         "standing_of(r, x) != STANDING_SERVING",
         "false",
         STORIES,
     ),
     Mutant(
         "liveness: a new version replaces failed allocations at once",
-        "src/sched/versions.c",
+        "src/sched/reconcile/versions.c",
         "        return older(r->in->job, failed);",
         "        return false;",
         STORIES,
     ),
     Mutant(
         "liveness: the working version replaces what the failed one has taken down",
-        "src/sched/versions.c",
+        "src/sched/reconcile/versions.c",
         "        return own ? own : newest;\n    return working;",
         "        return own ? own : newest;\n    return newest;",
         STORIES,
@@ -108,7 +108,7 @@ MUTANTS = [
     ),
     Mutant(
         "liveness: a failed deployment does not hold back missing allocations",
-        "src/sched/reconcile_group.c",
+        "src/sched/reconcile/reconcile_group.c",
         "!versions_may_fill(r, g)",
         "r->versions.holds_back",
         STORIES,
@@ -123,7 +123,7 @@ MUTANTS = [
     ),
     Mutant(
         "liveness: a system job that fits nowhere returns to the nodes that it had",
-        "src/sched/reconcile_system.c",
+        "src/sched/reconcile/reconcile_system.c",
         "        q = restore_vacated(e);",
         "        q = 0;",
         Case("sched-system", "a_crashing_earlier_version_is_not_restarted_in_a_loop"),
@@ -160,7 +160,7 @@ MUTANTS = [
     ),
     Mutant(
         "honesty: a deployment succeeds only when its allocations are healthy",
-        "src/sched/rollout.c",
+        "src/sched/reconcile/rollout.c",
         "deployment_health_of(x) != 1 || alloc_terminal(x)",
         "false",
         STORIES,
@@ -168,21 +168,21 @@ MUTANTS = [
     ),
     Mutant(
         "honesty: an update leaves no system job without a node",
-        "src/sched/reconcile_system.c",
+        "src/sched/reconcile/reconcile_system.c",
         "if (!is_proven && e->displaced.n && e->count && !may_need_distinct_place(e))",
         "if (false)",
         STORIES,
     ),
     Mutant(
         "safety: a serving original outranks a replacement that does not serve",
-        "src/sched/absent.c",
+        "src/sched/reconcile/absent.c",
         "standing < standing_of(r, original) ? original : fresh",
         "fresh",
         STORIES,
     ),
     Mutant(
         "honesty: a system job's version that has run nowhere is not deployed",
-        "src/sched/rollout.c",
+        "src/sched/reconcile/rollout.c",
         " || (ro->known && !s->keep.n)",
         "",
         Case(

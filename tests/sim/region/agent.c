@@ -5,7 +5,7 @@
 #include "drivers/raw_exec.h"
 #include "model/migration.h"
 #include "rpc/messages_node.h"
-#include "sched/sched.h"
+#include "sched/reconcile/reconcile.h"
 #include "tests/sim/region/region.h"
 
 #define HEARTBEAT_GAP (10 * NSEC_SEC) /* The longest normal gap. */

@@ -3,7 +3,7 @@
  * The ledger knows which tokens are an instance's latest data, and checks what a task finds. */
 #include "client/node/client_internal.h"
 #include "model/migration.h"
-#include "sched/sched.h"
+#include "sched/reconcile/reconcile.h"
 #include "tests/sim/region/region.h"
 #include "state/instances.h"
 

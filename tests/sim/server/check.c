@@ -4,7 +4,7 @@
 #include "model/job_wait.h"
 #include "model/migration.h"
 #include "model/rebalance.h"
-#include "sched/sched.h"
+#include "sched/reconcile/reconcile.h"
 #include "state/image.h"
 #include "tests/sim/server/world.h"
 #include "state/invariants.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Gives hosts and jobs devices (--devices), and checks that no instance is given out twice. */
-#include "sched/resources.h"
+#include "sched/rules/resources.h"
 #include "tests/sim/server/world.h"
 
 enum { INSTANCES = 2 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Starts and cancels rebalancings (--rebalance). The rules of updates check each move's safety. */
 #include "rpc/messages_rebalance.h"
-#include "sched/availability.h"
+#include "sched/rules/availability.h"
 #include "tests/sim/server/world.h"
 
 bool world_rebalances;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What must hold once nothing happens any more. */
 #include "model/deployment.h"
-#include "sched/feasible.h"
+#include "sched/rules/feasible.h"
 #include "server/controllers/scheduling_parts.h"
 #include "model/resize.h"
 #include "state/job_waits.h"

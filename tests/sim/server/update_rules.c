@@ -3,7 +3,7 @@
  * them. They use none of the scheduler's own functions. */
 #include "model/deployment.h"
 #include "model/migration.h"
-#include "sched/sched.h"
+#include "sched/reconcile/reconcile.h"
 #include "model/preemption.h"
 #include "tests/sim/server/world.h"
 

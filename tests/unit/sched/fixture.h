@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Jobs, nodes and allocations for the scheduler's tests, all in one arena. */
 #pragma once
-#include "sched/sched.h"
+#include "sched/reconcile/reconcile.h"
 
 #define NOW (INT64_C(1700000000) * NSEC_SEC)
 

@@ -3,7 +3,7 @@
 #pragma once
 #include "fixture.h"
 #include "model/device.h"
-#include "sched/placer.h"
+#include "sched/place/placer.h"
 
 #define NODES_MAX 512
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests which static and dynamic ports the placer hands out. */
-#include "sched/host_ports.h"
-#include "sched/ledger_impl.h"
+#include "sched/place/host_ports.h"
+#include "sched/place/ledger_impl.h"
 #include "tests/unit/cmocka_all.h"
 
 #include "placing.h"

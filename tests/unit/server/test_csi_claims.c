@@ -2,7 +2,7 @@
 /* Tests the scheduling of CSI volumes and the steps of their claims. The tests play the nodes. */
 #include "base/name.h"
 #include "diagnosis/csi.h"
-#include "sched/csi_stranded.h"
+#include "sched/rules/csi_stranded.h"
 #include "server/controllers/csi_controller.h"
 #include "state/csi.h"
 #include "tests/unit/server/diagnosed.h"

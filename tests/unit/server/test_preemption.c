@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests preemption with the leader's scheduling and the state machine. */
-#include "sched/sched.h"
+#include "sched/reconcile/reconcile.h"
 #include "server/controllers/deployments.h"
 #include "tests/unit/server/diagnosed.h"
 

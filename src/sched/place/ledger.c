@@ -1,0 +1,685 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <errno.h>
+
+#include "model/preemption.h"
+#include "model/resize.h"
+#include "sched/place/ledger_impl.h"
+#include "sched/sched.h"
+
+struct claim {
+    struct uuid id; /* of the allocation */
+    bool stop, unstarted;
+    bool is_growth; /* The claim has only `slot`, `use`, `planned` and `receipts`. */
+    uint32_t slot;
+    struct members *job;
+    uint16_t group;
+    struct capacity use;
+    struct allocated_resources *planned; /* It is a copy of resize_request.planned in `arena`. */
+    struct arena *arena;
+    int64_t priority;
+    struct uuids awaited; /* The placement waits for these, which begin with its victims. */
+    size_t n_victims;
+    held_items items;
+    void *receipts[N_COUNTABLES];
+};
+
+struct ledger *ledger_new(void)
+{
+    return calloc(1, sizeof(struct ledger));
+}
+
+static void free_values(struct map *m, void (*free_cb)(void *))
+{
+    struct map_slot *s;
+    for (size_t i = 0; (s = map_next(m, &i));)
+        free_cb(s->value);
+    map_free(m);
+}
+
+static void class_free_cb(void *p)
+{
+    free(((struct node_class *)p)->text);
+    free(p);
+}
+
+static void members_free_cb(void *p)
+{
+    members_free(p);
+}
+
+static void claim_free_cb(void *p)
+{
+    struct claim *c = p;
+    vec_free(&c->items);
+    free(c->awaited.items);
+    arena_free(c->arena);
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (c->receipts[i])
+            free(c->receipts[i]);
+    free(c);
+}
+
+static void slot_drop_sets(struct ledger *l, size_t slot)
+{
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (countables[i]->clear_slot)
+            countables[i]->clear_slot(l, (uint32_t)slot);
+}
+
+struct ledger *ledger_free(struct ledger *l)
+{
+    if (!l)
+        return NULL;
+    for (size_t i = 0; i < l->n; i++)
+        slot_drop_sets(l, i);
+    free_values(&l->by_id, free);
+    free_values(&l->classes, class_free_cb);
+    free_values(&l->jobs, members_free_cb);
+    free_values(&l->claims, claim_free_cb);
+    for (size_t i = 0; i < N_COUNTABLES; i++) {
+        if (countables[i]->clear)
+            countables[i]->clear(l);
+        free(l->rows[i]);
+    }
+    vec_free(&l->scratch_items);
+    residents_clear(&l->residents);
+    vec_free(&l->free_slots);
+    vec_free(&l->class_list);
+    void *arrays[] = {l->cap_cpu,    l->cap_mem,  l->cap_disk, l->used_cpu,  l->used_mem,
+                      l->used_disk,  l->rcpu,     l->rmem,     l->unstarted, l->class_id,
+                      l->ready,      l->refs,     l->ids,      l->nodes,     l->allocs,
+                      l->max_allocs, l->stopping, l->pressured};
+    for (size_t i = 0; i < ARRAY_LEN(arrays); i++)
+        free(arrays[i]);
+    free(l);
+    return NULL;
+}
+
+static int widen(void *pp, size_t n, size_t cap, size_t size)
+{
+    void *old, *fresh = aligned_alloc(64, (cap * size + 63) & ~(size_t)63);
+    memcpy(&old, pp, sizeof(old));
+    if (!fresh)
+        return -ENOMEM;
+    memset(fresh, 0, cap * size);
+    if (n)
+        memcpy(fresh, old, n * size);
+    free(old);
+    memcpy(pp, &fresh, sizeof(fresh));
+    return 0;
+}
+
+static void set_allocs(struct ledger *l, size_t i, int32_t n, int32_t max)
+{
+    size_t was = ledger_is_crowded(l, (uint32_t)i, 0);
+    l->allocs[i] = n;
+    l->max_allocs[i] = max;
+    l->n_exhausted[COUNTABLE_ALLOCS] += ledger_is_crowded(l, (uint32_t)i, 0) - was;
+}
+
+static void slot_clear(struct ledger *l, size_t i)
+{
+    set_allocs(l, i, l->allocs[i], 0);
+    l->cap_cpu[i] = l->cap_mem[i] = l->cap_disk[i] = -1;
+    l->rcpu[i] = l->rmem[i] = 0;
+    l->ready[i] = 0;
+    l->nodes[i] = NULL;
+}
+
+static int ledger_grow(struct ledger *l)
+{
+    size_t cap = MAX(l->cap * 2, (size_t)64), n = l->n;
+#define WIDEN(array) widen(&l->array, n, cap, sizeof(*l->array))
+    if (WIDEN(cap_cpu) < 0 || WIDEN(cap_mem) < 0 || WIDEN(cap_disk) < 0 || WIDEN(used_cpu) < 0 ||
+        WIDEN(used_mem) < 0 || WIDEN(used_disk) < 0 || WIDEN(rcpu) < 0 || WIDEN(rmem) < 0 ||
+        WIDEN(unstarted) < 0 || WIDEN(class_id) < 0 || WIDEN(ready) < 0 || WIDEN(refs) < 0 ||
+        WIDEN(ids) < 0 || WIDEN(nodes) < 0 || WIDEN(allocs) < 0 || WIDEN(max_allocs) < 0 ||
+        WIDEN(stopping) < 0 || WIDEN(pressured) < 0)
+        return -ENOMEM;
+#undef WIDEN
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (countables[i]->slot_size && widen(&l->rows[i], n, cap, countables[i]->slot_size) < 0)
+            return -ENOMEM;
+    l->cap = cap;
+    for (size_t i = n; i < cap; i++)
+        slot_clear(l, i);
+    return 0;
+}
+
+static int slot_make(struct ledger *l, const struct uuid *id, uint32_t *ret)
+{
+    uint32_t slot = ledger_slot(l, id);
+    if (slot != SLOT_NONE) {
+        *ret = slot;
+        return 0;
+    }
+    if (!l->free_slots.n && l->n == l->cap && ledger_grow(l) < 0)
+        return -ENOMEM;
+    struct slot_entry *e = malloc(sizeof(*e));
+    if (!e)
+        return -ENOMEM;
+    e->id = *id;
+    e->slot = l->free_slots.n ? l->free_slots.items[l->free_slots.n - 1] : (uint32_t)l->n;
+    if (map_put(&l->by_id, uuid_key(&e->id), e, NULL) < 0) {
+        free(e);
+        return -ENOMEM;
+    }
+    if (l->free_slots.n)
+        l->free_slots.n--;
+    else
+        l->n++;
+    l->ids[e->slot] = *id;
+    *ret = e->slot;
+    return 0;
+}
+
+/* A slot goes when neither node nor allocation needs it. */
+static int slot_release(struct ledger *l, uint32_t slot)
+{
+    if (l->nodes[slot] || l->refs[slot])
+        return 0;
+    if (vec_push(&l->free_slots, slot) < 0)
+        return -ENOMEM;
+    free(map_del(&l->by_id, uuid_key(&l->ids[slot])));
+    slot_drop_sets(l, slot);
+    l->used_cpu[slot] = l->used_mem[slot] = l->used_disk[slot] = 0;
+    l->unstarted[slot] = 0;
+    slot_clear(l, slot);
+    return 0;
+}
+
+static struct node_class *class_new(struct ledger *l, const char *text, struct str digest)
+{
+    struct node_class *c = calloc(1, sizeof(*c));
+    char *copy = strdup(text);
+    size_t i = l->class_list.n;
+    if (!c || !copy || vec_reserve(&l->class_list, i + 1) < 0 ||
+        map_put(&l->classes, str_n(memcpy(c->digest, digest.p, digest.n), digest.n), c, NULL) < 0) {
+        free(c);
+        free(copy);
+        return NULL;
+    }
+    c->text = copy;
+    c->id = (uint32_t)l->n_classes++;
+    for (l->class_list.n++; i > 0 && strcmp(l->class_list.items[i - 1]->text, text) > 0; i--)
+        l->class_list.items[i] = l->class_list.items[i - 1];
+    l->class_list.items[i] = c;
+    return c;
+}
+
+/* Frees the classes that no node has, and renumbers the others, once most classes are unused. */
+static void prune_classes(struct ledger *l)
+{
+    enum { SPARE_CLASSES = 16 };
+    if (l->n_classes <= 2 * l->n_nodes + SPARE_CLASSES)
+        return;
+    /* This maps an old ID to the new ID plus one, or to zero if the class is unused. */
+    cleanup_free uint32_t *new_ids = calloc(l->n_classes, sizeof(*new_ids));
+    if (!new_ids)
+        return;
+    uint32_t used = 0;
+    for (size_t slot = 0; slot < l->n; slot++) {
+        uint32_t *id = &l->class_id[slot];
+        if (l->nodes[slot] && !new_ids[*id])
+            new_ids[*id] = ++used;
+        *id = l->nodes[slot] ? new_ids[*id] - 1 : 0;
+    }
+    l->class_list.n = 0;
+    for (size_t i = 0; i < l->n_classes; i++) {
+        struct node_class *c = l->class_list.items[i];
+        if (new_ids[c->id]) {
+            c->id = new_ids[c->id] - 1;
+            l->class_list.items[l->class_list.n++] = c;
+        } else {
+            map_del(&l->classes, str_n((const char *)c->digest, sizeof(c->digest)));
+            class_free_cb(c);
+        }
+    }
+    l->n_classes = used;
+    l->class_epoch++;
+}
+
+static int class_of(struct ledger *l, const struct node *n, uint32_t *ret)
+{
+    cleanup_arena struct arena *scratch = NULL;
+    const char *text = n->computed_class;
+    if (isempty(text)) {
+        scratch = arena_new(0);
+        text = scratch ? node_computed_class(scratch, n) : NULL;
+        if (!text)
+            return -ENOMEM;
+    }
+    cleanup_buf struct buf description = {0};
+    unsigned char digest[SHA256_DIGEST_LENGTH];
+    node_describe_class(n, &description);
+    if (description.failed || !SHA256((const unsigned char *)description.p, description.n, digest))
+        return -ENOMEM;
+    const struct str key = str_n((const char *)digest, sizeof(digest));
+    struct node_class *c = map_get(&l->classes, key);
+    if (!c && !(c = class_new(l, text, key)))
+        return -ENOMEM;
+    *ret = c->id;
+    return 0;
+}
+
+/* What an allocation has that no other may have. */
+static int change_held(struct ledger *l, uint32_t slot, const struct allocated_resources *r,
+                       int sign)
+{
+    l->scratch_items.n = 0;
+    const int e = countables_list_items(l, slot, r, &l->scratch_items);
+    return e < 0 ? e : countables_count_items(l, slot, &l->scratch_items, sign);
+}
+
+static void set_capacity(struct ledger *l, uint32_t slot, const struct node *n)
+{
+    struct capacity c = node_capacity(n);
+    l->cap_cpu[slot] = ledger_clamp(c.cpu);
+    l->cap_mem[slot] = ledger_clamp(c.memory_mb);
+    l->cap_disk[slot] = ledger_clamp(c.disk_mb);
+    l->rcpu[slot] = c.cpu > 0 ? 1.0f / (float)l->cap_cpu[slot] : 0;
+    l->rmem[slot] = c.memory_mb > 0 ? 1.0f / (float)l->cap_mem[slot] : 0;
+    l->ready[slot] = node_is_ready(n);
+    set_allocs(l, slot, l->allocs[slot], ledger_clamp(n->max_allocs));
+}
+
+int ledger_node(struct ledger *l, const struct uuid *id, const struct node *node)
+{
+    uint32_t slot = ledger_slot(l, id), class = 0;
+    if (!node && slot == SLOT_NONE)
+        return 0;
+    prune_classes(l);
+    if (node && (slot_make(l, id, &slot) < 0 || class_of(l, node, &class) < 0))
+        return -ENOMEM;
+    const struct node *old = l->nodes[slot];
+    l->n_pressured -= l->pressured[slot];
+    l->pressured[slot] = node && smap_get(&node->attributes, NODE_PRESSURE_ATTRIBUTE);
+    l->n_pressured += l->pressured[slot];
+    l->n_nodes += (node != NULL) - (size_t)(old != NULL);
+    if (node) {
+        l->nodes[slot] = node;
+        l->class_id[slot] = class;
+        set_capacity(l, slot, node);
+    } else {
+        slot_clear(l, slot);
+    }
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (countables[i]->set_node && countables[i]->set_node(l, slot, old) < 0)
+            return -ENOMEM;
+    return slot_release(l, slot);
+}
+
+static void use_room(struct ledger *l, uint32_t slot, struct capacity u, int sign)
+{
+    l->used_cpu[slot] += sign * ledger_clamp(u.cpu);
+    l->used_mem[slot] += sign * ledger_clamp(u.memory_mb);
+    l->used_disk[slot] += sign * ledger_clamp(u.disk_mb);
+    set_allocs(l, slot, l->allocs[slot] + sign, l->max_allocs[slot]);
+}
+
+static void count_stopping(struct ledger *l, uint32_t slot, struct capacity u, int sign)
+{
+    l->stopping[slot].cpu += sign * u.cpu;
+    l->stopping[slot].memory_mb += sign * u.memory_mb;
+    l->stopping[slot].disk_mb += sign * u.disk_mb;
+}
+
+struct members *ledger_members(const struct ledger *l, const char *ns, const char *job)
+{
+    char key[512];
+    size_t a = strlen(nonull(ns)) + 1, b = strlen(nonull(job)) + 1;
+    if (a + b > sizeof(key))
+        return NULL;
+    memcpy(key, nonull(ns), a);
+    memcpy(key + a, nonull(job), b);
+    return map_get(&l->jobs, str_n(key, a + b));
+}
+
+static int job_make(struct ledger *l, const struct allocation *x, struct members **ret, int *group)
+{
+    struct members *m = ledger_members(l, x->ns, x->job_id);
+    if (!m) {
+        m = members_new(x->ns, x->job_id);
+        if (!m || map_put(&l->jobs, str_n(m->name, m->name_len), m, NULL) < 0) {
+            members_free(m);
+            return -ENOMEM;
+        }
+    }
+    *group = members_group(m, x->task_group);
+    *ret = m;
+    return *group < 0 ? *group : 0;
+}
+
+static void job_release(struct ledger *l, struct members *m)
+{
+    if (m->total || m->claims)
+        return;
+    map_del(&l->jobs, str_n(m->name, m->name_len));
+    members_free(m);
+}
+
+static int join_job(struct ledger *l, const struct allocation *x, uint32_t slot, int sign)
+{
+    struct members *m;
+    int group;
+    if (job_make(l, x, &m, &group) < 0 || members_add(m, slot, (uint16_t)group, sign) < 0)
+        return -ENOMEM;
+    l->unstarted[slot] += x->client_status == ALLOC_PENDING ? (float)sign : 0;
+    job_release(l, m);
+    return 0;
+}
+
+static int count_promises(struct ledger *l, const struct allocation *x, int sign)
+{
+    if (!alloc_takes_others_resources(x))
+        return 0;
+    const struct uuids victims = x->preempted_allocations;
+    const int e = residents_count_promises(&l->residents, victims, victims.n, sign);
+    return e < 0 ? e : residents_count_promises(&l->residents, alloc_awaited(x), 0, sign);
+}
+
+void ledger_set_snapshot(struct ledger *l, const struct snap *snap)
+{
+    l->snap = snap;
+}
+
+void ledger_track_residents(struct ledger *l, bool on)
+{
+    residents_untrack(&l->residents);
+    l->residents.are_tracked = on;
+}
+
+int ledger_add_resident(struct ledger *l, const struct allocation *x)
+{
+    const uint32_t slot = ledger_slot(l, &x->node_id);
+    const struct claim *c = map_get(&l->claims, uuid_key(&x->id));
+    if (slot == SLOT_NONE || !alloc_holds_resources(x))
+        return 0;
+    l->scratch_items.n = 0;
+    if (countables_list_items(l, slot, x->resources, &l->scratch_items) < 0 ||
+        residents_add(&l->residents, slot, x, &l->scratch_items) < 0)
+        return -ENOMEM;
+    if (c && c->stop)
+        residents_set_stop_claimed(&l->residents, &x->id, true);
+    return 0;
+}
+
+void ledger_count_resident(struct ledger *l, const struct resident *x, int sign)
+{
+    use_room(l, x->slot, x->use, sign);
+    countables_count_items(l, x->slot, &(held_items){(struct held_item *)x->items, x->n_items},
+                           sign);
+}
+
+bool ledger_has_claim_up_to(const struct ledger *l, int64_t priority)
+{
+    struct map_slot *slot;
+    for (size_t i = 0; l->claims.n && (slot = map_next(&l->claims, &i));) {
+        const struct claim *c = slot->value;
+        if (!c->stop && !c->is_growth && c->priority <= priority)
+            return true;
+    }
+    return false;
+}
+
+static int add_alloc(struct ledger *l, const struct allocation *x)
+{
+    uint32_t slot;
+    if (!alloc_holds_resources(x))
+        return 0;
+    if (slot_make(l, &x->node_id, &slot) < 0)
+        return -ENOMEM;
+    l->refs[slot]++;
+    use_room(l, slot, alloc_usage(x->resources), 1);
+    if (!alloc_is_member(x))
+        count_stopping(l, slot, alloc_usage(x->resources), 1);
+    if (change_held(l, slot, x->resources, 1) < 0 || count_promises(l, x, 1) < 0 ||
+        (l->residents.are_tracked && ledger_add_resident(l, x) < 0))
+        return -ENOMEM;
+    return alloc_is_member(x) ? join_job(l, x, slot, 1) : 0;
+}
+
+static int drop_alloc(struct ledger *l, const struct allocation *x)
+{
+    uint32_t slot = ledger_slot(l, &x->node_id);
+    if (!alloc_holds_resources(x) || slot == SLOT_NONE)
+        return 0;
+    residents_remove(&l->residents, &x->id);
+    count_promises(l, x, -1);
+    use_room(l, slot, alloc_usage(x->resources), -1);
+    if (!alloc_is_member(x))
+        count_stopping(l, slot, alloc_usage(x->resources), -1);
+    if (change_held(l, slot, x->resources, -1) < 0 ||
+        (alloc_is_member(x) && join_job(l, x, slot, -1) < 0))
+        return -ENOMEM;
+    assert(l->refs[slot]);
+    l->refs[slot]--;
+    return slot_release(l, slot);
+}
+
+static int claim_rows(struct ledger *l, struct claim *c, struct claim_terms terms)
+{
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (countables[i]->claim && countables[i]->claim(l, &terms, &c->receipts[i]) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+static void count_growth(struct ledger *l, const struct claim *c, int sign)
+{
+    l->used_cpu[c->slot] += sign * ledger_clamp(c->use.cpu);
+    l->used_mem[c->slot] += sign * ledger_clamp(c->use.memory_mb);
+    l->refs[c->slot] += sign;
+}
+
+static void claim_undo(struct ledger *l, struct claim *c)
+{
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (c->receipts[i])
+            countables[i]->unclaim(l, &c->id, c->receipts[i]);
+    if (c->is_growth) {
+        count_growth(l, c, -1);
+        slot_release(l, c->slot);
+        claim_free_cb(c);
+        return;
+    }
+    if (c->stop) {
+        count_stopping(l, c->slot, c->use, -1);
+        residents_set_stop_claimed(&l->residents, &c->id, false);
+    } else {
+        use_room(l, c->slot, c->use, -1);
+        residents_count_promises(&l->residents, c->awaited, c->n_victims, -1);
+    }
+    countables_count_items(l, c->slot, &c->items, -1);
+    members_add(c->job, c->slot, c->group, c->stop ? 1 : -1);
+    l->unstarted[c->slot] += !c->unstarted ? 0 : c->stop ? 1.0f : -1.0f;
+    c->job->claims--;
+    job_release(l, c->job);
+    l->refs[c->slot]--;
+    slot_release(l, c->slot);
+    claim_free_cb(c);
+}
+
+static void rebase_growth(struct ledger *l, struct claim *c, const struct allocation *fresh)
+{
+    if (!c->planned)
+        return;
+    count_growth(l, c, -1);
+    c->use = resources_rebase_resize(c->planned, fresh->resources);
+    count_growth(l, c, 1);
+}
+
+/* A client's report may arrive before the resize, and must not end the claim of its growth. */
+static struct claim *take_claim(struct ledger *l, const struct allocation *old,
+                                const struct allocation *fresh)
+{
+    const struct str key = uuid_key(&(fresh ? fresh : old)->id);
+    struct claim *c = map_get(&l->claims, key);
+    if (c && c->is_growth && old && fresh && old->job_version == fresh->job_version) {
+        rebase_growth(l, c, fresh);
+        return NULL;
+    }
+    return c ? map_del(&l->claims, key) : NULL;
+}
+
+int ledger_alloc(struct ledger *l, const struct allocation *old, const struct allocation *fresh)
+{
+    assert(old || fresh);
+    struct claim *c = take_claim(l, old, fresh);
+    bool stop_again = c && c->stop && fresh && alloc_is_member(fresh);
+    if (c)
+        claim_undo(l, c);
+    if ((old && drop_alloc(l, old) < 0) || (fresh && add_alloc(l, fresh) < 0))
+        return -ENOMEM;
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (countables[i]->update && countables[i]->update(l, old, fresh) < 0)
+            return -ENOMEM;
+    int e = stop_again ? ledger_claim_stop(l, fresh) : 0;
+    return MIN(e, 0);
+}
+
+/* The claim's record; entered in the map, nothing counted yet. */
+static int claim_new(struct ledger *l, const struct allocation *x, bool stop, struct claim **ret)
+{
+    int group;
+    struct claim *c = calloc(1, sizeof(*c));
+    if (!c)
+        return -ENOMEM;
+    *c = (struct claim){.id = x->id, .stop = stop, .unstarted = x->client_status == ALLOC_PENDING};
+    if (slot_make(l, &x->node_id, &c->slot) < 0 ||
+        (!stop && countables_list_items(l, c->slot, x->resources, &c->items) < 0) ||
+        job_make(l, x, &c->job, &group) < 0 || map_put(&l->claims, uuid_key(&c->id), c, NULL) < 0) {
+        claim_free_cb(c);
+        return -ENOMEM;
+    }
+    c->group = (uint16_t)group;
+    c->job->claims++;
+    l->refs[c->slot]++;
+    *ret = c;
+    return 0;
+}
+
+static int claim_awaited(struct ledger *l, struct claim *c, const struct allocation *placed)
+{
+    const struct uuids victims = placed->preempted_allocations, others = alloc_awaited(placed);
+    if (!(c->awaited.items = calloc(victims.n + others.n + 1, sizeof(struct uuid))))
+        return -ENOMEM;
+    for (size_t i = 0; i < victims.n + others.n; i++)
+        c->awaited.items[c->awaited.n++] =
+            i < victims.n ? victims.items[i] : others.items[i - victims.n];
+    c->n_victims = victims.n;
+    return residents_count_promises(&l->residents, c->awaited, c->n_victims, 1);
+}
+
+int ledger_claim(struct ledger *l, const struct allocation *placed)
+{
+    struct claim *c;
+    if (map_get(&l->claims, uuid_key(&placed->id)))
+        return -EEXIST;
+    if (claim_new(l, placed, false, &c) < 0)
+        return -ENOMEM;
+    c->priority = placed->job->priority;
+    c->use = alloc_usage(placed->resources);
+    use_room(l, c->slot, c->use, 1);
+    l->unstarted[c->slot] += c->unstarted;
+    int e = members_add(c->job, c->slot, c->group, 1);
+    if (e >= 0)
+        e = countables_count_items(l, c->slot, &c->items, 1);
+    if (e >= 0 && alloc_takes_others_resources(placed))
+        e = claim_awaited(l, c, placed);
+    return e < 0 ? e : claim_rows(l, c, (struct claim_terms){CLAIM_PLACEMENT, placed});
+}
+
+int ledger_claim_stop(struct ledger *l, const struct allocation *stopped)
+{
+    struct claim *c;
+    if (!alloc_is_member(stopped) || map_get(&l->claims, uuid_key(&stopped->id)))
+        return 0;
+    if (claim_new(l, stopped, true, &c) < 0)
+        return -ENOMEM;
+    residents_set_stop_claimed(&l->residents, &c->id, true);
+    l->unstarted[c->slot] -= c->unstarted;
+    int e = members_add(c->job, c->slot, c->group, -1);
+    if (e >= 0)
+        e = claim_rows(l, c, (struct claim_terms){CLAIM_STOP, stopped});
+    return e < 0 ? e : 1;
+}
+
+int ledger_claim_growth(struct ledger *l, const struct resize_request *q)
+{
+    const uint32_t slot = ledger_slot(l, &q->alloc->node_id);
+    if (slot == SLOT_NONE || map_get(&l->claims, uuid_key(&q->alloc->id)))
+        return 0;
+    struct claim *c = malloc(sizeof(*c));
+    if (!c)
+        return -ENOMEM;
+    *c = (struct claim){.id = q->alloc->id, .is_growth = true, .slot = slot, .use = q->growth};
+    if (q->planned && (c->arena = arena_new(0)))
+        c->planned = model_copy(&allocated_resources_schema, c->arena, q->planned);
+    if ((q->planned && !c->planned) || map_put(&l->claims, uuid_key(&c->id), c, NULL) < 0) {
+        claim_free_cb(c);
+        return -ENOMEM;
+    }
+    count_growth(l, c, 1);
+    const int e = claim_rows(l, c, (struct claim_terms){CLAIM_GROWTH, q->alloc, &q->quota_growth});
+    return e < 0 ? e : 1;
+}
+
+void ledger_release(struct ledger *l, const struct uuid *alloc_id)
+{
+    struct claim *c = map_del(&l->claims, uuid_key(alloc_id));
+    if (c)
+        claim_undo(l, c);
+}
+
+int ledger_release_stops(struct ledger *l, const char *ns, const char *job_id)
+{
+    const struct members *m = ledger_members(l, ns, job_id);
+    VEC(struct uuid) ids = {0};
+    struct map_slot *slot;
+    int e = 0;
+    if (!m || !m->claims)
+        return 0;
+    for (size_t i = 0; e == 0 && (slot = map_next(&l->claims, &i));) {
+        const struct claim *c = slot->value;
+        if (c->stop && c->job == m)
+            e = vec_push(&ids, c->id);
+    }
+    for (size_t i = 0; e == 0 && i < ids.n; i++)
+        ledger_release(l, &ids.items[i]);
+    vec_free(&ids);
+    return e;
+}
+
+void ledger_note_exchange(struct ledger *l, const struct allocation *replaced)
+{
+    struct claim *c = map_get(&l->claims, uuid_key(&replaced->id));
+    const struct resident *x = map_get(&l->residents.by_id, uuid_key(&replaced->id));
+    /* It may have been preempted since its evaluation read it, and is then counted already. */
+    if (!c || !c->stop || (l->residents.are_tracked && (!x || x->is_stopping)))
+        return;
+    count_stopping(l, c->slot, c->use, -1);
+    c->use = alloc_usage(replaced->resources);
+    count_stopping(l, c->slot, c->use, 1);
+}
+
+size_t ledger_claims(const struct ledger *l)
+{
+    return l->claims.n;
+}
+
+bool ledger_usage(const struct ledger *l, const struct uuid *node_id, struct capacity *ret_cap,
+                  struct capacity *ret_used)
+{
+    uint32_t i = ledger_slot(l, node_id);
+    if (i == SLOT_NONE)
+        return false;
+    *ret_cap = (struct capacity){l->cap_cpu[i], l->cap_mem[i], l->cap_disk[i]};
+    *ret_used = (struct capacity){l->used_cpu[i], l->used_mem[i], l->used_disk[i]};
+    return true;
+}
+
+size_t ledger_nodes(const struct ledger *l)
+{
+    return l->n_nodes;
+}

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The ledger's arrays, as the placer reads them. All are 64-byte aligned and `cap` long, a
+ * multiple of 64; unused slots have capacity -1, so nothing ever fits there. */
+#pragma once
+#include <openssl/sha.h>
+
+#include "base/hash.h"
+#include "base/vec.h"
+#include "sched/place/countable.h"
+#include "sched/place/ledger.h"
+#include "sched/place/members.h"
+#include "sched/place/residents.h"
+#include "sched/rules/resources.h"
+#include "sched/place/volumes.h"
+
+#define SLOT_NONE UINT32_MAX
+
+struct node_class {
+    char *text; /* The computed class, which different classes can share. */
+    uint32_t id;
+    unsigned char digest[SHA256_DIGEST_LENGTH]; /* Of node_describe_class(). */
+};
+
+struct ledger {
+    size_t n, cap; /* slots ever used; room */
+    int32_t *cap_cpu, *cap_mem, *cap_disk;
+    int32_t *used_cpu, *used_mem, *used_disk;
+    struct capacity *stopping; /* This part of what is used is held by allocations that stop. */
+    float *rcpu, *rmem;        /* 1 / capacity, 0 when there is none */
+    float *unstarted;          /* allocations placed here that do not run yet */
+    uint32_t *class_id;
+    uint8_t *ready;
+    bool *pressured; /* The node has NODE_PRESSURE_ATTRIBUTE. */
+    size_t n_pressured;
+    uint32_t *refs; /* allocations and claims that point here */
+    struct uuid *ids;
+    const struct node **nodes; /* NULL: free, or allocations of an unknown node */
+    void *rows[N_COUNTABLES];  /* Each is an array whose items have the row's slot_size. */
+    /* On this many slots, the row has nothing left for any allocation. */
+    size_t n_exhausted[N_COUNTABLES];
+    int32_t *allocs, *max_allocs; /* that hold room, with claims; 0: any number of them */
+
+    VEC(uint32_t) free_slots;
+    struct map by_id;                    /* struct slot_entry by uuid */
+    struct map classes;                  /* struct node_class by digest */
+    VEC(struct node_class *) class_list; /* sorted by text */
+    size_t n_classes, n_nodes;
+    uint64_t class_epoch;     /* It advances when the classes are renumbered. */
+    struct map jobs;          /* struct members by "ns\0job\0" */
+    struct map claims;        /* struct claim by alloc id */
+    struct map quotas;        /* struct quota_room by name */
+    struct map quota_members; /* which quota a namespace has, if it has one */
+    struct ledger_volumes volumes;
+    const struct snap *snap; /* See ledger_set_snapshot(). */
+    struct residents residents;
+    held_items scratch_items;
+};
+
+/* No room for another allocation, however small; `own` of those there make way for it. */
+static inline bool ledger_is_crowded(const struct ledger *l, uint32_t slot, int32_t own)
+{
+    return l->max_allocs[slot] && l->allocs[slot] - own >= l->max_allocs[slot];
+}
+struct slot_entry {
+    struct uuid id;
+    uint32_t slot;
+};
+static inline uint32_t ledger_slot(const struct ledger *l, const struct uuid *node_id)
+{
+    const struct slot_entry *e = map_get(&l->by_id, uuid_key(node_id));
+    return e ? e->slot : SLOT_NONE;
+}
+/* Counts an allocation whose stop was claimed as stopping, because its replacement is placed. A
+ * plan stops it only with that placement, so earlier placements cannot rely on its room. */
+void ledger_note_exchange(struct ledger *l, const struct allocation *replaced);
+/* The job's members; NULL when it has none. */
+struct members *ledger_members(const struct ledger *l, const char *ns, const char *job);
+/* Wanted by the servers and not ended. */
+static inline bool alloc_is_member(const struct allocation *a)
+{
+    return !alloc_terminal(a);
+}
+/* Counts a resident's resources as free (-1) or as used again (1), to try out a preemption. */
+void ledger_count_resident(struct ledger *l, const struct resident *x, int sign);
+/* Returns whether a placement of this priority or a lower one has not been applied yet. */
+bool ledger_has_claim_up_to(const struct ledger *l, int64_t priority);
+/* Returns the name of the namespace's quota, or NULL. */
+const char *ledger_quota_name(const struct ledger *l, const char *ns);
+/* Limits an amount so that sums of a few cannot overflow. */
+static inline int32_t ledger_clamp(int64_t v)
+{
+    return (int32_t)MIN(MAX(v, (int64_t)-1), (int64_t)(INT32_MAX / 4));
+}

@@ -1,0 +1,329 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The numbers behind a placement or its failure, under the names Nomad's users know. */
+#include <errno.h>
+
+#include "base/text.h"
+#include "sched/place/run.h"
+
+static const char *misfit_dimension(struct run *r, uint32_t slot)
+{
+    const struct ledger *l = r->l;
+    const struct score_ask *ask = run_ask(r, slot);
+    if (l->cap_cpu[slot] - l->used_cpu[slot] < ask->cpu)
+        return "cpu";
+    if (l->cap_mem[slot] - l->used_mem[slot] < ask->mem)
+        return "memory";
+    if (l->cap_disk[slot] - l->used_disk[slot] < ask->disk)
+        return "disk";
+    return NULL;
+}
+
+static const char *property_text(struct run *r, uint32_t slot)
+{
+    for (size_t i = 0; i < r->f->n_distinct; i++) {
+        const struct value_counts *v = &r->distinct[i];
+        const char *attribute = r->f->distinct[i].attribute;
+        uint32_t n = v->of[slot];
+        if (n == UINT32_MAX)
+            return arena_printf(r->a, "missing property \"%s\"", attribute);
+        if (v->counts.items[n] >= r->f->distinct[i].allowed)
+            return arena_printf(r->a, "distinct_property: %s=%s used by %u allocs", attribute,
+                                v->texts.items[n], v->counts.items[n]);
+    }
+    return NULL;
+}
+
+const char *run_why(struct run *r, uint32_t slot)
+{
+    uint16_t why = r->x->out[slot];
+    if (why >= OUT_COUNTABLE) {
+        const struct countable *row = countables[why - OUT_COUNTABLE];
+        const char *text = row->describe ? row->describe(r, slot) : NULL;
+        return text ? text : row->shortage;
+    }
+    switch (why) {
+    case FEAS_OK:
+        return misfit_dimension(r, slot);
+    case OUT_HOST:
+        return "distinct_hosts";
+    case OUT_PROPERTY:
+        return property_text(r, slot);
+    default:
+        return why >= FEAS_REASONS && why < r->f->n_reasons ? r->f->reasons[why] : NULL;
+    }
+}
+
+/* The same text follows itself on thousands of nodes: one look-up for each run of them. */
+struct tally {
+    struct imap *map;
+    const char *key;
+    int64_t n;
+};
+
+static int tally_flush(struct run *r, struct tally *t)
+{
+    int e = t->n ? imap_add(r->a, t->map, t->key, t->n) : 0;
+    t->n = 0;
+    return e;
+}
+
+static int tally_add(struct run *r, struct tally *t, const char *key, int64_t n)
+{
+    if (t->n && (t->key == key || streq(t->key, key))) {
+        t->n += n;
+        return 0;
+    }
+    int e = tally_flush(r, t);
+    t->key = key;
+    t->n = n;
+    return e;
+}
+
+struct tallies {
+    struct tally available, filtered, exhausted, class_filtered, class_exhausted;
+};
+
+static bool is_exhausted(uint16_t why)
+{
+    return !why || (why >= OUT_COUNTABLE && !countables[why - OUT_COUNTABLE]->is_filter);
+}
+
+bool run_is_exhausted(const struct run *r, uint32_t slot)
+{
+    return is_exhausted(r->x->out[slot]);
+}
+
+static int count_slot(struct run *r, struct alloc_metric *m, struct tallies *t, uint32_t slot)
+{
+    uint16_t why = r->x->out[slot];
+    bool exhausted = is_exhausted(why);
+    if (!why && r->x->s.key[slot] > SCORE_NONE / 10)
+        return 0;
+    const char *text = text_shorten(r->a, run_why(r, slot), SCHED_REASON_BYTES);
+    const char *class = r->x->class_node[r->l->class_id[slot]]->node_class;
+    if (!text)
+        return 0;
+    ++*(exhausted ? &m->nodes_exhausted : &m->nodes_filtered);
+    if (!isempty(class) &&
+        tally_add(r, exhausted ? &t->class_exhausted : &t->class_filtered, class, 1) < 0)
+        return -ENOMEM;
+    return tally_add(r, exhausted ? &t->exhausted : &t->filtered, text, 1);
+}
+
+/* A class that failed as a whole is counted as a whole. */
+static int count_class(struct run *r, struct alloc_metric *m, struct tallies *t, uint32_t class)
+{
+    uint16_t why = r->by_class[class];
+    int64_t n = r->x->class_n[class];
+    const struct node *node = r->x->class_node[class];
+    if (!n)
+        return 0;
+    if (why != FEAS_OTHER_POOL)
+        m->nodes_in_pool += n;
+    if (why == FEAS_OTHER_POOL || why == FEAS_OTHER_DC)
+        return 0;
+    m->nodes_evaluated += n;
+    if (tally_add(r, &t->available, nonull(node->datacenter), n) < 0)
+        return -ENOMEM;
+    if (why == FEAS_OK)
+        return 0;
+    m->nodes_filtered += n;
+    if (!isempty(node->node_class) && tally_add(r, &t->class_filtered, node->node_class, n) < 0)
+        return -ENOMEM;
+    const char *text = text_shorten(r->a, r->f->reasons[why], SCHED_REASON_BYTES);
+    return text ? tally_add(r, &t->filtered, text, n) : -ENOMEM;
+}
+
+static bool counted_by_class(const struct run *r, uint32_t slot)
+{
+    return r->x->out[slot] == OUT_NOT_READY || r->by_class[r->l->class_id[slot]] != FEAS_OK;
+}
+
+static int count_slots(struct run *r, struct alloc_metric *m, struct tallies *t)
+{
+    for (uint32_t i = 0; i < r->l->n; i++)
+        if (r->l->ready[i] && !counted_by_class(r, i) && count_slot(r, m, t, i) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+static struct tallies tallies_of(struct alloc_metric *m)
+{
+    return (struct tallies){
+        .available.map = &m->nodes_available,
+        .filtered.map = &m->constraint_filtered,
+        .exhausted.map = &m->dimension_exhausted,
+        .class_filtered.map = &m->class_filtered,
+        .class_exhausted.map = &m->class_exhausted,
+    };
+}
+
+/* The sums go to the metric, with texts of their own: those of run and nodes may die before it. */
+static int finish_tallies(struct run *r, struct tallies *t)
+{
+    struct tally *all[] = {&t->available, &t->filtered, &t->exhausted, &t->class_filtered,
+                           &t->class_exhausted};
+    for (size_t i = 0; i < ARRAY_LEN(all); i++) {
+        struct imap *m = all[i]->map;
+        if (tally_flush(r, all[i]) < 0)
+            return -ENOMEM;
+        for (size_t k = 0; k < m->n; k++)
+            if (!(m->items[k].key = arena_strdup(r->a, m->items[k].key)))
+                return -ENOMEM;
+    }
+    return 0;
+}
+
+/* Where no node could be asked, the datacenters that the job names are what one looks at first. */
+static int name_empty_datacenters(struct run *r, struct alloc_metric *m)
+{
+    enum { NAMED_MAX = 100 }; /* Each group has a metric of its own. */
+    const struct strs *dcs = &r->f->job->datacenters;
+    for (size_t i = 0; i < MIN(dcs->n, (size_t)NAMED_MAX); i++)
+        if (!streq(dcs->items[i], "*") && imap_add(r->a, &m->nodes_available, dcs->items[i], 0) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+static int count_all(struct run *r, struct alloc_metric *m)
+{
+    struct tallies t = tallies_of(m);
+    for (uint32_t i = 0; i < r->l->n_classes; i++)
+        if (count_class(r, m, &t, i) < 0)
+            return -ENOMEM;
+    if (!m->nodes_evaluated && name_empty_datacenters(r, m) < 0)
+        return -ENOMEM;
+    bool all_usable = m->nodes_evaluated - m->nodes_filtered == score_usable(&r->x->s, r->l->cap);
+    if (!all_usable && count_slots(r, m, &t) < 0)
+        return -ENOMEM;
+    return finish_tallies(r, &t);
+}
+
+struct alloc_metric *run_metric(struct run *r)
+{
+    struct alloc_metric *m = model_new(&alloc_metric_schema, r->a);
+    return m && count_all(r, m) == 0 ? m : NULL;
+}
+
+int run_explain(struct run *r, struct alloc_metric *m)
+{
+    for (size_t i = 0; i < N_COUNTABLES; i++)
+        if (r->uses[i] && countables[i]->explain && countables[i]->explain(r, m) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+int run_add_reason(struct run *r, struct alloc_metric *m, uint32_t slot)
+{
+    struct tallies t = tallies_of(m);
+    m->nodes_evaluated++;
+    m->nodes_in_pool++;
+    if (tally_add(r, &t.available, nonull(r->l->nodes[slot]->datacenter), 1) < 0 ||
+        count_slot(r, m, &t, slot) < 0)
+        return -ENOMEM;
+    return finish_tallies(r, &t);
+}
+
+static bool among(const uint32_t *list, size_t n, uint32_t x)
+{
+    for (size_t i = 0; i < n; i++)
+        if (list[i] == x)
+            return true;
+    return false;
+}
+
+static struct node_score *node_score(struct run *r, uint32_t slot, const struct score_ask *credit,
+                                     bool penalty)
+{
+    struct node_score *s = arena_new_of(r->a, struct node_score);
+    struct nkv *kv = arena_array(r->a, struct nkv, 5);
+    if (!s || !kv)
+        return NULL;
+    int n;
+    double pack = score_binpack(r->l, run_ask(r, slot), slot, credit, r->in->empty_first),
+           boost = run_boost(r, slot);
+    double others = run_others(r, slot, &n);
+    uint32_t same = r->x->count[slot];
+    double anti = same ? -(double)(same + 1) / (double)MAX(r->group->count, (int64_t)1) : 0;
+    s->node_id = r->l->ids[slot];
+    s->norm_score = (pack + others + boost - penalty) / (1 + n + (boost != 0) + penalty);
+    s->scores.items = kv; /* in the order of the keys */
+    if (boost != 0)
+        kv[s->scores.n++] = (struct nkv){"allocation-spread", boost};
+    kv[s->scores.n++] = (struct nkv){"binpack", pack};
+    kv[s->scores.n++] = (struct nkv){"job-anti-affinity", anti};
+    kv[s->scores.n++] = (struct nkv){"node-affinity", run_node_affinity(r, slot)};
+    kv[s->scores.n++] = (struct nkv){"node-reschedule-penalty", penalty ? -1 : 0};
+    if (r->l->pressured[slot] && nmap_set(r->a, &s->scores, "node-pressure", SCORE_PRESSURE) < 0)
+        return NULL;
+    for (size_t i = 0; r->any_uses & USES_SCORE && i < N_COUNTABLES; i++)
+        if (r->uses[i] & USES_SCORE &&
+            nmap_set(r->a, &s->scores, countables[i]->score_name, run_row_score(r, i, slot)) < 0)
+            return NULL;
+    return s;
+}
+
+int run_scores(struct run *r, struct alloc_metric *m, uint32_t chosen, size_t top,
+               const struct score_ask *credit, const uint32_t *penalty, size_t n_penalty)
+{
+    uint32_t slots[SCORE_TOP_MAX + 1] = {chosen};
+    size_t n = 1, found = 0;
+    uint32_t others[SCORE_TOP_MAX];
+    if (top > 1)
+        found = score_top(&r->x->s, r->l->cap, MIN(top, (size_t)SCORE_TOP_MAX), others);
+    for (size_t i = 0; i < found && n < top; i++)
+        if (others[i] != chosen)
+            slots[n++] = others[i];
+    for (size_t i = 0; i < n; i++) {
+        struct node_score *s =
+            node_score(r, slots[i], i == 0 ? credit : NULL, among(penalty, n_penalty, slots[i]));
+        if (!s || objs_add(r->a, &m->score_meta, s) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+static int64_t class_ok(const struct run *r, const struct node_class *c)
+{
+    return r->by_class[c->id] == FEAS_OK;
+}
+
+static bool class_seen(const struct run *r, const struct node_class *c)
+{
+    return c->id < r->x->class_cap && r->x->class_n[c->id];
+}
+
+/* The ledger's list is in the map's order. */
+static int fresh_classes(const struct run *r, struct arena *a, struct imap *to)
+{
+    const struct ledger *l = r->l;
+    to->items = arena_array(a, struct ikv, l->class_list.n + 1);
+    if (!to->items)
+        return -ENOMEM;
+    for (size_t i = 0; i < l->class_list.n; i++) {
+        const struct node_class *c = l->class_list.items[i];
+        if (!class_seen(r, c))
+            continue;
+        if (to->n && streq(to->items[to->n - 1].key, c->text))
+            to->items[to->n - 1].value |= class_ok(r, c);
+        else
+            to->items[to->n++] = (struct ikv){arena_strdup(a, c->text), class_ok(r, c)};
+    }
+    return 0;
+}
+
+int run_classes(const struct run *r, struct arena *a, struct imap *to)
+{
+    if (!to->n)
+        return fresh_classes(r, a, to);
+    for (size_t i = 0; i < r->l->class_list.n; i++) {
+        const struct node_class *c = r->l->class_list.items[i];
+        int64_t known;
+        if (!class_seen(r, c) || (imap_get(to, c->text, &known) && (known || !class_ok(r, c))))
+            continue;
+        const char *key = arena_strdup(a, c->text);
+        if (!key || imap_set(a, to, key, class_ok(r, c)) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}

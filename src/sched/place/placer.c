@@ -1,0 +1,809 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The flow of one call: for each request the best slot, its claim, and what the next sees. */
+#include <errno.h>
+
+#include "model/csi.h"
+#include "model/migration.h"
+#include "model/preemption.h"
+#include "model/rebalance.h"
+#include "model/task_systemd.h"
+#include "sched/rules/cost.h"
+#include "sched/place/preempt.h"
+
+#define SCORES_SHOWN 5 /* nodes in score_meta */
+#define SCORES_SHOWN_FOR                                                                           \
+    8 /* placements of a group that show them all; the others their own node                       \
+       */
+#define PENALTY_MAX 8
+#define FAILURES_EXPLAINED 100 /* The further failures of a group are only counted. */
+
+struct placer {
+    struct ledger *l;
+    struct scratch x;
+};
+
+#define MEASURE_EVERY 32 /* Placements of one group have about the same size. */
+
+struct call {
+    struct placer *p;
+    const struct place_input *in;
+    struct arena *a;
+    struct err *err;
+    struct place_result *out;
+    uint64_t seed[2];
+    struct run run;
+    struct preemption preemption;
+    struct place_input in_of_run; /* its job may be an older version */
+    bool running;
+    struct alloc_metric *metric; /* of the run, shared by its placements */
+    struct allocation *blank;    /* what all placements of the call have in common */
+    size_t placed_in_run;
+    size_t alloc_bytes, piece_bytes; /* Estimates of the last placement's size, and of all. */
+    VEC(struct uuid) claims;         /* allocation ids */
+    struct map failed;               /* out->failed while it grows: metrics by group */
+    struct map full; /* These groups have found no node. The keys are pointers to their versions. */
+};
+
+/* What is special about one request's slots. */
+struct exceptions {
+    uint32_t own;                    /* of the previous allocation that makes room; SLOT_NONE */
+    struct score_ask credit;         /* its room */
+    const struct allocation *yields; /* It gives up its ports and cores there too, or is NULL. */
+    bool credits_others;             /* The credit includes other allocations that are to stop. */
+    uint32_t penalty[PENALTY_MAX];
+    float extra[PENALTY_MAX], inv_k[PENALTY_MAX]; /* what the penalty hides */
+    size_t n_penalty;
+};
+
+struct placer *placer_new(struct ledger *l)
+{
+    struct placer *p = calloc(1, sizeof(*p));
+    if (p)
+        p->l = l;
+    return p;
+}
+
+struct placer *placer_free(struct placer *p)
+{
+    if (p)
+        scratch_free(&p->x);
+    free(p);
+    return NULL;
+}
+
+static int claim_stop(struct call *c, const struct allocation *x)
+{
+    if (!alloc_is_member(x))
+        return 0;
+    int e = ledger_claim_stop(c->p->l, x);
+    return e > 0 ? vec_push(&c->claims, x->id) : e;
+}
+
+static int claim_growth(struct call *c, const struct resize_request *q)
+{
+    int e = ledger_claim_growth(c->p->l, q);
+    return e > 0 ? vec_push(&c->claims, q->alloc->id) : e;
+}
+
+static void unclaim(struct call *c, size_t keep)
+{
+    while (c->claims.n > keep)
+        ledger_release(c->p->l, &c->claims.items[--c->claims.n]);
+}
+
+/* job: the version that the group is of; NULL: the newest */
+static int switch_run(struct call *c, struct job *job, struct task_group *g, bool names_node)
+{
+    const bool is_pinned_plugin = names_node && group_has_csi_plugin(g);
+    if (c->running && c->run.group == g && c->in_of_run.is_pinned_plugin == is_pinned_plugin)
+        return 0;
+    if (preemption_spare_victims(&c->preemption) < 0)
+        return -ENOMEM;
+    c->in_of_run = *c->in;
+    c->in_of_run.is_pinned_plugin = is_pinned_plugin;
+    if (job)
+        c->in_of_run.job = job;
+    if (c->running)
+        run_end(&c->run);
+    preemption_clear(&c->preemption);
+    c->running = false;
+    int e = run_begin(&c->run, c->p->l, &c->p->x, c->a, &c->in_of_run, g, c->err);
+    if (e < 0)
+        return e;
+    c->running = true;
+    c->placed_in_run = 0;
+    c->metric = run_metric(&c->run);
+    return c->metric ? 0 : -ENOMEM;
+}
+
+static void add_penalty(struct call *c, struct exceptions *x, const struct uuid *node)
+{
+    uint32_t slot = ledger_slot(c->p->l, node);
+    if (slot == SLOT_NONE || x->n_penalty == PENALTY_MAX)
+        return;
+    for (size_t i = 0; i < x->n_penalty; i++)
+        if (x->penalty[i] == slot)
+            return;
+    x->penalty[x->n_penalty++] = slot;
+}
+
+/* Scores the request's special slots apart: the penalty counts as one more scorer. */
+static void apply_exceptions(struct run *r, struct exceptions *x)
+{
+    struct score_arrays *s = &r->x->s;
+    r->penalized = x->n_penalty > 0;
+    if (x->own != SLOT_NONE)
+        run_rescore_with(r, x->own, &x->credit);
+    for (size_t i = 0; i < x->n_penalty; i++) {
+        uint32_t slot = x->penalty[i];
+        x->extra[i] = s->extra[slot];
+        x->inv_k[i] = s->inv_k[slot];
+        s->extra[slot] -= 1;
+        s->inv_k[slot] /= 1 + s->inv_k[slot];
+        run_rescore_with(r, slot, slot == x->own ? &x->credit : NULL);
+    }
+}
+
+/* A slot whose ports or cores have just gone to somebody. */
+static void exclude_full(struct run *r, uint32_t slot)
+{
+    uint16_t why = r->x->out[slot] ? 0 : run_conflict(r, slot, NULL);
+    if (why)
+        run_exclude(r, slot, why);
+}
+
+static void lift_exceptions(struct run *r, const struct exceptions *x)
+{
+    struct score_arrays *s = &r->x->s;
+    r->penalized = false;
+    for (size_t i = 0; i < x->n_penalty; i++) {
+        s->extra[x->penalty[i]] = x->extra[i];
+        s->inv_k[x->penalty[i]] = x->inv_k[i];
+        run_rescore(r, x->penalty[i]);
+    }
+    if (x->own == SLOT_NONE)
+        return;
+    run_set_yielding(r, x->own, NULL);
+    run_rescore(r, x->own);
+    exclude_full(r, x->own);
+}
+
+/* A replacement that takes over a disk or a socket wants its predecessor's node, where it waits for
+ * that one's end. This holds also if the stop does not depend on the placement. */
+static bool makes_way(const struct place_request *q)
+{
+    const struct allocation *prev = q->previous;
+    const bool stops = prev->desired_status != ALLOC_RUN ||
+                       (alloc_should_migrate(prev) && !alloc_is_handing_over(prev));
+    return q->stop_reason || (stops && (disk_is_taken_over(q->group->ephemeral_disk) ||
+                                        group_has_static_socket(q->group)));
+}
+
+/* A failed allocation takes a migrating disk along, so that it can leave the node where it fails.
+ * A predecessor may have a disk that its node has yet to report. */
+static const struct uuid *node_of_disk(const struct place_request *q)
+{
+    const struct ephemeral_disk *d = q->group->ephemeral_disk;
+    if (!disk_is_taken_over(d) ||
+        (d->migrate && q->previous && q->previous->client_status == ALLOC_FAILED))
+        return NULL;
+    return q->disk_node ? q->disk_node : q->previous ? &q->previous->node_id : NULL;
+}
+
+static void add_penalties(struct call *c, const struct allocation *prev, struct exceptions *x)
+{
+    if (prev->client_status == ALLOC_FAILED || alloc_only_cleans_up(prev))
+        add_penalty(c, x, &prev->node_id);
+    if (prev->reschedule_tracker)
+        for (size_t i = prev->reschedule_tracker->events.n; i-- > 0;)
+            add_penalty(
+                c, x,
+                &((struct reschedule_event *)prev->reschedule_tracker->events.items[i])->prev_node);
+}
+
+static void set_credit(struct exceptions *x, uint32_t slot, struct capacity credit)
+{
+    x->own = slot;
+    x->credit = (struct score_ask){ledger_clamp(credit.cpu), ledger_clamp(credit.memory_mb),
+                                   ledger_clamp(credit.disk_mb)};
+}
+
+/* Returns whether the predecessor gives its room to the request, and adds that to `stopping`. */
+static bool yields_room(const struct call *c, const struct place_request *q,
+                        struct capacity *stopping)
+{
+    const struct allocation *prev = q->previous;
+    const struct capacity u = alloc_usage(prev->resources);
+    /* A victim's ports and devices may have passed on to a successor of its preemptor. */
+    if (!makes_way(q) || !alloc_holds_resources(prev) || prev->desired_status == ALLOC_EVICT ||
+        residents_is_promised(&c->p->l->residents, &prev->id))
+        return false;
+    if (alloc_is_member(prev))
+        capacity_add(stopping, u);
+    /* If less is stopping there, it has ended since the evaluation read it. */
+    return capacity_fits(u, *stopping);
+}
+
+static void find_exceptions(struct call *c, const struct place_request *q, struct exceptions *x)
+{
+    const struct allocation *prev = q->previous;
+    const struct uuid *disk = q->node ? NULL : node_of_disk(q);
+    const uint32_t disk_slot = disk ? ledger_slot(c->p->l, disk) : SLOT_NONE;
+    const uint32_t slot = prev ? ledger_slot(c->p->l, &prev->node_id) : SLOT_NONE;
+    struct capacity stopping = slot == SLOT_NONE ? (struct capacity){0} : c->p->l->stopping[slot];
+    *x = (struct exceptions){.own = SLOT_NONE};
+    if (prev)
+        add_penalties(c, prev, x);
+    /* A disk's data matter more than an excess that lasts only until others have stopped. */
+    if (slot != SLOT_NONE && yields_room(c, q, &stopping)) {
+        const struct capacity u = alloc_usage(prev->resources);
+        set_credit(x, slot, slot == disk_slot ? stopping : u);
+        x->credits_others = slot == disk_slot && !capacity_fits(stopping, u);
+        x->yields = prev;
+        run_set_yielding(&c->run, slot, prev);
+    } else if (disk_slot != SLOT_NONE) {
+        set_credit(x, disk_slot, c->p->l->stopping[disk_slot]);
+        x->credits_others = !capacity_fits(c->p->l->stopping[disk_slot], (struct capacity){0});
+    }
+}
+
+static bool has_room(const struct call *c, uint32_t slot)
+{
+    return slot != SLOT_NONE && c->run.x->s.key[slot] > SCORE_NONE / 10;
+}
+
+/* An update takes over the listening sockets. A reschedule is meant to leave the node. */
+static bool takes_over_socket(const struct call *c, const struct place_request *q)
+{
+    return q->previous->job_version != c->in->job->version && !alloc_should_migrate(q->previous) &&
+           group_has_static_socket(q->group);
+}
+
+static bool is_rebalancing(const struct place_request *q)
+{
+    return q->previous && alloc_should_migrate(q->previous) && !alloc_terminal(q->previous) &&
+           alloc_rebalance_target(q->previous);
+}
+
+/* A sticky disk or a socket stays where it is if that node will do. */
+static uint32_t preferred(const struct call *c, const struct place_request *q)
+{
+    if (is_rebalancing(q))
+        return ledger_slot(c->p->l, alloc_rebalance_target(q->previous));
+    if (node_of_disk(q))
+        return ledger_slot(c->p->l, node_of_disk(q));
+    return q->previous && takes_over_socket(c, q) ? ledger_slot(c->p->l, &q->previous->node_id)
+                                                  : SLOT_NONE;
+}
+
+/* The best slot whose ports work out, or the one asked for. `out` stays as it is without one. */
+static int choose(struct call *c, const struct place_request *q, const struct exceptions *x,
+                  const struct uuid *id, struct placement *out)
+{
+    uint32_t slot = q->node ? ledger_slot(c->p->l, &q->node->id) : preferred(c, q);
+    for (;;) {
+        if (!q->node && !q->is_disk_trial && !has_room(c, slot))
+            slot = run_best(&c->run);
+        if (!has_room(c, slot))
+            return 0;
+        const struct offer offer = {slot, id, slot == x->own ? x->yields : NULL};
+        const int e = run_offer(&c->run, offer, &out->resources);
+        if (e <= 0) {
+            out->slot = slot;
+            out->credit = slot == x->own ? x->credit : (struct score_ask){0};
+            return e;
+        }
+        run_exclude(&c->run, slot, (uint16_t)e);
+    }
+}
+
+/* A system job's request without a node only asks for the reason. */
+static int choose_or_preempt(struct call *c, const struct place_request *q,
+                             const struct exceptions *x, const struct uuid *id, bool may_preempt,
+                             struct placement *out)
+{
+    if (!q->node && job_runs_everywhere(c->in->job))
+        return 0;
+    const int e = choose(c, q, x, id, out);
+    if (e < 0 || out->slot != SLOT_NONE || !may_preempt || !c->in->may_preempt || is_rebalancing(q))
+        return e;
+    /* Its update would lower the priority, and the two jobs would preempt each other for ever. */
+    if (q->job && q->job->priority > c->in->job->priority)
+        return 0;
+    const struct preemption_query query = {q, id, preferred(c, q), x->penalty, x->n_penalty};
+    return preemption_choose(&c->preemption, &c->run, &query, out);
+}
+
+static struct alloc_metric *metric_of(struct call *c, const struct place_request *q,
+                                      const struct placement *at, const struct exceptions *x)
+{
+    struct alloc_metric *m = arena_memdup(c->a, c->metric, sizeof(*m));
+    bool all = !q->node && c->placed_in_run < SCORES_SHOWN_FOR;
+    size_t top = all ? SCORES_SHOWN : 1;
+    if (!m || run_scores(&c->run, m, at->slot, top, &at->credit, x->penalty, x->n_penalty) < 0)
+        return NULL;
+    struct node_score *own = m->score_meta.items[0];
+    return at->victims.n && nmap_set(c->a, &own->scores, "preemption", at->preemption_score) < 0
+               ? NULL
+               : m;
+}
+
+static struct allocation *make_blank(const struct call *c)
+{
+    struct allocation *x = model_new(&allocation_schema, c->a);
+    if (!x)
+        return NULL;
+    x->eval_id = c->in->eval->id;
+    x->ns = c->in->job->ns;
+    x->job_id = c->in->job->id;
+    x->job = c->in->job;
+    x->job_version = c->in->job->version;
+    x->job_create_index = c->in->job->create_index;
+    x->desired_status = ALLOC_RUN;
+    x->client_status = ALLOC_PENDING;
+    x->create_time = x->modify_time = c->in->now;
+    return x;
+}
+
+static struct allocation *build(struct call *c, const struct place_request *q,
+                                const struct uuid *id, const struct placement *at)
+{
+    const struct node *n = c->p->l->nodes[at->slot];
+    struct allocation *x = arena_memdup(c->a, c->blank, sizeof(*x));
+    if (!x)
+        return NULL;
+    x->id = *id;
+    x->node_id = n->id;
+    x->node_name = arena_strdup(c->a, n->name);
+    x->name = q->name;
+    x->task_group = q->group->name;
+    x->resources = at->resources;
+    x->preempted_allocations = at->victims;
+    x->reschedule_tracker = q->tracker;
+    if (q->previous)
+        x->previous_allocation = q->previous->id;
+    if (q->job) {
+        x->job = q->job;
+        x->job_version = q->job->version;
+    }
+    if (q->joins)
+        x->deployment_id = c->in->deployment_id;
+    if (q->canary) {
+        if (!(x->deployment_status = model_new(&alloc_deployment_status_schema, c->a)))
+            return NULL;
+        x->deployment_status->canary = true;
+    }
+    return x;
+}
+
+/* Both lists have room for a whole piece. */
+static void record(struct call *c, const struct place_request *q, struct allocation *x)
+{
+    struct place_result *o = c->out;
+    o->allocs.items[o->allocs.n++] = x;
+    if (!q->stop_reason)
+        return;
+    o->stop_reasons[o->stops.n] = q->stop_reason;
+    o->stops.items[o->stops.n++] = (void *)q->previous;
+}
+
+static void coalesce(struct call *c, const char *group)
+{
+    ((struct alloc_metric *)map_get(&c->failed, str_of(group)))->coalesced_failures++;
+}
+
+static int add_failed(struct call *c, const char *group, struct alloc_metric *m)
+{
+    return m && map_put(&c->failed, str_of(group), m, NULL) == 0
+               ? omap_push(c->a, &c->out->failed, group, m)
+               : -ENOMEM;
+}
+
+/* For a system job, only a lack of capacity is a failure. A service needs its allocation anyway. A
+ * node that may not be used after all is no failure. */
+static bool is_failure_on(const struct call *c, uint32_t slot)
+{
+    if (slot == SLOT_NONE)
+        return false;
+    return job_runs_everywhere(c->in->job) ? run_is_exhausted(&c->run, slot)
+                                           : c->run.x->out[slot] != OUT_NOT_READY;
+}
+
+static int fail_node(struct call *c, const struct place_request *q)
+{
+    uint32_t slot = ledger_slot(c->p->l, &q->node->id);
+    struct alloc_metric *m = map_get(&c->failed, str_of(q->group->name));
+    if (!is_failure_on(c, slot)) {
+        c->out->is_late |= q->stop_reason && (slot == SLOT_NONE || !c->p->l->ready[slot]);
+        return q->stop_reason ? 0 : imap_add(c->a, &c->out->declined, q->group->name, 1);
+    }
+    if (m) {
+        coalesce(c, q->group->name);
+    } else {
+        m = model_new(&alloc_metric_schema, c->a);
+        if (add_failed(c, q->group->name, m) < 0)
+            return -ENOMEM;
+    }
+    return run_add_reason(&c->run, m, slot);
+}
+
+static const struct allocation *replaced_by(const struct place_request *q)
+{
+    return q->stop_reason ? q->previous : NULL;
+}
+
+/* Where each allocation has its own volumes, others of the group may have failed before. `refused`
+ * has found a node but exceeds a limit, such as the quota. It is NULL if no node fits. */
+static int fail_group(struct call *c, const struct place_request *q,
+                      const struct allocation *refused)
+{
+    struct alloc_metric *m = map_get(&c->failed, str_of(q->group->name));
+    if (m) {
+        coalesce(c, q->group->name);
+    } else {
+        m = run_metric(&c->run);
+        if (add_failed(c, q->group->name, m) < 0)
+            return -ENOMEM;
+    }
+    if (refused)
+        return run_approves(&c->run, refused, replaced_by(q), m);
+    return m->coalesced_failures < FAILURES_EXPLAINED ? run_explain(&c->run, m) : 0;
+}
+
+static int claim_placement(struct call *c, struct allocation *a, uint32_t slot,
+                           const struct exceptions *x)
+{
+    const struct preempting_alloc entry = {a, c->out->allocs.n, slot,
+                                           x->own != slot && !(c->run.any_uses & USES_REQUEST)};
+    /* An exchange with a predecessor may rely on what the victims on its node leave. */
+    const bool matters =
+        alloc_takes_others_resources(a) || (c->preemption.placed.n && x->own == slot);
+    if ((matters && vec_push(&c->preemption.placed, entry) < 0) || vec_push(&c->claims, a->id) < 0)
+        return -ENOMEM;
+    return ledger_claim(c->p->l, a);
+}
+
+/* Only the main attempt records its failure, and a trial does not preempt. */
+enum attempt { ATTEMPT_TRIAL, ATTEMPT_MAIN, ATTEMPT_FALLBACK };
+
+/* Returns 1 if the allocation was placed. */
+static int place_one(struct call *c, const struct place_request *q, enum attempt attempt)
+{
+    struct exceptions x;
+    struct placement at = {SLOT_NONE};
+    struct uuid id;
+    uint32_t prev_slot = SLOT_NONE;
+    size_t keep = c->claims.n;
+    if (!run_charge_request(&c->run))
+        return -E2BIG;
+    uuid_from_seed(c->seed, &id);
+    if (q->stop_reason && q->previous && alloc_is_member(q->previous)) {
+        prev_slot = ledger_slot(c->p->l, &q->previous->node_id);
+        if (claim_stop(c, q->previous) < 0)
+            return -ENOMEM;
+    }
+    if (prev_slot != SLOT_NONE) {
+        run_member(&c->run, prev_slot, q->previous->task_group, -1);
+        preemption_note_leaving(&c->preemption, prev_slot);
+    }
+    if (run_prepare_request(&c->run, q) < 0)
+        return -ENOMEM;
+    find_exceptions(c, q, &x);
+    apply_exceptions(&c->run, &x);
+    int e = choose_or_preempt(c, q, &x, &id, attempt != ATTEMPT_TRIAL, &at);
+    if (e < 0)
+        return e;
+    const uint32_t slot = at.slot;
+    struct allocation *a = slot == SLOT_NONE ? NULL : build(c, q, &id, &at);
+    if (slot != SLOT_NONE && !a)
+        return -ENOMEM;
+    if (!a || run_approves(&c->run, a, replaced_by(q), NULL) <= 0) {
+        if (attempt == ATTEMPT_MAIN)
+            e = !a && q->node ? fail_node(c, q) : fail_group(c, q, a);
+        lift_exceptions(&c->run, &x);
+        unclaim(c, keep);
+        if (prev_slot != SLOT_NONE)
+            run_member(&c->run, prev_slot, q->previous->task_group, 1);
+        return e;
+    }
+    if (!(a->metrics = metric_of(c, q, &at, &x)))
+        return -ENOMEM;
+    lift_exceptions(&c->run, &x);
+    if (claim_placement(c, a, slot, &x) < 0)
+        return -ENOMEM;
+    if (q->previous)
+        ledger_note_exchange(c->p->l, q->previous);
+    record(c, q, a);
+    c->out->n_counting_on_stops += slot == x.own && x.credits_others;
+    if (c->placed_in_run++ % MEASURE_EVERY == 0 || alloc_takes_others_resources(a))
+        c->alloc_bytes = model_encoded_size(&allocation_schema, a);
+    c->piece_bytes += c->alloc_bytes;
+    exclude_full(&c->run, slot);
+    e = run_member(&c->run, slot, q->group->name, 1);
+    return e < 0 ? e : 1;
+}
+
+/* A version of a group that has found no node is not tried again: nothing became free since. */
+static int place_version(struct call *c, const struct place_request *q, enum attempt attempt)
+{
+    const bool reports = attempt == ATTEMPT_MAIN;
+    const struct str key = str_n((const char *)&q->group, sizeof(q->group));
+    if (!q->node && map_get(&c->full, key) &&
+        (!reports || map_get(&c->failed, str_of(q->group->name)))) {
+        if (reports)
+            coalesce(c, q->group->name);
+        return 0;
+    }
+    int e = switch_run(c, q->job, q->group, q->node);
+    if (e == 0)
+        e = place_one(c, q, attempt);
+    /* The node classes of a blocked evaluation are those of the newest version. */
+    c->out->escaped |= e == 0 && q->job;
+    const bool is_like_others = !q->node && !q->is_disk_trial && !(c->run.any_uses & USES_REQUEST);
+    return e == 0 && is_like_others ? map_put(&c->full, key, c, NULL) : e;
+}
+
+static int add_further_stop(struct call *c, const struct allocation *x, enum stop_reason why)
+{
+    struct stop_request *s = arena_new_of(c->a, struct stop_request);
+    if (!s || claim_stop(c, x) < 0)
+        return -ENOMEM;
+    *s = (struct stop_request){x, why, -1};
+    return objs_add(c->a, &c->out->further_stops, s);
+}
+
+/* A joint place overlaps with the other places on its node. */
+static int note_taken(struct call *c, const struct place_request *q, const struct vacancy *v)
+{
+    int e = q->stop_reason ? add_further_stop(c, q->previous, q->stop_reason) : 0;
+    OBJS_FOR (const struct allocation, x, v->others)
+        e = e < 0 ? e : add_further_stop(c, x, q->terms->stop_reason);
+    for (size_t i = 0; i < q->n_vacancies; i++)
+        q->vacancies[i].is_spent |=
+            q->vacancies[i].node == v->node && (v->others.n || q->vacancies[i].others.n);
+    q->terms->taken++;
+    return e < 0 ? e : 1;
+}
+
+static int place_in_vacancy(struct call *c, const struct place_request *q)
+{
+    if (!budget_step(&c->p->x.budget, q->n_vacancies))
+        return -E2BIG;
+    for (size_t i = 0; i < q->n_vacancies && q->terms->taken < q->terms->most; i++) {
+        struct vacancy *v = &q->vacancies[i];
+        struct place_request instead = *q;
+        if (v->is_spent)
+            continue;
+        v->is_spent = true;
+        instead.node = v->node;
+        instead.previous = v->alloc;
+        instead.stop_reason = q->terms->stop_reason;
+        const int e = place_version(c, &instead, ATTEMPT_TRIAL);
+        if (e != 0)
+            return e < 0 ? e : note_taken(c, q, v);
+    }
+    return 0;
+}
+
+/* A request that still has a vacancy waits for the next step of the update. That is no failure. */
+static int place_with_vacancies(struct call *c, const struct place_request *q)
+{
+    int e = place_version(c, q, ATTEMPT_TRIAL);
+    if (e == 0)
+        e = place_in_vacancy(c, q);
+    bool waits = false;
+    for (size_t i = 0; e == 0 && !waits && i < q->n_vacancies; i++)
+        waits = !q->vacancies[i].is_spent;
+    return e == 0 && !waits ? place_version(c, q, ATTEMPT_MAIN) : e;
+}
+
+static int place_on_choices(struct call *c, struct place_request q)
+{
+    q.node = q.first_choice;
+    int e = place_version(c, &q, ATTEMPT_TRIAL);
+    for (size_t i = 0; e == 0 && q.other_choices && i < q.other_choices->n; i++)
+        if ((q.node = q.other_choices->items[i]) && (e = place_version(c, &q, ATTEMPT_TRIAL)) > 0)
+            q.other_choices->items[i] = NULL;
+    return e;
+}
+
+static int place_at_disk(struct call *c, const struct place_request *q)
+{
+    const int e = node_of_disk(q) && !is_rebalancing(q) && !q->first_choice
+                      ? place_version(c, q, ATTEMPT_TRIAL)
+                      : 0;
+    *q->is_placed = e > 0;
+    return MIN(e, 0);
+}
+
+static int place_request(struct call *c, const struct place_request *q)
+{
+    if (q->is_disk_trial)
+        return place_at_disk(c, q);
+    if (q->is_placed && *q->is_placed)
+        return 0;
+    int e = q->first_choice ? place_on_choices(c, *q) : 0;
+    if (e == 0)
+        e = q->terms ? place_with_vacancies(c, q) : place_version(c, q, ATTEMPT_MAIN);
+    if (e == 0 && q->fallback)
+        e = place_version(c, q->fallback, ATTEMPT_FALLBACK);
+    return MIN(e, 0);
+}
+
+static int take_over_failed(struct call *c)
+{
+    for (size_t i = 0; i < c->in->failed.n; i++) {
+        const struct okv *kv = &c->in->failed.items[i];
+        if (add_failed(c, kv->key, model_copy(&alloc_metric_schema, c->a, kv->value)) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+static int map_groups(const struct job *j, struct map *ret)
+{
+    OBJS_FOR (struct task_group, g, j->task_groups)
+        if (map_put(ret, str_of(g->name), g, NULL) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+/* A system job waits for room, not for nodes of another kind. */
+static bool waits_for_nodes(const struct call *c, const struct alloc_metric *m)
+{
+    return job_runs_everywhere(c->in->job) ? m->nodes_exhausted != 0 : !m->quota_exhausted.n;
+}
+
+/* Sums up the CPU and memory that the unplaced tasks need, if nodes were short of them. */
+static int sum_up_exhausted(struct arena *a, const struct task_group *g, struct alloc_metric *m)
+{
+    const int64_t n = m->coalesced_failures + 1;
+    const bool lacks_cpu = imap_get(&m->dimension_exhausted, "cpu", &(int64_t){0});
+    const bool lacks_memory = imap_get(&m->dimension_exhausted, "memory", &(int64_t){0});
+    m->resources_exhausted = (struct omap){0};
+    if (!m->dimension_exhausted.n)
+        return 0;
+    OBJS_FOR (const struct task, t, g->tasks) {
+        struct resources *sum = arena_new_of(a, struct resources);
+        if (!sum || omap_push(a, &m->resources_exhausted, t->name, sum) < 0)
+            return -ENOMEM;
+        sum->cpu = lacks_cpu && t->resources ? n * MAX(t->resources->cpu, (int64_t)0) : 0;
+        sum->memory_mb = lacks_memory && t->resources ? n * t->resources->memory_mb : 0;
+    }
+    return map_sort(a, &m->resources_exhausted);
+}
+
+/* What a blocked evaluation waits for: its quota, and the classes that would do for a group that
+ * found no node. */
+static int sum_up_failures(struct call *c)
+{
+    cleanup_map struct map groups = {0};
+    if (c->out->failed.n && map_groups(c->in->job, &groups) < 0)
+        return -ENOMEM;
+    for (size_t i = 0; i < c->out->failed.n; i++) {
+        const struct okv *kv = &c->out->failed.items[i];
+        struct task_group *g = map_get(&groups, str_of(kv->key));
+        struct alloc_metric *m = kv->value;
+        if (g && sum_up_exhausted(c->a, g, m) < 0)
+            return -ENOMEM;
+        bool for_quota = m->quota_exhausted.n, for_nodes = waits_for_nodes(c, m);
+        int64_t n = for_quota || for_nodes ? m->coalesced_failures + 1 : 0;
+        const char *quota = for_quota ? ledger_quota_name(c->p->l, c->in->job->ns) : NULL;
+        if (imap_set(c->a, &c->out->queued, kv->key, n) < 0 ||
+            (quota && !(c->out->quota_reached = arena_strdup(c->a, quota))))
+            return -ENOMEM;
+        if (for_quota && !for_nodes)
+            continue;
+        int e = g ? switch_run(c, NULL, g, false) : 0;
+        if (e < 0)
+            return e;
+        if (g && run_classes(&c->run, c->a, &c->out->class_eligibility) < 0)
+            return -ENOMEM;
+        c->out->escaped |= g && c->run.f->escaped;
+    }
+    return 0;
+}
+
+/* A dry run is one piece, because it cannot keep its claims while other jobs are placed. */
+static bool piece_has_room(const struct call *c)
+{
+    const struct budget *b = &c->p->x.budget;
+    const bool is_costly = c->preemption.placed.n && b->steps > b->max.steps / 2;
+    return c->in->dry_run || (c->out->allocs.n < SCHED_PIECE_MAX && !is_costly &&
+                              c->piece_bytes + c->alloc_bytes <= SCHED_PIECE_BYTES);
+}
+
+static int place_all(struct call *c)
+{
+    const struct place_input *in = c->in;
+    /* one evaluation of a job at a time: what an earlier one claimed and is not applied never will
+     * be; a dry run may meet one under way */
+    if (in->first == 0 && !in->dry_run &&
+        ledger_release_stops(c->p->l, in->job->ns, in->job->id) < 0)
+        return -ENOMEM;
+    for (size_t i = 0; in->first == 0 && i < in->n_stops; i++)
+        if (claim_stop(c, in->stops[i].alloc) < 0)
+            return -ENOMEM;
+    for (size_t i = 0; in->first == 0 && i < in->resizes.n; i++)
+        if (claim_growth(c, in->resizes.items[i]) < 0)
+            return -ENOMEM;
+    int e = take_over_failed(c);
+    size_t i = in->first;
+    for (; e == 0 && i < in->n_requests && piece_has_room(c); i++)
+        e = place_request(c, &in->requests[i]);
+    if (e == 0)
+        e = preemption_spare_victims(&c->preemption);
+    c->out->next = i;
+    c->out->has_missed_victims = in->may_preempt && c->out->failed.n &&
+                                 ledger_has_claim_up_to(c->p->l, job_preempts_up_to(in->job));
+    if (e == 0)
+        e = map_sort(c->a, &c->out->failed);
+    return e < 0 ? e : sum_up_failures(c);
+}
+
+int placer_place(struct placer *p, struct arena *a, const struct place_input *in, struct err *err,
+                 struct place_result **ret)
+{
+    assert(in->eval && in->job && in->first <= in->n_requests);
+    struct call c = {
+        .p = p,
+        .in = in,
+        .a = a,
+        .err = err,
+        .out = arena_new_of(a, struct place_result),
+        .seed = {in->seed[0], in->seed[1]},
+    };
+    if (!c.out)
+        return err_set(err, -ENOMEM, "out of memory");
+    size_t most =
+        MIN(in->n_requests - in->first, in->dry_run ? SIZE_MAX : (size_t)SCHED_PIECE_MAX) + 1;
+    c.out->allocs.items = arena_array(a, void *, most);
+    c.out->stops.items = arena_array(a, void *, most);
+    c.out->stop_reasons = arena_array(a, enum stop_reason, most);
+    c.blank = make_blank(&c);
+    bool ok = c.out->allocs.items && c.out->stops.items && c.out->stop_reasons && c.blank;
+    p->x.budget = sched_budget(p->l->n, in->n_requests, a);
+    p->x.budget.cancel = in->cancel;
+    int e = ok ? place_all(&c) : -ENOMEM;
+    if (p->x.budget.state)
+        e = scratch_budget_error(&p->x, err);
+    if (c.running)
+        run_end(&c.run);
+    if (e < 0 || in->dry_run)
+        unclaim(&c, 0);
+    preemption_clear(&c.preemption);
+    vec_free(&c.claims);
+    map_free(&c.failed);
+    map_free(&c.full);
+    if (e == -ENOMEM)
+        return err_set(err, e, "out of memory");
+    if (e < 0)
+        return e;
+    if (c.out->escaped)
+        c.out->class_eligibility = (struct imap){0};
+    *ret = c.out;
+    return 0;
+}
+
+struct evaluation *sched_blocked_eval(struct arena *a, const struct evaluation *eval,
+                                      const struct uuid *id, const struct place_result *r)
+{
+    struct evaluation *e = model_new(&evaluation_schema, a);
+    if (!e)
+        return NULL;
+    e->id = *id;
+    e->ns = eval->ns;
+    e->priority = eval->priority;
+    e->type = eval->type;
+    e->triggered_by = TRIGGER_QUEUED_ALLOCS;
+    e->job_id = eval->job_id;
+    e->job_modify_index = eval->job_modify_index;
+    e->status = EVAL_BLOCKED;
+    e->status_description = EVAL_BLOCKED_DESC;
+    e->previous_eval = eval->id;
+    e->failed_tg_allocs = r->failed;
+    e->class_eligibility = r->class_eligibility;
+    e->escaped_computed_class = r->escaped;
+    e->quota_limit_reached = r->quota_reached;
+    return e;
+}

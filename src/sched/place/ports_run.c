@@ -1,0 +1,346 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Defines the countable resource of host ports, and gives an allocation its networks. */
+#include "sched/place/host_ports.h"
+#include "sched/rules/ports.h"
+#include "sched/place/run.h"
+
+#define MIN_DYNAMIC_PORT 20000
+#define MAX_DYNAMIC_PORT 32000
+#define PROBES_PER_CHARGE 16
+#define PORT_STEPS 12
+
+/* --- the ledger --- */
+
+/* The set is NULL until a port is used. */
+static struct host_ports **ports_of(const struct ledger *l, uint32_t slot)
+{
+    return (struct host_ports **)l->rows[COUNTABLE_PORTS] + slot;
+}
+
+static void ports_clear_slot(struct ledger *l, uint32_t slot)
+{
+    *ports_of(l, slot) = host_ports_free(*ports_of(l, slot));
+}
+
+static int ports_count_item(struct ledger *l, uint32_t slot, intptr_t key, int sign)
+{
+    if (sign > 0)
+        return host_ports_add(*ports_of(l, slot), key);
+    host_ports_drop(*ports_of(l, slot), key);
+    return 0;
+}
+
+struct port_visit {
+    struct ledger *l;
+    uint32_t slot;
+    held_items *items;   /* An allocation's ports are appended here. */
+    const char *address; /* This and `sign` apply to the node's reserved ports. */
+    int sign;
+};
+
+static int list_port_cb(void *ctx, const char *address, int64_t port)
+{
+    const struct port_visit *v = ctx;
+    int64_t key;
+    const int e = host_ports_key(ports_of(v->l, v->slot), address, port, &key);
+    return e < 0 ? e : vec_push(v->items, ((struct held_item){COUNTABLE_PORTS, key}));
+}
+
+static int ports_list_items(struct ledger *l, uint32_t slot, const struct allocated_resources *r,
+                            held_items *out)
+{
+    return alloc_ports(r, list_port_cb, &(struct port_visit){l, slot, out});
+}
+
+static int count_reserved_cb(void *ctx, int64_t port)
+{
+    const struct port_visit *v = ctx;
+    int64_t key;
+    const int e = host_ports_key(ports_of(v->l, v->slot), v->address, port, &key);
+    return e < 0 ? e : ports_count_item(v->l, v->slot, key, v->sign);
+}
+
+static int count_reserved(struct ledger *l, uint32_t slot, const struct node *n, int sign)
+{
+    struct port_visit v = {l, slot, .sign = sign};
+    int e = 0;
+    if (n && n->reserved && n->reserved->networks)
+        e = port_ranges(n->reserved->networks->host_ports, count_reserved_cb, &v);
+    if (!n || !n->resources)
+        return e;
+    OBJS_FOR (const struct node_network, w, n->resources->node_networks)
+        OBJS_FOR (const struct node_address, x, w->addresses) {
+            v.address = x->address;
+            if (e == 0)
+                e = port_ranges(x->reserved_ports, count_reserved_cb, &v);
+        }
+    return e;
+}
+
+static int ports_set_node(struct ledger *l, uint32_t slot, const struct node *old)
+{
+    if (count_reserved(l, slot, old, -1) < 0 || count_reserved(l, slot, l->nodes[slot], 1) < 0)
+        return -ENOMEM;
+    host_ports_prune(*ports_of(l, slot));
+    return 0;
+}
+
+/* --- the placer --- */
+
+struct static_port {
+    const struct port *port;
+    const char *text; /* An example is "network: reserved port collision http=8080". */
+};
+
+struct port_demand {
+    size_t n_statics;
+    struct static_port statics[];
+};
+
+static int ports_begin(struct run *r)
+{
+    size_t statics = 0, all = 0;
+    if (!r->f->networks.n)
+        return 0;
+    OBJS_FOR (const struct network_resource, w, r->f->networks) {
+        statics += w->reserved_ports.n;
+        all += w->reserved_ports.n + w->dynamic_ports.n;
+    }
+    struct port_demand *d = arena_alloc(r->f->arena, sizeof(*d) + statics * sizeof(*d->statics));
+    if (!(r->demands[COUNTABLE_PORTS] = d))
+        return -ENOMEM;
+    OBJS_FOR (const struct network_resource, w, r->f->networks)
+        OBJS_FOR (const struct port, p, w->reserved_ports) {
+            const char *text = arena_printf(r->f->arena, "network: reserved port collision %s=%lld",
+                                            nonull(p->label), (long long)p->value);
+            if (!text)
+                return -ENOMEM;
+            d->statics[d->n_statics++] = (struct static_port){p, text};
+        }
+    r->node_steps += all;
+    r->request_steps += all * PORT_STEPS;
+    return USES_ASSIGN | (statics ? USES_SCAN : 0) |
+           (r->f->networks.n > r->group->networks.n ? USES_TASKS : 0);
+}
+
+/* Port numbers, on whichever address. */
+struct port_set {
+    uint8_t bits[65536 / 8];
+};
+
+static bool port_set_has(const struct port_set *s, int64_t port)
+{
+    return s->bits[(uint16_t)port / 8] >> (uint16_t)port % 8 & 1;
+}
+
+static void port_set_add(struct port_set *s, int64_t port)
+{
+    s->bits[(uint16_t)port / 8] |= (uint8_t)(1 << (uint16_t)port % 8);
+}
+
+/* The ports of a previous allocation, which stops before its replacement starts. */
+struct inheritance {
+    struct host_ports *held;
+    struct port_set shared; /* It got these with ignore_collision. */
+};
+
+static int add_held_cb(void *ctx, const char *address, int64_t port)
+{
+    struct inheritance *h = ctx;
+    int64_t number;
+    int e = host_ports_key(&h->held, address, port, &number);
+    return e < 0 ? e : host_ports_add(h->held, number);
+}
+
+static void add_shared(struct inheritance *h, const struct objs *networks)
+{
+    OBJS_FOR (const struct network_resource, w, *networks)
+        OBJS_FOR (const struct port, p, w->reserved_ports)
+            if (p->ignore_collision)
+                port_set_add(&h->shared, p->value);
+}
+
+/* If memory is short, fewer ports are inherited. */
+static void inheritance_fill(struct inheritance *h, const struct allocated_resources *r)
+{
+    (void)alloc_ports(r, add_held_cb, h);
+    for (size_t i = 0; i < r->tasks.n; i++)
+        add_shared(h, &((const struct allocated_task *)r->tasks.items[i].value)->networks);
+    if (r->shared)
+        add_shared(h, &r->shared->networks);
+}
+
+/* A port that was only shared is passed on if nothing else holds it. */
+static bool is_inherited(const struct inheritance *h, const char *address, int64_t port,
+                         size_t holders)
+{
+    const size_t own = h ? host_ports_count(h->held, address, port) : 0;
+    return own > 0 && (holders <= own || !port_set_has(&h->shared, port));
+}
+
+static const char *address_of(const struct run *r, uint32_t slot, const char *network)
+{
+    return feasible_address(r->f, r->l->nodes[slot], network);
+}
+
+static const struct static_port *find_conflict(const struct run *r, uint32_t slot,
+                                               const struct inheritance *h)
+{
+    const struct port_demand *d = r->demands[COUNTABLE_PORTS];
+    for (size_t i = 0; i < d->n_statics; i++) {
+        const struct port *p = d->statics[i].port;
+        if (p->ignore_collision || !host_ports_has(*ports_of(r->l, slot), NULL, p->value))
+            continue;
+        const char *address = address_of(r, slot, p->host_network);
+        const size_t holders = host_ports_count(*ports_of(r->l, slot), address, p->value);
+        if (holders && !is_inherited(h, address, p->value, holders))
+            return &d->statics[i];
+    }
+    return NULL;
+}
+
+static bool ports_has_enough(const struct run *r, uint32_t slot, const struct allocation *previous)
+{
+    const struct static_port *conflict = find_conflict(r, slot, NULL);
+    if (!conflict || !previous || !previous->resources)
+        return !conflict;
+    struct inheritance h = {0};
+    inheritance_fill(&h, previous->resources);
+    conflict = find_conflict(r, slot, &h);
+    host_ports_free(h.held);
+    return !conflict;
+}
+
+static const char *ports_describe(const struct run *r, uint32_t slot)
+{
+    const struct static_port *conflict = find_conflict(r, slot, NULL);
+    return conflict ? conflict->text : NULL;
+}
+
+/* A free port of the node's range; the search starts at a place given by the allocation's id, so
+ * a port just given up is not the next one handed out. One that is free on all addresses comes
+ * first: many programs listen on all. It returns -EBUSY if none is free. */
+static int64_t dynamic_port(const struct run *r, uint32_t slot, const struct uuid *id,
+                            const char *address, size_t position, const struct port_set *own)
+{
+    const struct node_resources *nr = r->l->nodes[slot]->resources;
+    int64_t lo = nr && nr->min_dynamic_port > 0 ? nr->min_dynamic_port : MIN_DYNAMIC_PORT;
+    int64_t hi = nr && nr->max_dynamic_port > 0 ? nr->max_dynamic_port : MAX_DYNAMIC_PORT;
+    if (lo > hi || hi > 65535)
+        return -EBUSY;
+    uint64_t n = (uint64_t)(hi - lo + 1), at = hash_bytes(id, sizeof(*id), position) % n;
+    const size_t lookup_cost = 1 + strlen(nonull(address)) / BUDGET_STEP_BYTES;
+    for (uint64_t i = 0; i < 2 * n; i++, at = at + 1 == n ? 0 : at + 1) {
+        int64_t port = lo + (int64_t)at;
+        if (i % PROBES_PER_CHARGE == 0 &&
+            !budget_step(&r->x->budget, PROBES_PER_CHARGE / 4 * (i < n ? 1 : lookup_cost)))
+            break;
+        if (!port_set_has(own, port) &&
+            !host_ports_has(*ports_of(r->l, slot), i < n ? NULL : address, port))
+            return port;
+    }
+    return -EBUSY;
+}
+
+static int add_mapping(struct run *r, uint32_t slot, struct allocated_shared *s, struct port *p,
+                       const struct uuid *id, struct port_set *own)
+{
+    struct port_mapping *m = arena_new_of(r->a, struct port_mapping);
+    const char *address = address_of(r, slot, p->host_network);
+    struct uuid_text scratch;
+    if (has_prefix(p->host_network, "${"))
+        p->host_network = arena_strdup(
+            r->a, feasible_host_network(r->f, r->l->nodes[slot], p->host_network, &scratch));
+    if (!m)
+        return -ENOMEM;
+    if (id) {
+        p->value = dynamic_port(r, slot, id, address, s->ports.n, own);
+        if (p->value < 0)
+            return (int)p->value;
+        port_set_add(own, p->value);
+    }
+    if (p->to == -1)
+        p->to = p->value;
+    m->label = p->label;
+    m->value = p->value;
+    m->to = p->to;
+    m->host_ip = arena_strdup(r->a, address);
+    return objs_add(r->a, &s->ports, m);
+}
+
+static int offer_network(struct run *r, uint32_t slot, const struct uuid *id,
+                         const struct network_resource *ask, struct allocated_shared *s,
+                         struct port_set *own)
+{
+    struct network_resource *w = model_copy(&network_resource_schema, r->a, ask);
+    if (!w || objs_add(r->a, &s->networks, w) < 0)
+        return -ENOMEM;
+    w->ip = arena_strdup(r->a, address_of(r, slot, NULL));
+    int e = 0;
+    OBJS_FOR (struct port, p, w->reserved_ports)
+        if (e == 0)
+            e = add_mapping(r, slot, s, p, NULL, own);
+    OBJS_FOR (struct port, p, w->dynamic_ports)
+        if (e == 0)
+            e = add_mapping(r, slot, s, p, id, own);
+    return e;
+}
+
+/* Networks of single tasks, as before Nomad 0.12. `all` has every port of the allocation. */
+static int offer_tasks(struct run *r, uint32_t slot, const struct uuid *id,
+                       struct allocated_resources *x, struct port_set *own)
+{
+    struct allocated_shared all = *x->shared;
+    int e = 0;
+    OBJS_FOR (const struct task, t, r->group->tasks)
+        for (size_t i = 0; e == 0 && t->resources && i < t->resources->networks.n; i++) {
+            struct allocated_task *to = omap_get(&x->tasks, t->name);
+            e = offer_network(r, slot, id, t->resources->networks.items[i], &all, own);
+            if (e == 0)
+                e = objs_add(r->a, &to->networks, all.networks.items[all.networks.n - 1]);
+        }
+    return e;
+}
+
+static int try_dynamic_ports(struct run *r, const struct offer *o, struct port_set *own)
+{
+    size_t position = 0;
+    OBJS_FOR (const struct network_resource, w, r->f->networks)
+        OBJS_FOR (const struct port, p, w->dynamic_ports) {
+            const char *address = address_of(r, o->slot, p->host_network);
+            const int64_t port = dynamic_port(r, o->slot, o->alloc_id, address, position++, own);
+            if (port < 0)
+                return (int)port;
+            port_set_add(own, port);
+        }
+    return 0;
+}
+
+static int ports_assign(struct run *r, struct offer *o)
+{
+    const struct port_demand *d = r->demands[COUNTABLE_PORTS];
+    struct port_set own = {{0}};
+    for (size_t i = 0; i < d->n_statics; i++)
+        port_set_add(&own, d->statics[i].port->value);
+    if (!o->resources)
+        return try_dynamic_ports(r, o, &own);
+    OBJS_FOR (const struct network_resource, w, r->group->networks) {
+        const int e = offer_network(r, o->slot, o->alloc_id, w, o->resources->shared, &own);
+        if (e < 0)
+            return e;
+    }
+    return offer_tasks(r, o->slot, o->alloc_id, o->resources, &own);
+}
+
+const struct countable ports_countable = {
+    .slot_size = sizeof(struct host_ports *),
+    .clear_slot = ports_clear_slot,
+    .set_node = ports_set_node,
+    .list_items = ports_list_items,
+    .count_item = ports_count_item,
+    .begin = ports_begin,
+    .has_enough = ports_has_enough,
+    .assign = ports_assign,
+    .shortage = "network: dynamic port selection failed",
+    .describe = ports_describe,
+};

@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Defines the countable resource of host volumes. It checks which nodes have the volumes that a
+ * group requests, and explains placement failures. */
+#include <errno.h>
+
+#include "sched/place/run.h"
+
+/* --- the ledger --- */
+
+struct volume_receipt {
+    size_t n;
+    struct volume_writers *writes[];
+};
+
+static int volumes_update(struct ledger *l, const struct allocation *old,
+                          const struct allocation *now)
+{
+    if (old)
+        volumes_remove_writer(&l->volumes, old);
+    return now ? volumes_add_writer(&l->volumes, now, NULL) : 0;
+}
+
+static int volumes_claim(struct ledger *l, const struct claim_terms *terms, void **ret_receipt)
+{
+    cleanup_vec volume_writes writes = {0};
+    const int e =
+        terms->kind == CLAIM_PLACEMENT ? volumes_add_writer(&l->volumes, terms->alloc, &writes) : 0;
+    if (!writes.n)
+        return e;
+    const size_t size = writes.n * sizeof(*writes.items);
+    struct volume_receipt *receipt = e < 0 ? NULL : malloc(sizeof(*receipt) + size);
+    if (!receipt) {
+        volumes_undo(&l->volumes, &terms->alloc->id, writes.items, writes.n);
+        return -ENOMEM;
+    }
+    receipt->n = writes.n;
+    memcpy(receipt->writes, writes.items, size);
+    *ret_receipt = receipt;
+    return 0;
+}
+
+static void volumes_unclaim(struct ledger *l, const struct uuid *alloc_id, void *receipt)
+{
+    const struct volume_receipt *r = receipt;
+    volumes_undo(&l->volumes, alloc_id, r->writes, r->n);
+}
+
+static void volumes_clear_ledger(struct ledger *l)
+{
+    volumes_clear(&l->volumes);
+}
+
+/* --- the placer --- */
+
+struct volume_demands {
+    struct uuid replaced; /* This allocation ends before the new one starts. */
+    bool awaits_request;  /* The names of the volumes are not known yet. */
+    size_t n;
+    struct volume_demand items[];
+};
+
+static bool volumes_by_allocation(const struct task_group *g)
+{
+    for (size_t i = 0; i < g->volumes.n; i++) {
+        const struct volume_request *q = g->volumes.items[i].value;
+        if (q->per_alloc || q->sticky || volume_is_exclusive(q))
+            return true;
+    }
+    return false;
+}
+
+static int volumes_begin(struct run *r)
+{
+    enum { VOLUME_STEPS = 32 }; /* Each name is built, hashed and stored for every allocation. */
+    const struct omap *all = &r->group->volumes;
+    if (!all->n || !group_has_host_volume(r->group))
+        return 0;
+    struct volume_demands *d = arena_alloc(r->f->arena, sizeof(*d) + all->n * sizeof(*d->items));
+    if (!(r->demands[COUNTABLE_VOLUMES] = d))
+        return -ENOMEM;
+    for (size_t i = 0; i < all->n; i++) {
+        const struct volume_request *q = all->items[i].value;
+        if (volume_is_csi(q))
+            continue;
+        d->items[d->n++] = (struct volume_demand){.q = q, .name = nonull(q->source)};
+        r->request_steps += VOLUME_STEPS + strlen(nonull(q->source)) / 4;
+    }
+    r->node_steps += all->n;
+    d->awaits_request = volumes_by_allocation(r->group);
+    return d->awaits_request ? USES_REQUEST | USES_CHECK : USES_SCAN;
+}
+
+/* The allocations of a system job all have the same name, so they have no claims. */
+static int volumes_prepare(struct run *r, const struct place_request *q)
+{
+    struct volume_demands *d = r->demands[COUNTABLE_VOLUMES];
+    const char *ns = r->in->job->ns;
+    d->awaits_request = false;
+    d->replaced = q->previous ? q->previous->id : (struct uuid){{0}};
+    for (size_t i = 0; i < d->n; i++) {
+        struct volume_demand *v = &d->items[i];
+        if (!(v->name = volume_source(r->f->arena, v->q, q->name)))
+            return -ENOMEM;
+        v->claim = v->q->sticky && !job_runs_everywhere(r->in->job)
+                       ? volumes_claim_of(&r->l->volumes, ns, q->name, v->name)
+                       : NULL;
+    }
+    return 0;
+}
+
+static struct volume_conflict find_conflict(const struct run *r, uint32_t slot)
+{
+    const struct volume_demands *d = r->demands[COUNTABLE_VOLUMES];
+    struct volume_conflict c = {0};
+    for (size_t i = 0; !c.why && i < d->n && budget_step(&r->x->budget, 2); i++)
+        c = volumes_conflict(&r->l->volumes, r->l->nodes[slot], r->in->job->ns, &d->items[i],
+                             &d->replaced);
+    return c;
+}
+
+static bool volumes_has_enough(const struct run *r, uint32_t slot,
+                               const struct allocation *previous unused_arg)
+{
+    const struct volume_demands *d = r->demands[COUNTABLE_VOLUMES];
+    return d->awaits_request || !find_conflict(r, slot).why;
+}
+
+/* --- reasons --- */
+
+#define NAMED_NODES_MAX 3 /* A reason names this many nodes and counts the others. */
+
+/* A reason for a conflict, and the nodes to which it applies. */
+struct reason {
+    const char *text, *where;
+    int64_t n;
+};
+struct reasons {
+    struct reason items[16];
+    size_t n;
+};
+
+/* The last entry counts the nodes of all reasons that have no entry of their own. */
+static int add_reason(struct run *r, struct reasons *all, const char *text, const char *node)
+{
+    size_t i = 0;
+    while (i < all->n && text && !streq(all->items[i].text, text))
+        i++;
+    if (!text)
+        return -ENOMEM;
+    if (i >= ARRAY_LEN(all->items) - 1) {
+        i = ARRAY_LEN(all->items) - 1;
+        text = "host volumes are unavailable for other reasons";
+    }
+    struct reason *x = &all->items[i];
+    if (i == all->n)
+        *x = (struct reason){text, "", 0}, all->n++;
+    if (x->n++ < NAMED_NODES_MAX)
+        x->where = arena_printf(r->a, "%s%s%s", x->where, x->n > 1 ? ", " : "", nonull(node));
+    return x->where ? 0 : -ENOMEM;
+}
+
+static int report_reasons(struct run *r, struct alloc_metric *m, const struct reasons *all)
+{
+    for (size_t i = 0; i < all->n; i++) {
+        const struct reason *x = &all->items[i];
+        const char *text = x->n > NAMED_NODES_MAX
+                               ? arena_printf(r->a, "%s: %s and %lld more", x->text, x->where,
+                                              (long long)(x->n - NAMED_NODES_MAX))
+                               : arena_printf(r->a, "%s: %s", x->text, x->where);
+        if (!text || imap_add(r->a, &m->volumes_missing, text, x->n) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+static const char *text_of(struct run *r, const struct volume_conflict *c)
+{
+    const char *text = arena_printf(r->a, "host volume \"%s\" %s", c->name, c->why);
+    return text && !uuid_is_zero(&c->writer)
+               ? arena_printf(r->a, "%s (allocation %.8s)", text, UUID_Z(&c->writer))
+               : text;
+}
+
+/* Without a claim, an allocation waits for a volume if no usable node has one of that name. */
+static const struct volume *awaited_volume(const struct run *r, const struct volume_demand *demand)
+{
+    const struct volume *found = NULL;
+    if (demand->claim)
+        return volumes_get(&r->l->volumes, &demand->claim->volume_id);
+    for (uint32_t i = 0; i < r->l->n; i++) {
+        const struct node *n = r->l->nodes[i];
+        const struct host_volume *h = n ? omap_get(&n->host_volumes, demand->name) : NULL;
+        const struct volume *v = h ? volumes_get(&r->l->volumes, &h->id) : NULL;
+        if (v && (!streq(v->ns, r->in->job->ns) || !uuid_eq(&v->node_id, &n->id)))
+            continue;
+        if (h && r->l->ready[i])
+            return NULL;
+        found = found ?: v;
+    }
+    return found;
+}
+
+static const char *unusable_state(const struct node *n)
+{
+    return !n ? "gone" : node_is_away(n) ? "down" : n->drain ? "being drained" : "not eligible";
+}
+
+/* Explains that the allocation's volume is on a node that cannot be used now. The data may still be
+ * written there, so the volume is not replaced until an operator declares the node gone. */
+static int explain_wait(struct run *r, struct alloc_metric *m, const struct volume_demand *demand)
+{
+    const struct volume *v = awaited_volume(r, demand);
+    uint32_t slot = v ? ledger_slot(r->l, &v->node_id) : SLOT_NONE;
+    const struct node *n = slot == SLOT_NONE ? NULL : r->l->nodes[slot];
+    if (!v || (n && r->l->ready[slot]))
+        return 0;
+    bool away = !n || node_is_away(n);
+    const char *advice =
+        away
+            ? arena_printf(r->a, "If it never comes back: nomad volume delete -type host -force %s",
+                           UUID_Z(&v->id))
+        : n->drain ? "The volume goes to another node, if one can have it"
+                   : "nomad node eligibility -enable makes it so";
+    const char *text =
+        arena_printf(r->a, "waits for host volume \"%s\" (%.8s) on node %s, which is %s. %s",
+                     demand->name, UUID_Z(&v->id), n ? nonull(n->name) : UUID_Z(&v->node_id),
+                     unusable_state(n), nonull(advice));
+    return text ? imap_add(r->a, &m->volumes_missing, text, 1) : -ENOMEM;
+}
+
+/* Names a node that has the volume in its configuration, if no usable node has one of that name. */
+static int explain_configured(struct run *r, struct alloc_metric *m, const char *name)
+{
+    const struct node *found = NULL;
+    for (uint32_t i = 0; i < r->l->n; i++) {
+        const struct node *n = r->l->nodes[i];
+        const struct host_volume *h = n ? omap_get(&n->host_volumes, name) : NULL;
+        if (h && r->l->ready[i])
+            return 0;
+        if (h && !found && uuid_is_zero(&h->id) && node_in_pool(n, r->in->job->node_pool))
+            found = n;
+    }
+    if (!found)
+        return 0;
+    const char *text = arena_printf(r->a, "waits for host volume \"%s\" on node %s, which is %s",
+                                    name, nonull(found->name), unusable_state(found));
+    return text ? imap_add(r->a, &m->volumes_missing, text, 1) : -ENOMEM;
+}
+
+static int volumes_explain(struct run *r, struct alloc_metric *m)
+{
+    const struct volume_demands *d = r->demands[COUNTABLE_VOLUMES];
+    struct reasons all = {.n = 0};
+    int e = 0;
+    for (uint32_t i = 0; e == 0 && i < r->l->n; i++) {
+        if (!r->l->ready[i] || r->by_class[r->l->class_id[i]] != FEAS_OK || !r->x->out[i])
+            continue;
+        struct volume_conflict c = find_conflict(r, i);
+        if (c.why)
+            e = add_reason(r, &all, text_of(r, &c), r->l->nodes[i]->name);
+    }
+    e = e ? e : report_reasons(r, m, &all);
+    for (size_t i = 0; e == 0 && i < d->n; i++)
+        e = explain_wait(r, m, &d->items[i]) ?: explain_configured(r, m, d->items[i].name);
+    return e;
+}
+
+const struct countable volumes_countable = {
+    .is_filter = true,
+    .update = volumes_update,
+    .claim = volumes_claim,
+    .unclaim = volumes_unclaim,
+    .clear = volumes_clear_ledger,
+    .begin = volumes_begin,
+    .prepare = volumes_prepare,
+    .has_enough = volumes_has_enough,
+    .shortage = FEAS_NO_VOLUMES,
+    .explain = volumes_explain,
+    .admits = volumes_admit,
+};

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Directs the placements of a service job's CSI node plugin to the nodes that have claims on
+ * its volumes. Only the plugin on that node can mount and release them. */
+#include "model/migration.h"
+#include "sched/rules/csi_claims.h"
+#include "sched/rules/feasible.h"
+#include "sched/reconcile/reconcile_impl.h"
+
+/* A canary takes over from the allocation that has its name. */
+static bool succeeds(const struct reconciler *r, const struct place_request *p,
+                     const struct allocation *x)
+{
+    if (p->canary)
+        return streq(x->ns, r->in->ns) && streq(x->job_id, r->in->job_id) &&
+               streq(x->name, p->name);
+    return p->previous && uuid_eq(&p->previous->id, &x->id);
+}
+
+static bool is_leaving(const struct reconciler *r, const struct allocation *x)
+{
+    for (size_t i = 0; i < r->out->n_stop; i++)
+        if (uuid_eq(&r->out->stop[i].alloc->id, &x->id))
+            return true;
+    for (size_t i = 0; i < r->out->n_place; i++)
+        if (succeeds(r, &r->out->place[i], x))
+            return true;
+    return alloc_terminal(x);
+}
+
+/* Returns whether each node plugin of the group has an instance that stays on the node. */
+static bool is_served(const struct reconciler *r, const struct task_group *g, struct objs residents)
+{
+    OBJS_FOR (const struct task, t, g->tasks) {
+        bool stays = !csi_config_has_role(t->csi_plugin, CSI_NODE);
+        OBJS_FOR (const struct allocation, x, residents)
+            stays = stays || (group_runs_csi_plugin(job_find_group(x->job, x->task_group),
+                                                    t->csi_plugin->id, CSI_NODE) &&
+                              !is_leaving(r, x));
+        if (!stays)
+            return false;
+    }
+    return true;
+}
+
+static bool is_undirected(const struct place_request *p, const struct task_group *g)
+{
+    return !p->node && !p->first_choice && streq(p->group->name, g->name);
+}
+
+static bool comes_from(const struct reconciler *r, const struct place_request *p,
+                       const struct node *n, struct objs residents)
+{
+    OBJS_FOR (const struct allocation, x, residents)
+        if (succeeds(r, p, x))
+            return true;
+    return p->previous && uuid_eq(&p->previous->node_id, &n->id);
+}
+
+/* An update that lacks the capacity there waits, and its predecessor keeps running. Any other
+ * request may go elsewhere. */
+static void direct_request(struct reconciler *r, struct place_request *p, const struct node *n)
+{
+    if (p->stop_reason == STOP_UPDATING && uuid_eq(&p->previous->node_id, &n->id) && !p->job &&
+        !p->terms && job_targets(r->in->job, n) && group_fits(r, p->group, n))
+        p->node = n;
+    else
+        p->first_choice = n;
+}
+
+static bool has_received_request(const struct reconciler *r, const struct task_group *g,
+                                 const struct node *n)
+{
+    for (const struct place_request *p = r->out->place; p < r->out->place + r->out->n_place; p++)
+        if ((p->node == n || p->first_choice == n) && streq(p->group->name, g->name))
+            return true;
+    return false;
+}
+
+/* Only the reschedule of a failed instance may try its node again. */
+static bool has_failed_on(const struct reconciler *r, const struct task_group *g,
+                          const struct node *n)
+{
+    for (size_t i = 0; i < r->in->n_allocs; i++) {
+        const struct allocation *x = r->in->allocs[i];
+        if (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN &&
+            uuid_eq(&x->node_id, &n->id) && streq(x->task_group, g->name))
+            return true;
+    }
+    return false;
+}
+
+/* Directs a request to the node if that has this need. With `unserved`, any request will do, and
+ * the node is added to that list if none is left. A drain without time left would stop the plugin
+ * again. */
+static int serve_node(struct reconciler *r, const struct task_group *g, const struct node *n,
+                      enum csi_need need, struct objs *unserved)
+{
+    const struct reconcile_input *in = r->in;
+    struct objs residents = {0};
+    if ((n->drain && drain_is_expired(n->drain, in->now)) ||
+        in->needed_cb(in->ctx, n, g) != (int)need)
+        return 0;
+    if (in->holders_cb(in->ctx, n, r->a, &residents) < 0 ||
+        !budget_step(&r->budget,
+                     in->n_allocs + residents.n * (g->tasks.n + r->out->n_place + r->out->n_stop)))
+        return -ENOMEM;
+    if (is_served(r, g, residents) || has_received_request(r, g, n) ||
+        (unserved && has_failed_on(r, g, n)))
+        return 0;
+    for (struct place_request *p = r->out->place; p < r->out->place + r->out->n_place; p++)
+        if (is_undirected(p, g) && (unserved || comes_from(r, p, n, residents))) {
+            direct_request(r, p, n);
+            return 0;
+        }
+    return unserved ? objs_add(r->a, unserved, (void *)n) : 0;
+}
+
+/* Nodes with a mount come first. Among equals, each first gets the successor of its own instance.
+ */
+static int pin_group(struct reconciler *r, const struct task_group *g)
+{
+    struct objs *unserved = arena_new_of(r->a, struct objs);
+    for (int pass = 0; pass < 4; pass++)
+        for (size_t i = 0; i < r->in->n_nodes; i++)
+            if (!unserved || !budget_step(&r->budget, 1) ||
+                serve_node(r, g, r->in->nodes[i], pass < 2 ? CSI_NEED_MOUNTED : CSI_NEED_PENDING,
+                           pass % 2 ? unserved : NULL) < 0)
+                return -ENOMEM;
+    for (struct place_request *p = r->out->place; p < r->out->place + r->out->n_place; p++)
+        if (p->first_choice && streq(p->group->name, g->name))
+            p->other_choices = unserved;
+    return 0;
+}
+
+int pin_csi_plugins(struct reconciler *r)
+{
+    const struct reconcile_input *in = r->in;
+    if (is_everywhere(r) || !r->out->n_place || !in->n_nodes || !in->needed_cb || !in->holders_cb)
+        return 0;
+    OBJS_FOR (const struct task_group, g, in->job->task_groups)
+        if (group_has_csi_plugin(g) && pin_group(r, g) < 0)
+            return -ENOMEM;
+    return 0;
+}

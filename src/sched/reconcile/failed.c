@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Decides when a failed allocation is replaced: at once if another version takes its place, and
+ * otherwise as its reschedule policy says. After a deployment has failed, stuck allocations are
+ * replaced too. */
+#include "model/deployment.h"
+#include "model/migration.h"
+#include "sched/reconcile/reconcile_impl.h"
+
+#define RESCHEDULE_WINDOW NSEC_SEC
+#define FOLLOWUP_WINDOW (5 * NSEC_SEC)
+
+/* Without a progress deadline, the first failure is to fail the deployment. */
+static bool fails_its_deployment(const struct reconciler *r, const struct allocation *x)
+{
+    if (!rollout_has(r, x) || deployment_terminal(r->deployment))
+        return false;
+    const struct deployment_state *s = omap_get(&r->deployment->task_groups, x->task_group);
+    return s && s->progress_deadline == 0;
+}
+
+enum replace replace_when(const struct reconciler *r, const struct allocation *x, nsec_t *ret_at)
+{
+    bool eligible = !fails_its_deployment(r, x) && reschedule_time(x, ret_at);
+    bool planned = !uuid_is_zero(&x->followup_eval_id);
+    if (alloc_is_forced(x) ||
+        (eligible && ((planned && uuid_eq(&x->followup_eval_id, &r->in->eval->id)) ||
+                      *ret_at - r->in->now <= RESCHEDULE_WINDOW)))
+        return REPLACE_NOW;
+    if (!eligible)
+        return REPLACE_NEVER;
+    /* A follow-up evaluation that found no capacity has ended, and the evaluation that replaced it
+     * may run too early. */
+    return planned && r->in->open_cb(r->in->ctx, &x->followup_eval_id) ? REPLACE_WAITS
+                                                                       : REPLACE_LATER;
+}
+
+/* The new allocation starts with all of its reschedule attempts. The exception is a version that is
+ * tried again after its deployment has failed, because that could go on for ever. */
+static int replace_by_other_version(struct reconciler *r, struct place_request p,
+                                    const struct place_request *fallback,
+                                    struct reconcile_group *out)
+{
+    if (!r->versions.has_failed || !uuid_is_zero(&p.previous->deployment_id)) {
+        p.tracker = NULL;
+        p.stop_reason = p.job ? STOP_FALLING_BACK : STOP_UPDATING;
+    }
+    out->updates.destructive++;
+    if (fallback && versions_add_fallback(r, &p, fallback) < 0)
+        return -ENOMEM;
+    return add_request(r, p, out);
+}
+
+static int replace_one(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                       const struct allocation *x, struct reconcile_group *out)
+{
+    nsec_t at = 0;
+    const enum replace when = replace_when(r, x, &at);
+    struct place_request by_policy = reschedule_of(r, g, x), p = by_policy;
+    if (!by_policy.tracker)
+        return -ENOMEM;
+    versions_choose(r, &p);
+    const bool at_once = versions_skip_back_off(r, x, &p);
+    /* If the newest version cannot be placed, the reschedule policy provides another attempt. */
+    if (when == REPLACE_LATER && (!at_once || !p.job) && add_later(r, s, x, at) < 0)
+        return -ENOMEM;
+    if (!at_once && when != REPLACE_NOW) {
+        out->updates.ignore++;
+        return 0;
+    }
+    if (!(p.name = by_policy.name = name_of_replacement(r, g, s, x)))
+        return -ENOMEM;
+    if (at_once)
+        return replace_by_other_version(r, p, when == REPLACE_NOW ? &by_policy : NULL, out);
+    out->updates.stop++;
+    out->updates.place++;
+    return add_place(r, by_policy, out);
+}
+
+static int by_time(const void *pa, const void *pb)
+{
+    const struct later *a = pa, *b = pb;
+    if (a->at != b->at)
+        return a->at < b->at ? -1 : 1;
+    return uuid_cmp(&a->alloc->id, &b->alloc->id);
+}
+
+/* Failed allocations due within five seconds share one evaluation. */
+static int plan_followups(struct reconciler *r, struct group_sets *s)
+{
+    struct evaluation *e = NULL;
+    if (s->n_later > 1)
+        qsort(s->later, s->n_later, sizeof(*s->later), by_time);
+    for (size_t i = 0; i < s->n_later; i++) {
+        if (!e || s->later[i].at - e->wait_until >= FOLLOWUP_WINDOW) {
+            e = new_followup(r, s->later[i].at, TRIGGER_ALLOC_FAILURE, EVAL_FOLLOWUP_DESC);
+            if (!e ||
+                arena_push(r->a, r->out->followups, r->out->n_followups, r->cap_followups, e) < 0)
+                return -ENOMEM;
+        }
+        struct followup_mark m = {s->later[i].alloc, e->id};
+        if (arena_push(r->a, r->out->marks, r->out->n_marks, r->cap_marks, m) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+int replace_failed(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                   struct reconcile_group *out)
+{
+    alloc_list_sort(&s->failed);
+    for (size_t i = 0; i < s->failed.n; i++)
+        if (replace_one(r, g, s, s->failed.items[i], out) < 0)
+            return -ENOMEM;
+    return plan_followups(r, s);
+}
+
+int replace_stuck(struct reconciler *r, struct task_group *g, const struct group_sets *s,
+                  struct reconcile_group *out)
+{
+    for (size_t i = 0; r->versions.has_failed && i < s->keep.n; i++) {
+        const struct allocation *x = s->keep.items[i];
+        if (!alloc_is_stuck(x) || node_lost(r, x))
+            continue;
+        struct place_request p = replacement_of(g, x, STOP_FALLING_BACK);
+        p.node = is_everywhere(r) ? r->in->node_cb(r->in->ctx, &x->node_id) : NULL;
+        versions_choose(r, &p);
+        if (!versions_skip_back_off(r, x, &p) || (p.node && !node_is_ready(p.node)))
+            continue;
+        out->updates.destructive++;
+        if (add_request(r, p, out) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Gives the reconciler the records of the job's instances, and hides every ended allocation that
+ * they do not name. No plan can then depend on an allocation that the collector may remove. */
+#include "sched/reconcile/reconcile_impl.h"
+#include "model/migration.h"
+
+static struct str make_key(struct arena *a, const char *name, const struct uuid *node,
+                           bool is_canary)
+{
+    const size_t length = strlen(nonull(name));
+    char *key = arena_alloc(a, sizeof(*node) + 1 + length);
+    if (!key)
+        return str_n(NULL, 0);
+    memcpy(key, node, sizeof(*node));
+    key[sizeof(*node)] = is_canary;
+    memcpy(key + sizeof(*node) + 1, nonull(name), length);
+    return str_n(key, sizeof(*node) + 1 + length);
+}
+
+static int index_instance(struct reconciler *r, const struct instance *i, struct map *named)
+{
+    const struct str key = make_key(r->a, i->name, &i->node_id, i->is_canary);
+    if (!key.p || map_put(&r->instances, key, (void *)i, NULL) < 0 ||
+        map_put(named, uuid_key(&i->alloc_id), (void *)i, NULL) < 0)
+        return -ENOMEM;
+    return map_put(named, uuid_key(&i->healthy_id), (void *)i, NULL);
+}
+
+int read_instances(struct reconciler *r)
+{
+    const struct reconcile_input *in = r->in;
+    cleanup_map struct map named = {0};
+    struct reconcile_input *visible = arena_memdup(r->a, in, sizeof(*in));
+    const struct allocation **allocs =
+        arena_array(r->a, const struct allocation *, in->n_allocs + 1);
+    if (!visible || !allocs)
+        return -ENOMEM;
+    OBJS_FOR (const struct instance, i, in->instances)
+        if (index_instance(r, i, &named) < 0)
+            return -ENOMEM;
+    visible->allocs = allocs;
+    visible->n_allocs = 0;
+    for (size_t k = 0; k < in->n_allocs; k++) {
+        const struct allocation *x = in->allocs[k];
+        const bool is_named = alloc_terminal(x) && map_get(&named, uuid_key(&x->id));
+        if (is_named && map_put(&r->named, uuid_key(&x->id), (void *)x, NULL) < 0)
+            return -ENOMEM;
+        if (is_named || !alloc_client_terminal(x))
+            allocs[visible->n_allocs++] = x;
+    }
+    r->in = visible;
+    return 0;
+}
+
+const struct instance *find_instance(struct reconciler *r, const char *name,
+                                     const struct uuid *node, bool is_canary)
+{
+    static const struct uuid anywhere;
+    if (!r->instances.n)
+        return NULL;
+    const struct str key = make_key(r->a, name, is_everywhere(r) ? node : &anywhere, is_canary);
+    r->budget.state = key.p ? r->budget.state : BUDGET_OUT_OF_MEMORY;
+    return map_get(&r->instances, key);
+}
+
+const struct instance *instance_of(struct reconciler *r, const struct allocation *x)
+{
+    return find_instance(r, x->name, &x->node_id, !is_everywhere(r) && alloc_is_canary(x));
+}
+
+const struct allocation *last_alloc_of(const struct reconciler *r, const struct instance *i)
+{
+    return i ? map_get(&r->named, uuid_key(&i->alloc_id)) : NULL;
+}
+
+bool is_last_of_instance(struct reconciler *r, const struct allocation *x)
+{
+    return !is_of_purged_job(r->in->job, x) && last_alloc_of(r, instance_of(r, x)) == x;
+}
+
+/* A second run that has begun goes on to its end, because an interruption could leave its output
+ * half written over that of the first. */
+bool is_needless_run(const struct allocation *x)
+{
+    return !alloc_has_started(x) || !uuid_is_zero(&x->next_allocation) || alloc_should_migrate(x);
+}
+
+static const struct disk *disk_to_stay_with(struct reconciler *r, const struct place_request *p)
+{
+    const struct ephemeral_disk *wish = p->group->ephemeral_disk;
+    if (is_everywhere(r) || p->node || !disk_is_taken_over(wish))
+        return NULL;
+    const struct instance *i = find_instance(r, p->name, NULL, p->canary);
+    return i ? i->disk : NULL;
+}
+
+int put_disk_owners_first(struct reconciler *r)
+{
+    struct reconcile_result *out = r->out;
+    struct place_request *all = NULL;
+    size_t n = 0;
+    for (size_t k = 0; k < out->n_place; k++) {
+        struct place_request *p = &out->place[k];
+        const struct disk *d = disk_to_stay_with(r, p);
+        if (!d)
+            continue;
+        p->disk_node = &d->node_id;
+        if (out->n_place == 1)
+            return 0;
+        all = all ?: arena_array(r->a, struct place_request, 2 * out->n_place);
+        if (!all || !(p->is_placed = arena_new_of(r->a, bool)))
+            return -ENOMEM;
+        all[n] = *p;
+        all[n++].is_disk_trial = true;
+    }
+    if (all) {
+        memcpy(all + n, out->place, out->n_place * sizeof(*all));
+        out->place = all;
+        out->n_place += n;
+    }
+    return 0;
+}

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Keeps an outgoing group (removed.c) at its count. The group is reconciled by itself, as if the
+ * job were the last version that had it and that version's deployment had failed. Its allocations
+ * are thus rescheduled, moved and waited for as usual, but never updated. */
+#include "model/deployment.h"
+#include "model/migration.h"
+#include "sched/reconcile/reconcile_impl.h"
+
+/* --- the input --- */
+
+/* Returns the group's effective count. Allocations that serve under its new name fill its vacant
+ * slots. */
+static int64_t effective_count(const struct outgoing *o, int64_t count)
+{
+    int64_t vacant = count;
+    for (size_t i = 0; i < o->allocs.n; i++) {
+        const struct allocation *x = o->allocs.items[i];
+        vacant -= x->desired_status == ALLOC_RUN && !alloc_is_replaced(x) && !alloc_is_canary(x);
+    }
+    return count - MAX(MIN(vacant, o->substitutes), (int64_t)0);
+}
+
+int outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconcile_input *ret)
+{
+    struct job *j = job_with_group_only(r->a, o->version, r->out->groups[o->group].name);
+    struct task_group *g = j ? arena_memdup(r->a, j->task_groups.items[0], sizeof(*g)) : NULL;
+    struct deployment *d = g ? deployment_new(r->a, j) : NULL;
+    if (!d)
+        return -ENOMEM;
+    if (!is_everywhere(r))
+        g->count = effective_count(o, g->count);
+    j->task_groups.items[0] = g;
+    d->status = DEPLOYMENT_FAILED;
+    uuid_from_seed(r->seed, &d->id);
+    *ret = *r->in;
+    ret->job = j;
+    ret->deployment = d;
+    ret->allocs = o->allocs.items;
+    ret->n_allocs = o->allocs.n;
+    return 0;
+}
+
+/* --- the result --- */
+
+/* A summary of the allocations of the groups that succeeded the outgoing one. */
+struct successors {
+    struct map nodes; /* The nodes on which they replace the group. */
+    int64_t reserved; /* The number of a service's slots that they fill. */
+    struct alloc_list displaceable;
+    bool have_written; /* They may have converted the data in the group's volumes. */
+};
+
+static bool has_failed(const struct reconciler *r)
+{
+    return r->deployment && r->deployment->status == DEPLOYMENT_FAILED;
+}
+
+/* Returns whether the allocation has only a part of the tasks of the outgoing group `g`, and the
+ * group that has the rest has failed. It is then no substitute, even if it serves. */
+static bool is_partial_successor(const struct reconciler *r, const struct outgoing *o,
+                                 const struct task_group *g, const struct allocation *x)
+{
+    const struct task_group *half =
+        has_failed(r) ? job_find_group(r->in->job, x->task_group) : NULL;
+    bool lacks_task = false, shares_task = false;
+    for (size_t i = 0; half && i < g->tasks.n; i++) {
+        const char *name = ((const struct task *)g->tasks.items[i])->name;
+        const bool has_task = group_find_task(half, name);
+        shares_task |= has_task;
+        lacks_task |= !has_task && group_find_task(o->successor, name);
+    }
+    return shares_task && lacks_task;
+}
+
+/* A version that has left the job's history is assumed to have written. */
+static bool has_written_for(const struct reconciler *r, const struct instance *i,
+                            const struct job *outgoing, const struct task_group *g)
+{
+    if (!g->volumes.n || i->started_version <= outgoing->version ||
+        job_find_group(outgoing, i->task_group))
+        return false;
+    const struct job *v = version_before(r, i->started_version + 1);
+    const struct task_group *own =
+        v && v->version == i->started_version ? job_find_group(v, i->task_group) : NULL;
+    return !own || group_writes_for(own, g);
+}
+
+static int find_successors(struct reconciler *r, const struct outgoing *o,
+                           const struct task_group *g, struct successors *ret)
+{
+    if (!budget_step(&r->budget, r->in->n_allocs * (g->tasks.n + g->volumes.n)))
+        return -E2BIG;
+    for (size_t i = 0; i < r->in->n_allocs; i++) {
+        const struct allocation *x = r->in->allocs[i];
+        if (x->job_version <= o->version->version || job_find_group(o->version, x->task_group))
+            continue;
+        const struct task_group *own = x->job ? job_find_group(x->job, x->task_group) : NULL;
+        const bool is_substitute = is_proven(r, x) && !is_partial_successor(r, o, g, x);
+        const bool is_wanted = x->desired_status == ALLOC_RUN && !alloc_is_replaced(x);
+        ret->have_written |= alloc_has_started(x) && own && group_writes_for(own, g);
+        if ((o->is_held_back ? is_substitute : is_wanted) &&
+            map_put(&ret->nodes, uuid_key(&x->node_id), ret, NULL) < 0)
+            return -ENOMEM;
+        if (!is_substitute && may_outlive_group(r, x) &&
+            alloc_list_add(r->a, &ret->displaceable, x) < 0)
+            return -ENOMEM;
+    }
+    OBJS_FOR (const struct instance, i, r->in->instances)
+        ret->have_written |= has_written_for(r, i, o->version, g);
+    return 0;
+}
+
+/* A slot that the group gave up stays empty if a successor fills it or has used its data. */
+static bool may_place(struct successors *s, const struct place_request *p)
+{
+    if (was_wanted(p->previous) && alloc_stop_reason(p->previous) != STOP_UPDATING)
+        return true;
+    const bool is_filled =
+        p->node ? map_get(&s->nodes, uuid_key(&p->node->id)) != NULL : s->reserved-- > 0;
+    return !s->have_written && !is_filled;
+}
+
+/* Gives the request a real version of the job. Returns whether that may be placed. */
+static bool assign_version(struct reconciler *r, const struct outgoing *o, struct place_request *p)
+{
+    p->job = p->job ? p->job : o->version;
+    p->group = job_find_group(p->job, p->group->name);
+    return r->in->has_format_6 && versions_is_usable(r, p->job, p->group);
+}
+
+static int add_outgoing_request(struct reconciler *r, const struct outgoing *o,
+                                struct place_request p)
+{
+    struct reconcile_group *out = &r->out->groups[o->group];
+    if (!assign_version(r, o, &p))
+        return 0;
+    struct place_request *fallback = p.fallback ? arena_memdup(r->a, p.fallback, sizeof(p)) : NULL;
+    p.fallback = fallback && assign_version(r, o, fallback) ? fallback : NULL;
+    out->updates.place++;
+    if (!o->is_held_back)
+        return add_request(r, p, out);
+    /* The working group is placed before the one that is held back. */
+    out->queued++;
+    return arena_push(r->a, r->destructive, r->n_destructive, r->cap_destructive, p);
+}
+
+/* Once the deployment has failed, the group takes its slots back from allocations that are not
+ * serving. */
+static int add_requests(struct reconciler *r, const struct outgoing *o,
+                        const struct reconcile_result *from)
+{
+    const struct task_group *g = job_find_group(o->version, r->out->groups[o->group].name);
+    struct successors s = {.reserved = o->reserved};
+    int e = from->n_place ? find_successors(r, o, g, &s) : 0;
+    for (size_t i = 0; e == 0 && i < from->n_place; i++) {
+        const struct place_request *p = &from->place[i];
+        /* A system job's request without a node only serves to explain why no node fits. */
+        if ((p->node || !is_everywhere(r)) && may_place(&s, p))
+            e = add_outgoing_request(r, o, *p);
+    }
+    map_free(&s.nodes);
+    if (e < 0 || !has_failed(r))
+        return e;
+    return offer_vacancies(r, g, &s.displaceable,
+                           (struct vacancy_terms){STOP_FALLING_BACK, INT64_MAX});
+}
+
+int outgoing_take_result(struct reconciler *r, const struct outgoing *o,
+                         const struct reconcile_result *from)
+{
+    struct reconcile_result *to = r->out;
+    struct desired_updates *u = &to->groups[o->group].updates;
+    int e = add_requests(r, o, from);
+    for (size_t i = 0; e == 0 && i < from->n_stop; i++)
+        e = arena_push(r->a, to->stop, to->n_stop, r->cap_stop, from->stop[i]);
+    for (size_t i = 0; e == 0 && i < from->n_unknown; i++)
+        e = arena_push(r->a, to->unknown, to->n_unknown, r->cap_unknown, from->unknown[i]);
+    for (size_t i = 0; e == 0 && i < from->n_marks; i++)
+        e = arena_push(r->a, to->marks, to->n_marks, r->cap_marks, from->marks[i]);
+    for (size_t i = 0; e == 0 && i < from->n_followups; i++)
+        e = arena_push(r->a, to->followups, to->n_followups, r->cap_followups, from->followups[i]);
+    u->stop += (int64_t)from->n_stop;
+    u->ignore += from->groups[0].updates.ignore + from->groups[0].updates.in_place;
+    return e;
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A new or changed check is an in-place update, but a wrong one takes its allocation out of service
+ * discovery. A deployment therefore applies it in steps, under the safety rule of docs/updates.md.
+ */
+#include "model/deployment.h"
+#include "sched/reconcile/reconcile_impl.h"
+
+static bool has_same_checks(const struct service *a, const struct service *b)
+{
+    bool same = a->checks.n == b->checks.n && streq(a->port_label, b->port_label) &&
+                streq(a->address, b->address) && streq(a->address_mode, b->address_mode) &&
+                streq(a->provider, b->provider);
+    for (size_t i = 0; same && i < a->checks.n; i++)
+        same = model_equal(&service_check_schema, a->checks.items[i], b->checks.items[i], false);
+    return same;
+}
+
+static bool adds_checks(const struct objs *old, const struct objs *fresh)
+{
+    for (size_t i = 0; i < fresh->n; i++) {
+        const struct service *s = fresh->items[i];
+        if (s->checks.n && (i >= old->n || !has_same_checks(old->items[i], s)))
+            return true;
+    }
+    return false;
+}
+
+bool needs_recheck(const struct reconciler *r, const struct task_group *g, const struct job *old)
+{
+    if (r->in->job->type != JOB_SERVICE || !r->in->deploys || !rollout_has_steps(r, g->update) ||
+        !streq(g->update->health_check, "checks"))
+        return false;
+    const struct task_group *was = job_find_group(old, g->name);
+    bool any = adds_checks(&was->services, &g->services);
+    for (size_t i = 0; !any && i < MIN(was->tasks.n, g->tasks.n); i++) {
+        const struct task *t = g->tasks.items[i], *before = task_in_version(was, t, i);
+        any = before && adds_checks(&before->services, &t->services);
+    }
+    return any;
+}
+
+/* An allocation that has the new checks serves only once they have passed in this deployment. */
+static struct availability count_checked(struct reconciler *r, const struct task_group *g,
+                                         const struct group_sets *s)
+{
+    struct availability v = {.count = g->count};
+    /* `rechecks` is a part of `keep`, in the same order. */
+    for (size_t i = 0, k = 0; i < s->keep.n; i++) {
+        const struct allocation *x = s->keep.items[i];
+        const bool is_candidate = k < s->rechecks.n && s->rechecks.items[k] == x;
+        const bool is_judged = !older(r->in->job, x) && deployment_health_of(x) == 1;
+        const enum standing standing = standing_of(r, x);
+        availability_add(&v,
+                         is_candidate || is_judged ? standing : MIN(standing, STANDING_UNPROVEN),
+                         is_candidate);
+        k += is_candidate;
+    }
+    return v;
+}
+
+int recheck_some(struct reconciler *r, const struct task_group *g, struct group_sets *s,
+                 int64_t max_parallel, struct reconcile_group *out)
+{
+    if (!s->rechecks.n)
+        return 0;
+    struct availability v = count_checked(r, g, s);
+    alloc_list_sort(&s->rechecks);
+    if (alloc_list_sort_by_standing(r, &s->rechecks) < 0)
+        return -ENOMEM;
+    for (size_t i = 0; i < s->rechecks.n; i++) {
+        const struct allocation *x = s->rechecks.items[i];
+        const bool is_due = max_parallel && availability_take(&v, standing_of(r, x), max_parallel);
+        if (take_update(r, x, is_due ? CHG_INPLACE : CHG_NONE, NULL, out) < 0)
+            return -ENOMEM;
+    }
+    return 0;
+}

@@ -1,0 +1,425 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Inside reconcile: the sets a group's allocations fall into, and the lists being built. */
+#pragma once
+#include <errno.h>
+
+#include "base/budget.h"
+#include "base/hash.h"
+#include "model/deployment.h"
+#include "model/resize.h"
+#include "sched/rules/availability.h"
+#include "sched/reconcile/names.h"
+#include "sched/reconcile/reconcile.h"
+#include "sched/rules/resources.h"
+
+struct alloc_list {
+    const struct allocation **items;
+    size_t n, cap;
+};
+int alloc_list_add(struct arena *a, struct alloc_list *l, const struct allocation *x);
+
+struct later {
+    const struct allocation *alloc;
+    nsec_t at;
+};
+
+/* How far the newest version of a group has come. */
+struct group_progress {
+    bool is_unproven;  /* It has deployments, and does not fully serve or is held back. */
+    bool is_held_back; /* The deployment has failed, is paused or waits for another region. */
+    bool lacks_places; /* Allocations are still to be placed. */
+    int64_t wanted, serving, max_parallel;
+    int64_t running, failed; /* `running` includes those that serve or are starting. */
+};
+
+/* One task group's allocations, by what their state means for the count. */
+struct group_sets {
+    /* These four count towards the group's count. */
+    struct objs over;          /* These instances of a batch job have nothing left to do. */
+    struct alloc_list keep;    /* They are to run. */
+    struct alloc_list migrate; /* They are marked for migration. */
+    struct alloc_list failed;  /* They have failed and have no replacement. */
+    /* The places of these three are free. */
+    struct alloc_list lost;         /* Their node is down or gone. */
+    struct alloc_list absent;       /* Their node may return, and they are to be replaced. */
+    struct alloc_list handing_over; /* See alloc_is_handing_over(). */
+    struct alloc_list older;        /* These are all of earlier versions, in any state. */
+    struct alloc_list rechecks;     /* These are in `keep` too; see needs_recheck(). */
+    struct name_index names;
+    struct group_progress progress; /* It is known once the group has been reconciled. */
+    struct later *later;            /* These failed allocations get a follow-up evaluation. */
+    size_t n_later, cap_later;
+    size_t ignored;
+    struct alloc_list canaries;       /* of the deployment under way; they do not count */
+    struct alloc_list canaries_again; /* likewise, failed, to be replaced now */
+    bool ran;                         /* some are of the newest version and were not told to stop */
+};
+
+/* What versions.c knows about the group at hand. */
+struct group_versions {
+    bool holds_back;  /* The deployment is paused, has failed or awaits its promotion. */
+    bool has_failed;  /* The deployment has failed. */
+    bool is_updating; /* The newest version has not finished its rollout. */
+    const struct alloc_list *older;
+    bool is_searched;    /* The next two members are valid. */
+    struct job *working; /* An earlier version that has worked, or NULL. */
+    bool working_serves;
+    bool newest_has_worked; /* A stable version differs from the newest one only in counts. */
+};
+
+/* A group that the job no longer has, and that runs until its successor serves (removed.c). */
+struct outgoing {
+    struct job *version; /* It is the last one that had the group. */
+    size_t group;        /* It is the index in the result's groups. */
+    struct alloc_list allocs;
+    const struct task_group *successor;
+    int64_t substitutes; /* So many allocations of other groups serve in its place. */
+    int64_t reserved;    /* So many more places are left to a successor that is still trying. */
+    bool is_held_back;   /* The successor is held back. */
+};
+
+struct feasible;
+
+enum job_shape { SHAPE_SERVICE, SHAPE_BATCH, SHAPE_EVERYWHERE };
+
+/* What holds the newest version back, apart from the status of its deployment. */
+enum rollout_hold {
+    HOLD_NONE,
+    HOLD_FROZEN, /* It is not this region's turn, so what runs stays or is replaced by its like. */
+    HOLD_PAUSED, /* The deployment that begins now takes over the pause of the last one. */
+};
+
+/* What is left to do before the running deployment succeeds. */
+enum rollout_rest { REST_UPDATES, REST_PLACEMENTS, REST_NOTHING };
+
+/* The state of the maps `living`, `held` and `surplus`. */
+enum name_check {
+    NAMES_UNREAD, /* They are filled when the first failed allocation is met. */
+    NAMES_UNIQUE,
+    NAMES_MAY_REPEAT, /* Some allocations were replaced while they were away. */
+};
+
+struct reconciler {
+    struct arena *a;
+    const struct reconcile_input *in;
+    struct reconcile_result *out;
+    enum job_shape shape;
+    enum rollout_hold hold;
+    enum rollout_rest rest; /* It is about the groups seen so far. */
+    enum name_check names;
+    uint64_t seed[2];
+    size_t cap_groups, cap_place, cap_stop, cap_inplace, cap_marks, cap_followups, cap_unknown;
+    /* destructive requests are collected apart, they come first in the result */
+    struct place_request *destructive;
+    size_t n_destructive, cap_destructive;
+    struct map living;    /* It is owned, and has allocations by name. */
+    struct map held;      /* owned: by name, those that are away and were not replaced */
+    struct map taken;     /* owned: by value, how many allocations have a distinct place */
+    bool taken_known;     /* those of the newest version are in it */
+    struct map surplus;   /* owned: those that came back and have to yield, or their replacements */
+    struct map instances; /* It is owned, and has the records. */
+    struct map named; /* It is owned, and has the stopped allocations that records name, by ID. */
+    nsec_t planned;   /* memo: then an evaluation looks at those that are away */
+    const struct deployment *deployment; /* of the newest version, under way or failed; or NULL */
+    const struct deployment *joint; /* of several regions: it has just begun here, or is done */
+    bool has_steps; /* A group of the job is updated in steps, so the job has deployments. */
+    struct group_versions versions;
+    uint64_t first_rescaled;  /* It caches first_rescaled_version() plus 1, or is 0. */
+    int8_t is_like_milestone; /* It caches a comparison of the whole job; 0: none was made yet. */
+    struct alloc_list
+        removed; /* The job no longer has their groups, and they may_outlive_group(). */
+    struct outgoing *outgoing;
+    size_t n_outgoing, cap_outgoing;
+    bool is_outgoing;         /* This reconciler has the input of one outgoing group. */
+    bool steps_on;            /* of a system job: its update is looked at again after a pause */
+    struct map changes;       /* It caches the results of version_change(). */
+    struct budget budget;     /* of all checkers */
+    struct feasible *checker; /* owned: of checker_group */
+    const struct task_group *checker_group;
+    const struct task_group *sized_group; /* One allocation of it needs `group_size`. */
+    struct capacity group_size;
+    struct resize_memo *resizes; /* It is NULL until resize.c needs it. */
+    struct map checked;          /* The last result of group_fits() for each node ID. */
+    struct map forbidden; /* It caches the results of forbidden_cb by version, as "y" or "n". */
+};
+
+static inline bool is_batch(const struct reconciler *r)
+{
+    return r->shape == SHAPE_BATCH;
+}
+static inline bool is_everywhere(const struct reconciler *r)
+{
+    return r->shape == SHAPE_EVERYWHERE;
+}
+static inline bool is_frozen(const struct reconciler *r)
+{
+    return r->hold == HOLD_FROZEN;
+}
+
+/* Returns whether the allocation belongs to an earlier job that had the same name. */
+static inline bool is_of_purged_job(const struct job *j, const struct allocation *x)
+{
+    return j && x->job_create_index < j->create_index;
+}
+
+int add_stop(struct reconciler *r, const struct allocation *x, enum stop_reason why,
+             int32_t client);
+bool node_lost(const struct reconciler *r, const struct allocation *x);
+enum standing standing_of(const struct reconciler *r, const struct allocation *x);
+/* A system job's allocation outside of a deployment counts as serving without a verdict. */
+static inline bool is_proven(const struct reconciler *r, const struct allocation *x)
+{
+    return standing_of(r, x) == STANDING_SERVING && alloc_was_healthy(x);
+}
+/* Returns the newest stored version of the job below that number, or NULL. */
+static inline const struct job *version_before(const struct reconciler *r, uint64_t version)
+{
+    return r->in->version_cb ? r->in->version_cb(r->in->ctx, version) : NULL;
+}
+static inline bool older(const struct job *j, const struct allocation *x)
+{
+    return x->job_version < j->version || is_of_purged_job(j, x);
+}
+
+/* Returns whether there is an allocation, and no change of the job has made it needless. */
+static inline bool was_wanted(const struct allocation *x)
+{
+    return x && alloc_stop_reason(x) != STOP_NOT_NEEDED;
+}
+
+/* Batch work of a node that was drained ends for good, unless the job changes. */
+static inline bool is_dropped(const struct job *j, const struct allocation *x)
+{
+    return j && j->type == JOB_BATCH && !older(j, x) && x->desired_transition &&
+           x->desired_transition->migrate_disable_placement == 1;
+}
+
+/* instances.c. read_instances() comes first, and replaces `r->in`. */
+int read_instances(struct reconciler *r);
+/* These return a record or NULL. `node` is ignored unless the job runs everywhere. */
+const struct instance *find_instance(struct reconciler *r, const char *name,
+                                     const struct uuid *node, bool is_canary);
+const struct instance *instance_of(struct reconciler *r, const struct allocation *x);
+/* Returns the allocation that has stopped and left the instance vacant, or NULL. */
+const struct allocation *last_alloc_of(const struct reconciler *r, const struct instance *i);
+bool is_last_of_instance(struct reconciler *r, const struct allocation *x);
+/* Returns whether a live allocation must stop if its instance is over. */
+bool is_needless_run(const struct allocation *x);
+/* Names the node of each request's disk, and lets those requests try that node first. */
+int put_disk_owners_first(struct reconciler *r);
+
+/* absent.c. What to do about a living allocation on a node that is lost. */
+enum absent {
+    ABSENT_LOST,     /* stop and replace it */
+    ABSENT_OVER,     /* stop it: it has been replaced */
+    ABSENT_STAYS,    /* it keeps its place */
+    ABSENT_REPLACE,  /* place another of its name beside it */
+    ABSENT_REPLACED, /* nothing: its replacement has its place */
+};
+int see_absent(struct reconciler *r, const struct allocation *x, enum absent *ret);
+/* Of two that live under one name, the one that stays. */
+const struct allocation *pick_returned(const struct reconciler *r, const struct allocation *a,
+                                       const struct allocation *b);
+
+/* failed.c. When something takes the place of a failed allocation. */
+enum replace { REPLACE_NOW, REPLACE_LATER, REPLACE_WAITS, REPLACE_NEVER };
+enum replace replace_when(const struct reconciler *r, const struct allocation *x, nsec_t *ret_at);
+int add_later(struct reconciler *r, struct group_sets *s, const struct allocation *x, nsec_t at);
+int replace_failed(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                   struct reconcile_group *out);
+/* After a failed deployment, gives the working version the places of allocations that are stuck. */
+int replace_stuck(struct reconciler *r, struct task_group *g, const struct group_sets *s,
+                  struct reconcile_group *out);
+
+/* surplus.c. Removes the allocations that it stops from the sets. */
+int stop_surplus(struct reconciler *r, const struct task_group *g, struct group_sets *s,
+                 struct reconcile_group *out);
+
+/* removed.c. Stops each removed group or adds it to `r->outgoing`. `of` has the group of each
+ * allocation; the first `n_living` groups are the job's. */
+int sort_removed_groups(struct reconciler *r, const struct group_sets *sets, const size_t *of,
+                        size_t n_living);
+bool may_outlive_group(const struct reconciler *r, const struct allocation *x);
+/* Stops an allocation of a group or a job that is gone. */
+int stop_needless(struct reconciler *r, const struct allocation *x, struct reconcile_group *out);
+
+/* vacancies.c. Offers the places of `allocs` to the requests that the group has made so far. */
+int offer_vacancies(struct reconciler *r, const struct task_group *g, struct alloc_list *allocs,
+                    struct vacancy_terms terms);
+
+/* outgoing.c. The caller reconciles the input and hands the result back. */
+int outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconcile_input *ret);
+int outgoing_take_result(struct reconciler *r, const struct outgoing *o,
+                         const struct reconcile_result *from);
+
+/* rechecks.c. Returns whether an in-place update from the version `old` has to wait for its turn.
+ */
+bool needs_recheck(const struct reconciler *r, const struct task_group *g, const struct job *old);
+int recheck_some(struct reconciler *r, const struct task_group *g, struct group_sets *s,
+                 int64_t max_parallel, struct reconcile_group *out);
+
+/* resize.c. Turns the update class `*c` of an allocation that is to keep running from CHG_DESTROY
+ * into CHG_INPLACE if the allocation can be resized, and reserves its growth. Returns 0 or -ENOMEM.
+ */
+int resize_reserve(struct reconciler *r, const struct task_group *g, const struct allocation *x,
+                   enum change *c);
+/* Adds the allocation's resize to the result, if one is reserved. Returns 0 or -ENOMEM. */
+int resize_commit(struct reconciler *r, const struct allocation *x, struct reconcile_group *out);
+void resize_memo_clear(struct resize_memo *m);
+
+/* rescaled.c. Returns whether the job has only been scaled since the deployment, whose update is
+ * unfinished. */
+bool is_scaled_since(struct reconciler *r, const struct deployment *d);
+/* Scaling down removes unhealthy allocations first, and with them the reason why the update had
+ * halted. Returns whether only such allocations have tried what the job says now. */
+bool has_only_failed_trials(struct reconciler *r, const struct task_group *g,
+                            const struct group_sets *s);
+
+/* migrate.c. Stops the allocations whose replacements serve, and removes them from their set. */
+int migrate_finish_handovers(struct reconciler *r, const struct task_group *g, struct group_sets *s,
+                             struct reconcile_group *out);
+int migrate_marked(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                   struct availability *v, struct reconcile_group *out);
+
+/* versions.c. Returns the newest version that is stable or that stopped the job, or NULL. */
+const struct job *versions_milestone(const struct reconciler *r);
+/* Returns whether allocations of that version of the group may be placed. */
+bool versions_is_usable(struct reconciler *r, const struct job *v, const struct task_group *g);
+/* The remaining functions refer to the group of the last call of versions_begin(). */
+void versions_begin(struct reconciler *r, const struct group_sets *s, bool holds_back);
+/* Changes a request for the newest version if that is held back. */
+void versions_choose(struct reconciler *r, struct place_request *p);
+/* Gives a request for the newest version a fallback that is like `model`, if there is one. */
+int versions_add_fallback(struct reconciler *r, struct place_request *p,
+                          const struct place_request *model);
+/* Returns whether an allocation without a predecessor may be placed. */
+bool versions_may_fill(struct reconciler *r, const struct task_group *g);
+/* Returns whether the request replaces the failed or stuck allocation regardless of its back-off.
+ */
+bool versions_skip_back_off(struct reconciler *r, const struct allocation *failed,
+                            const struct place_request *p);
+
+/* requests.c */
+/* Returns the index of that group in the result, to which it is added if it is new, or the number
+ * of groups if memory is short. The index `hint` is tried first. */
+size_t group_index(struct reconciler *r, const char *name, size_t hint);
+void alloc_list_sort(struct alloc_list *l); /* by the index of the name */
+/* Puts those first that contribute least, and otherwise keeps the order. */
+int alloc_list_sort_by_standing(struct reconciler *r, struct alloc_list *l);
+void take_names(struct name_index *names, const struct alloc_list *l);
+/* Of a canary. One whose plan was under way during the promotion waits for nothing. */
+bool awaits_promotion(const struct reconciler *r, const struct allocation *x);
+
+/* rollout.c, in this order; `on`: the group has deployments. */
+struct rollout {
+    bool on, waits;   /* waits: nothing but replacements until it is resumed or promoted */
+    bool spares_last; /* The next step would stop all that serves for a version that has failed. */
+    const struct deployment_state *known; /* of the deployment there is; or NULL */
+    int64_t canaries;                     /* to be promoted first */
+};
+int rollout_init(struct reconciler *r);
+/* Returns the group's update block, or NULL. A system job without one changes all nodes at once,
+ * but has deployments too. */
+const struct update_strategy *rollout_strategy(const struct reconciler *r,
+                                               const struct task_group *g);
+/* Returns whether a group with that strategy, which may be NULL, is updated in steps now. */
+static inline bool rollout_has_steps(const struct reconciler *r, const struct update_strategy *u)
+{
+    return u && u->max_parallel > 0 && (!r->joint || deployment_runs(r->joint));
+}
+int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x);
+/* `outdated` are the allocations that the newest version cannot update in place. */
+int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                  struct alloc_list *outdated, struct rollout *ro, struct reconcile_group *out);
+/* Returns the limit for the next step of the group's update, which is 0 if it must wait. */
+int64_t rollout_max_parallel(const struct reconciler *r, const struct task_group *g,
+                             const struct group_sets *s, const struct rollout *ro);
+/* `total` is the number of allocations that a new deployment would be about. */
+int rollout_end(struct reconciler *r, struct task_group *g, struct group_sets *s, size_t n_outdated,
+                int64_t total, const struct rollout *ro, const struct reconcile_group *out);
+int rollout_finish(struct reconciler *r); /* requests are one list */
+static inline bool rollout_has(const struct reconciler *r, const struct allocation *x)
+{
+    return r->deployment && uuid_eq(&r->deployment->id, &x->deployment_id);
+}
+
+/* rollout_system.c. For a node that lacks the group, unless that has to wait. */
+int system_place(struct reconciler *r, struct place_request p, const struct rollout *ro,
+                 struct reconcile_group *out);
+/* Returns whether this evaluation has to leave the allocation that ended last on a node as it is.
+ */
+bool system_restart_would_loop(const struct reconciler *r, const struct allocation *last);
+/* The next step, after system_place(). */
+int system_step(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                struct alloc_list *outdated, struct availability *v, const struct rollout *ro,
+                struct reconcile_group *out);
+
+/* reconcile_group.c: all of one living group; and the steps that system jobs share. */
+int reconcile_group(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                    struct reconcile_group *out);
+/* add_place() chooses the request's version and its fallback; add_request() takes it as it is. */
+int add_place(struct reconciler *r, struct place_request p, struct reconcile_group *out);
+int add_request(struct reconciler *r, struct place_request p, struct reconcile_group *out);
+static inline struct place_request replacement_of(struct task_group *g, const struct allocation *x,
+                                                  enum stop_reason stop_reason)
+{
+    return (struct place_request){
+        .name = x->name, .group = g, .previous = x, .stop_reason = stop_reason};
+}
+/* Returns the allocation's name, or a free one if its index is beyond the count. NULL: memory. */
+const char *name_of_replacement(struct reconciler *r, const struct task_group *g,
+                                struct group_sets *s, const struct allocation *x);
+/* "job.group[3]"; NULL: memory. */
+const char *member_name(struct reconciler *r, const struct task_group *g, int64_t index);
+/* In the place of one that has failed. Its tracker is NULL if memory is short. */
+struct place_request reschedule_of(const struct reconciler *r, struct task_group *g,
+                                   const struct allocation *x);
+/* Notes what update_class() said of a living allocation; destructive ones go to the list. */
+int take_update(struct reconciler *r, const struct allocation *x, enum change c,
+                struct alloc_list *destructive, struct reconcile_group *out);
+/* Counts the allocations in `keep` and `migrate`. */
+struct availability count_available(struct reconciler *r, const struct group_sets *s,
+                                    const struct alloc_list *outdated, int64_t count);
+/* Replaces outdated allocations as far as the safety rule allows, but at most `most` of them. The
+ * others are left for another evaluation. */
+int place_destructive(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                      struct alloc_list *outdated, struct availability *v, int64_t max_parallel,
+                      size_t most, struct reconcile_group *out);
+struct evaluation *new_followup(struct reconciler *r, nsec_t at, const char *trigger,
+                                const char *description);
+/* reconcile_system.c: all groups of a system job. Of `sets`, only `older` is filled in before. */
+int reconcile_everywhere(struct reconciler *r, struct group_sets *sets);
+/* csi_pins.c: directs the finished list of requests to the nodes that need a CSI plugin. */
+int pin_csi_plugins(struct reconciler *r);
+/* update.c: what a new job version means for a running allocation: 0 nothing, CHG_INPLACE or
+ * CHG_DESTROY. */
+enum change update_class(struct reconciler *r, const struct task_group *g,
+                         const struct allocation *x);
+/* Returns CHG_INPLACE or CHG_DESTROY: what `fresh`, whose group is `g`, means for an allocation of
+ * the version `old`, if its node suits both. */
+enum change version_change(struct reconciler *r, const struct job *old, const struct job *fresh,
+                           const struct task_group *g);
+/* Returns whether `writer` may write to a volume that `reader` uses. */
+bool group_writes_for(const struct task_group *writer, const struct task_group *reader);
+/* Returns whether the node has the capacity for the group once `leaving`, or NULL, has ended. */
+bool group_has_capacity(struct reconciler *r, const struct task_group *g, const struct node *n,
+                        const struct allocation *leaving);
+/* May the group, as it is now, run on that node? Room is no question. */
+bool group_fits(struct reconciler *r, const struct task_group *g, const struct node *n);
+/* What says so, as long as no other group is asked for. NULL: no memory. */
+struct feasible *group_checker(struct reconciler *r, const struct task_group *g);
+/* distinct.c. May one of an older version stay where it is? Then the place is taken. */
+int keep_distinct(struct reconciler *r, const struct task_group *g, const struct allocation *x,
+                  bool *ret_stays);
+/* reschedule.c */
+const struct reschedule_policy *alloc_policy(const struct allocation *a);
+nsec_t alloc_fail_time(const struct allocation *a);
+/* The tracker of prev's replacement. NULL when memory is short. */
+struct reschedule_tracker *tracker_next(struct arena *a, const struct allocation *prev, nsec_t now);
+
+/* Doubles an arena array when full. The old piece stays until the arena goes. */
+int arena_grow(struct arena *a, void **items, size_t n, size_t *cap, size_t size);
+#define arena_push(a, list, n_, cap_, x)                                                           \
+    (arena_grow((a), (void **)&(list), (n_), &(cap_), sizeof(*(list))) < 0                         \
+         ? -ENOMEM                                                                                 \
+         : ((list)[(n_)++] = (x), 0))

@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Decides what becomes of the groups that the job no longer has. An update that removes one group
+ * and adds another may be a renaming, so the rules of docs/updates.md apply across the two names:
+ * the removed group is outgoing (outgoing.c) until the added one, its successor, serves. Only the
+ * allocations that keep the successor from being placed stop earlier, max_parallel at a time. */
+#include "model/migration.h"
+#include "sched/reconcile/reconcile_impl.h"
+
+struct removed_group {
+    struct alloc_list allocs;
+    int64_t serving;
+};
+
+/* The successor of a removed group. It is the same for all groups with the same `last` and
+ * `base`. */
+struct succession {
+    const struct job *last; /* The last version that had the group. */
+    const struct job *base; /* A successor is a group that this version lacks. */
+    size_t successor;
+    int64_t namesakes, starting;
+};
+
+struct removal {
+    struct succession known; /* The cached result for the previous removed group. */
+    struct reconciler *r;
+    const struct group_sets *sets; /* One for each group that the job still has. */
+    size_t n_living;
+    struct removed_group *groups; /* Indexed like the result's groups. */
+    const struct job *milestone;  /* The result of versions_milestone(). */
+    struct alloc_list offered;    /* The group `taker` may displace `most` of these. */
+    size_t taker;
+    int64_t most;
+};
+
+int stop_needless(struct reconciler *r, const struct allocation *x, struct reconcile_group *out)
+{
+    /* A failed allocation that was not replaced still holds its slot. Stopping it lets a later run
+     * of the job get a new one. */
+    if (x->desired_status == ALLOC_RUN && x->client_status == ALLOC_FAILED)
+        return add_stop(r, x, STOP_NOT_NEEDED, -1);
+    if (alloc_terminal(x))
+        return 0;
+    out->updates.stop++;
+    return node_lost(r, x) ? add_stop(r, x, STOP_LOST, ALLOC_LOST)
+                           : add_stop(r, x, STOP_NOT_NEEDED, -1);
+}
+
+bool may_outlive_group(const struct reconciler *r, const struct allocation *x)
+{
+    return !alloc_terminal(x) && x->job && !node_lost(r, x) && !alloc_should_migrate(x) &&
+           (is_everywhere(r) || !alloc_is_canary(x));
+}
+
+/* --- which groups are outgoing --- */
+
+static bool is_in_stable_version(const struct removal *m, const char *name)
+{
+    return m->milestone && !m->milestone->stop && job_find_group(m->milestone, name);
+}
+
+static bool has_worked(const struct removal *m, size_t k)
+{
+    const struct alloc_list *l = &m->groups[k].allocs;
+    for (size_t i = 0; i < l->n; i++) {
+        const struct allocation *x = l->items[i];
+        if (!alloc_is_canary(x) && (!alloc_terminal(x) || alloc_was_healthy(x)) &&
+            (!m->milestone || x->job_version > m->milestone->version))
+            return true;
+    }
+    return is_in_stable_version(m, m->r->out->groups[k].name);
+}
+
+/* Returns the last version that had the group, or NULL if the job has been stable or stopped
+ * without it. The job's history may have dropped a version that allocations still have. */
+static const struct job *find_last_version(const struct removal *m, size_t k)
+{
+    const struct alloc_list *l = &m->groups[k].allocs;
+    const struct job *last = m->r->in->job;
+    while (last && !job_find_group(last, m->r->out->groups[k].name))
+        last = version_before(m->r, last->version);
+    for (size_t i = 0; i < l->n; i++)
+        if (l->items[i]->job && (!last || l->items[i]->job_version > last->version))
+            last = l->items[i]->job;
+    const bool is_past = last && m->milestone && m->milestone->version > last->version;
+    return last && !last->stop && !is_past ? last : NULL;
+}
+
+static bool adds_group(const struct job *j, const struct job *base)
+{
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        if (g->count > 0 && !job_find_group(base, g->name))
+            return true;
+    return false;
+}
+
+/* Returns the index of the added group that has the fewest serving allocations and is unproven, or
+ * `n_living`. A version that only removed the group has ended it for good. */
+static size_t find_successor(const struct removal *m, const struct job *last,
+                             const struct job *base)
+{
+    const struct job *j = m->r->in->job;
+    size_t best = m->n_living;
+    for (const struct job *v = j; v && v->version > last->version;
+         v = version_before(m->r, v->version))
+        if (!adds_group(v, base))
+            return best;
+    for (size_t i = 0; i < m->n_living; i++) {
+        const struct group_progress *p = &m->sets[i].progress;
+        if (p->is_unproven && !job_find_group(base, m->r->out->groups[i].name) &&
+            (best == m->n_living || p->serving < m->sets[best].progress.serving))
+            best = i;
+    }
+    return best;
+}
+
+/* --- making way for the successor --- */
+
+/* Counts the serving allocations under the names that the group had in other renamings. */
+static int64_t count_namesakes(const struct removal *m, const struct job *last)
+{
+    int64_t n = 0;
+    for (size_t k = m->n_living; k < m->r->out->n_groups; k++)
+        if (m->groups[k].serving && !job_find_group(last, m->r->out->groups[k].name))
+            n += m->groups[k].serving;
+    return n;
+}
+
+/* Counts the allocations of all added groups that have yet to prove themselves. */
+static int64_t count_starting(const struct removal *m, const struct job *last)
+{
+    int64_t n = 0;
+    for (size_t i = 0; i < m->n_living; i++)
+        if (!job_find_group(last, m->r->out->groups[i].name))
+            n += m->sets[i].progress.running - m->sets[i].progress.serving;
+    return n;
+}
+
+/* Adds the allocations that the safety rule lets the successor displace. Only one successor gets
+ * offers in an evaluation, because the limit is for all of them together. */
+static int add_offers(struct removal *m, size_t k, const struct succession *s)
+{
+    struct reconciler *r = m->r;
+    const struct removed_group *group = &m->groups[k];
+    const struct group_progress *p = &m->sets[s->successor].progress;
+    if (!p->lacks_places || (m->offered.n && m->taker != s->successor))
+        return 0;
+    const int64_t own_count = job_find_group(s->last, r->out->groups[k].name)->count;
+    struct availability v = {.count = is_everywhere(r) ? p->wanted : MIN(p->wanted, own_count),
+                             .serving = group->serving + p->serving + s->namesakes};
+    int64_t spare = 0;
+    while (spare < group->serving && availability_take(&v, STANDING_SERVING, p->max_parallel))
+        spare++;
+    const size_t before = m->offered.n;
+    for (size_t i = 0; i < group->allocs.n; i++) {
+        const struct allocation *x = group->allocs.items[i];
+        if (may_outlive_group(r, x) && (spare || standing_of(r, x) != STANDING_SERVING) &&
+            alloc_list_add(r->a, &m->offered, x) < 0)
+            return -ENOMEM;
+    }
+    if (m->offered.n == before)
+        return 0;
+    m->taker = s->successor;
+    m->most = MIN(m->most, p->max_parallel - s->starting);
+    if (spare && spare < group->serving)
+        m->most = MIN(m->most, spare);
+    return 0;
+}
+
+/* --- all removed groups --- */
+
+static int stop_group(struct removal *m, size_t k)
+{
+    struct removed_group *group = &m->groups[k];
+    for (size_t i = 0; i < group->allocs.n; i++)
+        if (stop_needless(m->r, group->allocs.items[i], &m->r->out->groups[k]) < 0)
+            return -ENOMEM;
+    group->serving = 0;
+    return 0;
+}
+
+/* Comparing two versions is quadratic in their groups, so the result is cached. */
+static const struct succession *find_succession(struct removal *m, const struct job *last,
+                                                const char *name)
+{
+    enum { COMPARISONS_PER_STEP = 64 };
+    const struct job *base = is_in_stable_version(m, name) ? m->milestone : last;
+    if (m->known.last == last && m->known.base == base)
+        return &m->known;
+    const size_t comparisons = m->r->out->n_groups * MAX(last->task_groups.n, base->task_groups.n);
+    if (!budget_step(&m->r->budget, comparisons / COMPARISONS_PER_STEP))
+        return NULL;
+    m->known = (struct succession){last, base, find_successor(m, last, base),
+                                   count_namesakes(m, last), count_starting(m, last)};
+    return &m->known;
+}
+
+static int stop_or_keep_group(struct removal *m, size_t k, bool may_be_outgoing)
+{
+    struct reconciler *r = m->r;
+    const char *name = r->out->groups[k].name;
+    const struct job *last = may_be_outgoing && has_worked(m, k) ? find_last_version(m, k) : NULL;
+    const struct succession *s = last ? find_succession(m, last, name) : NULL;
+    if (last && !s)
+        return -E2BIG;
+    if (!s || s->successor == m->n_living)
+        return stop_group(m, k);
+    const struct group_progress *p = &m->sets[s->successor].progress;
+    const struct outgoing o = {.version = (struct job *)(uintptr_t)last,
+                               .group = k,
+                               .allocs = m->groups[k].allocs,
+                               .successor = r->in->job->task_groups.items[s->successor],
+                               .substitutes = p->serving + s->namesakes,
+                               .reserved =
+                                   p->is_held_back ? 0 : p->running + p->failed - p->serving,
+                               .is_held_back = p->is_held_back};
+    if (add_offers(m, k, s) < 0)
+        return -ENOMEM;
+    return arena_push(r->a, r->outgoing, r->n_outgoing, r->cap_outgoing, o);
+}
+
+/* The allocations of a stable group may all have made way, and been collected since. */
+static int add_stable_groups(const struct removal *m)
+{
+    struct reconciler *r = m->r;
+    if (!m->milestone || m->milestone->stop)
+        return 0;
+    size_t next = 0;
+    OBJS_FOR (const struct task_group, g, m->milestone->task_groups) {
+        next = group_index(r, g->name, next) + 1;
+        if (next > r->out->n_groups)
+            return -ENOMEM;
+    }
+    return 0;
+}
+
+int sort_removed_groups(struct reconciler *r, const struct group_sets *sets, const size_t *of,
+                        size_t n_living)
+{
+    struct removal m = {.r = r, .sets = sets, .n_living = n_living, .most = INT64_MAX};
+    bool is_unproven = false;
+    for (size_t i = 0; i < n_living; i++)
+        is_unproven |= sets[i].progress.is_unproven;
+    m.milestone = is_unproven ? versions_milestone(r) : NULL;
+    if (add_stable_groups(&m) < 0)
+        return -ENOMEM;
+    if (r->out->n_groups == n_living)
+        return 0;
+    if (!(m.groups = arena_array(r->a, struct removed_group, r->out->n_groups)))
+        return -ENOMEM;
+    for (size_t i = 0; i < r->in->n_allocs; i++) {
+        const struct allocation *x = r->in->allocs[i];
+        if (of[i] < n_living)
+            continue;
+        m.groups[of[i]].serving +=
+            is_unproven && may_outlive_group(r, x) && standing_of(r, x) == STANDING_SERVING;
+        if ((is_of_purged_job(r->in->job, x)
+                 ? stop_needless(r, x, &r->out->groups[of[i]])
+                 : alloc_list_add(r->a, &m.groups[of[i]].allocs, x)) < 0)
+            return -ENOMEM;
+    }
+    int e = 0;
+    for (size_t k = n_living; e == 0 && k < r->out->n_groups; k++)
+        e = stop_or_keep_group(&m, k, is_unproven);
+    if (e < 0 || !m.offered.n)
+        return e;
+    return offer_vacancies(r, r->in->job->task_groups.items[m.taker], &m.offered,
+                           (struct vacancy_terms){STOP_UPDATING, m.most});
+}

@@ -1,0 +1,410 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Advances a deployment for one group: canaries first, then batches, each of which starts when the
+ * previous ones are healthy. While the deployment is paused, has failed or awaits promotion, it
+ * holds the newest version back (versions.c). */
+#include "model/deployment.h"
+#include "model/migration.h"
+#include "sched/rules/feasible.h"
+#include "sched/reconcile/reconcile_impl.h"
+
+/* Nomad's clients report the health of system jobs since 1.11. */
+static bool reports_health(const struct node *n)
+{
+    return !node_runs_nomad_before(n, 1, 11);
+}
+
+/* A system job has one deployment for each version: a node that missed it catches up without
+ * canaries. */
+static bool system_deploys(const struct reconciler *r, const struct group_sets *s)
+{
+    const struct reconcile_input *in = r->in;
+    const struct deployment *last = in->deployment;
+    if (in->job->type != JOB_SYSTEM || s->ran ||
+        (last && deployment_terminal(last) && deployment_is_of(last, in->job)))
+        return false;
+    for (size_t i = 0; i < in->n_nodes; i++) {
+        const struct node *n = in->nodes[i];
+        if (node_is_ready(n) && job_targets(in->job, n) && !reports_health(n))
+            return false;
+    }
+    return true;
+}
+
+const struct update_strategy *rollout_strategy(const struct reconciler *r,
+                                               const struct task_group *g)
+{
+    static const struct update_strategy all_at_once = {
+        .stagger = UPDATE_STAGGER, .max_parallel = INT64_MAX, .progress_deadline = 10 * NSEC_MIN};
+    if (!g->update)
+        return r->in->job->type == JOB_SYSTEM ? &all_at_once : NULL;
+    if (g->update->max_parallel > 0 || !r->has_steps)
+        return g->update;
+    /* The group changes all at once, but its job's deployment succeeds only if it serves too. */
+    struct update_strategy *u = arena_memdup(r->a, g->update, sizeof(*u));
+    if (!u)
+        return &all_at_once;
+    u->max_parallel = INT64_MAX;
+    u->canary = 0;
+    return u;
+}
+
+static int64_t system_canaries(const struct update_strategy *u, size_t n_replaced)
+{
+    int64_t percent = u->canary > 0 ? MIN(u->canary, (int64_t)100) : 0;
+    return MIN((percent * (int64_t)n_replaced + 99) / 100, u->max_parallel);
+}
+
+static struct deployment *new_deployment(struct reconciler *r)
+{
+    struct deployment *d = deployment_new(r->a, r->in->job);
+    if (!d)
+        return NULL;
+    if (r->joint)
+        d->id = r->joint->id;
+    else
+        uuid_from_seed(r->seed, &d->id);
+    d->eval_priority = r->in->eval->priority;
+    return d;
+}
+
+static int inherit_failure(struct reconciler *r, const struct deployment *failed)
+{
+    struct deployment *d = new_deployment(r);
+    if (!d)
+        return -ENOMEM;
+    d->status = DEPLOYMENT_FAILED;
+    d->status_description = DEPLOYMENT_STILL_FAILED;
+    d->task_groups = failed->task_groups;
+    r->deployment = r->out->begun = d;
+    return 0;
+}
+
+int rollout_init(struct reconciler *r)
+{
+    const struct deployment *d = r->in->deployment;
+    const struct job *j = r->in->job;
+    for (size_t i = 0; j && i < j->task_groups.n; i++) {
+        const struct task_group *g = j->task_groups.items[i];
+        r->has_steps |= g->count > 0 && g->update && g->update->max_parallel > 0;
+    }
+    if (!d || !j || j->stop)
+        return 0;
+    if (!deployment_is_of(d, j)) {
+        if (d->status == DEPLOYMENT_FAILED)
+            return is_scaled_since(r, d) ? inherit_failure(r, d) : 0;
+        r->hold = d->paused_at && is_scaled_since(r, d) ? HOLD_PAUSED : HOLD_NONE;
+        return 0;
+    }
+    if (deployment_terminal(d) && d->status != DEPLOYMENT_FAILED)
+        return 0;
+    bool unplanned = d->multiregion && !d->task_groups.n;
+    if (d->status == DEPLOYMENT_BLOCKED || (unplanned && deployment_runs(d))) {
+        r->joint = d;
+        return 0;
+    }
+    r->deployment = d;
+    r->hold = unplanned ? HOLD_FROZEN : HOLD_NONE;
+    r->rest = REST_NOTHING;
+    return 0;
+}
+
+/* --- existing canaries --- */
+
+static int classify_dead_canary(struct reconciler *r, struct group_sets *s,
+                                const struct allocation *x)
+{
+    nsec_t at = 0;
+    if (!awaits_promotion(r, x))
+        return add_stop(r, x, STOP_NOT_NEEDED, -1);
+    enum replace when = replace_when(r, x, &at);
+    if (when == REPLACE_NOW)
+        return alloc_list_add(r->a, &s->canaries_again, x);
+    if (when == REPLACE_LATER && add_later(r, s, x, at) < 0)
+        return -ENOMEM;
+    return alloc_list_add(r->a, &s->canaries, x);
+}
+
+static int classify_absent_canary(struct reconciler *r, struct group_sets *s,
+                                  const struct allocation *x)
+{
+    enum absent a;
+    if (see_absent(r, x, &a) < 0)
+        return -ENOMEM;
+    return a <= ABSENT_OVER ? add_stop(r, x, STOP_LOST, ALLOC_LOST)
+                            : alloc_list_add(r->a, &s->canaries, x);
+}
+
+int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x)
+{
+    if (alloc_terminal(x))
+        return classify_dead_canary(r, s, x);
+    if (!awaits_promotion(r, x))
+        return node_lost(r, x) ? add_stop(r, x, STOP_LOST, ALLOC_LOST)
+                               : add_stop(r, x, STOP_NOT_NEEDED, -1);
+    if (node_lost(r, x))
+        return classify_absent_canary(r, s, x);
+    if (alloc_should_migrate(x))
+        return add_stop(r, x, STOP_MIGRATING, -1); /* The shortfall then causes a new canary. */
+    return alloc_list_add(r->a, &s->canaries, x);
+}
+
+/* --- new canaries --- */
+
+struct canary_names {
+    int64_t first_free;            /* All lower indexes are taken. */
+    struct name_index taken, kept; /* The indexes used by canaries, and by the other allocations. */
+    size_t at;                     /* The position in the list of allocations to replace. */
+};
+
+static int canary_names_init(struct reconciler *r, const struct task_group *g,
+                             const struct group_sets *s, int64_t wanted, struct canary_names *c)
+{
+    int64_t end = MAX(g->count, (int64_t)0);
+    for (size_t i = 0; i < s->keep.n; i++) /* the count may have been higher */
+        end = MAX(end, alloc_name_index(s->keep.items[i]->name) + 1);
+    *c = (struct canary_names){0};
+    if (!budget_fits(&r->budget, (size_t)wanted) ||
+        name_index_init(r->a, &c->taken, (size_t)(end + wanted)) < 0 ||
+        name_index_init(r->a, &c->kept, (size_t)end) < 0)
+        return -ENOMEM;
+    take_names(&c->kept, &s->keep);
+    take_names(&c->taken, &s->canaries);
+    take_names(&c->taken, &s->canaries_again);
+    return 0;
+}
+
+/* Returns the next canary's index: first those of the allocations that canaries may replace, then
+ * unused ones. */
+static int64_t next_canary(struct canary_names *c, const struct name_index *names,
+                           const struct alloc_list *replaced)
+{
+    for (; c->at < replaced->n; c->at++) {
+        int64_t i = alloc_name_index(replaced->items[c->at]->name);
+        if (i < 0 || name_index_has(&c->taken, i))
+            continue;
+        name_index_set(&c->taken, i);
+        return i;
+    }
+    for (int64_t i = c->first_free;; i++)
+        if (!name_index_has(&c->taken, i) && !name_index_has(&c->kept, i) &&
+            !name_index_has(names, i)) {
+            name_index_set(&c->taken, i);
+            c->first_free = i + 1;
+            return i;
+        }
+}
+
+static int place_canary(struct reconciler *r, struct task_group *g, int64_t index,
+                        struct reconcile_group *out)
+{
+    struct place_request p = {.name = member_name(r, g, index), .group = g, .canary = true};
+    out->updates.canary++;
+    return p.name ? add_place(r, p, out) : -ENOMEM;
+}
+
+static int place_canaries(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                          const struct alloc_list *replaced, int64_t wanted,
+                          struct reconcile_group *out)
+{
+    struct canary_names c;
+    int64_t n = wanted - (int64_t)(s->canaries.n + s->canaries_again.n);
+    if (canary_names_init(r, g, s, wanted, &c) < 0)
+        return -ENOMEM;
+    for (size_t i = 0; i < s->canaries_again.n; i++) {
+        struct place_request p = reschedule_of(r, g, s->canaries_again.items[i]);
+        p.canary = true;
+        out->updates.canary++;
+        if (!p.tracker || add_place(r, p, out) < 0)
+            return -ENOMEM;
+    }
+    for (; n > 0; n--)
+        if (place_canary(r, g, next_canary(&c, &s->names, replaced), out) < 0)
+            return -ENOMEM;
+    return 0;
+}
+
+/* --- advancing one group --- */
+
+static bool uses_deployment(const struct reconciler *r, const struct update_strategy *u,
+                            const struct group_sets *s)
+{
+    if (is_frozen(r) || r->is_outgoing)
+        return true;
+    if (!rollout_has_steps(r, u))
+        return false;
+    return r->deployment ||
+           (r->in->deploys && (r->in->job->type == JOB_SERVICE || system_deploys(r, s)));
+}
+
+static int64_t canaries_wanted(const struct reconciler *r, const struct update_strategy *u,
+                               const struct deployment_state *known, size_t n_replaced)
+{
+    if (known)
+        return deployment_waits_for_promotion(known) ? known->desired_canaries : 0;
+    if (!n_replaced || r->deployment)
+        return 0;
+    return is_everywhere(r) ? system_canaries(u, n_replaced) : u->canary;
+}
+
+/* Canaries that could not be placed so far must not take the capacity of a once-healthy allocation
+ * that has failed and is waiting for its reschedule delay. */
+static bool would_take_place_of_failed(const struct reconciler *r, const struct group_sets *s,
+                                       const struct deployment_state *known)
+{
+    nsec_t at;
+    for (size_t i = 0; known && known->placed < known->desired_canaries && i < s->failed.n; i++) {
+        const enum replace when = replace_when(r, s->failed.items[i], &at);
+        if (alloc_was_healthy(s->failed.items[i]) &&
+            (when == REPLACE_LATER || when == REPLACE_WAITS))
+            return true;
+    }
+    return false;
+}
+
+int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets *s,
+                  struct alloc_list *outdated, struct rollout *ro, struct reconcile_group *out)
+{
+    const struct deployment *d = r->deployment;
+    const struct update_strategy *u = rollout_strategy(r, g);
+    *ro = (struct rollout){.on = uses_deployment(r, u, s)};
+    const bool held = r->hold == HOLD_PAUSED || (d && !deployment_runs(d));
+    if (ro->on) {
+        ro->known = d ? omap_get(&d->task_groups, g->name) : NULL;
+        ro->canaries = canaries_wanted(r, u, ro->known, outdated->n);
+        ro->waits = held || ro->canaries > 0;
+        ro->spares_last = outdated->n && !is_everywhere(r) && u && g->count <= u->max_parallel &&
+                          has_only_failed_trials(r, g, s);
+    }
+    versions_begin(r, s, ro->waits);
+    if (held || !ro->canaries || is_everywhere(r) || would_take_place_of_failed(r, s, ro->known))
+        return 0;
+    alloc_list_sort(outdated);
+    return place_canaries(r, g, s, outdated, ro->canaries, out);
+}
+
+static bool has_unhealthy_member(const struct reconciler *r, const struct alloc_list *l)
+{
+    for (size_t i = 0; i < l->n; i++)
+        if (rollout_has(r, l->items[i]) && deployment_health_of(l->items[i]) == 0)
+            return true;
+    return false;
+}
+
+int64_t rollout_max_parallel(const struct reconciler *r, const struct task_group *g,
+                             const struct group_sets *s, const struct rollout *ro)
+{
+    const struct update_strategy *u = rollout_strategy(r, g);
+    if (!u || u->max_parallel <= 0)
+        return ro->waits ? 0 : INT64_MAX;
+    if (ro->waits || ro->spares_last || has_unhealthy_member(r, &s->keep) ||
+        has_unhealthy_member(r, &s->failed))
+        return 0;
+    return u->max_parallel;
+}
+
+/* --- starting and finishing a deployment --- */
+
+/* The honesty rule of docs/updates.md: a deployment succeeds only if the new version serves. The
+ * caller also checks that nothing is left to place. */
+static bool is_group_deployed(const struct reconciler *r, const struct group_sets *s,
+                              const struct reconcile_group *out, const struct rollout *ro,
+                              size_t n_outdated)
+{
+    if (!r->deployment || ro->waits || n_outdated || out->updates.in_place || s->migrate.n ||
+        s->n_later || (ro->on && s->failed.n) || (ro->known && !s->keep.n))
+        return false;
+    for (size_t i = 0; i < s->keep.n; i++) {
+        const struct allocation *x = s->keep.items[i];
+        if (rollout_has(r, x) &&
+            (deployment_health_of(x) != 1 || alloc_terminal(x) || alloc_has_relapsed(x)))
+            return false;
+    }
+    return true;
+}
+
+/* Adds the group to the deployment of a new or changed job, and creates that deployment if
+ * needed. */
+static int add_deployment_group(struct reconciler *r, const struct task_group *g, int64_t total,
+                                int64_t canaries)
+{
+    struct deployment_state *s = model_new(&deployment_state_schema, r->a);
+    if (!r->out->begun && !(r->out->begun = new_deployment(r)))
+        return -ENOMEM;
+    if (!s)
+        return -ENOMEM;
+    const struct update_strategy *u = rollout_strategy(r, g);
+    s->auto_revert = u->auto_revert == 1;
+    s->auto_promote = u->auto_promote == 1;
+    s->progress_deadline = MAX(u->progress_deadline, (nsec_t)0);
+    s->desired_total = total;
+    s->desired_canaries = canaries;
+    return omap_push(r->a, &r->out->begun->task_groups, g->name, s);
+}
+
+static void record_progress(const struct reconciler *r, const struct task_group *g,
+                            struct group_sets *s, const struct rollout *ro,
+                            const struct reconcile_group *out)
+{
+    struct group_progress *p = &s->progress;
+    for (size_t i = 0; i < s->keep.n; i++)
+        p->serving += is_proven(r, s->keep.items[i]);
+    for (size_t i = 0; i < s->migrate.n; i++)
+        p->serving += alloc_migrate_mode(s->migrate.items[i]) != MIGRATE_NOW &&
+                      is_proven(r, s->migrate.items[i]);
+    p->running = (int64_t)(s->keep.n + s->migrate.n);
+    p->failed = (int64_t)s->failed.n;
+    p->lacks_places = out->queued > 0;
+    p->is_held_back = ro->waits;
+    p->is_unproven = p->wanted && (p->serving < p->wanted || ro->waits);
+    p->max_parallel = rollout_max_parallel(r, g, s, ro);
+}
+
+int rollout_end(struct reconciler *r, struct task_group *g, struct group_sets *s, size_t n_outdated,
+                int64_t total, const struct rollout *ro, const struct reconcile_group *out)
+{
+    const struct desired_updates *u = &out->updates;
+    const bool is_at_once = g->update && g->update->max_parallel <= 0;
+    if (ro->on && !is_at_once && r->in->job->version && !r->in->job->stable)
+        record_progress(r, g, s, ro, out);
+    if (!is_group_deployed(r, s, out, ro, n_outdated))
+        r->rest = REST_UPDATES;
+    else if (r->rest == REST_NOTHING && (u->place || out->queued))
+        r->rest = REST_PLACEMENTS;
+    /* Earlier formats mark a scaled version as stable before it is deployed. */
+    const bool was_deployed = s->ran || (r->in->job->stable && r->in->has_format_6);
+    const bool is_update = !was_deployed || n_outdated || u->in_place;
+    return ro->on && !r->deployment && total > 0 && is_update
+               ? add_deployment_group(r, g, total, ro->canaries)
+               : 0;
+}
+
+int rollout_finish(struct reconciler *r)
+{
+    struct reconcile_result *out = r->out;
+    const struct deployment *d = r->joint ? r->joint : r->deployment;
+    if (out->begun && !deployment_terminal(out->begun)) {
+        if (map_sort(r->a, &out->begun->task_groups) < 0)
+            return -ENOMEM;
+        out->begun->status_description = deployment_running_text(out->begun);
+        if (r->hold == HOLD_PAUSED) {
+            out->begun->status = DEPLOYMENT_PAUSED;
+            out->begun->status_description = DEPLOYMENT_IS_PAUSED;
+            out->begun->paused_at = r->in->now;
+        }
+        d = out->begun;
+    }
+    if (!d || deployment_terminal(d))
+        return 0;
+    out->deployment_id = d->id;
+    bool may_end = !out->begun && deployment_runs(d);
+    out->deployed = may_end && (r->rest == REST_NOTHING || r->joint);
+    if (is_everywhere(r) && deployment_runs(d)) {
+        out->only_places = may_end && r->rest != REST_UPDATES;
+        out->sized = d;
+    }
+    for (size_t i = 0; i < out->n_place; i++) {
+        struct place_request *p = &out->place[i];
+        p->joins = !p->job && omap_get(&d->task_groups, p->group->name);
+    }
+    return 0;
+}
