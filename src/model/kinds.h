@@ -12,7 +12,7 @@
 #include "model/schema.h"
 
 /* These are the lowest numbers that a new state table and a new type of log entry can take. */
-enum { NEXT_TABLE = 40, NEXT_ENTRY = 51 };
+enum { NEXT_TABLE = 42, NEXT_ENTRY = 51 };
 enum { OBJECT_KINDS_MAX = 16 };
 
 enum object_op {

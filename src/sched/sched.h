@@ -32,6 +32,8 @@ struct stop_request {
     const struct allocation *alloc;
     enum stop_reason reason;
     int32_t client_status; /* enum alloc_client to be set (ALLOC_LOST), or -1: left alone */
+    /* Its volumes are to follow, so it stops only if its move still has a reservation. */
+    bool needs_reservation;
 };
 
 /* An in-place update that changes the CPU or memory of an allocation. */
@@ -69,6 +71,7 @@ struct place_request {
     enum stop_reason stop_reason;       /* STOP_NONE: nothing to stop with it */
     struct reschedule_tracker *tracker; /* of the new allocation; NULL unless rescheduled */
     struct job *job;    /* the version it is of, whose group `group` is; NULL: the newest */
+    bool needs_no_room; /* It matters only to place_input.fitting. */
     bool canary, joins; /* joins: it belongs to the deployment */
     const struct uuid *disk_node; /* The instance's disk is there. It may be NULL. */
     /* Before any request is placed elsewhere, a copy of each that has a disk tries only the disk's

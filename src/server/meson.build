@@ -33,7 +33,7 @@ server_lib = static_library(
   'apply/references.c', 'methods/region_check.c', 'access/token_links.c',
   'controllers/job_reader.c', 'controllers/shape.c', 'methods/diagnosis_endpoint.c',
   'controllers/delayed_evals.c', 'controllers/garbage_instances.c',
-  'apply/disk_rules.c', 'apply/fsm_instance.c', 'methods/instance_endpoint.c',
+  'apply/disk_rules.c', 'apply/fsm_move.c', 'apply/fsm_instance.c', 'methods/instance_endpoint.c',
   'apply/fsm_csi_claims.c', 'apply/fsm_csi_plugins.c', 'apply/fsm_csi_volumes.c', 'controllers/csi_controller.c', 'controllers/csi_instances.c',
   'methods/csi_claim_endpoint.c', 'methods/csi_external_endpoint.c', 'methods/csi_read_endpoint.c', 'methods/csi_view.c',
   'methods/csi_volume_endpoint.c', 'methods/job_csi.c', 'volumes/csi_operation.c', 'volumes/csi_creation.c', 'volumes/csi_hold.c', 'volumes/csi_ownership.c', 'volumes/csi_spec.c',

@@ -7,6 +7,7 @@
  * allocations again, so that all servers have the same records. */
 #pragma once
 #include "model/instance.h"
+#include "model/move.h"
 #include "state/state.h"
 
 /* Returns the record with the identity of `like`, or NULL. */
@@ -66,5 +67,7 @@ void state_delete_instance(struct state *st, const struct instance *like);
 /* Returns whether each server derives the table for itself, so that snapshots leave it out. */
 static inline bool state_table_is_local_guess(const struct snap *v, enum state_table t)
 {
+    if (t == TABLE_MOVES || t == TABLE_RESERVATIONS)
+        return snap_entry_version(v) < MOVE_FORMAT;
     return t == TABLE_INSTANCES && snap_entry_version(v) < INSTANCE_FORMAT;
 }

@@ -48,6 +48,8 @@ enum state_table {
     TABLE_CSI_CLAIMS,
     TABLE_CSI_OWNERS,
     TABLE_INSTANCES, /* See state/instances.h. */
+    TABLE_MOVES,     /* See state/moves.h for this table and the next. */
+    TABLE_RESERVATIONS,
 #define KIND(type, NAME, table_name, table, ...) TABLE_##NAME = (table),
 #include "model/kinds.def"
     STATE_TABLE_MAX = NEXT_TABLE
@@ -84,6 +86,8 @@ enum state_index {
     CSI_CLAIMS_BY_NODE,
     CSI_CLAIMS_BY_CONTROLLER,
     INSTANCES_BY_NODE = 1,
+    MOVES_BY_SOURCE = 1,
+    RESERVATIONS_BY_NODE = 1,
 };
 
 /* Sums over the node's allocations: those that hold resources (alloc_holds_resources), and of these

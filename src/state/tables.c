@@ -8,6 +8,7 @@
 #include "model/job_wait.h"
 #include "model/table.h"
 #include "model/instance.h"
+#include "model/move.h"
 
 #define S struct node_usage
 static const struct field node_usage_fields[] = {
@@ -127,6 +128,9 @@ KEY_ID(csi_claim_by_volume, csi_claim, volume_id)
 KEY_UUID(csi_claim_by_alloc, csi_claim, alloc_id)
 KEY_UUID(csi_claim_by_node, csi_claim, node_id)
 KEY_UUID(csi_claim_by_controller, csi_claim, controller_id)
+KEY_UUID(move_by_id, move, id)
+KEY_UUID(move_by_source, move, source_id)
+KEY_UUID(reservation_by_node, reservation, node_id)
 
 static size_t object_by_key(const struct object_kind *kind, const struct obj *o, char *out)
 {
@@ -224,6 +228,19 @@ static size_t instance_by_id(const struct obj *o, char *out)
     return key_bytes(out, 0, k.b, k.n);
 }
 
+struct key key_of_reservation(const struct reservation *r)
+{
+    return key_of_instance(&(struct instance){
+        r->job_create_index, .job_id = r->job_id, .name = r->name, .is_canary = r->is_canary,
+        .node_id = r->is_per_node ? r->node_id : (struct uuid){{0}}});
+}
+
+static size_t reservation_by_instance(const struct obj *o, char *out)
+{
+    const struct key k = key_of_reservation(DATA(o, reservation));
+    return key_bytes(out, 0, k.b, k.n);
+}
+
 static size_t instance_by_node(const struct obj *o, char *out)
 {
     const struct instance *i = DATA(o, instance);
@@ -268,6 +285,8 @@ static const struct store_index alloc_indexes[] = {{"node", alloc_by_node},
                                                    {"deployment", alloc_by_deployment},
                                                    {"turns", alloc_in_turns}};
 static const struct store_index instance_indexes[] = {{"node", instance_by_node}};
+static const struct store_index move_indexes[] = {{"source", move_by_source}};
+static const struct store_index reservation_indexes[] = {{"node", reservation_by_node}};
 static const struct store_index eval_indexes[] = {{"job", eval_by_job}};
 static const struct store_index deployment_indexes[] = {{"job", deployment_by_job},
                                                         {"active", deployment_active}};
@@ -325,6 +344,9 @@ const struct store_table state_tables[STATE_TABLE_MAX] = {
     [TABLE_CSI_OWNERS] = {"csi_owners", csi_owner_by_id, NULL, 0},
     [TABLE_INSTANCES] = {"instances", instance_by_id, instance_indexes,
                          ARRAY_LEN(instance_indexes)},
+    [TABLE_MOVES] = {"moves", move_by_id, move_indexes, ARRAY_LEN(move_indexes)},
+    [TABLE_RESERVATIONS] = {"reservations", reservation_by_instance, reservation_indexes,
+                            ARRAY_LEN(reservation_indexes)},
 #define KIND(type, NAME, table_name, ...) [TABLE_##NAME] = {table_name, type##_by_key},
 #include "model/kinds.def"
     [TABLE_ACL_TOKENS].indexes = token_indexes,
@@ -370,6 +392,8 @@ const struct table_def table_defs[STATE_TABLE_MAX] = {
     [TABLE_CSI_CLAIMS] = {STORED(csi_claim)},
     [TABLE_CSI_OWNERS] = {STORED(csi_owner)},
     [TABLE_INSTANCES] = {STORED(instance)},
+    [TABLE_MOVES] = {STORED(move)},
+    [TABLE_RESERVATIONS] = {STORED(reservation)},
 #define KIND(type, NAME, ...) [TABLE_##NAME] = {STORED(type), &type##_kind},
 #include "model/kinds.def"
 };

@@ -5,6 +5,7 @@
 #include "state/state.h"
 
 struct instance;
+struct reservation;
 
 struct table_def {
     const struct schema *schema;
@@ -66,6 +67,7 @@ static inline void *table_data(const struct snap *v, enum state_table t, const s
 /* The first is the prefix of the keys of all the job's instances. */
 struct key key_of_instances(uint64_t job_create_index, const char *job_id);
 struct key key_of_instance(const struct instance *i);
+struct key key_of_reservation(const struct reservation *r);
 struct key key_of_token(const char *ns, const char *parent_id, const char *token);
 /* Iterates over the objects whose key in the index begins with `k`. */
 void iter_key(struct state_iter *it, const struct snap *v, enum state_table t,

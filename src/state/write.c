@@ -3,6 +3,7 @@
 
 #include "state/alloc_record.h"
 #include "state/image.h"
+#include "state/moves.h"
 #include "state/state_impl.h"
 #include "model/instance.h"
 
@@ -14,11 +15,12 @@ const struct snap *state_begin(struct state *st, uint64_t raft_index, int cause)
 
 void state_note_entry_version(struct state *st, uint64_t version)
 {
-    const bool upgrades =
-        version >= INSTANCE_FORMAT && snap_entry_version(state_txn(st)) < INSTANCE_FORMAT;
+    const uint64_t before = snap_entry_version(state_txn(st));
     store_note_entry_version(st->store, version);
-    if (upgrades)
+    if (version >= INSTANCE_FORMAT && before < INSTANCE_FORMAT)
         derive_instances(st);
+    if (version >= MOVE_FORMAT && before < MOVE_FORMAT)
+        state_forget_moves(st);
 }
 
 void state_note_stamp(struct state *st, nsec_t now)

@@ -28,9 +28,8 @@ static void csi_clear_slot(struct ledger *l, uint32_t slot)
 static int csi_claim(struct ledger *l, const struct claim_terms *terms, void **ret_receipt)
 {
     const struct allocation *x = terms->alloc;
-    if (!l->snap || terms->kind != CLAIM_PLACEMENT || !snap_count(l->snap, TABLE_CSI_VOLUMES))
-        return 0;
-    const struct task_group *g = job_find_group(x->job, x->task_group);
+    const struct task_group *g =
+        terms->kind == CLAIM_PLACEMENT ? job_find_group(x->job, x->task_group) : NULL;
     if (!group_has_csi_volume(g))
         return 0;
     cleanup_arena struct arena *scratch = arena_new(0);
@@ -44,8 +43,6 @@ static int csi_claim(struct ledger *l, const struct claim_terms *terms, void **r
         csi_claims_for(scratch, g, x, &claims) < 0)
         return -ENOMEM;
     OBJS_FOR (struct csi_claim, c, claims) {
-        const struct csi_volume *v = state_get_csi_volume(l->snap, c->ns, c->volume_id);
-        c->plugin_id = v ? v->plugin_id : NULL;
         struct csi_claim *copy = model_copy(&csi_claim_schema, p->arena, c);
         if (!copy || objs_add(p->arena, &p->claims, copy) < 0)
             return -ENOMEM;

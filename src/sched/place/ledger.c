@@ -9,6 +9,7 @@
 struct claim {
     struct uuid id; /* of the allocation */
     bool stop, unstarted;
+    bool is_room;   /* It is a PART_ROOM. */
     bool is_growth; /* The claim has only `slot`, `use`, `planned` and `receipts`. */
     uint32_t slot;
     struct members *job;
@@ -59,6 +60,15 @@ static void claim_free_cb(void *p)
     free(c);
 }
 
+static void hold_free_cb(void *p)
+{
+    struct hold *h = p;
+    for (size_t i = 0; i < ARRAY_LEN(h->parts); i++)
+        if (h->parts[i])
+            claim_free_cb(h->parts[i]);
+    free(h);
+}
+
 static void slot_drop_sets(struct ledger *l, size_t slot)
 {
     for (size_t i = 0; i < N_COUNTABLES; i++)
@@ -76,6 +86,8 @@ struct ledger *ledger_free(struct ledger *l)
     free_values(&l->classes, class_free_cb);
     free_values(&l->jobs, members_free_cb);
     free_values(&l->claims, claim_free_cb);
+    free_values(&l->holds, hold_free_cb);
+    map_free(&l->used_holds);
     for (size_t i = 0; i < N_COUNTABLES; i++) {
         if (countables[i]->clear)
             countables[i]->clear(l);
@@ -472,7 +484,7 @@ static void count_growth(struct ledger *l, const struct claim *c, int sign)
     l->refs[c->slot] += sign;
 }
 
-static void claim_undo(struct ledger *l, struct claim *c)
+void ledger_undo_part(struct ledger *l, struct claim *c)
 {
     for (size_t i = 0; i < N_COUNTABLES; i++)
         if (c->receipts[i])
@@ -491,13 +503,22 @@ static void claim_undo(struct ledger *l, struct claim *c)
         residents_count_promises(&l->residents, c->awaited, c->n_victims, -1);
     }
     countables_count_items(l, c->slot, &c->items, -1);
-    members_add(c->job, c->slot, c->group, c->stop ? 1 : -1);
+    if (!c->is_room)
+        members_add(c->job, c->slot, c->group, c->stop ? 1 : -1);
     l->unstarted[c->slot] += !c->unstarted ? 0 : c->stop ? 1.0f : -1.0f;
     c->job->claims--;
     job_release(l, c->job);
     l->refs[c->slot]--;
     slot_release(l, c->slot);
     claim_free_cb(c);
+}
+
+static void claim_undo(struct ledger *l, struct claim *c)
+{
+    const struct uuid id = c->id;
+    ledger_undo_part(l, c);
+    if (l->used_holds.n)
+        l->on_claim_released(l, &id);
 }
 
 static void rebase_growth(struct ledger *l, struct claim *c, const struct allocation *fresh)
@@ -538,25 +559,47 @@ int ledger_alloc(struct ledger *l, const struct allocation *old, const struct al
     return MIN(e, 0);
 }
 
-/* The claim's record; entered in the map, nothing counted yet. */
-static int claim_new(struct ledger *l, const struct allocation *x, bool stop, struct claim **ret)
+int ledger_claim_part(struct ledger *l, const struct allocation *x, enum claim_part part,
+                      struct claim **ret)
 {
+    const bool stop = part == PART_STOP;
     int group;
     struct claim *c = calloc(1, sizeof(*c));
     if (!c)
         return -ENOMEM;
-    *c = (struct claim){.id = x->id, .stop = stop, .unstarted = x->client_status == ALLOC_PENDING};
+    *c = (struct claim){x->id, stop, x->client_status == ALLOC_PENDING, part == PART_ROOM};
     if (slot_make(l, &x->node_id, &c->slot) < 0 ||
         (!stop && countables_list_items(l, c->slot, x->resources, &c->items) < 0) ||
-        job_make(l, x, &c->job, &group) < 0 || map_put(&l->claims, uuid_key(&c->id), c, NULL) < 0) {
+        job_make(l, x, &c->job, &group) < 0) {
         claim_free_cb(c);
         return -ENOMEM;
     }
+    *ret = c;
     c->group = (uint16_t)group;
     c->job->claims++;
     l->refs[c->slot]++;
-    *ret = c;
-    return 0;
+    l->unstarted[c->slot] += !c->unstarted ? 0 : stop ? -1.0f : 1.0f;
+    if (!stop)
+        use_room(l, c->slot, c->use = alloc_usage(x->resources), 1);
+    if (countables_count_items(l, c->slot, &c->items, 1) < 0)
+        return -ENOMEM;
+    return c->is_room ? 0
+                      : members_add(c->job, c->slot, c->group, stop ? -1 : 1)
+                            ?: claim_rows(l, c, (struct claim_terms){stop ? CLAIM_STOP : CLAIM_PLACEMENT, x});
+}
+
+static int claim_by_id(struct ledger *l, const struct allocation *x, enum claim_part part,
+                       struct claim **ret)
+{
+    struct claim *c = NULL;
+    if (ledger_claim_part(l, x, part, &c) == 0 &&
+        map_put(&l->claims, uuid_key(&c->id), c, NULL) == 0) {
+        *ret = c;
+        return 0;
+    }
+    if (c)
+        ledger_undo_part(l, c);
+    return -ENOMEM;
 }
 
 static int claim_awaited(struct ledger *l, struct claim *c, const struct allocation *placed)
@@ -576,18 +619,10 @@ int ledger_claim(struct ledger *l, const struct allocation *placed)
     struct claim *c;
     if (map_get(&l->claims, uuid_key(&placed->id)))
         return -EEXIST;
-    if (claim_new(l, placed, false, &c) < 0)
+    if (claim_by_id(l, placed, PART_PLACEMENT, &c) < 0)
         return -ENOMEM;
     c->priority = placed->job->priority;
-    c->use = alloc_usage(placed->resources);
-    use_room(l, c->slot, c->use, 1);
-    l->unstarted[c->slot] += c->unstarted;
-    int e = members_add(c->job, c->slot, c->group, 1);
-    if (e >= 0)
-        e = countables_count_items(l, c->slot, &c->items, 1);
-    if (e >= 0 && alloc_takes_others_resources(placed))
-        e = claim_awaited(l, c, placed);
-    return e < 0 ? e : claim_rows(l, c, (struct claim_terms){CLAIM_PLACEMENT, placed});
+    return alloc_takes_others_resources(placed) ? claim_awaited(l, c, placed) : 0;
 }
 
 int ledger_claim_stop(struct ledger *l, const struct allocation *stopped)
@@ -595,14 +630,10 @@ int ledger_claim_stop(struct ledger *l, const struct allocation *stopped)
     struct claim *c;
     if (!alloc_is_member(stopped) || map_get(&l->claims, uuid_key(&stopped->id)))
         return 0;
-    if (claim_new(l, stopped, true, &c) < 0)
+    if (claim_by_id(l, stopped, PART_STOP, &c) < 0)
         return -ENOMEM;
     residents_set_stop_claimed(&l->residents, &c->id, true);
-    l->unstarted[c->slot] -= c->unstarted;
-    int e = members_add(c->job, c->slot, c->group, -1);
-    if (e >= 0)
-        e = claim_rows(l, c, (struct claim_terms){CLAIM_STOP, stopped});
-    return e < 0 ? e : 1;
+    return 1;
 }
 
 int ledger_claim_growth(struct ledger *l, const struct resize_request *q)

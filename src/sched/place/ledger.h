@@ -44,6 +44,12 @@ int ledger_quota_used(struct ledger *l, const char *name, const struct quota_use
 int ledger_volume(struct ledger *l, const struct uuid *id, const struct volume *v);
 int ledger_volume_claim(struct ledger *l, const struct uuid *id, const struct volume_claim *c);
 
+/* A reservation has been stored, or deleted. `job` is the version that it names, or NULL if that is
+ * gone. Both must stay alive until the next call for the same instance. Returns 0 or -ENOMEM. */
+struct reservation;
+int ledger_reservation(struct ledger *l, const struct reservation *r, const struct job *job,
+                       bool exists);
+
 /* Lends the ledger the state whose changes it has seen, from which the placer reads CSI volumes and
  * their claims. With NULL, there are none. */
 struct snap;

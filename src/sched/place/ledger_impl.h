@@ -21,6 +21,18 @@ struct node_class {
     unsigned char digest[SHA256_DIGEST_LENGTH]; /* Of node_describe_class(). */
 };
 
+/* See sched/place/holds.h. */
+struct hold {
+    struct hold_key {
+        uint64_t job_create_index, name_hash;
+        struct uuid node_id;
+    } key;
+    const struct reservation *reservation;
+    const struct job *job;
+    struct claim *parts[2]; /* They are on the new node and on the old one, and may be NULL. */
+    struct uuid placed;     /* The claim of this placement has taken their place, or it is zero. */
+};
+
 struct ledger {
     size_t n, cap; /* slots ever used; room */
     int32_t *cap_cpu, *cap_mem, *cap_disk;
@@ -45,9 +57,11 @@ struct ledger {
     struct map classes;                  /* struct node_class by digest */
     VEC(struct node_class *) class_list; /* sorted by text */
     size_t n_classes, n_nodes;
-    uint64_t class_epoch;     /* It advances when the classes are renumbered. */
-    struct map jobs;          /* struct members by "ns\0job\0" */
-    struct map claims;        /* struct claim by alloc id */
+    uint64_t class_epoch;         /* It advances when the classes are renumbered. */
+    struct map jobs;              /* struct members by "ns\0job\0" */
+    struct map claims;            /* struct claim by alloc id */
+    struct map holds, used_holds; /* They have each struct hold by `key`, and some by `placed`. */
+    void (*on_claim_released)(struct ledger *l, const struct uuid *id);
     struct map quotas;        /* struct quota_room by name */
     struct map quota_members; /* which quota a namespace has, if it has one */
     struct ledger_volumes volumes;
@@ -70,6 +84,13 @@ static inline uint32_t ledger_slot(const struct ledger *l, const struct uuid *no
     const struct slot_entry *e = map_get(&l->by_id, uuid_key(node_id));
     return e ? e->slot : SLOT_NONE;
 }
+/* Makes a claim that has no ID, and that only ledger_undo_part() ends. PART_ROOM takes the node's
+ * resources, but makes no member of the job. Returns 0 or -ENOMEM. */
+enum claim_part { PART_PLACEMENT, PART_STOP, PART_ROOM };
+int ledger_claim_part(struct ledger *l, const struct allocation *x, enum claim_part part,
+                      struct claim **ret);
+void ledger_undo_part(struct ledger *l, struct claim *c);
+
 /* Counts an allocation whose stop was claimed as stopping, because its replacement is placed. A
  * plan stops it only with that placement, so earlier placements cannot rely on its room. */
 void ledger_note_exchange(struct ledger *l, const struct allocation *replaced);

@@ -142,7 +142,7 @@ static bool counted_by_class(const struct run *r, uint32_t slot)
 static int count_slots(struct run *r, struct alloc_metric *m, struct tallies *t)
 {
     for (uint32_t i = 0; i < r->l->n; i++)
-        if (r->l->ready[i] && !counted_by_class(r, i) && count_slot(r, m, t, i) < 0)
+        if (!counted_by_class(r, i) && count_slot(r, m, t, i) < 0)
             return -ENOMEM;
     return 0;
 }

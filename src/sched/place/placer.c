@@ -8,6 +8,7 @@
 #include "model/rebalance.h"
 #include "model/task_systemd.h"
 #include "sched/rules/cost.h"
+#include "sched/place/holds.h"
 #include "sched/place/preempt.h"
 
 #define SCORES_SHOWN 5 /* nodes in score_meta */
@@ -20,6 +21,7 @@
 struct placer {
     struct ledger *l;
     struct scratch x;
+    VEC(struct uuid) query_claims;
 };
 
 #define MEASURE_EVERY 32 /* Placements of one group have about the same size. */
@@ -35,9 +37,12 @@ struct call {
     struct preemption preemption;
     struct place_input in_of_run; /* its job may be an older version */
     bool running;
-    struct alloc_metric *metric; /* of the run, shared by its placements */
-    struct allocation *blank;    /* what all placements of the call have in common */
+    const struct reservation *reserved; /* It belongs to the current request, or is NULL. */
+    const uint8_t *usable;              /* The current request may use these nodes, or all. */
+    struct alloc_metric *metric;        /* of the run, shared by its placements */
+    struct allocation *blank;           /* what all placements of the call have in common */
     size_t placed_in_run;
+    size_t n_bound;                  /* Each of these requests has needed a run of its own. */
     size_t alloc_bytes, piece_bytes; /* Estimates of the last placement's size, and of all. */
     VEC(struct uuid) claims;         /* allocation ids */
     struct map failed;               /* out->failed while it grows: metrics by group */
@@ -65,10 +70,41 @@ struct placer *placer_new(struct ledger *l)
 
 struct placer *placer_free(struct placer *p)
 {
-    if (p)
-        scratch_free(&p->x);
+    if (!p)
+        return NULL;
+    scratch_free(&p->x);
+    vec_free(&p->query_claims);
     free(p);
     return NULL;
+}
+
+struct ledger *placer_ledger(const struct placer *p)
+{
+    return p->l;
+}
+
+uint64_t placer_last_steps(const struct placer *p)
+{
+    return p->x.budget.steps;
+}
+
+size_t placer_mark_queries(const struct placer *p)
+{
+    return p->query_claims.n;
+}
+
+size_t placer_undo_queries(struct placer *p, size_t mark, const struct map *kept)
+{
+    const size_t before = ledger_claims(p->l), n = p->query_claims.n;
+    p->query_claims.n = mark;
+    for (size_t i = mark; i < n; i++) {
+        const struct uuid id = p->query_claims.items[i];
+        if (kept && map_get(kept, uuid_key(&id)))
+            p->query_claims.items[p->query_claims.n++] = id;
+        else
+            ledger_release(p->l, &id);
+    }
+    return before - ledger_claims(p->l);
 }
 
 static int claim_stop(struct call *c, const struct allocation *x)
@@ -95,12 +131,14 @@ static void unclaim(struct call *c, size_t keep)
 static int switch_run(struct call *c, struct job *job, struct task_group *g, bool names_node)
 {
     const bool is_pinned_plugin = names_node && group_has_csi_plugin(g);
-    if (c->running && c->run.group == g && c->in_of_run.is_pinned_plugin == is_pinned_plugin)
+    if (c->running && c->run.group == g && c->in_of_run.is_pinned_plugin == is_pinned_plugin &&
+        c->in_of_run.usable == c->usable)
         return 0;
     if (preemption_spare_victims(&c->preemption) < 0)
         return -ENOMEM;
     c->in_of_run = *c->in;
     c->in_of_run.is_pinned_plugin = is_pinned_plugin;
+    c->in_of_run.usable = c->usable;
     if (job)
         c->in_of_run.job = job;
     if (c->running)
@@ -259,17 +297,11 @@ static bool takes_over_socket(const struct call *c, const struct place_request *
            group_has_static_socket(q->group);
 }
 
-static bool is_rebalancing(const struct place_request *q)
-{
-    return q->previous && alloc_should_migrate(q->previous) && !alloc_terminal(q->previous) &&
-           alloc_rebalance_target(q->previous);
-}
-
 /* A sticky disk or a socket stays where it is if that node will do. */
 static uint32_t preferred(const struct call *c, const struct place_request *q)
 {
-    if (is_rebalancing(q))
-        return ledger_slot(c->p->l, alloc_rebalance_target(q->previous));
+    if (c->reserved)
+        return ledger_slot(c->p->l, &c->reserved->node_id);
     if (node_of_disk(q))
         return ledger_slot(c->p->l, node_of_disk(q));
     return q->previous && takes_over_socket(c, q) ? ledger_slot(c->p->l, &q->previous->node_id)
@@ -305,7 +337,7 @@ static int choose_or_preempt(struct call *c, const struct place_request *q,
     if (!q->node && job_runs_everywhere(c->in->job))
         return 0;
     const int e = choose(c, q, x, id, out);
-    if (e < 0 || out->slot != SLOT_NONE || !may_preempt || !c->in->may_preempt || is_rebalancing(q))
+    if (e < 0 || out->slot != SLOT_NONE || !may_preempt || !c->in->may_preempt || c->usable)
         return e;
     /* Its update would lower the priority, and the two jobs would preempt each other for ever. */
     if (q->job && q->job->priority > c->in->job->priority)
@@ -317,6 +349,8 @@ static int choose_or_preempt(struct call *c, const struct place_request *q,
 static struct alloc_metric *metric_of(struct call *c, const struct place_request *q,
                                       const struct placement *at, const struct exceptions *x)
 {
+    if (c->in->is_query)
+        return c->metric;
     struct alloc_metric *m = arena_memdup(c->a, c->metric, sizeof(*m));
     bool all = !q->node && c->placed_in_run < SCORES_SHOWN_FOR;
     size_t top = all ? SCORES_SHOWN : 1;
@@ -490,6 +524,9 @@ static int place_one(struct call *c, const struct place_request *q, enum attempt
         return -ENOMEM;
     find_exceptions(c, q, &x);
     apply_exceptions(&c->run, &x);
+    for (uint32_t i = 0; c->in->fitting && i < c->p->l->n; i++)
+        c->in->fitting[i] |=
+            q->needs_no_room ? run_lacks_only_resources(&c->run, i) : has_room(c, i);
     int e = choose_or_preempt(c, q, &x, &id, attempt != ATTEMPT_TRIAL, &at);
     if (e < 0)
         return e;
@@ -528,7 +565,7 @@ static int place_version(struct call *c, const struct place_request *q, enum att
 {
     const bool reports = attempt == ATTEMPT_MAIN;
     const struct str key = str_n((const char *)&q->group, sizeof(q->group));
-    if (!q->node && map_get(&c->full, key) &&
+    if (!q->node && !c->reserved && map_get(&c->full, key) &&
         (!reports || map_get(&c->failed, str_of(q->group->name)))) {
         if (reports)
             coalesce(c, q->group->name);
@@ -539,7 +576,8 @@ static int place_version(struct call *c, const struct place_request *q, enum att
         e = place_one(c, q, attempt);
     /* The node classes of a blocked evaluation are those of the newest version. */
     c->out->escaped |= e == 0 && q->job;
-    const bool is_like_others = !q->node && !q->is_disk_trial && !(c->run.any_uses & USES_REQUEST);
+    const bool is_like_others =
+        !q->node && !q->is_disk_trial && !c->reserved && !(c->run.any_uses & USES_REQUEST);
     return e == 0 && is_like_others ? map_put(&c->full, key, c, NULL) : e;
 }
 
@@ -609,11 +647,66 @@ static int place_on_choices(struct call *c, struct place_request q)
 
 static int place_at_disk(struct call *c, const struct place_request *q)
 {
-    const int e = node_of_disk(q) && !is_rebalancing(q) && !q->first_choice
+    const int e = node_of_disk(q) && !hold_find(c->p->l, c->in->job, q) && !q->first_choice
                       ? place_version(c, q, ATTEMPT_TRIAL)
                       : 0;
     *q->is_placed = e > 0;
     return MIN(e, 0);
+}
+
+static int try_all_ways(struct call *c, const struct place_request *q)
+{
+    int e = q->first_choice ? place_on_choices(c, *q) : 0;
+    if (e == 0)
+        e = q->terms ? place_with_vacancies(c, q) : place_version(c, q, ATTEMPT_MAIN);
+    return e == 0 && q->fallback ? place_version(c, q->fallback, ATTEMPT_FALLBACK) : e;
+}
+
+static int bind_to_reservation(struct call *c, const struct reservation *r)
+{
+    const struct ledger *l = c->p->l;
+    const uint32_t slot = ledger_slot(l, &r->node_id);
+    const struct node *n = slot == SLOT_NONE ? NULL : l->nodes[slot];
+    uint8_t *only = arena_array(c->a, uint8_t, l->cap + 1);
+    if (only && n)
+        only[slot] =
+            l->ready[slot] || (r->has_volumes && c->in->has_move_format && n->status == NODE_READY);
+    c->usable = only;
+    c->n_bound++;
+    return only ? 0 : -ENOMEM;
+}
+
+/* Tells the run that the hold has been lifted (-1) or restored (1). */
+static int note_hold(struct call *c, const struct hold *h, int sign)
+{
+    const struct reservation *r = h->reservation;
+    const uint32_t slot = ledger_slot(c->p->l, &r->node_id);
+    const uint32_t old = ledger_slot(c->p->l, &r->previous_node_id);
+    if (!c->running || slot == SLOT_NONE)
+        return 0;
+    if (h->job && (run_member(&c->run, slot, r->task_group, sign) < 0 ||
+                   (r->replaces_running && old != SLOT_NONE &&
+                    run_member(&c->run, old, r->task_group, -sign) < 0)))
+        return -ENOMEM;
+    run_refresh(&c->run, slot);
+    if (old != SLOT_NONE)
+        run_refresh(&c->run, old);
+    return 0;
+}
+
+/* A query is about to change the reservation, so only its room matters there. */
+static int place_reserved(struct call *c, const struct place_request *q, struct hold *h)
+{
+    const struct reservation *r = h->reservation;
+    if (r->is_binding && !c->in->is_query && bind_to_reservation(c, r) < 0)
+        return -ENOMEM;
+    c->reserved = c->in->is_query ? NULL : r;
+    hold_lift(c->p->l, h);
+    const int e = note_hold(c, h, -1) ?: try_all_ways(c, q);
+    const struct allocation *x = e > 0 ? c->out->allocs.items[c->out->allocs.n - 1] : NULL;
+    c->reserved = NULL;
+    c->usable = c->in->usable;
+    return hold_restore(c->p->l, h, x ? &x->id : NULL) ?: e ?: note_hold(c, h, 1);
 }
 
 static int place_request(struct call *c, const struct place_request *q)
@@ -622,11 +715,8 @@ static int place_request(struct call *c, const struct place_request *q)
         return place_at_disk(c, q);
     if (q->is_placed && *q->is_placed)
         return 0;
-    int e = q->first_choice ? place_on_choices(c, *q) : 0;
-    if (e == 0)
-        e = q->terms ? place_with_vacancies(c, q) : place_version(c, q, ATTEMPT_MAIN);
-    if (e == 0 && q->fallback)
-        e = place_version(c, q->fallback, ATTEMPT_FALLBACK);
+    struct hold *h = hold_find(c->p->l, c->in->job, q);
+    const int e = h ? place_reserved(c, q, h) : try_all_ways(c, q);
     return MIN(e, 0);
 }
 
@@ -708,7 +798,7 @@ static int sum_up_failures(struct call *c)
 static bool piece_has_room(const struct call *c)
 {
     const struct budget *b = &c->p->x.budget;
-    const bool is_costly = c->preemption.placed.n && b->steps > b->max.steps / 2;
+    const bool is_costly = (c->preemption.placed.n || c->n_bound) && b->steps > b->max.steps / 2;
     return c->in->dry_run || (c->out->allocs.n < SCHED_PIECE_MAX && !is_costly &&
                               c->piece_bytes + c->alloc_bytes <= SCHED_PIECE_BYTES);
 }
@@ -718,7 +808,7 @@ static int place_all(struct call *c)
     const struct place_input *in = c->in;
     /* one evaluation of a job at a time: what an earlier one claimed and is not applied never will
      * be; a dry run may meet one under way */
-    if (in->first == 0 && !in->dry_run &&
+    if (in->first == 0 && !in->dry_run && !in->is_query &&
         ledger_release_stops(c->p->l, in->job->ns, in->job->id) < 0)
         return -ENOMEM;
     for (size_t i = 0; in->first == 0 && i < in->n_stops; i++)
@@ -734,11 +824,11 @@ static int place_all(struct call *c)
     if (e == 0)
         e = preemption_spare_victims(&c->preemption);
     c->out->next = i;
-    c->out->has_missed_victims = in->may_preempt && c->out->failed.n &&
+    c->out->has_missed_victims = in->may_preempt && !in->is_query && c->out->failed.n &&
                                  ledger_has_claim_up_to(c->p->l, job_preempts_up_to(in->job));
     if (e == 0)
         e = map_sort(c->a, &c->out->failed);
-    return e < 0 ? e : sum_up_failures(c);
+    return e < 0 || in->is_query ? e : sum_up_failures(c);
 }
 
 int placer_place(struct placer *p, struct arena *a, const struct place_input *in, struct err *err,
@@ -752,6 +842,7 @@ int placer_place(struct placer *p, struct arena *a, const struct place_input *in
         .err = err,
         .out = arena_new_of(a, struct place_result),
         .seed = {in->seed[0], in->seed[1]},
+        .usable = in->usable,
     };
     if (!c.out)
         return err_set(err, -ENOMEM, "out of memory");
@@ -769,6 +860,8 @@ int placer_place(struct placer *p, struct arena *a, const struct place_input *in
         e = scratch_budget_error(&p->x, err);
     if (c.running)
         run_end(&c.run);
+    for (size_t i = 0; e == 0 && in->is_query && !in->dry_run && i < c.claims.n; i++)
+        e = vec_push(&p->query_claims, c.claims.items[i]);
     if (e < 0 || in->dry_run)
         unclaim(&c, 0);
     preemption_clear(&c.preemption);

@@ -4,6 +4,7 @@
  * ledger. */
 #pragma once
 #include "base/budget.h"
+#include "base/hash.h"
 #include "sched/place/ledger.h"
 #include "sched/sched.h"
 
@@ -34,6 +35,14 @@ struct place_input {
      */
     bool is_pinned_plugin;
     struct budget_cancel cancel; /* It may be empty. */
+    bool has_move_format;        /* A reservation for volumes can then use an ineligible node. */
+
+    /* The rest is for sched/place/room.h. The arrays have an item for each slot, and may be NULL.
+     */
+    bool is_query;
+    const uint8_t *usable; /* These nodes may be used, instead of those that are ready. */
+    uint8_t *fitting;      /* The placer marks each node on which a request would fit. */
+    struct objs arriving;  /* These volumes count as being on every node. */
 };
 
 struct place_result {
@@ -67,6 +76,13 @@ struct place_result {
  * nothing stays claimed. The result lives in `a` and borrows from the input. */
 int placer_place(struct placer *p, struct arena *a, const struct place_input *in, struct err *err,
                  struct place_result **ret);
+
+struct ledger *placer_ledger(const struct placer *p);
+uint64_t placer_last_steps(const struct placer *p); /* It is the work of the last call. */
+/* The placer lists the claims of queries. The second function releases those that were made since
+ * the mark, except for the IDs in `kept`, which may be NULL. It returns how many it has found. */
+size_t placer_mark_queries(const struct placer *p);
+size_t placer_undo_queries(struct placer *p, size_t mark, const struct map *kept);
 
 #define EVAL_BLOCKED_DESC "created to place remaining allocations"
 /* The blocked evaluation of `eval`'s failed placements: status blocked, trigger queued-allocs,

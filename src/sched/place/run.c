@@ -523,6 +523,8 @@ static void scan_special(struct run *r, uint32_t slot)
 static const uint8_t *find_usable_nodes(struct run *r)
 {
     const struct ledger *l = r->l;
+    if (r->in->usable)
+        return r->in->usable;
     uint8_t *usable = l->snap && l->n && r->in->is_pinned_plugin
                           ? arena_memdup(r->f->arena, l->ready, l->cap)
                           : NULL;
@@ -579,6 +581,13 @@ void run_rescore_with(struct run *r, uint32_t slot, const struct score_ask *cred
 void run_rescore(struct run *r, uint32_t slot)
 {
     run_rescore_with(r, slot, NULL);
+}
+
+void run_refresh(struct run *r, uint32_t slot)
+{
+    if (!r->x->out[slot] || r->x->out[slot] >= OUT_COUNTABLE)
+        run_look_again(r, slot);
+    run_rescore(r, slot);
 }
 
 void run_exclude(struct run *r, uint32_t slot, uint16_t why)

@@ -117,6 +117,8 @@ int run_member(struct run *r, uint32_t slot, const char *group, int delta);
 /* The slot's room changed: score it again. */
 void run_rescore(struct run *r, uint32_t slot);
 void run_rescore_with(struct run *r, uint32_t slot, const struct score_ask *credit); /* as free */
+/* The same, after its countable resources have changed too. */
+void run_refresh(struct run *r, uint32_t slot);
 /* Takes a slot out for the rest of the run. */
 void run_exclude(struct run *r, uint32_t slot, uint16_t why);
 /* SLOT_NONE when nothing fits. */

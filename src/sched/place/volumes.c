@@ -251,6 +251,13 @@ static const char *configured_refusal(const struct host_volume *h, const struct 
     return h->read_only && !q->read_only ? "is read-only there" : NULL;
 }
 
+static const char *dynamic_refusal(const struct volume *v, const struct volume_demand *demand)
+{
+    if (demand->claim && !uuid_eq(&demand->claim->volume_id, &v->id))
+        return "is another one there than this allocation has a claim on";
+    return volume_refusal(v, demand->q);
+}
+
 const char *volumes_refusal(const struct node *n, const struct host_volume *h,
                             const struct volume *v, const char *ns,
                             const struct volume_demand *demand)
@@ -265,9 +272,7 @@ const char *volumes_refusal(const struct node *n, const struct host_volume *h,
         return v->unconfirmed || !isempty(v->conflict)
                    ? "is recorded on another node (see `nomad volume status`)"
                    : "is a copy there that is to go";
-    if (demand->claim && !uuid_eq(&demand->claim->volume_id, &v->id))
-        return "is another one there than this allocation has a claim on";
-    return volume_refusal(v, demand->q);
+    return dynamic_refusal(v, demand);
 }
 
 struct volume_conflict volumes_conflict(const struct ledger_volumes *l, const struct node *n,
@@ -275,7 +280,9 @@ struct volume_conflict volumes_conflict(const struct ledger_volumes *l, const st
                                         const struct uuid *replaced)
 {
     const struct host_volume *h = omap_get(&n->host_volumes, demand->name);
-    const char *why = volumes_refusal(n, h, h ? volumes_get(l, &h->id) : NULL, ns, demand);
+    const char *why = demand->arriving
+                          ? dynamic_refusal(demand->arriving, demand)
+                          : volumes_refusal(n, h, h ? volumes_get(l, &h->id) : NULL, ns, demand);
     const struct volume_writer *w = why ? NULL : volumes_other_writer(l, n, demand, replaced);
     struct volume_conflict c = {.name = demand->name, .why = w ? "has another writer" : why};
     if (w)

@@ -51,6 +51,7 @@ struct volume_demand {
     const struct volume_request *q;
     const char *name;                 /* The volume's name on the node. */
     const struct volume_claim *claim; /* The allocation's claim, or NULL. */
+    const struct volume *arriving; /* This volume counts as being on every node. It may be NULL. */
 };
 struct volume_conflict {
     const char *name, *why; /* `why` is NULL if there is no conflict. */

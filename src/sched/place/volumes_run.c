@@ -86,7 +86,8 @@ static int volumes_begin(struct run *r)
         r->request_steps += VOLUME_STEPS + strlen(nonull(q->source)) / 4;
     }
     r->node_steps += all->n;
-    d->awaits_request = volumes_by_allocation(r->group);
+    d->awaits_request = r->in->arriving.n || volumes_by_allocation(r->group);
+    r->f->ignores_volumes = r->in->arriving.n;
     return d->awaits_request ? USES_REQUEST | USES_CHECK : USES_SCAN;
 }
 
@@ -104,6 +105,10 @@ static int volumes_prepare(struct run *r, const struct place_request *q)
         v->claim = v->q->sticky && !job_runs_everywhere(r->in->job)
                        ? volumes_claim_of(&r->l->volumes, ns, q->name, v->name)
                        : NULL;
+        v->arriving = NULL;
+        OBJS_FOR (const struct volume, each, r->in->arriving)
+            v->arriving = streq(each->name, v->name) ? each : v->arriving;
+        (void)budget_step(&r->x->budget, r->in->arriving.n);
     }
     return 0;
 }
@@ -253,7 +258,8 @@ static int volumes_explain(struct run *r, struct alloc_metric *m)
     struct reasons all = {.n = 0};
     int e = 0;
     for (uint32_t i = 0; e == 0 && i < r->l->n; i++) {
-        if (!r->l->ready[i] || r->by_class[r->l->class_id[i]] != FEAS_OK || !r->x->out[i])
+        if (r->x->out[i] == OUT_NOT_READY || r->by_class[r->l->class_id[i]] != FEAS_OK ||
+            !r->x->out[i])
             continue;
         struct volume_conflict c = find_conflict(r, i);
         if (c.why)
@@ -261,7 +267,8 @@ static int volumes_explain(struct run *r, struct alloc_metric *m)
     }
     e = e ? e : report_reasons(r, m, &all);
     for (size_t i = 0; e == 0 && i < d->n; i++)
-        e = explain_wait(r, m, &d->items[i]) ?: explain_configured(r, m, d->items[i].name);
+        if (!d->items[i].arriving)
+            e = explain_wait(r, m, &d->items[i]) ?: explain_configured(r, m, d->items[i].name);
     return e;
 }
 

@@ -98,9 +98,11 @@ static bool exceeds_limit(const struct csi_demand *d, const struct node *n, stru
             !uuid_eq(&c->alloc_id, &d->replaced))
             (void)vec_push(&all, c);
     for (size_t i = 0; i < ARRAY_LEN(lists); i++)
-        OBJS_FOR (const struct csi_claim, c, lists[i])
-            if (streq(c->plugin_id, plugin_id))
+        OBJS_FOR (const struct csi_claim, c, lists[i]) {
+            const struct csi_volume *v = state_get_csi_volume(d->snap, c->ns, c->volume_id);
+            if (v && streq(v->plugin_id, plugin_id))
                 (void)vec_push(&all, c);
+        }
     return csi_claims_exceed(all.items, all.n, x->node->max_volumes);
 }
 

@@ -425,7 +425,7 @@ static size_t check_node(const struct feasible *f, const struct node *n, bool wi
 
 size_t feasible_node(const struct feasible *f, const struct node *n)
 {
-    return check_node(f, n, true);
+    return check_node(f, n, !f->ignores_volumes);
 }
 
 bool feasible_given_volumes(const struct feasible *f, const struct node *n)

@@ -45,6 +45,7 @@ struct feasible {
     struct omap host_networks; /* The target of each `host_network` that is a reference. */
     bool escaped;              /* a constraint names something unique */
     bool needs_node;           /* feasible_node() can say no */
+    bool ignores_volumes;      /* The caller sets this if it checks the host volumes itself. */
     const char **reasons;      /* texts of metrics.constraint_filtered; index = result */
     size_t n_reasons;
 };

@@ -7,6 +7,7 @@
 #include "model/deployment.h"
 #include "model/diagnosis.h"
 #include "model/login.h"
+#include "model/move.h"
 #include "model/table.h"
 #include "server/apply/fsm_parts.h"
 
@@ -18,6 +19,7 @@ static const struct field stop_fields[] = {
     F(2, description, "Description", NULL, FT_STR, B),
     F(3, client_status, "ClientStatus", NULL, FT_INT, B, .def = "-1"),
     F(4, reason, "Reason", NULL, FT_INT, B),
+    F(5, needs_reservation, "NeedsReservation", NULL, FT_BOOL, B),
 };
 static SCHEMA(stop_schema, "StopRecord", stop_fields);
 #undef S
@@ -140,7 +142,11 @@ RECORD(alloc_transition, EVALS, F(15, alloc_transition.ids, "IDs", NULL, FT_UUID
        F(17, alloc_transition.transition, "Transition", NULL, FT_OBJ, B,
          .sub = &desired_transition_schema),
        F(96, alloc_transition.turn_until, "TurnUntil", NULL, FT_TIME, B),
-       F(97, alloc_transition.targets, "Targets", NULL, FT_UUIDS, B), ACTOR);
+       F(97, alloc_transition.targets, "Targets", NULL, FT_UUIDS, B),
+       F(98, alloc_transition.moves, "Moves", NULL, FT_OBJS, B, .sub = &move_schema),
+       F(99, alloc_transition.reserved, "Reserved", NULL, FT_OBJS, B, .sub = &reservation_schema),
+       F(100, alloc_transition.released, "Released", NULL, FT_OBJS, B, .sub = &reservation_schema),
+       F(101, alloc_transition.forgotten_moves, "ForgottenMoves", NULL, FT_UUIDS, B), ACTOR);
 RECORD(plan, F(3, plan.ns, "Namespace", NULL, FT_STR, B),
        F(4, plan.job_id, "JobID", NULL, FT_STR, B), EVALS,
        F(10, plan.eval_id, "EvalID", NULL, FT_UUID, B),

@@ -26,7 +26,7 @@
 #include "server/apply/entry.h"
 #include "model/disk_sync.h"
 
-enum { COMMAND_VERSION = 13 };
+enum { COMMAND_VERSION = 14 };
 enum { DRAIN_ACCESSOR_FORMAT = 12 };
 
 enum command_type {
@@ -79,6 +79,7 @@ struct stop_record {
     const char *description; /* Versions before 13 have this instead of the reason. */
     int64_t client_status;   /* enum alloc_client, or -1 */
     int64_t reason;          /* enum stop_reason */
+    bool needs_reservation;  /* See stop_request. It exists since version 14. */
 };
 static inline enum stop_reason stop_record_reason(const struct stop_record *s)
 {
@@ -206,6 +207,10 @@ struct command {
             /* If set, the command only stores this rebalancing target for each ID. A zero cancels
              * the move. It exists since version 10. */
             struct uuids targets;
+            /* These change the tables of state/moves.h. They exist since version 14, but an older
+             * entry may have them too. */
+            struct objs moves, reserved, released;
+            struct uuids forgotten_moves;
         } alloc_transition;
         struct {
             struct uuid eval_id;

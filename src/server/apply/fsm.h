@@ -37,7 +37,7 @@ struct fsm_result {
     /* For CMD_PLAN, the placements that did not fit on their node. They indicate a scheduler
      * bug. */
     uint64_t no_capacity;
-    uint64_t dropped_resizes; /* The plan has to be made again if this is not 0. */
+    uint64_t dropped_changes; /* These are resizes and stops. The plan is then made again. */
 };
 
 /* Applies the command as log entry `index`. The caller keeps the command and must free() *ret. */

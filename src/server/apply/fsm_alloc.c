@@ -6,6 +6,7 @@
 #include "model/rebalance.h"
 #include "model/resize.h"
 #include "model/usage.h"
+#include "server/apply/fsm_move.h"
 #include "server/apply/fsm_parts.h"
 #include "state/instances.h"
 
@@ -252,6 +253,7 @@ void fsm_alloc_transition(struct fsm_apply *f)
         grant_restart_slots(f);
         return;
     }
+    fsm_store_moves(f);
     if (f->cmd->alloc_transition.targets.n) {
         store_rebalance_targets(f);
         return;

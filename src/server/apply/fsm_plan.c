@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "model/deployment.h"
 #include "model/migration.h"
+#include "model/move.h"
 #include "model/preemption.h"
 #include "model/resize.h"
 #include "sched/rules/availability.h"
@@ -13,6 +14,7 @@
 #include "sched/rules/csi_claims.h"
 #include "sched/reconcile/reconcile.h"
 #include "server/apply/fsm_csi.h"
+#include "server/apply/fsm_move.h"
 #include "server/apply/fsm_volumes.h"
 #include "state/instances.h"
 
@@ -39,6 +41,16 @@ static void stop(struct fsm_apply *f, const struct stop_record *s)
     if (s->client_status >= 0 && !alloc_client_terminal(a))
         a->client_status = (int32_t)s->client_status;
     state_upsert_alloc(f->st, a);
+    fsm_note_stop(f, a);
+}
+
+/* The move may have turned back, or its drain may have been cancelled, since the plan was made. The
+ * allocation then keeps its name, so the plan's placement for that name is refused. */
+static bool has_lost_reservation(struct fsm_apply *f, const struct stop_record *s)
+{
+    const struct allocation *a = s->needs_reservation ? state_get_alloc(f->snap, &s->id) : NULL;
+    return a && f->cmd->version >= MOVE_FORMAT &&
+           !(alloc_should_migrate(a) && fsm_is_reserved_for_volumes(f, a->job, a, NULL));
 }
 
 /* Given up by the plan, and meanwhile its client has told how it ended: that is what counts. */
@@ -66,7 +78,9 @@ static const struct stop_record **apply_stops(struct fsm_apply *f)
         with[i] = map_del(&stops, uuid_key(&a->previous_allocation));
     }
     OBJS_FOR (const struct stop_record, s, c->plan.stops)
-        if (map_get(&stops, uuid_key(&s->id)) && !is_late_loss(f, s))
+        if (has_lost_reservation(f, s))
+            f->result->dropped_changes++;
+        else if (map_get(&stops, uuid_key(&s->id)) && !is_late_loss(f, s))
             stop(f, s);
     map_free(&stops);
     return with;
@@ -170,8 +184,9 @@ static bool apply_resize(struct fsm_apply *f, const struct job *j, const struct 
                      job_find_group(j, a->task_group), f->result->index);
     const struct node_usage used = state_node_usage(f->snap, &n->id);
     struct capacity left = node_capacity(n);
-    left.cpu -= used.live_cpu;
-    left.memory_mb -= used.live_memory_mb;
+    const struct capacity reserved = fsm_reserved_capacity(f, &n->id);
+    left.cpu -= used.live_cpu + reserved.cpu;
+    left.memory_mb -= used.live_memory_mb + reserved.memory_mb;
     if (!growth_fits(resources_growth(old->resources, a->resources), left) ||
         !quotas_countable.admits(
             &(struct admission){f->snap, f->arena, f->cmd->version, j, n, a, old}))
@@ -320,6 +335,14 @@ static void apply_preemption(struct fsm_apply *f, const struct allocation *a,
     }
 }
 
+/* An ineligible node takes a CSI plugin that it needs, and an instance whose volumes it has. */
+static bool accepts_placement(struct fsm_apply *f, const struct job *j, const struct node *n,
+                              const struct allocation *a)
+{
+    return node_is_ready(n) || csi_node_need(f->snap, n, j, job_find_group(j, a->task_group)) ||
+           (n->status == NODE_READY && fsm_is_reserved_for_volumes(f, j, a, &n->id));
+}
+
 static bool place(struct fsm_apply *f, const struct job *j, struct map *names, struct allocation *a,
                   const struct stop_record *with, struct later_stops later)
 {
@@ -329,9 +352,8 @@ static bool place(struct fsm_apply *f, const struct job *j, struct map *names, s
     const struct allocation *old = with ? state_get_alloc(f->snap, &with->id) : NULL;
     if (f->cmd->version >= 6 && a->job_version != j->version)
         j = state_job_of_alloc(f->snap, a); /* Its volumes are those of its own version. */
-    if (!j || !n ||
-        (!node_is_ready(n) && !csi_node_need(f->snap, n, j, job_find_group(j, a->task_group))) ||
-        state_get_alloc(f->snap, &a->id) || !name_is_free(names, key, old) || is_done(f, j, a))
+    if (!j || !n || !accepts_placement(f, j, n, a) || state_get_alloc(f->snap, &a->id) ||
+        !name_is_free(names, key, old) || is_done(f, j, a))
         return false;
     struct admission check = {f->snap, f->arena, f->cmd->version, j, n, a, old};
     add_leaving(&check, old);
@@ -349,6 +371,7 @@ static bool place(struct fsm_apply *f, const struct job *j, struct map *names, s
         a->job_version = f->cmd->plan.job_version;
     if (state_upsert_alloc(f->st, a) < 0)
         return false;
+    fsm_use_reservation(f, j, a);
     fsm_claim_volumes(f, j, n, a);
     fsm_create_csi_claims(f, j, a);
     if (old) {
@@ -396,8 +419,8 @@ void fsm_plan(struct fsm_apply *f)
         f->result->dropped = f->cmd->plan.placed.n;
     }
     for (size_t i = 0; i < f->cmd->plan.resizes.n; i++)
-        f->result->dropped_resizes += !j || !apply_resize(f, j, &f->cmd->plan.resizes.items[i]);
-    if (f->result->dropped == 0 && f->result->dropped_resizes == 0) {
+        f->result->dropped_changes += !j || !apply_resize(f, j, &f->cmd->plan.resizes.items[i]);
+    if (f->result->dropped == 0 && f->result->dropped_changes == 0) {
         if (j)
             fsm_plan_finish_deployment(f);
         apply_marks(f); /* they name evaluations of this entry */

@@ -75,11 +75,11 @@ bool drain_hits_reservation(const struct snap *snap, struct objs reservations,
              (requests_devices(x) && requests_devices(t->allocs.items[i]))) &&
             alloc_awaits_volume(snap, t->allocs.items[i]))
             return true;
-    OBJS_FOR (const struct reservation, r, reservations) {
+    OBJS_FOR (const struct set_aside, r, reservations) {
         in_transit.cpu -= r->needed.cpu;
         in_transit.memory_mb -= r->needed.memory_mb;
     }
-    OBJS_FOR (const struct reservation, r, reservations) {
+    OBJS_FOR (const struct set_aside, r, reservations) {
         struct capacity sum = r->needed;
         capacity_add_compute(&sum, in_transit);
         capacity_add_compute(&sum, alloc_needs(x));

@@ -22,7 +22,7 @@ int transit_add(struct arena *a, struct transit *t, const struct allocation *x);
 bool alloc_awaits_volume(const struct snap *snap, const struct allocation *x);
 
 /* Capacity of a node that is set aside for allocations that wait for their volumes. */
-struct reservation {
+struct set_aside {
     const struct node *node;
     struct capacity needed;
 };

@@ -71,13 +71,12 @@ static int reserve_capacity(struct drain_pass *p, const struct allocation *x)
     const struct node *to = destination_of(p, x, *previews);
     if (!to)
         return 0;
-    OBJS_FOR (struct reservation, r, p->reservations)
+    OBJS_FOR (struct set_aside, r, p->reservations)
         if (r->node == to) {
             capacity_add_compute(&r->needed, alloc_needs(x));
             return 0;
         }
-    struct reservation *r =
-        arena_memdup(p->a, &(struct reservation){to, alloc_needs(x)}, sizeof(*r));
+    struct set_aside *r = arena_memdup(p->a, &(struct set_aside){to, alloc_needs(x)}, sizeof(*r));
     return r ? objs_add(p->a, &p->reservations, r) : -ENOMEM;
 }
 

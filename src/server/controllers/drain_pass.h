@@ -28,7 +28,7 @@ struct drain_pass {
     struct map previews;   /* The results of volume_previews(), by node ID. */
     struct objs followers; /* Allocations that stop so that volumes can move (struct follower). */
     struct map follower_ids;
-    struct objs reservations; /* Each is a struct reservation. */
+    struct objs reservations; /* Each is a struct set_aside. */
     struct transit transit;
     struct {
         struct command *cancel;

@@ -3,10 +3,12 @@
 
 #include "base/hash.h"
 #include "base/vec.h"
+#include "state/moves.h"
 
 struct feed_change {
     enum state_table table;
     const void *old, *now; /* referenced */
+    const struct job *job; /* It is the version that a reservation names. */
 };
 
 struct batch {
@@ -21,9 +23,17 @@ struct batch {
 struct feed {
     struct server_env *env;
     struct ledger *ledger;
-    struct map nodes; /* id bytes -> node the ledger points to, referenced */
+    struct map nodes;        /* id bytes -> node the ledger points to, referenced */
+    struct map reservations; /* The ledger points to these changes, by the reservation's address. */
     bool tracks_residents;
 };
+
+static void unref_change(const struct feed_change *c)
+{
+    state_unref(c->old);
+    state_unref(c->now);
+    state_unref(c->job);
+}
 
 struct feed *feed_new(struct server_env *env, struct ledger *ledger)
 {
@@ -41,6 +51,9 @@ struct feed *feed_free(struct feed *f)
         return NULL;
     while ((slot = map_next(&f->nodes, &i)))
         state_unref(slot->value);
+    for (i = 0; (slot = map_next(&f->reservations, &i));)
+        unref_change(slot->value);
+    map_free_with_values(&f->reservations);
     map_free(&f->nodes);
     free(f);
     return NULL;
@@ -67,6 +80,8 @@ static void run_change(struct ledger *l, const struct feed_change *c)
         r = ledger_volume(l, &((const struct volume *)any)->id, c->now);
     else if (c->table == TABLE_VOLUME_CLAIMS)
         r = ledger_volume_claim(l, &((const struct volume_claim *)any)->id, c->now);
+    else if (c->table == TABLE_RESERVATIONS)
+        r = ledger_reservation(l, any, c->job, c->now);
     if (r < 0)
         abort(); /* a ledger that misses a change would overcommit nodes */
 }
@@ -102,6 +117,24 @@ static void keep_node(struct feed *f, const struct feed_change *c)
     state_unref(replaced);
 }
 
+static void keep_reservation(struct feed *f, const struct feed_change *c)
+{
+    struct feed_change *kept =
+        map_del(&f->reservations, str_n((const char *)&c->old, sizeof(c->old)));
+    if (kept)
+        unref_change(kept);
+    free(kept);
+    if (!c->now)
+        return;
+    if (!(kept = malloc(sizeof(*kept))))
+        abort();
+    *kept =
+        (struct feed_change){.now = state_ref(c->now), .job = c->job ? state_ref(c->job) : NULL};
+    if (map_put(&f->reservations, str_n((const char *)&kept->now, sizeof(kept->now)), kept, NULL) <
+        0)
+        abort();
+}
+
 static void batch_done(void *ctx)
 {
     struct batch *b = ctx;
@@ -109,8 +142,9 @@ static void batch_done(void *ctx)
         struct feed_change *c = &b->changes.items[i];
         if (c->table == TABLE_NODES)
             keep_node(b->feed, c);
-        state_unref(c->old);
-        state_unref(c->now);
+        if (c->table == TABLE_RESERVATIONS)
+            keep_reservation(b->feed, c);
+        unref_change(c);
     }
     for (size_t i = 0; i < b->residents.n; i++)
         state_unref(b->residents.items[i]);
@@ -129,9 +163,18 @@ static struct batch *new_batch(struct feed *f)
     return b;
 }
 
-static void add_change(struct batch *b, enum state_table table, const void *old, const void *now)
+static const struct job *job_of_object(const struct snap *snap, enum state_table table,
+                                       const void *object)
 {
-    struct feed_change c = {table, old ? state_ref(old) : NULL, now ? state_ref(now) : NULL};
+    return table == TABLE_RESERVATIONS && object ? state_job_of_reservation(snap, object) : NULL;
+}
+
+static void add_change(struct batch *b, const struct snap *snap, enum state_table table,
+                       const void *old, const void *now)
+{
+    const struct job *j = job_of_object(snap, table, now);
+    struct feed_change c = {table, old ? state_ref(old) : NULL, now ? state_ref(now) : NULL,
+                            j ? state_ref(j) : NULL};
     if (vec_push(&b->changes, c) < 0)
         abort();
 }
@@ -157,9 +200,9 @@ static void send_batch(struct batch *b)
         free(b);
 }
 
-static const enum state_table tables[] = {TABLE_NODES,        TABLE_ALLOCS,     TABLE_NAMESPACES,
-                                          TABLE_QUOTAS,       TABLE_QUOTA_SUMS, TABLE_VOLUMES,
-                                          TABLE_VOLUME_CLAIMS};
+static const enum state_table tables[] = {TABLE_NODES,         TABLE_ALLOCS,      TABLE_NAMESPACES,
+                                          TABLE_QUOTAS,        TABLE_QUOTA_SUMS,  TABLE_VOLUMES,
+                                          TABLE_VOLUME_CLAIMS, TABLE_RESERVATIONS};
 
 static bool is_fed(unsigned table)
 {
@@ -177,7 +220,7 @@ void feed_all(struct feed *f, const struct snap *snap)
         const void *o;
         state_iter_all(&it, snap, tables[i]);
         while ((o = state_next(&it)))
-            add_change(b, tables[i], NULL, o);
+            add_change(b, snap, tables[i], NULL, o);
     }
     follow_preemption_setting(b, snap);
     send_batch(b);
@@ -191,7 +234,8 @@ void feed_fill(struct ledger *l, const struct snap *snap)
         struct state_iter it;
         state_iter_all(&it, snap, tables[i]);
         for (const void *o; (o = state_next(&it));)
-            run_change(l, &(struct feed_change){.table = tables[i], .now = o});
+            run_change(
+                l, &(struct feed_change){tables[i], NULL, o, job_of_object(snap, tables[i], o)});
     }
 }
 
@@ -201,7 +245,7 @@ void feed_changes(struct feed *f, const struct store_changes *c)
     for (size_t i = 0; i < c->n; i++) {
         const struct store_change *x = &c->items[i];
         if (is_fed(x->table) && (x->old || x->now))
-            add_change(b, x->table, state_data(x->old), state_data(x->now));
+            add_change(b, c->snap, x->table, state_data(x->old), state_data(x->now));
         else if (x->table == TABLE_SCHEDULER_CONFIG)
             follow_preemption_setting(b, c->snap);
     }

@@ -13,17 +13,18 @@
  * because both must fit into one log entry. */
 enum { REPEATED_FAILURES_MAX = 256 << 10 };
 
-static int add_stop(struct eval_run *r, struct command *c, const struct uuid *id,
-                    enum stop_reason reason, int32_t client_status)
+static int add_stop(struct eval_run *r, struct command *c, const struct stop_request *q)
 {
     struct stop_record *s = arena_new_of(r->arena, struct stop_record);
     if (!s)
         return -ENOMEM;
-    *s = (struct stop_record){.id = *id, .client_status = client_status};
+    *s = (struct stop_record){.id = q->alloc->id,
+                              .client_status = q->client_status,
+                              .needs_reservation = q->needs_reservation};
     if (r->s->env->command_version >= INSTANCE_FORMAT)
-        s->reason = reason;
+        s->reason = q->reason;
     else
-        s->description = stop_reason_text(reason);
+        s->description = stop_reason_text(q->reason);
     return objs_add(r->arena, &c->plan.stops, s);
 }
 
@@ -57,7 +58,7 @@ static int add_untold(struct eval_run *r, struct command *c)
     for (; e == 0 && n; n--, r->told++) {
         size_t i = r->told;
         if (i < t->n_stop)
-            e = add_stop(r, c, &t->stop[i].alloc->id, t->stop[i].reason, t->stop[i].client_status);
+            e = add_stop(r, c, &t->stop[i]);
         else if ((i -= t->n_stop) < t->n_inplace)
             e = add_inplace(r, c, t->inplace[i]);
         else
@@ -74,11 +75,11 @@ static int add_placed(struct eval_run *r, struct command *c)
     c->plan.placed = p->allocs;
     for (size_t i = 0; i < p->stops.n; i++) {
         const struct allocation *a = p->stops.items[i];
-        if (add_stop(r, c, &a->id, p->stop_reasons[i], -1) < 0)
+        if (add_stop(r, c, &(struct stop_request){a, p->stop_reasons[i], -1}) < 0)
             return -ENOMEM;
     }
     OBJS_FOR (const struct stop_request, s, p->further_stops)
-        if (add_stop(r, c, &s->alloc->id, s->reason, s->client_status) < 0)
+        if (add_stop(r, c, s) < 0)
             return -ENOMEM;
     return 0;
 }

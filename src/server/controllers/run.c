@@ -87,6 +87,7 @@ void run_place_input(struct eval_run *r)
         .empty_first = state_scheduler_config(r->snap)->algorithm == SCHEDULER_SPREAD,
         .may_preempt = job_preempts_in(r->snap, r->job, r->s->env->command_version),
         .cancel = r->cancel,
+        .has_move_format = r->s->env->command_version >= MOVE_FORMAT,
     };
 }
 
@@ -190,7 +191,7 @@ static void finished(struct eval_run *r, bool retry)
 static void release_claims(struct eval_run *r, const struct fsm_result *res)
 {
     if (!r->placed || !run_is_current(r) ||
-        (res && !res->code && !res->dropped && !res->dropped_resizes))
+        (res && !res->code && !res->dropped && !res->dropped_changes))
         return;
     scheduling_room_again(r->s);
     feed_release(r->lead->feed, r->todo, r->placed);
@@ -279,7 +280,7 @@ static void plan_applied(void *ctx, int code, const struct fsm_result *res)
                   UUID_Z(&r->eval_id), (unsigned long long)res->no_capacity);
     if (res->code) {
         finished(r, false);
-    } else if (res->dropped || res->dropped_resizes) {
+    } else if (res->dropped || res->dropped_changes) {
         restart(r);
     } else if (!r->last) {
         go_on(r);

@@ -272,6 +272,12 @@ static const char *class_of_room(const struct store_change *c, const struct snap
         return "";
     if (c->table == TABLE_VOLUMES || c->table == TABLE_VOLUME_CLAIMS)
         return class_of_volume(c, snap);
+    if (c->table == TABLE_RESERVATIONS && c->old) {
+        const struct reservation *old = state_data(c->old), *now = state_data(c->now);
+        if (now && uuid_eq(&old->id, &now->id))
+            return NULL;
+        return old->previous_resources ? "" : class_of_node(snap, &old->node_id);
+    }
     if (c->table == TABLE_NODES) {
         const struct node *old = state_data(c->old), *now = state_data(c->now);
         if (!now || !node_is_ready(now))
@@ -303,6 +309,8 @@ static void look_at_quotas(struct lead *l, const struct store_change *c, uint64_
         if (!quota_use_fell(&was->used, is ? &is->used : &(struct quota_use){{0}}))
             return;
         blocked_unblock_quota(l->blocked, was->quota, NULL, index);
+    } else if (c->table == TABLE_RESERVATIONS && !now && old) {
+        blocked_unblock_quota(l->blocked, NULL, ((const struct reservation *)old)->ns, index);
     } else if (c->table == TABLE_NAMESPACES && now) {
         const struct namespace *was = old, *is = now;
         if (streq(was ? was->quota : NULL, is->quota))

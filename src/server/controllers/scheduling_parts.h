@@ -2,6 +2,7 @@
 /* One leadership and the runs of evaluations in it. */
 #pragma once
 #include "base/pace.h"
+#include "model/move.h"
 #include "sched/place/placer.h"
 #include "sched/reconcile/reconcile.h"
 #include "server/controllers/blocked.h"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Every schema of the product, for tests that hold for all of them. */
 #pragma once
+#include "model/move.h"
 #include "model/access.h"
 #include "model/device.h"
 #include "model/diagnosis.h"
@@ -141,6 +142,10 @@ static const struct schema *const all_schemas[] = {
     &periodic_launch_schema,
     &disk_schema,
     &instance_schema,
+    &reservation_schema,
+    &move_instance_schema,
+    &move_volume_schema,
+    &move_schema,
     &instance_report_schema,
     &disk_claim_schema,
     &disk_order_schema,

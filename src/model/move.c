@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "model/move.h"
+
+#include "model/table.h"
+
+#define B CHG_NONE
+
+#define S struct reservation
+static const struct field reservation_fields[] = {
+    F(1, id, "ID", NULL, FT_UUID, B),
+    F(2, owner_id, "OwnerID", NULL, FT_UUID, B),
+    F(3, job_create_index, "JobCreateIndex", NULL, FT_UINT, B),
+    F(4, ns, "Namespace", NULL, FT_STR, B),
+    F(5, job_id, "JobID", NULL, FT_STR, B),
+    F(6, task_group, "TaskGroup", NULL, FT_STR, B),
+    F(7, name, "Name", NULL, FT_STR, B),
+    F(8, is_per_node, "PerNode", NULL, FT_BOOL, B),
+    F(9, is_canary, "Canary", NULL, FT_BOOL, B),
+    F(10, job_version, "JobVersion", NULL, FT_UINT, B),
+    F(11, node_id, "NodeID", NULL, FT_UUID, B),
+    F(12, resources, "Resources", NULL, FT_OBJ, B, .sub = &allocated_resources_schema),
+    F(13, is_binding, "Binding", NULL, FT_BOOL, B),
+    F(14, has_volumes, "HasVolumes", NULL, FT_BOOL, B),
+    F(15, previous_id, "PreviousAllocation", NULL, FT_UUID, B),
+    F(16, previous_node_id, "PreviousNodeID", NULL, FT_UUID, B),
+    F(17, replaces_running, "ReplacesRunning", NULL, FT_BOOL, B),
+    F(18, previous_resources, "PreviousResources", NULL, FT_OBJ, B,
+      .sub = &allocated_resources_schema),
+    F(19, expires_at, "ExpiresAt", NULL, FT_TIME, B),
+    F(20, create_index, "CreateIndex", NULL, FT_UINT, B),
+    F(21, modify_index, "ModifyIndex", NULL, FT_UINT, B),
+};
+SCHEMA(reservation_schema, "Reservation", reservation_fields);
+#undef S
+
+static const char *const cause_texts[] = {
+    [MOVE_DRAIN] = "drain",
+    [MOVE_REBALANCE] = "rebalance",
+    [MOVE_ALLOC_STOP] = "alloc-stop",
+    [MOVE_CSI_PLUGIN] = "csi-plugin",
+};
+const struct enum_def move_cause_texts = {cause_texts, ARRAY_LEN(cause_texts)};
+
+static const char *const step_texts[] = {
+    [MOVE_PLANNED] = "planned", [MOVE_RESERVED] = "reserved",   [MOVE_STOPPING] = "stopping",
+    [MOVE_COPYING] = "copying", [MOVE_STARTING] = "starting",   [MOVE_RETURNING] = "returning",
+    [MOVE_DONE] = "done",       [MOVE_ABANDONED] = "abandoned",
+};
+const struct enum_def move_step_texts = {step_texts, ARRAY_LEN(step_texts)};
+
+static const char *const wait_texts[] = {
+    [MOVE_WAIT_NONE] = "",
+    [MOVE_WAIT_TURN] = "turn",
+    [MOVE_WAIT_LIMIT] = "limit",
+    [MOVE_WAIT_CLAIMS] = "csi-claims",
+    [MOVE_WAIT_USERS] = "volume-users",
+    [MOVE_WAIT_VOLUME] = "volume",
+    [MOVE_WAIT_ROOM] = "room",
+    [MOVE_WAIT_TOGETHER] = "max-parallel",
+    [MOVE_WAIT_BLOCKED] = "system-job",
+    [MOVE_WAIT_TRANSFER] = "transfer",
+};
+const struct enum_def move_wait_texts = {wait_texts, ARRAY_LEN(wait_texts)};
+
+#define S struct move_instance
+static const struct field instance_fields[] = {
+    F(1, job_id, "JobID", NULL, FT_STR, B),
+    F(2, task_group, "TaskGroup", NULL, FT_STR, B),
+    F(3, name, "Name", NULL, FT_STR, B),
+    F(4, job_create_index, "JobCreateIndex", NULL, FT_UINT, B),
+    F(5, alloc_id, "AllocID", NULL, FT_UUID, B),
+    F(6, is_idle, "Idle", NULL, FT_BOOL, B),
+};
+SCHEMA(move_instance_schema, "MoveInstance", instance_fields);
+#undef S
+
+#define S struct move_volume
+static const struct field volume_fields[] = {
+    F(1, id, "ID", NULL, FT_UUID, B),
+    F(2, name, "Name", NULL, FT_STR, B),
+};
+SCHEMA(move_volume_schema, "MoveVolume", volume_fields);
+#undef S
+
+#define S struct move
+static const struct field move_fields[] = {
+    F(1, id, "ID", NULL, FT_UUID, B),
+    F(2, ns, "Namespace", NULL, FT_STR, B),
+    F(3, cause, "Cause", NULL, FT_ENUM, B, .texts = &move_cause_texts),
+    F(4, instances, "Instances", NULL, FT_OBJS, B, .sub = &move_instance_schema),
+    F(5, volumes, "Volumes", NULL, FT_OBJS, B, .sub = &move_volume_schema),
+    F(6, source_id, "SourceNodeID", NULL, FT_UUID, B),
+    F(7, target_id, "TargetNodeID", NULL, FT_UUID, B),
+    F(8, source_name, "SourceNodeName", NULL, FT_STR, B),
+    F(9, target_name, "TargetNodeName", NULL, FT_STR, B),
+    F(10, deadline, "Deadline", NULL, FT_TIME, B),
+    F(11, order, "Order", NULL, FT_INT, B),
+    F(12, step, "Step", NULL, FT_ENUM, B, .texts = &move_step_texts),
+    F(13, wait, "Wait", NULL, FT_ENUM, B, .texts = &move_wait_texts),
+    F(14, step_time, "StepTime", NULL, FT_TIME, B),
+    F(15, reason, "Reason", NULL, FT_STR, B),
+    F(16, unplaced, "Unplaced", NULL, FT_STR, B),
+    F(17, metrics, "Metrics", NULL, FT_OBJ, B, .sub = &alloc_metric_schema),
+    F(18, failed_nodes, "FailedNodeIDs", NULL, FT_UUIDS, B),
+    F(19, failure, "Failure", NULL, FT_STR, B),
+    F(20, failed_at, "FailedAt", NULL, FT_TIME, B),
+    F(21, retry_at, "RetryAt", NULL, FT_TIME, B),
+    F(22, create_index, "CreateIndex", NULL, FT_UINT, B),
+    F(23, modify_index, "ModifyIndex", NULL, FT_UINT, B),
+};
+SCHEMA(move_schema, "Move", move_fields);
+#undef S
+
+bool move_has_volume(const struct move *m, const struct uuid *id)
+{
+    OBJS_FOR (const struct move_volume, v, m->volumes)
+        if (uuid_eq(&v->id, id))
+            return true;
+    return false;
+}
+
+bool move_has_alloc(const struct move *m, const struct uuid *id)
+{
+    OBJS_FOR (const struct move_instance, i, m->instances)
+        if (uuid_eq(&i->alloc_id, id))
+            return true;
+    return false;
+}
+
+struct move_instance *move_instance_of(struct arena *a, const struct allocation *x)
+{
+    const struct move_instance i = {x->job_id, x->task_group, x->name, x->job_create_index, x->id};
+    return arena_memdup(a, &i, sizeof(i));
+}
+
+struct move *move_of_alloc(struct arena *a, const struct allocation *x, enum move_cause cause)
+{
+    struct move *m = arena_new_of(a, struct move);
+    void **instances = arena_array(a, void *, 1);
+    if (!m || !instances || !(*instances = move_instance_of(a, x)))
+        return NULL;
+    *m = (struct move){
+        x->id, x->ns, cause, {instances, 1}, .source_id = x->node_id, .source_name = x->node_name};
+    return m;
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+/* A move takes instances of services, and the host volumes that they use, from one node to another.
+ * Drains, rebalancing, `alloc stop` and CSI plugins create moves, and one controller advances them
+ * (server/controllers/moves). The room on the target is held by reservations, which the placer's
+ * ledger counts like allocations. The functions are pure. */
+#pragma once
+#include "model/alloc.h"
+
+enum { MOVE_FORMAT = 14 }; /* This log format introduced moves and reservations. */
+
+/* A reservation that its owner does not renew ends after this time. */
+#define RESERVATION_TIME (10 * NSEC_MIN)
+
+/* Room on a node for the next allocation of one instance. The plan that places that allocation
+ * deletes the reservation. */
+struct reservation {
+    struct uuid id;
+    struct uuid owner_id; /* It is the ID of the move. */
+    /* These identify the instance, as in struct instance. */
+    uint64_t job_create_index;
+    const char *ns, *job_id, *task_group, *name;
+    bool is_per_node, is_canary;
+
+    uint64_t job_version;
+    struct uuid node_id;
+    struct allocated_resources *resources;
+    bool is_binding; /* The allocation is placed on this node or on none. */
+    /* The instance's volumes follow after its old allocation has ended. That may therefore stop
+     * before the new one is placed, and the new one may be placed on an ineligible node. */
+    bool has_volumes;
+
+    struct uuid previous_id, previous_node_id; /* These are zero without an old allocation. */
+    /* The old allocation has not stopped yet, and will when the new one is placed. Only one of the
+     * two counts for a quota and for the distinct constraints. */
+    bool replaces_running;
+    /* If these are set, the old allocation's room stays reserved after it has stopped, so that the
+     * instance can return. */
+    struct allocated_resources *previous_resources;
+
+    nsec_t expires_at;
+    uint64_t create_index, modify_index;
+};
+
+/* The numbers of these three enums are stored. */
+enum move_cause { MOVE_DRAIN, MOVE_REBALANCE, MOVE_ALLOC_STOP, MOVE_CSI_PLUGIN };
+
+enum move_step {
+    MOVE_PLANNED,   /* It holds no room, and `wait` says why. */
+    MOVE_RESERVED,  /* It holds room on the target, and the scheduler may stop its allocations. */
+    MOVE_STOPPING,  /* The old allocations are shutting down. */
+    MOVE_COPYING,   /* The target copies the volumes, or an ephemeral disk. */
+    MOVE_STARTING,  /* The new allocations are being placed, or have no verdict yet. */
+    MOVE_RETURNING, /* It has given up its target, and transfers are being rolled back. */
+    MOVE_DONE,
+    MOVE_ABANDONED, /* It was cancelled or has failed, and `reason` says why. */
+};
+
+enum move_wait {
+    MOVE_WAIT_NONE,
+    MOVE_WAIT_TURN,     /* Another move comes first. */
+    MOVE_WAIT_LIMIT,    /* The group's max_parallel allows no further stop. */
+    MOVE_WAIT_CLAIMS,   /* CSI claims still need the plugin that it would stop. */
+    MOVE_WAIT_USERS,    /* Work that does not move with a volume still uses it. */
+    MOVE_WAIT_VOLUME,   /* A volume is not ready. */
+    MOVE_WAIT_ROOM,     /* The placer has found no node. This and the rest need an operator. */
+    MOVE_WAIT_TOGETHER, /* More instances share a volume than max_parallel allows to stop. */
+    MOVE_WAIT_BLOCKED,  /* The drain ignores a system job that uses a volume. */
+    MOVE_WAIT_TRANSFER, /* The data could not be copied to any node that fits. */
+};
+
+struct move_instance {
+    const char *job_id, *task_group, *name;
+    uint64_t job_create_index;
+    struct uuid alloc_id; /* It is zero if the instance has no allocation on the source. */
+    /* Its job names a volume, but wants no allocation now. The target has to suit the group, but
+     * needs no room for it. */
+    bool is_idle;
+};
+
+struct move_volume {
+    struct uuid id;
+    const char *name;
+};
+
+struct move {
+    struct uuid id; /* It is the lowest ID of its volumes, or else the ID of its allocation. */
+    const char *ns;
+    int32_t cause; /* enum move_cause */
+    struct objs instances, volumes;
+    /* While the move is planned, the target is the placer's last answer, or zero. It equals the
+     * source while the instances start there again. */
+    struct uuid source_id, target_id;
+    const char *source_name, *target_name;
+    nsec_t deadline; /* The allocations stop then even without a target. It may be 0. */
+    int64_t order;   /* It is the position in the plan of a rebalancing. */
+
+    int32_t step, wait; /* enum move_step and enum move_wait */
+    nsec_t step_time;
+    nsec_t retry_at;    /* After it has turned back, it seeks no target before this time. */
+    const char *reason; /* It explains `wait`, or why the move has turned back. It may be NULL. */
+    /* With MOVE_WAIT_ROOM, these say why no node fits this instance. Both may be NULL. */
+    const char *unplaced;
+    struct alloc_metric *metrics;
+
+    /* Transfers to these nodes have failed, the last of them at that time. */
+    struct uuids failed_nodes;
+    const char *failure;
+    nsec_t failed_at;
+
+    uint64_t create_index, modify_index;
+};
+
+extern const struct enum_def move_cause_texts, move_step_texts, move_wait_texts;
+extern const struct schema reservation_schema, move_instance_schema, move_volume_schema,
+    move_schema;
+
+static inline bool move_has_ended(const struct move *m)
+{
+    return m->step >= MOVE_DONE;
+}
+/* Returns whether the move may hold room, and may have stopped allocations. */
+static inline bool move_is_under_way(const struct move *m)
+{
+    return m->step > MOVE_PLANNED && !move_has_ended(m);
+}
+/* Returns whether the move cannot begin unless somebody changes the cluster, or forces it. */
+static inline bool move_is_stuck(const struct move *m)
+{
+    return m->step == MOVE_PLANNED && m->wait >= MOVE_WAIT_ROOM;
+}
+bool move_has_volume(const struct move *m, const struct uuid *id);
+bool move_has_alloc(const struct move *m, const struct uuid *id);
+
+/* Returns the move of one allocation without volumes, or NULL if memory is short. It borrows from
+ * the allocation. */
+struct move *move_of_alloc(struct arena *a, const struct allocation *x, enum move_cause cause);
+/* Returns an instance that borrows from the allocation, or NULL if memory is short. */
+struct move_instance *move_instance_of(struct arena *a, const struct allocation *x);

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sched/place/holds.h"
+
+#include <errno.h>
+
+#include "base/hash.h"
+
+static struct hold_key key_of(uint64_t job_create_index, const char *name, bool is_canary,
+                              const struct uuid *node)
+{
+    return (struct hold_key){job_create_index, hash_bytes(name, strlen(nonull(name)), is_canary),
+                             node ? *node : (struct uuid){{0}}};
+}
+
+static struct str key_text_of(const struct hold_key *key)
+{
+    return str_n((const char *)key, sizeof(*key));
+}
+
+struct hold *hold_find(const struct ledger *l, const struct job *j, const struct place_request *q)
+{
+    const bool is_per_node = job_runs_everywhere(j);
+    if (!l->holds.n || (is_per_node && !q->node))
+        return NULL;
+    const struct hold_key key = key_of(j->create_index, q->name, q->canary && !is_per_node,
+                                       is_per_node ? &q->node->id : NULL);
+    return map_get(&l->holds, key_text_of(&key));
+}
+
+static void drop_parts(struct ledger *l, struct hold *h)
+{
+    for (size_t i = 0; i < ARRAY_LEN(h->parts); i++)
+        if (h->parts[i])
+            ledger_undo_part(l, take_ptr(h->parts[i]));
+}
+
+static int claim_parts(struct ledger *l, struct hold *h)
+{
+    const struct reservation *r = h->reservation;
+    struct allocation x = {.id = r->id,
+                           .node_id = r->node_id,
+                           .ns = r->ns,
+                           .name = r->name,
+                           .job_id = r->job_id,
+                           .task_group = r->task_group,
+                           .job = (struct job *)(uintptr_t)h->job,
+                           .resources = r->resources};
+    if (ledger_claim_part(l, &x, h->job ? PART_PLACEMENT : PART_ROOM, &h->parts[0]) < 0)
+        return -ENOMEM;
+    x.node_id = r->previous_node_id;
+    x.resources = r->previous_resources ?: r->resources;
+    x.client_status = ALLOC_RUNNING;
+    if (r->replaces_running)
+        return h->job ? ledger_claim_part(l, &x, PART_STOP, &h->parts[1]) : 0;
+    return r->previous_resources ? ledger_claim_part(l, &x, PART_ROOM, &h->parts[1]) : 0;
+}
+
+void hold_lift(struct ledger *l, struct hold *h)
+{
+    if (!uuid_is_zero(&h->placed))
+        map_del(&l->used_holds, uuid_key(&h->placed));
+    h->placed = (struct uuid){{0}};
+    drop_parts(l, h);
+}
+
+/* Without memory, the hold stays lifted until its next change. */
+static void on_claim_released(struct ledger *l, const struct uuid *placed)
+{
+    struct hold *h = map_del(&l->used_holds, uuid_key(placed));
+    if (!h)
+        return;
+    h->placed = (struct uuid){{0}};
+    (void)claim_parts(l, h);
+}
+
+int hold_restore(struct ledger *l, struct hold *h, const struct uuid *placed)
+{
+    if (!placed)
+        return claim_parts(l, h);
+    h->placed = *placed;
+    l->on_claim_released = on_claim_released;
+    return map_put(&l->used_holds, uuid_key(&h->placed), h, NULL);
+}
+
+int ledger_reservation(struct ledger *l, const struct reservation *r, const struct job *job,
+                       bool exists)
+{
+    const struct hold_key key =
+        key_of(r->job_create_index, r->name, r->is_canary, r->is_per_node ? &r->node_id : NULL);
+    struct hold *h = map_get(&l->holds, key_text_of(&key));
+    if (exists) /* The placer's answer has been claimed under this ID until now. */
+        ledger_release(l, &r->id);
+    if (h && !exists) {
+        hold_lift(l, h);
+        free(map_del(&l->holds, key_text_of(&key)));
+    }
+    if (!exists)
+        return 0;
+    if (!h) {
+        if (!(h = calloc(1, sizeof(*h))))
+            return -ENOMEM;
+        h->key = key;
+        if (map_put(&l->holds, key_text_of(&h->key), h, NULL) < 0) {
+            free(h);
+            return -ENOMEM;
+        }
+    }
+    drop_parts(l, h);
+    h->reservation = r;
+    h->job = job;
+    return uuid_is_zero(&h->placed) ? claim_parts(l, h) : 0;
+}

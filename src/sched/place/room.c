@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sched/place/room.h"
+
+#include <errno.h>
+
+#include "sched/place/ledger_impl.h"
+
+struct search {
+    struct placer *placer;
+    struct ledger *ledger;
+    struct arena *a;
+    struct room_query *query;
+    struct budget *budget;
+    struct err *err;
+    struct room_answer *answer;
+};
+
+/* Returns 1 if the member fits on one of the usable nodes. With `fitting`, it only marks those. */
+static int place_member(struct search *s, struct room_member *m, const uint8_t *usable,
+                        uint8_t *fitting)
+{
+    static const struct evaluation no_eval;
+    struct place_input in = s->query->terms;
+    struct place_result *result;
+    struct uuid seed;
+    uuid_from_seed(s->query->terms.seed, &seed);
+    memcpy(in.seed, seed.b, sizeof(in.seed));
+    in.eval = &no_eval;
+    in.job = m->job;
+    in.requests = &m->request;
+    in.n_requests = 1;
+    in.is_query = true;
+    in.dry_run = fitting != NULL;
+    in.usable = usable;
+    in.fitting = fitting;
+    in.arriving = s->query->volumes;
+    const int r = placer_place(s->placer, s->a, &in, s->err, &result);
+    const bool has_budget = budget_step(s->budget, placer_last_steps(s->placer));
+    if (r < 0 || !has_budget)
+        return r < 0 ? r : budget_error(s->budget, s->err, -E2BIG);
+    m->placed = result->allocs.n && !fitting ? result->allocs.items[0] : NULL;
+    if (result->allocs.n || (m->request.node && !result->failed.n))
+        return 1;
+    s->answer->unplaced = m;
+    s->answer->metrics = omap_get(&result->failed, m->request.group->name);
+    return 0;
+}
+
+/* Leaves the nodes on which each member fits by itself. Returns 1 if there are any. */
+static int narrow_nodes(struct search *s, uint8_t **usable)
+{
+    for (size_t i = 0; i < s->query->n_members; i++) {
+        struct room_member *m = &s->query->members[i];
+        if (!m->is_idle && (s->query->nodes.n == 1 || job_runs_everywhere(m->job)))
+            continue;
+        uint8_t *fitting = arena_array(s->a, uint8_t, s->ledger->cap);
+        m->request.needs_no_room = m->is_idle;
+        const int r = fitting ? place_member(s, m, *usable, fitting) : -ENOMEM;
+        if (r < 0 || !memchr(fitting, 1, s->ledger->cap))
+            return MIN(r, 0);
+        *usable = fitting;
+    }
+    return 1;
+}
+
+static int place_together(struct search *s, const struct node *n, const uint8_t *only)
+{
+    const size_t mark = placer_mark_queries(s->placer);
+    int r = 1;
+    for (size_t i = 0; r > 0 && i < s->query->n_members; i++) {
+        struct room_member *m = &s->query->members[i];
+        m->request.node = job_runs_everywhere(m->job) ? n : NULL;
+        r = m->is_idle ? 1 : place_member(s, m, only, NULL);
+    }
+    if (r > 0)
+        *s->answer = (struct room_answer){n};
+    else
+        placer_undo_queries(s->placer, mark, NULL);
+    return r;
+}
+
+static int search_nodes(struct search *s)
+{
+    uint8_t *usable = arena_array(s->a, uint8_t, s->ledger->cap + 1);
+    uint8_t *only = arena_array(s->a, uint8_t, s->ledger->cap + 1);
+    if (!usable || !only)
+        return -ENOMEM;
+    OBJS_FOR (const struct node, n, s->query->nodes)
+        usable[ledger_slot(s->ledger, &n->id)] = 1;
+    const int any = narrow_nodes(s, &usable);
+    int r = MIN(any, 0);
+    for (size_t i = 0; any > 0 && r == 0 && i < s->query->nodes.n; i++) {
+        const struct node *n = s->query->nodes.items[i];
+        const uint32_t slot = ledger_slot(s->ledger, &n->id);
+        only[slot] = 1;
+        r = usable[slot] ? place_together(s, n, only) : 0;
+        only[slot] = 0;
+    }
+    return r;
+}
+
+int room_find(struct placer *p, struct arena *a, struct room_query *q, struct budget *budget,
+              struct err *err, struct room_answer *ret)
+{
+    assert(q->nodes.n || q->n_members == 1);
+    struct search s = {p, placer_ledger(p), a, q, budget, err, ret};
+    const size_t mark = placer_mark_queries(p);
+    *ret = (struct room_answer){0};
+    const int r = q->nodes.n ? search_nodes(&s) : place_member(&s, q->members, NULL, NULL);
+    if (r > 0 && !q->nodes.n && q->members->placed)
+        ret->node = s.ledger->nodes[ledger_slot(s.ledger, &q->members->placed->node_id)];
+    if (r < 0)
+        placer_undo_queries(p, mark, NULL);
+    return MIN(r, 0);
+}

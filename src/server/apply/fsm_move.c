@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Stores moves and their reservations, and ends a reservation with the placement that uses it. The
+ * leader's controller decides all steps, so no change of a move is refused here. */
+#include "server/apply/fsm_move.h"
+
+#include "state/moves.h"
+#include "state/write.h"
+
+/* A renewal may arrive after the placement, and any reservation after the stop. */
+static void store_reservation(struct fsm_apply *f, struct reservation *r)
+{
+    const struct allocation *previous = state_get_alloc(f->snap, &r->previous_id);
+    r->replaces_running &= previous && !alloc_terminal(previous);
+    if (r->resources && (!r->create_index || state_get_reservation(f->snap, r)))
+        state_upsert_reservation(f->st, r);
+}
+
+void fsm_store_moves(struct fsm_apply *f)
+{
+    const struct command *c = f->cmd;
+    for (size_t i = 0; i < c->alloc_transition.forgotten_moves.n; i++)
+        state_delete_move(f->st, &c->alloc_transition.forgotten_moves.items[i]);
+    OBJS_FOR (const struct move, m, c->alloc_transition.moves)
+        state_upsert_move(f->st, m);
+    OBJS_FOR (const struct reservation, r, c->alloc_transition.released) {
+        const struct reservation *stored = state_get_reservation(f->snap, r);
+        if (stored && uuid_eq(&stored->id, &r->id))
+            state_delete_reservation(f->st, r);
+    }
+    OBJS_FOR (struct reservation, r, c->alloc_transition.reserved)
+        store_reservation(f, r);
+}
+
+bool fsm_is_reserved_for_volumes(const struct fsm_apply *f, const struct job *j,
+                                 const struct allocation *x, const struct uuid *node_id)
+{
+    const struct reservation *r =
+        f->cmd->version >= MOVE_FORMAT ? state_reservation_of(f->snap, j, x) : NULL;
+    return r && r->has_volumes && (!node_id || uuid_eq(node_id, &r->node_id));
+}
+
+void fsm_note_stop(struct fsm_apply *f, const struct allocation *x)
+{
+    const struct reservation *r = x->job ? state_reservation_of(f->snap, x->job, x) : NULL;
+    if (!r || !r->replaces_running || !uuid_eq(&r->previous_id, &x->id))
+        return;
+    struct reservation now = *r;
+    now.replaces_running = false;
+    state_upsert_reservation(f->st, &now);
+}
+
+void fsm_use_reservation(struct fsm_apply *f, const struct job *j, const struct allocation *placed)
+{
+    const struct reservation *r = state_reservation_of(f->snap, j, placed);
+    if (r)
+        state_delete_reservation(f->st, r);
+}
+
+struct capacity fsm_reserved_capacity(const struct fsm_apply *f, const struct uuid *node_id)
+{
+    struct capacity sum = {0};
+    struct state_iter it;
+    state_reservations_by_node(&it, f->snap, node_id);
+    for (const struct reservation *r; f->cmd->version >= MOVE_FORMAT && (r = state_next(&it));)
+        capacity_add(&sum, alloc_usage(r->resources));
+    return sum;
+}

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Applies the parts of log entries that concern moves and reservations (model/move.h). Before
+ * MOVE_FORMAT, those tables are local to each server, so no other change depends on them. */
+#pragma once
+#include "server/apply/fsm_parts.h"
+
+/* Applies the lists of a CMD_ALLOC_TRANSITION. */
+void fsm_store_moves(struct fsm_apply *f);
+
+/* Returns whether the instance of the allocation has a reservation that its volumes follow. Unless
+ * `node_id` is NULL, that has to be on this node. */
+bool fsm_is_reserved_for_volumes(const struct fsm_apply *f, const struct job *j,
+                                 const struct allocation *x, const struct uuid *node_id);
+struct capacity fsm_reserved_capacity(const struct fsm_apply *f, const struct uuid *node_id);
+
+/* A plan calls these for each allocation that it stops, and for each that it places. */
+void fsm_note_stop(struct fsm_apply *f, const struct allocation *x);
+void fsm_use_reservation(struct fsm_apply *f, const struct job *j, const struct allocation *placed);

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "state/moves.h"
+
+#include "state/state_impl.h"
+
+const struct move *state_get_move(const struct snap *v, const struct uuid *id)
+{
+    const struct key k = key_of_uuid(id);
+    return table_data(v, TABLE_MOVES, &k);
+}
+
+void state_moves_by_source(struct state_iter *it, const struct snap *v, const struct uuid *node_id)
+{
+    const struct key k = key_of_uuid(node_id);
+    iter_key(it, v, TABLE_MOVES, MOVES_BY_SOURCE, &k);
+}
+
+static const struct move *find_move(const struct snap *v, const struct uuid *source,
+                                    bool (*has)(const struct move *m, const struct uuid *id),
+                                    const struct uuid *id)
+{
+    const struct move *m = state_get_move(v, id);
+    struct state_iter it;
+    if (m && !move_has_ended(m))
+        return m;
+    state_moves_by_source(&it, v, source);
+    while ((m = state_next(&it)) && (move_has_ended(m) || !has(m, id)))
+        ;
+    return m;
+}
+
+const struct move *state_move_of_alloc(const struct snap *v, const struct allocation *x)
+{
+    return find_move(v, &x->node_id, move_has_alloc, &x->id);
+}
+
+const struct move *state_move_of_volume(const struct snap *v, const struct volume *volume)
+{
+    const bool is_in_transit = streq(volume->unfinished, VOLUME_MOVE);
+    return find_move(v, is_in_transit ? &volume->from_node : &volume->node_id, move_has_volume,
+                     &volume->id);
+}
+
+const struct reservation *state_get_reservation(const struct snap *v,
+                                                const struct reservation *like)
+{
+    if (!snap_count(v, TABLE_RESERVATIONS))
+        return NULL;
+    const struct key k = key_of_reservation(like);
+    return table_data(v, TABLE_RESERVATIONS, &k);
+}
+
+const struct reservation *state_reservation_of(const struct snap *v, const struct job *j,
+                                               const struct allocation *x)
+{
+    const bool is_per_node = job_runs_everywhere(j);
+    return state_get_reservation(v, &(struct reservation){
+                                        .job_create_index = j->create_index,
+                                        .job_id = j->id,
+                                        .name = x->name,
+                                        .is_per_node = is_per_node,
+                                        .is_canary = !is_per_node && alloc_is_canary(x),
+                                        .node_id = x->node_id,
+                                    });
+}
+
+const struct job *state_job_of_reservation(const struct snap *v, const struct reservation *r)
+{
+    return state_job_of_alloc(v, &(struct allocation){.ns = r->ns,
+                                                      .job_id = r->job_id,
+                                                      .job_version = r->job_version,
+                                                      .job_create_index = r->job_create_index});
+}
+
+void state_reservations_by_node(struct state_iter *it, const struct snap *v,
+                                const struct uuid *node_id)
+{
+    const struct key k = key_of_uuid(node_id);
+    iter_key(it, v, TABLE_RESERVATIONS, RESERVATIONS_BY_NODE, &k);
+}
+
+/* --- writes --- */
+
+void state_upsert_move(struct state *st, const struct move *m)
+{
+    const struct key k = key_of_uuid(&m->id);
+    if (!uuid_is_zero(&m->id))
+        (void)upsert_plain(st, TABLE_MOVES, &k, m);
+}
+
+void state_delete_move(struct state *st, const struct uuid *id)
+{
+    const struct key k = key_of_uuid(id);
+    (void)delete_plain(st, TABLE_MOVES, &k);
+}
+
+void state_upsert_reservation(struct state *st, const struct reservation *r)
+{
+    const struct key k = key_of_reservation(r);
+    (void)upsert_plain(st, TABLE_RESERVATIONS, &k, r);
+}
+
+void state_delete_reservation(struct state *st, const struct reservation *like)
+{
+    const struct key k = key_of_reservation(like);
+    (void)delete_plain(st, TABLE_RESERVATIONS, &k);
+}
+
+static const void *first_object(struct state *st, enum state_table t)
+{
+    struct state_iter it;
+    state_iter_all(&it, state_txn(st), t);
+    return state_next(&it);
+}
+
+void state_forget_moves(struct state *st)
+{
+    for (const struct move *m; (m = first_object(st, TABLE_MOVES));)
+        state_delete_move(st, &m->id);
+    for (const struct reservation *r; (r = first_object(st, TABLE_RESERVATIONS));)
+        state_delete_reservation(st, r);
+    /* Servers differ in when their local tables last changed. */
+    store_load_table_index(st->store, TABLE_MOVES, txn_index(st));
+    store_load_table_index(st->store, TABLE_RESERVATIONS, txn_index(st));
+}

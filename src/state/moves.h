@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Reads and writes the tables of model/move.h. Any thread may read a pinned snapshot, and the
+ * result is NULL if the object does not exist.
+ *
+ * Servers that cannot read MOVE_FORMAT skip both kinds of object in an entry. Until the first entry
+ * of that format, the tables are therefore local to each server, and that entry empties them. The
+ * controller then derives the moves again from the allocations and volumes. */
+#pragma once
+#include "model/move.h"
+#include "state/state.h"
+
+const struct move *state_get_move(const struct snap *v, const struct uuid *id);
+void state_moves_by_source(struct state_iter *it, const struct snap *v, const struct uuid *node_id);
+/* These return the move that the allocation or the volume is in, unless that has ended. */
+const struct move *state_move_of_alloc(const struct snap *v, const struct allocation *x);
+const struct move *state_move_of_volume(const struct snap *v, const struct volume *volume);
+
+/* Returns the reservation for the same instance as `like`. */
+const struct reservation *state_get_reservation(const struct snap *v,
+                                                const struct reservation *like);
+/* Returns the reservation for the instance of an allocation of the job. */
+const struct reservation *state_reservation_of(const struct snap *v, const struct job *j,
+                                               const struct allocation *x);
+/* Returns the version of the job that the reservation was made for, or NULL if that is gone. */
+const struct job *state_job_of_reservation(const struct snap *v, const struct reservation *r);
+void state_reservations_by_node(struct state_iter *it, const struct snap *v,
+                                const struct uuid *node_id);
+
+/* These belong in a transaction (state/write.h). */
+void state_upsert_move(struct state *st, const struct move *m);
+void state_delete_move(struct state *st, const struct uuid *id);
+void state_upsert_reservation(struct state *st, const struct reservation *r);
+void state_delete_reservation(struct state *st, const struct reservation *like);
+void state_forget_moves(struct state *st);
