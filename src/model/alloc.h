@@ -141,7 +141,7 @@ struct alloc_deployment_status {
 enum migrate_mode {
     MIGRATE_NOW,          /* There is no condition. */
     MIGRATE_WITHIN_LIMIT, /* The group's max_parallel must allow it. */
-    MIGRATE_KEEP_LAST,    /* The group's last instance also needs a node for its replacement. */
+    MIGRATE_WITH_ROOM,    /* Its replacement must also be placed with it, or have a reservation. */
     MIGRATE_START_FIRST,  /* Its replacement must be healthy. */
 };
 struct desired_transition {

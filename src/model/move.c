@@ -107,6 +107,8 @@ static const struct field move_fields[] = {
     F(21, retry_at, "RetryAt", NULL, FT_TIME, B),
     F(22, create_index, "CreateIndex", NULL, FT_UINT, B),
     F(23, modify_index, "ModifyIndex", NULL, FT_UINT, B),
+    F(24, leaves_volumes, "LeavesVolumes", NULL, FT_BOOL, B),
+    F(25, preempts, "Preempts", NULL, FT_BOOL, B),
 };
 SCHEMA(move_schema, "Move", move_fields);
 #undef S

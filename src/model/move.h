@@ -94,6 +94,11 @@ struct move {
     nsec_t deadline; /* The allocations stop then even without a target. It may be 0. */
     int64_t order;   /* It is the position in the plan of a rebalancing. */
 
+    /* Its allocation leaves volumes behind that cannot move, for others of the same names. It
+     * exists only while the placer finds such a node. */
+    bool leaves_volumes;
+    bool preempts; /* It fits only instead of other allocations, so it has no reservation. */
+
     int32_t step, wait; /* enum move_step and enum move_wait */
     nsec_t step_time;
     nsec_t retry_at;    /* After it has turned back, it seeks no target before this time. */

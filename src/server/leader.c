@@ -5,8 +5,8 @@
 #include "server/controllers/collector.h"
 #include "server/controllers/csi_controller.h"
 #include "server/controllers/deployments.h"
-#include "server/controllers/drain.h"
 #include "server/controllers/locks.h"
+#include "server/controllers/moves/moves.h"
 #include "server/controllers/periodic.h"
 #include "server/controllers/rebalance.h"
 #include "server/controllers/restart_slots.h"
@@ -160,11 +160,12 @@ static bool release_lock(void *ctx, const struct variable *v)
 int server_new_controllers(struct server *s)
 {
     struct controllers *c = s->controllers;
+    s->scheduling = scheduling_new(s->env, s->state);
     const struct {
         const struct controller_ops *rules;
         void *ctx;
     } rows[STATE_CONTROLLERS] = {
-        {&drain_controller, s},
+        {&move_controller, s->scheduling},
         {&restart_slot_controller},
         {&deployment_controller, &c->deployment_options},
         {&periodic_controller},
@@ -179,13 +180,13 @@ int server_new_controllers(struct server *s)
     s->key_rotation->rotate_after =
         or_default(s->settings->root_key_rotation_threshold, 720 * NSEC_HOUR);
     s->key_rotation->keep_for = or_default(s->settings->root_key_gc_threshold, NSEC_HOUR);
-    if (!(s->scheduling = scheduling_new(s->env, s->state)) || !(s->collector = new_collector(s)))
+    if (!s->scheduling || !(s->collector = new_collector(s)))
         return -ENOMEM;
     for (size_t i = 0; i < STATE_CONTROLLERS; i++) {
         if (!(c->reconcilers[i] = controller_new(s->env, s->state, rows[i].rules, rows[i].ctx)))
             return -ENOMEM;
-        if (rows[i].rules == &drain_controller)
-            controller_delegate(c->reconcilers[i], CMD_VOLUME, volume_propose_move);
+        if (rows[i].rules == &move_controller)
+            controller_delegate(c->reconcilers[i], CMD_VOLUME, volume_propose_move, s);
     }
     s->locks = locks_new(s->env, s->state, release_lock, s);
     s->heartbeat = new_heartbeat(s);

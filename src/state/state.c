@@ -165,14 +165,6 @@ bool state_job_awaits_placement(const struct snap *v, const struct job *j)
     return e;
 }
 
-bool state_holds_back(const struct snap *v, const struct job *j, const char *group)
-{
-    const struct deployment *d = state_latest_deployment(v, j->ns, j->id);
-    const struct deployment_state *s = d ? omap_get(&d->task_groups, group) : NULL;
-    return s && deployment_is_of(d, j) && d->status != DEPLOYMENT_SUCCESSFUL &&
-           (!deployment_runs(d) || deployment_waits_for_promotion(s));
-}
-
 const struct job *state_revert_target(const struct snap *v, const struct deployment *d)
 {
     struct state_iter it;

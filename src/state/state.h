@@ -160,9 +160,6 @@ const struct allocation *state_get_alloc(const struct snap *v, const struct uuid
 bool state_job_awaits_placement(const struct snap *v, const struct job *j);
 const struct evaluation *state_get_eval(const struct snap *v, const struct uuid *id);
 const struct deployment *state_get_deployment(const struct snap *v, const struct uuid *id);
-/* Returns whether a deployment keeps replacements in the group from getting this, the newest,
- * version of the job: it has failed, is paused or awaits its promotion. */
-bool state_holds_back(const struct snap *v, const struct job *j, const char *group);
 /* Returns the newest stable version of the job, which auto_revert restores, or NULL. */
 const struct job *state_revert_target(const struct snap *v, const struct deployment *d);
 /* Returns the version of the job that the allocation names, or NULL. A version that is no longer

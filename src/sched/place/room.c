@@ -34,6 +34,8 @@ static int place_member(struct search *s, struct room_member *m, const uint8_t *
     in.usable = usable;
     in.fitting = fitting;
     in.arriving = s->query->volumes;
+    if (s->budget->state)
+        return budget_error(s->budget, s->err, -E2BIG);
     const int r = placer_place(s->placer, s->a, &in, s->err, &result);
     const bool has_budget = budget_step(s->budget, placer_last_steps(s->placer));
     if (r < 0 || !has_budget)

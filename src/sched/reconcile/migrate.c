@@ -14,36 +14,48 @@ static int move_now(struct reconciler *r, struct task_group *g, const struct all
     return ends ? 0 : add_place(r, replacement_of(g, x, STOP_NONE), out);
 }
 
-/* The drain controller has marked only what the limit allowed, but an update or a failure may have
- * taken other allocations down since. */
-static int move_within_limit(struct reconciler *r, struct task_group *g, const struct allocation *x,
-                             bool others_live, struct availability *v, struct reconcile_group *out)
+static const struct reservation *reservation_of(const struct reconciler *r,
+                                                const struct allocation *x)
 {
-    const enum standing s = standing_of(r, x);
-    if (!availability_take(v, s, g->migrate ? g->migrate->max_parallel : 1)) {
+    return r->in->reserved_cb ? r->in->reserved_cb(r->in->ctx, x) : NULL;
+}
+
+/* The controller of moves has marked only what the limit allowed, but an update or a failure may
+ * have taken other allocations down since. Unless its volumes have to go first, an allocation stops
+ * in the same entry that places its replacement. */
+static int move_within_limit(struct reconciler *r, struct task_group *g, const struct allocation *x,
+                             struct availability *v, struct reconcile_group *out)
+{
+    const struct reservation *room = reservation_of(r, x);
+    if ((alloc_rebalance_target(x) && !room) ||
+        !availability_take(v, standing_of(r, x), g->migrate ? g->migrate->max_parallel : 1)) {
         out->updates.ignore++;
         return 0;
     }
     out->updates.migrate++;
-    const bool is_last = !v->serving && (s >= STANDING_RELAPSED || !others_live);
-    if ((is_last && alloc_migrate_mode(x) == MIGRATE_KEEP_LAST) || alloc_rebalance_target(x))
+    const bool needs_room = alloc_migrate_mode(x) == MIGRATE_WITH_ROOM;
+    if (needs_room && !(room && room->has_volumes))
         return add_place(r, replacement_of(g, x, STOP_MIGRATING), out);
-    return move_now(r, g, x, out);
+    if (move_now(r, g, x, out) < 0)
+        return -ENOMEM;
+    r->out->stop[r->out->n_stop - 1].needs_reservation = needs_room;
+    return 0;
 }
 
+/* Allocations without a reservation come last, so that they cannot use up the limit in vain. */
 int migrate_marked(struct reconciler *r, struct task_group *g, struct group_sets *s,
                    struct availability *v, struct reconcile_group *out)
 {
     alloc_list_sort(&s->migrate);
     if (alloc_list_sort_by_standing(r, &s->migrate) < 0)
         return -ENOMEM;
-    for (size_t i = 0; i < s->migrate.n; i++) {
-        const struct allocation *x = s->migrate.items[i];
+    for (size_t i = 0; i < 2 * s->migrate.n; i++) {
+        const struct allocation *x = s->migrate.items[i % s->migrate.n];
         const bool is_unconditional = alloc_migrate_mode(x) == MIGRATE_NOW;
-        const bool others_live = s->keep.n || i + 1 < s->migrate.n;
+        if ((reservation_of(r, x) != NULL) != (i < s->migrate.n))
+            continue;
         out->updates.migrate += is_unconditional;
-        if ((is_unconditional ? move_now(r, g, x, out)
-                              : move_within_limit(r, g, x, others_live, v, out)) < 0)
+        if ((is_unconditional ? move_now(r, g, x, out) : move_within_limit(r, g, x, v, out)) < 0)
             return -ENOMEM;
     }
     return 0;

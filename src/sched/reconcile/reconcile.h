@@ -2,6 +2,7 @@
 /* The reconciler compares one job with its allocations, and returns what to stop, update and place
  * (sched/sched.h). It is pure, so any thread may call it. */
 #pragma once
+#include "model/move.h"
 #include "sched/sched.h"
 
 #define ALLOC_UNKNOWN_DESC "alloc is unknown since its node is disconnected"
@@ -40,6 +41,8 @@ struct reconcile_input {
     const struct quota *(*quota_cb)(void *ctx, struct quota_use *ret_used);
     /* Returns csi_node_need(). It may be NULL. */
     int (*needed_cb)(void *ctx, const struct node *n, const struct task_group *g);
+    /* Returns the reservation for the replacement of an allocation, or NULL. It may be NULL. */
+    const struct reservation *(*reserved_cb)(void *ctx, const struct allocation *x);
     void *ctx;
     const struct deployment *deployment; /* the job's latest; or NULL */
     bool deploys; /* jobs get new ones: all servers can read them in the log */

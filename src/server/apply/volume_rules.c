@@ -213,14 +213,19 @@ int volume_check(struct arena *a, const struct snap *snap, struct volume *v,
 
 /* --- placement --- */
 
+struct candidate {
+    const struct node *node;
+    int64_t free_mb;
+};
+
 struct candidates {
     struct budget *budget;
+    struct objs volumes;          /* They must all get the same node. */
+    const struct uuids *avoided;  /* It is NULL unless the volumes move. */
     struct compiled *constraints; /* The constraint for the plugin comes first. */
     size_t n;
-    struct volume_needs needs;
-    const struct node *best;
-    int64_t free_mb; /* The free disk space of `best`. */
-    size_t taken, infeasible, unfit, not_ready;
+    VEC(struct candidate) found;
+    size_t taken, infeasible, not_ready;
 };
 
 static int compile_volume(struct arena *a, const struct volume *v, struct candidates *c)
@@ -240,17 +245,28 @@ static int compile_volume(struct arena *a, const struct volume *v, struct candid
     return 0;
 }
 
-static int compile_constraints(struct arena *a, const struct volume *v, struct candidates *c)
+static int compile_constraints(struct arena *a, struct candidates *c)
 {
-    size_t n = v->constraints.n + 1;
-    OBJS_FOR (const struct volume, other, c->needs.companions)
-        n += other->constraints.n + 1;
+    size_t n = 0;
+    OBJS_FOR (const struct volume, v, c->volumes)
+        n += v->constraints.n + 1;
     c->constraints = arena_array(a, struct compiled, n);
-    int r = c->constraints ? compile_volume(a, v, c) : -ENOMEM;
-    OBJS_FOR (const struct volume, other, c->needs.companions)
-        if (r == 0 && !uuid_eq(&other->id, &v->id))
-            r = compile_volume(a, other, c);
+    int r = c->constraints ? 0 : -ENOMEM;
+    OBJS_FOR (const struct volume, v, c->volumes)
+        r = r < 0 ? r : compile_volume(a, v, c);
     return r;
+}
+
+/* Nomad's own agents cannot take data over, and a node has to delete its old copy first. */
+static bool can_receive(const struct candidates *c, const struct node *n)
+{
+    for (size_t i = 0; i < c->avoided->n; i++)
+        if (uuid_eq(&c->avoided->items[i], &n->id))
+            return false;
+    OBJS_FOR (const struct volume, v, c->volumes)
+        if (volume_has_copy_on(v, &n->id))
+            return false;
+    return smap_get(&n->attributes, "nomad.release");
 }
 
 static bool is_feasible(const struct candidates *c, const struct node *n)
@@ -258,7 +274,7 @@ static bool is_feasible(const struct candidates *c, const struct node *n)
     for (size_t i = 0; i < c->n; i++)
         if (!constraint_check(&c->constraints[i], n))
             return false;
-    return node_is_ready(n) && (!c->needs.user || feasible_given_volumes(c->needs.user, n));
+    return node_is_ready(n) && (!c->avoided || can_receive(c, n));
 }
 
 static bool has_volume_named(const struct snap *snap, const struct node *n, const char *name)
@@ -301,90 +317,110 @@ int volume_check_count(const struct snap *snap, const struct uuid *node, const c
                    UUID_Z(node), OF_NAMESPACE_MAX, ALL_MAX);
 }
 
-static bool can_take_companions(const struct snap *snap, const struct node *n,
-                                const struct candidates *c)
+static int consider_node(const struct snap *snap, const struct node *n, struct candidates *c)
 {
-    OBJS_FOR (const struct volume, other, c->needs.companions)
-        if (!uuid_eq(&other->node_id, &n->id) && has_volume_named(snap, n, other->name))
-            return false;
-    return true;
-}
-
-static void consider_node(const struct snap *snap, const struct node *n, const struct volume *v,
-                          struct candidates *c)
-{
-    if ((!isempty(v->node_pool) && !node_in_pool(n, v->node_pool)) ||
-        !fsm_may_use_node(snap, v->ns, n))
-        return;
-    bool taken = has_volume_named(snap, n, v->name), feasible = !taken && is_feasible(c, n);
-    int64_t free_mb = feasible ? free_disk_mb(snap, n) : 0;
-    if (feasible && volume_check_count(snap, &n->id, v->ns, 0, NULL) < 0)
-        free_mb = INT64_MIN;
+    bool taken = false;
+    OBJS_FOR (const struct volume, v, c->volumes) {
+        if ((!isempty(v->node_pool) && !node_in_pool(n, v->node_pool)) ||
+            !fsm_may_use_node(snap, v->ns, n))
+            return 0;
+        taken = taken || has_volume_named(snap, n, v->name);
+    }
+    const char *ns = ((const struct volume *)c->volumes.items[0])->ns;
+    const bool feasible = !taken && is_feasible(c, n);
     c->taken += taken;
     c->infeasible += !taken && !feasible;
     c->not_ready += !taken && !node_is_ready(n);
-    const bool fits = feasible && can_take_companions(snap, n, c) &&
-                      (!c->needs.has_capacity || c->needs.has_capacity(c->needs.ctx, n));
-    c->unfit += feasible && !fits;
-    if (!fits || (c->best && free_mb <= c->free_mb))
-        return;
-    c->best = n;
-    c->free_mb = free_mb;
+    if (!feasible)
+        return 0;
+    const bool is_full = volume_check_count(snap, &n->id, ns, 0, NULL) < 0;
+    return vec_push(&c->found,
+                    ((struct candidate){n, is_full ? INT64_MIN : free_disk_mb(snap, n)}));
 }
 
-static int choose_node(const struct snap *snap, struct volume *v, struct candidates *c,
-                       struct err *err)
+static int compare_candidates(const void *left, const void *right)
 {
+    const struct candidate *a = left, *b = right;
+    if (a->free_mb != b->free_mb)
+        return a->free_mb > b->free_mb ? -1 : 1;
+    return uuid_cmp(&a->node->id, &b->node->id);
+}
+
+static int rank_nodes(const struct snap *snap, struct candidates *c, struct err *err)
+{
+    const struct volume *v = c->volumes.items[0];
     struct state_iter it;
-    const struct node *n;
-    if (!uuid_is_zero(&v->node_id)) {
-        c->best = state_get_node(snap, &v->node_id);
-        if (c->best && !fsm_may_use_node(snap, v->ns, c->best))
-            return err_set(err, -EINVAL, "node pool \"%s\" is not allowed in namespace \"%s\"",
-                           nonull(c->best->node_pool), v->ns);
-        if (!c->best || !is_feasible(c, c->best))
-            return err_set(err, -EINVAL,
-                           "could not place volume \"%s\": node %s is not feasible for volume: it "
-                           "lacks the plugin \"%s\", does not meet a constraint or is not ready",
-                           v->name, UUID_Z(&v->node_id), v->plugin_id);
-    } else {
-        state_iter_all(&it, snap, TABLE_NODES);
-        while ((n = state_next(&it)))
-            consider_node(snap, n, v, c);
-    }
-    if (!c->best && c->unfit)
-        return err_set(err, -EINVAL,
-                       "could not place volume \"%s\": %zu nodes lack the CPU, the memory, the "
-                       "ports or the other volumes for the allocations that use it, or do not meet "
-                       "their constraints",
-                       v->name, c->unfit);
-    if (!c->best && c->not_ready && c->not_ready == c->infeasible)
+    state_iter_all(&it, snap, TABLE_NODES);
+    for (const struct node *n; (n = state_next(&it));)
+        if (consider_node(snap, n, c) < 0)
+            return err_set(err, -ENOMEM, "out of memory");
+    if (!c->found.n && c->not_ready && c->not_ready == c->infeasible)
         return err_set(err, -EINVAL,
                        "could not place volume \"%s\": every node that does not have it yet is "
                        "down, draining or ineligible",
                        v->name);
-    if (!c->best)
+    if (!c->found.n)
         return err_set(err, -EINVAL,
                        "could not place volume \"%s\": no node meets constraints: %zu nodes had "
                        "existing volume, %zu nodes were infeasible (plugin \"%s\")",
                        v->name, c->taken, c->infeasible, v->plugin_id);
-    v->node_id = c->best->id;
-    v->node_pool = c->best->node_pool;
+    qsort(c->found.items, c->found.n, sizeof(*c->found.items), compare_candidates);
     return 0;
 }
 
-int volume_place(struct arena *a, const struct snap *snap, struct volume *v,
-                 const struct volume_needs *needs, struct budget *budget, struct err *err)
+static int check_named_node(const struct snap *snap, struct candidates *c, struct err *err)
 {
-    struct budget own = loop_budget();
-    struct candidates c = {.budget = budget ? budget : &own};
-    if (needs)
-        c.needs = *needs;
-    int r = compile_constraints(a, v, &c) < 0 ? err_set(err, -ENOMEM, "out of memory")
-                                              : choose_node(snap, v, &c, err);
-    if (c.budget->state)
-        r = budget_error(c.budget, err, -EINVAL);
-    for (size_t i = 0; i < c.n; i++)
-        constraint_clear(&c.constraints[i]);
+    const struct volume *v = c->volumes.items[0];
+    const struct node *n = state_get_node(snap, &v->node_id);
+    if (n && !fsm_may_use_node(snap, v->ns, n))
+        return err_set(err, -EINVAL, "node pool \"%s\" is not allowed in namespace \"%s\"",
+                       nonull(n->node_pool), v->ns);
+    if (!n || !is_feasible(c, n))
+        return err_set(err, -EINVAL,
+                       "could not place volume \"%s\": node %s is not feasible for volume: it "
+                       "lacks the plugin \"%s\", does not meet a constraint or is not ready",
+                       v->name, UUID_Z(&v->node_id), v->plugin_id);
+    return vec_push(&c->found, (struct candidate){n}) < 0 ? err_set(err, -ENOMEM, "out of memory")
+                                                          : 0;
+}
+
+static int find_nodes(struct arena *a, const struct snap *snap, struct candidates *c, bool is_named,
+                      struct err *err, struct objs *ret)
+{
+    int r = compile_constraints(a, c) < 0
+                ? err_set(err, -ENOMEM, "out of memory")
+                : (is_named ? check_named_node : rank_nodes)(snap, c, err);
+    if (c->budget->state)
+        r = budget_error(c->budget, err, -EINVAL);
+    for (size_t i = 0; r == 0 && i < c->found.n; i++)
+        if (objs_add(a, ret, (void *)c->found.items[i].node) < 0)
+            r = err_set(err, -ENOMEM, "out of memory");
+    for (size_t i = 0; i < c->n; i++)
+        constraint_clear(&c->constraints[i]);
+    vec_free(&c->found);
     return r;
+}
+
+int volume_place(struct arena *a, const struct snap *snap, struct volume *v, struct err *err)
+{
+    struct budget budget = loop_budget();
+    struct candidates c = {&budget, {(void *[]){v}, 1}};
+    struct objs nodes = {0};
+    const int r = find_nodes(a, snap, &c, !uuid_is_zero(&v->node_id), err, &nodes);
+    if (r < 0)
+        return r;
+    const struct node *best = nodes.items[0];
+    v->node_id = best->id;
+    v->node_pool = best->node_pool;
+    return 0;
+}
+
+int volume_find_nodes(struct arena *a, const struct snap *snap, struct objs volumes,
+                      struct uuids avoided, struct budget *budget, struct err *err,
+                      struct objs *ret)
+{
+    enum { STEPS_PER_NODE = 20 };
+    struct candidates c = {budget, volumes, &avoided};
+    (void)budget_step(budget, STEPS_PER_NODE * volumes.n * snap_count(snap, TABLE_NODES));
+    return find_nodes(a, snap, &c, false, err, ret);
 }

@@ -12,20 +12,16 @@
 int volume_check(struct arena *a, const struct snap *snap, struct volume *v,
                  const struct volume *old, struct err *err);
 
-/* Additional requirements that a drain has for a volume's new node. */
-struct volume_needs {
-    struct objs companions; /* Volumes that must get the same node. */
-    struct feasible *user;  /* The constraints of the group that waits for the volume, or NULL. */
-    bool (*has_capacity)(const void *ctx, const struct node *n);
-    const void *ctx;
-};
-
 /* Assigns a node to the volume, unless it names one. The node with the most free disk space wins
- * among those that have the plugin, meet the constraints and have no volume of that name. `needs`
- * may be NULL. On the event loop, pass NULL as `budget` to get a small work limit. Returns 0,
- * -EINVAL with a message, or -ENOMEM. */
-int volume_place(struct arena *a, const struct snap *snap, struct volume *v,
-                 const struct volume_needs *needs, struct budget *budget, struct err *err);
+ * among those that have the plugin, meet the constraints and have no volume of that name. Returns
+ * 0, -EINVAL with a message, or -ENOMEM. */
+int volume_place(struct arena *a, const struct snap *snap, struct volume *v, struct err *err);
+/* Appends the nodes to which all these volumes could move, by the same rules and with the best one
+ * first. The results are those of volume_place(). */
+int volume_find_nodes(struct arena *a, const struct snap *snap, struct objs volumes,
+                      struct uuids avoided, struct budget *budget, struct err *err,
+                      struct objs *ret);
+
 /* Checks that the node may get another volume of the namespace, after `pending` that are not stored
  * yet. Returns 0 or -EINVAL. */
 int volume_check_count(const struct snap *snap, const struct uuid *node, const char *ns,

@@ -5,6 +5,8 @@
 
 #include "base/log.h"
 
+#include "server/controllers/scheduling.h"
+
 #define DEBOUNCE_DELAY (50 * NSEC_MSEC) /* Changes come in bursts. */
 /* Reading an object takes under a microsecond, so passes use a few percent of a processor. */
 #define DELAY_PER_OBJECT (NSEC_MSEC / 50)
@@ -17,6 +19,7 @@ struct controller {
     void *ctx;
     enum command_type delegated;
     controller_proposer *proposer; /* NULL if nothing is delegated. */
+    void *proposer_ctx;
     struct store_listener listener;
     bool leading, busy, dirty; /* `dirty` means that something changed since the pass's snapshot. */
     struct env_timer *timer;
@@ -28,6 +31,7 @@ struct controller {
 
 struct controller_run {
     struct controller *d;
+    void *ctx;
     struct arena *arena;
     struct snap *snap;
     nsec_t now;
@@ -107,7 +111,7 @@ static void on_applied(void *ctx, int r, const struct fsm_result *res)
 static int propose_command(struct controller_run *run, struct command *c)
 {
     if (run->d->proposer && c->type == (int32_t)run->d->delegated)
-        return run->d->proposer(run->d->ctx, c, on_applied, run);
+        return run->d->proposer(run->d->proposer_ctx, c, on_applied, run);
     struct server_env *env = run->d->env;
     cleanup_buf struct buf b = {0};
     c->now = env_stamp(env);
@@ -118,14 +122,16 @@ static int propose_command(struct controller_run *run, struct command *c)
 static void reconcile_on_worker(void *ctx)
 {
     struct controller_run *run = ctx;
-    run->r = run->d->ops->reconcile(run->d->ctx, run->arena, run->snap, run->now, run->seed,
-                                    &run->result);
+    run->r =
+        run->d->ops->reconcile(run->ctx, run->arena, run->snap, run->now, run->seed, &run->result);
 }
 
 static void propose_results(void *ctx)
 {
     struct controller_run *run = ctx;
     run->proposed = 1; /* This function holds one count itself. */
+    if (run->result.has_freed_room && run->d->leading)
+        scheduling_room_again(run->d->ctx);
     if (run->r == 0 && run->d->leading)
         OBJS_FOR (struct command, c, run->result.commands) {
             const int r = propose_command(run, c);
@@ -144,14 +150,16 @@ static void start_pass(void *ctx)
     if (!run || !(run->arena = arena_new(0)))
         abort();
     run->d = ctl;
+    run->ctx = ctl->ops->uses_placer ? scheduling_placer(ctl->ctx) : ctl->ctx;
     run->snap = state_pin(ctl->st);
     run->now = ctl->env->now(ctl->env);
     run->seed[0] = ctl->env->random(ctl->env);
     run->seed[1] = ctl->env->random(ctl->env);
     ctl->dirty = false;
     ctl->run = run;
-    (ctl->ops->may_block ? ctl->env->blocking_work : ctl->env->work)(ctl->env, reconcile_on_worker,
-                                                                     propose_results, run);
+    (ctl->ops->uses_placer ? ctl->env->place
+     : ctl->ops->may_block ? ctl->env->blocking_work
+                           : ctl->env->work)(ctl->env, reconcile_on_worker, propose_results, run);
 }
 
 static void on_changes(struct store_listener *l, const struct store_changes *c)
@@ -180,10 +188,11 @@ struct controller *controller_new(struct server_env *env, struct state *st,
 }
 
 void controller_delegate(struct controller *ctl, enum command_type type,
-                         controller_proposer *proposer)
+                         controller_proposer *proposer, void *ctx)
 {
     ctl->delegated = type;
     ctl->proposer = proposer;
+    ctl->proposer_ctx = ctx;
 }
 
 void controller_start(struct controller *ctl)
@@ -210,14 +219,4 @@ void controller_free(struct controller *ctl, void (*freed_cb)(void *ctx), void *
     ctl->freed_ctx = ctx;
     if (!ctl->run)
         finish_free(ctl);
-}
-
-struct command *controller_new_migration(struct arena *a, enum migrate_mode mode)
-{
-    struct command *c = command_new(a, CMD_ALLOC_TRANSITION);
-    if (!c || !(c->alloc_transition.transition = model_new(&desired_transition_schema, a)))
-        return NULL;
-    c->alloc_transition.transition->migrate = 1;
-    c->alloc_transition.transition->migrate_mode = mode;
-    return c;
 }

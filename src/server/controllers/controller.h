@@ -17,6 +17,7 @@ struct controller_result {
     nsec_t next;          /* The wall-clock time of the next pass, or 0 to wait for a change. */
     bool busy;            /* Work is in progress. The value is passed to `is_relevant`. */
     size_t visited;       /* After a pass that has read many objects, changes wait for longer. */
+    bool has_freed_room;  /* It has released claims that may have blocked evaluations. */
 };
 
 /* The callbacks that implement a controller. */
@@ -31,6 +32,9 @@ struct controller_ops {
     /* Called on the event loop for every change while this server leads. It may be NULL. */
     void (*observe)(const struct store_change *c);
     bool may_block; /* `reconcile` may wait for a program, so it runs outside the thread pool. */
+    /* The context is a struct scheduling. `reconcile` runs on the placer's thread, and gets the
+     * placer instead. */
+    bool uses_placer;
 };
 
 /* Creates a pending evaluation of the job, for a controller's command. It borrows from the job.
@@ -44,12 +48,10 @@ struct controller *controller_new(struct server_env *env, struct state *st,
 /* Proposes a command on the controller's behalf. Returns the same as server_env.propose. */
 typedef int controller_proposer(void *ctx, const struct command *c, env_proposed_cb cb,
                                 void *cb_ctx);
-/* Sends the commands of this type to `proposer`, which gets the ctx of controller_new(). */
+/* Sends the commands of this type to `proposer`, which gets `ctx`. */
 void controller_delegate(struct controller *ctl, enum command_type type,
-                         controller_proposer *proposer);
+                         controller_proposer *proposer, void *ctx);
 void controller_start(struct controller *ctl);
 void controller_stop(struct controller *ctl);
 /* Frees a stopped controller. Calls `freed_cb` once no pass or proposal is in flight. */
 void controller_free(struct controller *ctl, void (*freed_cb)(void *ctx), void *ctx);
-/* Returns a command that marks the allocations which the caller adds to it, or NULL. */
-struct command *controller_new_migration(struct arena *a, enum migrate_mode mode);

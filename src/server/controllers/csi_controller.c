@@ -5,7 +5,6 @@
 
 #include "sched/rules/csi_claims.h"
 #include "sched/place/volumes.h"
-#include "server/controllers/csi_instances.h"
 
 /* A step that has been failing for this long is tried in another way. */
 #define ESCALATE_AFTER NSEC_MIN
@@ -187,7 +186,7 @@ static int oldest_first(const void *pa, const void *pb)
 }
 
 static int reconcile_claims(void *ctx unused_arg, struct arena *a, const struct snap *snap,
-                            nsec_t now, uint64_t seed[2], struct controller_result *ret)
+                            nsec_t now, uint64_t seed[2] unused_arg, struct controller_result *ret)
 {
     struct pass p = {{snap}, a, now, command_new(a, CMD_CSI_CLAIMS), ret};
     struct objs claims = {0};
@@ -211,8 +210,7 @@ static int reconcile_claims(void *ctx unused_arg, struct arena *a, const struct 
     map_free(&p.draft.changed);
     if (p.is_out_of_memory)
         return -ENOMEM;
-    return has_changes ? objs_add(a, &ret->commands, p.command)
-                       : csi_move_spare_instance(a, snap, now, seed, ret);
+    return has_changes ? objs_add(a, &ret->commands, p.command) : 0;
 }
 
 static bool is_relevant_change(const struct store_change *c, bool busy)

@@ -7,6 +7,7 @@
 #include "sched/rules/resources.h"
 #include "server/apply/fsm_namespace.h"
 #include "state/instances.h"
+#include "state/moves.h"
 
 static const struct node *find_node(void *ctx, const struct uuid *id)
 {
@@ -68,6 +69,11 @@ static int find_csi_need(void *ctx, const struct node *n, const struct task_grou
 static int find_holders(void *ctx, const struct node *n, struct arena *a, struct objs *out)
 {
     return node_list_holders(((struct job_reader *)ctx)->snap, n, a, out);
+}
+
+static const struct reservation *find_reservation(void *ctx, const struct allocation *x)
+{
+    return state_reservation_of(((struct job_reader *)ctx)->snap, x->job, x);
 }
 
 bool job_preempts_in(const struct snap *snap, const struct job *j, uint8_t format)
@@ -137,6 +143,7 @@ int job_reader_fill(struct job_reader *r, struct reconcile_input *in)
         .holders_cb = find_holders,
         .needed_cb = find_csi_need,
         .quota_cb = find_quota,
+        .reserved_cb = find_reservation,
         .ctx = r,
         .deployment = state_latest_deployment(r->snap, r->eval->ns, r->eval->job_id),
         .deploys = r->format >= 5,

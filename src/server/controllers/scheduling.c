@@ -97,6 +97,11 @@ static void rescan_later(struct scheduling *s)
         s->rescan_timer = s->env->timer(s->env, NSEC_SEC, on_rescan, s);
 }
 
+struct placer *scheduling_placer(struct scheduling *s)
+{
+    return s->lead->placer;
+}
+
 void scheduling_room_again(struct scheduling *s)
 {
     struct snap *snap = state_pin(s->st);

@@ -16,6 +16,12 @@ void scheduling_stop(struct scheduling *s);
 /* After stop, once nothing is in flight: then calls freed_cb. */
 void scheduling_free(struct scheduling *s, void (*freed_cb)(void *), void *ctx);
 
+/* These two are for the leader. The placer may be used by work that is queued for its thread now.
+ */
+struct placer *scheduling_placer(struct scheduling *s);
+/* Claims were given back: somebody else may have been blocked by them. */
+void scheduling_room_again(struct scheduling *s);
+
 /* `job plan`: what would happen if this (canonical) job were registered; nothing is changed. */
 struct plan_answer {
     struct plan_annotations *annotations;

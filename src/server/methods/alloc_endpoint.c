@@ -11,6 +11,7 @@
 #include "server/keys/signing.h"
 #include "server/server_internal.h"
 #include "server/write.h"
+#include "state/moves.h"
 
 struct alloc_stub *server_alloc_stub(struct arena *a, const struct allocation *x)
 {
@@ -278,6 +279,20 @@ static void handle_get_many(void *impl, struct rpc_call *call)
     server_read(impl, call, read_allocs);
 }
 
+/* The controller of moves follows the replacement of a service. Returns 0 or -ENOMEM. */
+static int add_forced_move(struct arena *a, const struct snap *snap, const struct allocation *x,
+                           nsec_t now, struct command *c)
+{
+    if (x->job->type != JOB_SERVICE || alloc_terminal(x) || state_move_of_alloc(snap, x))
+        return 0;
+    struct move *m = move_of_alloc(a, x, MOVE_ALLOC_STOP);
+    if (!m || !(m = model_copy(&move_schema, a, m)))
+        return -ENOMEM;
+    m->step = MOVE_STOPPING;
+    m->deadline = m->step_time = now;
+    return objs_add(a, &c->alloc_transition.moves, m);
+}
+
 /* Marks the allocation for migration, so that the scheduler replaces it. */
 static void handle_stop(void *impl, struct rpc_call *call)
 {
@@ -294,6 +309,7 @@ static void handle_stop(void *impl, struct rpc_call *call)
                             arena_strdup(call->arena, a->job_id), j->type, j->priority,
                             TRIGGER_ALLOC_STOP);
         c->alloc_transition.transition = model_new(&desired_transition_schema, call->arena);
+        e = add_forced_move(call->arena, snap, a, server_stamp(s), c) == 0 ? e : NULL;
     }
     state_unpin(snap);
     if (!a) {

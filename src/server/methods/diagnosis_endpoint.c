@@ -5,21 +5,20 @@
 #include "model/launch.h"
 #include "rpc/authorize.h"
 #include "rpc/messages_diagnosis.h"
-#include "server/controllers/drain_volumes.h"
 #include "server/endpoints.h"
 #include "server/query.h"
 #include "state/cause_records.h"
+#include "state/moves.h"
 
 static const struct volume *find_held_volume(struct arena *a, const struct snap *snap,
                                              const struct node *n, nsec_t now, const char **ret_why)
 {
-    struct objs previews = {0};
-    if (drain_volumes_preview(a, snap, n, now, false, &previews) < 0)
-        return NULL;
-    OBJS_FOR (const struct volume_preview, p, previews)
-        if (p->strands_job || p->is_delayed) {
-            *ret_why = p->is_delayed ? p->set->delay : p->why;
-            return p->volume;
+    struct state_iter it;
+    state_moves_by_source(&it, snap, &n->id);
+    for (const struct move *m; (m = state_next(&it));)
+        if (m->volumes.n && move_is_stuck(m)) {
+            *ret_why = m->reason;
+            return state_get_volume(snap, &((struct move_volume *)m->volumes.items[0])->id);
         }
     return NULL;
 }

@@ -3,20 +3,15 @@
 
 #include <errno.h>
 
-#include "base/hash.h"
 #include "sched/rules/csi_claims.h"
-#include "sched/place/placer.h"
-#include "server/controllers/drain_volumes.h"
 #include "server/controllers/feed.h"
+#include "server/controllers/moves/moves.h"
 
 struct planner {
     struct arena *a;
     const struct drain_plan_input *in;
     struct drain_plan_reply *out;
-    struct ledger *ledger;
-    struct placer *placer;
-    struct map changed_nodes; /* These copies have the volumes that would move there. */
-    uint64_t seed[2];
+    struct drain_preview preview;
 };
 
 /* An allocation of the node, with the current version of its job. */
@@ -26,47 +21,37 @@ struct resident {
     struct drain_plan_entry *entry;
 };
 
-/* --- volumes --- */
-
-static int move_volume(struct planner *p, const struct volume *moved, struct drain_plan_entry *e)
+/* Returns false if the move has no other node to go to. */
+static bool show_target(const struct move *m, struct drain_plan_entry *e)
 {
-    struct node *to = map_get(&p->changed_nodes, uuid_key(&moved->node_id));
-    struct host_volume *h = model_new(&host_volume_schema, p->a);
-    struct volume ready = *moved;
-    if (!to)
-        to = model_copy(&node_schema, p->a, state_get_node(p->in->snap, &moved->node_id));
-    if (!to || !h || map_put(&p->changed_nodes, uuid_key(&to->id), to, NULL) < 0)
-        return -ENOMEM;
-    h->id = moved->id;
-    h->name = moved->name;
-    ready.unfinished = NULL;
-    ready.state = VOLUME_READY;
-    e->node_id = to->id;
-    e->node_name = to->name;
-    if (omap_set(p->a, &to->host_volumes, h->name, h) < 0 ||
-        ledger_node(p->ledger, &to->id, to) < 0)
-        return -ENOMEM;
-    return ledger_volume(p->ledger, &ready.id, &ready);
+    if (uuid_is_zero(&m->target_id) || uuid_eq(&m->target_id, &m->source_id))
+        return false;
+    *e = (struct drain_plan_entry){.id = e->id,
+                                   .ns = e->ns,
+                                   .name = e->name,
+                                   .job_id = e->job_id,
+                                   .task_group = e->task_group,
+                                   .action = DRAIN_ACTION_MOVE,
+                                   .node_id = m->target_id,
+                                   .node_name = m->target_name};
+    return true;
 }
 
-static int plan_volumes(struct planner *p, const struct node *draining)
+/* --- volumes --- */
+
+static int plan_volumes(struct planner *p)
 {
-    struct objs previews = {0};
-    if (drain_volumes_preview(p->a, p->in->snap, draining, p->in->now, true, &previews) < 0)
-        return -ENOMEM;
-    OBJS_FOR (const struct volume_preview, o, previews) {
+    OBJS_FOR (const struct volume_outlook, o, p->preview.volumes) {
         struct drain_plan_entry *e = model_new(&drain_plan_entry_schema, p->a);
         if (!e || objs_add(p->a, &p->out->volumes, e) < 0)
             return -ENOMEM;
         e->id = o->volume->id;
         e->ns = o->volume->ns;
         e->name = o->volume->name;
-        e->reason = o->why;
-        e->action = o->moved         ? DRAIN_ACTION_MOVE
-                    : o->strands_job ? DRAIN_ACTION_NO_PLACE
-                                     : DRAIN_ACTION_STAY;
-        if (o->moved && move_volume(p, o->moved, e) < 0)
-            return -ENOMEM;
+        e->reason = o->move ? o->move->reason : o->why;
+        e->action = o->is_needed ? DRAIN_ACTION_NO_PLACE : DRAIN_ACTION_STAY;
+        if (o->move)
+            show_target(o->move, e);
     }
     return 0;
 }
@@ -101,7 +86,6 @@ static void classify_alloc(const struct snap *snap, const struct drain_strategy 
     }
 }
 
-/* Jobs of a higher priority choose first, as they do in the evaluation broker. */
 static int compare_residents(const void *left, const void *right)
 {
     const struct resident *l = left, *r = right;
@@ -146,110 +130,33 @@ static int list_residents(struct planner *p, struct resident **ret, size_t *ret_
     return 0;
 }
 
-static struct place_request request_of(const struct allocation *x, struct job *version)
+/* An allocation whose volumes are stuck has a second move, in which it tries to leave alone. */
+static void show_move(const struct move *m, const struct map *entries)
 {
-    return (struct place_request){.name = x->name,
-                                  .job = version,
-                                  .group = job_find_group(version, x->task_group),
-                                  .previous = x,
-                                  .stop_reason = STOP_MIGRATING};
-}
-
-/* A replacement keeps its version if the newest one lacks its group, is held back by a deployment
- * or finds no node. */
-static int request_for(const struct planner *p, const struct resident *r, struct place_request *ret)
-{
-    const struct allocation *x = r->alloc;
-    const bool is_held_back = !job_find_group(r->job, x->task_group) ||
-                              state_holds_back(p->in->snap, r->job, x->task_group);
-    const struct place_request same = request_of(x, x->job);
-    *ret = is_held_back ? same : request_of(x, r->job);
-    if (is_held_back || x->job_version == r->job->version)
-        return 0;
-    ret->fallback = arena_memdup(p->a, &same, sizeof(same));
-    return ret->fallback ? 0 : -ENOMEM;
-}
-
-static void record_placements(const struct place_result *placed, const struct map *entries)
-{
-    OBJS_FOR (const struct allocation, x, placed->allocs) {
-        struct drain_plan_entry *e = map_get(entries, uuid_key(&x->previous_allocation));
-        e->action = DRAIN_ACTION_MOVE;
-        e->node_id = x->node_id;
-        e->node_name = x->node_name;
-        if (x->preempted_allocations.n)
-            e->reason = "it preempts allocations of lower priority there";
-    }
-}
-
-/* The claims stay in the ledger, where the next job sees them. */
-static int place_in_batches(struct planner *p, struct place_input *in, const struct map *entries,
-                            struct err *err)
-{
-    while (in->first < in->n_requests) {
-        struct place_result *placed;
-        struct uuid fresh;
-        uuid_from_seed(p->seed, &fresh);
-        memcpy(in->seed, fresh.b, sizeof(in->seed));
-        int r = placer_place(p->placer, p->a, in, err, &placed);
-        if (r < 0)
-            return r;
-        record_placements(placed, entries);
-        in->first = placed->next;
-        in->failed = placed->failed;
-    }
-    return 0;
-}
-
-/* All `n` residents belong to one job. */
-static int plan_job(struct planner *p, const struct resident *residents, size_t n)
-{
-    cleanup_map struct map entries = {0};
-    struct place_request *requests = arena_array(p->a, struct place_request, n);
-    struct err err = {0};
-    struct place_input in = {
-        .eval = model_new(&evaluation_schema, p->a),
-        .job = residents[0].job,
-        .requests = requests,
-        .now = p->in->now,
-        .empty_first = state_scheduler_config(p->in->snap)->algorithm == SCHEDULER_SPREAD,
-        .may_preempt =
-            residents[0].job &&
-            scheduler_preempts_for(state_scheduler_config(p->in->snap), residents[0].job->type),
-        .cancel = p->in->cancel};
-    if (!requests || !in.eval)
-        return -ENOMEM;
-    for (const struct resident *r = residents; r < residents + n; r++) {
-        if (r->entry->action != DRAIN_ACTION_NO_PLACE)
+    OBJS_FOR (const struct move_instance, i, m->instances) {
+        struct drain_plan_entry *e = map_get(entries, uuid_key(&i->alloc_id));
+        if (!e || e->action != DRAIN_ACTION_NO_PLACE)
             continue;
-        if (request_for(p, r, &requests[in.n_requests++]) < 0 ||
-            map_put(&entries, uuid_key(&r->alloc->id), r->entry, NULL) < 0)
-            return -ENOMEM;
+        if (show_target(m, e)) {
+            e->reason = m->preempts ? "it preempts allocations of lower priority there" : NULL;
+        } else if (!m->leaves_volumes) {
+            e->metrics = streq(m->unplaced, i->name) ? m->metrics : NULL;
+            e->reason = m->volumes.n ? "its volumes cannot move" : m->reason;
+        }
     }
-    const int result = place_in_batches(p, &in, &entries, &err);
-    if (result == -ENOMEM || result == -ECANCELED)
-        return result;
-    for (const struct resident *r = residents; r < residents + n; r++) {
-        if (r->entry->action != DRAIN_ACTION_NO_PLACE)
-            continue;
-        r->entry->metrics = omap_get(&in.failed, r->alloc->task_group);
-        if (result < 0 && !(r->entry->reason = arena_strdup(p->a, err.text)))
-            return -ENOMEM;
-    }
-    return 0;
 }
 
 static int plan_allocations(struct planner *p)
 {
+    cleanup_map struct map entries = {0};
     struct resident *all = NULL;
     size_t n = 0;
     int r = list_residents(p, &all, &n);
-    for (size_t first = 0, end = 0; r == 0 && first < n; first = end) {
-        for (; r == 0 && end < n && all[end].job == all[first].job; end++)
-            r = objs_add(p->a, &p->out->allocs, all[end].entry);
-        if (r == 0)
-            r = plan_job(p, all + first, end - first);
-    }
+    for (size_t i = 0; r == 0 && i < n; i++)
+        r = objs_add(p->a, &p->out->allocs, all[i].entry)
+                ?: map_put(&entries, uuid_key(&all[i].alloc->id), all[i].entry, NULL);
+    OBJS_FOR (const struct move, m, p->preview.moves)
+        show_move(m, &entries);
     return r;
 }
 
@@ -265,25 +172,24 @@ static int64_t count_unplaced(struct objs entries)
 
 int drain_plan(struct arena *a, const struct drain_plan_input *in, struct drain_plan_reply *ret)
 {
-    struct planner p = {
-        .a = a, .in = in, .out = ret, .ledger = ledger_new(), .seed = {in->seed[0], in->seed[1]}};
+    struct planner p = {a, in, ret};
+    struct ledger *ledger = ledger_new();
+    struct placer *placer = ledger ? placer_new(ledger) : NULL;
     struct drain_strategy strategy = in->strategy;
     struct node draining = *in->node;
     strategy.started_at = in->now;
     strategy.force_deadline = 0;
     draining.drain = &strategy;
     draining.eligibility = NODE_INELIGIBLE;
-    p.placer = p.ledger ? placer_new(p.ledger) : NULL;
-    if (p.placer)
-        feed_fill(p.ledger, in->snap);
-    int r = p.placer ? ledger_node(p.ledger, &draining.id, &draining) : -ENOMEM;
+    if (placer)
+        feed_fill(ledger, in->snap);
+    int r = placer ? ledger_node(ledger, &draining.id, &draining) : -ENOMEM;
     if (r == 0)
-        r = plan_volumes(&p, &draining);
+        r = moves_preview(placer, a, in->snap, &draining, in->now, in->cancel, &p.preview);
     if (r == 0)
-        r = plan_allocations(&p);
+        r = plan_volumes(&p) ?: plan_allocations(&p);
     ret->unplaced = count_unplaced(ret->allocs) + count_unplaced(ret->volumes);
-    placer_free(p.placer);
-    ledger_free(p.ledger);
-    map_free(&p.changed_nodes);
+    placer_free(placer);
+    ledger_free(ledger);
     return r;
 }

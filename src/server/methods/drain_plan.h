@@ -13,7 +13,6 @@ struct drain_plan_input {
     const struct node *node;
     struct drain_strategy strategy;
     nsec_t now;
-    uint64_t seed[2];
     struct budget_cancel cancel;
 };
 

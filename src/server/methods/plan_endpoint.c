@@ -176,8 +176,6 @@ void handle_plan_drain(void *impl, struct rpc_call *call)
         rpc_fail(call, 404, "node not found");
         return;
     }
-    run->in.seed[0] = s->env->random(s->env);
-    run->in.seed[1] = s->env->random(s->env);
     reply->m.index = snap_index(snap);
     reply->m.known_leader = s->leader;
     scheduling_dry_run_work(s->scheduling, call->arena, plan_drain, run->in.cancel,

@@ -178,8 +178,7 @@ static int prepare_volume(struct server *s, struct rpc_call *call, struct volume
     if (r == 0 && old)
         r = check_users(call, snap, v, old, err);
     if (r == 0 && !old)
-        r = registers ? check_foreign_users(snap, v, err)
-                      : volume_place(call->arena, snap, v, NULL, NULL, err);
+        r = registers ? check_foreign_users(snap, v, err) : volume_place(call->arena, snap, v, err);
     if (r < 0)
         return r;
     o->type = old ? VOLUME_CHANGE : VOLUME_ADD;

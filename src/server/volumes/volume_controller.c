@@ -6,9 +6,9 @@
 
 #include "model/migration.h"
 #include "server/apply/volume_rules.h"
-#include "server/controllers/drain_volumes.h"
 #include "server/volumes/volume_recovery.h"
 #include "server/volumes/volume_work_internal.h"
+#include "state/moves.h"
 
 #define RETRY_AFTER (15 * NSEC_SEC) /* For operations that a node has not finished. */
 #define ADOPT_AGAIN_AFTER NSEC_MIN
@@ -41,19 +41,14 @@ static bool target_is_lost(const struct snap *snap, const struct volume *v)
     return !to || to->status == NODE_DOWN;
 }
 
-/* Returns whether a move should be rolled back, because its target is lost, its drain was canceled,
- * or it keeps failing. *ret_failed is set in the last case. */
-static bool should_abort_move(struct arena *a, const struct snap *snap, const struct volume *v,
-                              nsec_t now, bool *ret_failed)
+/* Returns whether the volume's move has turned back. *ret_failed is set if a transfer was the
+ * cause. */
+static bool should_abort_move(const struct snap *snap, const struct volume *v, bool *ret_failed)
 {
-    const struct node *from = state_get_node(snap, &v->from_node);
-    *ret_failed = false;
-    if (!streq(v->unfinished, VOLUME_MOVE) || !from)
-        return false;
-    bool is_obsolete =
-        target_is_lost(snap, v) || (node_is_ready(from) && !drain_must_finish_move(a, snap, v));
-    *ret_failed = !is_obsolete && drain_abandons_move(a, snap, v, now);
-    return is_obsolete || *ret_failed;
+    const struct move *m = streq(v->unfinished, VOLUME_MOVE) ? state_move_of_volume(snap, v) : NULL;
+    *ret_failed =
+        m && v->failing_since && m->failed_nodes.n && uuid_eq(m->failed_nodes.items, &v->node_id);
+    return m && m->step == MOVE_RETURNING && state_get_node(snap, &v->from_node);
 }
 
 /* Returns the volume to its source node. The target's copy is then deleted. */
@@ -130,17 +125,22 @@ static bool is_request_stuck(const struct work *w, const struct snap *snap, cons
            w->s->env->mono(w->s->env) > w->sent_at + OTHER_NODE_TIMEOUT;
 }
 
-static void resume_volume(struct server *s, struct arena *a, const struct snap *snap,
-                          const struct volume *v)
+static void resume_volume(struct server *s, const struct snap *snap, const struct volume *v)
 {
     const struct uuid *copy = find_obsolete_copy(snap, v);
-    const struct work *w = volume_work_find(s, &v->id);
+    struct work *w = volume_work_find(s, &v->id);
     bool failed;
-    if (w && w->request && is_request_stuck(w, snap, v))
+    const bool aborts = should_abort_move(snap, v, &failed);
+    if (w && w->step == STEP_AWAIT_OTHERS) {
+        w->step = aborts ? STEP_END : w->step;
+        volume_work_continue(w);
+    } else if (w && w->request && (aborts || is_request_stuck(w, snap, v))) {
+        w->error_saved |= aborts; /* The cancellation is no failure of the volume. */
         rpc_cancel(w->request);
-    if (w || v->unconfirmed)
+    }
+    if (v->unconfirmed || (w && (!aborts || volume_work_find(s, &v->id))))
         return;
-    if (should_abort_move(a, snap, v, s->env->now(s->env), &failed))
+    if (aborts)
         abort_move(s, v, failed);
     else if (responsible_node(snap, v))
         resume_operation(s, v);
@@ -153,11 +153,10 @@ static void resume_volumes(void *arg)
     struct unfinished *u = arg;
     struct server *s = u->s;
     cleanup_snap struct snap *snap = state_pin(s->state);
-    cleanup_arena struct arena *a = arena_new(0);
-    for (size_t i = 0; a && s->leader && !s->closing && i < u->n; i++) {
+    for (size_t i = 0; s->leader && !s->closing && i < u->n; i++) {
         const struct volume *v = state_get_volume(snap, &u->ids[i]);
         if (v)
-            resume_volume(s, a, snap, v);
+            resume_volume(s, snap, v);
     }
     free(u);
 }
@@ -232,8 +231,7 @@ static int reconcile_volumes(void *ctx, struct arena *a, const struct snap *snap
         bool failed;
         ret->busy |= is_unfinished(v);
         if (is_unfinished(v) &&
-            (responsible_node(snap, v) || v->copies.n ||
-             should_abort_move(a, snap, v, now, &failed)) &&
+            (responsible_node(snap, v) || v->copies.n || should_abort_move(snap, v, &failed)) &&
             uuids_add(a, &ids, &v->id) < 0)
             return -ENOMEM;
     }
@@ -259,7 +257,8 @@ static bool is_relevant_change(const struct store_change *c, bool busy)
                         *before = v ? state_data(c->old) : NULL;
     const struct node *old = c->table == TABLE_NODES ? state_data(c->old) : NULL,
                       *now = c->table == TABLE_NODES ? state_data(c->now) : NULL;
-    if (volume_recovery_is_relevant(c))
+    const struct move *m = c->table == TABLE_MOVES ? state_data(c->now) : NULL;
+    if (volume_recovery_is_relevant(c) || (m && m->step == MOVE_RETURNING))
         return true;
     if (busy && c->table == TABLE_NODES)
         return !now || !old || node_is_away(now) != node_is_away(old) ||

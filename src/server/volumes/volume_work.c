@@ -8,11 +8,11 @@
 #include "model/migration.h"
 #include "server/apply/volume_rules.h"
 #include "server/controllers/controller.h"
-#include "server/controllers/drain_volumes.h"
 #include "server/volumes/volume_move.h"
 #include "server/volumes/volume_recovery.h"
 #include "server/volumes/volume_work_internal.h"
 #include "server/write.h"
+#include "state/moves.h"
 
 struct volume_works {
     struct list active;
@@ -236,7 +236,7 @@ static enum step step_after_data(struct work *w)
     if (w->step != STEP_SIZE && w->v->snapshots.n)
         return STEP_SIZE;
     w->copy_on = w->v->from_node;
-    return STEP_COMMIT;
+    return STEP_AWAIT_OTHERS;
 }
 
 static enum step step_after_fill(struct work *w)
@@ -490,6 +490,34 @@ static void call_node(struct work *w, const char *method)
         on_leader_confirmed(w, r);
 }
 
+/* The volumes of a move change nodes only once all of them have been copied, so that a failed
+ * transfer does not part them. */
+static void commit_together(struct work *w)
+{
+    struct server *s = w->s;
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    const struct move *m = state_move_of_volume(snap, w->v);
+    const struct objs all =
+        m ? m->volumes : (struct objs){(void *[]){&(struct move_volume){w->v->id}}, 1};
+    OBJS_FOR (const struct move_volume, each, all) {
+        const struct volume *v = state_get_volume(snap, &each->id);
+        const struct work *other = volume_work_find(s, &each->id);
+        const bool has_arrived =
+            v && isempty(v->unfinished) && uuid_eq(&v->node_id, &w->v->node_id);
+        if (v && !has_arrived &&
+            !(other && other->o.type == VOLUME_TRANSFER &&
+              (other->step == STEP_AWAIT_OTHERS || other->step == STEP_COMMIT)))
+            return;
+    }
+    OBJS_FOR (const struct move_volume, each, all) {
+        struct work *other = volume_work_find(s, &each->id);
+        if (other && other->step == STEP_AWAIT_OTHERS) {
+            other->step = STEP_COMMIT;
+            volume_work_continue(other);
+        }
+    }
+}
+
 /* A caller gets the error in its response. A controller's error is stored for `volume status`, once
  * per reason. */
 static bool has_new_failure(const struct work *w)
@@ -539,6 +567,9 @@ void volume_work_continue(struct work *w)
         break;
     case STEP_DROP_COPY:
         call_node(w, "Delete");
+        break;
+    case STEP_AWAIT_OTHERS:
+        commit_together(w);
         break;
     case STEP_COMMIT:
         w->v->unfinished = w->v->failure = NULL;
@@ -720,10 +751,12 @@ void volume_works_abort(struct server *s)
     list_for_each_safe (it, &s->volume_works->active) {
         struct work *w = list_item(it, struct work, link);
         w->deposed = true;
-        if (!w->request)
-            continue;
-        set_error(w, 500, log_error_text(-ECANCELED));
-        rpc_cancel(w->request);
+        if (w->step == STEP_AWAIT_OTHERS)
+            finish_work(w);
+        else if (w->request) {
+            set_error(w, 500, log_error_text(-ECANCELED));
+            rpc_cancel(w->request);
+        }
     }
 }
 
@@ -732,6 +765,10 @@ void volume_works_shutdown(struct server *s)
     list_for_each_safe (it, &s->volume_works->active) {
         struct work *w = list_item(it, struct work, link);
         w->deposed = true;
+        if (w->step == STEP_AWAIT_OTHERS) {
+            finish_work(w);
+            continue;
+        }
         if (!w->request)
             continue;
         list_del(&w->link);

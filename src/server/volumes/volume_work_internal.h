@@ -16,6 +16,7 @@ enum step {
     STEP_FILL,    /* The target copies the source's data: each snapshot, then the volume. */
     STEP_SNAPSHOT,     /* The target creates a snapshot of the copied data. */
     STEP_SIZE,         /* The target sets the volume's capacity. */
+    STEP_AWAIT_OTHERS, /* The other volumes of the move are still being copied. */
     STEP_COMMIT,       /* The log records that the operation is complete. */
     STEP_ABORT_MOVE,   /* The log records that the volume stays on the source. */
     STEP_VERIFY,       /* The node confirms that it has the volume, as the state may be outdated. */

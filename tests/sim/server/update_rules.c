@@ -73,7 +73,7 @@ static int64_t least_serving(const struct plan_view *p, const struct task_group 
         return g->update && g->update->max_parallel ? g->count - g->update->max_parallel : 0;
     if (stop_record_reason(s) == STOP_MIGRATING && !alloc_is_handing_over(a))
         return MAX(g->count - (g->migrate ? g->migrate->max_parallel : 1),
-                   (int64_t)(alloc_migrate_mode(a) == MIGRATE_KEEP_LAST && !is_placed_again(p, a)));
+                   (int64_t)(alloc_migrate_mode(a) == MIGRATE_WITH_ROOM && !is_placed_again(p, a)));
     /* Indexes that select volumes or disks go from the highest. */
     return g->volumes.n || disk_is_taken_over(g->ephemeral_disk) ? 0 : g->count;
 }

@@ -196,13 +196,15 @@ static void the_last_of_two_handovers_gets_the_successor(void **state)
 static void a_drains_mark_waits_if_another_allocation_has_failed_since(void **state)
 {
     WORLD(w, JOB_SERVICE, 3);
-    struct desired_transition mark = {.migrate = 1, .migrate_mode = MIGRATE_KEEP_LAST};
+    struct desired_transition mark = {.migrate = 1, .migrate_mode = MIGRATE_WITH_ROOM};
     fill(&w, 3);
     nth(&w, 0)->desired_transition = &mark;
     run(&w);
-    assert_true(stops(&w, "web.g[0]"));
+    assert_true(w.r->n_place == 1 && w.r->place[0].stop_reason == STOP_MIGRATING);
     fx_failed(w.a, nth(&w, 1), NOW);
     run(&w);
+    for (size_t i = 0; i < w.r->n_place; i++)
+        assert_ptr_not_equal(w.r->place[i].previous, nth(&w, 0));
     assert_false(stops(&w, "web.g[0]"));
     mark.migrate_mode = MIGRATE_NOW;
     run(&w);

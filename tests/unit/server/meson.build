@@ -59,7 +59,8 @@ suites = {
 }
 arguments = {'server-access': files('access.txt'), 'server-golden': [meson.project_source_root() / 'tests/golden']}
 program = executable(
-  'test-server', suites.keys(), 'diagnosed.c', 'fixture.c', 'leader.c', 'served.c', 'volume_mock.c',
+  'test-server', suites.keys(), 'diagnosed.c', 'fixture.c', 'leader.c', 'moving.c', 'served.c',
+  'volume_mock.c',
   c_pch: src_dir / 'rpc/pch.h',
   dependencies: [server_test, agent, net_test, test_suites],
 )

@@ -4,6 +4,7 @@
 #include "diagnosis/csi.h"
 #include "sched/rules/csi_stranded.h"
 #include "server/controllers/csi_controller.h"
+#include "server/controllers/moves/moves.h"
 #include "state/csi.h"
 #include "tests/unit/server/diagnosed.h"
 
@@ -144,25 +145,26 @@ static void end_job(const char *id)
     send_report(report_of(id, ALLOC_COMPLETE, "Killed", 1));
 }
 
-static struct controller *claim_controller;
+static struct controller *controllers[2];
 
 static int setup(void **state)
 {
     cluster_setup(state);
-    claim_controller = controller_new(&cluster.v.env, cluster.f->st, &csi_claim_controller, NULL);
-    controller_start(claim_controller);
+    for (size_t i = 0; i < ARRAY_LEN(controllers); i++) {
+        controllers[i] = controller_new(&cluster.v.env, cluster.f->st,
+                                        i ? &move_controller : &csi_claim_controller, cluster.s);
+        controller_start(controllers[i]);
+    }
     return 0;
-}
-
-static void on_freed(void *ctx)
-{
-    claim_controller = NULL;
 }
 
 static int teardown(void **state)
 {
-    controller_stop(claim_controller);
-    controller_free(claim_controller, on_freed, NULL);
+    for (size_t i = 0; i < ARRAY_LEN(controllers); i++) {
+        controller_stop(controllers[i]);
+        controller_free(controllers[i], free, NULL);
+    }
+    pass_seconds(1);
     return cluster_teardown(state);
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A node is emptied: who goes when, and when it is done. */
 #include "model/migration.h"
-#include "server/controllers/drain.h"
 #include "tests/unit/server/fixture.h"
+#include "tests/unit/server/moving.h"
 #include "tests/unit/cmocka_all.h"
 
 static const char *job_of(unsigned n)
@@ -82,13 +82,14 @@ static const char *look(struct fx *f, nsec_t now, nsec_t *ret_next)
     uint64_t seed[2] = {f->index, 1};
     struct controller_result r = {{0}};
     const char *text = "";
-    assert_int_equal(drain_controller.reconcile(NULL, f->a, fx_snap(f), now, seed, &r), 0);
+    assert_int_equal(unscheduled_move_controller.reconcile(NULL, f->a, fx_snap(f), now, seed, &r),
+                     0);
     OBJS_FOR (struct command, c, r.commands) {
         const struct uuids *ids = &c->alloc_transition.ids;
         for (size_t i = 0; c->type == CMD_ALLOC_TRANSITION && i < ids->n; i++)
             text = arena_printf(f->a, "%s%sa%u", text, *text ? " " : "", ids->items[i].b[2]);
         if (c->type == CMD_ALLOC_TRANSITION)
-            assert_true(c->evals.n > 0);
+            assert_true(c->evals.n > 0 || !ids->n);
         else
             text = arena_printf(f->a, "%s%sdone", text, *text ? " " : "");
         c->now = now;
@@ -437,7 +438,7 @@ static void the_leader_sees_to_it(void **state)
     const struct node *n = drain(f, 1, strategy(f, NSEC_MIN, false));
     nsec_t deadline = n->drain->force_deadline;
     venv_init(&v, 1, NOW, f->st, f->index);
-    struct controller *d = controller_new(&v.env, f->st, &drain_controller, NULL);
+    struct controller *d = controller_new(&v.env, f->st, &unscheduled_move_controller, NULL);
     controller_start(d);
     venv_run(&v, deadline - NSEC_SEC);
     assert_null(state_get_alloc(fx_snap(f), &alloc)->desired_transition);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Tests rebalancing with the real scheduler and drain controller. Jobs begin on node 1. */
-#include "server/controllers/drain.h"
+/* Tests rebalancing with the real scheduler and controller of moves. Jobs begin on node 1. */
+#include "server/controllers/moves/moves.h"
 #include "server/controllers/rebalance.h"
 #include "tests/unit/server/diagnosed.h"
 
@@ -27,7 +27,8 @@ static int set_up(void **state)
     handled = 0;
     for (size_t i = 0; i < ARRAY_LEN(controllers); i++) {
         controllers[i] = controller_new(&cluster.v.env, cluster.f->st,
-                                        i ? &rebalance_controller : &drain_controller, &handled);
+                                        i ? &rebalance_controller : &move_controller,
+                                        i ? (void *)&handled : cluster.s);
         controller_start(controllers[i]);
     }
     add_to_rack(1, "a");

@@ -4,10 +4,10 @@
 
 #include "model/migration.h"
 #include "rpc/messages_node.h"
-#include "server/controllers/drain.h"
-#include "server/controllers/drain_volumes.h"
 #include "server/endpoints.h"
+#include "server/methods/drain_plan.h"
 #include "tests/unit/cmocka_all.h"
+#include "tests/unit/server/moving.h"
 #include "tests/unit/server/volume_mock.h"
 
 /* Starts a move to node 2, as a drain of node 1 would. */
@@ -94,26 +94,14 @@ static void snapshots_go_along_in_their_order(void **state)
     assert_int_equal(stored_volume(x)->capacity, 5 << 20);
 }
 
-/* The drain was canceled before the data had left. */
-static void a_volume_whose_node_is_back_stays(void **state)
-{
-    struct srv *x = *state;
-    send_to_node_2(x, false);
-    run_controller(x);
-    assert_string_equal(node.calls, "Usage Delete ");
-    assert_true(isempty(stored_volume(x)->unfinished) &&
-                uuid_is_zero(&stored_volume(x)->from_node));
-    const struct uuid here = fx_id('n', 1);
-    assert_true(uuid_eq(&stored_volume(x)->node_id, &here));
-}
-
 /* Runs both of the leader's controllers while time passes. */
 static void lead_for(struct srv *x, nsec_t time)
 {
     const nsec_t end = x->v.now + time;
     struct controller *volumes = controller_new(&x->v.env, x->f->st, &volume_controller, &x->s),
-                      *drain = controller_new(&x->v.env, x->f->st, &drain_controller, &x->s);
-    controller_delegate(drain, CMD_VOLUME, volume_propose_move);
+                      *drain =
+                          controller_new(&x->v.env, x->f->st, &unscheduled_move_controller, NULL);
+    controller_delegate(drain, CMD_VOLUME, volume_propose_move, &x->s);
     x->s.leader = true;
     controller_start(volumes);
     controller_start(drain);
@@ -126,6 +114,19 @@ static void lead_for(struct srv *x, nsec_t time)
     settle(x);
     controller_free(volumes, free, NULL);
     controller_free(drain, free, NULL);
+}
+
+/* The drain was canceled before the data had left. */
+static void a_volume_whose_node_is_back_stays(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, false);
+    lead_for(x, NSEC_SEC);
+    assert_string_equal(node.calls, "Usage Delete ");
+    assert_true(isempty(stored_volume(x)->unfinished) &&
+                uuid_is_zero(&stored_volume(x)->from_node));
+    const struct uuid here = fx_id('n', 1);
+    assert_true(uuid_eq(&stored_volume(x)->node_id, &here));
 }
 
 static void report_alloc_status(struct srv *x, unsigned n, int32_t status)
@@ -221,6 +222,16 @@ static const struct node *node_1(struct srv *x)
     return state_get_node(fx_snap(x->f), &id);
 }
 
+/* Returns the dry run's entries for the volumes of node 1. */
+static struct objs plan_volumes(struct srv *x, struct arena *a)
+{
+    const struct node *n = node_1(x);
+    const struct drain_plan_input in = {x->f->snap, n, .now = x->v.now};
+    struct drain_plan_reply reply = {0};
+    assert_int_equal(drain_plan(a, &in, &reply), 0);
+    return reply.volumes;
+}
+
 /* The drain must not suggest that the data has left the node. */
 static void an_instance_is_kept_until_its_volume_has_a_node_to_go_to(void **state)
 {
@@ -228,12 +239,13 @@ static void an_instance_is_kept_until_its_volume_has_a_node_to_go_to(void **stat
     const struct uuid id = fx_id('a', 1);
     drain_node_1(x, NSEC_HOUR, 0);
     lead_for(x, NSEC_SEC);
-    assert_int_equal(alloc_migrate_mode(state_get_alloc(fx_snap(x->f), &id)), MIGRATE_KEEP_LAST);
+    assert_int_equal(alloc_migrate_mode(state_get_alloc(fx_snap(x->f), &id)), MIGRATE_WITH_ROOM);
+    assert_int_equal(snap_count(x->f->snap, TABLE_RESERVATIONS), 0);
     x->f->index = x->v.index;
     fx_add_node(x->f, volume_node(x->f, 2));
     sync_index(x);
     lead_for(x, NSEC_SEC);
-    assert_int_equal(alloc_migrate_mode(state_get_alloc(fx_snap(x->f), &id)), MIGRATE_WITHIN_LIMIT);
+    assert_int_equal(snap_count(fx_snap(x->f), TABLE_RESERVATIONS), 1);
 }
 
 static void data_that_cannot_leave_stay_and_the_drain_says_so(void **state)
@@ -327,6 +339,9 @@ static unsigned move_during_update(struct srv *x, unsigned wanted, int32_t deplo
     request_data_volume(x->f, next);
     ((struct task *)job_find_group(next, "g")->tasks.items[0])->driver = "exec";
     require_node(x, next, "=", wanted);
+    struct task_group *g = next->task_groups.items[0];
+    g->update = model_new(&update_strategy_schema, x->f->a);
+    g->update->max_parallel = 1;
     fx_add_job(x->f, next, 2);
     const struct job *j = state_get_job(fx_snap(x->f), "default", "db");
     struct deployment d = {.id = fx_id('d', 1),
@@ -451,9 +466,8 @@ static void a_canceled_drain_does_not_part_the_volumes_of_a_job(void **state)
 static void volumes_on_two_drained_nodes_do_not_wait_for_each_other(void **state)
 {
     struct srv *x = *state;
-    const struct uuid first = fx_id('n', 1), third = fx_id('n', 3);
+    const struct uuid third = fx_id('n', 3);
     struct job *j = job_without_allocations(x);
-    struct objs outlooks = {0};
     fx_add_node(x->f, volume_node(x->f, 3));
     add_second_volume(x, j, 2);
     for (unsigned i = 1; i <= 2; i++) {
@@ -462,12 +476,8 @@ static void volumes_on_two_drained_nodes_do_not_wait_for_each_other(void **state
         c->node_drain.strategy = model_new(&drain_strategy_schema, x->f->a);
         assert_int_equal(fx_apply(x->f, c)->code, 0);
     }
-    const struct snap *snap = fx_snap(x->f);
-    assert_int_equal(
-        drain_volumes_preview(x->f->a, snap, state_get_node(snap, &first), NOW, false, &outlooks),
-        0);
-    const struct volume *moved = ((struct volume_preview *)outlooks.items[0])->moved;
-    assert_true(moved && uuid_eq(&moved->node_id, &third));
+    const struct drain_plan_entry *e = plan_volumes(x, x->f->a).items[0];
+    assert_true(uuid_eq(&e->node_id, &third));
 }
 
 static void the_volume_of_a_periodic_job_moves(void **state)
@@ -535,10 +545,11 @@ static struct uuid put_volume(struct srv *x, unsigned number, const char *name, 
 
 static size_t count_moves(struct srv *x)
 {
-    struct objs commands = {0};
-    struct drained_volumes result;
-    assert_int_equal(drain_volumes(x->f->a, fx_snap(x->f), node_1(x), 0, &commands, &result), 0);
-    return commands.n;
+    const struct objs entries = plan_volumes(x, x->f->a);
+    size_t n = 0;
+    OBJS_FOR (const struct drain_plan_entry, e, entries)
+        n += e->action == DRAIN_ACTION_MOVE;
+    return n;
 }
 
 static void the_volumes_of_instances_beyond_the_count_move(void **state)
@@ -565,45 +576,38 @@ static void a_job_that_means_another_volume_of_that_name_moves_nothing(void **st
     assert_int_equal(count_moves(x), 0);
 }
 
-/* The job's constraint costs 1,500,000 steps on node 2, for each of its volumes. */
+/* The constraint of each job costs 1,500,000 steps on node 2. */
 static void the_volumes_of_a_drained_namespace_share_one_budget(void **state)
 {
     enum { VOLUMES = 20 };
     struct srv *x = *state;
     struct arena *a = x->f->a;
     struct node *from = volume_node(x->f, 1), *to = volume_node(x->f, 2);
-    struct job *j = fx_job(x->f, "db", 1);
-    struct task_group *g = j->task_groups.items[0];
-    struct constraint costly = {"${meta.long}", "\\X", "regexp"};
-    objs_add(a, &g->constraints, &costly);
-    smap_set(a, &to->meta, "long", arena_printf(a, "%20000d", 0));
-    fx_add_node(x->f, from);
-    sync_index(x);
-    for (int i = 0; i < VOLUMES; i++) {
-        struct volume_request *q = model_new(&volume_request_schema, a);
+    struct constraint costly = {"${meta.unique.long}", "\\X", "regexp"};
+    smap_set(a, &to->meta, "unique.long", arena_printf(a, "%20000d", 0));
+    fx_add_node(x->f, volume_node(x->f, 1));
+    for (unsigned i = 0; i < VOLUMES; i++) {
+        const char *name = arena_printf(a, "v%u", i);
+        struct job *j = fx_job(x->f, name, 0);
+        sync_index(x);
+        create_volume(x, name, NULL, 0);
         struct host_volume *h = model_new(&host_volume_schema, a);
-        q->type = "host";
-        q->source = h->name = arena_printf(a, "v%d", i);
-        create_volume(x, h->name, NULL, 0);
+        h->name = name;
         h->id = node.last;
-        omap_set(a, &g->volumes, h->name, q);
-        omap_set(a, &from->host_volumes, h->name, h);
+        omap_set(a, &from->host_volumes, name, h);
+        request_data_volume(x->f, j);
+        ((struct volume_request *)group_of(j)->volumes.items[0].value)->source = name;
+        objs_add(a, &j->constraints, &costly);
+        fx_add_job(x->f, j, i);
     }
     fx_add_node(x->f, from);
     fx_add_node(x->f, to);
-    fx_add_job(x->f, j, 1);
-    struct command *c = fx_plan(x->f, 1, "db");
-    objs_add(a, &c->plan.placed, fx_alloc(x->f, 1, "db", 1, 0));
-    assert_int_equal(fx_apply(x->f, c)->dropped, 0);
-    report_alloc_status(x, 1, ALLOC_FAILED);
 
-    struct objs commands = {0};
-    struct drained_volumes result = {0};
-    assert_int_equal(drain_volumes(a, fx_snap(x->f), node_1(x), 0, &commands, &result), 0);
-    assert_int_equal(result.left_behind.n, VOLUMES);
+    const struct objs entries = plan_volumes(x, a);
+    assert_int_equal(entries.n, VOLUMES);
     size_t checked = 0;
-    for (size_t i = 0; i < result.left_behind.n; i++)
-        checked += !strstr(result.left_behind.items[i].value, "too many steps");
+    OBJS_FOR (const struct drain_plan_entry, e, entries)
+        checked += !strstr(nonull(e->reason), "too many steps");
     assert_int_equal(checked, 20000000 / 1500000);
 }
 
@@ -786,13 +790,20 @@ static void a_drain_does_not_multiply_volumes_by_their_users(void **state)
     }
     state_commit(x->f->st);
     cleanup_arena struct arena *a = arena_new(0);
-    const struct node n = *node_1(x);
-    struct drained_volumes result;
-    assert_int_equal(drain_volumes(a, fx_snap(x->f), &n, x->v.now, &(struct objs){0}, &result), 0);
+    assert_int_equal(plan_volumes(x, a).n, N + 1);
     assert_in_range(arena_used(a), 0, 1 << 20);
-    /* The event names 20 volumes and counts the others. */
-    assert_non_null(
-        strstr(nonull(smap_get(&result.left_behind, "volume list truncated")), " more volumes"));
+}
+
+static void the_event_of_a_drain_names_20_volumes_and_counts_the_others(void **state)
+{
+    struct srv *x = *state;
+    struct job *j = job_without_allocations(x);
+    j->stop = true;
+    for (unsigned i = 1; i < 25; i++)
+        put_volume(x, i, arena_printf(x->f->a, "other-%u", i), 1);
+    drain_with(x, j);
+    const struct node_event *e = node_1(x)->events.items[node_1(x)->events.n - 1];
+    assert_non_null(strstr(nonull(smap_get(&e->details, "volume list truncated")), "5 more"));
 }
 
 static void a_move_to_a_purged_node_ends_without_its_answer(void **state)
@@ -1091,6 +1102,7 @@ int main(void)
         TEST(another_pool_cannot_take_over_either_end_of_a_move),
         TEST(a_silent_node_with_an_old_copy_does_not_hold_the_volume),
         TEST(a_drain_does_not_multiply_volumes_by_their_users),
+        TEST(the_event_of_a_drain_names_20_volumes_and_counts_the_others),
         TEST(a_move_to_a_purged_node_ends_without_its_answer),
         TEST(a_purge_does_not_forget_a_volume_that_is_still_elsewhere),
         TEST(a_node_that_dies_over_a_move_does_not_end_the_drain),

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Drains a node. Its services and volumes get moves. Batch allocations run until the deadline, and
+ * are then stopped without a replacement. System allocations stop once all others have ended. The
+ * drain is complete when the client has reported the end of every allocation that had to stop, and
+ * their data have arrived. */
+#include "sched/reconcile/reconcile.h"
+#include "sched/rules/csi_claims.h"
+#include "server/controllers/moves/features.h"
+#include "state/instances.h"
+
+enum { LEFT_MAX = 20 }; /* At most this many volumes that stay are listed by name. */
+
+/* --- allocations --- */
+
+/* Returns whether the allocation must end before the drain is complete. */
+static bool must_leave(const struct move_pass *p, const struct node *n, const struct allocation *x)
+{
+    return !alloc_client_terminal(x) && !csi_plugin_stays(p->snap, n->drain, x) &&
+           !(x->job->type == JOB_SYSTEM && n->drain->ignore_system_jobs);
+}
+
+/* A CSI plugin does not count, because it may be waiting for system jobs to stop. */
+static bool has_non_system_allocs(struct move_pass *p, const struct node *n)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    state_allocs_by_node(&it, p->snap, &n->id);
+    while ((x = state_next(&it)))
+        if (!alloc_client_terminal(x) && x->job->type != JOB_SYSTEM &&
+            !csi_find_drain_holder(p->snap, n, x, p->now))
+            return true;
+    return false;
+}
+
+static void drain_alloc(struct move_pass *p, const struct node *n, const struct allocation *x,
+                        bool has_others)
+{
+    if (x->job->type == JOB_SERVICE && pass_job(p, x->ns, x->job_id, x->job_create_index)) {
+        if (!map_get(&p->owners, uuid_key(&x->id)))
+            pass_want(p, move_of_alloc(p->a, x, MOVE_DRAIN));
+        return;
+    }
+    const bool is_due =
+        drain_is_expired(n->drain, p->now) || (x->job->type == JOB_SYSTEM && !has_others);
+    const bool is_marked = alloc_should_migrate(x) && alloc_migrate_mode(x) == MIGRATE_NOW;
+    if (is_due && !is_marked && !csi_find_drain_holder(p->snap, n, x, p->now))
+        pass_mark(p, x->job->type == JOB_BATCH ? MARK_END : MIGRATE_NOW, x, TRIGGER_NODE_DRAIN);
+}
+
+/* Returns whether a replacement still has to read a disk of the node. A node that is away can hold
+ * up the drain only until its deadline. */
+static bool has_data_to_migrate(const struct move_pass *p, const struct node *n, bool over)
+{
+    struct state_iter it;
+    state_instances_by_node(&it, p->snap, &n->id);
+    for (const struct instance *i; (i = state_next(&it));) {
+        const enum disk_transfer t = state_disk_transfer(p->snap, i);
+        if (t == TRANSFER_PENDING ? !over || !node_is_away(n) : t == TRANSFER_UNPLACED && !over)
+            return true;
+    }
+    return false;
+}
+
+/* A failed allocation's disk can leave only with its replacement, so that does not wait for the
+ * reschedule delay. */
+static bool must_reschedule_now(const struct move_pass *p, const struct allocation *x)
+{
+    nsec_t at;
+    if (x->client_status != ALLOC_FAILED || x->desired_status != ALLOC_RUN ||
+        !uuid_is_zero(&x->next_allocation) || alloc_is_forced(x) || !alloc_wants_data(x))
+        return false;
+    const struct job *j = state_get_job(p->snap, x->ns, x->job_id);
+    return j && !j->stop && state_job_awaits_placement(p->snap, j) && reschedule_time(x, &at);
+}
+
+void drain_want_moves(struct move_pass *p, struct drained_node *d)
+{
+    const struct node *n = d->node;
+    const bool is_forced = pass_is_forced(p, n), has_others = has_non_system_allocs(p, n);
+    const bool has_claims = csi_find_drain_holder(p->snap, n, NULL, p->now);
+    struct state_iter it;
+    d->is_empty = !has_claims;
+    state_allocs_by_node(&it, p->snap, &n->id);
+    for (const struct allocation *x; (x = state_next(&it)); p->out->visited++) {
+        const bool reschedules = !is_forced && must_reschedule_now(p, x);
+        if (reschedules)
+            pass_mark(p, MARK_RESCHEDULE, x, TRIGGER_NODE_DRAIN);
+        if (!reschedules && !must_leave(p, n, x))
+            continue;
+        d->is_empty = false;
+        if (!alloc_terminal(x))
+            drain_alloc(p, n, x, has_others);
+    }
+    d->is_empty = d->is_empty && !has_data_to_migrate(p, n, is_forced);
+    pass_wake_at(p, has_claims && drain_is_expired(n->drain, p->now) ? p->now + CSI_DRAIN_GRACE / 10
+                                                                     : n->drain->force_deadline);
+}
+
+/* --- the end of the drain --- */
+
+static bool has_stopped_service(const struct active_move *am)
+{
+    FOR_EACH_MEMBER (x, am)
+        if (member_is_service(x) && x->alloc && alloc_should_migrate(x->alloc))
+            return true;
+    return false;
+}
+
+/* Returns whether the drain of an empty node ends without this move of volumes. */
+static bool is_left_behind(const struct move_pass *p, const struct active_move *am)
+{
+    const struct node *n = am->source;
+    const bool has_time = drain_has_time(n, p->now);
+    if (am->m.step != MOVE_PLANNED || am->is_deferred)
+        return false;
+    if (am->m.wait == MOVE_WAIT_VOLUME)
+        return n->status != NODE_READY || !has_time;
+    return (move_is_stuck(&am->m) || am->m.wait == MOVE_WAIT_USERS) &&
+           !(has_stopped_service(am) && drain_keeps_services(n->drain) && has_time);
+}
+
+/* Returns false if the drain still waits for a volume. */
+static bool list_left_volumes(struct move_pass *p, const struct drained_node *d, struct smap *left)
+{
+    size_t n_left = 0;
+    OBJS_FOR (const struct volume_outlook, o, d->volumes) {
+        const struct active_move *am =
+            o->move ? container_of(o->move, struct active_move, m) : NULL;
+        if (am && (am->source != d->node || !is_left_behind(p, am)))
+            return false;
+        if (am && am->m.wait == MOVE_WAIT_TRANSFER)
+            pass_check(p, smap_set(p->a, left, DRAIN_FAILED, "true"));
+        const char *key = pass_require(
+            p, arena_printf(p->a, DRAIN_LEFT "%s (%.8s)", o->volume->name, UUID_Z(&o->volume->id)));
+        if (key && n_left++ < LEFT_MAX)
+            pass_check(p, smap_set(p->a, left, key, nonull(am ? am->m.reason : o->why)));
+    }
+    const char *rest =
+        n_left <= LEFT_MAX
+            ? NULL
+            : pass_require(p, arena_printf(p->a,
+                                           "%zu more volumes; see `nomad volume status -node %.8s`",
+                                           n_left - LEFT_MAX, UUID_Z(&d->node->id)));
+    if (rest)
+        pass_check(p, smap_set(p->a, left, DRAIN_LEFT "list truncated", rest));
+    return true;
+}
+
+/* A reservation for volumes can still bring an allocation to the node. */
+static bool has_volumes_under_way(const struct move_pass *p, const struct node *n)
+{
+    struct state_iter it;
+    state_moves_by_source(&it, p->snap, &n->id);
+    for (const struct move *m; (m = state_next(&it));)
+        if (m->volumes.n && move_is_under_way(m) && m->step != MOVE_STARTING)
+            return true;
+    state_reservations_by_node(&it, p->snap, &n->id);
+    return state_next(&it);
+}
+
+void drain_finish(struct move_pass *p, const struct drained_node *d)
+{
+    struct smap left = {0};
+    if (!d->is_empty || has_volumes_under_way(p, d->node) || !list_left_volumes(p, d, &left))
+        return;
+    struct command *c = pass_require(p, command_new(p->a, CMD_NODE_DRAINED));
+    if (!c || !pass_check(p, uuids_add(p->a, &c->node_drained.ids, &d->node->id)))
+        return;
+    c->node_drained.seen_index = snap_index(p->snap);
+    c->node_drained.left = left;
+    pass_check(p, objs_add(p->a, &p->out->commands, c));
+}

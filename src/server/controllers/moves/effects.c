@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/controllers/moves/effects.h"
+
+#include "model/rebalance.h"
+#include "sched/place/placer.h"
+#include "sched/rules/csi_claims.h"
+#include "server/controllers/moves/limits.h"
+#include "server/controllers/moves/steps.h"
+#include "server/controllers/moves/targets.h"
+
+enum { NO_MARK = -1 };
+
+static const char *trigger_of(const struct active_move *am)
+{
+    return am->m.cause == MOVE_REBALANCE    ? TRIGGER_REBALANCE
+           : am->m.cause == MOVE_CSI_PLUGIN ? TRIGGER_NODE_UPDATE
+                                            : TRIGGER_NODE_DRAIN;
+}
+
+/* --- marks --- */
+
+/* A stuck move is left to the scheduler, whose blocked evaluation shows the demand to autoscalers.
+ * That waits for the node's other moves, because it could take their room. An allocation on a lost
+ * node is given up in this way too. */
+static bool is_offered(struct move_pass *p, const struct active_move *am, const struct member *x,
+                       bool keeps)
+{
+    if (am->m.step != MOVE_PLANNED || am->m.cause != MOVE_DRAIN || am->m.leaves_volumes)
+        return false;
+    const bool is_next = am->m.wait != MOVE_WAIT_TRANSFER &&
+                         !map_get(&p->with_planned_target, uuid_key(&am->m.source_id));
+    return (node_is_away(am->source) || (move_is_stuck(&am->m) && (!keeps || is_next))) &&
+           limit_offer(p, x, !keeps);
+}
+
+static int mark_for_service(struct move_pass *p, const struct active_move *am,
+                            const struct member *x)
+{
+    const struct drain_strategy *d = am->m.cause == MOVE_DRAIN ? am->source->drain : NULL;
+    const bool keeps = !d || drain_keeps_services(d);
+    const bool may_stop = am->m.step == MOVE_RESERVED || am->m.step == MOVE_STOPPING ||
+                          (am->needs_no_reservation && am->m.step == MOVE_PLANNED && !am->m.wait);
+    if (pass_is_forced(p, am->source))
+        return csi_find_drain_holder(p->snap, am->source, x->alloc, p->now) ? NO_MARK : MIGRATE_NOW;
+    if (!may_stop && !is_offered(p, am, x, keeps))
+        return NO_MARK;
+    if (alloc_is_canary(x->alloc) || am->m.cause == MOVE_CSI_PLUGIN ||
+        snap_entry_version(p->snap) < 6)
+        return may_stop || !keeps ? MIGRATE_NOW : NO_MARK;
+    return member_starts_first(p, am, x) ? MIGRATE_START_FIRST
+           : keeps                       ? MIGRATE_WITH_ROOM
+                                         : MIGRATE_WITHIN_LIMIT;
+}
+
+/* A system job lets go of the volumes once the services have. */
+static int mark_for_system_job(struct move_pass *p, const struct active_move *am,
+                               const struct member *x)
+{
+    FOR_EACH_MEMBER (other, am)
+        if (member_is_service(other) && other->alloc && !alloc_client_terminal(other->alloc))
+            return NO_MARK;
+    return am->m.step == MOVE_STOPPING &&
+                   !csi_find_drain_holder(p->snap, am->source, x->alloc, p->now)
+               ? MIGRATE_NOW
+               : NO_MARK;
+}
+
+static int choose_mark(struct move_pass *p, const struct active_move *am, const struct member *x)
+{
+    if (!member_runs(x) || !x->job || x->instance->is_idle || !am->source || !am->is_wanted ||
+        (alloc_should_migrate(x->alloc) && alloc_migrate_mode(x->alloc) == MIGRATE_NOW))
+        return NO_MARK;
+    const int mark =
+        member_is_service(x) ? mark_for_service(p, am, x) : mark_for_system_job(p, am, x);
+    const bool replaces_plan = am->m.cause == MOVE_DRAIN && alloc_rebalance_target(x->alloc);
+    const bool is_marked =
+        alloc_should_migrate(x->alloc) && (int)alloc_migrate_mode(x->alloc) == mark;
+    return is_marked && !replaces_plan ? NO_MARK : mark;
+}
+
+/* --- records --- */
+
+static bool is_new(const struct reservation *r)
+{
+    return r && !r->modify_index;
+}
+
+/* Drops the reservations that the move no longer needs, and adds the IDs of the others to `kept`.
+ */
+static void keep_reservations(struct move_pass *p, struct active_move *am, struct map *kept)
+{
+    FOR_EACH_MEMBER (x, am) {
+        if (x->room && (!move_is_under_way(&am->m) || !member_needs_room(p, am, x) ||
+                        (p->now >= x->room->expires_at && !am->is_deferred)))
+            x->room = NULL;
+        const struct reservation *stored =
+            is_new(x->room) ? state_get_reservation(p->snap, x->room) : NULL;
+        if (x->room)
+            pass_add_id(p, kept, &x->room->id, am);
+        if (!stored)
+            continue;
+        pass_add_id(p, kept, &stored->id, am);
+        ((struct reservation *)(uintptr_t)x->room)->create_index = stored->create_index;
+    }
+}
+
+static void release_reservations(struct move_pass *p, const struct map *kept)
+{
+    struct state_iter it;
+    state_iter_all(&it, p->snap, TABLE_RESERVATIONS);
+    for (const struct reservation *r; (r = state_next(&it));) {
+        if (map_get(kept, uuid_key(&r->id)))
+            continue;
+        struct reservation *key = pass_require(p, arena_memdup(p->a, r, sizeof(*r)));
+        if (!key)
+            return;
+        key->resources = key->previous_resources = NULL;
+        struct command *c =
+            pass_command(p, MIGRATE_NOW, model_encoded_size(&reservation_schema, key));
+        if (c)
+            pass_check(p, objs_add(p->a, &c->alloc_transition.released, key));
+    }
+}
+
+/* The counts of nodes in the metrics change all the time in a large cluster, and are refreshed only
+ * when the kind of shortage does. */
+static bool has_changed(const struct active_move *am)
+{
+    struct move now = am->m;
+    const struct alloc_metric *old = am->stored ? am->stored->metrics : NULL;
+    if (old && now.metrics && old->dimension_exhausted.n == now.metrics->dimension_exhausted.n &&
+        old->constraint_filtered.n == now.metrics->constraint_filtered.n &&
+        old->nodes_evaluated == now.metrics->nodes_evaluated &&
+        old->nodes_exhausted == now.metrics->nodes_exhausted)
+        now.metrics = am->stored->metrics;
+    return !am->stored || !model_equal(&move_schema, &now, am->stored, true);
+}
+
+/* A move and its reservations go into the same entry as the mark that they allow. */
+static void store_move(struct move_pass *p, struct active_move *am, int mark)
+{
+    const bool is_changed = has_changed(am);
+    size_t bytes = is_changed ? model_encoded_size(&move_schema, &am->m) : 0;
+    FOR_EACH_MEMBER (x, am)
+        bytes += is_new(x->room) ? model_encoded_size(&reservation_schema, x->room) : 0;
+    struct command *c = bytes ? pass_command(p, mark, bytes) : NULL;
+    if (c && is_changed)
+        pass_check(p, objs_add(p->a, &c->alloc_transition.moves, &am->m));
+    const bool has_arrived = am->m.step == MOVE_STARTING && is_changed;
+    for (size_t i = 0; c && i < am->m.instances.n; i++) {
+        const struct member *x = &am->members[i];
+        if (is_new(x->room))
+            pass_check(p, objs_add(p->a, &c->alloc_transition.reserved, (void *)x->room));
+        if (x->room && (has_arrived || (is_new(x->room) && am->m.step != MOVE_COPYING)))
+            pass_evaluate(p, mark, x->job, trigger_of(am));
+    }
+}
+
+static void start_transfers(struct move_pass *p, const struct active_move *am)
+{
+    OBJS_FOR (const struct move_volume, each, am->m.volumes) {
+        const struct volume *old = state_get_volume(p->snap, &each->id);
+        if (!old || volume_is_busy(old) || !uuid_eq(&old->node_id, &am->m.source_id))
+            continue;
+        struct command *c = pass_require(p, command_new(p->a, CMD_VOLUME));
+        struct volume *v = pass_require(p, arena_memdup(p->a, old, sizeof(*v)));
+        if (!c || !v)
+            return;
+        v->from_node = old->node_id;
+        v->node_id = am->m.target_id;
+        v->unfinished = VOLUME_MOVE;
+        v->failure = NULL;
+        v->failing_since = 0;
+        v->failed_node = (struct uuid){{0}};
+        c->volume.op = VOLUME_OP_SET;
+        c->volume.object = v;
+        pass_check(p, objs_add(p->a, &p->out->commands, c));
+    }
+}
+
+static void commit_move(struct move_pass *p, struct active_move *am)
+{
+    if (am->m.leaves_volumes && am->m.step == MOVE_PLANNED && uuid_is_zero(&am->m.target_id)) {
+        struct command *c = am->stored ? pass_command(p, MIGRATE_NOW, sizeof(am->m.id)) : NULL;
+        if (c)
+            pass_check(p, uuids_add(p->a, &c->alloc_transition.forgotten_moves, &am->m.id));
+        return;
+    }
+    const int first = am->m.instances.n ? choose_mark(p, am, am->members) : NO_MARK;
+    store_move(p, am, first == NO_MARK ? MIGRATE_NOW : first);
+    FOR_EACH_MEMBER (x, am) {
+        const int mark = x == am->members ? first : choose_mark(p, am, x);
+        if (mark != NO_MARK)
+            pass_mark(p, mark, x->alloc, trigger_of(am));
+    }
+}
+
+void moves_commit(struct move_pass *p)
+{
+    cleanup_map struct map kept = {0};
+    OBJS_FOR (struct active_move, am, p->moves) {
+        keep_reservations(p, am, &kept);
+        if (am->m.step == MOVE_PLANNED && !uuid_is_zero(&am->m.target_id))
+            pass_add_id(p, &p->with_planned_target, &am->m.source_id, am);
+    }
+    release_reservations(p, &kept);
+    placer_undo_queries(p->placer, 0, p->error ? NULL : &kept);
+    OBJS_FOR (struct active_move, am, p->moves)
+        commit_move(p, am);
+    OBJS_FOR (const struct active_move, am, p->moves)
+        if (am->m.step == MOVE_COPYING)
+            start_transfers(p, am);
+}

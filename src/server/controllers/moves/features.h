@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The features that cause moves. Each `want` function derives its moves from the snapshot in every
+ * pass, so a move that an earlier release has begun is continued too. The other functions run after
+ * the moves have advanced. */
+#pragma once
+#include "server/controllers/moves/pass.h"
+
+/* drain.c. It also stops a draining node's batch and system jobs. */
+struct drained_node {
+    const struct node *node;
+    struct objs volumes; /* Each is a volume_outlook. */
+    bool is_empty;       /* No allocation and no ephemeral disk keeps the drain from ending. */
+};
+void drain_want_moves(struct move_pass *p, struct drained_node *n);
+void drain_finish(struct move_pass *p, const struct drained_node *n);
+
+/* sets.c. A volume, the instances that mount it, their other volumes and so on form one move.
+ * `strays` are volumes in transit from the node that no move has. Returns the outlooks. */
+struct objs volumes_want_moves(struct move_pass *p, const struct node *n, struct objs strays);
+
+/* rebalancing.c */
+struct rebalancing {
+    struct command *cancellations;
+    struct map sources; /* Moves leave these nodes. */
+    struct map awaited; /* A move that has not begun goes to these nodes. */
+};
+void rebalancing_want_moves(struct move_pass *p, struct rebalancing *r);
+void rebalancing_advance(struct move_pass *p, struct rebalancing *r, struct active_move *am);
+void rebalancing_finish(struct move_pass *p, struct rebalancing *r);
+
+/* plugins.c */
+void plugins_want_moves(struct move_pass *p);

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/controllers/moves/limits.h"
+
+#include "server/controllers/rebalance.h"
+
+struct group_limit {
+    struct availability count;
+    int64_t max_parallel, occupied, offered;
+    const struct allocation *newest;
+};
+
+static enum standing standing_of(const struct move_pass *p, const struct allocation *x)
+{
+    return alloc_standing(x, state_get_node(p->snap, &x->node_id));
+}
+
+bool alloc_awaits_verdict(const struct move_pass *p, const struct allocation *x)
+{
+    const enum standing s = standing_of(p, x);
+    return (s == STANDING_STARTING && !alloc_is_suspended(p->snap, x)) || s == STANDING_UNPROVEN;
+}
+
+/* Such an allocation is about to stop, whatever becomes of its move. */
+static bool is_leaving(const struct allocation *x)
+{
+    return alloc_should_migrate(x) &&
+           (alloc_migrate_mode(x) <= MIGRATE_WITHIN_LIMIT ||
+            (alloc_is_handing_over(x) && !uuid_is_zero(&x->next_allocation)));
+}
+
+static void count_alloc(struct move_pass *p, struct job_facts *f, const struct allocation *x)
+{
+    struct group_limit *g =
+        pass_require(p, map_get_or_create(&f->groups, nonull(x->task_group), sizeof(*g)));
+    if (!g)
+        return;
+    g->occupied += !alloc_is_replaced(x);
+    g->newest = !g->newest || x->job_version > g->newest->job_version ? x : g->newest;
+    if (alloc_terminal(x) || alloc_is_canary(x))
+        return;
+    const struct active_move *am = map_get(&p->owners, uuid_key(&x->id));
+    const struct allocation *other = map_get(&f->by_name, str_of(x->name));
+    if (!other || other->create_index < x->create_index)
+        pass_check(p, map_put(&f->by_name, str_of(x->name), (void *)x, NULL));
+    f->has_moving_alloc |= is_leaving(x);
+    if (is_leaving(x))
+        g->count.starting++;
+    else
+        availability_add(&g->count, standing_of(p, x), am);
+    g->offered += alloc_should_migrate(x) && am && am->m.step == MOVE_PLANNED;
+}
+
+/* A group that an unfinished update has renamed runs with its last version. Its successor may have
+ * filled some of its places, so only the occupied ones count. The reconciler has the last word. */
+static void read_limit(const struct job *j, struct group_limit *g)
+{
+    const struct task_group *spec = alloc_latest_group(j, g->newest);
+    const bool is_outgoing = !job_find_group(j, g->newest->task_group);
+    g->count.count = !spec ? 0 : is_outgoing ? MIN(spec->count, g->occupied) : spec->count;
+    g->max_parallel = spec && spec->migrate ? spec->migrate->max_parallel : 1;
+}
+
+struct job_facts *job_facts_of(struct move_pass *p, const struct job *j)
+{
+    static _Thread_local struct job_facts none;
+    struct job_facts *f = map_get(&p->jobs, str_n((const char *)&j, sizeof(j)));
+    struct state_iter it;
+    if (f)
+        return f;
+    const char *key = arena_memdup(p->a, &j, sizeof(j));
+    if (!pass_require(p, key) || !(f = pass_require(p, arena_new_of(p->a, struct job_facts))) ||
+        !pass_check(p, map_put(&p->jobs, str_n(key, sizeof(j)), f, NULL)))
+        return memset(&none, 0, sizeof(none));
+    f->has_one_version = true;
+    state_allocs_by_job(&it, p->snap, j->ns, j->id);
+    for (const struct allocation *x; (x = state_next(&it)); p->out->visited++) {
+        if (x->desired_status != ALLOC_RUN || x->job_create_index != j->create_index)
+            continue;
+        count_alloc(p, f, x);
+        f->has_one_version &= alloc_terminal(x) || x->job_version == j->version;
+        f->awaits_verdict =
+            f->awaits_verdict || (!alloc_was_healthy(x) && alloc_awaits_verdict(p, x));
+    }
+    struct map_slot *slot;
+    for (size_t i = 0; (slot = map_next(&f->groups, &i));)
+        read_limit(j, slot->value);
+    const struct job_stats *stats = state_get_job_stats(p->snap, j->ns, j->id);
+    f->is_waiting = stats && stats->live_evals;
+    state_evals_by_job(&it, p->snap, j->ns, j->id);
+    for (const struct evaluation *e; f->is_waiting && !f->is_evaluated && (e = state_next(&it));)
+        f->is_evaluated = e->status == EVAL_PENDING && e->wait_until <= p->now;
+    return f;
+}
+
+void job_facts_clear(struct move_pass *p)
+{
+    struct map_slot *slot;
+    for (size_t i = 0; (slot = map_next(&p->jobs, &i));) {
+        struct job_facts *f = slot->value;
+        map_free_with_values(&f->groups);
+        map_free(&f->by_name);
+        map_free(&f->requests);
+    }
+    map_free(&p->jobs);
+}
+
+/* --- limits --- */
+
+/* Returns NULL if no limit applies. Canaries are no part of the count. */
+static struct group_limit *limit_of(struct move_pass *p, const struct member *x)
+{
+    if (!member_is_service(x) || !member_runs(x) || alloc_is_canary(x->alloc) ||
+        is_leaving(x->alloc))
+        return NULL;
+    return map_get(&job_facts_of(p, x->job)->groups, str_of(x->alloc->task_group));
+}
+
+bool limit_take(struct move_pass *p, struct active_move *am, bool commits)
+{
+    if (am->has_slot || am->m.cause == MOVE_CSI_PLUGIN || pass_is_forced(p, am->source))
+        return true;
+    struct member *x = am->members;
+    bool is_allowed = true;
+    for (; is_allowed && x < am->members + am->m.instances.n; x++) {
+        struct group_limit *g = limit_of(p, x);
+        if (!g)
+            continue;
+        const enum standing s = standing_of(p, x->alloc);
+        x->before = g->count;
+        is_allowed = (am->m.cause != MOVE_REBALANCE || s == STANDING_SERVING) &&
+                     availability_take(&g->count, s, g->max_parallel);
+    }
+    am->has_slot = is_allowed && commits;
+    for (size_t i = 0; am->has_slot && i < am->m.instances.n; i++)
+        if (limit_of(p, &am->members[i]))
+            job_facts_of(p, am->members[i].job)->has_moving_alloc = true;
+    while (!am->has_slot && x-- > am->members)
+        if (limit_of(p, x))
+            limit_of(p, x)->count = x->before;
+    return is_allowed;
+}
+
+bool limit_offer(struct move_pass *p, const struct member *x, bool stops)
+{
+    struct group_limit *g = limit_of(p, x);
+    if (!g)
+        return stops;
+    struct availability after = g->count;
+    const bool is_new = !alloc_should_migrate(x->alloc);
+    if ((is_new && g->offered >= g->max_parallel) ||
+        !availability_take(&after, standing_of(p, x->alloc), g->max_parallel))
+        return false;
+    g->offered += is_new;
+    g->count = stops ? after : g->count;
+    return true;
+}
+
+/* --- replacements --- */
+
+static const struct allocation *find_on_target(struct move_pass *p, const struct active_move *am,
+                                               const struct member *x)
+{
+    struct state_iter it;
+    const struct allocation *other;
+    state_allocs_by_node(&it, p->snap, &am->m.target_id);
+    while ((other = state_next(&it)) &&
+           (alloc_terminal(other) || other->job_create_index != x->job->create_index ||
+            !streq(other->name, x->instance->name)))
+        ;
+    return other;
+}
+
+const struct allocation *member_successor(struct move_pass *p, const struct active_move *am,
+                                          const struct member *x)
+{
+    if (!x->job || (member_runs(x) && uuid_is_zero(&x->alloc->next_allocation)))
+        return NULL;
+    if (job_runs_everywhere(x->job))
+        return find_on_target(p, am, x);
+    const struct allocation *next =
+        x->alloc ? state_get_alloc(p->snap, &x->alloc->next_allocation) : NULL;
+    if (!next || alloc_terminal(next))
+        next = map_get(&job_facts_of(p, x->job)->by_name, str_of(x->instance->name));
+    return next != x->alloc ? next : NULL;
+}
+
+bool member_needs_room(struct move_pass *p, const struct active_move *am, const struct member *x)
+{
+    if (!x->job || x->instance->is_idle || member_successor(p, am, x))
+        return false;
+    if (member_runs(x) || job_runs_everywhere(x->job))
+        return true;
+    /* Without volumes, the plan that stops an allocation places the next one, or fails to. */
+    const struct job_facts *f = job_facts_of(p, x->job);
+    return am->m.volumes.n ? f->is_waiting : f->is_evaluated;
+}

@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/controllers/moves/moves.h"
+
+#include <errno.h>
+
+#include "model/csi.h"
+#include "sched/place/placer.h"
+#include "server/controllers/moves/effects.h"
+#include "server/controllers/moves/features.h"
+#include "server/controllers/moves/limits.h"
+#include "server/controllers/moves/steps.h"
+#include "server/controllers/scheduling.h"
+
+#define KEEP_TIME (5 * NSEC_MIN) /* A move that has ended can be read for at least this long. */
+
+/* --- collecting the moves --- */
+
+static void iterate_stored(const struct move_pass *p, struct state_iter *it)
+{
+    if (p->preview)
+        state_moves_by_source(it, p->snap, &p->preview->id);
+    else
+        state_iter_all(it, p->snap, TABLE_MOVES);
+}
+
+static void load_moves_under_way(struct move_pass *p)
+{
+    struct state_iter it;
+    iterate_stored(p, &it);
+    for (const struct move *m; (m = state_next(&it));) {
+        if (move_is_under_way(m))
+            pass_load(p, m);
+        else if (move_is_stuck(m))
+            pass_add_id(p, &p->with_stuck_move, &m->source_id, m);
+    }
+}
+
+/* These are the planned moves that no feature wants any more, and those that have ended. */
+static void load_other_moves(struct move_pass *p)
+{
+    struct state_iter it;
+    iterate_stored(p, &it);
+    for (const struct move *m; (m = state_next(&it));) {
+        if (map_get(&p->by_id, uuid_key(&m->id)))
+            continue;
+        const nsec_t until = (m->step_time / NSEC_MIN + 1) * NSEC_MIN + KEEP_TIME;
+        struct command *c = move_has_ended(m) && p->now >= until
+                                ? pass_command(p, MIGRATE_NOW, sizeof(m->id))
+                                : NULL;
+        if (c)
+            pass_check(p, uuids_add(p->a, &c->alloc_transition.forgotten_moves, &m->id));
+        else if (move_has_ended(m))
+            pass_wake_at(p, until);
+        else
+            pass_load(p, m);
+    }
+}
+
+/* Maps the ID of a node to the list of the volumes that are leaving it without a move. */
+static void find_strays(struct move_pass *p, struct map *ret)
+{
+    struct state_iter it;
+    state_iter_all(&it, p->snap, TABLE_VOLUMES);
+    for (const struct volume *v; (v = state_next(&it));) {
+        if (!streq(v->unfinished, VOLUME_MOVE) || map_get(&p->owners, uuid_key(&v->id)))
+            continue;
+        struct objs *list = map_get(ret, uuid_key(&v->from_node))
+                                ?: pass_require(p, arena_new_of(p->a, struct objs));
+        if (list && pass_check(p, objs_add(p->a, list, (void *)v)))
+            pass_add_id(p, ret, &v->from_node, list);
+    }
+}
+
+/* A drain in a restored snapshot may have ended long ago. If it has no time left, it would stop all
+ * that runs on the node at once. */
+static bool cancels_outdated_drain(struct move_pass *p, const struct node *n)
+{
+    const nsec_t restored = state_restore_time(p->snap, p->now);
+    if (p->preview || !n->last_drain || n->last_drain->updated_at >= restored ||
+        !drain_is_expired(n->drain, restored + CLIENT_REPORT_TIME))
+        return false;
+    struct command *c = pass_require(p, command_new(p->a, CMD_NODE_DRAIN));
+    if (c && pass_check(p, smap_set(p->a, &c->node_drain.meta, "cancel_message",
+                                    "A snapshot was restored when the drain had no time left"))) {
+        c->node_drain.id = n->id;
+        c->node_drain.mark_eligible = n->until_start;
+        pass_check(p, objs_add(p->a, &p->out->commands, c));
+    }
+    return true;
+}
+
+static void want_moves_of_node(struct move_pass *p, const struct node *n, const struct map *strays,
+                               struct objs *drains)
+{
+    const struct objs *own = strays->n ? map_get(strays, uuid_key(&n->id)) : NULL;
+    if ((!n->drain && !own) || (n->drain && cancels_outdated_drain(p, n)))
+        return;
+    const struct objs volumes = volumes_want_moves(p, n, own ? *own : (struct objs){0});
+    struct drained_node *d =
+        n->drain ? pass_require(p, arena_new_of(p->a, struct drained_node)) : NULL;
+    if (!d || !pass_check(p, objs_add(p->a, drains, d)))
+        return;
+    *d = (struct drained_node){n, volumes};
+    p->out->busy = true;
+    pass_add_id(p, &p->draining, &n->id, d);
+    drain_want_moves(p, d);
+}
+
+static struct objs want_moves_of_drains(struct move_pass *p)
+{
+    cleanup_map struct map strays = {0};
+    struct objs drains = {0};
+    struct state_iter it;
+    find_strays(p, &strays);
+    state_iter_all(&it, p->snap, TABLE_NODES);
+    for (const struct node *n; !p->preview && (n = state_next(&it));)
+        want_moves_of_node(p, n, &strays, &drains);
+    if (p->preview)
+        want_moves_of_node(p, p->preview, &strays, &drains);
+    OBJS_FOR (struct active_move, am, p->moves) {
+        if (am->m.cause != MOVE_DRAIN)
+            continue;
+        am->is_wanted = map_get(&p->draining, uuid_key(&am->m.source_id));
+        if (am->is_wanted)
+            am->m.deadline = am->source->drain->deadline < 0 ? am->source->drain->started_at
+                                                             : am->source->drain->force_deadline;
+    }
+    return drains;
+}
+
+/* --- their order --- */
+
+/* Moves that hold room come first, and those that have found none come after the others. Within a
+ * group, the allocations that contribute least stop first. */
+struct rank {
+    int64_t keys[5];
+    struct active_move *move;
+};
+
+static struct rank rank_of(struct active_move *am)
+{
+    const struct member *x = am->m.instances.n ? am->members : &(struct member){0};
+    const bool is_plan = am->m.cause == MOVE_REBALANCE;
+    return (struct rank){{move_is_under_way(&am->m) ? 0
+                          : is_plan                 ? 3
+                          : move_is_stuck(&am->m)   ? 2
+                                                    : 1,
+                          is_plan  ? am->m.order
+                          : x->job ? -x->job->priority
+                                   : 0,
+                          x->job ? (int64_t)x->job->create_index : 0,
+                          x->alloc ? alloc_standing(x->alloc, am->source) : 0,
+                          x->instance ? alloc_name_index(nonull(x->instance->name)) : 0},
+                         am};
+}
+
+static int compare_ranks(const void *left, const void *right)
+{
+    const struct rank *a = left, *b = right;
+    for (size_t i = 0; i < ARRAY_LEN(a->keys); i++)
+        if (a->keys[i] != b->keys[i])
+            return a->keys[i] < b->keys[i] ? -1 : 1;
+    return uuid_cmp(&a->move->m.id, &b->move->m.id);
+}
+
+static void sort_moves(struct move_pass *p)
+{
+    struct rank *ranks = pass_require(p, arena_array(p->a, struct rank, p->moves.n + 1));
+    if (!ranks)
+        return;
+    OBJS_FOR (struct active_move, am, p->moves)
+        ranks[am_i] = rank_of(am);
+    qsort(ranks, p->moves.n, sizeof(*ranks), compare_ranks);
+    for (size_t i = 0; i < p->moves.n; i++)
+        p->moves.items[i] = ranks[i].move;
+}
+
+/* If volumes cannot move, each service that uses them may find others of the same names. */
+static void try_members_alone(struct move_pass *p, const struct active_move *am)
+{
+    if (!am->m.volumes.n || !move_is_stuck(&am->m) || am->m.wait == MOVE_WAIT_TRANSFER)
+        return;
+    FOR_EACH_MEMBER (x, am) {
+        struct active_move *own = member_is_service(x) && member_runs(x)
+                                      ? pass_want(p, move_of_alloc(p->a, x->alloc, MOVE_DRAIN))
+                                      : NULL;
+        if (own) {
+            own->m.leaves_volumes = true;
+            own->m.deadline = am->m.deadline;
+        }
+    }
+}
+
+static void advance_moves(struct move_pass *p, struct rebalancing *plans)
+{
+    sort_moves(p);
+    for (size_t i = 0; !p->error && i < p->moves.n; i++) {
+        struct active_move *am = p->moves.items[i];
+        if (am->m.cause == MOVE_REBALANCE)
+            rebalancing_advance(p, plans, am);
+        else
+            move_advance(p, am);
+        try_members_alone(p, am);
+    }
+}
+
+/* --- a pass --- */
+
+static int end_pass(struct move_pass *p)
+{
+    struct map *sets[] = {&p->by_id,    &p->owners,          &p->draining,
+                          &p->asked,    &p->with_stuck_move, &p->with_planned_target,
+                          &p->evaluated};
+    for (size_t i = 0; i < ARRAY_LEN(sets); i++)
+        map_free(sets[i]);
+    map_free_with_values(&p->budgets);
+    job_facts_clear(p);
+    ledger_set_snapshot(placer_ledger(p->placer), NULL);
+    return p->error;
+}
+
+static int run_pass(void *placer, struct arena *a, const struct snap *snap, nsec_t now,
+                    uint64_t seed[2], struct controller_result *ret)
+{
+    struct move_pass p = {a, snap, placer, now, seed, ret};
+    struct rebalancing plans = {0};
+    /* The reservations of the last pass are in the ledger by now, unless their entry has failed. */
+    ret->has_freed_room = placer_undo_queries(placer, 0, NULL) > 0;
+    ledger_set_snapshot(placer_ledger(placer), snap);
+    load_moves_under_way(&p);
+    const struct objs drains = want_moves_of_drains(&p);
+    rebalancing_want_moves(&p, &plans);
+    plugins_want_moves(&p);
+    load_other_moves(&p);
+    advance_moves(&p, &plans);
+    rebalancing_finish(&p, &plans);
+    moves_commit(&p);
+    OBJS_FOR (const struct drained_node, d, drains)
+        drain_finish(&p, d);
+    return end_pass(&p);
+}
+
+int moves_preview(struct placer *placer, struct arena *a, const struct snap *snap,
+                  const struct node *draining, nsec_t now, struct budget_cancel cancel,
+                  struct drain_preview *ret)
+{
+    uint64_t seed[2] = {snap_index(snap), 1};
+    struct controller_result unused = {};
+    struct move_pass p = {a, snap, placer, now, seed, &unused, draining, cancel};
+    struct rebalancing plans = {0};
+    load_moves_under_way(&p);
+    const struct objs drains = want_moves_of_drains(&p);
+    advance_moves(&p, &plans);
+    /* A later pass finds the distinct places and the quota that the other moves give up. */
+    OBJS_FOR (struct active_move, am, p.moves)
+        if (move_is_stuck(&am->m) && !am->m.volumes.n)
+            move_advance(&p, am);
+    map_free(&plans.awaited);
+    *ret = (struct drain_preview){
+        p.moves, drains.n ? ((struct drained_node *)drains.items[0])->volumes : (struct objs){0}};
+    return end_pass(&p);
+}
+
+/* While anything moves, every allocation matters, because replacements have to become healthy. */
+static bool is_relevant_change(const struct store_change *c, bool busy)
+{
+    if (c->table == TABLE_NODES) {
+        const struct node *old = state_data(c->old), *n = state_data(c->now);
+        return busy ||
+               (n &&
+                (n->drain || (old && old->csi_nodes.n > n->csi_nodes.n) ||
+                 (old && old->status != n->status && smap_get(&n->attributes, CSI_ATTRIBUTE))));
+    }
+    const struct job_stats *s = c->table == TABLE_JOB_STATS ? state_data(c->now) : NULL;
+    const struct volume *v = c->table == TABLE_VOLUMES ? state_data(c->now) : NULL;
+    return (s && s->rebalancing) || (v && streq(v->unfinished, VOLUME_MOVE)) ||
+           c->table == TABLE_MOVES || c->table == TABLE_RESERVATIONS ||
+           c->table == TABLE_CSI_CLAIMS ||
+           (busy &&
+            (c->table == TABLE_ALLOCS || c->table == TABLE_JOBS || c->table == TABLE_INSTANCES ||
+             c->table == TABLE_VOLUMES || c->table == TABLE_EVALS || c->table == TABLE_QUOTAS ||
+             c->table == TABLE_VOLUME_CLAIMS || c->table == TABLE_SCHEDULER_CONFIG));
+}
+
+const struct controller_ops move_controller = {is_relevant_change, run_pass, .uses_placer = true};

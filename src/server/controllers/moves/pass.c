@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/controllers/moves/pass.h"
+
+#include <errno.h>
+
+#include "model/constraint.h"
+#include "sched/sched.h"
+
+bool pass_check(struct move_pass *p, int r)
+{
+    p->error = p->error ?: MIN(r, 0);
+    return r >= 0;
+}
+
+void *pass_require(struct move_pass *p, const void *pointer)
+{
+    pass_check(p, pointer ? 0 : -ENOMEM);
+    return (void *)(uintptr_t)pointer;
+}
+
+void pass_add_id(struct move_pass *p, struct map *set, const struct uuid *id, const void *value)
+{
+    if (!map_get(set, uuid_key(id)))
+        pass_check(p, map_put(set, uuid_key(id), (void *)(uintptr_t)value, NULL));
+}
+
+void pass_wake_at(struct move_pass *p, nsec_t at)
+{
+    if (at > p->now && (!p->out->next || at < p->out->next))
+        p->out->next = at;
+}
+
+const struct node *pass_node(const struct move_pass *p, const struct uuid *id)
+{
+    return p->preview && uuid_eq(id, &p->preview->id) ? p->preview : state_get_node(p->snap, id);
+}
+
+struct budget *pass_budget(struct move_pass *p, const char *ns)
+{
+    struct budget *b = pass_require(p, map_get_or_create(&p->budgets, ns, sizeof(*b)));
+    if (b && !b->max.steps) {
+        *b = constraint_budget(snap_count(p->snap, TABLE_NODES));
+        b->cancel = p->cancel;
+    }
+    return b;
+}
+
+struct job *pass_job(const struct move_pass *p, const char *ns, const char *id, uint64_t created)
+{
+    const struct job *j = state_get_job(p->snap, ns, id);
+    return j && !j->stop && j->create_index == created ? (struct job *)(uintptr_t)j : NULL;
+}
+
+/* On a region's only node, it is useless to wait for replacements. */
+bool pass_is_forced(const struct move_pass *p, const struct node *source)
+{
+    const struct drain_strategy *d = source ? source->drain : NULL;
+    return d && (drain_is_expired(d, p->now) ||
+                 (d->allows_downtime == 1 && snap_count(p->snap, TABLE_NODES) == 1));
+}
+
+/* --- working copies --- */
+
+static struct member read_member(struct move_pass *p, const struct move *m,
+                                 const struct move_instance *i)
+{
+    struct member x = {i, state_get_alloc(p->snap, &i->alloc_id),
+                       pass_job(p, m->ns, i->job_id, i->job_create_index)};
+    const struct allocation on_target = {.name = i->name,
+                                         .node_id = m->target_id,
+                                         .deployment_status =
+                                             x.alloc ? x.alloc->deployment_status : NULL};
+    const struct reservation *r =
+        x.job && move_is_under_way(m) ? state_reservation_of(p->snap, x.job, &on_target) : NULL;
+    x.room = r && uuid_eq(&r->owner_id, &m->id) ? r : NULL;
+    return x;
+}
+
+static struct active_move *add_move(struct move_pass *p, const struct move *m,
+                                    const struct move *stored)
+{
+    struct active_move *am = pass_require(p, arena_new_of(p->a, struct active_move));
+    struct member *members = pass_require(p, arena_array(p->a, struct member, m->instances.n + 1));
+    if (!am || !members || !pass_check(p, objs_add(p->a, &p->moves, am)))
+        return NULL;
+    *am = (struct active_move){*m, stored, pass_node(p, &m->source_id), members};
+    pass_add_id(p, &p->by_id, &am->m.id, am);
+    OBJS_FOR (const struct move_instance, i, m->instances) {
+        members[i_i] = read_member(p, m, i);
+        if (members[i_i].alloc)
+            pass_add_id(p, &p->owners, &i->alloc_id, am);
+    }
+    OBJS_FOR (const struct move_volume, v, m->volumes)
+        pass_add_id(p, &p->owners, &v->id, am);
+    p->out->busy = true;
+    p->out->visited += 1 + m->instances.n;
+    return am;
+}
+
+struct active_move *pass_load(struct move_pass *p, const struct move *stored)
+{
+    struct active_move *am = add_move(p, stored, stored);
+    if (am) /* The mark of a plugin cannot be withdrawn. */
+        am->is_wanted = stored->cause == MOVE_CSI_PLUGIN && move_is_under_way(stored);
+    return am;
+}
+
+struct active_move *pass_want(struct move_pass *p, const struct move *wanted)
+{
+    if (!pass_require(p, wanted) || map_get(&p->by_id, uuid_key(&wanted->id)))
+        return NULL;
+    const struct move *stored = state_get_move(p->snap, &wanted->id);
+    const bool is_same =
+        stored && stored->cause == wanted->cause && uuid_eq(&stored->source_id, &wanted->source_id);
+    struct move m = *wanted;
+    m.step_time = p->now;
+    m.create_index = stored ? stored->create_index : 0;
+    if (is_same && stored->step == MOVE_PLANNED && wanted->step == MOVE_PLANNED) {
+        m = *stored;
+        m.instances = wanted->instances;
+        m.volumes = wanted->volumes;
+        m.order = wanted->order;
+        m.target_id = wanted->cause == MOVE_DRAIN ? m.target_id : wanted->target_id;
+    } else if (is_same) {
+        m.failed_nodes = stored->failed_nodes;
+        m.failure = stored->failure;
+        m.failed_at = stored->failed_at;
+        m.retry_at = stored->retry_at;
+    }
+    struct active_move *am = add_move(p, &m, stored);
+    if (am)
+        am->is_wanted = true;
+    return am;
+}
+
+/* --- commands --- */
+
+static struct command *new_command(struct move_pass *p, int mark)
+{
+    struct command *c = command_new(p->a, CMD_ALLOC_TRANSITION);
+    struct desired_transition *t = model_new(&desired_transition_schema, p->a);
+    if (!pass_require(p, c) || !pass_require(p, t) ||
+        !pass_check(p, objs_add(p->a, &p->out->commands, c)))
+        return NULL;
+    *(mark == MARK_RESCHEDULE ? &t->force_reschedule : &t->migrate) = 1;
+    t->migrate_mode = mark < MARK_END ? mark : MIGRATE_NOW;
+    if (mark == MARK_END)
+        t->migrate_disable_placement = 1;
+    c->alloc_transition.transition = t;
+    return c;
+}
+
+struct command *pass_command(struct move_pass *p, int mark, size_t bytes)
+{
+    if (!p->batches[mark].command || p->batches[mark].bytes > SCHED_PIECE_BYTES / 4) {
+        p->batches[mark].command = new_command(p, mark);
+        p->batches[mark].bytes = 0;
+    }
+    p->batches[mark].bytes += bytes;
+    return p->batches[mark].command;
+}
+
+void pass_evaluate(struct move_pass *p, int mark, const struct job *j, const char *trigger)
+{
+    struct command *c = p->batches[mark].command ?: pass_command(p, mark, 0);
+    const uint64_t own[] = {(uintptr_t)c, j->create_index, hash_bytes(j->id, strlen(j->id), 0)};
+    if (!c || map_get(&p->evaluated, str_n((const char *)own, sizeof(own))))
+        return;
+    const char *key = pass_require(p, arena_memdup(p->a, own, sizeof(own)));
+    struct evaluation *e = pass_require(p, controller_new_eval(p->a, p->seed, j, trigger));
+    if (key && e && pass_check(p, objs_add(p->a, &c->evals, e)))
+        pass_check(p, map_put(&p->evaluated, str_n(key, sizeof(own)), e, NULL));
+}
+
+void pass_mark(struct move_pass *p, int mark, const struct allocation *x, const char *trigger)
+{
+    struct command *c = pass_command(p, mark, 256 + strlen(x->job_id));
+    if (c && pass_check(p, uuids_add(p->a, &c->alloc_transition.ids, &x->id)))
+        pass_evaluate(p, mark, x->job, trigger);
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+/* One pass of the controller of moves: the working copies of the moves, and the commands that store
+ * them. A lack of memory is recorded in `error`, and the pass then proposes nothing. */
+#pragma once
+#include "base/hash.h"
+#include "model/deployment.h"
+#include "model/migration.h"
+#include "sched/rules/availability.h"
+#include "server/controllers/moves/moves.h"
+#include "state/moves.h"
+
+/* One instance of a move, with what the snapshot says about it. */
+struct member {
+    const struct move_instance *instance;
+    const struct allocation *alloc; /* It is the one on the source, and may be NULL. */
+    struct job *job;                /* It is the newest version, or NULL if the job is stopped. */
+    const struct reservation *room; /* It is stored or new, and may be NULL. */
+    const struct allocation *found; /* It is the placer's last answer, and may be NULL. */
+    struct availability before;     /* limit_take() restores this count if it fails. */
+};
+
+struct active_move {
+    struct move m;
+    const struct move *stored; /* It may be NULL. */
+    const struct node *source; /* It is NULL if the node was purged. */
+    struct member *members;    /* It has one for each of m.instances. */
+    bool is_wanted;            /* Its cause still exists. */
+    bool awaits_turn;          /* Its feature lets another move go first. */
+    const char *turned_back;   /* It says why the move has given up its target in this pass. */
+    bool has_slot;             /* It counts against the limits of its groups. */
+    bool is_fresh;             /* Its reservations were made in this pass. */
+    bool is_deferred;          /* The pass had no time left to ask the placer. */
+    /* The scheduler needs no reservation for it, because it preempts or places nothing. */
+    bool needs_no_reservation;
+};
+
+/* The first marks are those of enum migrate_mode. */
+enum mark {
+    MARK_END = MIGRATE_START_FIRST + 1, /* Batch work stops, and is not replaced. */
+    MARK_RESCHEDULE,                    /* A failed allocation is replaced without a delay. */
+    N_MARKS
+};
+
+struct move_pass {
+    struct arena *a;
+    const struct snap *snap;
+    struct placer *placer;
+    nsec_t now;
+    uint64_t *seed;
+    struct controller_result *out;
+    const struct node *preview; /* A dry run has this node instead of the stored one. */
+    struct budget_cancel cancel;
+    int error;
+
+    struct objs moves;
+    struct map by_id;
+    struct map owners;  /* It has the active_move for the IDs of allocations and volumes. */
+    struct map jobs;    /* It belongs to limits.c. */
+    struct map budgets; /* It has the placer's work so far for each namespace. */
+    /* These sets have the IDs of source nodes. */
+    struct map draining, asked, with_stuck_move, with_planned_target;
+    struct {
+        struct command *command;
+        size_t bytes;
+    } batches[N_MARKS];
+    struct map evaluated; /* It has a key for each command and job. */
+};
+
+#define FOR_EACH_MEMBER(it, am)                                                                    \
+    for (struct member * (it) = (am)->members; (it) < (am)->members + (am)->m.instances.n; (it)++)
+
+static inline bool member_runs(const struct member *x)
+{
+    return x->alloc && !alloc_terminal(x->alloc);
+}
+static inline bool member_is_service(const struct member *x)
+{
+    return x->job && x->job->type == JOB_SERVICE && !x->instance->is_idle;
+}
+
+/* The first records a negative result as the error, and the second a NULL pointer. */
+bool pass_check(struct move_pass *p, int r);
+void *pass_require(struct move_pass *p, const void *pointer);
+/* Adds the ID, which must outlive the pass, unless the map has it already. */
+void pass_add_id(struct move_pass *p, struct map *set, const struct uuid *id, const void *value);
+void pass_wake_at(struct move_pass *p, nsec_t at);
+const struct node *pass_node(const struct move_pass *p, const struct uuid *id);
+/* Returns the budget for the placer's work for a namespace, or NULL if memory is short. */
+struct budget *pass_budget(struct move_pass *p, const char *ns);
+/* Returns the newest version of the job, unless that is stopped or the job was purged. */
+struct job *pass_job(const struct move_pass *p, const char *ns, const char *id, uint64_t created);
+
+/* Adds a working copy of a stored move. Returns NULL if memory is short. */
+struct active_move *pass_load(struct move_pass *p, const struct move *stored);
+/* Adds a move that a feature wants, which may be NULL for lack of memory. It continues the planned
+ * move of that ID, if there is one. */
+struct active_move *pass_want(struct move_pass *p, const struct move *m);
+/* Returns whether the move's drain stops its allocations whatever becomes of them. */
+bool pass_is_forced(const struct move_pass *p, const struct node *source);
+
+/* Returns the command that carries these marks, and counts that many more bytes for it. It is NULL
+ * if memory is short. */
+struct command *pass_command(struct move_pass *p, int mark, size_t bytes);
+void pass_evaluate(struct move_pass *p, int mark, const struct job *j, const char *trigger);
+void pass_mark(struct move_pass *p, int mark, const struct allocation *x, const char *trigger);

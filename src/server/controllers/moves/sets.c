@@ -1,0 +1,334 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Finds the moves of a node's dynamic host volumes. If instance A mounts the volumes x and y, and B
+ * mounts y and z, then all five form one move. A volume without such an instance moves if a job
+ * that may run again names it. */
+#include "sched/rules/feasible.h"
+#include "server/controllers/moves/features.h"
+#include "server/controllers/moves/limits.h"
+#include "state/instances.h"
+
+struct use {
+    struct volume_outlook outlook;
+    struct use *parent; /* The uses of one move form a tree. */
+    bool has_user;
+    bool has_duplicate; /* Another node has a volume of this name. */
+    struct move *move;  /* The root of a tree has it. */
+};
+
+struct user {
+    struct use *use;
+    struct move_instance *instance;
+};
+
+struct survey {
+    struct move_pass *p;
+    const struct node *n;
+    struct objs uses, users;
+    struct map by_name;
+    struct map by_stem; /* This maps "data" to a list of the uses of "data[0]", "data[1]", etc. */
+};
+
+/* --- volumes --- */
+
+/* The snapshots of these plugins are directories, which another node can read. */
+static const char *why_fixed(const struct node *n, const struct volume *v)
+{
+    if (isempty(v->plugin_id))
+        return "it was registered there";
+    if (!smap_get(&n->attributes, "nomad.release"))
+        return "the node's agent is Nomad's, which cannot transfer volume data";
+    return v->snapshots.n && !list_has("mkdir,quota,btrfs", v->plugin_id)
+               ? "its plugin cannot take snapshots along"
+               : NULL;
+}
+
+static void add_use(struct survey *s, const struct volume *v)
+{
+    struct move_pass *p = s->p;
+    const struct active_move *owner = map_get(&p->owners, uuid_key(&v->id));
+    struct use *u = pass_require(p, arena_new_of(p->a, struct use));
+    if (!u || !pass_check(p, objs_add(p->a, &s->uses, u)
+                                 ?: map_put(&s->by_name, str_of(v->name), u, NULL)))
+        return;
+    u->outlook = (struct volume_outlook){
+        v, owner ? &owner->m : NULL, streq(v->unfinished, VOLUME_MOVE) ? NULL : why_fixed(s->n, v)};
+    if (alloc_name_index(v->name) < 0)
+        return;
+    const struct str stem = str_n(v->name, (size_t)(strrchr(v->name, '[') - v->name));
+    struct objs *list =
+        map_get(&s->by_stem, stem) ?: pass_require(p, arena_new_of(p->a, struct objs));
+    if (list)
+        pass_check(p, map_put(&s->by_stem, stem, list, NULL) ?: objs_add(p->a, list, u));
+}
+
+static struct use *find_use(const struct survey *s, const char *ns, const char *name)
+{
+    struct use *u = map_get(&s->by_name, str_of(name));
+    return u && (!ns || streq(ns, u->outlook.volume->ns)) ? u : NULL;
+}
+
+static struct use *root_of(struct use *u)
+{
+    while (u->parent)
+        u = u->parent = u->parent->parent ?: u->parent;
+    return u;
+}
+
+static void find_duplicates(struct survey *s)
+{
+    struct state_iter it;
+    struct use *u;
+    state_iter_all(&it, s->p->snap, TABLE_VOLUMES);
+    for (const struct volume *v; (v = state_next(&it)); s->p->out->visited++)
+        if ((u = find_use(s, v->ns, v->name)) && u->outlook.volume != v)
+            u->has_duplicate = true;
+    state_iter_all(&it, s->p->snap, TABLE_NODES);
+    for (const struct node *n; (n = state_next(&it));)
+        for (size_t i = 0; i < n->host_volumes.n; i++)
+            if ((u = find_use(s, NULL, n->host_volumes.items[i].key)))
+                u->has_duplicate |=
+                    uuid_is_zero(&((struct host_volume *)n->host_volumes.items[i].value)->id);
+}
+
+/* --- their users --- */
+
+/* Joins the movable volumes of an instance with `set`, which may be NULL, and returns the result.
+ * A volume that is in another move already takes the allocation, which may be NULL, along. */
+static struct use *join_volumes(struct survey *s, struct use *set, const struct job *j,
+                                const struct task_group *g, const char *name,
+                                const struct allocation *x)
+{
+    cleanup_arena struct arena *scratch =
+        g && g->volumes.n ? pass_require(s->p, arena_new(0)) : NULL;
+    for (size_t i = 0; scratch && i < g->volumes.n; i++) {
+        const struct volume_request *q = g->volumes.items[i].value;
+        const char *source = pass_require(s->p, volume_source(scratch, q, name));
+        struct use *u = source && !volume_is_csi(q) ? find_use(s, j->ns, source) : NULL;
+        if (!u)
+            continue;
+        u->has_user = true;
+        u->outlook.is_needed |= !job_runs_everywhere(j);
+        if (u->outlook.move && x)
+            pass_add_id(s->p, &s->p->owners, &x->id,
+                        container_of(u->outlook.move, struct active_move, m));
+        if (u->outlook.move || u->outlook.why)
+            continue;
+        if (set && root_of(set) != root_of(u))
+            root_of(u)->parent = root_of(set);
+        set = u;
+    }
+    return set;
+}
+
+static void add_user(struct survey *s, struct use *set, struct move_instance *instance)
+{
+    void *user = pass_require(
+        s->p, arena_memdup(s->p->a, &(struct user){set, instance}, sizeof(struct user)));
+    if (user && pass_require(s->p, instance))
+        pass_check(s->p, objs_add(s->p->a, &s->users, user));
+}
+
+/* Returns whether the allocation's instance is to go on elsewhere. */
+static bool follows_volumes(const struct survey *s, const struct job *j, const struct allocation *x)
+{
+    const bool is_batch = j->type != JOB_SERVICE && j->type != JOB_SYSTEM;
+    if (!alloc_terminal(x))
+        return !is_batch || pass_is_forced(s->p, s->n);
+    const struct instance *i = state_instance_of(s->p->snap, x);
+    if (!i || !uuid_eq(&i->alloc_id, &x->id) || !uuid_is_zero(&x->next_allocation))
+        return false;
+    return alloc_should_migrate(x) ? j->type != JOB_SERVICE || job_facts_of(s->p, j)->is_waiting
+                                   : j->type == JOB_SERVICE && i->result == RESULT_FAILED;
+}
+
+/* An allocation that has found a volume of the same name elsewhere moves by itself. */
+static bool moves_alone(const struct survey *s, const struct allocation *x)
+{
+    const struct move *m = state_get_move(s->p->snap, &x->id);
+    return m && m->cause == MOVE_DRAIN && m->step == MOVE_PLANNED && !uuid_is_zero(&m->target_id) &&
+           m->leaves_volumes;
+}
+
+static void scan_allocation(struct survey *s, const struct allocation *x)
+{
+    struct move_pass *p = s->p;
+    const struct task_group *own = job_find_group(x->job, x->task_group);
+    const struct job *j =
+        group_has_host_volume(own) ? pass_job(p, x->ns, x->job_id, x->job_create_index) : NULL;
+    if (!j || map_get(&p->owners, uuid_key(&x->id)) || moves_alone(s, x) ||
+        !follows_volumes(s, j, x))
+        return;
+    struct use *set = join_volumes(s, NULL, j, alloc_terminal(x) ? NULL : own, x->name, x);
+    set = join_volumes(s, set, j, alloc_latest_group(j, x), x->name, x);
+    struct move_instance *instance = set ? move_instance_of(p->a, x) : NULL;
+    if (instance)
+        instance->is_idle = j->type != JOB_SERVICE && j->type != JOB_SYSTEM;
+    if (set && !map_get(&p->owners, uuid_key(&x->id)))
+        add_user(s, set, instance);
+}
+
+/* --- jobs without an allocation on the node --- */
+
+/* Periodic and parameterized jobs launch again, and a service can be scaled up from zero. */
+static bool may_run_again(const struct snap *snap, const struct job *j)
+{
+    return !j->stop && (j->type == JOB_SERVICE || j->type == JOB_SYSTEM || job_is_template(j) ||
+                        state_job_awaits_placement(snap, j));
+}
+
+static bool can_run_here(struct survey *s, const struct job *j, const struct task_group *g)
+{
+    struct budget *budget = pass_budget(s->p, j->ns);
+    struct feasible *f = NULL;
+    const bool can =
+        budget && feasible_new(j, g, budget, NULL, &f) == 0 && feasible_given_volumes(f, s->n);
+    feasible_free(f);
+    return can;
+}
+
+/* If the name exists on several nodes, a group that cannot run on this one means another volume. */
+static void scan_request(struct survey *s, const struct job *j, const struct task_group *g,
+                         struct use *u)
+{
+    struct move_pass *p = s->p;
+    struct state_iter it;
+    if (!u || u->has_user || !streq(j->ns, u->outlook.volume->ns) ||
+        (u->has_duplicate && !can_run_here(s, j, g)))
+        return;
+    int64_t index = MAX(alloc_name_index(u->outlook.volume->name), (int64_t)0);
+    state_claims_by_volume(&it, p->snap, &u->outlook.volume->id);
+    for (const struct volume_claim *c; (c = state_next(&it));)
+        index = streq(c->job_id, j->id) && streq(c->task_group, g->name)
+                    ? alloc_name_index(c->alloc_name)
+                    : index;
+    const char *name =
+        pass_require(p, arena_printf(p->a, "%s.%s[%lld]", j->id, g->name, (long long)index));
+    struct use *set = name ? join_volumes(s, NULL, j, g, name, NULL) : NULL;
+    if (!set)
+        return;
+    const struct job_facts *f =
+        j->type == JOB_SERVICE && index < g->count ? job_facts_of(p, j) : NULL;
+    const struct move_instance i = {j->id, g->name, name, j->create_index,
+                                    .is_idle =
+                                        !f || !f->is_waiting || map_get(&f->by_name, str_of(name))};
+    add_user(s, set, arena_memdup(p->a, &i, sizeof(i)));
+}
+
+static void scan_job(struct survey *s, const struct job *j)
+{
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        for (size_t i = 0; i < g->volumes.n; i++) {
+            const struct volume_request *q = g->volumes.items[i].value;
+            const struct objs *numbered = map_get(&s->by_stem, str_of(nonull(q->source)));
+            if (volume_is_csi(q) || !may_run_again(s->p->snap, j))
+                continue;
+            if (!q->per_alloc)
+                scan_request(s, j, g, find_use(s, NULL, nonull(q->source)));
+            for (size_t k = 0; q->per_alloc && numbered && k < numbered->n; k++)
+                scan_request(s, j, g, numbered->items[k]);
+        }
+}
+
+static void find_users(struct survey *s)
+{
+    cleanup_map struct map namespaces = {0};
+    struct state_iter it;
+    state_allocs_by_node(&it, s->p->snap, &s->n->id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        scan_allocation(s, x);
+    if (s->p->preview)
+        find_duplicates(s);
+    OBJS_FOR (struct use, u, s->uses) {
+        const char *ns = u->outlook.volume->ns;
+        if (u->has_user || u->outlook.move || map_get(&namespaces, str_of(ns)))
+            continue;
+        if (!namespaces.n && !s->p->preview)
+            find_duplicates(s);
+        pass_check(s->p, map_put(&namespaces, str_of(ns), u, NULL));
+        state_iter_id_prefix(&it, s->p->snap, TABLE_JOBS, ns, NULL);
+        for (const struct job *j; (j = state_next(&it)); s->p->out->visited++)
+            scan_job(s, j);
+    }
+}
+
+/* --- their moves --- */
+
+/* A volume that is in transit makes its whole set follow. */
+static void add_to_move(struct survey *s, struct use *root, const struct volume *v)
+{
+    struct move_pass *p = s->p;
+    struct move *m = root->move ?: pass_require(p, arena_new_of(p->a, struct move));
+    void *entry = pass_require(
+        p, arena_memdup(p->a, &(struct move_volume){v->id, v->name}, sizeof(struct move_volume)));
+    if (!m || !entry)
+        return;
+    if (!root->move)
+        *(root->move = m) = (struct move){v->id, v->ns, MOVE_DRAIN, .source_id = s->n->id,
+                                          .source_name = s->n->name};
+    pass_check(p, objs_add(p->a, &m->volumes, entry));
+    if (!streq(v->unfinished, VOLUME_MOVE))
+        return;
+    m->step = MOVE_COPYING;
+    m->target_id = v->node_id;
+}
+
+/* An earlier release has committed each volume by itself, so some may have arrived already. */
+static void add_arrived_volumes(struct survey *s, struct use *root, const struct move_instance *i)
+{
+    const struct job *j = pass_job(s->p, root->move->ns, i->job_id, i->job_create_index);
+    const struct task_group *g = j ? job_find_group(j, i->task_group) : NULL;
+    struct state_iter it;
+    state_volumes_by_node(&it, s->p->snap, &root->move->target_id);
+    for (const struct volume *v; g && (v = state_next(&it));)
+        for (size_t k = 0; k < g->volumes.n; k++)
+            if (streq(v->ns, j->ns) &&
+                volume_source_is(g->volumes.items[k].value, i->name, v->name) &&
+                !omap_get(&s->n->host_volumes, v->name) && !move_has_volume(root->move, &v->id))
+                add_to_move(s, root, v);
+}
+
+static void want_moves(struct survey *s)
+{
+    OBJS_FOR (struct use, u, s->uses) {
+        const struct volume *v = u->outlook.volume;
+        if (!u->outlook.move && !u->outlook.why && !u->has_user &&
+            !streq(v->unfinished, VOLUME_MOVE))
+            u->outlook.why = "no job waits for it";
+        if (!u->outlook.move && !u->outlook.why)
+            add_to_move(s, root_of(u), v);
+    }
+    for (size_t i = 0; !s->p->error && i < s->users.n; i++) {
+        const struct user *user = s->users.items[i];
+        struct use *root = root_of(user->use);
+        pass_check(s->p, objs_add(s->p->a, &root->move->instances, user->instance));
+        if (root->move->step == MOVE_COPYING)
+            add_arrived_volumes(s, root, user->instance);
+    }
+    OBJS_FOR (struct use, u, s->uses)
+        if (u->move && (s->n->drain || u->move->step == MOVE_COPYING))
+            pass_want(s->p, u->move);
+}
+
+struct objs volumes_want_moves(struct move_pass *p, const struct node *n, struct objs strays)
+{
+    struct survey s = {p, n};
+    struct state_iter it;
+    state_volumes_by_node(&it, p->snap, &n->id);
+    for (const struct volume *v; (v = state_next(&it));)
+        if (!streq(v->unfinished, VOLUME_MOVE) || map_get(&p->owners, uuid_key(&v->id)))
+            add_use(&s, v);
+    OBJS_FOR (const struct volume, v, strays)
+        add_use(&s, v);
+    if (s.uses.n && !p->error) {
+        find_users(&s);
+        want_moves(&s);
+    }
+    OBJS_FOR (struct use, u, s.uses) {
+        const struct active_move *am = map_get(&p->owners, uuid_key(&u->outlook.volume->id));
+        u->outlook.move = am ? &am->m : NULL;
+        u->outlook.is_needed &= !u->has_duplicate;
+    }
+    map_free(&s.by_name);
+    map_free(&s.by_stem);
+    return s.uses; /* A use begins with its outlook. */
+}

@@ -1,0 +1,524 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/controllers/moves/steps.h"
+
+#include "sched/place/volumes.h"
+#include "sched/rules/csi_claims.h"
+#include "server/apply/fsm_volumes.h"
+#include "server/controllers/moves/limits.h"
+#include "server/controllers/moves/targets.h"
+#include "state/instances.h"
+
+/* A move that has turned back does not stop the work again for this long. */
+#define REST_TIME NSEC_MIN
+/* A node to which a transfer has failed is not tried for this long. */
+#define AVOID_TIME NSEC_HOUR
+
+/* --- facts --- */
+
+/* Where a move's volumes are, and who uses them on the source. */
+struct volume_facts {
+    size_t at_source, in_transit, at_target;
+    bool is_busy;
+    const struct volume *failed;     /* Its transfer has been failing for MOVE_RETRY_TIME. */
+    bool is_used;                    /* Some allocation may still have one of them open. */
+    const struct allocation *holder; /* It uses one, and the move does not stop it. */
+};
+
+/* A lost allocation may run on until its node reports. */
+static bool holds_volume(const struct move_pass *p, const struct active_move *am,
+                         const struct allocation *x)
+{
+    return x->client_status == ALLOC_LOST ||
+           (!alloc_terminal(x) && !pass_is_forced(p, am->source) &&
+            !move_has_alloc(&am->m, &x->id));
+}
+
+static struct volume_facts read_volumes(struct move_pass *p, const struct active_move *am)
+{
+    struct volume_facts f = {0};
+    struct state_iter it;
+    OBJS_FOR (const struct move_volume, each, am->m.volumes) {
+        const struct volume *v = state_get_volume(p->snap, &each->id);
+        const bool moves = v && streq(v->unfinished, VOLUME_MOVE);
+        f.in_transit += moves;
+        f.at_source += v && !moves && uuid_eq(&v->node_id, &am->m.source_id);
+        f.at_target += v && !moves && uuid_eq(&v->node_id, &am->m.target_id);
+        f.is_busy |= v && !moves && volume_is_busy(v);
+        if (moves && v->failing_since) {
+            pass_wake_at(p, v->failing_since + MOVE_RETRY_TIME);
+            f.failed = p->now >= v->failing_since + MOVE_RETRY_TIME ? v : f.failed;
+        }
+    }
+    state_allocs_by_node(&it, p->snap, &am->m.source_id);
+    for (const struct allocation *x; f.at_source && (x = state_next(&it)); p->out->visited++) {
+        const struct omap *requests = volumes_are_used_by(x) ? alloc_volume_requests(x) : NULL;
+        for (size_t i = 0; requests && requests->n && i < am->m.volumes.n; i++)
+            if (alloc_mounts(x, am->m.ns, ((struct move_volume *)am->m.volumes.items[i])->name)) {
+                f.is_used = true;
+                f.holder = holds_volume(p, am, x) ? x : f.holder;
+                break;
+            }
+    }
+    return f;
+}
+
+static size_t count_running_services(const struct active_move *am)
+{
+    size_t n = 0;
+    FOR_EACH_MEMBER (x, am)
+        n += member_is_service(x) && member_runs(x);
+    return n;
+}
+
+static bool is_up(const struct node *n)
+{
+    return n && !node_is_away(n);
+}
+
+static bool is_going_home(const struct active_move *am)
+{
+    return uuid_eq(&am->m.target_id, &am->m.source_id);
+}
+
+static void set_target(struct active_move *am, const struct node *n)
+{
+    am->m.target_id = n ? n->id : (struct uuid){{0}};
+    am->m.target_name = n ? n->name : NULL;
+}
+
+/* Sets the reason for the next step, and returns true. */
+static bool because(struct active_move *am, const char *reason)
+{
+    am->m.reason = reason;
+    return true;
+}
+
+/* --- leaving the planned step --- */
+
+/* The volumes move only once all members have stopped, which the safety rule may forbid. */
+static const char *find_group_over_limit(struct move_pass *p, const struct active_move *am)
+{
+    FOR_EACH_MEMBER (x, am) {
+        if (!member_is_service(x) || !x->alloc ||
+            alloc_standing(x->alloc, am->source) < STANDING_UNPROVEN)
+            continue;
+        const struct task_group *g = alloc_latest_group(x->job, x->alloc);
+        const int64_t limit = g && g->migrate ? g->migrate->max_parallel : 1;
+        int64_t count = 0;
+        FOR_EACH_MEMBER (other, am)
+            count +=
+                other->job == x->job && streq(other->instance->task_group, x->instance->task_group);
+        if (count > MAX(limit, (int64_t)1))
+            return pass_require(
+                p, arena_printf(
+                       p->a,
+                       "%lld instances of group \"%s\" of job \"%s\" have to stop together, "
+                       "but its migrate.max_parallel is %lld; raise that, or they stop at "
+                       "the drain's deadline",
+                       (long long)count, x->instance->task_group, x->job->id, (long long)limit));
+    }
+    return NULL;
+}
+
+static enum move_wait check_volumes(struct move_pass *p, struct active_move *am, const char **why)
+{
+    const struct volume_facts f = read_volumes(p, am);
+    const bool is_forced = pass_is_forced(p, am->source);
+    const struct allocation *holder = f.holder;
+    if (f.is_busy || f.at_source < am->m.volumes.n || !is_up(am->source))
+        return *why = "it is not ready", MOVE_WAIT_VOLUME;
+    if (am->m.failed_nodes.n && is_forced)
+        return *why = am->m.failure, MOVE_WAIT_TRANSFER;
+    FOR_EACH_MEMBER (x, am) {
+        if (!member_runs(x) || x->alloc->job->type != JOB_SYSTEM)
+            continue;
+        if (am->source->drain && am->source->drain->ignore_system_jobs) {
+            *why = pass_require(p, arena_printf(p->a,
+                                                "the drain ignores system job \"%s\", which uses "
+                                                "it or a volume that goes with it",
+                                                x->alloc->job_id));
+            return MOVE_WAIT_BLOCKED;
+        }
+        if (!count_running_services(am) && am->m.instances.n == 1 && !is_forced)
+            holder = x->alloc; /* No service needs the volume, so the system job stops last. */
+    }
+    if (!is_forced && (*why = find_group_over_limit(p, am)))
+        return MOVE_WAIT_TOGETHER;
+    if (holder)
+        *why = pass_require(
+            p, arena_printf(p->a, "an allocation of job \"%s\" uses it", holder->job_id));
+    return holder ? MOVE_WAIT_USERS : MOVE_WAIT_NONE;
+}
+
+/* Returns what keeps the move from beginning, apart from a lack of room. */
+static enum move_wait find_obstacle(struct move_pass *p, struct active_move *am, const char **why)
+{
+    const enum move_wait wait = am->m.volumes.n ? check_volumes(p, am, why) : MOVE_WAIT_NONE;
+    FOR_EACH_MEMBER (x, am)
+        if (am->m.cause == MOVE_DRAIN && member_is_service(x) && member_runs(x) &&
+            csi_find_drain_holder(p->snap, am->source, x->alloc, p->now))
+            return *why = NULL, MOVE_WAIT_CLAIMS;
+    if (wait || pass_is_forced(p, am->source))
+        return wait;
+    pass_wake_at(p, am->m.retry_at);
+    return !limit_take(p, am, false)                    ? MOVE_WAIT_LIMIT
+           : p->now < am->m.retry_at || am->awaits_turn ? MOVE_WAIT_TURN
+                                                        : MOVE_WAIT_NONE;
+}
+
+/* An operator who repeats the drain has probably repaired the cause. */
+static void forget_old_failures(struct move_pass *p, struct active_move *am)
+{
+    const struct drain_metadata *d = am->source->last_drain;
+    if (p->preview && !state_get_node(p->snap, &am->m.source_id)->drain)
+        am->m.failed_at = 0;
+    if (p->now >= am->m.failed_at + AVOID_TIME || (d && d->updated_at > am->m.failed_at))
+        am->m.failed_nodes = (struct uuids){0};
+    if (am->m.failed_nodes.n)
+        pass_wake_at(p, am->m.failed_at + AVOID_TIME);
+}
+
+/* A drain asks for a target before the move may begin, so that it can tell at once what is stuck.
+ * While something is, it asks again for the node's other moves, so that their room is not given to
+ * a move that the plan has rejected. */
+static bool wants_forecast(const struct move_pass *p, const struct active_move *am)
+{
+    return am->m.cause == MOVE_DRAIN && (uuid_is_zero(&am->m.target_id) || p->preview ||
+                                         map_get(&p->with_stuck_move, uuid_key(&am->m.source_id)));
+}
+
+static bool reserves_target(struct move_pass *p, struct active_move *am)
+{
+    struct move *m = &am->m;
+    const char *why = NULL;
+    if (!am->is_wanted || !am->source)
+        return false;
+    forget_old_failures(p, am);
+    enum move_wait wait = find_obstacle(p, am, &why);
+    const bool is_possible = wait < MOVE_WAIT_VOLUME;
+    const struct node *target = is_possible ? state_get_node(p->snap, &m->target_id) : NULL;
+    if (is_possible && (!wait || wants_forecast(p, am))) {
+        const struct node *found = target_find(p, am, m->cause == MOVE_DRAIN ? NULL : target);
+        if (am->is_deferred) {
+            m->wait = move_is_stuck(m) ? m->wait : (int32_t)(wait ?: MOVE_WAIT_TURN);
+            return false;
+        }
+        target = m->cause == MOVE_DRAIN ? found : target;
+        if (!found && !am->needs_no_reservation && wait != MOVE_WAIT_CLAIMS) {
+            wait = m->failed_nodes.n ? MOVE_WAIT_TRANSFER : MOVE_WAIT_ROOM;
+            why = m->failed_nodes.n ? m->failure : m->reason;
+        }
+    }
+    set_target(am, target);
+    m->wait = wait;
+    m->reason = why;
+    if (wait != MOVE_WAIT_ROOM) {
+        m->unplaced = NULL;
+        m->metrics = NULL;
+    }
+    if (wait || !limit_take(p, am, true) || am->needs_no_reservation)
+        return false;
+    target_reserve(p, am);
+    return true;
+}
+
+/* A service that has stopped for volumes which cannot leave now starts again where they are. */
+static bool reserves_source(struct move_pass *p, struct active_move *am)
+{
+    const struct node *n = am->source;
+    bool is_down = false;
+    if (!am->m.volumes.n || !is_up(n) || am->is_deferred ||
+        (n->drain ? !drain_keeps_services(n->drain) || pass_is_forced(p, n)
+                  : n->last_drain && n->last_drain->status == DRAIN_COMPLETE))
+        return false;
+    FOR_EACH_MEMBER (x, am)
+        is_down |= member_is_service(x) && x->alloc && !member_runs(x) &&
+                   alloc_should_migrate(x->alloc) && member_needs_room(p, am, x);
+    const struct move before = am->m;
+    if (!is_down || read_volumes(p, am).at_source < am->m.volumes.n || !target_find(p, am, n)) {
+        am->m = before;
+        return false;
+    }
+    set_target(am, n);
+    target_reserve(p, am);
+    am->m.retry_at = p->now + REST_TIME;
+    return because(am, am->m.reason ?: am->turned_back ?: "it cannot go on now");
+}
+
+static bool is_withdrawn(struct move_pass *p, struct active_move *am)
+{
+    const struct node *n = am->source;
+    if (am->is_wanted || am->is_deferred)
+        return false;
+    if (am->m.cause != MOVE_DRAIN || !n || n->drain)
+        return because(am, am->turned_back ?: "it is no longer needed");
+    return because(am, n->last_drain && n->last_drain->status == DRAIN_COMPLETE
+                           ? am->m.reason ?: "the drain has ended without it"
+                           : "the drain was canceled");
+}
+
+/* The scheduler has acted on a mark that needed no reservation. */
+static bool has_left(struct move_pass *p unused_arg, struct active_move *am)
+{
+    const struct allocation *x = am->m.volumes.n ? NULL : am->members->alloc;
+    return x && alloc_terminal(x) && alloc_should_migrate(x);
+}
+
+static bool hands_over(struct move_pass *p, struct active_move *am)
+{
+    const struct allocation *x = am->m.volumes.n ? NULL : am->members->alloc;
+    return x && alloc_is_handing_over(x) && member_successor(p, am, am->members);
+}
+
+/* --- stopping and copying --- */
+
+static bool has_begun_to_stop(struct move_pass *p unused_arg, struct active_move *am)
+{
+    FOR_EACH_MEMBER (x, am)
+        if (member_is_service(x) && !member_runs(x))
+            return true;
+    return !count_running_services(am);
+}
+
+/* The placer is asked in every pass, because the job or the node may have changed. Its answer
+ * renews the reservations, unless a member is late to stop. Returns false if the target no longer
+ * fits, or if a reservation has expired. */
+static bool keeps_reservations(struct move_pass *p, struct active_move *am,
+                               const struct node *target)
+{
+    const bool renews = am->m.volumes.n && !count_running_services(am);
+    const bool is_checked = am->m.volumes.n && target->status == NODE_READY;
+    bool is_outdated = false;
+    if (is_checked && !target_find(p, am, target) && !am->is_deferred)
+        return !because(am, "its target no longer fits");
+    FOR_EACH_MEMBER (x, am) {
+        if (x->room && !renews && p->now >= x->room->expires_at) {
+            am->m.retry_at = p->now + REST_TIME;
+            return !because(am, "its reservation has expired");
+        }
+        is_outdated |=
+            x->found && (!x->room || x->room->job_version != x->found->job_version ||
+                         (renews && p->now >= x->room->expires_at - RESERVATION_TIME / 2));
+        if (x->room)
+            pass_wake_at(p, x->room->expires_at - (renews ? RESERVATION_TIME / 2 : 0));
+    }
+    if (is_outdated)
+        target_reserve(p, am);
+    return am->m.volumes.n || am->members->room || !because(am, "it has lost its reservation");
+}
+
+/* Once one volume has arrived, the others follow it for as long as they can. */
+static bool must_finish(struct move_pass *p, struct active_move *am)
+{
+    const struct volume_facts f = read_volumes(p, am);
+    return f.at_target && (f.at_target == am->m.volumes.n ||
+                           (!f.failed && is_up(state_get_node(p->snap, &am->m.target_id)) &&
+                            f.at_target + f.in_transit + f.at_source == am->m.volumes.n));
+}
+
+static bool gives_up_transfer(struct move_pass *p, struct active_move *am, const struct volume *v,
+                              const struct node *target)
+{
+    struct uuids failed = {0};
+    for (size_t i = 0; i <= am->m.failed_nodes.n; i++)
+        pass_check(p, uuids_add(p->a, &failed, i ? &am->m.failed_nodes.items[i - 1] : &target->id));
+    am->m.failed_nodes = failed;
+    am->m.failed_at = p->now;
+    am->m.failure = pass_require(p, arena_printf(p->a, "its data could not go to node %s: %s",
+                                                 nonull(target->name), nonull(v->failure)));
+    return because(am, am->m.failure);
+}
+
+static bool must_turn_back(struct move_pass *p, struct active_move *am)
+{
+    const struct node *target = state_get_node(p->snap, &am->m.target_id);
+    const bool is_reserved = am->m.step == MOVE_RESERVED, copies = am->m.step == MOVE_COPYING;
+    if (am->is_fresh || (!is_reserved && !am->m.volumes.n))
+        return false;
+    if (copies && must_finish(p, am)) {
+        if (is_up(target))
+            (void)keeps_reservations(p, am, target);
+        return false;
+    }
+    const struct volume_facts f = read_volumes(p, am);
+    if (!is_up(target))
+        return because(am, "its target is down");
+    if (f.failed)
+        return gives_up_transfer(p, am, f.failed, target);
+    if (!am->is_wanted)
+        return because(am,
+                       am->m.cause == MOVE_DRAIN ? "the drain was canceled" : "it was canceled");
+    if (am->m.cause != MOVE_CSI_PLUGIN &&
+        (target->drain || (is_reserved && target->eligibility != NODE_ELIGIBLE)))
+        return because(am, "its target takes no new work");
+    if (f.at_source + f.in_transit + f.at_target < am->m.volumes.n)
+        return because(am, "one of its volumes was deleted, or is on another node");
+    if (f.holder || (am->m.volumes.n && !copies && !is_up(am->source)))
+        return because(am, "one of its volumes may still be in use");
+    if (!limit_take(p, am, true))
+        return because(am, "too many other instances are down");
+    return !keeps_reservations(p, am, target);
+}
+
+static bool has_stopped(struct move_pass *p, struct active_move *am)
+{
+    const struct volume_facts f = read_volumes(p, am);
+    const struct allocation *x = am->m.volumes.n ? NULL : am->members->alloc;
+    return !f.is_used && !f.is_busy && (!x || alloc_client_terminal(x) || !is_up(am->source));
+}
+
+static bool has_data_to_copy(struct move_pass *p, struct active_move *am)
+{
+    if (am->m.volumes.n)
+        return read_volumes(p, am).at_target < am->m.volumes.n;
+    const struct allocation *x = am->members->alloc;
+    const struct instance *i = x && is_up(am->source) ? state_instance_of(p->snap, x) : NULL;
+    return i && i->disk && uuid_eq(&i->disk->node_id, &x->node_id) &&
+           state_disk_transfer(p->snap, i) == TRANSFER_PENDING;
+}
+
+static bool begins_to_copy(struct move_pass *p, struct active_move *am)
+{
+    return has_stopped(p, am) && has_data_to_copy(p, am);
+}
+
+static bool has_copied(struct move_pass *p, struct active_move *am)
+{
+    return !has_data_to_copy(p, am);
+}
+
+static bool has_lost_source(struct move_pass *p unused_arg, struct active_move *am)
+{
+    return !am->source && because(am, "its source node was purged");
+}
+
+static bool is_back(struct move_pass *p, struct active_move *am)
+{
+    if (read_volumes(p, am).in_transit)
+        return false;
+    am->turned_back = am->m.reason;
+    FOR_EACH_MEMBER (x, am)
+        x->room = NULL;
+    if (am->m.cause == MOVE_DRAIN)
+        set_target(am, NULL);
+    return true;
+}
+
+/* --- starting --- */
+
+static bool has_lost_successor(struct move_pass *p, struct active_move *am)
+{
+    const struct member *x = am->m.volumes.n ? NULL : am->members;
+    return x && member_runs(x) && !(alloc_should_migrate(x->alloc) && member_successor(p, am, x));
+}
+
+/* Returns whether a member is still to be placed, or to get its verdict. A handover lasts until the
+ * old allocation has stopped, and a drain without time left takes no work back. */
+static bool is_starting(struct move_pass *p, struct active_move *am)
+{
+    const bool is_late = p->now >= am->m.step_time + RESERVATION_TIME;
+    const bool may_place = !pass_is_forced(p, pass_node(p, &am->m.target_id));
+    pass_wake_at(p, am->m.step_time + RESERVATION_TIME);
+    FOR_EACH_MEMBER (x, am) {
+        const struct allocation *next = member_successor(p, am, x);
+        if (!member_is_service(x))
+            continue;
+        if (member_runs(x)    ? !am->m.volumes.n
+            : next            ? !is_late && !is_going_home(am) && alloc_awaits_verdict(p, next)
+            : am->m.volumes.n ? may_place && x->room && p->now < x->room->expires_at &&
+                                    member_needs_room(p, am, x)
+                              : !is_late && job_facts_of(p, x->job)->is_waiting && x->alloc &&
+                                    uuid_is_zero(&x->alloc->next_allocation))
+            return true;
+        if (x->room)
+            pass_wake_at(p, x->room->expires_at);
+    }
+    return false;
+}
+
+static bool has_failed(struct move_pass *p, struct active_move *am)
+{
+    if (is_starting(p, am))
+        return false;
+    if (is_going_home(am) && am->m.volumes.n)
+        return true;
+    FOR_EACH_MEMBER (x, am) {
+        const struct allocation *next = member_is_service(x) ? member_successor(p, am, x) : NULL;
+        if (next ? alloc_standing(next, state_get_node(p->snap, &next->node_id)) ==
+                       STANDING_UNHEALTHY
+                 : member_is_service(x) && job_facts_of(p, x->job)->is_waiting)
+            return because(am,
+                           next ? "its replacement is not healthy" : "no replacement is running");
+    }
+    return false;
+}
+
+static bool has_started(struct move_pass *p, struct active_move *am)
+{
+    return !is_starting(p, am) && because(am, NULL);
+}
+
+/* --- the table --- */
+
+/* The first row that applies is taken. */
+static const struct {
+    enum move_step from, to;
+    bool (*applies)(struct move_pass *p, struct active_move *am);
+} transitions[] = {
+    {MOVE_PLANNED, MOVE_STOPPING, has_left},
+    {MOVE_PLANNED, MOVE_STARTING, hands_over},
+    {MOVE_PLANNED, MOVE_RESERVED, reserves_target},
+    {MOVE_PLANNED, MOVE_STARTING, reserves_source},
+    {MOVE_PLANNED, MOVE_ABANDONED, is_withdrawn},
+    {MOVE_RESERVED, MOVE_STARTING, hands_over},
+    {MOVE_RESERVED, MOVE_STOPPING, has_begun_to_stop},
+    {MOVE_RESERVED, MOVE_RETURNING, must_turn_back},
+    {MOVE_STOPPING, MOVE_RETURNING, must_turn_back},
+    {MOVE_STOPPING, MOVE_COPYING, begins_to_copy},
+    {MOVE_STOPPING, MOVE_STARTING, has_stopped},
+    {MOVE_COPYING, MOVE_STARTING, has_copied},
+    {MOVE_COPYING, MOVE_RETURNING, must_turn_back},
+    {MOVE_RETURNING, MOVE_COPYING, must_finish},
+    {MOVE_RETURNING, MOVE_PLANNED, is_back},
+    {MOVE_RETURNING, MOVE_ABANDONED, has_lost_source},
+    {MOVE_STARTING, MOVE_PLANNED, has_lost_successor},
+    {MOVE_STARTING, MOVE_ABANDONED, has_failed},
+    {MOVE_STARTING, MOVE_DONE, has_started},
+};
+
+static void enter_step(struct move_pass *p, struct active_move *am, enum move_step step)
+{
+    struct move *m = &am->m;
+    if (step != MOVE_RETURNING && step != MOVE_ABANDONED && !(is_going_home(am) && m->volumes.n))
+        m->reason = NULL;
+    m->step = step;
+    m->step_time = p->now;
+    m->wait = MOVE_WAIT_NONE;
+    m->unplaced = NULL;
+    m->metrics = NULL;
+}
+
+void move_abandon(struct move_pass *p, struct active_move *am, const char *reason)
+{
+    am->m.reason = reason;
+    enter_step(p, am, MOVE_ABANDONED);
+}
+
+void move_advance(struct move_pass *p, struct active_move *am)
+{
+    size_t steps = 0;
+    for (size_t i = 0; i < ARRAY_LEN(transitions) && steps < ARRAY_LEN(transitions) && !p->error;) {
+        if (transitions[i].from != (enum move_step)am->m.step || !transitions[i].applies(p, am)) {
+            i++;
+            continue;
+        }
+        enter_step(p, am, transitions[i].to);
+        steps++;
+        i = 0;
+    }
+    const struct allocation *next = am->m.volumes.n || am->m.step <= MOVE_RESERVED
+                                        ? NULL
+                                        : member_successor(p, am, am->members);
+    if (next) /* The scheduler may have found another node. */
+        set_target(am, state_get_node(p->snap, &next->node_id));
+}

@@ -1,0 +1,275 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/controllers/moves/targets.h"
+
+#include <errno.h>
+
+#include "model/preemption.h"
+#include "sched/place/room.h"
+#include "sched/rules/csi_claims.h"
+#include "server/apply/volume_rules.h"
+#include "server/controllers/job_reader.h"
+#include "server/controllers/moves/limits.h"
+
+/* After about 0.1 s of the placer's time, a namespace's other nodes wait for the next pass. */
+enum { STEPS_PER_PASS = 10000000, STEPS_PER_VISIT = 400, STEPS_PER_FAILED_VISIT = 40 };
+
+/* A volume or a disk follows only after the allocation has ended. */
+bool member_starts_first(const struct move_pass *p, const struct active_move *am,
+                         const struct member *x)
+{
+    const struct task_group *g = member_runs(x) ? alloc_latest_group(x->job, x->alloc) : NULL;
+    if (!g || !g->migrate || g->migrate->start_first != 1 || am->m.volumes.n ||
+        am->m.cause == MOVE_CSI_PLUGIN || alloc_is_canary(x->alloc) ||
+        pass_is_forced(p, am->source))
+        return false;
+    const bool may_serve = alloc_standing(x->alloc, am->source) >= STANDING_UNPROVEN ||
+                           x->alloc->healthy_before_update || alloc_is_handing_over(x->alloc);
+    return may_serve && !alloc_wants_data(x->alloc) &&
+           !csi_excludes_replacement(p->snap, x->alloc) && snap_count(p->snap, TABLE_NODES) > 1;
+}
+
+/* --- what the reconciler would request --- */
+
+/* During an update, only the reconciler knows which version a replacement gets. It is asked what it
+ * would do if all moving allocations of the job had to leave now. */
+static void read_requests(struct move_pass *p, struct job *j, struct job_facts *f)
+{
+    static struct desired_transition leave = {.migrate = 1};
+    const struct evaluation e = {.ns = j->ns, .job_id = j->id, .triggered_by = TRIGGER_NODE_DRAIN};
+    struct job_reader reader = {p->a, p->snap, &e, j, (uint8_t)snap_entry_version(p->snap)};
+    struct reconcile_input in = {.now = p->now, .seed = {1, 1}, .cancel = p->cancel};
+    struct reconcile_result *result;
+    f->has_requests = true;
+    if (!pass_check(p, job_reader_fill(&reader, &in)))
+        return;
+    struct allocation **allocs = (struct allocation **)(uintptr_t)in.allocs;
+    for (size_t i = 0; i < in.n_allocs; i++) {
+        if (alloc_terminal(allocs[i]) || !map_get(&p->owners, uuid_key(&allocs[i]->id)))
+            continue;
+        if (!(allocs[i] = pass_require(p, arena_memdup(p->a, allocs[i], sizeof(**allocs)))))
+            return;
+        allocs[i]->desired_transition = &leave;
+    }
+    p->out->visited += in.n_allocs;
+    if (reconcile(p->a, &in, NULL, &result) < 0)
+        return; /* The job's evaluations fail too, and they report why. */
+    for (struct place_request *q = result->place; q < result->place + result->n_place; q++)
+        if (!q->canary)
+            pass_check(p, map_put(&f->requests, str_of(q->name), q, NULL));
+}
+
+static struct place_request request_of(const struct member *x, struct job *version,
+                                       struct task_group *g, bool stops)
+{
+    return (struct place_request){
+        .name = x->instance->name,
+        .group = g,
+        .job = version,
+        .previous = x->alloc,
+        .stop_reason =
+            stops && x->alloc && !alloc_client_terminal(x->alloc) ? STOP_MIGRATING : STOP_NONE,
+        .canary = x->alloc && alloc_is_canary(x->alloc),
+    };
+}
+
+/* Returns false if the job has no such group any more. */
+static bool describe_member(struct move_pass *p, const struct active_move *am,
+                            const struct member *x, struct room_member *ret)
+{
+    struct job_facts *f = member_is_service(x) ? job_facts_of(p, x->job) : NULL;
+    if (f && !f->has_requests && !(f->has_one_version && (x->job->stable || !x->job->version)))
+        read_requests(p, x->job, f);
+    const struct place_request *q = f ? map_get(&f->requests, str_of(x->instance->name)) : NULL;
+    const bool stops = !member_starts_first(p, am, x);
+    if (x->alloc && alloc_is_canary(x->alloc))
+        q = NULL;
+    struct task_group *g = q ? q->group : job_find_group(x->job, x->instance->task_group);
+    *ret = (struct room_member){x->job, request_of(x, q ? q->job : NULL, g, stops)};
+    if (q && q->fallback) {
+        const struct place_request older =
+            request_of(x, q->fallback->job, q->fallback->group, stops);
+        ret->request.fallback = pass_require(p, arena_memdup(p->a, &older, sizeof(older)));
+    }
+    return g;
+}
+
+/* --- the query --- */
+
+static void add_members(struct move_pass *p, struct active_move *am, struct room_query *q,
+                        struct member **asking, const struct node *only)
+{
+    FOR_EACH_MEMBER (x, am) {
+        const bool is_idle = !member_needs_room(p, am, x);
+        const bool is_left_out = only == am->source
+                                     ? is_idle || member_runs(x) || !member_is_service(x)
+                                     : is_idle && (only || !am->m.volumes.n);
+        x->found = NULL;
+        if (!x->job || is_left_out || !describe_member(p, am, x, &q->members[q->n_members]))
+            continue;
+        q->members[q->n_members].is_idle = is_idle;
+        asking[q->n_members++] = x;
+    }
+}
+
+static void add_volume(struct move_pass *p, const struct volume *stored, struct room_query *q)
+{
+    struct volume *v = stored ? pass_require(p, arena_memdup(p->a, stored, sizeof(*v))) : NULL;
+    if (!v)
+        return;
+    v->unfinished = NULL;
+    v->unconfirmed = false;
+    v->state = VOLUME_READY;
+    pass_check(p, objs_add(p->a, &q->volumes, v));
+}
+
+/* A job whose volumes are on different nodes cannot run. If those are drained too, they must not
+ * wait for each other, so the others count as arriving. */
+static void add_leaving_volumes(struct move_pass *p, const struct active_move *am,
+                                struct room_query *q)
+{
+    struct state_iter it;
+    bool has_others = false;
+    for (size_t i = 0; i < q->n_members; i++)
+        has_others |= !q->members[i].request.previous &&
+                      q->members[i].request.group->volumes.n > am->m.volumes.n;
+    state_iter_all(&it, p->snap, TABLE_VOLUMES);
+    for (const struct volume *v; has_others && (v = state_next(&it)); p->out->visited++) {
+        const struct node *n = state_get_node(p->snap, &v->node_id);
+        if (n && streq(v->ns, am->m.ns) && !uuid_eq(&n->id, &am->m.source_id) &&
+            (n->drain || streq(v->unfinished, VOLUME_MOVE)))
+            add_volume(p, v, q);
+    }
+}
+
+static int choose_nodes(struct move_pass *p, const struct active_move *am, struct room_query *q,
+                        struct budget *budget, struct err *err)
+{
+    const struct node *planned = state_get_node(p->snap, &am->m.target_id);
+    if (!am->m.volumes.n) {
+        q->members->request.first_choice = planned && node_is_ready(planned) ? planned : NULL;
+        q->terms.may_preempt =
+            job_preempts_in(p->snap, q->members->job, (uint8_t)snap_entry_version(p->snap));
+        return 0;
+    }
+    const int r =
+        volume_find_nodes(p->a, p->snap, q->volumes, am->m.failed_nodes, budget, err, &q->nodes);
+    for (size_t i = 1; r == 0 && i < q->nodes.n; i++)
+        if (q->nodes.items[i] == planned) {
+            q->nodes.items[i] = q->nodes.items[0];
+            q->nodes.items[0] = (void *)planned;
+        }
+    return r;
+}
+
+/* Returns NULL if the move has to wait for the next pass. The moves of one node are never parted,
+ * because they are planned together. */
+static struct budget *take_turn(struct move_pass *p, struct active_move *am)
+{
+    struct budget *b = pass_budget(p, am->m.ns);
+    am->is_deferred =
+        !b || (!p->preview && (b->state || (b->steps > STEPS_PER_PASS &&
+                                            !map_get(&p->asked, uuid_key(&am->m.source_id)))));
+    if (am->is_deferred)
+        pass_wake_at(p, p->now + (move_is_stuck(&am->m) ? 10 * NSEC_SEC : NSEC_SEC / 10));
+    else
+        pass_add_id(p, &p->asked, &am->m.source_id, am);
+    return am->is_deferred ? NULL : b;
+}
+
+static void explain_failure(struct move_pass *p, struct active_move *am,
+                            const struct room_answer *answer, const char *error)
+{
+    const struct room_member *x = answer->unplaced;
+    am->m.unplaced = x ? x->request.name : NULL;
+    am->m.metrics = answer->metrics;
+    am->m.reason = NULL;
+    if (error)
+        am->m.reason = pass_require(p, arena_strdup(p->a, error));
+    else if (x && am->m.volumes.n)
+        am->m.reason = pass_require(
+            p, arena_printf(p->a,
+                            "for group \"%s\" of job \"%s\": no node that can take the volume has "
+                            "room for the group and meets its constraints",
+                            x->request.group->name, x->job->id));
+}
+
+const struct node *target_find(struct move_pass *p, struct active_move *am, const struct node *only)
+{
+    struct budget *budget = take_turn(p, am);
+    struct member **asking =
+        pass_require(p, arena_array(p->a, struct member *, am->m.instances.n + 1));
+    struct room_query q = {
+        .members = pass_require(p, arena_array(p->a, struct room_member, am->m.instances.n + 1)),
+        .nodes = {only ? (void *[]){(void *)only} : NULL, only != NULL},
+        .terms = {.now = p->now,
+                  .empty_first = state_scheduler_config(p->snap)->algorithm == SCHEDULER_SPREAD,
+                  .cancel = p->cancel},
+    };
+    if (!budget || p->error)
+        return NULL;
+    add_members(p, am, &q, asking, only);
+    OBJS_FOR (const struct move_volume, each, am->m.volumes)
+        add_volume(p, state_get_volume(p->snap, &each->id), &q);
+    if ((am->needs_no_reservation = !q.n_members && !am->m.volumes.n))
+        return NULL;
+
+    struct room_answer answer = {0};
+    struct err err = {0};
+    struct uuid seed;
+    const uint64_t before = budget->steps;
+    uuid_from_seed(p->seed, &seed);
+    memcpy(q.terms.seed, seed.b, sizeof(q.terms.seed));
+    int r = only ? 0 : choose_nodes(p, am, &q, budget, &err);
+    if (am->m.volumes.n)
+        add_leaving_volumes(p, am, &q);
+    r = r < 0 ? r : room_find(p->placer, p->a, &q, budget, &err, &answer);
+    p->out->visited +=
+        (budget->steps - before) / (answer.node ? STEPS_PER_VISIT : STEPS_PER_FAILED_VISIT);
+    if (r == -ENOMEM || r == -ECANCELED)
+        pass_check(p, r);
+    if (r < 0 || !answer.node) {
+        explain_failure(p, am, &answer, r < 0 ? err.text : NULL);
+        return NULL;
+    }
+    for (size_t i = 0; i < q.n_members; i++) {
+        asking[i]->found = q.members[i].placed;
+        am->needs_no_reservation = am->m.preempts =
+            q.members[i].placed && alloc_takes_others_resources(q.members[i].placed);
+    }
+    return answer.node;
+}
+
+void target_reserve(struct move_pass *p, struct active_move *am)
+{
+    const bool has_volumes = am->m.volumes.n;
+    am->is_fresh = true;
+    FOR_EACH_MEMBER (x, am) {
+        const struct allocation *found = x->found, *old = x->alloc;
+        struct reservation *r =
+            found ? pass_require(p, arena_new_of(p->a, struct reservation)) : NULL;
+        if (!(x->room = r))
+            continue;
+        *r = (struct reservation){
+            .id = found->id,
+            .owner_id = am->m.id,
+            .job_create_index = found->job_create_index,
+            .ns = found->ns,
+            .job_id = found->job_id,
+            .task_group = found->task_group,
+            .name = found->name,
+            .is_per_node = job_runs_everywhere(x->job),
+            .is_canary = alloc_is_canary(found) && !job_runs_everywhere(x->job),
+            .job_version = found->job_version,
+            .node_id = found->node_id,
+            .resources = found->resources,
+            .is_binding = has_volumes || am->m.cause == MOVE_REBALANCE,
+            .has_volumes = has_volumes,
+            .previous_id = x->instance->alloc_id,
+            .previous_node_id = am->m.source_id,
+            .replaces_running = member_runs(x) && !member_starts_first(p, am, x),
+            .expires_at = p->now + RESERVATION_TIME,
+        };
+        if (old && has_volumes && !uuid_eq(&found->node_id, &old->node_id))
+            r->previous_resources = old->resources;
+    }
+}

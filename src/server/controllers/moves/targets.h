@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Asks the placer where a move can go (sched/place/room.h), and turns its answer into reservations.
+ * An answer that is not reserved stays claimed until the end of the pass, so the moves of a node
+ * are planned around each other. */
+#pragma once
+#include "server/controllers/moves/pass.h"
+
+/* Finds a node for the members that need room: `only`, or else the best one, which prefers the
+ * planned target. Returns NULL and sets the move's `reason`, `unplaced` and `metrics` if there is
+ * none, or sets `is_deferred` if the pass has no time left. */
+const struct node *target_find(struct move_pass *p, struct active_move *am,
+                               const struct node *only);
+/* Makes the last answer the members' reservations. */
+void target_reserve(struct move_pass *p, struct active_move *am);
+
+/* Returns whether the member's replacement starts before the member stops. */
+bool member_starts_first(const struct move_pass *p, const struct active_move *am,
+                         const struct member *x);
