@@ -103,7 +103,8 @@ static void add_members(struct move_pass *p, struct active_move *am, struct room
         const bool is_left_out = only == am->source
                                      ? is_idle || member_runs(x) || !member_is_service(x)
                                      : is_idle && (only || !am->m.volumes.n);
-        x->found = NULL;
+        if (x->found) /* An earlier step has asked in this pass too. */
+            ledger_release(placer_ledger(p->placer), &take_ptr(x->found)->id);
         if (!x->job || is_left_out || !describe_member(p, am, x, &q->members[q->n_members]))
             continue;
         q->members[q->n_members].is_idle = is_idle;
