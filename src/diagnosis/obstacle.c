@@ -3,7 +3,6 @@
 
 #include "model/migration.h"
 #include "sched/rules/resources.h"
-#include "sched/place/volumes.h"
 
 enum { STEPS_PER_NODE = 10, STEPS_PER_GROUP = 100 };
 
@@ -16,6 +15,8 @@ static bool is_in_group(const struct fit *fit, const struct allocation *x)
 /* Returns whether the new allocation would stop this one. */
 static bool gives_way(const struct fit *fit, const struct allocation *x)
 {
+    if (fit->freed && map_get(fit->freed, uuid_key(&x->id)))
+        return true;
     return !fit->keeps_all && is_in_group(fit, x) &&
            (alloc_should_migrate(x) || x->client_status == ALLOC_UNKNOWN ||
             (fit->replaces && x->job_version != fit->f->job->version));
@@ -30,12 +31,15 @@ static bool is_member(const struct fit *fit, const struct allocation *x, bool wh
 /* --- preparation --- */
 
 /* The allocations of a node that is down or draining will not be there when it is ready again. */
+static bool is_emptied(const struct node *n)
+{
+    return node_is_away(n) || n->drain;
+}
+
 struct candidate candidate_of(const struct diagnoser *d, const struct node *n)
 {
-    struct node_usage u = {0};
-    if (!node_is_away(n) && !n->drain)
-        u = state_node_usage(d->in.snap, &n->id);
-    return (struct candidate){n, node_capacity(n), {u.cpu, u.memory_mb, u.disk_mb}, u.allocs};
+    return (struct candidate){is_emptied(n) ? (struct probe_query){n, node_capacity(n)}
+                                            : probe_query_of(d->in.snap, n)};
 }
 
 struct candidate *all_candidates(struct diagnoser *d)
@@ -56,16 +60,14 @@ static void select_checks(struct fit *fit)
 {
     const struct feasible *f = fit->f;
     fit->node_checks = (f->n_by_node ? CHECK(CONSTRAINT) : 0) |
-                       (f->group->volumes.n ? CHECK(NO_VOLUME) | CHECK(CSI) | CHECK(VOLUME) : 0) |
+                       (f->group->volumes.n ? CHECK(NO_VOLUME) : 0) |
                        (f->networks.n && f->needs_node ? CHECK(NETWORK) : 0) |
-                       (f->devices.n ? CHECK(NO_DEVICE) | CHECK(DEVICE) : 0) |
-                       (f->networks.n ? CHECK(PORT) : 0) |
-                       (asks_distinct(f->job, f->group) ? CHECK(DISTINCT) : 0);
+                       (f->devices.n ? CHECK(NO_DEVICE) : 0);
     fit->checks =
         fit->node_checks | CHECK(POOL) | CHECK(DATACENTER) | CHECK(CONSTRAINT) | CHECK(DRIVER);
 }
 
-/* Sticky and per_alloc volumes depend on the name of the allocation. */
+/* Reservations, and sticky and per_alloc volumes, depend on the name of the allocation. */
 static const char *first_missing_name(const struct fit *fit)
 {
     const struct task_group *g = fit->f->group;
@@ -82,36 +84,18 @@ static const char *first_missing_name(const struct fit *fit)
                   (int64_t)first < g->count ? first : 0);
 }
 
-static void count_property_values(struct fit *fit, const struct allocation *x)
-{
-    const struct node *n = fit->f->n_distinct ? node_of(fit->d, x) : NULL;
-    for (size_t i = 0; n && i < fit->f->n_distinct; i++) {
-        const struct distinct_property *p = &fit->f->distinct[i];
-        struct uuid_text scratch;
-        const char *value =
-            is_member(fit, x, p->whole_job) ? target_value(&p->target, n, &scratch) : NULL;
-        int64_t *count = value ? map_get_or_create(&fit->values[i], value, sizeof(*count)) : NULL;
-        fit->d->is_out_of_memory |= value && !count;
-        if (count)
-            ++*count;
-    }
-}
-
 bool fit_init(struct fit *fit, struct diagnoser *d, const struct job *j, const struct task_group *g,
               struct objs job_allocs, bool replaces)
 {
     *fit = (struct fit){.d = d, .allocs = job_allocs, .replaces = replaces};
     if (!budget_step(&d->budget, STEPS_PER_GROUP + g->tasks.n) ||
-        feasible_new(j, g, &d->budget, NULL, &fit->f) < 0 ||
-        !budget_step(&d->budget, job_allocs.n * (1 + fit->f->n_distinct)))
+        feasible_new(j, g, &d->budget, NULL, &fit->f) < 0 || !budget_step(&d->budget, job_allocs.n))
         return false;
-    const struct allocated_resources *resources = group_resources(fit->f->arena, g);
-    fit->values = arena_array(fit->f->arena, struct map, fit->f->n_distinct + 1);
-    if (!resources || !fit->values || feasible_signature(fit->f, fit->signature) < 0)
+    fit->probes = arena_array(fit->f->arena, struct probe *, 2);
+    if (!fit->probes || feasible_signature(fit->f, fit->signature) < 0)
         return false;
     select_checks(fit);
-    fit->needed = alloc_usage(resources);
-    fit->alloc_name = g->volumes.n ? first_missing_name(fit) : NULL;
+    fit->alloc_name = first_missing_name(fit);
     if (g->volumes.n &&
         csi_demand_init(&fit->csi, fit->f->arena, d->in.snap, j, g, fit->alloc_name) < 0)
         return false;
@@ -119,7 +103,6 @@ bool fit_init(struct fit *fit, struct diagnoser *d, const struct job *j, const s
         fit->cores += t->resources ? MAX(t->resources->cores, (int64_t)0) : 0;
     OBJS_FOR (struct allocation, x, job_allocs) {
         const struct allocation *known = map_get(&fit->by_node, uuid_key(&x->node_id));
-        count_property_values(fit, x);
         if (is_in_group(fit, x) && (!known || known->create_index < x->create_index))
             d->is_out_of_memory |= map_put(&fit->by_node, uuid_key(&x->node_id), x, NULL) < 0;
     }
@@ -128,18 +111,13 @@ bool fit_init(struct fit *fit, struct diagnoser *d, const struct job *j, const s
 
 void fit_clear(struct fit *fit)
 {
-    for (size_t i = 0; fit->values && i < fit->f->n_distinct; i++)
-        map_free_with_values(&fit->values[i]);
+    for (size_t i = 0; fit->probes && i < 2; i++)
+        probe_free(fit->probes[i]);
     map_free(&fit->by_node);
     feasible_free(fit->f);
 }
 
 /* --- the checks, each of which returns whether it has found an obstacle --- */
-
-static const struct allocation *next_resident(const struct fit *fit, struct state_iter *it)
-{
-    return budget_step(&fit->d->budget, 2) ? state_next(it) : NULL;
-}
 
 static bool find_other_pool(const struct fit *fit, struct obstacle *o)
 {
@@ -209,11 +187,19 @@ static bool find_missing_driver(const struct fit *fit, struct obstacle *o)
     return false;
 }
 
-/* Names the first block that the node cannot satisfy together with those before it. */
-static const struct device_ask *find_unmet_ask(const struct fit *fit, const bool *is_free,
-                                               struct obstacle *o)
+static void name_device(const struct fit *fit, const struct device_ask *ask, struct obstacle *o)
 {
-    const struct device_supply supply = {node_devices(o->node), is_free};
+    const struct device_asks *all = &fit->f->devices;
+    o->name = ask->block->name;
+    o->needed = 0;
+    for (size_t i = 0; i < all->n; i++)
+        o->needed += streq(all->items[i].block->name, o->name) ? all->items[i].block->count : 0;
+}
+
+/* Names the first block that the node cannot satisfy together with those before it. */
+static const struct device_ask *find_unmet_ask(const struct fit *fit, struct obstacle *o)
+{
+    const struct device_supply supply = {node_devices(o->node)};
     struct device_asks some = fit->f->devices;
     struct device_choice choice;
     if (devices_choose(&some, supply, &choice))
@@ -221,16 +207,13 @@ static const struct device_ask *find_unmet_ask(const struct fit *fit, const bool
     some.instances = 0;
     for (some.n = 1; some.n < fit->f->devices.n && devices_choose(&some, supply, &choice);)
         some.n++;
-    o->name = fit->f->devices.items[some.n - 1].block->name;
-    o->needed = 0;
-    for (size_t i = 0; i < fit->f->devices.n; i++)
-        o->needed += streq(some.items[i].block->name, o->name) ? some.items[i].block->count : 0;
+    name_device(fit, &some.items[some.n - 1], o);
     return &fit->f->devices.items[some.n - 1];
 }
 
 static bool find_missing_device(const struct fit *fit, struct obstacle *o)
 {
-    const struct device_ask *ask = find_unmet_ask(fit, NULL, o);
+    const struct device_ask *ask = find_unmet_ask(fit, o);
     OBJS_FOR (const struct device_group, g, node_devices(ask ? o->node : NULL)) {
         if (!device_label_matches(ask->name, device_group_name(g)))
             continue;
@@ -244,175 +227,75 @@ static bool find_missing_device(const struct fit *fit, struct obstacle *o)
     return ask;
 }
 
-static bool find_taken_device(const struct fit *fit, struct obstacle *o)
-{
-    bool is_free[DEVICE_INSTANCES_MAX] = {false};
-    struct objs holders = {0};
-    struct state_iter it;
-    state_allocs_by_node(&it, fit->d->in.snap, &o->node->id);
-    for (const struct allocation *x;
-         !node_is_away(o->node) && !o->node->drain && (x = next_resident(fit, &it));)
-        if (alloc_holds_resources(x) && !gives_way(fit, x))
-            fit->d->is_out_of_memory |= objs_add(fit->f->arena, &holders, (void *)x) < 0;
-    devices_mark_free(o->node, holders, &fit->d->budget, is_free);
-    const struct device_ask *ask = find_unmet_ask(fit, is_free, o);
-    OBJS_FOR (const struct device_group, g, node_devices(ask ? o->node : NULL)) {
-        if (!device_ask_accepts_group(ask, g))
-            continue;
-        OBJS_FOR (const struct device_instance, x, g->instances) {
-            const bool suits = device_ask_accepts_id(ask, g, x->id);
-            if (suits && !x->healthy)
-                o->unhealthy = x;
-            else if (suits && !o->holder)
-                o->holder = allocs_find_device_holder(holders, g, x->id);
-        }
-    }
-    return ask;
-}
-
 /* Networks are all that the earlier checks have left. */
 static bool find_missing_network(const struct fit *fit, struct obstacle *o)
 {
     return !feasible_given_volumes(fit->f, o->node);
 }
 
-static bool find_distinct_conflict(const struct fit *fit, struct obstacle *o)
+/* --- the probe's verdict --- */
+
+static struct probe *make_probe(const struct fit *fit, const struct node *only)
 {
+    struct diagnoser *d = fit->d;
     const struct feasible *f = fit->f;
-    struct state_iter it;
-    for (size_t i = 0; i < f->n_distinct && budget_step(&fit->d->budget, 2); i++) {
-        struct uuid_text scratch;
-        const char *value = target_value(&f->distinct[i].target, o->node, &scratch);
-        const int64_t *count = value ? map_get(&fit->values[i], str_of(value)) : NULL;
-        o->name = f->distinct[i].attribute;
-        o->passed = value != NULL;
-        if (!value || (count ? *count : 0) >= f->distinct[i].allowed)
-            return true;
-    }
-    o->name = NULL;
-    if (!f->distinct_hosts_job && !f->distinct_hosts_group)
-        return false;
-    state_allocs_by_node(&it, fit->d->in.snap, &o->node->id);
-    while ((o->holder = next_resident(fit, &it)) &&
-           !is_member(fit, o->holder, f->distinct_hosts_job))
-        ;
-    return o->holder;
-}
-
-static bool find_csi_misfit(const struct fit *fit, struct obstacle *o)
-{
-    const struct csi_misfit m = csi_demand_check(&fit->csi, o->node, (struct objs){0});
-    (void)budget_step(&fit->d->budget, STEPS_PER_NODE * fit->csi.claims.n);
-    o->passed = m.kind;
-    o->name = m.kind ? m.claim->volume_id : NULL;
-    return m.kind;
-}
-
-static const struct allocation *find_other_writer(const struct fit *fit, const struct node *n,
-                                                  const struct volume_demand *demand)
-{
-    struct ledger_volumes volumes = {0};
-    struct state_iter it;
-    state_allocs_by_node(&it, fit->d->in.snap, &n->id);
-    for (const struct allocation *x; (x = next_resident(fit, &it));)
-        if (volumes_are_used_by(x) && !gives_way(fit, x))
-            fit->d->is_out_of_memory |= volumes_add_writer(&volumes, x, NULL) < 0;
-    const struct volume_writer *w = volumes_other_writer(&volumes, n, demand, NULL);
-    const struct allocation *writer = w ? state_get_alloc(fit->d->in.snap, &w->alloc) : NULL;
-    volumes_clear(&volumes);
-    return writer;
-}
-
-static bool find_unusable_volume(const struct fit *fit, struct obstacle *o)
-{
-    for (size_t i = 0;
-         node_is_ready(o->node) && i < fit->f->group->volumes.n && !fit->d->budget.state; i++) {
-        const struct volume_demand demand = demand_of(fit, i);
-        if (volume_is_csi(demand.q))
+    struct probe_terms t = {d->in.snap, &d->budget, f->job, f->group, fit->alloc_name, fit->freed};
+    const bool is_distinct = asks_distinct(f->job, f->group);
+    for (size_t i = 0; is_distinct && i < fit->allocs.n; i++) {
+        const struct allocation *x = fit->allocs.items[i];
+        if (!is_member(fit, x, true) || !node_of(d, x))
             continue;
-        const struct host_volume *h = omap_get(&o->node->host_volumes, demand.name);
-        o->name = demand.name;
-        o->detail =
-            volumes_refusal(o->node, h, state_volume_on(fit->d->in.snap, o->node, demand.name),
-                            fit->f->job->ns, &demand);
-        if (o->detail || (o->holder = find_other_writer(fit, o->node, &demand)))
-            return true;
+        d->is_out_of_memory |= objs_add(f->arena, &t.members, (void *)x) < 0 ||
+                               objs_add(f->arena, &t.nodes, (void *)node_of(d, x)) < 0;
     }
-    return false;
+    d->is_out_of_memory |= is_distinct && objs_add(f->arena, &t.nodes, (void *)only) < 0;
+    t.nodes = f->n_distinct && d->candidates ? all_nodes(d) : t.nodes;
+    return d->is_out_of_memory ? NULL : probe_new(f->arena, &t);
 }
 
-struct port_search {
-    const char *address;
-    int64_t port;
-};
-
-/* A port without an address is taken on all addresses. */
-static int match_port_cb(void *ctx, const char *address, int64_t port)
+static bool stays_cb(const void *fit, const struct allocation *x)
 {
-    const struct port_search *s = ctx;
-    return port == s->port &&
-                   (isempty(address) || isempty(s->address) || streq(address, s->address))
-               ? -1
-               : 0;
+    return !gives_way(fit, x);
 }
 
-static bool has_port(const char *ranges, int64_t port)
+/* The volumes of a node that is not ready are unavailable for that very reason. */
+static struct probe_verdict ask_probe(const struct fit *fit, struct probe_query q)
 {
-    return !isempty(ranges) && ranges_have(ranges, (uint64_t)port) > 0;
+    struct probe **p = &fit->probes[fit->keeps_all];
+    struct probe_verdict v = {PROBE_FITS};
+    const struct allocation *own =
+        fit->by_node.n && q.allocs ? map_get(&fit->by_node, uuid_key(&q.node->id)) : NULL;
+    q.leaving = own && alloc_holds_resources(own) && gives_way(fit, own) ? own : NULL;
+    q.stays_cb = q.allocs || !is_emptied(q.node) ? stays_cb : NULL;
+    q.ctx = fit;
+    q.skips_assignment = fit->skips_assignment;
+    q.ignored = fit->f->group->volumes.n && !node_is_ready(q.node) ? &volumes_countable : NULL;
+    if (!fit->d->budget.state && !fit->d->is_out_of_memory &&
+        (!(*p = *p ?: make_probe(fit, q.node)) || probe_check(*p, &q, &v) < 0))
+        fit->d->is_out_of_memory |= !fit->d->budget.state;
+    return v;
 }
 
-static bool node_reserves_port(const struct node *n, struct port_search *s)
+/* Names the first block with a suitable device that the holder has or that is unhealthy. */
+static void describe_taken_device(const struct fit *fit, struct obstacle *o)
 {
-    for (size_t i = 0; n->resources && i < n->resources->node_networks.n; i++) {
-        const struct node_network *w = n->resources->node_networks.items[i];
-        OBJS_FOR (const struct node_address, a, w->addresses)
-            if (has_port(a->reserved_ports, s->port) && match_port_cb(s, a->address, s->port))
-                return true;
+    const struct allocated_resources *held = o->holder        ? o->holder->resources
+                                             : o->reservation ? o->reservation->resources
+                                                              : NULL;
+    bool is_found = false;
+    for (size_t i = 0; !is_found && i < fit->f->devices.n; i++) {
+        const struct device_ask *ask = &fit->f->devices.items[i];
+        name_device(fit, ask, o);
+        OBJS_FOR (const struct device_group, g, node_devices(o->node))
+            for (size_t k = 0, n = device_ask_accepts_group(ask, g) ? g->instances.n : 0; k < n;
+                 k++) {
+                const struct device_instance *x = g->instances.items[k];
+                if (!device_ask_accepts_id(ask, g, x->id))
+                    continue;
+                o->unhealthy = x->healthy ? o->unhealthy : x;
+                is_found |= held ? resources_have_device(held, g, x->id) : !x->healthy;
+            }
     }
-    return n->reserved && n->reserved->networks &&
-           has_port(n->reserved->networks->host_ports, s->port);
-}
-
-static bool is_port_taken(const struct fit *fit, const struct port *p, struct obstacle *o)
-{
-    struct port_search s = {feasible_address(fit->f, o->node, p->host_network), p->value};
-    struct state_iter it;
-    o->port = p->value;
-    state_allocs_by_node(&it, fit->d->in.snap, &o->node->id);
-    while (!node_is_away(o->node) && (o->holder = next_resident(fit, &it)))
-        if (alloc_holds_resources(o->holder) && !gives_way(fit, o->holder) &&
-            alloc_ports(o->holder->resources, match_port_cb, &s))
-            return true;
-    return node_reserves_port(o->node, &s);
-}
-
-static bool find_taken_port(const struct fit *fit, struct obstacle *o)
-{
-    OBJS_FOR (const struct network_resource, w, fit->f->networks)
-        OBJS_FOR (const struct port, p, w->reserved_ports)
-            if (!p->ignore_collision &&
-                (!budget_step(&fit->d->budget, STEPS_PER_NODE) || is_port_taken(fit, p, o)))
-                return true;
-    return false;
-}
-
-static int count_core_cb(void *ctx, int64_t core unused_arg)
-{
-    ++*(int64_t *)ctx;
-    return 0;
-}
-
-static int64_t count_free_cores(const struct fit *fit, const struct node *n)
-{
-    struct state_iter it;
-    int64_t taken = n->reserved && n->reserved->cpu ? (int64_t)n->reserved->cpu->cores.n : 0;
-    state_allocs_by_node(&it, fit->d->in.snap, &n->id);
-    for (const struct allocation *x; (x = next_resident(fit, &it));)
-        if (alloc_holds_resources(x) && !gives_way(fit, x))
-            (void)alloc_cores(x->resources, count_core_cb, &taken);
-    return (n->resources && n->resources->cpu ? (int64_t)n->resources->cpu->reservable_cores.n
-                                              : 0) -
-           taken;
 }
 
 /* Keeps the resource of which the largest share is missing. */
@@ -426,31 +309,61 @@ static void compare_resource(struct obstacle *o, const char *name, const char *u
                                unit,    .needed = needed, .available = available};
 }
 
-static bool find_short_resource(const struct fit *fit, const struct candidate *c,
-                                struct obstacle *o)
+/* Some rows have a kind and a text of their own. Any other is named by its reason. */
+static void describe_row(const struct fit *fit, const struct probe_verdict *v, struct obstacle *o)
 {
-    const struct node *n = c->node;
-    const struct capacity total = c->total, used = c->used;
-    const struct allocation *own =
-        fit->by_node.n && c->allocs ? map_get(&fit->by_node, uuid_key(&n->id)) : NULL;
-    const bool has_credit =
-        own && own->resources && alloc_holds_resources(own) && gives_way(fit, own);
-    const struct capacity credit = has_credit ? alloc_usage(own->resources) : (struct capacity){0};
-    if (fit->cores)
-        compare_resource(o, "CPU cores", "", fit->cores, count_free_cores(fit, n));
-    if (o->name)
-        return true;
-    compare_resource(o, "CPU", " MHz",
-                     fit->needed.cpu + (fit->cores ? fit->cores * node_core_mhz(n) : 0),
-                     total.cpu - used.cpu + credit.cpu);
-    compare_resource(o, "memory", " MiB", fit->needed.memory_mb,
-                     total.memory_mb - used.memory_mb + credit.memory_mb);
-    compare_resource(o, "disk space", " MiB", fit->needed.disk_mb,
-                     total.disk_mb - used.disk_mb + credit.disk_mb);
-    if (n->max_allocs)
-        compare_resource(o, "allocation slots (node_max_allocs)", "", 1,
-                         n->max_allocs - c->allocs + has_credit);
-    return o->name;
+    const struct csi_misfit csi = v->row == &csi_countable
+                                      ? csi_demand_check(&fit->csi, o->node, (struct objs){0})
+                                      : (struct csi_misfit){0};
+    if (csi.kind) {
+        *o = (struct obstacle){OBSTACLE_CSI, o->node, csi.claim->volume_id, .passed = csi.kind};
+    } else if (v->row == &volumes_countable) {
+        o->kind = OBSTACLE_VOLUME;
+        o->name = v->volume.name;
+        o->detail = uuid_is_zero(&v->volume.writer) ? v->volume.why : NULL;
+    } else if (v->row == &ports_countable) {
+        const char *number = strrchr(v->text, '='); /* Nomad's text ends in "label=port". */
+        o->kind = OBSTACLE_PORT;
+        o->port = number ? strtol(number + 1, NULL, 10) : 0;
+        o->name = number ? NULL : v->row->shortage;
+    } else if (v->row == &devices_countable && v->text == v->row->shortage) {
+        o->kind = OBSTACLE_DEVICE;
+    } else {
+        if (v->row == &cores_countable)
+            compare_resource(o, "CPU cores", "", fit->cores, v->free_cores);
+        if (v->row == &allocs_countable)
+            compare_resource(o, "allocation slots (node_max_allocs)", "", 1, 0);
+        o->name = o->name ?: v->text;
+    }
+}
+
+static struct obstacle find_shortage(const struct fit *fit, struct probe_query q)
+{
+    const struct node *n = q.node;
+    const struct probe_verdict v = ask_probe(fit, q);
+    struct obstacle o = {OBSTACLE_RESOURCE, n};
+    struct uuid_text scratch;
+    switch (v.kind) {
+    case PROBE_FITS:
+        return (struct obstacle){node_is_ready(n) ? OBSTACLE_NONE : OBSTACLE_NOT_READY, n};
+    case PROBE_DISTINCT:
+        o.kind = OBSTACLE_DISTINCT;
+        o.name = v.property ? v.property->attribute : NULL;
+        o.passed = v.property && target_value(&v.property->target, n, &scratch);
+        break;
+    case PROBE_ROW:
+        describe_row(fit, &v, &o);
+        break;
+    case PROBE_CAPACITY:
+        compare_resource(&o, "CPU", " MHz", v.needed.cpu, v.needed.cpu - v.lack.cpu);
+        compare_resource(&o, "memory", " MiB", v.needed.memory_mb,
+                         v.needed.memory_mb - v.lack.memory_mb);
+        compare_resource(&o, "disk space", " MiB", v.needed.disk_mb,
+                         v.needed.disk_mb - v.lack.disk_mb);
+        o.name = o.name ?: "the node is overcommitted";
+    }
+    o.keeps_all = fit->keeps_all;
+    return o;
 }
 
 struct obstacle fit_obstacle(const struct fit *fit, struct candidate *c)
@@ -459,22 +372,72 @@ struct obstacle fit_obstacle(const struct fit *fit, struct candidate *c)
         [OBSTACLE_POOL] = find_other_pool,         [OBSTACLE_DATACENTER] = find_other_datacenter,
         [OBSTACLE_CONSTRAINT] = find_constraint,   [OBSTACLE_NO_VOLUME] = find_missing_volume,
         [OBSTACLE_DRIVER] = find_missing_driver,   [OBSTACLE_NO_DEVICE] = find_missing_device,
-        [OBSTACLE_NETWORK] = find_missing_network, [OBSTACLE_DISTINCT] = find_distinct_conflict,
-        [OBSTACLE_VOLUME] = find_unusable_volume,  [OBSTACLE_PORT] = find_taken_port,
-        [OBSTACLE_DEVICE] = find_taken_device,     [OBSTACLE_CSI] = find_csi_misfit,
+        [OBSTACLE_NETWORK] = find_missing_network,
     };
     const bool is_known = !memcmp(c->signature, fit->signature, sizeof(c->signature));
     (void)budget_step(&fit->d->budget, 2);
     for (unsigned left = is_known ? fit->node_checks : fit->checks; left; left &= left - 1) {
-        struct obstacle o = {(enum obstacle_kind)__builtin_ctz(left), c->node};
+        struct obstacle o = {(enum obstacle_kind)__builtin_ctz(left), c->sums.node};
         if (checks[o.kind](fit, &o))
             return o;
     }
     memcpy(c->signature, fit->signature, sizeof(c->signature));
-    struct obstacle o = {OBSTACLE_RESOURCE, c->node};
-    if (!find_short_resource(fit, c, &o))
-        o.kind = node_is_ready(c->node) ? OBSTACLE_NONE : OBSTACLE_NOT_READY;
-    return o;
+    return find_shortage(fit, c->sums);
+}
+
+/* --- holders --- */
+
+/* Returns whether the obstacle, or with `counts_any` any obstacle, remains without these objects.
+ * Reservations and allocations both begin with their ID. */
+static bool remains_without(const struct fit *fit, const struct obstacle *o, struct objs objects,
+                            bool counts_any)
+{
+    cleanup_map struct map freed = {0};
+    struct fit trial = *fit;
+    struct probe_query q = candidate_of(fit->d, o->node).sums;
+    OBJS_FOR (struct uuid, id, objects)
+        fit->d->is_out_of_memory |= map_put(&freed, uuid_key(id), id, NULL) < 0;
+    trial.freed = &freed;
+    trial.keeps_all = o->keeps_all;
+    trial.probes = (struct probe *[2]){0};
+    q.reads_allocs = true;
+    const struct obstacle now = find_shortage(&trial, q);
+    const bool remains =
+        counts_any ? now.kind < OBSTACLE_NOT_READY
+                   : now.kind == o->kind && now.port == o->port && streq(now.name, o->name);
+    probe_free(trial.probes[trial.keeps_all]);
+    return remains;
+}
+
+/* Frees more and more of the node's reservations and allocations. The last one that it takes to end
+ * the obstacle is the holder, so this works for every countable resource. */
+void obstacle_find_holder(const struct fit *fit, struct obstacle *o)
+{
+    struct diagnoser *d = fit->d;
+    struct objs all = {0};
+    struct state_iter it;
+    state_iter_all(&it, d->in.snap, TABLE_RESERVATIONS);
+    for (const struct reservation *r; budget_step(&d->budget, 2) && (r = state_next(&it));)
+        if (uuid_eq(&r->node_id, &o->node->id) || uuid_eq(&r->previous_node_id, &o->node->id))
+            list_append(d, &all, r);
+    const size_t n_reservations = all.n;
+    state_allocs_by_node(&it, d->in.snap, &o->node->id);
+    /* All allocations together are the reason for a lack of an amount. */
+    d->is_out_of_memory |= !o->detail && state_collect(&it, d->arena, &all) < 0;
+    size_t low = 0, high = all.n;
+    while (low < high) {
+        const size_t middle = (low + high) / 2;
+        if (remains_without(fit, o, (struct objs){all.items, middle + 1}, false))
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    if (low < n_reservations && !d->budget.state)
+        o->reservation = all.items[low];
+    else if (low < all.n && !d->budget.state)
+        o->holder = all.items[low];
+    if (o->kind == OBSTACLE_DEVICE)
+        describe_taken_device(fit, o);
 }
 
 /* A queue that has not advanced for this long needs attention. */
@@ -483,23 +446,19 @@ struct obstacle fit_obstacle(const struct fit *fit, struct candidate *c)
 bool fit_awaits_turn(const struct fit *fit, const struct obstacle *o)
 {
     const struct job *j = fit->f->job;
+    struct objs earlier = {0};
     struct state_iter it;
     if ((j->type != JOB_BATCH && j->type != JOB_SYSBATCH) ||
-        (fit->allocs.n == 0 && isempty(j->parent_id)) ||
-        (o->kind != OBSTACLE_RESOURCE && !o->holder))
+        (fit->allocs.n == 0 && isempty(j->parent_id)) || o->kind < OBSTACLE_DISTINCT ||
+        o->kind == OBSTACLE_CSI || o->kind > OBSTACLE_RESOURCE ||
+        (o->kind == OBSTACLE_DISTINCT && o->name))
         return false;
     state_allocs_by_node(&it, fit->d->in.snap, &o->node->id);
-    for (const struct allocation *x; (x = next_resident(fit, &it));) {
-        if (alloc_terminal(x) || !x->resources || (o->holder && o->holder != x) ||
-            x->create_time < fit->d->in.now - QUEUE_PATIENCE || !streq(x->ns, j->ns) ||
-            !streq(x->task_group, fit->f->group->name) ||
-            !(isempty(j->parent_id) ? streq(x->job_id, j->id)
-                                    : streq(x->job->parent_id, j->parent_id)))
-            continue;
-        const struct capacity held = alloc_usage(x->resources);
-        if (held.cpu >= fit->needed.cpu && held.memory_mb >= fit->needed.memory_mb &&
-            held.disk_mb >= fit->needed.disk_mb)
-            return true;
-    }
-    return false;
+    for (const struct allocation *x; budget_step(&fit->d->budget, 2) && (x = state_next(&it));)
+        if (!alloc_terminal(x) && x->create_time >= fit->d->in.now - QUEUE_PATIENCE &&
+            streq(x->ns, j->ns) && streq(x->task_group, fit->f->group->name) &&
+            (isempty(j->parent_id) ? streq(x->job_id, j->id)
+                                   : streq(x->job->parent_id, j->parent_id)))
+            list_append(fit->d, &earlier, x);
+    return earlier.n && !remains_without(fit, o, earlier, true);
 }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Finds what keeps a task group off one node. It applies the scheduler's rules
- * (sched/rules/feasible.h) to the snapshot, because an evaluation records only counts, and nothing
- * about nodes that are not ready. Call fit_init(), then fit_obstacle() for each node. Once the
- * diagnoser's budget is used up, the results are wrong and must be discarded. */
+ * (sched/rules/feasible.h) to the snapshot and asks a probe (sched/place/probe.h) what is used up,
+ * because an evaluation records only counts, and nothing about nodes that are not ready. Call
+ * fit_init(), then fit_obstacle() for each node. Once the diagnoser's budget is used up, the
+ * results are wrong and must be discarded. */
 #pragma once
 #include "diagnosis/cause.h"
+#include "sched/place/probe.h"
 #include "sched/rules/csi_fit.h"
 #include "sched/rules/feasible.h"
 
@@ -29,9 +31,7 @@ enum obstacle_kind {
 
 /* A node, with what is expensive to find out again for each group. */
 struct candidate {
-    const struct node *node;
-    struct capacity total, used;
-    int64_t allocs;
+    struct probe_query sums;
     /* Groups with this feasible_signature() pass the checks of the node's class. */
     uint64_t signature[2];
 };
@@ -46,11 +46,14 @@ struct obstacle {
     enum obstacle_kind kind;
     const struct node *node;
     const char *name;   /* It names the constraint, volume, driver, device, property or resource. */
-    const char *detail; /* It is the volume's refusal or the resource's unit. */
+    const char *detail; /* It is the volume's refusal or the resource's unit, or NULL. */
     const struct compiled *constraint;
-    const struct allocation *holder; /* It has the port, volume or device, or is NULL. */
-    int64_t needed, available;       /* These are amounts of a resource. */
-    int64_t port;
+    /* obstacle_find_holder() sets at most one of these. It has what is missing. */
+    const struct allocation *holder;
+    const struct reservation *reservation;
+    bool keeps_all;                          /* It is copied from the fit. */
+    int64_t needed, available;               /* These are amounts of a resource. */
+    int64_t port;                            /* It is 0 if dynamic ports are missing. */
     const struct device_group *refused;      /* It fails the constraint. */
     const struct device_instance *unhealthy; /* It would be suitable. It may be NULL. */
     size_t passed; /* The node has passed this many checks of the same kind. */
@@ -61,15 +64,16 @@ struct fit {
     struct feasible *f;
     struct objs allocs; /* These are the job's allocations. */
     struct map by_node; /* It has one of the group's allocations for each node that ever had one. */
-    struct map *values; /* It counts the values of each distinct property. */
+    struct probe **probes; /* It has one for each value of `keeps_all`, once that is needed. */
     struct csi_demand csi;
-    struct capacity needed;
+    const struct map *freed; /* The allocations and reservations with these IDs do not count. */
     int64_t cores;
     uint64_t signature[2];
     /* These are the checks that apply, and those that a known signature leaves, as bits by kind. */
     unsigned checks, node_checks;
     const char *alloc_name; /* This is the allocation that is to be placed. */
     bool replaces;          /* It may take the place of an outdated allocation. */
+    bool skips_assignment;  /* See struct probe_query. */
     bool keeps_all; /* It takes the place of no allocation, not even of one that migrates. */
 };
 
@@ -78,7 +82,10 @@ bool fit_init(struct fit *fit, struct diagnoser *d, const struct job *j, const s
               struct objs job_allocs, bool replaces);
 void fit_clear(struct fit *fit);
 #define cleanup_fit __attribute__((cleanup(fit_clear)))
+/* A fit is used either with items of all_candidates() or with a single node. */
 struct obstacle fit_obstacle(const struct fit *fit, struct candidate *c);
+/* Completes an obstacle from OBSTACLE_VOLUME to OBSTACLE_RESOURCE. This costs several checks. */
+void obstacle_find_holder(const struct fit *fit, struct obstacle *o);
 /* Returns whether the obstacle will pass when recent work of the same batch job ends. */
 bool fit_awaits_turn(const struct fit *fit, const struct obstacle *o);
 
@@ -86,7 +93,7 @@ bool fit_awaits_turn(const struct fit *fit, const struct obstacle *o);
 
 /* Describes an obstacle that `count` of `total` nodes have. `total` is 0 if only the obstacle's own
  * node is of interest. */
-struct cause *obstacle_cause(const struct fit *fit, const struct obstacle *o, int64_t count,
+struct cause *obstacle_cause(const struct fit *fit, const struct obstacle *found, int64_t count,
                              int64_t total);
 /* Describes a failed placement by the scheduler's counts alone. */
 struct cause *metric_cause(struct diagnoser *d, const struct job *j, const struct alloc_metric *m);

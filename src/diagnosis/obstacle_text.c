@@ -185,38 +185,56 @@ static struct cause *missing_volume_cause(const struct fit *fit, const struct ob
     return unready_volume_cause(d, v);
 }
 
-static const char *holder_phrase(const struct fit *fit, const struct allocation *x)
+/* Returns NULL if the obstacle has neither a holder nor a reservation. */
+static const char *holder_phrase(const struct fit *fit, const struct obstacle *o)
 {
+    const struct allocation *x = o->holder;
+    if (o->reservation)
+        return phrase(fit->d, "a move of %s",
+                      phrase_job(fit->d, o->reservation->ns, o->reservation->job_id));
+    if (!x)
+        return NULL;
     if (x->job_create_index == fit->f->job->create_index)
         return "another allocation of this job";
     return phrase(fit->d, "%s%s", phrase_job(fit->d, x->ns, x->job_id),
                   alloc_terminal(x) ? ", which is still stopping" : "");
 }
 
+static const char *use_phrase(const struct obstacle *o)
+{
+    return o->reservation ? "reserved for" : "in use by";
+}
+
 static struct cause *conflict_cause(const struct fit *fit, const struct obstacle *o, int64_t count)
 {
     struct diagnoser *d = fit->d;
-    const char *node = phrase_node(d, o->node),
-               *holder = o->holder ? holder_phrase(fit, o->holder) : "the node's reserved_ports";
+    const char *node = phrase_node(d, o->node), *holder = holder_phrase(fit, o)
+                                                              ?: d->budget.state
+                                                                 ? "other work"
+                                                                 : "the node's reserved_ports";
     const struct volume *v =
         o->kind == OBSTACLE_VOLUME ? state_volume_on(d->in.snap, o->node, o->name) : NULL;
     if (v && streq(v->unfinished, VOLUME_MOVE))
         return unready_volume_cause(d, v);
     struct cause *c;
-    if (o->kind == OBSTACLE_PORT)
-        c = cause_new(d, CAUSE_PORT, "port %lld on %s is taken by %s", (long long)o->port, node,
-                      holder);
-    else if (o->holder)
-        c = cause_new(d, CAUSE_VOLUME,
-                      "host volume \"%s\" on %s allows one writer, and is in use by %s", o->name,
-                      node, holder);
+    if (o->kind == OBSTACLE_PORT && !o->port)
+        c = cause_new(d, CAUSE_PORT, "too few dynamic ports are free on %s%s%s", node,
+                      o->reservation ? "; some are reserved for " : "",
+                      o->reservation ? holder : "");
+    else if (o->kind == OBSTACLE_PORT)
+        c = cause_new(d, CAUSE_PORT, "port %lld on %s is %s %s", (long long)o->port, node,
+                      o->reservation ? "reserved for" : "taken by", holder);
+    else if (!o->detail)
+        c = cause_new(d, CAUSE_VOLUME, "host volume \"%s\" on %s allows one writer, and is %s %s",
+                      o->name, node, use_phrase(o), holder_phrase(fit, o) ?: "other work");
     else
-        c = cause_new(d, CAUSE_VOLUME, "host volume \"%s\" on %s %s", o->name, node,
-                      nonull(o->detail));
+        c = cause_new(d, CAUSE_VOLUME, "host volume \"%s\" on %s %s", o->name, node, o->detail);
     if (count > 1)
         cause_add_evidence(d, c, "such a conflict excludes %s", phrase_count(d, count, "node"));
-    c->advice =
-        o->kind == OBSTACLE_PORT ? "Use another port or a dynamic one, or free the port." : NULL;
+    c->advice = o->kind != OBSTACLE_PORT ? NULL
+                : o->port
+                    ? "Use another port or a dynamic one, or free the port."
+                    : "Widen the range from min_dynamic_port to max_dynamic_port, or add a node.";
     cause_suggest_for_node(d, c, "node status -verbose", o->node);
     if (o->holder && diagnoser_may(d, CAP_READ_JOB, o->holder->ns))
         cause_suggest_for_alloc(d, c, "alloc status", o->holder);
@@ -251,16 +269,16 @@ static struct cause *taken_device_cause(const struct fit *fit, const struct obst
                                         const char *nodes)
 {
     struct diagnoser *d = fit->d;
-    const char *node = phrase_node(d, o->node);
+    const char *node = phrase_node(d, o->node), *holder = holder_phrase(fit, o);
     struct cause *c =
         cause_new(d, CAUSE_DEVICE, "too few devices \"%s\" are %s on %s; it needs %lld",
                   phrase_quote(d, o->name),
                   !o->unhealthy ? "free"
-                  : o->holder   ? "free and healthy"
+                  : holder      ? "free and healthy"
                                 : "healthy",
                   nodes, (long long)o->needed);
-    if (o->holder)
-        cause_add_evidence(d, c, "on %s, one is in use by %s", node, holder_phrase(fit, o->holder));
+    if (holder)
+        cause_add_evidence(d, c, "on %s, one is %s %s", node, use_phrase(o), holder);
     if (o->unhealthy && d->may_read_nodes)
         cause_add_evidence(d, c, "on %s, device %s is unhealthy: %s", node,
                            phrase_quote(d, o->unhealthy->id),
@@ -269,20 +287,28 @@ static struct cause *taken_device_cause(const struct fit *fit, const struct obst
     return c;
 }
 
-static struct cause *resource_cause(struct diagnoser *d, const struct obstacle *o,
+static struct cause *resource_cause(const struct fit *fit, const struct obstacle *o,
                                     const char *nodes, int64_t count)
 {
-    const char *unit = o->detail;
+    struct diagnoser *d = fit->d;
+    const char *unit = o->detail, *holder = holder_phrase(fit, o);
+    const char *reserved =
+        o->reservation ? phrase(d, "; the capacity is reserved for %s", holder) : "";
     const char *shortfall =
-        !d->may_read_nodes
+        !d->may_read_nodes || !unit
             ? ""
             : phrase(d, ", and %s%s%s is short by %lld%s", count > 1 ? "the closest one, " : "",
                      phrase_node(d, o->node), count > 1 ? "," : "",
                      (long long)(o->needed - o->available), unit);
     struct cause *c =
-        cause_new(d, CAUSE_RESOURCES, "there %s not enough %s on %s; it needs %lld%s%s",
-                  *unit ? "is" : "are", o->name, nodes, (long long)o->needed, unit, shortfall);
-    if (d->may_read_nodes)
+        unit ? cause_new(d, CAUSE_RESOURCES, "there %s not enough %s on %s; it needs %lld%s%s%s",
+                         *unit ? "is" : "are", o->name, nodes, (long long)o->needed, unit,
+                         shortfall, reserved)
+             : cause_new(d, CAUSE_RESOURCES, "a resource is exhausted on %s: %s%s", nodes,
+                         phrase_quote(d, o->name), reserved);
+    if (o->holder)
+        cause_add_evidence(d, c, "on %s, it is in use by %s", phrase_node(d, o->node), holder);
+    if (d->may_read_nodes && unit)
         cause_add_evidence(d, c, "%s has %lld%s left", phrase_node(d, o->node),
                            (long long)o->available, unit);
     c->advice = "Request less, stop other work, or add a node.";
@@ -326,9 +352,12 @@ static struct cause *not_ready_cause(const struct fit *fit, const struct obstacl
     return c;
 }
 
-struct cause *obstacle_cause(const struct fit *fit, const struct obstacle *o, int64_t count,
+struct cause *obstacle_cause(const struct fit *fit, const struct obstacle *found, int64_t count,
                              int64_t total)
 {
+    struct obstacle own = *found, *o = &own;
+    if (o->kind >= OBSTACLE_VOLUME && o->kind <= OBSTACLE_RESOURCE)
+        obstacle_find_holder(fit, o);
     const char *nodes = nodes_phrase(fit->d, count, total);
     switch (o->kind) {
     case OBSTACLE_POOL:
@@ -359,7 +388,7 @@ struct cause *obstacle_cause(const struct fit *fit, const struct obstacle *o, in
         if (count < total)
             nodes = phrase(fit->d, "%s that could otherwise run it",
                            phrase_count(fit->d, count, "node"));
-        return resource_cause(fit->d, o, nodes, count);
+        return resource_cause(fit, o, nodes, count);
     default:
         assert(o->kind == OBSTACLE_NOT_READY);
         return not_ready_cause(fit, o, count);

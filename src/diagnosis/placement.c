@@ -152,6 +152,10 @@ static bool survey_nodes(struct survey *s)
                 o = (struct obstacle){OBSTACLE_NOT_READY, o.node};
         }
         add_obstacle(s, &o);
+        /* The other nodes cannot change the result, and those that fit cost the most. */
+        if (o.kind == OBSTACLE_NONE && !job_runs_everywhere(s->fit->f->job) &&
+            (s->fit->f->job->type == JOB_SERVICE || !s->has_failed))
+            break;
     }
     if (job_runs_everywhere(s->fit->f->job))
         ignore_fitting_nodes(s);
@@ -271,6 +275,7 @@ int64_t placement_missing_everywhere(struct job_view *v, const struct task_group
     struct candidate *candidates = all_candidates(v->d);
     if (!candidates || !fit_init(&fit, v->d, v->job, g, v->allocs, false))
         return 0;
+    fit.skips_assignment = true;
     for (size_t i = 0; i < nodes.n && budget_step(&v->d->budget, 1); i++) {
         const struct node *n = nodes.items[i];
         const int64_t missing =

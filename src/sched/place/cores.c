@@ -25,6 +25,11 @@ int32_t ledger_core_mhz(const struct ledger *l, uint32_t slot)
     return cores_on(l, slot)->mhz;
 }
 
+int32_t ledger_free_cores(const struct ledger *l, uint32_t slot)
+{
+    return cores_on(l, slot)->n_free;
+}
+
 static struct ints reservable_cores(const struct node *n)
 {
     return n && n->resources && n->resources->cpu ? n->resources->cpu->reservable_cores

@@ -2,10 +2,8 @@
 #include "sched/place/countable.h"
 
 const struct countable *const countables[N_COUNTABLES] = {
-    [COUNTABLE_PORTS] = &ports_countable,     [COUNTABLE_ALLOCS] = &allocs_countable,
-    [COUNTABLE_DEVICES] = &devices_countable, [COUNTABLE_CORES] = &cores_countable,
-    [COUNTABLE_VOLUMES] = &volumes_countable, [COUNTABLE_CSI] = &csi_countable,
-    [COUNTABLE_QUOTAS] = &quotas_countable,
+#define COUNTABLE(ID, row) &row,
+#include "sched/place/countables.def"
 };
 
 int countables_list_items(struct ledger *l, uint32_t slot, const struct allocated_resources *r,

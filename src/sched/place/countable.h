@@ -1,22 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A countable resource is anything but CPU time, memory and disk space that placements use up:
  * ports, the allocations of a node, devices, cores, volumes and quotas. Each is one row of
- * `countables`, from which the ledger, the placer, its metrics, preemption and the plan check take
+ * countables.def, from which the ledger, the placer, preemption, probes and the plan check take
  * all that they know about it. Every method of a row may be NULL. A method that returns an int
  * returns a negative errno if it fails. */
 #pragma once
 #include "base/vec.h"
 #include "model/quota.h"
 
-/* The placer checks and assigns them in this order. Devices choose a NUMA node for the cores. */
 enum countable_id {
-    COUNTABLE_PORTS,
-    COUNTABLE_ALLOCS,
-    COUNTABLE_DEVICES,
-    COUNTABLE_CORES,
-    COUNTABLE_VOLUMES,
-    COUNTABLE_CSI,
-    COUNTABLE_QUOTAS,
+#define COUNTABLE(ID, row) COUNTABLE_##ID,
+#include "sched/place/countables.def"
+#undef COUNTABLE
     N_COUNTABLES
 };
 
@@ -121,8 +116,9 @@ struct countable {
     bool is_capacity; /* A refusal means that the placer has overfilled the node. */
 };
 
-extern const struct countable ports_countable, allocs_countable, devices_countable, cores_countable,
-    volumes_countable, csi_countable, quotas_countable;
+#define COUNTABLE(ID, row) extern const struct countable row;
+#include "sched/place/countables.def"
+#undef COUNTABLE
 extern const struct countable *const countables[N_COUNTABLES];
 
 /* Appends the items of all rows that an allocation has on the slot. `r` may be NULL. */

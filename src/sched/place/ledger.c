@@ -107,7 +107,7 @@ struct ledger *ledger_free(struct ledger *l)
     return NULL;
 }
 
-static int widen(void *pp, size_t n, size_t cap, size_t size)
+int ledger_widen(void *pp, size_t n, size_t cap, size_t size)
 {
     void *old, *fresh = aligned_alloc(64, (cap * size + 63) & ~(size_t)63);
     memcpy(&old, pp, sizeof(old));
@@ -141,7 +141,7 @@ static void slot_clear(struct ledger *l, size_t i)
 static int ledger_grow(struct ledger *l)
 {
     size_t cap = MAX(l->cap * 2, (size_t)64), n = l->n;
-#define WIDEN(array) widen(&l->array, n, cap, sizeof(*l->array))
+#define WIDEN(array) ledger_widen(&l->array, n, cap, sizeof(*l->array))
     if (WIDEN(cap_cpu) < 0 || WIDEN(cap_mem) < 0 || WIDEN(cap_disk) < 0 || WIDEN(used_cpu) < 0 ||
         WIDEN(used_mem) < 0 || WIDEN(used_disk) < 0 || WIDEN(rcpu) < 0 || WIDEN(rmem) < 0 ||
         WIDEN(unstarted) < 0 || WIDEN(class_id) < 0 || WIDEN(ready) < 0 || WIDEN(refs) < 0 ||
@@ -150,7 +150,8 @@ static int ledger_grow(struct ledger *l)
         return -ENOMEM;
 #undef WIDEN
     for (size_t i = 0; i < N_COUNTABLES; i++)
-        if (countables[i]->slot_size && widen(&l->rows[i], n, cap, countables[i]->slot_size) < 0)
+        if (countables[i]->slot_size &&
+            ledger_widen(&l->rows[i], n, cap, countables[i]->slot_size) < 0)
             return -ENOMEM;
     l->cap = cap;
     for (size_t i = n; i < cap; i++)
@@ -301,7 +302,8 @@ int ledger_node(struct ledger *l, const struct uuid *id, const struct node *node
     if (!node && slot == SLOT_NONE)
         return 0;
     prune_classes(l);
-    if (node && (slot_make(l, id, &slot) < 0 || class_of(l, node, &class) < 0))
+    if (node &&
+        (slot_make(l, id, &slot) < 0 || (!l->has_one_class && class_of(l, node, &class) < 0)))
         return -ENOMEM;
     const struct node *old = l->nodes[slot];
     l->n_pressured -= l->pressured[slot];
@@ -370,7 +372,7 @@ static void job_release(struct ledger *l, struct members *m)
     members_free(m);
 }
 
-static int join_job(struct ledger *l, const struct allocation *x, uint32_t slot, int sign)
+int ledger_add_member(struct ledger *l, const struct allocation *x, uint32_t slot, int sign)
 {
     struct members *m;
     int group;
@@ -448,7 +450,7 @@ static int add_alloc(struct ledger *l, const struct allocation *x)
     if (change_held(l, slot, x->resources, 1) < 0 || count_promises(l, x, 1) < 0 ||
         (l->residents.are_tracked && ledger_add_resident(l, x) < 0))
         return -ENOMEM;
-    return alloc_is_member(x) ? join_job(l, x, slot, 1) : 0;
+    return alloc_is_member(x) ? ledger_add_member(l, x, slot, 1) : 0;
 }
 
 static int drop_alloc(struct ledger *l, const struct allocation *x)
@@ -462,7 +464,7 @@ static int drop_alloc(struct ledger *l, const struct allocation *x)
     if (!alloc_is_member(x))
         count_stopping(l, slot, alloc_usage(x->resources), -1);
     if (change_held(l, slot, x->resources, -1) < 0 ||
-        (alloc_is_member(x) && join_job(l, x, slot, -1) < 0))
+        (alloc_is_member(x) && ledger_add_member(l, x, slot, -1) < 0))
         return -ENOMEM;
     assert(l->refs[slot]);
     l->refs[slot]--;

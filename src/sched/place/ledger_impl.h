@@ -57,9 +57,10 @@ struct ledger {
     struct map classes;                  /* struct node_class by digest */
     VEC(struct node_class *) class_list; /* sorted by text */
     size_t n_classes, n_nodes;
-    uint64_t class_epoch;         /* It advances when the classes are renumbered. */
-    struct map jobs;              /* struct members by "ns\0job\0" */
-    struct map claims;            /* struct claim by alloc id */
+    bool has_one_class;   /* Further nodes get the first class, because a probe needs none. */
+    uint64_t class_epoch; /* It advances when the classes are renumbered. */
+    struct map jobs;      /* struct members by "ns\0job\0" */
+    struct map claims;    /* struct claim by alloc id */
     struct map holds, used_holds; /* They have each struct hold by `key`, and some by `placed`. */
     void (*on_claim_released)(struct ledger *l, const struct uuid *id);
     struct map quotas;        /* struct quota_room by name */
@@ -94,6 +95,8 @@ void ledger_undo_part(struct ledger *l, struct claim *c);
 /* Counts an allocation whose stop was claimed as stopping, because its replacement is placed. A
  * plan stops it only with that placement, so earlier placements cannot rely on its room. */
 void ledger_note_exchange(struct ledger *l, const struct allocation *replaced);
+/* Counts an allocation as a member of its job (1), or no longer (-1). Returns 0 or -ENOMEM. */
+int ledger_add_member(struct ledger *l, const struct allocation *x, uint32_t slot, int sign);
 /* The job's members; NULL when it has none. */
 struct members *ledger_members(const struct ledger *l, const char *ns, const char *job);
 /* Wanted by the servers and not ended. */
@@ -107,6 +110,8 @@ void ledger_count_resident(struct ledger *l, const struct resident *x, int sign)
 bool ledger_has_claim_up_to(const struct ledger *l, int64_t priority);
 /* Returns the name of the namespace's quota, or NULL. */
 const char *ledger_quota_name(const struct ledger *l, const char *ns);
+/* Replaces the array at `pp` by an aligned one of `cap` items that begins with its first `n`. */
+int ledger_widen(void *pp, size_t n, size_t cap, size_t size);
 /* Limits an amount so that sums of a few cannot overflow. */
 static inline int32_t ledger_clamp(int64_t v)
 {

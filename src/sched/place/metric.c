@@ -5,45 +5,36 @@
 #include "base/text.h"
 #include "sched/place/run.h"
 
-static const char *misfit_dimension(struct run *r, uint32_t slot)
-{
-    const struct ledger *l = r->l;
-    const struct score_ask *ask = run_ask(r, slot);
-    if (l->cap_cpu[slot] - l->used_cpu[slot] < ask->cpu)
-        return "cpu";
-    if (l->cap_mem[slot] - l->used_mem[slot] < ask->mem)
-        return "memory";
-    if (l->cap_disk[slot] - l->used_disk[slot] < ask->disk)
-        return "disk";
-    return NULL;
-}
-
 static const char *property_text(struct run *r, uint32_t slot)
 {
-    for (size_t i = 0; i < r->f->n_distinct; i++) {
-        const struct value_counts *v = &r->distinct[i];
-        const char *attribute = r->f->distinct[i].attribute;
-        uint32_t n = v->of[slot];
-        if (n == UINT32_MAX)
-            return arena_printf(r->a, "missing property \"%s\"", attribute);
-        if (v->counts.items[n] >= r->f->distinct[i].allowed)
-            return arena_printf(r->a, "distinct_property: %s=%s used by %u allocs", attribute,
-                                v->texts.items[n], v->counts.items[n]);
-    }
-    return NULL;
+    const struct distinct_property *p = run_full_property(r, slot);
+    if (!p)
+        return NULL;
+    const struct value_counts *v = &r->distinct[p - r->f->distinct];
+    const uint32_t n = v->of[slot];
+    return n == UINT32_MAX ? arena_printf(r->a, "missing property \"%s\"", p->attribute)
+                           : arena_printf(r->a, "distinct_property: %s=%s used by %u allocs",
+                                          p->attribute, v->texts.items[n], v->counts.items[n]);
 }
 
-const char *run_why(struct run *r, uint32_t slot)
+const char *run_row_text(const struct run *r, size_t row, uint32_t slot)
+{
+    const struct countable *c = countables[row];
+    return (c->describe ? c->describe(r, slot) : NULL) ?: c->shortage;
+}
+
+static const char *run_why(struct run *r, uint32_t slot)
 {
     uint16_t why = r->x->out[slot];
-    if (why >= OUT_COUNTABLE) {
-        const struct countable *row = countables[why - OUT_COUNTABLE];
-        const char *text = row->describe ? row->describe(r, slot) : NULL;
-        return text ? text : row->shortage;
-    }
+    if (why >= OUT_COUNTABLE)
+        return run_row_text(r, why - OUT_COUNTABLE, slot);
+    const struct capacity lack = why ? (struct capacity){0} : run_shortfall(r, slot);
     switch (why) {
     case FEAS_OK:
-        return misfit_dimension(r, slot);
+        return lack.cpu > 0         ? "cpu"
+               : lack.memory_mb > 0 ? "memory"
+               : lack.disk_mb > 0   ? "disk"
+                                    : NULL;
     case OUT_HOST:
         return "distinct_hosts";
     case OUT_PROPERTY:

@@ -44,6 +44,15 @@ static int assign_all(struct run *r, struct offer o)
     return 0;
 }
 
+struct capacity run_shortfall(struct run *r, uint32_t slot)
+{
+    const struct ledger *l = r->l;
+    const struct score_ask *ask = run_ask(r, slot);
+    return (struct capacity){(int64_t)l->used_cpu[slot] + ask->cpu - l->cap_cpu[slot],
+                             (int64_t)l->used_mem[slot] + ask->mem - l->cap_mem[slot],
+                             (int64_t)l->used_disk[slot] + ask->disk - l->cap_disk[slot]};
+}
+
 size_t run_missing_row(struct run *r, uint32_t slot)
 {
     for (size_t i = 0; i < N_COUNTABLES; i++)

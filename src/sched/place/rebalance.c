@@ -112,7 +112,7 @@ static int relocate(struct run *r, struct mover *m, uint32_t slot)
 {
     struct site from = describe_site(r, slot);
     from.violates = m->is_stranded =
-        !feasible_here(r->f, r->l->nodes[slot]) || run_breaks_distinct(r, slot);
+        !feasible_here(r->f, r->l->nodes[slot]) || run_distinct_conflict(r, slot);
     m->lacks_room = false;
     for (struct site to; (to = find_target(r, &from, &m->lacks_room)).slot != SLOT_NONE;) {
         struct allocated_resources *resources = NULL;

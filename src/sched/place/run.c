@@ -9,18 +9,7 @@
 #define MISSING_BOOST (-1) /* of a node without the spread's attribute */
 #define WISH_SAME 1e-5f    /* more than rounding makes of it */
 
-static int fit_array(void *pp, size_t cap, size_t size)
-{
-    void *old, *fresh = aligned_alloc(64, (cap * size + 63) & ~(size_t)63);
-    memcpy(&old, pp, sizeof(old));
-    if (!fresh)
-        return -ENOMEM;
-    free(old);
-    memset(fresh, 0, cap * size);
-    memcpy(pp, &fresh, sizeof(fresh));
-    return 0;
-}
-#define FIT(array, cap) fit_array(&(array), (cap), sizeof(*(array)))
+#define FIT(array, cap) ledger_widen(&(array), 0, (cap), sizeof(*(array)))
 
 int scratch_fit(struct scratch *x, const struct ledger *l)
 {
@@ -268,27 +257,22 @@ static int distinct_init(struct run *r)
     return 0;
 }
 
-static bool property_full(const struct run *r, size_t i, uint32_t slot)
+const struct distinct_property *run_full_property(const struct run *r, uint32_t slot)
 {
-    uint32_t n = r->distinct[i].of[slot];
-    return n == UINT32_MAX || r->distinct[i].counts.items[n] >= r->f->distinct[i].allowed;
+    for (size_t i = 0; i < r->f->n_distinct; i++) {
+        const uint32_t n = r->distinct[i].of[slot];
+        if (n == UINT32_MAX || r->distinct[i].counts.items[n] >= r->f->distinct[i].allowed)
+            return &r->f->distinct[i];
+    }
+    return NULL;
 }
 
-static bool host_taken(const struct run *r, uint32_t slot)
+uint16_t run_distinct_conflict(const struct run *r, uint32_t slot)
 {
-    return (r->f->distinct_hosts_job && r->x->hosts[slot]) ||
-           (r->f->distinct_hosts_group && r->x->count[slot]);
-}
-
-/* What depends on the job's own allocations; recomputed when one comes or goes. */
-static uint16_t out_by_members(const struct run *r, uint32_t slot)
-{
-    if (host_taken(r, slot))
+    if ((r->f->distinct_hosts_job && r->x->hosts[slot]) ||
+        (r->f->distinct_hosts_group && r->x->count[slot]))
         return OUT_HOST;
-    for (size_t i = 0; i < r->f->n_distinct; i++)
-        if (property_full(r, i, slot))
-            return OUT_PROPERTY;
-    return 0;
+    return run_full_property(r, slot) ? OUT_PROPERTY : 0;
 }
 
 static void set_out(struct run *r, uint32_t slot, uint16_t why)
@@ -302,7 +286,7 @@ static void recheck_members(struct run *r, uint32_t slot)
     uint16_t was = r->x->out[slot];
     if (was && was != OUT_HOST && was != OUT_PROPERTY)
         return;
-    set_out(r, slot, out_by_members(r, slot));
+    set_out(r, slot, run_distinct_conflict(r, slot));
 }
 
 /* --- members --- */
@@ -513,7 +497,7 @@ static void scan_special(struct run *r, uint32_t slot)
 {
     if (r->x->out[slot])
         return;
-    uint16_t why = out_by_members(r, slot);
+    uint16_t why = run_distinct_conflict(r, slot);
     if (!why)
         why = run_conflict(r, slot, NULL);
     if (why)
@@ -624,14 +608,9 @@ int run_prepare_request(struct run *r, const struct place_request *q)
     return 0;
 }
 
-bool run_breaks_distinct(const struct run *r, uint32_t slot)
-{
-    return out_by_members(r, slot);
-}
-
 bool run_lacks_only_resources(const struct run *r, uint32_t slot)
 {
-    if ((r->x->out[slot] && r->x->out[slot] < OUT_COUNTABLE) || out_by_members(r, slot))
+    if ((r->x->out[slot] && r->x->out[slot] < OUT_COUNTABLE) || run_distinct_conflict(r, slot))
         return false;
     for (size_t i = 0; i < N_COUNTABLES; i++)
         if (r->uses[i] && countables[i]->is_filter && !countables[i]->has_enough(r, slot, NULL))
@@ -643,7 +622,7 @@ void run_set_yielding(struct run *r, uint32_t slot, const struct allocation *x)
 {
     r->yielding = x;
     if (x && r->x->out[slot] >= OUT_COUNTABLE && !run_conflict(r, slot, x))
-        set_out(r, slot, out_by_members(r, slot));
+        set_out(r, slot, run_distinct_conflict(r, slot));
     if (r->any_uses & USES_SCORE && touch(r, slot) == 0)
         set_others(r, slot);
 }

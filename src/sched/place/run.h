@@ -131,7 +131,9 @@ double run_others(const struct run *r, uint32_t slot, int *ret_n);
 
 /* Excludes and readmits slots if the group's allocations differ in their needs. */
 int run_prepare_request(struct run *r, const struct place_request *q);
-bool run_breaks_distinct(const struct run *r, uint32_t slot);
+/* These return OUT_HOST, OUT_PROPERTY or 0, and the property that excludes the slot or NULL. */
+uint16_t run_distinct_conflict(const struct run *r, uint32_t slot);
+const struct distinct_property *run_full_property(const struct run *r, uint32_t slot);
 /* Returns whether the request could use the slot if other jobs freed their resources. */
 bool run_lacks_only_resources(const struct run *r, uint32_t slot);
 /* Lets an allocation on the slot give up its items to the current request, or ends that (NULL). */
@@ -142,7 +144,7 @@ struct alloc_metric *run_metric(struct run *r);
 int run_scores(struct run *r, struct alloc_metric *m, uint32_t chosen, size_t top,
                const struct score_ask *credit, const uint32_t *penalty, size_t n_penalty);
 int run_classes(const struct run *r, struct arena *a, struct imap *to);
-const char *run_why(struct run *r, uint32_t slot);
+const char *run_row_text(const struct run *r, size_t row, uint32_t slot);
 /* The group may run there, but there is no room or no port. */
 bool run_is_exhausted(const struct run *r, uint32_t slot);
 int run_explain(struct run *r, struct alloc_metric *m); /* It adds the details of each row. */
@@ -158,6 +160,7 @@ uint16_t run_conflict(const struct run *r, uint32_t slot, const struct allocatio
 int run_offer(struct run *r, struct offer o, struct allocated_resources **ret);
 /* Returns a copy of `plain` whose shared part may be changed, or NULL. */
 struct allocated_resources *run_copy_plain(struct run *r);
+struct capacity run_shortfall(struct run *r, uint32_t slot); /* What is missing is positive. */
 /* Returns the first row that is no filter and would make run_offer() fail, or N_COUNTABLES. */
 size_t run_missing_row(struct run *r, uint32_t slot);
 /* These two call the methods of struct countable. */
@@ -165,6 +168,8 @@ int run_approves(struct run *r, const struct allocation *a, const struct allocat
                  struct alloc_metric *m);
 double run_row_score(const struct run *r, enum countable_id row, uint32_t slot);
 
-/* cores.c */
+/* cores.c and volumes_run.c */
+struct volume_conflict run_volume_conflict(const struct run *r, uint32_t slot);
 int32_t ledger_core_mhz(const struct ledger *l, uint32_t slot);
+int32_t ledger_free_cores(const struct ledger *l, uint32_t slot);
 void run_numa_supply(const struct run *r, const struct offer *o, struct numa_supply *ret);

@@ -5,20 +5,9 @@
 
 enum { STEPS_PER_RESIDENT = 8, MISFIT_TOO_SMALL = 1000 };
 
-/* A member is positive if the slot lacks that much. */
-static struct capacity shortfall_of(struct run *r, uint32_t slot)
-{
-    const struct ledger *l = r->l;
-    const struct score_ask *ask = run_ask(r, slot);
-    return (struct capacity){(int64_t)l->used_cpu[slot] + ask->cpu - l->cap_cpu[slot],
-                             (int64_t)l->used_mem[slot] + ask->mem - l->cap_mem[slot],
-                             (int64_t)l->used_disk[slot] + ask->disk - l->cap_disk[slot]};
-}
-
 static bool group_fits_now(struct run *r, uint32_t slot)
 {
-    const struct capacity lack = shortfall_of(r, slot);
-    return lack.cpu <= 0 && lack.memory_mb <= 0 && lack.disk_mb <= 0 &&
+    return capacity_fits(run_shortfall(r, slot), (struct capacity){0}) &&
            budget_step(&r->x->budget, r->node_steps) && run_missing_row(r, slot) == N_COUNTABLES;
 }
 
@@ -43,7 +32,7 @@ struct shortage {
 
 static struct shortage shortage_of(struct run *r, uint32_t slot)
 {
-    struct shortage s = {shortfall_of(r, slot), run_missing_row(r, slot)};
+    struct shortage s = {run_shortfall(r, slot), run_missing_row(r, slot)};
     if (s.row < N_COUNTABLES && countables[s.row]->count_missing)
         s.items = MAX(countables[s.row]->count_missing(r, slot), (int64_t)1);
     return s;

@@ -222,10 +222,10 @@ void volumes_undo(struct ledger_volumes *l, const struct uuid *alloc,
 
 /* --- conflicts --- */
 
-const struct volume_writer *volumes_other_writer(const struct ledger_volumes *l,
-                                                 const struct node *n,
-                                                 const struct volume_demand *demand,
-                                                 const struct uuid *replaced)
+static const struct volume_writer *other_writer(const struct ledger_volumes *l,
+                                                const struct node *n,
+                                                const struct volume_demand *demand,
+                                                const struct uuid *replaced)
 {
     cleanup_buf struct buf b = {0};
     const struct volume_writers *w =
@@ -258,9 +258,9 @@ static const char *dynamic_refusal(const struct volume *v, const struct volume_d
     return volume_refusal(v, demand->q);
 }
 
-const char *volumes_refusal(const struct node *n, const struct host_volume *h,
-                            const struct volume *v, const char *ns,
-                            const struct volume_demand *demand)
+static const char *volumes_refusal(const struct node *n, const struct host_volume *h,
+                                   const struct volume *v, const char *ns,
+                                   const struct volume_demand *demand)
 {
     if (!h || uuid_is_zero(&h->id))
         return configured_refusal(h, demand->q);
@@ -283,7 +283,7 @@ struct volume_conflict volumes_conflict(const struct ledger_volumes *l, const st
     const char *why = demand->arriving
                           ? dynamic_refusal(demand->arriving, demand)
                           : volumes_refusal(n, h, h ? volumes_get(l, &h->id) : NULL, ns, demand);
-    const struct volume_writer *w = why ? NULL : volumes_other_writer(l, n, demand, replaced);
+    const struct volume_writer *w = why ? NULL : other_writer(l, n, demand, replaced);
     struct volume_conflict c = {.name = demand->name, .why = w ? "has another writer" : why};
     if (w)
         c.writer = w->alloc;

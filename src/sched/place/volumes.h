@@ -62,15 +62,6 @@ struct volume_conflict {
 struct volume_conflict volumes_conflict(const struct ledger_volumes *l, const struct node *n,
                                         const char *ns, const struct volume_demand *demand,
                                         const struct uuid *replaced);
-/* These are the two parts of that check. `h` is the node's volume of the demanded name and `v` is
- * its record, and each may be NULL. Both functions return NULL if there is no conflict. */
-const char *volumes_refusal(const struct node *n, const struct host_volume *h,
-                            const struct volume *v, const char *ns,
-                            const struct volume_demand *demand);
-const struct volume_writer *volumes_other_writer(const struct ledger_volumes *l,
-                                                 const struct node *n,
-                                                 const struct volume_demand *demand,
-                                                 const struct uuid *replaced);
 const struct volume *volumes_get(const struct ledger_volumes *l, const struct uuid *id);
 const struct volume_claim *volumes_claim_of(const struct ledger_volumes *l, const char *ns,
                                             const char *alloc_name, const char *volume);

@@ -113,7 +113,7 @@ static int volumes_prepare(struct run *r, const struct place_request *q)
     return 0;
 }
 
-static struct volume_conflict find_conflict(const struct run *r, uint32_t slot)
+struct volume_conflict run_volume_conflict(const struct run *r, uint32_t slot)
 {
     const struct volume_demands *d = r->demands[COUNTABLE_VOLUMES];
     struct volume_conflict c = {0};
@@ -127,7 +127,7 @@ static bool volumes_has_enough(const struct run *r, uint32_t slot,
                                const struct allocation *previous unused_arg)
 {
     const struct volume_demands *d = r->demands[COUNTABLE_VOLUMES];
-    return d->awaits_request || !find_conflict(r, slot).why;
+    return d->awaits_request || !run_volume_conflict(r, slot).why;
 }
 
 /* --- reasons --- */
@@ -261,7 +261,7 @@ static int volumes_explain(struct run *r, struct alloc_metric *m)
         if (r->x->out[i] == OUT_NOT_READY || r->by_class[r->l->class_id[i]] != FEAS_OK ||
             !r->x->out[i])
             continue;
-        struct volume_conflict c = find_conflict(r, i);
+        struct volume_conflict c = run_volume_conflict(r, i);
         if (c.why)
             e = add_reason(r, &all, text_of(r, &c), r->l->nodes[i]->name);
     }

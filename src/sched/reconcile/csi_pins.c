@@ -5,6 +5,7 @@
 #include "sched/rules/csi_claims.h"
 #include "sched/rules/feasible.h"
 #include "sched/reconcile/reconcile_impl.h"
+#include "state/state.h"
 
 /* A canary takes over from the allocation that has its name. */
 static bool succeeds(const struct reconciler *r, const struct place_request *p,
@@ -98,10 +99,14 @@ static int serve_node(struct reconciler *r, const struct task_group *g, const st
     const struct reconcile_input *in = r->in;
     struct objs residents = {0};
     if ((n->drain && drain_is_expired(n->drain, in->now)) ||
-        in->needed_cb(in->ctx, n, g) != (int)need)
+        csi_node_need(in->snap, n, in->job, g) != need)
         return 0;
-    if (in->holders_cb(in->ctx, n, r->a, &residents) < 0 ||
-        !budget_step(&r->budget,
+    struct state_iter it;
+    state_allocs_by_node(&it, in->snap, &n->id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (alloc_holds_resources(x) && objs_add(r->a, &residents, (void *)x) < 0)
+            return -ENOMEM;
+    if (!budget_step(&r->budget,
                      in->n_allocs + residents.n * (g->tasks.n + r->out->n_place + r->out->n_stop)))
         return -ENOMEM;
     if (is_served(r, g, residents) || has_received_request(r, g, n) ||
@@ -135,7 +140,7 @@ static int pin_group(struct reconciler *r, const struct task_group *g)
 int pin_csi_plugins(struct reconciler *r)
 {
     const struct reconcile_input *in = r->in;
-    if (is_everywhere(r) || !r->out->n_place || !in->n_nodes || !in->needed_cb || !in->holders_cb)
+    if (is_everywhere(r) || !r->out->n_place || !in->n_nodes || !in->snap)
         return 0;
     OBJS_FOR (const struct task_group, g, in->job->task_groups)
         if (group_has_csi_plugin(g) && pin_group(r, g) < 0)

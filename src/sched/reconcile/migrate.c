@@ -4,6 +4,7 @@
 #include "model/migration.h"
 #include "model/rebalance.h"
 #include "sched/reconcile/reconcile_impl.h"
+#include "state/moves.h"
 
 static int move_now(struct reconciler *r, struct task_group *g, const struct allocation *x,
                     struct reconcile_group *out)
@@ -17,7 +18,7 @@ static int move_now(struct reconciler *r, struct task_group *g, const struct all
 static const struct reservation *reservation_of(const struct reconciler *r,
                                                 const struct allocation *x)
 {
-    return r->in->reserved_cb ? r->in->reserved_cb(r->in->ctx, x) : NULL;
+    return r->in->snap ? state_reservation_of(r->in->snap, x->job, x) : NULL;
 }
 
 /* The controller of moves has marked only what the limit allowed, but an update or a failure may

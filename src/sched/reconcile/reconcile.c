@@ -3,6 +3,7 @@
 #include "model/migration.h"
 #include "sched/rules/cost.h"
 #include "sched/rules/feasible.h"
+#include "sched/place/probe.h"
 #include "sched/reconcile/reconcile_impl.h"
 
 /* Of allocations that are away nobody knows whether they live. */
@@ -337,7 +338,8 @@ static void reconciler_clear(struct reconciler *r)
     feasible_free(r->checker);
     map_free(&r->changes);
     map_free(&r->checked);
-    resize_memo_clear(r->resizes);
+    map_free(&r->resizes);
+    probe_free(r->growth);
     map_free(&r->forbidden);
     map_free(&r->living);
     map_free(&r->surplus);

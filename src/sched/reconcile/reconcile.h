@@ -31,24 +31,13 @@ struct reconcile_input {
     bool (*planned_cb)(void *ctx, nsec_t at);
     /* Returns whether the namespace forbids that version of the job. It may be NULL. */
     bool (*forbidden_cb)(void *ctx, const struct job *version);
-    /* Returns the newest stored version of the job below that number, or NULL. It may be NULL. */
-    const struct job *(*version_cb)(void *ctx, uint64_t below);
-    /* Returns the capacity that the node's allocations leave. It may be NULL. */
-    struct capacity (*free_cb)(void *ctx, const struct node *n);
-    /* Appends the allocations that hold resources on the node. It may be NULL. */
-    int (*holders_cb)(void *ctx, const struct node *n, struct arena *a, struct objs *out);
-    /* Returns the namespace's quota and its usage, or NULL if it has none. It may be NULL. */
-    const struct quota *(*quota_cb)(void *ctx, struct quota_use *ret_used);
-    /* Returns csi_node_need(). It may be NULL. */
-    int (*needed_cb)(void *ctx, const struct node *n, const struct task_group *g);
-    /* Returns the reservation for the replacement of an allocation, or NULL. It may be NULL. */
-    const struct reservation *(*reserved_cb)(void *ctx, const struct allocation *x);
     void *ctx;
+    const struct snap *snap; /* If it is NULL, everything fits and no version is stored. */
     const struct deployment *deployment; /* the job's latest; or NULL */
     bool deploys; /* jobs get new ones: all servers can read them in the log */
     /* All servers read format 6 of the log, which lets any version of the job be placed. */
     bool has_format_6;
-    bool may_resize;     /* All servers read RESIZE_FORMAT. It requires `free_cb`. */
+    bool may_resize;     /* All servers read RESIZE_FORMAT. It requires `snap`. */
     bool may_preempt;    /* The placer will let the job preempt others. */
     nsec_t restored;     /* It is the result of state_restore_time(). */
     bool awaits_reports; /* The job is from a snapshot, and nodes may yet report finished work. */

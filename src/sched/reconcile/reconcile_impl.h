@@ -132,14 +132,13 @@ struct reconciler {
     size_t n_outgoing, cap_outgoing;
     bool is_outgoing;         /* This reconciler has the input of one outgoing group. */
     bool steps_on;            /* of a system job: its update is looked at again after a pause */
-    struct map changes;       /* It caches the results of version_change(). */
+    struct map changes;       /* See cached_change(). */
     struct budget budget;     /* of all checkers */
     struct feasible *checker; /* owned: of checker_group */
     const struct task_group *checker_group;
-    const struct task_group *sized_group; /* One allocation of it needs `group_size`. */
-    struct capacity group_size;
-    struct resize_memo *resizes; /* It is NULL until resize.c needs it. */
-    struct map checked;          /* The last result of group_fits() for each node ID. */
+    struct map resizes;   /* It has the reserved resize_request for an allocation ID. */
+    struct probe *growth; /* It counts their growth, and is NULL until there is one. */
+    struct map checked;   /* The last result of group_fits() for each node ID. */
     struct map forbidden; /* It caches the results of forbidden_cb by version, as "y" or "n". */
 };
 
@@ -172,10 +171,7 @@ static inline bool is_proven(const struct reconciler *r, const struct allocation
     return standing_of(r, x) == STANDING_SERVING && alloc_was_healthy(x);
 }
 /* Returns the newest stored version of the job below that number, or NULL. */
-static inline const struct job *version_before(const struct reconciler *r, uint64_t version)
-{
-    return r->in->version_cb ? r->in->version_cb(r->in->ctx, version) : NULL;
-}
+const struct job *version_before(const struct reconciler *r, uint64_t version);
 static inline bool older(const struct job *j, const struct allocation *x)
 {
     return x->job_version < j->version || is_of_purged_job(j, x);
@@ -265,7 +261,6 @@ int resize_reserve(struct reconciler *r, const struct task_group *g, const struc
                    enum change *c);
 /* Adds the allocation's resize to the result, if one is reserved. Returns 0 or -ENOMEM. */
 int resize_commit(struct reconciler *r, const struct allocation *x, struct reconcile_group *out);
-void resize_memo_clear(struct resize_memo *m);
 
 /* rescaled.c. Returns whether the job has only been scaled since the deployment, whose update is
  * unfinished. */
@@ -399,11 +394,10 @@ enum change update_class(struct reconciler *r, const struct task_group *g,
  * the version `old`, if its node suits both. */
 enum change version_change(struct reconciler *r, const struct job *old, const struct job *fresh,
                            const struct task_group *g);
+/* Returns where the result of comparing two objects is kept, or NULL. It is 0 at first. */
+enum change *cached_change(struct reconciler *r, const void *first, const void *second);
 /* Returns whether `writer` may write to a volume that `reader` uses. */
 bool group_writes_for(const struct task_group *writer, const struct task_group *reader);
-/* Returns whether the node has the capacity for the group once `leaving`, or NULL, has ended. */
-bool group_has_capacity(struct reconciler *r, const struct task_group *g, const struct node *n,
-                        const struct allocation *leaving);
 /* May the group, as it is now, run on that node? Room is no question. */
 bool group_fits(struct reconciler *r, const struct task_group *g, const struct node *n);
 /* What says so, as long as no other group is asked for. NULL: no memory. */

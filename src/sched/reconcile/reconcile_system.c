@@ -4,7 +4,10 @@
  * which died is done again. */
 #include "model/deployment.h"
 #include "model/migration.h"
+#include "model/preemption.h"
 #include "model/work.h"
+#include "sched/place/probe.h"
+#include "sched/rules/csi_claims.h"
 #include "sched/rules/feasible.h"
 #include "sched/reconcile/reconcile_impl.h"
 
@@ -70,8 +73,10 @@ struct everywhere {
     struct place_request *missing; /* a deployment has its say before they are asked for */
     size_t n_missing, cap_missing;
     struct reconcile_group *out;
-    size_t elsewhere; /* nodes the group may not run on */
-    size_t restarts;  /* These requests replace an allocation that has failed or was stopped. */
+    struct probe *probe;              /* It is NULL until has_capacity() needs it. */
+    const struct allocation *leaving; /* The probe is being asked about its successor. */
+    size_t elsewhere;                 /* nodes the group may not run on */
+    size_t restarts; /* These requests replace an allocation that has failed or was stopped. */
     bool serves_on_ineligible;   /* The newest version serves on a node that is not eligible. */
     struct alloc_list displaced; /* They run where the newest version may not. */
     struct alloc_list vacated;   /* They have ended on such a node. */
@@ -92,10 +97,31 @@ static bool is_newest(const struct everywhere *e, const struct allocation *x)
     return x->job_version == j->version && x->job_create_index == j->create_index;
 }
 
-/* Returns whether the node has the capacity for the newest version once its allocation is gone. */
-static bool has_capacity(const struct everywhere *e, const struct host *h)
+static bool stays_cb(const void *ctx, const struct allocation *x)
 {
-    return group_has_capacity(e->r, e->g, h->node, e->count ? find_named(h, e->names[0]) : NULL);
+    const struct everywhere *e = ctx;
+    const struct reconcile_input *in = e->r->in;
+    return x != e->leaving &&
+           !(in->may_preempt && (alloc_terminal(x) || job_can_preempt(in->job, x)));
+}
+
+/* Returns whether the newest version fits on the node once `own`, which may be NULL, has ended. */
+static bool has_capacity(struct everywhere *e, const struct node *n, const struct allocation *own)
+{
+    const struct reconcile_input *in = e->r->in;
+    const struct probe_terms terms = {in->snap, &e->r->budget, in->job, e->g, e->names[0]};
+    if (!n || !in->snap || !e->count || !(e->probe = e->probe ?: probe_new(e->r->a, &terms)))
+        return true;
+    struct probe_query q = probe_query_of(in->snap, n);
+    struct probe_verdict v;
+    e->leaving = own && !(alloc_terminal(own) && alloc_holds_resources(own)) ? own : NULL;
+    q.leaving = own && !alloc_terminal(own) ? own : NULL;
+    q.stays_cb = stays_cb;
+    q.ctx = e;
+    if (probe_check(e->probe, &q, &v) < 0 || v.kind == PROBE_FITS)
+        return true;
+    q.reads_allocs = true; /* The sums do not show what could be preempted. */
+    return in->may_preempt && (probe_check(e->probe, &q, &v) < 0 || v.kind == PROBE_FITS);
 }
 
 static int place_here(struct everywhere *e, const struct host *h, const char *name,
@@ -108,7 +134,7 @@ static int place_here(struct everywhere *e, const struct host *h, const char *na
     e->restarts +=
         previous && (stop || previous->client_status == ALLOC_FAILED) &&
         ((stop && (is_newest(e, previous) || previous->client_status == ALLOC_PENDING)) ||
-         has_capacity(e, h));
+         has_capacity(e, h->node, find_named(h, e->names[0])));
     /* The request is copied into further lists, which grow by doubling. */
     if (!budget_hold(&e->r->budget, 8 * sizeof(p)))
         return -E2BIG;
@@ -130,8 +156,9 @@ static bool accepts_group(const struct everywhere *e, const struct node *n,
     const struct reconcile_input *in = e->r->in;
     const bool was_drained =
         n->drain && drain_is_expired(n->drain, in->now) && last && alloc_should_migrate(last);
-    return node_is_ready(n) || (!was_drained && in->needed_cb && in->needed_cb(in->ctx, n, e->g) &&
-                                job_targets(in->job, n) && group_fits(e->r, e->g, n));
+    return node_is_ready(n) ||
+           (!was_drained && in->snap && csi_node_need(in->snap, n, in->job, e->g) &&
+            job_targets(in->job, n) && group_fits(e->r, e->g, n));
 }
 
 /* Somebody wants it to go. On a node that may be used a system job's comes again. */
@@ -271,11 +298,11 @@ static size_t count_stranded(const struct everywhere *e)
     return e->displaced.n + e->vacated.n + (is_renamed ? removed->n : 0);
 }
 
-static bool may_need_distinct_place(const struct everywhere *e)
+static bool may_need_distinct_place(struct everywhere *e)
 {
     bool has_room = e->sets.keep.n > 0;
     for (size_t i = 0; e->distinct && !has_room && i < e->n_missing; i++)
-        has_room = group_has_capacity(e->r, e->g, e->missing[i].node, e->missing[i].previous);
+        has_room = has_capacity(e, e->missing[i].node, e->missing[i].previous);
     return e->distinct && has_room;
 }
 
@@ -384,7 +411,7 @@ static int see_hosts(struct everywhere *e, const struct hosts *hosts)
     for (int pass = 0; pass < (e->distinct ? 2 : 1); pass++)
         for (size_t i = 0; i < hosts->n; i++) {
             const struct host *h = &hosts->items[i];
-            if (e->distinct && has_capacity(e, h) != (pass == 0))
+            if (e->distinct && has_capacity(e, h->node, find_named(h, e->names[0])) != (pass == 0))
                 continue;
             if (!budget_step(&e->r->budget, e->count * (4 + target_steps + h->n)) ||
                 see_host(e, h) < 0)
@@ -429,7 +456,9 @@ int reconcile_everywhere(struct reconciler *r, struct group_sets *sets)
     for (size_t i = 0; i < j->task_groups.n; i++) {
         struct everywhere e = {
             .r = r, .g = j->task_groups.items[i], .sets = sets[i], .out = &r->out->groups[i]};
-        if (reconcile_one(&e, &hosts) < 0)
+        const int q = reconcile_one(&e, &hosts);
+        probe_free(e.probe);
+        if (q < 0)
             return -ENOMEM;
         r->out->rolling_left += e.out->rolling_left;
         sets[i].progress = e.sets.progress;

@@ -3,28 +3,8 @@
  * updates, so the group's update strategy applies to their replacement. */
 #include "model/resize.h"
 
+#include "sched/place/probe.h"
 #include "sched/reconcile/reconcile_impl.h"
-
-struct resize_memo {
-    struct map versions;    /* It has a version_result for each earlier version and new group. */
-    struct map requests;    /* It has the reserved resize_request for an allocation ID. */
-    struct map node_growth; /* It has the reserved capacity for a node ID. */
-    struct quota_use quota_growth;
-};
-
-struct version_result {
-    const void *key[2];
-    bool suffices;
-};
-
-void resize_memo_clear(struct resize_memo *m)
-{
-    if (!m)
-        return;
-    map_free(&m->versions);
-    map_free(&m->requests);
-    map_free(&m->node_growth);
-}
 
 /* Returns a shallow copy of the task with the size of `old`, or NULL if memory is short. */
 static struct task *copy_with_size(struct arena *a, const struct task *t, const struct task *old)
@@ -67,17 +47,9 @@ static bool resize_suffices(struct reconciler *r, const struct job *old, const s
     if (!r->in->may_resize || r->is_outgoing || !old ||
         old->create_index != r->in->job->create_index)
         return false;
-    if (!r->resizes && !(r->resizes = arena_new_of(r->a, struct resize_memo)))
-        return false;
-    struct version_result now = {.key = {old, g}};
-    struct version_result *v =
-        map_get(&r->resizes->versions, str_n((char *)now.key, sizeof(now.key)));
-    if (v)
-        return v->suffices;
-    now.suffices = differs_only_in_sizes(r, old, g);
-    if ((v = arena_memdup(r->a, &now, sizeof(now))))
-        (void)map_put(&r->resizes->versions, str_n((char *)v->key, sizeof(v->key)), v, NULL);
-    return now.suffices;
+    enum change *c = cached_change(r, g, old) ?: &(enum change){0};
+    *c = *c ?: differs_only_in_sizes(r, old, g) ? CHG_INPLACE : CHG_DESTROY;
+    return *c == CHG_INPLACE;
 }
 
 /* Once a deployment has canaries, they stand for the allocations that could not be resized at
@@ -99,53 +71,26 @@ static bool client_can_resize(const struct node *n, const struct task_group *was
     return true;
 }
 
-/* What a resize gives back is not counted, because the plan check may refuse that resize. */
-static struct resize_request measure_growth(const struct quota *quota, const struct allocation *x,
-                                            const struct allocation *resized)
+/* Returns 1 if the node and the quota have the capacity, 0 if not, or a negative errno. */
+static int reserve_growth(struct reconciler *r, const struct task_group *g, const struct node *n,
+                          const struct allocation *x, const struct allocation *resized)
 {
-    struct resize_request q = {.alloc = x,
-                               .growth = resources_growth(x->resources, resized->resources)};
-    if (!quota)
-        return q;
+    const struct probe_terms terms = {r->in->snap, &r->budget, r->in->job, g, ""};
+    struct probe *p = r->growth = r->growth ?: probe_new(r->a, &terms);
+    const struct quota *quota = state_quota_of(r->in->snap, x->ns);
     const struct quota_use before = quota_use_of(quota, x), after = quota_use_of(quota, resized);
-    for (size_t i = 0; i < QUOTA_COUNTERS; i++)
+    /* What a resize gives back is not counted, because the plan check may refuse that resize. */
+    struct resize_request q = {x, resources_growth(x->resources, resized->resources)};
+    for (size_t i = 0; quota && i < QUOTA_COUNTERS; i++)
         q.quota_growth.of[i] = MAX(after.of[i] - before.of[i], (int64_t)0);
-    return q;
-}
-
-static struct capacity *growth_on_node(struct reconciler *r, const struct node *n)
-{
-    struct capacity *sum = map_get(&r->resizes->node_growth, uuid_key(&n->id));
-    if (sum)
-        return sum;
-    sum = arena_new_of(r->a, struct capacity);
-    return sum && map_put(&r->resizes->node_growth, uuid_key(&n->id), sum, NULL) == 0 ? sum : NULL;
-}
-
-/* Returns 1 if the node and the quota have the capacity, 0 if not, or -ENOMEM. */
-static int reserve_growth(struct reconciler *r, const struct node *n, const struct allocation *x,
-                          const struct allocation *resized)
-{
-    struct quota_use used = {{0}};
-    const struct quota *quota = r->in->quota_cb ? r->in->quota_cb(r->in->ctx, &used) : NULL;
-    struct resize_request q = measure_growth(quota, x, resized);
-    struct capacity left = r->in->free_cb(r->in->ctx, n), *reserved = growth_on_node(r, n);
-    if (!reserved)
-        return -ENOMEM;
-    left.cpu -= reserved->cpu;
-    left.memory_mb -= reserved->memory_mb;
-    quota_use_add(&used, &r->resizes->quota_growth, 1);
-    if (!growth_fits(q.growth, left) ||
-        (quota && !quota_allows(quota_limits(quota, r->in->job->region), &used, &q.quota_growth)))
-        return 0;
-    reserved->cpu += q.growth.cpu;
-    reserved->memory_mb += q.growth.memory_mb;
-    quota_use_add(&r->resizes->quota_growth, &q.quota_growth, 1);
+    const int fits = p ? probe_claim_growth(p, n, &q, resized) : -ENOMEM;
+    if (fits <= 0)
+        return fits;
     if (resources_hold_memory(x->resources) &&
         !(q.planned = model_copy(&allocated_resources_schema, r->a, resized->resources)))
         return -ENOMEM;
     void *kept = arena_memdup(r->a, &q, sizeof(q));
-    return kept && map_put(&r->resizes->requests, uuid_key(&x->id), kept, NULL) == 0 ? 1 : -ENOMEM;
+    return kept && map_put(&r->resizes, uuid_key(&x->id), kept, NULL) == 0 ? 1 : -ENOMEM;
 }
 
 int resize_reserve(struct reconciler *r, const struct task_group *g, const struct allocation *x,
@@ -165,7 +110,7 @@ int resize_reserve(struct reconciler *r, const struct task_group *g, const struc
     if (!resized.resources)
         return -ENOMEM;
     const int fits =
-        resources_resize(resized.resources, was, g, 0) ? reserve_growth(r, n, x, &resized) : 0;
+        resources_resize(resized.resources, was, g, 0) ? reserve_growth(r, g, n, x, &resized) : 0;
     if (fits > 0)
         *c = CHG_INPLACE;
     return MIN(fits, 0);
@@ -173,7 +118,7 @@ int resize_reserve(struct reconciler *r, const struct task_group *g, const struc
 
 int resize_commit(struct reconciler *r, const struct allocation *x, struct reconcile_group *out)
 {
-    struct resize_request *q = r->resizes ? map_get(&r->resizes->requests, uuid_key(&x->id)) : NULL;
+    struct resize_request *q = map_get(&r->resizes, uuid_key(&x->id));
     out->updates.resize += q != NULL;
     return q ? objs_add(r->a, &r->out->resizes, q) : 0;
 }

@@ -2,10 +2,8 @@
 /* Facts about a running allocation: whether it serves, and what a new job version means for it. */
 #include "model/group_change.h"
 #include "model/job_services.h"
-#include "model/preemption.h"
 #include "sched/rules/feasible.h"
 #include "sched/reconcile/reconcile_impl.h"
-#include "sched/place/run.h"
 
 /* Without deployments, clients judge by the `migrate` block. An update then waits for the verdict
  * only if it is to wait for checks. */
@@ -45,19 +43,24 @@ bool group_writes_for(const struct task_group *writer, const struct task_group *
     return false;
 }
 
+enum change *cached_change(struct reconciler *r, const void *first, const void *second)
+{
+    struct cached {
+        const void *key[2];
+        enum change change;
+    } now = {.key = {first, second}},
+      *c = map_get(&r->changes, str_n((char *)now.key, sizeof(now.key)));
+    if (!c &&
+        (c = arena_memdup(r->a, &now, sizeof(now)))) /* Without memory it is compared again. */
+        (void)map_put(&r->changes, str_n((char *)c->key, sizeof(c->key)), c, NULL);
+    return c ? &c->change : NULL;
+}
+
 enum change version_change(struct reconciler *r, const struct job *old, const struct job *fresh,
                            const struct task_group *g)
 {
-    struct cached_change {
-        const void *key[2];
-        enum change change;
-    } now = {.key = {old, g}}, *c = map_get(&r->changes, str_n((char *)now.key, sizeof(now.key)));
-    if (c)
-        return c->change;
-    now.change = group_change(old, fresh, g);
-    if ((c = arena_memdup(r->a, &now, sizeof(now)))) /* Without memory it is compared again. */
-        (void)map_put(&r->changes, str_n((char *)c->key, sizeof(c->key)), c, NULL);
-    return now.change;
+    enum change *c = cached_change(r, old, g) ?: &(enum change){0};
+    return *c = *c ?: group_change(old, fresh, g);
 }
 
 struct feasible *group_checker(struct reconciler *r, const struct task_group *g)
@@ -97,60 +100,6 @@ bool group_fits(struct reconciler *r, const struct task_group *g, const struct n
     if (last)
         *last = (struct node_check){g, fits};
     return fits;
-}
-
-/* What a reserved core counts for depends on the node. */
-static struct capacity size_on_node(const struct reconciler *r, const struct node *n)
-{
-    const int64_t most = 1 << 20; /* It prevents an overflow. */
-    const int64_t mhz = MIN(MAX(node_core_mhz(n), (int64_t)0), most);
-    struct capacity size = r->group_size;
-    OBJS_FOR (const struct task, t, r->sized_group->tasks)
-        if (t->resources && t->resources->cores > 0)
-            size.cpu += MIN(t->resources->cores, most) * mhz;
-    return size;
-}
-
-/* The node's sums show neither its devices nor the allocations that could be preempted. */
-static bool fits_beside_holders(struct reconciler *r, const struct task_group *g,
-                                const struct node *n, const struct allocation *leaving)
-{
-    const struct feasible *f = group_checker(r, g);
-    cleanup_arena struct arena *a = arena_new(0);
-    struct capacity used = size_on_node(r, n);
-    struct objs all = {0};
-    if (!f || !a || r->in->holders_cb(r->in->ctx, n, a, &all) < 0 ||
-        !budget_step(&r->budget, all.n))
-        return true;
-    struct objs staying = {all.items};
-    OBJS_FOR (struct allocation, x, all) {
-        if ((x == leaving && !alloc_terminal(x)) ||
-            (r->in->may_preempt && (alloc_terminal(x) || job_can_preempt(r->in->job, x))))
-            continue;
-        capacity_add(&used, alloc_usage(x->resources));
-        staying.items[staying.n++] = x;
-    }
-    return capacity_fits(used, node_capacity(n)) && devices_are_free(&f->devices, n, staying);
-}
-
-bool group_has_capacity(struct reconciler *r, const struct task_group *g, const struct node *n,
-                        const struct allocation *leaving)
-{
-    if (!n || !r->in->free_cb)
-        return true;
-    if (r->sized_group != g) {
-        const struct allocated_resources *asked = group_resources(r->a, g);
-        r->group_size = asked ? alloc_usage(asked) : (struct capacity){0};
-        r->sized_group = g;
-    }
-    if (r->in->holders_cb && (r->in->may_preempt || group_count_device_blocks(g)))
-        return fits_beside_holders(r, g, n, leaving);
-    const struct capacity left = r->in->free_cb(r->in->ctx, n), needed = size_on_node(r, n);
-    const struct capacity own = leaving && !alloc_terminal(leaving)
-                                    ? alloc_usage(leaving->resources)
-                                    : (struct capacity){0};
-    return needed.cpu <= left.cpu + own.cpu && needed.memory_mb <= left.memory_mb + own.memory_mb &&
-           needed.disk_mb <= left.disk_mb + own.disk_mb;
 }
 
 enum change update_class(struct reconciler *r, const struct task_group *g,

@@ -5,6 +5,19 @@
 #include "model/deployment.h"
 #include "model/migration.h"
 #include "sched/reconcile/reconcile_impl.h"
+#include "state/state.h"
+
+const struct job *version_before(const struct reconciler *r, uint64_t version)
+{
+    struct state_iter it;
+    const struct job *v;
+    if (!r->in->snap)
+        return NULL;
+    state_job_versions(&it, r->in->snap, r->in->ns, r->in->job_id);
+    while ((v = state_next(&it)) && v->version >= version)
+        ;
+    return v;
+}
 
 static bool is_forbidden(struct reconciler *r, const struct job *j)
 {

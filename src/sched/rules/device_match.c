@@ -187,28 +187,6 @@ bool devices_exist(const struct device_asks *asks, const struct node *n)
     return devices_choose(asks, (struct device_supply){node_devices(n)}, &choice);
 }
 
-void devices_mark_free(const struct node *n, struct objs holders, struct budget *budget,
-                       bool out[DEVICE_INSTANCES_MAX])
-{
-    size_t position = 0;
-    OBJS_FOR (const struct device_group, g, node_devices(n))
-        OBJS_FOR (const struct device_instance, x, g->instances)
-            if (position < DEVICE_INSTANCES_MAX)
-                out[position++] = x->healthy &&
-                                  budget_step(budget, holders.n + g->instances.n / 4) &&
-                                  !allocs_find_device_holder(holders, g, x->id);
-}
-
-bool devices_are_free(const struct device_asks *asks, const struct node *n, struct objs holders)
-{
-    if (!asks->n)
-        return true;
-    bool is_free[DEVICE_INSTANCES_MAX] = {false};
-    struct device_choice choice;
-    devices_mark_free(n, holders, asks->budget, is_free);
-    return devices_choose(asks, (struct device_supply){node_devices(n), is_free}, &choice);
-}
-
 double device_choice_score(const struct device_asks *asks, const struct device_choice *c)
 {
     double sum = 0;

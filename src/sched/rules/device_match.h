@@ -83,10 +83,5 @@ bool devices_choose(const struct device_asks *asks, struct device_supply supply,
                     struct device_choice *out);
 /* Returns whether the node would do if all its devices were free and healthy. */
 bool devices_exist(const struct device_asks *asks, const struct node *n);
-/* Marks the positions of the healthy instances that none of these allocations has. */
-void devices_mark_free(const struct node *n, struct objs holders, struct budget *budget,
-                       bool out[DEVICE_INSTANCES_MAX]);
-/* Returns whether those instances would do, regardless of NUMA. */
-bool devices_are_free(const struct device_asks *asks, const struct node *n, struct objs holders);
 /* Returns how well a choice matches the affinities, from -1 to 1. */
 double device_choice_score(const struct device_asks *asks, const struct device_choice *c);

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sched/rules/resources.h"
 
-#include <errno.h>
-
-#include "state/state.h"
-
 static struct allocated_task *task_resources(struct arena *a, const struct task *t)
 {
     struct allocated_task *x = arena_new_of(a, struct allocated_task);
@@ -96,26 +92,6 @@ bool resources_have_device(const struct allocated_resources *r, const struct dev
                 return true;
     }
     return false;
-}
-
-const struct allocation *allocs_find_device_holder(struct objs allocs, const struct device_group *g,
-                                                   const char *id)
-{
-    OBJS_FOR (const struct allocation, x, allocs)
-        if (resources_have_device(x->resources, g, id))
-            return x;
-    return NULL;
-}
-
-int node_list_holders(const struct snap *snap, const struct node *n, struct arena *a,
-                      struct objs *out)
-{
-    struct state_iter it;
-    state_allocs_by_node(&it, snap, &n->id);
-    for (const struct allocation *x; (x = state_next(&it));)
-        if (alloc_holds_resources(x) && objs_add(a, out, (void *)x) < 0)
-            return -ENOMEM;
-    return 0;
 }
 
 bool group_has_local_data(const struct task_group *g)

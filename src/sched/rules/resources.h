@@ -15,12 +15,6 @@ int alloc_cores(const struct allocated_resources *r, int (*cb)(void *ctx, int64_
 /* Returns whether any task has this instance of the group. `r` may be NULL. */
 bool resources_have_device(const struct allocated_resources *r, const struct device_group *g,
                            const char *id);
-const struct allocation *allocs_find_device_holder(struct objs allocs, const struct device_group *g,
-                                                   const char *id);
-/* Appends the allocations that hold resources on the node. Returns 0 or -ENOMEM. */
-struct snap;
-int node_list_holders(const struct snap *snap, const struct node *n, struct arena *a,
-                      struct objs *out);
 /* Returns whether the group has volumes, or a disk that a replacement takes over. */
 bool group_has_local_data(const struct task_group *g);
 /* Returns whether an allocation's index selects its volumes or its disk, so that indexes must be

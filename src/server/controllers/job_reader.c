@@ -3,11 +3,8 @@
 
 #include "model/preemption.h"
 #include "model/resize.h"
-#include "sched/rules/csi_claims.h"
-#include "sched/rules/resources.h"
 #include "server/apply/fsm_namespace.h"
 #include "state/instances.h"
-#include "state/moves.h"
 
 static const struct node *find_node(void *ctx, const struct uuid *id)
 {
@@ -40,55 +37,10 @@ static bool is_forbidden(void *ctx, const struct job *version)
     return fsm_check_old_version(r->snap, r->arena, version, &err) < 0;
 }
 
-static const struct job *find_version(void *ctx, uint64_t below)
-{
-    const struct job_reader *r = ctx;
-    struct state_iter it;
-    const struct job *v;
-    state_job_versions(&it, r->snap, r->eval->ns, r->eval->job_id);
-    while ((v = state_next(&it)) && v->version >= below)
-        ;
-    return v;
-}
-
-static struct capacity find_free(void *ctx, const struct node *n)
-{
-    const struct node_usage used = state_node_usage(((struct job_reader *)ctx)->snap, &n->id);
-    const struct capacity all = node_capacity(n);
-    return (struct capacity){.cpu = all.cpu - used.cpu,
-                             .memory_mb = all.memory_mb - used.memory_mb,
-                             .disk_mb = all.disk_mb - used.disk_mb};
-}
-
-static int find_csi_need(void *ctx, const struct node *n, const struct task_group *g)
-{
-    const struct job_reader *r = ctx;
-    return (int)csi_node_need(r->snap, n, r->job, g);
-}
-
-static int find_holders(void *ctx, const struct node *n, struct arena *a, struct objs *out)
-{
-    return node_list_holders(((struct job_reader *)ctx)->snap, n, a, out);
-}
-
-static const struct reservation *find_reservation(void *ctx, const struct allocation *x)
-{
-    return state_reservation_of(((struct job_reader *)ctx)->snap, x->job, x);
-}
-
 bool job_preempts_in(const struct snap *snap, const struct job *j, uint8_t format)
 {
     return j && format >= PREEMPTION_FORMAT &&
            scheduler_preempts_for(state_scheduler_config(snap), j->type);
-}
-
-static const struct quota *find_quota(void *ctx, struct quota_use *ret_used)
-{
-    const struct job_reader *r = ctx;
-    const struct quota *q = state_quota_of(r->snap, r->eval->ns);
-    if (q)
-        *ret_used = state_quota_used(r->snap, q->name);
-    return q;
 }
 
 static int gather_allocs(struct job_reader *r, struct reconcile_input *in)
@@ -138,13 +90,8 @@ int job_reader_fill(struct job_reader *r, struct reconcile_input *in)
         .open_cb = is_open,
         .planned_cb = is_planned,
         .forbidden_cb = is_forbidden,
-        .version_cb = find_version,
-        .free_cb = find_free,
-        .holders_cb = find_holders,
-        .needed_cb = find_csi_need,
-        .quota_cb = find_quota,
-        .reserved_cb = find_reservation,
         .ctx = r,
+        .snap = r->snap,
         .deployment = state_latest_deployment(r->snap, r->eval->ns, r->eval->job_id),
         .deploys = r->format >= 5,
         .has_format_6 = r->format >= 6,

@@ -3,6 +3,7 @@
 #include "tests/unit/cmocka_all.h"
 
 #include "fixture.h"
+#include "state/state.h"
 
 enum { NODES = 4 };
 
@@ -14,7 +15,6 @@ struct world {
     struct node *nodes[NODES];
     uint64_t seed;
     const char *trigger;
-    const struct node *full; /* This node has no CPU time left. */
     bool deploys;
     struct reconcile_result *r;
 };
@@ -44,12 +44,12 @@ static const struct node *find_node(void *ctx, const struct uuid *id)
     return NULL;
 }
 
-static struct capacity find_free(void *ctx, const struct node *n)
+/* The node reserves all of its CPU time for itself. */
+static void make_full(struct world *w, struct node *n)
 {
-    struct capacity left = node_capacity(n);
-    if (((const struct world *)ctx)->full == n)
-        left.cpu = 0;
-    return left;
+    n->reserved = model_new(&reserved_resources_schema, w->a);
+    n->reserved->cpu = model_new(&reserved_cpu_schema, w->a);
+    n->reserved->cpu->shares = n->resources->cpu->shares;
 }
 
 static bool is_open(void *ctx, const struct uuid *eval_id)
@@ -86,6 +86,8 @@ static struct desired_updates run(struct world *w)
     struct err err = {""};
     struct evaluation eval = {
         .id = fx_id(9, 1), .job_id = "web", .ns = "default", .triggered_by = w->trigger};
+    struct state *empty = state_new();
+    struct snap *snap = state_pin(empty);
     struct reconcile_input in = {
         .ns = "default",
         .job_id = "web",
@@ -100,12 +102,14 @@ static struct desired_updates run(struct world *w)
         .planned_cb = is_planned,
         .nodes = (const struct node *const *)w->nodes,
         .n_nodes = NODES,
-        .free_cb = find_free,
         .ctx = w,
+        .snap = snap,
         .now = NOW,
         .seed = {w->seed, 2},
     };
     assert_int_equal(reconcile(w->a, &in, &err, &w->r), 0);
+    state_unpin(snap);
+    state_free(empty);
     return w->r->n_groups ? w->r->groups[0].updates : (struct desired_updates){0};
 }
 
@@ -301,12 +305,13 @@ static void an_allocation_that_failed_before_the_update_counts_against_its_limit
     next_version(&w, "nobody");
     fx_group(w.job)->update = &u;
     expect(run(&w), (struct desired_updates){.place = 1, .ignore = 3});
-    w.full = w.nodes[0]; /* It could hold up every update for ever. */
+    make_full(&w, w.nodes[0]); /* It could hold up every update for ever. */
     expect(run(&w), (struct desired_updates){.place = 1, .destructive = 1, .ignore = 2});
     struct task *t = fx_group(w.job)->tasks.items[0];
     t->resources->cpu = 0;
     t->resources->cores = 1;
     w.nodes[0]->resources->cpu->total_cores = 4;
+    w.nodes[0]->resources->cpu->reservable_cores = (struct ints){(int64_t[]){0, 1, 2, 3}, 4};
     expect(run(&w), (struct desired_updates){.place = 1, .destructive = 1, .ignore = 2});
 }
 
@@ -398,7 +403,7 @@ static void no_distinct_place_is_vacated_for_a_node_without_room(void **state)
     constrain(&w, "${node.unique.name}", "node-2");
     objs_add(w.a, &w.job->constraints, &distinct);
     expect(run(&w), (struct desired_updates){.place = 1, .stop = 1});
-    w.full = w.nodes[2];
+    make_full(&w, w.nodes[2]);
     expect(run(&w), (struct desired_updates){.place = 1, .ignore = 1});
 }
 
@@ -443,7 +448,7 @@ static struct allocation *update_beside_stopped_allocation(struct world *w)
     next_version(w, "nobody");
     fx_group(w->job)->update = &one_at_a_time;
     ((struct task *)fx_group(w->job)->tasks.items[0])->resources->cpu *= 2;
-    w->full = w->nodes[0];
+    make_full(w, w->nodes[0]);
     nth(w, 0)->desired_transition = &migrate;
     assert_int_equal(run(w).destructive, 1);
     return nth(w, 0);
