@@ -3,8 +3,11 @@
 
 #include "base/name.h"
 #include "jobspec/jobspec.h"
+#include "sched/rules/resources.h"
 #include "server/controllers/collector.h"
 #include "state/cause_records.h"
+#include "state/moves.h"
+#include "state/write.h"
 
 struct leader cluster;
 
@@ -159,6 +162,25 @@ void send_report(struct allocation *report)
     apply_with_eval(c, report->job_id);
 }
 
+void reserve_node(unsigned n, const char *id, struct allocated_resources *r)
+{
+    const struct job *j = state_get_job(fx_snap(cluster.f), "default", id);
+    const struct reservation reservation = {
+        .id = fx_id('r', (unsigned)cluster.v.index),
+        .job_create_index = j->create_index,
+        .ns = "default",
+        .job_id = id,
+        .task_group = "g",
+        .name = arena_printf(cluster.f->a, "%s.g[0]", id),
+        .job_version = j->version,
+        .node_id = fx_id('n', n),
+        .resources = r ?: group_resources(cluster.f->a, j->task_groups.items[0]),
+        .expires_at = cluster.v.now + RESERVATION_TIME};
+    state_begin(cluster.f->st, ++cluster.v.index, CMD_EVAL_UPDATE);
+    state_upsert_reservation(cluster.f->st, &reservation);
+    state_commit(cluster.f->st);
+}
+
 static void store_result(void *result, int r)
 {
     *(int *)result = r;
@@ -204,6 +226,13 @@ const char *why_job(const char *id)
     const struct job *j = state_get_job(cluster.f->snap, "default", id);
     const struct cause_record *r = state_get_cause_record(cluster.f->snap, "default", id);
     return j ? headline(diagnose_job(d, j)) : r ? headline(diagnose_collected_job(d, r)) : "none";
+}
+
+const char *evidence_of_job(const char *id)
+{
+    struct diagnoser *d = diagnoser();
+    const struct diagnosis *all = diagnose_job(d, state_get_job(cluster.f->snap, "default", id));
+    return strs_join(cluster.f->a, &((const struct cause *)all->causes.items[0])->evidence);
 }
 
 const char *why_node(unsigned n)

@@ -42,6 +42,8 @@ const struct allocation *newest_alloc(const char *id);
  * "Started,Terminated", which are `gap` seconds apart and end now. The task exits with code 3. */
 struct allocation *report_of(const char *id, enum alloc_client status, const char *events, int gap);
 void send_report(struct allocation *report);
+/* Reserves room for the first instance of the job. If `r` is NULL, it is what the group needs. */
+void reserve_node(unsigned n, const char *id, struct allocated_resources *r);
 /* Runs `nomad system gc`. */
 void collect_garbage(void);
 
@@ -49,5 +51,7 @@ struct diagnoser *diagnoser(void);
 /* These return "HEALTH: SUMMARY". */
 const char *why_job(const char *id);
 const char *why_node(unsigned n);
+/* Returns the evidence of the job's first cause. */
+const char *evidence_of_job(const char *id);
 #define assert_matches(text, pattern) check_match((text), (pattern), __LINE__)
 void check_match(const char *text, const char *glob, int line);

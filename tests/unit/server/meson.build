@@ -82,3 +82,13 @@ test(
   ),
   suite: 'unit',
 )
+test(
+  'server-extra_resource',
+  executable(
+    'test-server-extra_resource', 'test_extra_resource.c', 'diagnosed.c', 'fixture.c', 'leader.c',
+    sched_place_sources,
+    c_args: ['-iquote' + meson.current_source_dir() / 'extra_resource', cc.get_supported_arguments('-Wno-psabi')],
+    dependencies: [server_test, client, http, net_test, cmocka],
+  ),
+  suite: 'unit',
+)

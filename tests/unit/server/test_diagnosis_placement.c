@@ -293,6 +293,80 @@ static void each_lack_of_devices_has_its_own_text(void **state)
     assert_matches(why_job("y"), "failing: *meets the constraint \"${device.model} = y\".");
 }
 
+static void too_few_dynamic_ports_are_named(void **state)
+{
+    const char *ports = "network {\nport \"a\" {}\nport \"b\" {}\n}";
+    struct node *n = fx_node(cluster.f, 1);
+    n->resources->min_dynamic_port = 20000;
+    n->resources->max_dynamic_port = 20002;
+    add_node(n);
+    submit("first", "", ports, 100);
+    submit("web", "", ports, 100);
+    assert_matches(why_job("web"), "failing: *too few dynamic ports are free on node \"node-1\".");
+}
+
+static void the_holder_of_a_port_is_found_among_many(void **state)
+{
+    submit("others", "", "count = 7\nephemeral_disk { size = 10 }\nnetwork {\nport \"p\" {}\n}",
+           10);
+    submit("holder", "", PORT, 10);
+    submit("web", "", PORT, 10);
+    assert_matches(why_job("web"), "failing: *port 80 * is taken by job \"holder\".");
+    const char *other_port = "network {\nport \"p\" { static = 81 }\n}";
+    submit("second", "", other_port, 10);
+    submit("api", "", other_port, 10);
+    assert_matches(why_job("api"), "failing: *port 81 * is taken by job \"second\".");
+}
+
+static void reserved_capacity_is_named_to_those_who_may_read_its_job(void **state)
+{
+    submit("moved", "", "count = 0", 600);
+    reserve_node(1, "moved", NULL);
+    submit("web", "", "", 600);
+    assert_matches(why_job("web"),
+                   "failing: *short by 176 MiB; *reserved for a move of job \"moved\".");
+    struct diagnoser *d =
+        diagnoser_new(cluster.f->a, &(struct diagnosis_input){cluster.f->snap, cluster.v.now});
+    const char *text = diagnose_job(d, state_get_job(cluster.f->snap, "default", "web"))->summary;
+    assert_matches(text, "*reserved for a move of *");
+    assert_null(strstr(text, "moved"));
+    submit("large", "", "", 2000);
+    assert_null(strstr(why_job("large"), "reserved"));
+}
+
+static void a_reservation_does_not_count_against_its_own_instance(void **state)
+{
+    submit("web", "", "count = 0", 600);
+    reserve_node(1, "web", NULL);
+    drain_node(1);
+    submit("web", "", "", 600);
+    assert_matches(why_job("web"), "*could run it, but is draining*");
+}
+
+static void distinct_constraints_are_named(void **state)
+{
+    add_node(fx_node(cluster.f, 2));
+    submit("hosts", "", "count = 3\nconstraint { distinct_hosts = true }", 10);
+    assert_matches(why_job("hosts"), "*distinct_hosts constraint excludes all 2 nodes*");
+    submit("dcs", "", "count = 2\nconstraint { distinct_property = \"${node.datacenter}\" }", 10);
+    assert_matches(why_job("dcs"), "*distinct_property*all 2 nodes, where that value is used up*");
+}
+
+static uint64_t steps_to_diagnose(const char *id)
+{
+    struct diagnoser *d = diagnoser();
+    diagnose_job(d, state_get_job(cluster.f->snap, "default", id));
+    return d->budget.steps;
+}
+
+static void a_lack_of_memory_is_found_without_reading_allocations(void **state)
+{
+    submit("web", "", "network {\nport \"p\" {}\n}", 2000);
+    const uint64_t steps = steps_to_diagnose("web");
+    submit("others", "", "count = 3", 10);
+    assert_int_equal(steps_to_diagnose("web"), steps);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -320,6 +394,12 @@ int main(void)
         CLUSTER_TEST(an_old_failure_does_not_hide_that_a_system_job_lacks_a_node),
         CLUSTER_TEST(a_blocked_update_keeps_its_diagnosis_while_it_is_retried),
         CLUSTER_TEST(each_lack_of_devices_has_its_own_text),
+        CLUSTER_TEST(too_few_dynamic_ports_are_named),
+        CLUSTER_TEST(the_holder_of_a_port_is_found_among_many),
+        CLUSTER_TEST(reserved_capacity_is_named_to_those_who_may_read_its_job),
+        CLUSTER_TEST(a_reservation_does_not_count_against_its_own_instance),
+        CLUSTER_TEST(distinct_constraints_are_named),
+        CLUSTER_TEST(a_lack_of_memory_is_found_without_reading_allocations),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,9 @@
 /* Tests resizes from the evaluation to the applied plan. Each node has 1024 MiB. */
 #include "model/resize.h"
 #include "model/usage.h"
+#include "sched/rules/resources.h"
+#include "state/moves.h"
+#include "state/write.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/leader.h"
 
@@ -131,6 +134,25 @@ static void those_that_do_not_fit_beside_the_others_are_replaced(void **state)
     add_node(*state, 2, "");
     submit(*state, sized_job(*state, "web", 3, 384));
     assert_string_equal(describe(*state), "4 placed, 2 resized, 1 stopped, 768 MiB");
+}
+
+static void a_resize_does_not_take_reserved_capacity(void **state)
+{
+    struct leader *l = *state;
+    const struct reservation r = {
+        .id = fx_id('r', 1),
+        .ns = "default",
+        .job_id = "db",
+        .task_group = "g",
+        .name = "db.g[0]",
+        .node_id = fx_id('n', 1),
+        .resources = group_resources(l->f->a, group_of(sized_job(l, "db", 1, 128)))};
+    add_node(l, 2, "");
+    state_begin(l->f->st, ++l->v.index, CMD_EVAL_UPDATE);
+    state_upsert_reservation(l->f->st, &r);
+    state_commit(l->f->st);
+    submit(l, sized_job(l, "web", 3, 384));
+    assert_non_null(strstr(describe(l), " 1 resized, "));
 }
 
 static void only_those_that_are_replaced_need_a_canary(void **state)
@@ -320,6 +342,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(adding_the_option_changes_no_allocation),
         TEST(those_that_do_not_fit_beside_the_others_are_replaced),
+        TEST(a_resize_does_not_take_reserved_capacity),
         TEST(only_those_that_are_replaced_need_a_canary),
         TEST(a_placement_does_not_take_what_a_resize_needs),
         TEST(a_task_without_the_option_is_replaced),
