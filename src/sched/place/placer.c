@@ -300,7 +300,7 @@ static bool takes_over_socket(const struct call *c, const struct place_request *
 /* A sticky disk or a socket stays where it is if that node will do. */
 static uint32_t preferred(const struct call *c, const struct place_request *q)
 {
-    if (c->reserved)
+    if (c->reserved && !c->in->is_query)
         return ledger_slot(c->p->l, &c->reserved->node_id);
     if (node_of_disk(q))
         return ledger_slot(c->p->l, node_of_disk(q));
@@ -572,6 +572,7 @@ static int place_version(struct call *c, const struct place_request *q, enum att
         return 0;
     }
     int e = switch_run(c, q->job, q->group, q->node);
+    c->run.reserved = c->reserved;
     if (e == 0)
         e = place_one(c, q, attempt);
     /* The node classes of a blocked evaluation are those of the newest version. */
@@ -700,7 +701,7 @@ static int place_reserved(struct call *c, const struct place_request *q, struct 
     const struct reservation *r = h->reservation;
     if (r->is_binding && !c->in->is_query && bind_to_reservation(c, r) < 0)
         return -ENOMEM;
-    c->reserved = c->in->is_query ? NULL : r;
+    c->reserved = r;
     hold_lift(c->p->l, h);
     const int e = note_hold(c, h, -1) ?: try_all_ways(c, q);
     const struct allocation *x = e > 0 ? c->out->allocs.items[c->out->allocs.n - 1] : NULL;

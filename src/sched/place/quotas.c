@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "sched/place/run.h"
-#include "state/state.h"
+#include "state/moves.h"
 
 /* A quota, and what is used of it. */
 struct quota_room {
@@ -153,7 +153,19 @@ static int quotas_begin(struct run *r)
     return r->demands[COUNTABLE_QUOTAS] ? USES_APPROVAL : 0;
 }
 
-/* The stop of the replaced allocation has been claimed already. */
+/* A reservation keeps the share of an instance that has stopped for its move, so that instance
+ * starts again even if the limit is below the usage. */
+static struct quota_use share_of(const struct quota *q, const struct allocation *placed,
+                                 const struct allocation *replaced, const struct reservation *r)
+{
+    if ((replaced && !alloc_terminal(replaced)) || !r || r->replaces_running)
+        return quota_use_of(q, replaced);
+    struct allocation reserved = *placed;
+    reserved.resources = r->resources;
+    return quota_use_of(q, &reserved);
+}
+
+/* The stop of the replaced allocation has been claimed already, and the hold is lifted. */
 static int quotas_approves(struct run *r, const struct allocation *a,
                            const struct allocation *replaced, struct alloc_metric *m)
 {
@@ -161,7 +173,7 @@ static int quotas_approves(struct run *r, const struct allocation *a,
     const struct quota_resources *limits =
         room->quota ? quota_limits(room->quota, a->job->region) : NULL;
     struct quota_use growth = quota_use_of(room->quota, a),
-                     used = quota_use_of(room->quota, replaced);
+                     used = share_of(room->quota, a, replaced, r->reserved);
     quota_use_add(&growth, &used, -1);
     quota_use_add(&used, &room->used, 1);
     quota_use_add(&used, &room->claimed, 1);
@@ -179,8 +191,10 @@ static bool quotas_admits(const struct admission *x)
         return true;
     struct allocation with_job = *x->alloc;
     with_job.job = (struct job *)(uintptr_t)x->job;
+    const struct reservation *r =
+        x->format >= MOVE_FORMAT ? state_reservation_of(x->snap, x->job, x->alloc) : NULL;
     struct quota_use used = state_quota_used(x->snap, q->name), growth = quota_use_of(q, &with_job),
-                     back = quota_use_of(q, x->replaced);
+                     back = share_of(q, &with_job, x->replaced, r);
     quota_use_add(&growth, &back, -1);
     return quota_allows(quota_limits(q, x->job->region), &used, &growth);
 }

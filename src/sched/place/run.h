@@ -77,14 +77,15 @@ struct run {
     struct scratch *x;
     const struct place_input *in;
     struct task_group *group;
-    struct feasible *f;      /* owned */
-    uint16_t *by_class;      /* of a memo */
-    struct arena *a;         /* of the results */
-    struct score_ask ask;    /* of run_ask() */
-    bool wants_rest;         /* a task without any runs on what nobody has reserved */
-    int64_t cores, core_mhz; /* reserved ones of all tasks; what one counted in `ask` */
-    bool affinity_by_node;   /* an affinity names something unique */
-    bool penalized;          /* some slots are avoided for the request at hand */
+    struct feasible *f;                 /* owned */
+    uint16_t *by_class;                 /* of a memo */
+    struct arena *a;                    /* of the results */
+    struct score_ask ask;               /* of run_ask() */
+    bool wants_rest;                    /* a task without any runs on what nobody has reserved */
+    int64_t cores, core_mhz;            /* reserved ones of all tasks; what one counted in `ask` */
+    bool affinity_by_node;              /* an affinity names something unique */
+    const struct reservation *reserved; /* The request at hand has it. It may be NULL. */
+    bool penalized;                     /* some slots are avoided for the request at hand */
     struct spread_state *spreads;
     size_t n_spreads;
     struct value_counts *distinct;     /* beside f->distinct */

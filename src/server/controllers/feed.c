@@ -212,16 +212,39 @@ static bool is_fed(unsigned table)
     return false;
 }
 
+static int oldest_node_first(const void *left, const void *right)
+{
+    const struct node *a = *(const struct node *const *)left,
+                      *b = *(const struct node *const *)right;
+    return a->create_index < b->create_index ? -1 : a->create_index > b->create_index;
+}
+
+/* Of two equal nodes, the placer takes the one that its ledger has got first. All ledgers get them
+ * in the order of their registration, so that a dry run chooses as the leader does. */
+static void read_tables(const struct snap *snap, struct batch *b, struct ledger *l)
+{
+    cleanup_vec VEC(const void *) rows = {0};
+    for (size_t i = 0; i < ARRAY_LEN(tables); i++, rows.n = 0) {
+        struct state_iter it;
+        state_iter_all(&it, snap, tables[i]);
+        for (const void *o; (o = state_next(&it));)
+            if (vec_push(&rows, o) < 0)
+                abort();
+        if (tables[i] == TABLE_NODES && rows.n)
+            qsort(rows.items, rows.n, sizeof(*rows.items), oldest_node_first);
+        for (const void **o = rows.items; rows.n && o < rows.items + rows.n; o++)
+            if (b)
+                add_change(b, snap, tables[i], NULL, *o);
+            else
+                run_change(l, &(struct feed_change){tables[i], NULL, *o,
+                                                    job_of_object(snap, tables[i], *o)});
+    }
+}
+
 void feed_all(struct feed *f, const struct snap *snap)
 {
     struct batch *b = new_batch(f);
-    for (size_t i = 0; i < ARRAY_LEN(tables); i++) {
-        struct state_iter it;
-        const void *o;
-        state_iter_all(&it, snap, tables[i]);
-        while ((o = state_next(&it)))
-            add_change(b, snap, tables[i], NULL, o);
-    }
+    read_tables(snap, b, NULL);
     follow_preemption_setting(b, snap);
     send_batch(b);
 }
@@ -230,13 +253,7 @@ void feed_fill(struct ledger *l, const struct snap *snap)
 {
     ledger_set_snapshot(l, snap);
     ledger_track_residents(l, scheduler_preempts(state_scheduler_config(snap)));
-    for (size_t i = 0; i < ARRAY_LEN(tables); i++) {
-        struct state_iter it;
-        state_iter_all(&it, snap, tables[i]);
-        for (const void *o; (o = state_next(&it));)
-            run_change(
-                l, &(struct feed_change){tables[i], NULL, o, job_of_object(snap, tables[i], o)});
-    }
+    read_tables(snap, NULL, l);
 }
 
 void feed_changes(struct feed *f, const struct store_changes *c)
