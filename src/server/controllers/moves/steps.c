@@ -280,31 +280,30 @@ static bool has_begun_to_stop(struct move_pass *p unused_arg, struct active_move
     return !count_running_services(am);
 }
 
-/* The placer is asked in every pass, because the job or the node may have changed. Its answer
- * renews the reservations, unless a member is late to stop. Returns false if the target no longer
- * fits, or if a reservation has expired. */
+/* Returns false if a reservation has expired, or if the target no longer fits after a change of the
+ * job or the node. The reservations are renewed unless a member is late to stop. */
 static bool keeps_reservations(struct move_pass *p, struct active_move *am,
                                const struct node *target)
 {
     const bool renews = am->m.volumes.n && !count_running_services(am);
-    const bool is_checked = am->m.volumes.n && target->status == NODE_READY;
-    bool is_outdated = false;
-    if (is_checked && !target_find(p, am, target) && !am->is_deferred)
-        return !because(am, "its target no longer fits");
+    bool is_due = am->m.volumes.n && !target_is_reserved(p, am, target);
     FOR_EACH_MEMBER (x, am) {
-        if (x->room && !renews && p->now >= x->room->expires_at) {
+        const nsec_t at = x->room ? x->room->expires_at - (renews ? RESERVATION_TIME / 2 : 0) : 0;
+        pass_wake_at(p, at);
+        if (x->room && p->now >= at && !renews) {
             am->m.retry_at = p->now + REST_TIME;
             return !because(am, "its reservation has expired");
         }
-        is_outdated |=
-            x->found && (!x->room || x->room->job_version != x->found->job_version ||
-                         (renews && p->now >= x->room->expires_at - RESERVATION_TIME / 2));
-        if (x->room)
-            pass_wake_at(p, x->room->expires_at - (renews ? RESERVATION_TIME / 2 : 0));
+        is_due |= x->room && p->now >= at;
     }
-    if (is_outdated)
-        target_reserve(p, am);
-    return am->m.volumes.n || am->members->room || !because(am, "it has lost its reservation");
+    if (!am->m.volumes.n)
+        return am->members->room || !because(am, "it has lost its reservation");
+    if (!is_due || target->status != NODE_READY)
+        return true;
+    if (!target_find(p, am, target))
+        return am->is_deferred || !because(am, "its target no longer fits");
+    target_reserve(p, am);
+    return true;
 }
 
 /* Once one volume has arrived, the others follow it for as long as they can. */

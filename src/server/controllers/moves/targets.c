@@ -93,6 +93,19 @@ static bool describe_member(struct move_pass *p, const struct active_move *am,
     return g;
 }
 
+bool target_is_reserved(struct move_pass *p, const struct active_move *am,
+                        const struct node *target)
+{
+    FOR_EACH_MEMBER (x, am) {
+        struct room_member wanted;
+        if (member_needs_room(p, am, x) && describe_member(p, am, x, &wanted) &&
+            (!x->room || x->room->modify_index < target->modify_index ||
+             x->room->job_version != (wanted.request.job ?: x->job)->version))
+            return false;
+    }
+    return true;
+}
+
 /* --- the query --- */
 
 static void add_members(struct move_pass *p, struct active_move *am, struct room_query *q,

@@ -10,6 +10,10 @@
  * none, or sets `is_deferred` if the pass has no time left. */
 const struct node *target_find(struct move_pass *p, struct active_move *am,
                                const struct node *only);
+/* Returns whether each member that needs room has a reservation, and whether its job and the node
+ * are as they were when that was made. */
+bool target_is_reserved(struct move_pass *p, const struct active_move *am,
+                        const struct node *target);
 /* Makes the last answer the members' reservations. */
 void target_reserve(struct move_pass *p, struct active_move *am);
 
