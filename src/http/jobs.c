@@ -225,6 +225,7 @@ const struct http_route http_job_routes[] = {
                "eval_priority=EvalPriority"},
     {HTTP_GET, "/v1/job/*/allocations", "Job.Allocations", .id = "JobID", .params = "all=All",
      .show = "Allocations", .flags = ROUTE_SHARED},
+    {HTTP_GET, "/v1/job/*/moves", "Job.Moves", .id = "JobID", .show = "Moves"},
     {HTTP_GET, "/v1/job/*/instances", "Job.Instances", .id = "JobID", .show = "Instances"},
     {HTTP_WRITE, "/v1/job/*/release-disk", "Job.ReleaseDisk", .id = "JobID", .flags = ROUTE_BODY},
     {HTTP_WRITE, "/v1/job/*/restore-disk", "Job.RestoreDisk", .id = "JobID", .flags = ROUTE_BODY},

@@ -36,6 +36,7 @@ const struct http_route http_node_routes[] = {
      .missing = "node not found", .more = legacy_write_node},
     {HTTP_GET, "/v1/node/*/allocations", "Node.GetAllocs", .id = "NodeID", .show = "Allocs",
      .more = legacy_write_alloc, .flags = ROUTE_SHARED | ROUTE_ANY_ID},
+    {HTTP_GET, "/v1/node/*/moves", "Node.Moves", .id = "NodeID", .show = "Moves"},
     {HTTP_WRITE, "/v1/node/*/purge", "Node.Deregister", .id = "NodeID"},
     {HTTP_WRITE, "/v1/node/*/evaluate", "Node.Evaluate", .id = "NodeID"},
     {HTTP_WRITE, "/v1/node/*/eligibility", "Node.UpdateEligibility", .id = "NodeID",

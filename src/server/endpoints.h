@@ -11,7 +11,7 @@
     X(rebalance) X(csi_claim) X(csi_external) X(csi_read) X(csi_volume)                            \
     X(raft) X(role) X(scaling) X(search) X(service) X(snapshot) X(status) X(system) X(token)       \
     X(node_event) X(variable) X(volume) X(volume_claim) X(setup) X(enroll) X(diagnosis)    \
-    X(instance)
+    X(instance) X(move)
 /* clang-format on */
 
 #define DECLARE(name) extern const struct rpc_endpoint name##_endpoint;

@@ -29,6 +29,7 @@ suites = {
   'test_keyring.c': 'server-keyring',
   'test_login.c': 'server-login',
   'test_login_secrets.c': 'server-login_secrets',
+  'test_move_endpoint.c': 'server-move_endpoint',
   'test_named.c': 'server-named',
   'test_node.c': 'server-node',
   'test_page.c': 'server-page',

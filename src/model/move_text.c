@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "model/move_text.h"
+
+static const char *const wait_clauses[] = {
+    [MOVE_WAIT_TURN] = "another move comes first",
+    [MOVE_WAIT_LIMIT] = "the group's max_parallel allows no further instance to stop",
+    [MOVE_WAIT_CLAIMS] = "CSI volumes still need the plugin",
+    [MOVE_WAIT_USERS] = "other work still uses a volume",
+    [MOVE_WAIT_VOLUME] = "a volume is not ready",
+    [MOVE_WAIT_ROOM] = "no other node can take it",
+    [MOVE_WAIT_TOGETHER] = "more instances share a volume than max_parallel allows to stop",
+    [MOVE_WAIT_BLOCKED] = "a system job that the drain ignores uses a volume",
+    [MOVE_WAIT_TRANSFER] = "the data could not be copied to any node that fits",
+};
+
+const char *move_explain(const struct move *m, bool may_read)
+{
+    if (may_read && !isempty(m->reason))
+        return m->reason;
+    if (m->step == MOVE_PLANNED && m->wait == MOVE_WAIT_TURN && m->retry_at > m->step_time)
+        return "it has turned back, and pauses before the next attempt";
+    return m->step == MOVE_PLANNED && (size_t)m->wait < ARRAY_LEN(wait_clauses)
+               ? wait_clauses[m->wait]
+               : NULL;
+}

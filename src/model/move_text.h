@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Explains the record of a move in words. The API and the diagnosis both use this, so the commands
+ * and the web UI give the same reason. The functions are pure. */
+#pragma once
+#include "model/move.h"
+
+/* Returns a clause that says what a planned move waits for, or why a move has turned back. Returns
+ * NULL if there is nothing to say. Unless `may_read` is set, the clause names no job or volume. */
+const char *move_explain(const struct move *m, bool may_read);
