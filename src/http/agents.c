@@ -165,6 +165,8 @@ const struct http_route http_agent_routes[] = {
      .id = "Operation", .flags = ROUTE_BODY | ROUTE_OPTIONAL},
     {HTTP_GET, "/v1/client/stats", "ClientStats.Stats", .params = "node_id=NodeID history=History",
      .show = "HostStats"},
+    {HTTP_GET, "/v1/client/transfers", "ClientStats.Transfers", .params = "node_id=NodeID",
+     .show = "Transfers"},
     {HTTP_GET, "/v1/client/metadata", "NodeMeta.Read", .params = "node_id=NodeID"},
     {HTTP_WRITE, "/v1/client/metadata", "NodeMeta.Apply", .params = "node_id=NodeID",
      .flags = ROUTE_BODY},

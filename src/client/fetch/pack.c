@@ -326,6 +326,16 @@ int64_t pack_position(const struct pack *p)
     return p->position;
 }
 
+/* An entry has a header, and usually two blocks of extended header for its exact time. The names of
+ * a file share its content. */
+int64_t pack_entry_size(const struct stat *st)
+{
+    enum { BLOCK = 512, HEADER_BLOCKS = 3 };
+    const int64_t size = S_ISREG(st->st_mode) ? MIN(st->st_size, INT64_MAX / 2) : 0;
+    const int64_t blocks = (size + BLOCK - 1) / BLOCK / MAX((int64_t)st->st_nlink, (int64_t)1);
+    return (HEADER_BLOCKS + blocks) * BLOCK;
+}
+
 /* ---- creating and freeing ---- */
 
 static bool open_archive(struct pack *p, const struct strs *roots)

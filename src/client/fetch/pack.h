@@ -6,6 +6,7 @@
  *
  * The sender calls pack_new(), then pack_read() on the thread pool until it returns 0. */
 #pragma once
+#include <sys/stat.h>
 #include <sys/types.h>
 
 #include "base/err.h"
@@ -59,6 +60,8 @@ struct pack *pack_free(struct pack *p);
 int pack_read(struct pack *p, struct buf *out, struct err *err);
 /* Returns the number of bytes packed so far, including skipped ones. */
 int64_t pack_position(const struct pack *p);
+/* Estimates how many bytes of the archive a directory entry takes. */
+int64_t pack_entry_size(const struct stat *st);
 /* Computes the archive's digest without outputting the archive. */
 int pack_digest(int dir, const struct strs *roots, const struct pack_owner *tasks,
                 char ret[PACK_DIGEST_LEN + 1], struct err *err);

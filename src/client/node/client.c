@@ -33,6 +33,7 @@
 #include "client/node/client_servers.h"
 #include "client/node/client_shares.h"
 #include "client/node/client_silence.h"
+#include "client/node/client_transfers.h"
 #include "client/node/client_update.h"
 #include "client/node/client_volumes.h"
 #include "client/node/host_meter.h"
@@ -85,6 +86,7 @@ static const struct {
     {client_servers_new},
     {client_shares_new},
     {client_silence_new},
+    {client_transfers_new, client_transfers_free},
     {client_update_new},
     {client_volumes_new, client_volumes_free},
 };

@@ -56,6 +56,7 @@ struct client {
     struct client_servers *servers;
     struct client_shares *shares;
     struct client_silence *silence;
+    struct client_transfers *transfers;
     struct client_update *update;
     struct client_volumes *volumes;
 

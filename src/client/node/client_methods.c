@@ -9,12 +9,14 @@
 #include "base/signals.h"
 #include "client/node/client_csi.h"
 #include "client/node/client_internal.h"
+#include "client/node/client_transfers.h"
 #include "client/session/exec_session.h"
 #include "rpc/authorize.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_client.h"
 #include "rpc/messages_csi.h"
 #include "rpc/messages_launch.h"
+#include "rpc/messages_move.h"
 #include "rpc/messages_node.h"
 #include "rpc/messages_volume.h"
 
@@ -310,6 +312,13 @@ static const struct rpc_method methods[] = {
      .flags = RPC_CLIENT,
      .capability = CAP_NODE_READ,
      .handle = client_host_stats,
+     ON(NODE, "NodeID")},
+    {.name = "ClientStats.Transfers",
+     .args = &node_args_schema,
+     .reply = &transfers_reply_schema,
+     .flags = RPC_CLIENT,
+     .capability = CAP_NODE_READ,
+     .handle = client_transfers_list,
      ON(NODE, "NodeID")},
     {.name = "NodeIdentity.Get",
      .args = &node_identity_args_schema,

@@ -30,6 +30,7 @@ client_sources += files(
   'client_subnet.c',
   'client_silence.c',
   'client_timers.c',
+  'client_transfers.c',
   'client_update.c',
   'client_volumes.c',
   'credentials.c',

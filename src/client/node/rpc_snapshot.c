@@ -10,6 +10,7 @@
 #include "client/fetch/pack.h"
 #include "client/node/client_calls.h"
 #include "client/node/client_methods.h"
+#include "client/node/client_transfers.h"
 #include "client/node/client_volumes.h"
 #include "client/volume/volume_receive.h"
 #include "client/volume/volumes.h"
@@ -30,9 +31,9 @@ struct sender {
     int result;
     bool busy, paused;
     struct rpc_call *opening; /* NULL once the call has been answered. */
+    struct uuid id;           /* It is the ID of the volume or of the allocation. */
     /* A volume is used again if its move fails, so the leader confirms the token while it is read.
      */
-    struct uuid volume;
     char *token; /* NULL for an allocation, whose data do not change any more. */
     nsec_t confirmed_until;
 };
@@ -63,19 +64,30 @@ static void sender_fail(struct sender *s, int code, const struct err *why)
 }
 
 /* The call is answered with the first bytes, so that its response can still carry an error. */
-static void open_directory(struct sender *s, const char *path, const struct strs *roots,
-                           const char *user, int64_t offset)
+static void open_directory(struct sender *s, const struct transfer_source *source, const char *user,
+                           int64_t offset)
 {
     struct user_ids tasks = {0};
-    cleanup_fd int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    cleanup_fd int dir = open(source->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    offset = MAX(offset, 0);
     if (dir >= 0 && user_get(s->env, user, &tasks, NULL) == 0)
-        s->pack = pack_new(dir, roots, &(struct pack_owner){tasks.uid, tasks.gid}, MAX(offset, 0));
+        s->pack = pack_new(dir, source->roots, &(struct pack_owner){tasks.uid, tasks.gid}, offset);
     if (!s->pack) {
-        sender_fail(s, err_set(&s->err, 500, "cannot read %s", path), &s->err);
+        sender_fail(s, err_set(&s->err, 500, "cannot read %s", source->path), &s->err);
         return;
     }
+    s->id = source->id;
     s->busy = true;
     env_work_queue(s->env, &s->work);
+    client_transfer_begin(s->env->client, source, offset);
+}
+
+static const char *find_volume_namespace(const struct node *n, const struct uuid *id)
+{
+    OBJS_FOR (const struct volume_report, report, n->volume_reports)
+        if (uuid_eq(&report->id, id))
+            return report->ns;
+    return NULL;
 }
 
 static void open_volume(struct sender *s)
@@ -89,8 +101,10 @@ static void open_volume(struct sender *s)
              !(path = volume_local_snapshot(s->env, s->opening->arena, v, args->snapshot)))
         err_set(&s->err, 0, "volume %s has no snapshot \"%s\" that can be read", UUID_Z(&args->id),
                 args->snapshot);
+    const struct transfer_source source = {args->id, find_volume_namespace(s->env->node, &args->id),
+                                           path, &(struct strs){&all, 1}};
     if (path)
-        open_directory(s, path, &(struct strs){&all, 1}, user_unprivileged(s->env), args->offset);
+        open_directory(s, &source, user_unprivileged(s->env), args->offset);
     else
         sender_fail(s, 404, &s->err);
 }
@@ -103,12 +117,12 @@ static void on_confirmation(struct client *c, struct rpc_call *check, void *user
     s->confirmed_until = now_mono() + RECHECK_AFTER;
     /* Servers of earlier releases sign the volume's ID alone, and confirm nothing. */
     if (rpc_failed_with(check, RPC_UNKNOWN_METHOD)) {
-        check->code = move_token_is_valid(s->token, &s->volume, &c->facts.secret_id) ? 0 : 403;
+        check->code = move_token_is_valid(s->token, &s->id, &c->facts.secret_id) ? 0 : 403;
         err_set(&check->err, 0, "Permission denied");
     }
     if (check->code || !s->to)
         sender_fail(s, check->code == 403 ? 403 : 503, &check->err);
-    else if (client_volume_check_unused(c, &s->volume, &s->err) < 0)
+    else if (client_volume_check_unused(c, &s->id, &s->err) < 0)
         sender_fail(s, 409, &s->err);
     else if (!s->pack)
         open_volume(s);
@@ -125,7 +139,7 @@ static bool request_confirmation(struct sender *s)
         return false;
     struct volume_data_args *args = check->args;
     args->c.auth_token = arena_strdup(check->arena, s->token);
-    args->id = s->volume;
+    args->id = s->id;
     args->node_id = s->env->node_id;
     client_call_send(s->env->client, check, on_confirmation, s);
     s->work.waits = true;
@@ -160,6 +174,7 @@ static void on_packed(struct env_work *w, struct client_env *env)
         sender_fail(s, 503, &(struct err){"the agent ends"});
         return;
     }
+    client_transfer_advance(env->client, &s->id, pack_position(s->pack), s->result == 0);
     s->paused = s->part.n && to->write(to, s->part.p, s->part.n) <= 0;
     buf_reset(&s->part);
     if (s->result == 1 && !s->paused) {
@@ -230,7 +245,10 @@ void client_fs_snapshot(void *impl, struct rpc_call *call, struct rpc_stream *st
              !(s = sender_new(c, call, stream)))
         rpc_fail(call, 503, "out of memory");
     else
-        open_directory(s, ar->ctx.dir.path, &roots, alloc_context_user(&ar->ctx), args->offset);
+        open_directory(
+            s,
+            &(struct transfer_source){args->alloc_id, ar->ctx.alloc->ns, ar->ctx.dir.path, &roots},
+            alloc_context_user(&ar->ctx), args->offset);
 }
 
 void client_volume_data(void *impl, struct rpc_call *call, struct rpc_stream *stream)
@@ -243,7 +261,7 @@ void client_volume_data(void *impl, struct rpc_call *call, struct rpc_stream *st
         rpc_fail(call, 503, "out of memory");
         return;
     }
-    s->volume = args->id;
+    s->id = args->id;
     s->token = token;
     pack_more(s);
 }
