@@ -23,10 +23,6 @@ struct diagnosis_input {
      * read the job or node that is diagnosed. */
     bool (*may_cb)(const void *ctx, enum capability c, const char *ns);
     const void *ctx;
-    /* Returns a volume that a job needs but that cannot leave the draining node, or NULL. The
-     * callback may be NULL. */
-    const struct volume *(*held_volume_cb)(struct arena *a, const struct snap *snap,
-                                           const struct node *n, nsec_t now, const char **ret_why);
 };
 
 /* These functions return NULL if memory is short. */

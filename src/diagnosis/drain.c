@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Explains what a node's drain waits for. It follows the rules of server/controllers/drain.h. */
+/* Explains what a node's drain waits for. Services and volumes are explained by their moves. */
 #include "base/hash.h"
 #include "diagnosis/alloc.h"
 #include "diagnosis/csi.h"
 #include "diagnosis/job_view.h"
+#include "diagnosis/move.h"
 #include "diagnosis/node.h"
 #include "model/migration.h"
 #include "sched/rules/csi_claims.h"
 #include "state/instances.h"
+#include "state/moves.h"
 
 void drain_add_origin(struct diagnoser *d, struct cause *c, const struct node *n)
 {
@@ -30,6 +32,8 @@ static const struct cause *group_problem(struct diagnoser *d, const struct alloc
     (void)budget_step(&d->budget, 10 * (v.allocs.n + j->task_groups.n));
     for (size_t i = 0; job && i < job->causes.n; i++) {
         const struct cause *c = job->causes.items[i];
+        if (cause_is(c, CAUSE_MOVING) || cause_is(c, CAUSE_MOVE_BLOCKED))
+            continue;
         if (c->group ? streq(c->group, x->task_group) && !cause_is(c, CAUSE_REVERTED)
                      : cause_is(c, CAUSE_SCHEDULER))
             return c;
@@ -60,7 +64,8 @@ static bool awaits_disk_transfer(const struct snap *snap, const struct allocatio
     return i && i->disk && uuid_eq(&i->disk->id, &x->id) && state_disk_transfer(snap, i);
 }
 
-/* Returns NULL if the drain does not wait for the allocation. System jobs stop last, at once. */
+/* Returns NULL if the drain does not wait for the allocation, or if a move explains it. System jobs
+ * stop last, at once. */
 static struct cause *resident_cause(struct diagnoser *d, const struct node *n,
                                     const struct allocation *x)
 {
@@ -69,6 +74,8 @@ static struct cause *resident_cause(struct diagnoser *d, const struct node *n,
     if (alloc_client_terminal(x)
             ? !awaits_disk_transfer(d->in.snap, x)
             : x->job->type == JOB_SYSTEM && !alloc_terminal(x) && !alloc_should_migrate(x))
+        return NULL;
+    if (state_move_of_alloc(d->in.snap, x))
         return NULL;
     const char *job = phrase_job(d, x->ns, x->job_id);
     if (alloc_client_terminal(x))
@@ -102,35 +109,124 @@ static void add_residents(struct diagnoser *d, const struct node *n, struct diag
     }
 }
 
-static void add_volume(struct diagnoser *d, const struct volume *v, const char *why,
-                       struct diagnosis *out)
+/* --- moves --- */
+
+/* Returns the allocation of the move that has advanced least, or NULL if it has none. */
+static const struct allocation *find_moved_alloc(struct diagnoser *d, const struct move *m)
 {
-    const bool may_read = diagnoser_may(d, CAP_HOST_VOLUME_READ, v->ns);
-    const char *volume =
-        may_read ? phrase(d, "host volume \"%s\"", nonull(v->name)) : "a host volume";
-    const bool shows_reason = !isempty(why) && may_read && diagnoser_may(d, CAP_READ_JOB, v->ns);
-    struct cause *c =
-        cause_new(d, why ? CAUSE_DRAIN_BLOCKED : CAUSE_DRAINING,
-                  "the drain waits for %s, which %s%s%s", volume, why ? "cannot move" : "is moving",
-                  shows_reason ? ": " : "", shows_reason ? phrase_quote(d, why) : "");
-    if (may_read)
-        cause_suggest(d, c, "volume status -type=host", v->ns, phrase(d, "%.8s", UUID_Z(&v->id)));
-    list_append(d, &out->causes, c);
+    const struct allocation *found = NULL;
+    OBJS_FOR (const struct move_instance, i, m->instances) {
+        const struct allocation *x = state_get_alloc(d->in.snap, &i->alloc_id);
+        if (x && (!found || (alloc_client_terminal(found) && !alloc_client_terminal(x))))
+            found = x;
+    }
+    return found;
 }
 
-static void add_volumes(struct diagnoser *d, const struct node *n, struct diagnosis *out)
+/* Returns a text such as `job "db" and host volume "data"`. `x` may be NULL. */
+static const char *phrase_moved(struct diagnoser *d, const struct move *m,
+                                const struct allocation *x)
 {
+    const struct move_volume *v = m->volumes.n ? m->volumes.items[0] : NULL;
+    if (!v)
+        return x ? phrase_job(d, x->ns, x->job_id) : "an allocation";
+    const char *volume = diagnoser_may(d, CAP_HOST_VOLUME_READ, m->ns)
+                             ? phrase(d, "host volume \"%s\"", nonull(v->name))
+                             : "a host volume";
+    return x ? phrase(d, "%s and %s", phrase_job(d, x->ns, x->job_id), volume) : volume;
+}
+
+/* Returns the problem of the allocation's job that keeps the move from advancing, or NULL. */
+static const struct cause *find_move_problem(struct diagnoser *d, const struct move *m,
+                                             const struct allocation *x)
+{
+    if (move_is_stuck(m)) {
+        const struct job *j = state_get_job(d->in.snap, x->ns, x->job_id);
+        if (!j || d->budget.state)
+            return NULL;
+        struct job_view v = job_view_of(d, j);
+        (void)budget_step(&d->budget, v.allocs.n);
+        return move_obstacle_cause(&v, m);
+    }
+    const bool depends_on_job = m->step == MOVE_PLANNED ? m->wait == MOVE_WAIT_LIMIT
+                                : m->step == MOVE_COPYING
+                                    ? !m->volumes.n
+                                    : !alloc_terminal(x) || awaits_disk_transfer(d->in.snap, x);
+    const struct cause *c = depends_on_job ? group_problem(d, x) : NULL;
+    return c && diagnosis_needs_attention(c->health) ? c : NULL;
+}
+
+static void suggest_for_move(struct diagnoser *d, struct cause *c, const struct move *m,
+                             const struct allocation *x)
+{
+    const struct move_volume *v = m->volumes.n ? m->volumes.items[0] : NULL;
+    if (v && diagnoser_may(d, CAP_HOST_VOLUME_READ, m->ns))
+        cause_suggest(d, c, "volume status -type=host", m->ns, phrase(d, "%.8s", UUID_Z(&v->id)));
+    else if (x && diagnoser_may(d, CAP_READ_JOB, m->ns))
+        cause_suggest(d, c, "job why", x->ns, x->job_id);
+}
+
+enum move_phase { PHASE_LEAVING, PHASE_WAITING, PHASE_ARRIVED };
+
+/* The drain does not wait for a replacement once the old allocations and their data have left. */
+static enum move_phase move_phase_of(struct diagnoser *d, const struct move *m)
+{
+    if (m->step != MOVE_STARTING || uuid_eq(&m->target_id, &m->source_id))
+        return m->step == MOVE_PLANNED ? PHASE_WAITING : PHASE_LEAVING;
+    const struct allocation *x = find_moved_alloc(d, m);
+    return x && (!alloc_client_terminal(x) || awaits_disk_transfer(d->in.snap, x)) ? PHASE_LEAVING
+                                                                                   : PHASE_ARRIVED;
+}
+
+static struct cause *drain_move_cause(struct diagnoser *d, const struct move *m)
+{
+    const struct allocation *x = find_moved_alloc(d, m);
+    const bool may_read = diagnoser_may(d, CAP_READ_JOB, m->ns);
+    const struct cause *problem = x ? find_move_problem(d, m, x) : NULL;
+    const char *error = move_transfer_error(d, m), *state = phrase_move_state(d, m, may_read);
+    const bool is_blocked = problem || error || move_is_stuck(m);
+    const char *moved = phrase_moved(d, m, x);
+    const char *subject = move_phase_of(d, m) == PHASE_ARRIVED
+                              ? phrase(d, "the drain has taken %s off the node", moved)
+                              : phrase(d, "the drain waits for %s to move", moved);
+    const char *clause =
+        phrase(d, "%s: %s%s%s%s", subject, state, error ? ", but that fails: " : "", nonull(error),
+               may_read && x && m->step == MOVE_STOPPING ? alloc_stop_progress(d, x) : "");
+    struct cause *c = cause_wrap(d, is_blocked ? CAUSE_DRAIN_BLOCKED : CAUSE_DRAINING, clause,
+                                 may_read ? problem : NULL);
+    c->has_logs = false;
+    c->alloc_ids = (struct uuids){0};
+    c->time = m->step_time;
+    if (move_is_stuck(m) && !c->advice)
+        c->advice = "Remove the cause, or drain again with -allow-downtime or -force.";
+    if (is_blocked)
+        suggest_for_move(d, c, m, x);
+    return c;
+}
+
+/* The planned moves of a group that wait for the same thing share one cause. */
+static bool repeats_wait(struct diagnoser *d, struct map *seen, const struct move *m)
+{
+    const struct move_instance *i = m->instances.n ? m->instances.items[0] : NULL;
+    if (m->step != MOVE_PLANNED || m->volumes.n || !i)
+        return false;
+    const struct str key = str_of(phrase(d, "%llu %d %s", (unsigned long long)i->job_create_index,
+                                         m->wait, nonull(i->task_group)));
+    if (map_get(seen, key))
+        return true;
+    d->is_out_of_memory |= map_put(seen, key, seen, NULL) < 0;
+    return false;
+}
+
+static void add_moves(struct diagnoser *d, const struct node *n, enum move_phase phase,
+                      struct diagnosis *out)
+{
+    cleanup_map struct map seen = {0};
     struct state_iter it;
-    const char *why = NULL;
-    const struct volume *v = d->in.held_volume_cb
-                                 ? d->in.held_volume_cb(d->arena, d->in.snap, n, d->in.now, &why)
-                                 : NULL;
-    if (v)
-        add_volume(d, v, nonull(why), out);
-    state_iter_all(&it, d->in.snap, TABLE_VOLUMES);
-    while (budget_step(&d->budget, 2) && (v = state_next(&it)))
-        if (streq(v->unfinished, VOLUME_MOVE) && uuid_eq(&v->from_node, &n->id))
-            add_volume(d, v, v->failing_since ? nonull(v->failure) : NULL, out);
+    state_moves_by_source(&it, d->in.snap, &n->id);
+    for (const struct move *m; (m = state_next(&it));)
+        if (!move_has_ended(m) && move_phase_of(d, m) == phase && !repeats_wait(d, &seen, m))
+            list_append(d, &out->causes, drain_move_cause(d, m));
 }
 
 void diagnose_drain(struct diagnoser *d, const struct node *n, struct diagnosis *out)
@@ -138,8 +234,10 @@ void diagnose_drain(struct diagnoser *d, const struct node *n, struct diagnosis 
     const struct cause *of_claims = csi_drain_cause(d, n);
     if (of_claims)
         list_append(d, &out->causes, of_claims);
-    add_volumes(d, n, out);
+    add_moves(d, n, PHASE_LEAVING, out);
+    add_moves(d, n, PHASE_WAITING, out);
     add_residents(d, n, out);
+    add_moves(d, n, PHASE_ARRIVED, out);
     if (!out->causes.n)
         list_append(d, &out->causes, cause_new(d, CAUSE_DRAINING, "the drain is about to finish"));
     diagnosis_conclude(d, out);

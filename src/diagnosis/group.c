@@ -5,6 +5,7 @@
 #include "diagnosis/alloc.h"
 #include "diagnosis/failure.h"
 #include "diagnosis/job_view.h"
+#include "diagnosis/move.h"
 #include "model/deployment.h"
 #include "model/launch.h"
 #include "model/migration.h"
@@ -216,7 +217,7 @@ static struct cause *missing_cause(struct group_view *w, int64_t missing)
     if (!c && w->outdated && v->job->type == JOB_SYSTEM && v->deployment &&
         streq(v->deployment->status_description, DEPLOYMENT_NEEDS_CAPACITY))
         c = placement_cause(v, w->g, NULL, true);
-    if (!c)
+    if (!c || moves_explain_placement(v, w->g, missing))
         return NULL;
     if (c->health == DIAGNOSIS_PROGRESSING)
         cause_prefix(v->d, c, phrase(v->d, "group \"%s\" is waiting", nonull(w->g->name)));

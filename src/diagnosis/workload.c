@@ -2,9 +2,9 @@
 /* Diagnoses the present state of a job that runs tasks or is stopped. */
 #include "diagnosis/alloc.h"
 #include "diagnosis/job_view.h"
+#include "diagnosis/move.h"
 #include "model/job_services.h"
 #include "model/migration.h"
-#include "model/rebalance.h"
 #include "state/instances.h"
 #include "state/job_waits.h"
 
@@ -96,20 +96,6 @@ static void add_missing_consul(const struct job_view *v)
     }
 }
 
-static void add_rebalancing(const struct job_view *v)
-{
-    int64_t n = 0;
-    OBJS_FOR (const struct allocation, x, v->allocs)
-        n += alloc_is_being_rebalanced(x);
-    if (!n)
-        return;
-    struct cause *c = cause_new(v->d, CAUSE_REBALANCING, "a rebalancing has %s left to move",
-                                phrase_count(v->d, n, "allocation"));
-    c->advice = "Each move waits until the group is healthy enough and its target has room.";
-    cause_suggest(v->d, c, "job rebalance -cancel -dry-run", v->job->ns, v->job->id);
-    list_append(v->d, &v->out->causes, c);
-}
-
 /* An earlier release let running work with any index fill the count of a job after scaling. */
 static void add_skipped_indexes(const struct job_view *v)
 {
@@ -169,7 +155,7 @@ struct diagnosis *diagnose_workload(struct job_view *v)
         diagnose_groups(v);
         diagnose_update(v);
         add_missing_consul(v);
-        add_rebalancing(v);
+        diagnose_moves(v);
         add_skipped_indexes(v);
     }
     struct cause *c = scheduler_cause(v);

@@ -8,20 +8,6 @@
 #include "server/endpoints.h"
 #include "server/query.h"
 #include "state/cause_records.h"
-#include "state/moves.h"
-
-static const struct volume *find_held_volume(struct arena *a, const struct snap *snap,
-                                             const struct node *n, nsec_t now, const char **ret_why)
-{
-    struct state_iter it;
-    state_moves_by_source(&it, snap, &n->id);
-    for (const struct move *m; (m = state_next(&it));)
-        if (m->volumes.n && move_is_stuck(m)) {
-            *ret_why = m->reason;
-            return state_get_volume(snap, &((struct move_volume *)m->volumes.items[0])->id);
-        }
-    return NULL;
-}
 
 static struct diagnoser *diagnoser_for(struct server *s, struct rpc_call *call,
                                        const struct snap *snap, bool is_detailed)
@@ -30,8 +16,7 @@ static struct diagnoser *diagnoser_for(struct server *s, struct rpc_call *call,
                                        .now = s->env->now(s->env),
                                        .is_detailed = is_detailed,
                                        .may_cb = caller_may_cb,
-                                       .ctx = call,
-                                       .held_volume_cb = find_held_volume};
+                                       .ctx = call};
     return diagnoser_new(call->arena, &in);
 }
 

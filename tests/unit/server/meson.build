@@ -12,6 +12,7 @@ suites = {
   'test_deployments.c': 'server-deployments',
   'test_diagnosis.c': 'server-diagnosis',
   'test_diagnosis_disks.c': 'server-diagnosis_disks',
+  'test_diagnosis_moves.c': 'server-diagnosis_moves',
   'test_diagnosis_placement.c': 'server-diagnosis_placement',
   'test_drain.c': 'server-drain',
   'test_drain_plan.c': 'server-drain_plan',
