@@ -13,11 +13,6 @@ enum { DRAIN_EXIT_UNPLACED = 2 };
 
 /* Prints what draining the node with `strategy` would do, and returns the exit code. */
 int drain_dry_run(struct cli *c, const struct node *n, struct drain_strategy *strategy);
-/* Appends a message for each volume that a job needs and that cannot leave the draining node.
- * Returns true only if everything is known to be movable, which requires permission to plan a
- * drain. */
-bool drain_add_held_volumes(struct cli *c, const struct uuid *node,
-                            const struct drain_strategy *strategy, struct strs *out);
 
 /* --- drain_text.c --- */
 
@@ -32,15 +27,17 @@ struct omap drain_placement_failures(struct cli *c, const struct evaluation *blo
 
 /* --- drain_waits.c --- */
 
-/* Returns messages that explain why a drain is still running: one for each job that cannot be
- * placed elsewhere, and one for each service, batch job, volume and ephemeral disk that it waits
- * for. `allocs` are the node's allocations. `strategy` is NULL if it is unknown. */
-struct strs drain_wait_reasons(struct cli *c, const struct objs *allocs,
+/* Returns messages that explain why a drain is still running: one for each move that is stuck, for
+ * each job whose stopped instances cannot be placed, and for the batch jobs and ephemeral disks
+ * that it waits for. `allocs` are the node's allocations. `moves` is NULL if the servers keep none.
+ */
+struct strs drain_wait_reasons(struct cli *c, const struct objs *allocs, const struct objs *moves,
                                const struct drain_strategy *strategy);
 /* Appends a message for each cause of the drain's delay that concerns a CSI volume. */
 void drain_add_csi_waits(struct cli *c, const char *node_id, struct strs *out);
-/* Returns a message for each volume and ephemeral disk that is still migrating from the node. */
-struct strs drain_migrations(struct cli *c, const char *node_id);
+/* Returns a message for each volume and ephemeral disk that is still migrating from the node. With
+ * `has_progress`, it leaves out the task events that only count bytes. */
+struct strs drain_migrations(struct cli *c, const char *node_id, bool has_progress);
 /* Returns messages about the data that a completed drain has left on the node. Sets `*ret_failed`
  * if any of it should have migrated. */
 struct strs drain_leftovers(struct cli *c, const struct node *n, bool *ret_failed);
@@ -63,10 +60,7 @@ struct drained_services {
  * that began at `since`. Pass 0 while that time is unknown. */
 void drained_services_record(struct drained_services *s, const struct objs *allocs, nsec_t since);
 
-/* Returns whether the group requests the volume with this name. */
-bool drain_group_uses_volume(const struct task_group *g, const char *name);
-
-/* Appends a message for each service that cannot move because its other instances are down. */
+/* Appends a message for each service of `allocs` whose other instances are down. */
 void drained_services_add_blocked(struct cli *c, const struct objs *allocs, struct strs *out);
 
 enum service_state {

@@ -73,27 +73,6 @@ static int read_plan(struct cli *c, const struct uuid *node, struct drain_strate
                     (void **)ret);
 }
 
-bool drain_add_held_volumes(struct cli *c, const struct uuid *node,
-                            const struct drain_strategy *strategy, struct strs *out)
-{
-    struct drain_strategy spec = {.deadline = strategy->deadline,
-                                  .ignore_system_jobs = strategy->ignore_system_jobs};
-    struct drain_plan_reply *plan = NULL;
-    if (read_plan(c, node, &spec, &plan) || !plan)
-        return false;
-    const size_t before = out->n;
-    OBJS_FOR (const struct drain_plan_entry, e, plan->volumes)
-        if (e->action == DRAIN_ACTION_NO_PLACE)
-            strs_add(c->arena, out,
-                     arena_printf(c->arena, "Volume \"%s\" (%.8s) cannot move yet: %s",
-                                  one_line(c->arena, nonull(e->name)), UUID_Z(&e->id),
-                                  one_line(c->arena, nonull(e->reason))));
-    bool all_placed = true;
-    OBJS_FOR (const struct drain_plan_entry, e, plan->allocs)
-        all_placed &= e->action != DRAIN_ACTION_NO_PLACE;
-    return all_placed && out->n == before && !plan->hidden;
-}
-
 int drain_dry_run(struct cli *c, const struct node *n, struct drain_strategy *strategy)
 {
     struct drain_plan_reply *plan = NULL;

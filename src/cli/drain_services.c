@@ -150,7 +150,7 @@ static int read_scheduling(struct cli *c, const struct drained_service *s, struc
     return r;
 }
 
-bool drain_group_uses_volume(const struct task_group *g, const char *name)
+static bool group_uses_volume(const struct task_group *g, const char *name)
 {
     for (size_t i = 0; i < g->volumes.n; i++) {
         const struct volume_request *q = g->volumes.items[i].value;
@@ -169,7 +169,7 @@ static bool volume_is_arriving(struct cli *c, const struct node *drained, const 
     if (!group_has_host_volume(g) || api_get_list(c, &volume_stub_schema, path, &volumes))
         return false;
     OBJS_FOR (const struct volume, v, volumes)
-        if (!uuid_eq(&v->node_id, &drained->id) && drain_group_uses_volume(g, nonull(v->name)) &&
+        if (!uuid_eq(&v->node_id, &drained->id) && group_uses_volume(g, nonull(v->name)) &&
             (streq(v->state, VOLUME_PENDING) ||
              (v->modify_time >= since && now_wall() - v->modify_time < VOLUME_ARRIVAL_TIME)))
             return true;

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Explains why a drain has not finished: allocations that cannot be placed elsewhere, and data that
- * is still migrating. */
+/* Explains why a drain has not finished: moves that are stuck, stopped allocations that cannot be
+ * placed elsewhere, batch work, and data that is still migrating. */
 #include "cli/node_names.h"
 #include "cli/drain.h"
 #include "model/diagnosis.h"
 #include "model/migration.h"
+#include "model/move.h"
 #include "rpc/messages_volume.h"
 #include "model/instance.h"
+
+/* The task event that counts the bytes of an ephemeral disk begins with this text. */
+#define DISK_PROGRESS_EVENT "Takes over the data"
 
 /* A drain also waits for the disk of an allocation that had been stopped before it began. */
 static bool has_left_disk_behind(const struct allocation *a)
@@ -16,124 +20,141 @@ static bool has_left_disk_behind(const struct allocation *a)
            !job_runs_everywhere(a->job);
 }
 
-static bool must_move(const struct allocation *a, const struct evaluation *e)
+static bool awaits_replacement(const struct allocation *a)
 {
-    /* A running allocation counts even with a replacement, which may have been lost since. */
-    bool evicted = (alloc_should_leave(a) || has_left_disk_behind(a)) && alloc_terminal(a);
-    return streq(a->ns, e->ns) && streq(a->job_id, e->job_id) &&
-           (evicted ? uuid_is_zero(&a->next_allocation) : !alloc_client_terminal(a));
+    return (alloc_should_leave(a) || has_left_disk_behind(a)) && alloc_terminal(a) &&
+           uuid_is_zero(&a->next_allocation);
 }
 
-static bool blocks_drain(const struct objs *allocs, const struct evaluation *blocked)
+static const struct move *find_move(const struct objs *moves, const struct allocation *a)
 {
-    OBJS_FOR (const struct allocation, a, *allocs)
-        if (must_move(a, blocked))
-            return true;
-    return false;
+    OBJS_FOR (const struct move, m, *moves)
+        if (!move_has_ended(m) && move_has_alloc(m, &a->id))
+            return m;
+    return NULL;
 }
 
-static bool keeps_running(const struct allocation *a)
+/* Returns whether a blocked evaluation of the allocation's job is worth a warning. A move explains
+ * its own allocations, unless it has stopped them without a target. Without moves, a running
+ * allocation counts even with a replacement, which may have been lost since. */
+static bool may_lack_node(const struct allocation *a, const struct objs *moves)
 {
-    return a->desired_status == ALLOC_RUN && a->client_status == ALLOC_RUNNING;
+    if (!moves)
+        return awaits_replacement(a) || !alloc_client_terminal(a);
+    const struct move *m = find_move(moves, a);
+    return awaits_replacement(a) &&
+           (!m || (uuid_is_zero(&m->target_id) && m->step != MOVE_RETURNING && !move_is_stuck(m)));
 }
 
-/* The allocation is read again, because the plan that has blocked the evaluation may have stopped
- * it since `allocs` was read. */
-static bool is_kept(struct cli *c, const struct allocation *a)
+static bool is_of_job(const struct allocation *a, const struct evaluation *e)
 {
-    struct allocation *now = NULL;
-    const char *path = arena_printf(c->arena, "/v1/allocation/%s?namespace=%s", UUID_Z(&a->id),
-                                    url_escape(c, nonull(a->ns)));
-    return api_get(c, &allocation_schema, path, (void **)&now) == 0 && now && keeps_running(now);
+    return streq(a->ns, e->ns) && streq(a->job_id, e->job_id);
 }
 
-static bool is_service_with_host_volume(const struct allocation *a)
-{
-    const struct task_group *g = a->job ? job_find_group(a->job, a->task_group) : NULL;
-    return group_has_host_volume(g) && a->job->type == JOB_SERVICE;
-}
-
-static bool has_plugin_volume(struct cli *c, const struct allocation *a)
-{
-    struct objs volumes;
-    const char *path =
-        arena_printf(c->arena, "/v1/volumes?type=host&namespace=%s", url_escape(c, nonull(a->ns)));
-    if (!is_service_with_host_volume(a) || api_get_list(c, &volume_stub_schema, path, &volumes))
-        return false;
-    OBJS_FOR (const struct volume, v, volumes)
-        if (!isempty(v->plugin_id) &&
-            drain_group_uses_volume(job_find_group(a->job, a->task_group), nonull(v->name)))
-            return true;
-    return false;
-}
-
-/* A replacement finds no node until its volume has arrived, which is no reason for a warning. */
-static bool only_awaits_volumes(struct cli *c, const struct objs *allocs,
-                                const struct evaluation *blocked, struct omap failures)
-{
-    bool awaits = false;
-    for (size_t i = 0; i < failures.n; i++)
-        if (((const struct alloc_metric *)failures.items[i].value)->nodes_exhausted)
-            return false;
-    OBJS_FOR (const struct allocation, a, *allocs) {
-        if (!must_move(a, blocked) || !omap_get(&failures, nonull(a->task_group)))
-            continue;
-        if (!has_plugin_volume(c, a))
-            return false;
-        awaits = awaits || !is_kept(c, a);
-    }
-    return awaits;
-}
-
-/* Returns whether the servers expect all volumes that services need to move. */
-static bool add_held_volumes(struct cli *c, const struct objs *allocs,
-                             const struct drain_strategy *strategy, struct strs *out)
-{
-    OBJS_FOR (const struct allocation, a, *allocs)
-        if (is_service_with_host_volume(a) && uuid_is_zero(&a->next_allocation) &&
-            (!alloc_terminal(a) || alloc_should_leave(a)))
-            return drain_add_held_volumes(c, &a->node_id, strategy, out);
-    return false;
-}
-
-static const char *blocked_text(struct cli *c, const struct evaluation *blocked,
-                                struct omap failures)
+static const char *blocked_text(struct cli *c, const char *job_id, struct omap failures)
 {
     const char *out = arena_printf(c->arena, "Job \"%s\" is waiting for capacity on another node",
-                                   nonull(blocked->job_id));
+                                   one_line(c->arena, nonull(job_id)));
     for (size_t i = 0; i < failures.n; i++)
         out = arena_printf(c->arena, "%s\n  Task Group \"%s\":\n%s", out, failures.items[i].key,
                            alloc_metrics_text(c, failures.items[i].value, false, "    "));
     return out;
 }
 
-static void add_kept(struct cli *c, const struct objs *allocs, const struct evaluation *blocked,
-                     const char *group, const struct drain_strategy *d, struct strs *out)
+static void add_once(struct cli *c, struct strs *out, const char *text)
+{
+    if (!strs_has(out, text))
+        strs_add(c->arena, out, text);
+}
+
+/* --- moves that are stuck --- */
+
+static const struct allocation *find_alloc_by_id(const struct objs *allocs, const struct uuid *id)
+{
+    OBJS_FOR (const struct allocation, a, *allocs)
+        if (uuid_eq(&a->id, id))
+            return a;
+    return NULL;
+}
+
+static void add_placement_failure(struct cli *c, const struct move *m, struct strs *out)
+{
+    const struct move_instance *unplaced = NULL;
+    struct omap failures = {0};
+    OBJS_FOR (const struct move_instance, i, m->instances)
+        if (!unplaced || streq(i->name, m->unplaced))
+            unplaced = i;
+    if (!unplaced || !m->metrics)
+        return;
+    omap_set(c->arena, &failures, nonull(unplaced->task_group), m->metrics);
+    add_once(c, out, blocked_text(c, unplaced->job_id, failures));
+}
+
+static void add_kept_services(struct cli *c, const struct objs *allocs, const struct move *m,
+                              const struct drain_strategy *d, struct strs *out)
 {
     const char *until =
         d->force_deadline
             ? arena_printf(c->arena, "until there is capacity, or until the deadline at %s",
                            time_text(c, d->force_deadline))
             : "until there is capacity: the drain has no deadline";
-    OBJS_FOR (const struct allocation, a, *allocs) {
-        if (!must_move(a, blocked) || !streq(nonull(a->task_group), group) || !keeps_running(a) ||
-            !a->job || a->job->type != JOB_SERVICE || !is_kept(c, a))
-            continue;
-        strs_add(c->arena, out,
-                 arena_printf(c->arena,
-                              "Service cannot be placed elsewhere: %s is kept on this node %s",
-                              drain_group_text(c, a->ns, a->job_id, group), until));
-        return;
+    OBJS_FOR (const struct move_instance, i, m->instances) {
+        const struct allocation *a = find_alloc_by_id(allocs, &i->alloc_id);
+        if (a && !alloc_terminal(a) && a->job && a->job->type == JOB_SERVICE)
+            add_once(c, out,
+                     arena_printf(c->arena,
+                                  "Service cannot be placed elsewhere: %s is kept on this node %s",
+                                  drain_group_text(c, m->ns, i->job_id, i->task_group), until));
     }
 }
 
-static void add_once(struct cli *c, struct strs *out, const char *text)
+static const char *ways_out_text(struct cli *c, const struct drain_strategy *d)
 {
-    for (size_t i = 0; i < out->n; i++)
-        if (streq(out->items[i], text))
-            return;
-    strs_add(c->arena, out, text);
+    return arena_printf(c->arena,
+                        "A blocked move waits until you remove its cause%s. To stop its services "
+                        "now, drain again with %s-force",
+                        d->force_deadline ? ", or until the deadline" : "",
+                        drain_keeps_services(d) ? "-allow-downtime or " : "");
 }
+
+static void add_stuck_moves(struct cli *c, const struct objs *allocs, const struct objs *moves,
+                            const struct drain_strategy *d, struct strs *out)
+{
+    const bool has_time = d->deadline >= 0;
+    bool is_any_stuck = false;
+    OBJS_FOR (const struct move, m, *moves) {
+        if (!move_is_stuck(m))
+            continue;
+        is_any_stuck = true;
+        OBJS_FOR (const struct move_volume, v, m->volumes)
+            add_once(c, out,
+                     arena_printf(c->arena, "Volume \"%s\" (%.8s) cannot move yet: %s",
+                                  one_line(c->arena, nonull(v->name)), UUID_Z(&v->id),
+                                  one_line(c->arena, nonull(m->reason))));
+        if (m->wait == MOVE_WAIT_ROOM)
+            add_placement_failure(c, m, out);
+        if (m->wait == MOVE_WAIT_ROOM && has_time)
+            add_kept_services(c, allocs, m, d, out);
+    }
+    if (is_any_stuck && has_time)
+        add_once(c, out, ways_out_text(c, d));
+}
+
+/* A record says that the group's limit is reached, but not which instances have used it up. With
+ * start_first, the old allocation also runs while its replacement is starting. */
+static void add_limited_services(struct cli *c, const struct objs *allocs, const struct objs *moves,
+                                 struct strs *out)
+{
+    struct objs limited = {0};
+    OBJS_FOR (struct allocation, a, *allocs) {
+        const struct move *m = find_move(moves, a);
+        if (m && (m->step == MOVE_PLANNED ? m->wait == MOVE_WAIT_LIMIT : m->step == MOVE_STARTING))
+            objs_add(c->arena, &limited, a);
+    }
+    drained_services_add_blocked(c, &limited, out);
+}
+
+/* --- work without a move --- */
 
 static void add_batch_work(struct cli *c, const struct objs *allocs, const struct drain_strategy *d,
                            struct strs *out)
@@ -155,47 +176,51 @@ static void add_batch_work(struct cli *c, const struct objs *allocs, const struc
     }
 }
 
-static void add_waiting_disks(struct cli *c, const struct objs *allocs,
-                              const struct evaluation *blocked, struct strs *out)
+static void add_blocked_job(struct cli *c, const struct objs *unplaced,
+                            const struct evaluation *blocked, bool has_time, struct strs *out)
 {
-    OBJS_FOR (const struct allocation, a, *allocs)
-        if (must_move(a, blocked) && alloc_terminal(a) && alloc_wants_data(a) &&
-            alloc_has_started(a))
+    bool is_named = false;
+    OBJS_FOR (const struct allocation, a, *unplaced) {
+        if (!is_of_job(a, blocked))
+            continue;
+        if (!is_named)
+            add_once(c, out,
+                     blocked_text(c, blocked->job_id, drain_placement_failures(c, blocked)));
+        is_named = true;
+        if (has_time && awaits_replacement(a) && alloc_wants_data(a) && alloc_has_started(a))
             strs_add(
                 c->arena, out,
                 arena_printf(c->arena,
                              "Alloc \"%s\" waits for a replacement to take its ephemeral disk%s",
                              UUID_Z(&a->id), drain_job_suffix(c, a)));
+    }
 }
 
-struct strs drain_wait_reasons(struct cli *c, const struct objs *allocs,
+struct strs drain_wait_reasons(struct cli *c, const struct objs *allocs, const struct objs *moves,
                                const struct drain_strategy *strategy)
 {
-    const bool has_time = strategy && strategy->deadline >= 0;
+    const bool has_time = strategy->deadline >= 0;
     struct strs out = {0};
-    struct objs evals;
-    if (has_time) {
+    struct objs unplaced = {0}, evals;
+    if (has_time)
         add_batch_work(c, allocs, strategy, &out);
-        drained_services_add_blocked(c, allocs, &out);
-    }
-    const bool volumes_move = has_time && add_held_volumes(c, allocs, strategy, &out);
-    if (!allocs->n ||
+    if (has_time && moves)
+        add_limited_services(c, allocs, moves, &out);
+    if (moves)
+        add_stuck_moves(c, allocs, moves, strategy, &out);
+    OBJS_FOR (struct allocation, a, *allocs)
+        if (may_lack_node(a, moves))
+            objs_add(c->arena, &unplaced, a);
+    if (!unplaced.n ||
         api_get_list(c, &evaluation_schema, "/v1/evaluations?namespace=*&status=blocked", &evals))
         return out;
-    OBJS_FOR (const struct evaluation, e, evals) {
-        if (e->status != EVAL_BLOCKED || !blocks_drain(allocs, e))
-            continue;
-        const struct omap failures = drain_placement_failures(c, e);
-        if (volumes_move && only_awaits_volumes(c, allocs, e, failures))
-            continue;
-        strs_add(c->arena, &out, blocked_text(c, e, failures));
-        if (has_time)
-            add_waiting_disks(c, allocs, e, &out);
-        for (size_t i = 0; has_time && i < failures.n; i++)
-            add_kept(c, allocs, e, failures.items[i].key, strategy, &out);
-    }
+    OBJS_FOR (const struct evaluation, e, evals)
+        if (e->status == EVAL_BLOCKED)
+            add_blocked_job(c, &unplaced, e, has_time, &out);
     return out;
 }
+
+/* --- data --- */
 
 /* Returns the latest task event of the allocation that receives the data. */
 static const char *progress_text(const struct allocation *next)
@@ -253,7 +278,7 @@ void drain_add_csi_waits(struct cli *c, const char *node_id, struct strs *out)
                 strs_add(c->arena, out, one_line(c->arena, cause->summary));
 }
 
-struct strs drain_migrations(struct cli *c, const char *node_id)
+struct strs drain_migrations(struct cli *c, const char *node_id, bool has_progress)
 {
     struct strs out = {0};
     struct objs allocs;
@@ -263,11 +288,14 @@ struct strs drain_migrations(struct cli *c, const char *node_id)
         return out;
     OBJS_FOR (const struct allocation, a, allocs) {
         const struct allocation *next = find_successor(c, a);
-        if (alloc_awaits_data_from(next, &a->node_id))
+        if (!alloc_awaits_data_from(next, &a->node_id))
+            continue;
+        const char *event = progress_text(next);
+        if (!has_progress || (*event && !has_prefix(event, DISK_PROGRESS_EVENT)))
             strs_add(c->arena, &out,
                      arena_printf(c->arena, "Data of alloc \"%s\" is moving to node %s: %s%s",
                                   UUID_Z(&a->id), one_line(c->arena, next->node_name),
-                                  one_line(c->arena, progress_text(next)), drain_job_suffix(c, a)));
+                                  one_line(c->arena, event), drain_job_suffix(c, a)));
     }
     return out;
 }

@@ -5,7 +5,7 @@ cli_lib = static_library(
   'unsupported.c', 'acl_auth_method.c', 'acl_binding_rule.c', 'acl_policy.c', 'acl_role.c', 'acl_token.c', 'alloc_checks.c', 'alloc_exec.c', 'alloc_fs.c', 'alloc_status.c', 'alloc_verbs.c', 'artifact_diff.c', 'oidc_callback.c', 'commands.c',
   'complete.c', 'complete_objects.c', 'config_verbs.c', 'deployment.c', 'deployment_follow.c', 'deployment_verbs.c', 'drain_plan.c', 'drain_services.c', 'drain_text.c', 'drain_waits.c', 'eval_delete.c', 'eval_list.c', 'find.c', 'flags.c', 'fmt.c', 'gossip_verbs.c',
   'csi_snapshot.c', 'csi_spec.c', 'csi_status.c', 'csi_verbs.c', 'plugin_status.c', 'volume.c', 'volume_find.c',
-  'job_logs.c', 'log_cursor.c', 'log_merge.c', 'stream_follow.c',
+  'copy_display.c', 'moves.c', 'job_logs.c', 'log_cursor.c', 'log_merge.c', 'stream_follow.c',
   'process_tree.c', 'var_lease.c', 'var_renewal.c', 'var_supervisor.c',
   'http.c', 'plain_http.c', 'job_change.c', 'job_children.c', 'job_launch.c', 'job_plan.c', 'job_resize.c', 'rebalance.c', 'resize_wait.c',
   'job_usage.c', 'usage_advice.c', 'usage_text.c', 'scaling_verbs.c',

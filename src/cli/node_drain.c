@@ -7,19 +7,26 @@
 #include "base/vec.h"
 #include "cli/node_names.h"
 #include "cli/drain.h"
+#include "cli/moves.h"
 #include "cli/verbs.h"
 #include "model/migration.h"
 #include "rpc/messages_node.h"
 
 /* --- following --- */
 
-enum { LOOK_S = 3 }; /* at the node while its allocations do not change */
+enum { LOOK_S = 3 };      /* at the node while its allocations do not change */
+enum { MOVE_POLL_S = 1 }; /* It replaces LOOK_S while a move is about to change. */
 enum { SERVICE_POLL_MS = 500 };
 
 struct seen {
     struct uuid id;
     int32_t client, desired;
     bool told;
+};
+
+struct seen_move {
+    struct uuid id;
+    uint64_t text_hash; /* It is the hash of the step that was printed last. */
 };
 
 struct following {
@@ -34,14 +41,19 @@ struct following {
     VEC(struct seen) allocs;
     VEC(uint64_t) waits; /* hashes of what was said about jobs that wait */
     struct drained_services services;
-    /* The drain strategy decides what is worth a warning, so these wait for the node. */
-    struct objs first_allocs;
-    bool knows_node;
+    /* The allocations that this round has read. The drain strategy decides what is worth a warning,
+     * so they are judged once the node has been read. */
+    struct objs round_allocs;
+    VEC(struct seen_move) moves;
+    bool has_moves; /* The servers have listed moves at least once. */
+    int wait_s;     /* The blocking queries wait this many seconds. */
+    struct copy_display copies;
 };
 
 static int tell(struct following *f, const char *color, const char *text)
 {
     struct cli *c = f->c;
+    copy_display_erase(&f->copies);
     say("%s", colorize(c, arena_printf(c->arena, "%s%s: %s%s", color, time_text(c, now_wall()),
                                        text, *color ? "[reset]" : "")));
     fflush(stdout);
@@ -88,13 +100,67 @@ static void tell_waits(struct following *f, struct strs waits)
     }
 }
 
+/* A move that had ended before the first query belongs to the past. */
+static void report_move(struct following *f, const struct move *m)
+{
+    const char *step = move_step_text(f->c, m);
+    const struct seen_move now = {m->id, hash_bytes(step, strlen(step), 0)};
+    size_t i = 0;
+    while (i < f->moves.n && !uuid_eq(&f->moves.items[i].id, &m->id))
+        i++;
+    if (i == f->moves.n && vec_push(&f->moves, (struct seen_move){m->id}) < 0)
+        return;
+    const bool has_changed = f->moves.items[i].text_hash != now.text_hash;
+    const bool is_new = m->step == MOVE_PLANNED && m->wait == MOVE_WAIT_NONE;
+    const bool is_setback =
+        move_is_stuck(m) || m->step == MOVE_RETURNING || m->step == MOVE_ABANDONED;
+    f->moves.items[i] = now;
+    if (has_changed && !is_new && (f->has_moves || !move_has_ended(m)))
+        tell(f, is_setback ? "[yellow]" : "",
+             arena_printf(f->c->arena, "Move of %s: %s", move_subject_text(f->c, m), step));
+}
+
+/* Prints the changes of the node's moves. Returns false if those cannot be read. */
+static bool follow_moves(struct following *f, const struct node *n, struct objs *ret)
+{
+    if (!moves_read(f->c, &n->id, ret))
+        return false;
+    f->wait_s = f->has_moves ? LOOK_S : MOVE_POLL_S;
+    OBJS_FOR (const struct move, m, *ret) {
+        report_move(f, m);
+        if (!move_has_ended(m) && (move_is_under_way(m) || m->wait == MOVE_WAIT_NONE))
+            f->wait_s = MOVE_POLL_S;
+    }
+    f->has_moves = true;
+    return true;
+}
+
+/* Prints what the drain is doing and what it waits for. */
+static void report_progress(struct following *f, const struct node *n)
+{
+    struct cli *c = f->c;
+    struct objs moves = {0};
+    bool is_copying = false;
+    if (!follow_moves(f, n, &moves) && f->has_moves)
+        return; /* The next round repeats the query. */
+    OBJS_FOR (const struct move, m, moves)
+        is_copying |= m->step == MOVE_COPYING;
+    const struct objs copies = moves_read_progress(c, &n->id, moves);
+    tell_waits(f, drain_wait_reasons(c, &f->round_allocs, f->has_moves ? &moves : NULL, n->drain));
+    struct strs waits =
+        f->stopped || is_copying ? drain_migrations(c, f->id, copies.n) : (struct strs){0};
+    drain_add_csi_waits(c, f->id, &waits);
+    tell_waits(f, waits);
+    copy_display_update(c, &f->copies, copies);
+}
+
 static int follow_allocs(struct following *f)
 {
     struct cli *c = f->c;
     struct objs allocs;
     size_t left = 0;
     const char *path = arena_printf(c->arena, "/v1/node/%s/allocations?index=%llu&wait=%ds", f->id,
-                                    (unsigned long long)f->allocs_index, LOOK_S);
+                                    (unsigned long long)f->allocs_index, f->wait_s);
     if (api_get_list(c, &allocation_schema, path, &allocs))
         return fail(c, "Error monitoring allocations: %s", c->err.text);
     OBJS_FOR (const struct allocation, a, allocs) {
@@ -104,10 +170,7 @@ static int follow_allocs(struct following *f)
         left += !stays && !alloc_client_terminal(a);
     }
     drained_services_record(&f->services, &allocs, f->last.started_at);
-    if (f->knows_node)
-        tell_waits(f, drain_wait_reasons(c, &allocs, f->last.started_at ? &f->last : NULL));
-    else
-        f->first_allocs = allocs;
+    f->round_allocs = allocs;
     f->stopped = left == 0;
     return f->stopped
                ? tell(f, "[green]",
@@ -136,6 +199,9 @@ static bool has_drained(const struct following *f, const struct node *n)
 static int check_services(struct following *f, const struct node *n, nsec_t waited,
                           struct service_report *verdicts, bool *ret_is_final)
 {
+    struct objs moves;
+    if (f->has_moves)
+        (void)follow_moves(f, n, &moves);
     *ret_is_final = true;
     for (size_t i = 0; i < f->services.all.n; i++) {
         const struct drained_service *s = &f->services.all.items[i];
@@ -219,13 +285,11 @@ static int follow_node(struct following *f, bool *ret_over)
 {
     struct cli *c = f->c;
     struct node *n;
-    const char *path = arena_printf(c->arena, "/v1/node/%s?index=%llu&wait=%ds", f->id,
-                                    (unsigned long long)(f->stopped ? f->node_index : 0), LOOK_S);
+    const char *path =
+        arena_printf(c->arena, "/v1/node/%s?index=%llu&wait=%ds", f->id,
+                     (unsigned long long)(f->stopped ? f->node_index : 0), f->wait_s);
     if (api_get(c, &node_schema, path, (void **)&n) || !n)
         return fail(c, "Error monitoring node: %s", c->err.text);
-    if (!f->knows_node)
-        tell_waits(f, drain_wait_reasons(c, &f->first_allocs, n->drain));
-    f->knows_node = true;
     f->node_index = n->modify_index;
     *ret_over = !n->drain;
     if (!n->drain && !has_drained(f, n))
@@ -246,6 +310,7 @@ static int follow_node(struct following *f, bool *ret_over)
         f->allocs_index = 0; /* what became of them since the last look */
         if (!f->stopped && follow_allocs(f))
             return 1;
+        copy_display_erase(&f->copies);
         return tell_end(f, n);
     }
     if (n->status == NODE_DOWN && !f->down)
@@ -257,15 +322,14 @@ static int follow_node(struct following *f, bool *ret_over)
     f->last = *n->drain;
     f->has_metadata = n->last_drain;
     f->began = n->last_drain ? n->last_drain->started_at : 0;
-    struct strs waits = f->stopped ? drain_migrations(c, f->id) : (struct strs){0};
-    drain_add_csi_waits(c, f->id, &waits);
-    tell_waits(f, waits);
+    report_progress(f, n);
     return 0;
 }
 
 static void following_clear(struct following *f)
 {
     vec_free(&f->allocs);
+    vec_free(&f->moves);
     vec_free(&f->waits);
     vec_free(&f->services.all);
 }
@@ -278,6 +342,7 @@ static int follow(struct cli *c, const struct node *n, bool ignore_system)
                           .id = arena_strdup(c->arena, UUID_Z(&n->id)),
                           .ignore_system = ignore_system,
                           .before = n->last_drain,
+                          .wait_s = LOOK_S,
                           .services.arena = c->arena};
     struct arena *lasting = c->arena;
     bool over = false;
@@ -286,6 +351,7 @@ static int follow(struct cli *c, const struct node *n, bool ignore_system)
     while (r == 0 && !over) {
         if (!(c->arena = arena_new(0)))
             abort();
+        f.round_allocs = (struct objs){0};
         r = f.stopped ? 0 : follow_allocs(&f);
         if (r == 0)
             r = follow_node(&f, &over);

@@ -6,6 +6,7 @@
 #include "cli/csi.h"
 #include "cli/device_status.h"
 #include "cli/drain.h"
+#include "cli/moves.h"
 #include "cli/verbs.h"
 #include "model/host_stats.h"
 #include "rpc/messages_stub.h"
@@ -476,7 +477,13 @@ int node_detail(struct cli *c, const char *prefix)
         print_basic(c, n, &allocs, NULL);
     else
         print_long(c, n, &allocs);
-    struct strs waits = n->drain ? drain_wait_reasons(c, &allocs, n->drain) : (struct strs){0};
+    struct objs moves;
+    const bool has_moves = moves_read(c, &n->id, &moves);
+    if (has_moves)
+        moves_print(c, &n->id, moves);
+    struct strs waits = n->drain
+                            ? drain_wait_reasons(c, &allocs, has_moves ? &moves : NULL, n->drain)
+                            : (struct strs){0};
     if (n->drain)
         drain_add_csi_waits(c, UUID_Z(&n->id), &waits);
     if (waits.n)

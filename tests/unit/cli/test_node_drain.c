@@ -4,6 +4,7 @@
 
 #include "base/macros.h"
 #include "base/str.h"
+#include "cli/moves.h"
 #include "tests/unit/cli/fake.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -328,6 +329,136 @@ static struct ran force_drain(const struct canned *answers, int code, const char
     return run_against(answers, "node drain -enable -force -yes " ID, code, text);
 }
 
+/* --- moves --- */
+
+#define MOVE(step, more)                                                                           \
+    "[{\"ID\":\"" RUNS "\",\"Namespace\":\"team\",\"SourceNodeID\":\"" ID "\",\"Instances\":[{"    \
+    "\"JobID\":\"web\",\"TaskGroup\":\"app\",\"Name\":\"web.app[0]\",\"AllocID\":\"" RUNS "\"}],"  \
+    "\"Step\":\"" step "\"" more "}]"
+#define LISTS(body)                                                                                \
+    {                                                                                              \
+        "GET", "/v1/node/" ID "/moves", 200, body                                                  \
+    }
+#define TO_N2 ",\"TargetNodeID\":\"" THERE "\",\"TargetNodeName\":\"n2\""
+#define WITH_DB ",\"Volumes\":[{\"ID\":\"" NEXT "\",\"Name\":\"db\"}]"
+#define LACKS_MEMORY                                                                               \
+    ",\"Wait\":\"room\",\"Reason\":\"no node\",\"Metrics\":{\"NodesEvaluated\":2,"                 \
+    "\"NodesExhausted\":2,\"DimensionExhausted\":{\"memory\":2}}"
+#define OF_WEB_0 "Move of web.app[0] in namespace \"team\": "
+#define STILL_DRAINING                                                                             \
+    {                                                                                              \
+        "GET", "/v1/node/" ID, 200, DRAINING                                                       \
+    }
+
+static void each_step_of_a_move_is_printed_once(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        STILL_DRAINING,
+        STILL_DRAINING,
+        STILL_DRAINING,
+        STILL_DRAINING,
+        STILL_DRAINING,
+        STILL_DRAINING,
+        STILL_DRAINING,
+        STILL_DRAINING,
+        {"GET", "/v1/node/" ID, 200, AFTER("canceled")},
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("running", SERVICE)},
+        {"GET", "/v1/evaluations", 200, BLOCKED},
+        LISTS(MOVE("done", TO_N2)), /* It belongs to an earlier drain. */
+        LISTS(MOVE("planned", ",\"Wait\":\"turn\",\"Reason\":\"another is first\"")),
+        LISTS(MOVE("reserved", TO_N2)),
+        {"GET", "/v1/node/" ID "/moves", 500, "No cluster leader"},
+        LISTS(MOVE("reserved", TO_N2)),
+        LISTS(MOVE("returning", TO_N2 ",\"Reason\":\"disk\\nfull\"")),
+        LISTS(MOVE("starting", ",\"TargetNodeID\":\"" ID "\"")),
+        {NULL},
+    };
+    static const char *const lines[] = {
+        OF_WEB_0 "waiting: another is first\n", OF_WEB_0 "capacity is reserved on node n2\n",
+        OF_WEB_0 "returning: disk full\n",
+        OF_WEB_0 "starting again on this node, where its data are\n"};
+    const struct ran r = run_against(answers, "node drain -monitor " ID, 1, "Drain canceled");
+    const char *at = r.out;
+    for (size_t i = 0; i < ARRAY_LEN(lines); i++)
+        if (!(at = strstr(at + 1, "Move of ")) || !has_prefix(at, lines[i]))
+            fail_msg("no \"%s\" in its place in\n%s", lines[i], r.out);
+    assert_null(strstr(r.out, "waiting for capacity"));
+}
+
+#define COPYING_DB(transfers_status, transfers)                                                    \
+    {"GET", "/v1/nodes", 200, "[" NODE "]"}, STILL_DRAINING, STILL_DRAINING, STILL_DRAINING,       \
+        {"GET", "/v1/node/" ID, 200, AFTER("canceled")},                                           \
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("complete", TOLD SERVICE)},                \
+        {"GET", "/v1/evaluations", 200, BLOCKED}, LISTS(MOVE("copying", TO_N2 WITH_DB)),           \
+    {                                                                                              \
+        "GET", "/v1/client/transfers", transfers_status, transfers                                 \
+    }
+#define SENDS_DB                                                                                   \
+    "[{\"ID\":\"" THERE "\",\"BytesSent\":7},{\"ID\":\"" NEXT "\",\"BytesSent\":104857600,"        \
+    "\"BytesTotal\":419430400,\"BytesPerSecond\":4194304}]"
+#define A_QUARTER "100 MiB of 400 MiB (25%), 4.0 MiB/s, 1m15s left"
+
+static void a_copy_shows_its_progress_and_its_blocked_evaluation_is_no_warning(void **state)
+{
+    static const struct canned answers[] = {COPYING_DB(200, SENDS_DB), {NULL}};
+    struct ran r = run_against(answers, "node drain -monitor " ID, 1,
+                               "volume \"db\" in namespace \"team\": " A_QUARTER "\n");
+    assert_null(strstr(strstr(r.out, A_QUARTER) + 1, A_QUARTER));
+    assert_null(strstr(r.out, "waiting for capacity"));
+    run_against(answers, "node status -short " ID, 0, "drain  copying  n2      " A_QUARTER "\n");
+}
+
+static void a_node_that_cannot_report_progress_does_not_delay_the_monitor(void **state)
+{
+    static const struct canned answers[] = {COPYING_DB(500, "rpc: can't find method"), {NULL}};
+    struct ran r = run_against(answers, "node drain -monitor " ID, 1, "copying data to node n2\n");
+    assert_string_equal(r.err, "");
+}
+
+static void a_progress_bar_fits_into_its_row(void **state)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    struct cli c = {.arena = a};
+    struct move m = {.volumes = {(void *[]){&(struct move_volume){.name = "dé"}}, 1}};
+    struct copy_progress p = {&m, 100 << 20, 400 << 20, 4 << 20};
+    const char *whole = "[####------------] " A_QUARTER "  volume \"dé\"";
+    assert_string_equal(copy_bar_text(&c, &p, 200), whole);
+    assert_true(has_suffix(copy_bar_text(&c, &p, strlen(whole) - 1), "volume \"d"));
+    p.bytes_total = 0;
+    assert_true(has_prefix(copy_bar_text(&c, &p, 80), "[----------------] 100 MiB, 4.0 MiB/s  "));
+    p.bytes_total = p.bytes_sent;
+    assert_true(has_prefix(copy_bar_text(&c, &p, 80), "[################] 100 MiB sent, verif"));
+}
+
+static void a_volume_that_is_stuck_is_named_with_its_reason(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        STILL_DRAINING,
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("running", SERVICE)},
+        LISTS(MOVE("planned", WITH_DB ",\"Wait\":\"max-parallel\",\"Reason\":\"stop together\"")),
+        {NULL},
+    };
+    struct ran r = run_against(answers, "node status -short " ID, 0,
+                               "Volume \"db\" (cccccccc) cannot move yet: stop together\n");
+    assert_null(strstr(r.out, "until there is capacity"));
+}
+
+static void an_instance_that_was_stopped_without_a_target_names_its_evaluation(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        STILL_DRAINING,
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("complete", TOLD SERVICE)},
+        {"GET", "/v1/evaluations", 200, BLOCKED},
+        {"GET", "/v1/evaluation/" RUNS, 200, NO_ROOM},
+        LISTS(MOVE("starting", "")),
+        {NULL},
+    };
+    run_against(answers, "node status -short " ID, 0, WAITS);
+}
+
 static void a_service_with_nowhere_to_go_is_said_to_be_kept(void **state)
 {
     static const struct canned answers[] = {
@@ -337,9 +468,7 @@ static void a_service_with_nowhere_to_go_is_said_to_be_kept(void **state)
         {"GET", "/v1/node/" ID, 200, AFTER("canceled")},
         {"GET", "/v1/node/" ID "/allocations", 200, ONE("running", SERVICE)},
         {"GET", "/v1/node/" ID "/allocations", 200, ONE("running", TOLD SERVICE)},
-        {"GET", "/v1/evaluations", 200, BLOCKED},
-        {"GET", "/v1/evaluation/" RUNS, 200, NO_ROOM},
-        {"GET", "/v1/allocation/" RUNS, 200, "{\"ClientStatus\":\"running\"}"},
+        LISTS(MOVE("planned", LACKS_MEMORY)),
         {NULL},
     };
     struct ran r =
@@ -347,6 +476,8 @@ static void a_service_with_nowhere_to_go_is_said_to_be_kept(void **state)
                     "Service cannot be placed elsewhere: " WEB " is kept on this node until "
                     "there is capacity, or until the deadline at 2026-01-0");
     assert_non_null(strstr(r.out, WAITS));
+    assert_non_null(strstr(r.out, OF_WEB_0 "blocked: no node\n"));
+    assert_non_null(strstr(r.out, "drain again with -allow-downtime or -force\n"));
     assert_non_null(strstr(r.out, "marked for migration (job \"web\" in namespace \"team\")\n"));
 }
 
@@ -363,6 +494,7 @@ static void a_service_that_waits_for_an_unhealthy_instance_is_named(void **state
                   "\"TaskGroups\":[{\"Name\":\"app\",\"Migrate\":{\"MaxParallel\":1}}]}")},
         {"GET", "/v1/job/web/allocations", 200,
          ONE("failed", ",\"TaskGroup\":\"app\",\"NodeName\":\"n2\"")},
+        LISTS(MOVE("starting", TO_N2)),
         {NULL},
     };
     run_against(answers, "node status -short " ID, 0,
@@ -382,12 +514,13 @@ static void a_service_that_waits_for_a_restart_elsewhere_is_named(void **state)
                                     ",\"Migrate\":{\"MaxParallel\":1}}]}")},
         {"GET", "/v1/job/web/allocations", 200,
          INSTANCE("running", HEALTHY("true") TASK("pending", ""))},
+        LISTS(MOVE("planned", ",\"Wait\":\"limit\"")),
         {NULL},
     };
     run_against(answers, "node status -short " ID, 0, "on node n2 is waiting for a main task");
 }
 
-/* Nomad's servers stop it at once. */
+/* Nomad's servers stop it at once, and keep no moves. */
 static void a_service_that_has_just_been_stopped_is_not_said_to_be_kept(void **state)
 {
     static const struct canned answers[] = {
@@ -396,12 +529,12 @@ static void a_service_that_has_just_been_stopped_is_not_said_to_be_kept(void **s
         {"GET", "/v1/node/" ID "/allocations", 200, ONE("running", TOLD SERVICE)},
         {"GET", "/v1/evaluations", 200, BLOCKED},
         {"GET", "/v1/evaluation/" RUNS, 200, NO_ROOM},
-        {"GET", "/v1/allocation/" RUNS, 200,
-         "{\"ClientStatus\":\"running\",\"DesiredStatus\":\"stop\"}"},
         {NULL},
     };
     assert_null(strstr(run_against(answers, "node status -short " ID, 0, WAITS).out, "is kept"));
 }
+
+/* --- the services after a drain --- */
 
 static void a_service_without_a_place_is_listed_as_down(void **state)
 {
@@ -709,6 +842,12 @@ int main(void)
         cmocka_unit_test(a_late_monitor_names_the_data_that_stayed),
         cmocka_unit_test(data_that_stay_on_a_drained_node_are_named),
         cmocka_unit_test(a_node_says_why_it_is_drained_and_what_that_waits_for),
+        cmocka_unit_test(each_step_of_a_move_is_printed_once),
+        cmocka_unit_test(a_copy_shows_its_progress_and_its_blocked_evaluation_is_no_warning),
+        cmocka_unit_test(a_node_that_cannot_report_progress_does_not_delay_the_monitor),
+        cmocka_unit_test(a_progress_bar_fits_into_its_row),
+        cmocka_unit_test(a_volume_that_is_stuck_is_named_with_its_reason),
+        cmocka_unit_test(an_instance_that_was_stopped_without_a_target_names_its_evaluation),
         cmocka_unit_test(a_service_with_nowhere_to_go_is_said_to_be_kept),
         cmocka_unit_test(a_service_that_waits_for_an_unhealthy_instance_is_named),
         cmocka_unit_test(a_service_that_has_just_been_stopped_is_not_said_to_be_kept),

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/moves.h"
+
+#include "rpc/messages_move.h"
+
+/* A node that is cut off must not delay the rest of the output. */
+enum { PROGRESS_TIMEOUT_MS = 2000, NAMES_MAX = 3 };
+
+/* An agent whose servers lack the method responds with status 500, which a command that is
+ * following something would retry for a minute. */
+static int get_list_once(struct cli *c, const struct schema *s, const char *path, long timeout_ms,
+                         struct objs *ret)
+{
+    struct cli copy = *c;
+    copy.is_following = false;
+    copy.timeout_ms = timeout_ms;
+    const int r = api_get_list(&copy, s, path, ret);
+    c->connect_to = copy.connect_to;
+    return r;
+}
+
+bool moves_read(struct cli *c, const struct uuid *node_id, struct objs *ret)
+{
+    const char *path = arena_printf(c->arena, "/v1/node/%s/moves", UUID_Z(node_id));
+    return get_list_once(c, &move_schema, path, c->timeout_ms, ret) == 0;
+}
+
+/* --- texts --- */
+
+const char *move_subject_text(struct cli *c, const struct move *m)
+{
+    struct strs names = {0};
+    size_t instances = 0;
+    OBJS_FOR (const struct move_instance, i, m->instances)
+        if (!i->is_idle && instances++ < NAMES_MAX)
+            strs_add(c->arena, &names, nonull(i->name));
+    if (instances > NAMES_MAX)
+        strs_add(c->arena, &names, arena_printf(c->arena, "%zu more", instances - NAMES_MAX));
+    OBJS_FOR (const struct move_volume, v, m->volumes)
+        strs_add(c->arena, &names, arena_printf(c->arena, "volume \"%s\"", nonull(v->name)));
+    if (!names.n)
+        return arena_printf(c->arena, "%.8s (which this token may not read)", UUID_Z(&m->id));
+    const char *text = strs_text(c, &names, ", ");
+    if (!isempty(m->ns) && !streq(m->ns, "default"))
+        text = arena_printf(c->arena, "%s in namespace \"%s\"", text, m->ns);
+    return one_line(c->arena, text);
+}
+
+/* Returns NULL if the move has no target. */
+static const char *target_text(struct cli *c, const struct move *m)
+{
+    if (uuid_is_zero(&m->target_id))
+        return NULL;
+    return isempty(m->target_name) ? id_short(c, &m->target_id) : m->target_name;
+}
+
+static const char *step_phrase(struct cli *c, const struct move *m)
+{
+    static const struct {
+        const char *alone, *before_target;
+    } phrases[] = {
+        [MOVE_PLANNED] = {"waiting", "waiting to go to"},
+        [MOVE_RESERVED] = {"reserved", "capacity is reserved on"},
+        [MOVE_STOPPING] = {"stopping without a target", "stopping, to start on"},
+        [MOVE_COPYING] = {"copying data", "copying data to"},
+        [MOVE_STARTING] = {"waiting to be placed", "starting on"},
+        [MOVE_RETURNING] = {"returning"},
+        [MOVE_DONE] = {"done", "done, now on"},
+        [MOVE_ABANDONED] = {"abandoned"},
+    };
+    const char *target = target_text(c, m);
+    if ((size_t)m->step >= ARRAY_LEN(phrases))
+        return "unknown step";
+    if (move_is_stuck(m))
+        return "blocked";
+    if (m->step == MOVE_STARTING && target && uuid_eq(&m->target_id, &m->source_id))
+        return "starting again on this node, where its data are";
+    return target && phrases[m->step].before_target
+               ? arena_printf(c->arena, "%s node %s", phrases[m->step].before_target, target)
+               : phrases[m->step].alone;
+}
+
+const char *move_step_text(struct cli *c, const struct move *m)
+{
+    const char *step = step_phrase(c, m);
+    return one_line(c->arena,
+                    isempty(m->reason) ? step : arena_printf(c->arena, "%s: %s", step, m->reason));
+}
+
+/* --- progress --- */
+
+static struct copy_progress *sum_transfers(struct cli *c, const struct move *m,
+                                           struct objs transfers)
+{
+    struct copy_progress sum = {m};
+    size_t found = 0, volumes_measured = 0, measured = 0;
+    OBJS_FOR (const struct transfer_progress, t, transfers) {
+        const bool is_volume = move_has_volume(m, &t->id);
+        const int64_t limit = INT64_MAX / (int64_t)transfers.n;
+        if (!is_volume && !move_has_alloc(m, &t->id) && !uuid_eq(&m->id, &t->id))
+            continue;
+        found++;
+        measured += t->bytes_total > 0;
+        volumes_measured += is_volume && t->bytes_total > 0;
+        sum.bytes_sent += MIN(MAX(t->bytes_sent, (int64_t)0), limit);
+        sum.bytes_total += MIN(MAX(t->bytes_total, (int64_t)0), limit);
+        sum.bytes_per_second += MIN(MAX(t->bytes_per_second, (int64_t)0), limit);
+    }
+    if (measured < found || volumes_measured < m->volumes.n)
+        sum.bytes_total = 0;
+    return found ? arena_memdup(c->arena, &sum, sizeof(sum)) : NULL;
+}
+
+struct objs moves_read_progress(struct cli *c, const struct uuid *node_id, struct objs moves)
+{
+    struct objs transfers, out = {0};
+    bool is_copying = false;
+    OBJS_FOR (const struct move, m, moves)
+        is_copying |= m->step == MOVE_COPYING;
+    const char *path = arena_printf(c->arena, "/v1/client/transfers?node_id=%s", UUID_Z(node_id));
+    if (!is_copying ||
+        get_list_once(c, &transfer_progress_schema, path, PROGRESS_TIMEOUT_MS, &transfers))
+        return out;
+    OBJS_FOR (const struct move, m, moves) {
+        struct copy_progress *p = m->step == MOVE_COPYING ? sum_transfers(c, m, transfers) : NULL;
+        if (p)
+            objs_add(c->arena, &out, p);
+    }
+    return out;
+}
+
+static const char *time_left_text(struct cli *c, int64_t seconds)
+{
+    const long long s = seconds;
+    return s < 60     ? arena_printf(c->arena, "%llds", s)
+           : s < 3600 ? arena_printf(c->arena, "%lldm%02llds", s / 60, s % 60)
+                      : arena_printf(c->arena, "%lldh%02lldm", s / 3600, s % 3600 / 60);
+}
+
+const char *copy_progress_text(struct cli *c, const struct copy_progress *p)
+{
+    const char *text = bytes_text(c, (double)p->bytes_sent);
+    if (p->bytes_total && p->bytes_sent >= p->bytes_total)
+        return arena_printf(c->arena, "%s sent, verifying", text);
+    if (p->bytes_total)
+        text =
+            arena_printf(c->arena, "%s of %s (%d%%)", text, bytes_text(c, (double)p->bytes_total),
+                         (int)(100.0 * (double)p->bytes_sent / (double)p->bytes_total));
+    if (p->bytes_per_second)
+        text = arena_printf(c->arena, "%s, %s/s", text, bytes_text(c, (double)p->bytes_per_second));
+    if (p->bytes_per_second && p->bytes_total)
+        text = arena_printf(
+            c->arena, "%s, %s left", text,
+            time_left_text(c, (p->bytes_total - p->bytes_sent - 1) / p->bytes_per_second + 1));
+    return text;
+}
+
+/* --- the table --- */
+
+static const char *detail_text(struct cli *c, const struct move *m, struct objs copies)
+{
+    OBJS_FOR (const struct copy_progress, p, copies)
+        if (p->move == m)
+            return copy_progress_text(c, p);
+    return m->reason;
+}
+
+void moves_print(struct cli *c, const struct uuid *node_id, struct objs moves)
+{
+    const struct objs copies = moves_read_progress(c, node_id, moves);
+    struct table t = {0};
+    size_t rows = 0;
+    OBJS_FOR (const struct move, m, moves) {
+        if (move_has_ended(m))
+            continue;
+        if (!rows++)
+            table_head(&t, "Name|Cause|Step|Target|Details");
+        table_row(&t, move_subject_text(c, m), enum_text(&move_cause_texts, m->cause),
+                  enum_text(&move_step_texts, m->step), target_text(c, m),
+                  detail_text(c, m, copies));
+    }
+    if (rows)
+        say_section(c, "Moves", table_format(c->arena, &t));
+}
