@@ -11,7 +11,7 @@ ui_files = files(
   'styles/theme.css',
   'allocs.js', 'api.js', 'app.js', 'capacity.js', 'code_editor.js', 'csi.js',
   'diagnosis.js', 'diagnosis_panel.js', 'dialog.js',
-  'diff.js', 'format.js', 'forms.js', 'live.js', 'loader.js', 'logs.js', 'lookup.js', 'namespaces.js', 'routes.js', 'search.js',
+  'diff.js', 'format.js', 'forms.js', 'live.js', 'loader.js', 'logs.js', 'lookup.js', 'moves.js', 'namespaces.js', 'routes.js', 'search.js',
   'table.js', 'terminal.js', 'unsaved.js', 'usage.js', 'widgets.js',
   'pages/acl.js', 'pages/acl_policies.js', 'pages/acl_roles.js', 'pages/acl_tokens.js', 'pages/allocation.js',
   'pages/checks.js', 'pages/csi_details.js', 'pages/deployments.js', 'pages/editor.js', 'pages/evaluations.js', 'pages/files.js',

@@ -242,6 +242,26 @@ interface Deployment extends Named {
     UnhealthyAllocs: number;
   }>;
 }
+interface Move {
+  ID: string;
+  Namespace: string;
+  Cause: string;
+  Instances: List<{ JobID: string; Name: string; AllocID: string; Idle: boolean }>;
+  Volumes: List<{ ID: string; Name: string }>;
+  SourceNodeID: string;
+  SourceNodeName: string;
+  TargetNodeID: string;
+  TargetNodeName: string;
+  Step: string;
+  Wait: string;
+  Reason: string;
+}
+interface Transfer {
+  ID: string;
+  BytesSent: number;
+  BytesTotal: number;
+  BytesPerSecond: number;
+}
 interface Machine {
   ID: string;
   Name: string;

@@ -5,6 +5,7 @@ import { url } from "../api.js";
 import { healthBar } from "../diagnosis.js";
 import { diagnosisPanel } from "../diagnosis_panel.js";
 import { jobPage, sum } from "../format.js";
+import { jobMoves } from "../moves.js";
 import { table } from "../table.js";
 import {
   badge,
@@ -90,6 +91,7 @@ export function jobOverview({ job, diagnosis, latest, allocs, children }) {
       "Node pool": job.NodePool,
     }),
     latest && isActive(latest) && deployment(latest, diagnosis),
+    jobMoves(job, diagnosis),
     launchesRuns
       ? runSection(job, children, diagnosis)
       : [

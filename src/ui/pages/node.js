@@ -9,6 +9,7 @@ import { allocPage, dateOf, entries } from "../format.js";
 import { action, field } from "../forms.js";
 import { allocSource, live } from "../live.js";
 import { resolveNodeId } from "../lookup.js";
+import { nodeMoves } from "../moves.js";
 import { table } from "../table.js";
 import { nodeCharts } from "../usage.js";
 import { h } from "../vendor/preact.js";
@@ -158,6 +159,7 @@ const view = ({ n, diagnosis, allocs, jobs, csi }) =>
         .join(", "),
       ID: mono(n.ID),
     }),
+    nodeMoves(n),
     n.Status === "ready" &&
       section("Resource usage", nodeCharts(n), detailList(reservationBars([{ ...n, diagnosis }]))),
     section(
