@@ -49,6 +49,7 @@ def test_a_drained_node_is_empty_when_the_command_returns(agents):
     found = [a for a in server.allocs("web") if a["DesiredStatus"] == "run"]
     assert [a["NodeName"] for a in found] == ["h3"] * 4
     moved = [a for a in server.allocs("web") if a["NodeName"] == "h2"]
+    assert all(re.search(rf"Move of {re.escape(a['Name'])}: .* node h3", said) for a in moved)
     last = next(a for a in server.allocs("everywhere") if a["NodeName"] == "h2")
     assert all(said.index(f'{a["ID"]}" status') < said.index(last["ID"]) for a in moved)
     node = node_of(server, two)
@@ -135,9 +136,18 @@ def test_data_are_elsewhere_before_a_node_is_drained(agents):
 
     early = wait_until(heir, what="who is to have the data")
     wait_until(lambda: why.search(server.cli("alloc", "status", early).stdout), what="why it waits")
+    moves = server.get(f"/v1/node/{nodes['h2']}/moves")
+    moves = [m for m in moves if m["Step"] not in ("done", "abandoned")]
+    assert [(m["Step"], m["TargetNodeName"]) for m in moves] == [("copying", "h3")] * 2
+    assert [m["Volumes"][0]["Name"] for m in server.get("/v1/job/db/moves")] == ["db"]
+    assert re.search(r'"db" +drain +copying +h3', server.cli("node", "status", nodes["h2"]).stdout)
+    assert why.search(server.cli("node", "why", nodes["h2"], check=False).stdout)
     server.cli("alloc", "stop", "-detach", early)
     three.host.run("ip", "route", "del", "prohibit", two.host.address)
     assert "Drain complete" in server.cli("node", "drain", "-monitor", nodes["h2"]).stdout
+    sent = server.get(f"/v1/client/transfers?node_id={nodes['h2']}")
+    megabytes = {t["ID"]: (t["BytesSent"] // 10**6, t["BytesTotal"] // 10**6) for t in sent}
+    assert [megabytes[m["ID"]] for m in moves] == [(100, 100)] * 2
     two.host.cut()
     for name, before in said.items():
 

@@ -413,6 +413,13 @@ def test_a_node_is_drained(agent, page):
     page.follow("node " + HOSTILE)
     page.confirm("Drain")
     page.see("allocations drained")
+    page.wait_for("[aria-label=Moves] .badge")
+    page.check_layout("node-moves")
+    page.follow("Jobs")
+    page.follow("slow")
+    page.wait_for("[aria-label=Moves] .badge")
+    page.open("/ui/clients")
+    page.follow("node " + HOSTILE)
     # The only instance has nowhere to go, so it would be kept until the deadline.
     agent.cli("node", "drain", "-enable", "-force", "-detach", "-yes", "-self")
     wait_until(lambda: agent.allocs("slow")[0]["DesiredStatus"] == "stop")
