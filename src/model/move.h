@@ -107,7 +107,8 @@ struct move {
     const char *unplaced;
     struct alloc_metric *metrics;
 
-    /* Transfers to these nodes have failed, the last of them at that time. */
+    /* Transfers to these nodes have failed, the last of them at that time. Without such nodes,
+     * `failure` says why the move has last turned back. */
     struct uuids failed_nodes;
     const char *failure;
     nsec_t failed_at;

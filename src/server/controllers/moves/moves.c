@@ -253,7 +253,7 @@ int moves_preview(struct placer *placer, struct arena *a, const struct snap *sna
     advance_moves(&p, &plans);
     /* A later pass finds the distinct places and the quota that the other moves give up. */
     OBJS_FOR (struct active_move, am, p.moves)
-        if (move_is_stuck(&am->m) && !am->m.volumes.n)
+        if (move_is_stuck(&am->m))
             move_advance(&p, am);
     map_free(&plans.awaited);
     *ret = (struct drain_preview){

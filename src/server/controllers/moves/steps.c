@@ -70,6 +70,14 @@ static size_t count_running_services(const struct active_move *am)
     return n;
 }
 
+static bool has_stopped_service(const struct active_move *am)
+{
+    FOR_EACH_MEMBER (x, am)
+        if (member_is_service(x) && !member_runs(x))
+            return true;
+    return false;
+}
+
 static bool is_up(const struct node *n)
 {
     return n && !node_is_away(n);
@@ -161,9 +169,11 @@ static enum move_wait find_obstacle(struct move_pass *p, struct active_move *am,
     if (wait || pass_is_forced(p, am->source))
         return wait;
     pass_wake_at(p, am->m.retry_at);
-    return !limit_take(p, am, false)                    ? MOVE_WAIT_LIMIT
-           : p->now < am->m.retry_at || am->awaits_turn ? MOVE_WAIT_TURN
-                                                        : MOVE_WAIT_NONE;
+    if (!limit_take(p, am, false))
+        return MOVE_WAIT_LIMIT;
+    if (p->now < am->m.retry_at && !has_stopped_service(am))
+        return *why = am->m.failure, MOVE_WAIT_TURN;
+    return am->awaits_turn ? MOVE_WAIT_TURN : MOVE_WAIT_NONE;
 }
 
 /* An operator who repeats the drain has probably repaired the cause. */
@@ -274,10 +284,7 @@ static bool hands_over(struct move_pass *p, struct active_move *am)
 
 static bool has_begun_to_stop(struct move_pass *p unused_arg, struct active_move *am)
 {
-    FOR_EACH_MEMBER (x, am)
-        if (member_is_service(x) && !member_runs(x))
-            return true;
-    return !count_running_services(am);
+    return has_stopped_service(am) || !count_running_services(am);
 }
 
 /* Returns false if a reservation has expired, or if the target no longer fits after a change of the
@@ -391,11 +398,17 @@ static bool has_lost_source(struct move_pass *p unused_arg, struct active_move *
     return !am->source && because(am, "its source node was purged");
 }
 
+/* The room on the source stays reserved until the allocations that are stopping have left it. */
 static bool is_back(struct move_pass *p, struct active_move *am)
 {
     if (read_volumes(p, am).in_transit)
         return false;
+    FOR_EACH_MEMBER (x, am)
+        if (x->room && !member_runs(x) && x->alloc && !alloc_client_terminal(x->alloc) &&
+            is_up(am->source))
+            return false;
     am->turned_back = am->m.reason;
+    am->m.failure = am->m.failed_nodes.n ? am->m.failure : am->m.reason;
     FOR_EACH_MEMBER (x, am)
         x->room = NULL;
     if (am->m.cause == MOVE_DRAIN)

@@ -280,10 +280,11 @@ void target_reserve(struct move_pass *p, struct active_move *am)
             .has_volumes = has_volumes,
             .previous_id = x->instance->alloc_id,
             .previous_node_id = am->m.source_id,
-            .replaces_running = member_runs(x) && !member_starts_first(p, am, x),
+            .replaces_running =
+                member_is_service(x) && member_runs(x) && !member_starts_first(p, am, x),
             .expires_at = p->now + RESERVATION_TIME,
         };
-        if (old && has_volumes && !uuid_eq(&found->node_id, &old->node_id))
+        if (old && has_volumes && member_is_service(x) && !uuid_eq(&found->node_id, &old->node_id))
             r->previous_resources = old->resources;
     }
 }
