@@ -6,6 +6,14 @@
 static struct server the_server;
 static struct arena *components;
 
+static void check_with_volumes(void *ctx, const struct command *c, const struct fsm_result *r)
+{
+    struct world *w = ctx;
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    check_after(w, c, r);
+    check_volume_data(w, snap);
+}
+
 void world_init(struct world *w, uint64_t seed, nsec_t now, struct state *state, uint64_t index)
 {
     struct server *s = &the_server;
@@ -16,7 +24,7 @@ void world_init(struct world *w, uint64_t seed, nsec_t now, struct state *state,
     w->v.leading = false;
     w->v.delay_ms = 30;
     w->v.before = check_before;
-    w->v.after = check_after;
+    w->v.after = check_with_volumes;
     w->v.ctx = w;
     w->propose = w->v.env.propose;
     w->v.env.propose = people_propose;

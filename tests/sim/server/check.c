@@ -102,6 +102,7 @@ void check_end(struct world *w)
     map_free(&w->redone);
     map_free(&w->dropped_at);
     map_free(&w->tally);
+    map_free(&w->volume_copies);
     arena_free(w->arena);
 }
 
@@ -521,6 +522,7 @@ void check_entry(struct world *w, const struct command *c, const struct fsm_resu
     check_finished(w, snap, c);
     check_quota(w, snap, c);
     check_queues(w, snap);
+    check_moves(w, snap, c);
     if (c->type == CMD_PLAN) {
         if (r->dropped && !job_unchanged(snap, c))
             uuids_add(w->arena, &w->overtaken, &c->plan.eval_id);

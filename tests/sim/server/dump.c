@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "model/deployment.h"
+#include "model/move.h"
 #include "tests/sim/server/world.h"
 #include "model/ending.h"
 
@@ -67,6 +68,22 @@ static void dump_job(const struct snap *snap, const struct job *j)
     printf("\n");
 }
 
+static void print_move(const struct world *w, const struct move *m)
+{
+    const struct move_instance *i = m->instances.n ? m->instances.items[0] : NULL;
+    printf("move %.8s of %s with %zu volumes from host %zu to %zu is %s (%s) %s", UUID_Z(&m->id),
+           i ? i->name : "nothing", m->volumes.n, host_number(w, &m->source_id),
+           host_number(w, &m->target_id), enum_text(&move_step_texts, m->step),
+           enum_text(&move_wait_texts, m->wait), nonull(m->reason));
+}
+
+static void print_volume(const struct world *w, const struct volume *v)
+{
+    printf("volume %.8s %s on host %zu is %s %s %s", UUID_Z(&v->id), nonull(v->name),
+           host_number(w, &v->node_id), nonull(v->state), nonull(v->unfinished),
+           nonull(v->failure));
+}
+
 void world_dump(const struct world *w)
 {
     struct snap *snap = state_pin(w->v.state);
@@ -84,6 +101,12 @@ void world_dump(const struct world *w)
     state_iter_all(&it, snap, TABLE_INSTANCES);
     while ((o = state_next(&it)))
         dump_instance(o);
+    state_iter_all(&it, snap, TABLE_VOLUMES);
+    for (; (o = state_next(&it)); printf("\n"))
+        print_volume(w, o);
+    state_iter_all(&it, snap, TABLE_MOVES);
+    for (; (o = state_next(&it)); printf("\n"))
+        print_move(w, o);
     state_unpin(snap);
 }
 
@@ -135,6 +158,22 @@ static void trace_sync(const struct instance_sync *sync)
                UUID_Z(&sync->claim->source), nonull(sync->claim->loss));
 }
 
+static void trace_transition(const struct world *w, const struct command *c)
+{
+    for (size_t i = 0; i < c->alloc_transition.ids.n; i++)
+        printf(" %.8s in mode %d", UUID_Z(&c->alloc_transition.ids.items[i]),
+               c->alloc_transition.transition ? (int)c->alloc_transition.transition->migrate_mode
+                                              : -1);
+    OBJS_FOR (const struct move, m, c->alloc_transition.moves) {
+        printf("; ");
+        print_move(w, m);
+    }
+    OBJS_FOR (const struct reservation, r, c->alloc_transition.reserved)
+        printf("; reserve %s on host %zu", r->name, host_number(w, &r->node_id));
+    OBJS_FOR (const struct reservation, r, c->alloc_transition.released)
+        printf("; release %s", r->name);
+}
+
 static void trace_record(const struct world *w, const struct command *c)
 {
     switch (c->type) {
@@ -150,8 +189,12 @@ static void trace_record(const struct world *w, const struct command *c)
                    enum_text(&alloc_client_texts, a->client_status));
         break;
     case CMD_ALLOC_TRANSITION:
-        for (size_t i = 0; i < c->alloc_transition.ids.n; i++)
-            printf(" %.8s", UUID_Z(&c->alloc_transition.ids.items[i]));
+        trace_transition(w, c);
+        break;
+    case CMD_VOLUME:
+        printf(" operation %d ", c->volume.op);
+        if (c->volume.object)
+            print_volume(w, c->volume.object);
         break;
     case CMD_NODE_REGISTER:
         printf(" host %zu", host_number(w, &c->node_register.node->id));

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "model/resize.h"
 #include "rpc/messages_node.h"
+#include "sched/rules/feasible.h"
 #include "tests/sim/server/world.h"
 
 enum { TICK_MS = 400 };
@@ -27,10 +28,26 @@ static void registered(struct rpc_call *call)
     rpc_call_free(call);
 }
 
+/* It has three dynamic ports. */
+static void add_address(struct arena *a, const struct host *h, struct node *n)
+{
+    struct node_network *net = model_new(&node_network_schema, a);
+    struct node_address *x = model_new(&node_address_schema, a);
+    x->alias = "default";
+    x->address = arena_printf(a, "192.0.2.%u", h->number + 1);
+    objs_add(a, &net->addresses, x);
+    objs_add(a, &n->resources->node_networks, net);
+    n->resources->min_dynamic_port = 20000;
+    n->resources->max_dynamic_port = 20002;
+}
+
 static void send_register(struct host *h)
 {
     struct rpc_call *call = world_call("Node.Register");
     struct node *n = host_describe(call->arena, h);
+    n->status = h->has_changed ? NODE_READY : NODE_INIT;
+    h->has_changed = false;
+    add_address(call->arena, h, n);
     host_add_volumes(h->w, call->arena, n);
     if (world_has_csi)
         host_add_csi_plugin(h->w, call->arena, n);
@@ -74,6 +91,9 @@ static int next_status(const struct world *w, const struct allocation *a)
 {
     nsec_t age = w->v.now - a->modify_time;
     uint64_t f = fate(a);
+    if (a->client_status == ALLOC_LOST &&
+        group_has_host_volume(job_find_group(a->job, a->task_group)))
+        return ALLOC_COMPLETE; /* Its volumes are in use until the node says so. */
     if (alloc_client_terminal(a))
         return -1;
     if (a->desired_status != ALLOC_RUN)
@@ -221,7 +241,7 @@ void host_kill(struct host *h)
 
 void host_restart_agent(struct host *h)
 {
-    h->registered = false;
+    h->registered = h->has_changed = false;
     h->next_beat = 0;
 }
 

@@ -82,6 +82,7 @@ static struct quota_use recount_usage(const struct snap *snap)
 void check_quota_before(struct world *w, const struct snap *snap)
 {
     w->quota_used = state_quota_used(snap, QUOTA);
+    w->reservations = snap_count(snap, TABLE_RESERVATIONS);
 }
 
 void check_quota(struct world *w, const struct snap *snap, const struct command *c)
@@ -92,6 +93,8 @@ void check_quota(struct world *w, const struct snap *snap, const struct command 
         return;
     struct quota_use used = state_quota_used(snap, QUOTA), sum = recount_usage(snap);
     bool moved = c->type == CMD_NAMESPACES || c->type == CMD_QUOTAS || c->type == CMD_RESTORE;
+    /* An instance that has stopped for a move has kept its share. */
+    moved |= c->type == CMD_PLAN && snap_count(snap, TABLE_RESERVATIONS) < w->reservations;
     for (int i = 0; i < QUOTA_DIMENSIONS; i++) {
         int64_t limit = limits ? limits->limit.of[i] : 0;
         if (used.of[i] != sum.of[i])

@@ -498,6 +498,7 @@ void check_rest(struct world *w)
     rest_allocs(w, snap);
     rest_resizes(w, snap);
     rest_rebalancing(w, snap);
+    rest_moves(w, snap);
     check_diagnoses(w, snap, true);
     state_iter_all(&it, snap, TABLE_JOBS);
     while ((j = state_next(&it))) {

@@ -234,43 +234,6 @@ static void keep_log(struct history *h, struct world *w)
     w->v.log.n = w->v.log.cap = 0;
 }
 
-/* --- what tests/unit/server/test_golden.c replays for ever --- */
-
-static int to_buf(void *arg, const void *p, size_t n)
-{
-    buf_add(arg, p, n);
-    return 0;
-}
-
-static void write_file(const char *name, const char *suffix, struct buf *b)
-{
-    char path[4096];
-    snprintf(path, sizeof(path), "%s.%s", name, suffix);
-    FILE *f = fopen(path, "w");
-    if (!f || fwrite(b->p, 1, b->n, f) != b->n || fclose(f) < 0) {
-        perror(path);
-        exit(1);
-    }
-    buf_free(b);
-}
-
-static void write_golden(const struct history *h, const struct world *w, const char *name)
-{
-    struct buf log = {0}, image = {0};
-    struct snap *snap = state_pin(w->v.state);
-    for (size_t i = 0; i < h->log.n; i++) {
-        const struct venv_entry *e = &h->log.items[i];
-        buf_add_be64(&log, e->index);
-        buf_add_be64(&log, e->hash);
-        buf_add_be64(&log, e->n);
-        buf_add(&log, e->p, e->n);
-    }
-    state_write(snap, to_buf, &image);
-    state_unpin(snap);
-    write_file(name, "log", &log);
-    write_file(name, "image", &image);
-}
-
 static void run_history(struct history *h, struct totals *t)
 {
     static struct world w;
@@ -285,9 +248,9 @@ static void run_history(struct history *h, struct totals *t)
         rest(&w, h->seed.scenario);
     failed(h, &w, "history");
     add_up(t, &w);
-    keep_log(h, &w);
     if (golden)
-        write_golden(h, &w, golden);
+        world_write_golden(&w, golden);
+    keep_log(h, &w);
     world_free(&w);
 }
 

@@ -52,17 +52,9 @@ static bool has_changed(const struct plan_view *p, const struct allocation *a)
     return a->modify_index > p->seen || !n || n->modify_index > p->seen;
 }
 
-static bool is_placed_again(const struct plan_view *p, const struct allocation *a)
-{
-    OBJS_FOR (const struct allocation, x, p->c->plan.placed)
-        if (uuid_eq(&x->previous_allocation, &a->id))
-            return true;
-    return false;
-}
-
 /* Returns how many allocations must still serve after this stop. */
-static int64_t least_serving(const struct plan_view *p, const struct task_group *g,
-                             const struct allocation *a, const struct stop_record *s)
+static int64_t least_serving(const struct task_group *g, const struct allocation *a,
+                             const struct stop_record *s)
 {
     const bool is_forced = alloc_should_migrate(a) && alloc_migrate_mode(a) == MIGRATE_NOW;
     const bool is_chosen = stop_record_reason(s) == STOP_RECONNECTED && g->disconnect &&
@@ -72,8 +64,7 @@ static int64_t least_serving(const struct plan_view *p, const struct task_group 
     if (stop_record_reason(s) == STOP_UPDATING)
         return g->update && g->update->max_parallel ? g->count - g->update->max_parallel : 0;
     if (stop_record_reason(s) == STOP_MIGRATING && !alloc_is_handing_over(a))
-        return MAX(g->count - (g->migrate ? g->migrate->max_parallel : 1),
-                   (int64_t)(alloc_migrate_mode(a) == MIGRATE_WITH_ROOM && !is_placed_again(p, a)));
+        return g->count - (g->migrate ? g->migrate->max_parallel : 1);
     /* Indexes that select volumes or disks go from the highest. */
     return g->volumes.n || disk_is_taken_over(g->ephemeral_disk) ? 0 : g->count;
 }
@@ -113,7 +104,7 @@ static void check_service_stops(struct world *w, const struct plan_view *p,
             is_replacement(a, s) == replaces && check_serves(p->snap, a) && !has_changed(p, a) &&
             !map_get(&left, str_of(a->name)) &&
             serving + (stop_record_reason(s) == STOP_MIGRATING ? updated : 0) <
-                least_serving(p, g, a, s))
+                least_serving(g, a, s))
             world_fail(w, "safety: %s stops (%s), and %lld of %lld serve", a->name,
                        stop_reason_text(stop_record_reason(s)), (long long)serving,
                        (long long)g->count);
@@ -145,7 +136,7 @@ static void check_renamed_stops(struct world *w, const struct plan_view *p,
                    stop_record_reason(s) != STOP_RECONNECTED && !has_serving_replacement(p, a)) {
             struct task_group both = *g;
             both.count = MIN(g->count, job_find_group(a->job, a->task_group)->count);
-            least = least_serving(p, &both, a, s);
+            least = least_serving(&both, a, s);
             stopped = a;
         }
     }

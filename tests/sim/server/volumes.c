@@ -1,95 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Simulates host volumes and a job that needs exclusive access to them. Volumes are randomly
- * created, claimed, lost with their host and deleted. claims.c checks the invariants. */
+/* Simulates the users of host volumes, and a job that needs exclusive access to one. Volumes are
+ * randomly created, claimed and deleted. claims.c checks the invariants. */
 #include "rpc/messages_job.h"
 #include "rpc/messages_volume.h"
-#include "server/endpoints.h"
 #include "tests/sim/server/world.h"
 
 #define STORE "store"
 
-/* --- hosts --- */
-
-/* Derives the host's volumes from the state, except those that are yet to be created. */
-void host_add_volumes(const struct world *w, struct arena *a, struct node *n)
-{
-    struct snap *snap = state_pin(w->v.state);
-    struct state_iter it;
-    const struct volume *v;
-    smap_set(a, &n->attributes, "plugins.host_volume.mkdir.version", "1");
-    state_volumes_by_node(&it, snap, &n->id);
-    while ((v = state_next(&it))) {
-        struct host_volume *h = model_new(&host_volume_schema, a);
-        if (isempty(v->host_path))
-            continue;
-        h->id = v->id;
-        h->name = arena_strdup(a, v->name);
-        omap_set(a, &n->host_volumes, h->name, h);
-    }
-    state_unpin(snap);
-}
-
-static struct world *the_world;
-
-/* Restarts the host's agent, which then reports its volumes. */
-static void report_volumes(const struct uuid *node)
-{
-    for (size_t i = 0; i < the_world->n_hosts; i++)
-        if (uuid_eq(&the_world->hosts[i].id, node))
-            host_restart_agent(&the_world->hosts[i]);
-}
-
-/* Fails about one creation in five. */
-static void handle_volume_call(void *impl unused_arg, struct rpc_call *call)
-{
-    const struct node_volume_args *args = call->args;
-    struct node_volume_reply *r = rpc_reply(call);
-    r->id = args->id;
-    r->host_path = "/srv/volume";
-    r->capacity = args->capacity_min;
-    if (hash_bytes(args->id.b, sizeof(args->id.b), args->capacity_min ? 1 : 2) % 5 == 0 &&
-        streq(call->method->name, "ClientHostVolume.Create"))
-        rpc_fail(call, 500, "no room");
-    else {
-        report_volumes(&args->node_id);
-        rpc_finish(call);
-    }
-}
-
-#define OF_HOST(NAME)                                                                              \
-    {                                                                                              \
-        "ClientHostVolume." NAME, &node_volume_args_schema, &node_volume_reply_schema, 0,          \
-            CAP_NONE, handle_volume_call, NULL                                                     \
-    }
-static const struct rpc_method of_hosts[] = {OF_HOST("Create"), OF_HOST("Register"),
-                                             OF_HOST("Delete")};
-
-void volumes_register(struct world *w)
-{
-    struct rpc_table *t = world_table();
-    the_world = w;
-    if (rpc_find(t, "HostVolume.Create"))
-        return;
-    rpc_register_endpoint(t, &volume_endpoint, NULL);
-    rpc_register_endpoint(t, &volume_claim_endpoint, NULL);
-    rpc_register(t, of_hosts, ARRAY_LEN(of_hosts), t); /* Any non-NULL impl enables the handlers. */
-}
-
-/* --- users --- */
-
-static void make_volume(struct world *w)
+void people_create_volume(struct world *w, const char *name, const struct host *on)
 {
     struct rpc_call *call = world_call("HostVolume.Create");
     struct volume_write_args *args = call->args;
     args->volume = model_new(&volume_schema, call->arena);
-    args->volume->name = venv_roll(&w->v, 3) ? "data" : "data[1]";
-    static const char *const modes[] = {VOLUME_WRITER, VOLUME_SINGLE_WRITER};
+    args->volume->name = arena_strdup(call->arena, name);
+    args->volume->node_id = on ? on->id : (struct uuid){{0}};
+    static const char *const modes[] = {VOLUME_WRITER, VOLUME_SINGLE_WRITER, VOLUME_MULTI_WRITER};
     for (size_t i = 0; i < ARRAY_LEN(modes); i++) {
         struct volume_capability *c = model_new(&volume_capability_schema, call->arena);
         *c = (struct volume_capability){VOLUME_FILESYSTEM, modes[i]};
         objs_add(call->arena, &args->volume->capabilities, c);
     }
     world_send(w, call);
+}
+
+static void make_volume(struct world *w)
+{
+    people_create_volume(w, venv_roll(&w->v, 3) ? "data" : "data[1]", NULL);
 }
 
 /* Returns a random row of the table, or NULL if it is empty. */

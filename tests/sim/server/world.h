@@ -21,6 +21,7 @@ struct host {
     unsigned number;
     bool alive, registered, ticking;
     bool calling;            /* a registration or heartbeat is on its way */
+    bool has_changed;        /* It registers again without a restart. */
     bool reporting;          /* so are allocations */
     unsigned failed_devices; /* It has a bit for each instance. */
     nsec_t next_beat;
@@ -59,7 +60,11 @@ struct world {
     struct map dropped_at;       /* The index of the entry in which a drain ended that work. */
     bool whole;                  /* began with an empty state */
     struct map tally;            /* of tally.c, if it did */
+    struct map volume_copies;    /* volume_hosts.c keeps it, if the world is whole. */
+    uint32_t broken_receivers;   /* No transfer to these hosts succeeds. It has a bit for each. */
+    size_t transfers;            /* So many have succeeded. */
     struct quota_use quota_used; /* before the entry at hand */
+    size_t reservations;         /* So many were stored before the entry at hand. */
     struct kept kept[8];
     struct random_stream
         spoilers; /* It selects the plans that people_propose() makes impossible. */
@@ -89,6 +94,8 @@ extern bool world_tracing;
 void world_trace(const struct world *w, const struct command *c);
 /* dump.c: prints evaluations and allocations. */
 void world_dump(const struct world *w);
+/* golden.c: writes the log and the state to NAME.log and NAME.image. The log needs its hashes. */
+void world_write_golden(const struct world *w, const char *name);
 /* The methods of all servers; whoever sends a call says whose `impl` answers it. */
 struct rpc_table *world_table(void);
 /* What was posted to the loop is done. */
@@ -169,9 +176,11 @@ void people_enroll_machines(struct world *w);
 /* secrets.c: variables, their locks and keys. */
 void people_keep_secrets(struct world *w);
 void check_secrets(struct world *w, const struct snap *snap);
-/* volumes.c: not in the region either. */
+/* volume_hosts.c and volumes.c: not in the region either. */
 void volumes_register(struct world *w);
 void host_add_volumes(const struct world *w, struct arena *a, struct node *n);
+void check_volume_data(struct world *w, const struct snap *snap);
+void people_create_volume(struct world *w, const char *name, const struct host *on);
 void people_keep_volumes(struct world *w);
 void people_end_volumes(struct world *w);
 /* rollouts.c. The main task of a bad version fails as soon as it starts. */
@@ -223,6 +232,9 @@ void check_safety(struct world *w, const struct snap *snap, const struct command
 void check_liveness(struct world *w, const struct snap *snap, const struct job *j);
 void check_promotion(struct world *w, const struct snap *snap, const struct command *c);
 void check_deployment(struct world *w, const struct snap *snap, const struct command *c);
+/* move_rules.c. The first function takes an entry after it was applied. */
+void check_moves(struct world *w, const struct snap *snap, const struct command *c);
+void rest_moves(struct world *w, const struct snap *snap);
 /* usage.c */
 struct capacity group_needs(const struct task_group *g);
 /* It also counts the memory that shrinking tasks still hold. */

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The rules of moves (docs/drains.md) that all simulators check. */
+#include "model/migration.h"
+#include "state/moves.h"
+#include "tests/sim/server/world.h"
+
+static bool is_wanted_service(const struct snap *snap, const struct allocation *x)
+{
+    const struct job *j = state_get_job(snap, x->ns, x->job_id);
+    return j && j->type == JOB_SERVICE && !j->stop && j->create_index == x->job_create_index &&
+           !alloc_client_terminal(x);
+}
+
+static bool has_reservation(const struct snap *snap, const struct allocation *x)
+{
+    return state_reservation_of(snap, x->job, x);
+}
+
+static bool is_drains_mark(const struct command *c)
+{
+    OBJS_FOR (const struct evaluation, e, c->evals)
+        if (streq(e->triggered_by, TRIGGER_NODE_DRAIN))
+            return true;
+    return false;
+}
+
+/* The controller may have read the node or the job before their last change. */
+static bool allows_downtime(const struct world *w, const struct snap *snap,
+                            const struct allocation *x)
+{
+    const struct node *n = state_get_node(snap, &x->node_id);
+    const struct job *j = state_get_job(snap, x->ns, x->job_id);
+    const nsec_t recently = w->v.now - 5 * NSEC_SEC;
+    if (!n || !n->drain || n->last_drain->updated_at > recently || j->submit_time > recently)
+        return true;
+    return drain_is_expired(n->drain, w->v.env.latest) || n->drain->allows_downtime == 1;
+}
+
+/* These marks stop an allocation whether or not it can be replaced. */
+static void check_marks(struct world *w, const struct snap *snap, const struct command *c)
+{
+    for (size_t i = 0; is_drains_mark(c) && i < c->alloc_transition.ids.n; i++) {
+        const struct allocation *x = state_get_alloc(snap, &c->alloc_transition.ids.items[i]);
+        if (x && !alloc_terminal(x) && alloc_should_migrate(x) &&
+            alloc_migrate_mode(x) <= MIGRATE_WITHIN_LIMIT && is_wanted_service(snap, x) &&
+            !alloc_is_canary(x) && !has_reservation(snap, x) && !allows_downtime(w, snap, x))
+            world_fail(w, "moves: %s is marked to stop without a reservation", x->name);
+    }
+}
+
+/* In a handover, an instance has two allocations. */
+static bool has_other_allocation(const struct snap *snap, const struct allocation *x)
+{
+    struct state_iter it;
+    state_allocs_by_job(&it, snap, x->ns, x->job_id);
+    for (const struct allocation *other; (other = state_next(&it));)
+        if (!alloc_terminal(other) && streq(other->name, x->name))
+            return true;
+    return !uuid_is_zero(&x->next_allocation);
+}
+
+static void check_stops(struct world *w, const struct snap *snap, const struct command *c)
+{
+    OBJS_FOR (const struct stop_record, s, c->plan.stops) {
+        const struct allocation *x = state_get_alloc(snap, &s->id);
+        if (x && x->modify_index == snap_index(snap) && x->desired_status != ALLOC_RUN &&
+            stop_record_reason(s) == STOP_MIGRATING && is_wanted_service(snap, x) &&
+            alloc_should_migrate(x) && alloc_migrate_mode(x) > MIGRATE_WITHIN_LIMIT &&
+            !has_other_allocation(snap, x) && !has_reservation(snap, x))
+            world_fail(w, "moves: %s stops without a replacement or a reservation", x->name);
+    }
+}
+
+void check_moves(struct world *w, const struct snap *snap, const struct command *c)
+{
+    if (c->type == CMD_ALLOC_TRANSITION)
+        check_marks(w, snap, c);
+    if (c->type == CMD_PLAN)
+        check_stops(w, snap, c);
+}
+
+/* A replacement that fits nowhere is awaited for minutes, which is longer than some rests. */
+void rest_moves(struct world *w, const struct snap *snap)
+{
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_RESERVATIONS);
+    for (const struct reservation *r; (r = state_next(&it));)
+        world_fail(w, "at rest: room is still reserved for %s", r->name);
+    state_iter_all(&it, snap, TABLE_MOVES);
+    for (const struct move *m; (m = state_next(&it));)
+        if (move_is_under_way(m) &&
+            (m->step != MOVE_STARTING || w->v.now - m->step_time > RESERVATION_TIME + NSEC_MIN))
+            world_fail(w, "at rest: move %.8s is still %s", UUID_Z(&m->id),
+                       enum_text(&move_step_texts, m->step));
+}

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Checks how the moves of server_moves end, and whether the dry run has predicted that. */
+#include "model/deployment.h"
+#include "model/migration.h"
+#include "server/methods/drain_plan.h"
+#include "state/moves.h"
+#include "tests/sim/server/moves.h"
+
+/* A transfer may fail for five minutes on each of the other hosts. */
+#define LONGEST_SETTLING (40 * NSEC_MIN)
+#define QUIET_TIME (30 * NSEC_SEC)
+
+void moves_count_serving(struct world *w, struct imap *counts)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_ALLOCS);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (x->job->type == JOB_SERVICE && check_serves(snap, x))
+            imap_add(w->arena, counts, arena_strdup(w->arena, x->job_id), 1);
+}
+
+/* --- every move ends --- */
+
+static bool is_moving(const struct world *w)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_MOVES);
+    for (const struct move *m; (m = state_next(&it));)
+        if (move_is_under_way(m) ||
+            w->v.now < MAX(m->step_time + QUIET_TIME, m->retry_at + QUIET_TIME))
+            return true;
+    state_iter_all(&it, snap, TABLE_ALLOCS);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (w->v.now < x->modify_time + QUIET_TIME)
+            return true;
+    state_iter_all(&it, snap, TABLE_DEPLOYMENTS);
+    for (const struct deployment *d; (d = state_next(&it));)
+        if (deployment_runs(d) &&
+            ((struct deployment_state *)omap_get(&d->task_groups, "g"))->require_progress_by >
+                w->v.now)
+            return true;
+    state_iter_all(&it, snap, TABLE_NODES);
+    for (const struct node *n; (n = state_next(&it));)
+        if (n->drain && n->drain->force_deadline + QUIET_TIME > w->v.now)
+            return true;
+    return false;
+}
+
+static bool is_group_complete(const struct snap *snap, const struct move *m,
+                              const struct move_instance *i)
+{
+    const struct job *j = state_get_job(snap, m->ns, i->job_id);
+    int64_t missing = j && j->type == JOB_SERVICE ? job_find_group(j, i->task_group)->count : 0;
+    struct state_iter it;
+    state_allocs_by_job(&it, snap, m->ns, i->job_id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        missing -= check_serves(snap, x);
+    return missing <= 0;
+}
+
+/* Returns whether something that only a user can change holds the move up. */
+static bool may_wait(const struct snap *snap, const struct move *m)
+{
+    OBJS_FOR (const struct move_instance, i, m->instances)
+        if (!is_group_complete(snap, m, i))
+            return true;
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_MOVES);
+    for (const struct move *other; (other = state_next(&it));)
+        if (other != m && other->step == MOVE_PLANNED &&
+            (m->cause == MOVE_REBALANCE
+                 ? other->wait != MOVE_WAIT_TURN
+                 : m->wait == MOVE_WAIT_USERS && other->wait != MOVE_WAIT_USERS &&
+                       uuid_eq(&other->source_id, &m->source_id)))
+            return true;
+    return move_is_stuck(m);
+}
+
+void moves_settle(struct world *w)
+{
+    const nsec_t end = w->v.now + LONGEST_SETTLING;
+    do {
+        people_release_awaited_disks(w);
+        world_run(w, QUIET_TIME);
+    } while (!w->failure[0] && w->v.now < end && is_moving(w));
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    struct state_iter it;
+    rest_moves(w, snap);
+    state_iter_all(&it, snap, TABLE_MOVES);
+    for (const struct move *m; (m = state_next(&it));)
+        if (!move_has_ended(m) && !may_wait(snap, m))
+            world_fail(w, "moves: %.8s waits for ever (%s)", UUID_Z(&m->id),
+                       enum_text(&move_wait_texts, m->wait));
+    if (w->v.now >= end)
+        world_fail(w, "moves: the cluster does not come to rest");
+}
+
+/* --- the dry run --- */
+
+static const struct allocation *find_instance(const struct snap *snap,
+                                              const struct drain_plan_entry *e)
+{
+    const struct allocation *newest = NULL;
+    struct state_iter it;
+    state_allocs_by_job(&it, snap, e->ns, e->job_id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (!alloc_terminal(x) && streq(x->name, e->name) &&
+            (!newest || x->create_index > newest->create_index))
+            newest = x;
+    return newest;
+}
+
+/* An instance that has a target may still wait for its group's limit, if others are missing. */
+static bool awaits_group(const struct snap *snap, const struct uuid *node, const struct uuid *id)
+{
+    struct state_iter it;
+    state_moves_by_source(&it, snap, node);
+    for (const struct move *m; (m = state_next(&it));)
+        if ((move_has_alloc(m, id) || move_has_volume(m, id)) && m->step == MOVE_PLANNED)
+            return m->wait == MOVE_WAIT_LIMIT || m->wait == MOVE_WAIT_USERS;
+    return false;
+}
+
+static void compare(struct world *w, const struct snap *snap, const struct host *h,
+                    const struct drain_plan_entry *e, const struct uuid *found, bool is_exact)
+{
+    const struct node *n = found ? state_get_node(snap, found) : NULL;
+    const bool has_moved = n && !uuid_eq(found, &h->id);
+    const bool matches = e->action != DRAIN_ACTION_MOVE ? !has_moved
+                         : has_moved                    ? !is_exact || uuid_eq(found, &e->node_id)
+                                                        : awaits_group(snap, &h->id, &e->id);
+    if (!n || !matches)
+        world_fail(w, "dry run: it said \"%s\" %s for %s, which is now on %s",
+                   enum_text(&drain_action_texts, e->action), nonull(e->node_name), e->name,
+                   n ? n->name : "no node");
+}
+
+size_t moves_check_dry_run(struct world *w, const struct host *h, bool compares_targets)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_snap struct snap *before = state_pin(w->v.state);
+    const struct drain_plan_input in = {before, state_get_node(before, &h->id), .now = w->v.now};
+    struct drain_plan_reply plan = {0};
+    size_t n = 0;
+    if (drain_plan(a, &in, &plan) < 0)
+        world_fail(w, "the dry run has failed");
+    moves_set_drain(w, h, &in.strategy);
+    moves_settle(w);
+    cleanup_snap struct snap *after = state_pin(w->v.state);
+    OBJS_FOR (const struct drain_plan_entry, e, plan.allocs) {
+        const struct allocation *old = state_get_alloc(before, &e->id),
+                                *x = find_instance(after, e);
+        if (old->job->type != JOB_SERVICE)
+            continue;
+        compare(w, after, h, e, x ? &x->node_id : NULL, compares_targets);
+        n++;
+    }
+    OBJS_FOR (const struct drain_plan_entry, e, plan.volumes)
+        compare(w, after, h, e, &state_get_volume(after, &e->id)->node_id, compares_targets);
+    return n + plan.volumes.n;
+}
