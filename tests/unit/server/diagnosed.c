@@ -33,6 +33,7 @@ void pass_seconds(int64_t seconds)
 void apply(struct command *c)
 {
     c->now = cluster.v.now;
+    c->version = c->version ?: cluster.v.env.command_version;
     c->actor = "token \"ann\" (1234)";
     leader_apply(&cluster, c);
     pass_seconds(2);

@@ -31,6 +31,7 @@ suites = {
   'test_login.c': 'server-login',
   'test_login_secrets.c': 'server-login_secrets',
   'test_move_endpoint.c': 'server-move_endpoint',
+  'test_moves.c': 'server-moves',
   'test_named.c': 'server-named',
   'test_node.c': 'server-node',
   'test_page.c': 'server-page',
@@ -61,7 +62,7 @@ suites = {
 }
 arguments = {'server-access': files('access.txt'), 'server-golden': [meson.project_source_root() / 'tests/golden']}
 program = executable(
-  'test-server', suites.keys(), 'diagnosed.c', 'fixture.c', 'leader.c', 'moving.c', 'served.c',
+  'test-server', suites.keys(), 'diagnosed.c', 'fixture.c', 'leader.c', 'move_cluster.c', 'moving.c', 'served.c',
   'volume_mock.c',
   c_pch: src_dir / 'rpc/pch.h',
   dependencies: [server_test, agent, net_test, test_suites],

@@ -17,6 +17,7 @@
 #include "server/apply/fsm.h"
 #include "state/csi.h"
 #include "state/image.h"
+#include "state/moves.h"
 #include "state/instances.h"
 
 static const char *folder;
@@ -339,6 +340,27 @@ static void the_instances_of_format_13_keep_their_values(void **state)
     drop(st);
 }
 
+static void the_moves_of_format_14_keep_their_values(void **state)
+{
+    cleanup_buf struct buf image = {0};
+    read_file("format-14", ".image", &image);
+    struct state *st = load_image("format-14", buf_str(&image));
+    struct snap *snap = state_pin(st);
+    struct state_iter it;
+    size_t failed = 0, reserved = 0;
+    state_iter_all(&it, snap, TABLE_MOVES);
+    for (const struct move *m; (m = state_next(&it));)
+        failed += m->volumes.n && m->failed_nodes.n && has_prefix(m->failure, "its data could not");
+    state_iter_all(&it, snap, TABLE_RESERVATIONS);
+    for (const struct reservation *r; (r = state_next(&it));)
+        reserved += r->has_volumes && r->resources && r->previous_resources &&
+                    move_is_under_way(state_get_move(snap, &r->owner_id));
+    assert_true(failed > 0);
+    assert_true(reserved > 0);
+    state_unpin(snap);
+    drop(st);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -352,6 +374,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(the_owners_and_drains_of_format_12_keep_their_values),
         cmocka_unit_test(the_holds_and_unconfirmed_copies_of_format_12_keep_their_values),
         cmocka_unit_test(the_instances_of_format_13_keep_their_values),
+        cmocka_unit_test(the_moves_of_format_14_keep_their_values),
     };
     assert(argc > 1);
     folder = argv[1];

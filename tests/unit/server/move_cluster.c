@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/unit/server/move_cluster.h"
+
+#include "server/controllers/moves/moves.h"
+
+enum { NODES_MAX = 9 };
+
+struct move_faults faults;
+static struct controller *controller;
+
+void move_cluster_open(uint8_t format)
+{
+    faults = (struct move_faults){0};
+    cluster = (struct leader){0};
+    leader_open(&cluster);
+    cluster.v.env.command_version = format;
+    controller = controller_new(&cluster.v.env, cluster.f->st, &move_controller, cluster.s);
+    controller_start(controller);
+    add_mover_node(1);
+}
+
+int move_cluster_setup(void **state)
+{
+    move_cluster_open(COMMAND_VERSION);
+    return 0;
+}
+
+int move_cluster_teardown(void **state)
+{
+    controller_stop(controller);
+    controller_free(controller, free, NULL);
+    pass_seconds(1);
+    return cluster_teardown(state);
+}
+
+void change_leader(void)
+{
+    controller_stop(controller);
+    scheduling_stop(cluster.s);
+    pass_seconds(1);
+    scheduling_start(cluster.s);
+    controller_start(controller);
+}
+
+/* --- nodes and volumes --- */
+
+static unsigned number_of(const struct uuid *node)
+{
+    unsigned n = NODES_MAX;
+    while (n && !uuid_eq(node, (struct uuid[]){fx_id('n', n)}))
+        n--;
+    return n;
+}
+
+struct node *mover_node(unsigned n)
+{
+    struct arena *a = cluster.f->a;
+    struct node *x = fx_node(cluster.f, n);
+    struct node_network *net = model_new(&node_network_schema, a);
+    struct node_address *address = model_new(&node_address_schema, a);
+    address->alias = "default";
+    address->address = arena_printf(a, "192.0.2.%u", n);
+    objs_add(a, &net->addresses, address);
+    objs_add(a, &x->resources->node_networks, net);
+    x->resources->disk->mb = 10000;
+    smap_set(a, &x->attributes, "nomad.release", "test");
+    smap_set(a, &x->attributes, "plugins.host_volume.mkdir.version", "1");
+    return x;
+}
+
+void add_mover_node(unsigned n)
+{
+    add_node(mover_node(n));
+}
+
+/* A NULL ID removes the volume. */
+static void report_volume(const struct uuid *node, const char *name, const struct uuid *id)
+{
+    struct arena *a = cluster.f->a;
+    struct node *n = model_copy(&node_schema, a, state_get_node(fx_snap(cluster.f), node));
+    const struct omap old = n->host_volumes;
+    n->host_volumes = (struct omap){0};
+    for (size_t i = 0; i < old.n; i++)
+        if (!streq(old.items[i].key, name))
+            omap_set(a, &n->host_volumes, old.items[i].key, old.items[i].value);
+    struct host_volume *h = model_new(&host_volume_schema, a);
+    h->name = name;
+    h->id = id ? *id : h->id;
+    if (id)
+        omap_set(a, &n->host_volumes, name, h);
+    add_node(n);
+}
+
+static void apply_volume(int op, const struct volume *v, const struct uuid *copy_on)
+{
+    struct command *c = fx_command(cluster.f, CMD_VOLUME);
+    c->volume.op = op;
+    c->volume.object = model_copy(&volume_schema, cluster.f->a, v);
+    if (copy_on)
+        c->volume.object->from_node = *copy_on;
+    apply(c);
+}
+
+void store_volume(const struct volume *v)
+{
+    apply_volume(VOLUME_OP_SET, v, NULL);
+}
+
+struct volume *add_volume(const char *name, unsigned node)
+{
+    static const char *const modes[] = {VOLUME_SINGLE_WRITER, VOLUME_MULTI_WRITER};
+    struct arena *a = cluster.f->a;
+    struct volume *v = model_new(&volume_schema, a);
+    v->id = fx_id('v', 1 + (unsigned)snap_count(fx_snap(cluster.f), TABLE_VOLUMES));
+    v->ns = "default";
+    v->name = name;
+    v->plugin_id = "mkdir";
+    v->node_id = fx_id('n', node);
+    v->state = VOLUME_PENDING;
+    for (size_t i = 0; i < ARRAY_LEN(modes); i++)
+        objs_add(a, &v->capabilities,
+                 arena_memdup(a, &(struct volume_capability){VOLUME_FILESYSTEM, modes[i]},
+                              sizeof(struct volume_capability)));
+    apply_volume(VOLUME_OP_NEW, v, NULL);
+    report_volume(&v->node_id, name, &v->id);
+    return v;
+}
+
+/* --- the nodes' work --- */
+
+static struct objs copy_table(enum state_table table, const struct schema *schema)
+{
+    struct objs all = {0};
+    struct state_iter it;
+    state_iter_all(&it, fx_snap(cluster.f), table);
+    for (const void *o; (o = state_next(&it));)
+        objs_add(cluster.f->a, &all, model_copy(schema, cluster.f->a, o));
+    return all;
+}
+
+static void end_transfer(struct volume *v, bool has_arrived)
+{
+    const struct uuid unused = has_arrived ? v->from_node : v->node_id;
+    v->node_id = has_arrived ? v->node_id : v->from_node;
+    v->unfinished = v->failure = NULL;
+    v->failing_since = 0;
+    if (has_arrived)
+        report_volume(&v->node_id, v->name, &v->id);
+    store_volume(v);
+    report_volume(&unused, v->name, NULL);
+    apply_volume(VOLUME_OP_LEFT, v, &unused);
+}
+
+static void play_transfers(void)
+{
+    const struct objs all = copy_table(TABLE_VOLUMES, &volume_schema);
+    OBJS_FOR (struct volume, v, all) {
+        const struct move *m =
+            streq(v->unfinished, VOLUME_MOVE) ? state_move_of_volume(fx_snap(cluster.f), v) : NULL;
+        if (m &&
+            (m->step == MOVE_RETURNING || (!faults.transfers_hang && !faults.transfers_fail))) {
+            end_transfer(v, m->step != MOVE_RETURNING);
+        } else if (m && faults.transfers_fail && !v->failing_since) {
+            v->failure = "no route";
+            v->failing_since = cluster.v.now;
+            store_volume(v);
+        }
+    }
+}
+
+static void play_clients(void)
+{
+    const struct objs all = copy_table(TABLE_ALLOCS, &allocation_schema);
+    OBJS_FOR (const struct allocation, x, all) {
+        const bool ends = alloc_terminal(x);
+        if (ends ? alloc_client_terminal(x) || streq(x->job_id, faults.lingering)
+                 : x->client_status != ALLOC_PENDING)
+            continue;
+        struct allocation *r = report_of(x->job_id, ends ? ALLOC_COMPLETE : ALLOC_RUNNING,
+                                         ends ? "Started,Killing,Killed" : "Started", 0);
+        r->id = x->id;
+        send_report(r);
+    }
+}
+
+void run_for(int64_t seconds)
+{
+    for (const nsec_t end = cluster.v.now + seconds * NSEC_SEC; cluster.v.now < end;) {
+        play_clients();
+        play_transfers();
+        pass_seconds(5);
+    }
+}
+
+/* --- users --- */
+
+void start(const char *id, const char *in_job, const char *in_group, int memory)
+{
+    submit(id, in_job, in_group, memory);
+    run_for(1);
+}
+
+void set_drain(unsigned n, const struct drain_strategy *d)
+{
+    struct command *c = fx_command(cluster.f, CMD_NODE_DRAIN);
+    c->node_drain.id = fx_id('n', n);
+    c->node_drain.mark_eligible = true;
+    c->node_drain.strategy = d ? model_copy(&drain_strategy_schema, cluster.f->a, d) : NULL;
+    apply(c);
+    run_for(60);
+}
+
+/* --- results --- */
+
+const char *nodes_of(const char *job)
+{
+    const char *text = "";
+    struct state_iter it;
+    for (unsigned n = 1; n <= NODES_MAX; n++) {
+        state_allocs_by_job(&it, fx_snap(cluster.f), "default", job);
+        for (const struct allocation *x; (x = state_next(&it));)
+            if (!alloc_terminal(x) && number_of(&x->node_id) == n)
+                text = arena_printf(cluster.f->a, "%s%u", text, n);
+    }
+    return text;
+}
+
+unsigned node_of_volume(const char *name)
+{
+    const struct objs all = copy_table(TABLE_VOLUMES, &volume_schema);
+    OBJS_FOR (const struct volume, v, all)
+        if (streq(v->name, name))
+            return number_of(streq(v->unfinished, VOLUME_MOVE) ? &v->from_node : &v->node_id);
+    return 0;
+}
+
+const struct move *move_of(const char *job)
+{
+    const struct objs all = copy_table(TABLE_MOVES, &move_schema);
+    const struct move *newest = NULL;
+    OBJS_FOR (const struct move, m, all)
+        OBJS_FOR (const struct move_instance, i, m->instances)
+            if (streq(i->job_id, job) && (!newest || m->modify_index > newest->modify_index))
+                newest = m;
+    assert_non_null(newest);
+    return newest;
+}
+
+size_t count_reservations(void)
+{
+    return snap_count(fx_snap(cluster.f), TABLE_RESERVATIONS);
+}
+
+bool is_draining(unsigned n)
+{
+    const struct uuid id = fx_id('n', n);
+    return state_get_node(fx_snap(cluster.f), &id)->drain;
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Extends the cluster of diagnosed.h with the controller of moves and with dynamic host volumes.
+ * The fixture plays the clients and the transfers. Work begins on node 1, which is the only one. */
+#pragma once
+#include "state/moves.h"
+#include "tests/unit/server/diagnosed.h"
+
+#define MOUNT_AS(mode, name, more)                                                                 \
+    "volume \"" name "\" {\ntype = \"host\"\nsource = \"" name "\"\n" more                         \
+    "\naccess_mode = \"" mode "\"\nattachment_mode = \"file-system\"\n}\n"
+#define MOUNT(name) MOUNT_AS(VOLUME_MULTI_WRITER, name, "")
+#define ON_NODE(n) "constraint {\nattribute = \"${node.unique.name}\"\nvalue = \"node-" #n "\"\n}\n"
+
+/* A test sets these to hold something up. */
+extern struct move_faults {
+    const char *lingering; /* The allocations of this job do not end. */
+    bool transfers_hang, transfers_fail;
+} faults;
+
+void move_cluster_open(uint8_t format);
+int move_cluster_setup(void **state);
+int move_cluster_teardown(void **state);
+#define MOVE_TEST(name)                                                                            \
+    cmocka_unit_test_setup_teardown(name, move_cluster_setup, move_cluster_teardown)
+
+/* Returns an unregistered node that can receive volumes and has an address for ports. */
+struct node *mover_node(unsigned n);
+void add_mover_node(unsigned n);
+/* Returns the stored copy, which the test may change and store again. */
+struct volume *add_volume(const char *name, unsigned node);
+void store_volume(const struct volume *v);
+/* Submits a job like submit(), and lets it start. */
+void start(const char *id, const char *in_job, const char *in_group, int memory);
+/* A NULL strategy cancels the drain. */
+void set_drain(unsigned n, const struct drain_strategy *d);
+#define DRAIN(n, ...) set_drain(n, &(struct drain_strategy){__VA_ARGS__})
+void change_leader(void);
+/* Lets that much time pass, while the nodes do their work. */
+void run_for(int64_t seconds);
+
+/* Returns the numbers of the nodes on which the job runs, sorted, such as "112". */
+const char *nodes_of(const char *job);
+unsigned node_of_volume(const char *name);
+/* Returns the job's newest move. */
+const struct move *move_of(const char *job);
+size_t count_reservations(void);
+bool is_draining(unsigned n);

@@ -1,0 +1,404 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Tests moves and their reservations with the real scheduler. A node has 1024 MiB. */
+#include "tests/unit/server/move_cluster.h"
+
+#define DB MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "")
+#define DISTINCT "constraint { distinct_hosts = true }\n"
+#define FORCE .deadline = -NSEC_SEC
+
+static void start_db(const char *in_group, int memory)
+{
+    add_volume("db", 1);
+    start("db", "", arena_printf(cluster.f->a, DB "%s", in_group), memory);
+}
+
+/* The job "holder" then has that much of the new node 2. */
+static void add_occupied_node(int memory)
+{
+    add_mover_node(2);
+    start("holder", ON_NODE(2), "", memory);
+}
+
+static void end_job(const char *id)
+{
+    stop_job(id, false);
+    run_for(60);
+}
+
+static void assert_kept(const char *job, const char *nodes, enum move_wait wait)
+{
+    assert_string_equal(nodes_of(job), nodes);
+    assert_int_equal(move_of(job)->step, MOVE_PLANNED);
+    assert_int_equal(move_of(job)->wait, wait);
+}
+
+/* --- nothing stops without room --- */
+
+static void a_database_stays_until_a_node_has_every_resource(void **state)
+{
+    static const struct {
+        const char *in_group;
+        int memory, max_allocs;
+    } rows[] = {
+        {"", 600},
+        {PORT, 10},
+        {"network {\nport \"a\" {}\nport \"b\" {}\n}\n", 10},
+        {"ephemeral_disk { size = 6000 }\n", 10},
+        {"", 10, .max_allocs = 1},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct node *n = mover_node(2);
+        n->max_allocs = rows[i].max_allocs;
+        n->resources->min_dynamic_port = 20000;
+        n->resources->max_dynamic_port = 20002;
+        start_db(rows[i].in_group, rows[i].memory);
+        add_node(n);
+        start("holder", ON_NODE(2), rows[i].in_group, rows[i].memory);
+        DRAIN(1, 0);
+        assert_kept("db", "1", MOVE_WAIT_ROOM);
+        assert_true(is_draining(1));
+        end_job("holder");
+        assert_string_equal(nodes_of("db"), "2");
+        assert_true(node_of_volume("db") == 2 && !is_draining(1) && !count_reservations());
+        move_cluster_teardown(state);
+        move_cluster_setup(state);
+    }
+}
+
+static void two_services_are_not_stopped_for_the_same_room(void **state)
+{
+    start_db("", 400);
+    start("web", "", "", 400);
+    add_occupied_node(400);
+    DRAIN(1, 0);
+    assert_string_equal(nodes_of("db"), "2");
+    assert_kept("web", "1", MOVE_WAIT_ROOM);
+}
+
+static void a_replica_that_has_no_distinct_node_stays_unless_downtime_is_allowed(void **state)
+{
+    add_mover_node(2);
+    add_volume("db[0]", 1);
+    add_volume("db[1]", 2);
+    start("db", "", "count = 2\n" DISTINCT MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "per_alloc = true"),
+          10);
+    DRAIN(1, 0);
+    assert_kept("db", "12", MOVE_WAIT_ROOM);
+    DRAIN(1, .allows_downtime = 1);
+    assert_string_equal(nodes_of("db"), "2");
+    assert_true(node_of_volume("db[0]") == 1 && !is_draining(1));
+    set_drain(1, NULL);
+    assert_string_equal(nodes_of("db"), "12");
+}
+
+static void a_forced_drain_moves_only_the_volume_whose_service_fits(void **state)
+{
+    start_db("", 400);
+    add_volume("other", 1);
+    start("other", "", MOUNT("other"), 400);
+    add_occupied_node(400);
+    DRAIN(1, FORCE);
+    assert_int_equal(node_of_volume("db") + node_of_volume("other"), 3);
+    set_drain(1, NULL);
+    assert_true(*nodes_of("db") && *nodes_of("other"));
+}
+
+static void the_allocation_of_a_purged_job_needs_no_room(void **state)
+{
+    start_db("", 600);
+    DRAIN(1, FORCE);
+    stop_job("db", true);
+    set_drain(1, NULL);
+    start("db", "", DB, 600);
+    add_mover_node(2);
+    DRAIN(1, 0);
+    assert_string_equal(nodes_of("db"), "2");
+}
+
+/* --- work that is tied together by volumes --- */
+
+static void start_on_shared_volume(const char *in_other_job, const char *in_other_group, int memory)
+{
+    add_volume("both", 1);
+    start("app", "", MOUNT("both"), memory);
+    start("other", in_other_job, arena_printf(cluster.f->a, MOUNT("both") "%s", in_other_group),
+          memory);
+}
+
+static void services_that_share_a_volume_stay_until_all_fit(void **state)
+{
+    start_on_shared_volume("", "", 400);
+    add_occupied_node(400);
+    DRAIN(1, 0);
+    assert_kept("app", "1", MOVE_WAIT_ROOM);
+    assert_kept("other", "1", MOVE_WAIT_ROOM);
+    end_job("holder");
+    assert_true(streq(nodes_of("app"), "2") && streq(nodes_of("other"), "2"));
+}
+
+static void a_system_job_on_the_volume_needs_room_and_follows(void **state)
+{
+    start_on_shared_volume(SYSTEM, "", 400);
+    start("slow", BATCH, "", 10);
+    add_occupied_node(400);
+    DRAIN(1, 0);
+    assert_kept("app", "1", MOVE_WAIT_ROOM);
+    end_job("holder");
+    assert_true(streq(nodes_of("app"), "2") && streq(nodes_of("other"), "2"));
+}
+
+static void a_service_runs_while_batch_work_holds_its_volume(void **state)
+{
+    start_on_shared_volume(BATCH, "", 10);
+    add_mover_node(2);
+    DRAIN(1, 0);
+    assert_kept("app", "1", MOVE_WAIT_USERS);
+    end_job("other");
+    assert_string_equal(nodes_of("app"), "2");
+}
+
+static void a_shared_volume_stays_for_the_service_that_is_pinned(void **state)
+{
+    start_on_shared_volume(ON_NODE(1), "", 10);
+    add_mover_node(2);
+    DRAIN(1, 0);
+    assert_kept("app", "1", MOVE_WAIT_ROOM);
+    assert_matches(move_of("app")->reason, "*job \"other\"*");
+}
+
+static void a_service_stays_for_one_that_it_shares_no_volume_with_directly(void **state)
+{
+    add_volume("left", 1);
+    add_volume("right", 1);
+    start("near", "", MOUNT("left"), 10);
+    start("middle", "", MOUNT("left") MOUNT("right"), 10);
+    start("far", "", MOUNT("right") "migrate { max_parallel = 0 }", 10);
+    add_mover_node(2);
+    DRAIN(1, 0);
+    assert_kept("near", "1", MOVE_WAIT_LIMIT);
+}
+
+static void a_volume_stays_beside_one_that_cannot_leave(void **state)
+{
+    static struct constraint here = {"${node.unique.name}", "node-1", "="};
+    for (int is_registered = 0; is_registered < 2; is_registered++) {
+        add_volume("loose", 1);
+        struct volume *tied = add_volume("tied", 1);
+        if (is_registered)
+            tied->plugin_id = NULL;
+        else
+            objs_add(cluster.f->a, &tied->constraints, &here);
+        store_volume(tied);
+        start("app", "", MOUNT("loose") MOUNT("tied"), 10);
+        add_mover_node(2);
+        DRAIN(1, 0);
+        assert_kept("app", "1", MOVE_WAIT_ROOM);
+        DRAIN(1, FORCE);
+        assert_true(node_of_volume("loose") == 1 && !is_draining(1));
+        move_cluster_teardown(state);
+        move_cluster_setup(state);
+    }
+}
+
+static void a_volume_is_not_judged_by_an_earlier_run_of_its_job(void **state)
+{
+    add_volume("kept", 1);
+    struct volume *dropped = add_volume("dropped", 1);
+    dropped->plugin_id = NULL;
+    store_volume(dropped);
+    start("app", "", MOUNT("kept") MOUNT("dropped"), 10);
+    DRAIN(1, FORCE);
+    stop_job("app", false);
+    set_drain(1, NULL);
+    start("app", "", MOUNT("kept"), 10);
+    add_mover_node(2);
+    DRAIN(1, 0);
+    assert_string_equal(nodes_of("app"), "2");
+}
+
+/* --- reservations --- */
+
+/* The database has stopped, and its volume is on the way to node 2. */
+static void begin_transfer(const char *in_group)
+{
+    start_db(in_group, 600);
+    add_mover_node(2);
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    assert_int_equal(move_of("db")->step, MOVE_COPYING);
+    assert_string_equal(nodes_of("db"), "");
+}
+
+static void end_transfer(void)
+{
+    faults = (struct move_faults){0};
+    run_for(60);
+}
+
+static void a_reservation_keeps_others_out_for_hours_and_under_a_new_leader(void **state)
+{
+    begin_transfer(PORT);
+    start("memory", "", "", 600);
+    start("port", "", PORT, 10);
+    change_leader();
+    run_for(2 * 3600);
+    assert_true(!*nodes_of("memory") && !*nodes_of("port"));
+    end_transfer();
+    assert_string_equal(nodes_of("db"), "2");
+    assert_int_equal(count_reservations(), 0);
+}
+
+static void two_drains_do_not_take_the_same_port(void **state)
+{
+    start_db(PORT, 10);
+    add_mover_node(3);
+    start("web", "", PORT, 10);
+    add_mover_node(2);
+    faults.lingering = "db";
+    DRAIN(1, 0);
+    DRAIN(3, 0);
+    end_transfer();
+    assert_string_equal(nodes_of("db"), "2");
+    assert_kept("web", "3", MOVE_WAIT_ROOM);
+}
+
+static void a_reservation_expires_if_the_scheduler_does_not_use_it(void **state)
+{
+    struct command *c = fx_command(cluster.f, CMD_SCHEDULER_CONFIG);
+    start("web", "", "", 600);
+    add_mover_node(2);
+    c->scheduler_config.config = &(struct scheduler_config){.pause_eval_broker = true};
+    c->scheduler_config.replaced_index = UINT64_MAX;
+    apply(c);
+    DRAIN(1, 0);
+    assert_int_equal(count_reservations(), 1);
+    run_for(RESERVATION_TIME / NSEC_SEC - 45);
+    assert_int_equal(count_reservations(), 0);
+    assert_kept("web", "1", MOVE_WAIT_TURN);
+    assert_string_equal(move_of("web")->reason, "its reservation has expired");
+}
+
+static void set_memory_quota(int64_t megabytes)
+{
+    struct arena *a = cluster.f->a;
+    struct quota *q = model_new(&quota_schema, a);
+    struct quota_limit *l = model_new(&quota_limit_schema, a);
+    struct namespace *ns = model_new(&namespace_schema, a);
+    l->region = "global";
+    l->region_limit = model_new(&quota_resources_schema, a);
+    l->region_limit->limit.of[QUOTA_MEMORY] = megabytes;
+    ns->name = "default";
+    ns->quota = q->name = "small";
+    objs_add(a, &q->limits, l);
+    struct command *c = fx_command(cluster.f, CMD_QUOTAS);
+    objs_add(a, &c->objects.stored, q);
+    apply(c);
+    c = fx_command(cluster.f, CMD_NAMESPACES);
+    objs_add(a, &c->objects.stored, ns);
+    apply(c);
+}
+
+static void a_moving_service_keeps_its_share_of_a_quota(void **state)
+{
+    set_memory_quota(700);
+    begin_transfer("");
+    start("rival", "", "", 200);
+    assert_string_equal(nodes_of("rival"), "");
+    set_memory_quota(100);
+    end_transfer();
+    assert_string_equal(nodes_of("db"), "2");
+}
+
+/* --- moves that turn back --- */
+
+static void a_canceled_move_returns_before_waiting_work_takes_its_room(void **state)
+{
+    start_db("", 600);
+    add_mover_node(2);
+    faults.lingering = "db";
+    DRAIN(1, 0);
+    start("rival", "priority = 90", "", 600);
+    set_drain(1, NULL);
+    end_transfer();
+    assert_string_equal(nodes_of("db"), "1");
+    assert_string_equal(nodes_of("rival"), "2");
+    assert_int_equal(move_of("db")->step, MOVE_ABANDONED);
+}
+
+static void a_service_runs_beside_its_data_when_the_transfer_has_failed(void **state)
+{
+    begin_transfer("");
+    faults.transfers_fail = true;
+    run_for(6 * 60);
+    assert_kept("db", "1", MOVE_WAIT_TRANSFER);
+    assert_matches(move_of("db")->reason, "*node-2: no route");
+    faults = (struct move_faults){0};
+    DRAIN(1, .deadline = NSEC_HOUR);
+    run_for(60);
+    assert_string_equal(nodes_of("db"), "2");
+}
+
+static void a_move_turns_back_when_its_target_is_drained(void **state)
+{
+    begin_transfer("");
+    DRAIN(2, 0);
+    assert_kept("db", "1", MOVE_WAIT_ROOM);
+    assert_false(is_draining(2));
+}
+
+static void a_move_turns_back_when_its_job_has_outgrown_the_target(void **state)
+{
+    start_db("", 300);
+    add_occupied_node(600);
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    submit("db", "", DB ON_NODE(1), 800);
+    end_transfer();
+    assert_int_equal(strlen(nodes_of("db")), 1);
+    assert_int_equal((unsigned)(*nodes_of("db") - '0'), node_of_volume("db"));
+}
+
+/* --- upgrades --- */
+
+static void a_transfer_that_began_without_records_of_moves_is_finished(void **state)
+{
+    move_cluster_teardown(state);
+    move_cluster_open(MOVE_FORMAT - 1);
+    begin_transfer("");
+    cluster.v.env.command_version = MOVE_FORMAT;
+    change_leader();
+    start("rival", "", "", 10);
+    assert_int_equal(move_of("db")->step, MOVE_COPYING);
+    assert_int_equal(count_reservations(), 1);
+    end_transfer();
+    assert_string_equal(nodes_of("db"), "2");
+    assert_false(is_draining(1));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        MOVE_TEST(a_database_stays_until_a_node_has_every_resource),
+        MOVE_TEST(two_services_are_not_stopped_for_the_same_room),
+        MOVE_TEST(a_replica_that_has_no_distinct_node_stays_unless_downtime_is_allowed),
+        MOVE_TEST(a_forced_drain_moves_only_the_volume_whose_service_fits),
+        MOVE_TEST(the_allocation_of_a_purged_job_needs_no_room),
+        MOVE_TEST(services_that_share_a_volume_stay_until_all_fit),
+        MOVE_TEST(a_system_job_on_the_volume_needs_room_and_follows),
+        MOVE_TEST(a_service_runs_while_batch_work_holds_its_volume),
+        MOVE_TEST(a_shared_volume_stays_for_the_service_that_is_pinned),
+        MOVE_TEST(a_service_stays_for_one_that_it_shares_no_volume_with_directly),
+        MOVE_TEST(a_volume_stays_beside_one_that_cannot_leave),
+        MOVE_TEST(a_volume_is_not_judged_by_an_earlier_run_of_its_job),
+        MOVE_TEST(a_reservation_keeps_others_out_for_hours_and_under_a_new_leader),
+        MOVE_TEST(two_drains_do_not_take_the_same_port),
+        MOVE_TEST(a_reservation_expires_if_the_scheduler_does_not_use_it),
+        MOVE_TEST(a_moving_service_keeps_its_share_of_a_quota),
+        MOVE_TEST(a_canceled_move_returns_before_waiting_work_takes_its_room),
+        MOVE_TEST(a_service_runs_beside_its_data_when_the_transfer_has_failed),
+        MOVE_TEST(a_move_turns_back_when_its_target_is_drained),
+        MOVE_TEST(a_move_turns_back_when_its_job_has_outgrown_the_target),
+        MOVE_TEST(a_transfer_that_began_without_records_of_moves_is_finished),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
