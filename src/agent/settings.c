@@ -247,10 +247,9 @@ static const struct setting own[] = {
             "Leave instances with a failing check out of `/v1/service/NAME`, for programs such as "
             "Traefik (`services.md`). Set it on all servers; `nomad setup` does that in a new "
             "cluster. Nomad has no such setting"),
-    SETTING(
-        server.drain_allows_downtime, "Server.DrainAllowsDowntime", FT_BOOL, NULL, USE_START,
-        "Let every drain stop the last instance of a service without a replacement, as in Nomad "
-        "(`drains.md`). Set it on all servers. Nomad has no such setting"),
+    SETTING(server.drain_allows_downtime, "Server.DrainAllowsDowntime", FT_BOOL, NULL, USE_START,
+            "Let every drain stop the instances of a service without a replacement, as in Nomad "
+            "(`drains.md`). Set it on all servers. Nomad has no such setting"),
     SETTING(server.server_join.retry_join, "Server.ServerJoin.RetryJoin", FT_STRS, NULL, USE_START,
             "Addresses of other servers, as `host:port`. The default port is 4647. A host name "
             "expands to all its addresses. One reachable server is enough to discover the others"),

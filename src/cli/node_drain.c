@@ -516,7 +516,7 @@ static const struct flag_def drain_flags[] = {
     {"no-deadline", FLAG_BOOL, NULL, "Drain without a deadline"},
     {"ignore-system", FLAG_BOOL, NULL, "Keep system jobs running instead of stopping them last"},
     {"allow-downtime", FLAG_BOOL, NULL,
-     "Stop a service's last instance without a replacement, and exit with 0"},
+     "Stop instances that no other node can take, and exit with 0"},
     {"keep-ineligible", FLAG_BOOL, NULL, "With -disable: leave the node ineligible"},
     {"m", FLAG_TEXT, "<message>", "Reason for the drain, shown with the node"},
     {"meta", FLAG_LIST, "<key>=<value>", "Metadata to store with the drain; may be repeated"},

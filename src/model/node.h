@@ -58,7 +58,7 @@ struct drain_strategy {
     nsec_t deadline; /* < 0: at once; 0: none */
     bool ignore_system_jobs;
     bool until_start; /* by the agent, which is going down: it ends when the agent is back */
-    /* The last instance of a service stops even without a replacement. If a request leaves this
+    /* The instances of a service stop even without a replacement. If a request leaves this
      * unset, the leader decides. */
     int8_t allows_downtime;
     nsec_t force_deadline, started_at; /* wall clock */
