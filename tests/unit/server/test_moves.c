@@ -338,6 +338,20 @@ static void a_service_runs_beside_its_data_when_the_transfer_has_failed(void **s
     assert_string_equal(nodes_of("db"), "2");
 }
 
+static void a_service_returns_although_one_that_never_ran_has_no_room_there(void **state)
+{
+    add_volume("own", 1);
+    start_on_shared_volume("", MOUNT("own"), 600);
+    struct node *large = mover_node(2);
+    large->resources->memory->mb = 2000;
+    add_node(large);
+    faults.transfers_fail = true;
+    DRAIN(1, 0);
+    assert_int_equal(count_reservations(), 2);
+    run_for(6 * 60);
+    assert_kept("app", "1", MOVE_WAIT_TRANSFER);
+}
+
 static void a_move_turns_back_when_its_target_is_drained(void **state)
 {
     begin_transfer("");
@@ -396,6 +410,7 @@ int main(void)
         MOVE_TEST(a_moving_service_keeps_its_share_of_a_quota),
         MOVE_TEST(a_canceled_move_returns_before_waiting_work_takes_its_room),
         MOVE_TEST(a_service_runs_beside_its_data_when_the_transfer_has_failed),
+        MOVE_TEST(a_service_returns_although_one_that_never_ran_has_no_room_there),
         MOVE_TEST(a_move_turns_back_when_its_target_is_drained),
         MOVE_TEST(a_move_turns_back_when_its_job_has_outgrown_the_target),
         MOVE_TEST(a_transfer_that_began_without_records_of_moves_is_finished),

@@ -78,6 +78,11 @@ static inline bool member_is_service(const struct member *x)
     return x->job && x->job->type == JOB_SERVICE && !x->instance->is_idle;
 }
 
+static inline bool member_was_stopped(const struct member *x)
+{
+    return member_is_service(x) && x->alloc && !member_runs(x) && alloc_should_migrate(x->alloc);
+}
+
 /* The first records a negative result as the error, and the second a NULL pointer. */
 bool pass_check(struct move_pass *p, int r);
 void *pass_require(struct move_pass *p, const void *pointer);

@@ -242,8 +242,7 @@ static bool reserves_source(struct move_pass *p, struct active_move *am)
                   : n->last_drain && n->last_drain->status == DRAIN_COMPLETE))
         return false;
     FOR_EACH_MEMBER (x, am)
-        is_down |= member_is_service(x) && x->alloc && !member_runs(x) &&
-                   alloc_should_migrate(x->alloc) && member_needs_room(p, am, x);
+        is_down |= member_was_stopped(x) && member_needs_room(p, am, x);
     const struct move before = am->m;
     if (!is_down || read_volumes(p, am).at_source < am->m.volumes.n || !target_find(p, am, n)) {
         am->m = before;

@@ -113,9 +113,8 @@ static void add_members(struct move_pass *p, struct active_move *am, struct room
 {
     FOR_EACH_MEMBER (x, am) {
         const bool is_idle = !member_needs_room(p, am, x);
-        const bool is_left_out = only == am->source
-                                     ? is_idle || member_runs(x) || !member_is_service(x)
-                                     : is_idle && (only || !am->m.volumes.n);
+        const bool is_left_out = only == am->source ? is_idle || !member_was_stopped(x)
+                                                    : is_idle && (only || !am->m.volumes.n);
         if (x->found) /* An earlier step has asked in this pass too. */
             ledger_release(placer_ledger(p->placer), &take_ptr(x->found)->id);
         if (!x->job || is_left_out || !describe_member(p, am, x, &q->members[q->n_members]))
