@@ -35,16 +35,16 @@ MUTANTS = [
     ),
     Mutant(
         "a drain is over when nothing is left, not when all was told to go",
-        "src/server/controllers/drain.c",
+        "src/server/controllers/moves/drain.c",
         "return !alloc_client_terminal(x) && !csi_plugin_stays(",
         "return !alloc_terminal(x) && !csi_plugin_stays(",
         Case("server-drain", "a_drain_lasts_until_a_stopped_allocation_has_ended"),
     ),
     Mutant(
         "a drain waits until the data of its allocations have been read",
-        "src/server/controllers/drain.c",
-        "!has_data_to_migrate(p, n, !replaces)",
-        "(has_data_to_migrate(p, n, !replaces) || n)",
+        "src/server/controllers/moves/drain.c",
+        "!has_data_to_migrate(p, n, is_forced)",
+        "(has_data_to_migrate(p, n, is_forced) || n)",
         Case("server-drain", "a_node_is_needed_until_its_data_are_elsewhere"),
     ),
     Mutant(
@@ -56,7 +56,7 @@ MUTANTS = [
     ),
     Mutant(
         "before its deadline, a drain waits for a replacement that is not placed yet",
-        "src/server/controllers/drain.c",
+        "src/server/controllers/moves/drain.c",
         "t == TRANSFER_UNPLACED && !over",
         "false",
         Case("server-drain", "a_node_is_needed_while_its_data_pass_from_one_to_the_next"),
@@ -101,10 +101,24 @@ MUTANTS = [
     ),
     Mutant(
         "scheduling: a planned move is made",
-        "src/server/controllers/drain_rebalance.c",
-        "if (!is_its_turn(p, x, target))",
-        "if (is_its_turn(p, x, target))",
+        "src/server/controllers/moves/rebalancing.c",
+        "am->awaits_turn = map_get(",
+        "am->awaits_turn = am->m.order >= 0 || map_get(",
         Case("server-rebalance", "instances_leave_a_crowded_node_one_at_a_time"),
+    ),
+    Mutant(
+        "moves: a reservation keeps other placements out",
+        "src/sched/place/holds.c",
+        "return uuid_is_zero(&h->placed) ? claim_parts(l, h) : 0;",
+        "return 0;",
+        Case("server-moves", "a_reservation_keeps_others_out_for_hours_and_under_a_new_leader"),
+    ),
+    Mutant(
+        "moves: the way back is held until the old allocation has left",
+        "src/server/controllers/moves/steps.c",
+        "if (x->room && !member_runs(x) && x->alloc &&",
+        "if (x->room && member_runs(x) && x->alloc &&",
+        Case("server-moves", "a_canceled_move_returns_before_waiting_work_takes_its_room"),
     ),
     Mutant(
         "CSI: a single-node volume has one user",

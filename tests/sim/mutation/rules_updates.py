@@ -78,10 +78,10 @@ MUTANTS = [
         ),
     ),
     Mutant(
-        "safety: a drain keeps the last instance",
+        "safety: a drain keeps an instance until it can be replaced",
         "src/sched/reconcile/migrate.c",
-        "if ((is_last && ",
-        "if ((!is_last && ",
+        "if (needs_room && !(room && room->has_volumes))",
+        "if (needs_room && room && !room->has_volumes)",
         Case("sched-reconcile", "a_drains_mark_waits_if_another_allocation_has_failed_since"),
     ),
     Mutant(

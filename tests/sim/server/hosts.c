@@ -2,9 +2,9 @@
 /* Client agents. What becomes of an allocation, and when, is in its id: a host needs no memory, so
  * it can call a server that was restored from any point of the log. */
 #include "base/hash.h"
+#include "model/deployment.h"
 #include "model/resize.h"
 #include "rpc/messages_node.h"
-#include "sched/rules/feasible.h"
 #include "tests/sim/server/world.h"
 
 enum { TICK_MS = 400 };
@@ -45,7 +45,7 @@ static void send_register(struct host *h)
 {
     struct rpc_call *call = world_call("Node.Register");
     struct node *n = host_describe(call->arena, h);
-    n->status = h->has_changed ? NODE_READY : NODE_INIT;
+    n->status = h->registered ? NODE_READY : NODE_INIT;
     h->has_changed = false;
     add_address(call->arena, h, n);
     host_add_volumes(h->w, call->arena, n);
@@ -164,6 +164,8 @@ static struct allocation *report_of(struct host *h, struct arena *arena, const s
     struct allocation *report = host_report(arena, &a->id, a->job->type, status, h->w->v.now);
     report->check_failure = status == ALLOC_FAILED ? "Check \"alive\" failed" : NULL;
     struct task_state *model = omap_get(&report->task_states, "main");
+    if (status == ALLOC_COMPLETE && report->deployment_status) /* A stop is no verdict. */
+        report->deployment_status->healthy = deployment_health_of(a);
     if (status == ALLOC_COMPLETE)
         add_last_events(arena, a, model);
     else if (status == ALLOC_RUNNING)
@@ -212,7 +214,7 @@ static void tick(void *ctx)
     if (!h->alive)
         return;
     tick_later(h);
-    if (!h->calling && !h->registered)
+    if (!h->calling && (!h->registered || h->has_changed))
         send_register(h);
     else if (!h->calling && h->w->v.now >= h->next_beat)
         send_beat(h);
@@ -241,7 +243,7 @@ void host_kill(struct host *h)
 
 void host_restart_agent(struct host *h)
 {
-    h->registered = h->has_changed = false;
+    h->registered = false;
     h->next_beat = 0;
 }
 

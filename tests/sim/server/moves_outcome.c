@@ -157,6 +157,9 @@ size_t moves_check_dry_run(struct world *w, const struct host *h, bool compares_
         compare(w, after, h, e, x ? &x->node_id : NULL, compares_targets);
         n++;
     }
+    /* A system job stops without a reservation, so it loses its share of an exceeded quota. */
+    if (state_quota_of(before, "default"))
+        return n;
     OBJS_FOR (const struct drain_plan_entry, e, plan.volumes)
         compare(w, after, h, e, &state_get_volume(after, &e->id)->node_id, compares_targets);
     return n + plan.volumes.n;

@@ -171,10 +171,7 @@ static void handle_volume_call(void *impl unused_arg, struct rpc_call *call)
         add_first_copy(w, args);
     if (c && streq(method, "Delete"))
         c->latest &= ~(1u << h->number);
-    if (!streq(method, "Usage")) { /* It then reports its volumes. */
-        h->has_changed |= h->registered;
-        h->registered = false;
-    }
+    h->has_changed |= !streq(method, "Usage"); /* It then reports its volumes. */
     rpc_finish(call);
 }
 
