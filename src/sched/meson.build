@@ -42,6 +42,7 @@ sched_lib = static_library(
   'rules/resources.c',
   sched_place_sources,
   'reconcile/absent.c',
+  'reconcile/classify.c',
   'reconcile/csi_pins.c',
   'reconcile/distinct.c',
   'reconcile/failed.c',

@@ -41,31 +41,26 @@ bool sched_forbids_duplicate(const struct allocation *x)
 
 /* The time may have moved since it was planned for: a node that came back for a moment is away
  * anew. */
-static int look_again(struct reconciler *r, nsec_t at)
+static void look_again(struct reconciler *r, nsec_t at)
 {
     if (at == r->planned)
-        return 0;
+        return;
     for (size_t i = 0; i < r->out->n_followups; i++)
         if (r->out->followups[i]->wait_until == at)
-            return 0;
-    if (r->in->planned_cb(r->in->ctx, at)) {
+            return;
+    if (r->in->planned_cb(r->in->ctx, at))
         r->planned = at;
-        return 0;
-    }
-    struct evaluation *e = new_followup(r, at, TRIGGER_DISCONNECT_TIMEOUT, EVAL_DISCONNECT_DESC);
-    return e ? arena_push(r->a, r->out->followups, r->out->n_followups, r->cap_followups, e)
-             : -ENOMEM;
+    else
+        add_followup(r, at, TRIGGER_DISCONNECT_TIMEOUT, EVAL_DISCONNECT_DESC);
 }
 
 /* An interrupted handover has a replacement even if the group asks for none. */
 static bool has_live_successor(const struct reconciler *r, const struct allocation *x)
 {
-    for (size_t i = 0; !is_everywhere(r) && i < r->in->n_allocs; i++) {
-        const struct allocation *other = r->in->allocs[i];
+    OBJS_FOR (const struct allocation, other, r->allocs)
         if (other->create_index > x->create_index && !alloc_terminal(other) &&
             !alloc_is_canary(other) && streq(other->name, x->name))
             return true;
-    }
     return false;
 }
 
@@ -80,9 +75,9 @@ static bool lacks_required_disk(struct reconciler *r, const struct allocation *x
     return !i || !i->disk || !uuid_eq(&i->disk->id, &x->id);
 }
 
-int see_absent(struct reconciler *r, const struct allocation *x, enum absent *ret)
+enum absent see_absent(struct reconciler *r, const struct allocation *x)
 {
-    const struct node *n = r->in->node_cb(r->in->ctx, &x->node_id);
+    const struct node *n = node_of(r, x);
     struct absence a = absence_of(x);
     bool asked =
         (alloc_should_migrate(x) && !alloc_rebalance_target(x)) || lacks_required_disk(r, x);
@@ -98,16 +93,16 @@ int see_absent(struct reconciler *r, const struct allocation *x, enum absent *re
     /* The node may have returned long before the snapshot was restored. */
     if (until && n->status_updated_at * NSEC_SEC < r->in->restored)
         until = MAX(until, r->in->restored + CLIENT_REPORT_TIME);
-    if (until <= r->in->now) {
-        *ret = replaced ? ABSENT_OVER : ABSENT_LOST;
-        return 0;
-    }
-    a.replace = a.replace || (replaced && has_live_successor(r, x));
-    *ret = !a.replace ? ABSENT_STAYS : replaced ? ABSENT_REPLACED : ABSENT_REPLACE;
-    if (x->client_status != ALLOC_UNKNOWN &&
-        arena_push(r->a, r->out->unknown, r->out->n_unknown, r->cap_unknown, x) < 0)
-        return -ENOMEM;
-    return until == INT64_MAX ? 0 : look_again(r, until);
+    if (until <= r->in->now)
+        return replaced ? ABSENT_OVER : ABSENT_LOST;
+    if (x->client_status != ALLOC_UNKNOWN)
+        array_push(r, r->out->unknown, r->out->n_unknown, r->cap_unknown, x);
+    if (until != INT64_MAX)
+        look_again(r, until);
+    if (!replaced)
+        return a.replace ? ABSENT_REPLACE : ABSENT_STAYS;
+    return a.replace || (!is_everywhere(r) && has_live_successor(r, x)) ? ABSENT_REPLACED
+                                                                        : ABSENT_STAYS;
 }
 
 /* --- those that are back --- */

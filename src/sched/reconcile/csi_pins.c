@@ -81,69 +81,63 @@ static bool has_received_request(const struct reconciler *r, const struct task_g
 static bool has_failed_on(const struct reconciler *r, const struct task_group *g,
                           const struct node *n)
 {
-    for (size_t i = 0; i < r->in->n_allocs; i++) {
-        const struct allocation *x = r->in->allocs[i];
+    OBJS_FOR (const struct allocation, x, r->allocs)
         if (x->client_status == ALLOC_FAILED && x->desired_status == ALLOC_RUN &&
             uuid_eq(&x->node_id, &n->id) && streq(x->task_group, g->name))
             return true;
-    }
     return false;
 }
 
 /* Directs a request to the node if that has this need. With `unserved`, any request will do, and
  * the node is added to that list if none is left. A drain without time left would stop the plugin
  * again. */
-static int serve_node(struct reconciler *r, const struct task_group *g, const struct node *n,
-                      enum csi_need need, struct objs *unserved)
+static void serve_node(struct reconciler *r, const struct task_group *g, const struct node *n,
+                       enum csi_need need, struct objs *unserved)
 {
     const struct reconcile_input *in = r->in;
     struct objs residents = {0};
     if ((n->drain && drain_is_expired(n->drain, in->now)) ||
         csi_node_need(in->snap, n, in->job, g) != need)
-        return 0;
+        return;
     struct state_iter it;
     state_allocs_by_node(&it, in->snap, &n->id);
     for (const struct allocation *x; (x = state_next(&it));)
-        if (alloc_holds_resources(x) && objs_add(r->a, &residents, (void *)x) < 0)
-            return -ENOMEM;
-    if (!budget_step(&r->budget,
-                     in->n_allocs + residents.n * (g->tasks.n + r->out->n_place + r->out->n_stop)))
-        return -ENOMEM;
-    if (is_served(r, g, residents) || has_received_request(r, g, n) ||
-        (unserved && has_failed_on(r, g, n)))
-        return 0;
+        if (alloc_holds_resources(x))
+            add_object(r, &residents, x);
+    const size_t steps =
+        r->allocs.n + residents.n * (g->tasks.n + r->out->n_place + r->out->n_stop);
+    if (!budget_step(&r->budget, steps) || is_served(r, g, residents) ||
+        has_received_request(r, g, n) || (unserved && has_failed_on(r, g, n)))
+        return;
     for (struct place_request *p = r->out->place; p < r->out->place + r->out->n_place; p++)
         if (is_undirected(p, g) && (unserved || comes_from(r, p, n, residents))) {
             direct_request(r, p, n);
-            return 0;
+            return;
         }
-    return unserved ? objs_add(r->a, unserved, (void *)n) : 0;
+    if (unserved)
+        add_object(r, unserved, n);
 }
 
 /* Nodes with a mount come first. Among equals, each first gets the successor of its own instance.
  */
-static int pin_group(struct reconciler *r, const struct task_group *g)
+static void pin_group(struct reconciler *r, const struct task_group *g)
 {
-    struct objs *unserved = arena_new_of(r->a, struct objs);
-    for (int pass = 0; pass < 4; pass++)
-        for (size_t i = 0; i < r->in->n_nodes; i++)
-            if (!unserved || !budget_step(&r->budget, 1) ||
-                serve_node(r, g, r->in->nodes[i], pass < 2 ? CSI_NEED_MOUNTED : CSI_NEED_PENDING,
-                           pass % 2 ? unserved : NULL) < 0)
-                return -ENOMEM;
+    struct objs *unserved = check_oom(r, arena_new_of(r->a, struct objs));
+    for (int pass = 0; unserved && pass < 4; pass++)
+        for (size_t i = 0; i < r->in->n_nodes && budget_step(&r->budget, 1); i++)
+            serve_node(r, g, r->in->nodes[i], pass < 2 ? CSI_NEED_MOUNTED : CSI_NEED_PENDING,
+                       pass % 2 ? unserved : NULL);
     for (struct place_request *p = r->out->place; p < r->out->place + r->out->n_place; p++)
         if (p->first_choice && streq(p->group->name, g->name))
             p->other_choices = unserved;
-    return 0;
 }
 
-int pin_csi_plugins(struct reconciler *r)
+void pin_csi_plugins(struct reconciler *r)
 {
     const struct reconcile_input *in = r->in;
     if (is_everywhere(r) || !r->out->n_place || !in->n_nodes || !in->snap)
-        return 0;
+        return;
     OBJS_FOR (const struct task_group, g, in->job->task_groups)
-        if (group_has_csi_plugin(g) && pin_group(r, g) < 0)
-            return -ENOMEM;
-    return 0;
+        if (group_has_csi_plugin(g) && !has_aborted(r))
+            pin_group(r, g);
 }

@@ -22,62 +22,52 @@ bool asks_distinct(const struct job *j, const struct task_group *g)
     return any;
 }
 
-struct distinct_check {
-    struct reconciler *r;
-    const struct node *node;
-    bool counts; /* Counts the allocation; otherwise it is only tested. */
-    bool fits;
-};
-
-/* Checks one value that at most `allowed` allocations of the group may share, or of the whole job
- * if `group` is NULL. */
-static int check_value(struct distinct_check *p, const struct task_group *group, size_t rule,
-                       const char *value, int64_t allowed)
+/* Returns whether fewer than `allowed` allocations of the group have the value, or of the whole job
+ * if `group` is NULL. With `counts`, it also counts one more. */
+static bool check_value(struct reconciler *r, const struct task_group *group, size_t rule,
+                        const char *value, int64_t allowed, bool counts)
 {
     enum { STEPS = 16 };
-    struct reconciler *r = p->r;
     const uintptr_t head[] = {(uintptr_t)group, rule};
     cleanup_buf struct buf key = {0};
     buf_add(&key, head, sizeof(head));
     buf_addz(&key, nonull(value));
+    r->is_out_of_memory |= key.failed;
     if (key.failed || !budget_step(&r->budget, STEPS + key.n / BUDGET_STEP_BYTES) ||
         !budget_fits(&r->budget, key.n))
-        return -ENOMEM;
+        return false;
     int64_t *n = map_get(&r->taken, buf_str(&key));
-    p->fits &= value && (n ? *n : 0) < allowed;
-    if (!p->counts)
-        return 0;
-    if (!n) {
-        const char *copy = arena_memdup(r->a, key.p, key.n);
-        n = arena_new_of(r->a, int64_t);
-        if (!copy || !n || map_put(&r->taken, str_n(copy, key.n), n, NULL) < 0)
-            return -ENOMEM;
+    const bool fits = value && (n ? *n : 0) < allowed;
+    if (counts && !n) {
+        const char *copy = check_oom(r, arena_memdup(r->a, key.p, key.n));
+        if (!copy || !(n = check_oom(r, arena_new_of(r->a, int64_t))))
+            return false;
+        add_entry(r, &r->taken, str_n(copy, key.n), n);
     }
-    ++*n;
-    return 0;
+    if (counts)
+        ++*n;
+    return fits;
 }
 
-static int check_node(struct distinct_check *p, const struct task_group *g)
+/* Returns whether one more allocation on the node satisfies all constraints of the group. */
+static bool check_node(struct reconciler *r, const struct task_group *g, const struct node *n,
+                       bool counts)
 {
-    const struct feasible *f = group_checker(p->r, g);
-    struct uuid_text scratch, id = uuid_text(&p->node->id);
-    int e = f ? 0 : -ENOMEM;
-    if (e == 0 && f->distinct_hosts_job)
-        e = check_value(p, NULL, 0, id.z, 1);
-    if (e == 0 && f->distinct_hosts_group)
-        e = check_value(p, g, 0, id.z, 1);
-    for (size_t i = 0; e == 0 && i < f->n_distinct; i++) {
+    const struct feasible *f = check_oom(r, group_checker(r, g));
+    struct uuid_text scratch, id = uuid_text(&n->id);
+    bool fits = true;
+    if (!f)
+        return false;
+    if (f->distinct_hosts_job)
+        fits &= check_value(r, NULL, 0, id.z, 1, counts);
+    if (f->distinct_hosts_group)
+        fits &= check_value(r, g, 0, id.z, 1, counts);
+    for (size_t i = 0; i < f->n_distinct && !has_aborted(r); i++) {
         const struct distinct_property *d = &f->distinct[i];
-        e = check_value(p, d->whole_job ? NULL : g, i + 1,
-                        target_value(&d->target, p->node, &scratch), d->allowed);
+        fits &= check_value(r, d->whole_job ? NULL : g, i + 1,
+                            target_value(&d->target, n, &scratch), d->allowed, counts);
     }
-    return e;
-}
-
-static int count_allocation(struct reconciler *r, const struct task_group *g, const struct node *n)
-{
-    struct distinct_check p = {.r = r, .node = n, .counts = true};
-    return check_node(&p, g);
+    return fits;
 }
 
 /* On a node that may not be used, a system job's allocation stays as it is. */
@@ -95,33 +85,29 @@ static int compare_groups(const void *left, const void *right)
 }
 
 /* This goes group by group, because only one group's constraints are compiled at a time. */
-static int count_unchanged(struct reconciler *r)
+static void count_unchanged(struct reconciler *r)
 {
-    if (r->taken_known)
-        return 0;
-    void **sorted = arena_memdup(r->a, r->in->allocs, r->in->n_allocs * sizeof(*sorted));
-    if (!sorted)
-        return -ENOMEM;
-    qsort(sorted, r->in->n_allocs, sizeof(*sorted), compare_groups);
-    for (size_t i = 0; i < r->in->n_allocs; i++) {
+    void **sorted =
+        check_oom(r, arena_memdup(r->a, r->allocs.items, r->allocs.n * sizeof(*sorted)));
+    if (sorted)
+        qsort(sorted, r->allocs.n, sizeof(*sorted), compare_groups);
+    for (size_t i = 0; i < r->allocs.n && !has_aborted(r); i++) {
         const struct allocation *x = sorted[i];
         const struct task_group *g = job_find_group(r->in->job, x->task_group);
-        const struct node *n = alloc_terminal(x) ? NULL : r->in->node_cb(r->in->ctx, &x->node_id);
-        if (g && n && (update_class(r, g, x) == 0 || is_out_of_reach(r, x, n)) &&
-            count_allocation(r, g, n) < 0)
-            return -ENOMEM;
+        const struct node *n = alloc_terminal(x) ? NULL : node_of(r, x);
+        if (g && n && (update_class(r, g, x) == 0 || is_out_of_reach(r, x, n)))
+            check_node(r, g, n, true);
     }
     r->taken_known = true;
-    return 0;
 }
 
-int keep_distinct(struct reconciler *r, const struct task_group *g, const struct allocation *x,
-                  bool *ret_stays)
+bool keep_distinct(struct reconciler *r, const struct task_group *g, const struct allocation *x)
 {
-    struct distinct_check p = {
-        .r = r, .node = r->in->node_cb(r->in->ctx, &x->node_id), .fits = true};
-    if (count_unchanged(r) < 0 || (p.node && check_node(&p, g) < 0))
-        return -ENOMEM;
-    *ret_stays = p.node && p.fits;
-    return *ret_stays ? count_allocation(r, g, p.node) : 0;
+    const struct node *n = node_of(r, x);
+    if (!r->taken_known)
+        count_unchanged(r);
+    if (!n || !check_node(r, g, n, false))
+        return false;
+    check_node(r, g, n, true);
+    return true;
 }

@@ -36,44 +36,47 @@ enum replace replace_when(const struct reconciler *r, const struct allocation *x
 
 /* The new allocation starts with all of its reschedule attempts. The exception is a version that is
  * tried again after its deployment has failed, because that could go on for ever. */
-static int replace_by_other_version(struct reconciler *r, struct place_request p,
-                                    const struct place_request *fallback,
-                                    struct reconcile_group *out)
+static void replace_by_other_version(struct reconciler *r, struct group_state *s,
+                                     struct place_request p, const struct place_request *fallback)
 {
-    if (!r->versions.has_failed || !uuid_is_zero(&p.previous->deployment_id)) {
+    if (!s->versions.has_failed || !uuid_is_zero(&p.previous->deployment_id)) {
         p.tracker = NULL;
         p.stop_reason = p.job ? STOP_FALLING_BACK : STOP_UPDATING;
     }
-    out->updates.destructive++;
-    if (fallback && versions_add_fallback(r, &p, fallback) < 0)
-        return -ENOMEM;
-    return add_request(r, p, out);
+    s->out->updates.destructive++;
+    if (fallback)
+        versions_add_fallback(r, s, &p, fallback);
+    add_request(r, s->out, p);
 }
 
-static int replace_one(struct reconciler *r, struct task_group *g, struct group_sets *s,
-                       const struct allocation *x, struct reconcile_group *out)
+void add_later(struct reconciler *r, struct group_state *s, const struct allocation *x, nsec_t at)
+{
+    const struct later l = {x, at};
+    array_push(r, s->later, s->n_later, s->cap_later, l);
+}
+
+static void replace_one(struct reconciler *r, struct group_state *s, const struct allocation *x)
 {
     nsec_t at = 0;
     const enum replace when = replace_when(r, x, &at);
-    struct place_request by_policy = reschedule_of(r, g, x), p = by_policy;
-    if (!by_policy.tracker)
-        return -ENOMEM;
-    versions_choose(r, &p);
-    const bool at_once = versions_skip_back_off(r, x, &p);
+    struct place_request by_policy = reschedule_of(r, s->group, x), p = by_policy;
+    versions_choose(r, s, &p);
+    const bool at_once = versions_skip_back_off(r, s, &p);
     /* If the newest version cannot be placed, the reschedule policy provides another attempt. */
-    if (when == REPLACE_LATER && (!at_once || !p.job) && add_later(r, s, x, at) < 0)
-        return -ENOMEM;
+    if (when == REPLACE_LATER && (!at_once || !p.job))
+        add_later(r, s, x, at);
     if (!at_once && when != REPLACE_NOW) {
-        out->updates.ignore++;
-        return 0;
+        s->out->updates.ignore++;
+        return;
     }
-    if (!(p.name = by_policy.name = name_of_replacement(r, g, s, x)))
-        return -ENOMEM;
-    if (at_once)
-        return replace_by_other_version(r, p, when == REPLACE_NOW ? &by_policy : NULL, out);
-    out->updates.stop++;
-    out->updates.place++;
-    return add_place(r, by_policy, out);
+    p.name = by_policy.name = name_of_replacement(r, s, x);
+    if (at_once) {
+        replace_by_other_version(r, s, p, when == REPLACE_NOW ? &by_policy : NULL);
+        return;
+    }
+    s->out->updates.stop++;
+    s->out->updates.place++;
+    add_place(r, s, by_policy);
 }
 
 static int by_time(const void *pa, const void *pb)
@@ -85,50 +88,40 @@ static int by_time(const void *pa, const void *pb)
 }
 
 /* Failed allocations due within five seconds share one evaluation. */
-static int plan_followups(struct reconciler *r, struct group_sets *s)
+static void plan_followups(struct reconciler *r, struct group_state *s)
 {
     struct evaluation *e = NULL;
     if (s->n_later > 1)
         qsort(s->later, s->n_later, sizeof(*s->later), by_time);
     for (size_t i = 0; i < s->n_later; i++) {
-        if (!e || s->later[i].at - e->wait_until >= FOLLOWUP_WINDOW) {
-            e = new_followup(r, s->later[i].at, TRIGGER_ALLOC_FAILURE, EVAL_FOLLOWUP_DESC);
-            if (!e ||
-                arena_push(r->a, r->out->followups, r->out->n_followups, r->cap_followups, e) < 0)
-                return -ENOMEM;
-        }
+        if (!e || s->later[i].at - e->wait_until >= FOLLOWUP_WINDOW)
+            e = add_followup(r, s->later[i].at, TRIGGER_ALLOC_FAILURE, EVAL_FOLLOWUP_DESC);
+        if (!e)
+            return;
         struct followup_mark m = {s->later[i].alloc, e->id};
-        if (arena_push(r->a, r->out->marks, r->out->n_marks, r->cap_marks, m) < 0)
-            return -ENOMEM;
+        array_push(r, r->out->marks, r->out->n_marks, r->cap_marks, m);
     }
-    return 0;
 }
 
-int replace_failed(struct reconciler *r, struct task_group *g, struct group_sets *s,
-                   struct reconcile_group *out)
+void replace_failed(struct reconciler *r, struct group_state *s)
 {
     alloc_list_sort(&s->failed);
-    for (size_t i = 0; i < s->failed.n; i++)
-        if (replace_one(r, g, s, s->failed.items[i], out) < 0)
-            return -ENOMEM;
-    return plan_followups(r, s);
+    OBJS_FOR (const struct allocation, x, s->failed)
+        replace_one(r, s, x);
+    plan_followups(r, s);
 }
 
-int replace_stuck(struct reconciler *r, struct task_group *g, const struct group_sets *s,
-                  struct reconcile_group *out)
+void replace_stuck(struct reconciler *r, struct group_state *s)
 {
-    for (size_t i = 0; r->versions.has_failed && i < s->keep.n; i++) {
+    for (size_t i = 0; s->versions.has_failed && i < s->keep.n; i++) {
         const struct allocation *x = s->keep.items[i];
         if (!alloc_is_stuck(x) || node_lost(r, x))
             continue;
-        struct place_request p = replacement_of(g, x, STOP_FALLING_BACK);
-        p.node = is_everywhere(r) ? r->in->node_cb(r->in->ctx, &x->node_id) : NULL;
-        versions_choose(r, &p);
-        if (!versions_skip_back_off(r, x, &p) || (p.node && !node_is_ready(p.node)))
+        struct place_request p = replacement_of(r, s->group, x, STOP_FALLING_BACK);
+        versions_choose(r, s, &p);
+        if (!versions_skip_back_off(r, s, &p) || (p.node && !node_is_ready(p.node)))
             continue;
-        out->updates.destructive++;
-        if (add_request(r, p, out) < 0)
-            return -ENOMEM;
+        s->out->updates.destructive++;
+        add_request(r, s->out, p);
     }
-    return 0;
 }

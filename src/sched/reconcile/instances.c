@@ -17,39 +17,26 @@ static struct str make_key(struct arena *a, const char *name, const struct uuid 
     return str_n(key, sizeof(*node) + 1 + length);
 }
 
-static int index_instance(struct reconciler *r, const struct instance *i, struct map *named)
+void read_instances(struct reconciler *r)
 {
-    const struct str key = make_key(r->a, i->name, &i->node_id, i->is_canary);
-    if (!key.p || map_put(&r->instances, key, (void *)i, NULL) < 0 ||
-        map_put(named, uuid_key(&i->alloc_id), (void *)i, NULL) < 0)
-        return -ENOMEM;
-    return map_put(named, uuid_key(&i->healthy_id), (void *)i, NULL);
-}
-
-int read_instances(struct reconciler *r)
-{
-    const struct reconcile_input *in = r->in;
     cleanup_map struct map named = {0};
-    struct reconcile_input *visible = arena_memdup(r->a, in, sizeof(*in));
-    const struct allocation **allocs =
-        arena_array(r->a, const struct allocation *, in->n_allocs + 1);
-    if (!visible || !allocs)
-        return -ENOMEM;
-    OBJS_FOR (const struct instance, i, in->instances)
-        if (index_instance(r, i, &named) < 0)
-            return -ENOMEM;
-    visible->allocs = allocs;
-    visible->n_allocs = 0;
-    for (size_t k = 0; k < in->n_allocs; k++) {
-        const struct allocation *x = in->allocs[k];
-        const bool is_named = alloc_terminal(x) && map_get(&named, uuid_key(&x->id));
-        if (is_named && map_put(&r->named, uuid_key(&x->id), (void *)x, NULL) < 0)
-            return -ENOMEM;
-        if (is_named || !alloc_client_terminal(x))
-            allocs[visible->n_allocs++] = x;
+    OBJS_FOR (const struct instance, i, r->in->instances) {
+        const struct str key = make_key(r->a, i->name, &i->node_id, i->is_canary);
+        if (!check_oom(r, (void *)key.p))
+            return;
+        add_entry(r, &r->instances, key, i);
+        add_entry(r, &named, uuid_key(&i->alloc_id), i);
+        add_entry(r, &named, uuid_key(&i->healthy_id), i);
     }
-    r->in = visible;
-    return 0;
+    r->allocs = alloc_list_with_capacity(r, r->in->n_allocs);
+    for (size_t k = 0; k < r->in->n_allocs; k++) {
+        const struct allocation *x = r->in->allocs[k];
+        const bool is_named = alloc_terminal(x) && map_get(&named, uuid_key(&x->id));
+        if (is_named)
+            add_entry(r, &r->named, uuid_key(&x->id), x);
+        if (is_named || !alloc_client_terminal(x))
+            add_alloc(r, &r->allocs, x);
+    }
 }
 
 const struct instance *find_instance(struct reconciler *r, const char *name,
@@ -73,11 +60,6 @@ const struct allocation *last_alloc_of(const struct reconciler *r, const struct 
     return i ? map_get(&r->named, uuid_key(&i->alloc_id)) : NULL;
 }
 
-bool is_last_of_instance(struct reconciler *r, const struct allocation *x)
-{
-    return !is_of_purged_job(r->in->job, x) && last_alloc_of(r, instance_of(r, x)) == x;
-}
-
 /* A second run that has begun goes on to its end, because an interruption could leave its output
  * half written over that of the first. */
 bool is_needless_run(const struct allocation *x)
@@ -94,7 +76,7 @@ static const struct disk *disk_to_stay_with(struct reconciler *r, const struct p
     return i ? i->disk : NULL;
 }
 
-int put_disk_owners_first(struct reconciler *r)
+void put_disk_owners_first(struct reconciler *r)
 {
     struct reconcile_result *out = r->out;
     struct place_request *all = NULL;
@@ -106,10 +88,11 @@ int put_disk_owners_first(struct reconciler *r)
             continue;
         p->disk_node = &d->node_id;
         if (out->n_place == 1)
-            return 0;
-        all = all ?: arena_array(r->a, struct place_request, 2 * out->n_place);
-        if (!all || !(p->is_placed = arena_new_of(r->a, bool)))
-            return -ENOMEM;
+            return;
+        all = all ?: check_oom(r, arena_array(r->a, struct place_request, 2 * out->n_place));
+        p->is_placed = check_oom(r, arena_new_of(r->a, bool));
+        if (!all)
+            return;
         all[n] = *p;
         all[n++].is_disk_trial = true;
     }
@@ -118,5 +101,4 @@ int put_disk_owners_first(struct reconciler *r)
         out->place = all;
         out->n_place += n;
     }
-    return 0;
 }

@@ -5,9 +5,9 @@
 
 int name_index_init(struct arena *a, struct name_index *x, size_t count)
 {
-    *x = (struct name_index){.bits = count};
-    x->words = arena_array(a, uint64_t, (count + 63) / 64 + 1);
-    return x->words ? 0 : -ENOMEM;
+    uint64_t *words = arena_array(a, uint64_t, (count + 63) / 64 + 1);
+    *x = (struct name_index){words, .bits = words ? count : 0};
+    return words ? 0 : -ENOMEM;
 }
 
 static bool in_range(const struct name_index *x, int64_t i)

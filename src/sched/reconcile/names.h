@@ -10,7 +10,7 @@ struct name_index {
     size_t cursor; /* no free index below it */
 };
 
-/* Tracks 0 .. count-1. -ENOMEM. */
+/* Tracks 0 .. count-1. After -ENOMEM it tracks nothing. */
 int name_index_init(struct arena *a, struct name_index *x, size_t count);
 /* Out-of-range indexes (negative too) are ignored. */
 void name_index_set(struct name_index *x, int64_t i);

@@ -13,20 +13,18 @@
 static int64_t effective_count(const struct outgoing *o, int64_t count)
 {
     int64_t vacant = count;
-    for (size_t i = 0; i < o->allocs.n; i++) {
-        const struct allocation *x = o->allocs.items[i];
+    OBJS_FOR (const struct allocation, x, o->allocs)
         vacant -= x->desired_status == ALLOC_RUN && !alloc_is_replaced(x) && !alloc_is_canary(x);
-    }
     return count - MAX(MIN(vacant, o->substitutes), (int64_t)0);
 }
 
-int outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconcile_input *ret)
+bool outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconcile_input *ret)
 {
     struct job *j = job_with_group_only(r->a, o->version, r->out->groups[o->group].name);
     struct task_group *g = j ? arena_memdup(r->a, j->task_groups.items[0], sizeof(*g)) : NULL;
     struct deployment *d = g ? deployment_new(r->a, j) : NULL;
-    if (!d)
-        return -ENOMEM;
+    if (!check_oom(r, d))
+        return false;
     if (!is_everywhere(r))
         g->count = effective_count(o, g->count);
     j->task_groups.items[0] = g;
@@ -37,7 +35,7 @@ int outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconc
     ret->deployment = d;
     ret->allocs = o->allocs.items;
     ret->n_allocs = o->allocs.n;
-    return 0;
+    return true;
 }
 
 /* --- the result --- */
@@ -50,18 +48,13 @@ struct successors {
     bool have_written; /* They may have converted the data in the group's volumes. */
 };
 
-static bool has_failed(const struct reconciler *r)
-{
-    return r->deployment && r->deployment->status == DEPLOYMENT_FAILED;
-}
-
 /* Returns whether the allocation has only a part of the tasks of the outgoing group `g`, and the
  * group that has the rest has failed. It is then no substitute, even if it serves. */
 static bool is_partial_successor(const struct reconciler *r, const struct outgoing *o,
                                  const struct task_group *g, const struct allocation *x)
 {
     const struct task_group *half =
-        has_failed(r) ? job_find_group(r->in->job, x->task_group) : NULL;
+        rollout_has_failed(r) ? job_find_group(r->in->job, x->task_group) : NULL;
     bool lacks_task = false, shares_task = false;
     for (size_t i = 0; half && i < g->tasks.n; i++) {
         const char *name = ((const struct task *)g->tasks.items[i])->name;
@@ -85,29 +78,25 @@ static bool has_written_for(const struct reconciler *r, const struct instance *i
     return !own || group_writes_for(own, g);
 }
 
-static int find_successors(struct reconciler *r, const struct outgoing *o,
-                           const struct task_group *g, struct successors *ret)
+static void find_successors(struct reconciler *r, const struct outgoing *o,
+                            const struct task_group *g, struct successors *ret)
 {
-    if (!budget_step(&r->budget, r->in->n_allocs * (g->tasks.n + g->volumes.n)))
-        return -E2BIG;
-    for (size_t i = 0; i < r->in->n_allocs; i++) {
-        const struct allocation *x = r->in->allocs[i];
+    if (!budget_step(&r->budget, r->allocs.n * (g->tasks.n + g->volumes.n)))
+        return;
+    OBJS_FOR (const struct allocation, x, r->allocs) {
         if (x->job_version <= o->version->version || job_find_group(o->version, x->task_group))
             continue;
         const struct task_group *own = x->job ? job_find_group(x->job, x->task_group) : NULL;
         const bool is_substitute = is_proven(r, x) && !is_partial_successor(r, o, g, x);
         const bool is_wanted = x->desired_status == ALLOC_RUN && !alloc_is_replaced(x);
         ret->have_written |= alloc_has_started(x) && own && group_writes_for(own, g);
-        if ((o->is_held_back ? is_substitute : is_wanted) &&
-            map_put(&ret->nodes, uuid_key(&x->node_id), ret, NULL) < 0)
-            return -ENOMEM;
-        if (!is_substitute && may_outlive_group(r, x) &&
-            alloc_list_add(r->a, &ret->displaceable, x) < 0)
-            return -ENOMEM;
+        if (o->is_held_back ? is_substitute : is_wanted)
+            add_entry(r, &ret->nodes, uuid_key(&x->node_id), x);
+        if (!is_substitute && may_outlive_group(r, x))
+            add_alloc(r, &ret->displaceable, x);
     }
     OBJS_FOR (const struct instance, i, r->in->instances)
         ret->have_written |= has_written_for(r, i, o->version, g);
-    return 0;
 }
 
 /* A slot that the group gave up stays empty if a successor fills it or has used its data. */
@@ -128,58 +117,56 @@ static bool assign_version(struct reconciler *r, const struct outgoing *o, struc
     return r->in->has_format_6 && versions_is_usable(r, p->job, p->group);
 }
 
-static int add_outgoing_request(struct reconciler *r, const struct outgoing *o,
-                                struct place_request p)
+static void add_outgoing_request(struct reconciler *r, const struct outgoing *o,
+                                 struct place_request p)
 {
     struct reconcile_group *out = &r->out->groups[o->group];
     if (!assign_version(r, o, &p))
-        return 0;
+        return;
     struct place_request *fallback = p.fallback ? arena_memdup(r->a, p.fallback, sizeof(p)) : NULL;
     p.fallback = fallback && assign_version(r, o, fallback) ? fallback : NULL;
     out->updates.place++;
-    if (!o->is_held_back)
-        return add_request(r, p, out);
-    /* The working group is placed before the one that is held back. */
-    out->queued++;
-    return arena_push(r->a, r->destructive, r->n_destructive, r->cap_destructive, p);
+    if (o->is_held_back) /* The working group is placed before the one that is held back. */
+        add_destructive(r, out, p);
+    else
+        add_request(r, out, p);
 }
 
 /* Once the deployment has failed, the group takes its slots back from allocations that are not
  * serving. */
-static int add_requests(struct reconciler *r, const struct outgoing *o,
-                        const struct reconcile_result *from)
+static void add_requests(struct reconciler *r, const struct outgoing *o,
+                         const struct reconcile_result *from)
 {
     const struct task_group *g = job_find_group(o->version, r->out->groups[o->group].name);
     struct successors s = {.reserved = o->reserved};
-    int e = from->n_place ? find_successors(r, o, g, &s) : 0;
-    for (size_t i = 0; e == 0 && i < from->n_place; i++) {
+    if (from->n_place)
+        find_successors(r, o, g, &s);
+    for (size_t i = 0; i < from->n_place && !has_aborted(r); i++) {
         const struct place_request *p = &from->place[i];
         /* A system job's request without a node only serves to explain why no node fits. */
         if ((p->node || !is_everywhere(r)) && may_place(&s, p))
-            e = add_outgoing_request(r, o, *p);
+            add_outgoing_request(r, o, *p);
     }
     map_free(&s.nodes);
-    if (e < 0 || !has_failed(r))
-        return e;
-    return offer_vacancies(r, g, &s.displaceable,
-                           (struct vacancy_terms){STOP_FALLING_BACK, INT64_MAX});
+    if (rollout_has_failed(r))
+        offer_vacancies(r, g, &s.displaceable,
+                        (struct vacancy_terms){STOP_FALLING_BACK, INT64_MAX});
 }
 
-int outgoing_take_result(struct reconciler *r, const struct outgoing *o,
-                         const struct reconcile_result *from)
+void outgoing_take_result(struct reconciler *r, const struct outgoing *o,
+                          const struct reconcile_result *from)
 {
     struct reconcile_result *to = r->out;
     struct desired_updates *u = &to->groups[o->group].updates;
-    int e = add_requests(r, o, from);
-    for (size_t i = 0; e == 0 && i < from->n_stop; i++)
-        e = arena_push(r->a, to->stop, to->n_stop, r->cap_stop, from->stop[i]);
-    for (size_t i = 0; e == 0 && i < from->n_unknown; i++)
-        e = arena_push(r->a, to->unknown, to->n_unknown, r->cap_unknown, from->unknown[i]);
-    for (size_t i = 0; e == 0 && i < from->n_marks; i++)
-        e = arena_push(r->a, to->marks, to->n_marks, r->cap_marks, from->marks[i]);
-    for (size_t i = 0; e == 0 && i < from->n_followups; i++)
-        e = arena_push(r->a, to->followups, to->n_followups, r->cap_followups, from->followups[i]);
+    add_requests(r, o, from);
+    for (size_t i = 0; i < from->n_stop; i++)
+        array_push(r, to->stop, to->n_stop, r->cap_stop, from->stop[i]);
+    for (size_t i = 0; i < from->n_unknown; i++)
+        array_push(r, to->unknown, to->n_unknown, r->cap_unknown, from->unknown[i]);
+    for (size_t i = 0; i < from->n_marks; i++)
+        array_push(r, to->marks, to->n_marks, r->cap_marks, from->marks[i]);
+    for (size_t i = 0; i < from->n_followups; i++)
+        array_push(r, to->followups, to->n_followups, r->cap_followups, from->followups[i]);
     u->stop += (int64_t)from->n_stop;
     u->ignore += from->groups[0].updates.ignore + from->groups[0].updates.in_place;
-    return e;
 }

@@ -40,10 +40,9 @@ bool needs_recheck(const struct reconciler *r, const struct task_group *g, const
 }
 
 /* An allocation that has the new checks serves only once they have passed in this deployment. */
-static struct availability count_checked(struct reconciler *r, const struct task_group *g,
-                                         const struct group_sets *s)
+static struct availability count_checked(struct reconciler *r, const struct group_state *s)
 {
-    struct availability v = {.count = g->count};
+    struct availability v = {.count = s->group->count};
     /* `rechecks` is a part of `keep`, in the same order. */
     for (size_t i = 0, k = 0; i < s->keep.n; i++) {
         const struct allocation *x = s->keep.items[i];
@@ -58,20 +57,15 @@ static struct availability count_checked(struct reconciler *r, const struct task
     return v;
 }
 
-int recheck_some(struct reconciler *r, const struct task_group *g, struct group_sets *s,
-                 int64_t max_parallel, struct reconcile_group *out)
+void recheck_some(struct reconciler *r, struct group_state *s)
 {
     if (!s->rechecks.n)
-        return 0;
-    struct availability v = count_checked(r, g, s);
-    alloc_list_sort(&s->rechecks);
-    if (alloc_list_sort_by_standing(r, &s->rechecks) < 0)
-        return -ENOMEM;
-    for (size_t i = 0; i < s->rechecks.n; i++) {
-        const struct allocation *x = s->rechecks.items[i];
+        return;
+    const int64_t max_parallel = s->outdated.n ? 0 : rollout_max_parallel(r, s);
+    struct availability v = count_checked(r, s);
+    alloc_list_sort_by_standing(r, &s->rechecks, 0);
+    OBJS_FOR (const struct allocation, x, s->rechecks) {
         const bool is_due = max_parallel && availability_take(&v, standing_of(r, x), max_parallel);
-        if (take_update(r, x, is_due ? CHG_INPLACE : CHG_NONE, NULL, out) < 0)
-            return -ENOMEM;
+        take_update(r, s, x, is_due ? CHG_INPLACE : CHG_NONE);
     }
-    return 0;
 }

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Inside reconcile: the sets a group's allocations fall into, and the lists being built. */
+/* Inside reconcile: the sets a group's allocations fall into, and the lists being built.
+ *
+ * Functions do not return errors. The reconciler records a lack of memory, and its budget records a
+ * refusal; reconcile() then discards the result. A caller checks has_aborted() only where it needs
+ * the missing data, or where continuing would be expensive. */
 #pragma once
-#include <errno.h>
 
 #include "base/budget.h"
 #include "base/hash.h"
@@ -16,7 +19,6 @@ struct alloc_list {
     const struct allocation **items;
     size_t n, cap;
 };
-int alloc_list_add(struct arena *a, struct alloc_list *l, const struct allocation *x);
 
 struct later {
     const struct allocation *alloc;
@@ -32,8 +34,31 @@ struct group_progress {
     int64_t running, failed; /* `running` includes those that serve or are starting. */
 };
 
-/* One task group's allocations, by what their state means for the count. */
-struct group_sets {
+/* What the deployment means for a group. rollout_begin() fills it in. */
+struct rollout {
+    bool on;          /* The group has deployments. */
+    bool waits;       /* nothing but replacements until it is resumed or promoted */
+    bool spares_last; /* The next step would stop all that serves for a version that has failed. */
+    const struct deployment_state *known; /* of the deployment there is; or NULL */
+    int64_t canaries;                     /* to be promoted first */
+};
+
+/* What versions.c knows about a group. */
+struct group_versions {
+    bool holds_back;     /* The deployment is paused, has failed or awaits its promotion. */
+    bool has_failed;     /* The deployment has failed. */
+    bool is_searched;    /* The remaining members are valid. */
+    struct job *working; /* An earlier version that has worked, or NULL. */
+    bool working_serves;
+    bool newest_has_worked; /* A stable version differs from the newest one only in counts. */
+};
+
+/* One of the job's task groups, with its allocations by what their state means for the count. */
+struct group_state {
+    struct task_group *group;
+    struct reconcile_group *out; /* It is valid until sort_removed_groups() adds groups. */
+    struct rollout rollout;
+    struct group_versions versions;
     /* These four count towards the group's count. */
     struct objs over;          /* These instances of a batch job have nothing left to do. */
     struct alloc_list keep;    /* They are to run. */
@@ -45,26 +70,14 @@ struct group_sets {
     struct alloc_list handing_over; /* See alloc_is_handing_over(). */
     struct alloc_list older;        /* These are all of earlier versions, in any state. */
     struct alloc_list rechecks;     /* These are in `keep` too; see needs_recheck(). */
+    struct alloc_list outdated;     /* These are in `keep` too, and cannot be updated in place. */
     struct name_index names;
     struct group_progress progress; /* It is known once the group has been reconciled. */
     struct later *later;            /* These failed allocations get a follow-up evaluation. */
     size_t n_later, cap_later;
-    size_t ignored;
     struct alloc_list canaries;       /* of the deployment under way; they do not count */
     struct alloc_list canaries_again; /* likewise, failed, to be replaced now */
     bool ran;                         /* some are of the newest version and were not told to stop */
-};
-
-/* What versions.c knows about the group at hand. */
-struct group_versions {
-    bool holds_back;  /* The deployment is paused, has failed or awaits its promotion. */
-    bool has_failed;  /* The deployment has failed. */
-    bool is_updating; /* The newest version has not finished its rollout. */
-    const struct alloc_list *older;
-    bool is_searched;    /* The next two members are valid. */
-    struct job *working; /* An earlier version that has worked, or NULL. */
-    bool working_serves;
-    bool newest_has_worked; /* A stable version differs from the newest one only in counts. */
 };
 
 /* A group that the job no longer has, and that runs until its successor serves (removed.c). */
@@ -92,42 +105,31 @@ enum rollout_hold {
 /* What is left to do before the running deployment succeeds. */
 enum rollout_rest { REST_UPDATES, REST_PLACEMENTS, REST_NOTHING };
 
-/* The state of the maps `living`, `held` and `surplus`. */
-enum name_check {
-    NAMES_UNREAD, /* They are filled when the first failed allocation is met. */
-    NAMES_UNIQUE,
-    NAMES_MAY_REPEAT, /* Some allocations were replaced while they were away. */
-};
-
 struct reconciler {
     struct arena *a;
     const struct reconcile_input *in;
     struct reconcile_result *out;
     enum job_shape shape;
     enum rollout_hold hold;
-    enum rollout_rest rest; /* It is about the groups seen so far. */
-    enum name_check names;
+    enum rollout_rest rest;   /* It is about the groups seen so far. */
+    struct alloc_list allocs; /* The input's allocations that count; see read_instances(). */
+    bool is_out_of_memory;
     uint64_t seed[2];
     size_t cap_groups, cap_place, cap_stop, cap_inplace, cap_marks, cap_followups, cap_unknown;
     /* destructive requests are collected apart, they come first in the result */
     struct place_request *destructive;
     size_t n_destructive, cap_destructive;
-    struct map living;    /* It is owned, and has allocations by name. */
-    struct map held;      /* owned: by name, those that are away and were not replaced */
     struct map taken;     /* owned: by value, how many allocations have a distinct place */
     bool taken_known;     /* those of the newest version are in it */
-    struct map surplus;   /* owned: those that came back and have to yield, or their replacements */
     struct map instances; /* It is owned, and has the records. */
     struct map named; /* It is owned, and has the stopped allocations that records name, by ID. */
     nsec_t planned;   /* memo: then an evaluation looks at those that are away */
     const struct deployment *deployment; /* of the newest version, under way or failed; or NULL */
     const struct deployment *joint; /* of several regions: it has just begun here, or is done */
     bool has_steps; /* A group of the job is updated in steps, so the job has deployments. */
-    struct group_versions versions;
-    uint64_t first_rescaled;  /* It caches first_rescaled_version() plus 1, or is 0. */
-    int8_t is_like_milestone; /* It caches a comparison of the whole job; 0: none was made yet. */
-    struct alloc_list
-        removed; /* The job no longer has their groups, and they may_outlive_group(). */
+    uint64_t first_rescaled;   /* It caches first_rescaled_version() plus 1, or is 0. */
+    int8_t is_like_milestone;  /* It caches a comparison of the whole job; 0: none was made yet. */
+    struct alloc_list removed; /* Their groups are gone, and they may_outlive_group(). */
     struct outgoing *outgoing;
     size_t n_outgoing, cap_outgoing;
     bool is_outgoing;         /* This reconciler has the input of one outgoing group. */
@@ -141,6 +143,17 @@ struct reconciler {
     struct map checked;   /* The last result of group_fits() for each node ID. */
     struct map forbidden; /* It caches the results of forbidden_cb by version, as "y" or "n". */
 };
+
+static inline bool has_aborted(const struct reconciler *r)
+{
+    return r->is_out_of_memory || r->budget.state;
+}
+/* Returns the result of an allocating function, and records a lack of memory if that is NULL. */
+static inline void *check_oom(struct reconciler *r, void *p)
+{
+    r->is_out_of_memory |= !p;
+    return p;
+}
 
 static inline bool is_batch(const struct reconciler *r)
 {
@@ -161,8 +174,11 @@ static inline bool is_of_purged_job(const struct job *j, const struct allocation
     return j && x->job_create_index < j->create_index;
 }
 
-int add_stop(struct reconciler *r, const struct allocation *x, enum stop_reason why,
-             int32_t client);
+/* Returns the allocation's node, or NULL if that is gone. */
+static inline const struct node *node_of(const struct reconciler *r, const struct allocation *x)
+{
+    return r->in->node_cb(r->in->ctx, &x->node_id);
+}
 bool node_lost(const struct reconciler *r, const struct allocation *x);
 enum standing standing_of(const struct reconciler *r, const struct allocation *x);
 /* A system job's allocation outside of a deployment counts as serving without a verdict. */
@@ -175,6 +191,10 @@ const struct job *version_before(const struct reconciler *r, uint64_t version);
 static inline bool older(const struct job *j, const struct allocation *x)
 {
     return x->job_version < j->version || is_of_purged_job(j, x);
+}
+static inline bool is_newest(const struct reconciler *r, const struct allocation *x)
+{
+    return x->job_version == r->in->job->version && x->job_create_index == r->in->job->create_index;
 }
 
 /* Returns whether there is an allocation, and no change of the job has made it needless. */
@@ -190,19 +210,23 @@ static inline bool is_dropped(const struct job *j, const struct allocation *x)
            x->desired_transition->migrate_disable_placement == 1;
 }
 
-/* instances.c. read_instances() comes first, and replaces `r->in`. */
-int read_instances(struct reconciler *r);
+/* classify.c. `of` has the group of each of `r->allocs`; the first `n_living` groups are the job's.
+ * For a job that runs everywhere, only the sets `older` are filled in. */
+void classify_allocs(struct reconciler *r, struct group_state *states, const size_t *of,
+                     size_t n_living);
+
+/* instances.c. read_instances() comes first, and fills in `r->allocs`. */
+void read_instances(struct reconciler *r);
 /* These return a record or NULL. `node` is ignored unless the job runs everywhere. */
 const struct instance *find_instance(struct reconciler *r, const char *name,
                                      const struct uuid *node, bool is_canary);
 const struct instance *instance_of(struct reconciler *r, const struct allocation *x);
 /* Returns the allocation that has stopped and left the instance vacant, or NULL. */
 const struct allocation *last_alloc_of(const struct reconciler *r, const struct instance *i);
-bool is_last_of_instance(struct reconciler *r, const struct allocation *x);
 /* Returns whether a live allocation must stop if its instance is over. */
 bool is_needless_run(const struct allocation *x);
 /* Names the node of each request's disk, and lets those requests try that node first. */
-int put_disk_owners_first(struct reconciler *r);
+void put_disk_owners_first(struct reconciler *r);
 
 /* absent.c. What to do about a living allocation on a node that is lost. */
 enum absent {
@@ -212,7 +236,7 @@ enum absent {
     ABSENT_REPLACE,  /* place another of its name beside it */
     ABSENT_REPLACED, /* nothing: its replacement has its place */
 };
-int see_absent(struct reconciler *r, const struct allocation *x, enum absent *ret);
+enum absent see_absent(struct reconciler *r, const struct allocation *x);
 /* Of two that live under one name, the one that stays. */
 const struct allocation *pick_returned(const struct reconciler *r, const struct allocation *a,
                                        const struct allocation *b);
@@ -220,99 +244,72 @@ const struct allocation *pick_returned(const struct reconciler *r, const struct 
 /* failed.c. When something takes the place of a failed allocation. */
 enum replace { REPLACE_NOW, REPLACE_LATER, REPLACE_WAITS, REPLACE_NEVER };
 enum replace replace_when(const struct reconciler *r, const struct allocation *x, nsec_t *ret_at);
-int add_later(struct reconciler *r, struct group_sets *s, const struct allocation *x, nsec_t at);
-int replace_failed(struct reconciler *r, struct task_group *g, struct group_sets *s,
-                   struct reconcile_group *out);
+void add_later(struct reconciler *r, struct group_state *s, const struct allocation *x, nsec_t at);
+void replace_failed(struct reconciler *r, struct group_state *s);
 /* After a failed deployment, gives the working version the places of allocations that are stuck. */
-int replace_stuck(struct reconciler *r, struct task_group *g, const struct group_sets *s,
-                  struct reconcile_group *out);
+void replace_stuck(struct reconciler *r, struct group_state *s);
 
 /* surplus.c. Removes the allocations that it stops from the sets. */
-int stop_surplus(struct reconciler *r, const struct task_group *g, struct group_sets *s,
-                 struct reconcile_group *out);
+void stop_surplus(struct reconciler *r, struct group_state *s);
 
-/* removed.c. Stops each removed group or adds it to `r->outgoing`. `of` has the group of each
- * allocation; the first `n_living` groups are the job's. */
-int sort_removed_groups(struct reconciler *r, const struct group_sets *sets, const size_t *of,
-                        size_t n_living);
+/* removed.c. Stops each removed group or adds it to `r->outgoing`. The arguments are those of
+ * classify_allocs(). */
+void sort_removed_groups(struct reconciler *r, const struct group_state *states, const size_t *of,
+                         size_t n_living);
 bool may_outlive_group(const struct reconciler *r, const struct allocation *x);
 /* Stops an allocation of a group or a job that is gone. */
-int stop_needless(struct reconciler *r, const struct allocation *x, struct reconcile_group *out);
+void stop_needless(struct reconciler *r, const struct allocation *x, struct reconcile_group *out);
 
 /* vacancies.c. Offers the places of `allocs` to the requests that the group has made so far. */
-int offer_vacancies(struct reconciler *r, const struct task_group *g, struct alloc_list *allocs,
-                    struct vacancy_terms terms);
+void offer_vacancies(struct reconciler *r, const struct task_group *g, struct alloc_list *allocs,
+                     struct vacancy_terms terms);
 
-/* outgoing.c. The caller reconciles the input and hands the result back. */
-int outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconcile_input *ret);
-int outgoing_take_result(struct reconciler *r, const struct outgoing *o,
-                         const struct reconcile_result *from);
+/* outgoing.c. The caller reconciles the input and hands the result back. The first function returns
+ * false if memory is short. */
+bool outgoing_input(struct reconciler *r, const struct outgoing *o, struct reconcile_input *ret);
+void outgoing_take_result(struct reconciler *r, const struct outgoing *o,
+                          const struct reconcile_result *from);
 
 /* rechecks.c. Returns whether an in-place update from the version `old` has to wait for its turn.
  */
 bool needs_recheck(const struct reconciler *r, const struct task_group *g, const struct job *old);
-int recheck_some(struct reconciler *r, const struct task_group *g, struct group_sets *s,
-                 int64_t max_parallel, struct reconcile_group *out);
+void recheck_some(struct reconciler *r, struct group_state *s);
 
-/* resize.c. Turns the update class `*c` of an allocation that is to keep running from CHG_DESTROY
- * into CHG_INPLACE if the allocation can be resized, and reserves its growth. Returns 0 or -ENOMEM.
- */
-int resize_reserve(struct reconciler *r, const struct task_group *g, const struct allocation *x,
-                   enum change *c);
-/* Adds the allocation's resize to the result, if one is reserved. Returns 0 or -ENOMEM. */
-int resize_commit(struct reconciler *r, const struct allocation *x, struct reconcile_group *out);
+/* resize.c. Returns whether an allocation that is to keep running can be resized instead of being
+ * replaced, and if so reserves its growth. */
+bool resize_reserve(struct reconciler *r, const struct task_group *g, const struct allocation *x);
+/* Adds the allocation's resize to the result, if one is reserved. */
+void resize_commit(struct reconciler *r, const struct allocation *x, struct reconcile_group *out);
 
 /* rescaled.c. Returns whether the job has only been scaled since the deployment, whose update is
  * unfinished. */
 bool is_scaled_since(struct reconciler *r, const struct deployment *d);
 /* Scaling down removes unhealthy allocations first, and with them the reason why the update had
  * halted. Returns whether only such allocations have tried what the job says now. */
-bool has_only_failed_trials(struct reconciler *r, const struct task_group *g,
-                            const struct group_sets *s);
+bool has_only_failed_trials(struct reconciler *r, const struct group_state *s);
 
 /* migrate.c. Stops the allocations whose replacements serve, and removes them from their set. */
-int migrate_finish_handovers(struct reconciler *r, const struct task_group *g, struct group_sets *s,
-                             struct reconcile_group *out);
-int migrate_marked(struct reconciler *r, struct task_group *g, struct group_sets *s,
-                   struct availability *v, struct reconcile_group *out);
+void migrate_finish_handovers(struct reconciler *r, struct group_state *s);
+void migrate_marked(struct reconciler *r, struct group_state *s, struct availability *v);
 
 /* versions.c. Returns the newest version that is stable or that stopped the job, or NULL. */
 const struct job *versions_milestone(const struct reconciler *r);
 /* Returns whether allocations of that version of the group may be placed. */
 bool versions_is_usable(struct reconciler *r, const struct job *v, const struct task_group *g);
-/* The remaining functions refer to the group of the last call of versions_begin(). */
-void versions_begin(struct reconciler *r, const struct group_sets *s, bool holds_back);
-/* Changes a request for the newest version if that is held back. */
-void versions_choose(struct reconciler *r, struct place_request *p);
+/* The remaining functions require rollout_begin(). This one changes a request for the newest
+ * version if that is held back. */
+void versions_choose(struct reconciler *r, struct group_state *s, struct place_request *p);
 /* Gives a request for the newest version a fallback that is like `model`, if there is one. */
-int versions_add_fallback(struct reconciler *r, struct place_request *p,
-                          const struct place_request *model);
+void versions_add_fallback(struct reconciler *r, struct group_state *s, struct place_request *p,
+                           const struct place_request *model);
 /* Returns whether an allocation without a predecessor may be placed. */
-bool versions_may_fill(struct reconciler *r, const struct task_group *g);
-/* Returns whether the request replaces the failed or stuck allocation regardless of its back-off.
- */
-bool versions_skip_back_off(struct reconciler *r, const struct allocation *failed,
+bool versions_may_fill(struct reconciler *r, struct group_state *s);
+/* Returns whether the request replaces its failed or stuck predecessor despite the back-off. */
+bool versions_skip_back_off(struct reconciler *r, struct group_state *s,
                             const struct place_request *p);
 
-/* requests.c */
-/* Returns the index of that group in the result, to which it is added if it is new, or the number
- * of groups if memory is short. The index `hint` is tried first. */
-size_t group_index(struct reconciler *r, const char *name, size_t hint);
-void alloc_list_sort(struct alloc_list *l); /* by the index of the name */
-/* Puts those first that contribute least, and otherwise keeps the order. */
-int alloc_list_sort_by_standing(struct reconciler *r, struct alloc_list *l);
-void take_names(struct name_index *names, const struct alloc_list *l);
-/* Of a canary. One whose plan was under way during the promotion waits for nothing. */
-bool awaits_promotion(const struct reconciler *r, const struct allocation *x);
-
-/* rollout.c, in this order; `on`: the group has deployments. */
-struct rollout {
-    bool on, waits;   /* waits: nothing but replacements until it is resumed or promoted */
-    bool spares_last; /* The next step would stop all that serves for a version that has failed. */
-    const struct deployment_state *known; /* of the deployment there is; or NULL */
-    int64_t canaries;                     /* to be promoted first */
-};
-int rollout_init(struct reconciler *r);
+/* rollout.c, in this order. */
+void rollout_init(struct reconciler *r);
 /* Returns the group's update block, or NULL. A system job without one changes all nodes at once,
  * but has deployments too. */
 const struct update_strategy *rollout_strategy(const struct reconciler *r,
@@ -322,70 +319,48 @@ static inline bool rollout_has_steps(const struct reconciler *r, const struct up
 {
     return u && u->max_parallel > 0 && (!r->joint || deployment_runs(r->joint));
 }
-int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x);
+void rollout_see_canary(struct reconciler *r, struct group_state *s, const struct allocation *x);
 /* `outdated` are the allocations that the newest version cannot update in place. */
-int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets *s,
-                  struct alloc_list *outdated, struct rollout *ro, struct reconcile_group *out);
+void rollout_begin(struct reconciler *r, struct group_state *s, struct alloc_list *outdated);
 /* Returns the limit for the next step of the group's update, which is 0 if it must wait. */
-int64_t rollout_max_parallel(const struct reconciler *r, const struct task_group *g,
-                             const struct group_sets *s, const struct rollout *ro);
+int64_t rollout_max_parallel(const struct reconciler *r, const struct group_state *s);
 /* `total` is the number of allocations that a new deployment would be about. */
-int rollout_end(struct reconciler *r, struct task_group *g, struct group_sets *s, size_t n_outdated,
-                int64_t total, const struct rollout *ro, const struct reconcile_group *out);
-int rollout_finish(struct reconciler *r); /* requests are one list */
+void rollout_end(struct reconciler *r, struct group_state *s, size_t n_outdated, int64_t total);
+void rollout_finish(struct reconciler *r); /* requests are one list */
 static inline bool rollout_has(const struct reconciler *r, const struct allocation *x)
 {
     return r->deployment && uuid_eq(&r->deployment->id, &x->deployment_id);
 }
+static inline bool rollout_has_failed(const struct reconciler *r)
+{
+    return r->deployment && r->deployment->status == DEPLOYMENT_FAILED;
+}
+/* Returns whether the deployment is paused, has failed or waits for another region. */
+bool rollout_is_held(const struct reconciler *r);
 
 /* rollout_system.c. For a node that lacks the group, unless that has to wait. */
-int system_place(struct reconciler *r, struct place_request p, const struct rollout *ro,
-                 struct reconcile_group *out);
+void system_place(struct reconciler *r, struct group_state *s, struct place_request p);
 /* Returns whether this evaluation has to leave the allocation that ended last on a node as it is.
  */
-bool system_restart_would_loop(const struct reconciler *r, const struct allocation *last);
+bool system_restart_would_loop(const struct reconciler *r, const struct group_state *s,
+                               const struct allocation *last);
 /* The next step, after system_place(). */
-int system_step(struct reconciler *r, struct task_group *g, struct group_sets *s,
-                struct alloc_list *outdated, struct availability *v, const struct rollout *ro,
-                struct reconcile_group *out);
+void system_step(struct reconciler *r, struct group_state *s, struct availability *v);
 
 /* reconcile_group.c: all of one living group; and the steps that system jobs share. */
-int reconcile_group(struct reconciler *r, struct task_group *g, struct group_sets *s,
-                    struct reconcile_group *out);
-/* add_place() chooses the request's version and its fallback; add_request() takes it as it is. */
-int add_place(struct reconciler *r, struct place_request p, struct reconcile_group *out);
-int add_request(struct reconciler *r, struct place_request p, struct reconcile_group *out);
-static inline struct place_request replacement_of(struct task_group *g, const struct allocation *x,
-                                                  enum stop_reason stop_reason)
-{
-    return (struct place_request){
-        .name = x->name, .group = g, .previous = x, .stop_reason = stop_reason};
-}
-/* Returns the allocation's name, or a free one if its index is beyond the count. NULL: memory. */
-const char *name_of_replacement(struct reconciler *r, const struct task_group *g,
-                                struct group_sets *s, const struct allocation *x);
-/* "job.group[3]"; NULL: memory. */
-const char *member_name(struct reconciler *r, const struct task_group *g, int64_t index);
-/* In the place of one that has failed. Its tracker is NULL if memory is short. */
-struct place_request reschedule_of(const struct reconciler *r, struct task_group *g,
-                                   const struct allocation *x);
-/* Notes what update_class() said of a living allocation; destructive ones go to the list. */
-int take_update(struct reconciler *r, const struct allocation *x, enum change c,
-                struct alloc_list *destructive, struct reconcile_group *out);
+void reconcile_group(struct reconciler *r, struct group_state *s);
 /* Counts the allocations in `keep` and `migrate`. */
-struct availability count_available(struct reconciler *r, const struct group_sets *s,
-                                    const struct alloc_list *outdated, int64_t count);
+struct availability count_available(struct reconciler *r, const struct group_state *s,
+                                    int64_t count);
 /* Replaces outdated allocations as far as the safety rule allows, but at most `most` of them. The
  * others are left for another evaluation. */
-int place_destructive(struct reconciler *r, struct task_group *g, struct group_sets *s,
-                      struct alloc_list *outdated, struct availability *v, int64_t max_parallel,
-                      size_t most, struct reconcile_group *out);
-struct evaluation *new_followup(struct reconciler *r, nsec_t at, const char *trigger,
-                                const char *description);
-/* reconcile_system.c: all groups of a system job. Of `sets`, only `older` is filled in before. */
-int reconcile_everywhere(struct reconciler *r, struct group_sets *sets);
+void place_destructive(struct reconciler *r, struct group_state *s, struct availability *v,
+                       int64_t max_parallel, size_t most);
+
+/* reconcile_system.c: all groups of a system job. */
+void reconcile_everywhere(struct reconciler *r, struct group_state *states);
 /* csi_pins.c: directs the finished list of requests to the nodes that need a CSI plugin. */
-int pin_csi_plugins(struct reconciler *r);
+void pin_csi_plugins(struct reconciler *r);
 /* update.c: what a new job version means for a running allocation: 0 nothing, CHG_INPLACE or
  * CHG_DESTROY. */
 enum change update_class(struct reconciler *r, const struct task_group *g,
@@ -403,17 +378,50 @@ bool group_fits(struct reconciler *r, const struct task_group *g, const struct n
 /* What says so, as long as no other group is asked for. NULL: no memory. */
 struct feasible *group_checker(struct reconciler *r, const struct task_group *g);
 /* distinct.c. May one of an older version stay where it is? Then the place is taken. */
-int keep_distinct(struct reconciler *r, const struct task_group *g, const struct allocation *x,
-                  bool *ret_stays);
-/* reschedule.c */
-const struct reschedule_policy *alloc_policy(const struct allocation *a);
-nsec_t alloc_fail_time(const struct allocation *a);
-/* The tracker of prev's replacement. NULL when memory is short. */
+bool keep_distinct(struct reconciler *r, const struct task_group *g, const struct allocation *x);
+/* reschedule.c. The tracker of prev's replacement. NULL when memory is short. */
 struct reschedule_tracker *tracker_next(struct arena *a, const struct allocation *prev, nsec_t now);
 
-/* Doubles an arena array when full. The old piece stays until the arena goes. */
-int arena_grow(struct arena *a, void **items, size_t n, size_t *cap, size_t size);
-#define arena_push(a, list, n_, cap_, x)                                                           \
-    (arena_grow((a), (void **)&(list), (n_), &(cap_), sizeof(*(list))) < 0                         \
-         ? -ENOMEM                                                                                 \
-         : ((list)[(n_)++] = (x), 0))
+/* requests.c. Doubles an arena array when full. The old piece stays until the arena goes. */
+bool array_grow(struct reconciler *r, void **items, size_t n, size_t *cap, size_t size);
+#define array_push(r, list, n_, cap_, x)                                                           \
+    (array_grow((r), (void **)&(list), (n_), &(cap_), sizeof(*(list)))                             \
+         ? (void)((list)[(n_)++] = (x))                                                            \
+         : (void)0)
+struct alloc_list alloc_list_with_capacity(struct reconciler *r, size_t n);
+void add_alloc(struct reconciler *r, struct alloc_list *l, const struct allocation *x);
+void add_object(struct reconciler *r, struct objs *l, const void *object);
+void add_entry(struct reconciler *r, struct map *m, struct str key, const void *value);
+/* Returns the index of that group in the result, to which it is added if it is new, or the number
+ * of groups if memory is short. The index `hint` is tried first. */
+size_t group_index(struct reconciler *r, const char *name, size_t hint);
+void alloc_list_sort(struct alloc_list *l); /* by the index of the name */
+/* Puts those first that contribute least. Equals are in the order of alloc_list_sort(), rotated to
+ * begin at the position `first`. */
+void alloc_list_sort_by_standing(struct reconciler *r, struct alloc_list *l, size_t first);
+/* Returns the number of indexes that covers both the count and the names in the list. */
+size_t names_end(const struct alloc_list *l, int64_t count);
+void take_names(struct name_index *names, const struct alloc_list *l);
+/* STOP_LOST also sets the client status to ALLOC_LOST. */
+void add_stop(struct reconciler *r, const struct allocation *x, enum stop_reason why);
+/* Notes what update_class() said of a living allocation; destructive ones go to `outdated`. */
+void take_update(struct reconciler *r, struct group_state *s, const struct allocation *x,
+                 enum change c);
+/* add_place() chooses the request's version and its fallback; the others take it as it is. */
+void add_place(struct reconciler *r, struct group_state *s, struct place_request p);
+void add_request(struct reconciler *r, struct reconcile_group *out, struct place_request p);
+void add_destructive(struct reconciler *r, struct reconcile_group *out, struct place_request p);
+/* Returns a request for the allocation's successor. That of a system job has the same node. */
+struct place_request replacement_of(const struct reconciler *r, struct task_group *g,
+                                    const struct allocation *x, enum stop_reason stop_reason);
+/* In the place of one that has failed. */
+struct place_request reschedule_of(struct reconciler *r, struct task_group *g,
+                                   const struct allocation *x);
+/* Returns the allocation's name, or a free one if its index is beyond the count. */
+const char *name_of_replacement(struct reconciler *r, struct group_state *s,
+                                const struct allocation *x);
+/* Returns "job.group[3]", or NULL if the reconciler has aborted. */
+const char *member_name(struct reconciler *r, const struct task_group *g, int64_t index);
+/* Returns the new evaluation, or NULL if memory is short. */
+struct evaluation *add_followup(struct reconciler *r, nsec_t at, const char *trigger,
+                                const char *description);

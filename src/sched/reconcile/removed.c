@@ -23,7 +23,7 @@ struct succession {
 struct removal {
     struct succession known; /* The cached result for the previous removed group. */
     struct reconciler *r;
-    const struct group_sets *sets; /* One for each group that the job still has. */
+    const struct group_state *states; /* One for each group that the job still has. */
     size_t n_living;
     struct removed_group *groups; /* Indexed like the result's groups. */
     const struct job *milestone;  /* The result of versions_milestone(). */
@@ -32,17 +32,16 @@ struct removal {
     int64_t most;
 };
 
-int stop_needless(struct reconciler *r, const struct allocation *x, struct reconcile_group *out)
+void stop_needless(struct reconciler *r, const struct allocation *x, struct reconcile_group *out)
 {
     /* A failed allocation that was not replaced still holds its slot. Stopping it lets a later run
      * of the job get a new one. */
-    if (x->desired_status == ALLOC_RUN && x->client_status == ALLOC_FAILED)
-        return add_stop(r, x, STOP_NOT_NEEDED, -1);
-    if (alloc_terminal(x))
-        return 0;
-    out->updates.stop++;
-    return node_lost(r, x) ? add_stop(r, x, STOP_LOST, ALLOC_LOST)
-                           : add_stop(r, x, STOP_NOT_NEEDED, -1);
+    if (x->desired_status == ALLOC_RUN && x->client_status == ALLOC_FAILED) {
+        add_stop(r, x, STOP_NOT_NEEDED);
+    } else if (!alloc_terminal(x)) {
+        out->updates.stop++;
+        add_stop(r, x, node_lost(r, x) ? STOP_LOST : STOP_NOT_NEEDED);
+    }
 }
 
 bool may_outlive_group(const struct reconciler *r, const struct allocation *x)
@@ -60,13 +59,10 @@ static bool is_in_stable_version(const struct removal *m, const char *name)
 
 static bool has_worked(const struct removal *m, size_t k)
 {
-    const struct alloc_list *l = &m->groups[k].allocs;
-    for (size_t i = 0; i < l->n; i++) {
-        const struct allocation *x = l->items[i];
+    OBJS_FOR (const struct allocation, x, m->groups[k].allocs)
         if (!alloc_is_canary(x) && (!alloc_terminal(x) || alloc_was_healthy(x)) &&
             (!m->milestone || x->job_version > m->milestone->version))
             return true;
-    }
     return is_in_stable_version(m, m->r->out->groups[k].name);
 }
 
@@ -74,13 +70,12 @@ static bool has_worked(const struct removal *m, size_t k)
  * without it. The job's history may have dropped a version that allocations still have. */
 static const struct job *find_last_version(const struct removal *m, size_t k)
 {
-    const struct alloc_list *l = &m->groups[k].allocs;
     const struct job *last = m->r->in->job;
     while (last && !job_find_group(last, m->r->out->groups[k].name))
         last = version_before(m->r, last->version);
-    for (size_t i = 0; i < l->n; i++)
-        if (l->items[i]->job && (!last || l->items[i]->job_version > last->version))
-            last = l->items[i]->job;
+    OBJS_FOR (const struct allocation, x, m->groups[k].allocs)
+        if (x->job && (!last || x->job_version > last->version))
+            last = x->job;
     const bool is_past = last && m->milestone && m->milestone->version > last->version;
     return last && !last->stop && !is_past ? last : NULL;
 }
@@ -105,9 +100,9 @@ static size_t find_successor(const struct removal *m, const struct job *last,
         if (!adds_group(v, base))
             return best;
     for (size_t i = 0; i < m->n_living; i++) {
-        const struct group_progress *p = &m->sets[i].progress;
+        const struct group_progress *p = &m->states[i].progress;
         if (p->is_unproven && !job_find_group(base, m->r->out->groups[i].name) &&
-            (best == m->n_living || p->serving < m->sets[best].progress.serving))
+            (best == m->n_living || p->serving < m->states[best].progress.serving))
             best = i;
     }
     return best;
@@ -131,19 +126,19 @@ static int64_t count_starting(const struct removal *m, const struct job *last)
     int64_t n = 0;
     for (size_t i = 0; i < m->n_living; i++)
         if (!job_find_group(last, m->r->out->groups[i].name))
-            n += m->sets[i].progress.running - m->sets[i].progress.serving;
+            n += m->states[i].progress.running - m->states[i].progress.serving;
     return n;
 }
 
 /* Adds the allocations that the safety rule lets the successor displace. Only one successor gets
  * offers in an evaluation, because the limit is for all of them together. */
-static int add_offers(struct removal *m, size_t k, const struct succession *s)
+static void add_offers(struct removal *m, size_t k, const struct succession *s)
 {
     struct reconciler *r = m->r;
     const struct removed_group *group = &m->groups[k];
-    const struct group_progress *p = &m->sets[s->successor].progress;
+    const struct group_progress *p = &m->states[s->successor].progress;
     if (!p->lacks_places || (m->offered.n && m->taker != s->successor))
-        return 0;
+        return;
     const int64_t own_count = job_find_group(s->last, r->out->groups[k].name)->count;
     struct availability v = {.count = is_everywhere(r) ? p->wanted : MIN(p->wanted, own_count),
                              .serving = group->serving + p->serving + s->namesakes};
@@ -151,32 +146,18 @@ static int add_offers(struct removal *m, size_t k, const struct succession *s)
     while (spare < group->serving && availability_take(&v, STANDING_SERVING, p->max_parallel))
         spare++;
     const size_t before = m->offered.n;
-    for (size_t i = 0; i < group->allocs.n; i++) {
-        const struct allocation *x = group->allocs.items[i];
-        if (may_outlive_group(r, x) && (spare || standing_of(r, x) != STANDING_SERVING) &&
-            alloc_list_add(r->a, &m->offered, x) < 0)
-            return -ENOMEM;
-    }
+    OBJS_FOR (const struct allocation, x, group->allocs)
+        if (may_outlive_group(r, x) && (spare || standing_of(r, x) != STANDING_SERVING))
+            add_alloc(r, &m->offered, x);
     if (m->offered.n == before)
-        return 0;
+        return;
     m->taker = s->successor;
     m->most = MIN(m->most, p->max_parallel - s->starting);
     if (spare && spare < group->serving)
         m->most = MIN(m->most, spare);
-    return 0;
 }
 
 /* --- all removed groups --- */
-
-static int stop_group(struct removal *m, size_t k)
-{
-    struct removed_group *group = &m->groups[k];
-    for (size_t i = 0; i < group->allocs.n; i++)
-        if (stop_needless(m->r, group->allocs.items[i], &m->r->out->groups[k]) < 0)
-            return -ENOMEM;
-    group->serving = 0;
-    return 0;
-}
 
 /* Comparing two versions is quadratic in their groups, so the result is cached. */
 static const struct succession *find_succession(struct removal *m, const struct job *last,
@@ -194,75 +175,67 @@ static const struct succession *find_succession(struct removal *m, const struct 
     return &m->known;
 }
 
-static int stop_or_keep_group(struct removal *m, size_t k, bool may_be_outgoing)
+static void stop_or_keep_group(struct removal *m, size_t k, bool may_be_outgoing)
 {
     struct reconciler *r = m->r;
     const char *name = r->out->groups[k].name;
     const struct job *last = may_be_outgoing && has_worked(m, k) ? find_last_version(m, k) : NULL;
     const struct succession *s = last ? find_succession(m, last, name) : NULL;
-    if (last && !s)
-        return -E2BIG;
-    if (!s || s->successor == m->n_living)
-        return stop_group(m, k);
-    const struct group_progress *p = &m->sets[s->successor].progress;
+    if (!s || s->successor == m->n_living) {
+        OBJS_FOR (const struct allocation, x, m->groups[k].allocs)
+            stop_needless(r, x, &r->out->groups[k]);
+        m->groups[k].serving = 0;
+        return;
+    }
+    const struct group_progress *p = &m->states[s->successor].progress;
     const struct outgoing o = {.version = (struct job *)(uintptr_t)last,
                                .group = k,
                                .allocs = m->groups[k].allocs,
-                               .successor = r->in->job->task_groups.items[s->successor],
+                               .successor = m->states[s->successor].group,
                                .substitutes = p->serving + s->namesakes,
                                .reserved =
                                    p->is_held_back ? 0 : p->running + p->failed - p->serving,
                                .is_held_back = p->is_held_back};
-    if (add_offers(m, k, s) < 0)
-        return -ENOMEM;
-    return arena_push(r->a, r->outgoing, r->n_outgoing, r->cap_outgoing, o);
+    add_offers(m, k, s);
+    array_push(r, r->outgoing, r->n_outgoing, r->cap_outgoing, o);
 }
 
 /* The allocations of a stable group may all have made way, and been collected since. */
-static int add_stable_groups(const struct removal *m)
+static void add_stable_groups(const struct removal *m)
 {
-    struct reconciler *r = m->r;
-    if (!m->milestone || m->milestone->stop)
-        return 0;
     size_t next = 0;
-    OBJS_FOR (const struct task_group, g, m->milestone->task_groups) {
-        next = group_index(r, g->name, next) + 1;
-        if (next > r->out->n_groups)
-            return -ENOMEM;
-    }
-    return 0;
+    if (m->milestone && !m->milestone->stop)
+        OBJS_FOR (const struct task_group, g, m->milestone->task_groups)
+            next = group_index(m->r, g->name, next) + 1;
 }
 
-int sort_removed_groups(struct reconciler *r, const struct group_sets *sets, const size_t *of,
-                        size_t n_living)
+void sort_removed_groups(struct reconciler *r, const struct group_state *states, const size_t *of,
+                         size_t n_living)
 {
-    struct removal m = {.r = r, .sets = sets, .n_living = n_living, .most = INT64_MAX};
+    struct removal m = {.r = r, .states = states, .n_living = n_living, .most = INT64_MAX};
     bool is_unproven = false;
     for (size_t i = 0; i < n_living; i++)
-        is_unproven |= sets[i].progress.is_unproven;
+        is_unproven |= states[i].progress.is_unproven;
     m.milestone = is_unproven ? versions_milestone(r) : NULL;
-    if (add_stable_groups(&m) < 0)
-        return -ENOMEM;
+    add_stable_groups(&m);
     if (r->out->n_groups == n_living)
-        return 0;
-    if (!(m.groups = arena_array(r->a, struct removed_group, r->out->n_groups)))
-        return -ENOMEM;
-    for (size_t i = 0; i < r->in->n_allocs; i++) {
-        const struct allocation *x = r->in->allocs[i];
-        if (of[i] < n_living)
+        return;
+    if (!(m.groups = check_oom(r, arena_array(r->a, struct removed_group, r->out->n_groups))))
+        return;
+    OBJS_FOR (const struct allocation, x, r->allocs) {
+        const size_t k = of[x_i];
+        if (k < n_living)
             continue;
-        m.groups[of[i]].serving +=
+        m.groups[k].serving +=
             is_unproven && may_outlive_group(r, x) && standing_of(r, x) == STANDING_SERVING;
-        if ((is_of_purged_job(r->in->job, x)
-                 ? stop_needless(r, x, &r->out->groups[of[i]])
-                 : alloc_list_add(r->a, &m.groups[of[i]].allocs, x)) < 0)
-            return -ENOMEM;
+        if (is_of_purged_job(r->in->job, x))
+            stop_needless(r, x, &r->out->groups[k]);
+        else
+            add_alloc(r, &m.groups[k].allocs, x);
     }
-    int e = 0;
-    for (size_t k = n_living; e == 0 && k < r->out->n_groups; k++)
-        e = stop_or_keep_group(&m, k, is_unproven);
-    if (e < 0 || !m.offered.n)
-        return e;
-    return offer_vacancies(r, r->in->job->task_groups.items[m.taker], &m.offered,
-                           (struct vacancy_terms){STOP_UPDATING, m.most});
+    for (size_t k = n_living; k < r->out->n_groups && !has_aborted(r); k++)
+        stop_or_keep_group(&m, k, is_unproven);
+    if (m.offered.n)
+        offer_vacancies(r, states[m.taker].group, &m.offered,
+                        (struct vacancy_terms){STOP_UPDATING, m.most});
 }

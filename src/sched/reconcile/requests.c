@@ -4,24 +4,40 @@
 #include "model/migration.h"
 #include "sched/reconcile/reconcile_impl.h"
 
-int arena_grow(struct arena *a, void **items, size_t n, size_t *cap, size_t size)
+bool array_grow(struct reconciler *r, void **items, size_t n, size_t *cap, size_t size)
 {
     if (n < *cap)
-        return 0;
+        return true;
     size_t fresh = MAX(*cap * 2, (size_t)16);
-    void *p = arena_calloc(a, fresh, size);
+    void *p = check_oom(r, arena_calloc(r->a, fresh, size));
     if (!p)
-        return -ENOMEM;
+        return false;
     if (n)
         memcpy(p, *items, n * size);
     *items = p;
     *cap = fresh;
-    return 0;
+    return true;
 }
 
-int alloc_list_add(struct arena *a, struct alloc_list *l, const struct allocation *x)
+struct alloc_list alloc_list_with_capacity(struct reconciler *r, size_t n)
 {
-    return arena_push(a, l->items, l->n, l->cap, x);
+    const struct allocation **items = arena_array(r->a, const struct allocation *, n);
+    return (struct alloc_list){items, .cap = items ? n : 0};
+}
+
+void add_alloc(struct reconciler *r, struct alloc_list *l, const struct allocation *x)
+{
+    array_push(r, l->items, l->n, l->cap, x);
+}
+
+void add_object(struct reconciler *r, struct objs *l, const void *object)
+{
+    r->is_out_of_memory |= objs_add(r->a, l, (void *)object) < 0;
+}
+
+void add_entry(struct reconciler *r, struct map *m, struct str key, const void *value)
+{
+    r->is_out_of_memory |= map_put(m, key, (void *)value, NULL) < 0;
 }
 
 size_t group_index(struct reconciler *r, const char *name, size_t hint)
@@ -33,8 +49,8 @@ size_t group_index(struct reconciler *r, const char *name, size_t hint)
     while (i < out->n_groups && !streq(out->groups[i].name, name))
         i++;
     if (i == out->n_groups)
-        (void)arena_push(r->a, out->groups, out->n_groups, r->cap_groups,
-                         (struct reconcile_group){.name = name});
+        array_push(r, out->groups, out->n_groups, r->cap_groups,
+                   (struct reconcile_group){.name = name});
     return i;
 }
 
@@ -54,17 +70,26 @@ void alloc_list_sort(struct alloc_list *l)
         qsort(l->items, l->n, sizeof(*l->items), by_index);
 }
 
-int alloc_list_sort_by_standing(struct reconciler *r, struct alloc_list *l)
+void alloc_list_sort_by_standing(struct reconciler *r, struct alloc_list *l, size_t first)
 {
     struct alloc_list by[STANDING_SERVING + 1] = {0};
-    for (size_t i = 0; i < l->n; i++)
-        if (alloc_list_add(r->a, &by[standing_of(r, l->items[i])], l->items[i]) < 0)
-            return -ENOMEM;
+    alloc_list_sort(l);
+    for (size_t i = 0; i < l->n; i++) {
+        const struct allocation *x = l->items[(first + i) % l->n];
+        add_alloc(r, &by[standing_of(r, x)], x);
+    }
     l->n = 0;
     for (size_t s = 0; s < ARRAY_LEN(by); s++)
-        for (size_t i = 0; i < by[s].n; i++)
-            l->items[l->n++] = by[s].items[i];
-    return 0;
+        OBJS_FOR (const struct allocation, x, by[s])
+            l->items[l->n++] = x;
+}
+
+size_t names_end(const struct alloc_list *l, int64_t count)
+{
+    int64_t end = MAX(count, (int64_t)0);
+    OBJS_FOR (const struct allocation, x, *l)
+        end = MAX(end, alloc_name_index(x->name) + 1);
+    return (size_t)end;
 }
 
 void take_names(struct name_index *names, const struct alloc_list *l)
@@ -75,105 +100,101 @@ void take_names(struct name_index *names, const struct alloc_list *l)
 
 bool node_lost(const struct reconciler *r, const struct allocation *x)
 {
-    return node_is_lost(r->in->node_cb(r->in->ctx, &x->node_id));
+    return node_is_lost(node_of(r, x));
 }
 
 /* --- stops, updates and placements --- */
 
-int add_stop(struct reconciler *r, const struct allocation *x, enum stop_reason why, int32_t client)
+void add_stop(struct reconciler *r, const struct allocation *x, enum stop_reason why)
 {
-    struct stop_request s = {.alloc = x, .reason = why, .client_status = client};
-    bool asked = alloc_should_migrate(x);
-    if (is_frozen(r) && why == STOP_NOT_NEEDED && !asked && !alloc_is_canary(x) &&
+    const struct stop_request s = {x, why, .client_status = why == STOP_LOST ? ALLOC_LOST : -1};
+    if (is_frozen(r) && why == STOP_NOT_NEEDED && !alloc_should_migrate(x) && !alloc_is_canary(x) &&
         !is_of_purged_job(r->in->job, x))
-        return 0; /* The new version may not be deployed yet. */
-    return arena_push(r->a, r->out->stop, r->out->n_stop, r->cap_stop, s);
-}
-
-int add_later(struct reconciler *r, struct group_sets *s, const struct allocation *x, nsec_t at)
-{
-    struct later l = {x, at};
-    return arena_push(r->a, s->later, s->n_later, s->cap_later, l);
+        return; /* The new version may not be deployed yet. */
+    array_push(r, r->out->stop, r->out->n_stop, r->cap_stop, s);
 }
 
 const char *member_name(struct reconciler *r, const struct task_group *g, int64_t index)
 {
-    if (!budget_fits(&r->budget, 0))
+    if (r->is_out_of_memory || !budget_fits(&r->budget, 0))
         return NULL;
-    return arena_printf(r->a, "%s.%s[%lld]", r->in->job->id, g->name, (long long)index);
+    return check_oom(r,
+                     arena_printf(r->a, "%s.%s[%lld]", r->in->job->id, g->name, (long long)index));
 }
 
-struct place_request reschedule_of(const struct reconciler *r, struct task_group *g,
+struct place_request replacement_of(const struct reconciler *r, struct task_group *g,
+                                    const struct allocation *x, enum stop_reason stop_reason)
+{
+    const struct node *n = is_everywhere(r) ? node_of(r, x) : NULL;
+    return (struct place_request){
+        .name = x->name, .group = g, .node = n, .previous = x, .stop_reason = stop_reason};
+}
+
+struct place_request reschedule_of(struct reconciler *r, struct task_group *g,
                                    const struct allocation *x)
 {
-    return (struct place_request){
-        .name = x->name,
-        .group = g,
-        .previous = x,
-        .stop_reason = STOP_RESCHEDULED,
-        .tracker = tracker_next(r->a, x, r->in->now),
-    };
+    struct place_request p = replacement_of(r, g, x, STOP_RESCHEDULED);
+    p.tracker = check_oom(r, tracker_next(r->a, x, r->in->now));
+    return p;
 }
 
-bool awaits_promotion(const struct reconciler *r, const struct allocation *x)
+void take_update(struct reconciler *r, struct group_state *s, const struct allocation *x,
+                 enum change c)
 {
-    if (!rollout_has(r, x) || r->deployment->status == DEPLOYMENT_FAILED)
-        return false;
-    const struct deployment_state *s = omap_get(&r->deployment->task_groups, x->task_group);
-    return s && !s->promoted;
-}
-
-int take_update(struct reconciler *r, const struct allocation *x, enum change c,
-                struct alloc_list *destructive, struct reconcile_group *out)
-{
-    if (c == CHG_DESTROY)
-        return alloc_list_add(r->a, destructive, x);
-    if (c != CHG_INPLACE) {
-        out->updates.ignore++;
-        return 0;
+    if (c == CHG_DESTROY) {
+        add_alloc(r, &s->outdated, x);
+    } else if (c == CHG_INPLACE) {
+        s->out->updates.in_place++;
+        resize_commit(r, x, s->out);
+        array_push(r, r->out->inplace, r->out->n_inplace, r->cap_inplace, x);
+    } else {
+        s->out->updates.ignore++;
     }
-    out->updates.in_place++;
-    if (resize_commit(r, x, out) < 0)
-        return -ENOMEM;
-    return arena_push(r->a, r->out->inplace, r->out->n_inplace, r->cap_inplace, x);
 }
 
-int add_request(struct reconciler *r, struct place_request p, struct reconcile_group *out)
+void add_request(struct reconciler *r, struct reconcile_group *out, struct place_request p)
 {
     out->queued++;
-    return arena_push(r->a, r->out->place, r->out->n_place, r->cap_place, p);
+    array_push(r, r->out->place, r->out->n_place, r->cap_place, p);
 }
 
-int add_place(struct reconciler *r, struct place_request p, struct reconcile_group *out)
+void add_destructive(struct reconciler *r, struct reconcile_group *out, struct place_request p)
+{
+    out->queued++;
+    array_push(r, r->destructive, r->n_destructive, r->cap_destructive, p);
+}
+
+void add_place(struct reconciler *r, struct group_state *s, struct place_request p)
 {
     const struct place_request newest = p;
-    versions_choose(r, &p);
+    versions_choose(r, s, &p);
     /* The newest version may be the only one that suits a node which joins. */
-    if (is_everywhere(r) && p.job && !p.previous &&
-        !(p.fallback = arena_memdup(r->a, &newest, sizeof(newest))))
-        return -ENOMEM;
+    if (is_everywhere(r) && p.job && !p.previous)
+        p.fallback = check_oom(r, arena_memdup(r->a, &newest, sizeof(newest)));
     /* A system job's earlier version returns only to a node that was meant to keep it. */
-    if ((!is_everywhere(r) || was_wanted(p.previous)) && versions_add_fallback(r, &p, &p) < 0)
-        return -ENOMEM;
-    return add_request(r, p, out);
+    if (!is_everywhere(r) || was_wanted(p.previous))
+        versions_add_fallback(r, s, &p, &p);
+    add_request(r, s->out, p);
 }
 
 /* Scaling down leaves a gap in the indexes if it stops a failed allocation. This closes it. */
-const char *name_of_replacement(struct reconciler *r, const struct task_group *g,
-                                struct group_sets *s, const struct allocation *x)
+const char *name_of_replacement(struct reconciler *r, struct group_state *s,
+                                const struct allocation *x)
 {
+    const struct task_group *g = s->group;
     if (is_everywhere(r) || is_batch(r) || alloc_name_index(x->name) < g->count ||
         group_is_indexed(g))
         return x->name;
     const int64_t index = name_index_next(&s->names);
-    return index >= 0 && index < g->count ? member_name(r, g, index) : x->name;
+    const char *name = index >= 0 && index < g->count ? member_name(r, g, index) : NULL;
+    return name ? name : x->name;
 }
 
-struct evaluation *new_followup(struct reconciler *r, nsec_t at, const char *trigger,
+struct evaluation *add_followup(struct reconciler *r, nsec_t at, const char *trigger,
                                 const char *description)
 {
     const struct job *j = r->in->job;
-    struct evaluation *e = model_new(&evaluation_schema, r->a);
+    struct evaluation *e = check_oom(r, model_new(&evaluation_schema, r->a));
     if (!e)
         return NULL;
     uuid_from_seed(r->seed, &e->id);
@@ -187,5 +208,6 @@ struct evaluation *new_followup(struct reconciler *r, nsec_t at, const char *tri
     e->status_description = description;
     e->previous_eval = r->in->eval->id;
     e->wait_until = at;
+    array_push(r, r->out->followups, r->out->n_followups, r->cap_followups, e);
     return e;
 }

@@ -60,19 +60,16 @@ bool is_scaled_since(struct reconciler *r, const struct deployment *d)
            (has_outdated_allocs(r) || has_unproven_group(r, d));
 }
 
-bool has_only_failed_trials(struct reconciler *r, const struct task_group *g,
-                            const struct group_sets *s)
+bool has_only_failed_trials(struct reconciler *r, const struct group_state *s)
 {
     uint64_t newest_bad = 0, newest_good = 0;
-    for (size_t i = 0; i < s->older.n; i++) {
-        const struct allocation *x = s->older.items[i];
+    OBJS_FOR (const struct allocation, x, s->older)
         if (!is_of_purged_job(r->in->job, x) && !alloc_is_canary(x) &&
             health_is_bad(x->deployment_status))
             newest_bad = MAX(newest_bad, x->job_version);
-    }
     OBJS_FOR (const struct instance, i, r->in->instances)
         if (!i->is_canary && i->unhealthy_version < r->in->job->version &&
-            streq(i->task_group, g->name))
+            streq(i->task_group, s->group->name))
             newest_bad = MAX(newest_bad, i->unhealthy_version);
     for (size_t i = 0; newest_bad && i < s->keep.n; i++)
         if (alloc_was_healthy(s->keep.items[i]))

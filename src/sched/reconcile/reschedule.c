@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The reschedule policy of a failed allocation: delay functions, attempts, tracker. */
+#include <errno.h>
+
 #include "sched/reconcile/reconcile_impl.h"
 #include "model/ending.h"
 
 #define UNLIMITED_EVENTS_KEPT 5
 
-const struct reschedule_policy *alloc_policy(const struct allocation *a)
+static const struct reschedule_policy *alloc_policy(const struct allocation *a)
 {
     const struct task_group *g = a->job ? job_find_group(a->job, a->task_group) : NULL;
     return g ? g->reschedule : NULL;
@@ -17,7 +19,7 @@ static const struct reschedule_event *past(const struct allocation *a, size_t ba
     return t && t->events.n > back ? t->events.items[t->events.n - 1 - back] : NULL;
 }
 
-nsec_t alloc_fail_time(const struct allocation *a)
+static nsec_t alloc_fail_time(const struct allocation *a)
 {
     nsec_t last = 0;
     for (size_t i = 0; i < a->task_states.n; i++)

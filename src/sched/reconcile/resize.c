@@ -58,7 +58,7 @@ static bool is_held_by_deployment(const struct reconciler *r, const struct task_
 {
     const struct deployment *d = r->deployment;
     const struct deployment_state *s = d ? omap_get(&d->task_groups, g->name) : NULL;
-    return r->hold == HOLD_PAUSED || (d && !deployment_runs(d)) || (s && s->desired_canaries);
+    return rollout_is_held(r) || (s && s->desired_canaries);
 }
 
 static bool client_can_resize(const struct node *n, const struct task_group *was,
@@ -71,9 +71,9 @@ static bool client_can_resize(const struct node *n, const struct task_group *was
     return true;
 }
 
-/* Returns 1 if the node and the quota have the capacity, 0 if not, or a negative errno. */
-static int reserve_growth(struct reconciler *r, const struct task_group *g, const struct node *n,
-                          const struct allocation *x, const struct allocation *resized)
+/* Returns whether the node and the quota have the capacity. */
+static bool reserve_growth(struct reconciler *r, const struct task_group *g, const struct node *n,
+                           const struct allocation *x, const struct allocation *resized)
 {
     const struct probe_terms terms = {r->in->snap, &r->budget, r->in->job, g, ""};
     struct probe *p = r->growth = r->growth ?: probe_new(r->a, &terms);
@@ -83,42 +83,39 @@ static int reserve_growth(struct reconciler *r, const struct task_group *g, cons
     struct resize_request q = {x, resources_growth(x->resources, resized->resources)};
     for (size_t i = 0; quota && i < QUOTA_COUNTERS; i++)
         q.quota_growth.of[i] = MAX(after.of[i] - before.of[i], (int64_t)0);
-    const int fits = p ? probe_claim_growth(p, n, &q, resized) : -ENOMEM;
+    const int fits = check_oom(r, p) ? probe_claim_growth(p, n, &q, resized) : 0;
+    r->is_out_of_memory |= fits < 0;
     if (fits <= 0)
-        return fits;
-    if (resources_hold_memory(x->resources) &&
-        !(q.planned = model_copy(&allocated_resources_schema, r->a, resized->resources)))
-        return -ENOMEM;
-    void *kept = arena_memdup(r->a, &q, sizeof(q));
-    return kept && map_put(&r->resizes, uuid_key(&x->id), kept, NULL) == 0 ? 1 : -ENOMEM;
+        return false;
+    if (resources_hold_memory(x->resources))
+        q.planned = check_oom(r, model_copy(&allocated_resources_schema, r->a, resized->resources));
+    const struct resize_request *kept = check_oom(r, arena_memdup(r->a, &q, sizeof(q)));
+    if (kept)
+        add_entry(r, &r->resizes, uuid_key(&x->id), kept);
+    return true;
 }
 
-int resize_reserve(struct reconciler *r, const struct task_group *g, const struct allocation *x,
-                   enum change *c)
+bool resize_reserve(struct reconciler *r, const struct task_group *g, const struct allocation *x)
 {
-    if (*c != CHG_DESTROY || alloc_terminal(x) || !x->resources || !resize_suffices(r, x->job, g) ||
+    if (alloc_terminal(x) || !x->resources || !resize_suffices(r, x->job, g) ||
         is_held_by_deployment(r, g))
-        return 0;
-    const struct node *n = r->in->node_cb(r->in->ctx, &x->node_id);
+        return false;
+    const struct node *n = node_of(r, x);
     const struct task_group *was = job_find_group(x->job, g->name);
     if (!n || !client_can_resize(n, was, g) || !group_fits(r, g, n))
-        return 0;
+        return false;
     cleanup_arena struct arena *scratch = arena_new(0);
     struct allocation resized = *x;
     resized.resources =
         scratch ? model_copy(&allocated_resources_schema, scratch, x->resources) : NULL;
-    if (!resized.resources)
-        return -ENOMEM;
-    const int fits =
-        resources_resize(resized.resources, was, g, 0) ? reserve_growth(r, g, n, x, &resized) : 0;
-    if (fits > 0)
-        *c = CHG_INPLACE;
-    return MIN(fits, 0);
+    return check_oom(r, resized.resources) && resources_resize(resized.resources, was, g, 0) &&
+           reserve_growth(r, g, n, x, &resized);
 }
 
-int resize_commit(struct reconciler *r, const struct allocation *x, struct reconcile_group *out)
+void resize_commit(struct reconciler *r, const struct allocation *x, struct reconcile_group *out)
 {
-    struct resize_request *q = map_get(&r->resizes, uuid_key(&x->id));
+    const struct resize_request *q = map_get(&r->resizes, uuid_key(&x->id));
     out->updates.resize += q != NULL;
-    return q ? objs_add(r->a, &r->out->resizes, q) : 0;
+    if (q)
+        add_object(r, &r->out->resizes, q);
 }

@@ -15,7 +15,7 @@ static bool reports_health(const struct node *n)
 
 /* A system job has one deployment for each version: a node that missed it catches up without
  * canaries. */
-static bool system_deploys(const struct reconciler *r, const struct group_sets *s)
+static bool system_deploys(const struct reconciler *r, const struct group_state *s)
 {
     const struct reconcile_input *in = r->in;
     const struct deployment *last = in->deployment;
@@ -56,7 +56,7 @@ static int64_t system_canaries(const struct update_strategy *u, size_t n_replace
 
 static struct deployment *new_deployment(struct reconciler *r)
 {
-    struct deployment *d = deployment_new(r->a, r->in->job);
+    struct deployment *d = check_oom(r, deployment_new(r->a, r->in->job));
     if (!d)
         return NULL;
     if (r->joint)
@@ -67,19 +67,18 @@ static struct deployment *new_deployment(struct reconciler *r)
     return d;
 }
 
-static int inherit_failure(struct reconciler *r, const struct deployment *failed)
+static void inherit_failure(struct reconciler *r, const struct deployment *failed)
 {
     struct deployment *d = new_deployment(r);
     if (!d)
-        return -ENOMEM;
+        return;
     d->status = DEPLOYMENT_FAILED;
     d->status_description = DEPLOYMENT_STILL_FAILED;
     d->task_groups = failed->task_groups;
     r->deployment = r->out->begun = d;
-    return 0;
 }
 
-int rollout_init(struct reconciler *r)
+void rollout_init(struct reconciler *r)
 {
     const struct deployment *d = r->in->deployment;
     const struct job *j = r->in->job;
@@ -88,64 +87,65 @@ int rollout_init(struct reconciler *r)
         r->has_steps |= g->count > 0 && g->update && g->update->max_parallel > 0;
     }
     if (!d || !j || j->stop)
-        return 0;
+        return;
     if (!deployment_is_of(d, j)) {
-        if (d->status == DEPLOYMENT_FAILED)
-            return is_scaled_since(r, d) ? inherit_failure(r, d) : 0;
-        r->hold = d->paused_at && is_scaled_since(r, d) ? HOLD_PAUSED : HOLD_NONE;
-        return 0;
+        if (d->status == DEPLOYMENT_FAILED && is_scaled_since(r, d))
+            inherit_failure(r, d);
+        else if (d->status != DEPLOYMENT_FAILED && d->paused_at && is_scaled_since(r, d))
+            r->hold = HOLD_PAUSED;
+        return;
     }
     if (deployment_terminal(d) && d->status != DEPLOYMENT_FAILED)
-        return 0;
+        return;
     bool unplanned = d->multiregion && !d->task_groups.n;
     if (d->status == DEPLOYMENT_BLOCKED || (unplanned && deployment_runs(d))) {
         r->joint = d;
-        return 0;
+        return;
     }
     r->deployment = d;
     r->hold = unplanned ? HOLD_FROZEN : HOLD_NONE;
     r->rest = REST_NOTHING;
-    return 0;
+}
+
+bool rollout_is_held(const struct reconciler *r)
+{
+    return r->hold == HOLD_PAUSED || (r->deployment && !deployment_runs(r->deployment));
 }
 
 /* --- existing canaries --- */
 
-static int classify_dead_canary(struct reconciler *r, struct group_sets *s,
-                                const struct allocation *x)
+/* A canary whose plan was under way during the promotion waits for nothing. */
+static bool awaits_promotion(const struct reconciler *r, const struct allocation *x)
+{
+    if (!rollout_has(r, x) || rollout_has_failed(r))
+        return false;
+    const struct deployment_state *s = omap_get(&r->deployment->task_groups, x->task_group);
+    return s && !s->promoted;
+}
+
+static void classify_dead_canary(struct reconciler *r, struct group_state *s,
+                                 const struct allocation *x)
 {
     nsec_t at = 0;
-    if (!awaits_promotion(r, x))
-        return add_stop(r, x, STOP_NOT_NEEDED, -1);
-    enum replace when = replace_when(r, x, &at);
-    if (when == REPLACE_NOW)
-        return alloc_list_add(r->a, &s->canaries_again, x);
-    if (when == REPLACE_LATER && add_later(r, s, x, at) < 0)
-        return -ENOMEM;
-    return alloc_list_add(r->a, &s->canaries, x);
+    const enum replace when = replace_when(r, x, &at);
+    if (when == REPLACE_LATER)
+        add_later(r, s, x, at);
+    add_alloc(r, when == REPLACE_NOW ? &s->canaries_again : &s->canaries, x);
 }
 
-static int classify_absent_canary(struct reconciler *r, struct group_sets *s,
-                                  const struct allocation *x)
+void rollout_see_canary(struct reconciler *r, struct group_state *s, const struct allocation *x)
 {
-    enum absent a;
-    if (see_absent(r, x, &a) < 0)
-        return -ENOMEM;
-    return a <= ABSENT_OVER ? add_stop(r, x, STOP_LOST, ALLOC_LOST)
-                            : alloc_list_add(r->a, &s->canaries, x);
-}
-
-int rollout_see_canary(struct reconciler *r, struct group_sets *s, const struct allocation *x)
-{
-    if (alloc_terminal(x))
-        return classify_dead_canary(r, s, x);
+    const bool is_lost = !alloc_terminal(x) && node_lost(r, x);
     if (!awaits_promotion(r, x))
-        return node_lost(r, x) ? add_stop(r, x, STOP_LOST, ALLOC_LOST)
-                               : add_stop(r, x, STOP_NOT_NEEDED, -1);
-    if (node_lost(r, x))
-        return classify_absent_canary(r, s, x);
-    if (alloc_should_migrate(x))
-        return add_stop(r, x, STOP_MIGRATING, -1); /* The shortfall then causes a new canary. */
-    return alloc_list_add(r->a, &s->canaries, x);
+        add_stop(r, x, is_lost ? STOP_LOST : STOP_NOT_NEEDED);
+    else if (alloc_terminal(x))
+        classify_dead_canary(r, s, x);
+    else if (is_lost && see_absent(r, x) <= ABSENT_OVER)
+        add_stop(r, x, STOP_LOST);
+    else if (!is_lost && alloc_should_migrate(x))
+        add_stop(r, x, STOP_MIGRATING); /* The shortfall then causes a new canary. */
+    else
+        add_alloc(r, &s->canaries, x);
 }
 
 /* --- new canaries --- */
@@ -155,23 +155,6 @@ struct canary_names {
     struct name_index taken, kept; /* The indexes used by canaries, and by the other allocations. */
     size_t at;                     /* The position in the list of allocations to replace. */
 };
-
-static int canary_names_init(struct reconciler *r, const struct task_group *g,
-                             const struct group_sets *s, int64_t wanted, struct canary_names *c)
-{
-    int64_t end = MAX(g->count, (int64_t)0);
-    for (size_t i = 0; i < s->keep.n; i++) /* the count may have been higher */
-        end = MAX(end, alloc_name_index(s->keep.items[i]->name) + 1);
-    *c = (struct canary_names){0};
-    if (!budget_fits(&r->budget, (size_t)wanted) ||
-        name_index_init(r->a, &c->taken, (size_t)(end + wanted)) < 0 ||
-        name_index_init(r->a, &c->kept, (size_t)end) < 0)
-        return -ENOMEM;
-    take_names(&c->kept, &s->keep);
-    take_names(&c->taken, &s->canaries);
-    take_names(&c->taken, &s->canaries_again);
-    return 0;
-}
 
 /* Returns the next canary's index: first those of the allocations that canaries may replace, then
  * unused ones. */
@@ -194,39 +177,39 @@ static int64_t next_canary(struct canary_names *c, const struct name_index *name
         }
 }
 
-static int place_canary(struct reconciler *r, struct task_group *g, int64_t index,
-                        struct reconcile_group *out)
+static void place_canary(struct reconciler *r, struct group_state *s, struct place_request p)
 {
-    struct place_request p = {.name = member_name(r, g, index), .group = g, .canary = true};
-    out->updates.canary++;
-    return p.name ? add_place(r, p, out) : -ENOMEM;
+    p.canary = true;
+    s->out->updates.canary++;
+    add_place(r, s, p);
 }
 
-static int place_canaries(struct reconciler *r, struct task_group *g, struct group_sets *s,
-                          const struct alloc_list *replaced, int64_t wanted,
-                          struct reconcile_group *out)
+static void place_canaries(struct reconciler *r, struct group_state *s,
+                           const struct alloc_list *replaced)
 {
-    struct canary_names c;
-    int64_t n = wanted - (int64_t)(s->canaries.n + s->canaries_again.n);
-    if (canary_names_init(r, g, s, wanted, &c) < 0)
-        return -ENOMEM;
-    for (size_t i = 0; i < s->canaries_again.n; i++) {
-        struct place_request p = reschedule_of(r, g, s->canaries_again.items[i]);
-        p.canary = true;
-        out->updates.canary++;
-        if (!p.tracker || add_place(r, p, out) < 0)
-            return -ENOMEM;
+    const int64_t wanted = s->rollout.canaries;
+    const size_t end = names_end(&s->keep, s->group->count); /* the count may have been higher */
+    struct canary_names c = {0};
+    if (!budget_fits(&r->budget, (size_t)wanted))
+        return;
+    r->is_out_of_memory |= name_index_init(r->a, &c.taken, end + (size_t)wanted) < 0 ||
+                           name_index_init(r->a, &c.kept, end) < 0;
+    take_names(&c.kept, &s->keep);
+    take_names(&c.taken, &s->canaries);
+    take_names(&c.taken, &s->canaries_again);
+    OBJS_FOR (const struct allocation, x, s->canaries_again)
+        place_canary(r, s, reschedule_of(r, s->group, x));
+    int64_t missing = wanted - (int64_t)(s->canaries.n + s->canaries_again.n);
+    for (; missing > 0 && !has_aborted(r); missing--) {
+        const char *name = member_name(r, s->group, next_canary(&c, &s->names, replaced));
+        place_canary(r, s, (struct place_request){.name = name, .group = s->group});
     }
-    for (; n > 0; n--)
-        if (place_canary(r, g, next_canary(&c, &s->names, replaced), out) < 0)
-            return -ENOMEM;
-    return 0;
 }
 
 /* --- advancing one group --- */
 
 static bool uses_deployment(const struct reconciler *r, const struct update_strategy *u,
-                            const struct group_sets *s)
+                            const struct group_state *s)
 {
     if (is_frozen(r) || r->is_outgoing)
         return true;
@@ -248,9 +231,9 @@ static int64_t canaries_wanted(const struct reconciler *r, const struct update_s
 
 /* Canaries that could not be placed so far must not take the capacity of a once-healthy allocation
  * that has failed and is waiting for its reschedule delay. */
-static bool would_take_place_of_failed(const struct reconciler *r, const struct group_sets *s,
-                                       const struct deployment_state *known)
+static bool would_take_place_of_failed(const struct reconciler *r, const struct group_state *s)
 {
+    const struct deployment_state *known = s->rollout.known;
     nsec_t at;
     for (size_t i = 0; known && known->placed < known->desired_canaries && i < s->failed.n; i++) {
         const enum replace when = replace_when(r, s->failed.items[i], &at);
@@ -261,25 +244,26 @@ static bool would_take_place_of_failed(const struct reconciler *r, const struct 
     return false;
 }
 
-int rollout_begin(struct reconciler *r, struct task_group *g, struct group_sets *s,
-                  struct alloc_list *outdated, struct rollout *ro, struct reconcile_group *out)
+void rollout_begin(struct reconciler *r, struct group_state *s, struct alloc_list *outdated)
 {
     const struct deployment *d = r->deployment;
+    const struct task_group *g = s->group;
     const struct update_strategy *u = rollout_strategy(r, g);
-    *ro = (struct rollout){.on = uses_deployment(r, u, s)};
-    const bool held = r->hold == HOLD_PAUSED || (d && !deployment_runs(d));
-    if (ro->on) {
-        ro->known = d ? omap_get(&d->task_groups, g->name) : NULL;
-        ro->canaries = canaries_wanted(r, u, ro->known, outdated->n);
-        ro->waits = held || ro->canaries > 0;
-        ro->spares_last = outdated->n && !is_everywhere(r) && u && g->count <= u->max_parallel &&
-                          has_only_failed_trials(r, g, s);
-    }
-    versions_begin(r, s, ro->waits);
-    if (held || !ro->canaries || is_everywhere(r) || would_take_place_of_failed(r, s, ro->known))
-        return 0;
+    struct rollout *ro = &s->rollout;
+    ro->on = uses_deployment(r, u, s);
+    if (!ro->on)
+        return;
+    ro->known = d ? omap_get(&d->task_groups, g->name) : NULL;
+    ro->canaries = canaries_wanted(r, u, ro->known, outdated->n);
+    ro->waits = rollout_is_held(r) || ro->canaries > 0;
+    ro->spares_last = outdated->n && !is_everywhere(r) && u && g->count <= u->max_parallel &&
+                      has_only_failed_trials(r, s);
+    s->versions.holds_back = ro->waits;
+    s->versions.has_failed = ro->waits && rollout_has_failed(r);
+    if (rollout_is_held(r) || !ro->canaries || is_everywhere(r) || would_take_place_of_failed(r, s))
+        return;
     alloc_list_sort(outdated);
-    return place_canaries(r, g, s, outdated, ro->canaries, out);
+    place_canaries(r, s, outdated);
 }
 
 static bool has_unhealthy_member(const struct reconciler *r, const struct alloc_list *l)
@@ -290,10 +274,10 @@ static bool has_unhealthy_member(const struct reconciler *r, const struct alloc_
     return false;
 }
 
-int64_t rollout_max_parallel(const struct reconciler *r, const struct task_group *g,
-                             const struct group_sets *s, const struct rollout *ro)
+int64_t rollout_max_parallel(const struct reconciler *r, const struct group_state *s)
 {
-    const struct update_strategy *u = rollout_strategy(r, g);
+    const struct rollout *ro = &s->rollout;
+    const struct update_strategy *u = rollout_strategy(r, s->group);
     if (!u || u->max_parallel <= 0)
         return ro->waits ? 0 : INT64_MAX;
     if (ro->waits || ro->spares_last || has_unhealthy_member(r, &s->keep) ||
@@ -306,85 +290,77 @@ int64_t rollout_max_parallel(const struct reconciler *r, const struct task_group
 
 /* The honesty rule of docs/updates.md: a deployment succeeds only if the new version serves. The
  * caller also checks that nothing is left to place. */
-static bool is_group_deployed(const struct reconciler *r, const struct group_sets *s,
-                              const struct reconcile_group *out, const struct rollout *ro,
+static bool is_group_deployed(const struct reconciler *r, const struct group_state *s,
                               size_t n_outdated)
 {
-    if (!r->deployment || ro->waits || n_outdated || out->updates.in_place || s->migrate.n ||
+    const struct rollout *ro = &s->rollout;
+    if (!r->deployment || ro->waits || n_outdated || s->out->updates.in_place || s->migrate.n ||
         s->n_later || (ro->on && s->failed.n) || (ro->known && !s->keep.n))
         return false;
-    for (size_t i = 0; i < s->keep.n; i++) {
-        const struct allocation *x = s->keep.items[i];
+    OBJS_FOR (const struct allocation, x, s->keep)
         if (rollout_has(r, x) &&
             (deployment_health_of(x) != 1 || alloc_terminal(x) || alloc_has_relapsed(x)))
             return false;
-    }
     return true;
 }
 
 /* Adds the group to the deployment of a new or changed job, and creates that deployment if
  * needed. */
-static int add_deployment_group(struct reconciler *r, const struct task_group *g, int64_t total,
-                                int64_t canaries)
+static void add_deployment_group(struct reconciler *r, const struct task_group *g, int64_t total,
+                                 int64_t canaries)
 {
-    struct deployment_state *s = model_new(&deployment_state_schema, r->a);
-    if (!r->out->begun && !(r->out->begun = new_deployment(r)))
-        return -ENOMEM;
-    if (!s)
-        return -ENOMEM;
+    struct deployment_state *s = check_oom(r, model_new(&deployment_state_schema, r->a));
+    r->out->begun = r->out->begun ?: new_deployment(r);
+    if (!s || !r->out->begun)
+        return;
     const struct update_strategy *u = rollout_strategy(r, g);
     s->auto_revert = u->auto_revert == 1;
     s->auto_promote = u->auto_promote == 1;
     s->progress_deadline = MAX(u->progress_deadline, (nsec_t)0);
     s->desired_total = total;
     s->desired_canaries = canaries;
-    return omap_push(r->a, &r->out->begun->task_groups, g->name, s);
+    r->is_out_of_memory |= omap_push(r->a, &r->out->begun->task_groups, g->name, s) < 0;
 }
 
-static void record_progress(const struct reconciler *r, const struct task_group *g,
-                            struct group_sets *s, const struct rollout *ro,
-                            const struct reconcile_group *out)
+static void record_progress(const struct reconciler *r, struct group_state *s)
 {
+    const struct rollout *ro = &s->rollout;
     struct group_progress *p = &s->progress;
-    for (size_t i = 0; i < s->keep.n; i++)
-        p->serving += is_proven(r, s->keep.items[i]);
-    for (size_t i = 0; i < s->migrate.n; i++)
-        p->serving += alloc_migrate_mode(s->migrate.items[i]) != MIGRATE_NOW &&
-                      is_proven(r, s->migrate.items[i]);
+    OBJS_FOR (const struct allocation, x, s->keep)
+        p->serving += is_proven(r, x);
+    OBJS_FOR (const struct allocation, x, s->migrate)
+        p->serving += alloc_migrate_mode(x) != MIGRATE_NOW && is_proven(r, x);
     p->running = (int64_t)(s->keep.n + s->migrate.n);
     p->failed = (int64_t)s->failed.n;
-    p->lacks_places = out->queued > 0;
+    p->lacks_places = s->out->queued > 0;
     p->is_held_back = ro->waits;
     p->is_unproven = p->wanted && (p->serving < p->wanted || ro->waits);
-    p->max_parallel = rollout_max_parallel(r, g, s, ro);
+    p->max_parallel = rollout_max_parallel(r, s);
 }
 
-int rollout_end(struct reconciler *r, struct task_group *g, struct group_sets *s, size_t n_outdated,
-                int64_t total, const struct rollout *ro, const struct reconcile_group *out)
+void rollout_end(struct reconciler *r, struct group_state *s, size_t n_outdated, int64_t total)
 {
-    const struct desired_updates *u = &out->updates;
-    const bool is_at_once = g->update && g->update->max_parallel <= 0;
-    if (ro->on && !is_at_once && r->in->job->version && !r->in->job->stable)
-        record_progress(r, g, s, ro, out);
-    if (!is_group_deployed(r, s, out, ro, n_outdated))
+    const struct desired_updates *u = &s->out->updates;
+    const bool is_at_once = s->group->update && s->group->update->max_parallel <= 0;
+    if (s->rollout.on && !is_at_once && r->in->job->version && !r->in->job->stable)
+        record_progress(r, s);
+    if (!is_group_deployed(r, s, n_outdated))
         r->rest = REST_UPDATES;
-    else if (r->rest == REST_NOTHING && (u->place || out->queued))
+    else if (r->rest == REST_NOTHING && (u->place || s->out->queued))
         r->rest = REST_PLACEMENTS;
     /* Earlier formats mark a scaled version as stable before it is deployed. */
     const bool was_deployed = s->ran || (r->in->job->stable && r->in->has_format_6);
     const bool is_update = !was_deployed || n_outdated || u->in_place;
-    return ro->on && !r->deployment && total > 0 && is_update
-               ? add_deployment_group(r, g, total, ro->canaries)
-               : 0;
+    if (s->rollout.on && !r->deployment && total > 0 && is_update)
+        add_deployment_group(r, s->group, total, s->rollout.canaries);
 }
 
-int rollout_finish(struct reconciler *r)
+void rollout_finish(struct reconciler *r)
 {
     struct reconcile_result *out = r->out;
     const struct deployment *d = r->joint ? r->joint : r->deployment;
     if (out->begun && !deployment_terminal(out->begun)) {
-        if (map_sort(r->a, &out->begun->task_groups) < 0)
-            return -ENOMEM;
+        r->is_out_of_memory |= map_sort(r->a, &out->begun->task_groups) < 0;
         out->begun->status_description = deployment_running_text(out->begun);
         if (r->hold == HOLD_PAUSED) {
             out->begun->status = DEPLOYMENT_PAUSED;
@@ -394,7 +370,7 @@ int rollout_finish(struct reconciler *r)
         d = out->begun;
     }
     if (!d || deployment_terminal(d))
-        return 0;
+        return;
     out->deployment_id = d->id;
     bool may_end = !out->begun && deployment_runs(d);
     out->deployed = may_end && (r->rest == REST_NOTHING || r->joint);
@@ -406,5 +382,4 @@ int rollout_finish(struct reconciler *r)
         struct place_request *p = &out->place[i];
         p->joins = !p->job && omap_get(&d->task_groups, p->group->name);
     }
-    return 0;
 }

@@ -2,32 +2,34 @@
 /* Deployments of system jobs. A node has one allocation of a group, so a canary replaces the old
  * allocation at once, and `canary` is a percentage of the nodes. The deployment's desired total
  * changes as nodes join and leave. */
+#include <errno.h>
+
 #include "model/deployment.h"
 #include "sched/reconcile/reconcile_impl.h"
 
 /* The start of a replacement causes an evaluation. If that restarted the replacements that have
  * failed on other nodes, a crashing version would be placed in a loop without any delay. */
-bool system_restart_would_loop(const struct reconciler *r, const struct allocation *last)
+bool system_restart_would_loop(const struct reconciler *r, const struct group_state *s,
+                               const struct allocation *last)
 {
-    return r->versions.holds_back && last && last->client_status == ALLOC_FAILED &&
+    return s->versions.holds_back && last && last->client_status == ALLOC_FAILED &&
            !uuid_is_zero(&last->previous_allocation) && uuid_is_zero(&last->deployment_id) &&
            streq(r->in->eval->triggered_by, TRIGGER_ROLLING_UPDATE);
 }
 
-int system_place(struct reconciler *r, struct place_request p, const struct rollout *ro,
-                 struct reconcile_group *out)
+void system_place(struct reconciler *r, struct group_state *s, struct place_request p)
 {
     const struct deployment *d = r->deployment;
-    bool failed = d && d->status == DEPLOYMENT_FAILED;
-    bool waits = is_frozen(r) || (ro->on && d && d->status == DEPLOYMENT_PAUSED);
-    if ((waits && !was_wanted(p.previous)) || system_restart_would_loop(r, p.previous))
-        return 0;
+    const bool waits = is_frozen(r) || (s->rollout.on && d && d->status == DEPLOYMENT_PAUSED);
+    if ((waits && !was_wanted(p.previous)) || system_restart_would_loop(r, s, p.previous))
+        return;
     /* A paused deployment starts no new attempt. */
-    failed |= waits && p.previous->client_status == ALLOC_FAILED;
-    p.canary = ro->canaries && !failed && (!p.previous || rollout_has(r, p.previous));
-    out->updates.canary += p.canary;
-    out->updates.place += !p.stop_reason;
-    return add_place(r, p, out);
+    const bool failed =
+        rollout_has_failed(r) || (waits && p.previous->client_status == ALLOC_FAILED);
+    p.canary = s->rollout.canaries && !failed && (!p.previous || rollout_has(r, p.previous));
+    s->out->updates.canary += p.canary;
+    s->out->updates.place += !p.stop_reason;
+    add_place(r, s, p);
 }
 
 struct members {
@@ -35,14 +37,12 @@ struct members {
     size_t staggered; /* healthy, and placed less than `stagger` ago */
 };
 
-static struct members count_members(const struct reconciler *r, const struct task_group *g,
-                                    const struct group_sets *s)
+static struct members count_members(const struct reconciler *r, const struct group_state *s)
 {
-    const nsec_t stagger = rollout_strategy(r, g)->stagger;
+    const nsec_t stagger = rollout_strategy(r, s->group)->stagger;
     const nsec_t pause = stagger == UPDATE_STAGGER ? 0 : stagger;
     struct members m = {0};
-    for (size_t i = 0; i < s->keep.n; i++) {
-        const struct allocation *x = s->keep.items[i];
+    OBJS_FOR (const struct allocation, x, s->keep) {
         if (!rollout_has(r, x))
             continue;
         m.all++;
@@ -52,33 +52,31 @@ static struct members count_members(const struct reconciler *r, const struct tas
     return m;
 }
 
-int system_step(struct reconciler *r, struct task_group *g, struct group_sets *s,
-                struct alloc_list *outdated, struct availability *v, const struct rollout *ro,
-                struct reconcile_group *out)
+void system_step(struct reconciler *r, struct group_state *s, struct availability *v)
 {
     if (is_frozen(r))
-        return 0;
-    const struct members m = count_members(r, g, s);
+        return;
+    const struct rollout *ro = &s->rollout;
+    struct reconcile_group *out = s->out;
+    const struct members m = count_members(r, s);
     const size_t first = r->n_destructive;
     size_t most = SIZE_MAX;
-    int64_t limit = MAX(rollout_max_parallel(r, g, s, ro) - (int64_t)m.staggered, (int64_t)0);
-    out->wanted = m.all + (int64_t)outdated->n + out->updates.in_place + out->queued;
-    out->most_canaries = m.canaries + (int64_t)outdated->n + out->updates.canary;
+    int64_t limit = MAX(rollout_max_parallel(r, s) - (int64_t)m.staggered, (int64_t)0);
+    out->wanted = m.all + (int64_t)s->outdated.n + out->updates.in_place + out->queued;
+    out->most_canaries = m.canaries + (int64_t)s->outdated.n + out->updates.canary;
     if (!m.all) /* Nothing has been tried, so the next node gets a canary. */
         out->most_canaries = MAX(out->most_canaries, (int64_t)1);
     if (ro->canaries > m.canaries && (!r->deployment || deployment_runs(r->deployment))) {
         most = (size_t)(ro->canaries - m.canaries);
-        limit = rollout_strategy(r, g)->max_parallel;
+        limit = rollout_strategy(r, s->group)->max_parallel;
     }
-    if (place_destructive(r, g, s, outdated, v, limit, most, out) < 0)
-        return -ENOMEM;
+    place_destructive(r, s, v, limit, most);
     for (size_t i = first; ro->canaries && i < r->n_destructive; i++) {
         r->destructive[i].canary = true;
         out->updates.canary++;
     }
     /* If the chosen nodes have no capacity, others are tried. */
     r->steps_on |= out->rolling_left && (!ro->waits || limit);
-    return 0;
 }
 
 void reconcile_take_declined(struct reconcile_result *r, const struct imap *declined)

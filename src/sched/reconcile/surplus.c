@@ -23,14 +23,6 @@ static int by_rank(const void *left, const void *right)
 /* A version of a batch job runs exactly the indexes below its count. */
 enum { RANK_OBSOLETE = -3 };
 
-static bool has_index_beyond_count(const struct task_group *g, const struct alloc_list *l)
-{
-    for (size_t i = 0; i < l->n; i++)
-        if (alloc_name_index(l->items[i]->name) >= g->count)
-            return true;
-    return false;
-}
-
 static int rank_of(struct reconciler *r, const struct task_group *g, const struct allocation *x)
 {
     if (is_batch(r) && alloc_name_index(x->name) >= g->count && update_class(r, g, x))
@@ -43,16 +35,6 @@ static int rank_of(struct reconciler *r, const struct task_group *g, const struc
     return 2 * standing + !alloc_should_migrate(x);
 }
 
-static size_t rank_list(struct reconciler *r, const struct task_group *g,
-                        const struct alloc_list *l, struct ranked *ret)
-{
-    for (size_t i = 0; i < l->n; i++) {
-        const struct allocation *x = l->items[i];
-        ret[i] = (struct ranked){x, rank_of(r, g, x), alloc_name_index(x->name)};
-    }
-    return l->n;
-}
-
 static void remove_stopped(struct alloc_list *l, const struct map *stopped)
 {
     size_t n = 0;
@@ -62,34 +44,37 @@ static void remove_stopped(struct alloc_list *l, const struct map *stopped)
     l->n = n;
 }
 
-int stop_surplus(struct reconciler *r, const struct task_group *g, struct group_sets *s,
-                 struct reconcile_group *out)
+static bool may_have_obsolete(const struct reconciler *r, const struct task_group *g,
+                              const struct alloc_list *l)
 {
+    return is_batch(r) && r->in->job->version && (int64_t)names_end(l, 0) > g->count;
+}
+
+void stop_surplus(struct reconciler *r, struct group_state *s)
+{
+    struct alloc_list *const lists[] = {&s->failed, &s->migrate, &s->keep};
+    const struct task_group *g = s->group;
     const size_t present = s->keep.n + s->migrate.n + s->failed.n;
     const int64_t surplus = (int64_t)(present + s->over.n) - g->count;
-    const bool may_have_obsolete =
-        is_batch(r) && r->in->job->version &&
-        (has_index_beyond_count(g, &s->keep) || has_index_beyond_count(g, &s->migrate) ||
-         has_index_beyond_count(g, &s->failed));
-    if (surplus <= 0 && !may_have_obsolete)
-        return 0;
-    struct ranked *all = arena_array(r->a, struct ranked, present + 1);
+    bool may_stop = surplus > 0;
+    for (size_t k = 0; k < ARRAY_LEN(lists); k++)
+        may_stop |= may_have_obsolete(r, g, lists[k]);
+    struct ranked *all =
+        may_stop ? check_oom(r, arena_array(r->a, struct ranked, present + 1)) : NULL;
     if (!all)
-        return -ENOMEM;
-    size_t n = rank_list(r, g, &s->failed, all);
-    n += rank_list(r, g, &s->migrate, all + n);
-    n += rank_list(r, g, &s->keep, all + n);
+        return;
+    size_t n = 0;
+    for (size_t k = 0; k < ARRAY_LEN(lists); k++)
+        OBJS_FOR (const struct allocation, x, *lists[k])
+            all[n++] = (struct ranked){x, rank_of(r, g, x), alloc_name_index(x->name)};
     qsort(all, n, sizeof(*all), by_rank);
     cleanup_map struct map stopped = {0};
     for (size_t i = 0; i < n && ((int64_t)i < surplus || all[i].rank == RANK_OBSOLETE); i++) {
         const struct allocation *x = all[i].alloc;
-        if (add_stop(r, x, STOP_NOT_NEEDED, -1) < 0 ||
-            map_put(&stopped, uuid_key(&x->id), &stopped, NULL) < 0)
-            return -ENOMEM;
-        out->updates.stop++;
+        add_stop(r, x, STOP_NOT_NEEDED);
+        add_entry(r, &stopped, uuid_key(&x->id), x);
+        s->out->updates.stop++;
     }
-    remove_stopped(&s->failed, &stopped);
-    remove_stopped(&s->migrate, &stopped);
-    remove_stopped(&s->keep, &stopped);
-    return 0;
+    for (size_t k = 0; k < ARRAY_LEN(lists); k++)
+        remove_stopped(lists[k], &stopped);
 }

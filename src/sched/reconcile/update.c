@@ -15,7 +15,7 @@ static bool ignores_verdict(const struct reconciler *r, const struct allocation 
 
 enum standing standing_of(const struct reconciler *r, const struct allocation *x)
 {
-    const struct node *n = alloc_terminal(x) ? NULL : r->in->node_cb(r->in->ctx, &x->node_id);
+    const struct node *n = alloc_terminal(x) ? NULL : node_of(r, x);
     if (n && !node_is_away(n) && x->client_status == ALLOC_RUNNING && ignores_verdict(r, x))
         return STANDING_SERVING;
     return alloc_standing(x, n);
@@ -116,6 +116,6 @@ enum change update_class(struct reconciler *r, const struct task_group *g,
         return CHG_DESTROY;
     if (alloc_terminal(x))
         return 0;
-    const struct node *n = r->in->node_cb(r->in->ctx, &x->node_id);
+    const struct node *n = node_of(r, x);
     return n && group_fits(r, g, n) ? CHG_INPLACE : CHG_DESTROY;
 }

@@ -14,53 +14,44 @@ struct vacancy_list {
 
 /* --- vacancies that combine several allocations --- */
 
-static int append_map(struct arena *a, struct omap *to, const struct omap *from, const char *prefix)
+static void append_map(struct reconciler *r, struct omap *to, const struct omap *from,
+                       const char *prefix)
 {
     for (size_t i = 0; i < from->n; i++) {
-        const char *key = arena_printf(a, "%s/%s", prefix, from->items[i].key);
-        if (!key || omap_push(a, to, key, from->items[i].value) < 0)
-            return -ENOMEM;
+        const char *key = arena_printf(r->a, "%s/%s", prefix, from->items[i].key);
+        r->is_out_of_memory |= !key || omap_push(r->a, to, key, from->items[i].value) < 0;
     }
-    return map_sort(a, to);
+    r->is_out_of_memory |= map_sort(r->a, to) < 0;
 }
 
-static int append_list(struct arena *a, struct objs *to, struct objs from)
-{
-    OBJS_FOR (void, x, from)
-        if (objs_add(a, to, x) < 0)
-            return -ENOMEM;
-    return 0;
-}
-
-static int add_resources(struct arena *a, struct allocated_resources *sum,
-                         const struct allocation *x)
+static void add_resources(struct reconciler *r, struct allocated_resources *sum,
+                          const struct allocation *x)
 {
     const struct allocated_resources *own = x->resources;
-    if (append_map(a, &sum->tasks, &own->tasks, x->task_group) < 0 ||
-        append_map(a, &sum->task_lifecycles, &own->task_lifecycles, x->task_group) < 0)
-        return -ENOMEM;
+    append_map(r, &sum->tasks, &own->tasks, x->task_group);
+    append_map(r, &sum->task_lifecycles, &own->task_lifecycles, x->task_group);
     if (!own->shared)
-        return 0;
+        return;
     sum->shared->disk_mb += own->shared->disk_mb;
-    return append_list(a, &sum->shared->ports, own->shared->ports) < 0
-               ? -ENOMEM
-               : append_list(a, &sum->shared->networks, own->shared->networks);
+    OBJS_FOR (const struct port_mapping, p, own->shared->ports)
+        add_object(r, &sum->shared->ports, p);
+    OBJS_FOR (const struct network_resource, w, own->shared->networks)
+        add_object(r, &sum->shared->networks, w);
 }
 
 /* Makes the first allocation represent the resources of all of them, for an update that merges
  * groups. */
-static int merge_vacancy(struct arena *a, struct vacancy *v)
+static void merge_vacancy(struct reconciler *r, struct vacancy *v)
 {
-    struct allocation *all = arena_memdup(a, v->alloc, sizeof(*all));
-    struct allocated_resources *sum = arena_new_of(a, struct allocated_resources);
-    if (!all || !sum || !(sum->shared = arena_new_of(a, struct allocated_shared)))
-        return -ENOMEM;
-    int e = add_resources(a, sum, v->alloc);
+    struct allocation *all = check_oom(r, arena_memdup(r->a, v->alloc, sizeof(*all)));
+    struct allocated_resources *sum = check_oom(r, arena_new_of(r->a, struct allocated_resources));
+    if (!all || !sum || !(sum->shared = check_oom(r, arena_new_of(r->a, struct allocated_shared))))
+        return;
+    add_resources(r, sum, v->alloc);
     OBJS_FOR (const struct allocation, x, v->others)
-        e = e < 0 ? e : add_resources(a, sum, x);
+        add_resources(r, sum, x);
     all->resources = sum;
     v->alloc = all;
-    return e;
 }
 
 static bool has_group(const struct vacancy *v, const char *name)
@@ -72,26 +63,27 @@ static bool has_group(const struct vacancy *v, const char *name)
 }
 
 /* Adds a combined vacancy for each node in the list, with one allocation of every group there. */
-static int add_merged_vacancies(struct reconciler *r, struct vacancy_list *l)
+static void add_merged_vacancies(struct reconciler *r, struct vacancy_list *l)
 {
     cleanup_map struct map by_node = {0};
     struct objs joint = {0};
     for (size_t i = 0; i < l->n; i++) {
         const struct allocation *x = l->items[i].alloc;
         struct vacancy *v = map_get(&by_node, uuid_key(&x->node_id));
-        if (!v && (!(v = arena_memdup(r->a, &l->items[i], sizeof(*v))) ||
-                   map_put(&by_node, uuid_key(&x->node_id), v, NULL) < 0 ||
-                   objs_add(r->a, &joint, v) < 0))
-            return -ENOMEM;
-        if (!budget_step(&r->budget, v->others.n) ||
-            (!has_group(v, x->task_group) && objs_add(r->a, &v->others, (void *)(uintptr_t)x) < 0))
-            return -ENOMEM;
+        if (!v && (v = check_oom(r, arena_memdup(r->a, &l->items[i], sizeof(*v))))) {
+            add_entry(r, &by_node, uuid_key(&x->node_id), v);
+            add_object(r, &joint, v);
+        }
+        if (!v || !budget_step(&r->budget, v->others.n))
+            return;
+        if (!has_group(v, x->task_group))
+            add_object(r, &v->others, x);
     }
     OBJS_FOR (struct vacancy, v, joint)
-        if (v->others.n &&
-            (merge_vacancy(r->a, v) < 0 || arena_push(r->a, l->items, l->n, l->cap, *v) < 0))
-            return -ENOMEM;
-    return 0;
+        if (v->others.n) {
+            merge_vacancy(r, v);
+            array_push(r, l->items, l->n, l->cap, *v);
+        }
 }
 
 /* --- which request gets which offers --- */
@@ -106,30 +98,27 @@ static struct str key_of(const struct reconciler *r, const struct task_group *g,
     return str_of(group_is_indexed(g) ? nonull(strrchr(name, '[')) : "");
 }
 
-static int index_vacancies(struct reconciler *r, const struct task_group *g,
-                           struct alloc_list *allocs, struct map *ret)
+static void index_vacancies(struct reconciler *r, const struct task_group *g,
+                            struct alloc_list *allocs, struct map *ret)
 {
     struct objs lists = {0};
-    alloc_list_sort(allocs);
-    if (alloc_list_sort_by_standing(r, allocs) < 0)
-        return -ENOMEM;
-    for (size_t i = 0; i < allocs->n; i++) {
-        const struct allocation *x = allocs->items[i];
-        const struct vacancy v = {.alloc = x, .node = r->in->node_cb(r->in->ctx, &x->node_id)};
+    alloc_list_sort_by_standing(r, allocs, 0);
+    OBJS_FOR (const struct allocation, x, *allocs) {
+        const struct vacancy v = {.alloc = x, .node = node_of(r, x)};
         const struct str key = key_of(r, g, x->name, &x->node_id);
         struct vacancy_list *l = map_get(ret, key);
         if (!v.node || !x->resources)
             continue;
-        if (!l && (!(l = arena_new_of(r->a, struct vacancy_list)) ||
-                   map_put(ret, key, l, NULL) < 0 || objs_add(r->a, &lists, l) < 0))
-            return -ENOMEM;
-        if (arena_push(r->a, l->items, l->n, l->cap, v) < 0)
-            return -ENOMEM;
+        if (!l) {
+            if (!(l = check_oom(r, arena_new_of(r->a, struct vacancy_list))))
+                return;
+            add_entry(r, ret, key, l);
+            add_object(r, &lists, l);
+        }
+        array_push(r, l->items, l->n, l->cap, v);
     }
     OBJS_FOR (struct vacancy_list, l, lists)
-        if (add_merged_vacancies(r, l) < 0)
-            return -ENOMEM;
-    return 0;
+        add_merged_vacancies(r, l);
 }
 
 static void offer_to(const struct reconciler *r, const struct task_group *g,
@@ -147,21 +136,20 @@ static void offer_to(const struct reconciler *r, const struct task_group *g,
     p->terms = terms;
 }
 
-int offer_vacancies(struct reconciler *r, const struct task_group *g, struct alloc_list *allocs,
-                    struct vacancy_terms terms)
+void offer_vacancies(struct reconciler *r, const struct task_group *g, struct alloc_list *allocs,
+                     struct vacancy_terms terms)
 {
     cleanup_map struct map places = {0};
     if (!allocs->n || terms.most <= 0)
-        return 0;
-    struct vacancy_terms *shared = arena_memdup(r->a, &terms, sizeof(terms));
-    if (!shared || index_vacancies(r, g, allocs, &places) < 0 ||
-        !budget_step(&r->budget, r->n_destructive + r->out->n_place))
-        return -ENOMEM;
+        return;
+    struct vacancy_terms *shared = check_oom(r, arena_memdup(r->a, &terms, sizeof(terms)));
+    index_vacancies(r, g, allocs, &places);
+    if (!budget_step(&r->budget, r->n_destructive + r->out->n_place))
+        return;
     for (size_t i = 0; i < r->n_destructive; i++)
         offer_to(r, g, &places, shared, &r->destructive[i]);
     for (size_t i = 0; i < r->out->n_place; i++)
         offer_to(r, g, &places, shared, &r->out->place[i]);
-    return 0;
 }
 
 static void count_stop(struct reconcile_result *r, const struct allocation *x)

@@ -65,12 +65,14 @@ const struct job *versions_milestone(const struct reconciler *r)
 
 /* The best evidence wins, and then the newest version. Allocations that have ended say nothing once
  * a later version has become stable or has stopped the job. */
-static void find_working_version(struct reconciler *r, const struct task_group *g)
+static void find_working_version(struct reconciler *r, struct group_state *s,
+                                 const struct task_group *g)
 {
-    struct group_versions *v = &r->versions;
-    const struct job *milestone = v->is_updating ? versions_milestone(r) : r->in->job;
+    struct group_versions *v = &s->versions;
+    const bool is_updating = r->deployment || !s->ran;
+    const struct job *milestone = is_updating ? versions_milestone(r) : r->in->job;
     enum evidence best = EVIDENCE_NONE;
-    if (v->is_updating && milestone && !milestone->stop && versions_is_usable(r, milestone, g)) {
+    if (is_updating && milestone && !milestone->stop && versions_is_usable(r, milestone, g)) {
         if (!r->is_like_milestone)
             r->is_like_milestone = job_is_rescaled(milestone, r->in->job) ? 1 : -1;
         v->newest_has_worked = r->is_like_milestone > 0;
@@ -78,8 +80,7 @@ static void find_working_version(struct reconciler *r, const struct task_group *
             v->working = (struct job *)(uintptr_t)milestone;
         best = EVIDENCE_SERVED;
     }
-    for (size_t i = 0; i < v->older->n; i++) {
-        const struct allocation *x = v->older->items[i];
+    OBJS_FOR (const struct allocation, x, s->older) {
         const enum evidence e = evidence_of(r, x);
         if (!e || e < best ||
             (e == best && (!v->working || x->job_version <= v->working->version)) ||
@@ -92,24 +93,15 @@ static void find_working_version(struct reconciler *r, const struct task_group *
     v->working_serves = best == EVIDENCE_SERVES;
 }
 
-static struct job *working_version(struct reconciler *r, const struct task_group *g)
+static struct job *working_version(struct reconciler *r, struct group_state *s,
+                                   const struct task_group *g)
 {
     const int32_t type = r->in->job->type;
-    if (!r->versions.is_searched && r->in->has_format_6 &&
+    if (!s->versions.is_searched && r->in->has_format_6 &&
         (type == JOB_SERVICE || type == JOB_SYSTEM))
-        find_working_version(r, g);
-    r->versions.is_searched = true;
-    return r->versions.working;
-}
-
-void versions_begin(struct reconciler *r, const struct group_sets *s, bool holds_back)
-{
-    r->versions = (struct group_versions){
-        .holds_back = holds_back,
-        .has_failed = holds_back && r->deployment && r->deployment->status == DEPLOYMENT_FAILED,
-        .is_updating = r->deployment || !s->ran,
-        .older = &s->older,
-    };
+        find_working_version(r, s, g);
+    s->versions.is_searched = true;
+    return s->versions.working;
 }
 
 /* --- the version of one allocation --- */
@@ -135,26 +127,27 @@ static bool is_like(struct reconciler *r, const struct allocation *x, const stru
 }
 
 /* Canaries would share their names with allocations of the same version. */
-static bool is_paused_revert(const struct reconciler *r, const struct task_group *g)
+static bool is_paused_revert(const struct reconciler *r, const struct group_state *s)
 {
     const struct deployment *d = r->deployment;
-    const struct deployment_state *s = d ? omap_get(&d->task_groups, g->name) : NULL;
-    return r->versions.newest_has_worked && s && d->status == DEPLOYMENT_PAUSED &&
-           !deployment_waits_for_promotion(s);
+    const struct deployment_state *known = d ? omap_get(&d->task_groups, s->group->name) : NULL;
+    return s->versions.newest_has_worked && known && d->status == DEPLOYMENT_PAUSED &&
+           !deployment_waits_for_promotion(known);
 }
 
 /* Returns the version of a replacement while the newest version is held back. */
-static struct job *held_version(struct reconciler *r, const struct task_group *g,
+static struct job *held_version(struct reconciler *r, struct group_state *s,
                                 const struct allocation *x)
 {
+    const struct task_group *g = s->group;
     struct job *newest = r->in->job, *own = versions_is_usable(r, x->job, g) ? x->job : NULL;
-    const struct group_versions *v = &r->versions;
+    const struct group_versions *v = &s->versions;
     if (own && (alloc_was_healthy(x) ||
                 (!v->has_failed && !older(newest, x) && x->client_status != ALLOC_FAILED)))
         return own;
-    struct job *working = working_version(r, g);
+    struct job *working = working_version(r, s, g);
     const bool is_broken = v->has_failed && x->client_status == ALLOC_FAILED;
-    if (!working && x->client_status == ALLOC_FAILED && is_paused_revert(r, g))
+    if (!working && x->client_status == ALLOC_FAILED && is_paused_revert(r, s))
         return newest;
     if (!working)
         return own && !is_broken ? own : newest;
@@ -176,49 +169,48 @@ static void set_version(const struct reconciler *r, struct place_request *p, str
 
 /* Returns the version of an allocation without a predecessor, or NULL for the newest one. If no
  * earlier version still reads a service's volume, the deployment may have converted its data. */
-static struct job *filling_version(struct reconciler *r, const struct task_group *g)
+static struct job *filling_version(struct reconciler *r, struct group_state *s)
 {
-    struct job *v = working_version(r, g);
+    const struct task_group *g = s->group;
+    struct job *v = working_version(r, s, g);
     const struct deployment *d = r->deployment ? r->deployment : r->in->deployment;
-    const struct deployment_state *s = d ? omap_get(&d->task_groups, g->name) : NULL;
-    if (!v || is_everywhere(r) || r->versions.working_serves || !s || !s->placed)
+    const struct deployment_state *known = d ? omap_get(&d->task_groups, g->name) : NULL;
+    if (!v || is_everywhere(r) || s->versions.working_serves || !known || !known->placed)
         return v;
     return group_writes_for(g, job_find_group(v, g->name)) ? NULL : v;
 }
 
-void versions_choose(struct reconciler *r, struct place_request *p)
+void versions_choose(struct reconciler *r, struct group_state *s, struct place_request *p)
 {
-    if (!r->versions.holds_back || p->canary)
+    if (!s->versions.holds_back || p->canary)
         return;
     struct job *v = NULL;
     if (p->previous)
-        v = held_version(r, p->group, p->previous);
-    else if (!is_everywhere(r) || r->versions.has_failed)
-        v = filling_version(r, p->group);
+        v = held_version(r, s, p->previous);
+    else if (!is_everywhere(r) || s->versions.has_failed)
+        v = filling_version(r, s);
     if (v)
         set_version(r, p, v);
 }
 
-bool versions_may_fill(struct reconciler *r, const struct task_group *g)
+bool versions_may_fill(struct reconciler *r, struct group_state *s)
 {
-    return !r->versions.holds_back || working_version(r, g) ||
-           ((r->versions.has_failed || r->versions.newest_has_worked) && !is_frozen(r) &&
+    return !s->versions.holds_back || working_version(r, s, s->group) ||
+           ((s->versions.has_failed || s->versions.newest_has_worked) && !is_frozen(r) &&
             r->in->has_format_6);
 }
 
-int versions_add_fallback(struct reconciler *r, struct place_request *p,
-                          const struct place_request *model)
+void versions_add_fallback(struct reconciler *r, struct group_state *s, struct place_request *p,
+                           const struct place_request *model)
 {
     const struct allocation *x = model->previous;
-    struct job *v = p->job || p->canary ? NULL : working_version(r, p->group);
+    struct job *v = p->job || p->canary ? NULL : working_version(r, s, p->group);
     if (!v || (x && may_have_converted_data(r, x, v)))
-        return 0;
-    struct place_request *fallback = arena_memdup(r->a, model, sizeof(*model));
-    if (!fallback)
-        return -ENOMEM;
-    set_version(r, fallback, v);
+        return;
+    struct place_request *fallback = check_oom(r, arena_memdup(r->a, model, sizeof(*model)));
+    if (fallback)
+        set_version(r, fallback, v);
     p->fallback = fallback;
-    return 0;
 }
 
 static bool allows_rescheduling(const struct task_group *g)
@@ -227,11 +219,11 @@ static bool allows_rescheduling(const struct task_group *g)
 }
 
 /* Neither condition holds for the replacement itself, so a crash loop still backs off. */
-bool versions_skip_back_off(struct reconciler *r, const struct allocation *failed,
+bool versions_skip_back_off(struct reconciler *r, struct group_state *s,
                             const struct place_request *p)
 {
-    if (!r->versions.holds_back)
-        return older(r->in->job, failed);
-    return p->job && p->job == working_version(r, p->group) && !is_like(r, failed, p->job) &&
-           (is_everywhere(r) || allows_rescheduling(job_find_group(r->in->job, p->group->name)));
+    if (!s->versions.holds_back)
+        return older(r->in->job, p->previous);
+    return p->job && p->job == working_version(r, s, p->group) &&
+           !is_like(r, p->previous, p->job) && (is_everywhere(r) || allows_rescheduling(s->group));
 }

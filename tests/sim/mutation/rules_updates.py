@@ -70,8 +70,8 @@ MUTANTS = [
     Mutant(
         "safety: the restart of a system job's failed allocation counts against max_parallel",
         "src/sched/reconcile/reconcile_system.c",
-        "e->sets.keep.n + e->restarts",
-        "e->sets.keep.n",
+        "s->keep.n + e->restarts",
+        "s->keep.n",
         Case(
             "sched-system",
             "an_allocation_that_failed_before_the_update_counts_against_its_limit",
@@ -94,7 +94,7 @@ MUTANTS = [
     Mutant(
         "liveness: a new version replaces failed allocations at once",
         "src/sched/reconcile/versions.c",
-        "        return older(r->in->job, failed);",
+        "        return older(r->in->job, p->previous);",
         "        return false;",
         STORIES,
     ),
@@ -109,8 +109,8 @@ MUTANTS = [
     Mutant(
         "liveness: a failed deployment does not hold back missing allocations",
         "src/sched/reconcile/reconcile_group.c",
-        "!versions_may_fill(r, g)",
-        "r->versions.holds_back",
+        "!versions_may_fill(r, s)",
+        "s->versions.holds_back",
         STORIES,
         also=Search("server_updates", "", bound=23),
     ),
@@ -124,8 +124,8 @@ MUTANTS = [
     Mutant(
         "liveness: a system job that fits nowhere returns to the nodes that it had",
         "src/sched/reconcile/reconcile_system.c",
-        "        q = restore_vacated(e);",
-        "        q = 0;",
+        "    restore_vacated(e);",
+        "    (void)restore_vacated;",
         Case("sched-system", "a_crashing_earlier_version_is_not_restarted_in_a_loop"),
     ),
     Mutant(
