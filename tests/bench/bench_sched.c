@@ -153,9 +153,7 @@ static size_t evaluate(struct fleet *f, struct job *j, struct alloc_set *keep, s
 {
     struct arena *a = keep ? kept : arena_new(0);
     struct evaluation eval = {.id = make_id(3, 1), .ns = "default", .job_id = j->id};
-    struct reconcile_input in = {.ns = "default",
-                                 .job_id = j->id,
-                                 .job = j,
+    struct reconcile_input in = {.job = j,
                                  .eval = &eval,
                                  .node_cb = node_cb,
                                  .open_cb = open_cb,
@@ -240,9 +238,7 @@ static void time_noop(const char *name, struct fleet *f, int32_t type, int round
     double t[1000];
     for (int i = 0; i < rounds; i++) {
         struct evaluation eval = {.id = make_id(3, 1)};
-        struct reconcile_input in = {.ns = "default",
-                                     .job_id = j->id,
-                                     .job = j,
+        struct reconcile_input in = {.job = j,
                                      .allocs = set.items,
                                      .n_allocs = set.n,
                                      .eval = &eval,

@@ -12,7 +12,7 @@ static bool succeeds(const struct reconciler *r, const struct place_request *p,
                      const struct allocation *x)
 {
     if (p->canary)
-        return streq(x->ns, r->in->ns) && streq(x->job_id, r->in->job_id) &&
+        return streq(x->ns, r->in->eval->ns) && streq(x->job_id, r->in->eval->job_id) &&
                streq(x->name, p->name);
     return p->previous && uuid_eq(&p->previous->id, &x->id);
 }

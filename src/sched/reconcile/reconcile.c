@@ -64,11 +64,9 @@ static void run(struct reconciler *r, size_t n_living)
     classify_allocs(r, states, of, n_living);
     if (is_everywhere(r) && n_living)
         reconcile_everywhere(r, states);
-    for (size_t i = 0; i < n_living && !has_aborted(r); i++) {
-        if (!is_everywhere(r))
+    else
+        for (size_t i = 0; i < n_living && !has_aborted(r); i++)
             reconcile_group(r, &states[i]);
-        r->out->rolling_left += states[i].out->rolling_left;
-    }
     if (!r->is_outgoing && !has_aborted(r))
         sort_removed_groups(r, states, of, n_living);
 }
@@ -112,17 +110,9 @@ static struct budget make_budget(const struct arena *a, const struct reconcile_i
 static struct reconciler reconciler_of(struct arena *a, const struct reconcile_input *in,
                                        const uint64_t seed[2], struct budget budget)
 {
-    return (struct reconciler){
-        .a = a,
-        .in = in,
-        .out = arena_new_of(a, struct reconcile_result),
-        .shape = !in->job                       ? SHAPE_SERVICE
-                 : job_runs_everywhere(in->job) ? SHAPE_EVERYWHERE
-                 : in->job->type == JOB_BATCH   ? SHAPE_BATCH
-                                                : SHAPE_SERVICE,
-        .seed = {seed[0], seed[1]},
-        .budget = budget,
-    };
+    struct reconciler r = {.a = a, .in = in, .seed = {seed[0], seed[1]}, .budget = budget};
+    r.out = check_oom(&r, arena_new_of(a, struct reconcile_result));
+    return r;
 }
 
 static void reconciler_clear(struct reconciler *r)
@@ -146,7 +136,7 @@ static void run_outgoing(struct reconciler *r, const struct outgoing *o)
         return;
     struct reconciler own = reconciler_of(r->a, &in, r->seed, r->budget);
     own.is_outgoing = true;
-    if (check_oom(r, own.out)) {
+    if (own.out) {
         rollout_init(&own);
         run(&own, 1);
     }
@@ -179,7 +169,6 @@ int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err
     assert(in->eval && in->node_cb && in->open_cb && in->planned_cb);
     assert(in->allocs || !in->n_allocs);
     struct reconciler r = reconciler_of(a, in, in->seed, make_budget(a, in));
-    check_oom(&r, r.out);
     for (size_t i = 0; i < ARRAY_LEN(phases) && !has_aborted(&r); i++)
         phases[i](&r);
     reconciler_clear(&r);

@@ -13,13 +13,12 @@
 #define EVAL_ROLLING_DESC "created for the next step of a rolling update"
 
 struct reconcile_input {
-    const char *ns, *job_id;
     struct job *job; /* the latest version; NULL when purged. `stop` set counts as stopped */
     const struct allocation *const *allocs; /* of that job, every state and version, any order */
     size_t n_allocs;
     /* These are the job's records. An ended allocation counts only if one of them names it. */
     struct objs instances;
-    const struct evaluation *eval;
+    const struct evaluation *eval; /* It names the job. */
     /* The node, or NULL when it is gone. Called for allocations that are not terminal. */
     const struct node *(*node_cb)(void *ctx, const struct uuid *id);
     /* These are all nodes by ID, if the job runs everywhere or has a CSI plugin. */
@@ -79,7 +78,6 @@ struct reconcile_result {
     size_t n_followups;
     struct reconcile_group *groups; /* the job's, then those only allocations still name */
     size_t n_groups;
-    size_t rolling_left;            /* sum over the groups */
     struct deployment *begun;       /* a new one, to be stored before what is placed; or NULL */
     struct uuid deployment_id;      /* the one under way, `begun` too; zero: there is none */
     bool deployed;                  /* ... and nothing is left to do for it */

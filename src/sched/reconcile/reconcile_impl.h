@@ -93,8 +93,6 @@ struct outgoing {
 
 struct feasible;
 
-enum job_shape { SHAPE_SERVICE, SHAPE_BATCH, SHAPE_EVERYWHERE };
-
 /* What holds the newest version back, apart from the status of its deployment. */
 enum rollout_hold {
     HOLD_NONE,
@@ -109,7 +107,6 @@ struct reconciler {
     struct arena *a;
     const struct reconcile_input *in;
     struct reconcile_result *out;
-    enum job_shape shape;
     enum rollout_hold hold;
     enum rollout_rest rest;   /* It is about the groups seen so far. */
     struct alloc_list allocs; /* The input's allocations that count; see read_instances(). */
@@ -157,11 +154,11 @@ static inline void *check_oom(struct reconciler *r, void *p)
 
 static inline bool is_batch(const struct reconciler *r)
 {
-    return r->shape == SHAPE_BATCH;
+    return r->in->job && r->in->job->type == JOB_BATCH;
 }
 static inline bool is_everywhere(const struct reconciler *r)
 {
-    return r->shape == SHAPE_EVERYWHERE;
+    return r->in->job && job_runs_everywhere(r->in->job);
 }
 static inline bool is_frozen(const struct reconciler *r)
 {

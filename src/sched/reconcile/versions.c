@@ -13,7 +13,7 @@ const struct job *version_before(const struct reconciler *r, uint64_t version)
     const struct job *v;
     if (!r->in->snap)
         return NULL;
-    state_job_versions(&it, r->in->snap, r->in->ns, r->in->job_id);
+    state_job_versions(&it, r->in->snap, r->in->eval->ns, r->in->eval->job_id);
     while ((v = state_next(&it)) && v->version >= version)
         ;
     return v;

@@ -82,8 +82,6 @@ static int gather_nodes(struct job_reader *r, struct reconcile_input *in)
 int job_reader_fill(struct job_reader *r, struct reconcile_input *in)
 {
     *in = (struct reconcile_input){
-        .ns = r->eval->ns,
-        .job_id = r->eval->job_id,
         .job = r->job,
         .eval = r->eval,
         .node_cb = find_node,

@@ -84,8 +84,6 @@ static inline struct allocation *nth(struct world *w, size_t i)
 static inline int try_run(struct world *w, struct err *err)
 {
     struct reconcile_input in = {
-        .ns = "default",
-        .job_id = "web",
         .job = w->job,
         .allocs = w->allocs,
         .n_allocs = w->n,

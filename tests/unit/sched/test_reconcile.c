@@ -775,7 +775,7 @@ static void an_update_rolls_by_max_parallel(void **state)
     w.job = fx_next(w.a, old);
     ((struct task *)fx_group(w.job)->tasks.items[0])->user = "nobody";
     expect(run(&w), (struct desired_updates){.destructive = 2, .ignore = 4});
-    assert_int_equal(w.r->rolling_left, 4);
+    assert_int_equal(w.r->groups[0].rolling_left, 4);
     assert_string_equal(w.r->place[0].name, "web.g[0]");
 
     /* the two replacements are pending: nothing more until one runs */
@@ -785,10 +785,10 @@ static void an_update_rolls_by_max_parallel(void **state)
         nth(&w, i)->client_status = ALLOC_PENDING;
     }
     expect(run(&w), (struct desired_updates){.ignore = 6});
-    assert_int_equal(w.r->rolling_left, 4);
+    assert_int_equal(w.r->groups[0].rolling_left, 4);
     nth(&w, 0)->client_status = ALLOC_RUNNING;
     expect(run(&w), (struct desired_updates){.destructive = 1, .ignore = 5});
-    assert_int_equal(w.r->rolling_left, 3);
+    assert_int_equal(w.r->groups[0].rolling_left, 3);
 
     /* a failing new version holds the rest of the old one */
     fx_failed(w.a, nth(&w, 0), NOW - NSEC_SEC);
@@ -831,7 +831,7 @@ static void without_max_parallel_all_are_replaced_at_once(void **state)
     w.job = fx_next(w.a, w.job);
     ((struct task *)fx_group(w.job)->tasks.items[0])->user = "nobody";
     expect(run(&w), (struct desired_updates){.destructive = 5});
-    assert_int_equal(w.r->rolling_left, 0);
+    assert_int_equal(w.r->groups[0].rolling_left, 0);
 }
 
 static unsigned rnd(uint64_t *x, unsigned n)

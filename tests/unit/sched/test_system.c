@@ -89,8 +89,6 @@ static struct desired_updates run(struct world *w)
     struct state *empty = state_new();
     struct snap *snap = state_pin(empty);
     struct reconcile_input in = {
-        .ns = "default",
-        .job_id = "web",
         .job = w->job,
         .allocs = w->allocs,
         .n_allocs = w->n,
@@ -266,7 +264,7 @@ static void an_update_goes_everywhere_at_once_unless_it_is_told_to_roll(void **s
     fx_group(w.job)->update = &u;
     expect(run(&w), (struct desired_updates){.destructive = 1, .ignore = 3});
     assert_int_equal(w.r->n_place, 1);
-    assert_int_equal(w.r->rolling_left, 3);
+    assert_int_equal(w.r->groups[0].rolling_left, 3);
     assert_int_equal(w.r->n_followups, 1);
     assert_string_equal(w.r->followups[0]->triggered_by, TRIGGER_ROLLING_UPDATE);
     assert_int_equal(w.r->followups[0]->wait_until, NOW + 30 * NSEC_SEC);
@@ -276,7 +274,7 @@ static void an_update_goes_everywhere_at_once_unless_it_is_told_to_roll(void **s
     nth(&w, 0)->client_status = ALLOC_COMPLETE;
     add(&w, 0)->client_status = ALLOC_FAILED;
     expect(run(&w), (struct desired_updates){.place = 1, .ignore = 3});
-    assert_int_equal(w.r->rolling_left, 3);
+    assert_int_equal(w.r->groups[0].rolling_left, 3);
 }
 
 /* There may be no room for the new version on one of them. */
