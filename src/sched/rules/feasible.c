@@ -15,20 +15,20 @@ static const char *const fixed_texts[] = {
     [R_NETWORK] = "missing network",
 };
 
-static size_t count_constraints(const struct job *j, const struct task_group *g)
+/* A constraint can end up in any of three arrays, so each is large enough for all. */
+static bool allocate_rules(struct feasible *f)
 {
-    size_t n = j->constraints.n + g->constraints.n;
-    OBJS_FOR (const struct task, t, g->tasks)
-        n += t->constraints.n;
-    return n;
-}
-
-static size_t count_affinities(const struct job *j, const struct task_group *g)
-{
-    size_t n = j->affinities.n + g->affinities.n;
-    OBJS_FOR (const struct task, t, g->tasks)
-        n += t->affinities.n;
-    return n;
+    size_t constraints = f->job->constraints.n + f->group->constraints.n + 1;
+    size_t affinities = f->job->affinities.n + f->group->affinities.n + 1;
+    OBJS_FOR (const struct task, t, f->group->tasks) {
+        constraints += t->constraints.n;
+        affinities += t->affinities.n;
+    }
+    f->by_class = arena_array(f->arena, struct compiled, constraints);
+    f->by_node = arena_array(f->arena, struct compiled, constraints);
+    f->distinct = arena_array(f->arena, struct distinct_property, constraints);
+    f->affinities = arena_array(f->arena, struct weighted, affinities);
+    return f->by_class && f->by_node && f->distinct && f->affinities;
 }
 
 static int add_distinct(struct feasible *f, const struct constraint *c, enum constraint_op op,
@@ -130,28 +130,14 @@ static int compile_all(struct feasible *f)
 {
     const struct job *j = f->job;
     const struct task_group *g = f->group;
-    int e = add_constraints(f, &j->constraints, true);
-    if (e == 0)
-        e = add_constraints(f, &g->constraints, false);
-    if (e == 0)
-        e = add_affinities(f, &j->affinities);
-    if (e == 0)
-        e = add_affinities(f, &g->affinities);
-    OBJS_FOR (const struct task, t, g->tasks) {
-        if (e == 0)
-            e = add_constraints(f, &t->constraints, false);
-        if (e == 0)
-            e = add_affinities(f, &t->affinities);
-    }
-    return e;
-}
-
-static bool driver_known(const struct feasible *f, const char *name)
-{
-    for (size_t i = 0; i < f->n_drivers; i++)
-        if (streq(f->drivers[i], name))
-            return true;
-    return false;
+    if (!allocate_rules(f) || add_constraints(f, &j->constraints, true) < 0 ||
+        add_constraints(f, &g->constraints, false) < 0 || add_affinities(f, &j->affinities) < 0 ||
+        add_affinities(f, &g->affinities) < 0)
+        return -ENOMEM;
+    OBJS_FOR (const struct task, t, g->tasks)
+        if (add_constraints(f, &t->constraints, false) < 0 || add_affinities(f, &t->affinities) < 0)
+            return -ENOMEM;
+    return 0;
 }
 
 static int collect_drivers(struct feasible *f)
@@ -161,7 +147,7 @@ static int collect_drivers(struct feasible *f)
     if (!f->drivers || !f->driver_keys)
         return -ENOMEM;
     OBJS_FOR (const struct task, t, f->group->tasks) {
-        if (driver_known(f, t->driver))
+        if (strs_has(&(struct strs){.items = f->drivers, .n = f->n_drivers}, t->driver))
             continue;
         const char *key = arena_printf(f->arena, "driver.%s", nonull(t->driver));
         if (!key)
@@ -234,15 +220,9 @@ int feasible_new(const struct job *j, const struct task_group *g, struct budget 
         arena_free(a);
         return err_set(err, -ENOMEM, "out of memory");
     }
-    size_t n = count_constraints(j, g);
     *f = (struct feasible){.arena = a, .budget = budget, .job = j, .group = g};
-    f->by_class = arena_array(a, struct compiled, n + 1);
-    f->by_node = arena_array(a, struct compiled, n + 1);
-    f->distinct = arena_array(a, struct distinct_property, n + 1);
-    f->affinities = arena_array(a, struct weighted, count_affinities(j, g) + 1);
-    if (!f->by_class || !f->by_node || !f->distinct || !f->affinities || compile_all(f) < 0 ||
-        collect_drivers(f) < 0 || collect_networks(f) < 0 || make_reasons(f) < 0 ||
-        device_asks_compile(a, budget, g, &f->devices) < 0) {
+    if (compile_all(f) < 0 || collect_drivers(f) < 0 || collect_networks(f) < 0 ||
+        make_reasons(f) < 0 || device_asks_compile(a, budget, g, &f->devices) < 0) {
         feasible_free(f);
         return budget->state ? budget_error(budget, err, -E2BIG)
                              : err_set(err, -ENOMEM, "out of memory");
@@ -343,8 +323,9 @@ static bool charge_networks(const struct feasible *f, const struct node *n, cons
     return budget_step(f->budget, items / 32 * (8 + strlen(name) / BUDGET_STEP_BYTES));
 }
 
-const struct node_address *feasible_find_alias(const struct feasible *f, const struct node *n,
-                                               const char *alias)
+/* Returns the node's address in that host network. Returns NULL also if the budget is exhausted. */
+static const struct node_address *feasible_find_alias(const struct feasible *f,
+                                                      const struct node *n, const char *alias)
 {
     if (!charge_networks(f, n, alias))
         return NULL;

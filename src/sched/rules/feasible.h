@@ -81,8 +81,5 @@ double feasible_affinity(const struct feasible *f, const struct node *n);
  * a value that the node does not have. */
 const char *feasible_host_network(const struct feasible *f, const struct node *n, const char *text,
                                   struct uuid_text *scratch);
-/* Returns the node's address in that host network. Returns NULL also if the budget is exhausted. */
-const struct node_address *feasible_find_alias(const struct feasible *f, const struct node *n,
-                                               const char *alias);
 /* Returns the address that a port with this `host_network` gets on the node, or NULL. */
 const char *feasible_address(const struct feasible *f, const struct node *n, const char *network);
