@@ -157,16 +157,12 @@ static void delete_next(struct collection *run)
         run->found.instances.n = run->found.kept_disks.n = 0;
     const size_t records = c ? take_cause_records(&run->cause_records, c) : 0;
     size_t n = records + (c && !run->cause_records.n ? take_piece(&run->found, c) : 0);
-    struct buf b = {0};
     int r = c ? 0 : -ENOMEM;
     if (n) {
-        c->now = env_stamp(env);
         c->reap.seen_index = run->seen_index;
-        command_encode(c, env->command_version, &b);
         run->deleted += n - records;
-        r = b.failed ? -ENOMEM : env_propose_decision(env, b.p, b.n, on_deleted, run);
+        r = env_propose_decision(env, c, on_deleted, run);
     }
-    buf_free(&b);
     if (r < 0 || !n)
         end(run, r);
 }

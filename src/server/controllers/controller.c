@@ -61,8 +61,7 @@ struct evaluation *controller_new_eval(struct arena *a, uint64_t seed[2], const 
 
 static void schedule_pass(struct controller *ctl, nsec_t delay)
 {
-    if (ctl->timer)
-        ctl->env->cancel(ctl->env, ctl->timer);
+    env_cancel_timer(ctl->env, &ctl->timer);
     ctl->timer = ctl->env->timer(ctl->env, delay, start_pass, ctl);
 }
 
@@ -112,11 +111,7 @@ static int propose_command(struct controller_run *run, struct command *c)
 {
     if (run->d->proposer && c->type == (int32_t)run->d->delegated)
         return run->d->proposer(run->d->proposer_ctx, c, on_applied, run);
-    struct server_env *env = run->d->env;
-    cleanup_buf struct buf b = {0};
-    c->now = env_stamp(env);
-    command_encode(c, env->command_version, &b);
-    return b.failed ? -ENOMEM : env_propose_decision(env, b.p, b.n, on_applied, run);
+    return env_propose_decision(run->d->env, c, on_applied, run);
 }
 
 static void reconcile_on_worker(void *ctx)
@@ -207,8 +202,7 @@ void controller_start(struct controller *ctl)
 void controller_stop(struct controller *ctl)
 {
     ctl->leading = false;
-    if (ctl->timer)
-        ctl->env->cancel(ctl->env, take_ptr(ctl->timer));
+    env_cancel_timer(ctl->env, &ctl->timer);
 }
 
 void controller_free(struct controller *ctl, void (*freed_cb)(void *ctx), void *ctx)

@@ -51,12 +51,24 @@ static inline nsec_t env_stamp(struct server_env *env)
     return env->latest;
 }
 
-/* Proposes what the leader has concluded from its state. Behind a restore, the entry would be
- * applied to another state, so it is refused with -EAGAIN. */
-static inline int env_propose_decision(struct server_env *env, const void *p, size_t n,
+/* Stamps and proposes what the leader has concluded from its state. Behind a restore, the entry
+ * would be applied to another state, so it is refused with -EAGAIN. */
+static inline int env_propose_decision(struct server_env *env, struct command *c,
                                        env_proposed_cb cb, void *ctx)
 {
-    return env->restores ? -EAGAIN : env->propose(env, p, n, cb, ctx);
+    cleanup_buf struct buf b = {0};
+    c->now = env_stamp(env);
+    command_encode(c, env->command_version, &b);
+    if (b.failed)
+        return -ENOMEM;
+    return env->restores ? -EAGAIN : env->propose(env, b.p, b.n, cb, ctx);
+}
+
+/* Cancels the timer unless it is NULL, and sets it to NULL. */
+static inline void env_cancel_timer(struct server_env *env, struct env_timer **timer)
+{
+    if (*timer)
+        env->cancel(env, take_ptr(*timer));
 }
 
 static inline void env_uuid(struct server_env *env, struct uuid *ret)

@@ -33,8 +33,7 @@ static struct held_lock *find_lock(struct locks *l, const struct variable *v)
 
 static void untrack_lock(struct held_lock *h)
 {
-    if (h->timer)
-        h->l->env->cancel(h->l->env, h->timer);
+    env_cancel_timer(h->l->env, &h->timer);
     map_del(&h->l->held, str_of(h->key));
     state_unref(h->v);
     free(h);
@@ -59,8 +58,7 @@ static void on_lock_timer(void *ctx)
 
 static void restart_ttl(struct held_lock *h)
 {
-    if (h->timer)
-        h->l->env->cancel(h->l->env, h->timer);
+    env_cancel_timer(h->l->env, &h->timer);
     h->lost = false;
     h->timer = h->l->env->timer(h->l->env, h->v->lock->ttl, on_lock_timer, h);
 }

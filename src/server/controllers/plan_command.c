@@ -13,6 +13,18 @@
  * because both must fit into one log entry. */
 enum { REPEATED_FAILURES_MAX = 256 << 10 };
 
+struct evaluation *add_eval_with_status(struct arena *a, struct command *c,
+                                        const struct evaluation *old, int32_t status,
+                                        const char *description)
+{
+    struct evaluation *e = model_copy(&evaluation_schema, a, old);
+    if (!e || objs_add(a, &c->evals, e) < 0)
+        return NULL;
+    e->status = status;
+    e->status_description = description;
+    return e;
+}
+
 static int add_stop(struct eval_run *r, struct command *c, const struct stop_request *q)
 {
     struct stop_record *s = arena_new_of(r->arena, struct stop_record);
@@ -145,13 +157,10 @@ static int cancel_seen(struct eval_run *r, struct command *c)
     while ((e = state_next(&it)) && c->evals.n < SCHED_PIECE_MAX) {
         bool needless = (nodes && streq(e->triggered_by, TRIGGER_NODE_UPDATE)) ||
                         (steps && streq(e->triggered_by, TRIGGER_ROLLING_UPDATE));
-        if (e->status != EVAL_PENDING || e == r->eval || !needless)
-            continue;
-        struct evaluation *seen = model_copy(&evaluation_schema, r->arena, e);
-        if (!seen || objs_add(r->arena, &c->evals, seen) < 0)
+        if (e->status == EVAL_PENDING && e != r->eval && needless &&
+            !add_eval_with_status(r->arena, c, e, EVAL_CANCELED,
+                                  "canceled after more recent eval was processed"))
             return -ENOMEM;
-        seen->status = EVAL_CANCELED;
-        seen->status_description = "canceled after more recent eval was processed";
     }
     return 0;
 }
@@ -230,16 +239,12 @@ static int add_deployment(struct eval_run *r, struct command *c)
     return r->last ? reconcile_resized(r->arena, r->todo, &c->plan.resized) : 0;
 }
 
-int run_command(struct eval_run *r, struct buf *out)
+int run_command(struct eval_run *r, struct command *c)
 {
-    struct command *c = command_new(r->arena, CMD_PLAN);
     r->last = !run_stops_first(r) && (!r->placed || r->placed->next >= r->todo->n_place);
-    if (!c)
-        return -ENOMEM;
     if ((r->todo->resizes.n && r->s->env->command_version < RESIZE_FORMAT) ||
         (r->in.may_preempt && r->s->env->command_version < PREEMPTION_FORMAT))
         return -EAGAIN; /* An older server has joined since the plan was made. */
-    c->now = env_stamp(r->s->env);
     c->plan.ns = r->eval->ns;
     c->plan.job_id = r->eval->job_id;
     c->plan.eval_id = r->eval->id;
@@ -249,9 +254,6 @@ int run_command(struct eval_run *r, struct buf *out)
         c->plan.job_version = r->job->version;
         c->plan.job_modify_index = r->job->job_modify_index;
     }
-    if (add_deployment(r, c) < 0 || add_untold(r, c) < 0 || add_placed(r, c) < 0 ||
-        (r->last && add_last(r, c) < 0))
-        return -ENOMEM;
-    command_encode(c, r->s->env->command_version, out);
-    return out->failed ? -ENOMEM : 0;
+    const int e = add_deployment(r, c) ?: add_untold(r, c) ?: add_placed(r, c);
+    return e == 0 && r->last ? add_last(r, c) : e;
 }

@@ -217,7 +217,7 @@ static int add_follow_up(struct eval_run *r, struct command *c, struct evaluatio
     e->status = EVAL_PENDING;
     e->status_description = "created to try a failed evaluation again";
     e->previous_eval = failed->id;
-    e->wait_until = c->now + FOLLOW_UP_WAIT;
+    e->wait_until = env_stamp(r->s->env) + FOLLOW_UP_WAIT;
     failed->next_eval = e->id;
     return objs_add(r->arena, &c->evals, e);
 }
@@ -225,25 +225,12 @@ static int add_follow_up(struct eval_run *r, struct command *c, struct evaluatio
 /* The evaluation cannot be done: say so in the state. */
 static void give_up(struct eval_run *r, const char *why, bool again)
 {
-    struct scheduling *s = r->s;
     struct command *c = command_new(r->arena, CMD_EVAL_UPDATE);
-    struct evaluation *e = model_copy(&evaluation_schema, r->arena, r->eval);
-    struct buf b = {0};
-    int q = -ENOMEM;
-    s->stats.evals_failed++;
+    struct evaluation *e = c ? add_eval_with_status(r->arena, c, r->eval, EVAL_FAILED, why) : NULL;
     log_warn("scheduler", "evaluation failed: eval_id=%s job=%s error=\"%s\"", UUID_Z(&r->eval_id),
              r->eval->job_id, why);
-    if (c && e) {
-        c->now = env_stamp(s->env);
-        e->status = EVAL_FAILED;
-        e->status_description = why;
-        if (objs_add(r->arena, &c->evals, e) == 0 && (!again || add_follow_up(r, c, e) == 0)) {
-            command_encode(c, s->env->command_version, &b);
-            q = b.failed ? -ENOMEM : env_propose_decision(s->env, b.p, b.n, failed_applied, r);
-        }
-    }
-    buf_free(&b);
-    if (q < 0)
+    if (!e || (again && add_follow_up(r, c, e) < 0) ||
+        env_propose_decision(r->s->env, c, failed_applied, r) < 0)
         finished(r, true);
 }
 
@@ -293,13 +280,11 @@ static void plan_applied(void *ctx, int code, const struct fsm_result *res)
 
 static void propose_plan(struct eval_run *r)
 {
-    struct buf b = {0};
+    struct command *c = command_new(r->arena, CMD_PLAN);
     r->plan_started = now_mono();
     r->s->stats.plans_queued++;
-    int q = run_command(r, &b);
-    if (q == 0)
-        q = env_propose_decision(r->s->env, b.p, b.n, plan_applied, r);
-    buf_free(&b);
+    int q = c ? run_command(r, c) : -ENOMEM;
+    q = q ?: env_propose_decision(r->s->env, c, plan_applied, r);
     if (q == 0)
         return;
     r->s->stats.plans_queued--;

@@ -55,9 +55,7 @@ static void arm_wake(struct scheduling *s)
     nsec_t at = s->paused ? INT64_MAX : broker_wake_time(s->lead->broker);
     if (s->wake_timer && at == s->wake_at)
         return;
-    if (s->wake_timer)
-        s->env->cancel(s->env, s->wake_timer);
-    s->wake_timer = NULL;
+    env_cancel_timer(s->env, &s->wake_timer);
     s->wake_at = at;
     if (at != INT64_MAX)
         s->wake_timer = s->env->timer(s->env, MAX(at - s->env->now(s->env), (nsec_t)0), on_wake, s);
@@ -122,34 +120,18 @@ static void status_applied(void *ctx, int r, const struct fsm_result *res)
 static void set_status(struct scheduling *s, const struct snap *snap, const struct uuid *ids,
                        size_t n, int32_t status, const char *description)
 {
-    struct arena *a = arena_new(0);
+    cleanup_arena struct arena *a = arena_new(0);
     struct command *c = a ? command_new(a, CMD_EVAL_UPDATE) : NULL;
-    struct buf b = {0};
-    size_t i = 0;
-    for (; c && i < n; i++) {
+    int r = c ? 0 : -ENOMEM;
+    for (size_t i = 0; r == 0 && i < n; i++) {
         const struct evaluation *old = state_get_eval(snap, &ids[i]);
-        struct evaluation *e;
-        if (!old || eval_terminal(old) || old->status == status)
-            continue;
-        if (!(e = model_copy(&evaluation_schema, a, old)))
-            break;
-        e->status = status;
-        e->status_description = description;
-        if (objs_add(a, &c->evals, e) < 0)
-            break;
+        if (old && !eval_terminal(old) && old->status != status)
+            r = add_eval_with_status(a, c, old, status, description) ? 0 : -ENOMEM;
     }
-    if (i < n)
+    if (r == 0 && c->evals.n && (r = env_propose_decision(s->env, c, status_applied, s)) == 0)
+        s->in_flight++;
+    if (r < 0)
         rescan_later(s);
-    if (c && c->evals.n) {
-        c->now = env_stamp(s->env);
-        command_encode(c, s->env->command_version, &b);
-        if (!b.failed && env_propose_decision(s->env, b.p, b.n, status_applied, s) == 0)
-            s->in_flight++;
-        else
-            rescan_later(s);
-    }
-    buf_free(&b);
-    arena_free(a);
 }
 
 /* --- what a commit means for the queues --- */
@@ -463,13 +445,9 @@ void scheduling_stop(struct scheduling *s)
     if (!l)
         return;
     s->lead = NULL;
-    if (s->pump_timer)
-        s->env->cancel(s->env, s->pump_timer);
-    if (s->wake_timer)
-        s->env->cancel(s->env, s->wake_timer);
-    if (s->rescan_timer)
-        s->env->cancel(s->env, s->rescan_timer);
-    s->pump_timer = s->wake_timer = s->rescan_timer = NULL;
+    env_cancel_timer(s->env, &s->pump_timer);
+    env_cancel_timer(s->env, &s->wake_timer);
+    env_cancel_timer(s->env, &s->rescan_timer);
     s->in_flight++;
     s->env->place(s->env, nothing, free_lead, l);
 }

@@ -43,7 +43,7 @@ void scheduling_dry_run_work(struct scheduling *s, struct arena *a, int (*work)(
                              struct budget_cancel cancel, scheduling_plan_cb cb, void *ctx);
 
 struct scheduling_stats {
-    uint64_t evals_done, evals_failed, placements, dropped, no_room;
+    uint64_t evals_done, placements, dropped, no_room;
     size_t blocked, ready, waiting, outstanding, behind_job;
     size_t plans_queued; /* So many plans wait to be committed and applied. */
 };

@@ -96,8 +96,13 @@ void scheduling_landed(struct scheduling *s); /* one message less in flight */
 void run_start(struct scheduling *s, const struct uuid *eval_id, int attempt);
 /* scheduling.c */
 void scheduling_pump_soon(struct scheduling *s);
-/* plan_command.c: the next plan entry of a run. -ENOMEM. */
-int run_command(struct eval_run *r, struct buf *out);
+/* plan_command.c: fills a CMD_PLAN with the next plan entry of a run. -ENOMEM, -EAGAIN. */
+int run_command(struct eval_run *r, struct command *c);
+/* Adds a copy of the evaluation with another status to the command. Returns that copy, or NULL if
+ * memory is short. */
+struct evaluation *add_eval_with_status(struct arena *a, struct command *c,
+                                        const struct evaluation *old, int32_t status,
+                                        const char *description);
 /* Placements are left that any room would serve. */
 bool run_waits_for_room(const struct place_result *p);
 /* That entry has no room for placements. */
