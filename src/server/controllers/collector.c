@@ -15,70 +15,60 @@ struct asker {
     void *ctx;
 };
 
-struct collector {
-    struct server_env *env;
-    struct state *st;
-    struct garbage_options o;
-    nsec_t interval, next; /* next: monotonic, when it is due */
-    bool leading, running;
-    struct env_timer *timer;
-    size_t left;              /* objects after the last run */
-    uint64_t written;         /* This was state_bytes_written() when the last run began. */
-    VEC(struct asker) asking; /* for a run that has not begun */
-    void (*freed_cb)(void *);
-    void *freed_ctx;
-};
-
 struct collection {
-    struct collector *c;
     struct arena *arena;
     struct snap *snap; /* until it was searched */
     uint64_t seen_index;
-    struct garbage_options o;
     nsec_t now;
     struct garbage found; /* what is left to delete */
     bool keeps_causes;
     struct objs cause_records; /* These are written before anything is deleted. */
     size_t deleted;
     int r;
-    VEC(struct asker) askers;
+};
+
+struct collector {
+    struct server_env *env;
+    struct state *st;
+    struct garbage_options o;
+    nsec_t interval, next; /* next: monotonic, when it is due */
+    bool leading, running;
+    struct collection run;
+    struct env_timer *timer;
+    size_t left;                      /* objects after the last run */
+    uint64_t written;                 /* This was state_bytes_written() when the last run began. */
+    VEC(struct asker) served, asking; /* They wait for this run, and for the next one. */
+    void (*freed_cb)(void *);
+    void *freed_ctx;
 };
 
 static void begin(struct collector *c);
 
 static size_t count(struct collector *c)
 {
-    static const enum state_table tables[] = {TABLE_JOBS, TABLE_ALLOCS, TABLE_EVALS};
-    struct snap *snap = state_pin(c->st);
-    size_t n = 0;
-    for (size_t i = 0; i < ARRAY_LEN(tables); i++)
-        n += snap_count(snap, tables[i]);
-    state_unpin(snap);
-    return n;
+    cleanup_snap struct snap *snap = state_pin(c->st);
+    return snap_count(snap, TABLE_JOBS) + snap_count(snap, TABLE_ALLOCS) +
+           snap_count(snap, TABLE_EVALS);
 }
 
 static void finish_free(struct collector *c)
 {
-    void (*cb)(void *) = c->freed_cb;
-    void *ctx = c->freed_ctx;
+    c->freed_cb(c->freed_ctx);
     vec_free(&c->asking);
     free(c);
-    cb(ctx);
 }
 
-static void end(struct collection *run, int r)
+static void end(struct collector *c, int r)
 {
-    struct collector *c = run->c;
-    if (run->deleted)
-        log_info("server", "garbage collected: objects=%zu", run->deleted);
-    c->running = false;
+    if (c->run.deleted)
+        log_info("server", "garbage collected: objects=%zu", c->run.deleted);
     c->left = count(c);
     c->next = c->env->mono(c->env) + c->interval;
-    for (size_t i = 0; i < run->askers.n; i++)
-        run->askers.items[i].done_cb(run->askers.items[i].ctx, r);
-    vec_free(&run->askers);
-    arena_free(run->arena);
-    free(run);
+    for (size_t i = 0; i < c->served.n; i++)
+        c->served.items[i].done_cb(c->served.items[i].ctx, r);
+    vec_free(&c->served);
+    arena_free(c->run.arena);
+    c->running = false;
     if (c->freed_cb)
         finish_free(c);
     else if (c->asking.n)
@@ -137,34 +127,29 @@ static size_t take_cause_records(struct objs *left, struct command *c)
     return n;
 }
 
-static void delete_next(struct collection *run);
-
-static void on_deleted(void *ctx, int r, const struct fsm_result *res)
+/* Proposes the next piece after the search and after each piece, until none is left or `r` is an
+ * error. */
+static void delete_next(void *ctx, int r, const struct fsm_result *res unused_arg)
 {
-    if (r < 0)
-        end(ctx, r);
-    else
-        delete_next(ctx);
-}
-
-static void delete_next(struct collection *run)
-{
-    struct server_env *env = run->c->env;
-    struct command *c = command_new(run->arena, CMD_REAP);
-    if (env->command_version < DIAGNOSIS_FORMAT) /* An older server has joined meanwhile. */
-        run->cause_records.n = 0;
-    if (env->command_version < INSTANCE_FORMAT)
-        run->found.instances.n = run->found.kept_disks.n = 0;
-    const size_t records = c ? take_cause_records(&run->cause_records, c) : 0;
-    size_t n = records + (c && !run->cause_records.n ? take_piece(&run->found, c) : 0);
-    int r = c ? 0 : -ENOMEM;
-    if (n) {
-        c->reap.seen_index = run->seen_index;
-        run->deleted += n - records;
-        r = env_propose_decision(env, c, on_deleted, run);
+    struct collector *c = ctx;
+    struct collection *run = &c->run;
+    struct command *piece = r < 0 ? NULL : command_new(run->arena, CMD_REAP);
+    if (!piece) {
+        end(c, r < 0 ? r : -ENOMEM);
+        return;
     }
-    if (r < 0 || !n)
-        end(run, r);
+    if (c->env->command_version < DIAGNOSIS_FORMAT) /* An older server has joined meanwhile. */
+        run->cause_records.n = 0;
+    if (c->env->command_version < INSTANCE_FORMAT)
+        run->found.instances.n = run->found.kept_disks.n = 0;
+    const size_t records = take_cause_records(&run->cause_records, piece);
+    const size_t deletions = run->cause_records.n ? 0 : take_piece(&run->found, piece);
+    piece->reap.seen_index = run->seen_index;
+    run->deleted += deletions;
+    if (!records && !deletions)
+        end(c, 0);
+    else if ((r = env_propose_decision(c->env, piece, delete_next, c)) < 0)
+        end(c, r);
 }
 
 /* --- looking --- */
@@ -201,44 +186,41 @@ static int find_cause_records(struct collection *run)
 
 static void search(void *ctx)
 {
-    struct collection *run = ctx;
-    run->r = garbage_find(run->arena, run->snap, &run->o, run->now, &run->found);
+    struct collector *c = ctx;
+    struct collection *run = &c->run;
+    const struct garbage_options forced = {.max_ended = SIZE_MAX,
+                                           .max_ended_bytes = SIZE_MAX,
+                                           .keep_global_tokens = c->o.keep_global_tokens};
+    run->r =
+        garbage_find(run->arena, run->snap, c->served.n ? &forced : &c->o, run->now, &run->found);
     if (run->r == 0 && run->keeps_causes)
         run->r = find_cause_records(run);
 }
 
 static void searched(void *ctx)
 {
-    struct collection *run = ctx;
-    state_unpin(run->snap);
-    if (run->r < 0 || !run->c->leading)
-        end(run, run->r < 0 ? run->r : -ENOTCONN);
+    struct collector *c = ctx;
+    state_unpin(c->run.snap);
+    if (c->run.r < 0 || !c->leading)
+        end(c, c->run.r ?: -ENOTCONN);
     else
-        delete_next(run);
+        delete_next(c, 0, NULL);
 }
 
 static void begin(struct collector *c)
 {
-    struct collection *run = calloc(1, sizeof(*run));
-    if (!run || !(run->arena = arena_new(0)))
+    c->run = (struct collection){.arena = arena_new(0),
+                                 .snap = state_pin(c->st),
+                                 .now = c->env->now(c->env),
+                                 .keeps_causes = c->env->command_version >= DIAGNOSIS_FORMAT};
+    if (!c->run.arena)
         abort();
-    run->c = c;
-    run->askers.items = c->asking.items;
-    run->askers.n = run->askers.cap = c->asking.n;
-    c->asking.items = NULL;
-    c->asking.n = c->asking.cap = 0;
-    run->o = c->o;
-    if (run->askers.n)
-        run->o = (struct garbage_options){.max_ended = SIZE_MAX,
-                                          .max_ended_bytes = SIZE_MAX,
-                                          .keep_global_tokens = c->o.keep_global_tokens};
-    run->keeps_causes = c->env->command_version >= DIAGNOSIS_FORMAT;
-    run->snap = state_pin(c->st);
-    run->seen_index = snap_index(run->snap);
-    run->now = c->env->now(c->env);
+    c->run.seen_index = snap_index(c->run.snap);
+    c->served = c->asking;
+    memset(&c->asking, 0, sizeof(c->asking));
     c->written = state_bytes_written(c->st);
     c->running = true;
-    c->env->work(c->env, search, searched, run);
+    c->env->work(c->env, search, searched, c);
 }
 
 static void look(void *ctx)
@@ -274,10 +256,8 @@ void collector_start(struct collector *c)
 
 void collector_stop(struct collector *c)
 {
-    if (!c->leading)
-        return;
     c->leading = false;
-    c->env->cancel(c->env, c->timer);
+    env_cancel_timer(c->env, &c->timer);
 }
 
 void collector_run(struct collector *c, void (*done_cb)(void *ctx, int r), void *ctx)

@@ -1,16 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/controllers/controller.h"
 
-#include <errno.h>
-
-#include "base/log.h"
-
 #include "server/controllers/scheduling.h"
 
 #define DEBOUNCE_DELAY (50 * NSEC_MSEC) /* Changes come in bursts. */
 /* Reading an object takes under a microsecond, so passes use a few percent of a processor. */
 #define DELAY_PER_OBJECT (NSEC_MSEC / 50)
 #define DELAY_MAX (10 * NSEC_SEC)
+
+struct pass {
+    void *ctx;
+    struct arena *arena;
+    struct snap *snap;
+    nsec_t now;
+    uint64_t seed[2];
+    struct controller_result result;
+    size_t proposed; /* The number of commands whose outcome is not known yet. */
+    int r;
+};
 
 struct controller {
     struct server_env *env;
@@ -23,22 +30,11 @@ struct controller {
     struct store_listener listener;
     bool leading, busy, dirty; /* `dirty` means that something changed since the pass's snapshot. */
     struct env_timer *timer;
-    nsec_t rests_until;         /* No change starts a pass before this monotonic time. */
-    struct controller_run *run; /* The pass in flight, or NULL. */
+    nsec_t rests_until; /* No change starts a pass before this monotonic time. */
+    bool running;       /* The pass is in flight. */
+    struct pass pass;
     void (*freed_cb)(void *ctx);
     void *freed_ctx;
-};
-
-struct controller_run {
-    struct controller *d;
-    void *ctx;
-    struct arena *arena;
-    struct snap *snap;
-    nsec_t now;
-    uint64_t seed[2];
-    struct controller_result result;
-    size_t proposed; /* The number of commands whose outcome is not known yet. */
-    int r;
 };
 
 static void start_pass(void *ctx);
@@ -72,89 +68,81 @@ static nsec_t delay_after_change(const struct controller *ctl)
 
 static void finish_free(struct controller *ctl)
 {
-    void (*cb)(void *) = ctl->freed_cb;
-    void *ctx = ctl->freed_ctx;
+    ctl->freed_cb(ctl->freed_ctx);
     free(ctl);
-    cb(ctx);
 }
 
-static void finish_pass(struct controller_run *run)
+static void finish_pass(struct controller *ctl)
 {
-    struct controller *ctl = run->d;
-    nsec_t next = run->result.next;
-    bool failed = run->r < 0;
-    ctl->busy = run->result.busy || failed;
+    const struct controller_result *result = &ctl->pass.result;
+    const bool failed = ctl->pass.r < 0;
+    ctl->busy = result->busy || failed;
     ctl->rests_until =
-        ctl->env->mono(ctl->env) + MIN((nsec_t)run->result.visited * DELAY_PER_OBJECT, DELAY_MAX);
-    ctl->run = NULL;
-    arena_free(run->arena);
-    free(run);
+        ctl->env->mono(ctl->env) + MIN((nsec_t)result->visited * DELAY_PER_OBJECT, DELAY_MAX);
+    ctl->running = false;
+    arena_free(ctl->pass.arena);
     if (ctl->freed_cb)
         finish_free(ctl);
     else if (ctl->leading && failed)
         schedule_pass(ctl, NSEC_SEC);
     else if (ctl->leading && ctl->dirty)
         schedule_pass(ctl, delay_after_change(ctl));
-    else if (ctl->leading && next)
-        schedule_pass(ctl, MAX(next - ctl->env->now(ctl->env), (nsec_t)0));
+    else if (ctl->leading && result->next)
+        schedule_pass(ctl, MAX(result->next - ctl->env->now(ctl->env), (nsec_t)0));
 }
 
 static void on_applied(void *ctx, int r, const struct fsm_result *res)
 {
-    struct controller_run *run = ctx;
-    run->r = MIN(run->r, res && res->code ? -EAGAIN : r);
-    if (--run->proposed == 0)
-        finish_pass(run);
-}
-
-static int propose_command(struct controller_run *run, struct command *c)
-{
-    if (run->d->proposer && c->type == (int32_t)run->d->delegated)
-        return run->d->proposer(run->d->proposer_ctx, c, on_applied, run);
-    return env_propose_decision(run->d->env, c, on_applied, run);
+    struct controller *ctl = ctx;
+    ctl->pass.r = MIN(ctl->pass.r, res && res->code ? -EAGAIN : r);
+    if (--ctl->pass.proposed == 0)
+        finish_pass(ctl);
 }
 
 static void reconcile_on_worker(void *ctx)
 {
-    struct controller_run *run = ctx;
-    run->r =
-        run->d->ops->reconcile(run->ctx, run->arena, run->snap, run->now, run->seed, &run->result);
+    struct controller *ctl = ctx;
+    struct pass *p = &ctl->pass;
+    p->r = ctl->ops->reconcile(p->ctx, p->arena, p->snap, p->now, p->seed, &p->result);
 }
 
 static void propose_results(void *ctx)
 {
-    struct controller_run *run = ctx;
-    run->proposed = 1; /* This function holds one count itself. */
-    if (run->result.has_freed_room && run->d->leading)
-        scheduling_room_again(run->d->ctx);
-    if (run->r == 0 && run->d->leading)
-        OBJS_FOR (struct command, c, run->result.commands) {
-            const int r = propose_command(run, c);
-            run->r = MIN(run->r, r);
-            run->proposed += r == 0;
+    struct controller *ctl = ctx;
+    struct pass *p = &ctl->pass;
+    p->proposed = 1; /* This function holds one count itself. */
+    if (p->result.has_freed_room && ctl->leading)
+        scheduling_room_again(ctl->ctx);
+    if (p->r == 0 && ctl->leading)
+        OBJS_FOR (struct command, c, p->result.commands) {
+            const int r = ctl->proposer && c->type == (int32_t)ctl->delegated
+                              ? ctl->proposer(ctl->proposer_ctx, c, on_applied, ctl)
+                              : env_propose_decision(ctl->env, c, on_applied, ctl);
+            p->r = MIN(p->r, r);
+            p->proposed += r == 0;
         }
-    state_unpin(run->snap); /* The commands borrow from the snapshot. */
-    on_applied(run, 0, NULL);
+    state_unpin(p->snap); /* The commands borrow from the snapshot. */
+    on_applied(ctl, 0, NULL);
 }
 
 static void start_pass(void *ctx)
 {
     struct controller *ctl = ctx;
-    struct controller_run *run = calloc(1, sizeof(*run));
+    struct server_env *env = ctl->env;
     ctl->timer = NULL;
-    if (!run || !(run->arena = arena_new(0)))
-        abort();
-    run->d = ctl;
-    run->ctx = ctl->ops->uses_placer ? scheduling_placer(ctl->ctx) : ctl->ctx;
-    run->snap = state_pin(ctl->st);
-    run->now = ctl->env->now(ctl->env);
-    run->seed[0] = ctl->env->random(ctl->env);
-    run->seed[1] = ctl->env->random(ctl->env);
     ctl->dirty = false;
-    ctl->run = run;
-    (ctl->ops->uses_placer ? ctl->env->place
-     : ctl->ops->may_block ? ctl->env->blocking_work
-                           : ctl->env->work)(ctl->env, reconcile_on_worker, propose_results, run);
+    ctl->running = true;
+    ctl->pass = (struct pass){.ctx = ctl->ops->uses_placer ? scheduling_placer(ctl->ctx) : ctl->ctx,
+                              .arena = arena_new(0),
+                              .snap = state_pin(ctl->st),
+                              .now = env->now(env)};
+    if (!ctl->pass.arena)
+        abort();
+    ctl->pass.seed[0] = env->random(env);
+    ctl->pass.seed[1] = env->random(env);
+    (ctl->ops->uses_placer ? env->place
+     : ctl->ops->may_block ? env->blocking_work
+                           : env->work)(env, reconcile_on_worker, propose_results, ctl);
 }
 
 static void on_changes(struct store_listener *l, const struct store_changes *c)
@@ -165,8 +153,8 @@ static void on_changes(struct store_listener *l, const struct store_changes *c)
     if (!ctl->leading || ctl->dirty)
         return;
     for (size_t i = 0; i < c->n && !ctl->dirty; i++)
-        ctl->dirty = ctl->ops->is_relevant(&c->items[i], ctl->busy || ctl->run);
-    if (ctl->dirty && !ctl->run)
+        ctl->dirty = ctl->ops->is_relevant(&c->items[i], ctl->busy || ctl->running);
+    if (ctl->dirty && !ctl->running)
         schedule_pass(ctl, delay_after_change(ctl));
 }
 
@@ -195,7 +183,7 @@ void controller_start(struct controller *ctl)
     assert(!ctl->leading);
     ctl->leading = true;
     ctl->dirty = true;
-    if (!ctl->run)
+    if (!ctl->running)
         schedule_pass(ctl, 0);
 }
 
@@ -211,6 +199,6 @@ void controller_free(struct controller *ctl, void (*freed_cb)(void *ctx), void *
     store_unlisten(&ctl->listener);
     ctl->freed_cb = freed_cb;
     ctl->freed_ctx = ctx;
-    if (!ctl->run)
+    if (!ctl->running)
         finish_free(ctl);
 }
