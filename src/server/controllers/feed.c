@@ -5,9 +5,10 @@
 #include "base/vec.h"
 #include "state/moves.h"
 
+/* The objects of a change are referenced from send_batch() until batch_done(). */
 struct feed_change {
     enum state_table table;
-    const void *old, *now; /* referenced */
+    const void *old, *now;
     const struct job *job; /* It is the version that a reservation names. */
 };
 
@@ -23,8 +24,8 @@ struct batch {
 struct feed {
     struct server_env *env;
     struct ledger *ledger;
-    struct map nodes;        /* id bytes -> node the ledger points to, referenced */
-    struct map reservations; /* The ledger points to these changes, by the reservation's address. */
+    /* It has a change for each node and reservation that the ledger points to, by address. */
+    struct map kept;
     bool tracks_residents;
 };
 
@@ -43,20 +44,13 @@ struct feed *feed_new(struct server_env *env, struct ledger *ledger)
     return f;
 }
 
-struct feed *feed_free(struct feed *f)
+void feed_free(struct feed *f)
 {
-    size_t i = 0;
     struct map_slot *slot;
-    if (!f)
-        return NULL;
-    while ((slot = map_next(&f->nodes, &i)))
-        state_unref(slot->value);
-    for (i = 0; (slot = map_next(&f->reservations, &i));)
+    for (size_t i = 0; (slot = map_next(&f->kept, &i));)
         unref_change(slot->value);
-    map_free_with_values(&f->reservations);
-    map_free(&f->nodes);
+    map_free_with_values(&f->kept);
     free(f);
-    return NULL;
 }
 
 static void run_change(struct ledger *l, const struct feed_change *c)
@@ -100,27 +94,15 @@ static void run_batch(void *ctx)
             abort();
 }
 
-/* The ledger points to a node until the next one of the same id: keep exactly that one. */
-static void keep_node(struct feed *f, const struct feed_change *c)
+static struct str address_key(const void *const *object)
 {
-    const struct node *n = c->now ? c->now : c->old;
-    void *replaced = NULL;
-    if (c->now) {
-        const struct node *held = state_ref(c->now);
-        /* The key lives in the value: replace the slot as a whole. */
-        replaced = map_del(&f->nodes, uuid_key(&n->id));
-        if (map_put(&f->nodes, uuid_key(&held->id), (void *)held, NULL) < 0)
-            abort();
-    } else {
-        replaced = map_del(&f->nodes, uuid_key(&n->id));
-    }
-    state_unref(replaced);
+    return str_n((const char *)object, sizeof(*object));
 }
 
-static void keep_reservation(struct feed *f, const struct feed_change *c)
+/* The ledger points to a node or a reservation until its next change. */
+static void keep_until_next_change(struct feed *f, const struct feed_change *c)
 {
-    struct feed_change *kept =
-        map_del(&f->reservations, str_n((const char *)&c->old, sizeof(c->old)));
+    struct feed_change *kept = map_del(&f->kept, address_key(&c->old));
     if (kept)
         unref_change(kept);
     free(kept);
@@ -128,10 +110,8 @@ static void keep_reservation(struct feed *f, const struct feed_change *c)
         return;
     if (!(kept = malloc(sizeof(*kept))))
         abort();
-    *kept =
-        (struct feed_change){.now = state_ref(c->now), .job = c->job ? state_ref(c->job) : NULL};
-    if (map_put(&f->reservations, str_n((const char *)&kept->now, sizeof(kept->now)), kept, NULL) <
-        0)
+    *kept = (struct feed_change){.now = state_ref(c->now), .job = state_ref(c->job)};
+    if (map_put(&f->kept, address_key(&kept->now), kept, NULL) < 0)
         abort();
 }
 
@@ -140,10 +120,8 @@ static void batch_done(void *ctx)
     struct batch *b = ctx;
     for (size_t i = 0; i < b->changes.n; i++) {
         struct feed_change *c = &b->changes.items[i];
-        if (c->table == TABLE_NODES)
-            keep_node(b->feed, c);
-        if (c->table == TABLE_RESERVATIONS)
-            keep_reservation(b->feed, c);
+        if (c->table == TABLE_NODES || c->table == TABLE_RESERVATIONS)
+            keep_until_next_change(b->feed, c);
         unref_change(c);
     }
     for (size_t i = 0; i < b->residents.n; i++)
@@ -163,18 +141,12 @@ static struct batch *new_batch(struct feed *f)
     return b;
 }
 
-static const struct job *job_of_object(const struct snap *snap, enum state_table table,
-                                       const void *object)
-{
-    return table == TABLE_RESERVATIONS && object ? state_job_of_reservation(snap, object) : NULL;
-}
-
 static void add_change(struct batch *b, const struct snap *snap, enum state_table table,
                        const void *old, const void *now)
 {
-    const struct job *j = job_of_object(snap, table, now);
-    struct feed_change c = {table, old ? state_ref(old) : NULL, now ? state_ref(now) : NULL,
-                            j ? state_ref(j) : NULL};
+    struct feed_change c = {table, old, now};
+    if (table == TABLE_RESERVATIONS && now)
+        c.job = state_job_of_reservation(snap, now);
     if (vec_push(&b->changes, c) < 0)
         abort();
 }
@@ -194,6 +166,11 @@ static void follow_preemption_setting(struct batch *b, const struct snap *snap)
 
 static void send_batch(struct batch *b)
 {
+    for (size_t i = 0; i < b->changes.n; i++) {
+        state_ref(b->changes.items[i].old);
+        state_ref(b->changes.items[i].now);
+        state_ref(b->changes.items[i].job);
+    }
     if (b->changes.n || b->released.n || b->toggles_residents)
         b->feed->env->place(b->feed->env, run_batch, batch_done, b);
     else
@@ -214,46 +191,42 @@ static bool is_fed(unsigned table)
 
 static int oldest_node_first(const void *left, const void *right)
 {
-    const struct node *a = *(const struct node *const *)left,
-                      *b = *(const struct node *const *)right;
+    const struct node *a = ((const struct feed_change *)left)->now,
+                      *b = ((const struct feed_change *)right)->now;
     return a->create_index < b->create_index ? -1 : a->create_index > b->create_index;
 }
 
 /* Of two equal nodes, the placer takes the one that its ledger has got first. All ledgers get them
  * in the order of their registration, so that a dry run chooses as the leader does. */
-static void read_tables(const struct snap *snap, struct batch *b, struct ledger *l)
+static void read_tables(struct batch *b, const struct snap *snap)
 {
-    cleanup_vec VEC(const void *) rows = {0};
-    for (size_t i = 0; i < ARRAY_LEN(tables); i++, rows.n = 0) {
+    for (size_t i = 0; i < ARRAY_LEN(tables); i++) {
         struct state_iter it;
         state_iter_all(&it, snap, tables[i]);
         for (const void *o; (o = state_next(&it));)
-            if (vec_push(&rows, o) < 0)
-                abort();
-        if (tables[i] == TABLE_NODES && rows.n)
-            qsort(rows.items, rows.n, sizeof(*rows.items), oldest_node_first);
-        for (const void **o = rows.items; rows.n && o < rows.items + rows.n; o++)
-            if (b)
-                add_change(b, snap, tables[i], NULL, *o);
-            else
-                run_change(l, &(struct feed_change){tables[i], NULL, *o,
-                                                    job_of_object(snap, tables[i], *o)});
+            add_change(b, snap, tables[i], NULL, o);
+        if (tables[i] == TABLE_NODES && b->changes.n) /* It is the first table. */
+            qsort(b->changes.items, b->changes.n, sizeof(*b->changes.items), oldest_node_first);
     }
 }
 
 void feed_all(struct feed *f, const struct snap *snap)
 {
     struct batch *b = new_batch(f);
-    read_tables(snap, b, NULL);
+    read_tables(b, snap);
     follow_preemption_setting(b, snap);
     send_batch(b);
 }
 
 void feed_fill(struct ledger *l, const struct snap *snap)
 {
+    struct batch b = {0};
     ledger_set_snapshot(l, snap);
     ledger_track_residents(l, scheduler_preempts(state_scheduler_config(snap)));
-    read_tables(snap, NULL, l);
+    read_tables(&b, snap);
+    for (size_t i = 0; i < b.changes.n; i++)
+        run_change(l, &b.changes.items[i]);
+    vec_free(&b.changes);
 }
 
 void feed_changes(struct feed *f, const struct store_changes *c)

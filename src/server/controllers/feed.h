@@ -19,4 +19,4 @@ void feed_changes(struct feed *f, const struct store_changes *c);
 void feed_release(struct feed *f, const struct reconcile_result *todo,
                   const struct place_result *placed);
 /* Drops the references it still holds; no message may be in flight. */
-struct feed *feed_free(struct feed *f);
+void feed_free(struct feed *f);
