@@ -37,6 +37,13 @@ struct controller_ops {
     bool uses_placer;
 };
 
+/* Asks for a pass at this wall-clock time, unless an earlier one is wanted. */
+static inline void controller_wake_at(struct controller_result *out, nsec_t at)
+{
+    if (!out->next || at < out->next)
+        out->next = at;
+}
+
 /* Creates a pending evaluation of the job, for a controller's command. It borrows from the job.
  * Returns NULL if out of memory. */
 struct evaluation *controller_new_eval(struct arena *a, uint64_t seed[2], const struct job *j,

@@ -39,9 +39,7 @@ static void enter_step(struct pass *p, struct csi_claim c, enum csi_step step,
     c.step = (int32_t)step;
     c.is_handed_over |= !uuid_is_zero(&c.controller_id) &&
                         !(controller && uuid_eq(&controller->id, &c.controller_id));
-    c.controller_id = (struct uuid){{0}};
-    if (controller)
-        c.controller_id = controller->id;
+    c.controller_id = controller ? controller->id : (struct uuid){{0}};
     c.may_be_attached |= step == CSI_ATTACHING && controller;
     c.may_be_mounted |= step == CSI_MOUNTING;
     add_to(p, &p->command->csi_claims.stored, &c);
@@ -50,8 +48,8 @@ static void enter_step(struct pass *p, struct csi_claim c, enum csi_step step,
 /* Asks for another pass at that time if it has not come yet. INT64_MAX never comes. */
 static bool has_come(struct pass *p, nsec_t at)
 {
-    if (at > p->now && at < INT64_MAX && (!p->out->next || at < p->out->next))
-        p->out->next = at;
+    if (at > p->now && at < INT64_MAX)
+        controller_wake_at(p->out, at);
     return at <= p->now;
 }
 

@@ -180,32 +180,18 @@ void deployment_set_failure(struct arena *a, const struct snap *snap, const stru
     c->deployment.revert = revert;
 }
 
-static struct command *add_event_command(struct deployment_pass *l, enum deployment_event e)
+/* The command is NULL if memory was short. */
+static int add_command(struct deployment_pass *l, struct command *c)
 {
-    struct command *c = deployment_command(l->a, l->seed, l->o, l->d, l->job, e);
-    return c && objs_add(l->a, &l->out->commands, c) == 0 ? c : NULL;
+    return c ? objs_add(l->a, &l->out->commands, c) : -ENOMEM;
 }
 
 static int fail_deployment(struct deployment_pass *l, const char *why, bool revert)
 {
-    struct command *c = add_event_command(l, DEPLOYMENT_FAIL);
-    if (!c)
-        return -ENOMEM;
-    deployment_set_failure(l->a, l->snap, l->d, c, why, revert);
-    return 0;
-}
-
-static void schedule_pass(struct controller_result *out, nsec_t at)
-{
-    if (!out->next || at < out->next)
-        out->next = at;
-}
-
-/* The scheduler recounts, and completes the deployment unless it finds more to do. */
-static int add_final_eval(struct deployment_pass *l)
-{
-    struct command *c = command_with_eval(l->a, l->seed, CMD_EVAL_UPDATE, l->d, l->job);
-    return c ? objs_add(l->a, &l->out->commands, c) : -ENOMEM;
+    struct command *c = deployment_command(l->a, l->seed, l->o, l->d, l->job, DEPLOYMENT_FAIL);
+    if (c)
+        deployment_set_failure(l->a, l->snap, l->d, c, why, revert);
+    return add_command(l, c);
 }
 
 static int has_too_few_slots(struct deployment_pass *l, const struct task_group *g,
@@ -269,16 +255,20 @@ static int check_deployment(struct deployment_pass *l)
         waits |= waits_here;
         promotes &= !waits_here || (c.ready >= s->desired_canaries && s->auto_promote);
         if (!enough && progress_deadline(l, s, c) > l->now)
-            schedule_pass(l->out, progress_deadline(l, s, c));
+            controller_wake_at(l->out, progress_deadline(l, s, c));
         if (recover_by > l->now)
-            schedule_pass(l->out, recover_by);
+            controller_wake_at(l->out, recover_by);
     }
     if (unrecoverable || late)
         return fail_deployment(l, unrecoverable ? DEPLOYMENT_BAD_ALLOCS : DEPLOYMENT_TOO_LATE,
                                revert);
     if (waits && promotes)
-        return add_event_command(l, DEPLOYMENT_PROMOTE) ? 0 : -ENOMEM;
-    return shrunk || (all && !waits) ? add_final_eval(l) : 0;
+        return add_command(
+            l, deployment_command(l->a, l->seed, l->o, l->d, l->job, DEPLOYMENT_PROMOTE));
+    /* The scheduler recounts, and completes the deployment unless it finds more to do. */
+    if (shrunk || (all && !waits))
+        return add_command(l, command_with_eval(l->a, l->seed, CMD_EVAL_UPDATE, l->d, l->job));
+    return 0;
 }
 
 static int reconcile_deployments(void *ctx, struct arena *a, const struct snap *snap, nsec_t now,

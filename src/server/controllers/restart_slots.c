@@ -10,8 +10,7 @@
 
 /* A group in which at least one allocation waits for a slot. */
 struct group_slots {
-    const struct allocation *sample; /* One of the waiting allocations. */
-    int64_t parallel;                /* The number of slots, or 0 for no limit. */
+    int64_t parallel; /* The number of slots, or 0 for no limit. */
     nsec_t deadline, now;
     int64_t busy;  /* Allocations that hold a slot. */
     int64_t fresh; /* Other allocations that have yet to become healthy for the first time. */
@@ -42,27 +41,14 @@ static nsec_t starting_until(const struct allocation *x, const struct group_slot
     return !known && !alloc_terminal(x) && until > t->now ? until : 0;
 }
 
-static bool is_same_group(const struct allocation *x, const struct allocation *y)
-{
-    return x->job_create_index == y->job_create_index && streq(x->task_group, y->task_group) &&
-           streq(x->job_id, y->job_id) && streq(x->ns, y->ns);
-}
-
 /* Uses the current version of the job, even if the waiting allocation has an older one. */
-static void find_limits(const struct snap *snap, struct group_slots *t)
+static struct group_slots find_limits(const struct snap *snap, const struct allocation *x,
+                                      nsec_t now)
 {
-    const struct job *j = state_get_job(snap, t->sample->ns, t->sample->job_id);
-    const struct task_group *g = alloc_latest_group(j, t->sample);
+    const struct task_group *g = alloc_latest_group(state_get_job(snap, x->ns, x->job_id), x);
     const struct update_strategy *u = g ? g->update : NULL;
-    t->parallel = u ? u->max_parallel : 1;
-    t->deadline =
-        u && u->healthy_deadline > 0 ? MIN(u->healthy_deadline, DEADLINE_MAX) : DEFAULT_DEADLINE;
-}
-
-static void schedule_pass(struct controller_result *out, nsec_t at)
-{
-    if (!out->next || at < out->next)
-        out->next = at;
+    const nsec_t deadline = u && u->healthy_deadline > 0 ? u->healthy_deadline : DEFAULT_DEADLINE;
+    return (struct group_slots){u ? u->max_parallel : 1, MIN(deadline, DEADLINE_MAX), now};
 }
 
 /* Keeps the list ordered by the time of the request, oldest first. */
@@ -88,11 +74,16 @@ static int classify_alloc(struct arena *a, struct group_slots *t, const struct a
     t->busy += has;
     t->fresh += until && !has;
     if (until)
-        schedule_pass(out, until);
+        controller_wake_at(out, until);
     if (!waits_for_slot(x))
         return 0;
     return has ? uuids_add(a, &t->granted, &x->id)
                : enqueue_waiter(a, until ? &t->fresh_waiting : &t->waiting, x);
+}
+
+static bool has_free_slot(const struct group_slots *t, int64_t taken)
+{
+    return t->parallel <= 0 || taken < t->parallel;
 }
 
 /* Restarting an allocation that is not healthy yet costs nothing, so those get slots first. The
@@ -100,93 +91,66 @@ static int classify_alloc(struct arena *a, struct group_slots *t, const struct a
 static int grant_slots(struct arena *a, struct group_slots *t)
 {
     int r = 0;
-    for (size_t i = 0; r == 0 && i < t->fresh_waiting.n + t->waiting.n; i++) {
-        const bool fresh = i < t->fresh_waiting.n;
-        const struct allocation *x =
-            fresh ? t->fresh_waiting.items[i] : t->waiting.items[i - t->fresh_waiting.n];
-        if (t->parallel > 0 && t->busy + (fresh ? 0 : t->fresh) >= t->parallel)
-            continue;
-        t->busy++;
-        t->fresh -= fresh;
-        r = uuids_add(a, &t->granted, &x->id);
-    }
+    OBJS_FOR (const struct allocation, x, t->fresh_waiting)
+        if (has_free_slot(t, t->busy + (int64_t)x_i))
+            r = r ?: uuids_add(a, &t->granted, &x->id);
+    OBJS_FOR (const struct allocation, x, t->waiting)
+        if (has_free_slot(t, t->busy + t->fresh + (int64_t)x_i))
+            r = r ?: uuids_add(a, &t->granted, &x->id);
     return r;
 }
 
-static int assign_group_slots(struct arena *a, const struct snap *snap, struct group_slots *t,
-                              struct objs allocs, struct controller_result *out)
+/* `allocs` has the allocations of the waiter's group, including those of a purged job of that ID.
+ */
+static int assign_group_slots(struct arena *a, const struct snap *snap, nsec_t now,
+                              const struct allocation *waiter, struct objs allocs,
+                              struct controller_result *out)
 {
+    struct group_slots t = find_limits(snap, waiter, now);
     int r = 0;
-    find_limits(snap, t);
     OBJS_FOR (const struct allocation, x, allocs)
-        if (r == 0 && is_same_group(x, t->sample))
-            r = classify_alloc(a, t, x, out);
-    if (r == 0)
-        r = grant_slots(a, t);
-    struct command *c = r == 0 && t->granted.n ? command_new(a, CMD_ALLOC_TRANSITION) : NULL;
-    if (r < 0 || !t->granted.n)
+        if (x->job_create_index == waiter->job_create_index)
+            r = r ?: classify_alloc(a, &t, x, out);
+    r = r ?: grant_slots(a, &t);
+    if (r < 0 || !t.granted.n)
         return r;
+    struct command *c = command_new(a, CMD_ALLOC_TRANSITION);
     if (!c)
         return -ENOMEM;
-    c->alloc_transition.ids = t->granted;
-    c->alloc_transition.turn_until = t->now + t->deadline;
+    c->alloc_transition.ids = t.granted;
+    c->alloc_transition.turn_until = now + t.deadline;
     return objs_add(a, &out->commands, c);
-}
-
-/* The groups of one job. `seen` has the first waiting allocation of each group already handled. */
-struct job_groups {
-    const struct allocation *sample;
-    struct map by_group, seen;
-};
-
-static void job_groups_free(struct job_groups *j)
-{
-    map_free(&j->by_group);
-    map_free(&j->seen);
-}
-
-static int load_job_groups(struct arena *a, const struct snap *snap, struct job_groups *j,
-                           const struct allocation *x)
-{
-    struct state_iter it;
-    job_groups_free(j);
-    *j = (struct job_groups){.sample = x};
-    state_allocs_by_job(&it, snap, x->ns, x->job_id);
-    return allocs_by_group(&it, a, &j->by_group);
-}
-
-static int visit_group(struct arena *a, const struct snap *snap, struct job_groups *j,
-                       struct group_slots *t, struct controller_result *out)
-{
-    const struct allocation *x = t->sample;
-    const char *key =
-        arena_printf(a, "%llu/%s", (unsigned long long)x->job_create_index, nonull(x->task_group));
-    if (key && map_get(&j->seen, str_of(key)))
-        return 0;
-    if (!key || map_put(&j->seen, str_of(key), (void *)x, NULL) < 0)
-        return -ENOMEM;
-    return assign_group_slots(a, snap, t, allocs_of_group(&j->by_group, x->task_group), out);
 }
 
 static int reconcile_slots(void *ctx unused_arg, struct arena *a, const struct snap *snap,
                            nsec_t now, uint64_t seed[2] unused_arg, struct controller_result *ret)
 {
-    struct state_iter it;
-    const struct allocation *x;
-    struct job_groups j = {0};
-    int r = 0;
+    struct state_iter it, of_job;
+    cleanup_map struct map by_group = {0}; /* It has the allocations of the job of `loaded`. */
+    cleanup_map struct map handled = {0};  /* It has a key for each finished group of that job. */
+    const struct allocation *loaded = NULL;
     state_allocs_in_turns(&it, snap); /* The allocations of one job follow each other. */
-    while (r == 0 && (x = state_next(&it))) {
+    for (const struct allocation *x; (x = state_next(&it));) {
         if (!waits_for_slot(x))
             continue;
         ret->busy = true;
-        if (!j.sample || !streq(j.sample->job_id, x->job_id) || !streq(j.sample->ns, x->ns))
-            r = load_job_groups(a, snap, &j, x);
-        if (r == 0)
-            r = visit_group(a, snap, &j, &(struct group_slots){.sample = x, .now = now}, ret);
+        if (!loaded || !streq(loaded->job_id, x->job_id) || !streq(loaded->ns, x->ns)) {
+            loaded = x;
+            map_free(&by_group);
+            map_free(&handled);
+            state_allocs_by_job(&of_job, snap, x->ns, x->job_id);
+            if (allocs_by_group(&of_job, a, &by_group) < 0)
+                return -ENOMEM;
+        }
+        const char *key = arena_printf(a, "%llu/%s", (unsigned long long)x->job_create_index,
+                                       nonull(x->task_group));
+        if (key && map_get(&handled, str_of(key)))
+            continue;
+        if (!key || map_put(&handled, str_of(key), (void *)x, NULL) < 0 ||
+            assign_group_slots(a, snap, now, x, allocs_of_group(&by_group, x->task_group), ret) < 0)
+            return -ENOMEM;
     }
-    job_groups_free(&j);
-    return r;
+    return 0;
 }
 
 /* Watches slot requests, and all allocations and jobs while a request is waiting. */
