@@ -47,11 +47,9 @@ struct blocked *blocked_new(void)
     return b;
 }
 
-struct blocked *blocked_free(struct blocked *b)
+void blocked_free(struct blocked *b)
 {
     struct map_slot *slot;
-    if (!b)
-        return NULL;
     for (size_t i = 0; (slot = map_next(&b->by_shape, &i));)
         arena_free(((struct queue *)slot->value)->attempt_arena);
     map_free_with_values(&b->by_shape);
@@ -59,7 +57,6 @@ struct blocked *blocked_free(struct blocked *b)
     map_free(&b->by_job);
     vec_free(&b->sorted);
     free(b);
-    return NULL;
 }
 
 /* --- queues --- */
@@ -125,20 +122,14 @@ static bool waits_for_nodes(const struct evaluation *e)
 
 /* --- items --- */
 
-static void set_awake(struct blocked *b, struct item *it, bool is_awake)
+static void mark_awake(struct blocked *b, struct item *it)
 {
-    if (it->is_awake == is_awake)
+    if (it->is_awake)
         return;
-    it->is_awake = is_awake;
-    if (is_awake) {
-        it->queue->n_awake++;
-        it->queue->n_asleep--;
-        b->n_asleep--;
-    } else {
-        it->queue->n_awake--;
-        it->queue->n_asleep++;
-        b->n_asleep++;
-    }
+    it->is_awake = true;
+    it->queue->n_awake++;
+    it->queue->n_asleep--;
+    b->n_asleep--;
 }
 
 /* Searches from both ends: a reblocked evaluation is among the oldest, a new one among the
@@ -166,7 +157,7 @@ static void remove_item(struct blocked *b, struct item *it)
     struct queue *q = it->queue;
     if (it->is_awake && q->due_index)
         q->window = MIN(q->window + 1, (size_t)WINDOW_MAX);
-    set_awake(b, it, true);
+    mark_awake(b, it);
     q->n_awake--;
     map_del(&b->by_id, uuid_key(&it->id));
     map_del(&b->by_job, str_of(it->job_key));
@@ -225,7 +216,7 @@ void blocked_mark_pending(struct blocked *b, const struct uuid *eval_id)
 {
     struct item *it = map_get(&b->by_id, uuid_key(eval_id));
     if (it)
-        set_awake(b, it, true);
+        mark_awake(b, it);
 }
 
 void blocked_remove(struct blocked *b, const struct uuid *eval_id)
@@ -289,7 +280,7 @@ static void wake_queue(struct blocked *b, struct queue *q,
         struct item *it = list_item(l, struct item, link);
         if (!it->is_awake)
             cb(ctx, &it->id);
-        set_awake(b, it, true);
+        mark_awake(b, it);
     }
 }
 

@@ -18,7 +18,7 @@ struct capacity_indexes {
 };
 
 struct blocked *blocked_new(void);
-struct blocked *blocked_free(struct blocked *b);
+void blocked_free(struct blocked *b);
 
 /* Adds a blocked evaluation, or records that it is blocked again. Its queue becomes due if `latest`
  * is newer than the snapshot of the queue's last attempt. If a job has two evaluations, the one

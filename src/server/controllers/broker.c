@@ -10,13 +10,9 @@
 #define OVERDUE_AFTER NSEC_SEC
 enum { OVERDUE_MAX = 2 };
 
-struct queue;
-struct tenant;
-
 struct item {
     struct uuid id;
-    char *job; /* "namespace\0job": at most one outstanding for each */
-    struct str job_key;
+    struct str job_key; /* It points to `job`. Each job has at most one outstanding item. */
     struct tenant *tenant;
     int64_t priority;
     uint64_t create_index;
@@ -30,6 +26,7 @@ struct item {
     size_t at;          /* there */
     struct list link;   /* in the outstanding item's `behind` */
     struct list behind; /* while outstanding: others of the job */
+    char job[];         /* "namespace\0job" */
 };
 
 /* A binary heap, for there may be very many. */
@@ -142,24 +139,19 @@ static void free_item(struct broker *b, struct item *it)
         vec_free(&it->tenant->ready.items);
         free(map_del(&b->tenants, str_of(it->job)));
     }
-    free(it->job);
     free(it);
 }
 
-struct broker *broker_free(struct broker *b)
+void broker_free(struct broker *b)
 {
-    size_t i = 0;
     struct map_slot *slot;
-    if (!b)
-        return NULL;
-    while ((slot = map_next(&b->by_id, &i)))
+    for (size_t i = 0; (slot = map_next(&b->by_id, &i));)
         free_item(b, slot->value);
     map_free(&b->by_id);
     map_free(&b->busy_job);
     map_free(&b->tenants);
     vec_free(&b->later.items);
     free(b);
-    return NULL;
 }
 
 static void add_behind(struct broker *b, struct item *busy, struct item *it)
@@ -195,21 +187,19 @@ static void promote(struct broker *b, nsec_t now)
         make_ready(b, b->later.items.items[0]);
 }
 
-static struct item *new_item(const struct evaluation *e)
+static struct item *new_item(const struct evaluation *e, nsec_t now)
 {
-    struct item *it = calloc(1, sizeof(*it));
     size_t n = strlen(nonull(e->ns)), m = strlen(nonull(e->job_id));
-    if (!it || !(it->job = malloc(n + m + 2))) {
-        free(it);
+    struct item *it = calloc(1, sizeof(*it) + n + m + 2);
+    if (!it)
         return NULL;
-    }
     memcpy(it->job, nonull(e->ns), n + 1);
     memcpy(it->job + n + 1, nonull(e->job_id), m + 1);
     it->job_key = str_n(it->job, n + m + 2);
     it->id = e->id;
     it->priority = e->priority;
     it->create_index = e->create_index;
-    it->due = e->wait_until;
+    it->due = e->wait_until ?: (e->wait ? now + e->wait : 0);
     list_init(&it->link);
     list_init(&it->behind);
     return it;
@@ -224,11 +214,9 @@ int broker_enqueue(struct broker *b, const struct evaluation *e, nsec_t now)
     }
     if (it)
         return 0;
-    it = new_item(e);
+    it = new_item(e, now);
     if (!it)
         return -ENOMEM;
-    if (it->due == 0 && e->wait)
-        it->due = now + e->wait;
     if (join_tenant(b, it) < 0 || vec_reserve(&b->later.items, b->by_id.n + 1) < 0 ||
         map_put(&b->by_id, uuid_key(&it->id), it, NULL) < 0) {
         free_item(b, it);
@@ -243,7 +231,7 @@ static void release_job(struct broker *b, struct item *it)
     map_del(&b->busy_job, it->job_key);
     it->tenant->n_outstanding--;
     b->n_overdue -= it->overdue;
-    it->outstanding = it->overdue = false;
+    it->outstanding = it->overdue = it->again = false;
     list_for_each_safe (l, &it->behind) {
         list_del(l);
         b->n_behind--;
@@ -352,9 +340,8 @@ size_t broker_count_overdue(const struct broker *b)
 void broker_ack(struct broker *b, const struct uuid *eval_id)
 {
     struct item *it = map_get(&b->by_id, uuid_key(eval_id));
-    if (it && it->outstanding && it->again) {
+    if (it && it->again) {
         release_job(b, it);
-        it->again = false;
         it->due = it->attempts = 0;
         put(b, it);
     } else if (it) {
@@ -372,7 +359,6 @@ int broker_nack(struct broker *b, const struct uuid *eval_id, nsec_t now)
         return 0;
     }
     release_job(b, it);
-    it->again = false;
     it->due = now + (it->attempts <= 1 ? NSEC_SEC : 20 * NSEC_SEC);
     put(b, it);
     return it->attempts;

@@ -8,7 +8,7 @@
 struct broker;
 
 struct broker *broker_new(void);
-struct broker *broker_free(struct broker *b);
+void broker_free(struct broker *b);
 
 /* A pending evaluation; again is harmless. Keeps a copy of what it needs. -ENOMEM. */
 int broker_enqueue(struct broker *b, const struct evaluation *e, nsec_t now);

@@ -23,8 +23,7 @@ struct heartbeat {
     size_t active, held;
     nsec_t alarm;      /* when too many were missing last; 0: never */
     nsec_t overdue_at; /* All live nodes have called this leader by then. It is 0 afterwards. */
-    struct env_timer *timer;
-    bool running;
+    struct env_timer *timer; /* It is NULL unless this server leads. */
 };
 
 struct heartbeat *heartbeat_new(struct server_env *env, const struct heartbeat_options *o,
@@ -38,9 +37,8 @@ struct heartbeat *heartbeat_new(struct server_env *env, const struct heartbeat_o
 
 struct heartbeat *heartbeat_free(struct heartbeat *h)
 {
-    if (!h)
-        return NULL;
-    heartbeat_stop(h);
+    if (h)
+        heartbeat_stop(h);
     free(h);
     return NULL;
 }
@@ -117,8 +115,8 @@ static void check(void *ctx)
 {
     struct heartbeat *h = ctx;
     nsec_t now = h->env->mono(h->env);
-    VEC(struct beat *) late = {0};
-    VEC(struct uuid) old = {0};
+    cleanup_vec VEC(struct beat *) late = {0};
+    cleanup_vec VEC(struct uuid) old = {0};
     size_t i = 0;
     struct map_slot *slot;
     while ((slot = map_next(&h->beats, &i))) {
@@ -140,8 +138,6 @@ static void check(void *ctx)
         release_all(h);
     if (h->overdue_at && h->overdue_at <= now)
         report_overdue(h);
-    vec_free(&late);
-    vec_free(&old);
 }
 
 /* --- who is heard of --- */
@@ -178,7 +174,7 @@ nsec_t heartbeat_reset(struct heartbeat *h, const struct uuid *node_id)
 {
     nsec_t ttl = shortest_ttl(h);
     ttl += (nsec_t)(h->env->random(h->env) % (uint64_t)ttl);
-    if (!h->running)
+    if (!h->timer)
         return ttl;
     nsec_t now = h->env->mono(h->env);
     struct beat *b = get_beat(h, node_id);
@@ -202,7 +198,6 @@ void heartbeat_start(struct heartbeat *h, const struct snap *snap)
     struct state_iter it;
     const struct node *n;
     nsec_t now = h->env->mono(h->env);
-    h->running = true;
     state_iter_all(&it, snap, TABLE_NODES);
     while ((n = state_next(&it))) {
         if (!node_is_away(n)) {
@@ -218,15 +213,8 @@ void heartbeat_start(struct heartbeat *h, const struct snap *snap)
 
 void heartbeat_stop(struct heartbeat *h)
 {
-    size_t i = 0;
-    struct map_slot *slot;
-    if (!h->running)
-        return;
-    h->running = false;
-    h->env->cancel(h->env, h->timer);
-    while ((slot = map_next(&h->beats, &i)))
-        free(slot->value);
-    map_free(&h->beats);
+    env_cancel_timer(h->env, &h->timer);
+    map_free_with_values(&h->beats);
     h->active = h->held = 0;
     h->alarm = 0;
 }

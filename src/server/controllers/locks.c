@@ -11,7 +11,6 @@ struct held_lock {
     const struct variable *v; /* A counted reference. */
     struct env_timer *timer;
     bool lost;
-    char key[]; /* The namespace and the path. */
 };
 
 struct locks {
@@ -24,17 +23,21 @@ struct locks {
     bool leading;
 };
 
-static struct held_lock *find_lock(struct locks *l, const struct variable *v)
+enum { KEY_SIZE = 1024 };
+
+static const char *format_key(const struct variable *v, char key[KEY_SIZE])
 {
-    char key[1024];
-    int n = snprintf(key, sizeof(key), "%s%c%s", v->ns, '\n', v->path);
-    return map_get(&l->held, str_n(key, MIN((size_t)n, sizeof(key) - 1)));
+    snprintf(key, KEY_SIZE, "%s\n%s", v->ns, v->path);
+    return key;
 }
 
-static void untrack_lock(struct held_lock *h)
+static void untrack_lock(struct locks *l, const struct variable *v)
 {
-    env_cancel_timer(h->l->env, &h->timer);
-    map_del(&h->l->held, str_of(h->key));
+    char key[KEY_SIZE];
+    struct held_lock *h = map_del(&l->held, str_of(format_key(v, key)));
+    if (!h)
+        return;
+    env_cancel_timer(l->env, &h->timer);
     state_unref(h->v);
     free(h);
 }
@@ -65,17 +68,11 @@ static void restart_ttl(struct held_lock *h)
 
 static void track_lock(struct locks *l, const struct variable *v)
 {
-    struct held_lock *h = find_lock(l, v);
-    if (!h) {
-        size_t n = strlen(v->ns) + strlen(v->path) + 2;
-        h = calloc(1, sizeof(*h) + n);
-        if (!h)
-            abort(); /* A lock without a timer would be held forever. */
-        snprintf(h->key, n, "%s%c%s", v->ns, '\n', v->path);
-        h->l = l;
-        if (map_put(&l->held, str_of(h->key), h, NULL) < 0)
-            abort();
-    }
+    char key[KEY_SIZE];
+    struct held_lock *h = map_get_or_create(&l->held, format_key(v, key), sizeof(*h));
+    if (!h)
+        abort(); /* A lock without a timer would be held forever. */
+    h->l = l;
     state_unref(h->v);
     h->v = state_ref(v);
     restart_ttl(h);
@@ -85,24 +82,21 @@ static void on_changes(struct store_listener *listener, const struct store_chang
 {
     struct locks *l = container_of(listener, struct locks, listener);
     for (size_t i = 0; l->leading && i < c->n; i++) {
-        const struct variable *old, *now;
         if (c->items[i].table != TABLE_VARIABLES)
             continue;
-        old = state_data(c->items[i].old);
-        now = state_data(c->items[i].now);
-        if (now && now->lock && (!old || old->modify_index != now->modify_index)) {
+        const struct variable *old = state_data(c->items[i].old),
+                              *now = state_data(c->items[i].now);
+        if (now && now->lock && (!old || old->modify_index != now->modify_index))
             track_lock(l, now);
-        } else if (old && old->lock && (!now || !now->lock)) {
-            struct held_lock *h = find_lock(l, old);
-            if (h)
-                untrack_lock(h);
-        }
+        else if (old && old->lock && (!now || !now->lock))
+            untrack_lock(l, old);
     }
 }
 
 bool locks_renew(struct locks *l, const struct variable *v)
 {
-    struct held_lock *h = v->lock ? find_lock(l, v) : NULL;
+    char key[KEY_SIZE];
+    struct held_lock *h = v->lock ? map_get(&l->held, str_of(format_key(v, key))) : NULL;
     if (!h || h->lost || !streq(h->v->lock->id, v->lock->id))
         return false;
     restart_ttl(h);
@@ -125,7 +119,7 @@ void locks_stop(struct locks *l)
     struct map_slot *slot;
     l->leading = false;
     for (size_t i = 0; (slot = map_next(&l->held, &i)); i = 0)
-        untrack_lock(slot->value);
+        untrack_lock(l, ((struct held_lock *)slot->value)->v);
 }
 
 struct locks *locks_new(struct server_env *env, struct state *st, lock_expired_cb cb, void *ctx)
