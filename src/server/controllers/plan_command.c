@@ -85,15 +85,12 @@ static int add_placed(struct eval_run *r, struct command *c)
     if (!p)
         return 0;
     c->plan.placed = p->allocs;
-    for (size_t i = 0; i < p->stops.n; i++) {
-        const struct allocation *a = p->stops.items[i];
-        if (add_stop(r, c, &(struct stop_request){a, p->stop_reasons[i], -1}) < 0)
-            return -ENOMEM;
-    }
+    int e = 0;
+    OBJS_FOR (const struct allocation, a, p->stops)
+        e = e ?: add_stop(r, c, &(struct stop_request){a, p->stop_reasons[a_i], -1});
     OBJS_FOR (const struct stop_request, s, p->further_stops)
-        if (add_stop(r, c, s) < 0)
-            return -ENOMEM;
-    return 0;
+        e = e ?: add_stop(r, c, s);
+    return e;
 }
 
 /* With the evaluations they name: without these a marked allocation would never be replaced. */
@@ -101,11 +98,9 @@ static int add_marks(struct eval_run *r, struct command *c)
 {
     for (size_t i = 0; i < r->todo->n_marks; i++) {
         struct mark_record *m = arena_new_of(r->arena, struct mark_record);
-        if (!m)
+        if (!m || objs_add(r->arena, &c->plan.marks, m) < 0)
             return -ENOMEM;
         *m = (struct mark_record){r->todo->marks[i].alloc->id, r->todo->marks[i].eval_id};
-        if (objs_add(r->arena, &c->plan.marks, m) < 0)
-            return -ENOMEM;
     }
     return 0;
 }

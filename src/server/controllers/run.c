@@ -10,15 +10,6 @@
 #include "server/controllers/scheduling_parts.h"
 #include "state/job_waits.h"
 
-void run_free(struct eval_run *r)
-{
-    struct scheduling *s = r->s;
-    state_unpin(r->snap);
-    arena_free(r->arena);
-    free(r);
-    s->n_runs--;
-}
-
 void run_reconcile(void *ctx)
 {
     struct eval_run *r = ctx;
@@ -174,6 +165,14 @@ void run_on_placer(struct eval_run *r, void (*done)(void *ctx))
 
 /* --- the stages of a run --- */
 
+static void run_free(struct eval_run *r)
+{
+    r->s->n_runs--;
+    state_unpin(r->snap);
+    arena_free(r->arena);
+    free(r);
+}
+
 static void finished(struct eval_run *r, bool retry)
 {
     struct scheduling *s = r->s;
@@ -188,10 +187,9 @@ static void finished(struct eval_run *r, bool retry)
     scheduling_landed(s);
 }
 
-static void release_claims(struct eval_run *r, const struct fsm_result *res)
+static void release_claims(struct eval_run *r)
 {
-    if (!r->placed || !run_is_current(r) ||
-        (res && !res->code && !res->dropped && !res->dropped_changes))
+    if (!r->placed || !run_is_current(r))
         return;
     scheduling_room_again(r->s);
     feed_release(r->lead->feed, r->todo, r->placed);
@@ -251,12 +249,12 @@ static void plan_applied(void *ctx, int code, const struct fsm_result *res)
     struct scheduling *s = r->s;
     s->stats.plans_queued--;
     metric_time("nomad.nomad.plan.submit", r->plan_started);
+    if (code < 0 || res->code || res->dropped || res->dropped_changes)
+        release_claims(r);
     if (code < 0) {
-        release_claims(r, NULL);
         finished(r, true);
         return;
     }
-    release_claims(r, res);
     s->stats.dropped += res->dropped;
     const bool has_overbooked = res->no_capacity > (r->placed ? r->placed->n_counting_on_stops : 0);
     s->stats.no_room += has_overbooked ? res->no_capacity : 0;
@@ -288,7 +286,7 @@ static void propose_plan(struct eval_run *r)
     if (q == 0)
         return;
     r->s->stats.plans_queued--;
-    release_claims(r, NULL);
+    release_claims(r);
     if (q == -EBADMSG) /* nor would it be better the next time */
         give_up(r, "the plan cannot be written to the log", false);
     else if (q == -E2BIG)
@@ -308,7 +306,7 @@ static void after_place(void *ctx)
     } else if (r->code < 0) {
         give_up(r, r->err.text, false);
     } else if (r->placed->is_late) {
-        release_claims(r, NULL);
+        release_claims(r);
         restart(r);
     } else {
         if (r->placed->has_missed_victims)
@@ -349,16 +347,14 @@ static void after_reconcile(void *ctx)
     struct eval_run *r = ctx;
     if (!run_is_current(r) || r->code == -ENOMEM) {
         finished(r, true);
-        return;
-    }
-    if (r->code < 0) {
+    } else if (r->code < 0) {
         give_up(r, r->err.text, false);
-        return;
+    } else {
+        if (r->job && job_wait_prevents_placement(state_job_wait(r->snap, r->job)))
+            r->todo->n_place = 0; /* The end of the wait creates another evaluation. */
+        run_place_input(r);
+        go_on(r);
     }
-    if (r->job && job_wait_prevents_placement(state_job_wait(r->snap, r->job)))
-        r->todo->n_place = 0; /* The end of the wait creates another evaluation. */
-    run_place_input(r);
-    go_on(r);
 }
 
 /* From a fresh snapshot, keeping the evaluation's place in the broker. */
@@ -369,15 +365,13 @@ static void restart(struct eval_run *r)
     int attempt = r->attempt + 1;
     if (!run_is_current(r)) {
         finished(r, true);
-        return;
-    }
-    if (attempt > PLAN_ATTEMPTS_MAX) {
+    } else if (attempt > PLAN_ATTEMPTS_MAX) {
         give_up(r, "maximum attempts reached (5)", true);
-        return;
+    } else {
+        run_free(r);
+        run_start(s, &id, attempt);
+        scheduling_landed(s);
     }
-    run_free(r);
-    run_start(s, &id, attempt);
-    scheduling_landed(s);
 }
 
 void run_start(struct scheduling *s, const struct uuid *eval_id, int attempt)
@@ -390,7 +384,7 @@ void run_start(struct scheduling *s, const struct uuid *eval_id, int attempt)
     }
     r->s = s;
     r->lead = s->lead;
-    r->lead_serial = s->lead->serial;
+    r->lead_serial = s->lead_serial;
     r->eval_id = *eval_id;
     r->attempt = attempt;
     r->started = now_mono();

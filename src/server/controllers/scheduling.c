@@ -14,10 +14,8 @@ void scheduling_landed(struct scheduling *s)
 {
     s->in_flight--;
     if (s->freed_cb && s->in_flight == 0) {
-        void (*cb)(void *) = s->freed_cb;
-        void *ctx = s->freed_ctx;
+        s->freed_cb(s->freed_ctx);
         free(s);
-        cb(ctx);
     }
 }
 
@@ -86,13 +84,13 @@ static void pump(struct scheduling *s)
 
 /* --- evaluations whose status the leader itself changes --- */
 
-static void on_rescan(void *ctx);
+static void scan(void *ctx);
 
 /* The log did not take it, but may soon: what was lost is found in the state. */
 static void rescan_later(struct scheduling *s)
 {
     if (s->lead && !s->rescan_timer)
-        s->rescan_timer = s->env->timer(s->env, NSEC_SEC, on_rescan, s);
+        s->rescan_timer = s->env->timer(s->env, NSEC_SEC, scan, s);
 }
 
 struct placer *scheduling_placer(struct scheduling *s)
@@ -102,10 +100,9 @@ struct placer *scheduling_placer(struct scheduling *s)
 
 void scheduling_room_again(struct scheduling *s)
 {
-    struct snap *snap = state_pin(s->st);
+    cleanup_snap struct snap *snap = state_pin(s->st);
     s->lead->capacity_index = MAX(s->lead->capacity_index, snap_index(snap) + 1);
     s->lead->quota_index = MAX(s->lead->quota_index, snap_index(snap) + 1);
-    state_unpin(snap);
     rescan_later(s);
 }
 
@@ -170,6 +167,12 @@ static void end_delay(void *broker, const struct uuid *eval_id)
     broker_end_delay(broker, eval_id);
 }
 
+static void forget_eval(struct lead *l, const struct evaluation *e)
+{
+    broker_remove(l->broker, &e->id);
+    blocked_remove(l->blocked, &e->id);
+}
+
 static void take_eval(struct scheduling *s, const struct evaluation *e, const struct snap *snap)
 {
     struct lead *l = s->lead;
@@ -188,8 +191,7 @@ static void take_eval(struct scheduling *s, const struct evaluation *e, const st
             set_status(s, snap, &dup, 1, EVAL_CANCELED,
                        "existing blocked evaluation exists for job");
     } else {
-        broker_remove(l->broker, &e->id);
-        blocked_remove(l->blocked, &e->id);
+        forget_eval(l, e);
     }
 }
 
@@ -339,15 +341,10 @@ static void on_changes(struct store_listener *l, const struct store_changes *c)
     }
     for (size_t i = 0; i < c->n; i++) {
         const struct store_change *x = &c->items[i];
-        if (x->table != TABLE_EVALS || (!x->old && !x->now))
-            continue;
-        const struct evaluation *e = state_data(x->now ? x->now : x->old);
-        if (x->now)
-            take_eval(s, e, c->snap);
-        else {
-            broker_remove(s->lead->broker, &e->id);
-            blocked_remove(s->lead->blocked, &e->id);
-        }
+        if (x->table == TABLE_EVALS && x->now)
+            take_eval(s, state_data(x->now), c->snap);
+        else if (x->table == TABLE_EVALS && x->old)
+            forget_eval(s->lead, state_data(x->old));
     }
     for (size_t i = 0; i < c->n; i++)
         if (c->items[i].table == TABLE_JOB_STATS && c->items[i].now)
@@ -394,10 +391,13 @@ static void free_lead(void *ctx)
 }
 
 /* Queues what is to do; what is queued already stays as it is. */
-static void scan(struct scheduling *s, const struct snap *snap)
+static void scan(void *ctx)
 {
+    struct scheduling *s = ctx;
+    cleanup_snap struct snap *snap = state_pin(s->st);
     struct state_iter it;
     const struct evaluation *e;
+    s->rescan_timer = NULL;
     state_iter_all(&it, snap, TABLE_EVALS);
     while ((e = state_next(&it)))
         if (!eval_terminal(e))
@@ -409,34 +409,24 @@ static void scan(struct scheduling *s, const struct snap *snap)
     scheduling_pump_soon(s);
 }
 
-static void on_rescan(void *ctx)
-{
-    struct scheduling *s = ctx;
-    struct snap *snap = state_pin(s->st);
-    s->rescan_timer = NULL;
-    scan(s, snap);
-    state_unpin(snap);
-}
-
 void scheduling_start(struct scheduling *s)
 {
     struct lead *l = calloc(1, sizeof(*l));
-    struct snap *snap = state_pin(s->st);
+    cleanup_snap struct snap *snap = state_pin(s->st);
     assert(!s->lead);
     if (!l || !(l->ledger = ledger_new()) || !(l->placer = placer_new(l->ledger)) ||
         !(l->feed = feed_new(s->env, l->ledger)) || !(l->broker = broker_new()) ||
         !(l->blocked = blocked_new()))
         abort();
     l->owner = s;
-    l->serial = ++s->last_serial;
+    s->lead_serial++;
     /* Whoever led before may have died before it said that there is room, or before it sent a plan
      * whose room nobody else could have. All that waits is tried once. */
     l->capacity_index = l->quota_index = snap_index(snap);
     s->lead = l;
     s->paused = state_scheduler_config(snap)->pause_eval_broker;
     feed_all(l->feed, snap);
-    scan(s, snap);
-    state_unpin(snap);
+    scan(s);
 }
 
 void scheduling_stop(struct scheduling *s)

@@ -19,7 +19,6 @@ enum {
 
 /* What one leadership holds; dropped as a whole when it ends. */
 struct lead {
-    uint64_t serial; /* the address may come again, this does not */
     struct scheduling *owner;
     struct ledger *ledger; /* the placer thread's */
     struct placer *placer; /* likewise */
@@ -34,7 +33,7 @@ struct scheduling {
     struct server_env *env;
     struct state *st;
     struct lead *lead;    /* NULL: not leading */
-    uint64_t last_serial; /* of leaderships */
+    uint64_t lead_serial; /* It counts leaderships, because the address of one may come again. */
     struct store_listener listener;
     bool paused; /* by the scheduler configuration */
     struct env_timer *pump_timer, *wake_timer, *rescan_timer;
@@ -80,7 +79,7 @@ struct eval_run {
 
 static inline bool run_is_current(const struct eval_run *r)
 {
-    return r->s->lead && r->s->lead->serial == r->lead_serial;
+    return r->s->lead && r->s->lead_serial == r->lead_serial;
 }
 /* Worker and placer halves, shared by real and dry runs. */
 void run_reconcile(void *ctx);
@@ -89,7 +88,6 @@ void run_place_input(struct eval_run *r); /* r->in out of r->todo */
  * and set -ECANCELED if the leadership has ended or nobody waits for the result by then. */
 void run_on_worker(struct eval_run *r, void (*work)(void *ctx), void (*done)(void *ctx));
 void run_on_placer(struct eval_run *r, void (*done)(void *ctx));
-void run_free(struct eval_run *r);
 void scheduling_landed(struct scheduling *s); /* one message less in flight */
 
 /* run.c */

@@ -4,27 +4,16 @@
 #include <openssl/sha.h>
 
 #include "base/hash.h"
+#include "sched/rules/feasible.h"
 
 /* --- jobs whose own allocations decide where the next one fits --- */
 
-static bool has_distinct(const struct objs *constraints)
-{
-    OBJS_FOR (const struct constraint, c, *constraints)
-        if (has_prefix(nonull(c->operand), "distinct_"))
-            return true;
-    return false;
-}
-
 static bool avoids_own_allocs(const struct job *j)
 {
-    OBJS_FOR (const struct task_group, g, j->task_groups) {
-        if (has_distinct(&g->constraints))
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        if (asks_distinct(j, g))
             return true;
-        OBJS_FOR (const struct task, t, g->tasks)
-            if (has_distinct(&t->constraints))
-                return true;
-    }
-    return has_distinct(&j->constraints);
+    return false;
 }
 
 /* A replacement can use the resources, ports and quota of the allocation that it replaces. */

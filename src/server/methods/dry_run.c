@@ -142,7 +142,7 @@ static void enqueue_dry_run(struct scheduling *s, struct evaluation *e,
     r->s = s;
     r->lead = s->lead;
     r->eval = e;
-    r->lead_serial = s->lead->serial;
+    r->lead_serial = s->lead_serial;
     r->snap = state_pin(s->st);
     r->now = s->env->now(s->env);
     r->seed[0] = s->env->random(s->env);
