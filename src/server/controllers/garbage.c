@@ -380,19 +380,15 @@ static int walk_deployments(struct walk *w)
 
 static int find_cutoffs(struct walk *w)
 {
-    struct ended_list times = {0};
+    cleanup_vec struct ended_list times = {0};
     w->count_cutoff = INT64_MAX;
     w->times = &times;
     int r = walk_jobs(w);
     const nsec_t cut = cutoff_by_count(&times, w->o->max_ended);
-    if (r == 0)
-        r = walk_deployments(w);
+    r = r ?: walk_deployments(w);
     w->times = NULL;
     w->count_cutoff = cut;
-    if (r == 0)
-        r = find_size_cutoffs(&times, w->o->max_ended_bytes, &w->cutoffs);
-    vec_free(&times);
-    return r;
+    return r ?: find_size_cutoffs(&times, w->o->max_ended_bytes, &w->cutoffs);
 }
 
 /* A node that has an instance's disk, or work without a result, gets a day to return. */
@@ -457,15 +453,11 @@ int garbage_find_one_time_tokens(struct arena *a, const struct snap *snap, nsec_
 int garbage_find(struct arena *a, const struct snap *snap, const struct garbage_options *o,
                  nsec_t now, struct garbage *ret)
 {
-    struct garbage out = {{0}};
-    struct walk w = {.a = a, .snap = snap, .o = o, .now = now, .out = &out};
-    bool has_failed = find_cutoffs(&w) < 0 || walk_jobs(&w) < 0;
+    struct walk w = {.a = a, .snap = snap, .o = o, .now = now, .out = ret};
+    *ret = (struct garbage){{0}};
+    int r = find_cutoffs(&w) ?: walk_jobs(&w);
     w.count_cutoff = INT64_MIN; /* Deployments count only by their size. */
-    has_failed = has_failed || walk_deployments(&w) < 0;
+    r = r ?: walk_deployments(&w) ?: walk_nodes(&w) ?: walk_tokens(&w);
     vec_free(&w.cutoffs);
-    if (has_failed || walk_nodes(&w) < 0 || walk_tokens(&w) < 0 ||
-        garbage_find_one_time_tokens(a, snap, now, &out.one_time_tokens) < 0)
-        return -ENOMEM;
-    *ret = out;
-    return 0;
+    return r ?: garbage_find_one_time_tokens(a, snap, now, &ret->one_time_tokens);
 }

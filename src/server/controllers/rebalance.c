@@ -44,10 +44,8 @@ bool alloc_is_suspended(const struct snap *snap, const struct allocation *x)
 int rebalance_add_target(struct arena *a, struct command *c, const struct uuid *alloc_id,
                          const struct uuid *target)
 {
-    const int r = uuids_add(a, &c->alloc_transition.ids, alloc_id);
-    return r < 0
-               ? r
-               : uuids_add(a, &c->alloc_transition.targets, target ? target : &(struct uuid){{0}});
+    return uuids_add(a, &c->alloc_transition.ids, alloc_id)
+               ?: uuids_add(a, &c->alloc_transition.targets, target ?: &(struct uuid){{0}});
 }
 
 int rebalance_add_moves(struct arena *a, struct command *c, struct objs moves, bool cancels)
@@ -58,11 +56,20 @@ int rebalance_add_moves(struct arena *a, struct command *c, struct objs moves, b
     return 0;
 }
 
-static int add_note(struct planner *p, const struct job *j, const char *text)
+static int add_copy(struct planner *p, struct objs *list, const void *object, size_t size)
 {
-    void *note = arena_memdup(p->a, &(struct rebalance_note){j->ns, j->id, text},
-                              sizeof(struct rebalance_note));
-    return text && note ? objs_add(p->a, &p->out->notes, note) : -ENOMEM;
+    void *copy = arena_memdup(p->a, object, size);
+    return copy ? objs_add(p->a, list, copy) : -ENOMEM;
+}
+
+printf_like(3, 4) static int add_note(struct planner *p, const struct job *j, const char *format,
+                                      ...)
+{
+    va_list ap;
+    va_start(ap, format);
+    const struct rebalance_note note = {j->ns, j->id, arena_vprintf(p->a, format, ap)};
+    va_end(ap);
+    return note.text ? add_copy(p, &p->out->notes, &note, sizeof(note)) : -ENOMEM;
 }
 
 static int add_move(struct planner *p, const struct allocation *x, const struct uuid *to,
@@ -72,8 +79,7 @@ static int add_move(struct planner *p, const struct allocation *x, const struct 
     const struct rebalance_move m = {x->id,           x->node_id, *to,          x->ns,
                                      x->job_id,       x->name,    x->node_name, n ? n->name : NULL,
                                      (int32_t)reason, order};
-    void *copy = arena_memdup(p->a, &m, sizeof(m));
-    return copy ? objs_add(p->a, &p->out->moves, copy) : -ENOMEM;
+    return add_copy(p, &p->out->moves, &m, sizeof(m));
 }
 
 /* --- what may move --- */
@@ -126,20 +132,16 @@ static int add_group(struct planner *p, const struct job *j, struct task_group *
         if (!n || n->status != NODE_READY || n->drain || alloc_is_canary(x))
             continue;
         obstacle = obstacle ? obstacle : find_obstacle(p, g, x, n);
-        void *m =
-            arena_memdup(p->a, &(struct mover){x, x, REBALANCE_NO_REASON}, sizeof(struct mover));
-        if (!m || objs_add(p->a, &group.movers, m) < 0)
+        const struct mover m = {x, x, REBALANCE_NO_REASON};
+        if (add_copy(p, &group.movers, &m, sizeof(m)) < 0)
             return -ENOMEM;
     }
-    if (!obstacle && has_failed)
-        obstacle = UNHEALTHY_MEMBER;
-    if (!group.movers.n || obstacle)
-        return group.movers.n
-                   ? add_note(p, j, arena_printf(p->a, "group \"%s\" has %s", g->name, obstacle))
-                   : 0;
+    if (!group.movers.n)
+        return 0;
+    if (obstacle || has_failed)
+        return add_note(p, j, "group \"%s\" has %s", g->name, obstacle ?: UNHEALTHY_MEMBER);
     qsort(group.movers.items, group.movers.n, sizeof(void *), compare_movers);
-    void *copy = arena_memdup(p->a, &group, sizeof(group));
-    return copy ? objs_add(p->a, &p->groups, copy) : -ENOMEM;
+    return add_copy(p, &p->groups, &group, sizeof(group));
 }
 
 static int add_job(struct planner *p, const struct job *j)
@@ -198,18 +200,18 @@ static int move_group(struct planner *p, struct ledger *l, struct scratch *x,
         if (m->current != m->original && ledger_alloc(l, m->current, m->original) < 0)
             return -ENOMEM;
     g->movers.n = 0;
-    return add_note(p, g->job, arena_strdup(p->a, err.text));
+    return add_note(p, g->job, "%s", err.text);
 }
 
 static int move_until_stable(struct planner *p)
 {
     struct ledger *l = ledger_new();
     struct scratch x = {0};
-    int r = l ? 0 : -ENOMEM, moves = 0;
-    if (l) {
-        feed_fill(l, p->in->snap);
-        ledger_track_residents(l, false);
-    }
+    int r = 0, moves = 0;
+    if (!l)
+        return -ENOMEM;
+    feed_fill(l, p->in->snap);
+    ledger_track_residents(l, false);
     for (int round = 0, before = -1; r >= 0 && moves > before && round < ROUNDS_MAX; round++) {
         before = moves;
         for (size_t i = 0; r >= 0 && i < p->groups.n; i++) {
@@ -233,17 +235,16 @@ static int report_group(struct planner *p, const struct movable_group *g)
             add_move(p, m->original, &m->current->node_id, m->reason, m->order) < 0)
             return -ENOMEM;
     }
-    if (lacks_room && !stranded)
-        return add_note(
-            p, g->job,
-            arena_printf(p->a, "a node that would be better for group \"%s\" has no room for it",
-                         g->group->name));
-    return !stranded ? 0
-                     : add_note(p, g->job,
-                                arena_printf(p->a,
-                                             "group \"%s\" violates a constraint with %zu of its "
-                                             "allocations, and no suitable node has room",
-                                             g->group->name, stranded));
+    if (stranded)
+        return add_note(p, g->job,
+                        "group \"%s\" violates a constraint with %zu of its allocations, and no "
+                        "suitable node has room",
+                        g->group->name, stranded);
+    if (lacks_room)
+        return add_note(p, g->job,
+                        "a node that would be better for group \"%s\" has no room for it",
+                        g->group->name);
+    return 0;
 }
 
 static int compare_moves(const void *left, const void *right)

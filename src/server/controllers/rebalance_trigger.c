@@ -32,8 +32,7 @@ static int propose_plan(struct arena *a, const struct snap *snap, struct control
     struct rebalance_plan plan = {{0}};
     struct command *c = command_new(a, CMD_ALLOC_TRANSITION);
     int r = c ? rebalance_plan(a, &(struct rebalance_input){snap}, &plan) : -ENOMEM;
-    if (r == 0)
-        r = rebalance_add_moves(a, c, plan.moves, false);
+    r = r ?: rebalance_add_moves(a, c, plan.moves, false);
     return r < 0 || !plan.moves.n ? r : objs_add(a, &ret->commands, c);
 }
 
