@@ -29,9 +29,8 @@ static bool has_purpose(const struct snap *snap, const struct evaluation *e)
     return !streq(e->triggered_by, TRIGGER_ALLOC_FAILURE) || has_alloc_to_reschedule(snap, j, e);
 }
 
-void delayed_evals_find_obsolete(const struct snap *snap, const struct job_stats *job,
-                                 uint64_t before, void (*cb)(void *ctx, const struct uuid *eval_id),
-                                 void *ctx)
+void delayed_evals_end_obsolete(struct broker *b, const struct snap *snap,
+                                const struct job_stats *job, uint64_t before)
 {
     struct state_iter it;
     if (job->live_allocs || !job->live_evals)
@@ -40,5 +39,5 @@ void delayed_evals_find_obsolete(const struct snap *snap, const struct job_stats
     for (const struct evaluation *e; (e = state_next(&it));)
         if (e->status == EVAL_PENDING && e->wait_until && e->create_index < before &&
             !has_purpose(snap, e))
-            cb(ctx, &e->id);
+            broker_end_delay(b, &e->id);
 }

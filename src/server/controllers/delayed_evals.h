@@ -8,10 +8,10 @@
  * applied. The scheduler then sees the change, and creates another delayed evaluation if
  * necessary. */
 #pragma once
+#include "server/controllers/broker.h"
 #include "state/state.h"
 
-/* Calls `cb` for each obsolete evaluation of the job that was created before the log index
- * `before`. */
-void delayed_evals_find_obsolete(const struct snap *snap, const struct job_stats *job,
-                                 uint64_t before, void (*cb)(void *ctx, const struct uuid *eval_id),
-                                 void *ctx);
+/* Makes those obsolete evaluations of the job due that were created before the log index `before`.
+ */
+void delayed_evals_end_obsolete(struct broker *b, const struct snap *snap,
+                                const struct job_stats *job, uint64_t before);

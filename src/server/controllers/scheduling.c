@@ -162,11 +162,6 @@ static void wake_blocked(struct scheduling *s, const struct snap *snap)
     flush_woken(&w);
 }
 
-static void end_delay(void *broker, const struct uuid *eval_id)
-{
-    broker_end_delay(broker, eval_id);
-}
-
 static void forget_eval(struct lead *l, const struct evaluation *e)
 {
     broker_remove(l->broker, &e->id);
@@ -348,8 +343,8 @@ static void on_changes(struct store_listener *l, const struct store_changes *c)
     }
     for (size_t i = 0; i < c->n; i++)
         if (c->items[i].table == TABLE_JOB_STATS && c->items[i].now)
-            delayed_evals_find_obsolete(c->snap, state_data(c->items[i].now), c->index, end_delay,
-                                        s->lead->broker);
+            delayed_evals_end_obsolete(s->lead->broker, c->snap, state_data(c->items[i].now),
+                                       c->index);
     wake_blocked(s, c->snap);
     if (affects_broker(c))
         scheduling_pump_soon(s);
@@ -404,7 +399,7 @@ static void scan(void *ctx)
             take_eval(s, e, snap);
     state_iter_all(&it, snap, TABLE_JOB_STATS);
     for (const struct job_stats *job; (job = state_next(&it));)
-        delayed_evals_find_obsolete(snap, job, UINT64_MAX, end_delay, s->lead->broker);
+        delayed_evals_end_obsolete(s->lead->broker, snap, job, UINT64_MAX);
     wake_blocked(s, snap);
     scheduling_pump_soon(s);
 }
