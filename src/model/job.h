@@ -194,7 +194,7 @@ struct template
     int64_t uid, gid; /* INT_UNSET: the task's user */
     bool envvars, once, error_missing_key;
     bool rolling; /* its task hears of changes when it is its turn:
-                     server/controllers/restart_slots.h */
+                     server/controllers/restart_slots.c */
     struct wait_config *wait;
 };
 struct artifact {

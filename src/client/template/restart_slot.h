@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Keeps a changed `rolling` template from restarting all allocations of a group at once. Before its
  * tasks are restarted or signaled, an allocation must get a "restart slot" from the servers
- * (server/controllers/restart_slots.h). One slot serves all of its tasks, and is released when the
+ * (server/controllers/restart_slots.c). One slot serves all of its tasks, and is released when the
  * allocation is healthy again. Everything runs on the event loop.
  *
  * Both sides communicate through allocation.turn, a struct alloc_turn. The client reports a new

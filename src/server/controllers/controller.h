@@ -62,3 +62,6 @@ void controller_start(struct controller *ctl);
 void controller_stop(struct controller *ctl);
 /* Frees a stopped controller. Calls `freed_cb` once no pass or proposal is in flight. */
 void controller_free(struct controller *ctl, void (*freed_cb)(void *ctx), void *ctx);
+
+/* These controllers need no context. See csi_controller.c and restart_slots.c. */
+extern const struct controller_ops csi_claim_controller, restart_slot_controller;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/controllers/csi_controller.h"
+/* Grants and releases CSI claims, and chooses the controller plugins that attach and detach their
+ * volumes. It only changes the state: nodes watch their claims, make the calls and report the
+ * results. A new leader therefore has nothing to resume. */
+#include "server/controllers/controller.h"
 
 #include <errno.h>
 

@@ -1,5 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/controllers/delayed_evals.h"
+/* Finds delayed evaluations that have become obsolete. An evaluation that waits for a reschedule
+ * delay or a disconnect timeout keeps its job pending, which blocks periodic launches, garbage
+ * collection and the deletion of the namespace. It is obsolete if its job has no live allocation
+ * and there is nothing left to wait for. The leader then runs it at once.
+ *
+ * The evaluation is run rather than canceled, because the job can change before a cancellation is
+ * applied. The scheduler then sees the change, and creates another delayed evaluation if
+ * necessary. */
+#include "server/controllers/scheduling_parts.h"
 
 #include "sched/reconcile/reconcile.h"
 #include "state/instances.h"

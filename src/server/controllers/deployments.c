@@ -10,7 +10,6 @@
 #include "sched/rules/availability.h"
 #include "sched/reconcile/reconcile.h"
 #include "server/apply/fsm_namespace.h"
-#include "server/controllers/system_slots.h"
 #include "state/by_group.h"
 
 struct deployment_pass {

@@ -8,7 +8,6 @@
 #include "server/apply/fsm_volumes.h"
 #include "model/resize.h"
 #include "server/controllers/scheduling_parts.h"
-#include "server/controllers/delayed_evals.h"
 
 void scheduling_landed(struct scheduling *s)
 {

@@ -105,3 +105,8 @@ struct evaluation *add_eval_with_status(struct arena *a, struct command *c,
 bool run_waits_for_room(const struct place_result *p);
 /* That entry has no room for placements. */
 bool run_stops_first(const struct eval_run *r);
+
+/* delayed_evals.c: makes those obsolete evaluations of the job due that were created before the log
+ * index `before`. */
+void delayed_evals_end_obsolete(struct broker *b, const struct snap *snap,
+                                const struct job_stats *job, uint64_t before);

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/controllers/system_slots.h"
+/* Computes an upper bound for the number of allocations ("slots") that a system job can have on the
+ * current nodes. The deployment controller uses it to detect a target that has become unreachable.
+ * Free capacity is ignored, and each distinct_property is counted separately. The function is
+ * pure. */
+#include "server/controllers/deployments.h"
 
 #include <errno.h>
 

@@ -3,7 +3,7 @@
 #include "base/name.h"
 #include "diagnosis/csi.h"
 #include "sched/rules/csi_stranded.h"
-#include "server/controllers/csi_controller.h"
+#include "server/controllers/controller.h"
 #include "server/controllers/moves/moves.h"
 #include "state/csi.h"
 #include "tests/unit/server/diagnosed.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests the restart slots with which a group's allocations apply template changes one after
  * another. */
-#include "server/controllers/restart_slots.h"
+#include "server/controllers/controller.h"
 #include "tests/unit/cmocka_all.h"
 #include "tests/unit/server/fixture.h"
 
