@@ -28,8 +28,14 @@ struct held_item {
 typedef VEC(struct held_item) held_items;
 
 /* This is what the placer has decided and the log has not applied yet. */
+enum claim_kind {
+    CLAIM_PLACEMENT,
+    CLAIM_STOP,
+    CLAIM_GROWTH,
+    CLAIM_ROOM, /* It takes resources, but makes no member of the job. No row's claim() gets it. */
+};
 struct claim_terms {
-    enum { CLAIM_PLACEMENT, CLAIM_STOP, CLAIM_GROWTH } kind;
+    enum claim_kind kind;
     const struct allocation *alloc;
     const struct quota_use *growth;
 };
@@ -121,10 +127,5 @@ struct countable {
 #undef COUNTABLE
 extern const struct countable *const countables[N_COUNTABLES];
 
-/* Appends the items of all rows that an allocation has on the slot. `r` may be NULL. */
-int countables_list_items(struct ledger *l, uint32_t slot, const struct allocated_resources *r,
-                          held_items *out);
-/* Counts the items as taken (1) or as given back (-1). Counting what was given back cannot fail. */
-int countables_count_items(struct ledger *l, uint32_t slot, const held_items *items, int sign);
 /* Returns the first row that does not admit the placement, or NULL. */
 const struct countable *countables_find_refusal(const struct admission *x);

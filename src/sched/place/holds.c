@@ -45,14 +45,15 @@ static int claim_parts(struct ledger *l, struct hold *h)
                            .task_group = r->task_group,
                            .job = (struct job *)(uintptr_t)h->job,
                            .resources = r->resources};
-    if (ledger_claim_part(l, &x, h->job ? PART_PLACEMENT : PART_ROOM, &h->parts[0]) < 0)
+    if (!(h->parts[0] = ledger_claim_part(l, &x, h->job ? CLAIM_PLACEMENT : CLAIM_ROOM)))
         return -ENOMEM;
+    if (r->replaces_running ? !h->job : !r->previous_resources)
+        return 0;
     x.node_id = r->previous_node_id;
     x.resources = r->previous_resources ?: r->resources;
     x.client_status = ALLOC_RUNNING;
-    if (r->replaces_running)
-        return h->job ? ledger_claim_part(l, &x, PART_STOP, &h->parts[1]) : 0;
-    return r->previous_resources ? ledger_claim_part(l, &x, PART_ROOM, &h->parts[1]) : 0;
+    h->parts[1] = ledger_claim_part(l, &x, r->replaces_running ? CLAIM_STOP : CLAIM_ROOM);
+    return h->parts[1] ? 0 : -ENOMEM;
 }
 
 void hold_lift(struct ledger *l, struct hold *h)
@@ -64,12 +65,12 @@ void hold_lift(struct ledger *l, struct hold *h)
 }
 
 /* Without memory, the hold stays lifted until its next change. */
-static void on_claim_released(struct ledger *l, const struct uuid *placed)
+void hold_note_release(struct ledger *l, const struct uuid *placed)
 {
-    struct hold *h = map_del(&l->used_holds, uuid_key(placed));
+    struct hold *h = l->used_holds.n ? map_get(&l->used_holds, uuid_key(placed)) : NULL;
     if (!h)
         return;
-    h->placed = (struct uuid){{0}};
+    hold_lift(l, h);
     (void)claim_parts(l, h);
 }
 
@@ -78,7 +79,6 @@ int hold_restore(struct ledger *l, struct hold *h, const struct uuid *placed)
     if (!placed)
         return claim_parts(l, h);
     h->placed = *placed;
-    l->on_claim_released = on_claim_released;
     return map_put(&l->used_holds, uuid_key(&h->placed), h, NULL);
 }
 
@@ -88,22 +88,21 @@ int ledger_reservation(struct ledger *l, const struct reservation *r, const stru
     const struct hold_key key =
         key_of(r->job_create_index, r->name, r->is_canary, r->is_per_node ? &r->node_id : NULL);
     struct hold *h = map_get(&l->holds, key_text_of(&key));
-    if (exists) /* The placer's answer has been claimed under this ID until now. */
-        ledger_release(l, &r->id);
-    if (h && !exists) {
-        hold_lift(l, h);
+    if (!exists) {
+        if (h)
+            hold_lift(l, h);
         free(map_del(&l->holds, key_text_of(&key)));
-    }
-    if (!exists)
         return 0;
+    }
+    ledger_release(l, &r->id); /* The placer's answer has been claimed under this ID until now. */
     if (!h) {
-        if (!(h = calloc(1, sizeof(*h))))
+        cleanup_free struct hold *fresh = calloc(1, sizeof(*fresh));
+        if (!fresh)
             return -ENOMEM;
-        h->key = key;
-        if (map_put(&l->holds, key_text_of(&h->key), h, NULL) < 0) {
-            free(h);
+        fresh->key = key;
+        if (map_put(&l->holds, key_text_of(&fresh->key), fresh, NULL) < 0)
             return -ENOMEM;
-        }
+        h = take_ptr(fresh);
     }
     drop_parts(l, h);
     h->reservation = r;

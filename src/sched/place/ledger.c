@@ -3,14 +3,12 @@
 
 #include "model/preemption.h"
 #include "model/resize.h"
-#include "sched/place/ledger_impl.h"
-#include "sched/sched.h"
+#include "sched/place/holds.h"
 
 struct claim {
-    struct uuid id; /* of the allocation */
-    bool stop, unstarted;
-    bool is_room;   /* It is a PART_ROOM. */
-    bool is_growth; /* The claim has only `slot`, `use`, `planned` and `receipts`. */
+    struct uuid id;       /* of the allocation */
+    enum claim_kind kind; /* A growth has only `slot`, `use`, `planned` and `receipts`. */
+    bool unstarted;
     uint32_t slot;
     struct members *job;
     uint16_t group;
@@ -29,28 +27,10 @@ struct ledger *ledger_new(void)
     return calloc(1, sizeof(struct ledger));
 }
 
-static void free_values(struct map *m, void (*free_cb)(void *))
+static void claim_free(struct claim *c)
 {
-    struct map_slot *s;
-    for (size_t i = 0; (s = map_next(m, &i));)
-        free_cb(s->value);
-    map_free(m);
-}
-
-static void class_free_cb(void *p)
-{
-    free(((struct node_class *)p)->text);
-    free(p);
-}
-
-static void members_free_cb(void *p)
-{
-    members_free(p);
-}
-
-static void claim_free_cb(void *p)
-{
-    struct claim *c = p;
+    if (!c)
+        return;
     vec_free(&c->items);
     free(c->awaited.items);
     arena_free(c->arena);
@@ -58,15 +38,6 @@ static void claim_free_cb(void *p)
         if (c->receipts[i])
             free(c->receipts[i]);
     free(c);
-}
-
-static void hold_free_cb(void *p)
-{
-    struct hold *h = p;
-    for (size_t i = 0; i < ARRAY_LEN(h->parts); i++)
-        if (h->parts[i])
-            claim_free_cb(h->parts[i]);
-    free(h);
 }
 
 static void slot_drop_sets(struct ledger *l, size_t slot)
@@ -82,11 +53,20 @@ struct ledger *ledger_free(struct ledger *l)
         return NULL;
     for (size_t i = 0; i < l->n; i++)
         slot_drop_sets(l, i);
-    free_values(&l->by_id, free);
-    free_values(&l->classes, class_free_cb);
-    free_values(&l->jobs, members_free_cb);
-    free_values(&l->claims, claim_free_cb);
-    free_values(&l->holds, hold_free_cb);
+    struct map_slot *s;
+    for (size_t i = 0; (s = map_next(&l->jobs, &i));)
+        members_free(s->value);
+    for (size_t i = 0; (s = map_next(&l->claims, &i));)
+        claim_free(s->value);
+    for (size_t i = 0; (s = map_next(&l->holds, &i));) {
+        claim_free(((struct hold *)s->value)->parts[0]);
+        claim_free(((struct hold *)s->value)->parts[1]);
+    }
+    map_free_with_values(&l->by_id);
+    map_free_with_values(&l->classes);
+    map_free_with_values(&l->holds);
+    map_free(&l->jobs);
+    map_free(&l->claims);
     map_free(&l->used_holds);
     for (size_t i = 0; i < N_COUNTABLES; i++) {
         if (countables[i]->clear)
@@ -159,31 +139,21 @@ static int ledger_grow(struct ledger *l)
     return 0;
 }
 
-static int slot_make(struct ledger *l, const struct uuid *id, uint32_t *ret)
+/* Returns the node's slot, which may be a new one, or SLOT_NONE if memory is short. */
+static uint32_t slot_make(struct ledger *l, const struct uuid *id)
 {
-    uint32_t slot = ledger_slot(l, id);
-    if (slot != SLOT_NONE) {
-        *ret = slot;
-        return 0;
-    }
-    if (!l->free_slots.n && l->n == l->cap && ledger_grow(l) < 0)
-        return -ENOMEM;
-    struct slot_entry *e = malloc(sizeof(*e));
-    if (!e)
-        return -ENOMEM;
+    const uint32_t known = ledger_slot(l, id);
+    if (known != SLOT_NONE)
+        return known;
+    cleanup_free struct slot_entry *e = malloc(sizeof(*e));
+    if (!e || (!l->free_slots.n && l->n == l->cap && ledger_grow(l) < 0))
+        return SLOT_NONE;
     e->id = *id;
-    e->slot = l->free_slots.n ? l->free_slots.items[l->free_slots.n - 1] : (uint32_t)l->n;
-    if (map_put(&l->by_id, uuid_key(&e->id), e, NULL) < 0) {
-        free(e);
-        return -ENOMEM;
-    }
-    if (l->free_slots.n)
-        l->free_slots.n--;
-    else
-        l->n++;
+    if (map_put(&l->by_id, uuid_key(&e->id), e, NULL) < 0)
+        return SLOT_NONE;
+    e->slot = l->free_slots.n ? l->free_slots.items[--l->free_slots.n] : (uint32_t)l->n++;
     l->ids[e->slot] = *id;
-    *ret = e->slot;
-    return 0;
+    return take_ptr(e)->slot;
 }
 
 /* A slot goes when neither node nor allocation needs it. */
@@ -203,31 +173,27 @@ static int slot_release(struct ledger *l, uint32_t slot)
 
 static struct node_class *class_new(struct ledger *l, const char *text, struct str digest)
 {
-    struct node_class *c = calloc(1, sizeof(*c));
-    char *copy = strdup(text);
+    cleanup_free struct node_class *c = malloc(sizeof(*c) + strlen(text) + 1);
     size_t i = l->class_list.n;
-    if (!c || !copy || vec_reserve(&l->class_list, i + 1) < 0 ||
-        map_put(&l->classes, str_n(memcpy(c->digest, digest.p, digest.n), digest.n), c, NULL) < 0) {
-        free(c);
-        free(copy);
+    if (!c || vec_reserve(&l->class_list, i + 1) < 0 ||
+        map_put(&l->classes, str_n(memcpy(c->digest, digest.p, digest.n), digest.n), c, NULL) < 0)
         return NULL;
-    }
-    c->text = copy;
-    c->id = (uint32_t)l->n_classes++;
-    for (l->class_list.n++; i > 0 && strcmp(l->class_list.items[i - 1]->text, text) > 0; i--)
+    strcpy(c->text, text);
+    c->id = (uint32_t)l->class_list.n++;
+    for (; i > 0 && strcmp(l->class_list.items[i - 1]->text, text) > 0; i--)
         l->class_list.items[i] = l->class_list.items[i - 1];
-    l->class_list.items[i] = c;
-    return c;
+    return l->class_list.items[i] = take_ptr(c);
 }
 
 /* Frees the classes that no node has, and renumbers the others, once most classes are unused. */
 static void prune_classes(struct ledger *l)
 {
     enum { SPARE_CLASSES = 16 };
-    if (l->n_classes <= 2 * l->n_nodes + SPARE_CLASSES)
+    const size_t n_classes = l->class_list.n;
+    if (n_classes <= 2 * l->n_nodes + SPARE_CLASSES)
         return;
     /* This maps an old ID to the new ID plus one, or to zero if the class is unused. */
-    cleanup_free uint32_t *new_ids = calloc(l->n_classes, sizeof(*new_ids));
+    cleanup_free uint32_t *new_ids = calloc(n_classes, sizeof(*new_ids));
     if (!new_ids)
         return;
     uint32_t used = 0;
@@ -238,50 +204,53 @@ static void prune_classes(struct ledger *l)
         *id = l->nodes[slot] ? new_ids[*id] - 1 : 0;
     }
     l->class_list.n = 0;
-    for (size_t i = 0; i < l->n_classes; i++) {
+    for (size_t i = 0; i < n_classes; i++) {
         struct node_class *c = l->class_list.items[i];
         if (new_ids[c->id]) {
             c->id = new_ids[c->id] - 1;
             l->class_list.items[l->class_list.n++] = c;
         } else {
-            map_del(&l->classes, str_n((const char *)c->digest, sizeof(c->digest)));
-            class_free_cb(c);
+            free(map_del(&l->classes, str_n((const char *)c->digest, sizeof(c->digest))));
         }
     }
-    l->n_classes = used;
     l->class_epoch++;
 }
 
-static int class_of(struct ledger *l, const struct node *n, uint32_t *ret)
+/* Returns NULL if memory is short. */
+static const struct node_class *class_of(struct ledger *l, const struct node *n)
 {
     cleanup_arena struct arena *scratch = NULL;
     const char *text = n->computed_class;
-    if (isempty(text)) {
-        scratch = arena_new(0);
-        text = scratch ? node_computed_class(scratch, n) : NULL;
-        if (!text)
-            return -ENOMEM;
-    }
+    if (isempty(text) && (!(scratch = arena_new(0)) || !(text = node_computed_class(scratch, n))))
+        return NULL;
     cleanup_buf struct buf description = {0};
     unsigned char digest[SHA256_DIGEST_LENGTH];
     node_describe_class(n, &description);
     if (description.failed || !SHA256((const unsigned char *)description.p, description.n, digest))
-        return -ENOMEM;
+        return NULL;
     const struct str key = str_n((const char *)digest, sizeof(digest));
-    struct node_class *c = map_get(&l->classes, key);
-    if (!c && !(c = class_new(l, text, key)))
-        return -ENOMEM;
-    *ret = c->id;
+    return map_get(&l->classes, key) ?: class_new(l, text, key);
+}
+
+/* Lists what an allocation has on the slot that no other may have. `r` may be NULL. */
+static int list_items(struct ledger *l, uint32_t slot, const struct allocated_resources *r,
+                      held_items *out)
+{
+    out->n = 0;
+    for (size_t i = 0; r && i < N_COUNTABLES; i++)
+        if (countables[i]->list_items && countables[i]->list_items(l, slot, r, out) < 0)
+            return -ENOMEM;
     return 0;
 }
 
-/* What an allocation has that no other may have. */
-static int change_held(struct ledger *l, uint32_t slot, const struct allocated_resources *r,
+/* Counts the items as taken (1) or as given back (-1). Counting what was given back cannot fail. */
+static int count_items(struct ledger *l, uint32_t slot, const struct held_item *items, size_t n,
                        int sign)
 {
-    l->scratch_items.n = 0;
-    const int e = countables_list_items(l, slot, r, &l->scratch_items);
-    return e < 0 ? e : countables_count_items(l, slot, &l->scratch_items, sign);
+    for (size_t i = 0; i < n; i++)
+        if (countables[items[i].row]->count_item(l, slot, items[i].key, sign) < 0)
+            return -ENOMEM;
+    return 0;
 }
 
 static void set_capacity(struct ledger *l, uint32_t slot, const struct node *n)
@@ -298,12 +267,12 @@ static void set_capacity(struct ledger *l, uint32_t slot, const struct node *n)
 
 int ledger_node(struct ledger *l, const struct uuid *id, const struct node *node)
 {
-    uint32_t slot = ledger_slot(l, id), class = 0;
-    if (!node && slot == SLOT_NONE)
-        return 0;
+    const uint32_t slot = node ? slot_make(l, id) : ledger_slot(l, id);
+    const struct node_class *class = NULL;
+    if (slot == SLOT_NONE)
+        return node ? -ENOMEM : 0;
     prune_classes(l);
-    if (node &&
-        (slot_make(l, id, &slot) < 0 || (!l->has_one_class && class_of(l, node, &class) < 0)))
+    if (node && !l->has_one_class && !(class = class_of(l, node)))
         return -ENOMEM;
     const struct node *old = l->nodes[slot];
     l->n_pressured -= l->pressured[slot];
@@ -312,7 +281,7 @@ int ledger_node(struct ledger *l, const struct uuid *id, const struct node *node
     l->n_nodes += (node != NULL) - (size_t)(old != NULL);
     if (node) {
         l->nodes[slot] = node;
-        l->class_id[slot] = class;
+        l->class_id[slot] = class ? class->id : 0;
         set_capacity(l, slot, node);
     } else {
         slot_clear(l, slot);
@@ -349,34 +318,27 @@ struct members *ledger_members(const struct ledger *l, const char *ns, const cha
     return map_get(&l->jobs, str_n(key, a + b));
 }
 
-static int job_make(struct ledger *l, const struct allocation *x, struct members **ret, int *group)
+static struct members *job_make(struct ledger *l, const struct allocation *x)
 {
     struct members *m = ledger_members(l, x->ns, x->job_id);
-    if (!m) {
-        m = members_new(x->ns, x->job_id);
-        if (!m || map_put(&l->jobs, str_n(m->name, m->name_len), m, NULL) < 0) {
-            members_free(m);
-            return -ENOMEM;
-        }
-    }
-    *group = members_group(m, x->task_group);
-    *ret = m;
-    return *group < 0 ? *group : 0;
+    if (m || !(m = members_new(x->ns, x->job_id)) ||
+        map_put(&l->jobs, str_n(m->name, m->name_len), m, NULL) == 0)
+        return m;
+    members_free(m);
+    return NULL;
 }
 
 static void job_release(struct ledger *l, struct members *m)
 {
-    if (m->total || m->claims)
-        return;
-    map_del(&l->jobs, str_n(m->name, m->name_len));
-    members_free(m);
+    if (!m->total && !m->claims)
+        members_free(map_del(&l->jobs, str_n(m->name, m->name_len)));
 }
 
 int ledger_add_member(struct ledger *l, const struct allocation *x, uint32_t slot, int sign)
 {
-    struct members *m;
-    int group;
-    if (job_make(l, x, &m, &group) < 0 || members_add(m, slot, (uint16_t)group, sign) < 0)
+    struct members *m = job_make(l, x);
+    const int group = m ? members_group(m, x->task_group) : -ENOMEM;
+    if (group < 0 || members_add(m, slot, (uint16_t)group, sign) < 0)
         return -ENOMEM;
     l->unstarted[slot] += x->client_status == ALLOC_PENDING ? (float)sign : 0;
     job_release(l, m);
@@ -388,8 +350,8 @@ static int count_promises(struct ledger *l, const struct allocation *x, int sign
     if (!alloc_takes_others_resources(x))
         return 0;
     const struct uuids victims = x->preempted_allocations;
-    const int e = residents_count_promises(&l->residents, victims, victims.n, sign);
-    return e < 0 ? e : residents_count_promises(&l->residents, alloc_awaited(x), 0, sign);
+    return residents_count_promises(&l->residents, victims, victims.n, sign)
+               ?: residents_count_promises(&l->residents, alloc_awaited(x), 0, sign);
 }
 
 void ledger_set_snapshot(struct ledger *l, const struct snap *snap)
@@ -409,11 +371,10 @@ int ledger_add_resident(struct ledger *l, const struct allocation *x)
     const struct claim *c = map_get(&l->claims, uuid_key(&x->id));
     if (slot == SLOT_NONE || !alloc_holds_resources(x))
         return 0;
-    l->scratch_items.n = 0;
-    if (countables_list_items(l, slot, x->resources, &l->scratch_items) < 0 ||
+    if (list_items(l, slot, x->resources, &l->scratch_items) < 0 ||
         residents_add(&l->residents, slot, x, &l->scratch_items) < 0)
         return -ENOMEM;
-    if (c && c->stop)
+    if (c && c->kind == CLAIM_STOP)
         residents_set_stop_claimed(&l->residents, &x->id, true);
     return 0;
 }
@@ -421,8 +382,7 @@ int ledger_add_resident(struct ledger *l, const struct allocation *x)
 void ledger_count_resident(struct ledger *l, const struct resident *x, int sign)
 {
     use_room(l, x->slot, x->use, sign);
-    countables_count_items(l, x->slot, &(held_items){(struct held_item *)x->items, x->n_items},
-                           sign);
+    count_items(l, x->slot, x->items, x->n_items, sign);
 }
 
 bool ledger_has_claim_up_to(const struct ledger *l, int64_t priority)
@@ -430,27 +390,34 @@ bool ledger_has_claim_up_to(const struct ledger *l, int64_t priority)
     struct map_slot *slot;
     for (size_t i = 0; l->claims.n && (slot = map_next(&l->claims, &i));) {
         const struct claim *c = slot->value;
-        if (!c->stop && !c->is_growth && c->priority <= priority)
+        if (c->kind == CLAIM_PLACEMENT && c->priority <= priority)
             return true;
     }
     return false;
 }
 
+static int count_alloc(struct ledger *l, uint32_t slot, const struct allocation *x, int sign)
+{
+    const struct capacity use = alloc_usage(x->resources);
+    held_items *held = &l->scratch_items;
+    l->refs[slot] += sign;
+    use_room(l, slot, use, sign);
+    if (!alloc_is_member(x))
+        count_stopping(l, slot, use, sign);
+    if (list_items(l, slot, x->resources, held) < 0 ||
+        count_items(l, slot, held->items, held->n, sign) < 0 || count_promises(l, x, sign) < 0)
+        return -ENOMEM;
+    return alloc_is_member(x) ? ledger_add_member(l, x, slot, sign) : 0;
+}
+
 static int add_alloc(struct ledger *l, const struct allocation *x)
 {
-    uint32_t slot;
     if (!alloc_holds_resources(x))
         return 0;
-    if (slot_make(l, &x->node_id, &slot) < 0)
+    const uint32_t slot = slot_make(l, &x->node_id);
+    if (slot == SLOT_NONE || count_alloc(l, slot, x, 1) < 0)
         return -ENOMEM;
-    l->refs[slot]++;
-    use_room(l, slot, alloc_usage(x->resources), 1);
-    if (!alloc_is_member(x))
-        count_stopping(l, slot, alloc_usage(x->resources), 1);
-    if (change_held(l, slot, x->resources, 1) < 0 || count_promises(l, x, 1) < 0 ||
-        (l->residents.are_tracked && ledger_add_resident(l, x) < 0))
-        return -ENOMEM;
-    return alloc_is_member(x) ? ledger_add_member(l, x, slot, 1) : 0;
+    return l->residents.are_tracked ? ledger_add_resident(l, x) : 0;
 }
 
 static int drop_alloc(struct ledger *l, const struct allocation *x)
@@ -459,16 +426,8 @@ static int drop_alloc(struct ledger *l, const struct allocation *x)
     if (!alloc_holds_resources(x) || slot == SLOT_NONE)
         return 0;
     residents_remove(&l->residents, &x->id);
-    count_promises(l, x, -1);
-    use_room(l, slot, alloc_usage(x->resources), -1);
-    if (!alloc_is_member(x))
-        count_stopping(l, slot, alloc_usage(x->resources), -1);
-    if (change_held(l, slot, x->resources, -1) < 0 ||
-        (alloc_is_member(x) && ledger_add_member(l, x, slot, -1) < 0))
-        return -ENOMEM;
     assert(l->refs[slot]);
-    l->refs[slot]--;
-    return slot_release(l, slot);
+    return count_alloc(l, slot, x, -1) ?: slot_release(l, slot);
 }
 
 static int claim_rows(struct ledger *l, struct claim *c, struct claim_terms terms)
@@ -479,11 +438,24 @@ static int claim_rows(struct ledger *l, struct claim *c, struct claim_terms term
     return 0;
 }
 
-static void count_growth(struct ledger *l, const struct claim *c, int sign)
+static int count_claim(struct ledger *l, const struct claim *c, int sign)
 {
-    l->used_cpu[c->slot] += sign * ledger_clamp(c->use.cpu);
-    l->used_mem[c->slot] += sign * ledger_clamp(c->use.memory_mb);
+    const int joining = c->kind == CLAIM_STOP ? -sign : sign;
     l->refs[c->slot] += sign;
+    if (c->kind == CLAIM_GROWTH) {
+        l->used_cpu[c->slot] += sign * ledger_clamp(c->use.cpu);
+        l->used_mem[c->slot] += sign * ledger_clamp(c->use.memory_mb);
+        return 0;
+    }
+    if (c->kind == CLAIM_STOP)
+        count_stopping(l, c->slot, c->use, sign);
+    else
+        use_room(l, c->slot, c->use, sign);
+    l->unstarted[c->slot] += c->unstarted ? (float)joining : 0;
+    c->job->claims += sign;
+    if (count_items(l, c->slot, c->items.items, c->items.n, sign) < 0)
+        return -ENOMEM;
+    return c->kind == CLAIM_ROOM ? 0 : members_add(c->job, c->slot, c->group, joining);
 }
 
 void ledger_undo_part(struct ledger *l, struct claim *c)
@@ -491,67 +463,36 @@ void ledger_undo_part(struct ledger *l, struct claim *c)
     for (size_t i = 0; i < N_COUNTABLES; i++)
         if (c->receipts[i])
             countables[i]->unclaim(l, &c->id, c->receipts[i]);
-    if (c->is_growth) {
-        count_growth(l, c, -1);
-        slot_release(l, c->slot);
-        claim_free_cb(c);
-        return;
-    }
-    if (c->stop) {
-        count_stopping(l, c->slot, c->use, -1);
+    count_claim(l, c, -1);
+    if (c->kind == CLAIM_STOP)
         residents_set_stop_claimed(&l->residents, &c->id, false);
-    } else {
-        use_room(l, c->slot, c->use, -1);
-        residents_count_promises(&l->residents, c->awaited, c->n_victims, -1);
-    }
-    countables_count_items(l, c->slot, &c->items, -1);
-    if (!c->is_room)
-        members_add(c->job, c->slot, c->group, c->stop ? 1 : -1);
-    l->unstarted[c->slot] += !c->unstarted ? 0 : c->stop ? 1.0f : -1.0f;
-    c->job->claims--;
-    job_release(l, c->job);
-    l->refs[c->slot]--;
+    residents_count_promises(&l->residents, c->awaited, c->n_victims, -1);
+    if (c->job)
+        job_release(l, c->job);
     slot_release(l, c->slot);
-    claim_free_cb(c);
-}
-
-static void claim_undo(struct ledger *l, struct claim *c)
-{
-    const struct uuid id = c->id;
-    ledger_undo_part(l, c);
-    if (l->used_holds.n)
-        l->on_claim_released(l, &id);
+    claim_free(c);
 }
 
 static void rebase_growth(struct ledger *l, struct claim *c, const struct allocation *fresh)
 {
     if (!c->planned)
         return;
-    count_growth(l, c, -1);
+    count_claim(l, c, -1);
     c->use = resources_rebase_resize(c->planned, fresh->resources);
-    count_growth(l, c, 1);
-}
-
-/* A client's report may arrive before the resize, and must not end the claim of its growth. */
-static struct claim *take_claim(struct ledger *l, const struct allocation *old,
-                                const struct allocation *fresh)
-{
-    const struct str key = uuid_key(&(fresh ? fresh : old)->id);
-    struct claim *c = map_get(&l->claims, key);
-    if (c && c->is_growth && old && fresh && old->job_version == fresh->job_version) {
-        rebase_growth(l, c, fresh);
-        return NULL;
-    }
-    return c ? map_del(&l->claims, key) : NULL;
+    count_claim(l, c, 1);
 }
 
 int ledger_alloc(struct ledger *l, const struct allocation *old, const struct allocation *fresh)
 {
     assert(old || fresh);
-    struct claim *c = take_claim(l, old, fresh);
-    bool stop_again = c && c->stop && fresh && alloc_is_member(fresh);
-    if (c)
-        claim_undo(l, c);
+    const struct uuid *id = &(fresh ?: old)->id;
+    struct claim *c = map_get(&l->claims, uuid_key(id));
+    const bool stop_again = c && c->kind == CLAIM_STOP && fresh && alloc_is_member(fresh);
+    /* A client's report may arrive before the resize, and must not end the claim of its growth. */
+    if (c && c->kind == CLAIM_GROWTH && old && fresh && old->job_version == fresh->job_version)
+        rebase_growth(l, c, fresh);
+    else if (c)
+        ledger_release(l, id);
     if ((old && drop_alloc(l, old) < 0) || (fresh && add_alloc(l, fresh) < 0))
         return -ENOMEM;
     for (size_t i = 0; i < N_COUNTABLES; i++)
@@ -561,47 +502,35 @@ int ledger_alloc(struct ledger *l, const struct allocation *old, const struct al
     return MIN(e, 0);
 }
 
-int ledger_claim_part(struct ledger *l, const struct allocation *x, enum claim_part part,
-                      struct claim **ret)
+struct claim *ledger_claim_part(struct ledger *l, const struct allocation *x, enum claim_kind kind)
 {
-    const bool stop = part == PART_STOP;
-    int group;
-    struct claim *c = calloc(1, sizeof(*c));
+    const uint32_t slot = slot_make(l, &x->node_id);
+    struct members *job = job_make(l, x);
+    const int group = job ? members_group(job, x->task_group) : -ENOMEM;
+    struct claim *c = slot == SLOT_NONE || group < 0 ? NULL : malloc(sizeof(*c));
     if (!c)
-        return -ENOMEM;
-    *c = (struct claim){x->id, stop, x->client_status == ALLOC_PENDING, part == PART_ROOM};
-    if (slot_make(l, &x->node_id, &c->slot) < 0 ||
-        (!stop && countables_list_items(l, c->slot, x->resources, &c->items) < 0) ||
-        job_make(l, x, &c->job, &group) < 0) {
-        claim_free_cb(c);
-        return -ENOMEM;
+        return NULL;
+    *c = (struct claim){x->id, kind, x->client_status == ALLOC_PENDING, slot, job, (uint16_t)group};
+    if (kind != CLAIM_STOP) {
+        c->use = alloc_usage(x->resources);
+        if (list_items(l, slot, x->resources, &c->items) < 0) {
+            claim_free(c);
+            return NULL;
+        }
     }
-    *ret = c;
-    c->group = (uint16_t)group;
-    c->job->claims++;
-    l->refs[c->slot]++;
-    l->unstarted[c->slot] += !c->unstarted ? 0 : stop ? -1.0f : 1.0f;
-    if (!stop)
-        use_room(l, c->slot, c->use = alloc_usage(x->resources), 1);
-    if (countables_count_items(l, c->slot, &c->items, 1) < 0)
-        return -ENOMEM;
-    return c->is_room ? 0
-                      : members_add(c->job, c->slot, c->group, stop ? -1 : 1)
-                            ?: claim_rows(l, c, (struct claim_terms){stop ? CLAIM_STOP : CLAIM_PLACEMENT, x});
+    if (count_claim(l, c, 1) == 0 &&
+        (kind == CLAIM_ROOM || claim_rows(l, c, (struct claim_terms){kind, x}) == 0))
+        return c;
+    ledger_undo_part(l, c);
+    return NULL;
 }
 
-static int claim_by_id(struct ledger *l, const struct allocation *x, enum claim_part part,
-                       struct claim **ret)
+static struct claim *claim_by_id(struct ledger *l, const struct allocation *x, enum claim_kind kind)
 {
-    struct claim *c = NULL;
-    if (ledger_claim_part(l, x, part, &c) == 0 &&
-        map_put(&l->claims, uuid_key(&c->id), c, NULL) == 0) {
-        *ret = c;
-        return 0;
-    }
-    if (c)
-        ledger_undo_part(l, c);
-    return -ENOMEM;
+    struct claim *c = ledger_claim_part(l, x, kind);
+    if (c && map_put(&l->claims, uuid_key(&c->id), c, NULL) < 0)
+        ledger_undo_part(l, take_ptr(c));
+    return c;
 }
 
 static int claim_awaited(struct ledger *l, struct claim *c, const struct allocation *placed)
@@ -618,10 +547,10 @@ static int claim_awaited(struct ledger *l, struct claim *c, const struct allocat
 
 int ledger_claim(struct ledger *l, const struct allocation *placed)
 {
-    struct claim *c;
     if (map_get(&l->claims, uuid_key(&placed->id)))
         return -EEXIST;
-    if (claim_by_id(l, placed, PART_PLACEMENT, &c) < 0)
+    struct claim *c = claim_by_id(l, placed, CLAIM_PLACEMENT);
+    if (!c)
         return -ENOMEM;
     c->priority = placed->job->priority;
     return alloc_takes_others_resources(placed) ? claim_awaited(l, c, placed) : 0;
@@ -629,12 +558,11 @@ int ledger_claim(struct ledger *l, const struct allocation *placed)
 
 int ledger_claim_stop(struct ledger *l, const struct allocation *stopped)
 {
-    struct claim *c;
     if (!alloc_is_member(stopped) || map_get(&l->claims, uuid_key(&stopped->id)))
         return 0;
-    if (claim_by_id(l, stopped, PART_STOP, &c) < 0)
+    if (!claim_by_id(l, stopped, CLAIM_STOP))
         return -ENOMEM;
-    residents_set_stop_claimed(&l->residents, &c->id, true);
+    residents_set_stop_claimed(&l->residents, &stopped->id, true);
     return 1;
 }
 
@@ -646,42 +574,39 @@ int ledger_claim_growth(struct ledger *l, const struct resize_request *q)
     struct claim *c = malloc(sizeof(*c));
     if (!c)
         return -ENOMEM;
-    *c = (struct claim){.id = q->alloc->id, .is_growth = true, .slot = slot, .use = q->growth};
+    *c = (struct claim){.id = q->alloc->id, .kind = CLAIM_GROWTH, .slot = slot, .use = q->growth};
     if (q->planned && (c->arena = arena_new(0)))
         c->planned = model_copy(&allocated_resources_schema, c->arena, q->planned);
     if ((q->planned && !c->planned) || map_put(&l->claims, uuid_key(&c->id), c, NULL) < 0) {
-        claim_free_cb(c);
+        claim_free(c);
         return -ENOMEM;
     }
-    count_growth(l, c, 1);
-    const int e = claim_rows(l, c, (struct claim_terms){CLAIM_GROWTH, q->alloc, &q->quota_growth});
-    return e < 0 ? e : 1;
+    count_claim(l, c, 1);
+    return claim_rows(l, c, (struct claim_terms){CLAIM_GROWTH, q->alloc, &q->quota_growth}) ?: 1;
 }
 
 void ledger_release(struct ledger *l, const struct uuid *alloc_id)
 {
     struct claim *c = map_del(&l->claims, uuid_key(alloc_id));
-    if (c)
-        claim_undo(l, c);
+    if (!c)
+        return;
+    ledger_undo_part(l, c);
+    hold_note_release(l, alloc_id);
 }
 
 int ledger_release_stops(struct ledger *l, const char *ns, const char *job_id)
 {
     const struct members *m = ledger_members(l, ns, job_id);
-    VEC(struct uuid) ids = {0};
+    cleanup_vec VEC(struct uuid) ids = {0};
     struct map_slot *slot;
-    int e = 0;
-    if (!m || !m->claims)
-        return 0;
-    for (size_t i = 0; e == 0 && (slot = map_next(&l->claims, &i));) {
+    for (size_t i = 0; m && m->claims && (slot = map_next(&l->claims, &i));) {
         const struct claim *c = slot->value;
-        if (c->stop && c->job == m)
-            e = vec_push(&ids, c->id);
+        if (c->kind == CLAIM_STOP && c->job == m && vec_push(&ids, c->id) < 0)
+            return -ENOMEM;
     }
-    for (size_t i = 0; e == 0 && i < ids.n; i++)
+    for (size_t i = 0; i < ids.n; i++)
         ledger_release(l, &ids.items[i]);
-    vec_free(&ids);
-    return e;
+    return 0;
 }
 
 void ledger_note_exchange(struct ledger *l, const struct allocation *replaced)
@@ -689,7 +614,7 @@ void ledger_note_exchange(struct ledger *l, const struct allocation *replaced)
     struct claim *c = map_get(&l->claims, uuid_key(&replaced->id));
     const struct resident *x = map_get(&l->residents.by_id, uuid_key(&replaced->id));
     /* It may have been preempted since its evaluation read it, and is then counted already. */
-    if (!c || !c->stop || (l->residents.are_tracked && (!x || x->is_stopping)))
+    if (!c || c->kind != CLAIM_STOP || (l->residents.are_tracked && (!x || x->is_stopping)))
         return;
     count_stopping(l, c->slot, c->use, -1);
     c->use = alloc_usage(replaced->resources);

@@ -16,9 +16,9 @@
 #define SLOT_NONE UINT32_MAX
 
 struct node_class {
-    char *text; /* The computed class, which different classes can share. */
     uint32_t id;
     unsigned char digest[SHA256_DIGEST_LENGTH]; /* Of node_describe_class(). */
+    char text[]; /* The computed class, which different classes can share. */
 };
 
 /* See sched/place/holds.h. */
@@ -56,15 +56,14 @@ struct ledger {
     struct map by_id;                    /* struct slot_entry by uuid */
     struct map classes;                  /* struct node_class by digest */
     VEC(struct node_class *) class_list; /* sorted by text */
-    size_t n_classes, n_nodes;
+    size_t n_nodes;
     bool has_one_class;   /* Further nodes get the first class, because a probe needs none. */
     uint64_t class_epoch; /* It advances when the classes are renumbered. */
     struct map jobs;      /* struct members by "ns\0job\0" */
     struct map claims;    /* struct claim by alloc id */
     struct map holds, used_holds; /* They have each struct hold by `key`, and some by `placed`. */
-    void (*on_claim_released)(struct ledger *l, const struct uuid *id);
-    struct map quotas;        /* struct quota_room by name */
-    struct map quota_members; /* which quota a namespace has, if it has one */
+    struct map quotas;            /* struct quota_room by name */
+    struct map quota_members;     /* which quota a namespace has, if it has one */
     struct ledger_volumes volumes;
     const struct snap *snap; /* See ledger_set_snapshot(). */
     struct residents residents;
@@ -85,11 +84,9 @@ static inline uint32_t ledger_slot(const struct ledger *l, const struct uuid *no
     const struct slot_entry *e = map_get(&l->by_id, uuid_key(node_id));
     return e ? e->slot : SLOT_NONE;
 }
-/* Makes a claim that has no ID, and that only ledger_undo_part() ends. PART_ROOM takes the node's
- * resources, but makes no member of the job. Returns 0 or -ENOMEM. */
-enum claim_part { PART_PLACEMENT, PART_STOP, PART_ROOM };
-int ledger_claim_part(struct ledger *l, const struct allocation *x, enum claim_part part,
-                      struct claim **ret);
+/* Makes a claim that has no ID, and that only ledger_undo_part() ends. Returns NULL if memory is
+ * short. */
+struct claim *ledger_claim_part(struct ledger *l, const struct allocation *x, enum claim_kind kind);
 void ledger_undo_part(struct ledger *l, struct claim *c);
 
 /* Counts an allocation whose stop was claimed as stopping, because its replacement is placed. A

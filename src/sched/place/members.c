@@ -5,27 +5,21 @@
 
 struct members *members_new(const char *ns, const char *job)
 {
-    struct members *m = calloc(1, sizeof(*m));
     size_t a = strlen(nonull(ns)) + 1, b = strlen(nonull(job)) + 1;
-    if (m)
-        m->name = malloc(a + b);
-    if (!m || !m->name)
-        return members_free(m);
+    struct members *m = calloc(1, sizeof(*m) + a + b);
+    if (!m)
+        return NULL;
     memcpy(m->name, nonull(ns), a);
     memcpy(m->name + a, nonull(job), b);
     m->name_len = a + b;
     return m;
 }
 
-struct members *members_free(struct members *m)
+void members_free(struct members *m)
 {
-    if (!m)
-        return NULL;
     map_free_with_values(&m->groups);
     free(m->cells);
-    free(m->name);
     free(m);
-    return NULL;
 }
 
 int members_find_group(const struct members *m, const char *name)

@@ -11,17 +11,17 @@ struct member_cell {
 };
 
 struct members {
-    char *name; /* "ns\0job" */
-    size_t name_len;
     struct map groups; /* Each name maps to an int that holds its number. */
     struct member_cell *cells;
     size_t used, cap; /* cells ever filled; a power of two */
     size_t total;     /* sum of the counts */
     size_t claims;    /* claims that point here */
+    size_t name_len;
+    char name[]; /* "ns\0job\0" */
 };
 
 struct members *members_new(const char *ns, const char *job);
-struct members *members_free(struct members *m);
+void members_free(struct members *m);
 static inline uint32_t cell_slot(const struct member_cell *c)
 {
     return (uint32_t)((c->key - 1) >> 16);

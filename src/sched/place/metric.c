@@ -179,7 +179,7 @@ static int name_empty_datacenters(struct run *r, struct alloc_metric *m)
 static int count_all(struct run *r, struct alloc_metric *m)
 {
     struct tallies t = tallies_of(m);
-    for (uint32_t i = 0; i < r->l->n_classes; i++)
+    for (uint32_t i = 0; i < r->l->class_list.n; i++)
         if (count_class(r, m, &t, i) < 0)
             return -ENOMEM;
     if (!m->nodes_evaluated && name_empty_datacenters(r, m) < 0)

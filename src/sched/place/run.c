@@ -18,8 +18,8 @@ int scratch_fit(struct scratch *x, const struct ledger *l)
             x->memos[i].used_at = 0;
         x->class_epoch = l->class_epoch;
     }
-    if (x->class_cap < l->n_classes) {
-        size_t cap = MAX(l->n_classes, x->class_cap * 2);
+    if (x->class_cap < l->class_list.n) {
+        size_t cap = MAX(l->class_list.n, x->class_cap * 2);
         if (FIT(x->class_n, cap) < 0 || FIT(x->class_node, cap) < 0 ||
             FIT(x->class_affinity, cap) < 0)
             return -ENOMEM;
