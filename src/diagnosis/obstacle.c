@@ -152,8 +152,9 @@ static struct volume_demand demand_of(const struct fit *fit, size_t i)
     const char *name = nonull(volume_source(fit->f->arena, q, fit->alloc_name));
     const bool may_have_claim =
         q->sticky && !job_runs_everywhere(j) && budget_step(&fit->d->budget, fit->allocs.n);
-    return (struct volume_demand){
-        q, name, may_have_claim ? state_volume_claim_of(fit->d->in.snap, &x, name) : NULL};
+    const struct volume_claim *claim =
+        may_have_claim ? state_volume_claim_of(fit->d->in.snap, &x, name) : NULL;
+    return (struct volume_demand){q, name, claim ? &claim->volume_id : NULL};
 }
 
 /* A volume of the same name does not count if the allocation's data is in another one. */
@@ -168,7 +169,7 @@ static bool find_missing_volume(const struct fit *fit, struct obstacle *o)
         const struct volume *v = h ? state_get_volume(fit->d->in.snap, &h->id) : NULL;
         o->name = demand.name;
         o->passed = i;
-        if (!h || (demand.claim && !uuid_eq(&demand.claim->volume_id, &h->id)) ||
+        if (!h || (demand.claimed && !uuid_eq(demand.claimed, &h->id)) ||
             (v && (!streq(v->ns, fit->f->job->ns) || !uuid_eq(&v->node_id, &o->node->id))))
             return true;
     }

@@ -10,9 +10,29 @@ struct known_volume {
     struct volume *v;
 };
 struct known_claim {
-    struct arena *arena; /* Owns this struct. */
-    struct volume_claim *c;
-    struct str key;
+    struct uuid id, volume_id;
+    struct str key; /* It points to `key_bytes`. */
+    char key_bytes[];
+};
+
+/* An allocation that writes to a volume, which is identified by node and name. */
+struct volume_writer {
+    struct uuid alloc;
+    bool exclusive; /* It must be the only writer. */
+};
+struct volume_writers {
+    VEC(struct volume_writer) all;
+    size_t n_exclusive;
+    uint64_t pass; /* An allocation has one entry, however many of its requests name the volume. */
+    size_t key_n;
+    char key[];
+};
+
+/* These volumes have an entry for the allocation. */
+struct volume_writes {
+    struct uuid alloc;
+    size_t n;
+    struct volume_writers *items[];
 };
 
 /* --- keys --- */
@@ -28,7 +48,7 @@ static struct str join_key(struct buf *b, struct str a, const char *x, const cha
 
 static struct str writers_key(struct buf *b, const struct uuid *node, const char *name)
 {
-    return join_key(b, str_n((const char *)node->b, sizeof(node->b)), name, "");
+    return join_key(b, uuid_key(node), name, "");
 }
 
 /* --- updates from the Raft log --- */
@@ -36,50 +56,35 @@ static struct str writers_key(struct buf *b, const struct uuid *node, const char
 int ledger_volume(struct ledger *l, const struct uuid *id, const struct volume *v)
 {
     struct known_volume *old = map_del(&l->volumes.known, uuid_key(id));
-    struct arena *a = v ? arena_new(0) : NULL;
-    struct known_volume *k = a ? arena_new_of(a, struct known_volume) : NULL;
     if (old)
         arena_free(old->arena);
     if (!v)
         return 0;
-    if (k)
-        *k = (struct known_volume){a, model_copy(&volume_schema, a, v)};
-    if (k && k->v && map_put(&l->volumes.known, uuid_key(&k->v->id), k, NULL) == 0)
-        return 0;
-    arena_free(a);
-    return -ENOMEM;
-}
-
-static void drop_claim(struct ledger_volumes *l, const struct uuid *id)
-{
-    struct known_claim *old = map_del(&l->claims, uuid_key(id));
-    if (!old)
-        return;
-    if (map_get(&l->claimed, old->key) == old)
-        map_del(&l->claimed, old->key);
-    arena_free(old->arena);
+    cleanup_arena struct arena *a = arena_new(0);
+    struct known_volume *k = a ? arena_new_of(a, struct known_volume) : NULL;
+    if (!k || !(k->v = model_copy(&volume_schema, a, v)) ||
+        map_put(&l->volumes.known, uuid_key(&k->v->id), k, NULL) < 0)
+        return -ENOMEM;
+    k->arena = take_ptr(a);
+    return 0;
 }
 
 int ledger_volume_claim(struct ledger *l, const struct uuid *id, const struct volume_claim *c)
 {
-    cleanup_buf struct buf b = {0};
-    drop_claim(&l->volumes, id);
-    struct arena *a = c ? arena_new(0) : NULL;
-    struct known_claim *k = a ? arena_new_of(a, struct known_claim) : NULL;
+    cleanup_free struct known_claim *old = map_del(&l->volumes.claims, uuid_key(id));
+    if (old && map_get(&l->volumes.claimed, old->key) == old)
+        map_del(&l->volumes.claimed, old->key);
     if (!c)
         return 0;
+    cleanup_buf struct buf b = {0};
     struct str key = join_key(&b, str_n(c->ns, strlen(c->ns) + 1), c->alloc_name, c->volume_name);
-    if (k)
-        *k = (struct known_claim){a, model_copy(&volume_claim_schema, a, c),
-                                  str_n(arena_strndup(a, key.p, key.n), key.n)};
-    if (k && k->c && k->key.p && key.n &&
-        map_put(&l->volumes.claims, uuid_key(&k->c->id), k, NULL) == 0) {
-        if (map_put(&l->volumes.claimed, k->key, k, NULL) == 0)
-            return 0;
-        map_del(&l->volumes.claims, uuid_key(&k->c->id));
-    }
-    arena_free(a);
-    return -ENOMEM;
+    cleanup_free struct known_claim *k = key.n ? malloc(sizeof(*k) + key.n) : NULL;
+    if (!k)
+        return -ENOMEM;
+    *k = (struct known_claim){c->id, c->volume_id, str_n(k->key_bytes, key.n)};
+    key.p = memcpy(k->key_bytes, key.p, key.n);
+    return map_put(&l->volumes.claims, uuid_key(&k->id), k, NULL)
+               ?: map_put(&l->volumes.claimed, key, take_ptr(k), NULL);
 }
 
 const struct volume *volumes_get(const struct ledger_volumes *l, const struct uuid *id)
@@ -88,32 +93,29 @@ const struct volume *volumes_get(const struct ledger_volumes *l, const struct uu
     return k ? k->v : NULL;
 }
 
-const struct volume_claim *volumes_claim_of(const struct ledger_volumes *l, const char *ns,
-                                            const char *alloc_name, const char *volume)
+const struct uuid *volumes_claimed_by(const struct ledger_volumes *l, const char *ns,
+                                      const char *alloc_name, const char *volume)
 {
     cleanup_buf struct buf b = {0};
     if (!l->claimed.n)
         return NULL;
     const struct known_claim *k =
         map_get(&l->claimed, join_key(&b, str_n(ns, strlen(ns) + 1), alloc_name, volume));
-    return k ? k->c : NULL;
+    return k ? &k->volume_id : NULL;
 }
 
-void volumes_clear(struct ledger_volumes *l)
+void volumes_clear(struct ledger *l)
 {
     struct map_slot *s;
-    for (size_t i = 0; (s = map_next(&l->known, &i));)
+    for (size_t i = 0; (s = map_next(&l->volumes.known, &i));)
         arena_free(((struct known_volume *)s->value)->arena);
-    for (size_t i = 0; (s = map_next(&l->claims, &i));)
-        arena_free(((struct known_claim *)s->value)->arena);
-    for (size_t i = 0; (s = map_next(&l->writers, &i));) {
+    for (size_t i = 0; (s = map_next(&l->volumes.writers, &i));)
         vec_free(&((struct volume_writers *)s->value)->all);
-        free(s->value);
-    }
-    map_free(&l->known);
-    map_free(&l->claims);
-    map_free(&l->claimed);
-    map_free(&l->writers);
+    map_free(&l->volumes.known);
+    map_free_with_values(&l->volumes.writers);
+    map_free_with_values(&l->volumes.writes);
+    map_free_with_values(&l->volumes.claims);
+    map_free(&l->volumes.claimed);
 }
 
 /* --- writers --- */
@@ -151,73 +153,72 @@ static void writers_drop(struct ledger_volumes *l, struct volume_writers *w,
     free(w);
 }
 
-static const struct task_group *writing_group(const struct allocation *x)
+static int writers_add(const struct ledger_volumes *l, struct volume_writers *w, bool exclusive,
+                       struct volume_writes *writes)
 {
-    const struct task_group *g =
-        x->job && volumes_are_used_by(x) ? job_find_group(x->job, x->task_group) : NULL;
-    return g && g->volumes.n ? g : NULL;
-}
-
-static int writers_add(const struct ledger_volumes *l, struct volume_writers *w,
-                       struct volume_writer one, volume_writes *ret)
-{
-    if (w->pass == l->passes) {
-        struct volume_writer *own = &w->all.items[w->all.n - 1];
-        w->n_exclusive += one.exclusive && !own->exclusive;
-        own->exclusive |= one.exclusive;
-        return 0;
+    if (w->pass != l->passes) {
+        if (vec_push(&w->all, (struct volume_writer){writes->alloc}) < 0)
+            return -ENOMEM;
+        w->pass = l->passes;
+        writes->items[writes->n++] = w;
     }
-    if (vec_push(&w->all, one) < 0)
-        return -ENOMEM;
-    w->pass = l->passes;
-    w->n_exclusive += one.exclusive;
-    return ret ? vec_push(ret, w) : 0;
+    struct volume_writer *own = &w->all.items[w->all.n - 1];
+    w->n_exclusive += exclusive && !own->exclusive;
+    own->exclusive |= exclusive;
+    return 0;
 }
 
-int volumes_add_writer(struct ledger_volumes *l, const struct allocation *x, volume_writes *ret)
+/* Records the allocation as a writer of the volumes that it requests read-write. `*ret` stays NULL
+ * if it has no volumes. Otherwise it must be passed to volumes_unclaim(), even after a failure. */
+static int add_writes(struct ledger_volumes *l, const struct allocation *x, void **ret)
 {
-    const struct task_group *g = writing_group(x);
-    cleanup_arena struct arena *a = g ? arena_new(0) : NULL;
+    const struct omap *requests = volumes_are_used_by(x) ? alloc_volume_requests(x) : NULL;
+    if (!requests || !requests->n)
+        return 0;
+    cleanup_arena struct arena *a = arena_new(0);
     cleanup_buf struct buf b = {0};
+    struct volume_writes *writes = *ret =
+        calloc(1, sizeof(*writes) + requests->n * sizeof(*writes->items));
+    if (!a || !writes)
+        return -ENOMEM;
+    writes->alloc = x->id;
     l->passes++;
-    for (size_t i = 0; g && i < g->volumes.n; i++) {
-        const struct volume_request *q = g->volumes.items[i].value;
-        const char *name = a ? volume_source(a, q, x->name) : NULL;
+    for (size_t i = 0; i < requests->n; i++) {
+        const struct volume_request *q = requests->items[i].value;
         if (q->read_only || volume_is_csi(q))
             continue;
+        const char *name = volume_source(a, q, x->name);
         struct str key = name ? writers_key(&b, &x->node_id, name) : (struct str){0};
         struct volume_writers *w = key.n ? writers_make(l, key) : NULL;
-        struct volume_writer one = {x->id, volume_is_exclusive(q)};
-        if (!w || writers_add(l, w, one, ret) < 0)
+        if (!w || writers_add(l, w, volume_is_exclusive(q), writes) < 0)
             return -ENOMEM;
     }
     return 0;
 }
 
-void volumes_remove_writer(struct ledger_volumes *l, const struct allocation *x)
+int volumes_claim(struct ledger *l, const struct claim_terms *terms, void **ret_receipt)
 {
-    const struct task_group *g = writing_group(x);
-    cleanup_arena struct arena *a = g ? arena_new(0) : NULL;
-    cleanup_buf struct buf b = {0};
-    l->passes++;
-    for (size_t i = 0; g && i < g->volumes.n; i++) {
-        const struct volume_request *q = g->volumes.items[i].value;
-        const char *name = a ? volume_source(a, q, x->name) : NULL;
-        struct volume_writers *w = name && !q->read_only && !volume_is_csi(q)
-                                       ? map_get(&l->writers, writers_key(&b, &x->node_id, name))
-                                       : NULL;
-        if (!w || w->pass == l->passes)
-            continue;
-        w->pass = l->passes;
-        writers_drop(l, w, &x->id);
-    }
+    return terms->kind == CLAIM_PLACEMENT ? add_writes(&l->volumes, terms->alloc, ret_receipt) : 0;
 }
 
-void volumes_undo(struct ledger_volumes *l, const struct uuid *alloc,
-                  struct volume_writers *const *writes, size_t n)
+void volumes_unclaim(struct ledger *l, const struct uuid *alloc_id, void *receipt)
 {
-    for (size_t i = 0; i < n; i++)
-        writers_drop(l, writes[i], alloc);
+    const struct volume_writes *writes = receipt;
+    for (size_t i = 0; i < writes->n; i++)
+        writers_drop(&l->volumes, writes->items[i], alloc_id);
+}
+
+int volumes_update(struct ledger *l, const struct allocation *old, const struct allocation *now)
+{
+    cleanup_free void *before = old ? map_del(&l->volumes.writes, uuid_key(&old->id)) : NULL;
+    if (before)
+        volumes_unclaim(l, &old->id, before);
+    void *receipt = NULL;
+    const int e = now ? add_writes(&l->volumes, now, &receipt) : 0;
+    struct volume_writes *writes = receipt;
+    return writes && map_put(&l->volumes.writes, uuid_key(&writes->alloc), writes, NULL) < 0
+               ? -ENOMEM
+               : e;
 }
 
 /* --- conflicts --- */
@@ -253,14 +254,14 @@ static const char *configured_refusal(const struct host_volume *h, const struct 
 
 static const char *dynamic_refusal(const struct volume *v, const struct volume_demand *demand)
 {
-    if (demand->claim && !uuid_eq(&demand->claim->volume_id, &v->id))
+    if (demand->claimed && !uuid_eq(demand->claimed, &v->id))
         return "is another one there than this allocation has a claim on";
     return volume_refusal(v, demand->q);
 }
 
-static const char *volumes_refusal(const struct node *n, const struct host_volume *h,
-                                   const struct volume *v, const char *ns,
-                                   const struct volume_demand *demand)
+const char *volumes_refusal(const struct node *n, const struct host_volume *h,
+                            const struct volume *v, const char *ns,
+                            const struct volume_demand *demand)
 {
     if (!h || uuid_is_zero(&h->id))
         return configured_refusal(h, demand->q);

@@ -5,9 +5,9 @@
  * out whether a node can satisfy a volume request. Not thread-safe. */
 #pragma once
 #include "base/hash.h"
-#include "base/vec.h"
 #include "model/alloc.h"
 #include "model/volume.h"
+#include "sched/place/countable.h"
 
 /* Returns whether the allocation still counts as using its volumes. A lost allocation does, because
  * it may keep running until its client reports that it has ended. */
@@ -17,40 +17,23 @@ bool volumes_are_used_by(const struct allocation *x);
 struct ledger_volumes {
     struct map known;   /* struct known_volume by ID */
     struct map writers; /* struct volume_writers by node and name */
+    struct map writes;  /* struct volume_writes of the stored allocations, by ID */
     struct map claims;  /* struct known_claim by ID */
     struct map claimed; /* struct known_claim by namespace, allocation name and volume name */
     uint64_t passes;    /* This counts the passes over an allocation's requests. */
 };
-void volumes_clear(struct ledger_volumes *l);
 
-/* An allocation that writes to a volume, which is identified by node and name. */
-struct volume_writer {
-    struct uuid alloc;
-    bool exclusive; /* It must be the only writer. */
-};
-struct volume_writers {
-    VEC(struct volume_writer) all;
-    size_t n_exclusive;
-    uint64_t pass; /* An allocation has one entry, however many of its requests name the volume. */
-    size_t key_n;
-    char key[];
-};
-typedef VEC(struct volume_writers *) volume_writes;
-
-/* Records the allocation as a writer of the volumes that it requests read-write. Unless `ret` is
- * NULL, the changed entries are appended to it for volumes_undo(). Returns 0 or -ENOMEM. */
-int volumes_add_writer(struct ledger_volumes *l, const struct allocation *x, volume_writes *ret);
-/* Removes the allocation from the writers of its volumes. */
-void volumes_remove_writer(struct ledger_volumes *l, const struct allocation *x);
-/* Reverts volumes_add_writer(), given the items of its `ret`. */
-void volumes_undo(struct ledger_volumes *l, const struct uuid *alloc,
-                  struct volume_writers *const *writes, size_t n);
+/* These are the methods of struct countable that maintain this state. */
+int volumes_update(struct ledger *l, const struct allocation *old, const struct allocation *now);
+int volumes_claim(struct ledger *l, const struct claim_terms *terms, void **ret_receipt);
+void volumes_unclaim(struct ledger *l, const struct uuid *alloc_id, void *receipt);
+void volumes_clear(struct ledger *l);
 
 /* A group's volume request, resolved for one allocation. */
 struct volume_demand {
     const struct volume_request *q;
-    const char *name;                 /* The volume's name on the node. */
-    const struct volume_claim *claim; /* The allocation's claim, or NULL. */
+    const char *name;              /* The volume's name on the node. */
+    const struct uuid *claimed;    /* The allocation has a claim on this volume. It may be NULL. */
     const struct volume *arriving; /* This volume counts as being on every node. It may be NULL. */
 };
 struct volume_conflict {
@@ -62,12 +45,17 @@ struct volume_conflict {
 struct volume_conflict volumes_conflict(const struct ledger_volumes *l, const struct node *n,
                                         const char *ns, const struct volume_demand *demand,
                                         const struct uuid *replaced);
+/* Checks all but the writers. `h` and `v` are what the node has under that name, and may be NULL.
+ * Returns the reason why it cannot be used, or NULL. */
+const char *volumes_refusal(const struct node *n, const struct host_volume *h,
+                            const struct volume *v, const char *ns,
+                            const struct volume_demand *demand);
 const struct volume *volumes_get(const struct ledger_volumes *l, const struct uuid *id);
-const struct volume_claim *volumes_claim_of(const struct ledger_volumes *l, const char *ns,
-                                            const char *alloc_name, const char *volume);
+/* Returns the ID of the volume on which the allocation of that name has a claim, or NULL. */
+const struct uuid *volumes_claimed_by(const struct ledger_volumes *l, const char *ns,
+                                      const char *alloc_name, const char *volume);
 
 /* These serve the state machine (volumes_admit.c). */
-struct admission;
 bool volumes_admit(const struct admission *check);
 const struct omap *alloc_volume_requests(const struct allocation *a);
 const char *volume_source_or_abort(struct arena *a, const struct volume_request *q,

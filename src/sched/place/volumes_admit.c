@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Checks the volumes of a placement when its plan is applied. Applying cannot fail, so a lack of
  * memory ends the process. */
-#include "sched/place/countable.h"
 #include "sched/place/volumes.h"
 #include "state/state.h"
 
@@ -73,19 +72,13 @@ static bool has_other_writer(const struct admission *check, const struct writes 
 static bool request_fits(const struct admission *check, const struct volume_request *q,
                          const char *name)
 {
-    const struct job *j = check->job;
     const struct node *n = check->node;
-    const struct host_volume *h = omap_get(&n->host_volumes, name);
-    if (!h)
-        return false;
-    if (uuid_is_zero(&h->id)) /* A static host volume. */
-        return !q->sticky && (q->read_only || !h->read_only);
-    const struct volume *v = state_volume_on(check->snap, n, name);
-    if (!v || !streq(v->ns, j->ns) || volume_refusal(v, q))
-        return false;
-    const struct volume_claim *c =
-        q->sticky ? state_volume_claim_of(check->snap, check->alloc, name) : NULL;
-    return !c || job_runs_everywhere(j) || uuid_eq(&c->volume_id, &v->id);
+    const struct volume_claim *c = q->sticky && !job_runs_everywhere(check->job)
+                                       ? state_volume_claim_of(check->snap, check->alloc, name)
+                                       : NULL;
+    const struct volume_demand demand = {q, name, c ? &c->volume_id : NULL};
+    return !volumes_refusal(n, omap_get(&n->host_volumes, name),
+                            state_volume_on(check->snap, n, name), check->job->ns, &demand);
 }
 
 bool volumes_admit(const struct admission *check)

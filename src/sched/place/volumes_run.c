@@ -5,51 +5,6 @@
 
 #include "sched/place/run.h"
 
-/* --- the ledger --- */
-
-struct volume_receipt {
-    size_t n;
-    struct volume_writers *writes[];
-};
-
-static int volumes_update(struct ledger *l, const struct allocation *old,
-                          const struct allocation *now)
-{
-    if (old)
-        volumes_remove_writer(&l->volumes, old);
-    return now ? volumes_add_writer(&l->volumes, now, NULL) : 0;
-}
-
-static int volumes_claim(struct ledger *l, const struct claim_terms *terms, void **ret_receipt)
-{
-    cleanup_vec volume_writes writes = {0};
-    const int e =
-        terms->kind == CLAIM_PLACEMENT ? volumes_add_writer(&l->volumes, terms->alloc, &writes) : 0;
-    if (!writes.n)
-        return e;
-    const size_t size = writes.n * sizeof(*writes.items);
-    struct volume_receipt *receipt = e < 0 ? NULL : malloc(sizeof(*receipt) + size);
-    if (!receipt) {
-        volumes_undo(&l->volumes, &terms->alloc->id, writes.items, writes.n);
-        return -ENOMEM;
-    }
-    receipt->n = writes.n;
-    memcpy(receipt->writes, writes.items, size);
-    *ret_receipt = receipt;
-    return 0;
-}
-
-static void volumes_unclaim(struct ledger *l, const struct uuid *alloc_id, void *receipt)
-{
-    const struct volume_receipt *r = receipt;
-    volumes_undo(&l->volumes, alloc_id, r->writes, r->n);
-}
-
-static void volumes_clear_ledger(struct ledger *l)
-{
-    volumes_clear(&l->volumes);
-}
-
 /* --- the placer --- */
 
 struct volume_demands {
@@ -102,9 +57,9 @@ static int volumes_prepare(struct run *r, const struct place_request *q)
         struct volume_demand *v = &d->items[i];
         if (!(v->name = volume_source(r->f->arena, v->q, q->name)))
             return -ENOMEM;
-        v->claim = v->q->sticky && !job_runs_everywhere(r->in->job)
-                       ? volumes_claim_of(&r->l->volumes, ns, q->name, v->name)
-                       : NULL;
+        v->claimed = v->q->sticky && !job_runs_everywhere(r->in->job)
+                         ? volumes_claimed_by(&r->l->volumes, ns, q->name, v->name)
+                         : NULL;
         v->arriving = NULL;
         OBJS_FOR (const struct volume, each, r->in->arriving)
             v->arriving = streq(each->name, v->name) ? each : v->arriving;
@@ -190,8 +145,8 @@ static const char *text_of(struct run *r, const struct volume_conflict *c)
 static const struct volume *awaited_volume(const struct run *r, const struct volume_demand *demand)
 {
     const struct volume *found = NULL;
-    if (demand->claim)
-        return volumes_get(&r->l->volumes, &demand->claim->volume_id);
+    if (demand->claimed)
+        return volumes_get(&r->l->volumes, demand->claimed);
     for (uint32_t i = 0; i < r->l->n; i++) {
         const struct node *n = r->l->nodes[i];
         const struct host_volume *h = n ? omap_get(&n->host_volumes, demand->name) : NULL;
@@ -277,7 +232,7 @@ const struct countable volumes_countable = {
     .update = volumes_update,
     .claim = volumes_claim,
     .unclaim = volumes_unclaim,
-    .clear = volumes_clear_ledger,
+    .clear = volumes_clear,
     .begin = volumes_begin,
     .prepare = volumes_prepare,
     .has_enough = volumes_has_enough,
