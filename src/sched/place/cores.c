@@ -61,7 +61,7 @@ static int cores_set_node(struct ledger *l, uint32_t slot, const struct node *ol
         return -ENOMEM;
     for (size_t i = 0; c->held && i < all.n; i++) {
         n_free -= held_has(c->held, all.items[i]);
-        if (held_add(c->reservable, all.items[i]) < 0)
+        if (held_change(c->reservable, all.items[i], 1) < 0)
             return -ENOMEM;
     }
     set_counts(l, c, (int32_t)all.n, n_free);
@@ -86,9 +86,7 @@ static int cores_count_item(struct ledger *l, uint32_t slot, intptr_t core, int 
     if (!c->held && (!(c->held = held_new(CORES_MAX)) || cores_set_node(l, slot, NULL) < 0))
         return -ENOMEM;
     const bool was_held = held_has(c->held, core);
-    if (sign < 0)
-        held_drop(c->held, core);
-    else if (held_add(c->held, core) < 0)
+    if (held_change(c->held, core, sign) < 0)
         return -ENOMEM;
     if (was_held != held_has(c->held, core))
         set_counts(l, c, c->n_reservable,

@@ -82,9 +82,7 @@ static int csi_prepare(struct run *r, const struct place_request *q)
     if ((!d->claims.n || group_is_indexed(r->group)) &&
         csi_demand_init(d, r->f->arena, r->l->snap, r->in->job, r->group, q->name) < 0)
         return -ENOMEM;
-    d->replaced = (struct uuid){{0}};
-    if (q->previous)
-        d->replaced = q->previous->id;
+    d->replaced = q->previous ? q->previous->id : (struct uuid){{0}};
     return 0;
 }
 

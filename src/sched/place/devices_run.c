@@ -86,26 +86,18 @@ static int devices_set_node(struct ledger *l, uint32_t slot, const struct node *
     return 0;
 }
 
-static int list_block(struct slot_devices **d, const struct allocated_device *block,
-                      held_items *out)
-{
-    const struct device_group name = name_of(block);
-    for (size_t i = 0; i < block->ids.n; i++) {
-        const struct known_device *x = intern_device(d, &name, block->ids.items[i]);
-        if (!x || vec_push(out, ((struct held_item){COUNTABLE_DEVICES, (intptr_t)x})) < 0)
-            return -ENOMEM;
-    }
-    return 0;
-}
-
 static int devices_list_items(struct ledger *l, uint32_t slot, const struct allocated_resources *r,
                               held_items *out)
 {
     for (size_t i = 0; i < r->tasks.n; i++) {
         const struct allocated_task *t = r->tasks.items[i].value;
         OBJS_FOR (const struct allocated_device, block, t->devices)
-            if (list_block(devices_on(l, slot), block, out) < 0)
-                return -ENOMEM;
+            for (size_t k = 0; k < block->ids.n; k++) {
+                const struct device_group name = name_of(block);
+                const void *x = intern_device(devices_on(l, slot), &name, block->ids.items[k]);
+                if (!x || vec_push(out, ((struct held_item){COUNTABLE_DEVICES, (intptr_t)x})) < 0)
+                    return -ENOMEM;
+            }
     }
     return 0;
 }

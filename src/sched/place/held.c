@@ -33,34 +33,24 @@ size_t held_count(const struct held_set *h, int64_t number)
     return 1 + (page ? page[number % PAGE] : 0);
 }
 
-static int add_further_holder(struct held_set *h, int64_t number)
+static int count_further_holder(struct held_set *h, int64_t number, int sign)
 {
     if (!h->again && !(h->again = calloc(PAGES, sizeof(*h->again))))
         return -ENOMEM;
     uint32_t **page = &h->again[number / PAGE];
     if (!*page && !(*page = calloc(PAGE, sizeof(**page))))
         return -ENOMEM;
-    (*page)[number % PAGE]++;
+    (*page)[number % PAGE] += (uint32_t)sign;
     return 0;
 }
 
-int held_add(struct held_set *h, int64_t number)
+int held_change(struct held_set *h, int64_t number, int sign)
 {
     if (number < 0 || number >= h->limit)
         return 0;
-    if (held_has(h, number))
-        return add_further_holder(h, number);
-    h->words[number / 64] |= UINT64_C(1) << (number % 64);
+    if (sign > 0 ? held_has(h, number) : held_count(h, number) > 1)
+        return count_further_holder(h, number, sign);
+    const uint64_t bit = UINT64_C(1) << (number % 64);
+    h->words[number / 64] = sign > 0 ? h->words[number / 64] | bit : h->words[number / 64] & ~bit;
     return 0;
-}
-
-void held_drop(struct held_set *h, int64_t number)
-{
-    if (!held_has(h, number))
-        return;
-    uint32_t *page = h->again ? h->again[number / PAGE] : NULL;
-    if (page && page[number % PAGE])
-        page[number % PAGE]--;
-    else
-        h->words[number / 64] &= ~(UINT64_C(1) << (number % 64));
 }

@@ -20,6 +20,5 @@ static inline bool held_has(const struct held_set *h, int64_t number)
     return h && number >= 0 && number < h->limit && (h->words[number / 64] >> (number % 64) & 1);
 }
 size_t held_count(const struct held_set *h, int64_t number);
-/* Numbers out of range are ignored. -ENOMEM. */
-int held_add(struct held_set *h, int64_t number);
-void held_drop(struct held_set *h, int64_t number);
+/* Adds a holder (1) or removes one (-1). Numbers out of range are ignored. Returns 0 or -ENOMEM. */
+int held_change(struct held_set *h, int64_t number, int sign);

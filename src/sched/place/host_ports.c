@@ -80,30 +80,21 @@ int host_ports_key(struct host_ports **p, const char *address, int64_t port, int
     return 0;
 }
 
-static int add_port(struct held_set **set, int64_t port)
+static int count_port(struct held_set **set, int64_t port, int sign)
 {
-    return *set || (*set = held_new(PORTS_MAX)) ? held_add(*set, port) : -ENOMEM;
+    return *set || (*set = held_new(PORTS_MAX)) ? held_change(*set, port, sign) : -ENOMEM;
 }
 
-int host_ports_add(struct host_ports *p, int64_t key)
-{
-    if (key < 0)
-        return 0;
-    struct address *a = p->all.items[key / PORTS_MAX];
-    const int r = add_port(&a->held, key % PORTS_MAX);
-    a->holders += r == 0;
-    return r < 0 || a->index < FEW_ADDRESSES ? r : add_port(&p->rest, key % PORTS_MAX);
-}
-
-void host_ports_drop(struct host_ports *p, int64_t key)
+int host_ports_change(struct host_ports *p, int64_t key, int sign)
 {
     struct address *a = key < 0 ? NULL : p->all.items[key / PORTS_MAX];
-    if (!a || !held_has(a->held, key % PORTS_MAX))
-        return;
-    held_drop(a->held, key % PORTS_MAX);
-    a->holders--;
-    if (a->index >= FEW_ADDRESSES)
-        held_drop(p->rest, key % PORTS_MAX);
+    const int64_t port = key % PORTS_MAX;
+    if (!a || (sign < 0 && !held_has(a->held, port)))
+        return 0;
+    if (count_port(&a->held, port, sign) < 0)
+        return -ENOMEM;
+    a->holders += (size_t)sign;
+    return a->index < FEW_ADDRESSES ? 0 : count_port(&p->rest, port, sign);
 }
 
 static size_t count_on(const struct address *a, int64_t port)

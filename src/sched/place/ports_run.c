@@ -24,15 +24,11 @@ static void ports_clear_slot(struct ledger *l, uint32_t slot)
 
 static int ports_count_item(struct ledger *l, uint32_t slot, intptr_t key, int sign)
 {
-    if (sign > 0)
-        return host_ports_add(*ports_of(l, slot), key);
-    host_ports_drop(*ports_of(l, slot), key);
-    return 0;
+    return host_ports_change(*ports_of(l, slot), key, sign);
 }
 
 struct port_visit {
-    struct ledger *l;
-    uint32_t slot;
+    struct host_ports **ports;
     held_items *items;   /* An allocation's ports are appended here. */
     const char *address; /* This and `sign` apply to the node's reserved ports. */
     int sign;
@@ -42,27 +38,27 @@ static int list_port_cb(void *ctx, const char *address, int64_t port)
 {
     const struct port_visit *v = ctx;
     int64_t key;
-    const int e = host_ports_key(ports_of(v->l, v->slot), address, port, &key);
-    return e < 0 ? e : vec_push(v->items, ((struct held_item){COUNTABLE_PORTS, key}));
+    return host_ports_key(v->ports, address, port, &key)
+               ?: vec_push(v->items, ((struct held_item){COUNTABLE_PORTS, key}));
 }
 
 static int ports_list_items(struct ledger *l, uint32_t slot, const struct allocated_resources *r,
                             held_items *out)
 {
-    return alloc_ports(r, list_port_cb, &(struct port_visit){l, slot, out});
+    return alloc_ports(r, list_port_cb, &(struct port_visit){ports_of(l, slot), out});
 }
 
 static int count_reserved_cb(void *ctx, int64_t port)
 {
     const struct port_visit *v = ctx;
     int64_t key;
-    const int e = host_ports_key(ports_of(v->l, v->slot), v->address, port, &key);
-    return e < 0 ? e : ports_count_item(v->l, v->slot, key, v->sign);
+    return host_ports_key(v->ports, v->address, port, &key)
+               ?: host_ports_change(*v->ports, key, v->sign);
 }
 
 static int count_reserved(struct ledger *l, uint32_t slot, const struct node *n, int sign)
 {
-    struct port_visit v = {l, slot, .sign = sign};
+    struct port_visit v = {ports_of(l, slot), .sign = sign};
     int e = 0;
     if (n && n->reserved && n->reserved->networks)
         e = port_ranges(n->reserved->networks->host_ports, count_reserved_cb, &v);
@@ -71,8 +67,7 @@ static int count_reserved(struct ledger *l, uint32_t slot, const struct node *n,
     OBJS_FOR (const struct node_network, w, n->resources->node_networks)
         OBJS_FOR (const struct node_address, x, w->addresses) {
             v.address = x->address;
-            if (e == 0)
-                e = port_ranges(x->reserved_ports, count_reserved_cb, &v);
+            e = e ?: port_ranges(x->reserved_ports, count_reserved_cb, &v);
         }
     return e;
 }
@@ -147,9 +142,8 @@ struct inheritance {
 static int add_held_cb(void *ctx, const char *address, int64_t port)
 {
     struct inheritance *h = ctx;
-    int64_t number;
-    int e = host_ports_key(&h->held, address, port, &number);
-    return e < 0 ? e : host_ports_add(h->held, number);
+    int64_t key;
+    return host_ports_key(&h->held, address, port, &key) ?: host_ports_change(h->held, key, 1);
 }
 
 static void add_shared(struct inheritance *h, const struct objs *networks)
@@ -189,7 +183,7 @@ static const struct static_port *find_conflict(const struct run *r, uint32_t slo
     const struct port_demand *d = r->demands[COUNTABLE_PORTS];
     for (size_t i = 0; i < d->n_statics; i++) {
         const struct port *p = d->statics[i].port;
-        if (p->ignore_collision || !host_ports_has(*ports_of(r->l, slot), NULL, p->value))
+        if (p->ignore_collision || !host_ports_count(*ports_of(r->l, slot), NULL, p->value))
             continue;
         const char *address = address_of(r, slot, p->host_network);
         const size_t holders = host_ports_count(*ports_of(r->l, slot), address, p->value);
@@ -220,84 +214,77 @@ static const char *ports_describe(const struct run *r, uint32_t slot)
 /* A free port of the node's range; the search starts at a place given by the allocation's id, so
  * a port just given up is not the next one handed out. One that is free on all addresses comes
  * first: many programs listen on all. It returns -EBUSY if none is free. */
-static int64_t dynamic_port(const struct run *r, uint32_t slot, const struct uuid *id,
-                            const char *address, size_t position, const struct port_set *own)
+static int64_t take_dynamic_port(const struct run *r, const struct offer *o, const char *address,
+                                 size_t position, struct port_set *own)
 {
-    const struct node_resources *nr = r->l->nodes[slot]->resources;
+    const struct node_resources *nr = r->l->nodes[o->slot]->resources;
     int64_t lo = nr && nr->min_dynamic_port > 0 ? nr->min_dynamic_port : MIN_DYNAMIC_PORT;
     int64_t hi = nr && nr->max_dynamic_port > 0 ? nr->max_dynamic_port : MAX_DYNAMIC_PORT;
     if (lo > hi || hi > 65535)
         return -EBUSY;
-    uint64_t n = (uint64_t)(hi - lo + 1), at = hash_bytes(id, sizeof(*id), position) % n;
+    uint64_t n = (uint64_t)(hi - lo + 1),
+             at = hash_bytes(o->alloc_id, sizeof(struct uuid), position) % n;
     const size_t lookup_cost = 1 + strlen(nonull(address)) / BUDGET_STEP_BYTES;
     for (uint64_t i = 0; i < 2 * n; i++, at = at + 1 == n ? 0 : at + 1) {
         int64_t port = lo + (int64_t)at;
         if (i % PROBES_PER_CHARGE == 0 &&
             !budget_step(&r->x->budget, PROBES_PER_CHARGE / 4 * (i < n ? 1 : lookup_cost)))
             break;
-        if (!port_set_has(own, port) &&
-            !host_ports_has(*ports_of(r->l, slot), i < n ? NULL : address, port))
-            return port;
+        if (port_set_has(own, port) ||
+            host_ports_count(*ports_of(r->l, o->slot), i < n ? NULL : address, port))
+            continue;
+        port_set_add(own, port);
+        return port;
     }
     return -EBUSY;
 }
 
-static int add_mapping(struct run *r, uint32_t slot, struct allocated_shared *s, struct port *p,
-                       const struct uuid *id, struct port_set *own)
+/* `own` is NULL for a static port. */
+static int add_mapping(struct run *r, const struct offer *o, struct allocated_shared *s,
+                       struct port *p, struct port_set *own)
 {
     struct port_mapping *m = arena_new_of(r->a, struct port_mapping);
-    const char *address = address_of(r, slot, p->host_network);
+    const char *address = address_of(r, o->slot, p->host_network);
     struct uuid_text scratch;
     if (has_prefix(p->host_network, "${"))
         p->host_network = arena_strdup(
-            r->a, feasible_host_network(r->f, r->l->nodes[slot], p->host_network, &scratch));
+            r->a, feasible_host_network(r->f, r->l->nodes[o->slot], p->host_network, &scratch));
     if (!m)
         return -ENOMEM;
-    if (id) {
-        p->value = dynamic_port(r, slot, id, address, s->ports.n, own);
-        if (p->value < 0)
-            return (int)p->value;
-        port_set_add(own, p->value);
-    }
+    if (own && (p->value = take_dynamic_port(r, o, address, s->ports.n, own)) < 0)
+        return -EBUSY;
     if (p->to == -1)
         p->to = p->value;
-    m->label = p->label;
-    m->value = p->value;
-    m->to = p->to;
-    m->host_ip = arena_strdup(r->a, address);
+    *m = (struct port_mapping){
+        .label = p->label, .value = p->value, .to = p->to, .host_ip = arena_strdup(r->a, address)};
     return objs_add(r->a, &s->ports, m);
 }
 
-static int offer_network(struct run *r, uint32_t slot, const struct uuid *id,
-                         const struct network_resource *ask, struct allocated_shared *s,
-                         struct port_set *own)
+static int offer_network(struct run *r, const struct offer *o, const struct network_resource *ask,
+                         struct allocated_shared *s, struct port_set *own)
 {
     struct network_resource *w = model_copy(&network_resource_schema, r->a, ask);
-    if (!w || objs_add(r->a, &s->networks, w) < 0)
+    if (!w)
         return -ENOMEM;
-    w->ip = arena_strdup(r->a, address_of(r, slot, NULL));
-    int e = 0;
+    w->ip = arena_strdup(r->a, address_of(r, o->slot, NULL));
+    int e = objs_add(r->a, &s->networks, w);
     OBJS_FOR (struct port, p, w->reserved_ports)
-        if (e == 0)
-            e = add_mapping(r, slot, s, p, NULL, own);
+        e = e ?: add_mapping(r, o, s, p, NULL);
     OBJS_FOR (struct port, p, w->dynamic_ports)
-        if (e == 0)
-            e = add_mapping(r, slot, s, p, id, own);
+        e = e ?: add_mapping(r, o, s, p, own);
     return e;
 }
 
 /* Networks of single tasks, as before Nomad 0.12. `all` has every port of the allocation. */
-static int offer_tasks(struct run *r, uint32_t slot, const struct uuid *id,
-                       struct allocated_resources *x, struct port_set *own)
+static int offer_tasks(struct run *r, const struct offer *o, struct port_set *own)
 {
-    struct allocated_shared all = *x->shared;
+    struct allocated_shared all = *o->resources->shared;
     int e = 0;
     OBJS_FOR (const struct task, t, r->group->tasks)
-        for (size_t i = 0; e == 0 && t->resources && i < t->resources->networks.n; i++) {
-            struct allocated_task *to = omap_get(&x->tasks, t->name);
-            e = offer_network(r, slot, id, t->resources->networks.items[i], &all, own);
-            if (e == 0)
-                e = objs_add(r->a, &to->networks, all.networks.items[all.networks.n - 1]);
+        for (size_t i = 0; t->resources && i < t->resources->networks.n; i++) {
+            struct allocated_task *to = omap_get(&o->resources->tasks, t->name);
+            e = e ?: offer_network(r, o, t->resources->networks.items[i], &all, own);
+            e = e ?: objs_add(r->a, &to->networks, all.networks.items[all.networks.n - 1]);
         }
     return e;
 }
@@ -306,13 +293,10 @@ static int try_dynamic_ports(struct run *r, const struct offer *o, struct port_s
 {
     size_t position = 0;
     OBJS_FOR (const struct network_resource, w, r->f->networks)
-        OBJS_FOR (const struct port, p, w->dynamic_ports) {
-            const char *address = address_of(r, o->slot, p->host_network);
-            const int64_t port = dynamic_port(r, o->slot, o->alloc_id, address, position++, own);
-            if (port < 0)
-                return (int)port;
-            port_set_add(own, port);
-        }
+        OBJS_FOR (const struct port, p, w->dynamic_ports)
+            if (take_dynamic_port(r, o, address_of(r, o->slot, p->host_network), position++, own) <
+                0)
+                return -EBUSY;
     return 0;
 }
 
@@ -324,12 +308,10 @@ static int ports_assign(struct run *r, struct offer *o)
         port_set_add(&own, d->statics[i].port->value);
     if (!o->resources)
         return try_dynamic_ports(r, o, &own);
-    OBJS_FOR (const struct network_resource, w, r->group->networks) {
-        const int e = offer_network(r, o->slot, o->alloc_id, w, o->resources->shared, &own);
-        if (e < 0)
-            return e;
-    }
-    return offer_tasks(r, o->slot, o->alloc_id, o->resources, &own);
+    int e = 0;
+    OBJS_FOR (const struct network_resource, w, r->group->networks)
+        e = e ?: offer_network(r, o, w, o->resources->shared, &own);
+    return e ?: offer_tasks(r, o, &own);
 }
 
 const struct countable ports_countable = {

@@ -28,37 +28,22 @@ struct quota_member {
 static void quotas_clear(struct ledger *l)
 {
     struct map_slot *s;
-    for (size_t i = 0; (s = map_next(&l->quota_members, &i));)
-        free(s->value);
-    for (size_t i = 0; (s = map_next(&l->quotas, &i));) {
-        struct quota_room *r = s->value;
-        arena_free(r->arena);
-        free(r);
-    }
-    map_free(&l->quota_members);
-    map_free(&l->quotas);
+    for (size_t i = 0; (s = map_next(&l->quotas, &i));)
+        arena_free(((struct quota_room *)s->value)->arena);
+    map_free_with_values(&l->quota_members);
+    map_free_with_values(&l->quotas);
 }
 
 static struct quota_room *get_or_add_entry(struct ledger *l, const char *name)
 {
-    struct quota_room *r = map_get(&l->quotas, str_of(name));
-    size_t n = strlen(name) + 1;
-    if (r || !(r = calloc(1, sizeof(*r) + n)))
-        return r;
-    memcpy(r->name, name, n);
-    if (map_put(&l->quotas, str_of(r->name), r, NULL) == 0)
-        return r;
-    free(r);
-    return NULL;
+    return map_get_or_create(&l->quotas, name, offsetof(struct quota_room, name));
 }
 
 /* Frees the entry if its quota has been deleted and nothing refers to it. */
 static void free_unused_entry(struct ledger *l, struct quota_room *r)
 {
-    if (r->quota || r->users)
-        return;
-    map_del(&l->quotas, str_of(r->name));
-    free(r);
+    if (!r->quota && !r->users)
+        free(map_del(&l->quotas, str_of(r->name)));
 }
 
 int ledger_namespace(struct ledger *l, const char *name, const char *quota)
@@ -71,16 +56,10 @@ int ledger_namespace(struct ledger *l, const char *name, const char *quota)
     }
     if (isempty(quota))
         return 0;
-    size_t n = strlen(name) + 1;
     struct quota_room *r = get_or_add_entry(l, quota);
-    if (!r || !(m = malloc(sizeof(*m) + n)))
+    if (!r || !(m = map_get_or_create(&l->quota_members, name, offsetof(struct quota_member, ns))))
         return -ENOMEM;
-    memcpy(m->ns, name, n);
     m->room = r;
-    if (map_put(&l->quota_members, str_of(m->ns), m, NULL) < 0) {
-        free(m);
-        return -ENOMEM;
-    }
     r->users++;
     return 0;
 }
