@@ -14,7 +14,7 @@ static const char *property_text(struct run *r, uint32_t slot)
     const uint32_t n = v->of[slot];
     return n == UINT32_MAX ? arena_printf(r->a, "missing property \"%s\"", p->attribute)
                            : arena_printf(r->a, "distinct_property: %s=%s used by %u allocs",
-                                          p->attribute, v->texts.items[n], v->counts.items[n]);
+                                          p->attribute, v->texts.items[n], v->counts[n]);
 }
 
 const char *run_row_text(const struct run *r, size_t row, uint32_t slot)

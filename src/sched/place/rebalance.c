@@ -25,10 +25,10 @@ static double surplus_of(const struct spread_state *s, uint32_t slot)
 {
     const uint32_t v = s->v.of[slot];
     if (v == UINT32_MAX || !s->spread->targets.n)
-        return v == UINT32_MAX ? UNWANTED : s->v.counts.items[v];
+        return v == UINT32_MAX ? UNWANTED : s->v.counts[v];
     const bool is_named = s->want[v] >= 0;
     const double want = is_named ? s->want[v] : s->want_rest;
-    return want > 0 ? (is_named ? s->v.counts.items[v] : s->n_rest) - want : UNWANTED;
+    return want > 0 ? (is_named ? s->v.counts[v] : s->n_rest) - want : UNWANTED;
 }
 
 static double load_of(const struct ledger *l, uint32_t slot, const struct score_ask *added)

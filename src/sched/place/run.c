@@ -60,52 +60,36 @@ int scratch_budget_error(struct scratch *x, struct err *err)
 
 /* --- values of an attribute --- */
 
-static void values_clear(struct value_counts *v)
-{
-    free(v->of);
-    vec_free(&v->texts);
-    vec_free(&v->counts);
-    map_free(&v->numbers);
-}
-
-static int value_number(struct value_counts *v, const char *text, uint32_t *ret)
-{
-    uintptr_t n = (uintptr_t)map_get(&v->numbers, str_of(text));
-    if (!n) {
-        if (vec_push(&v->texts, text) < 0 || vec_push(&v->counts, 0) < 0)
-            return -ENOMEM;
-        n = v->texts.n;
-        if (map_put(&v->numbers, str_of(text), (void *)n, NULL) < 0)
-            return -ENOMEM;
-    }
-    *ret = (uint32_t)n - 1;
-    return 0;
-}
-
 /* Numbers the values of all nodes, those that cannot be used now too: their allocations count. */
 static int values_init(struct run *r, struct value_counts *v)
 {
+    struct arena *a = r->f->arena;
+    cleanup_map struct map numbers = {0}; /* text -> number + 1 */
     struct uuid_text scratch;
-    v->of = malloc(r->l->cap * sizeof(*v->of) + 1);
-    if (!v->of)
+    if (!(v->of = arena_array(a, uint32_t, r->l->cap + 1)))
         return -ENOMEM;
     for (size_t i = 0; i < r->l->cap; i++) {
         const struct node *n = r->l->nodes[i];
         const char *text = n ? target_value(&v->target, n, &scratch) : NULL;
-        v->of[i] = UINT32_MAX;
-        if (text == scratch.z && text)
-            text = arena_strdup(r->f->arena, text);
-        if (text && value_number(v, text, &v->of[i]) < 0)
-            return -ENOMEM;
+        if (text == scratch.z)
+            text = arena_strdup(a, text);
+        uintptr_t number = text ? (uintptr_t)map_get(&numbers, str_of(text)) : 0;
+        if (text && !number) {
+            number = v->texts.n + 1;
+            if (strs_add(a, &v->texts, text) < 0 ||
+                map_put(&numbers, str_of(text), (void *)number, NULL) < 0)
+                return -ENOMEM;
+        }
+        v->of[i] = text ? (uint32_t)number - 1 : UINT32_MAX;
     }
-    return 0;
+    return (v->counts = arena_array(a, uint32_t, v->texts.n + 1)) ? 0 : -ENOMEM;
 }
 
 static void values_add(struct value_counts *v, uint32_t slot, int delta)
 {
     uint32_t n = v->of[slot];
-    if (n != UINT32_MAX && (delta > 0 || v->counts.items[n]))
-        v->counts.items[n] += (uint32_t)delta;
+    if (n != UINT32_MAX && (delta > 0 || v->counts[n]))
+        v->counts[n] += (uint32_t)delta;
 }
 
 /* --- spread --- */
@@ -116,14 +100,14 @@ static void spread_wants(const struct run *r, struct spread_state *s)
 {
     double total = (double)r->group->count, named = 0;
     s->want_rest = -1;
-    for (size_t i = 0; i < s->v.counts.n; i++)
+    for (size_t i = 0; i < s->v.texts.n; i++)
         s->want[i] = -1;
     OBJS_FOR (const struct spread_target, t, s->spread->targets) {
         double d = (double)t->percent / 100 * total;
         named += d;
         if (streq(t->value, "*"))
             s->want_rest = d;
-        for (size_t i = 0; i < s->v.counts.n; i++)
+        for (size_t i = 0; i < s->v.texts.n; i++)
             if (streq(t->value, s->v.texts.items[i]))
                 s->want[i] = d;
     }
@@ -136,18 +120,17 @@ static void spread_wants(const struct run *r, struct spread_state *s)
 static void targeted_boosts(struct spread_state *s)
 {
     double lowest = -1;
-    uint32_t rest = 0;
-    for (size_t i = 0; i < s->v.counts.n; i++)
-        rest += s->want[i] < 0 ? s->v.counts.items[i] : 0;
-    s->n_rest = rest;
-    for (size_t i = 0; i < s->v.counts.n; i++) {
+    s->n_rest = 0;
+    for (size_t i = 0; i < s->v.texts.n; i++)
+        s->n_rest += s->want[i] < 0 ? s->v.counts[i] : 0;
+    for (size_t i = 0; i < s->v.texts.n; i++) {
         bool named = s->want[i] >= 0;
         double want = named ? s->want[i] : s->want_rest;
-        double used = named ? s->v.counts.items[i] : rest;
+        double used = named ? s->v.counts[i] : s->n_rest;
         s->boost[i] = want > 0 ? (want - (used + 1)) / want * s->weight : -1;
         lowest = MIN(lowest, s->boost[i]);
     }
-    for (size_t i = 0; i < s->v.counts.n; i++)
+    for (size_t i = 0; i < s->v.texts.n; i++)
         if (s->want[i] == 0)
             s->boost[i] = lowest;
 }
@@ -165,13 +148,13 @@ static double even_boost(uint32_t used, uint32_t min, uint32_t max)
 static void even_boosts(struct spread_state *s)
 {
     uint32_t min = 0, max = 0;
-    for (size_t i = 0; i < s->v.counts.n; i++) {
-        uint32_t n = s->v.counts.items[i];
+    for (size_t i = 0; i < s->v.texts.n; i++) {
+        uint32_t n = s->v.counts[i];
         min = n && (!min || n < min) ? n : min;
         max = MAX(max, n);
     }
-    for (size_t i = 0; i < s->v.counts.n; i++)
-        s->boost[i] = even_boost(s->v.counts.items[i], min, max);
+    for (size_t i = 0; i < s->v.texts.n; i++)
+        s->boost[i] = even_boost(s->v.counts[i], min, max);
 }
 
 static void spread_refresh(struct spread_state *s)
@@ -183,51 +166,52 @@ static void spread_refresh(struct spread_state *s)
 }
 
 /* So that the slots of the values that are due need no look at all others. */
-static int spread_index(const struct run *r, struct spread_state *s)
+static void spread_index(const struct run *r, struct spread_state *s)
 {
-    size_t n = s->v.counts.n;
-    s->slots = arena_array(r->f->arena, uint32_t, r->l->n + 1);
-    s->first = arena_array(r->f->arena, uint32_t, n + 2);
-    s->best = arena_array(r->f->arena, struct value_best, n + 1);
-    if (!s->slots || !s->first || !s->best)
-        return -ENOMEM;
     for (uint32_t i = 0; i < r->l->n; i++)
         if (s->v.of[i] != UINT32_MAX)
             s->first[s->v.of[i] + 2]++;
-    for (size_t v = 2; v < n + 2; v++)
+    for (size_t v = 2; v < s->v.texts.n + 2; v++)
         s->first[v] += s->first[v - 1];
     for (uint32_t i = 0; i < r->l->n; i++)
         if (s->v.of[i] != UINT32_MAX)
             s->slots[s->first[s->v.of[i] + 1]++] = i;
+}
+
+static int spread_add(struct run *r, const struct spread *spread)
+{
+    struct arena *a = r->f->arena;
+    struct spread_state *s = &r->spreads[r->n_spreads++];
+    s->spread = spread;
+    if (target_parse(a, spread->attribute, &s->v.target) < 0 || values_init(r, &s->v) < 0)
+        return -ENOMEM;
+    const size_t n = s->v.texts.n;
+    s->boost = arena_array(a, double, n + 1);
+    s->want = arena_array(a, double, n + 1);
+    s->best = arena_array(a, struct value_best, n + 1);
+    s->first = arena_array(a, uint32_t, n + 2);
+    s->slots = arena_array(a, uint32_t, r->l->n + 1);
+    if (!s->boost || !s->want || !s->best || !s->first || !s->slots)
+        return -ENOMEM;
+    spread_wants(r, s);
+    spread_index(r, s);
     return 0;
 }
 
 static int spreads_init(struct run *r)
 {
-    const struct objs *lists[] = {&r->in->job->spreads, &r->group->spreads};
+    const struct objs lists[] = {r->in->job->spreads, r->group->spreads};
     int64_t sum = 0;
-    r->spreads = arena_array(r->f->arena, struct spread_state, lists[0]->n + lists[1]->n + 1);
-    if (!r->spreads)
+    if (!(r->spreads = arena_array(r->f->arena, struct spread_state, lists[0].n + lists[1].n + 1)))
         return -ENOMEM;
-    for (size_t k = 0; k < 2; k++)
-        OBJS_FOR (const struct spread, sp, *lists[k])
-            sum += sp->weight;
-    for (size_t k = 0; k < 2; k++)
-        OBJS_FOR (const struct spread, sp, *lists[k]) {
-            struct spread_state *s = &r->spreads[r->n_spreads++];
-            s->spread = sp;
-            s->weight = sum ? (double)sp->weight / (double)sum : 1;
-            if (target_parse(r->f->arena, sp->attribute, &s->v.target) < 0 ||
-                values_init(r, &s->v) < 0)
-                return -ENOMEM;
-            s->boost = arena_array(r->f->arena, double, s->v.counts.n + 1);
-            s->want = arena_array(r->f->arena, double, s->v.counts.n + 1);
-            if (!s->boost || !s->want)
-                return -ENOMEM;
-            spread_wants(r, s);
-            if (spread_index(r, s) < 0)
+    for (size_t k = 0; k < ARRAY_LEN(lists); k++)
+        OBJS_FOR (const struct spread, spread, lists[k]) {
+            sum += spread->weight;
+            if (spread_add(r, spread) < 0)
                 return -ENOMEM;
         }
+    for (size_t i = 0; i < r->n_spreads; i++)
+        r->spreads[i].weight = sum ? (double)r->spreads[i].spread->weight / (double)sum : 1;
     return 0;
 }
 
@@ -261,7 +245,7 @@ const struct distinct_property *run_full_property(const struct run *r, uint32_t 
 {
     for (size_t i = 0; i < r->f->n_distinct; i++) {
         const uint32_t n = r->distinct[i].of[slot];
-        if (n == UINT32_MAX || r->distinct[i].counts.items[n] >= r->f->distinct[i].allowed)
+        if (n == UINT32_MAX || r->distinct[i].counts[n] >= r->f->distinct[i].allowed)
             return &r->f->distinct[i];
     }
     return NULL;
@@ -414,13 +398,6 @@ int run_member(struct run *r, uint32_t slot, const char *group, int delta)
 
 /* --- the scan --- */
 
-static uint16_t class_result(struct run *r, uint32_t class, const struct node *n)
-{
-    if (r->by_class[class] == CLASS_UNKNOWN)
-        r->by_class[class] = (uint16_t)feasible_class(r->f, n);
-    return r->by_class[class];
-}
-
 static void class_seen_first(struct run *r, uint32_t class, const struct node *n)
 {
     r->x->class_node[class] = n;
@@ -440,8 +417,7 @@ static struct class_memo *memo_find(struct scratch *x, const uint64_t sig[2])
             oldest = m;
     }
     memcpy(oldest->signature, sig, sizeof(oldest->signature));
-    if (oldest->n)
-        memset(oldest->results, 0xff, oldest->n * sizeof(*oldest->results));
+    oldest->n = 0;
     return oldest;
 }
 
@@ -477,7 +453,7 @@ static __attribute__((noinline)) void scan_classes(struct run *r, const uint8_t 
         if (ready[i]) {
             why = by_class[class_id[i]];
             if (why == CLASS_UNKNOWN)
-                why = class_result(r, class_id[i], r->l->nodes[i]);
+                why = by_class[class_id[i]] = (uint16_t)feasible_class(r->f, r->l->nodes[i]);
             if (!class_n[class_id[i]]++)
                 class_seen_first(r, class_id[i], r->l->nodes[i]);
         }
@@ -486,22 +462,10 @@ static __attribute__((noinline)) void scan_classes(struct run *r, const uint8_t 
     }
 }
 
-static void scan_nodes(struct run *r)
+/* Decides on a slot that is feasible but for the allocations that are there. */
+static void check_usage(struct run *r, uint32_t slot)
 {
-    for (uint32_t i = 0; i < r->l->n; i++)
-        if (!r->x->out[i])
-            set_out(r, i, (uint16_t)feasible_node(r->f, r->l->nodes[i]));
-}
-
-static void scan_special(struct run *r, uint32_t slot)
-{
-    if (r->x->out[slot])
-        return;
-    uint16_t why = run_distinct_conflict(r, slot);
-    if (!why)
-        why = run_conflict(r, slot, NULL);
-    if (why)
-        set_out(r, slot, why);
+    set_out(r, slot, run_distinct_conflict(r, slot) ?: run_conflict(r, slot, NULL));
 }
 
 static const uint8_t *find_usable_nodes(struct run *r)
@@ -526,10 +490,12 @@ static void scan(struct run *r)
     bool special = r->f->distinct_hosts_job || r->f->distinct_hosts_group || r->f->n_distinct ||
                    r->any_uses & USES_SCAN;
     scan_classes(r, find_usable_nodes(r));
-    if (r->f->needs_node)
-        scan_nodes(r);
+    for (uint32_t i = 0; r->f->needs_node && i < r->l->n; i++)
+        if (!x->out[i])
+            set_out(r, i, (uint16_t)feasible_node(r->f, r->l->nodes[i]));
     for (uint32_t i = 0; special && i < r->l->n; i++)
-        scan_special(r, i);
+        if (!x->out[i])
+            check_usage(r, i);
 }
 
 static int fill_others(struct run *r)
@@ -548,16 +514,9 @@ static int fill_others(struct run *r)
     return 0;
 }
 
-static void run_look_again(struct run *r, uint32_t slot)
-{
-    set_out(r, slot, 0);
-    scan_special(r, slot);
-}
-
 void run_rescore_with(struct run *r, uint32_t slot, const struct score_ask *credit)
 {
     score_slot(r->l, run_ask(r, slot), &r->x->s, slot, credit);
-    score_block(&r->x->s, slot);
     if (r->n_spreads && r->spreads[0].v.of[slot] != UINT32_MAX)
         r->spreads[0].best[r->spreads[0].v.of[slot]].known = false;
 }
@@ -570,7 +529,7 @@ void run_rescore(struct run *r, uint32_t slot)
 void run_refresh(struct run *r, uint32_t slot)
 {
     if (!r->x->out[slot] || r->x->out[slot] >= OUT_COUNTABLE)
-        run_look_again(r, slot);
+        check_usage(r, slot);
     run_rescore(r, slot);
 }
 
@@ -587,12 +546,10 @@ static void recheck_row(struct run *r, size_t row)
         uint16_t was = r->x->out[i];
         if ((was && was != why) || countables[row]->has_enough(r, i, NULL) == !was)
             continue;
-        if (was) {
-            run_look_again(r, i);
-            run_rescore(r, i);
-        } else {
+        if (was)
+            run_refresh(r, i);
+        else
             run_exclude(r, i, why);
-        }
     }
 }
 
@@ -689,9 +646,9 @@ static uint32_t best_of_due(const struct run *r, const struct spread_state *one)
 {
     uint32_t best = SLOT_NONE;
     float due = MISSING_BOOST + WISH_SAME, top = SCORE_NONE / 10;
-    for (size_t v = 0; v < one->v.counts.n; v++)
+    for (size_t v = 0; v < one->v.texts.n; v++)
         due = MAX(due, (float)one->boost[v] - WISH_SAME);
-    for (size_t v = 0; v < one->v.counts.n; v++) {
+    for (size_t v = 0; v < one->v.texts.n; v++) {
         if ((float)one->boost[v] < due)
             continue;
         struct value_best b = best_of_value(r, one, v);
@@ -703,24 +660,13 @@ static uint32_t best_of_due(const struct run *r, const struct spread_state *one)
     return best;
 }
 
-static uint32_t best_spread(const struct run *r)
+uint32_t run_best(struct run *r)
 {
+    if (!r->n_spreads)
+        return score_best(&r->x->s, r->l->cap);
     bool alone = r->n_spreads == 1 && !r->x->s.has_affinities && !r->penalized;
     uint32_t best = alone ? best_of_due(r, &r->spreads[0]) : SLOT_NONE;
     return best == SLOT_NONE ? best_of_all(r) : best;
-}
-
-uint32_t run_best(struct run *r)
-{
-    return r->n_spreads ? best_spread(r) : score_best(&r->x->s, r->l->cap);
-}
-
-static bool affinities_escape(const struct feasible *f)
-{
-    for (size_t i = 0; i < f->n_affinities; i++)
-        if (f->affinities[i].c.escapes)
-            return true;
-    return false;
 }
 
 /* All as if the cores were worth what the first node's are, then the nodes where they are not. */
@@ -735,47 +681,44 @@ static void score_first(struct run *r)
             run_rescore(r, i);
 }
 
-int run_begin(struct run *r, struct ledger *l, struct scratch *x, struct arena *a,
-              const struct place_input *in, struct task_group *g, struct err *err)
+static int run_init(struct run *r)
 {
-    *r = (struct run){.l = l, .x = x, .in = in, .group = g, .a = a};
-    int e = feasible_new(in->job, g, &x->budget, err, &r->f);
-    if (e < 0)
-        return e;
-    r->affinity_by_node = affinities_escape(r->f);
-    r->plain = group_resources(a, g);
-    if (!r->plain || scratch_fit(x, l) < 0 || memo_take(r) < 0 || run_begin_countables(r) < 0 ||
-        !run_charge_begin(r) || spreads_init(r) < 0 || distinct_init(r) < 0) {
-        run_end(r);
-        return x->budget.state ? -E2BIG : err_set(err, -ENOMEM, "out of memory");
-    }
-    x->s.empty_first = in->empty_first;
+    struct scratch *x = r->x;
+    for (size_t i = 0; i < r->f->n_affinities; i++)
+        r->affinity_by_node |= r->f->affinities[i].c.escapes;
+    r->plain = group_resources(r->a, r->group);
+    if (!r->plain || scratch_fit(x, r->l) < 0 || memo_take(r) < 0 || run_begin_countables(r) < 0 ||
+        !run_charge_begin(r) || spreads_init(r) < 0 || distinct_init(r) < 0 || count_members(r) < 0)
+        return -ENOMEM;
+    x->s.empty_first = r->in->empty_first;
     x->s.has_affinities = r->f->n_affinities > 0 || r->any_uses & USES_SCORE;
     x->s.packed = r->n_spreads ? x->packed : NULL;
     x->s.rest = r->n_spreads ? x->rest : NULL;
-    if (count_members(r) < 0) {
-        run_end(r);
-        return err_set(err, -ENOMEM, "out of memory");
-    }
     scan(r);
-    if (fill_others(r) < 0) {
-        run_end(r);
-        return err_set(err, -ENOMEM, "out of memory");
-    }
+    if (fill_others(r) < 0)
+        return -ENOMEM;
     for (size_t i = 0; i < r->n_spreads; i++)
         spread_refresh(&r->spreads[i]);
     score_first(r);
     return 0;
 }
 
+int run_begin(struct run *r, struct ledger *l, struct scratch *x, struct arena *a,
+              const struct place_input *in, struct task_group *g, struct err *err)
+{
+    *r = (struct run){.l = l, .x = x, .in = in, .group = g, .a = a};
+    int e = feasible_new(in->job, g, &x->budget, err, &r->f);
+    if (e == 0 && run_init(r) < 0)
+        e = x->budget.state ? -E2BIG : err_set(err, -ENOMEM, "out of memory");
+    if (e < 0)
+        run_end(r);
+    return e;
+}
+
 void run_end(struct run *r)
 {
     if (r->x)
         untouch_all(r->x);
-    for (size_t i = 0; r->spreads && i < r->n_spreads; i++)
-        values_clear(&r->spreads[i].v);
-    for (size_t i = 0; r->distinct && r->f && i < r->f->n_distinct; i++)
-        values_clear(&r->distinct[i]);
-    r->f = feasible_free(r->f);
+    feasible_free(r->f);
     *r = (struct run){0};
 }

@@ -17,10 +17,9 @@ enum {
 /* How often each value of an attribute is used by the group (or the job). */
 struct value_counts {
     struct target target;
-    uint32_t *of; /* value number by slot; UINT32_MAX: the node has none */
-    VEC(const char *) texts;
-    VEC(uint32_t) counts;
-    struct map numbers; /* text -> number + 1 */
+    uint32_t *of;      /* value number by slot; UINT32_MAX: the node has none */
+    struct strs texts; /* by value number */
+    uint32_t *counts;  /* by value number */
 };
 
 /* The best slot of a value, until one of its slots is scored again or its boost is another. */

@@ -76,6 +76,23 @@ always_inline_fn vf max_v(vf a, vf b)
     return select_v((vi)(a - b) >> 31, b, a);
 }
 
+always_inline_fn float highest_lane(vf x)
+{
+    float best = x[0];
+    for (size_t i = 1; i < LANES; i++)
+        best = x[i] > best ? x[i] : best;
+    return best;
+}
+
+/* The highest of the first n floats, n a multiple of LANES. */
+always_inline_fn float highest(const float *p, size_t n)
+{
+    vf top = *(const vf *)p;
+    for (size_t i = LANES; i < n; i += LANES)
+        top = max_v(top, *(const vf *)&p[i]);
+    return highest_lane(top);
+}
+
 always_inline_fn vf to_float(vi x)
 {
     return __builtin_convertvector(x, vf);
@@ -143,10 +160,7 @@ clones void score_all(const struct ledger *ledger, const struct score_ask *ask,
             }
             top = max_v(top, key);
         }
-        float best = top[0];
-        for (size_t k = 1; k < LANES; k++)
-            best = top[k] > best ? top[k] : best;
-        s.block[i / SCORE_BLOCK] = best;
+        s.block[i / SCORE_BLOCK] = highest_lane(top);
     }
 }
 
@@ -169,6 +183,7 @@ clones void score_slot(const struct ledger *l, const struct score_ask *ask,
         s->packed[slot] = v.packed[lane];
         s->rest[slot] = v.rest[lane];
     }
+    s->block[slot / SCORE_BLOCK] = highest(&s->key[slot - slot % SCORE_BLOCK], SCORE_BLOCK);
 }
 
 static bool usable(float key)
@@ -185,24 +200,6 @@ clones int64_t score_usable(const struct score_arrays *s, size_t cap)
     for (size_t i = 0; i < LANES; i++)
         sum -= n[i];
     return sum;
-}
-
-/* The highest of the first n floats, n a multiple of LANES. */
-always_inline_fn float highest(const float *p, size_t n)
-{
-    vf top = *(const vf *)p;
-    for (size_t i = LANES; i < n; i += LANES)
-        top = max_v(top, *(const vf *)&p[i]);
-    float best = top[0];
-    for (size_t i = 1; i < LANES; i++)
-        best = top[i] > best ? top[i] : best;
-    return best;
-}
-
-clones void score_block(const struct score_arrays *s, uint32_t slot)
-{
-    size_t i = slot & ~(uint32_t)(SCORE_BLOCK - 1);
-    s->block[i / SCORE_BLOCK] = highest(&s->key[i], SCORE_BLOCK);
 }
 
 clones uint32_t score_best(const struct score_arrays *s, size_t cap)

@@ -36,10 +36,9 @@ struct score_arrays {
 
 /* All keys of slots 0 .. ledger cap - 1 and the block maxima. */
 void score_all(const struct ledger *l, const struct score_ask *ask, const struct score_arrays *s);
-/* One slot again, as if `credit` were free there (NULL: nothing). Only the key, not its block. */
+/* One slot and its block again, as if `credit` were free there (NULL: nothing). */
 void score_slot(const struct ledger *l, const struct score_ask *ask, const struct score_arrays *s,
                 uint32_t slot, const struct score_ask *credit);
-void score_block(const struct score_arrays *s, uint32_t slot);
 /* How many slots have a key above SCORE_NONE. */
 int64_t score_usable(const struct score_arrays *s, size_t cap);
 /* The slot with the highest key, the lowest one of equals; SLOT_NONE when all are SCORE_NONE. */
