@@ -96,14 +96,6 @@ static int cores_count_item(struct ledger *l, uint32_t slot, intptr_t core, int 
 
 /* --- the placer --- */
 
-static struct score_ask ask_of(const struct allocated_resources *r)
-{
-    struct capacity c = alloc_usage(r);
-    return (struct score_ask){(int32_t)MIN(c.cpu, (int64_t)INT32_MAX / 4),
-                              (int32_t)MIN(c.memory_mb, (int64_t)INT32_MAX / 4),
-                              (int32_t)MIN(c.disk_mb, (int64_t)INT32_MAX / 4)};
-}
-
 static int64_t cores_of(const struct task *t)
 {
     return t->resources ? t->resources->cores : 0;
@@ -119,7 +111,7 @@ const struct score_ask *run_ask(struct run *r, uint32_t slot)
         if (cores_of(t) > 0)
             ((struct allocated_task *)omap_get(&r->plain->tasks, t->name))->cpu->shares =
                 cores_of(t) * mhz;
-    r->ask = ask_of(r->plain);
+    r->ask = score_ask_of(alloc_usage(r->plain));
     return &r->ask;
 }
 
@@ -134,7 +126,7 @@ static int cores_begin(struct run *r)
         x->cpu->reserved_cores = (struct ints){&any_core, 1};
         r->cores += cores_of(t);
     }
-    r->ask = ask_of(r->plain);
+    r->ask = score_ask_of(alloc_usage(r->plain));
     if (r->cores)
         return USES_SCAN | USES_ASSIGN | USES_TASKS;
     return r->l->n_exhausted[COUNTABLE_CORES] ? USES_SCAN : 0;

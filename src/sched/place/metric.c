@@ -215,21 +215,14 @@ int run_add_reason(struct run *r, struct alloc_metric *m, uint32_t slot)
     return finish_tallies(r, &t);
 }
 
-static bool among(const uint32_t *list, size_t n, uint32_t x)
-{
-    for (size_t i = 0; i < n; i++)
-        if (list[i] == x)
-            return true;
-    return false;
-}
-
-static struct node_score *node_score(struct run *r, uint32_t slot, const struct score_ask *credit,
-                                     bool penalty)
+static int add_score(struct run *r, struct alloc_metric *m, uint32_t slot,
+                     const struct score_ask *credit)
 {
     struct node_score *s = arena_new_of(r->a, struct node_score);
     struct nkv *kv = arena_array(r->a, struct nkv, 5);
     if (!s || !kv)
-        return NULL;
+        return -ENOMEM;
+    const bool penalty = run_is_penalized(r, slot);
     int n;
     double pack = score_binpack(r->l, run_ask(r, slot), slot, credit, r->in->empty_first),
            boost = run_boost(r, slot);
@@ -246,32 +239,24 @@ static struct node_score *node_score(struct run *r, uint32_t slot, const struct 
     kv[s->scores.n++] = (struct nkv){"node-affinity", run_node_affinity(r, slot)};
     kv[s->scores.n++] = (struct nkv){"node-reschedule-penalty", penalty ? -1 : 0};
     if (r->l->pressured[slot] && nmap_set(r->a, &s->scores, "node-pressure", SCORE_PRESSURE) < 0)
-        return NULL;
+        return -ENOMEM;
     for (size_t i = 0; r->any_uses & USES_SCORE && i < N_COUNTABLES; i++)
         if (r->uses[i] & USES_SCORE &&
             nmap_set(r->a, &s->scores, countables[i]->score_name, run_row_score(r, i, slot)) < 0)
-            return NULL;
-    return s;
+            return -ENOMEM;
+    return objs_add(r->a, &m->score_meta, s);
 }
 
 int run_scores(struct run *r, struct alloc_metric *m, uint32_t chosen, size_t top,
-               const struct score_ask *credit, const uint32_t *penalty, size_t n_penalty)
+               const struct score_ask *credit)
 {
-    uint32_t slots[SCORE_TOP_MAX + 1] = {chosen};
-    size_t n = 1, found = 0;
-    uint32_t others[SCORE_TOP_MAX];
-    if (top > 1)
-        found = score_top(&r->x->s, r->l->cap, MIN(top, (size_t)SCORE_TOP_MAX), others);
-    for (size_t i = 0; i < found && n < top; i++)
-        if (others[i] != chosen)
-            slots[n++] = others[i];
-    for (size_t i = 0; i < n; i++) {
-        struct node_score *s =
-            node_score(r, slots[i], i == 0 ? credit : NULL, among(penalty, n_penalty, slots[i]));
-        if (!s || objs_add(r->a, &m->score_meta, s) < 0)
-            return -ENOMEM;
-    }
-    return 0;
+    uint32_t best[SCORE_TOP_MAX];
+    const size_t n = top > 1 ? score_top(&r->x->s, r->l->cap, top, best) : 0;
+    int e = add_score(r, m, chosen, credit);
+    for (size_t i = 0; i < n && m->score_meta.n < top; i++)
+        if (best[i] != chosen)
+            e = e ?: add_score(r, m, best[i], NULL);
+    return e;
 }
 
 static int64_t class_ok(const struct run *r, const struct node_class *c)

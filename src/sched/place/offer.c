@@ -92,8 +92,7 @@ int run_approves(struct run *r, const struct allocation *a, const struct allocat
 
 double run_row_score(const struct run *r, enum countable_id row, uint32_t slot)
 {
-    const bool yields_here = r->yielding && uuid_eq(&r->yielding->node_id, &r->l->ids[slot]);
-    return r->uses[row] & USES_SCORE && r->l->nodes[slot]
-               ? countables[row]->score(r, slot, yields_here ? r->yielding : NULL)
-               : 0;
+    const struct allocation *yields = slot == r->special.own ? r->special.yields : NULL;
+    return r->uses[row] & USES_SCORE && r->l->nodes[slot] ? countables[row]->score(r, slot, yields)
+                                                          : 0;
 }

@@ -12,10 +12,8 @@
 #include "sched/place/preempt.h"
 
 #define SCORES_SHOWN 5 /* nodes in score_meta */
-#define SCORES_SHOWN_FOR                                                                           \
-    8 /* placements of a group that show them all; the others their own node                       \
-       */
-#define PENALTY_MAX 8
+/* This many placements of a group show them all, and the others only their own node. */
+#define SCORES_SHOWN_FOR 8
 #define FAILURES_EXPLAINED 100 /* The further failures of a group are only counted. */
 
 struct placer {
@@ -33,10 +31,9 @@ struct call {
     struct err *err;
     struct place_result *out;
     uint64_t seed[2];
-    struct run run;
+    struct run run; /* It is empty until a request needs one. */
     struct preemption preemption;
-    struct place_input in_of_run; /* its job may be an older version */
-    bool running;
+    struct place_input in_of_run;       /* its job may be an older version */
     const struct reservation *reserved; /* It belongs to the current request, or is NULL. */
     const uint8_t *usable;              /* The current request may use these nodes, or all. */
     struct alloc_metric *metric;        /* of the run, shared by its placements */
@@ -47,17 +44,6 @@ struct call {
     VEC(struct uuid) claims;         /* allocation ids */
     struct map failed;               /* out->failed while it grows: metrics by group */
     struct map full; /* These groups have found no node. The keys are pointers to their versions. */
-};
-
-/* What is special about one request's slots. */
-struct exceptions {
-    uint32_t own;                    /* of the previous allocation that makes room; SLOT_NONE */
-    struct score_ask credit;         /* its room */
-    const struct allocation *yields; /* It gives up its ports and cores there too, or is NULL. */
-    bool credits_others;             /* The credit includes other allocations that are to stop. */
-    uint32_t penalty[PENALTY_MAX];
-    float extra[PENALTY_MAX], inv_k[PENALTY_MAX]; /* what the penalty hides */
-    size_t n_penalty;
 };
 
 struct placer *placer_new(struct ledger *l)
@@ -109,8 +95,6 @@ size_t placer_undo_queries(struct placer *p, size_t mark, const struct map *kept
 
 static int claim_stop(struct call *c, const struct allocation *x)
 {
-    if (!alloc_is_member(x))
-        return 0;
     int e = ledger_claim_stop(c->p->l, x);
     return e > 0 ? vec_push(&c->claims, x->id) : e;
 }
@@ -131,7 +115,7 @@ static void unclaim(struct call *c, size_t keep)
 static int switch_run(struct call *c, struct job *job, struct task_group *g, bool names_node)
 {
     const bool is_pinned_plugin = names_node && group_has_csi_plugin(g);
-    if (c->running && c->run.group == g && c->in_of_run.is_pinned_plugin == is_pinned_plugin &&
+    if (c->run.group == g && c->in_of_run.is_pinned_plugin == is_pinned_plugin &&
         c->in_of_run.usable == c->usable)
         return 0;
     if (preemption_spare_victims(&c->preemption) < 0)
@@ -141,69 +125,14 @@ static int switch_run(struct call *c, struct job *job, struct task_group *g, boo
     c->in_of_run.usable = c->usable;
     if (job)
         c->in_of_run.job = job;
-    if (c->running)
-        run_end(&c->run);
+    run_end(&c->run);
     preemption_clear(&c->preemption);
-    c->running = false;
     int e = run_begin(&c->run, c->p->l, &c->p->x, c->a, &c->in_of_run, g, c->err);
     if (e < 0)
         return e;
-    c->running = true;
     c->placed_in_run = 0;
     c->metric = run_metric(&c->run);
     return c->metric ? 0 : -ENOMEM;
-}
-
-static void add_penalty(struct call *c, struct exceptions *x, const struct uuid *node)
-{
-    uint32_t slot = ledger_slot(c->p->l, node);
-    if (slot == SLOT_NONE || x->n_penalty == PENALTY_MAX)
-        return;
-    for (size_t i = 0; i < x->n_penalty; i++)
-        if (x->penalty[i] == slot)
-            return;
-    x->penalty[x->n_penalty++] = slot;
-}
-
-/* Scores the request's special slots apart: the penalty counts as one more scorer. */
-static void apply_exceptions(struct run *r, struct exceptions *x)
-{
-    struct score_arrays *s = &r->x->s;
-    r->penalized = x->n_penalty > 0;
-    if (x->own != SLOT_NONE)
-        run_rescore_with(r, x->own, &x->credit);
-    for (size_t i = 0; i < x->n_penalty; i++) {
-        uint32_t slot = x->penalty[i];
-        x->extra[i] = s->extra[slot];
-        x->inv_k[i] = s->inv_k[slot];
-        s->extra[slot] -= 1;
-        s->inv_k[slot] /= 1 + s->inv_k[slot];
-        run_rescore_with(r, slot, slot == x->own ? &x->credit : NULL);
-    }
-}
-
-/* A slot whose ports or cores have just gone to somebody. */
-static void exclude_full(struct run *r, uint32_t slot)
-{
-    uint16_t why = r->x->out[slot] ? 0 : run_conflict(r, slot, NULL);
-    if (why)
-        run_exclude(r, slot, why);
-}
-
-static void lift_exceptions(struct run *r, const struct exceptions *x)
-{
-    struct score_arrays *s = &r->x->s;
-    r->penalized = false;
-    for (size_t i = 0; i < x->n_penalty; i++) {
-        s->extra[x->penalty[i]] = x->extra[i];
-        s->inv_k[x->penalty[i]] = x->inv_k[i];
-        run_rescore(r, x->penalty[i]);
-    }
-    if (x->own == SLOT_NONE)
-        return;
-    run_set_yielding(r, x->own, NULL);
-    run_rescore(r, x->own);
-    exclude_full(r, x->own);
 }
 
 /* A replacement that takes over a disk or a socket wants its predecessor's node, where it waits for
@@ -228,22 +157,20 @@ static const struct uuid *node_of_disk(const struct place_request *q)
     return q->disk_node ? q->disk_node : q->previous ? &q->previous->node_id : NULL;
 }
 
-static void add_penalties(struct call *c, const struct allocation *prev, struct exceptions *x)
+static void add_penalty(struct run *r, const struct uuid *node)
 {
-    if (prev->client_status == ALLOC_FAILED || alloc_only_cleans_up(prev))
-        add_penalty(c, x, &prev->node_id);
-    if (prev->reschedule_tracker)
-        for (size_t i = prev->reschedule_tracker->events.n; i-- > 0;)
-            add_penalty(
-                c, x,
-                &((struct reschedule_event *)prev->reschedule_tracker->events.items[i])->prev_node);
+    const uint32_t slot = ledger_slot(r->l, node);
+    if (slot != SLOT_NONE && r->special.n_penalty < PENALTY_MAX && !run_is_penalized(r, slot))
+        r->special.penalty[r->special.n_penalty++] = slot;
 }
 
-static void set_credit(struct exceptions *x, uint32_t slot, struct capacity credit)
+static void add_penalties(struct run *r, const struct allocation *prev)
 {
-    x->own = slot;
-    x->credit = (struct score_ask){ledger_clamp(credit.cpu), ledger_clamp(credit.memory_mb),
-                                   ledger_clamp(credit.disk_mb)};
+    const struct reschedule_tracker *t = prev->reschedule_tracker;
+    if (prev->client_status == ALLOC_FAILED || alloc_only_cleans_up(prev))
+        add_penalty(r, &prev->node_id);
+    for (size_t i = t ? t->events.n : 0; i-- > 0;)
+        add_penalty(r, &((const struct reschedule_event *)t->events.items[i])->prev_node);
 }
 
 /* Returns whether the predecessor gives its room to the request, and adds that to `stopping`. */
@@ -262,29 +189,6 @@ static bool yields_room(const struct call *c, const struct place_request *q,
     return capacity_fits(u, *stopping);
 }
 
-static void find_exceptions(struct call *c, const struct place_request *q, struct exceptions *x)
-{
-    const struct allocation *prev = q->previous;
-    const struct uuid *disk = q->node ? NULL : node_of_disk(q);
-    const uint32_t disk_slot = disk ? ledger_slot(c->p->l, disk) : SLOT_NONE;
-    const uint32_t slot = prev ? ledger_slot(c->p->l, &prev->node_id) : SLOT_NONE;
-    struct capacity stopping = slot == SLOT_NONE ? (struct capacity){0} : c->p->l->stopping[slot];
-    *x = (struct exceptions){.own = SLOT_NONE};
-    if (prev)
-        add_penalties(c, prev, x);
-    /* A disk's data matter more than an excess that lasts only until others have stopped. */
-    if (slot != SLOT_NONE && yields_room(c, q, &stopping)) {
-        const struct capacity u = alloc_usage(prev->resources);
-        set_credit(x, slot, slot == disk_slot ? stopping : u);
-        x->credits_others = slot == disk_slot && !capacity_fits(stopping, u);
-        x->yields = prev;
-        run_set_yielding(&c->run, slot, prev);
-    } else if (disk_slot != SLOT_NONE) {
-        set_credit(x, disk_slot, c->p->l->stopping[disk_slot]);
-        x->credits_others = !capacity_fits(c->p->l->stopping[disk_slot], (struct capacity){0});
-    }
-}
-
 static bool has_room(const struct call *c, uint32_t slot)
 {
     return slot != SLOT_NONE && c->run.x->s.key[slot] > SCORE_NONE / 10;
@@ -300,6 +204,8 @@ static bool takes_over_socket(const struct call *c, const struct place_request *
 /* A sticky disk or a socket stays where it is if that node will do. */
 static uint32_t preferred(const struct call *c, const struct place_request *q)
 {
+    if (q->node)
+        return ledger_slot(c->p->l, &q->node->id);
     if (c->reserved && !c->in->is_query)
         return ledger_slot(c->p->l, &c->reserved->node_id);
     if (node_of_disk(q))
@@ -308,11 +214,37 @@ static uint32_t preferred(const struct call *c, const struct place_request *q)
                                                   : SLOT_NONE;
 }
 
-/* The best slot whose ports work out, or the one asked for. `out` stays as it is without one. */
-static int choose(struct call *c, const struct place_request *q, const struct exceptions *x,
-                  const struct uuid *id, struct placement *out)
+static void find_exceptions(struct call *c, const struct place_request *q)
 {
-    uint32_t slot = q->node ? ledger_slot(c->p->l, &q->node->id) : preferred(c, q);
+    struct exceptions *x = &c->run.special;
+    const struct allocation *prev = q->previous;
+    const struct uuid *disk = q->node ? NULL : node_of_disk(q);
+    const uint32_t disk_slot = disk ? ledger_slot(c->p->l, disk) : SLOT_NONE;
+    const uint32_t slot = prev ? ledger_slot(c->p->l, &prev->node_id) : SLOT_NONE;
+    struct capacity stopping = slot == SLOT_NONE ? (struct capacity){0} : c->p->l->stopping[slot];
+    x->preferred = preferred(c, q);
+    if (prev)
+        add_penalties(&c->run, prev);
+    /* A disk's data matter more than an excess that lasts only until others have stopped. */
+    if (slot != SLOT_NONE && yields_room(c, q, &stopping)) {
+        const struct capacity u = alloc_usage(prev->resources);
+        x->own = slot;
+        x->credit = score_ask_of(slot == disk_slot ? stopping : u);
+        x->credits_others = slot == disk_slot && !capacity_fits(stopping, u);
+        x->yields = prev;
+    } else if (disk_slot != SLOT_NONE) {
+        x->own = disk_slot;
+        x->credit = score_ask_of(c->p->l->stopping[disk_slot]);
+        x->credits_others = !capacity_fits(c->p->l->stopping[disk_slot], (struct capacity){0});
+    }
+}
+
+/* The best slot whose ports work out, or the one asked for. `out` stays as it is without one. */
+static int choose(struct call *c, const struct place_request *q, const struct uuid *id,
+                  struct placement *out)
+{
+    const struct exceptions *x = &c->run.special;
+    uint32_t slot = x->preferred;
     for (;;) {
         if (!q->node && !q->is_disk_trial && !has_room(c, slot))
             slot = run_best(&c->run);
@@ -330,36 +262,33 @@ static int choose(struct call *c, const struct place_request *q, const struct ex
 }
 
 /* A system job's request without a node only asks for the reason. */
-static int choose_or_preempt(struct call *c, const struct place_request *q,
-                             const struct exceptions *x, const struct uuid *id, bool may_preempt,
-                             struct placement *out)
+static int choose_or_preempt(struct call *c, const struct place_request *q, const struct uuid *id,
+                             bool may_preempt, struct placement *out)
 {
     if (!q->node && job_runs_everywhere(c->in->job))
         return 0;
-    const int e = choose(c, q, x, id, out);
+    const int e = choose(c, q, id, out);
     if (e < 0 || out->slot != SLOT_NONE || !may_preempt || !c->in->may_preempt || c->usable)
         return e;
     /* Its update would lower the priority, and the two jobs would preempt each other for ever. */
     if (q->job && q->job->priority > c->in->job->priority)
         return 0;
-    const struct preemption_query query = {q, id, preferred(c, q), x->penalty, x->n_penalty};
-    return preemption_choose(&c->preemption, &c->run, &query, out);
+    return preemption_choose(&c->preemption, &c->run, q, id, out);
 }
 
 static struct alloc_metric *metric_of(struct call *c, const struct place_request *q,
-                                      const struct placement *at, const struct exceptions *x)
+                                      const struct placement *at)
 {
     if (c->in->is_query)
         return c->metric;
     struct alloc_metric *m = arena_memdup(c->a, c->metric, sizeof(*m));
-    bool all = !q->node && c->placed_in_run < SCORES_SHOWN_FOR;
-    size_t top = all ? SCORES_SHOWN : 1;
-    if (!m || run_scores(&c->run, m, at->slot, top, &at->credit, x->penalty, x->n_penalty) < 0)
+    const size_t top = !q->node && c->placed_in_run < SCORES_SHOWN_FOR ? SCORES_SHOWN : 1;
+    if (!m || run_scores(&c->run, m, at->slot, top, &at->credit) < 0)
         return NULL;
     struct node_score *own = m->score_meta.items[0];
-    return at->victims.n && nmap_set(c->a, &own->scores, "preemption", at->preemption_score) < 0
-               ? NULL
-               : m;
+    if (at->victims.n && nmap_set(c->a, &own->scores, "preemption", at->preemption_score) < 0)
+        return NULL;
+    return m;
 }
 
 static struct allocation *make_blank(const struct call *c)
@@ -421,16 +350,24 @@ static void record(struct call *c, const struct place_request *q, struct allocat
     o->stops.items[o->stops.n++] = (void *)q->previous;
 }
 
-static void coalesce(struct call *c, const char *group)
-{
-    ((struct alloc_metric *)map_get(&c->failed, str_of(group)))->coalesced_failures++;
-}
-
 static int add_failed(struct call *c, const char *group, struct alloc_metric *m)
 {
     return m && map_put(&c->failed, str_of(group), m, NULL) == 0
                ? omap_push(c->a, &c->out->failed, group, m)
                : -ENOMEM;
+}
+
+/* Returns the metric of the group's failures, or NULL. The first one starts it, with the numbers of
+ * all nodes if `of_all_nodes` is set. */
+static struct alloc_metric *count_failure(struct call *c, const char *group, bool of_all_nodes)
+{
+    struct alloc_metric *m = map_get(&c->failed, str_of(group));
+    if (m) {
+        m->coalesced_failures++;
+        return m;
+    }
+    m = of_all_nodes ? run_metric(&c->run) : model_new(&alloc_metric_schema, c->a);
+    return add_failed(c, group, m) < 0 ? NULL : m;
 }
 
 /* For a system job, only a lack of capacity is a failure. A service needs its allocation anyway. A
@@ -446,19 +383,12 @@ static bool is_failure_on(const struct call *c, uint32_t slot)
 static int fail_node(struct call *c, const struct place_request *q)
 {
     uint32_t slot = ledger_slot(c->p->l, &q->node->id);
-    struct alloc_metric *m = map_get(&c->failed, str_of(q->group->name));
     if (!is_failure_on(c, slot)) {
         c->out->is_late |= q->stop_reason && (slot == SLOT_NONE || !c->p->l->ready[slot]);
         return q->stop_reason ? 0 : imap_add(c->a, &c->out->declined, q->group->name, 1);
     }
-    if (m) {
-        coalesce(c, q->group->name);
-    } else {
-        m = model_new(&alloc_metric_schema, c->a);
-        if (add_failed(c, q->group->name, m) < 0)
-            return -ENOMEM;
-    }
-    return run_add_reason(&c->run, m, slot);
+    struct alloc_metric *m = count_failure(c, q->group->name, false);
+    return m ? run_add_reason(&c->run, m, slot) : -ENOMEM;
 }
 
 static const struct allocation *replaced_by(const struct place_request *q)
@@ -471,27 +401,20 @@ static const struct allocation *replaced_by(const struct place_request *q)
 static int fail_group(struct call *c, const struct place_request *q,
                       const struct allocation *refused)
 {
-    struct alloc_metric *m = map_get(&c->failed, str_of(q->group->name));
-    if (m) {
-        coalesce(c, q->group->name);
-    } else {
-        m = run_metric(&c->run);
-        if (add_failed(c, q->group->name, m) < 0)
-            return -ENOMEM;
-    }
+    struct alloc_metric *m = count_failure(c, q->group->name, true);
+    if (!m)
+        return -ENOMEM;
     if (refused)
         return run_approves(&c->run, refused, replaced_by(q), m);
     return m->coalesced_failures < FAILURES_EXPLAINED ? run_explain(&c->run, m) : 0;
 }
 
-static int claim_placement(struct call *c, struct allocation *a, uint32_t slot,
-                           const struct exceptions *x)
+static int claim_placement(struct call *c, struct allocation *a, uint32_t slot, bool is_own)
 {
     const struct preempting_alloc entry = {a, c->out->allocs.n, slot,
-                                           x->own != slot && !(c->run.any_uses & USES_REQUEST)};
+                                           !is_own && !(c->run.any_uses & USES_REQUEST)};
     /* An exchange with a predecessor may rely on what the victims on its node leave. */
-    const bool matters =
-        alloc_takes_others_resources(a) || (c->preemption.placed.n && x->own == slot);
+    const bool matters = alloc_takes_others_resources(a) || (c->preemption.placed.n && is_own);
     if ((matters && vec_push(&c->preemption.placed, entry) < 0) || vec_push(&c->claims, a->id) < 0)
         return -ENOMEM;
     return ledger_claim(c->p->l, a);
@@ -503,7 +426,6 @@ enum attempt { ATTEMPT_TRIAL, ATTEMPT_MAIN, ATTEMPT_FALLBACK };
 /* Returns 1 if the allocation was placed. */
 static int place_one(struct call *c, const struct place_request *q, enum attempt attempt)
 {
-    struct exceptions x;
     struct placement at = {SLOT_NONE};
     struct uuid id;
     uint32_t prev_slot = SLOT_NONE;
@@ -522,12 +444,12 @@ static int place_one(struct call *c, const struct place_request *q, enum attempt
     }
     if (run_prepare_request(&c->run, q) < 0)
         return -ENOMEM;
-    find_exceptions(c, q, &x);
-    apply_exceptions(&c->run, &x);
+    find_exceptions(c, q);
+    run_apply_exceptions(&c->run);
     for (uint32_t i = 0; c->in->fitting && i < c->p->l->n; i++)
         c->in->fitting[i] |=
             q->needs_no_room ? run_lacks_only_resources(&c->run, i) : has_room(c, i);
-    int e = choose_or_preempt(c, q, &x, &id, attempt != ATTEMPT_TRIAL, &at);
+    int e = choose_or_preempt(c, q, &id, attempt != ATTEMPT_TRIAL, &at);
     if (e < 0)
         return e;
     const uint32_t slot = at.slot;
@@ -537,27 +459,27 @@ static int place_one(struct call *c, const struct place_request *q, enum attempt
     if (!a || run_approves(&c->run, a, replaced_by(q), NULL) <= 0) {
         if (attempt == ATTEMPT_MAIN)
             e = !a && q->node ? fail_node(c, q) : fail_group(c, q, a);
-        lift_exceptions(&c->run, &x);
+        run_lift_exceptions(&c->run);
         unclaim(c, keep);
         if (prev_slot != SLOT_NONE)
             run_member(&c->run, prev_slot, q->previous->task_group, 1);
         return e;
     }
-    if (!(a->metrics = metric_of(c, q, &at, &x)))
+    if (!(a->metrics = metric_of(c, q, &at)))
         return -ENOMEM;
-    lift_exceptions(&c->run, &x);
-    if (claim_placement(c, a, slot, &x) < 0)
+    const bool is_own = slot == c->run.special.own;
+    c->out->n_counting_on_stops += is_own && c->run.special.credits_others;
+    run_lift_exceptions(&c->run);
+    if (claim_placement(c, a, slot, is_own) < 0)
         return -ENOMEM;
     if (q->previous)
         ledger_note_exchange(c->p->l, q->previous);
     record(c, q, a);
-    c->out->n_counting_on_stops += slot == x.own && x.credits_others;
     if (c->placed_in_run++ % MEASURE_EVERY == 0 || alloc_takes_others_resources(a))
         c->alloc_bytes = model_encoded_size(&allocation_schema, a);
     c->piece_bytes += c->alloc_bytes;
-    exclude_full(&c->run, slot);
-    e = run_member(&c->run, slot, q->group->name, 1);
-    return e < 0 ? e : 1;
+    run_exclude_if_full(&c->run, slot);
+    return run_member(&c->run, slot, q->group->name, 1) ?: 1;
 }
 
 /* A version of a group that has found no node is not tried again: nothing became free since. */
@@ -568,13 +490,12 @@ static int place_version(struct call *c, const struct place_request *q, enum att
     if (!q->node && !c->reserved && map_get(&c->full, key) &&
         (!reports || map_get(&c->failed, str_of(q->group->name)))) {
         if (reports)
-            coalesce(c, q->group->name);
+            count_failure(c, q->group->name, true);
         return 0;
     }
     int e = switch_run(c, q->job, q->group, q->node);
     c->run.reserved = c->reserved;
-    if (e == 0)
-        e = place_one(c, q, attempt);
+    e = e ?: place_one(c, q, attempt);
     /* The node classes of a blocked evaluation are those of the newest version. */
     c->out->escaped |= e == 0 && q->job;
     const bool is_like_others =
@@ -627,13 +548,11 @@ static int place_in_vacancy(struct call *c, const struct place_request *q)
 /* A request that still has a vacancy waits for the next step of the update. That is no failure. */
 static int place_with_vacancies(struct call *c, const struct place_request *q)
 {
-    int e = place_version(c, q, ATTEMPT_TRIAL);
-    if (e == 0)
-        e = place_in_vacancy(c, q);
-    bool waits = false;
-    for (size_t i = 0; e == 0 && !waits && i < q->n_vacancies; i++)
-        waits = !q->vacancies[i].is_spent;
-    return e == 0 && !waits ? place_version(c, q, ATTEMPT_MAIN) : e;
+    const int e = place_version(c, q, ATTEMPT_TRIAL) ?: place_in_vacancy(c, q);
+    for (size_t i = 0; e == 0 && i < q->n_vacancies; i++)
+        if (!q->vacancies[i].is_spent)
+            return 0;
+    return e ?: place_version(c, q, ATTEMPT_MAIN);
 }
 
 static int place_on_choices(struct call *c, struct place_request q)
@@ -683,7 +602,7 @@ static int note_hold(struct call *c, const struct hold *h, int sign)
     const struct reservation *r = h->reservation;
     const uint32_t slot = ledger_slot(c->p->l, &r->node_id);
     const uint32_t old = ledger_slot(c->p->l, &r->previous_node_id);
-    if (!c->running || slot == SLOT_NONE)
+    if (!c->run.group || slot == SLOT_NONE)
         return 0;
     if (h->job && (run_member(&c->run, slot, r->task_group, sign) < 0 ||
                    (r->replaces_running && old != SLOT_NONE &&
@@ -783,14 +702,13 @@ static int sum_up_failures(struct call *c)
         if (imap_set(c->a, &c->out->queued, kv->key, n) < 0 ||
             (quota && !(c->out->quota_reached = arena_strdup(c->a, quota))))
             return -ENOMEM;
-        if (for_quota && !for_nodes)
+        if (!g || (for_quota && !for_nodes))
             continue;
-        int e = g ? switch_run(c, NULL, g, false) : 0;
+        const int e =
+            switch_run(c, NULL, g, false) ?: run_classes(&c->run, c->a, &c->out->class_eligibility);
         if (e < 0)
             return e;
-        if (g && run_classes(&c->run, c->a, &c->out->class_eligibility) < 0)
-            return -ENOMEM;
-        c->out->escaped |= g && c->run.f->escaped;
+        c->out->escaped |= c->run.f->escaped;
     }
     return 0;
 }
@@ -822,13 +740,11 @@ static int place_all(struct call *c)
     size_t i = in->first;
     for (; e == 0 && i < in->n_requests && piece_has_room(c); i++)
         e = place_request(c, &in->requests[i]);
-    if (e == 0)
-        e = preemption_spare_victims(&c->preemption);
+    e = e ?: preemption_spare_victims(&c->preemption);
     c->out->next = i;
     c->out->has_missed_victims = in->may_preempt && !in->is_query && c->out->failed.n &&
                                  ledger_has_claim_up_to(c->p->l, job_preempts_up_to(in->job));
-    if (e == 0)
-        e = map_sort(c->a, &c->out->failed);
+    e = e ?: map_sort(c->a, &c->out->failed);
     return e < 0 || in->is_query ? e : sum_up_failures(c);
 }
 
@@ -859,8 +775,7 @@ int placer_place(struct placer *p, struct arena *a, const struct place_input *in
     int e = ok ? place_all(&c) : -ENOMEM;
     if (p->x.budget.state)
         e = scratch_budget_error(&p->x, err);
-    if (c.running)
-        run_end(&c.run);
+    run_end(&c.run);
     for (size_t i = 0; e == 0 && in->is_query && !in->dry_run && i < c.claims.n; i++)
         e = vec_push(&p->query_claims, c.claims.items[i]);
     if (e < 0 || in->dry_run)

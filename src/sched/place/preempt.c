@@ -73,18 +73,16 @@ static int compare_damage(const struct victim_cost *a, const struct victim_cost 
 }
 
 /* Replaces `best` if the slot's estimate is better, and returns whether it did. */
-static bool improve_on(const struct preemption *p, const struct preemption_query *q, uint32_t slot,
-                       struct ranked_slot *best)
+static bool improve_on(const struct preemption *p, uint32_t slot, struct ranked_slot *best)
 {
     const struct run *r = p->search.run;
     const struct slot_estimate *e = &p->estimates[slot];
     int order = compare_damage(&e->cost, &best->cost);
     if (order > 0 || e->cost.priority == HOPELESS)
         return false;
-    float wish = e->affinity + (slot == q->preferred ? WISH_PREFERRED : 0);
+    float wish = e->affinity + (slot == r->special.preferred ? WISH_PREFERRED : 0);
     wish += r->n_spreads ? (float)run_boost(r, slot) : 0;
-    for (size_t i = 0; i < q->n_avoided; i++)
-        wish -= q->avoided[i] == slot ? 1.0f : 0;
+    wish -= run_is_penalized(r, slot) ? 1.0f : 0;
     order = order ? order : (wish < best->wish - WISH_SAME) - (wish > best->wish + WISH_SAME);
     order = order ? order : e->cost.count - best->cost.count;
     order = order ? order : e->cost.harm - best->cost.harm;
@@ -95,7 +93,7 @@ static bool improve_on(const struct preemption *p, const struct preemption_query
     return order < 0;
 }
 
-static int find_best_slot(struct preemption *p, const struct preemption_query *q, uint32_t *ret)
+static int find_best_slot(struct preemption *p, uint32_t *ret)
 {
     struct run *r = p->search.run;
     struct ranked_slot best = {SLOT_NONE, {HOPELESS}}, trial = best;
@@ -107,13 +105,13 @@ static int find_best_slot(struct preemption *p, const struct preemption_query *q
     }
     for (uint32_t i = 0, n = budget_step(&r->x->budget, r->l->n / 8) ? (uint32_t)r->l->n : 0; i < n;
          i++) {
-        if (!improve_on(p, q, i, &trial))
+        if (!improve_on(p, i, &trial))
             continue;
         const int fits = run_lacks_only_resources(r, i) ? refine_estimate(p, i) : 0;
         if (fits < 0)
             return fits;
         if (fits)
-            improve_on(p, q, i, &best);
+            improve_on(p, i, &best);
         trial = best;
     }
     *ret = best.slot;
@@ -186,19 +184,18 @@ static bool is_premature(const struct place_request *q, const struct placement *
     return awaited.n > 1 || (awaited.n && !uuid_eq(&awaited.items[0], &q->previous->id));
 }
 
-int preemption_choose(struct preemption *p, struct run *r, const struct preemption_query *q,
-                      struct placement *out)
+int preemption_choose(struct preemption *p, struct run *r, const struct place_request *q,
+                      const struct uuid *alloc_id, struct placement *out)
 {
-    const struct node *only = q->request->node;
-    uint32_t slot = only ? ledger_slot(r->l, &only->id) : SLOT_NONE;
+    uint32_t slot = r->special.preferred;
     if ((!p->search.own_key && preemption_begin(p, r) < 0) ||
-        (!only && find_best_slot(p, q, &slot) < 0))
+        (!q->node && find_best_slot(p, &slot) < 0))
         return -ENOMEM;
     if (slot == SLOT_NONE || !run_lacks_only_resources(r, slot))
         return 0;
     struct placement offered = {SLOT_NONE};
-    const int e = preemption_offer(p, q->alloc_id, slot, &offered);
-    if (e == 0 && offered.slot != SLOT_NONE && !is_premature(q->request, &offered))
+    const int e = preemption_offer(p, alloc_id, slot, &offered);
+    if (e == 0 && offered.slot != SLOT_NONE && !is_premature(q, &offered))
         *out = offered;
     return e;
 }

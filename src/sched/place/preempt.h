@@ -20,14 +20,6 @@ void preemption_clear(struct preemption *p);
 /* Reports that the stop of an allocation on the slot has been claimed. */
 void preemption_note_leaving(struct preemption *p, uint32_t slot);
 
-struct preemption_query {
-    const struct place_request *request;
-    const struct uuid *alloc_id;
-    uint32_t preferred;      /* The request's data is there. It may be SLOT_NONE. */
-    const uint32_t *avoided; /* Earlier attempts have failed on these slots. */
-    size_t n_avoided;
-};
-
 struct placement {
     uint32_t slot; /* It is SLOT_NONE if no node fits. */
     struct allocated_resources *resources;
@@ -37,8 +29,8 @@ struct placement {
 };
 
 /* Leaves `out` alone if no node fits. Nothing is claimed yet. Returns 0 or -ENOMEM. */
-int preemption_choose(struct preemption *p, struct run *r, const struct preemption_query *q,
-                      struct placement *out);
+int preemption_choose(struct preemption *p, struct run *r, const struct place_request *q,
+                      const struct uuid *alloc_id, struct placement *out);
 /* Does the same for one slot that is known to be feasible. */
 int preemption_offer(struct preemption *p, const struct uuid *alloc_id, uint32_t slot,
                      struct placement *out);

@@ -514,16 +514,12 @@ static int fill_others(struct run *r)
     return 0;
 }
 
-void run_rescore_with(struct run *r, uint32_t slot, const struct score_ask *credit)
+void run_rescore(struct run *r, uint32_t slot)
 {
+    const struct score_ask *credit = slot == r->special.own ? &r->special.credit : NULL;
     score_slot(r->l, run_ask(r, slot), &r->x->s, slot, credit);
     if (r->n_spreads && r->spreads[0].v.of[slot] != UINT32_MAX)
         r->spreads[0].best[r->spreads[0].v.of[slot]].known = false;
-}
-
-void run_rescore(struct run *r, uint32_t slot)
-{
-    run_rescore_with(r, slot, NULL);
 }
 
 void run_refresh(struct run *r, uint32_t slot)
@@ -575,13 +571,56 @@ bool run_lacks_only_resources(const struct run *r, uint32_t slot)
     return true;
 }
 
-void run_set_yielding(struct run *r, uint32_t slot, const struct allocation *x)
+void run_exclude_if_full(struct run *r, uint32_t slot)
 {
-    r->yielding = x;
-    if (x && r->x->out[slot] >= OUT_COUNTABLE && !run_conflict(r, slot, x))
-        set_out(r, slot, run_distinct_conflict(r, slot));
+    uint16_t why = r->x->out[slot] ? 0 : run_conflict(r, slot, NULL);
+    if (why)
+        run_exclude(r, slot, why);
+}
+
+/* The rows' scores depend on the items that are given up. */
+static void update_row_scores(struct run *r, uint32_t slot)
+{
     if (r->any_uses & USES_SCORE && touch(r, slot) == 0)
         set_others(r, slot);
+}
+
+/* The penalty counts as one more scorer. */
+void run_apply_exceptions(struct run *r)
+{
+    struct exceptions *x = &r->special;
+    struct score_arrays *s = &r->x->s;
+    if (x->yields) {
+        if (r->x->out[x->own] >= OUT_COUNTABLE && !run_conflict(r, x->own, x->yields))
+            set_out(r, x->own, run_distinct_conflict(r, x->own));
+        update_row_scores(r, x->own);
+    }
+    if (x->own != SLOT_NONE)
+        run_rescore(r, x->own);
+    for (size_t i = 0; i < x->n_penalty; i++) {
+        uint32_t slot = x->penalty[i];
+        x->extra[i] = s->extra[slot];
+        x->inv_k[i] = s->inv_k[slot];
+        s->extra[slot] -= 1;
+        s->inv_k[slot] /= 1 + s->inv_k[slot];
+        run_rescore(r, slot);
+    }
+}
+
+void run_lift_exceptions(struct run *r)
+{
+    const struct exceptions x = r->special;
+    r->special = (struct exceptions){.own = SLOT_NONE};
+    for (size_t i = 0; i < x.n_penalty; i++) {
+        r->x->s.extra[x.penalty[i]] = x.extra[i];
+        r->x->s.inv_k[x.penalty[i]] = x.inv_k[i];
+        run_rescore(r, x.penalty[i]);
+    }
+    if (x.own == SLOT_NONE)
+        return;
+    update_row_scores(r, x.own);
+    run_rescore(r, x.own);
+    run_exclude_if_full(r, x.own);
 }
 
 /* With spread the boosts change with every placement, so all feasible slots are looked at again. */
@@ -664,7 +703,7 @@ uint32_t run_best(struct run *r)
 {
     if (!r->n_spreads)
         return score_best(&r->x->s, r->l->cap);
-    bool alone = r->n_spreads == 1 && !r->x->s.has_affinities && !r->penalized;
+    bool alone = r->n_spreads == 1 && !r->x->s.has_affinities && !r->special.n_penalty;
     uint32_t best = alone ? best_of_due(r, &r->spreads[0]) : SLOT_NONE;
     return best == SLOT_NONE ? best_of_all(r) : best;
 }
@@ -706,7 +745,7 @@ static int run_init(struct run *r)
 int run_begin(struct run *r, struct ledger *l, struct scratch *x, struct arena *a,
               const struct place_input *in, struct task_group *g, struct err *err)
 {
-    *r = (struct run){.l = l, .x = x, .in = in, .group = g, .a = a};
+    *r = (struct run){.l = l, .x = x, .in = in, .group = g, .a = a, .special.own = SLOT_NONE};
     int e = feasible_new(in->job, g, &x->budget, err, &r->f);
     if (e == 0 && run_init(r) < 0)
         e = x->budget.state ? -E2BIG : err_set(err, -ENOMEM, "out of memory");

@@ -71,6 +71,19 @@ void scratch_free(struct scratch *x);
 /* Describes the exhausted budget, and forgets the results that it may have made wrong. */
 int scratch_budget_error(struct scratch *x, struct err *err);
 
+/* What is special about the slots of the request at hand. Between requests, nothing is. */
+#define PENALTY_MAX 8
+struct exceptions {
+    uint32_t preferred;              /* The request names it, or its data is there; SLOT_NONE */
+    uint32_t own;                    /* of the previous allocation that makes room; SLOT_NONE */
+    struct score_ask credit;         /* its room */
+    const struct allocation *yields; /* It gives up its ports and cores there too, or is NULL. */
+    bool credits_others;             /* The credit includes other allocations that are to stop. */
+    uint32_t penalty[PENALTY_MAX];   /* Earlier attempts have failed on these slots. */
+    float extra[PENALTY_MAX], inv_k[PENALTY_MAX]; /* what the penalty hides */
+    size_t n_penalty;
+};
+
 struct run {
     struct ledger *l;
     struct scratch *x;
@@ -84,7 +97,7 @@ struct run {
     int64_t cores, core_mhz;            /* reserved ones of all tasks; what one counted in `ask` */
     bool affinity_by_node;              /* an affinity names something unique */
     const struct reservation *reserved; /* The request at hand has it. It may be NULL. */
-    bool penalized;                     /* some slots are avoided for the request at hand */
+    struct exceptions special;
     struct spread_state *spreads;
     size_t n_spreads;
     struct value_counts *distinct;     /* beside f->distinct */
@@ -93,9 +106,15 @@ struct run {
     uint64_t node_steps;         /* The countable resources need this many steps to check a node. */
     void *demands[N_COUNTABLES]; /* Each row keeps the group's needs here. */
     uint8_t uses[N_COUNTABLES], any_uses; /* These are flags of enum countable_use. */
-    const struct allocation
-        *yielding; /* It gives up its items to the current request, or is NULL. */
 };
+
+static inline bool run_is_penalized(const struct run *r, uint32_t slot)
+{
+    for (size_t i = 0; i < r->special.n_penalty; i++)
+        if (r->special.penalty[i] == slot)
+            return true;
+    return false;
+}
 
 /* What an allocation needs on that slot: a reserved core counts as much as that node's are worth.
  * The next call changes it. */
@@ -116,7 +135,6 @@ bool run_charge_request(const struct run *r);
 int run_member(struct run *r, uint32_t slot, const char *group, int delta);
 /* The slot's room changed: score it again. */
 void run_rescore(struct run *r, uint32_t slot);
-void run_rescore_with(struct run *r, uint32_t slot, const struct score_ask *credit); /* as free */
 /* The same, after its countable resources have changed too. */
 void run_refresh(struct run *r, uint32_t slot);
 /* Takes a slot out for the rest of the run. */
@@ -136,13 +154,16 @@ uint16_t run_distinct_conflict(const struct run *r, uint32_t slot);
 const struct distinct_property *run_full_property(const struct run *r, uint32_t slot);
 /* Returns whether the request could use the slot if other jobs freed their resources. */
 bool run_lacks_only_resources(const struct run *r, uint32_t slot);
-/* Lets an allocation on the slot give up its items to the current request, or ends that (NULL). */
-void run_set_yielding(struct run *r, uint32_t slot, const struct allocation *x);
+/* Scores the slots of run.special apart, and as all others again. */
+void run_apply_exceptions(struct run *r);
+void run_lift_exceptions(struct run *r);
+/* Takes a slot out if its ports or cores have just gone to somebody. */
+void run_exclude_if_full(struct run *r, uint32_t slot);
 
 /* metric.c */
 struct alloc_metric *run_metric(struct run *r);
 int run_scores(struct run *r, struct alloc_metric *m, uint32_t chosen, size_t top,
-               const struct score_ask *credit, const uint32_t *penalty, size_t n_penalty);
+               const struct score_ask *credit);
 int run_classes(const struct run *r, struct arena *a, struct imap *to);
 const char *run_row_text(const struct run *r, size_t row, uint32_t slot);
 /* The group may run there, but there is no room or no port. */

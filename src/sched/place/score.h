@@ -23,6 +23,12 @@ struct score_ask {
     int32_t cpu, mem, disk;
 };
 
+static inline struct score_ask score_ask_of(struct capacity c)
+{
+    return (struct score_ask){ledger_clamp(c.cpu), ledger_clamp(c.memory_mb),
+                              ledger_clamp(c.disk_mb)};
+}
+
 /* Arrays as long as the ledger's, 64-byte aligned. */
 struct score_arrays {
     float *extra, *inv_k;
