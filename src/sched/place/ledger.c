@@ -636,8 +636,3 @@ bool ledger_usage(const struct ledger *l, const struct uuid *node_id, struct cap
     *ret_used = (struct capacity){l->used_cpu[i], l->used_mem[i], l->used_disk[i]};
     return true;
 }
-
-size_t ledger_nodes(const struct ledger *l)
-{
-    return l->n_nodes;
-}

@@ -73,4 +73,3 @@ size_t ledger_claims(const struct ledger *l);
 /* For tests and metrics; false when the node is unknown. */
 bool ledger_usage(const struct ledger *l, const struct uuid *node_id, struct capacity *ret_cap,
                   struct capacity *ret_used);
-size_t ledger_nodes(const struct ledger *l);

@@ -60,45 +60,43 @@ static int tally_flush(struct run *r, struct tally *t)
 
 static int tally_add(struct run *r, struct tally *t, const char *key, int64_t n)
 {
-    if (t->n && (t->key == key || streq(t->key, key))) {
-        t->n += n;
-        return 0;
-    }
-    int e = tally_flush(r, t);
+    if (t->n && t->key != key && !streq(t->key, key) && tally_flush(r, t) < 0)
+        return -ENOMEM;
     t->key = key;
-    t->n = n;
-    return e;
+    t->n += n;
+    return 0;
 }
 
 struct tallies {
     struct tally available, filtered, exhausted, class_filtered, class_exhausted;
 };
 
-static bool is_exhausted(uint16_t why)
+bool run_is_exhausted(const struct run *r, uint32_t slot)
 {
+    const uint16_t why = r->x->out[slot];
     return !why || (why >= OUT_COUNTABLE && !countables[why - OUT_COUNTABLE]->is_filter);
 }
 
-bool run_is_exhausted(const struct run *r, uint32_t slot)
+/* Counts `n` nodes of a computed class that have failed for the same reason. */
+static int count_failed(struct run *r, struct alloc_metric *m, struct tallies *t, uint32_t class,
+                        const char *reason, bool exhausted, int64_t n)
 {
-    return is_exhausted(r->x->out[slot]);
+    const char *name = r->x->class_node[class]->node_class;
+    const char *text = text_shorten(r->a, reason, SCHED_REASON_BYTES);
+    *(exhausted ? &m->nodes_exhausted : &m->nodes_filtered) += n;
+    if (!text || (!isempty(name) &&
+                  tally_add(r, exhausted ? &t->class_exhausted : &t->class_filtered, name, n) < 0))
+        return -ENOMEM;
+    return tally_add(r, exhausted ? &t->exhausted : &t->filtered, text, n);
 }
 
 static int count_slot(struct run *r, struct alloc_metric *m, struct tallies *t, uint32_t slot)
 {
-    uint16_t why = r->x->out[slot];
-    bool exhausted = is_exhausted(why);
-    if (!why && r->x->s.key[slot] > SCORE_NONE / 10)
-        return 0;
-    const char *text = text_shorten(r->a, run_why(r, slot), SCHED_REASON_BYTES);
-    const char *class = r->x->class_node[r->l->class_id[slot]]->node_class;
-    if (!text)
-        return 0;
-    ++*(exhausted ? &m->nodes_exhausted : &m->nodes_filtered);
-    if (!isempty(class) &&
-        tally_add(r, exhausted ? &t->class_exhausted : &t->class_filtered, class, 1) < 0)
-        return -ENOMEM;
-    return tally_add(r, exhausted ? &t->exhausted : &t->filtered, text, 1);
+    const bool fits = !r->x->out[slot] && r->x->s.key[slot] > SCORE_NONE / 10;
+    const char *reason = fits ? NULL : run_why(r, slot);
+    return reason
+               ? count_failed(r, m, t, r->l->class_id[slot], reason, run_is_exhausted(r, slot), 1)
+               : 0;
 }
 
 /* A class that failed as a whole is counted as a whole. */
@@ -116,26 +114,12 @@ static int count_class(struct run *r, struct alloc_metric *m, struct tallies *t,
     m->nodes_evaluated += n;
     if (tally_add(r, &t->available, nonull(node->datacenter), n) < 0)
         return -ENOMEM;
-    if (why == FEAS_OK)
-        return 0;
-    m->nodes_filtered += n;
-    if (!isempty(node->node_class) && tally_add(r, &t->class_filtered, node->node_class, n) < 0)
-        return -ENOMEM;
-    const char *text = text_shorten(r->a, r->f->reasons[why], SCHED_REASON_BYTES);
-    return text ? tally_add(r, &t->filtered, text, n) : -ENOMEM;
+    return why == FEAS_OK ? 0 : count_failed(r, m, t, class, r->f->reasons[why], false, n);
 }
 
-static bool counted_by_class(const struct run *r, uint32_t slot)
+bool run_class_suits(const struct run *r, uint32_t slot)
 {
-    return r->x->out[slot] == OUT_NOT_READY || r->by_class[r->l->class_id[slot]] != FEAS_OK;
-}
-
-static int count_slots(struct run *r, struct alloc_metric *m, struct tallies *t)
-{
-    for (uint32_t i = 0; i < r->l->n; i++)
-        if (!counted_by_class(r, i) && count_slot(r, m, t, i) < 0)
-            return -ENOMEM;
-    return 0;
+    return r->x->out[slot] != OUT_NOT_READY && r->by_class[r->l->class_id[slot]] == FEAS_OK;
 }
 
 static struct tallies tallies_of(struct alloc_metric *m)
@@ -185,8 +169,9 @@ static int count_all(struct run *r, struct alloc_metric *m)
     if (!m->nodes_evaluated && name_empty_datacenters(r, m) < 0)
         return -ENOMEM;
     bool all_usable = m->nodes_evaluated - m->nodes_filtered == score_usable(&r->x->s, r->l->cap);
-    if (!all_usable && count_slots(r, m, &t) < 0)
-        return -ENOMEM;
+    for (uint32_t i = 0; !all_usable && i < r->l->n; i++)
+        if (run_class_suits(r, i) && count_slot(r, m, &t, i) < 0)
+            return -ENOMEM;
     return finish_tallies(r, &t);
 }
 
@@ -209,10 +194,8 @@ int run_add_reason(struct run *r, struct alloc_metric *m, uint32_t slot)
     struct tallies t = tallies_of(m);
     m->nodes_evaluated++;
     m->nodes_in_pool++;
-    if (tally_add(r, &t.available, nonull(r->l->nodes[slot]->datacenter), 1) < 0 ||
-        count_slot(r, m, &t, slot) < 0)
-        return -ENOMEM;
-    return finish_tallies(r, &t);
+    const int e = tally_add(r, &t.available, nonull(r->l->nodes[slot]->datacenter), 1);
+    return e ?: count_slot(r, m, &t, slot) ?: finish_tallies(r, &t);
 }
 
 static int add_score(struct run *r, struct alloc_metric *m, uint32_t slot,
@@ -259,47 +242,27 @@ int run_scores(struct run *r, struct alloc_metric *m, uint32_t chosen, size_t to
     return e;
 }
 
-static int64_t class_ok(const struct run *r, const struct node_class *c)
-{
-    return r->by_class[c->id] == FEAS_OK;
-}
-
-static bool class_seen(const struct run *r, const struct node_class *c)
-{
-    return c->id < r->x->class_cap && r->x->class_n[c->id];
-}
-
-/* The ledger's list is in the map's order. */
-static int fresh_classes(const struct run *r, struct arena *a, struct imap *to)
-{
-    const struct ledger *l = r->l;
-    to->items = arena_array(a, struct ikv, l->class_list.n + 1);
-    if (!to->items)
-        return -ENOMEM;
-    for (size_t i = 0; i < l->class_list.n; i++) {
-        const struct node_class *c = l->class_list.items[i];
-        if (!class_seen(r, c))
-            continue;
-        if (to->n && streq(to->items[to->n - 1].key, c->text))
-            to->items[to->n - 1].value |= class_ok(r, c);
-        else
-            to->items[to->n++] = (struct ikv){arena_strdup(a, c->text), class_ok(r, c)};
-    }
-    return 0;
-}
-
+/* The ledger's list is in the map's order, so the first group's classes are merely appended. */
 int run_classes(const struct run *r, struct arena *a, struct imap *to)
 {
-    if (!to->n)
-        return fresh_classes(r, a, to);
+    const bool appends = !to->n;
+    if (appends && !(to->items = arena_array(a, struct ikv, r->l->class_list.n + 1)))
+        return -ENOMEM;
     for (size_t i = 0; i < r->l->class_list.n; i++) {
         const struct node_class *c = r->l->class_list.items[i];
-        int64_t known;
-        if (!class_seen(r, c) || (imap_get(to, c->text, &known) && (known || !class_ok(r, c))))
+        if (c->id >= r->x->class_cap || !r->x->class_n[c->id])
             continue;
-        const char *key = arena_strdup(a, c->text);
-        if (!key || imap_set(a, to, key, class_ok(r, c)) < 0)
-            return -ENOMEM;
+        const int64_t is_ok = r->by_class[c->id] == FEAS_OK;
+        int64_t known;
+        if (appends && to->n && streq(to->items[to->n - 1].key, c->text)) {
+            to->items[to->n - 1].value |= is_ok;
+        } else if (appends) {
+            to->items[to->n++] = (struct ikv){arena_strdup(a, c->text), is_ok};
+        } else if (!imap_get(to, c->text, &known) || (is_ok && !known)) {
+            const char *key = arena_strdup(a, c->text);
+            if (!key || imap_set(a, to, key, is_ok) < 0)
+                return -ENOMEM;
+        }
     }
     return 0;
 }

@@ -166,6 +166,8 @@ int run_scores(struct run *r, struct alloc_metric *m, uint32_t chosen, size_t to
                const struct score_ask *credit);
 int run_classes(const struct run *r, struct arena *a, struct imap *to);
 const char *run_row_text(const struct run *r, size_t row, uint32_t slot);
+/* The node may be used, and its computed class is feasible. */
+bool run_class_suits(const struct run *r, uint32_t slot);
 /* The group may run there, but there is no room or no port. */
 bool run_is_exhausted(const struct run *r, uint32_t slot);
 int run_explain(struct run *r, struct alloc_metric *m); /* It adds the details of each row. */

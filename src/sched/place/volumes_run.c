@@ -213,8 +213,7 @@ static int volumes_explain(struct run *r, struct alloc_metric *m)
     struct reasons all = {.n = 0};
     int e = 0;
     for (uint32_t i = 0; e == 0 && i < r->l->n; i++) {
-        if (r->x->out[i] == OUT_NOT_READY || r->by_class[r->l->class_id[i]] != FEAS_OK ||
-            !r->x->out[i])
+        if (!r->x->out[i] || !run_class_suits(r, i))
             continue;
         struct volume_conflict c = run_volume_conflict(r, i);
         if (c.why)

@@ -729,10 +729,10 @@ static void nodes_come_go_and_change(void **state)
     feed(w);
     struct allocation *x = fx_alloc(w->a, w->job, 1, 0);
     ledger_alloc(w->ledger, NULL, x);
-    assert_int_equal(ledger_nodes(w->ledger), 3);
+    assert_int_equal(w->ledger->n_nodes, 3);
     for (unsigned i = 0; i < 3; i++)
         ledger_node(w->ledger, &w->nodes[i]->id, NULL);
-    assert_int_equal(ledger_nodes(w->ledger), 0);
+    assert_int_equal(w->ledger->n_nodes, 0);
     struct capacity cap, used;
     assert_false(ledger_usage(w->ledger, &w->nodes[0]->id, &cap, &used));
     /* the slot of a node with allocations stays until they are gone */
