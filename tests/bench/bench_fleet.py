@@ -2,17 +2,21 @@
 # SPDX-License-Identifier: Apache-2.0
 """Measures one server's CPU time and memory with thousands of simulated nodes.
 
-  tests/bench/bench_fleet.py [--previous NOMAD] [--rounds N] [costs|million]...
+  tests/bench/bench_fleet.py [--previous NOMAD] [--rounds N] [costs|drains|million]...
 
 `costs` registers 5,000 nodes and runs 10,000 allocations, beside an earlier release if one is
-given. `million` runs a million allocations on 10,000 nodes.
+given. `drains` drains 500 of those nodes at once, also beside an earlier release.
+`million` runs a million allocations on 10,000 nodes.
 """
 
 import argparse
 import shutil
 import statistics
 import time
+from collections import Counter
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 
 import bench_servers
 from bench_servers import OPTIONS, Load, Server, job, load, row, say
@@ -62,16 +66,58 @@ def measure_costs(binary: str, attribute: str) -> tuple[float, ...]:
     return *cpu, (idle[1] - empty[1]) / 5000, (busy[1] - idle[1]) / 10000
 
 
-def costs() -> None:
+def measure_drains(binary: str) -> tuple[float, float]:
+    """400 jobs of 100 instances fill 4,000 nodes, so the drains move 5,000 allocations."""
+    server = start_server(binary)
+    fleet = start_fleet(server, 5000, CLIENTS["this release"])
+    for number in range(400):
+        body = job(f"job-{number}", 100)
+        body["Job"]["TaskGroups"][0]["Tasks"][0]["Resources"]["CPU"] = 9900
+        server.http("POST", "/v1/jobs", body)
+    fleet.wait("running", 40000)
+    bench_servers.wait_until(
+        lambda: all(d["Status"] == "successful" for d in server.get("/v1/deployments")),
+        120,
+        "end of the deployments",
+    )
+    used = Counter(a["NodeID"] for a in server.get("/v1/allocations?task_states=false"))
+    drained = sorted(used)[:: len(used) // 500][:500]
+    time.sleep(AFTERMATH)
+    before = server.cpu(), time.monotonic()
+    for node in drained:
+        server.http("POST", f"/v1/node/{node}/drain", {"DrainSpec": {"Deadline": 3600 * 10**9}})
+    fleet.wait("running", 40000 + sum(used[node] for node in drained), 120)
+    for node in drained:
+        is_drained = partial(lambda path: not server.get(path)["Drain"], f"/v1/node/{node}")
+        bench_servers.wait_until(is_drained, 60, "end of a drain")
+    time.sleep(AFTERMATH)
+    figures = (server.cpu() - before[0]) * 1e3, time.monotonic() - before[1]
+    assert not fleet.report()["errors"], "the server has refused a request"
+    fleet.stop()
+    server.kill()
+    shutil.rmtree(server.dir)
+    return figures
+
+
+def compare(measure: Callable[[str], tuple[float, ...]], names: tuple[str, ...]) -> None:
     binaries = [binary for binary in (f"{OPTIONS.build}/nomad", OPTIONS.previous) if binary]
+    rounds = [[measure(b) for b in binaries] for _ in range(OPTIONS.rounds)]
+    for i, name in enumerate(names):
+        ours, theirs = (statistics.median(r[side][i] for r in rounds) for side in (0, -1))
+        ratio = statistics.median(r[0][i] / r[-1][i] for r in rounds)
+        note = f"previous: {theirs:.2f}, ratio {ratio:.2f}" if OPTIONS.previous else ""
+        row(name, f"{ours:.2f}", note)
+
+
+def costs() -> None:
     for client, attribute in CLIENTS.items():
-        rounds = [[measure_costs(b, attribute) for b in binaries] for _ in range(OPTIONS.rounds)]
         say(f"with clients of {client}; load {load()}")
-        for i, name in enumerate(FIGURES):
-            ours, theirs = (statistics.median(r[side][i] for r in rounds) for side in (0, -1))
-            ratio = statistics.median(r[0][i] / r[-1][i] for r in rounds)
-            note = f"previous: {theirs:.2f}, ratio {ratio:.2f}" if OPTIONS.previous else ""
-            row(name, f"{ours:.2f}", note)
+        compare(partial(measure_costs, attribute=attribute), FIGURES)
+
+
+def drains() -> None:
+    say(f"drain 500 of 5,000 nodes at once; load {load()}")
+    compare(measure_drains, ("CPU time, ms", "duration, s"))
 
 
 def million() -> None:
@@ -108,4 +154,4 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--previous", help="the binary of an earlier release")
     parser.add_argument("--count", type=int, default=1000, help="of each job in `million`")
-    bench_servers.run_scenes(parser, {"costs": costs, "million": million})
+    bench_servers.run_scenes(parser, {"costs": costs, "drains": drains, "million": million})

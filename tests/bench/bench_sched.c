@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "sched/place/placer.h"
+#include "sched/reconcile/reconcile.h"
 
 struct fleet {
     struct arena *a;

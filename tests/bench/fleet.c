@@ -106,7 +106,7 @@ static struct allocation *report_of(struct arena *a, const struct client *m,
     s->finished_at = ends ? s->started_at : 0;
     add_start_events(a, s);
     omap_set(a, &u->task_states, "main", s);
-    if (!ends && !uuid_is_zero(&x->deployment_id)) {
+    if (!ends && (!uuid_is_zero(&x->deployment_id) || !uuid_is_zero(&x->previous_allocation))) {
         u->deployment_status = model_new(&alloc_deployment_status_schema, a);
         u->deployment_status->healthy = 1;
         u->deployment_status->timestamp = s->started_at;

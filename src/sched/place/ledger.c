@@ -265,6 +265,12 @@ static void set_capacity(struct ledger *l, uint32_t slot, const struct node *n)
     set_allocs(l, slot, l->allocs[slot], ledger_clamp(n->max_allocs));
 }
 
+const struct node *ledger_get_node(const struct ledger *l, const struct uuid *id)
+{
+    const uint32_t slot = ledger_slot(l, id);
+    return slot == SLOT_NONE ? NULL : l->nodes[slot];
+}
+
 int ledger_node(struct ledger *l, const struct uuid *id, const struct node *node)
 {
     const uint32_t slot = node ? slot_make(l, id) : ledger_slot(l, id);

@@ -131,7 +131,7 @@ static int switch_run(struct call *c, struct job *job, struct task_group *g, boo
     if (e < 0)
         return e;
     c->placed_in_run = 0;
-    c->metric = run_metric(&c->run);
+    c->metric = c->in->is_query ? model_new(&alloc_metric_schema, c->a) : run_metric(&c->run);
     return c->metric ? 0 : -ENOMEM;
 }
 
@@ -574,26 +574,43 @@ static int place_at_disk(struct call *c, const struct place_request *q)
     return MIN(e, 0);
 }
 
-static int try_all_ways(struct call *c, const struct place_request *q)
-{
-    int e = q->first_choice ? place_on_choices(c, *q) : 0;
-    if (e == 0)
-        e = q->terms ? place_with_vacancies(c, q) : place_version(c, q, ATTEMPT_MAIN);
-    return e == 0 && q->fallback ? place_version(c, q->fallback, ATTEMPT_FALLBACK) : e;
-}
-
-static int bind_to_reservation(struct call *c, const struct reservation *r)
+static int use_only(struct call *c, const struct uuid *node_id, bool may_be_ineligible)
 {
     const struct ledger *l = c->p->l;
-    const uint32_t slot = ledger_slot(l, &r->node_id);
-    const struct node *n = slot == SLOT_NONE ? NULL : l->nodes[slot];
+    const struct node *n = ledger_get_node(l, node_id);
+    const uint32_t slot = ledger_slot(l, node_id);
     uint8_t *only = arena_array(c->a, uint8_t, l->cap + 1);
     if (only && n)
-        only[slot] =
-            l->ready[slot] || (r->has_volumes && c->in->has_move_format && n->status == NODE_READY);
+        only[slot] = l->ready[slot] || (may_be_ineligible && n->status == NODE_READY);
     c->usable = only;
     c->n_bound++;
     return only ? 0 : -ENOMEM;
+}
+
+/* A move has chosen its node already. A run for that node alone is much cheaper than one for all,
+ * unless many requests would share that. */
+static int place_as_planned(struct call *c, struct place_request q)
+{
+    enum { FEW_REQUESTS = 4 };
+    if (c->in->is_query)
+        q.node = q.first_choice;
+    else if (c->reserved && !q.node && !q.first_choice && !q.terms)
+        q.node = ledger_get_node(c->p->l, &c->reserved->node_id);
+    else
+        return 0;
+    if (!q.node || c->usable || c->in->n_requests > FEW_REQUESTS)
+        return 0;
+    const int e = use_only(c, &q.node->id, false) ?: place_version(c, &q, ATTEMPT_TRIAL);
+    c->usable = NULL;
+    return e;
+}
+
+static int try_all_ways(struct call *c, const struct place_request *q)
+{
+    int e = place_as_planned(c, *q) ?: q->first_choice ? place_on_choices(c, *q) : 0;
+    if (e == 0)
+        e = q->terms ? place_with_vacancies(c, q) : place_version(c, q, ATTEMPT_MAIN);
+    return e == 0 && q->fallback ? place_version(c, q->fallback, ATTEMPT_FALLBACK) : e;
 }
 
 /* Tells the run that the hold has been lifted (-1) or restored (1). */
@@ -618,7 +635,8 @@ static int note_hold(struct call *c, const struct hold *h, int sign)
 static int place_reserved(struct call *c, const struct place_request *q, struct hold *h)
 {
     const struct reservation *r = h->reservation;
-    if (r->is_binding && !c->in->is_query && bind_to_reservation(c, r) < 0)
+    if (r->is_binding && !c->in->is_query &&
+        use_only(c, &r->node_id, r->has_volumes && c->in->has_move_format) < 0)
         return -ENOMEM;
     c->reserved = r;
     hold_lift(c->p->l, h);

@@ -110,7 +110,7 @@ int room_find(struct placer *p, struct arena *a, struct room_query *q, struct bu
     *ret = (struct room_answer){0};
     const int r = q->nodes.n ? search_nodes(&s) : place_member(&s, q->members, NULL, NULL);
     if (r > 0 && !q->nodes.n && q->members->placed)
-        ret->node = s.ledger->nodes[ledger_slot(s.ledger, &q->members->placed->node_id)];
+        ret->node = ledger_get_node(s.ledger, &q->members->placed->node_id);
     if (r < 0)
         placer_undo_queries(p, mark, NULL);
     return MIN(r, 0);

@@ -711,6 +711,14 @@ uint32_t run_best(struct run *r)
 /* All as if the cores were worth what the first node's are, then the nodes where they are not. */
 static void score_first(struct run *r)
 {
+    const uint8_t *first =
+        r->in->usable && !r->n_spreads ? memchr(r->in->usable, 1, r->l->cap) : NULL;
+    const size_t slot = first ? (size_t)(first - r->in->usable) : 0;
+    if (first && !memchr(first + 1, 1, r->l->cap - slot - 1)) { /* Only one node may be used. */
+        score_none(&r->x->s, r->l->cap);
+        run_rescore(r, (uint32_t)slot);
+        return;
+    }
     if (r->cores && r->l->n)
         run_ask(r, 0);
     int64_t mhz = r->core_mhz;

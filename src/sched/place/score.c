@@ -202,6 +202,15 @@ clones int64_t score_usable(const struct score_arrays *s, size_t cap)
     return sum;
 }
 
+clones void score_none(const struct score_arrays *s, size_t cap)
+{
+    const vf none = splat(SCORE_NONE);
+    for (size_t i = 0; i < cap; i += LANES)
+        memcpy(&s->key[i], &none, sizeof(none));
+    for (size_t i = 0; i < cap / SCORE_BLOCK; i++)
+        s->block[i] = SCORE_NONE;
+}
+
 clones uint32_t score_best(const struct score_arrays *s, size_t cap)
 {
     size_t n = cap / SCORE_BLOCK, block = 0, k = 0;

@@ -42,6 +42,8 @@ struct score_arrays {
 
 /* All keys of slots 0 .. ledger cap - 1 and the block maxima. */
 void score_all(const struct ledger *l, const struct score_ask *ask, const struct score_arrays *s);
+/* Gives all slots the key SCORE_NONE. */
+void score_none(const struct score_arrays *s, size_t cap);
 /* One slot and its block again, as if `credit` were free there (NULL: nothing). */
 void score_slot(const struct ledger *l, const struct score_ask *ask, const struct score_arrays *s,
                 uint32_t slot, const struct score_ask *credit);

@@ -81,7 +81,7 @@ void drain_want_moves(struct move_pass *p, struct drained_node *d)
     struct state_iter it;
     d->is_empty = !has_claims;
     state_allocs_by_node(&it, p->snap, &n->id);
-    for (const struct allocation *x; (x = state_next(&it)); p->out->visited++) {
+    for (const struct allocation *x; (x = state_next(&it)); p->allocs_read++) {
         const bool reschedules = !is_forced && must_reschedule_now(p, x);
         if (reschedules)
             pass_mark(p, MARK_RESCHEDULE, x, TRIGGER_NODE_DRAIN);

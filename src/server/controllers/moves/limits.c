@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/controllers/moves/limits.h"
 
+#include "sched/place/placer.h"
 #include "server/controllers/rebalance.h"
 
 struct group_limit {
@@ -9,9 +10,10 @@ struct group_limit {
     const struct allocation *newest;
 };
 
+/* The ledger finds a node several times faster than the snapshot. */
 static enum standing standing_of(const struct move_pass *p, const struct allocation *x)
 {
-    return alloc_standing(x, state_get_node(p->snap, &x->node_id));
+    return alloc_standing(x, ledger_get_node(placer_ledger(p->placer), &x->node_id));
 }
 
 bool alloc_awaits_verdict(const struct move_pass *p, const struct allocation *x)
@@ -73,7 +75,7 @@ struct job_facts *job_facts_of(struct move_pass *p, const struct job *j)
         return memset(&none, 0, sizeof(none));
     f->has_one_version = true;
     state_allocs_by_job(&it, p->snap, j->ns, j->id);
-    for (const struct allocation *x; (x = state_next(&it)); p->out->visited++) {
+    for (const struct allocation *x; (x = state_next(&it)); p->allocs_read++) {
         if (x->desired_status != ALLOC_RUN || x->job_create_index != j->create_index)
             continue;
         count_alloc(p, f, x);

@@ -237,6 +237,7 @@ static int run_pass(void *placer, struct arena *a, const struct snap *snap, nsec
     moves_commit(&p);
     OBJS_FOR (const struct drained_node, d, drains)
         drain_finish(&p, d);
+    ret->visited += p.allocs_read / 16;
     return end_pass(&p);
 }
 
@@ -252,9 +253,11 @@ int moves_preview(struct placer *placer, struct arena *a, const struct snap *sna
     const struct objs drains = want_moves_of_drains(&p);
     advance_moves(&p, &plans);
     /* A later pass finds the distinct places and the quota that the other moves give up. */
-    OBJS_FOR (struct active_move, am, p.moves)
-        if (move_is_stuck(&am->m))
+    OBJS_FOR (struct active_move, am, p.moves) {
+        const struct budget *b = move_is_stuck(&am->m) ? pass_budget(&p, am->m.ns) : NULL;
+        if (b && !b->state)
             move_advance(&p, am);
+    }
     map_free(&plans.awaited);
     *ret = (struct drain_preview){
         p.moves, drains.n ? ((struct drained_node *)drains.items[0])->volumes : (struct objs){0}};

@@ -51,6 +51,7 @@ struct move_pass {
     const struct node *preview; /* A dry run has this node instead of the stored one. */
     struct budget_cancel cancel;
     int error;
+    size_t allocs_read; /* Reading one costs much less than the objects in `out->visited`. */
 
     struct objs moves;
     struct map by_id;
