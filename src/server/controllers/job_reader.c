@@ -9,7 +9,8 @@
 static const struct node *find_node(void *ctx, const struct uuid *id)
 {
     struct job_reader *r = ctx;
-    return state_get_node(r->snap, id);
+    const struct node **n = &r->nodes[id->b[0]];
+    return *n && uuid_eq(&(*n)->id, id) ? *n : (*n = state_get_node(r->snap, id));
 }
 
 static bool is_open(void *ctx, const struct uuid *eval_id)

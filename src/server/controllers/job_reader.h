@@ -8,8 +8,9 @@ struct job_reader {
     struct arena *arena;
     const struct snap *snap;
     const struct evaluation *eval;
-    struct job *job; /* It is NULL if the job was purged. */
-    uint8_t format;  /* All servers read this format of the log. */
+    struct job *job;               /* It is NULL if the job was purged. */
+    uint8_t format;                /* All servers read this format of the log. */
+    const struct node *nodes[256]; /* It caches nodes by the first byte of their IDs. */
 };
 
 /* Completes an input that has its time, its seed and its cancellation. The input refers to the

@@ -40,15 +40,15 @@ static void count_alloc(struct move_pass *p, struct job_facts *f, const struct a
     g->newest = !g->newest || x->job_version > g->newest->job_version ? x : g->newest;
     if (alloc_terminal(x) || alloc_is_canary(x))
         return;
-    const struct active_move *am = map_get(&p->owners, uuid_key(&x->id));
-    const struct allocation *other = map_get(&f->by_name, str_of(x->name));
-    if (!other || other->create_index < x->create_index)
-        pass_check(p, map_put(&f->by_name, str_of(x->name), (void *)x, NULL));
+    const enum standing s = standing_of(p, x);
+    const struct active_move *am = s != STANDING_SERVING || alloc_should_migrate(x)
+                                       ? map_get(&p->owners, uuid_key(&x->id))
+                                       : NULL;
     f->has_moving_alloc |= is_leaving(x);
     if (is_leaving(x))
         g->count.starting++;
     else
-        availability_add(&g->count, standing_of(p, x), am);
+        availability_add(&g->count, s, am);
     g->offered += alloc_should_migrate(x) && am && am->m.step == MOVE_PLANNED;
 }
 
@@ -159,6 +159,21 @@ bool limit_offer(struct move_pass *p, const struct member *x, bool stops)
 
 /* --- replacements --- */
 
+const struct allocation *job_alloc_named(struct move_pass *p, const struct job *j, const char *name)
+{
+    struct map *names = &job_facts_of(p, j)->by_name;
+    struct state_iter it;
+    const bool is_known = names->n;
+    state_allocs_by_job(&it, p->snap, j->ns, j->id);
+    for (const struct allocation *x; !is_known && !p->error && (x = state_next(&it));) {
+        const struct allocation *other = map_get(names, str_of(x->name));
+        if (!alloc_terminal(x) && !alloc_is_canary(x) && x->job_create_index == j->create_index &&
+            (!other || other->create_index < x->create_index))
+            pass_check(p, map_put(names, str_of(x->name), (void *)x, NULL));
+    }
+    return map_get(names, str_of(name));
+}
+
 static const struct allocation *find_on_target(struct move_pass *p, const struct active_move *am,
                                                const struct member *x)
 {
@@ -182,7 +197,7 @@ const struct allocation *member_successor(struct move_pass *p, const struct acti
     const struct allocation *next =
         x->alloc ? state_get_alloc(p->snap, &x->alloc->next_allocation) : NULL;
     if (!next || alloc_terminal(next))
-        next = map_get(&job_facts_of(p, x->job)->by_name, str_of(x->instance->name));
+        next = job_alloc_named(p, x->job, x->instance->name);
     return next != x->alloc ? next : NULL;
 }
 

@@ -237,7 +237,7 @@ static int run_pass(void *placer, struct arena *a, const struct snap *snap, nsec
     moves_commit(&p);
     OBJS_FOR (const struct drained_node, d, drains)
         drain_finish(&p, d);
-    ret->visited += p.allocs_read / 16;
+    ret->visited += p.allocs_read / 8;
     return end_pass(&p);
 }
 
