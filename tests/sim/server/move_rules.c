@@ -25,15 +25,14 @@ static bool is_drains_mark(const struct command *c)
 }
 
 /* The controller may have read the node or the job before their last change. */
-static bool allows_downtime(const struct world *w, const struct snap *snap,
-                            const struct allocation *x)
+static bool allows_downtime(const struct snap *snap, nsec_t now, const struct allocation *x)
 {
     const struct node *n = state_get_node(snap, &x->node_id);
     const struct job *j = state_get_job(snap, x->ns, x->job_id);
-    const nsec_t recently = w->v.now - 5 * NSEC_SEC;
+    const nsec_t recently = now - 5 * NSEC_SEC;
     if (!n || !n->drain || n->last_drain->updated_at > recently || j->submit_time > recently)
         return true;
-    return drain_is_expired(n->drain, w->v.env.latest) || n->drain->allows_downtime == 1;
+    return drain_is_expired(n->drain, now) || n->drain->allows_downtime == 1;
 }
 
 /* These marks stop an allocation whether or not it can be replaced. */
@@ -43,7 +42,7 @@ static void check_marks(struct world *w, const struct snap *snap, const struct c
         const struct allocation *x = state_get_alloc(snap, &c->alloc_transition.ids.items[i]);
         if (x && !alloc_terminal(x) && alloc_should_migrate(x) &&
             alloc_migrate_mode(x) <= MIGRATE_WITHIN_LIMIT && is_wanted_service(snap, x) &&
-            !alloc_is_canary(x) && !has_reservation(snap, x) && !allows_downtime(w, snap, x))
+            !alloc_is_canary(x) && !has_reservation(snap, x) && !allows_downtime(snap, c->now, x))
             world_fail(w, "moves: %s is marked to stop without a reservation", x->name);
     }
 }
