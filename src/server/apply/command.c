@@ -219,7 +219,8 @@ RECORD(root_keys, EVALS,
 RECORD(volume, EVALS, F(96, volume.op, "Op", NULL, FT_ENUM, B, .texts = &volume_ops),
        F(97, volume.object, "Volume", NULL, FT_OBJ, B, .sub = &volume_schema),
        F(98, volume.region, "Region", NULL, FT_STR, B),
-       F(99, volume.force, "Force", NULL, FT_BOOL, B));
+       F(99, volume.force, "Force", NULL, FT_BOOL, B),
+       F(100, volume.companions, "Companions", NULL, FT_OBJS, B, .sub = &volume_schema));
 RECORD(volume_claim, EVALS, F(100, volume_claim.dead, "DeadClaims", NULL, FT_UUIDS, B));
 RECORD(deployment_change, EVALS, F(65, deployment.versions_kept, "VersionsKept", NULL, FT_UINT, B),
        F(113, deployment.id, "ID", NULL, FT_UUID, B),

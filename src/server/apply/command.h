@@ -291,7 +291,8 @@ struct command {
         struct {
             int32_t op; /* enum volume_op */
             struct volume *object;
-            const char *region; /* The local region, which selects the quota limits. */
+            struct objs companions; /* Since format 14, these volumes arrive with `object`. */
+            const char *region;     /* The local region, which selects the quota limits. */
             bool force; /* Allocations that were lost with the node do not count as users. */
         } volume;
         struct {

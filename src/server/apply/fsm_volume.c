@@ -359,6 +359,20 @@ static void forget_copy(struct fsm_apply *f, const struct volume *old)
     state_upsert_volume(f->st, &now);
 }
 
+/* The volumes of a move arrive together or not at all. */
+static void store_with_companions(struct fsm_apply *f, const struct volume *old, struct volume *v)
+{
+    const struct objs companions = f->cmd->volume.companions;
+    OBJS_FOR (const struct volume, each, companions) {
+        const struct volume *stored = state_get_volume(f->snap, &each->id);
+        if (!stored || !is_valid_move(stored, each))
+            fsm_refuse(f, 409, "host volume %s is no longer being moved", UUID_Z(&each->id));
+    }
+    store_volume(f, old, v);
+    OBJS_FOR (struct volume, each, companions)
+        store_volume(f, state_get_volume(f->snap, &each->id), each);
+}
+
 void fsm_volume(struct fsm_apply *f)
 {
     struct volume *v = f->cmd->volume.object;
@@ -379,7 +393,7 @@ void fsm_volume(struct fsm_apply *f)
     else if (op == VOLUME_OP_FOUND)
         store_found(f, old, v);
     else
-        store_volume(f, old, v);
+        store_with_companions(f, old, v);
     if (op == VOLUME_OP_SET && !f->result->code)
         fsm_put_evals(f);
 }

@@ -104,6 +104,8 @@ static void on_applied(void *ctx, int r, const struct fsm_result *res)
 {
     struct work *w = ctx;
     bool first = is_first_entry(w);
+    while (w->companions.n)
+        on_applied(w->companions.items[--w->companions.n], r, res);
     if (r == -ENOTCONN && first && w->call) {
         struct rpc_call *call = take_ptr(w->call);
         struct server *s = w->s;
@@ -176,6 +178,9 @@ static int send_command(struct work *w, enum volume_op op, struct volume *v, env
         c->now = server_stamp(s);
         c->volume.op = (int32_t)op;
         c->volume.object = v;
+        OBJS_FOR (const struct work, other, w->companions)
+            if (objs_add(w->arena, &c->volume.companions, other->v) < 0)
+                return -ENOMEM;
         c->volume.region = s->o->region;
         c->volume.force = w->o.force || w->code; /* A volume whose creation failed has no users. */
         const bool may_arrive = op == VOLUME_OP_SET && s->env->command_version >= 6;
@@ -198,9 +203,7 @@ static void propose_volume(struct work *w, enum volume_op op, struct volume *v)
         server_refuse(call, r);
         return;
     }
-    set_error(w, 500, log_error_text(r));
-    w->step = STEP_END;
-    volume_work_continue(w);
+    on_applied(w, r, NULL);
 }
 
 static void propose_op(struct work *w, enum volume_op op)
@@ -490,8 +493,16 @@ static void call_node(struct work *w, const char *method)
         on_leader_confirmed(w, r);
 }
 
-/* The volumes of a move change nodes only once all of them have been copied, so that a failed
- * transfer does not part them. */
+static void prepare_commit(struct work *w)
+{
+    w->step = STEP_COMMIT;
+    w->v->unfinished = w->v->failure = NULL;
+    w->v->failing_since = 0;
+    w->v->from_node = w->v->failed_node = (struct uuid){0};
+}
+
+/* The volumes of a move change nodes in one entry, once all of them have been copied, so that no
+ * failure parts them. Earlier formats need an entry for each. */
 static void commit_together(struct work *w)
 {
     struct server *s = w->s;
@@ -511,11 +522,14 @@ static void commit_together(struct work *w)
     }
     OBJS_FOR (const struct move_volume, each, all) {
         struct work *other = volume_work_find(s, &each->id);
-        if (other && other->step == STEP_AWAIT_OTHERS) {
-            other->step = STEP_COMMIT;
+        if (!other || other == w || other->step != STEP_AWAIT_OTHERS)
+            continue;
+        prepare_commit(other);
+        if (s->env->command_version < MOVE_FORMAT || objs_add(w->arena, &w->companions, other) < 0)
             volume_work_continue(other);
-        }
     }
+    w->step = STEP_COMMIT;
+    volume_work_continue(w);
 }
 
 /* A caller gets the error in its response. A controller's error is stored for `volume status`, once
@@ -572,9 +586,7 @@ void volume_work_continue(struct work *w)
         commit_together(w);
         break;
     case STEP_COMMIT:
-        w->v->unfinished = w->v->failure = NULL;
-        w->v->failing_since = 0;
-        w->v->from_node = w->v->failed_node = (struct uuid){0};
+        prepare_commit(w);
         propose_op(w, VOLUME_OP_SET);
         break;
     case STEP_ABORT_MOVE:

@@ -44,6 +44,7 @@ struct work {
     void (*done)(struct rpc_call *call, const struct volume *v);
     size_t snapshot;           /* The number of snapshots that STEP_FILL has copied. */
     struct uuid copy_on;       /* The node with the copy to delete, or zero. */
+    struct objs companions;    /* Its commit is also that of these works. */
     struct volume *before;     /* The record that STEP_RELEASE restores, or NULL. */
     int64_t inode, birth_time; /* They identify the directory on the volume's own node. */
     bool keep_data;            /* The copy may be that same directory. */

@@ -70,10 +70,30 @@ static void check_stops(struct world *w, const struct snap *snap, const struct c
     }
 }
 
+static void check_volumes_together(struct world *w, const struct snap *snap)
+{
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_MOVES);
+    for (const struct move *m; (m = state_next(&it));) {
+        size_t arrived = 0, left = 0;
+        OBJS_FOR (const struct move_volume, each, m->volumes) {
+            const struct volume *v = state_get_volume(snap, &each->id);
+            const bool has_arrived =
+                v && uuid_eq(&v->node_id, &m->target_id) && !streq(v->unfinished, VOLUME_MOVE);
+            arrived += has_arrived;
+            left += v && !has_arrived;
+        }
+        if (m->step == MOVE_COPYING && arrived && left)
+            world_fail(w, "moves: only some volumes of %.8s have arrived", UUID_Z(&m->id));
+    }
+}
+
 void check_moves(struct world *w, const struct snap *snap, const struct command *c)
 {
     if (c->type == CMD_ALLOC_TRANSITION)
         check_marks(w, snap, c);
+    if (c->type == CMD_VOLUME)
+        check_volumes_together(w, snap);
     if (c->type == CMD_PLAN)
         check_stops(w, snap, c);
 }
