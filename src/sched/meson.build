@@ -47,6 +47,7 @@ sched_lib = static_library(
   'reconcile/distinct.c',
   'reconcile/failed.c',
   'reconcile/instances.c',
+  'reconcile/lists.c',
   'reconcile/migrate.c',
   'reconcile/names.c',
   'reconcile/outgoing.c',

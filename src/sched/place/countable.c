@@ -2,7 +2,7 @@
 #include "sched/place/countable.h"
 
 const struct countable *const countables[N_COUNTABLES] = {
-#define COUNTABLE(ID, row) &row,
+#define COUNTABLE(ID, row) &(row),
 #include "sched/place/countables.def"
 };
 

@@ -65,9 +65,9 @@ void hold_lift(struct ledger *l, struct hold *h)
 }
 
 /* Without memory, the hold stays lifted until its next change. */
-void hold_note_release(struct ledger *l, const struct uuid *placed)
+static void on_claim_released(struct ledger *l, const struct uuid *placed)
 {
-    struct hold *h = l->used_holds.n ? map_get(&l->used_holds, uuid_key(placed)) : NULL;
+    struct hold *h = map_get(&l->used_holds, uuid_key(placed));
     if (!h)
         return;
     hold_lift(l, h);
@@ -79,6 +79,7 @@ int hold_restore(struct ledger *l, struct hold *h, const struct uuid *placed)
     if (!placed)
         return claim_parts(l, h);
     h->placed = *placed;
+    l->on_claim_released = on_claim_released;
     return map_put(&l->used_holds, uuid_key(&h->placed), h, NULL);
 }
 

@@ -13,4 +13,3 @@ void hold_lift(struct ledger *l, struct hold *h);
 /* Counts the hold again: at once if `placed` is NULL, or else when the claim of that placement is
  * released. Returns 0 or -ENOMEM. */
 int hold_restore(struct ledger *l, struct hold *h, const struct uuid *placed);
-void hold_note_release(struct ledger *l, const struct uuid *placed);

@@ -3,7 +3,8 @@
 
 #include "model/preemption.h"
 #include "model/resize.h"
-#include "sched/place/holds.h"
+#include "sched/place/ledger_impl.h"
+#include "sched/sched.h"
 
 struct claim {
     struct uuid id;       /* of the allocation */
@@ -98,7 +99,7 @@ int ledger_widen(void *pp, size_t n, size_t cap, size_t size)
         memcpy(fresh, old, n * size);
     free(old);
     memcpy(pp, &fresh, sizeof(fresh));
-    return 0;
+    return 0; // cppcheck-suppress memleak ; *pp owns it now
 }
 
 static void set_allocs(struct ledger *l, size_t i, int32_t n, int32_t max)
@@ -597,7 +598,8 @@ void ledger_release(struct ledger *l, const struct uuid *alloc_id)
     if (!c)
         return;
     ledger_undo_part(l, c);
-    hold_note_release(l, alloc_id);
+    if (l->used_holds.n)
+        l->on_claim_released(l, alloc_id);
 }
 
 int ledger_release_stops(struct ledger *l, const char *ns, const char *job_id)

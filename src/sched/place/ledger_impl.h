@@ -62,8 +62,9 @@ struct ledger {
     struct map jobs;      /* struct members by "ns\0job\0" */
     struct map claims;    /* struct claim by alloc id */
     struct map holds, used_holds; /* They have each struct hold by `key`, and some by `placed`. */
-    struct map quotas;            /* struct quota_room by name */
-    struct map quota_members;     /* which quota a namespace has, if it has one */
+    void (*on_claim_released)(struct ledger *l, const struct uuid *id); /* It restores those. */
+    struct map quotas;        /* struct quota_room by name */
+    struct map quota_members; /* which quota a namespace has, if it has one */
     struct ledger_volumes volumes;
     const struct snap *snap; /* See ledger_set_snapshot(). */
     struct residents residents;

@@ -117,11 +117,6 @@ static int count_class(struct run *r, struct alloc_metric *m, struct tallies *t,
     return why == FEAS_OK ? 0 : count_failed(r, m, t, class, r->f->reasons[why], false, n);
 }
 
-bool run_class_suits(const struct run *r, uint32_t slot)
-{
-    return r->x->out[slot] != OUT_NOT_READY && r->by_class[r->l->class_id[slot]] == FEAS_OK;
-}
-
 static struct tallies tallies_of(struct alloc_metric *m)
 {
     return (struct tallies){

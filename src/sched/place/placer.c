@@ -221,7 +221,8 @@ static void find_exceptions(struct call *c, const struct place_request *q)
     const struct uuid *disk = q->node ? NULL : node_of_disk(q);
     const uint32_t disk_slot = disk ? ledger_slot(c->p->l, disk) : SLOT_NONE;
     const uint32_t slot = prev ? ledger_slot(c->p->l, &prev->node_id) : SLOT_NONE;
-    struct capacity stopping = slot == SLOT_NONE ? (struct capacity){0} : c->p->l->stopping[slot];
+    static const struct capacity none;
+    struct capacity stopping = slot == SLOT_NONE ? none : c->p->l->stopping[slot];
     x->preferred = preferred(c, q);
     if (prev)
         add_penalties(&c->run, prev);

@@ -157,8 +157,10 @@ int probe_check(struct probe *p, const struct probe_query *q, struct probe_verdi
     p->x.budget = *p->budget;
     if (p->l->n_nodes > 1 && run_distinct_conflict(&p->run, slot))
         *ret = (struct probe_verdict){PROBE_DISTINCT, run_full_property(&p->run, slot)};
+    else if (needs_allocs)
+        *ret = (struct probe_verdict){PROBE_FITS};
     else
-        *ret = needs_allocs ? (struct probe_verdict){PROBE_FITS} : check_sums(p, q, slot);
+        *ret = check_sums(p, q, slot);
     p->l->nodes[slot] = was;
     const bool assigns = p->run.any_uses & USES_ASSIGN && !q->skips_assignment;
     const int e = !ret->kind && (needs_allocs || assigns) ? check_allocs(p, q, was, ret) : 0;

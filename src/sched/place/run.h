@@ -167,7 +167,10 @@ int run_scores(struct run *r, struct alloc_metric *m, uint32_t chosen, size_t to
 int run_classes(const struct run *r, struct arena *a, struct imap *to);
 const char *run_row_text(const struct run *r, size_t row, uint32_t slot);
 /* The node may be used, and its computed class is feasible. */
-bool run_class_suits(const struct run *r, uint32_t slot);
+static inline bool run_class_suits(const struct run *r, uint32_t slot)
+{
+    return r->x->out[slot] != OUT_NOT_READY && r->by_class[r->l->class_id[slot]] == FEAS_OK;
+}
 /* The group may run there, but there is no room or no port. */
 bool run_is_exhausted(const struct run *r, uint32_t slot);
 int run_explain(struct run *r, struct alloc_metric *m); /* It adds the details of each row. */

@@ -4,13 +4,6 @@
 #include "sched/place/volumes.h"
 #include "state/state.h"
 
-const struct omap *alloc_volume_requests(const struct allocation *a)
-{
-    static const struct omap none;
-    const struct task_group *g = a->job ? job_find_group(a->job, a->task_group) : NULL;
-    return g ? &g->volumes : &none;
-}
-
 const char *volume_source_or_abort(struct arena *a, const struct volume_request *q,
                                    const char *alloc_name)
 {

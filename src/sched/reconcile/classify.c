@@ -142,7 +142,7 @@ static void classify(struct classifier *c, struct group_state *s, const struct a
     else if (is_batch(r) && instance_is_over(instance_of(r, x), r->in->job))
         see_duplicate_work(r, x);
     else if (is_dropped(r->in->job, x) && uuid_is_zero(&x->next_allocation))
-        add_alloc(r, &s->migrate, x);
+        add_alloc(r, &s->migrate, x); // NOLINT(bugprone-branch-clone): the order matters
     else if (node_lost(r, x))
         classify_absent(r, s, x);
     else if (alloc_is_handing_over(x))

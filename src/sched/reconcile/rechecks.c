@@ -57,11 +57,10 @@ static struct availability count_checked(struct reconciler *r, const struct grou
     return v;
 }
 
-void recheck_some(struct reconciler *r, struct group_state *s)
+void recheck_some(struct reconciler *r, struct group_state *s, int64_t max_parallel)
 {
     if (!s->rechecks.n)
         return;
-    const int64_t max_parallel = s->outdated.n ? 0 : rollout_max_parallel(r, s);
     struct availability v = count_checked(r, s);
     alloc_list_sort_by_standing(r, &s->rechecks, 0);
     OBJS_FOR (const struct allocation, x, s->rechecks) {

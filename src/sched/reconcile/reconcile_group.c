@@ -209,6 +209,6 @@ void reconcile_group(struct reconciler *r, struct group_state *s)
     replace_running(r, s);
     replace_stuck(r, s);
     put_replacements_first(r, first_request);
-    recheck_some(r, s);
+    recheck_some(r, s, s->outdated.n ? 0 : rollout_max_parallel(r, s));
     rollout_end(r, s, all_outdated.n + s->rechecks.n, count - unchanged);
 }

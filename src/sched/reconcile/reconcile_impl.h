@@ -270,7 +270,7 @@ void outgoing_take_result(struct reconciler *r, const struct outgoing *o,
 /* rechecks.c. Returns whether an in-place update from the version `old` has to wait for its turn.
  */
 bool needs_recheck(const struct reconciler *r, const struct task_group *g, const struct job *old);
-void recheck_some(struct reconciler *r, struct group_state *s);
+void recheck_some(struct reconciler *r, struct group_state *s, int64_t max_parallel);
 
 /* resize.c. Returns whether an allocation that is to keep running can be resized instead of being
  * replaced, and if so reserves its growth. */
@@ -333,7 +333,10 @@ static inline bool rollout_has_failed(const struct reconciler *r)
     return r->deployment && r->deployment->status == DEPLOYMENT_FAILED;
 }
 /* Returns whether the deployment is paused, has failed or waits for another region. */
-bool rollout_is_held(const struct reconciler *r);
+static inline bool rollout_is_held(const struct reconciler *r)
+{
+    return r->hold == HOLD_PAUSED || (r->deployment && !deployment_runs(r->deployment));
+}
 
 /* rollout_system.c. For a node that lacks the group, unless that has to wait. */
 void system_place(struct reconciler *r, struct group_state *s, struct place_request p);
@@ -379,7 +382,8 @@ bool keep_distinct(struct reconciler *r, const struct task_group *g, const struc
 /* reschedule.c. The tracker of prev's replacement. NULL when memory is short. */
 struct reschedule_tracker *tracker_next(struct arena *a, const struct allocation *prev, nsec_t now);
 
-/* requests.c. Doubles an arena array when full. The old piece stays until the arena goes. */
+/* lists.c and requests.c. Doubles an arena array when full. The old piece stays until the arena
+ * goes. */
 bool array_grow(struct reconciler *r, void **items, size_t n, size_t *cap, size_t size);
 #define array_push(r, list, n_, cap_, x)                                                           \
     (array_grow((r), (void **)&(list), (n_), &(cap_), sizeof(*(list)))                             \

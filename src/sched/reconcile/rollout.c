@@ -107,11 +107,6 @@ void rollout_init(struct reconciler *r)
     r->rest = REST_NOTHING;
 }
 
-bool rollout_is_held(const struct reconciler *r)
-{
-    return r->hold == HOLD_PAUSED || (r->deployment && !deployment_runs(r->deployment));
-}
-
 /* --- existing canaries --- */
 
 /* A canary whose plan was under way during the promotion waits for nothing. */
