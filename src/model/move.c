@@ -121,6 +121,14 @@ bool move_has_volume(const struct move *m, const struct uuid *id)
     return false;
 }
 
+bool move_has_namesake(const struct move *m, const struct uuid *id, const char *name)
+{
+    OBJS_FOR (const struct move_volume, v, m->volumes)
+        if (streq(v->name, name) && !uuid_eq(&v->id, id))
+            return true;
+    return false;
+}
+
 bool move_has_alloc(const struct move *m, const struct uuid *id)
 {
     OBJS_FOR (const struct move_instance, i, m->instances)

@@ -135,6 +135,8 @@ static inline bool move_is_stuck(const struct move *m)
     return m->step == MOVE_PLANNED && m->wait >= MOVE_WAIT_ROOM;
 }
 bool move_has_volume(const struct move *m, const struct uuid *id);
+/* Returns whether the move has a volume of that name, but with another ID. */
+bool move_has_namesake(const struct move *m, const struct uuid *id, const char *name);
 bool move_has_alloc(const struct move *m, const struct uuid *id);
 
 /* Returns the move of one allocation without volumes, or NULL if memory is short. It borrows from

@@ -81,6 +81,20 @@ void state_reservations_by_node(struct state_iter *it, const struct snap *v,
 
 /* --- writes --- */
 
+bool state_reserves_volume_name(const struct snap *v, const struct uuid *node_id,
+                                const struct volume *volume)
+{
+    struct state_iter it;
+    state_reservations_by_node(&it, v, node_id);
+    for (const struct reservation *r; (r = state_next(&it));) {
+        const struct move *m =
+            uuid_eq(&r->node_id, node_id) ? state_get_move(v, &r->owner_id) : NULL;
+        if (m && move_has_namesake(m, &volume->id, volume->name))
+            return true;
+    }
+    return false;
+}
+
 void state_upsert_move(struct state *st, const struct move *m)
 {
     const struct key k = key_of_uuid(&m->id);

@@ -26,6 +26,10 @@ const struct job *state_job_of_reservation(const struct snap *v, const struct re
 void state_reservations_by_node(struct state_iter *it, const struct snap *v,
                                 const struct uuid *node_id);
 
+/* Returns whether the node is reserved for a move that brings another volume of the same name. */
+bool state_reserves_volume_name(const struct snap *v, const struct uuid *node_id,
+                                const struct volume *volume);
+
 /* These belong in a transaction (state/write.h). */
 void state_upsert_move(struct state *st, const struct move *m);
 void state_delete_move(struct state *st, const struct uuid *id);

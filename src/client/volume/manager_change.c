@@ -46,7 +46,10 @@ static void fail_change(struct volume_change *ch, int code, int error)
 static void on_saved(void *user, int r)
 {
     struct volume_change *ch = user;
-    if (r < 0 && !ch->error)
+    /* A full disk must not prevent the deletion that frees it. The servers repeat one that fails.
+     */
+    const bool frees_space = ch->op == MANAGER_OP_DELETE && (r == -ENOSPC || r == -EDQUOT);
+    if (r < 0 && !ch->error && !frees_space)
         fail_change(
             ch, 500,
             err_set(&ch->err, r, "the volume's record cannot be written: %s", strerror(-r)));

@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "sched/place/volumes.h"
 #include "server/apply/fsm_volumes.h"
+#include "state/moves.h"
 
 /* --- users of a volume --- */
 
@@ -167,6 +168,10 @@ static bool name_is_free(struct fsm_apply *f, const struct node *n, const struct
         ;
     if (other || (omap_get(&n->host_volumes, v->name) && !node_has_volume(n, v)))
         fsm_refuse(f, 409, "node %s has a volume \"%s\" already", nonull(n->name), v->name);
+    else if (f->cmd->version >= MOVE_FORMAT && f->cmd->volume.op == VOLUME_OP_NEW &&
+             state_reserves_volume_name(f->snap, &n->id, v))
+        fsm_refuse(f, 409, "a drain is moving a volume \"%s\" to node %s", v->name,
+                   nonull(n->name));
     return !f->result->code;
 }
 

@@ -6,6 +6,7 @@
 #include "model/constraint.h"
 #include "sched/rules/feasible.h"
 #include "server/apply/fsm_namespace.h"
+#include "state/moves.h"
 
 static struct budget loop_budget(void)
 {
@@ -324,7 +325,8 @@ static int consider_node(const struct snap *snap, const struct node *n, struct c
         if ((!isempty(v->node_pool) && !node_in_pool(n, v->node_pool)) ||
             !fsm_may_use_node(snap, v->ns, n))
             return 0;
-        taken = taken || has_volume_named(snap, n, v->name);
+        taken = taken || has_volume_named(snap, n, v->name) ||
+                state_reserves_volume_name(snap, &n->id, v);
     }
     const char *ns = ((const struct volume *)c->volumes.items[0])->ns;
     const bool feasible = !taken && is_feasible(c, n);

@@ -16,7 +16,8 @@ static void store(struct move *m, enum move_step step, enum move_wait wait)
 {
     m->step = step;
     m->wait = wait;
-    m->target_id = step == MOVE_PLANNED ? (struct uuid){0} : fx_id('n', 2);
+    static const struct uuid none;
+    m->target_id = step == MOVE_PLANNED ? none : fx_id('n', 2);
     begin_write();
     state_upsert_move(cluster.f->st, m);
     state_commit(cluster.f->st);

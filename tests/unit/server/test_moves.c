@@ -4,7 +4,6 @@
 
 #define DB MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "")
 #define DISTINCT "constraint { distinct_hosts = true }\n"
-#define FORCE .deadline = -NSEC_SEC
 
 static void start_db(const char *in_group, int memory)
 {
@@ -97,7 +96,7 @@ static void a_forced_drain_moves_only_the_volume_whose_service_fits(void **state
     add_volume("other", 1);
     start("other", "", MOUNT("other"), 400);
     add_occupied_node(400);
-    DRAIN(1, FORCE);
+    DRAIN(1, .deadline = -NSEC_SEC);
     assert_int_equal(node_of_volume("db") + node_of_volume("other"), 3);
     set_drain(1, NULL);
     assert_true(*nodes_of("db") && *nodes_of("other"));
@@ -106,7 +105,7 @@ static void a_forced_drain_moves_only_the_volume_whose_service_fits(void **state
 static void the_allocation_of_a_purged_job_needs_no_room(void **state)
 {
     start_db("", 600);
-    DRAIN(1, FORCE);
+    DRAIN(1, .deadline = -NSEC_SEC);
     stop_job("db", true);
     set_drain(1, NULL);
     start("db", "", DB, 600);
@@ -193,7 +192,7 @@ static void a_volume_stays_beside_one_that_cannot_leave(void **state)
         add_mover_node(2);
         DRAIN(1, 0);
         assert_kept("app", "1", MOVE_WAIT_ROOM);
-        DRAIN(1, FORCE);
+        DRAIN(1, .deadline = -NSEC_SEC);
         assert_true(node_of_volume("loose") == 1 && !is_draining(1));
         move_cluster_teardown(state);
         move_cluster_setup(state);
@@ -207,7 +206,7 @@ static void a_volume_is_not_judged_by_an_earlier_run_of_its_job(void **state)
     dropped->plugin_id = NULL;
     store_volume(dropped);
     start("app", "", MOUNT("kept") MOUNT("dropped"), 10);
-    DRAIN(1, FORCE);
+    DRAIN(1, .deadline = -NSEC_SEC);
     stop_job("app", false);
     set_drain(1, NULL);
     start("app", "", MOUNT("kept"), 10);
@@ -372,6 +371,76 @@ static void a_move_turns_back_when_its_job_has_outgrown_the_target(void **state)
     assert_int_equal((unsigned)(*nodes_of("db") - '0'), node_of_volume("db"));
 }
 
+static void two_drains_do_not_send_volumes_of_one_name_to_one_node(void **state)
+{
+    add_mover_node(3);
+    add_volume("db", 1);
+    add_volume("db", 3);
+    start("db", "", "count = 2\nmigrate { max_parallel = 2 }\n" DB, 10);
+    add_mover_node(2);
+    faults.lingering = "db";
+    DRAIN(1, 0);
+    DRAIN(3, 0);
+    end_transfer();
+    assert_string_equal(nodes_of("db"), "23");
+}
+
+static void a_volume_is_not_created_under_a_name_that_is_on_its_way(void **state)
+{
+    start_db("", 10);
+    add_mover_node(2);
+    faults.lingering = "db";
+    DRAIN(1, 0);
+    struct command *c = fx_command(cluster.f, CMD_VOLUME);
+    c->volume.op = VOLUME_OP_NEW;
+    c->volume.object = &(struct volume){
+        .id = fx_id('v', 9), .ns = "default", .name = "db", .node_id = fx_id('n', 2)};
+    assert_int_equal(leader_try_apply(&cluster, c), 409);
+}
+
+static void a_move_turns_back_for_a_job_that_is_purged_and_run_again(void **state)
+{
+    start_db("", 300);
+    add_occupied_node(600);
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    stop_job("db", true);
+    start("db", "", DB, 800);
+    end_transfer();
+    assert_int_equal(node_of_volume("db"), 1);
+}
+
+static void a_service_is_not_bound_to_a_node_that_has_lost_its_volume(void **state)
+{
+    struct command *c = fx_command(cluster.f, CMD_SCHEDULER_CONFIG);
+    begin_transfer("");
+    c->scheduler_config.config = &(struct scheduler_config){.pause_eval_broker = true};
+    c->scheduler_config.replaced_index = UINT64_MAX;
+    apply(c);
+    end_transfer();
+    assert_int_equal(count_reservations(), 1);
+    c = fx_command(cluster.f, CMD_VOLUME);
+    c->volume.op = VOLUME_OP_FORGET;
+    c->volume.object = &(struct volume){.id = fx_id('v', 1)};
+    apply(c);
+    assert_int_equal(count_reservations(), 0);
+}
+
+static void a_failed_handover_is_tried_on_another_node(void **state)
+{
+    start("web", "",
+          "migrate { start_first = true }\n"
+          "reschedule {\ndelay = \"5s\"\ndelay_function = \"constant\"\n}",
+          10);
+    add_mover_node(2);
+    add_mover_node(3);
+    drain_node(1);
+    assert_string_equal(nodes_of("web"), "12");
+    send_report(report_of("web", ALLOC_FAILED, LAST_CRASH, 0));
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "3");
+}
+
 /* --- upgrades --- */
 
 static void a_transfer_that_began_without_records_of_moves_is_finished(void **state)
@@ -413,6 +482,11 @@ int main(void)
         MOVE_TEST(a_service_returns_although_one_that_never_ran_has_no_room_there),
         MOVE_TEST(a_move_turns_back_when_its_target_is_drained),
         MOVE_TEST(a_move_turns_back_when_its_job_has_outgrown_the_target),
+        MOVE_TEST(two_drains_do_not_send_volumes_of_one_name_to_one_node),
+        MOVE_TEST(a_volume_is_not_created_under_a_name_that_is_on_its_way),
+        MOVE_TEST(a_move_turns_back_for_a_job_that_is_purged_and_run_again),
+        MOVE_TEST(a_service_is_not_bound_to_a_node_that_has_lost_its_volume),
+        MOVE_TEST(a_failed_handover_is_tried_on_another_node),
         MOVE_TEST(a_transfer_that_began_without_records_of_moves_is_finished),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

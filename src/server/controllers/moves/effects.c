@@ -85,6 +85,14 @@ static bool is_new(const struct reservation *r)
     return r && !r->modify_index;
 }
 
+/* The instance may have been waiting for the reserved node, and can now go elsewhere. */
+static void drop_reservation(struct move_pass *p, const struct active_move *am, struct member *x)
+{
+    if (x->room->is_binding && !is_new(x->room) && !member_runs(x) && member_needs_room(p, am, x))
+        pass_evaluate(p, MIGRATE_NOW, x->job, trigger_of(am));
+    x->room = NULL;
+}
+
 /* Drops the reservations that the move no longer needs, and adds the IDs of the others to `kept`.
  */
 static void keep_reservations(struct move_pass *p, struct active_move *am, struct map *kept)
@@ -92,7 +100,7 @@ static void keep_reservations(struct move_pass *p, struct active_move *am, struc
     FOR_EACH_MEMBER (x, am) {
         if (x->room && (!move_is_under_way(&am->m) || !member_needs_room(p, am, x) ||
                         (p->now >= x->room->expires_at && !am->is_deferred)))
-            x->room = NULL;
+            drop_reservation(p, am, x);
         const struct reservation *stored =
             is_new(x->room) ? state_get_reservation(p->snap, x->room) : NULL;
         if (x->room)

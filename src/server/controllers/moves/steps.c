@@ -250,7 +250,7 @@ static bool reserves_source(struct move_pass *p, struct active_move *am)
     }
     set_target(am, n);
     target_reserve(p, am);
-    am->m.retry_at = p->now + REST_TIME;
+    am->m.retry_at = n->drain ? p->now + REST_TIME : 0;
     return because(am, am->m.reason ?: am->turned_back ?: "it cannot go on now");
 }
 
@@ -321,7 +321,7 @@ static bool must_finish(struct move_pass *p, struct active_move *am)
                             f.at_target + f.in_transit + f.at_source == am->m.volumes.n));
 }
 
-static bool gives_up_transfer(struct move_pass *p, struct active_move *am, const struct volume *v,
+static bool gives_up_transfer(struct move_pass *p, struct active_move *am, const char *why,
                               const struct node *target)
 {
     struct uuids failed = {0};
@@ -330,8 +330,18 @@ static bool gives_up_transfer(struct move_pass *p, struct active_move *am, const
     am->m.failed_nodes = failed;
     am->m.failed_at = p->now;
     am->m.failure = pass_require(p, arena_printf(p->a, "its data could not go to node %s: %s",
-                                                 nonull(target->name), nonull(v->failure)));
+                                                 nonull(target->name), nonull(why)));
     return because(am, am->m.failure);
+}
+
+static bool has_new_job(const struct move_pass *p, const struct active_move *am)
+{
+    FOR_EACH_MEMBER (x, am) {
+        const struct job *j = x->job ? NULL : state_get_job(p->snap, am->m.ns, x->instance->job_id);
+        if (j && !j->stop)
+            return true;
+    }
+    return false;
 }
 
 static bool must_turn_back(struct move_pass *p, struct active_move *am)
@@ -349,7 +359,14 @@ static bool must_turn_back(struct move_pass *p, struct active_move *am)
     if (!is_up(target))
         return because(am, "its target is down");
     if (f.failed)
-        return gives_up_transfer(p, am, f.failed, target);
+        return gives_up_transfer(p, am, f.failed->failure, target);
+    if (has_new_job(p, am))
+        return because(am, "one of its jobs was purged and registered again");
+    if (copies && !f.in_transit) {
+        pass_wake_at(p, am->m.step_time + MOVE_RETRY_TIME);
+        if (p->now >= am->m.step_time + MOVE_RETRY_TIME)
+            return gives_up_transfer(p, am, "the transfer could not begin", target);
+    }
     if (!am->is_wanted)
         return because(am,
                        am->m.cause == MOVE_DRAIN ? "the drain was canceled" : "it was canceled");
@@ -447,6 +464,13 @@ static bool is_starting(struct move_pass *p, struct active_move *am)
     return false;
 }
 
+/* After a restore, the nodes may report the volumes elsewhere. */
+static bool has_lost_volumes(struct move_pass *p, struct active_move *am)
+{
+    return am->m.volumes.n && read_volumes(p, am).at_target < am->m.volumes.n &&
+           because(am, "one of its volumes was deleted, or is on another node");
+}
+
 static bool has_failed(struct move_pass *p, struct active_move *am)
 {
     if (is_starting(p, am))
@@ -493,6 +517,7 @@ static const struct {
     {MOVE_RETURNING, MOVE_PLANNED, is_back},
     {MOVE_RETURNING, MOVE_ABANDONED, has_lost_source},
     {MOVE_STARTING, MOVE_PLANNED, has_lost_successor},
+    {MOVE_STARTING, MOVE_ABANDONED, has_lost_volumes},
     {MOVE_STARTING, MOVE_ABANDONED, has_failed},
     {MOVE_STARTING, MOVE_DONE, has_started},
 };
@@ -530,6 +555,8 @@ void move_advance(struct move_pass *p, struct active_move *am)
     const struct allocation *next = am->m.volumes.n || am->m.step <= MOVE_RESERVED
                                         ? NULL
                                         : member_successor(p, am, am->members);
-    if (next) /* The scheduler may have found another node. */
+    if (next &&
+        !(am->members->alloc &&
+          alloc_is_canary(am->members->alloc))) /* The scheduler may have found another node. */
         set_target(am, state_get_node(p->snap, &next->node_id));
 }

@@ -154,18 +154,45 @@ static void add_leaving_volumes(struct move_pass *p, const struct active_move *a
     }
 }
 
+/* Returns the last replacement of a handover if it has failed. The placer avoids its nodes. */
+static const struct allocation *find_failed_trial(const struct move_pass *p,
+                                                  const struct active_move *am)
+{
+    const struct allocation *x = am->members->alloc, *next;
+    while (x && (next = state_get_alloc(p->snap, &x->next_allocation)) &&
+           next->create_index > x->create_index)
+        x = next;
+    return x && x != am->members->alloc && x->client_status == ALLOC_FAILED ? x : NULL;
+}
+
+/* A node has one volume of a name, and the moves that began in this pass are not stored yet. */
+static struct uuids list_avoided_nodes(struct move_pass *p, const struct active_move *am)
+{
+    struct uuids nodes = {0};
+    for (size_t i = 0; i < am->m.failed_nodes.n; i++)
+        pass_check(p, uuids_add(p->a, &nodes, &am->m.failed_nodes.items[i]));
+    OBJS_FOR (const struct active_move, other, p->moves)
+        OBJS_FOR (const struct move_volume, v, other->m.volumes)
+            if (move_is_under_way(&other->m) && move_has_namesake(&am->m, &v->id, v->name))
+                pass_check(p, uuids_add(p->a, &nodes, &other->m.target_id));
+    return nodes;
+}
+
 static int choose_nodes(struct move_pass *p, const struct active_move *am, struct room_query *q,
                         struct budget *budget, struct err *err)
 {
     const struct node *planned = state_get_node(p->snap, &am->m.target_id);
     if (!am->m.volumes.n) {
-        q->members->request.first_choice = planned && node_is_ready(planned) ? planned : NULL;
+        struct place_request *request = &q->members->request;
+        const struct allocation *failed = request->stop_reason ? NULL : find_failed_trial(p, am);
+        request->previous = failed ?: request->previous;
+        request->first_choice = !failed && planned && node_is_ready(planned) ? planned : NULL;
         q->terms.may_preempt =
             job_preempts_in(p->snap, q->members->job, (uint8_t)snap_entry_version(p->snap));
         return 0;
     }
-    const int r =
-        volume_find_nodes(p->a, p->snap, q->volumes, am->m.failed_nodes, budget, err, &q->nodes);
+    const int r = volume_find_nodes(p->a, p->snap, q->volumes, list_avoided_nodes(p, am), budget,
+                                    err, &q->nodes);
     for (size_t i = 1; r == 0 && i < q->nodes.n; i++)
         if (q->nodes.items[i] == planned) {
             q->nodes.items[i] = q->nodes.items[0];
@@ -211,9 +238,10 @@ const struct node *target_find(struct move_pass *p, struct active_move *am, cons
     struct budget *budget = take_turn(p, am);
     struct member **asking =
         pass_require(p, arena_array(p->a, struct member *, am->m.instances.n + 1));
+    void *named[] = {(void *)only};
     struct room_query q = {
         .members = pass_require(p, arena_array(p->a, struct room_member, am->m.instances.n + 1)),
-        .nodes = {only ? (void *[]){(void *)only} : NULL, only != NULL},
+        .nodes = {only ? named : NULL, only != NULL},
         .terms = {.now = p->now,
                   .empty_first = state_scheduler_config(p->snap)->algorithm == SCHEDULER_SPREAD,
                   .cancel = p->cancel},
