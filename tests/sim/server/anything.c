@@ -290,7 +290,8 @@ static void complete(struct sparse *s, const struct schema *schema, void *obj, c
 static const struct rpc_endpoint *const tables[] = {
     &job_endpoint,      &job_change_endpoint, &launch_endpoint, &rebalance_endpoint,
     &instance_endpoint, &eval_endpoint,       &alloc_endpoint,  &node_endpoint,
-    &operator_endpoint, &object_endpoint,     &search_endpoint, &system_endpoint,
+    &move_endpoint,     &operator_endpoint,   &object_endpoint, &search_endpoint,
+    &system_endpoint,
 };
 
 struct tried {

@@ -81,6 +81,7 @@ struct rpc_table *world_table(void)
     rpc_register_endpoint(the_table, &job_change_endpoint, NULL);
     rpc_register_endpoint(the_table, &launch_endpoint, NULL);
     rpc_register_endpoint(the_table, &rebalance_endpoint, NULL);
+    rpc_register_endpoint(the_table, &move_endpoint, NULL);
     rpc_register_endpoint(the_table, &instance_endpoint, NULL);
     rpc_register_endpoint(the_table, &deployment_change_endpoint, NULL);
     rpc_register_endpoint(the_table, &operator_endpoint, NULL);
