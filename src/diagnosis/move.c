@@ -68,18 +68,10 @@ const char *move_transfer_error(struct diagnoser *d, const struct move *m)
     return NULL;
 }
 
-static const struct move_instance *find_instance(const struct move *m, const struct job *j)
-{
-    OBJS_FOR (const struct move_instance, i, m->instances)
-        if (i->job_create_index == j->create_index && streq(i->job_id, j->id))
-            return i;
-    return NULL;
-}
-
 /* The diagnosis would look for a node that has the volumes already, so it cannot judge those. */
 struct cause *move_obstacle_cause(struct job_view *v, const struct move *m)
 {
-    const struct move_instance *i = find_instance(m, v->job);
+    const struct move_instance *i = move_find_instance(m, v->job);
     const struct task_group *g = i ? job_find_group(v->job, i->task_group) : NULL;
     struct cause *c = g && move_is_stuck(m) && m->wait == MOVE_WAIT_ROOM && !m->volumes.n
                           ? placement_cause(v, g, m->metrics, false)

@@ -129,6 +129,14 @@ bool move_has_namesake(const struct move *m, const struct uuid *id, const char *
     return false;
 }
 
+const struct move_instance *move_find_instance(const struct move *m, const struct job *j)
+{
+    OBJS_FOR (const struct move_instance, i, m->instances)
+        if (i->job_create_index == j->create_index && streq(i->job_id, j->id))
+            return streq(m->ns, j->ns) ? i : NULL;
+    return NULL;
+}
+
 bool move_has_alloc(const struct move *m, const struct uuid *id)
 {
     OBJS_FOR (const struct move_instance, i, m->instances)

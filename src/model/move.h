@@ -138,6 +138,8 @@ bool move_has_volume(const struct move *m, const struct uuid *id);
 /* Returns whether the move has a volume of that name, but with another ID. */
 bool move_has_namesake(const struct move *m, const struct uuid *id, const char *name);
 bool move_has_alloc(const struct move *m, const struct uuid *id);
+/* Returns the first instance that belongs to the job, or NULL. */
+const struct move_instance *move_find_instance(const struct move *m, const struct job *j);
 
 /* Returns the move of one allocation without volumes, or NULL if memory is short. It borrows from
  * the allocation. */

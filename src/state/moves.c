@@ -79,8 +79,6 @@ void state_reservations_by_node(struct state_iter *it, const struct snap *v,
     iter_key(it, v, TABLE_RESERVATIONS, RESERVATIONS_BY_NODE, &k);
 }
 
-/* --- writes --- */
-
 bool state_reserves_volume_name(const struct snap *v, const struct uuid *node_id,
                                 const struct volume *volume)
 {
@@ -94,6 +92,8 @@ bool state_reserves_volume_name(const struct snap *v, const struct uuid *node_id
     }
     return false;
 }
+
+/* --- writes --- */
 
 void state_upsert_move(struct state *st, const struct move *m)
 {

@@ -80,9 +80,9 @@ struct reconcile_result {
     size_t n_groups;
     struct deployment *begun;       /* a new one, to be stored before what is placed; or NULL */
     struct uuid deployment_id;      /* the one under way, `begun` too; zero: there is none */
-    bool deployed;                  /* ... and nothing is left to do for it */
-    bool only_places;               /* ... or nothing but what is `queued` */
-    const struct deployment *sized; /* ... if it runs and follows the nodes; else NULL */
+    bool deployed;                  /* That deployment has no work left. */
+    bool only_places;               /* It has only queued placements left. */
+    const struct deployment *sized; /* It is that deployment if it runs and follows the nodes. */
 };
 
 /* Everything returned lives in `a` or is borrowed from the input. -ENOMEM. */

@@ -56,14 +56,6 @@ static int read_node_moves(struct server *s unused_arg, struct rpc_call *call,
     return code;
 }
 
-static bool move_has_job(const struct move *m, const struct job *j)
-{
-    OBJS_FOR (const struct move_instance, i, m->instances)
-        if (i->job_create_index == j->create_index && streq(i->job_id, j->id))
-            return streq(m->ns, j->ns);
-    return false;
-}
-
 static int read_job_moves(struct server *s unused_arg, struct rpc_call *call,
                           const struct snap *snap, struct state_key *ret_key)
 {
@@ -76,7 +68,7 @@ static int read_job_moves(struct server *s unused_arg, struct rpc_call *call,
         return read_error(call, 404, "job not found");
     state_iter_all(&it, snap, TABLE_MOVES);
     for (const struct move *m; code == 0 && (m = state_next(&it));)
-        code = move_has_job(m, j) ? add_move(call, m) : 0;
+        code = move_find_instance(m, j) ? add_move(call, m) : 0;
     return code;
 }
 

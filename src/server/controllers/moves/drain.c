@@ -98,7 +98,7 @@ void drain_want_moves(struct move_pass *p, struct drained_node *d)
 
 /* --- the end of the drain --- */
 
-static bool has_stopped_service(const struct active_move *am)
+static bool has_marked_service(const struct active_move *am)
 {
     FOR_EACH_MEMBER (x, am)
         if (member_is_service(x) && x->alloc && alloc_should_migrate(x->alloc))
@@ -116,7 +116,7 @@ static bool is_left_behind(const struct move_pass *p, const struct active_move *
     if (am->m.wait == MOVE_WAIT_VOLUME)
         return n->status != NODE_READY || !has_time;
     return (move_is_stuck(&am->m) || am->m.wait == MOVE_WAIT_USERS) &&
-           !(has_stopped_service(am) && drain_keeps_services(n->drain) && has_time);
+           !(has_marked_service(am) && drain_keeps_services(n->drain) && has_time);
 }
 
 /* Returns false if the drain still waits for a volume. */

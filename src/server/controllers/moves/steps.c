@@ -78,6 +78,12 @@ static bool has_stopped_service(const struct active_move *am)
     return false;
 }
 
+/* Returns the allocation of a move without volumes, or NULL. */
+static const struct allocation *lone_alloc(const struct active_move *am)
+{
+    return am->m.volumes.n ? NULL : am->members->alloc;
+}
+
 static bool is_up(const struct node *n)
 {
     return n && !node_is_away(n);
@@ -269,13 +275,13 @@ static bool is_withdrawn(struct move_pass *p, struct active_move *am)
 /* The scheduler has acted on a mark that needed no reservation. */
 static bool has_left(struct move_pass *p unused_arg, struct active_move *am)
 {
-    const struct allocation *x = am->m.volumes.n ? NULL : am->members->alloc;
+    const struct allocation *x = lone_alloc(am);
     return x && alloc_terminal(x) && alloc_should_migrate(x);
 }
 
 static bool hands_over(struct move_pass *p, struct active_move *am)
 {
-    const struct allocation *x = am->m.volumes.n ? NULL : am->members->alloc;
+    const struct allocation *x = lone_alloc(am);
     return x && alloc_is_handing_over(x) && member_successor(p, am, am->members);
 }
 
@@ -385,7 +391,7 @@ static bool must_turn_back(struct move_pass *p, struct active_move *am)
 static bool has_stopped(struct move_pass *p, struct active_move *am)
 {
     const struct volume_facts f = read_volumes(p, am);
-    const struct allocation *x = am->m.volumes.n ? NULL : am->members->alloc;
+    const struct allocation *x = lone_alloc(am);
     return !f.is_used && !f.is_busy && (!x || alloc_client_terminal(x) || !is_up(am->source));
 }
 
@@ -555,8 +561,8 @@ void move_advance(struct move_pass *p, struct active_move *am)
     const struct allocation *next = am->m.volumes.n || am->m.step <= MOVE_RESERVED
                                         ? NULL
                                         : member_successor(p, am, am->members);
-    if (next &&
-        !(am->members->alloc &&
-          alloc_is_canary(am->members->alloc))) /* The scheduler may have found another node. */
+    /* The scheduler may have found another node. A canary shares its name with another instance. */
+    const struct allocation *x = lone_alloc(am);
+    if (next && !(x && alloc_is_canary(x)))
         set_target(am, state_get_node(p->snap, &next->node_id));
 }
