@@ -202,3 +202,18 @@ static const struct field desired_updates_fields[] = {
 };
 SCHEMA(desired_updates_schema, "DesiredUpdates", desired_updates_fields);
 #undef S
+
+struct evaluation *eval_new(struct arena *a, const char *ns, const char *job_id, int32_t type,
+                            int64_t priority, const char *trigger)
+{
+    struct evaluation *e = model_new(&evaluation_schema, a);
+    if (!e)
+        return NULL;
+    e->ns = ns;
+    e->job_id = job_id;
+    e->type = type;
+    e->priority = priority;
+    e->triggered_by = trigger;
+    e->status = EVAL_PENDING;
+    return e;
+}

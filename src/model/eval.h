@@ -123,6 +123,9 @@ extern const struct schema evaluation_schema, related_eval_schema, deployment_sc
 #define TRIGGER_REBALANCE "rebalance"
 #define TRIGGER_DEPLOYMENT "deployment-watcher"
 
+/* Returns a pending evaluation without an ID, or NULL if memory is short. It borrows the texts. */
+struct evaluation *eval_new(struct arena *a, const char *ns, const char *job_id, int32_t type,
+                            int64_t priority, const char *trigger);
 static inline bool eval_terminal(const struct evaluation *e)
 {
     return e->status == EVAL_COMPLETE || e->status == EVAL_FAILED || e->status == EVAL_CANCELED;

@@ -9,6 +9,7 @@ sched_place_sources = files(
   'place/holds.c',
   'place/host_ports.c',
   'place/ledger.c',
+  'place/ledger_load.c',
   'place/members.c',
   'place/metric.c',
   'place/offer.c',

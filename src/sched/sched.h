@@ -20,13 +20,21 @@
 #include "model/eval.h"
 #include "model/quota.h"
 #include "model/launch.h"
-#include "model/instance.h"
+#include "model/preemption.h"
+#include "state/instances.h"
 
 #define SCHED_PIECE_MAX 1000 /* placements of one plan entry, and its stops beside them */
 /* The placements of one plan entry take at most half of what the log allows for an entry. */
 #define SCHED_PIECE_BYTES (2 << 20)
 /* A reason in a metric is cut to this length, because every placement repeats it. */
 #define SCHED_REASON_BYTES 512
+
+/* Returns whether the placements of the job, which may be NULL, may preempt others. */
+static inline bool job_preempts_in(const struct snap *snap, const struct job *j, uint8_t format)
+{
+    return j && format >= PREEMPTION_FORMAT &&
+           scheduler_preempts_for(state_scheduler_config(snap), j->type);
+}
 
 struct stop_request {
     const struct allocation *alloc;

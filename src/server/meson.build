@@ -30,7 +30,7 @@ server_lib = static_library(
   'replay.c', 'snapshot_files.c', 'snapshot_schedule.c', 'volumes/volume_recovery.c',
   'volumes/volume_work.c', 'methods/volume_endpoint.c', 'methods/volume_claim_endpoint.c',
   'apply/references.c', 'methods/region_check.c', 'access/token_links.c',
-  'controllers/job_reader.c', 'controllers/shape.c', 'methods/diagnosis_endpoint.c',
+  'controllers/shape.c', 'methods/diagnosis_endpoint.c',
   'controllers/delayed_evals.c', 'controllers/garbage_instances.c',
   'apply/disk_rules.c', 'apply/fsm_move.c', 'apply/fsm_instance.c', 'methods/instance_endpoint.c',
   'apply/fsm_csi_claims.c', 'apply/fsm_csi_plugins.c', 'apply/fsm_csi_volumes.c', 'controllers/csi_controller.c',

@@ -285,15 +285,8 @@ struct evaluation *server_new_eval(struct server *s, struct arena *a, const char
                                    const char *job_id, int32_t type, int64_t priority,
                                    const char *trigger)
 {
-    struct evaluation *e = model_new(&evaluation_schema, a);
-    if (!e)
-        return NULL;
-    env_uuid(s->env, &e->id);
-    e->ns = ns;
-    e->job_id = job_id;
-    e->type = type;
-    e->priority = priority;
-    e->triggered_by = trigger;
-    e->status = EVAL_PENDING;
+    struct evaluation *e = eval_new(a, ns, job_id, type, priority, trigger);
+    if (e)
+        env_uuid(s->env, &e->id);
     return e;
 }

@@ -9,9 +9,12 @@
 
 #include "sched/place/placer.h"
 #include "sched/reconcile/reconcile.h"
+#include "state/write.h"
 
 struct fleet {
     struct arena *a;
+    struct state *st;
+    struct snap *snap;
     struct ledger *l;
     struct placer *p;
     struct node **nodes, **by_id;
@@ -79,10 +82,15 @@ static struct fleet make_fleet(unsigned n)
     f.l = ledger_new();
     f.p = placer_new(f.l);
     f.nodes = arena_array(f.a, struct node *, n);
+    f.st = state_new();
+    state_begin(f.st, 1, 0);
     for (unsigned i = 0; i < n; i++) {
         f.nodes[i] = make_node(f.a, i);
         ledger_node(f.l, &f.nodes[i]->id, f.nodes[i]);
+        state_upsert_node(f.st, f.nodes[i]);
     }
+    state_commit(f.st);
+    ledger_set_snapshot(f.l, f.snap = state_pin(f.st));
     f.by_id = arena_memdup(f.a, f.nodes, n * sizeof(*f.nodes));
     qsort(f.by_id, n, sizeof(*f.by_id), by_node_id);
     return f;
@@ -92,6 +100,8 @@ static void free_fleet(struct fleet *f)
 {
     placer_free(f->p);
     ledger_free(f->l);
+    state_unpin(f->snap);
+    state_free(f->st);
     arena_free(f->a);
 }
 
@@ -132,36 +142,12 @@ struct alloc_set {
     size_t n;
 };
 
-static bool open_cb(void *ctx, const struct uuid *eval_id)
-{
-    return false;
-}
-
-static bool planned_cb(void *ctx, nsec_t at)
-{
-    return false;
-}
-
-static const struct node *node_cb(void *ctx, const struct uuid *id)
-{
-    const struct fleet *f = ctx;
-    (void)id;
-    return f->nodes[0];
-}
-
 /* Reconcile and place everything; the allocations are kept when `keep` is given. */
 static size_t evaluate(struct fleet *f, struct job *j, struct alloc_set *keep, struct arena *kept)
 {
     struct arena *a = keep ? kept : arena_new(0);
     struct evaluation eval = {.id = make_id(3, 1), .ns = "default", .job_id = j->id};
-    struct reconcile_input in = {.job = j,
-                                 .eval = &eval,
-                                 .node_cb = node_cb,
-                                 .open_cb = open_cb,
-                                 .planned_cb = planned_cb,
-                                 .ctx = f,
-                                 .nodes = (const struct node *const *)f->by_id,
-                                 .n_nodes = f->n};
+    struct reconcile_input in = {f->snap, &eval, j, .nodes = {(void **)f->by_id, f->n}};
     struct reconcile_result *r;
     size_t placed = 0, first = 0;
     static uint64_t serial;
@@ -238,17 +224,9 @@ static void time_noop(const char *name, struct fleet *f, int32_t type, int round
     evaluate(f, j, &set, a);
     double t[1000];
     for (int i = 0; i < rounds; i++) {
-        struct evaluation eval = {.id = make_id(3, 1)};
-        struct reconcile_input in = {.job = j,
-                                     .allocs = set.items,
-                                     .n_allocs = set.n,
-                                     .eval = &eval,
-                                     .node_cb = node_cb,
-                                     .nodes = (const struct node *const *)f->by_id,
-                                     .n_nodes = f->n,
-                                     .open_cb = open_cb,
-                                     .planned_cb = planned_cb,
-                                     .ctx = f};
+        struct evaluation eval = {.id = make_id(3, 1), .ns = "default", .job_id = j->id};
+        struct reconcile_input in = {f->snap, &eval, j, .allocs = {(void **)set.items, set.n},
+                                     .nodes = {(void **)f->by_id, f->n}};
         struct reconcile_result *r;
         struct arena *scratch = arena_new(0);
         double from = cpu_us();

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "base/hash.h"
+#include "state/moves.h"
 
 static struct hold_key key_of(uint64_t job_create_index, const char *name, bool is_canary,
                               const struct uuid *node)
@@ -43,11 +43,12 @@ static int claim_parts(struct ledger *l, struct hold *h)
                            .name = r->name,
                            .job_id = r->job_id,
                            .task_group = r->task_group,
-                           .job = (struct job *)(uintptr_t)h->job,
+                           .job = (struct job *)(uintptr_t)state_job_of_reservation(l->snap, r),
                            .resources = r->resources};
-    if (!(h->parts[0] = ledger_claim_part(l, &x, h->job ? CLAIM_PLACEMENT : CLAIM_ROOM)))
+    h->is_member = x.job;
+    if (!(h->parts[0] = ledger_claim_part(l, &x, x.job ? CLAIM_PLACEMENT : CLAIM_ROOM)))
         return -ENOMEM;
-    if (r->replaces_running ? !h->job : !r->previous_resources)
+    if (r->replaces_running ? !x.job : !r->previous_resources)
         return 0;
     x.node_id = r->previous_node_id;
     x.resources = r->previous_resources ?: r->resources;
@@ -83,8 +84,7 @@ int hold_restore(struct ledger *l, struct hold *h, const struct uuid *placed)
     return map_put(&l->used_holds, uuid_key(&h->placed), h, NULL);
 }
 
-int ledger_reservation(struct ledger *l, const struct reservation *r, const struct job *job,
-                       bool exists)
+int ledger_reservation(struct ledger *l, const struct reservation *r, bool exists)
 {
     const struct hold_key key =
         key_of(r->job_create_index, r->name, r->is_canary, r->is_per_node ? &r->node_id : NULL);
@@ -107,6 +107,5 @@ int ledger_reservation(struct ledger *l, const struct reservation *r, const stru
     }
     drop_parts(l, h);
     h->reservation = r;
-    h->job = job;
     return uuid_is_zero(&h->placed) ? claim_parts(l, h) : 0;
 }

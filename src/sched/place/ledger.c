@@ -366,13 +366,7 @@ void ledger_set_snapshot(struct ledger *l, const struct snap *snap)
     l->snap = snap;
 }
 
-void ledger_track_residents(struct ledger *l, bool on)
-{
-    residents_untrack(&l->residents);
-    l->residents.are_tracked = on;
-}
-
-int ledger_add_resident(struct ledger *l, const struct allocation *x)
+static int add_resident(struct ledger *l, const struct allocation *x)
 {
     const uint32_t slot = ledger_slot(l, &x->node_id);
     const struct claim *c = map_get(&l->claims, uuid_key(&x->id));
@@ -384,6 +378,20 @@ int ledger_add_resident(struct ledger *l, const struct allocation *x)
     if (c && c->kind == CLAIM_STOP)
         residents_set_stop_claimed(&l->residents, &x->id, true);
     return 0;
+}
+
+int ledger_track_residents(struct ledger *l, bool on)
+{
+    struct state_iter it;
+    int e = 0;
+    if (on == l->residents.are_tracked)
+        return 0;
+    residents_untrack(&l->residents);
+    l->residents.are_tracked = on;
+    state_iter_all(&it, l->snap, TABLE_ALLOCS);
+    for (const struct allocation *x; on && e == 0 && (x = state_next(&it));)
+        e = add_resident(l, x);
+    return e;
 }
 
 void ledger_count_resident(struct ledger *l, const struct resident *x, int sign)
@@ -424,7 +432,7 @@ static int add_alloc(struct ledger *l, const struct allocation *x)
     const uint32_t slot = slot_make(l, &x->node_id);
     if (slot == SLOT_NONE || count_alloc(l, slot, x, 1) < 0)
         return -ENOMEM;
-    return l->residents.are_tracked ? ledger_add_resident(l, x) : 0;
+    return l->residents.are_tracked ? add_resident(l, x) : 0;
 }
 
 static int drop_alloc(struct ledger *l, const struct allocation *x)

@@ -16,6 +16,7 @@
 #include "model/volume.h"
 
 struct ledger;
+struct snap;
 
 struct ledger *ledger_new(void); /* NULL when memory is short */
 struct ledger *ledger_free(struct ledger *l);
@@ -29,32 +30,18 @@ const struct node *ledger_get_node(const struct ledger *l,
  * A placement claimed before is thereby confirmed, a claimed stop too. -ENOMEM. */
 int ledger_alloc(struct ledger *l, const struct allocation *old, const struct allocation *fresh);
 
-/* Preemption needs a record of each allocation (sched/place/residents.h). After turning that on,
- * pass every allocation that the ledger already has to ledger_add_resident(). */
-void ledger_track_residents(struct ledger *l, bool on);
-int ledger_add_resident(struct ledger *l, const struct allocation *x);
+/* Puts a snapshot into an empty ledger, and lends it. Returns 0 or -ENOMEM. */
+int ledger_load(struct ledger *l, const struct snap *snap);
+/* Preemption needs a record of each allocation (sched/place/residents.h). Returns 0 or -ENOMEM. */
+int ledger_track_residents(struct ledger *l, bool on);
 
-/* A namespace has this quota, or none: NULL or "". -ENOMEM. */
-int ledger_namespace(struct ledger *l, const char *name, const char *quota);
-/* A quota's new state, NULL when it was deleted: only read during the call. -ENOMEM. */
-int ledger_quota(struct ledger *l, const char *name, const struct quota *quota);
-/* What the allocations that the ledger was told of use of it. -ENOMEM. */
-int ledger_quota_used(struct ledger *l, const char *name, const struct quota_use *used);
-
-/* A volume's new state, or that of a claim on one; NULL when it was deleted: only read during the
- * call. -ENOMEM. */
-int ledger_volume(struct ledger *l, const struct uuid *id, const struct volume *v);
-int ledger_volume_claim(struct ledger *l, const struct uuid *id, const struct volume_claim *c);
-
-/* A reservation has been stored, or deleted. `job` is the version that it names, or NULL if that is
- * gone. Both must stay alive until the next call for the same instance. Returns 0 or -ENOMEM. */
+/* A reservation has been stored, or deleted. It must stay alive until the next call for the same
+ * instance. Returns 0 or -ENOMEM. */
 struct reservation;
-int ledger_reservation(struct ledger *l, const struct reservation *r, const struct job *job,
-                       bool exists);
+int ledger_reservation(struct ledger *l, const struct reservation *r, bool exists);
 
-/* Lends the ledger the state whose changes it has seen, from which the placer reads CSI volumes and
- * their claims. With NULL, there are none. */
-struct snap;
+/* Lends the ledger the state whose changes it has seen. Every other call needs that, because jobs,
+ * volumes, the claims on them and quotas are read from there. */
 void ledger_set_snapshot(struct ledger *l, const struct snap *snap);
 
 /* What the placer chose and the log has not applied yet: placements, and stops that go with them.

@@ -12,6 +12,7 @@
 #include "sched/place/residents.h"
 #include "sched/rules/resources.h"
 #include "sched/place/volumes.h"
+#include "state/state.h"
 
 #define SLOT_NONE UINT32_MAX
 
@@ -28,7 +29,7 @@ struct hold {
         struct uuid node_id;
     } key;
     const struct reservation *reservation;
-    const struct job *job;
+    bool is_member;         /* Its version of the job is stored, so it counts for the job. */
     struct claim *parts[2]; /* They are on the new node and on the old one, and may be NULL. */
     struct uuid placed;     /* The claim of this placement has taken their place, or it is zero. */
 };
@@ -63,8 +64,7 @@ struct ledger {
     struct map claims;    /* struct claim by alloc id */
     struct map holds, used_holds; /* They have each struct hold by `key`, and some by `placed`. */
     void (*on_claim_released)(struct ledger *l, const struct uuid *id); /* It restores those. */
-    struct map quotas;        /* struct quota_room by name */
-    struct map quota_members; /* which quota a namespace has, if it has one */
+    struct map quotas; /* It has the sum of the claims for the name of each quota. */
     struct ledger_volumes volumes;
     const struct snap *snap; /* See ledger_set_snapshot(). */
     struct residents residents;
@@ -106,8 +106,6 @@ static inline bool alloc_is_member(const struct allocation *a)
 void ledger_count_resident(struct ledger *l, const struct resident *x, int sign);
 /* Returns whether a placement of this priority or a lower one has not been applied yet. */
 bool ledger_has_claim_up_to(const struct ledger *l, int64_t priority);
-/* Returns the name of the namespace's quota, or NULL. */
-const char *ledger_quota_name(const struct ledger *l, const char *ns);
 /* Replaces the array at `pp` by an aligned one of `cap` items that begins with its first `n`. */
 int ledger_widen(void *pp, size_t n, size_t cap, size_t size);
 /* Limits an amount so that sums of a few cannot overflow. */

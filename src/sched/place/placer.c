@@ -340,15 +340,11 @@ static struct allocation *build(struct call *c, const struct place_request *q,
     return x;
 }
 
-/* Both lists have room for a whole piece. */
-static void record(struct call *c, const struct place_request *q, struct allocation *x)
+static int add_stop(struct call *c, const struct allocation *x, enum stop_reason why)
 {
-    struct place_result *o = c->out;
-    o->allocs.items[o->allocs.n++] = x;
-    if (!q->stop_reason)
-        return;
-    o->stop_reasons[o->stops.n] = q->stop_reason;
-    o->stops.items[o->stops.n++] = (void *)q->previous;
+    const struct stop_request s = {x, why, -1};
+    void *copy = arena_memdup(c->a, &s, sizeof(s));
+    return !copy || claim_stop(c, x) < 0 ? -ENOMEM : objs_add(c->a, &c->out->stops, copy);
 }
 
 static int add_failed(struct call *c, const char *group, struct alloc_metric *m)
@@ -471,11 +467,11 @@ static int place_one(struct call *c, const struct place_request *q, enum attempt
     const bool is_own = slot == c->run.special.own;
     c->out->n_counting_on_stops += is_own && c->run.special.credits_others;
     run_lift_exceptions(&c->run);
-    if (claim_placement(c, a, slot, is_own) < 0)
+    if (claim_placement(c, a, slot, is_own) < 0 || objs_add(c->a, &c->out->allocs, a) < 0 ||
+        (q->stop_reason && add_stop(c, q->previous, q->stop_reason) < 0))
         return -ENOMEM;
     if (q->previous)
         ledger_note_exchange(c->p->l, q->previous);
-    record(c, q, a);
     if (c->placed_in_run++ % MEASURE_EVERY == 0 || alloc_takes_others_resources(a))
         c->alloc_bytes = model_encoded_size(&allocation_schema, a);
     c->piece_bytes += c->alloc_bytes;
@@ -504,21 +500,15 @@ static int place_version(struct call *c, const struct place_request *q, enum att
     return e == 0 && is_like_others ? map_put(&c->full, key, c, NULL) : e;
 }
 
-static int add_further_stop(struct call *c, const struct allocation *x, enum stop_reason why)
-{
-    struct stop_request *s = arena_new_of(c->a, struct stop_request);
-    if (!s || claim_stop(c, x) < 0)
-        return -ENOMEM;
-    *s = (struct stop_request){x, why, -1};
-    return objs_add(c->a, &c->out->further_stops, s);
-}
-
 /* A joint place overlaps with the other places on its node. */
 static int note_taken(struct call *c, const struct place_request *q, const struct vacancy *v)
 {
-    int e = q->stop_reason ? add_further_stop(c, q->previous, q->stop_reason) : 0;
-    OBJS_FOR (const struct allocation, x, v->others)
-        e = e < 0 ? e : add_further_stop(c, x, q->terms->stop_reason);
+    int e = objs_add(c->a, &c->out->displaced, (void *)v->alloc);
+    e = e ?: q->stop_reason ? add_stop(c, q->previous, q->stop_reason) : 0;
+    if (e == 0 && q->stop_reason && !alloc_terminal(q->previous))
+        e = objs_add(c->a, &c->out->displaced, (void *)q->previous);
+    OBJS_FOR (struct allocation, x, v->others)
+        e = e ?: add_stop(c, x, q->terms->stop_reason) ?: objs_add(c->a, &c->out->displaced, x);
     for (size_t i = 0; i < q->n_vacancies; i++)
         q->vacancies[i].is_spent |=
             q->vacancies[i].node == v->node && (v->others.n || q->vacancies[i].others.n);
@@ -622,9 +612,9 @@ static int note_hold(struct call *c, const struct hold *h, int sign)
     const uint32_t old = ledger_slot(c->p->l, &r->previous_node_id);
     if (!c->run.group || slot == SLOT_NONE)
         return 0;
-    if (h->job && (run_member(&c->run, slot, r->task_group, sign) < 0 ||
-                   (r->replaces_running && old != SLOT_NONE &&
-                    run_member(&c->run, old, r->task_group, -sign) < 0)))
+    if (h->is_member && (run_member(&c->run, slot, r->task_group, sign) < 0 ||
+                         (r->replaces_running && old != SLOT_NONE &&
+                          run_member(&c->run, old, r->task_group, -sign) < 0)))
         return -ENOMEM;
     run_refresh(&c->run, slot);
     if (old != SLOT_NONE)
@@ -717,9 +707,10 @@ static int sum_up_failures(struct call *c)
             return -ENOMEM;
         bool for_quota = m->quota_exhausted.n, for_nodes = waits_for_nodes(c, m);
         int64_t n = for_quota || for_nodes ? m->coalesced_failures + 1 : 0;
-        const char *quota = for_quota ? ledger_quota_name(c->p->l, c->in->job->ns) : NULL;
+        const struct quota *quota =
+            for_quota ? state_quota_of(c->p->l->snap, c->in->job->ns) : NULL;
         if (imap_set(c->a, &c->out->queued, kv->key, n) < 0 ||
-            (quota && !(c->out->quota_reached = arena_strdup(c->a, quota))))
+            (quota && !(c->out->quota_reached = arena_strdup(c->a, quota->name))))
             return -ENOMEM;
         if (!g || (for_quota && !for_nodes))
             continue;
@@ -780,18 +771,10 @@ int placer_place(struct placer *p, struct arena *a, const struct place_input *in
         .seed = {in->seed[0], in->seed[1]},
         .usable = in->usable,
     };
-    if (!c.out)
-        return err_set(err, -ENOMEM, "out of memory");
-    size_t most =
-        MIN(in->n_requests - in->first, in->dry_run ? SIZE_MAX : (size_t)SCHED_PIECE_MAX) + 1;
-    c.out->allocs.items = arena_array(a, void *, most);
-    c.out->stops.items = arena_array(a, void *, most);
-    c.out->stop_reasons = arena_array(a, enum stop_reason, most);
     c.blank = make_blank(&c);
-    bool ok = c.out->allocs.items && c.out->stops.items && c.out->stop_reasons && c.blank;
     p->x.budget = sched_budget(p->l->n, in->n_requests, a);
     p->x.budget.cancel = in->cancel;
-    int e = ok ? place_all(&c) : -ENOMEM;
+    int e = c.out && c.blank ? place_all(&c) : -ENOMEM;
     if (p->x.budget.state)
         e = scratch_budget_error(&p->x, err);
     run_end(&c.run);
@@ -816,15 +799,11 @@ int placer_place(struct placer *p, struct arena *a, const struct place_input *in
 struct evaluation *sched_blocked_eval(struct arena *a, const struct evaluation *eval,
                                       const struct uuid *id, const struct place_result *r)
 {
-    struct evaluation *e = model_new(&evaluation_schema, a);
+    struct evaluation *e =
+        eval_new(a, eval->ns, eval->job_id, eval->type, eval->priority, TRIGGER_QUEUED_ALLOCS);
     if (!e)
         return NULL;
     e->id = *id;
-    e->ns = eval->ns;
-    e->priority = eval->priority;
-    e->type = eval->type;
-    e->triggered_by = TRIGGER_QUEUED_ALLOCS;
-    e->job_id = eval->job_id;
     e->job_modify_index = eval->job_modify_index;
     e->status = EVAL_BLOCKED;
     e->status_description = EVAL_BLOCKED_DESC;

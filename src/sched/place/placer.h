@@ -47,12 +47,10 @@ struct place_input {
 
 struct place_result {
     struct objs allocs; /* struct allocation, complete but for indexes; previous_allocation set */
-    struct objs stops;  /* struct allocation (borrowed): the `previous` of the requests that were
-                           placed and carry a stop_reason; n <= allocs.n */
-    enum stop_reason *stop_reasons; /* beside `stops` */
-    /* These stop because a request has taken a vacancy, but are not its `previous`. */
-    struct objs further_stops; /* struct stop_request */
-    size_t next;               /* first request not looked at; n_requests when done */
+    /* Each is a stop_request for an allocation that a placement replaces or displaces. */
+    struct objs stops;
+    struct objs displaced; /* These allocations have made way for another group. */
+    size_t next;           /* first request not looked at; n_requests when done */
     /* By group: requests that would add to a node which the group may not use after all, as its
      * distinct place or its volume is taken. Nothing waits for them. */
     struct imap declined;

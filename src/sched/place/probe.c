@@ -27,25 +27,19 @@ struct probe_query probe_query_of(const struct snap *snap, const struct node *n)
 static int load_job(struct probe *p, const struct probe_terms *t)
 {
     struct ledger *l = p->l;
-    const struct quota *q = state_quota_of(t->snap, t->job->ns);
-    const struct quota_use used = state_quota_used(t->snap, q ? q->name : "");
     struct state_iter it;
-    int e = q ? ledger_quota(l, q->name, q) ?: ledger_quota_used(l, q->name, &used) : 0;
-    e = e ?: ledger_namespace(l, t->job->ns, q ? q->name : NULL);
+    int e = 0;
     OBJS_FOR (const struct node, n, t->nodes)
         e = e ?: ledger_node(l, &n->id, n);
     OBJS_FOR (const struct allocation, x, t->members)
         e = e ?: ledger_add_member(l, x, ledger_slot(l, &x->node_id), 1);
     (void)budget_step(&p->x.budget, (t->nodes.n + t->members.n) * ALLOC_STEPS);
-    state_claims_by_job(&it, t->snap, t->job->ns, t->job->id);
-    for (const struct volume_claim *c; (c = state_next(&it)) && budget_step(&p->x.budget, 1);)
-        e = e ?: streq(c->alloc_name, t->name) ? ledger_volume_claim(l, &c->id, c) : 0;
     state_iter_all(&it, t->snap, TABLE_RESERVATIONS);
     for (const struct reservation *r;
          (r = state_next(&it)) && budget_step(&p->x.budget, OBJECT_STEPS);)
         if (!(t->ignored && map_get(t->ignored, uuid_key(&r->id))) &&
             !(r->job_create_index == t->job->create_index && streq(r->name, t->name)))
-            e = e ?: ledger_reservation(l, r, state_job_of_reservation(t->snap, r), true);
+            e = e ?: ledger_reservation(l, r, true);
     return e;
 }
 
@@ -128,15 +122,10 @@ static int check_allocs(struct probe *p, const struct probe_query *q, const stru
                         struct probe_verdict *ret)
 {
     const struct node *n = q->node;
-    const size_t n_volumes = p->run.group->volumes.n ? n->host_volumes.n : 0;
     cleanup_vec VEC(const struct allocation *) loaded = {0};
     struct state_iter it;
     int e = ledger_node(p->l, &n->id, n);
-    (void)budget_step(&p->x.budget, (1 + n_volumes) * OBJECT_STEPS);
-    for (size_t i = 0; i < n_volumes; i++) {
-        const struct host_volume *h = n->host_volumes.items[i].value;
-        e = e ?: ledger_volume(p->l, &h->id, state_get_volume(p->l->snap, &h->id));
-    }
+    (void)budget_step(&p->x.budget, OBJECT_STEPS);
     state_allocs_by_node(&it, p->l->snap, &n->id);
     for (const struct allocation *x;
          q->stays_cb && (x = state_next(&it)) && budget_step(&p->x.budget, ALLOC_STEPS);)

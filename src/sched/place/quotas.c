@@ -1,134 +1,55 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Tracks each quota's usage for the placer: the usage committed to the Raft log, plus the
- * placements claimed since. */
-#include <errno.h>
-
+/* Defines the countable resource of quotas. Their limits and stored usage are read from
+ * ledger.snap, so the ledger itself has only the sums of the claims. */
 #include "sched/place/run.h"
 #include "state/moves.h"
 
-/* A quota, and what is used of it. */
-struct quota_room {
-    struct arena *arena;   /* of `quota` */
-    struct quota *quota;   /* NULL: there is none of that name (any more) */
-    struct quota_use used; /* says the log */
-    struct quota_use claimed;
-    size_t users; /* namespaces and claims */
+struct quota_claims {
+    struct quota_use use;
+    size_t n;
     char name[];
 };
-struct quota_claim {
-    struct quota_room *room;
-    struct quota_use use;
-};
 
-struct quota_member {
-    struct quota_room *room;
-    char ns[];
+struct quota_receipt {
+    struct quota_claims *sum;
+    struct quota_use use;
 };
 
 static void quotas_clear(struct ledger *l)
 {
-    struct map_slot *s;
-    for (size_t i = 0; (s = map_next(&l->quotas, &i));)
-        arena_free(((struct quota_room *)s->value)->arena);
-    map_free_with_values(&l->quota_members);
     map_free_with_values(&l->quotas);
-}
-
-static struct quota_room *get_or_add_entry(struct ledger *l, const char *name)
-{
-    return map_get_or_create(&l->quotas, name, offsetof(struct quota_room, name));
-}
-
-/* Frees the entry if its quota has been deleted and nothing refers to it. */
-static void free_unused_entry(struct ledger *l, struct quota_room *r)
-{
-    if (!r->quota && !r->users)
-        free(map_del(&l->quotas, str_of(r->name)));
-}
-
-int ledger_namespace(struct ledger *l, const char *name, const char *quota)
-{
-    struct quota_member *m = map_del(&l->quota_members, str_of(name));
-    if (m) {
-        m->room->users--;
-        free_unused_entry(l, m->room);
-        free(m);
-    }
-    if (isempty(quota))
-        return 0;
-    struct quota_room *r = get_or_add_entry(l, quota);
-    if (!r || !(m = map_get_or_create(&l->quota_members, name, offsetof(struct quota_member, ns))))
-        return -ENOMEM;
-    m->room = r;
-    r->users++;
-    return 0;
-}
-
-int ledger_quota(struct ledger *l, const char *name, const struct quota *quota)
-{
-    struct quota_room *r = get_or_add_entry(l, name);
-    struct arena *a = quota ? arena_new(0) : NULL;
-    if (!r || (quota && !a))
-        return -ENOMEM;
-    arena_free(r->arena);
-    r->arena = a;
-    r->quota = a ? model_copy(&quota_schema, a, quota) : NULL;
-    if (quota && !r->quota)
-        return -ENOMEM;
-    free_unused_entry(l, r);
-    return 0;
-}
-
-int ledger_quota_used(struct ledger *l, const char *name, const struct quota_use *used)
-{
-    struct quota_room *r = get_or_add_entry(l, name);
-    if (!r)
-        return -ENOMEM;
-    r->used = *used;
-    free_unused_entry(l, r);
-    return 0;
-}
-
-static struct quota_room *quota_of_namespace(const struct ledger *l, const char *ns)
-{
-    const struct quota_member *m =
-        l->quota_members.n ? map_get(&l->quota_members, str_of(nonull(ns))) : NULL;
-    return m ? m->room : NULL;
-}
-
-const char *ledger_quota_name(const struct ledger *l, const char *ns)
-{
-    const struct quota_room *room = quota_of_namespace(l, ns);
-    return room ? room->name : NULL;
 }
 
 static int quotas_claim(struct ledger *l, const struct claim_terms *terms, void **ret_receipt)
 {
-    struct quota_room *room = quota_of_namespace(l, terms->alloc->ns);
-    struct quota_claim *c = room ? calloc(1, sizeof(*c)) : NULL;
+    const struct quota *q = state_quota_of(l->snap, terms->alloc->ns);
+    if (!q)
+        return 0;
+    struct quota_claims *sum =
+        map_get_or_create(&l->quotas, q->name, offsetof(struct quota_claims, name));
+    struct quota_receipt *c = *ret_receipt = sum ? calloc(1, sizeof(*c)) : NULL;
     if (!c)
-        return room ? -ENOMEM : 0;
+        return -ENOMEM;
     const struct quota_use use =
-        terms->kind == CLAIM_GROWTH ? *terms->growth : quota_use_of(room->quota, terms->alloc);
-    c->room = room;
+        terms->kind == CLAIM_GROWTH ? *terms->growth : quota_use_of(q, terms->alloc);
     quota_use_add(&c->use, &use, terms->kind == CLAIM_STOP ? -1 : 1);
-    quota_use_add(&room->claimed, &c->use, 1);
-    room->users++;
-    *ret_receipt = c;
+    quota_use_add(&sum->use, &c->use, 1);
+    sum->n++;
+    c->sum = sum;
     return 0;
 }
 
 static void quotas_unclaim(struct ledger *l, const struct uuid *alloc_id unused_arg, void *receipt)
 {
-    const struct quota_claim *c = receipt;
-    quota_use_add(&c->room->claimed, &c->use, -1);
-    c->room->users--;
-    free_unused_entry(l, c->room);
+    const struct quota_receipt *c = receipt;
+    quota_use_add(&c->sum->use, &c->use, -1);
+    if (--c->sum->n == 0)
+        free(map_del(&l->quotas, str_of(c->sum->name)));
 }
 
 static int quotas_begin(struct run *r)
 {
-    r->demands[COUNTABLE_QUOTAS] = quota_of_namespace(r->l, r->in->job->ns);
+    r->demands[COUNTABLE_QUOTAS] = (void *)state_quota_of(r->l->snap, r->in->job->ns);
     return r->demands[COUNTABLE_QUOTAS] ? USES_APPROVAL : 0;
 }
 
@@ -148,14 +69,15 @@ static struct quota_use share_of(const struct quota *q, const struct allocation 
 static int quotas_approves(struct run *r, const struct allocation *a,
                            const struct allocation *replaced, struct alloc_metric *m)
 {
-    const struct quota_room *room = r->demands[COUNTABLE_QUOTAS];
-    const struct quota_resources *limits =
-        room->quota ? quota_limits(room->quota, a->job->region) : NULL;
-    struct quota_use growth = quota_use_of(room->quota, a),
-                     used = share_of(room->quota, a, replaced, r->reserved);
-    quota_use_add(&growth, &used, -1);
-    quota_use_add(&used, &room->used, 1);
-    quota_use_add(&used, &room->claimed, 1);
+    const struct quota *q = r->demands[COUNTABLE_QUOTAS];
+    const struct quota_claims *claims = map_get(&r->l->quotas, str_of(q->name));
+    const struct quota_resources *limits = quota_limits(q, a->job->region);
+    const struct quota_use share = share_of(q, a, replaced, r->reserved);
+    struct quota_use growth = quota_use_of(q, a), used = state_quota_used(r->l->snap, q->name);
+    quota_use_add(&growth, &share, -1);
+    quota_use_add(&used, &share, 1);
+    if (claims)
+        quota_use_add(&used, &claims->use, 1);
     if (quota_allows(limits, &used, &growth))
         return 1;
     return m && !m->quota_exhausted.n

@@ -473,9 +473,8 @@ static const uint8_t *find_usable_nodes(struct run *r)
     const struct ledger *l = r->l;
     if (r->in->usable)
         return r->in->usable;
-    uint8_t *usable = l->snap && l->n && r->in->is_pinned_plugin
-                          ? arena_memdup(r->f->arena, l->ready, l->cap)
-                          : NULL;
+    uint8_t *usable =
+        l->n && r->in->is_pinned_plugin ? arena_memdup(r->f->arena, l->ready, l->cap) : NULL;
     for (uint32_t i = 0; usable && i < l->n; i++)
         usable[i] =
             usable[i] || (l->nodes[i] && csi_node_need(l->snap, l->nodes[i], r->f->job, r->group));

@@ -5,16 +5,6 @@
 
 #include "sched/place/ledger_impl.h"
 
-struct known_volume {
-    struct arena *arena; /* Owns this struct. */
-    struct volume *v;
-};
-struct known_claim {
-    struct uuid id, volume_id;
-    struct str key; /* It points to `key_bytes`. */
-    char key_bytes[];
-};
-
 /* An allocation that writes to a volume, which is identified by node and name. */
 struct volume_writer {
     struct uuid alloc;
@@ -35,87 +25,21 @@ struct volume_writes {
     struct volume_writers *items[];
 };
 
-/* --- keys --- */
-
-static struct str join_key(struct buf *b, struct str a, const char *x, const char *y)
-{
-    buf_reset(b);
-    buf_add(b, a.p, a.n);
-    buf_add(b, nonull(x), strlen(nonull(x)) + 1);
-    buf_add(b, nonull(y), strlen(nonull(y)) + 1);
-    return str_n(b->p, b->failed ? 0 : b->n);
-}
-
 static struct str writers_key(struct buf *b, const struct uuid *node, const char *name)
 {
-    return join_key(b, uuid_key(node), name, "");
-}
-
-/* --- updates from the Raft log --- */
-
-int ledger_volume(struct ledger *l, const struct uuid *id, const struct volume *v)
-{
-    struct known_volume *old = map_del(&l->volumes.known, uuid_key(id));
-    if (old)
-        arena_free(old->arena);
-    if (!v)
-        return 0;
-    cleanup_arena struct arena *a = arena_new(0);
-    struct known_volume *k = a ? arena_new_of(a, struct known_volume) : NULL;
-    if (!k || !(k->v = model_copy(&volume_schema, a, v)) ||
-        map_put(&l->volumes.known, uuid_key(&k->v->id), k, NULL) < 0)
-        return -ENOMEM;
-    k->arena = take_ptr(a);
-    return 0;
-}
-
-int ledger_volume_claim(struct ledger *l, const struct uuid *id, const struct volume_claim *c)
-{
-    cleanup_free struct known_claim *old = map_del(&l->volumes.claims, uuid_key(id));
-    if (old && map_get(&l->volumes.claimed, old->key) == old)
-        map_del(&l->volumes.claimed, old->key);
-    if (!c)
-        return 0;
-    cleanup_buf struct buf b = {0};
-    struct str key = join_key(&b, str_n(c->ns, strlen(c->ns) + 1), c->alloc_name, c->volume_name);
-    cleanup_free struct known_claim *k = key.n ? malloc(sizeof(*k) + key.n) : NULL;
-    if (!k)
-        return -ENOMEM;
-    *k = (struct known_claim){c->id, c->volume_id, str_n(k->key_bytes, key.n)};
-    key.p = memcpy(k->key_bytes, key.p, key.n);
-    return map_put(&l->volumes.claims, uuid_key(&k->id), k, NULL)
-               ?: map_put(&l->volumes.claimed, key, take_ptr(k), NULL);
-}
-
-const struct volume *volumes_get(const struct ledger_volumes *l, const struct uuid *id)
-{
-    const struct known_volume *k = map_get(&l->known, uuid_key(id));
-    return k ? k->v : NULL;
-}
-
-const struct uuid *volumes_claimed_by(const struct ledger_volumes *l, const char *ns,
-                                      const char *alloc_name, const char *volume)
-{
-    cleanup_buf struct buf b = {0};
-    if (!l->claimed.n)
-        return NULL;
-    const struct known_claim *k =
-        map_get(&l->claimed, join_key(&b, str_n(ns, strlen(ns) + 1), alloc_name, volume));
-    return k ? &k->volume_id : NULL;
+    buf_reset(b);
+    buf_add(b, node, sizeof(*node));
+    buf_addz(b, nonull(name));
+    return str_n(b->p, b->failed ? 0 : b->n);
 }
 
 void volumes_clear(struct ledger *l)
 {
     struct map_slot *s;
-    for (size_t i = 0; (s = map_next(&l->volumes.known, &i));)
-        arena_free(((struct known_volume *)s->value)->arena);
     for (size_t i = 0; (s = map_next(&l->volumes.writers, &i));)
         vec_free(&((struct volume_writers *)s->value)->all);
-    map_free(&l->volumes.known);
     map_free_with_values(&l->volumes.writers);
     map_free_with_values(&l->volumes.writes);
-    map_free_with_values(&l->volumes.claims);
-    map_free(&l->volumes.claimed);
 }
 
 /* --- writers --- */
@@ -230,6 +154,17 @@ int volumes_update(struct ledger *l, const struct allocation *old, const struct 
 
 /* --- conflicts --- */
 
+/* The allocations of a system job all have the same name, so they have no claims. */
+struct volume_demand volume_demand_of(const struct snap *snap, const struct job *j,
+                                      const char *alloc_name, const struct volume_request *q,
+                                      const char *name)
+{
+    const struct allocation x = {.ns = j->ns, .job_id = j->id, .name = alloc_name};
+    const struct volume_claim *c =
+        q->sticky && !job_runs_everywhere(j) ? state_volume_claim_of(snap, &x, name) : NULL;
+    return (struct volume_demand){q, name, c ? &c->volume_id : NULL};
+}
+
 static const struct volume_writer *other_writer(const struct ledger_volumes *l,
                                                 const struct node *n,
                                                 const struct volume_demand *demand,
@@ -266,12 +201,15 @@ static const char *dynamic_refusal(const struct volume *v, const struct volume_d
     return volume_refusal(v, demand->q);
 }
 
-const char *volumes_refusal(const struct node *n, const struct host_volume *h,
-                            const struct volume *v, const char *ns,
+const char *volumes_refusal(const struct snap *snap, const struct node *n, const char *ns,
                             const struct volume_demand *demand)
 {
+    if (demand->arriving)
+        return dynamic_refusal(demand->arriving, demand);
+    const struct host_volume *h = omap_get(&n->host_volumes, demand->name);
     if (!h || uuid_is_zero(&h->id))
         return configured_refusal(h, demand->q);
+    const struct volume *v = state_get_volume(snap, &h->id);
     if (!v)
         return "is not ready";
     if (!streq(v->ns, ns))
@@ -283,15 +221,12 @@ const char *volumes_refusal(const struct node *n, const struct host_volume *h,
     return dynamic_refusal(v, demand);
 }
 
-struct volume_conflict volumes_conflict(const struct ledger_volumes *l, const struct node *n,
+struct volume_conflict volumes_conflict(const struct ledger *l, const struct node *n,
                                         const char *ns, const struct volume_demand *demand,
                                         const struct uuid *replaced)
 {
-    const struct host_volume *h = omap_get(&n->host_volumes, demand->name);
-    const char *why = demand->arriving
-                          ? dynamic_refusal(demand->arriving, demand)
-                          : volumes_refusal(n, h, h ? volumes_get(l, &h->id) : NULL, ns, demand);
-    const struct volume_writer *w = why ? NULL : other_writer(l, n, demand, replaced);
+    const char *why = volumes_refusal(l->snap, n, ns, demand);
+    const struct volume_writer *w = why ? NULL : other_writer(&l->volumes, n, demand, replaced);
     struct volume_conflict c = {.name = demand->name, .why = w ? "has another writer" : why};
     if (w)
         c.writer = w->alloc;

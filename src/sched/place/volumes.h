@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Tracks host volumes for the scheduler's placer: the dynamic volumes, the allocations that write
- * to each volume, and the claims that tie allocations to sticky volumes. This state is part of the
- * ledger, the placer's view of the cluster (ledger.h). The placer calls volumes_conflict() to find
- * out whether a node can satisfy a volume request. Not thread-safe. */
+/* Decides whether a node's host volumes can satisfy a request. The volumes and the claims on them
+ * are read from a snapshot, and the ledger (ledger.h) tracks the allocations that write to each. */
 #pragma once
 #include "base/hash.h"
 #include "model/alloc.h"
@@ -15,11 +13,8 @@ bool volumes_are_used_by(const struct allocation *x);
 
 /* The volume state in a ledger. */
 struct ledger_volumes {
-    struct map known;   /* struct known_volume by ID */
     struct map writers; /* struct volume_writers by node and name */
     struct map writes;  /* struct volume_writes of the stored allocations, by ID */
-    struct map claims;  /* struct known_claim by ID */
-    struct map claimed; /* struct known_claim by namespace, allocation name and volume name */
     uint64_t passes;    /* This counts the passes over an allocation's requests. */
 };
 
@@ -36,24 +31,21 @@ struct volume_demand {
     const struct uuid *claimed;    /* The allocation has a claim on this volume. It may be NULL. */
     const struct volume *arriving; /* This volume counts as being on every node. It may be NULL. */
 };
+struct volume_demand volume_demand_of(const struct snap *snap, const struct job *j,
+                                      const char *alloc_name, const struct volume_request *q,
+                                      const char *name);
 struct volume_conflict {
     const char *name, *why; /* `why` is NULL if there is no conflict. */
     struct uuid writer;     /* The conflicting writer, or zero. */
 };
 /* Checks whether the node's volume can be used as requested. `replaced` is an allocation that will
  * stop first and so does not conflict, or NULL. */
-struct volume_conflict volumes_conflict(const struct ledger_volumes *l, const struct node *n,
+struct volume_conflict volumes_conflict(const struct ledger *l, const struct node *n,
                                         const char *ns, const struct volume_demand *demand,
                                         const struct uuid *replaced);
-/* Checks all but the writers. `h` and `v` are what the node has under that name, and may be NULL.
- * Returns the reason why it cannot be used, or NULL. */
-const char *volumes_refusal(const struct node *n, const struct host_volume *h,
-                            const struct volume *v, const char *ns,
+/* Checks all but the writers. Returns the reason why the volume cannot be used, or NULL. */
+const char *volumes_refusal(const struct snap *snap, const struct node *n, const char *ns,
                             const struct volume_demand *demand);
-const struct volume *volumes_get(const struct ledger_volumes *l, const struct uuid *id);
-/* Returns the ID of the volume on which the allocation of that name has a claim, or NULL. */
-const struct uuid *volumes_claimed_by(const struct ledger_volumes *l, const char *ns,
-                                      const char *alloc_name, const char *volume);
 
 /* These serve the state machine (volumes_admit.c). */
 bool volumes_admit(const struct admission *check);

@@ -62,18 +62,6 @@ static bool has_other_writer(const struct admission *check, const struct writes 
     return false;
 }
 
-static bool request_fits(const struct admission *check, const struct volume_request *q,
-                         const char *name)
-{
-    const struct node *n = check->node;
-    const struct volume_claim *c = q->sticky && !job_runs_everywhere(check->job)
-                                       ? state_volume_claim_of(check->snap, check->alloc, name)
-                                       : NULL;
-    const struct volume_demand demand = {q, name, c ? &c->volume_id : NULL};
-    return !volumes_refusal(n, omap_get(&n->host_volumes, name),
-                            state_volume_on(check->snap, n, name), check->job->ns, &demand);
-}
-
 bool volumes_admit(const struct admission *check)
 {
     const struct allocation *a = check->alloc;
@@ -85,7 +73,8 @@ bool volumes_admit(const struct admission *check)
         if (!streq(q->type, "host"))
             continue;
         const char *name = volume_source_or_abort(check->arena, q, a->name);
-        fit = request_fits(check, q, name);
+        const struct volume_demand d = volume_demand_of(check->snap, check->job, a->name, q, name);
+        fit = !volumes_refusal(check->snap, check->node, check->job->ns, &d);
         if (!q->read_only)
             add_write(&w, name, q);
     }

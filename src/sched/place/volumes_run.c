@@ -46,21 +46,16 @@ static int volumes_begin(struct run *r)
     return d->awaits_request ? USES_REQUEST | USES_CHECK : USES_SCAN;
 }
 
-/* The allocations of a system job all have the same name, so they have no claims. */
 static int volumes_prepare(struct run *r, const struct place_request *q)
 {
     struct volume_demands *d = r->demands[COUNTABLE_VOLUMES];
-    const char *ns = r->in->job->ns;
     d->awaits_request = false;
     d->replaced = q->previous ? q->previous->id : (struct uuid){{0}};
     for (size_t i = 0; i < d->n; i++) {
         struct volume_demand *v = &d->items[i];
         if (!(v->name = volume_source(r->f->arena, v->q, q->name)))
             return -ENOMEM;
-        v->claimed = v->q->sticky && !job_runs_everywhere(r->in->job)
-                         ? volumes_claimed_by(&r->l->volumes, ns, q->name, v->name)
-                         : NULL;
-        v->arriving = NULL;
+        *v = volume_demand_of(r->l->snap, r->in->job, q->name, v->q, v->name);
         OBJS_FOR (const struct volume, each, r->in->arriving)
             v->arriving = streq(each->name, v->name) ? each : v->arriving;
         (void)budget_step(&r->x->budget, r->in->arriving.n);
@@ -73,8 +68,7 @@ struct volume_conflict run_volume_conflict(const struct run *r, uint32_t slot)
     const struct volume_demands *d = r->demands[COUNTABLE_VOLUMES];
     struct volume_conflict c = {0};
     for (size_t i = 0; !c.why && i < d->n && budget_step(&r->x->budget, 2); i++)
-        c = volumes_conflict(&r->l->volumes, r->l->nodes[slot], r->in->job->ns, &d->items[i],
-                             &d->replaced);
+        c = volumes_conflict(r->l, r->l->nodes[slot], r->in->job->ns, &d->items[i], &d->replaced);
     return c;
 }
 
@@ -146,11 +140,11 @@ static const struct volume *awaited_volume(const struct run *r, const struct vol
 {
     const struct volume *found = NULL;
     if (demand->claimed)
-        return volumes_get(&r->l->volumes, demand->claimed);
+        return state_get_volume(r->l->snap, demand->claimed);
     for (uint32_t i = 0; i < r->l->n; i++) {
         const struct node *n = r->l->nodes[i];
         const struct host_volume *h = n ? omap_get(&n->host_volumes, demand->name) : NULL;
-        const struct volume *v = h ? volumes_get(&r->l->volumes, &h->id) : NULL;
+        const struct volume *v = h ? state_get_volume(r->l->snap, &h->id) : NULL;
         if (v && (!streq(v->ns, r->in->job->ns) || !uuid_eq(&v->node_id, &n->id)))
             continue;
         if (h && r->l->ready[i])

@@ -43,15 +43,19 @@ bool sched_forbids_duplicate(const struct allocation *x)
  * anew. */
 static void look_again(struct reconciler *r, nsec_t at)
 {
+    const struct evaluation *own = r->in->eval;
+    struct state_iter it;
     if (at == r->planned)
         return;
+    r->planned = at;
     for (size_t i = 0; i < r->out->n_followups; i++)
         if (r->out->followups[i]->wait_until == at)
             return;
-    if (r->in->planned_cb(r->in->ctx, at))
-        r->planned = at;
-    else
-        add_followup(r, at, TRIGGER_DISCONNECT_TIMEOUT, EVAL_DISCONNECT_DESC);
+    state_evals_by_job(&it, r->in->snap, own->ns, own->job_id);
+    for (const struct evaluation *e; (e = state_next(&it));)
+        if (e->status == EVAL_PENDING && e->wait_until == at && !uuid_eq(&e->id, &own->id))
+            return;
+    add_followup(r, at, TRIGGER_DISCONNECT_TIMEOUT, EVAL_DISCONNECT_DESC);
 }
 
 /* An interrupted handover has a replacement even if the group asks for none. */
@@ -91,8 +95,9 @@ enum absent see_absent(struct reconciler *r, const struct allocation *x)
         __builtin_add_overflow(n->status_updated_at * NSEC_SEC, a.wait, &until))
         until = INT64_MAX;
     /* The node may have returned long before the snapshot was restored. */
-    if (until && n->status_updated_at * NSEC_SEC < r->in->restored)
-        until = MAX(until, r->in->restored + CLIENT_REPORT_TIME);
+    const nsec_t restored = state_restore_time(r->in->snap, r->in->now);
+    if (until && n->status_updated_at * NSEC_SEC < restored)
+        until = MAX(until, restored + CLIENT_REPORT_TIME);
     if (until <= r->in->now)
         return replaced ? ABSENT_OVER : ABSENT_LOST;
     if (x->client_status != ALLOC_UNKNOWN)

@@ -124,8 +124,8 @@ static void pin_group(struct reconciler *r, const struct task_group *g)
 {
     struct objs *unserved = check_oom(r, arena_new_of(r->a, struct objs));
     for (int pass = 0; unserved && pass < 4; pass++)
-        for (size_t i = 0; i < r->in->n_nodes && budget_step(&r->budget, 1); i++)
-            serve_node(r, g, r->in->nodes[i], pass < 2 ? CSI_NEED_MOUNTED : CSI_NEED_PENDING,
+        for (size_t i = 0; i < r->in->nodes.n && budget_step(&r->budget, 1); i++)
+            serve_node(r, g, r->in->nodes.items[i], pass < 2 ? CSI_NEED_MOUNTED : CSI_NEED_PENDING,
                        pass % 2 ? unserved : NULL);
     for (struct place_request *p = r->out->place; p < r->out->place + r->out->n_place; p++)
         if (p->first_choice && streq(p->group->name, g->name))
@@ -135,7 +135,7 @@ static void pin_group(struct reconciler *r, const struct task_group *g)
 void pin_csi_plugins(struct reconciler *r)
 {
     const struct reconcile_input *in = r->in;
-    if (is_everywhere(r) || !r->out->n_place || !in->n_nodes || !in->snap)
+    if (is_everywhere(r) || !r->out->n_place || !in->nodes.n)
         return;
     OBJS_FOR (const struct task_group, g, in->job->task_groups)
         if (group_has_csi_plugin(g) && !has_aborted(r))

@@ -30,8 +30,8 @@ enum replace replace_when(const struct reconciler *r, const struct allocation *x
         return REPLACE_NEVER;
     /* A follow-up evaluation that found no capacity has ended, and the evaluation that replaced it
      * may run too early. */
-    return planned && r->in->open_cb(r->in->ctx, &x->followup_eval_id) ? REPLACE_WAITS
-                                                                       : REPLACE_LATER;
+    const struct evaluation *e = planned ? state_get_eval(r->in->snap, &x->followup_eval_id) : NULL;
+    return e && !eval_terminal(e) ? REPLACE_WAITS : REPLACE_LATER;
 }
 
 /* The new allocation starts with all of its reschedule attempts. The exception is a version that is

@@ -28,9 +28,8 @@ void read_instances(struct reconciler *r)
         add_entry(r, &named, uuid_key(&i->alloc_id), i);
         add_entry(r, &named, uuid_key(&i->healthy_id), i);
     }
-    r->allocs = alloc_list_with_capacity(r, r->in->n_allocs);
-    for (size_t k = 0; k < r->in->n_allocs; k++) {
-        const struct allocation *x = r->in->allocs[k];
+    r->allocs = alloc_list_with_capacity(r, r->in->allocs.n);
+    OBJS_FOR (const struct allocation, x, r->in->allocs) {
         const bool is_named = alloc_terminal(x) && map_get(&named, uuid_key(&x->id));
         if (is_named)
             add_entry(r, &r->named, uuid_key(&x->id), x);

@@ -14,19 +14,13 @@ static void move_now(struct reconciler *r, struct group_state *s, const struct a
         add_place(r, s, replacement_of(r, s->group, x, STOP_NONE));
 }
 
-static const struct reservation *reservation_of(const struct reconciler *r,
-                                                const struct allocation *x)
-{
-    return r->in->snap ? state_reservation_of(r->in->snap, x->job, x) : NULL;
-}
-
 /* The controller of moves has marked only what the limit allowed, but an update or a failure may
  * have taken other allocations down since. Unless its volumes have to go first, an allocation stops
  * in the same entry that places its replacement. */
 static void move_within_limit(struct reconciler *r, struct group_state *s,
                               const struct allocation *x, struct availability *v)
 {
-    const struct reservation *room = reservation_of(r, x);
+    const struct reservation *room = state_reservation_of(r->in->snap, x->job, x);
     const int64_t limit = s->group->migrate ? s->group->migrate->max_parallel : 1;
     if ((alloc_rebalance_target(x) && !room) || !availability_take(v, standing_of(r, x), limit)) {
         s->out->updates.ignore++;
@@ -49,7 +43,7 @@ void migrate_marked(struct reconciler *r, struct group_state *s, struct availabi
     alloc_list_sort_by_standing(r, &s->migrate, 0);
     for (int pass = 0; pass < 2; pass++)
         OBJS_FOR (const struct allocation, x, s->migrate) {
-            if ((reservation_of(r, x) != NULL) != (pass == 0))
+            if ((state_reservation_of(r->in->snap, x->job, x) != NULL) != (pass == 0))
                 continue;
             if (alloc_migrate_mode(x) == MIGRATE_NOW) {
                 s->out->updates.migrate++;

@@ -33,8 +33,7 @@ bool outgoing_input(struct reconciler *r, const struct outgoing *o, struct recon
     *ret = *r->in;
     ret->job = j;
     ret->deployment = d;
-    ret->allocs = o->allocs.items;
-    ret->n_allocs = o->allocs.n;
+    ret->allocs = (struct objs){(void **)o->allocs.items, o->allocs.n};
     return true;
 }
 
@@ -114,7 +113,7 @@ static bool assign_version(struct reconciler *r, const struct outgoing *o, struc
 {
     p->job = p->job ? p->job : o->version;
     p->group = job_find_group(p->job, p->group->name);
-    return r->in->has_format_6 && versions_is_usable(r, p->job, p->group);
+    return r->in->format >= OLD_VERSION_FORMAT && versions_is_usable(r, p->job, p->group);
 }
 
 static void add_outgoing_request(struct reconciler *r, const struct outgoing *o,

@@ -27,8 +27,8 @@ static bool adds_checks(const struct objs *old, const struct objs *fresh)
 
 bool needs_recheck(const struct reconciler *r, const struct task_group *g, const struct job *old)
 {
-    if (r->in->job->type != JOB_SERVICE || !r->in->deploys || !rollout_has_steps(r, g->update) ||
-        !streq(g->update->health_check, "checks"))
+    if (r->in->job->type != JOB_SERVICE || r->in->format < DEPLOYMENT_FORMAT ||
+        !rollout_has_steps(r, g->update) || !streq(g->update->health_check, "checks"))
         return false;
     const struct task_group *was = job_find_group(old, g->name);
     bool any = adds_checks(&was->services, &g->services);

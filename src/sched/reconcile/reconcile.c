@@ -41,10 +41,13 @@ static const size_t *collect_groups(struct reconciler *r, size_t n_living)
 /* Work that was queued in a restored snapshot may have run since, which only its node knows. */
 static void await_reports(struct reconciler *r)
 {
-    if (!r->in->awaits_reports || !r->out->n_place)
+    const struct reconcile_input *in = r->in;
+    if (!r->out->n_place || (in->job->type != JOB_BATCH && in->job->type != JOB_SYSBATCH) ||
+        in->job->job_modify_index >= snap_restored(in->snap) ||
+        !state_awaits_instance_reports(in->snap, in->now))
         return;
-    const nsec_t wait = MAX(r->in->now - r->in->restored, NSEC_SEC);
-    add_followup(r, r->in->now + wait, TRIGGER_WAIT_OVER, EVAL_REPORTS_DESC);
+    const nsec_t wait = MAX(in->now - state_restore_time(in->snap, in->now), NSEC_SEC);
+    add_followup(r, in->now + wait, TRIGGER_WAIT_OVER, EVAL_REPORTS_DESC);
     r->out->n_place = 0;
 }
 
@@ -89,9 +92,9 @@ static void join_requests(struct reconciler *r)
 static size_t count_used_nodes(const struct reconcile_input *in)
 {
     cleanup_map struct map nodes = {0};
-    for (size_t i = 0; i < in->n_allocs; i++)
-        if (!alloc_terminal(in->allocs[i]))
-            (void)map_put(&nodes, uuid_key(&in->allocs[i]->node_id), &nodes, NULL);
+    OBJS_FOR (const struct allocation, x, in->allocs)
+        if (!alloc_terminal(x))
+            (void)map_put(&nodes, uuid_key(&x->node_id), &nodes, NULL);
     return nodes.n;
 }
 
@@ -101,18 +104,10 @@ static struct budget make_budget(const struct arena *a, const struct reconcile_i
 {
     enum { COUNTED_MAX = 2000 };
     const size_t checks =
-        in->n_allocs <= COUNTED_MAX ? in->n_allocs : COUNTED_MAX + count_used_nodes(in);
-    struct budget b = sched_budget(in->n_nodes + checks, in->n_allocs, a);
+        in->allocs.n <= COUNTED_MAX ? in->allocs.n : COUNTED_MAX + count_used_nodes(in);
+    struct budget b = sched_budget(in->nodes.n + checks, in->allocs.n, a);
     b.cancel = in->cancel;
     return b;
-}
-
-static struct reconciler reconciler_of(struct arena *a, const struct reconcile_input *in,
-                                       const uint64_t seed[2], struct budget budget)
-{
-    struct reconciler r = {.a = a, .in = in, .seed = {seed[0], seed[1]}, .budget = budget};
-    r.out = check_oom(&r, arena_new_of(a, struct reconcile_result));
-    return r;
 }
 
 static void reconciler_clear(struct reconciler *r)
@@ -134,12 +129,16 @@ static void run_outgoing(struct reconciler *r, const struct outgoing *o)
     struct reconcile_input in;
     if (!outgoing_input(r, o, &in))
         return;
-    struct reconciler own = reconciler_of(r->a, &in, r->seed, r->budget);
-    own.is_outgoing = true;
-    if (own.out) {
-        rollout_init(&own);
-        run(&own, 1);
-    }
+    struct reconcile_result result = {0};
+    struct reconciler own = {r->a,
+                             &in,
+                             &result,
+                             r->node_cache,
+                             .seed = {r->seed[0], r->seed[1]},
+                             .budget = r->budget,
+                             .is_outgoing = true};
+    rollout_init(&own);
+    run(&own, 1);
     reconciler_clear(&own);
     memcpy(r->seed, own.seed, sizeof(r->seed));
     r->budget = own.budget;
@@ -163,12 +162,33 @@ static void (*const phases[])(struct reconciler *r) = {
     rollout_finish, await_reports,  put_disk_owners_first,
 };
 
+int reconcile_read_job(struct arena *a, struct reconcile_input *in)
+{
+    struct state_iter it;
+    in->deployment = state_latest_deployment(in->snap, in->eval->ns, in->eval->job_id);
+    state_allocs_by_job(&it, in->snap, in->eval->ns, in->eval->job_id);
+    int e = state_collect(&it, a, &in->allocs);
+    if (e < 0 || !in->job)
+        return e;
+    state_instances_by_job(&it, in->snap, in->job);
+    e = state_collect(&it, a, &in->instances);
+    if (e < 0 || !(job_runs_everywhere(in->job) || job_has_csi_plugin(in->job)))
+        return e;
+    state_iter_all(&it, in->snap, TABLE_NODES);
+    return state_collect(&it, a, &in->nodes);
+}
+
 int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err,
               struct reconcile_result **ret)
 {
-    assert(in->eval && in->node_cb && in->open_cb && in->planned_cb);
-    assert(in->allocs || !in->n_allocs);
-    struct reconciler r = reconciler_of(a, in, in->seed, make_budget(a, in));
+    const struct node *node_cache[256] = {0};
+    struct reconciler r = {a,
+                           in,
+                           arena_new_of(a, struct reconcile_result),
+                           node_cache,
+                           .seed = {in->seed[0], in->seed[1]},
+                           .budget = make_budget(a, in)};
+    check_oom(&r, r.out);
     for (size_t i = 0; i < ARRAY_LEN(phases) && !has_aborted(&r); i++)
         phases[i](&r);
     reconciler_clear(&r);
@@ -180,13 +200,16 @@ int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err
     return 0;
 }
 
-struct plan_annotations *reconcile_annotations(struct arena *a, const struct reconcile_result *r)
+struct plan_annotations *reconcile_annotations(struct arena *a, const struct reconcile_result *r,
+                                               struct objs displaced)
 {
     struct plan_annotations *p = arena_new_of(a, struct plan_annotations);
     for (size_t i = 0; p && i < r->n_groups; i++) {
-        void *u = model_copy(&desired_updates_schema, a, &r->groups[i].updates);
+        struct desired_updates *u = model_copy(&desired_updates_schema, a, &r->groups[i].updates);
         if (!u || omap_push(a, &p->desired_tg_updates, r->groups[i].name, u) < 0)
             return NULL;
+        OBJS_FOR (const struct allocation, x, displaced)
+            u->stop += streq(x->task_group, r->groups[i].name);
     }
     return p && map_sort(a, &p->desired_tg_updates) < 0 ? NULL : p;
 }

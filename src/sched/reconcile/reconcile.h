@@ -2,7 +2,6 @@
 /* The reconciler compares one job with its allocations, and returns what to stop, update and place
  * (sched/sched.h). It is pure, so any thread may call it. */
 #pragma once
-#include "model/move.h"
 #include "sched/sched.h"
 
 #define ALLOC_UNKNOWN_DESC "alloc is unknown since its node is disconnected"
@@ -13,37 +12,25 @@
 #define EVAL_ROLLING_DESC "created for the next step of a rolling update"
 
 struct reconcile_input {
-    struct job *job; /* the latest version; NULL when purged. `stop` set counts as stopped */
-    const struct allocation *const *allocs; /* of that job, every state and version, any order */
-    size_t n_allocs;
+    const struct snap *snap;
+    const struct evaluation *eval; /* It names the job. */
+    struct job *job;               /* It is the latest version, or NULL if the job was purged. */
+    uint8_t format;                /* All servers read this format of the log. */
+    nsec_t now;                    /* wall clock */
+    uint64_t seed[2];              /* for the ids of follow-up evaluations and of a deployment */
+    struct budget_cancel cancel;
+    /* Returns a negative errno if the namespace forbids that version of the job. It may be NULL. */
+    int (*check_version)(const struct snap *snap, struct arena *a, const struct job *version,
+                         struct err *err);
+
+    /* reconcile_read_job() fills in the rest. */
+    struct objs allocs; /* of that job, every state and version, any order */
     /* These are the job's records. An ended allocation counts only if one of them names it. */
     struct objs instances;
-    const struct evaluation *eval; /* It names the job. */
-    /* The node, or NULL when it is gone. Called for allocations that are not terminal. */
-    const struct node *(*node_cb)(void *ctx, const struct uuid *id);
-    /* These are all nodes by ID, if the job runs everywhere or has a CSI plugin. */
-    const struct node *const *nodes;
-    size_t n_nodes;
-    /* Whether the evaluation that a failed allocation waits for is still to come. */
-    bool (*open_cb)(void *ctx, const struct uuid *eval_id);
-    /* Whether another evaluation of the job is to come at that time. */
-    bool (*planned_cb)(void *ctx, nsec_t at);
-    /* Returns whether the namespace forbids that version of the job. It may be NULL. */
-    bool (*forbidden_cb)(void *ctx, const struct job *version);
-    void *ctx;
-    const struct snap *snap; /* If it is NULL, everything fits and no version is stored. */
+    struct objs nodes; /* These are all, by ID, if the job runs everywhere or has a CSI plugin. */
     const struct deployment *deployment; /* the job's latest; or NULL */
-    bool deploys; /* jobs get new ones: all servers can read them in the log */
-    /* All servers read format 6 of the log, which lets any version of the job be placed. */
-    bool has_format_6;
-    bool may_resize;     /* All servers read RESIZE_FORMAT. It requires `snap`. */
-    bool may_preempt;    /* The placer will let the job preempt others. */
-    nsec_t restored;     /* It is the result of state_restore_time(). */
-    bool awaits_reports; /* The job is from a snapshot, and nodes may yet report finished work. */
-    nsec_t now;          /* wall clock */
-    uint64_t seed[2];    /* for the ids of follow-up evaluations and of a deployment */
-    struct budget_cancel cancel;
 };
+int reconcile_read_job(struct arena *a, struct reconcile_input *in); /* It returns 0 or -ENOMEM. */
 
 /* A failed allocation that will be replaced later: followup_eval_id is to be set on it. */
 struct followup_mark {
@@ -96,11 +83,10 @@ void reconcile_take_declined(struct reconcile_result *r, const struct imap *decl
  * deployment says, as nodes came or went. -ENOMEM. */
 int reconcile_resized(struct arena *a, const struct reconcile_result *r, struct omap *ret);
 
-struct place_result;
-/* Counts the allocations whose places the placer has given to another group as stopped. */
-void reconcile_take_displaced(struct reconcile_result *r, const struct place_result *placed);
-/* Desired updates by group, for `job plan`. NULL when memory is short. */
-struct plan_annotations *reconcile_annotations(struct arena *a, const struct reconcile_result *r);
+/* Returns the desired updates by group, or NULL if memory is short. The allocations whose places
+ * the placer has given to another group count as stopped. */
+struct plan_annotations *reconcile_annotations(struct arena *a, const struct reconcile_result *r,
+                                               struct objs displaced);
 
 /* When a failed allocation may be replaced: the delay its policy asks for after this attempt, and
  * whether the policy allows one at all. Pure; also used by `alloc status`. */

@@ -15,6 +15,9 @@
 #include "sched/reconcile/reconcile.h"
 #include "sched/rules/resources.h"
 
+/* These log formats introduced deployments, and placements of earlier versions. */
+enum { DEPLOYMENT_FORMAT = 5, OLD_VERSION_FORMAT = 6 };
+
 struct alloc_list {
     const struct allocation **items;
     size_t n, cap;
@@ -107,6 +110,7 @@ struct reconciler {
     struct arena *a;
     const struct reconcile_input *in;
     struct reconcile_result *out;
+    const struct node **node_cache; /* It has an item for each first byte of an ID. */
     enum rollout_hold hold;
     enum rollout_rest rest;   /* It is about the groups seen so far. */
     struct alloc_list allocs; /* The input's allocations that count; see read_instances(). */
@@ -138,7 +142,7 @@ struct reconciler {
     struct map resizes;   /* It has the reserved resize_request for an allocation ID. */
     struct probe *growth; /* It counts their growth, and is NULL until there is one. */
     struct map checked;   /* The last result of group_fits() for each node ID. */
-    struct map forbidden; /* It caches the results of forbidden_cb by version, as "y" or "n". */
+    struct map forbidden; /* It caches the results of check_version by version, as "y" or "n". */
 };
 
 static inline bool has_aborted(const struct reconciler *r)
@@ -174,7 +178,10 @@ static inline bool is_of_purged_job(const struct job *j, const struct allocation
 /* Returns the allocation's node, or NULL if that is gone. */
 static inline const struct node *node_of(const struct reconciler *r, const struct allocation *x)
 {
-    return r->in->node_cb(r->in->ctx, &x->node_id);
+    const struct node **n = &r->node_cache[x->node_id.b[0]];
+    if (!*n || !uuid_eq(&(*n)->id, &x->node_id))
+        *n = state_get_node(r->in->snap, &x->node_id);
+    return *n;
 }
 bool node_lost(const struct reconciler *r, const struct allocation *x);
 enum standing standing_of(const struct reconciler *r, const struct allocation *x);

@@ -42,17 +42,18 @@ static struct hosts find_hosts(struct reconciler *r)
     const size_t n_allocs = r->allocs.n;
     const struct allocation **allocs =
         check_oom(r, arena_memdup(r->a, r->allocs.items, n_allocs * sizeof(*allocs)));
-    struct host *h = check_oom(r, arena_array(r->a, struct host, in->n_nodes + n_allocs));
+    struct host *h = check_oom(r, arena_array(r->a, struct host, in->nodes.n + n_allocs));
     size_t i = 0, k = 0, n = 0;
     if (!allocs || !h)
         return (struct hosts){0};
     qsort(allocs, n_allocs, sizeof(*allocs), by_host);
-    while (i < in->n_nodes || k < n_allocs) {
-        int d = i == in->n_nodes ? 1
-                : k == n_allocs  ? -1
-                                 : uuid_cmp(&in->nodes[i]->id, &allocs[k]->node_id);
-        const struct uuid *id = d <= 0 ? &in->nodes[i]->id : &allocs[k]->node_id;
-        h[n] = (struct host){d <= 0 ? in->nodes[i++] : NULL, allocs + k, 0};
+    while (i < in->nodes.n || k < n_allocs) {
+        const struct node *node = i < in->nodes.n ? in->nodes.items[i] : NULL;
+        const bool is_next =
+            node && (k == n_allocs || uuid_cmp(&node->id, &allocs[k]->node_id) <= 0);
+        const struct uuid *id = is_next ? &node->id : &allocs[k]->node_id;
+        h[n] = (struct host){is_next ? node : NULL, allocs + k, 0};
+        i += is_next;
         while (k < n_allocs && uuid_eq(&allocs[k]->node_id, id))
             k++, h[n].n++;
         n++;
@@ -65,6 +66,7 @@ struct everywhere {
     struct group_state *s;
     const char **names; /* of the group's allocations on any node */
     size_t count;
+    bool may_preempt;
     bool distinct;                 /* the group asks for distinct hosts or properties */
     struct place_request *missing; /* a deployment has its say before they are asked for */
     size_t n_missing, cap_missing;
@@ -89,9 +91,8 @@ static const struct allocation *find_named(const struct host *h, const char *nam
 static bool stays_cb(const void *ctx, const struct allocation *x)
 {
     const struct everywhere *e = ctx;
-    const struct reconcile_input *in = e->r->in;
     return x != e->leaving &&
-           !(in->may_preempt && (alloc_terminal(x) || job_can_preempt(in->job, x)));
+           !(e->may_preempt && (alloc_terminal(x) || job_can_preempt(e->r->in->job, x)));
 }
 
 /* Returns whether the newest version fits on the node once `own`, which may be NULL, has ended. */
@@ -99,7 +100,7 @@ static bool has_capacity(struct everywhere *e, const struct node *n, const struc
 {
     const struct reconcile_input *in = e->r->in;
     const struct probe_terms terms = {in->snap, &e->r->budget, in->job, e->s->group, e->names[0]};
-    if (!n || !in->snap || !e->count || !(e->probe = e->probe ?: probe_new(e->r->a, &terms)))
+    if (!n || !e->count || !(e->probe = e->probe ?: probe_new(e->r->a, &terms)))
         return true;
     struct probe_query q = probe_query_of(in->snap, n);
     struct probe_verdict v;
@@ -110,7 +111,7 @@ static bool has_capacity(struct everywhere *e, const struct node *n, const struc
     if (probe_check(e->probe, &q, &v) < 0 || v.kind == PROBE_FITS)
         return true;
     q.reads_allocs = true; /* The sums do not show what could be preempted. */
-    return in->may_preempt && (probe_check(e->probe, &q, &v) < 0 || v.kind == PROBE_FITS);
+    return e->may_preempt && (probe_check(e->probe, &q, &v) < 0 || v.kind == PROBE_FITS);
 }
 
 static void place_here(struct everywhere *e, const struct host *h, const char *name,
@@ -146,9 +147,8 @@ static bool accepts_group(const struct everywhere *e, const struct node *n,
     const struct reconcile_input *in = e->r->in;
     const bool was_drained =
         n->drain && drain_is_expired(n->drain, in->now) && last && alloc_should_migrate(last);
-    return node_is_ready(n) ||
-           (!was_drained && in->snap && csi_node_need(in->snap, n, in->job, e->s->group) &&
-            job_targets(in->job, n) && group_fits(e->r, e->s->group, n));
+    return node_is_ready(n) || (!was_drained && csi_node_need(in->snap, n, in->job, e->s->group) &&
+                                job_targets(in->job, n) && group_fits(e->r, e->s->group, n));
 }
 
 /* Somebody wants it to go. On a node that may be used a system job's comes again. */
@@ -399,6 +399,7 @@ static void see_hosts(struct everywhere *e, const struct hosts *hosts)
 static void reconcile_one(struct reconciler *r, struct group_state *s, const struct hosts *hosts)
 {
     struct everywhere e = {r, s, .count = (size_t)MAX(s->group->count, (int64_t)0)};
+    e.may_preempt = job_preempts_in(r->in->snap, r->in->job, r->in->format);
     e.distinct = asks_distinct(r->in->job, s->group);
     e.names = check_oom(r, arena_array(r->a, const char *, e.count + 1));
     for (size_t i = 0; i < e.count && !has_aborted(r); i++)

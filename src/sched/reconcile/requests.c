@@ -158,17 +158,12 @@ struct evaluation *add_followup(struct reconciler *r, nsec_t at, const char *tri
                                 const char *description)
 {
     const struct job *j = r->in->job;
-    struct evaluation *e = check_oom(r, model_new(&evaluation_schema, r->a));
+    struct evaluation *e =
+        check_oom(r, eval_new(r->a, j->ns, j->id, j->type, j->priority, trigger));
     if (!e)
         return NULL;
     uuid_from_seed(r->seed, &e->id);
-    e->ns = j->ns;
-    e->priority = j->priority;
-    e->type = j->type;
-    e->triggered_by = trigger;
-    e->job_id = j->id;
     e->job_modify_index = j->modify_index;
-    e->status = EVAL_PENDING;
     e->status_description = description;
     e->previous_eval = r->in->eval->id;
     e->wait_until = at;

@@ -6,8 +6,7 @@
 
 static bool has_outdated_allocs(struct reconciler *r)
 {
-    for (size_t i = 0; i < r->in->n_allocs; i++) {
-        const struct allocation *x = r->in->allocs[i];
+    OBJS_FOR (const struct allocation, x, r->in->allocs) {
         if (alloc_terminal(x) || is_of_purged_job(r->in->job, x))
             continue;
         const struct task_group *g = job_find_group(r->in->job, x->task_group);
@@ -38,11 +37,9 @@ static bool has_unproven_group(struct reconciler *r, const struct deployment *d)
     cleanup_map struct map proven = {0};
     if (!stable || stable->stop)
         return false;
-    for (size_t i = 0; i < r->in->n_allocs; i++) {
-        const struct allocation *x = r->in->allocs[i];
+    OBJS_FOR (const struct allocation, x, r->in->allocs)
         if (!alloc_terminal(x) && !alloc_is_canary(x) && alloc_was_healthy(x))
             (void)map_put(&proven, str_of(x->task_group), r, NULL);
-    }
     OBJS_FOR (const struct task_group, g, r->in->job->task_groups)
         if (omap_get(&d->task_groups, g->name) && !map_get(&proven, str_of(g->name)) &&
             (version_change(r, stable, r->in->job, g) == CHG_DESTROY ||
@@ -54,7 +51,8 @@ static bool has_unproven_group(struct reconciler *r, const struct deployment *d)
 bool is_scaled_since(struct reconciler *r, const struct deployment *d)
 {
     const struct job *j = r->in->job;
-    if (d->job_create_index != j->create_index || !d->task_groups.n || !r->in->has_format_6)
+    if (d->job_create_index != j->create_index || !d->task_groups.n ||
+        r->in->format < OLD_VERSION_FORMAT)
         return false;
     return first_rescaled_version(r) <= d->job_version &&
            (has_outdated_allocs(r) || has_unproven_group(r, d));

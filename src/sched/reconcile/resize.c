@@ -44,7 +44,7 @@ static bool differs_only_in_sizes(struct reconciler *r, const struct job *old,
 /* Returns whether only sizes that may change in place make the update destructive. */
 static bool resize_suffices(struct reconciler *r, const struct job *old, const struct task_group *g)
 {
-    if (!r->in->may_resize || r->is_outgoing || !old ||
+    if (r->in->format < RESIZE_FORMAT || r->is_outgoing || !old ||
         old->create_index != r->in->job->create_index)
         return false;
     enum change *c = cached_change(r, g, old) ?: &(enum change){0};

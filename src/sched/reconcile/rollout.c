@@ -22,11 +22,9 @@ static bool system_deploys(const struct reconciler *r, const struct group_state 
     if (in->job->type != JOB_SYSTEM || s->ran ||
         (last && deployment_terminal(last) && deployment_is_of(last, in->job)))
         return false;
-    for (size_t i = 0; i < in->n_nodes; i++) {
-        const struct node *n = in->nodes[i];
+    OBJS_FOR (const struct node, n, in->nodes)
         if (node_is_ready(n) && job_targets(in->job, n) && !reports_health(n))
             return false;
-    }
     return true;
 }
 
@@ -210,8 +208,8 @@ static bool uses_deployment(const struct reconciler *r, const struct update_stra
         return true;
     if (!rollout_has_steps(r, u))
         return false;
-    return r->deployment ||
-           (r->in->deploys && (r->in->job->type == JOB_SERVICE || system_deploys(r, s)));
+    return r->deployment || (r->in->format >= DEPLOYMENT_FORMAT &&
+                             (r->in->job->type == JOB_SERVICE || system_deploys(r, s)));
 }
 
 static int64_t canaries_wanted(const struct reconciler *r, const struct update_strategy *u,
@@ -344,7 +342,7 @@ void rollout_end(struct reconciler *r, struct group_state *s, size_t n_outdated,
     else if (r->rest == REST_NOTHING && (u->place || s->out->queued))
         r->rest = REST_PLACEMENTS;
     /* Earlier formats mark a scaled version as stable before it is deployed. */
-    const bool was_deployed = s->ran || (r->in->job->stable && r->in->has_format_6);
+    const bool was_deployed = s->ran || (r->in->job->stable && r->in->format >= OLD_VERSION_FORMAT);
     const bool is_update = !was_deployed || n_outdated || u->in_place;
     if (s->rollout.on && !r->deployment && total > 0 && is_update)
         add_deployment_group(r, s->group, total, s->rollout.canaries);

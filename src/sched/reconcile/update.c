@@ -9,7 +9,8 @@
  * only if it is to wait for checks. */
 static bool ignores_verdict(const struct reconciler *r, const struct allocation *x)
 {
-    const struct task_group *g = r->in->deploys ? NULL : job_find_group(r->in->job, x->task_group);
+    const struct task_group *g =
+        r->in->format >= DEPLOYMENT_FORMAT ? NULL : job_find_group(r->in->job, x->task_group);
     return g && !(g->update && streq(g->update->health_check, "checks") && group_has_checks(g));
 }
 

@@ -4,7 +4,6 @@
  * allocation in the same plan entry. So no allocation stops needlessly, and no other job gets the
  * capacity in between. */
 #include "model/migration.h"
-#include "sched/place/placer.h"
 #include "sched/reconcile/reconcile_impl.h"
 
 struct vacancy_list {
@@ -150,26 +149,4 @@ void offer_vacancies(struct reconciler *r, const struct task_group *g, struct al
         offer_to(r, g, &places, shared, &r->destructive[i]);
     for (size_t i = 0; i < r->out->n_place; i++)
         offer_to(r, g, &places, shared, &r->out->place[i]);
-}
-
-static void count_stop(struct reconcile_result *r, const struct allocation *x)
-{
-    for (size_t i = 0; i < r->n_groups; i++)
-        r->groups[i].updates.stop += streq(r->groups[i].name, x->task_group);
-}
-
-void reconcile_take_displaced(struct reconcile_result *r, const struct place_result *placed)
-{
-    size_t k = 0;
-    OBJS_FOR (const struct allocation, fresh, placed->allocs) {
-        const struct allocation *x = k < placed->stops.n ? placed->stops.items[k] : NULL;
-        if (!x || !uuid_eq(&x->id, &fresh->previous_allocation))
-            continue;
-        if (!streq(x->task_group, fresh->task_group))
-            count_stop(r, x);
-        k++;
-    }
-    OBJS_FOR (const struct stop_request, s, placed->further_stops)
-        if (!alloc_terminal(s->alloc))
-            count_stop(r, s->alloc);
 }

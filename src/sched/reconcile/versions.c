@@ -11,8 +11,6 @@ const struct job *version_before(const struct reconciler *r, uint64_t version)
 {
     struct state_iter it;
     const struct job *v;
-    if (!r->in->snap)
-        return NULL;
     state_job_versions(&it, r->in->snap, r->in->eval->ns, r->in->eval->job_id);
     while ((v = state_next(&it)) && v->version >= version)
         ;
@@ -24,7 +22,9 @@ static bool is_forbidden(struct reconciler *r, const struct job *j)
     const struct str key = str_n((const char *)&j->version, sizeof(j->version));
     char *known = map_get(&r->forbidden, key);
     if (!known) {
-        known = r->in->forbidden_cb && r->in->forbidden_cb(r->in->ctx, j) ? "y" : "n";
+        struct err err;
+        known = r->in->check_version && r->in->check_version(r->in->snap, r->a, j, &err) < 0 ? "y"
+                                                                                             : "n";
         /* If caching fails, the check is repeated. */
         (void)map_put(&r->forbidden, key, known, NULL);
     }
@@ -97,7 +97,7 @@ static struct job *working_version(struct reconciler *r, struct group_state *s,
                                    const struct task_group *g)
 {
     const int32_t type = r->in->job->type;
-    if (!s->versions.is_searched && r->in->has_format_6 &&
+    if (!s->versions.is_searched && r->in->format >= OLD_VERSION_FORMAT &&
         (type == JOB_SERVICE || type == JOB_SYSTEM))
         find_working_version(r, s, g);
     s->versions.is_searched = true;
@@ -197,7 +197,7 @@ bool versions_may_fill(struct reconciler *r, struct group_state *s)
 {
     return !s->versions.holds_back || working_version(r, s, s->group) ||
            ((s->versions.has_failed || s->versions.newest_has_worked) && !is_frozen(r) &&
-            r->in->has_format_6);
+            r->in->format >= OLD_VERSION_FORMAT);
 }
 
 void versions_add_fallback(struct reconciler *r, struct group_state *s, struct place_request *p,

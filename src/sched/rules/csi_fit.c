@@ -44,7 +44,7 @@ int csi_demand_init(struct csi_demand *d, struct arena *a, const struct snap *sn
         return -ENOMEM;
     for (size_t i = 0; i < d->claims.n; i++) {
         struct csi_claim *c = d->claims.items[i];
-        d->volumes[i] = snap ? state_get_csi_volume(snap, c->ns, c->volume_id) : NULL;
+        d->volumes[i] = state_get_csi_volume(snap, c->ns, c->volume_id);
         c->plugin_id = d->volumes[i] ? d->volumes[i]->plugin_id : NULL;
         const struct csi_misfit m = check_volume(snap, d->volumes[i], c);
         if (m.kind && (!d->everywhere.kind || m.kind < d->everywhere.kind))

@@ -32,7 +32,7 @@ struct csi_demand {
     struct uuid replaced;              /* This allocation's claims end first. It may be zero. */
 };
 
-/* `snap` may be NULL, and then has no volumes. Returns 0 or -ENOMEM. */
+/* Returns 0 or -ENOMEM. */
 int csi_demand_init(struct csi_demand *d, struct arena *a, const struct snap *snap,
                     const struct job *j, const struct task_group *g, const char *alloc_name);
 /* `pending` has the node's claims that are not in the snapshot yet. */

@@ -62,18 +62,12 @@ static struct uuid derive_eval_id(struct fsm_apply *f, const struct job *j)
 void fsm_add_eval(struct fsm_apply *f, const struct job *j, const char *trigger,
                   const struct node *n)
 {
-    struct evaluation *e = model_new(&evaluation_schema, f->arena);
+    struct evaluation *e = eval_new(f->arena, j->ns, j->id, j->type, j->priority, trigger);
     if (!e)
         abort();
     e->id = derive_eval_id(f, j);
     if (state_get_eval(f->snap, &e->id))
         return;
-    e->ns = j->ns;
-    e->job_id = j->id;
-    e->type = j->type;
-    e->priority = j->priority;
-    e->triggered_by = trigger;
-    e->status = EVAL_PENDING;
     if (n)
         e->node_id = n->id;
     if (n && f->cmd->version >= EVAL_DETAILS_FORMAT)

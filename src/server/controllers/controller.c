@@ -42,16 +42,9 @@ static void start_pass(void *ctx);
 struct evaluation *controller_new_eval(struct arena *a, uint64_t seed[2], const struct job *j,
                                        const char *trigger)
 {
-    struct evaluation *e = model_new(&evaluation_schema, a);
-    if (!e)
-        return NULL;
-    uuid_from_seed(seed, &e->id);
-    e->ns = j->ns;
-    e->job_id = j->id;
-    e->type = j->type;
-    e->priority = j->priority;
-    e->triggered_by = trigger;
-    e->status = EVAL_PENDING;
+    struct evaluation *e = eval_new(a, j->ns, j->id, j->type, j->priority, trigger);
+    if (e)
+        uuid_from_seed(seed, &e->id);
     return e;
 }
 

@@ -86,9 +86,7 @@ static int add_placed(struct eval_run *r, struct command *c)
         return 0;
     c->plan.placed = p->allocs;
     int e = 0;
-    OBJS_FOR (const struct allocation, a, p->stops)
-        e = e ?: add_stop(r, c, &(struct stop_request){a, p->stop_reasons[a_i], -1});
-    OBJS_FOR (const struct stop_request, s, p->further_stops)
+    OBJS_FOR (const struct stop_request, s, p->stops)
         e = e ?: add_stop(r, c, s);
     return e;
 }
@@ -196,7 +194,7 @@ static int add_last(struct eval_run *r, struct command *c)
     done->snapshot_index = snap_index(r->snap);
     done->annotations = NULL;
     if (r->s->env->command_version >= EVAL_DETAILS_FORMAT &&
-        !(done->annotations = reconcile_annotations(r->arena, r->todo)))
+        !(done->annotations = reconcile_annotations(r->arena, r->todo, (struct objs){0})))
         return -ENOMEM;
     /* Of this run: a blocked evaluation still holds those of the run before. */
     done->failed_tg_allocs = r->placed ? r->placed->failed : (struct omap){0};

@@ -8,7 +8,7 @@
 #include "sched/rules/availability.h"
 #include "sched/place/rebalance.h"
 #include "sched/place/run.h"
-#include "server/controllers/feed.h"
+#include "sched/reconcile/reconcile.h"
 #include "state/by_group.h"
 #include "state/instances.h"
 
@@ -207,11 +207,7 @@ static int move_until_stable(struct planner *p)
 {
     struct ledger *l = ledger_new();
     struct scratch x = {0};
-    int r = 0, moves = 0;
-    if (!l)
-        return -ENOMEM;
-    feed_fill(l, p->in->snap);
-    ledger_track_residents(l, false);
+    int r = l ? ledger_load(l, p->in->snap) : -ENOMEM, moves = 0;
     for (int round = 0, before = -1; r >= 0 && moves > before && round < ROUNDS_MAX; round++) {
         before = moves;
         for (size_t i = 0; r >= 0 && i < p->groups.n; i++) {

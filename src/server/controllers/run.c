@@ -6,60 +6,45 @@
 #include "base/log.h"
 #include "base/metric.h"
 #include "model/resize.h"
-#include "server/controllers/job_reader.h"
+#include "server/apply/fsm_namespace.h"
 #include "server/controllers/scheduling_parts.h"
 #include "state/job_waits.h"
 
 void run_reconcile(void *ctx)
 {
     struct eval_run *r = ctx;
-    struct job_reader reader = {r->arena, r->snap, r->eval, r->job, r->s->env->command_version};
-    struct reconcile_input in = {
-        .now = r->now, .seed = {r->seed[0], r->seed[1]}, .cancel = r->cancel};
-    r->code = job_reader_fill(&reader, &in) ?: reconcile(r->arena, &in, &r->err, &r->todo);
+    struct reconcile_input in = {r->snap,   r->eval,
+                                 r->job,    r->s->env->command_version,
+                                 r->now,    {r->seed[0], r->seed[1]},
+                                 r->cancel, fsm_check_old_version};
+    r->code = reconcile_read_job(r->arena, &in) ?: reconcile(r->arena, &in, &r->err, &r->todo);
 }
 
-/* The placer lends a replacement its predecessor's room. What ended since the run's snapshot has
- * none to lend: the ledger may have given it back already. */
-static int forget_ended(struct eval_run *r)
+/* The placer lends a replacement its predecessor's room. Since the run's snapshot, the ledger may
+ * have given that back, or the held memory that a resize or a replacement counts on. */
+static int refresh_predecessors(struct eval_run *r)
 {
-    cleanup_snap struct snap *newest = state_pin(r->s->st);
-    for (size_t i = r->in.first; i < r->todo->n_place; i++) {
-        struct place_request *q = &r->todo->place[i];
-        if (!q->previous || !q->stop_reason || alloc_client_terminal(q->previous))
-            continue;
-        const struct allocation *now = state_get_alloc(newest, &q->previous->id);
-        if (now && alloc_holds_resources(now))
-            continue;
-        struct allocation *ended = arena_memdup(r->arena, q->previous, sizeof(*ended));
-        if (!ended)
-            return -ENOMEM;
-        ended->client_status = now ? now->client_status : ALLOC_LOST;
-        q->previous = ended;
-    }
-    return 0;
-}
-
-/* The ledger may have given back held memory that a resize or a replacement counts on. */
-static int forget_released_memory(struct eval_run *r)
-{
-    cleanup_snap struct snap *newest = state_pin(r->s->st);
     OBJS_FOR (struct resize_request, q, r->in.resizes) {
-        const struct allocation *now = q->planned ? state_get_alloc(newest, &q->alloc->id) : NULL;
+        const struct allocation *now =
+            q->planned ? state_get_alloc(r->placer_snap, &q->alloc->id) : NULL;
         if (now && now->resources)
             q->growth = resources_rebase_resize(q->planned, now->resources);
     }
     for (size_t i = r->in.first; i < r->todo->n_place; i++) {
-        const struct allocation *old = r->todo->place[i].previous;
-        const struct allocation *now =
-            old && resources_hold_memory(old->resources) ? state_get_alloc(newest, &old->id) : NULL;
-        if (!now || alloc_usage(now->resources).memory_mb == alloc_usage(old->resources).memory_mb)
+        struct place_request *q = &r->todo->place[i];
+        const struct allocation *old = q->previous;
+        const struct allocation *now = old ? state_get_alloc(r->placer_snap, &old->id) : NULL;
+        const bool has_ended = old && q->stop_reason && !alloc_client_terminal(old) &&
+                               !(now && alloc_holds_resources(now));
+        if (!has_ended && !(now && resources_hold_memory(old->resources)))
             continue;
         struct allocation *copy = arena_memdup(r->arena, old, sizeof(*old));
-        if (!copy ||
-            !(copy->resources = model_copy(&allocated_resources_schema, r->arena, now->resources)))
+        if (!copy || (now && !(copy->resources = model_copy(&allocated_resources_schema, r->arena,
+                                                            now->resources))))
             return -ENOMEM;
-        r->todo->place[i].previous = copy;
+        if (has_ended)
+            copy->client_status = now ? now->client_status : ALLOC_LOST;
+        q->previous = copy;
     }
     return 0;
 }
@@ -86,13 +71,12 @@ static void run_place(void *ctx)
 {
     struct eval_run *r = ctx;
     r->placed = NULL;
-    if ((r->code = forget_ended(r)) < 0 || (r->code = forget_released_memory(r)) < 0)
+    if ((r->code = refresh_predecessors(r)) < 0)
         return;
     ledger_set_snapshot(r->lead->ledger, r->placer_snap);
     const nsec_t start = now_mono();
     r->code = placer_place(r->lead->placer, r->arena, &r->in, &r->err, &r->placed);
     metric_time("nomad.nomad.plan.evaluate", start);
-    ledger_set_snapshot(r->lead->ledger, NULL);
 }
 
 /* --- turns on the threads --- */
@@ -152,8 +136,7 @@ static void begin_on_placer(void *ctx)
     r->in.now = env->now(env);
     r->in.seed[0] = env->random(env);
     r->in.seed[1] = env->random(env);
-    if (snap_count(r->snap, TABLE_CSI_VOLUMES))
-        r->placer_snap = state_pin(r->s->st);
+    r->placer_snap = state_pin(r->s->st);
     env->place(env, is_wanted(r) ? run_place : skip_work, end_turn, r);
 }
 
@@ -192,7 +175,7 @@ static void release_claims(struct eval_run *r)
     if (!r->placed || !run_is_current(r))
         return;
     scheduling_room_again(r->s);
-    feed_release(r->lead->feed, r->todo, r->placed);
+    feed_release(r);
 }
 
 static void failed_applied(void *ctx, int code, const struct fsm_result *res)
@@ -203,16 +186,11 @@ static void failed_applied(void *ctx, int code, const struct fsm_result *res)
 /* Work that was only refused too often is looked at again later. */
 static int add_follow_up(struct eval_run *r, struct command *c, struct evaluation *failed)
 {
-    struct evaluation *e = model_new(&evaluation_schema, r->arena);
+    struct evaluation *e = eval_new(r->arena, failed->ns, failed->job_id, failed->type,
+                                    failed->priority, TRIGGER_FAILED_FOLLOW_UP);
     if (!e)
         return -ENOMEM;
     env_uuid(r->s->env, &e->id);
-    e->ns = failed->ns;
-    e->job_id = failed->job_id;
-    e->type = failed->type;
-    e->priority = failed->priority;
-    e->triggered_by = TRIGGER_FAILED_FOLLOW_UP;
-    e->status = EVAL_PENDING;
     e->status_description = "created to try a failed evaluation again";
     e->previous_eval = failed->id;
     e->wait_until = env_stamp(r->s->env) + FOLLOW_UP_WAIT;

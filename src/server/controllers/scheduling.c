@@ -322,7 +322,7 @@ static void on_changes(struct store_listener *l, const struct store_changes *c)
     const char *done = NULL;
     if (!s->lead || c->cause == STATE_RESTORED)
         return;
-    feed_changes(s->lead->feed, c);
+    feed_changes(s, c);
     s->paused = state_scheduler_config(c->snap)->pause_eval_broker;
     for (size_t i = 0; i < c->n; i++) {
         look_at_quotas(s->lead, &c->items[i], c->index);
@@ -377,7 +377,7 @@ static void free_lead(void *ctx)
     struct scheduling *s = l->owner;
     placer_free(l->placer);
     ledger_free(l->ledger);
-    feed_free(l->feed);
+    state_unpin(l->snap);
     broker_free(l->broker);
     blocked_free(l->blocked);
     free(l);
@@ -409,8 +409,7 @@ void scheduling_start(struct scheduling *s)
     cleanup_snap struct snap *snap = state_pin(s->st);
     assert(!s->lead);
     if (!l || !(l->ledger = ledger_new()) || !(l->placer = placer_new(l->ledger)) ||
-        !(l->feed = feed_new(s->env, l->ledger)) || !(l->broker = broker_new()) ||
-        !(l->blocked = blocked_new()))
+        !(l->broker = broker_new()) || !(l->blocked = blocked_new()))
         abort();
     l->owner = s;
     s->lead_serial++;
@@ -419,7 +418,7 @@ void scheduling_start(struct scheduling *s)
     l->capacity_index = l->quota_index = snap_index(snap);
     s->lead = l;
     s->paused = state_scheduler_config(snap)->pause_eval_broker;
-    feed_all(l->feed, snap);
+    feed_changes(s, NULL);
     scan(s);
 }
 

@@ -7,7 +7,6 @@
 #include "sched/reconcile/reconcile.h"
 #include "server/controllers/blocked.h"
 #include "server/controllers/broker.h"
-#include "server/controllers/feed.h"
 #include "server/controllers/gate.h"
 #include "server/controllers/scheduling.h"
 
@@ -22,7 +21,7 @@ struct lead {
     struct scheduling *owner;
     struct ledger *ledger; /* the placer thread's */
     struct placer *placer; /* likewise */
-    struct feed *feed;
+    struct snap *snap;     /* It is the last state that feed.c has sent to the ledger. */
     struct broker *broker;
     struct blocked *blocked;
     uint64_t capacity_index; /* last log index at which room appeared anywhere */
@@ -90,6 +89,10 @@ void run_on_worker(struct eval_run *r, void (*work)(void *ctx), void (*done)(voi
 void run_on_placer(struct eval_run *r, void (*done)(void *ctx));
 void scheduling_landed(struct scheduling *s); /* one message less in flight */
 
+/* feed.c. Without changes, the first function sends the whole state to a new ledger. The second
+ * releases what is left of the claims of a plan that the log has refused, in whole or in part. */
+void feed_changes(struct scheduling *s, const struct store_changes *c);
+void feed_release(const struct eval_run *r);
 /* run.c */
 void run_start(struct scheduling *s, const struct uuid *eval_id, int attempt);
 /* scheduling.c */

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "sched/rules/csi_claims.h"
-#include "server/controllers/feed.h"
+#include "sched/place/placer.h"
 #include "server/controllers/moves/moves.h"
 
 struct planner {
@@ -181,9 +181,8 @@ int drain_plan(struct arena *a, const struct drain_plan_input *in, struct drain_
     strategy.force_deadline = 0;
     draining.drain = &strategy;
     draining.eligibility = NODE_INELIGIBLE;
-    if (placer)
-        feed_fill(ledger, in->snap);
-    int r = placer ? ledger_node(ledger, &draining.id, &draining) : -ENOMEM;
+    int r = placer ? ledger_load(ledger, in->snap) : -ENOMEM;
+    r = r ?: ledger_node(ledger, &draining.id, &draining);
     if (r == 0)
         r = moves_preview(placer, a, in->snap, &draining, in->now, in->cancel, &p.preview);
     if (r == 0)

@@ -61,9 +61,8 @@ static void finish_dry_run(void *ctx)
     if (a.code == 503)
         err_set(&a.err, 0, "No cluster leader");
     if (a.code == 0 && !d->work) {
-        if (r->placed)
-            reconcile_take_displaced(r->todo, r->placed);
-        a.annotations = reconcile_annotations(r->arena, r->todo);
+        const struct objs displaced = r->placed ? r->placed->displaced : (struct objs){0};
+        a.annotations = reconcile_annotations(r->arena, r->todo, displaced);
         if (r->placed) {
             a.failed = r->placed->failed;
             a.placed = r->placed->allocs;
@@ -111,16 +110,9 @@ static void start_dry_run(void *ctx)
 
 static struct evaluation *plan_eval(struct arena *a, const struct job *j)
 {
-    struct evaluation *e = model_new(&evaluation_schema, a);
-    if (!e)
-        return NULL;
-    e->ns = j->ns;
-    e->job_id = j->id;
-    e->type = j->type;
-    e->priority = j->priority;
-    e->triggered_by = TRIGGER_JOB_REGISTER;
-    e->status = EVAL_PENDING;
-    e->annotate_plan = true;
+    struct evaluation *e = eval_new(a, j->ns, j->id, j->type, j->priority, TRIGGER_JOB_REGISTER);
+    if (e)
+        e->annotate_plan = true;
     return e;
 }
 

@@ -123,3 +123,34 @@ void fx_failed(struct arena *a, struct allocation *x, nsec_t at)
     x->client_status = ALLOC_FAILED;
     omap_set(a, &x->task_states, "main", t);
 }
+
+struct state *fx_begin(struct fx_state *s)
+{
+    s->st = s->st ?: state_new();
+    state_begin(s->st, s->snap ? snap_index(s->snap) + 1 : 1, 0);
+    return s->st;
+}
+
+const struct snap *fx_commit(struct fx_state *s)
+{
+    state_commit(s->st);
+    state_unpin(s->snap);
+    return s->snap = state_pin(s->st);
+}
+
+const struct snap *fx_store_nodes(struct fx_state *s, struct node *const *nodes, size_t n)
+{
+    fx_begin(s);
+    for (size_t i = 0; i < n; i++)
+        if (state_upsert_node(s->st, nodes[i]) < 0)
+            abort();
+    return fx_commit(s);
+}
+
+void fx_state_clear(struct fx_state *s)
+{
+    state_unpin(s->snap);
+    if (s->st)
+        state_free(s->st);
+    *s = (struct fx_state){0};
+}

@@ -2,6 +2,7 @@
 /* Jobs, nodes and allocations for the scheduler's tests, all in one arena. */
 #pragma once
 #include "sched/reconcile/reconcile.h"
+#include "state/write.h"
 
 #define NOW (INT64_C(1700000000) * NSEC_SEC)
 
@@ -16,6 +17,18 @@ struct node *fx_node(struct arena *a, unsigned n);
 /* web.g[index] of that job version on node n, running. */
 struct allocation *fx_alloc(struct arena *a, struct job *j, unsigned n, int64_t index);
 void fx_failed(struct arena *a, struct allocation *x, nsec_t at);
+
+/* A state that the code under test reads. It begins as zeros, and is empty then. */
+struct fx_state {
+    struct state *st;
+    struct snap *snap;
+};
+/* Opens a transaction. fx_commit() ends it, and returns the new snapshot. */
+struct state *fx_begin(struct fx_state *s);
+const struct snap *fx_commit(struct fx_state *s);
+/* Stores the nodes as they are now, and returns the new snapshot. */
+const struct snap *fx_store_nodes(struct fx_state *s, struct node *const *nodes, size_t n);
+void fx_state_clear(struct fx_state *s);
 
 /* Returns the records of instances that the upgrade would derive from these allocations. */
 static inline struct objs fx_instances(struct arena *a, const struct job *j,

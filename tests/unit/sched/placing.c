@@ -10,6 +10,8 @@ struct world *world_new(unsigned n_nodes, int64_t count)
     w->job = fx_job(w->a, JOB_SERVICE, count);
     w->n_nodes = n_nodes;
     w->ledger = ledger_new();
+    fx_begin(&w->state);
+    ledger_set_snapshot(w->ledger, fx_commit(&w->state));
     w->placer = placer_new(w->ledger);
     w->eval = (struct evaluation){.id = fx_id(9, 1), .ns = "default", .job_id = "web"};
     for (unsigned i = 0; i < n_nodes; i++)
@@ -21,6 +23,7 @@ void world_done(struct world **w)
 {
     placer_free((*w)->placer);
     ledger_free((*w)->ledger);
+    fx_state_clear(&(*w)->state);
     arena_free((*w)->a);
     free(*w);
 }

@@ -12,6 +12,7 @@ struct world {
     struct job *job;
     struct node *nodes[NODES_MAX];
     unsigned n_nodes;
+    struct fx_state state; /* It has the volumes and the claims on them. */
     struct ledger *ledger;
     struct placer *placer;
     struct evaluation eval;

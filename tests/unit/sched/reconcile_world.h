@@ -20,6 +20,7 @@ struct world {
     nsec_t planned;   /* Another evaluation is scheduled for this time. */
     bool deploys;
     const struct deployment *deployment;
+    struct fx_state state;
     struct reconcile_result *r;
 };
 
@@ -36,30 +37,11 @@ static inline struct world world_new(int32_t type, int64_t count)
 
 static inline void world_done(struct world *w)
 {
+    fx_state_clear(&w->state);
     arena_free(w->a);
 }
 #define WORLD(name, type, count)                                                                   \
     __attribute__((cleanup(world_done))) struct world name = world_new(type, count)
-
-static inline const struct node *find_node(void *ctx, const struct uuid *id)
-{
-    struct world *w = ctx;
-    for (size_t i = 0; i < w->n_nodes; i++)
-        if (uuid_eq(&w->nodes[i]->id, id))
-            return w->nodes[i];
-    return NULL;
-}
-
-static inline bool is_open(void *ctx, const struct uuid *eval_id)
-{
-    const struct world *w = ctx;
-    return uuid_eq(eval_id, &w->open);
-}
-
-static inline bool is_planned(void *ctx, nsec_t at)
-{
-    return ((const struct world *)ctx)->planned == at;
-}
 
 /* Adds the allocation of `j` with that name index on node number `node`. */
 static inline struct allocation *add(struct world *w, struct job *j, unsigned node, int64_t index)
@@ -81,20 +63,28 @@ static inline struct allocation *nth(struct world *w, size_t i)
     return (struct allocation *)w->allocs[i];
 }
 
+static inline const struct snap *store_world(struct world *w)
+{
+    struct evaluation other = w->eval;
+    other.id = uuid_is_zero(&w->open) ? fx_id(9, 2) : w->open;
+    other.status = EVAL_PENDING;
+    other.wait_until = w->planned;
+    fx_state_clear(&w->state);
+    assert_int_equal(state_upsert_eval(fx_begin(&w->state), &other), 0);
+    fx_commit(&w->state);
+    return fx_store_nodes(&w->state, w->nodes, w->n_nodes);
+}
+
 static inline int try_run(struct world *w, struct err *err)
 {
     struct reconcile_input in = {
+        .snap = store_world(w),
         .job = w->job,
-        .allocs = w->allocs,
-        .n_allocs = w->n,
+        .allocs = {(void **)w->allocs, w->n},
         .instances = fx_instances(w->a, w->job, w->allocs, w->n),
         .eval = &w->eval,
-        .node_cb = find_node,
-        .open_cb = is_open,
-        .planned_cb = is_planned,
-        .ctx = w,
         .now = NOW,
-        .deploys = w->deploys,
+        .format = w->deploys ? 5 : 4,
         .deployment = w->deployment,
         .seed = {1, 2},
     };

@@ -319,8 +319,9 @@ static void a_destructive_update_uses_the_room_it_frees(void **state)
     place(w);
     assert_int_equal(w->r->allocs.n, 1);
     assert_int_equal(w->r->stops.n, 1);
-    assert_ptr_equal(w->r->stops.items[0], old);
-    assert_int_equal(w->r->stop_reasons[0], STOP_UPDATING);
+    const struct stop_request *stop = w->r->stops.items[0];
+    assert_ptr_equal(stop->alloc, old);
+    assert_int_equal(stop->reason, STOP_UPDATING);
     assert_true(uuid_eq(&placed(w, 0)->previous_allocation, &old->id));
 
     /* the log applies both, then the old one ends */

@@ -3,7 +3,6 @@
 #include "tests/unit/cmocka_all.h"
 
 #include "fixture.h"
-#include "state/state.h"
 
 enum { NODES = 4 };
 
@@ -16,6 +15,7 @@ struct world {
     uint64_t seed;
     const char *trigger;
     bool deploys;
+    struct fx_state state;
     struct reconcile_result *r;
 };
 
@@ -31,18 +31,10 @@ static struct world world_new(int32_t type)
 
 static void world_done(struct world *w)
 {
+    fx_state_clear(&w->state);
     arena_free(w->a);
 }
 #define WORLD(name, type) __attribute__((cleanup(world_done))) struct world name = world_new(type)
-
-static const struct node *find_node(void *ctx, const struct uuid *id)
-{
-    struct world *w = ctx;
-    for (size_t i = 0; i < NODES; i++)
-        if (uuid_eq(&w->nodes[i]->id, id))
-            return w->nodes[i];
-    return NULL;
-}
 
 /* The node reserves all of its CPU time for itself. */
 static void make_full(struct world *w, struct node *n)
@@ -50,16 +42,6 @@ static void make_full(struct world *w, struct node *n)
     n->reserved = model_new(&reserved_resources_schema, w->a);
     n->reserved->cpu = model_new(&reserved_cpu_schema, w->a);
     n->reserved->cpu->shares = n->resources->cpu->shares;
-}
-
-static bool is_open(void *ctx, const struct uuid *eval_id)
-{
-    return false;
-}
-
-static bool is_planned(void *ctx, nsec_t at)
-{
-    return false;
 }
 
 static struct allocation *add(struct world *w, unsigned node)
@@ -86,28 +68,18 @@ static struct desired_updates run(struct world *w)
     struct err err = {""};
     struct evaluation eval = {
         .id = fx_id(9, 1), .job_id = "web", .ns = "default", .triggered_by = w->trigger};
-    struct state *empty = state_new();
-    struct snap *snap = state_pin(empty);
     struct reconcile_input in = {
+        .snap = fx_store_nodes(&w->state, w->nodes, NODES),
         .job = w->job,
-        .allocs = w->allocs,
-        .n_allocs = w->n,
+        .allocs = {(void **)w->allocs, w->n},
         .instances = fx_instances(w->a, w->job, w->allocs, w->n),
         .eval = &eval,
-        .deploys = w->deploys,
-        .node_cb = find_node,
-        .open_cb = is_open,
-        .planned_cb = is_planned,
-        .nodes = (const struct node *const *)w->nodes,
-        .n_nodes = NODES,
-        .ctx = w,
-        .snap = snap,
+        .format = w->deploys ? 5 : 4,
+        .nodes = {(void **)w->nodes, NODES},
         .now = NOW,
         .seed = {w->seed, 2},
     };
     assert_int_equal(reconcile(w->a, &in, &err, &w->r), 0);
-    state_unpin(snap);
-    state_free(empty);
     return w->r->n_groups ? w->r->groups[0].updates : (struct desired_updates){0};
 }
 
@@ -124,7 +96,7 @@ static void expect(struct desired_updates u, struct desired_updates e)
 static bool placed_on(const struct world *w, unsigned node)
 {
     for (size_t i = 0; i < w->r->n_place; i++)
-        if (w->r->place[i].node == w->nodes[node])
+        if (w->r->place[i].node && uuid_eq(&w->r->place[i].node->id, &w->nodes[node]->id))
             return true;
     return false;
 }

@@ -3,6 +3,17 @@
 #include "placing.h"
 #include "tests/unit/cmocka_all.h"
 
+static void commit(struct world *w, int result)
+{
+    assert_int_equal(result, 0);
+    ledger_set_snapshot(w->ledger, fx_commit(&w->state));
+}
+
+static void change(struct world *w, const struct volume *v)
+{
+    commit(w, state_upsert_volume(fx_begin(&w->state), v));
+}
+
 static struct volume *volume_on(struct world *w, unsigned node, const char *name)
 {
     struct volume *v = model_new(&volume_schema, w->a);
@@ -19,13 +30,8 @@ static struct volume *volume_on(struct world *w, unsigned node, const char *name
         objs_add(w->a, &v->capabilities, c);
     }
     omap_set(w->a, &w->nodes[node]->host_volumes, name, h);
-    assert_int_equal(ledger_volume(w->ledger, &v->id, v), 0);
+    change(w, v);
     return v;
-}
-
-static void change(struct world *w, const struct volume *v)
-{
-    assert_int_equal(ledger_volume(w->ledger, &v->id, v), 0);
 }
 
 static struct volume_request *want(struct world *w, const char *source)
@@ -47,7 +53,7 @@ static void claim(struct world *w, const struct volume *v, const char *alloc)
                              .alloc_name = alloc,
                              .volume_id = v->id,
                              .volume_name = v->name};
-    assert_int_equal(ledger_volume_claim(w->ledger, &c.id, &c), 0);
+    commit(w, state_upsert_volume_claim(fx_begin(&w->state), &c));
 }
 
 /* The only detail of the failure. */
@@ -213,7 +219,7 @@ static void a_claim_waits_for_its_node(void **state unused_arg)
     assert_true(waits);
     /* The operator says that it is gone. */
     struct uuid id = fx_id(30, '0');
-    assert_int_equal(ledger_volume_claim(w->ledger, &id, NULL), 0);
+    commit(w, state_delete_volume_claim(fx_begin(&w->state), &id));
     place(w);
     assert_int_equal(w->r->allocs.n, 1);
     assert_int_equal(node_of(placed(w, 0)), 0);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/unit/server/moving.h"
 
-#include "server/controllers/feed.h"
+#include "sched/place/placer.h"
 #include "server/controllers/moves/moves.h"
 
 static bool is_relevant(const struct store_change *c, bool busy)
@@ -14,7 +14,8 @@ static int run_pass(void *ctx, struct arena *a, const struct snap *snap, nsec_t 
 {
     struct ledger *ledger = ledger_new();
     struct placer *placer = placer_new(ledger);
-    feed_fill(ledger, snap);
+    if (ledger_load(ledger, snap) < 0)
+        abort();
     const int r = move_controller.reconcile(placer, a, snap, now, seed, ret);
     placer_free(placer);
     ledger_free(ledger);

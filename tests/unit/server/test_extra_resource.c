@@ -3,7 +3,7 @@
  * each node has one, and a group with the meta key "license" needs it. */
 #include "sched/place/room.h"
 #include "sched/place/run.h"
-#include "server/controllers/feed.h"
+#include "sched/place/placer.h"
 #include "tests/unit/server/diagnosed.h"
 
 #define LICENSED "meta { license = \"yes\" }\n"
@@ -108,7 +108,8 @@ static struct room_answer find_room(const char *id)
     struct room_member m = {j,
                             {arena_printf(cluster.f->a, "%s.g[0]", id), j->task_groups.items[0]}};
     struct room_answer answer;
-    feed_fill(l, cluster.f->snap);
+    if (ledger_load(l, cluster.f->snap) < 0)
+        abort();
     assert_int_equal(
         room_find(p, cluster.f->a, &(struct room_query){&m, 1}, &budget, NULL, &answer), 0);
     placer_free(p);

@@ -215,7 +215,6 @@ static int end_pass(struct move_pass *p)
         map_free(sets[i]);
     map_free_with_values(&p->budgets);
     job_facts_clear(p);
-    ledger_set_snapshot(placer_ledger(p->placer), NULL);
     return p->error;
 }
 
@@ -224,9 +223,9 @@ static int run_pass(void *placer, struct arena *a, const struct snap *snap, nsec
 {
     struct move_pass p = {a, snap, placer, now, seed, ret};
     struct rebalancing plans = {0};
+    ledger_set_snapshot(placer_ledger(placer), snap);
     /* The reservations of the last pass are in the ledger by now, unless their entry has failed. */
     ret->has_freed_room = placer_undo_queries(placer, 0, NULL) > 0;
-    ledger_set_snapshot(placer_ledger(placer), snap);
     load_moves_under_way(&p);
     const struct objs drains = want_moves_of_drains(&p);
     rebalancing_want_moves(&p, &plans);

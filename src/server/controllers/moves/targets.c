@@ -3,11 +3,11 @@
 
 #include <errno.h>
 
-#include "model/preemption.h"
 #include "sched/place/room.h"
+#include "sched/reconcile/reconcile.h"
 #include "sched/rules/csi_claims.h"
+#include "server/apply/fsm_namespace.h"
 #include "server/apply/volume_rules.h"
-#include "server/controllers/job_reader.h"
 #include "server/controllers/moves/limits.h"
 
 /* After about 0.1 s of the placer's time, a namespace's other nodes wait for the next pass. */
@@ -36,21 +36,21 @@ static void read_requests(struct move_pass *p, struct job *j, struct job_facts *
 {
     static struct desired_transition leave = {.migrate = 1};
     const struct evaluation e = {.ns = j->ns, .job_id = j->id, .triggered_by = TRIGGER_NODE_DRAIN};
-    struct job_reader reader = {p->a, p->snap, &e, j, (uint8_t)snap_entry_version(p->snap)};
-    struct reconcile_input in = {.now = p->now, .seed = {1, 1}, .cancel = p->cancel};
+    struct reconcile_input in = {p->snap, &e,     j,         (uint8_t)snap_entry_version(p->snap),
+                                 p->now,  {1, 1}, p->cancel, fsm_check_old_version};
     struct reconcile_result *result;
     f->has_requests = true;
-    if (!pass_check(p, job_reader_fill(&reader, &in)))
+    if (!pass_check(p, reconcile_read_job(p->a, &in)))
         return;
-    struct allocation **allocs = (struct allocation **)(uintptr_t)in.allocs;
-    for (size_t i = 0; i < in.n_allocs; i++) {
+    struct allocation **allocs = (struct allocation **)in.allocs.items;
+    for (size_t i = 0; i < in.allocs.n; i++) {
         if (alloc_terminal(allocs[i]) || !map_get(&p->owners, uuid_key(&allocs[i]->id)))
             continue;
         if (!(allocs[i] = pass_require(p, arena_memdup(p->a, allocs[i], sizeof(**allocs)))))
             return;
         allocs[i]->desired_transition = &leave;
     }
-    p->out->visited += in.n_allocs;
+    p->out->visited += in.allocs.n;
     if (reconcile(p->a, &in, NULL, &result) < 0)
         return; /* The job's evaluations fail too, and they report why. */
     for (struct place_request *q = result->place; q < result->place + result->n_place; q++)
