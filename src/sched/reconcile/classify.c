@@ -3,6 +3,7 @@
  * that belong in none. */
 #include "model/migration.h"
 #include "sched/reconcile/reconcile_impl.h"
+#include "state/moves.h"
 
 /* The state of the maps in struct classifier. */
 enum name_check {
@@ -84,6 +85,9 @@ static void classify_terminal(struct classifier *c, struct group_state *s,
         rollout_see_canary(r, s, x);
     else if (i->result == RESULT_FAILED)
         classify_failed(c, s, x);
+    else if (!i->is_canary && alloc_should_migrate(x) &&
+             state_reservation_of(r->in->snap, x->job, x))
+        add_alloc(r, &s->in_transit, x);
 }
 
 static void classify_absent(struct reconciler *r, struct group_state *s, const struct allocation *x)

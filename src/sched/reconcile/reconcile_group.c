@@ -59,7 +59,8 @@ static void split_updates(struct reconciler *r, struct group_state *s)
  * replaced anyway. They need canaries like any others, unless they have a replacement already. */
 static struct alloc_list find_all_outdated(struct reconciler *r, const struct group_state *s)
 {
-    const struct alloc_list lists[] = {s->outdated, s->failed, s->migrate, s->handing_over};
+    const struct alloc_list lists[] = {s->outdated, s->failed, s->migrate, s->handing_over,
+                                       s->in_transit};
     struct alloc_list all = {0};
     for (size_t i = 0; i < ARRAY_LEN(lists) && !has_aborted(r); i++)
         OBJS_FOR (const struct allocation, x, lists[i])
@@ -122,10 +123,12 @@ struct availability count_available(struct reconciler *r, const struct group_sta
                                     int64_t count)
 {
     struct availability v = {.count = count};
-    /* `outdated` is a part of `keep`, in the same order. */
-    for (size_t i = 0, k = 0; i < s->keep.n; i++) {
-        const bool is_outdated = k < s->outdated.n && s->outdated.items[k] == s->keep.items[i];
-        availability_add(&v, standing_of(r, s->keep.items[i]), is_outdated);
+    size_t k = 0;
+    /* `outdated` is a part of `keep`, in the same order. A drain marks its candidates in turns. */
+    OBJS_FOR (const struct allocation, x, s->keep) {
+        const bool is_outdated = k < s->outdated.n && s->outdated.items[k] == x;
+        const struct node *n = node_of(r, x);
+        availability_add(&v, standing_of(r, x), is_outdated || (n && n->drain));
         k += is_outdated;
     }
     OBJS_FOR (const struct allocation, x, s->migrate)

@@ -67,10 +67,11 @@ struct group_state {
     struct alloc_list keep;    /* They are to run. */
     struct alloc_list migrate; /* They are marked for migration. */
     struct alloc_list failed;  /* They have failed and have no replacement. */
-    /* The places of these three are free. */
+    /* The places of these four are free. */
     struct alloc_list lost;         /* Their node is down or gone. */
     struct alloc_list absent;       /* Their node may return, and they are to be replaced. */
     struct alloc_list handing_over; /* See alloc_is_handing_over(). */
+    struct alloc_list in_transit;   /* They have stopped for a move, and have a reservation. */
     struct alloc_list older;        /* These are all of earlier versions, in any state. */
     struct alloc_list rechecks;     /* These are in `keep` too; see needs_recheck(). */
     struct alloc_list outdated;     /* These are in `keep` too, and cannot be updated in place. */

@@ -5,6 +5,7 @@
 
 #include "state/csi.h"
 #include "state/instances.h"
+#include "state/moves.h"
 
 /* Describes a reference, and evaluates to true. */
 #define FOUND(why, ...) (err_set(why, 0, __VA_ARGS__), true)
@@ -278,6 +279,17 @@ static bool node_has_volumes(const struct snap *snap, const void *object, struct
     return state_next(&it) && !n->gc_volumes && FOUND(why, "the node has volumes");
 }
 
+/* A volume in transit is recorded on its target, but returns here if the transfer fails. */
+static bool node_sends_volumes(const struct snap *snap, const void *object, struct err *why)
+{
+    struct state_iter it;
+    state_moves_by_source(&it, snap, &((const struct node *)object)->id);
+    for (const struct move *m; (m = state_next(&it));)
+        if (m->volumes.n && move_is_under_way(m))
+            return FOUND(why, "volumes are moving from the node");
+    return false;
+}
+
 /* A claim is released when its node is gone, and only an operator knows that this is safe. */
 static bool node_has_csi_claims(const struct snap *snap, const void *object, struct err *why)
 {
@@ -313,6 +325,7 @@ static const struct {
     {TABLE_DEPLOYMENTS, 6, deployment_has_allocs},
     {TABLE_NODES, 1, node_has_allocs},
     {TABLE_NODES, 6, node_has_volumes},
+    {TABLE_NODES, MOVE_FORMAT, node_sends_volumes},
     {TABLE_NODES, CSI_FORMAT, node_has_csi_claims},
     {TABLE_NODES, INSTANCE_FORMAT, node_has_required_disks},
 };

@@ -90,6 +90,26 @@ static void a_replica_that_has_no_distinct_node_stays_unless_downtime_is_allowed
     assert_string_equal(nodes_of("db"), "12");
 }
 
+static void downtime_is_allowed_for_instances_that_have_no_verdict_yet(void **state)
+{
+    struct state_iter it;
+    struct objs allocs = {0};
+    submit("web", ON_NODE(1), "count = 2", 10);
+    add_mover_node(2);
+    state_allocs_by_job(&it, fx_snap(cluster.f), "default", "web");
+    assert_int_equal(state_collect(&it, cluster.f->a, &allocs), 0);
+    const struct uuid ids[] = {((struct allocation *)allocs.items[0])->id,
+                               ((struct allocation *)allocs.items[1])->id};
+    for (size_t i = 0; i < ARRAY_LEN(ids); i++) {
+        struct allocation *report = report_of("web", ALLOC_RUNNING, "Started", 0);
+        report->id = ids[i];
+        report->deployment_status = NULL;
+        send_report(report);
+    }
+    DRAIN(1, .allows_downtime = 1);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
 static void a_forced_drain_moves_only_the_volume_whose_service_fits(void **state)
 {
     start_db("", 400);
@@ -133,6 +153,19 @@ static void services_that_share_a_volume_stay_until_all_fit(void **state)
     assert_kept("other", "1", MOVE_WAIT_ROOM);
     end_job("holder");
     assert_true(streq(nodes_of("app"), "2") && streq(nodes_of("other"), "2"));
+}
+
+static void a_canary_does_not_count_against_the_limit_of_its_volume(void **state)
+{
+    add_volume("both", 1);
+    start("app", "", MOUNT("both") "update { canary = 1 }", 10);
+    start("app", "", MOUNT("both") "update { canary = 1 }\nmeta { new = 1 }", 20);
+    assert_string_equal(nodes_of("app"), "11");
+    add_mover_node(2);
+    DRAIN(1, 0);
+    run_for(60);
+    assert_string_equal(nodes_of("app"), "22");
+    assert_int_equal(count_reservations(), 0);
 }
 
 static void a_system_job_on_the_volume_needs_room_and_follows(void **state)
@@ -316,11 +349,11 @@ static void a_canceled_move_returns_before_waiting_work_takes_its_room(void **st
     add_mover_node(2);
     faults.lingering = "db";
     DRAIN(1, 0);
-    start("rival", "priority = 90", "", 600);
+    start("rival", "priority = 90\n" ON_NODE(1), "", 600);
     set_drain(1, NULL);
     end_transfer();
     assert_string_equal(nodes_of("db"), "1");
-    assert_string_equal(nodes_of("rival"), "2");
+    assert_string_equal(nodes_of("rival"), "");
     assert_int_equal(move_of("db")->step, MOVE_ABANDONED);
 }
 
@@ -369,6 +402,15 @@ static void a_move_turns_back_when_its_job_has_outgrown_the_target(void **state)
     end_transfer();
     assert_int_equal(strlen(nodes_of("db")), 1);
     assert_int_equal((unsigned)(*nodes_of("db") - '0'), node_of_volume("db"));
+}
+
+static void a_version_that_is_submitted_during_a_copy_waits_for_its_canary(void **state)
+{
+    begin_transfer("");
+    submit("db", "", DB "update { canary = 1 }", 500);
+    end_transfer();
+    assert_string_equal(nodes_of("db"), "2");
+    assert_int_equal(newest_alloc("db")->job_version, 0);
 }
 
 static void two_drains_do_not_send_volumes_of_one_name_to_one_node(void **state)
@@ -426,6 +468,15 @@ static void a_service_is_not_bound_to_a_node_that_has_lost_its_volume(void **sta
     assert_int_equal(count_reservations(), 0);
 }
 
+static void the_source_of_a_transfer_is_not_collected(void **state)
+{
+    begin_transfer("");
+    set_node_down(1);
+    run_for(5);
+    collect_garbage();
+    assert_non_null(state_get_node(fx_snap(cluster.f), (struct uuid[]){fx_id('n', 1)}));
+}
+
 static void a_failed_handover_is_tried_on_another_node(void **state)
 {
     start("web", "",
@@ -464,9 +515,11 @@ int main(void)
         MOVE_TEST(a_database_stays_until_a_node_has_every_resource),
         MOVE_TEST(two_services_are_not_stopped_for_the_same_room),
         MOVE_TEST(a_replica_that_has_no_distinct_node_stays_unless_downtime_is_allowed),
+        MOVE_TEST(downtime_is_allowed_for_instances_that_have_no_verdict_yet),
         MOVE_TEST(a_forced_drain_moves_only_the_volume_whose_service_fits),
         MOVE_TEST(the_allocation_of_a_purged_job_needs_no_room),
         MOVE_TEST(services_that_share_a_volume_stay_until_all_fit),
+        MOVE_TEST(a_canary_does_not_count_against_the_limit_of_its_volume),
         MOVE_TEST(a_system_job_on_the_volume_needs_room_and_follows),
         MOVE_TEST(a_service_runs_while_batch_work_holds_its_volume),
         MOVE_TEST(a_shared_volume_stays_for_the_service_that_is_pinned),
@@ -482,10 +535,12 @@ int main(void)
         MOVE_TEST(a_service_returns_although_one_that_never_ran_has_no_room_there),
         MOVE_TEST(a_move_turns_back_when_its_target_is_drained),
         MOVE_TEST(a_move_turns_back_when_its_job_has_outgrown_the_target),
+        MOVE_TEST(a_version_that_is_submitted_during_a_copy_waits_for_its_canary),
         MOVE_TEST(two_drains_do_not_send_volumes_of_one_name_to_one_node),
         MOVE_TEST(a_volume_is_not_created_under_a_name_that_is_on_its_way),
         MOVE_TEST(a_move_turns_back_for_a_job_that_is_purged_and_run_again),
         MOVE_TEST(a_service_is_not_bound_to_a_node_that_has_lost_its_volume),
+        MOVE_TEST(the_source_of_a_transfer_is_not_collected),
         MOVE_TEST(a_failed_handover_is_tried_on_another_node),
         MOVE_TEST(a_transfer_that_began_without_records_of_moves_is_finished),
     };

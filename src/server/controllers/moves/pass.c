@@ -26,8 +26,8 @@ void pass_add_id(struct move_pass *p, struct map *set, const struct uuid *id, co
 
 void pass_wake_at(struct move_pass *p, nsec_t at)
 {
-    if (at > p->now && (!p->out->next || at < p->out->next))
-        p->out->next = at;
+    if (at > p->now)
+        controller_wake_at(p->out, at);
 }
 
 const struct node *pass_node(const struct move_pass *p, const struct uuid *id)

@@ -19,17 +19,26 @@ struct member {
     struct availability before;     /* limit_take() restores this count if it fails. */
 };
 
+/* Where a move's volumes are, and who uses them on the source. */
+struct volume_facts {
+    size_t at_source, in_transit;
+    bool is_busy, is_used;           /* A node works on one, or an allocation may have it open. */
+    const struct volume *failed;     /* Its transfer has been failing for MOVE_RETRY_TIME. */
+    const struct allocation *holder; /* It uses one, and the move does not stop it. */
+};
+
 struct active_move {
     struct move m;
-    const struct move *stored; /* It may be NULL. */
-    const struct node *source; /* It is NULL if the node was purged. */
-    struct member *members;    /* It has one for each of m.instances. */
-    bool is_wanted;            /* Its cause still exists. */
-    bool awaits_turn;          /* Its feature lets another move go first. */
-    const char *turned_back;   /* It says why the move has given up its target in this pass. */
-    bool has_slot;             /* It counts against the limits of its groups. */
-    bool is_fresh;             /* Its reservations were made in this pass. */
-    bool is_deferred;          /* The pass had no time left to ask the placer. */
+    const struct move *stored;   /* It may be NULL. */
+    const struct node *source;   /* It is NULL if the node was purged. */
+    struct member *members;      /* It has one for each of m.instances. */
+    struct volume_facts volumes; /* move_advance() reads them. */
+    bool is_wanted;              /* Its cause still exists. */
+    bool awaits_turn;            /* Its feature lets another move go first. */
+    const char *turned_back;     /* It says why the move has given up its target in this pass. */
+    bool has_slot;               /* It counts against the limits of its groups. */
+    bool is_fresh;               /* Its reservations were made in this pass. */
+    bool is_deferred;            /* The pass had no time left to ask the placer. */
     /* The scheduler needs no reservation for it, because it preempts or places nothing. */
     bool needs_no_reservation;
 };

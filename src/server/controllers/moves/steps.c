@@ -15,15 +15,6 @@
 
 /* --- facts --- */
 
-/* Where a move's volumes are, and who uses them on the source. */
-struct volume_facts {
-    size_t at_source, in_transit, at_target;
-    bool is_busy;
-    const struct volume *failed;     /* Its transfer has been failing for MOVE_RETRY_TIME. */
-    bool is_used;                    /* Some allocation may still have one of them open. */
-    const struct allocation *holder; /* It uses one, and the move does not stop it. */
-};
-
 /* A lost allocation may run on until its node reports. */
 static bool holds_volume(const struct move_pass *p, const struct active_move *am,
                          const struct allocation *x)
@@ -42,15 +33,16 @@ static struct volume_facts read_volumes(struct move_pass *p, const struct active
         const bool moves = v && streq(v->unfinished, VOLUME_MOVE);
         f.in_transit += moves;
         f.at_source += v && !moves && uuid_eq(&v->node_id, &am->m.source_id);
-        f.at_target += v && !moves && uuid_eq(&v->node_id, &am->m.target_id);
         f.is_busy |= v && !moves && volume_is_busy(v);
         if (moves && v->failing_since) {
             pass_wake_at(p, v->failing_since + MOVE_RETRY_TIME);
             f.failed = p->now >= v->failing_since + MOVE_RETRY_TIME ? v : f.failed;
         }
     }
+    if (!f.at_source)
+        return f;
     state_allocs_by_node(&it, p->snap, &am->m.source_id);
-    for (const struct allocation *x; f.at_source && (x = state_next(&it)); p->out->visited++) {
+    for (const struct allocation *x; (x = state_next(&it)); p->out->visited++) {
         const struct omap *requests = volumes_are_used_by(x) ? alloc_volume_requests(x) : NULL;
         for (size_t i = 0; requests && requests->n && i < am->m.volumes.n; i++)
             if (alloc_mounts(x, am->m.ns, ((struct move_volume *)am->m.volumes.items[i])->name)) {
@@ -60,6 +52,24 @@ static struct volume_facts read_volumes(struct move_pass *p, const struct active
             }
     }
     return f;
+}
+
+static size_t count_arrived(const struct move_pass *p, const struct active_move *am)
+{
+    size_t n = 0;
+    OBJS_FOR (const struct move_volume, each, am->m.volumes) {
+        const struct volume *v = state_get_volume(p->snap, &each->id);
+        n += v && !streq(v->unfinished, VOLUME_MOVE) && uuid_eq(&v->node_id, &am->m.target_id);
+    }
+    return n;
+}
+
+/* Returns whether a volume is nowhere on the move's way, as after a deletion or a restore. */
+static bool misses_volume(const struct move_pass *p, const struct active_move *am)
+{
+    const size_t on_way =
+        am->m.step == MOVE_STARTING ? 0 : am->volumes.at_source + am->volumes.in_transit;
+    return on_way + count_arrived(p, am) < am->m.volumes.n;
 }
 
 static size_t count_running_services(const struct active_move *am)
@@ -113,15 +123,15 @@ static bool because(struct active_move *am, const char *reason)
 static const char *find_group_over_limit(struct move_pass *p, const struct active_move *am)
 {
     FOR_EACH_MEMBER (x, am) {
-        if (!member_is_service(x) || !x->alloc ||
+        if (!member_is_service(x) || !x->alloc || alloc_is_canary(x->alloc) ||
             alloc_standing(x->alloc, am->source) < STANDING_UNPROVEN)
             continue;
         const struct task_group *g = alloc_latest_group(x->job, x->alloc);
         const int64_t limit = g && g->migrate ? g->migrate->max_parallel : 1;
         int64_t count = 0;
         FOR_EACH_MEMBER (other, am)
-            count +=
-                other->job == x->job && streq(other->instance->task_group, x->instance->task_group);
+            count += other->job == x->job && !(other->alloc && alloc_is_canary(other->alloc)) &&
+                     streq(other->instance->task_group, x->instance->task_group);
         if (count > MAX(limit, (int64_t)1))
             return pass_require(
                 p, arena_printf(
@@ -136,10 +146,9 @@ static const char *find_group_over_limit(struct move_pass *p, const struct activ
 
 static enum move_wait check_volumes(struct move_pass *p, struct active_move *am, const char **why)
 {
-    const struct volume_facts f = read_volumes(p, am);
     const bool is_forced = pass_is_forced(p, am->source);
-    const struct allocation *holder = f.holder;
-    if (f.is_busy || f.at_source < am->m.volumes.n || !is_up(am->source))
+    const struct allocation *holder = am->volumes.holder;
+    if (am->volumes.is_busy || am->volumes.at_source < am->m.volumes.n || !is_up(am->source))
         return *why = "it is not ready", MOVE_WAIT_VOLUME;
     if (am->m.failed_nodes.n && is_forced)
         return *why = am->m.failure, MOVE_WAIT_TRANSFER;
@@ -250,7 +259,7 @@ static bool reserves_source(struct move_pass *p, struct active_move *am)
     FOR_EACH_MEMBER (x, am)
         is_down |= member_was_stopped(x) && member_needs_room(p, am, x);
     const struct move before = am->m;
-    if (!is_down || read_volumes(p, am).at_source < am->m.volumes.n || !target_find(p, am, n)) {
+    if (!is_down || am->volumes.at_source < am->m.volumes.n || !target_find(p, am, n)) {
         am->m = before;
         return false;
     }
@@ -321,18 +330,26 @@ static bool keeps_reservations(struct move_pass *p, struct active_move *am,
 /* Once one volume has arrived, the others follow it for as long as they can. */
 static bool must_finish(struct move_pass *p, struct active_move *am)
 {
-    const struct volume_facts f = read_volumes(p, am);
-    return f.at_target && (f.at_target == am->m.volumes.n ||
-                           (!f.failed && is_up(state_get_node(p->snap, &am->m.target_id)) &&
-                            f.at_target + f.in_transit + f.at_source == am->m.volumes.n));
+    const size_t arrived = count_arrived(p, am);
+    return arrived &&
+           (arrived == am->m.volumes.n || (!am->volumes.failed && !misses_volume(p, am) &&
+                                           is_up(state_get_node(p->snap, &am->m.target_id))));
 }
 
-static bool gives_up_transfer(struct move_pass *p, struct active_move *am, const char *why,
-                              const struct node *target)
+/* A move remembers the nodes to which its transfers have failed, and avoids them. */
+static bool has_failed_transfer(struct move_pass *p, struct active_move *am,
+                                const struct node *target)
 {
+    const bool awaits_start = am->m.step == MOVE_COPYING && !am->volumes.in_transit;
     struct uuids failed = {0};
+    if (awaits_start)
+        pass_wake_at(p, am->m.step_time + MOVE_RETRY_TIME);
+    if (!am->volumes.failed && !(awaits_start && p->now >= am->m.step_time + MOVE_RETRY_TIME))
+        return false;
     for (size_t i = 0; i <= am->m.failed_nodes.n; i++)
         pass_check(p, uuids_add(p->a, &failed, i ? &am->m.failed_nodes.items[i - 1] : &target->id));
+    const char *why =
+        am->volumes.failed ? am->volumes.failed->failure : "the transfer could not begin";
     am->m.failed_nodes = failed;
     am->m.failed_at = p->now;
     am->m.failure = pass_require(p, arena_printf(p->a, "its data could not go to node %s: %s",
@@ -340,65 +357,69 @@ static bool gives_up_transfer(struct move_pass *p, struct active_move *am, const
     return because(am, am->m.failure);
 }
 
-static bool has_new_job(const struct move_pass *p, const struct active_move *am)
+/* The room was reserved for these volumes and all their users. */
+static bool has_other_members(struct move_pass *p, struct active_move *am)
 {
+    if (misses_volume(p, am))
+        return because(am, "one of its volumes was deleted, or is on another node");
+    if (am->m.step == MOVE_STARTING)
+        return false;
     FOR_EACH_MEMBER (x, am) {
         const struct job *j = x->job ? NULL : state_get_job(p->snap, am->m.ns, x->instance->job_id);
         if (j && !j->stop)
-            return true;
+            return because(am, "one of its jobs was purged and registered again");
     }
-    return false;
+    const bool is_unknown = am->m.volumes.n && am->m.step != MOVE_COPYING && !is_up(am->source);
+    return (am->volumes.holder || is_unknown) &&
+           because(am, "one of its volumes may still be in use");
 }
 
+/* A CSI plugin goes to the node that needs it, whatever becomes of that node's other work. */
+static bool is_refused_by(struct active_move *am, const struct node *target)
+{
+    const bool is_closed =
+        target->drain || (am->m.step == MOVE_RESERVED && target->eligibility != NODE_ELIGIBLE);
+    return is_closed && am->m.cause != MOVE_CSI_PLUGIN &&
+           because(am, "its target takes no new work");
+}
+
+/* A move goes on while all that let it begin still holds: its target, its cause, its members, its
+ * groups' limits and its reservations. Without volumes, the stop of its allocation is final. */
 static bool must_turn_back(struct move_pass *p, struct active_move *am)
 {
     const struct node *target = state_get_node(p->snap, &am->m.target_id);
-    const bool is_reserved = am->m.step == MOVE_RESERVED, copies = am->m.step == MOVE_COPYING;
-    if (am->is_fresh || (!is_reserved && !am->m.volumes.n))
+    if (am->is_fresh || (am->m.step != MOVE_RESERVED && !am->m.volumes.n))
         return false;
-    if (copies && must_finish(p, am)) {
+    if (am->m.step == MOVE_COPYING && must_finish(p, am)) {
         if (is_up(target))
             (void)keeps_reservations(p, am, target);
         return false;
     }
-    const struct volume_facts f = read_volumes(p, am);
     if (!is_up(target))
         return because(am, "its target is down");
-    if (f.failed)
-        return gives_up_transfer(p, am, f.failed->failure, target);
-    if (has_new_job(p, am))
-        return because(am, "one of its jobs was purged and registered again");
-    if (copies && !f.in_transit) {
-        pass_wake_at(p, am->m.step_time + MOVE_RETRY_TIME);
-        if (p->now >= am->m.step_time + MOVE_RETRY_TIME)
-            return gives_up_transfer(p, am, "the transfer could not begin", target);
-    }
+    if (has_failed_transfer(p, am, target))
+        return true;
     if (!am->is_wanted)
         return because(am,
                        am->m.cause == MOVE_DRAIN ? "the drain was canceled" : "it was canceled");
-    if (am->m.cause != MOVE_CSI_PLUGIN &&
-        (target->drain || (is_reserved && target->eligibility != NODE_ELIGIBLE)))
-        return because(am, "its target takes no new work");
-    if (f.at_source + f.in_transit + f.at_target < am->m.volumes.n)
-        return because(am, "one of its volumes was deleted, or is on another node");
-    if (f.holder || (am->m.volumes.n && !copies && !is_up(am->source)))
-        return because(am, "one of its volumes may still be in use");
+    if (is_refused_by(am, target) || has_other_members(p, am))
+        return true;
     if (!limit_take(p, am, true))
         return because(am, "too many other instances are down");
     return !keeps_reservations(p, am, target);
 }
 
-static bool has_stopped(struct move_pass *p, struct active_move *am)
+static bool has_stopped(struct move_pass *p unused_arg, struct active_move *am)
 {
-    const struct volume_facts f = read_volumes(p, am);
     const struct allocation *x = lone_alloc(am);
-    return !f.is_used && !f.is_busy && (!x || alloc_client_terminal(x) || !is_up(am->source));
+    return !am->volumes.is_used && !am->volumes.is_busy &&
+           (!x || alloc_client_terminal(x) || !is_up(am->source));
 }
 
 static bool has_data_to_copy(struct move_pass *p, struct active_move *am)
 {
     if (am->m.volumes.n)
-        return read_volumes(p, am).at_target < am->m.volumes.n;
+        return count_arrived(p, am) < am->m.volumes.n;
     const struct allocation *x = am->members->alloc;
     const struct instance *i = x && is_up(am->source) ? state_instance_of(p->snap, x) : NULL;
     return i && i->disk && uuid_eq(&i->disk->node_id, &x->node_id) &&
@@ -423,7 +444,7 @@ static bool has_lost_source(struct move_pass *p unused_arg, struct active_move *
 /* The room on the source stays reserved until the allocations that are stopping have left it. */
 static bool is_back(struct move_pass *p, struct active_move *am)
 {
-    if (read_volumes(p, am).in_transit)
+    if (am->volumes.in_transit)
         return false;
     FOR_EACH_MEMBER (x, am)
         if (x->room && !member_runs(x) && x->alloc && !alloc_client_terminal(x->alloc) &&
@@ -446,35 +467,34 @@ static bool has_lost_successor(struct move_pass *p, struct active_move *am)
     return x && member_runs(x) && !(alloc_should_migrate(x->alloc) && member_successor(p, am, x));
 }
 
+/* A drain without time left takes no work back. */
+static bool awaits_placement(struct move_pass *p, const struct active_move *am,
+                             const struct member *x, bool is_late)
+{
+    if (!am->m.volumes.n)
+        return !is_late && job_facts_of(p, x->job)->is_waiting && x->alloc &&
+               uuid_is_zero(&x->alloc->next_allocation);
+    pass_wake_at(p, x->room ? x->room->expires_at : 0);
+    return x->room && p->now < x->room->expires_at && member_needs_room(p, am, x) &&
+           !pass_is_forced(p, pass_node(p, &am->m.target_id));
+}
+
 /* Returns whether a member is still to be placed, or to get its verdict. A handover lasts until the
- * old allocation has stopped, and a drain without time left takes no work back. */
+ * old allocation has stopped. */
 static bool is_starting(struct move_pass *p, struct active_move *am)
 {
     const bool is_late = p->now >= am->m.step_time + RESERVATION_TIME;
-    const bool may_place = !pass_is_forced(p, pass_node(p, &am->m.target_id));
     pass_wake_at(p, am->m.step_time + RESERVATION_TIME);
     FOR_EACH_MEMBER (x, am) {
-        const struct allocation *next = member_successor(p, am, x);
-        if (!member_is_service(x))
+        if (!member_is_service(x) || (member_runs(x) && am->m.volumes.n))
             continue;
-        if (member_runs(x)    ? !am->m.volumes.n
-            : next            ? !is_late && !is_going_home(am) && alloc_awaits_verdict(p, next)
-            : am->m.volumes.n ? may_place && x->room && p->now < x->room->expires_at &&
-                                    member_needs_room(p, am, x)
-                              : !is_late && job_facts_of(p, x->job)->is_waiting && x->alloc &&
-                                    uuid_is_zero(&x->alloc->next_allocation))
+        const struct allocation *next = member_successor(p, am, x);
+        if (member_runs(x) ||
+            (next ? !is_late && !is_going_home(am) && alloc_awaits_verdict(p, next)
+                  : awaits_placement(p, am, x, is_late)))
             return true;
-        if (x->room)
-            pass_wake_at(p, x->room->expires_at);
     }
     return false;
-}
-
-/* After a restore, the nodes may report the volumes elsewhere. */
-static bool has_lost_volumes(struct move_pass *p, struct active_move *am)
-{
-    return am->m.volumes.n && read_volumes(p, am).at_target < am->m.volumes.n &&
-           because(am, "one of its volumes was deleted, or is on another node");
 }
 
 static bool has_failed(struct move_pass *p, struct active_move *am)
@@ -523,7 +543,7 @@ static const struct {
     {MOVE_RETURNING, MOVE_PLANNED, is_back},
     {MOVE_RETURNING, MOVE_ABANDONED, has_lost_source},
     {MOVE_STARTING, MOVE_PLANNED, has_lost_successor},
-    {MOVE_STARTING, MOVE_ABANDONED, has_lost_volumes},
+    {MOVE_STARTING, MOVE_ABANDONED, has_other_members},
     {MOVE_STARTING, MOVE_ABANDONED, has_failed},
     {MOVE_STARTING, MOVE_DONE, has_started},
 };
@@ -549,6 +569,7 @@ void move_abandon(struct move_pass *p, struct active_move *am, const char *reaso
 void move_advance(struct move_pass *p, struct active_move *am)
 {
     size_t steps = 0;
+    am->volumes = read_volumes(p, am);
     for (size_t i = 0; i < ARRAY_LEN(transitions) && steps < ARRAY_LEN(transitions) && !p->error;) {
         if (transitions[i].from != (enum move_step)am->m.step || !transitions[i].applies(p, am)) {
             i++;
