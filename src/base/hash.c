@@ -226,16 +226,20 @@ struct map_slot *map_next(const struct map *m, size_t *it)
     return NULL;
 }
 
-void *map_get_or_create(struct map *m, const char *key, size_t size)
+void *map_get_or_create_str(struct map *m, struct str key, size_t size)
 {
-    const size_t n = strlen(key);
-    char *value = map_get(m, str_n(key, n));
-    if (value || !(value = calloc(1, size + n + 1)))
+    char *value = map_get(m, key);
+    if (value || !(value = calloc(1, size + key.n + 1)))
         return value;
-    if (map_put(m, str_n(memcpy(value + size, key, n + 1), n), value, NULL) == 0)
+    if (map_put(m, str_n(memcpy(value + size, key.p, key.n), key.n), value, NULL) == 0)
         return value;
     free(value);
     return NULL;
+}
+
+void *map_get_or_create(struct map *m, const char *key, size_t size)
+{
+    return map_get_or_create_str(m, str_n(key, strlen(key)), size);
 }
 
 void map_free_with_values(struct map *m)

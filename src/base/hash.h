@@ -29,6 +29,7 @@ int map_put(struct map *m, struct str key, void *value, void **ret_old);
 /* Returns the key's value. A missing one is allocated as `size` zero bytes followed by a copy of
  * the key, and the caller frees it after map_del(). Returns NULL when memory is short. */
 void *map_get_or_create(struct map *m, const char *key, size_t size);
+void *map_get_or_create_str(struct map *m, struct str key, size_t size);
 /* Calls free() on every value, and then map_free(). */
 void map_free_with_values(struct map *m);
 /* Returns the removed value or NULL. */

@@ -11,7 +11,7 @@
 #include "model/migration.h"
 #include "model/preemption.h"
 #include "sched/rules/availability.h"
-#include "sched/rules/feasible.h"
+#include "sched/rules/distinct.h"
 #include "sched/reconcile/reconcile.h"
 #include "state/instances.h"
 

@@ -2,6 +2,7 @@
 #include "diagnosis/obstacle.h"
 
 #include "model/migration.h"
+#include "sched/rules/distinct.h"
 #include "sched/rules/resources.h"
 
 enum { STEPS_PER_NODE = 10, STEPS_PER_GROUP = 100 };

@@ -9,7 +9,7 @@ server_lib = static_library(
   'controllers/rebalance.c', 'controllers/rebalance_trigger.c', 'methods/rebalance_endpoint.c',
  
   'controllers/controller.c', 'controllers/feed.c', 'controllers/garbage.c', 'controllers/gate.c', 'controllers/heartbeat.c', 'controllers/locks.c',
-  'controllers/system_slots.c', 'controllers/plan_command.c', 'controllers/run.c', 'controllers/scheduling.c', 'controllers/restart_slots.c',
+   'controllers/plan_command.c', 'controllers/run.c', 'controllers/scheduling.c', 'controllers/restart_slots.c',
   'access/identity.c', 'access/identity_queue.c', 'keys/rotation.c', 'keys/kek_sharing.c', 'keys/keyring.c', 'leave.c', 'access/login.c', 'access/login_secrets.c', 'machine.c',
   'access/extra_claims.c', 'follow.c',
   'membership/autopilot.c', 'membership/founding.c', 'membership/peers.c',

@@ -5,7 +5,7 @@
 
 #include "base/hash.h"
 #include "model/device.h"
-#include "sched/rules/ports.h"
+#include "sched/rules/resources.h"
 
 enum {
     NAME_BYTES_MAX = 512,

@@ -2,7 +2,6 @@
 /* Which processors tasks get for themselves. Those of a task share a memory node where one has
  * enough left, and of these the one with the fewest, so that the large ones last. */
 #include "sched/place/held.h"
-#include "sched/rules/ports.h"
 #include "sched/place/run.h"
 
 #define CORES_MAX 8192
@@ -138,18 +137,8 @@ struct core_set {
 
 static int add_cb(void *ctx, int64_t core)
 {
-    struct core_set *s = ctx;
-    if (core >= 0 && core < CORES_MAX)
-        s->words[core / 64] |= UINT64_C(1) << (core % 64);
+    bits_set(((struct core_set *)ctx)->words, CORES_MAX, core, true);
     return 0;
-}
-
-static int64_t count(const struct core_set *s)
-{
-    int64_t n = 0;
-    for (size_t i = 0; i < ARRAY_LEN(s->words); i++)
-        n += __builtin_popcountll(s->words[i]);
-    return n;
 }
 
 static void find_free(const struct run *r, const struct offer *o, struct core_set *ret)
@@ -187,7 +176,7 @@ void run_numa_supply(const struct run *r, const struct offer *o, struct numa_sup
         const int64_t id = read_numa_node(&attributes->items[i], &free_ones, &s);
         if (id < 0)
             continue;
-        const struct numa_cores node = {id, count(&s)};
+        const struct numa_cores node = {id, bits_count(s.words, CORES_MAX)};
         size_t k = ret->n++;
         for (; k > 0 && ret->nodes[k - 1].n_free > node.n_free; k--)
             ret->nodes[k] = ret->nodes[k - 1];
@@ -206,7 +195,7 @@ static bool find_memory_node(const struct node *n, const struct core_set *free_o
         const int64_t id = read_numa_node(&n->attributes.items[i], free_ones, &s);
         if (id < 0 || (only >= 0 && id != only))
             continue;
-        int64_t have = count(&s);
+        int64_t have = bits_count(s.words, CORES_MAX);
         if (have < want || (least && have >= least))
             continue;
         least = have;
@@ -219,10 +208,9 @@ static bool find_memory_node(const struct node *n, const struct core_set *free_o
 static void take(struct core_set *free_ones, const struct core_set *from, int64_t want, int64_t *to)
 {
     for (int64_t core = 0; want > 0; core++) {
-        uint64_t bit = UINT64_C(1) << (core % 64);
-        if (!(from->words[core / 64] & bit))
+        if (!bits_has(from->words, CORES_MAX, core))
             continue;
-        free_ones->words[core / 64] &= ~bit;
+        bits_set(free_ones->words, CORES_MAX, core, false);
         if (to)
             *to++ = core;
         want--;
@@ -284,7 +272,7 @@ static int cores_assign(struct run *r, struct offer *o)
 {
     struct core_set free_ones;
     find_free(r, o, &free_ones);
-    int e = count(&free_ones) < r->cores ? -EBUSY : 0;
+    int e = bits_count(free_ones.words, CORES_MAX) < r->cores ? -EBUSY : 0;
     for (int pass = 0; pass < 2; pass++)
         OBJS_FOR (const struct task, t, r->group->tasks) {
             const int64_t numa_node = o->numa_nodes ? o->numa_nodes[t_i] : -1;

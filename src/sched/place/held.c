@@ -8,7 +8,7 @@ enum { PAGE = 256, PAGES = 65536 / PAGE };
 struct held_set *held_new(int64_t limit)
 {
     assert(limit > 0 && limit <= 65536);
-    struct held_set *h = calloc(1, sizeof(*h) + (size_t)(limit + 63) / 64 * sizeof(*h->words));
+    struct held_set *h = calloc(1, sizeof(*h) + BITS_WORDS((size_t)limit) * sizeof(*h->words));
     if (h)
         h->limit = limit;
     return h;
@@ -50,7 +50,6 @@ int held_change(struct held_set *h, int64_t number, int sign)
         return 0;
     if (sign > 0 ? held_has(h, number) : held_count(h, number) > 1)
         return count_further_holder(h, number, sign);
-    const uint64_t bit = UINT64_C(1) << (number % 64);
-    h->words[number / 64] = sign > 0 ? h->words[number / 64] | bit : h->words[number / 64] & ~bit;
+    bits_set(h->words, (size_t)h->limit, number, sign > 0);
     return 0;
 }

@@ -5,26 +5,24 @@
 
 #include "state/moves.h"
 
-static struct hold_key key_of(uint64_t job_create_index, const char *name, bool is_canary,
-                              const struct uuid *node)
+static void write_key(struct buf *key, uint64_t job_create_index, const char *name, bool is_canary,
+                      const struct uuid *node)
 {
-    return (struct hold_key){job_create_index, hash_bytes(name, strlen(nonull(name)), is_canary),
-                             node ? *node : (struct uuid){{0}}};
-}
-
-static struct str key_text_of(const struct hold_key *key)
-{
-    return str_n((const char *)key, sizeof(*key));
+    const uint64_t head[] = {job_create_index, is_canary};
+    buf_add(key, head, sizeof(head));
+    buf_add(key, node ?: &(struct uuid){{0}}, sizeof(*node));
+    buf_addz(key, nonull(name));
 }
 
 struct hold *hold_find(const struct ledger *l, const struct job *j, const struct place_request *q)
 {
     const bool is_per_node = job_runs_everywhere(j);
+    cleanup_buf struct buf key = {0};
     if (!l->holds.n || (is_per_node && !q->node))
         return NULL;
-    const struct hold_key key = key_of(j->create_index, q->name, q->canary && !is_per_node,
-                                       is_per_node ? &q->node->id : NULL);
-    return map_get(&l->holds, key_text_of(&key));
+    write_key(&key, j->create_index, q->name, q->canary && !is_per_node,
+              is_per_node ? &q->node->id : NULL);
+    return key.failed ? NULL : map_get(&l->holds, buf_str(&key));
 }
 
 static void drop_parts(struct ledger *l, struct hold *h)
@@ -86,25 +84,19 @@ int hold_restore(struct ledger *l, struct hold *h, const struct uuid *placed)
 
 int ledger_reservation(struct ledger *l, const struct reservation *r, bool exists)
 {
-    const struct hold_key key =
-        key_of(r->job_create_index, r->name, r->is_canary, r->is_per_node ? &r->node_id : NULL);
-    struct hold *h = map_get(&l->holds, key_text_of(&key));
+    cleanup_buf struct buf key = {0};
+    write_key(&key, r->job_create_index, r->name, r->is_canary,
+              r->is_per_node ? &r->node_id : NULL);
+    struct hold *h =
+        key.failed ? NULL : map_get_or_create_str(&l->holds, buf_str(&key), sizeof(*h));
+    if (!h)
+        return -ENOMEM;
     if (!exists) {
-        if (h)
-            hold_lift(l, h);
-        free(map_del(&l->holds, key_text_of(&key)));
+        hold_lift(l, h);
+        free(map_del(&l->holds, buf_str(&key)));
         return 0;
     }
     ledger_release(l, &r->id); /* The placer's answer has been claimed under this ID until now. */
-    if (!h) {
-        cleanup_free struct hold *fresh = calloc(1, sizeof(*fresh));
-        if (!fresh)
-            return -ENOMEM;
-        fresh->key = key;
-        if (map_put(&l->holds, key_text_of(&fresh->key), fresh, NULL) < 0)
-            return -ENOMEM;
-        h = take_ptr(fresh);
-    }
     drop_parts(l, h);
     h->reservation = r;
     return uuid_is_zero(&h->placed) ? claim_parts(l, h) : 0;

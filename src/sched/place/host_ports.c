@@ -5,7 +5,6 @@
 
 #include "base/hash.h"
 
-#define PORTS_MAX 65536
 /* Checking this many addresses one by one is cheaper than maintaining their sum. */
 #define FEW_ADDRESSES 8
 

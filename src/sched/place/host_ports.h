@@ -6,6 +6,8 @@
 #pragma once
 #include "sched/place/held.h"
 
+#define PORTS_MAX 65536
+
 struct host_ports;
 
 struct host_ports *host_ports_free(struct host_ports *p);

@@ -146,15 +146,14 @@ static uint32_t slot_make(struct ledger *l, const struct uuid *id)
     const uint32_t known = ledger_slot(l, id);
     if (known != SLOT_NONE)
         return known;
-    cleanup_free struct slot_entry *e = malloc(sizeof(*e));
-    if (!e || (!l->free_slots.n && l->n == l->cap && ledger_grow(l) < 0))
+    uint32_t *slot = !l->free_slots.n && l->n == l->cap && ledger_grow(l) < 0
+                         ? NULL
+                         : map_get_or_create_str(&l->by_id, uuid_key(id), sizeof(*slot));
+    if (!slot)
         return SLOT_NONE;
-    e->id = *id;
-    if (map_put(&l->by_id, uuid_key(&e->id), e, NULL) < 0)
-        return SLOT_NONE;
-    e->slot = l->free_slots.n ? l->free_slots.items[--l->free_slots.n] : (uint32_t)l->n++;
-    l->ids[e->slot] = *id;
-    return take_ptr(e)->slot;
+    *slot = l->free_slots.n ? l->free_slots.items[--l->free_slots.n] : (uint32_t)l->n++;
+    l->ids[*slot] = *id;
+    return *slot;
 }
 
 /* A slot goes when neither node nor allocation needs it. */

@@ -24,10 +24,6 @@ struct node_class {
 
 /* See sched/place/holds.h. */
 struct hold {
-    struct hold_key {
-        uint64_t job_create_index, name_hash;
-        struct uuid node_id;
-    } key;
     const struct reservation *reservation;
     bool is_member;         /* Its version of the job is stored, so it counts for the job. */
     struct claim *parts[2]; /* They are on the new node and on the old one, and may be NULL. */
@@ -54,7 +50,7 @@ struct ledger {
     int32_t *allocs, *max_allocs; /* that hold room, with claims; 0: any number of them */
 
     VEC(uint32_t) free_slots;
-    struct map by_id;                    /* struct slot_entry by uuid */
+    struct map by_id;                    /* the slot by node ID */
     struct map classes;                  /* struct node_class by digest */
     VEC(struct node_class *) class_list; /* sorted by text */
     size_t n_nodes;
@@ -62,7 +58,8 @@ struct ledger {
     uint64_t class_epoch; /* It advances when the classes are renumbered. */
     struct map jobs;      /* struct members by "ns\0job\0" */
     struct map claims;    /* struct claim by alloc id */
-    struct map holds, used_holds; /* They have each struct hold by `key`, and some by `placed`. */
+    struct map holds,
+        used_holds; /* They have each struct hold by its instance, and some by `placed`. */
     void (*on_claim_released)(struct ledger *l, const struct uuid *id); /* It restores those. */
     struct map quotas; /* It has the sum of the claims for the name of each quota. */
     struct ledger_volumes volumes;
@@ -76,14 +73,10 @@ static inline bool ledger_is_crowded(const struct ledger *l, uint32_t slot, int3
 {
     return l->max_allocs[slot] && l->allocs[slot] - own >= l->max_allocs[slot];
 }
-struct slot_entry {
-    struct uuid id;
-    uint32_t slot;
-};
 static inline uint32_t ledger_slot(const struct ledger *l, const struct uuid *node_id)
 {
-    const struct slot_entry *e = map_get(&l->by_id, uuid_key(node_id));
-    return e ? e->slot : SLOT_NONE;
+    const uint32_t *slot = map_get(&l->by_id, uuid_key(node_id));
+    return slot ? *slot : SLOT_NONE;
 }
 /* Makes a claim that has no ID, and that only ledger_undo_part() ends. Returns NULL if memory is
  * short. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Defines the countable resource of host ports, and gives an allocation its networks. */
 #include "sched/place/host_ports.h"
-#include "sched/rules/ports.h"
 #include "sched/place/run.h"
 
 #define MIN_DYNAMIC_PORT 20000
@@ -120,18 +119,8 @@ static int ports_begin(struct run *r)
 
 /* Port numbers, on whichever address. */
 struct port_set {
-    uint8_t bits[65536 / 8];
+    uint64_t words[BITS_WORDS(PORTS_MAX)];
 };
-
-static bool port_set_has(const struct port_set *s, int64_t port)
-{
-    return s->bits[(uint16_t)port / 8] >> (uint16_t)port % 8 & 1;
-}
-
-static void port_set_add(struct port_set *s, int64_t port)
-{
-    s->bits[(uint16_t)port / 8] |= (uint8_t)(1 << (uint16_t)port % 8);
-}
 
 /* The ports of a previous allocation, which stops before its replacement starts. */
 struct inheritance {
@@ -151,7 +140,7 @@ static void add_shared(struct inheritance *h, const struct objs *networks)
     OBJS_FOR (const struct network_resource, w, *networks)
         OBJS_FOR (const struct port, p, w->reserved_ports)
             if (p->ignore_collision)
-                port_set_add(&h->shared, p->value);
+                bits_set(h->shared.words, PORTS_MAX, p->value, true);
 }
 
 /* If memory is short, fewer ports are inherited. */
@@ -169,7 +158,7 @@ static bool is_inherited(const struct inheritance *h, const char *address, int64
                          size_t holders)
 {
     const size_t own = h ? host_ports_count(h->held, address, port) : 0;
-    return own > 0 && (holders <= own || !port_set_has(&h->shared, port));
+    return own > 0 && (holders <= own || !bits_has(h->shared.words, PORTS_MAX, port));
 }
 
 static const char *address_of(const struct run *r, uint32_t slot, const char *network)
@@ -230,10 +219,10 @@ static int64_t take_dynamic_port(const struct run *r, const struct offer *o, con
         if (i % PROBES_PER_CHARGE == 0 &&
             !budget_step(&r->x->budget, PROBES_PER_CHARGE / 4 * (i < n ? 1 : lookup_cost)))
             break;
-        if (port_set_has(own, port) ||
+        if (bits_has(own->words, PORTS_MAX, port) ||
             host_ports_count(*ports_of(r->l, o->slot), i < n ? NULL : address, port))
             continue;
-        port_set_add(own, port);
+        bits_set(own->words, PORTS_MAX, port, true);
         return port;
     }
     return -EBUSY;
@@ -305,7 +294,7 @@ static int ports_assign(struct run *r, struct offer *o)
     const struct port_demand *d = r->demands[COUNTABLE_PORTS];
     struct port_set own = {{0}};
     for (size_t i = 0; i < d->n_statics; i++)
-        port_set_add(&own, d->statics[i].port->value);
+        bits_set(own.words, PORTS_MAX, d->statics[i].port->value, true);
     if (!o->resources)
         return try_dynamic_ports(r, o, &own);
     int e = 0;

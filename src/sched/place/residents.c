@@ -6,7 +6,6 @@
 #include "sched/rules/resources.h"
 
 struct promise {
-    struct uuid id;
     int64_t waiting, preempting; /* The second ones are among the first. */
 };
 
@@ -120,20 +119,13 @@ void residents_set_stop_claimed(struct residents *all, const struct uuid *id, bo
     recount_resident(all, x);
 }
 
-static struct promise *add_promise(struct residents *all, const struct uuid *id)
-{
-    cleanup_free struct promise *p = calloc(1, sizeof(*p));
-    if (p)
-        p->id = *id;
-    return p && map_put(&all->promised, uuid_key(&p->id), p, NULL) == 0 ? take_ptr(p) : NULL;
-}
-
 int residents_count_promises(struct residents *all, struct uuids ids, size_t n_victims, int sign)
 {
     for (size_t i = 0; i < ids.n; i++) {
         const struct uuid *id = &ids.items[i];
         struct promise *p = map_get(&all->promised, uuid_key(id));
-        if (!p && sign > 0 && !(p = add_promise(all, id)))
+        if (!p && sign > 0 &&
+            !(p = map_get_or_create_str(&all->promised, uuid_key(id), sizeof(*p))))
             return -ENOMEM;
         if (p && i < n_victims)
             p->preempting += sign;

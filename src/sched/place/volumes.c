@@ -56,18 +56,6 @@ bool volumes_are_used_by(const struct allocation *x)
     return !alloc_client_terminal(x) || x->client_status == ALLOC_LOST;
 }
 
-static struct volume_writers *writers_make(struct ledger_volumes *l, struct str key)
-{
-    struct volume_writers *w = map_get(&l->writers, key);
-    if (w || !(w = calloc(1, sizeof(*w) + key.n)))
-        return w;
-    memcpy(w->key, key.p, w->key_n = key.n);
-    if (map_put(&l->writers, str_n(w->key, w->key_n), w, NULL) == 0)
-        return w;
-    free(w);
-    return NULL;
-}
-
 static void writers_drop(struct ledger_volumes *l, struct volume_writers *w,
                          const struct uuid *alloc)
 {
@@ -120,7 +108,11 @@ static int add_writes(struct ledger_volumes *l, const struct allocation *x, void
             continue;
         const char *name = volume_source(a, q, x->name);
         struct str key = name ? writers_key(&b, &x->node_id, name) : (struct str){0};
-        struct volume_writers *w = key.n ? writers_make(l, key) : NULL;
+        struct volume_writers *w =
+            key.n ? map_get_or_create_str(&l->writers, key, offsetof(struct volume_writers, key))
+                  : NULL;
+        if (w)
+            w->key_n = key.n;
         if (!w || writers_add(l, w, volume_is_exclusive(q), writes) < 0)
             return -ENOMEM;
     }

@@ -5,7 +5,6 @@
 #include "sched/rules/csi_claims.h"
 #include "sched/rules/feasible.h"
 #include "sched/reconcile/reconcile_impl.h"
-#include "state/state.h"
 
 /* A canary takes over from the allocation that has its name. */
 static bool succeeds(const struct reconciler *r, const struct place_request *p,
@@ -43,37 +42,31 @@ static bool is_served(const struct reconciler *r, const struct task_group *g, st
     return true;
 }
 
-static bool is_undirected(const struct place_request *p, const struct task_group *g)
-{
-    return !p->node && !p->first_choice && streq(p->group->name, g->name);
-}
-
 static bool comes_from(const struct reconciler *r, const struct place_request *p,
                        const struct node *n, struct objs residents)
 {
     OBJS_FOR (const struct allocation, x, residents)
-        if (succeeds(r, p, x))
+        if (alloc_holds_resources(x) && succeeds(r, p, x))
             return true;
     return p->previous && uuid_eq(&p->previous->node_id, &n->id);
 }
 
-/* An update that lacks the capacity there waits, and its predecessor keeps running. Any other
- * request may go elsewhere. */
-static void direct_request(struct reconciler *r, struct place_request *p, const struct node *n)
+/* Directs a request of the group to the node, and returns whether there was one. Unless `residents`
+ * is NULL, it has to come from there. An update that lacks the capacity there waits, and its
+ * predecessor keeps running. Any other request may go elsewhere. */
+static bool direct_request(struct reconciler *r, const struct task_group *g, const struct node *n,
+                           const struct objs *residents)
 {
-    if (p->stop_reason == STOP_UPDATING && uuid_eq(&p->previous->node_id, &n->id) && !p->job &&
-        !p->terms && job_targets(r->in->job, n) && group_fits(r, p->group, n))
-        p->node = n;
-    else
-        p->first_choice = n;
-}
-
-static bool has_received_request(const struct reconciler *r, const struct task_group *g,
-                                 const struct node *n)
-{
-    for (const struct place_request *p = r->out->place; p < r->out->place + r->out->n_place; p++)
-        if ((p->node == n || p->first_choice == n) && streq(p->group->name, g->name))
-            return true;
+    for (struct place_request *p = r->out->place; p < r->out->place + r->out->n_place; p++) {
+        if (p->node || p->first_choice || !streq(p->group->name, g->name) ||
+            (residents && !comes_from(r, p, n, *residents)))
+            continue;
+        const bool stays = p->stop_reason == STOP_UPDATING &&
+                           uuid_eq(&p->previous->node_id, &n->id) && !p->job && !p->terms &&
+                           group_fits(r, p->group, n);
+        *(stays ? &p->node : &p->first_choice) = n;
+        return true;
+    }
     return false;
 }
 
@@ -88,56 +81,44 @@ static bool has_failed_on(const struct reconciler *r, const struct task_group *g
     return false;
 }
 
-/* Directs a request to the node if that has this need. With `unserved`, any request will do, and
- * the node is added to that list if none is left. A drain without time left would stop the plugin
- * again. */
-static void serve_node(struct reconciler *r, const struct task_group *g, const struct node *n,
-                       enum csi_need need, struct objs *unserved)
+/* Each node with this need first gets the successor of its own instance, and then any request. The
+ * nodes for which none is left are added to `unserved`. A drain without time left would stop the
+ * plugin again. */
+static void serve_nodes(struct reconciler *r, const struct task_group *g, enum csi_need need,
+                        struct objs *unserved)
 {
-    const struct reconcile_input *in = r->in;
-    struct objs residents = {0};
-    if ((n->drain && drain_is_expired(n->drain, in->now)) ||
-        csi_node_need(in->snap, n, in->job, g) != need)
-        return;
+    struct objs waiting = {0};
     struct state_iter it;
-    state_allocs_by_node(&it, in->snap, &n->id);
-    for (const struct allocation *x; (x = state_next(&it));)
-        if (alloc_holds_resources(x))
-            add_object(r, &residents, x);
-    const size_t steps =
-        r->allocs.n + residents.n * (g->tasks.n + r->out->n_place + r->out->n_stop);
-    if (!budget_step(&r->budget, steps) || is_served(r, g, residents) ||
-        has_received_request(r, g, n) || (unserved && has_failed_on(r, g, n)))
-        return;
-    for (struct place_request *p = r->out->place; p < r->out->place + r->out->n_place; p++)
-        if (is_undirected(p, g) && (unserved || comes_from(r, p, n, residents))) {
-            direct_request(r, p, n);
-            return;
-        }
-    if (unserved)
-        add_object(r, unserved, n);
-}
-
-/* Nodes with a mount come first. Among equals, each first gets the successor of its own instance.
- */
-static void pin_group(struct reconciler *r, const struct task_group *g)
-{
-    struct objs *unserved = check_oom(r, arena_new_of(r->a, struct objs));
-    for (int pass = 0; unserved && pass < 4; pass++)
-        for (size_t i = 0; i < r->in->nodes.n && budget_step(&r->budget, 1); i++)
-            serve_node(r, g, r->in->nodes.items[i], pass < 2 ? CSI_NEED_MOUNTED : CSI_NEED_PENDING,
-                       pass % 2 ? unserved : NULL);
-    for (struct place_request *p = r->out->place; p < r->out->place + r->out->n_place; p++)
-        if (p->first_choice && streq(p->group->name, g->name))
-            p->other_choices = unserved;
+    OBJS_FOR (const struct node, n, r->in->nodes) {
+        struct objs residents = {0};
+        if (!budget_step(&r->budget, 2) || (n->drain && drain_is_expired(n->drain, r->in->now)) ||
+            csi_node_need(r->in->snap, n, r->in->job, g) != need)
+            continue;
+        state_allocs_by_node(&it, r->in->snap, &n->id);
+        r->is_out_of_memory |= state_collect(&it, r->a, &residents) < 0;
+        const size_t steps = residents.n * (g->tasks.n + r->out->n_place + r->out->n_stop);
+        if (budget_step(&r->budget, r->allocs.n + steps) && !is_served(r, g, residents) &&
+            !direct_request(r, g, n, &residents) && !has_failed_on(r, g, n))
+            add_object(r, &waiting, n);
+    }
+    OBJS_FOR (const struct node, n, waiting)
+        if (!direct_request(r, g, n, NULL))
+            add_object(r, unserved, n);
 }
 
 void pin_csi_plugins(struct reconciler *r)
 {
-    const struct reconcile_input *in = r->in;
-    if (is_everywhere(r) || !r->out->n_place || !in->nodes.n)
+    if (is_everywhere(r) || !r->out->n_place)
         return;
-    OBJS_FOR (const struct task_group, g, in->job->task_groups)
-        if (group_has_csi_plugin(g) && !has_aborted(r))
-            pin_group(r, g);
+    OBJS_FOR (const struct task_group, g, r->in->job->task_groups) {
+        struct objs *unserved =
+            group_has_csi_plugin(g) ? check_oom(r, arena_new_of(r->a, struct objs)) : NULL;
+        if (!unserved)
+            continue;
+        serve_nodes(r, g, CSI_NEED_MOUNTED, unserved);
+        serve_nodes(r, g, CSI_NEED_PENDING, unserved);
+        for (struct place_request *p = r->out->place; p < r->out->place + r->out->n_place; p++)
+            if (p->first_choice && streq(p->group->name, g->name))
+                p->other_choices = unserved;
+    }
 }

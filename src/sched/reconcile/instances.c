@@ -4,27 +4,10 @@
 #include "sched/reconcile/reconcile_impl.h"
 #include "model/migration.h"
 
-static struct str make_key(struct arena *a, const char *name, const struct uuid *node,
-                           bool is_canary)
-{
-    const size_t length = strlen(nonull(name));
-    char *key = arena_alloc(a, sizeof(*node) + 1 + length);
-    if (!key)
-        return str_n(NULL, 0);
-    memcpy(key, node, sizeof(*node));
-    key[sizeof(*node)] = is_canary;
-    memcpy(key + sizeof(*node) + 1, nonull(name), length);
-    return str_n(key, sizeof(*node) + 1 + length);
-}
-
 void read_instances(struct reconciler *r)
 {
     cleanup_map struct map named = {0};
     OBJS_FOR (const struct instance, i, r->in->instances) {
-        const struct str key = make_key(r->a, i->name, &i->node_id, i->is_canary);
-        if (!check_oom(r, (void *)key.p))
-            return;
-        add_entry(r, &r->instances, key, i);
         add_entry(r, &named, uuid_key(&i->alloc_id), i);
         add_entry(r, &named, uuid_key(&i->healthy_id), i);
     }
@@ -41,12 +24,13 @@ void read_instances(struct reconciler *r)
 const struct instance *find_instance(struct reconciler *r, const char *name,
                                      const struct uuid *node, bool is_canary)
 {
-    static const struct uuid anywhere;
-    if (!r->instances.n)
-        return NULL;
-    const struct str key = make_key(r->a, name, is_everywhere(r) ? node : &anywhere, is_canary);
-    r->budget.state = key.p ? r->budget.state : BUDGET_OUT_OF_MEMORY;
-    return map_get(&r->instances, key);
+    const struct job *j = r->in->job;
+    const struct instance like = {.job_create_index = j->create_index,
+                                  .job_id = j->id,
+                                  .name = name,
+                                  .is_canary = is_canary,
+                                  .node_id = is_everywhere(r) ? *node : (struct uuid){{0}}};
+    return state_get_instance(r->in->snap, &like);
 }
 
 const struct instance *instance_of(struct reconciler *r, const struct allocation *x)

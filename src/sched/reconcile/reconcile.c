@@ -113,13 +113,12 @@ static struct budget make_budget(const struct arena *a, const struct reconcile_i
 static void reconciler_clear(struct reconciler *r)
 {
     feasible_free(r->checker);
-    map_free(&r->changes);
-    map_free(&r->checked);
+    map_free_with_values(&r->changes);
+    map_free_with_values(&r->checked);
     map_free(&r->resizes);
     probe_free(r->growth);
     map_free(&r->forbidden);
-    map_free(&r->taken);
-    map_free(&r->instances);
+    map_free_with_values(&r->taken);
     map_free(&r->named);
 }
 

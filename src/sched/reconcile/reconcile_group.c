@@ -2,27 +2,23 @@
 /* What one task group needs: how many to stop, update and place, and under which names. */
 #include "model/deployment.h"
 #include "model/migration.h"
-#include "sched/rules/feasible.h"
+#include "sched/rules/distinct.h"
 #include "sched/reconcile/reconcile_impl.h"
 
 /* Those whose name is free have no replacement now. They get one as absent ones do. */
 static void replace_handing_over(struct reconciler *r, struct group_state *s, bool has_successor)
 {
-    OBJS_FOR (const struct allocation, x, s->handing_over) {
-        if (uuid_is_zero(&x->next_allocation) == has_successor ||
-            name_index_has(&s->names, alloc_name_index(x->name)))
-            continue;
-        name_index_set(&s->names, alloc_name_index(x->name));
-        add_alloc(r, &s->absent, x);
-    }
+    OBJS_FOR (const struct allocation, x, s->handing_over)
+        if (uuid_is_zero(&x->next_allocation) != has_successor &&
+            name_index_take(&s->names, alloc_name_index(x->name)))
+            add_alloc(r, &s->absent, x);
 }
 
 static void index_names(struct reconciler *r, struct group_state *s)
 {
-    const size_t end = names_end(&s->handing_over, s->group->count);
-    r->is_out_of_memory |= name_index_init(r->a, &s->names, end) < 0;
+    s->names = name_index_new(r, names_end(&s->handing_over, s->group->count));
     OBJS_FOR (const struct instance, i, s->over)
-        name_index_set(&s->names, alloc_name_index(i->name));
+        name_index_take(&s->names, alloc_name_index(i->name));
     take_names(&s->names, &s->keep);
     take_names(&s->names, &s->migrate);
     take_names(&s->names, &s->failed);

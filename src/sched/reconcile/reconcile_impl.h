@@ -6,12 +6,12 @@
  * the missing data, or where continuing would be expensive. */
 #pragma once
 
+#include "base/bits.h"
 #include "base/budget.h"
 #include "base/hash.h"
 #include "model/deployment.h"
 #include "model/resize.h"
 #include "sched/rules/availability.h"
-#include "sched/reconcile/names.h"
 #include "sched/reconcile/reconcile.h"
 #include "sched/rules/resources.h"
 
@@ -21,6 +21,12 @@ enum { DEPLOYMENT_FORMAT = 5, OLD_VERSION_FORMAT = 6 };
 struct alloc_list {
     const struct allocation **items;
     size_t n, cap;
+};
+
+/* These are the indexes of allocation names ("job.group[3]") that are taken. */
+struct name_index {
+    uint64_t *words;
+    size_t size, cursor; /* No index below the cursor is free. */
 };
 
 struct later {
@@ -121,9 +127,8 @@ struct reconciler {
     /* destructive requests are collected apart, they come first in the result */
     struct place_request *destructive;
     size_t n_destructive, cap_destructive;
-    struct map taken;     /* owned: by value, how many allocations have a distinct place */
-    bool taken_known;     /* those of the newest version are in it */
-    struct map instances; /* It is owned, and has the records. */
+    struct map taken; /* owned: by value, how many allocations have a distinct place */
+    bool taken_known; /* those of the newest version are in it */
     struct map named; /* It is owned, and has the stopped allocations that records name, by ID. */
     nsec_t planned;   /* memo: then an evaluation looks at those that are away */
     const struct deployment *deployment; /* of the newest version, under way or failed; or NULL */
@@ -410,6 +415,11 @@ void alloc_list_sort(struct alloc_list *l); /* by the index of the name */
 void alloc_list_sort_by_standing(struct reconciler *r, struct alloc_list *l, size_t first);
 /* Returns the number of indexes that covers both the count and the names in the list. */
 size_t names_end(const struct alloc_list *l, int64_t count);
+struct name_index name_index_new(struct reconciler *r, size_t size);
+/* Takes the index, and returns whether it was free. One that is out of range always is. */
+bool name_index_take(struct name_index *names, int64_t index);
+int64_t
+name_index_next(struct name_index *names); /* It takes the lowest free one, or returns -1. */
 void take_names(struct name_index *names, const struct alloc_list *l);
 /* STOP_LOST also sets the client status to ALLOC_LOST. */
 void add_stop(struct reconciler *r, const struct allocation *x, enum stop_reason why);

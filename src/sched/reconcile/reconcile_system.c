@@ -8,7 +8,7 @@
 #include "model/work.h"
 #include "sched/place/probe.h"
 #include "sched/rules/csi_claims.h"
-#include "sched/rules/feasible.h"
+#include "sched/rules/distinct.h"
 #include "sched/reconcile/reconcile_impl.h"
 
 /* A node and the job's allocations there: living ones first, then the newest. */

@@ -56,10 +56,31 @@ size_t names_end(const struct alloc_list *l, int64_t count)
     return (size_t)end;
 }
 
+struct name_index name_index_new(struct reconciler *r, size_t size)
+{
+    uint64_t *words = check_oom(r, arena_array(r->a, uint64_t, BITS_WORDS(size) + 1));
+    return (struct name_index){words, words ? size : 0};
+}
+
+bool name_index_take(struct name_index *names, int64_t index)
+{
+    const bool was_free = !bits_has(names->words, names->size, index);
+    bits_set(names->words, names->size, index, true);
+    return was_free;
+}
+
+int64_t name_index_next(struct name_index *names)
+{
+    while (names->cursor < names->size)
+        if (name_index_take(names, (int64_t)names->cursor++))
+            return (int64_t)names->cursor - 1;
+    return -1;
+}
+
 void take_names(struct name_index *names, const struct alloc_list *l)
 {
     for (size_t i = 0; i < l->n; i++)
-        name_index_set(names, alloc_name_index(l->items[i]->name));
+        name_index_take(names, alloc_name_index(l->items[i]->name));
 }
 
 bool node_lost(const struct reconciler *r, const struct allocation *x)

@@ -144,7 +144,6 @@ void rollout_see_canary(struct reconciler *r, struct group_state *s, const struc
 /* --- new canaries --- */
 
 struct canary_names {
-    int64_t first_free;            /* All lower indexes are taken. */
     struct name_index taken, kept; /* The indexes used by canaries, and by the other allocations. */
     size_t at;                     /* The position in the list of allocations to replace. */
 };
@@ -154,20 +153,15 @@ struct canary_names {
 static int64_t next_canary(struct canary_names *c, const struct name_index *names,
                            const struct alloc_list *replaced)
 {
-    for (; c->at < replaced->n; c->at++) {
-        int64_t i = alloc_name_index(replaced->items[c->at]->name);
-        if (i < 0 || name_index_has(&c->taken, i))
-            continue;
-        name_index_set(&c->taken, i);
-        return i;
-    }
-    for (int64_t i = c->first_free;; i++)
-        if (!name_index_has(&c->taken, i) && !name_index_has(&c->kept, i) &&
-            !name_index_has(names, i)) {
-            name_index_set(&c->taken, i);
-            c->first_free = i + 1;
+    int64_t i;
+    while (c->at < replaced->n)
+        if ((i = alloc_name_index(replaced->items[c->at++]->name)) >= 0 &&
+            name_index_take(&c->taken, i))
             return i;
-        }
+    while ((i = name_index_next(&c->taken)) >= 0 &&
+           (bits_has(c->kept.words, c->kept.size, i) || bits_has(names->words, names->size, i)))
+        ;
+    return i;
 }
 
 static void place_canary(struct reconciler *r, struct group_state *s, struct place_request p)
@@ -182,11 +176,10 @@ static void place_canaries(struct reconciler *r, struct group_state *s,
 {
     const int64_t wanted = s->rollout.canaries;
     const size_t end = names_end(&s->keep, s->group->count); /* the count may have been higher */
-    struct canary_names c = {0};
     if (!budget_fits(&r->budget, (size_t)wanted))
         return;
-    r->is_out_of_memory |= name_index_init(r->a, &c.taken, end + (size_t)wanted) < 0 ||
-                           name_index_init(r->a, &c.kept, end) < 0;
+    struct canary_names c = {name_index_new(r, MAX(end, s->names.size) + (size_t)wanted),
+                             name_index_new(r, end)};
     take_names(&c.kept, &s->keep);
     take_names(&c.taken, &s->canaries);
     take_names(&c.taken, &s->canaries_again);

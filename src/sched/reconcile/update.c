@@ -46,15 +46,8 @@ bool group_writes_for(const struct task_group *writer, const struct task_group *
 
 enum change *cached_change(struct reconciler *r, const void *first, const void *second)
 {
-    struct cached {
-        const void *key[2];
-        enum change change;
-    } now = {.key = {first, second}},
-      *c = map_get(&r->changes, str_n((char *)now.key, sizeof(now.key)));
-    if (!c &&
-        (c = arena_memdup(r->a, &now, sizeof(now)))) /* Without memory it is compared again. */
-        (void)map_put(&r->changes, str_n((char *)c->key, sizeof(c->key)), c, NULL);
-    return c ? &c->change : NULL;
+    const void *key[] = {first, second};
+    return map_get_or_create_str(&r->changes, str_n((char *)key, sizeof(key)), sizeof(enum change));
 }
 
 enum change version_change(struct reconciler *r, const struct job *old, const struct job *fresh,
@@ -82,18 +75,9 @@ struct node_check {
     bool fits;
 };
 
-static struct node_check *last_check(struct reconciler *r, const struct node *n)
-{
-    struct node_check *check = map_get(&r->checked, uuid_key(&n->id));
-    if (check)
-        return check;
-    check = arena_new_of(r->a, struct node_check);
-    return check && map_put(&r->checked, uuid_key(&n->id), check, NULL) == 0 ? check : NULL;
-}
-
 bool group_fits(struct reconciler *r, const struct task_group *g, const struct node *n)
 {
-    struct node_check *last = last_check(r, n);
+    struct node_check *last = map_get_or_create_str(&r->checked, uuid_key(&n->id), sizeof(*last));
     if (last && last->group == g)
         return last->fits;
     const struct feasible *f = group_checker(r, g);

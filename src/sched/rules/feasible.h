@@ -57,8 +57,6 @@ int feasible_new(const struct job *j, const struct task_group *g, struct budget 
                  struct err *err, struct feasible **ret);
 struct feasible *feasible_free(struct feasible *f);
 
-/* Returns whether the job, the group or one of its tasks asks for distinct hosts or properties. */
-bool asks_distinct(const struct job *j, const struct task_group *g);
 /* Is the node in one of the job's datacenters and in its pool? */
 bool job_targets(const struct job *j, const struct node *n);
 /* Returns the steps that job_targets() costs. */

@@ -36,6 +36,22 @@ struct allocated_resources *group_resources(struct arena *a, const struct task_g
     return map_sort(a, &r->tasks) < 0 || map_sort(a, &r->task_lifecycles) < 0 ? NULL : r;
 }
 
+int port_ranges(const char *text, int (*cb)(void *ctx, int64_t port), void *ctx)
+{
+    const char *at = nonull(text);
+    while (*at) {
+        int64_t lo, hi;
+        if (!range_next(&at, &lo, &hi) || hi > 65535)
+            continue;
+        for (; lo <= hi; lo++) {
+            int e = cb(ctx, lo);
+            if (e < 0)
+                return e;
+        }
+    }
+    return 0;
+}
+
 typedef int port_cb(void *ctx, const char *address, int64_t port);
 
 static int network_ports(const struct network_resource *w, port_cb *cb, void *ctx)

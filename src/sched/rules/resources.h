@@ -7,6 +7,8 @@
 
 /* Returns what each allocation of the group is given, without ports, or NULL if memory is short. */
 struct allocated_resources *group_resources(struct arena *a, const struct task_group *g);
+/* "22,80,8500-8600": cb for each; malformed pieces are skipped. Stops at the first error. */
+int port_ranges(const char *text, int (*cb)(void *ctx, int64_t port), void *ctx);
 /* These call `cb` for each host port, with its address if that is known, and for each reserved
  * core. They stop at the first result that is not 0, and return it. */
 int alloc_ports(const struct allocated_resources *r,

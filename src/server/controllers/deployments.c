@@ -8,6 +8,7 @@
 #include "model/migration.h"
 #include "model/resize.h"
 #include "sched/rules/availability.h"
+#include "sched/rules/distinct.h"
 #include "sched/reconcile/reconcile.h"
 #include "server/apply/fsm_namespace.h"
 #include "state/by_group.h"
@@ -193,12 +194,41 @@ static int fail_deployment(struct deployment_pass *l, const char *why, bool reve
     return add_command(l, c);
 }
 
+static int64_t take_slots(struct map *counts, const struct feasible *f, const struct node *n,
+                          int64_t most)
+{
+    const int64_t left = distinct_count(counts, f, n, 0), taken = MIN(left, most);
+    distinct_count(counts, f, n, taken);
+    return taken;
+}
+
+/* Returns 1 if the nodes have changed so that a system job cannot have that many allocations,
+ * whatever their free capacity. Those count too that run on where no new one may be placed. */
 static int has_too_few_slots(struct deployment_pass *l, const struct task_group *g,
                              struct objs allocs, int64_t wanted)
 {
     struct budget *budget = constraint_budget_of_namespace(&l->budgets, l->d->ns);
-    return budget ? system_slots_too_few(l->snap, l->d, l->job, g, allocs, wanted, budget)
-                  : -ENOMEM;
+    struct feasible *f = NULL;
+    struct map counts = {0};
+    struct state_iter it;
+    const int r = !budget         ? -ENOMEM
+                  : budget->state ? -E2BIG
+                                  : feasible_new(l->job, g, budget, NULL, &f);
+    if (r < 0)
+        return r == -ENOMEM ? r : 0;
+    state_iter_all(&it, l->snap, TABLE_NODES);
+    for (const struct node *n; wanted > 0 && (n = state_next(&it));)
+        wanted -= node_is_ready(n) && feasible_here(f, n) ? take_slots(&counts, f, n, g->count) : 0;
+    OBJS_FOR (const struct allocation, x, allocs) {
+        const bool is_member = !alloc_terminal(x) && uuid_eq(&x->deployment_id, &l->d->id);
+        const struct node *n =
+            is_member && wanted > 0 ? state_get_node(l->snap, &x->node_id) : NULL;
+        if (!node_is_lost(n) && !(node_is_ready(n) && feasible_here(f, n)))
+            wanted -= take_slots(&counts, f, n, 1);
+    }
+    map_free_with_values(&counts);
+    feasible_free(f);
+    return !budget->state && wanted > 0;
 }
 
 /* A group that the update has renamed runs until its successor serves (sched/reconcile/removed.c).

@@ -33,10 +33,3 @@ struct command *deployment_command(struct arena *a, uint64_t seed[2],
  * version, unless its namespace forbids that version by now; the description then says so. */
 void deployment_set_failure(struct arena *a, const struct snap *snap, const struct deployment *d,
                             struct command *c, const char *why, bool revert);
-
-/* Returns 1 if the group has fewer than `wanted` slots (system_slots.c), 0 if it has enough, or
- * -ENOMEM. `allocs` are the group's allocations. Returns 0 if the work limit `budget` is exhausted.
- */
-int system_slots_too_few(const struct snap *snap, const struct deployment *d, const struct job *j,
-                         const struct task_group *g, struct objs allocs, int64_t wanted,
-                         struct budget *budget);

@@ -118,7 +118,7 @@ void locks_stop(struct locks *l)
 {
     struct map_slot *slot;
     l->leading = false;
-    for (size_t i = 0; (slot = map_next(&l->held, &i)); i = 0)
+    for (size_t i = 0; (slot = map_next(&l->held, &i));)
         untrack_lock(l, ((struct held_lock *)slot->value)->v);
 }
 

@@ -4,7 +4,7 @@
 #include <openssl/sha.h>
 
 #include "base/hash.h"
-#include "sched/rules/feasible.h"
+#include "sched/rules/distinct.h"
 
 /* --- jobs whose own allocations decide where the next one fits --- */
 

@@ -154,3 +154,15 @@ void fx_state_clear(struct fx_state *s)
         state_free(s->st);
     *s = (struct fx_state){0};
 }
+
+void fx_store_instances(struct fx_state *s, struct arena *a, struct reconcile_input *in)
+{
+    const size_t n = in->allocs.n;
+    const struct objs all = {arena_memdup(a, in->allocs.items, n * sizeof(void *)), n};
+    if (instances_derive(a, in->job, all, &in->instances) < 0)
+        abort();
+    fx_begin(s);
+    OBJS_FOR (const struct instance, i, in->instances)
+        state_upsert_instance(s->st, i);
+    in->snap = fx_commit(s);
+}

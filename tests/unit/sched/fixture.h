@@ -30,12 +30,6 @@ const struct snap *fx_commit(struct fx_state *s);
 const struct snap *fx_store_nodes(struct fx_state *s, struct node *const *nodes, size_t n);
 void fx_state_clear(struct fx_state *s);
 
-/* Returns the records of instances that the upgrade would derive from these allocations. */
-static inline struct objs fx_instances(struct arena *a, const struct job *j,
-                                       const struct allocation *const *allocs, size_t n)
-{
-    struct objs all = {arena_memdup(a, allocs, n * sizeof(*allocs)), n}, instances = {0};
-    if (instances_derive(a, j, all, &instances) < 0)
-        abort();
-    return instances;
-}
+/* Stores the records of instances that the upgrade would derive from the input's allocations, and
+ * completes the input with them and with the new snapshot. */
+void fx_store_instances(struct fx_state *s, struct arena *a, struct reconcile_input *in);

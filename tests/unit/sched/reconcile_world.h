@@ -81,13 +81,13 @@ static inline int try_run(struct world *w, struct err *err)
         .snap = store_world(w),
         .job = w->job,
         .allocs = {(void **)w->allocs, w->n},
-        .instances = fx_instances(w->a, w->job, w->allocs, w->n),
         .eval = &w->eval,
         .now = NOW,
         .format = w->deploys ? 5 : 4,
         .deployment = w->deployment,
         .seed = {1, 2},
     };
+    fx_store_instances(&w->state, w->a, &in);
     return reconcile(w->a, &in, err, &w->r);
 }
 

@@ -68,17 +68,18 @@ static struct desired_updates run(struct world *w)
     struct err err = {""};
     struct evaluation eval = {
         .id = fx_id(9, 1), .job_id = "web", .ns = "default", .triggered_by = w->trigger};
+    fx_state_clear(&w->state);
     struct reconcile_input in = {
         .snap = fx_store_nodes(&w->state, w->nodes, NODES),
         .job = w->job,
         .allocs = {(void **)w->allocs, w->n},
-        .instances = fx_instances(w->a, w->job, w->allocs, w->n),
         .eval = &eval,
         .format = w->deploys ? 5 : 4,
         .nodes = {(void **)w->nodes, NODES},
         .now = NOW,
         .seed = {w->seed, 2},
     };
+    fx_store_instances(&w->state, w->a, &in);
     assert_int_equal(reconcile(w->a, &in, &err, &w->r), 0);
     return w->r->n_groups ? w->r->groups[0].updates : (struct desired_updates){0};
 }

@@ -65,14 +65,12 @@ static void read_limit(const struct job *j, struct group_limit *g)
 struct job_facts *job_facts_of(struct move_pass *p, const struct job *j)
 {
     static _Thread_local struct job_facts none;
-    struct job_facts *f = map_get(&p->jobs, str_n((const char *)&j, sizeof(j)));
+    const size_t known = p->jobs.n;
+    struct job_facts *f =
+        map_get_or_create_str(&p->jobs, str_n((const char *)&j, sizeof(j)), sizeof(*f));
     struct state_iter it;
-    if (f)
-        return f;
-    const char *key = arena_memdup(p->a, &j, sizeof(j));
-    if (!pass_require(p, key) || !(f = pass_require(p, arena_new_of(p->a, struct job_facts))) ||
-        !pass_check(p, map_put(&p->jobs, str_n(key, sizeof(j)), f, NULL)))
-        return memset(&none, 0, sizeof(none));
+    if (p->jobs.n == known)
+        return pass_require(p, f) ?: memset(&none, 0, sizeof(none));
     f->has_one_version = true;
     state_allocs_by_job(&it, p->snap, j->ns, j->id);
     for (const struct allocation *x; (x = state_next(&it)); p->allocs_read++) {
@@ -103,7 +101,7 @@ void job_facts_clear(struct move_pass *p)
         map_free(&f->by_name);
         map_free(&f->requests);
     }
-    map_free(&p->jobs);
+    map_free_with_values(&p->jobs);
 }
 
 /* --- limits --- */
