@@ -77,16 +77,12 @@ static void run(struct reconciler *r, size_t n_living)
 /* One list, destructive requests first: the room they free may be what the others need. */
 static void join_requests(struct reconciler *r)
 {
-    size_t n = r->n_destructive + r->out->n_place;
-    struct place_request *all = check_oom(r, arena_array(r->a, struct place_request, n + 1));
-    if (!all)
+    if (!r->n_destructive)
         return;
-    if (r->n_destructive)
-        memcpy(all, r->destructive, r->n_destructive * sizeof(*all));
-    if (r->out->n_place)
-        memcpy(all + r->n_destructive, r->out->place, r->out->n_place * sizeof(*all));
-    r->out->place = all;
-    r->out->n_place = n;
+    for (size_t i = 0; i < r->out->n_place; i++)
+        array_push(r, r->destructive, r->n_destructive, r->cap_destructive, r->out->place[i]);
+    r->out->place = r->destructive;
+    r->out->n_place = r->n_destructive;
 }
 
 static size_t count_used_nodes(const struct reconcile_input *in)

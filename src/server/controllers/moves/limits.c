@@ -98,7 +98,6 @@ void job_facts_clear(struct move_pass *p)
     for (size_t i = 0; (slot = map_next(&p->jobs, &i));) {
         struct job_facts *f = slot->value;
         map_free_with_values(&f->groups);
-        map_free(&f->by_name);
         map_free(&f->requests);
     }
     map_free_with_values(&p->jobs);
@@ -157,32 +156,16 @@ bool limit_offer(struct move_pass *p, const struct member *x, bool stops)
 
 /* --- replacements --- */
 
-const struct allocation *job_alloc_named(struct move_pass *p, const struct job *j, const char *name)
+const struct allocation *job_alloc_named(const struct move_pass *p, const struct job *j,
+                                         const char *name, const struct uuid *node)
 {
-    struct map *names = &job_facts_of(p, j)->by_name;
-    struct state_iter it;
-    const bool is_known = names->n;
-    state_allocs_by_job(&it, p->snap, j->ns, j->id);
-    for (const struct allocation *x; !is_known && !p->error && (x = state_next(&it));) {
-        const struct allocation *other = map_get(names, str_of(x->name));
-        if (!alloc_terminal(x) && !alloc_is_canary(x) && x->job_create_index == j->create_index &&
-            (!other || other->create_index < x->create_index))
-            pass_check(p, map_put(names, str_of(x->name), (void *)x, NULL));
-    }
-    return map_get(names, str_of(name));
-}
-
-static const struct allocation *find_on_target(struct move_pass *p, const struct active_move *am,
-                                               const struct member *x)
-{
-    struct state_iter it;
-    const struct allocation *other;
-    state_allocs_by_node(&it, p->snap, &am->m.target_id);
-    while ((other = state_next(&it)) &&
-           (alloc_terminal(other) || other->job_create_index != x->job->create_index ||
-            !streq(other->name, x->instance->name)))
-        ;
-    return other;
+    const struct instance like = {.job_create_index = j->create_index,
+                                  .job_id = j->id,
+                                  .name = name,
+                                  .node_id = job_runs_everywhere(j) ? *node : (struct uuid){{0}}};
+    const struct instance *i = state_get_instance(p->snap, &like);
+    const struct allocation *x = i ? state_get_alloc(p->snap, &i->alloc_id) : NULL;
+    return x && !alloc_terminal(x) ? x : NULL;
 }
 
 const struct allocation *member_successor(struct move_pass *p, const struct active_move *am,
@@ -190,12 +173,11 @@ const struct allocation *member_successor(struct move_pass *p, const struct acti
 {
     if (!x->job || (member_runs(x) && uuid_is_zero(&x->alloc->next_allocation)))
         return NULL;
-    if (job_runs_everywhere(x->job))
-        return find_on_target(p, am, x);
-    const struct allocation *next =
-        x->alloc ? state_get_alloc(p->snap, &x->alloc->next_allocation) : NULL;
+    const struct allocation *next = x->alloc && !job_runs_everywhere(x->job)
+                                        ? state_get_alloc(p->snap, &x->alloc->next_allocation)
+                                        : NULL;
     if (!next || alloc_terminal(next))
-        next = job_alloc_named(p, x->job, x->instance->name);
+        next = job_alloc_named(p, x->job, x->instance->name, &am->m.target_id);
     return next != x->alloc ? next : NULL;
 }
 

@@ -6,7 +6,6 @@
 
 struct job_facts {
     struct map groups;   /* It has a struct group_limit for each name. */
-    struct map by_name;  /* job_alloc_named() fills it. */
     struct map requests; /* It belongs to targets.c. */
     bool has_requests;
     bool has_one_version;  /* All live allocations have the newest version. */
@@ -26,9 +25,9 @@ bool limit_take(struct move_pass *p, struct active_move *am, bool commits);
  * a limit of their own, so that an instance without a target holds up no other. */
 bool limit_offer(struct move_pass *p, const struct member *x, bool stops);
 
-/* Returns the newest live allocation of that name that is no canary, or NULL. */
-const struct allocation *job_alloc_named(struct move_pass *p, const struct job *j,
-                                         const char *name);
+/* Returns the live allocation of that instance, or NULL. `node` matters only to a system job. */
+const struct allocation *job_alloc_named(const struct move_pass *p, const struct job *j,
+                                         const char *name, const struct uuid *node);
 /* Returns the live allocation that has taken the member's place, or NULL. */
 const struct allocation *member_successor(struct move_pass *p, const struct active_move *am,
                                           const struct member *x);

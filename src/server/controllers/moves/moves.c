@@ -208,12 +208,12 @@ static void advance_moves(struct move_pass *p, struct rebalancing *plans)
 
 static int end_pass(struct move_pass *p)
 {
-    struct map *sets[] = {&p->by_id,    &p->owners,          &p->draining,
-                          &p->asked,    &p->with_stuck_move, &p->with_planned_target,
-                          &p->evaluated};
+    struct map *sets[] = {&p->by_id, &p->owners,          &p->draining,
+                          &p->asked, &p->with_stuck_move, &p->with_planned_target};
     for (size_t i = 0; i < ARRAY_LEN(sets); i++)
         map_free(sets[i]);
     map_free_with_values(&p->budgets);
+    map_free_with_values(&p->evaluated);
     job_facts_clear(p);
     return p->error;
 }

@@ -164,12 +164,12 @@ void pass_evaluate(struct move_pass *p, int mark, const struct job *j, const cha
 {
     struct command *c = p->batches[mark].command ?: pass_command(p, mark, 0);
     const uint64_t own[] = {(uintptr_t)c, j->create_index, hash_bytes(j->id, strlen(j->id), 0)};
-    if (!c || map_get(&p->evaluated, str_n((const char *)own, sizeof(own))))
+    bool *is_done = pass_require(
+        p, map_get_or_create_str(&p->evaluated, str_n((const char *)own, sizeof(own)), 1));
+    if (!c || !is_done || *is_done)
         return;
-    const char *key = pass_require(p, arena_memdup(p->a, own, sizeof(own)));
     struct evaluation *e = pass_require(p, controller_new_eval(p->a, p->seed, j, trigger));
-    if (key && e && pass_check(p, objs_add(p->a, &c->evals, e)))
-        pass_check(p, map_put(&p->evaluated, str_n(key, sizeof(own)), e, NULL));
+    *is_done = e && pass_check(p, objs_add(p->a, &c->evals, e));
 }
 
 void pass_mark(struct move_pass *p, int mark, const struct allocation *x, const char *trigger)

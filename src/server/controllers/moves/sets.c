@@ -209,7 +209,8 @@ static void scan_request(struct survey *s, const struct job *j, const struct tas
     const struct job_facts *f =
         j->type == JOB_SERVICE && index < g->count ? job_facts_of(p, j) : NULL;
     const struct move_instance i = {j->id, g->name, name, j->create_index,
-                                    .is_idle = !f || !f->is_waiting || job_alloc_named(p, j, name)};
+                                    .is_idle =
+                                        !f || !f->is_waiting || job_alloc_named(p, j, name, NULL)};
     add_user(s, set, arena_memdup(p->a, &i, sizeof(i)));
 }
 
