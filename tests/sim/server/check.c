@@ -466,14 +466,6 @@ static void check_planned(struct world *w, const struct snap *snap, const struct
     }
 }
 
-static struct host *host_of(struct world *w, const struct allocation *a)
-{
-    for (size_t i = 0; a && i < w->n_hosts; i++)
-        if (uuid_eq(&w->hosts[i].id, &a->node_id))
-            return &w->hosts[i];
-    return NULL;
-}
-
 static bool awaits_unstopped(const struct snap *snap, const struct allocation *x)
 {
     const struct uuids awaited = alloc_awaited(x);
@@ -493,8 +485,8 @@ static size_t count_refused_disk_owners(struct world *w, const struct snap *snap
     size_t n = 0;
     OBJS_FOR (const struct allocation, x, c->plan.placed) {
         const struct allocation *old = state_get_alloc(snap, &x->previous_allocation);
-        struct host *from = host_of(w, old);
-        const struct host *to = host_of(w, x);
+        struct host *from = old ? world_find_host(w, &old->node_id) : NULL;
+        const struct host *to = world_find_host(w, &x->node_id);
         /* After a restore, an instance can have a disk and no predecessor. */
         const struct job *j = old ? old->job : state_get_job(snap, x->ns, x->job_id);
         const struct task_group *g = j ? job_find_group(j, x->task_group) : NULL;

@@ -69,18 +69,16 @@ void host_report_deleted_disk(struct world *w)
     const struct instance *i = any_instance(w, snap, false);
     const struct allocation *holder = i ? state_get_alloc(snap, &i->disk->id) : NULL;
     const bool is_in_use = holder && !alloc_terminal(holder);
-    for (size_t k = 0; i && k < w->n_hosts; k++) {
-        const struct host *h = &w->hosts[k];
-        if (!uuid_eq(&h->id, &i->disk->node_id) || is_in_use)
-            continue;
-        const struct instance_report report = {i->disk->id,   i->ns,   i->job_id,
-                                               i->task_group, i->name, .deletion = "no space"};
-        struct rpc_call *call = world_call("Node.SyncInstances");
-        struct instance_sync_args *args = call->args;
-        args->c.auth_token = arena_strdup(call->arena, UUID_Z(&h->secret));
-        args->sync.node_id = h->id;
-        objs_add(call->arena, &args->sync.reports,
-                 model_copy(&instance_report_schema, call->arena, &report));
-        world_send(w, call);
-    }
+    const struct host *h = i ? world_find_host(w, &i->disk->node_id) : NULL;
+    if (!h || is_in_use)
+        return;
+    const struct instance_report report = {i->disk->id,   i->ns,   i->job_id,
+                                           i->task_group, i->name, .deletion = "no space"};
+    struct rpc_call *call = world_call("Node.SyncInstances");
+    struct instance_sync_args *args = call->args;
+    args->c.auth_token = arena_strdup(call->arena, UUID_Z(&h->secret));
+    args->sync.node_id = h->id;
+    objs_add(call->arena, &args->sync.reports,
+             model_copy(&instance_report_schema, call->arena, &report));
+    world_send(w, call);
 }

@@ -9,10 +9,8 @@
 
 static size_t host_number(const struct world *w, const struct uuid *node_id)
 {
-    size_t i = 0;
-    while (i < w->n_hosts && !uuid_eq(&w->hosts[i].id, node_id))
-        i++;
-    return i;
+    const struct host *h = world_find_host(w, node_id);
+    return h ? h->number : w->n_hosts;
 }
 
 static void dump_alloc(const struct world *w, const struct allocation *a)

@@ -512,9 +512,9 @@ static void lose_drained_node(struct world *w, const struct command *c)
     cleanup_snap struct snap *snap = state_pin(w->v.state);
     const struct allocation *x =
         c->alloc_transition.ids.n ? state_get_alloc(snap, &c->alloc_transition.ids.items[0]) : NULL;
-    for (size_t i = 0; x && i < w->n_hosts; i++)
-        if (uuid_eq(&w->hosts[i].id, &x->node_id))
-            world_send(w, host_status_call(&w->hosts[i], "down"));
+    const struct host *h = x ? world_find_host(w, &x->node_id) : NULL;
+    if (h)
+        world_send(w, host_status_call(h, "down"));
 }
 
 int people_propose(struct server_env *env, const void *p, size_t n, env_proposed_cb cb, void *ctx)

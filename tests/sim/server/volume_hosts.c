@@ -17,17 +17,9 @@ struct copies {
     uint32_t latest; /* It has a bit for each host. */
 };
 
-static struct host *find_host(struct world *w, const struct uuid *node)
-{
-    for (size_t i = 0; i < w->n_hosts; i++)
-        if (uuid_eq(&w->hosts[i].id, node))
-            return &w->hosts[i];
-    return NULL;
-}
-
 static uint32_t bit_of(struct world *w, const struct uuid *node)
 {
-    const struct host *h = find_host(w, node);
+    const struct host *h = world_find_host(w, node);
     return h ? 1u << h->number : 0;
 }
 
@@ -110,7 +102,8 @@ static void end_transfer(void *ctx)
     struct world *w = the_world;
     struct rpc_call *call = ((struct transfer *)ctx)->call;
     const struct node_volume_args *args = call->args;
-    const struct host *from = find_host(w, &args->from_node), *to = find_host(w, &args->node_id);
+    const struct host *from = world_find_host(w, &args->from_node),
+                      *to = world_find_host(w, &args->node_id);
     struct copies *c = copies_of(w, &args->id);
     if (!from || !from->alive || !to->alive || w->broken_receivers >> to->number & 1) {
         rpc_fail(call, 500, "the connection broke");
@@ -151,7 +144,7 @@ static void handle_volume_call(void *impl unused_arg, struct rpc_call *call)
     struct world *w = the_world;
     const struct node_volume_args *args = call->args;
     const char *method = strchr(call->method->name, '.') + 1;
-    struct host *h = find_host(w, &args->node_id);
+    struct host *h = world_find_host(w, &args->node_id);
     struct copies *c = copies_of(w, &args->id);
     const bool is_new = streq(method, "Create") && is_new_volume(w, &args->id);
     struct node_volume_reply *r = rpc_reply(call);

@@ -174,6 +174,14 @@ struct rpc_call *world_call(const char *method)
     return call;
 }
 
+struct host *world_find_host(const struct world *w, const struct uuid *node_id)
+{
+    for (size_t i = 0; i < w->n_hosts; i++)
+        if (uuid_eq(&w->hosts[i].id, node_id))
+            return (struct host *)&w->hosts[i];
+    return NULL;
+}
+
 struct rpc_call *host_status_call(const struct host *h, const char *status)
 {
     struct rpc_call *call = world_call("Node.UpdateStatus");

@@ -110,6 +110,8 @@ struct arena *world_server_init(struct server *s, struct venv *v);
 struct rpc_call *world_call(const char *method);
 void world_send(struct world *w, struct rpc_call *call);
 
+/* Returns the host that has this node ID, or NULL. */
+struct host *world_find_host(const struct world *w, const struct uuid *node_id);
 /* What a host says of itself. */
 struct node *host_describe(struct arena *a, const struct host *h);
 /* What it says of an allocation. */
