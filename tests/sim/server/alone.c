@@ -11,7 +11,10 @@ static void check_with_volumes(void *ctx, const struct command *c, const struct 
     struct world *w = ctx;
     cleanup_snap struct snap *snap = state_pin(w->v.state);
     check_after(w, c, r);
-    check_volume_data(w, snap);
+    if (w->memory)
+        w->memory->check_entry(w, snap);
+    else
+        check_volume_data(w, snap);
 }
 
 void world_init(struct world *w, uint64_t seed, nsec_t now, struct state *state, uint64_t index)

@@ -70,7 +70,7 @@ void check_versions(struct world *w)
 static void check_kept(struct world *w)
 {
     struct kept *k = &w->kept[random_stream_below(&w->sampling, ARRAY_LEN(w->kept))];
-    if (random_stream_below(&w->sampling, 4))
+    if (random_stream_below(&w->sampling, UINT64_C(4) << w->sampling_shift))
         return;
     look_again(w, k);
     k->snap = state_pin(w->v.state);
@@ -566,9 +566,9 @@ void check_state(struct world *w)
     while ((o = state_next(&it)))
         check_job(w, snap, o);
     arena_free(a);
-    if (state_index(snap) % DIAGNOSIS_INTERVAL == 0)
+    if (state_index(snap) % ((uint64_t)DIAGNOSIS_INTERVAL << w->sampling_shift) == 0)
         check_diagnoses(w, snap, false);
-    if (state_index(snap) % COLLECTION_INTERVAL == 0)
+    if (state_index(snap) % ((uint64_t)COLLECTION_INTERVAL << w->sampling_shift) == 0)
         check_collection(w, snap);
     state_unpin(snap);
 }

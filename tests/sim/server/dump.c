@@ -80,6 +80,8 @@ static void print_volume(const struct world *w, const struct volume *v)
     printf("volume %.8s %s on host %zu is %s %s %s", UUID_Z(&v->id), nonull(v->name),
            host_number(w, &v->node_id), nonull(v->state), nonull(v->unfinished),
            nonull(v->failure));
+    printf("%s%s", v->unconfirmed ? " (unconfirmed)" : "",
+           isempty(v->conflict) ? "" : " (conflict)");
 }
 
 void world_dump(const struct world *w)
@@ -140,9 +142,12 @@ static void trace_plan(const struct world *w, const struct command *c)
 static void trace_job(const struct job *j)
 {
     printf(" %s/%s", j->ns, j->id);
-    OBJS_FOR (const struct task_group, g, j->task_groups)
+    OBJS_FOR (const struct task_group, g, j->task_groups) {
         printf("; %s: count %lld, %lld canaries", g->name, (long long)g->count,
                g->update ? (long long)MAX(g->update->canary, (int64_t)0) : 0);
+        for (size_t i = 0; i < g->volumes.n; i++)
+            printf(", volume %s", g->volumes.items[i].key);
+    }
 }
 
 static void trace_sync(const struct instance_sync *sync)
@@ -193,9 +198,20 @@ static void trace_record(const struct world *w, const struct command *c)
         printf(" operation %d ", c->volume.op);
         if (c->volume.object)
             print_volume(w, c->volume.object);
+        OBJS_FOR (const struct volume, v, c->volume.companions) {
+            printf("; ");
+            print_volume(w, v);
+        }
         break;
     case CMD_NODE_REGISTER:
         printf(" host %zu", host_number(w, &c->node_register.node->id));
+        break;
+    case CMD_NODE_PURGE:
+        printf(" host %zu", host_number(w, &c->node_purge.id));
+        break;
+    case CMD_REAP:
+        for (size_t i = 0; i < c->reap.nodes.n; i++)
+            printf("; host %zu", host_number(w, &c->reap.nodes.items[i]));
         break;
     case CMD_NODE_STATUS:
         printf(" host %zu is %s%s", host_number(w, &c->node_status.id),
@@ -228,12 +244,29 @@ static void trace_record(const struct world *w, const struct command *c)
     }
 }
 
+static void print_time(const struct world *w)
+{
+    printf("%9.3f ", (double)(w->v.now % (10000 * NSEC_SEC)) / NSEC_SEC);
+}
+
+void world_trace_event(const struct world *w, const char *fmt, ...)
+{
+    va_list ap;
+    if (!world_tracing)
+        return;
+    print_time(w);
+    va_start(ap, fmt);
+    vprintf(fmt, ap);
+    va_end(ap);
+    printf("\n");
+}
+
 void world_trace(const struct world *w, const struct command *c)
 {
     if (!world_tracing)
         return;
-    printf("%9.3f entry %llu: %s", (double)(w->v.now % (10000 * NSEC_SEC)) / NSEC_SEC,
-           (unsigned long long)w->v.index + 1, command_kind(c->type)->text);
+    print_time(w);
+    printf("entry %llu: %s", (unsigned long long)w->v.index + 1, command_kind(c->type)->text);
     trace_record(w, c);
     OBJS_FOR (const struct evaluation, e, c->evals)
         printf("; eval %.8s of %s (%s) is %s", UUID_Z(&e->id), e->job_id, e->triggered_by,

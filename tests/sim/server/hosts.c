@@ -190,9 +190,14 @@ static void send_report(struct host *h)
     struct snap *snap = state_pin(h->w->v.state);
     struct state_iter it;
     const struct allocation *a;
+    const struct host_memory *memory = h->w->memory;
+    if (memory)
+        memory->run_tasks(h, snap);
     state_allocs_by_node(&it, snap, &h->id);
     while ((a = state_next(&it))) {
         int status = next_status(h->w, a);
+        if (memory)
+            status = memory->update_task(h, a, status);
         if (status >= 0)
             objs_add(call->arena, &args->allocs, report_of(h, call->arena, a, status));
     }

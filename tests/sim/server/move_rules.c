@@ -70,6 +70,7 @@ static void check_stops(struct world *w, const struct snap *snap, const struct c
     }
 }
 
+/* The nodes confirm the volumes of a restored move one by one, wherever each has got to. */
 static void check_volumes_together(struct world *w, const struct snap *snap)
 {
     struct state_iter it;
@@ -83,7 +84,7 @@ static void check_volumes_together(struct world *w, const struct snap *snap)
             arrived += has_arrived;
             left += v && !has_arrived;
         }
-        if (m->step == MOVE_COPYING && arrived && left)
+        if (m->step == MOVE_COPYING && arrived && left && m->create_index >= snap_restored(snap))
             world_fail(w, "moves: only some volumes of %.8s have arrived", UUID_Z(&m->id));
     }
 }

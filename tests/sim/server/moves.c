@@ -3,8 +3,10 @@
  *
  * With an even seed, nothing happens that may take a service down: transfers fail, drains are
  * canceled, leaders change and new jobs compete for room. Every instance must then run at the end.
- * An odd seed adds deadlines, dead hosts, failing tasks, updates, quotas and preemption. Each
- * history ends with drains of the quiet cluster, which must do what their dry runs have said.
+ * An odd seed adds deadlines, dead and purged hosts, failing tasks, changes of jobs, deletions of
+ * volumes, quotas and preemption. A seed that leaves 2 or 3 when divided by 4 also restores
+ * snapshots, which may take a service down in any case. Each history ends with drains of the quiet
+ * cluster, which must do what their dry runs have said.
  *
  *   server_moves [--seed FIRST] [--seeds N] [--failures N] [--trace] [--dump] [--write PATH] */
 #include <stdio.h>
@@ -14,13 +16,14 @@
 #include "rpc/messages_operator.h"
 #include "tests/sim/seed_range.h"
 #include "tests/sim/server/moves.h"
+#include "tests/sim/server/moves_hosts.h"
 
 #define START (INT64_C(1700000000) * NSEC_SEC)
 
 enum { ROUNDS = 25, DRY_RUNS = 2 };
 
 struct totals {
-    size_t transfers, predictions;
+    size_t transfers, predictions, restores;
 };
 
 static bool dumping;
@@ -48,13 +51,44 @@ static void drain_patiently(struct world *w)
     moves_set_drain(w, any_host(w), &(struct drain_strategy){0});
 }
 
+void moves_drain_impatiently(struct world *w, const struct host *h)
+{
+    static const nsec_t seconds[] = {-1, 0, 1, 3, 10, 30, 90};
+    struct drain_strategy d = {
+        .deadline = seconds[world_decide(w, "deadline", ARRAY_LEN(seconds))] * NSEC_SEC};
+    d.allows_downtime = !world_decide(w, "downtime", d.deadline ? 4 : 1);
+    d.ignore_system_jobs = !world_decide(w, "system jobs", 4);
+    moves_set_drain(w, h, &d);
+}
+
 static void drain_with_deadline(struct world *w)
 {
-    struct drain_strategy d = {.deadline =
-                                   ((nsec_t)world_decide(w, "deadline", 60) - 5) * NSEC_SEC};
-    d.allows_downtime = !world_decide(w, "downtime", 4);
-    d.ignore_system_jobs = !world_decide(w, "system jobs", 4);
-    moves_set_drain(w, any_host(w), &d);
+    moves_drain_impatiently(w, any_host(w));
+}
+
+static void drain_and_interfere(struct world *w)
+{
+    moves_drain_namesakes(w);
+    moves_interfere(w);
+}
+
+static void save_snapshot(struct world *w)
+{
+    if (world_decide(w, "new drain", 2))
+        moves_drain_namesakes(w);
+    moves_await_steps(w);
+    moves_save_snapshot(w);
+}
+
+static void restore_snapshot(struct world *w)
+{
+    moves_await_steps(w);
+    moves_restore_snapshot(w);
+}
+
+static void change_job(struct world *w)
+{
+    moves_change_job(w, NULL);
 }
 
 static void cancel_drain(struct world *w)
@@ -72,9 +106,15 @@ static void restart_agent(struct world *w)
     host_restart_agent(any_host(w));
 }
 
+void moves_kill_host(struct host *h)
+{
+    world_trace_event(h->w, "host %u dies", h->number);
+    host_kill(h);
+}
+
 static void kill_host(struct world *w)
 {
-    host_kill(any_host(w));
+    moves_kill_host(any_host(w));
 }
 
 static void boot_host(struct world *w)
@@ -87,9 +127,10 @@ static void configure_preemption(struct world *w)
     people_pause_scheduling(w, false);
 }
 
-static void change_leader(struct world *w)
+void moves_change_leader(struct world *w)
 {
     const nsec_t gap = (nsec_t)world_decide(w, "time without a leader", 2000) * NSEC_MSEC;
+    world_trace_event(w, "the leader steps down");
     world_depose(w);
     world_run(w, gap);
     world_lead(w);
@@ -103,38 +144,45 @@ static void pause_a_while(struct world *w)
     world_run(w, (nsec_t)world_decide(w, "pause", longest) * NSEC_MSEC);
 }
 
+/* The lowest bits of a seed select these kinds of events. */
+enum { HARSH = 1, RESTORES = 2 };
+
 static const struct {
     const char *name;
     uint64_t one_in;
     void (*happen)(struct world *w);
-    bool is_harsh;
+    unsigned kind;
 } events[] = {
-    {"drains", 3, drain_patiently},
-    {"cancellations", 2, cancel_drain},
-    {"broken transfers", 6, toggle_receiver},
+    {"drains", 8, drain_patiently},
+    {"drains of volumes", 4, drain_and_interfere},
+    {"interferences", 3, moves_interfere},
+    {"cancellations", 1, cancel_drain},
+    {"broken transfers", 8, toggle_receiver},
     {"agent restarts", 4, restart_agent},
     {"rivals", 10, moves_submit_rival},
     {"rebalancing", 5, people_rebalance},
-    {"leader changes", 8, change_leader},
-    {"deadlines", 8, drain_with_deadline, true},
-    {"deaths", 12, kill_host, true},
-    {"boots", 2, boot_host, true},
-    {"updates", 4, moves_change_job, true},
-    {"disturbances", 8, people_disturb, true},
-    {"quotas", 8, people_change_quota, true},
-    {"preemption", 10, configure_preemption, true},
+    {"leader changes", 8, moves_change_leader},
+    {"deadlines", 8, drain_with_deadline, HARSH},
+    {"deaths", 12, kill_host, HARSH},
+    {"boots", 2, boot_host, HARSH},
+    {"updates", 5, change_job, HARSH},
+    {"volumes", 10, moves_change_volumes, HARSH},
+    {"disturbances", 8, people_disturb, HARSH},
+    {"quotas", 8, people_change_quota, HARSH},
+    {"preemption", 10, configure_preemption, HARSH},
+    {"restores", 8, restore_snapshot, RESTORES},
+    {"snapshots", 5, save_snapshot, RESTORES},
     {"pauses", 1, pause_a_while},
 };
 
 /* --- a history --- */
 
-static void live(struct world *w, uint64_t scenario)
+static void live(struct world *w, uint64_t scenario, unsigned kinds)
 {
-    for (size_t i = 0; i < ROUNDS && !w->failure[0]; i++)
-        for (size_t k = 0; k < ARRAY_LEN(events); k++) {
+    for (size_t i = 0; i < ROUNDS; i++)
+        for (size_t k = 0; k < ARRAY_LEN(events) && !w->failure[0]; k++) {
             w->v.choices = random_stream_named(scenario, events[k].name, i);
-            if (!world_decide(w, events[k].name, events[k].one_in) &&
-                (!events[k].is_harsh || !w->quiet))
+            if (!world_decide(w, events[k].name, events[k].one_in) && !(events[k].kind & ~kinds))
                 events[k].happen(w);
         }
 }
@@ -166,10 +214,34 @@ static void end_all_drains(struct world *w)
     moves_settle(w);
 }
 
+/* The moves must end even if a host that the servers have forgotten never returns. */
+static void boot_all_hosts(struct world *w)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    for (size_t i = 0; i < w->n_hosts; i++)
+        if (state_get_node(snap, &w->hosts[i].id))
+            host_boot(&w->hosts[i]);
+    if (hosts_alive(w) != (1u << HOSTS) - 1)
+        moves_settle(w);
+    for (size_t i = 0; i < w->n_hosts; i++)
+        host_boot(&w->hosts[i]);
+    moves_settle(w);
+}
+
+static void check_data_and_services(struct world *w)
+{
+    if (!w->failure[0] && data_resolve_conflicts(w))
+        moves_settle(w);
+    data_check_at_rest(w);
+    moves_check_services(w);
+}
+
 static void run_history(struct world *w, uint64_t scenario, struct totals *t)
 {
     struct imap serving = {0};
-    const bool is_harsh = scenario % 2;
+    /* The log that --write saves cannot contain a restore. */
+    const unsigned kinds = scenario & (golden ? HARSH : HARSH | RESTORES);
+    const bool is_harsh = kinds & HARSH;
     w->v.choices = random_stream_named(scenario, "jobs", 0);
     w->quiet = true;
     hosts_start(w, (1u << HOSTS) - 1);
@@ -178,35 +250,44 @@ static void run_history(struct world *w, uint64_t scenario, struct totals *t)
     moves_submit_jobs(w);
     world_run(w, 15 * NSEC_SEC);
     moves_count_serving(w, &serving);
+    moves_save_snapshot(w);
 
     w->quiet = !is_harsh;
     w->v.refuse = scenario % 3 ? 0 : 15;
-    live(w, scenario);
+    live(w, scenario, kinds);
     if (golden) /* Moves are still under way now. */
         world_write_golden(w, golden);
 
     w->v.choices = random_stream_named(scenario, "rest", 0);
     w->quiet = true;
     w->v.refuse = 0;
-    for (size_t i = 0; i < w->n_hosts; i++)
-        host_boot(&w->hosts[i]);
-    moves_settle(w);
-    if (!is_harsh)
+    boot_all_hosts(w);
+    if (!kinds)
         check_still_serving(w, &serving);
 
     w->broken_receivers = 0;
     disable_preemption(w);
     for (size_t i = 0; i < DRY_RUNS && !w->failure[0]; i++) {
         end_all_drains(w);
+        check_data_and_services(w);
+        if (!is_harsh)
+            moves_check_volumes_together(w, &serving);
         t->predictions += moves_check_dry_run(w, any_host(w), !is_harsh);
     }
     t->transfers += w->transfers;
+    t->restores += w->counts[CMD_RESTORE];
 }
 
 static bool run_seed(struct seed seed, void *ctx)
 {
     static struct world w;
+    static const struct host_memory memory = {volumes_report, volumes_handle_call, tasks_run,
+                                              tasks_update, data_check_entry};
     world_init(&w, seed.timing, START, NULL, 0);
+    w.memory = &memory;
+    w.sampling_shift = 3;
+    host_facts = (struct host_facts){0};
+    moves_forget_snapshots();
     w.v.hashes = golden;
     run_history(&w, seed.scenario, ctx);
     const bool has_failed = w.failure[0];
@@ -229,10 +310,11 @@ int main(int argc, char **argv)
     world_rebalances = world_preempts = true;
     log_set_level(LOGL_ERROR + 1);
     seed_range_run(&range, run_seed, &t);
-    seed_range_summary(&range, venv_count_steps(), "%zu transfers, %zu predictions", t.transfers,
-                       t.predictions);
+    seed_range_summary(&range, venv_count_steps(), "%zu transfers, %zu predictions, %zu restores",
+                       t.transfers, t.predictions, t.restores);
     bool ok = seed_range_report("moves_reserve_first_end_and_follow_the_dry_run", !range.failed);
     if (range.count >= SEEDS_FOR_COVERAGE)
-        ok &= seed_range_report("the_seeds_move_volumes", t.transfers && t.predictions);
+        ok &= seed_range_report("the_seeds_move_volumes",
+                                t.transfers && t.predictions && (t.restores || golden));
     return !ok;
 }

@@ -9,10 +9,35 @@ enum { MOVING_HOSTS = HOSTS - 1 }; /* The last host is in another pool. */
 void moves_submit_jobs(struct world *w);
 /* Submits a service that takes whatever room it finds. */
 void moves_submit_rival(struct world *w);
-void moves_change_job(struct world *w);
+/* Updates, scales, stops or purges the job, or a random one if `id` is NULL. */
+void moves_change_job(struct world *w, const char *id);
 
 /* moves.c. A NULL strategy cancels the drain and makes the node eligible. */
 void moves_set_drain(struct world *w, const struct host *h, const struct drain_strategy *d);
+/* Starts a drain with a deadline or by force. It may allow downtime or ignore system jobs. */
+void moves_drain_impatiently(struct world *w, const struct host *h);
+void moves_kill_host(struct host *h);
+void moves_change_leader(struct world *w);
+
+/* moves_interference.c */
+/* Drains one or two of the hosts that have a volume of some name. */
+void moves_drain_namesakes(struct world *w);
+/* Lets a few of the log entries pass that advance moves. */
+void moves_await_steps(struct world *w);
+/* Does something to the jobs, nodes or volumes of a move, at a random step. */
+void moves_interfere(struct world *w);
+/* Deletes a random volume, or creates another of its name. */
+void moves_change_volumes(struct world *w);
+
+/* moves_restore.c. The snapshots live in the world's arena, and a restore needs at least one. */
+void moves_forget_snapshots(void);
+void moves_save_snapshot(struct world *w);
+void moves_restore_snapshot(struct world *w);
+
+/* moves_services.c. The cluster must be at rest, and all hosts must be up. */
+void moves_check_services(struct world *w);
+/* Checks that some host has all volumes of each job that moves_count_serving() has listed. */
+void moves_check_volumes_together(struct world *w, const struct imap *serving);
 
 /* moves_outcome.c */
 /* Counts the instances of each service that serve. */

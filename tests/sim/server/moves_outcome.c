@@ -144,10 +144,14 @@ size_t moves_check_dry_run(struct world *w, const struct host *h, bool compares_
     const struct drain_plan_input in = {before, state_get_node(before, &h->id), .now = w->v.now};
     struct drain_plan_reply plan = {0};
     size_t n = 0;
+    if (w->failure[0])
+        return 0;
     if (drain_plan(a, &in, &plan) < 0)
         world_fail(w, "the dry run has failed");
     moves_set_drain(w, h, &in.strategy);
     moves_settle(w);
+    if (w->failure[0])
+        return 0;
     cleanup_snap struct snap *after = state_pin(w->v.state);
     OBJS_FOR (const struct drain_plan_entry, e, plan.allocs) {
         const struct allocation *old = state_get_alloc(before, &e->id),

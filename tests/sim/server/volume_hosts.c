@@ -6,8 +6,6 @@
 #include "server/endpoints.h"
 #include "tests/sim/server/world.h"
 
-enum { LONGEST_TRANSFER_MS = 8000 };
-
 static struct world *the_world;
 
 /* --- the ledger --- */
@@ -79,6 +77,10 @@ void host_add_volumes(const struct world *w, struct arena *a, struct node *n)
     smap_set(a, &n->attributes, "plugins.host_volume.mkdir.version", "1");
     smap_set(a, &n->attributes, "nomad.release", "sim");
     smap_set(a, &n->attributes, "nomad.checks_volume_moves", "true");
+    if (w->memory) {
+        w->memory->add_volumes(world_find_host(w, &n->id), a, n);
+        return;
+    }
     state_iter_all(&it, snap, TABLE_VOLUMES);
     for (const struct volume *v; (v = state_next(&it));) {
         const bool is_source = streq(v->unfinished, VOLUME_MOVE) && uuid_eq(&v->from_node, &n->id);
@@ -92,18 +94,43 @@ void host_add_volumes(const struct world *w, struct arena *a, struct node *n)
     }
 }
 
-struct transfer {
+struct delayed_call {
+    struct host *host;
     struct rpc_call *call;
+    void (*respond)(struct host *h, struct rpc_call *call);
     struct env_timer *timer;
 };
 
-static void end_transfer(void *ctx)
+static void end_delay(void *ctx)
 {
-    struct world *w = the_world;
-    struct rpc_call *call = ((struct transfer *)ctx)->call;
+    const struct delayed_call *d = ctx;
+    d->call->cancel = NULL;
+    d->respond(d->host, d->call);
+}
+
+static void cancel_delay(struct rpc_call *call)
+{
+    const struct delayed_call *d = call->waiter;
+    the_world->v.env.cancel(&the_world->v.env, d->timer);
+    rpc_fail(call, 500, "canceled");
+}
+
+void host_delay_call(struct host *h, struct rpc_call *call, nsec_t longest,
+                     void (*respond)(struct host *h, struct rpc_call *call))
+{
+    struct server_env *env = &h->w->v.env;
+    struct delayed_call *d = call->waiter = arena_new_of(call->arena, struct delayed_call);
+    const uint64_t ms = random_stream_below(&h->timing, (uint64_t)(longest / NSEC_MSEC));
+    *d = (struct delayed_call){h, call, respond,
+                               env->timer(env, (nsec_t)ms * NSEC_MSEC, end_delay, d)};
+    call->cancel = cancel_delay;
+}
+
+static void end_transfer(struct host *to, struct rpc_call *call)
+{
+    struct world *w = to->w;
     const struct node_volume_args *args = call->args;
-    const struct host *from = world_find_host(w, &args->from_node),
-                      *to = world_find_host(w, &args->node_id);
+    const struct host *from = world_find_host(w, &args->from_node);
     struct copies *c = copies_of(w, &args->id);
     if (!from || !from->alive || !to->alive || w->broken_receivers >> to->number & 1) {
         rpc_fail(call, 500, "the connection broke");
@@ -113,22 +140,6 @@ static void end_transfer(void *ctx)
         c->latest |= 1u << to->number;
     w->transfers++;
     rpc_finish(call);
-}
-
-static void cancel_transfer(struct rpc_call *call)
-{
-    const struct transfer *t = call->waiter;
-    the_world->v.env.cancel(&the_world->v.env, t->timer);
-    rpc_fail(call, 500, "canceled");
-}
-
-static void begin_transfer(struct host *h, struct rpc_call *call)
-{
-    struct server_env *env = &h->w->v.env;
-    struct transfer *t = call->waiter = arena_new_of(call->arena, struct transfer);
-    const nsec_t time = (nsec_t)random_stream_below(&h->timing, LONGEST_TRANSFER_MS) * NSEC_MSEC;
-    *t = (struct transfer){call, env->timer(env, time, end_transfer, t)};
-    call->cancel = cancel_transfer;
 }
 
 static bool is_new_volume(const struct world *w, const struct uuid *id)
@@ -145,6 +156,10 @@ static void handle_volume_call(void *impl unused_arg, struct rpc_call *call)
     const struct node_volume_args *args = call->args;
     const char *method = strchr(call->method->name, '.') + 1;
     struct host *h = world_find_host(w, &args->node_id);
+    if (w->memory) {
+        w->memory->handle_volume_call(h, call);
+        return;
+    }
     struct copies *c = copies_of(w, &args->id);
     const bool is_new = streq(method, "Create") && is_new_volume(w, &args->id);
     struct node_volume_reply *r = rpc_reply(call);
@@ -157,7 +172,7 @@ static void handle_volume_call(void *impl unused_arg, struct rpc_call *call)
         return;
     }
     if (streq(method, "Fill")) {
-        begin_transfer(h, call);
+        host_delay_call(h, call, LONGEST_TRANSFER, end_transfer);
         return;
     }
     if (is_new && !c)

@@ -12,6 +12,7 @@ enum { HOSTS = 6, HOSTS_MAX = 100 };
 
 /* node_name of what a rogue plan placed */
 #define ROGUE "rogue"
+#define LONGEST_TRANSFER (8 * NSEC_SEC)
 #define HOST_CORES 10
 #define HOST_CORE_MHZ 200
 
@@ -30,6 +31,19 @@ struct host {
     struct random_stream timing;
 };
 
+/* By default, hosts derive their tasks and volumes from the servers' state. A simulation that
+ * restores snapshots needs hosts that remember them, and supplies these functions. */
+struct host_memory {
+    void (*add_volumes)(const struct host *h, struct arena *a, struct node *n);
+    void (*handle_volume_call)(struct host *h, struct rpc_call *call);
+    /* The host calls this before each report of its allocations. */
+    void (*run_tasks)(struct host *h, const struct snap *snap);
+    /* Takes the status that the allocation is about to get, and returns the one to report. Either
+     * is -1 if nothing changes. */
+    int (*update_task)(struct host *h, const struct allocation *x, int status);
+    void (*check_entry)(struct world *w, const struct snap *snap);
+};
+
 /* A version somebody still reads. */
 struct kept {
     struct snap *snap;
@@ -40,12 +54,15 @@ struct world {
     struct venv v;
     struct host hosts[HOSTS_MAX];
     size_t n_hosts;
-    int64_t crowd; /* how much larger jobs get */
+    const struct host_memory *memory; /* It may be NULL. */
+    int64_t crowd;                    /* how much larger jobs get */
     int (*propose)(struct server_env *env, const void *p, size_t n, env_proposed_cb cb, void *ctx);
-    struct uuid last_hit;     /* evaluation of the last plan that people_propose() spoilt */
-    bool quiet;               /* nothing fails any more, nobody changes anything */
-    bool rogues;              /* some plans are nonsense */
-    bool loses_drained_nodes; /* A node goes down when its drain ends batch work. */
+    struct uuid last_hit; /* evaluation of the last plan that people_propose() spoilt */
+    bool quiet;           /* nothing fails any more, nobody changes anything */
+    /* The costly checks of old versions, diagnoses and the collector run 2^n times less often. */
+    unsigned sampling_shift;
+    bool rogues;                              /* some plans are nonsense */
+    bool loses_drained_nodes;                 /* A node goes down when its drain ends batch work. */
     char join_secret[JOIN_SECRET_DIGITS + 1]; /* The secret of the newest join token. */
     nsec_t misled_at;       /* by a rogue plan, or a restore: plans under way knew another state */
     struct uuids overtaken; /* It has the evaluation of each plan for an outdated job version. */
@@ -92,6 +109,8 @@ void world_run(struct world *w, nsec_t t); /* for this long, or until something 
 /* dump.c: prints the log entry that is about to be applied, if `world_tracing` is set. */
 extern bool world_tracing;
 void world_trace(const struct world *w, const struct command *c);
+/* dump.c: prints a line about a host or a user, if `world_tracing` is set. */
+void world_trace_event(const struct world *w, const char *fmt, ...) printf_like(2, 3);
 /* dump.c: prints evaluations and allocations. */
 void world_dump(const struct world *w);
 /* golden.c: writes the log and the state to NAME.log and NAME.image. The log needs its hashes. */
@@ -181,6 +200,9 @@ void check_secrets(struct world *w, const struct snap *snap);
 /* volume_hosts.c and volumes.c: not in the region either. */
 void volumes_register(struct world *w);
 void host_add_volumes(const struct world *w, struct arena *a, struct node *n);
+/* Calls `respond` after a random time below `longest`, unless the server cancels the call first. */
+void host_delay_call(struct host *h, struct rpc_call *call, nsec_t longest,
+                     void (*respond)(struct host *h, struct rpc_call *call));
 void check_volume_data(struct world *w, const struct snap *snap);
 void people_create_volume(struct world *w, const char *name, const struct host *on);
 void people_keep_volumes(struct world *w);

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The rules for the data of volumes in server_moves: tasks write only to the newest data, those are
+ * never lost, and the servers' records lead to them. */
+#include "rpc/messages_volume.h"
+#include "tests/sim/server/moves_hosts.h"
+
+static bool has_newest(const struct volume_data *d, size_t host)
+{
+    return d->copies[host].exists && d->copies[host].version == d->newest;
+}
+
+static size_t count_copies(const struct volume_data *d)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < HOSTS; i++)
+        n += d->copies[i].exists;
+    return n;
+}
+
+/* --- what hosts do --- */
+
+/* If a restored record names a node that still has a complete copy, the service runs there until
+ * the operator chooses (docs/volumes.md). Those writes do not count as the newest data. */
+void data_write(struct host *h, const struct task_run *run, struct volume_data *d)
+{
+    struct volume_copy *c = &d->copies[h->number];
+    if (has_newest(d, h->number))
+        c->version = ++d->newest;
+    else if (!d->is_deleted && (c->version == PARTIAL || !d->is_ambiguous))
+        world_fail(h->w, "data: %s writes to %s copy of volume %s (%.8s) on host %u", run->name,
+                   c->version == PARTIAL ? "a partial" : "an outdated", d->definition->name,
+                   UUID_Z(&d->definition->id), h->number);
+}
+
+void data_check_discard(struct host *h, struct volume_data *d)
+{
+    cleanup_snap struct snap *snap = state_pin(h->w->v.state);
+    const struct volume *v = state_get_volume(snap, &d->definition->id);
+    bool is_last = has_newest(d, h->number);
+    for (size_t i = 0; i < HOSTS; i++)
+        is_last &= i == h->number || !has_newest(d, i);
+    d->is_deleted |= d->is_doomed && v && streq(v->unfinished, VOLUME_DELETE);
+    d->is_deleted |= is_last && !d->newest; /* Nothing has ever been written. */
+    if (is_last && !d->is_deleted)
+        world_fail(h->w, "data: host %u discards the newest data of volume %s (%.8s)", h->number,
+                   d->definition->name, UUID_Z(&d->definition->id));
+}
+
+/* --- sticky volumes --- */
+
+static const char *binding_key(struct arena *a, const struct job *j, const char *instance,
+                               const char *volume)
+{
+    return arena_printf(a, "%llu/%s/%s", (unsigned long long)j->create_index, instance, volume);
+}
+
+/* A claim is deleted with its volume, and when its node is purged. */
+const struct volume_data *data_find_bound(const struct job *j, const char *instance,
+                                          const char *volume)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const char *key = binding_key(a, j, instance, volume);
+    const struct binding *last = NULL;
+    OBJS_FOR (const struct binding, b, host_facts.bindings)
+        last = streq(b->key, key) ? b : last;
+    return last && !last->data->is_deleted && last->data->orphaned_at < last->time ? last->data
+                                                                                   : NULL;
+}
+
+void data_bind(struct host *h, const struct allocation *x, struct volume_data *d)
+{
+    struct arena *a = h->w->arena;
+    const char *name = d->definition->name;
+    const struct volume_data *bound = data_find_bound(x->job, x->name, name);
+    if (bound && bound != d)
+        world_fail(h->w, "data: %s starts on volume %.8s of host %u, but its data are in %.8s",
+                   x->name, UUID_Z(&d->definition->id), h->number, UUID_Z(&bound->definition->id));
+    const struct binding b = {binding_key(a, x->job, x->name, name), d, x->create_time};
+    objs_add(a, &host_facts.bindings, arena_memdup(a, &b, sizeof(b)));
+}
+
+/* --- the servers' records --- */
+
+/* After a restore, records may be wrong until the cluster has come to rest. */
+static void check_record(struct world *w, const struct volume *v, const struct volume_data *d)
+{
+    const bool moves = streq(v->unfinished, VOLUME_MOVE);
+    const struct host *home = world_find_host(w, moves ? &v->from_node : &v->node_id);
+    if (host_facts.restored_at || d->is_deleted || streq(v->unfinished, VOLUME_DELETE))
+        return;
+    if (!has_newest(d, home->number))
+        world_fail(w, "data: the node of volume %s (%.8s) does not have its newest data", v->name,
+                   UUID_Z(&v->id));
+    const struct task_run *user = moves ? tasks_find_user(home, d) : NULL;
+    if (user && home->alive)
+        world_fail(w, "data: %s writes to volume %s while that is copied", user->name, v->name);
+}
+
+void data_check_entry(struct world *w, const struct snap *snap)
+{
+    OBJS_FOR (struct volume_data, d, host_facts.volumes) {
+        const struct volume *v = state_get_volume(snap, &d->definition->id);
+        for (size_t i = 0; i < HOSTS; i++)
+            if (d->copies[i].exists && !state_get_node(snap, &w->hosts[i].id))
+                d->orphaned_at = w->v.now;
+        d->is_ambiguous &= count_copies(d) > 1;
+        d->is_deleted |= d->is_doomed && v && streq(v->unfinished, VOLUME_DELETE);
+        if (v)
+            check_record(w, v, d);
+    }
+}
+
+/* The claims are those of the snapshot again. */
+void data_note_restore(struct world *w, struct objs bindings)
+{
+    host_facts.restored_at = w->v.now;
+    host_facts.bindings = (struct objs){0};
+    OBJS_FOR (struct binding, b, bindings)
+        objs_add(w->arena, &host_facts.bindings, b);
+    OBJS_FOR (struct volume_data, d, host_facts.volumes)
+        d->is_ambiguous = count_copies(d) > 1;
+}
+
+/* --- at rest --- */
+
+/* The servers adopt no volume that has two complete copies, or a namesake that is younger. */
+static bool needs_operator(const struct volume_data *d, const struct volume_copy *c)
+{
+    OBJS_FOR (const struct volume_data, other, host_facts.volumes)
+        if (streq(other->definition->name, d->definition->name) &&
+            other->definition->create_time > c->since)
+            return true;
+    return count_copies(d) > 1;
+}
+
+static void register_copy(struct world *w, const struct volume_data *d, const struct host *h)
+{
+    struct rpc_call *call = world_call("HostVolume.Register");
+    struct volume *v = model_new(&volume_schema, call->arena);
+    ((struct volume_write_args *)call->args)->volume = v;
+    v->id = d->definition->id;
+    v->name = d->definition->name;
+    v->node_id = h->id;
+    v->host_path = VOLUME_PATH;
+    world_trace_event(w, "the operator chooses the copy of %.8s on host %u", UUID_Z(&v->id),
+                      h->number);
+    world_send(w, call);
+}
+
+bool data_resolve_conflicts(struct world *w)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    bool has_acted = false;
+    OBJS_FOR (const struct volume_data, d, host_facts.volumes) {
+        const struct volume *v = state_get_volume(snap, &d->definition->id);
+        size_t host = 0;
+        while (host < HOSTS && !has_newest(d, host))
+            host++;
+        if (d->is_deleted || host == HOSTS || (v && isempty(v->conflict)))
+            continue;
+        if (!host_facts.restored_at || (!v && !needs_operator(d, &d->copies[host])))
+            world_fail(w, "at rest: volume %s (%.8s) of host %zu has %s", d->definition->name,
+                       UUID_Z(&d->definition->id), host, v ? "a conflict" : "no record");
+        register_copy(w, d, &w->hosts[host]);
+        has_acted = true;
+    }
+    return has_acted;
+}
+
+/* A node that was purged keeps its copy (docs/volumes.md). */
+static const char *find_fault(const struct world *w, const struct volume *v,
+                              const struct volume_data *d)
+{
+    if (!v)
+        return "has no record";
+    if (!isempty(v->unfinished) || v->unconfirmed || !isempty(v->conflict) ||
+        !streq(v->state, VOLUME_READY))
+        return "is not ready";
+    const size_t host = world_find_host(w, &v->node_id)->number;
+    if (!has_newest(d, host))
+        return "is recorded on a node that lacks its newest data";
+    return count_copies(d) > 1 && !d->orphaned_at ? "has a second copy" : NULL;
+}
+
+void data_check_at_rest(struct world *w)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    OBJS_FOR (const struct volume_data, d, host_facts.volumes) {
+        const struct uuid *id = &d->definition->id;
+        const char *fault = d->is_deleted ? NULL : find_fault(w, state_get_volume(snap, id), d);
+        if (fault)
+            world_fail(w, "at rest: volume %s (%.8s) %s", d->definition->name, UUID_Z(id), fault);
+    }
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Checks that each instance of a service in server_moves runs at rest, unless no host has both its
+ * data and room for it, and that the diagnosis then gives a true reason. */
+#include "diagnosis/diagnosis.h"
+#include "model/deployment.h"
+#include "tests/sim/server/moves.h"
+#include "tests/sim/server/moves_hosts.h"
+
+static bool has_volumes(const struct host *h, const struct job *j, const char *instance,
+                        bool must_be_free)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct omap *requests = &job_find_group(j, "g")->volumes;
+    for (size_t i = 0; i < requests->n; i++) {
+        const struct volume_request *q = requests->items[i].value;
+        const char *name = volume_source(a, q, instance);
+        const struct volume_data *d = volumes_find_named(h, name),
+                                 *bound = q->sticky ? data_find_bound(j, instance, name) : NULL;
+        if (!d || d->is_deleted || d->copies[h->number].version != d->newest ||
+            (bound && bound != d))
+            return false;
+        /* Without a binding, the claim of an allocation that never started may name any volume. A
+         * second copy may be one that a purged node has kept. */
+        if (must_be_free && ((volume_is_exclusive(q) && tasks_find_user(h, d)) ||
+                             (q->sticky && !bound) || d->copies[h->number].is_arriving))
+            return false;
+    }
+    return true;
+}
+
+/* This errs towards "no": any neighbour with ports may have taken the last one. */
+static bool has_room(const struct snap *snap, const struct node *n, const struct job *j)
+{
+    const struct task_group *g = job_find_group(j, "g");
+    const struct node_usage used = state_node_usage(snap, &n->id);
+    const struct capacity all = node_capacity(n), wanted = group_needs(g);
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_ALLOCS);
+    for (const struct allocation *x; (x = state_next(&it));) {
+        const bool is_neighbour = uuid_eq(&x->node_id, &n->id);
+        if (alloc_terminal(x))
+            continue;
+        if (is_neighbour && g->networks.n && job_find_group(x->job, "g")->networks.n)
+            return false;
+        OBJS_FOR (const struct constraint, c, g->constraints)
+            if (streq(x->job_id, j->id) && has_prefix(c->operand, "distinct") &&
+                (is_neighbour || streq(c->operand, "distinct_property")))
+                return false;
+    }
+    return check_fits(j, g, n) && used.cpu + wanted.cpu <= all.cpu &&
+           used.memory_mb + wanted.memory_mb <= all.memory_mb &&
+           used.disk_mb + wanted.disk_mb <= all.disk_mb;
+}
+
+/* Until an update has succeeded, a replacement may get an earlier version. */
+static bool can_run_on(const struct snap *snap, const struct host *h, const struct job *j,
+                       const char *instance)
+{
+    const struct node *n = state_get_node(snap, &h->id);
+    const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
+    const bool has_one_version = !d || d->status == DEPLOYMENT_SUCCESSFUL;
+    struct state_iter it;
+    if (!n || !node_is_ready(n) || state_quota_of(snap, j->ns))
+        return false;
+    state_job_versions(&it, snap, j->ns, j->id);
+    for (const struct job *version; (version = state_next(&it));)
+        if ((version->version == j->version || !has_one_version) &&
+            !(has_volumes(h, version, instance, true) && has_room(snap, n, version)))
+            return false;
+    return true;
+}
+
+static bool is_true_reason(const struct snap *snap, const struct job *j, const char *kind)
+{
+    bool has_draining = false, has_ineligible = false;
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_NODES);
+    for (const struct node *n; (n = state_next(&it));) {
+        has_draining |= n->drain != NULL;
+        has_ineligible |= n->eligibility != NODE_ELIGIBLE;
+    }
+    if (streq(kind, "node-draining"))
+        return has_draining;
+    if (streq(kind, "node-ineligible"))
+        return has_ineligible;
+    if (streq(kind, "quota"))
+        return state_quota_of(snap, j->ns);
+    return !list_has("node-down,volume-moving,moving,scheduling,scheduler,starting,unknown", kind);
+}
+
+static void check_reason(struct world *w, const struct snap *snap, const struct job *j,
+                         const char *instance)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct diagnosis *d =
+        diagnose_job(diagnoser_new(a, &(struct diagnosis_input){snap, w->v.now, true}), j);
+    if (!diagnosis_needs_attention(d->health) || !is_true_reason(snap, j, d->kind))
+        world_fail(w, "at rest: %s does not run, and the diagnosis is %s: %s", instance, d->kind,
+                   d->summary);
+}
+
+static void check_missing_instance(struct world *w, const struct snap *snap, const struct job *j,
+                                   const char *instance)
+{
+    for (size_t i = 0; i < HOSTS; i++)
+        if (can_run_on(snap, &w->hosts[i], j, instance))
+            world_fail(w, "at rest: %s does not run, although host %zu has its data and room",
+                       instance, i);
+    check_reason(w, snap, j, instance);
+}
+
+void moves_check_services(struct world *w)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_JOBS);
+    for (const struct job *j; (j = state_next(&it));)
+        for (int64_t i = 0; j->type == JOB_SERVICE && !j->stop && i < job_find_group(j, "g")->count;
+             i++) {
+            const char *instance = arena_printf(a, "%s.g[%lld]", j->id, (long long)i);
+            if (!tasks_have_instance(instance))
+                check_missing_instance(w, snap, j, instance);
+        }
+}
+
+void moves_check_volumes_together(struct world *w, const struct imap *serving)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    for (size_t i = 0; i < serving->n; i++) {
+        const struct job *j = state_get_job(snap, "default", serving->items[i].key);
+        bool has_home = !j || job_find_group(j, "g")->volumes.n < 2;
+        for (size_t k = 0; k < HOSTS && !has_home; k++)
+            has_home = has_volumes(&w->hosts[k], j, j->id, false);
+        if (!has_home)
+            world_fail(w, "at rest: the volumes of %s have been parted", j->id);
+    }
+}

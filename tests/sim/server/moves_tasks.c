@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Simulates the tasks on the hosts of server_moves. A task mounts volumes by name, and writes to
+ * them for as long as it runs. */
+#include "rpc/messages_instance.h"
+#include "tests/sim/server/moves_hosts.h"
+
+const struct task_run *tasks_find_user(const struct host *h, const struct volume_data *d)
+{
+    OBJS_FOR (const struct task_run, run, host_facts.runs[h->number])
+        OBJS_FOR (const struct volume_data, mounted, run->mounts)
+            if (mounted == d && run->status == ALLOC_RUNNING)
+                return run;
+    return NULL;
+}
+
+bool tasks_have_instance(const char *name)
+{
+    for (size_t i = 0; i < HOSTS; i++)
+        OBJS_FOR (const struct task_run, run, host_facts.runs[i])
+            if (run->status == ALLOC_RUNNING && streq(run->name, name))
+                return true;
+    return false;
+}
+
+static void write_to_volumes(struct host *h, const struct task_run *run)
+{
+    OBJS_FOR (struct volume_data, d, run->mounts)
+        data_write(h, run, d);
+}
+
+/* These hosts keep no ephemeral disks, so their report is empty. */
+static void report_instances(struct host *h)
+{
+    struct rpc_call *call = world_call("Node.SyncInstances");
+    struct instance_sync_args *args = call->args;
+    args->c.auth_token = arena_strdup(call->arena, UUID_Z(&h->secret));
+    args->sync = (struct instance_sync){h->id, .is_complete = true};
+    world_send(h->w, call);
+}
+
+/* An agent stops and forgets what the servers do not list for it, or list as ended. */
+void tasks_run(struct host *h, const struct snap *snap)
+{
+    const struct node *n = state_get_node(snap, &h->id);
+    struct objs *runs = &host_facts.runs[h->number];
+    size_t kept = 0;
+    OBJS_FOR (struct task_run, run, *runs) {
+        const struct allocation *x = state_get_alloc(snap, &run->alloc_id);
+        if (!x || (alloc_client_terminal(x) && run->status == ALLOC_RUNNING))
+            continue;
+        runs->items[kept++] = run;
+        if (run->status == ALLOC_RUNNING)
+            write_to_volumes(h, run);
+    }
+    runs->n = kept;
+    if (n && n->owes_instance_reports && !n->outdated)
+        report_instances(h);
+}
+
+static struct task_run *find_run(const struct host *h, const struct uuid *alloc_id)
+{
+    OBJS_FOR (struct task_run, run, host_facts.runs[h->number])
+        if (uuid_eq(&run->alloc_id, alloc_id))
+            return run;
+    return NULL;
+}
+
+/* The task fails if the host lacks one of its volumes. */
+static void start_task(struct host *h, const struct allocation *x, struct task_run *run)
+{
+    struct arena *a = h->w->arena;
+    const struct omap *requests = &job_find_group(x->job, x->task_group)->volumes;
+    for (size_t i = 0; i < requests->n; i++) {
+        const char *name = volume_source(a, requests->items[i].value, x->name);
+        struct volume_data *d = volumes_find_named(h, name);
+        if (!d) {
+            world_trace_event(h->w, "host %u lacks volume %s for %s", h->number, name, x->name);
+            run->status = ALLOC_FAILED;
+            return;
+        }
+        objs_add(a, &run->mounts, d);
+    }
+    for (size_t i = 0; i < requests->n; i++) {
+        struct volume_data *d = run->mounts.items[i];
+        world_trace_event(h->w, "host %u starts %s (%.8s) on volume %.8s", h->number, x->name,
+                          UUID_Z(&x->id), UUID_Z(&d->definition->id));
+        if (((const struct volume_request *)requests->items[i].value)->sticky)
+            data_bind(h, x, d);
+    }
+    write_to_volumes(h, run);
+}
+
+static struct task_run *add_run(struct host *h, const struct allocation *x, int status)
+{
+    struct arena *a = h->w->arena;
+    struct task_run *run = arena_new_of(a, struct task_run);
+    *run = (struct task_run){x->id, arena_strdup(a, x->name), status};
+    objs_add(a, &host_facts.runs[h->number], run);
+    if (status == ALLOC_RUNNING)
+        start_task(h, x, run);
+    return run;
+}
+
+/* After a restore, an allocation that has ended stays so, unless the host has forgotten it. */
+int tasks_update(struct host *h, const struct allocation *x, int status)
+{
+    if (alloc_client_terminal(x))
+        return status;
+    struct task_run *run = find_run(h, &x->id);
+    const bool restarts = x->client_status == ALLOC_RUNNING && x->desired_status == ALLOC_RUN;
+    if (!run && (status >= 0 || restarts))
+        run = add_run(h, x, status >= 0 ? status : ALLOC_RUNNING);
+    if (run && run->status == ALLOC_RUNNING && status >= 0)
+        run->status = status;
+    return run && run->status != ALLOC_RUNNING ? run->status : status;
+}
