@@ -70,22 +70,30 @@ static void check_stops(struct world *w, const struct snap *snap, const struct c
     }
 }
 
-/* The nodes confirm the volumes of a restored move one by one, wherever each has got to. */
-static void check_volumes_together(struct world *w, const struct snap *snap)
+static bool has_arrived(const struct volume *v, const struct move *m)
 {
+    return uuid_eq(&v->node_id, &m->target_id) && isempty(v->unfinished);
+}
+
+/* Only the end of a transfer counts. After a restore, the nodes confirm the volumes one by one,
+ * wherever each has got to. */
+static void check_volumes_together(struct world *w, const struct snap *snap,
+                                   const struct command *c)
+{
+    const struct volume *changed = state_get_volume(snap, &c->volume.object->id);
     struct state_iter it;
+    if (c->volume.op != VOLUME_OP_SET || !changed || changed->modify_index != snap_index(snap))
+        return;
     state_iter_all(&it, snap, TABLE_MOVES);
     for (const struct move *m; (m = state_next(&it));) {
-        size_t arrived = 0, left = 0;
+        if (m->step != MOVE_COPYING || !move_has_volume(m, &changed->id) ||
+            !has_arrived(changed, m))
+            continue;
         OBJS_FOR (const struct move_volume, each, m->volumes) {
             const struct volume *v = state_get_volume(snap, &each->id);
-            const bool has_arrived =
-                v && uuid_eq(&v->node_id, &m->target_id) && !streq(v->unfinished, VOLUME_MOVE);
-            arrived += has_arrived;
-            left += v && !has_arrived;
+            if (v && !streq(v->unfinished, VOLUME_DELETE) && !has_arrived(v, m))
+                world_fail(w, "moves: only some volumes of %.8s have arrived", UUID_Z(&m->id));
         }
-        if (m->step == MOVE_COPYING && arrived && left && m->create_index >= snap_restored(snap))
-            world_fail(w, "moves: only some volumes of %.8s have arrived", UUID_Z(&m->id));
     }
 }
 
@@ -93,8 +101,8 @@ void check_moves(struct world *w, const struct snap *snap, const struct command 
 {
     if (c->type == CMD_ALLOC_TRANSITION)
         check_marks(w, snap, c);
-    if (c->type == CMD_VOLUME)
-        check_volumes_together(w, snap);
+    if (c->type == CMD_VOLUME && c->volume.object)
+        check_volumes_together(w, snap, c);
     if (c->type == CMD_PLAN)
         check_stops(w, snap, c);
 }

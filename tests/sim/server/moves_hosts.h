@@ -55,7 +55,8 @@ void tasks_run(struct host *h, const struct snap *snap);
 int tasks_update(struct host *h, const struct allocation *x, int status);
 /* Returns a task that runs on the host and mounts the volume, or NULL. */
 const struct task_run *tasks_find_user(const struct host *h, const struct volume_data *d);
-bool tasks_have_instance(const char *name);
+/* Counts the running allocations whose names begin with the prefix. */
+int64_t tasks_count_running(const char *prefix);
 
 /* moves_volumes.c. The first two functions return NULL if there is no such volume. */
 struct volume_data *volumes_find(const struct uuid *id);

@@ -137,6 +137,15 @@ static void compare(struct world *w, const struct snap *snap, const struct host 
                    n ? n->name : "no node");
 }
 
+static void trace_plan(const struct world *w, struct objs entries)
+{
+    OBJS_FOR (const struct drain_plan_entry, e, entries)
+        world_trace_event(w, "the dry run says \"%s\" %s for %.8s %s: %s%s",
+                          enum_text(&drain_action_texts, e->action), nonull(e->node_name),
+                          UUID_Z(&e->id), e->name, nonull(e->reason),
+                          e->metrics && e->metrics->quota_exhausted.n ? " (quota)" : "");
+}
+
 size_t moves_check_dry_run(struct world *w, const struct host *h, bool compares_targets)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -148,6 +157,8 @@ size_t moves_check_dry_run(struct world *w, const struct host *h, bool compares_
         return 0;
     if (drain_plan(a, &in, &plan) < 0)
         world_fail(w, "the dry run has failed");
+    trace_plan(w, plan.allocs);
+    trace_plan(w, plan.volumes);
     moves_set_drain(w, h, &in.strategy);
     moves_settle(w);
     if (w->failure[0])

@@ -109,19 +109,30 @@ static void check_missing_instance(struct world *w, const struct snap *snap, con
     check_reason(w, snap, j, instance);
 }
 
-void moves_check_services(struct world *w)
+/* A job that was scaled down may have kept an instance whose index is not below its count. The
+ * scheduler fills the lowest free indexes. */
+static void check_service(struct world *w, const struct snap *snap, const struct job *j)
 {
     cleanup_arena struct arena *a = arena_new(0);
+    int64_t missing =
+        job_find_group(j, "g")->count - tasks_count_running(arena_printf(a, "%s.g[", j->id));
+    for (int i = 0; missing > 0; i++) {
+        const char *instance = arena_printf(a, "%s.g[%d]", j->id, i);
+        if (tasks_count_running(instance))
+            continue;
+        check_missing_instance(w, snap, j, instance);
+        missing--;
+    }
+}
+
+void moves_check_services(struct world *w)
+{
     cleanup_snap struct snap *snap = state_pin(w->v.state);
     struct state_iter it;
     state_iter_all(&it, snap, TABLE_JOBS);
     for (const struct job *j; (j = state_next(&it));)
-        for (int64_t i = 0; j->type == JOB_SERVICE && !j->stop && i < job_find_group(j, "g")->count;
-             i++) {
-            const char *instance = arena_printf(a, "%s.g[%lld]", j->id, (long long)i);
-            if (!tasks_have_instance(instance))
-                check_missing_instance(w, snap, j, instance);
-        }
+        if (j->type == JOB_SERVICE && !j->stop)
+            check_service(w, snap, j);
 }
 
 void moves_check_volumes_together(struct world *w, const struct imap *serving)

@@ -13,13 +13,13 @@ const struct task_run *tasks_find_user(const struct host *h, const struct volume
     return NULL;
 }
 
-bool tasks_have_instance(const char *name)
+int64_t tasks_count_running(const char *prefix)
 {
+    int64_t n = 0;
     for (size_t i = 0; i < HOSTS; i++)
         OBJS_FOR (const struct task_run, run, host_facts.runs[i])
-            if (run->status == ALLOC_RUNNING && streq(run->name, name))
-                return true;
-    return false;
+            n += run->status == ALLOC_RUNNING && has_prefix(run->name, prefix);
+    return n;
 }
 
 static void write_to_volumes(struct host *h, const struct task_run *run)
