@@ -58,6 +58,20 @@ static bool has_other_allocation(const struct snap *snap, const struct allocatio
     return !uuid_is_zero(&x->next_allocation);
 }
 
+/* The scheduler also gives a move as the reason if it scales the group down by that instance. */
+static bool is_surplus(const struct snap *snap, const struct allocation *x)
+{
+    const struct task_group *g =
+        job_find_group(state_get_job(snap, x->ns, x->job_id), x->task_group);
+    int64_t missing = g ? g->count : 0;
+    struct state_iter it;
+    state_allocs_by_job(&it, snap, x->ns, x->job_id);
+    for (const struct allocation *other; (other = state_next(&it));)
+        missing -= !alloc_terminal(other) && !alloc_is_canary(other) &&
+                   uuid_is_zero(&other->next_allocation) && streq(other->task_group, x->task_group);
+    return missing <= 0;
+}
+
 static void check_stops(struct world *w, const struct snap *snap, const struct command *c)
 {
     OBJS_FOR (const struct stop_record, s, c->plan.stops) {
@@ -65,7 +79,7 @@ static void check_stops(struct world *w, const struct snap *snap, const struct c
         if (x && x->modify_index == snap_index(snap) && x->desired_status != ALLOC_RUN &&
             stop_record_reason(s) == STOP_MIGRATING && is_wanted_service(snap, x) &&
             alloc_should_migrate(x) && alloc_migrate_mode(x) > MIGRATE_WITHIN_LIMIT &&
-            !has_other_allocation(snap, x) && !has_reservation(snap, x))
+            !has_other_allocation(snap, x) && !is_surplus(snap, x) && !has_reservation(snap, x))
             world_fail(w, "moves: %s stops without a replacement or a reservation", x->name);
     }
 }

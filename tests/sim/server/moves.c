@@ -228,9 +228,10 @@ static void boot_all_hosts(struct world *w)
     moves_settle(w);
 }
 
+/* The adoption of a volume can bring a conflict with its other copy to light. */
 static void check_data_and_services(struct world *w)
 {
-    if (!w->failure[0] && data_resolve_conflicts(w))
+    for (int i = 0; i < 2 && !w->failure[0] && data_resolve_conflicts(w); i++)
         moves_settle(w);
     data_check_at_rest(w);
     moves_check_services(w);
@@ -285,7 +286,7 @@ static bool run_seed(struct seed seed, void *ctx)
                                               tasks_update, data_check_entry};
     world_init(&w, seed.timing, START, NULL, 0);
     w.memory = &memory;
-    w.sampling_shift = 3;
+    w.sampling_shift = 2;
     host_facts = (struct host_facts){0};
     moves_forget_snapshots();
     w.v.hashes = golden;

@@ -66,6 +66,11 @@ static bool may_wait(const struct snap *snap, const struct move *m)
     OBJS_FOR (const struct move_instance, i, m->instances)
         if (!is_group_complete(snap, m, i))
             return true;
+    OBJS_FOR (const struct move_volume, each, m->volumes) {
+        const struct volume *v = state_get_volume(snap, &each->id);
+        if (m->wait == MOVE_WAIT_VOLUME && v && !isempty(v->conflict))
+            return true;
+    }
     struct state_iter it;
     state_iter_all(&it, snap, TABLE_MOVES);
     for (const struct move *other; (other = state_next(&it));)
