@@ -279,10 +279,16 @@ static void run_history(struct world *w, uint64_t scenario, struct totals *t)
     t->restores += w->counts[CMD_RESTORE];
 }
 
+static void run_host(struct host *h, const struct snap *snap)
+{
+    tasks_run(h, snap);
+    moves_check_progress(h, snap);
+}
+
 static bool run_seed(struct seed seed, void *ctx)
 {
     static struct world w;
-    static const struct host_memory memory = {volumes_report, volumes_handle_call, tasks_run,
+    static const struct host_memory memory = {volumes_report, volumes_handle_call, run_host,
                                               tasks_update, data_check_entry};
     world_init(&w, seed.timing, START, NULL, 0);
     w.memory = &memory;

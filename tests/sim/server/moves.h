@@ -29,6 +29,9 @@ void moves_interfere(struct world *w);
 /* Deletes a random volume, or creates another of its name. */
 void moves_change_volumes(struct world *w);
 
+/* moves_progress.c. Call it regularly for each host that is up. */
+void moves_check_progress(struct host *h, const struct snap *snap);
+
 /* moves_restore.c. The snapshots live in the world's arena, and a restore needs at least one. */
 void moves_forget_snapshots(void);
 void moves_save_snapshot(struct world *w);

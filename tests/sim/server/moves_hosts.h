@@ -47,6 +47,7 @@ extern struct host_facts {
     struct objs volumes;     /* Each is a volume_data. */
     struct objs runs[HOSTS]; /* Each is a task_run. */
     struct objs bindings;    /* They are immutable, and the last one of a key counts. */
+    nsec_t down_at[HOSTS];   /* Each host was last seen dead at this time. */
     nsec_t restored_at;      /* It is 0 before the first restore. */
 } host_facts;
 
