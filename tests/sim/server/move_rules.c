@@ -58,6 +58,20 @@ static bool has_other_allocation(const struct snap *snap, const struct allocatio
     return !uuid_is_zero(&x->next_allocation);
 }
 
+/* The scheduler also gives a move as the reason if it scales the group down by that instance. */
+static bool is_surplus(const struct snap *snap, const struct allocation *x)
+{
+    const struct task_group *g =
+        job_find_group(state_get_job(snap, x->ns, x->job_id), x->task_group);
+    int64_t missing = g ? g->count : 0;
+    struct state_iter it;
+    state_allocs_by_job(&it, snap, x->ns, x->job_id);
+    for (const struct allocation *other; (other = state_next(&it));)
+        missing -= !alloc_terminal(other) && !alloc_is_canary(other) &&
+                   uuid_is_zero(&other->next_allocation) && streq(other->task_group, x->task_group);
+    return missing <= 0;
+}
+
 static void check_stops(struct world *w, const struct snap *snap, const struct command *c)
 {
     OBJS_FOR (const struct stop_record, s, c->plan.stops) {
@@ -65,26 +79,35 @@ static void check_stops(struct world *w, const struct snap *snap, const struct c
         if (x && x->modify_index == snap_index(snap) && x->desired_status != ALLOC_RUN &&
             stop_record_reason(s) == STOP_MIGRATING && is_wanted_service(snap, x) &&
             alloc_should_migrate(x) && alloc_migrate_mode(x) > MIGRATE_WITHIN_LIMIT &&
-            !has_other_allocation(snap, x) && !has_reservation(snap, x))
+            !has_other_allocation(snap, x) && !is_surplus(snap, x) && !has_reservation(snap, x))
             world_fail(w, "moves: %s stops without a replacement or a reservation", x->name);
     }
 }
 
-static void check_volumes_together(struct world *w, const struct snap *snap)
+static bool has_arrived(const struct volume *v, const struct move *m)
 {
+    return uuid_eq(&v->node_id, &m->target_id) && isempty(v->unfinished);
+}
+
+/* Only the end of a transfer counts. After a restore, the nodes confirm the volumes one by one,
+ * wherever each has got to. */
+static void check_volumes_together(struct world *w, const struct snap *snap,
+                                   const struct command *c)
+{
+    const struct volume *changed = state_get_volume(snap, &c->volume.object->id);
     struct state_iter it;
+    if (c->volume.op != VOLUME_OP_SET || !changed || changed->modify_index != snap_index(snap))
+        return;
     state_iter_all(&it, snap, TABLE_MOVES);
     for (const struct move *m; (m = state_next(&it));) {
-        size_t arrived = 0, left = 0;
+        if (m->step != MOVE_COPYING || !move_has_volume(m, &changed->id) ||
+            !has_arrived(changed, m))
+            continue;
         OBJS_FOR (const struct move_volume, each, m->volumes) {
             const struct volume *v = state_get_volume(snap, &each->id);
-            const bool has_arrived =
-                v && uuid_eq(&v->node_id, &m->target_id) && !streq(v->unfinished, VOLUME_MOVE);
-            arrived += has_arrived;
-            left += v && !has_arrived;
+            if (v && !streq(v->unfinished, VOLUME_DELETE) && !has_arrived(v, m))
+                world_fail(w, "moves: only some volumes of %.8s have arrived", UUID_Z(&m->id));
         }
-        if (m->step == MOVE_COPYING && arrived && left)
-            world_fail(w, "moves: only some volumes of %.8s have arrived", UUID_Z(&m->id));
     }
 }
 
@@ -92,8 +115,8 @@ void check_moves(struct world *w, const struct snap *snap, const struct command 
 {
     if (c->type == CMD_ALLOC_TRANSITION)
         check_marks(w, snap, c);
-    if (c->type == CMD_VOLUME)
-        check_volumes_together(w, snap);
+    if (c->type == CMD_VOLUME && c->volume.object)
+        check_volumes_together(w, snap, c);
     if (c->type == CMD_PLAN)
         check_stops(w, snap, c);
 }

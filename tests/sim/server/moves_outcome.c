@@ -66,6 +66,11 @@ static bool may_wait(const struct snap *snap, const struct move *m)
     OBJS_FOR (const struct move_instance, i, m->instances)
         if (!is_group_complete(snap, m, i))
             return true;
+    OBJS_FOR (const struct move_volume, each, m->volumes) {
+        const struct volume *v = state_get_volume(snap, &each->id);
+        if (m->wait == MOVE_WAIT_VOLUME && v && !isempty(v->conflict))
+            return true;
+    }
     struct state_iter it;
     state_iter_all(&it, snap, TABLE_MOVES);
     for (const struct move *other; (other = state_next(&it));)
@@ -137,6 +142,15 @@ static void compare(struct world *w, const struct snap *snap, const struct host 
                    n ? n->name : "no node");
 }
 
+static void trace_plan(const struct world *w, struct objs entries)
+{
+    OBJS_FOR (const struct drain_plan_entry, e, entries)
+        world_trace_event(w, "the dry run says \"%s\" %s for %.8s %s: %s%s",
+                          enum_text(&drain_action_texts, e->action), nonull(e->node_name),
+                          UUID_Z(&e->id), e->name, nonull(e->reason),
+                          e->metrics && e->metrics->quota_exhausted.n ? " (quota)" : "");
+}
+
 size_t moves_check_dry_run(struct world *w, const struct host *h, bool compares_targets)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -144,10 +158,16 @@ size_t moves_check_dry_run(struct world *w, const struct host *h, bool compares_
     const struct drain_plan_input in = {before, state_get_node(before, &h->id), .now = w->v.now};
     struct drain_plan_reply plan = {0};
     size_t n = 0;
+    if (w->failure[0])
+        return 0;
     if (drain_plan(a, &in, &plan) < 0)
         world_fail(w, "the dry run has failed");
+    trace_plan(w, plan.allocs);
+    trace_plan(w, plan.volumes);
     moves_set_drain(w, h, &in.strategy);
     moves_settle(w);
+    if (w->failure[0])
+        return 0;
     cleanup_snap struct snap *after = state_pin(w->v.state);
     OBJS_FOR (const struct drain_plan_entry, e, plan.allocs) {
         const struct allocation *old = state_get_alloc(before, &e->id),
