@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "base/write.h"
 #include "cli/job_children.h"
 #include "cli/verbs.h"
 #include "job-check/job_check.h"
@@ -317,7 +318,7 @@ static int run_init(struct cli *c)
     for (const char *p = example; ok && *p;) {
         size_t n = strcspn(p, "\n") + 1, blank = strspn(p, " ");
         bool skip = short_form && (p[blank] == '#' || p[blank] == '\n');
-        ok = skip || write(fd, p, n) == (ssize_t)n;
+        ok = skip || write_all(fd, str_n(p, n)) == 0;
         p += n;
     }
     if (close(fd) < 0 || !ok)

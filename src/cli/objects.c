@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/write.h"
 #include "cli/objects.h"
 
 #include <errno.h>
@@ -187,7 +188,7 @@ int write_example_file(struct cli *c, const char *path, const char *text, mode_t
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     if (fd < 0 && errno == EEXIST)
         return fail(c, "File \"%s\" already exists", path);
-    bool ok = fd >= 0 && write(fd, text, n) == (ssize_t)n;
+    bool ok = fd >= 0 && write_all(fd, str_n(text, n)) == 0;
     if (fd < 0 || close(fd) < 0 || !ok)
         return fail(c, "Failed to write \"%s\": %s", path, strerror(errno));
     return 0;

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 
+#include "base/write.h"
 #include "cli/verbs.h"
 #include "net/certificate.h"
 
@@ -27,7 +28,7 @@ static int save(struct cli *c, const char *path, const struct buf *b, mode_t mod
     cleanup_fd int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
     if (fd < 0 && errno == EEXIST)
         return fail(c, "%s already exists", path);
-    if (fd < 0 || write(fd, b->p, b->n) != (ssize_t)b->n)
+    if (fd < 0 || write_all(fd, str_n(b->p, b->n)) < 0)
         return fail(c, "Error writing %s: %m", path);
     return 0;
 }

@@ -13,6 +13,7 @@
 
 #include "base/hash.h"
 #include "base/vec.h"
+#include "base/write.h"
 #include "client/fetch/xattrs.h"
 
 #define PART 65536
@@ -110,6 +111,11 @@ int tree_sync_finish(struct tree_sync *r, struct err *err)
 
 /* ---- updating an existing file ---- */
 
+static int write_at(int fd, struct str bytes, off_t at)
+{
+    return lseek(fd, at, SEEK_SET) < 0 ? -errno : write_all(fd, bytes);
+}
+
 /* Writes only the blocks that differ. A NULL `p` stands for zeros. */
 static int write_changed(struct tree_sync *r, int fd, const char *p, size_t n, off_t at)
 {
@@ -122,9 +128,11 @@ static int write_changed(struct tree_sync *r, int fd, const char *p, size_t n, o
             return -errno;
         bool beyond = !p && had == 0; /* ftruncate() adds these zeros. */
         if (!beyond && ((size_t)had < part || memcmp(r->old, now, part) != 0) &&
-            (p || fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, at, (off_t)part) < 0) &&
-            pwrite(fd, now, part, at) != (ssize_t)part)
-            return errno ? -errno : -EIO;
+            (p || fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, at, (off_t)part) < 0)) {
+            const int e = write_at(fd, str_n(now, part), at);
+            if (e < 0)
+                return e;
+        }
         p = p ? p + part : NULL;
         n -= part;
         at += (off_t)part;

@@ -352,6 +352,31 @@ static void what_a_directory_has_already_stays_and_the_rest_goes(void **state)
     assert_int_equal(faccessat(to, "alloc/logs/web.stdout.0", F_OK, 0), -1);
 }
 
+/* Returns the result of a volume's move during which no file may grow beyond `limit` bytes. */
+static int move_volume_within(rlim_t limit, struct err *err)
+{
+    const char *const all[] = {"."};
+    const struct strs whole = {(const char **)all, 1};
+    struct rlimit usual;
+    pack_all(&whole);
+    signal(SIGXFSZ, SIG_IGN);
+    assert_int_equal(getrlimit(RLIMIT_FSIZE, &usual), 0);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){limit, usual.rlim_max}), 0);
+    const int r = move(&whole, err);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &usual), 0);
+    return r;
+}
+
+/* Like a full disk, the limit first causes a short write, which does not set errno. */
+static void a_retry_reports_why_a_file_cannot_be_written(void **state)
+{
+    struct err err = {0};
+    write_file("a-table", "more than ten bytes", 0600, &here);
+    assert_true(move_volume_within(10, &err) < 0);
+    assert_int_equal(move_volume_within(10, &err), -EFBIG);
+    assert_non_null(strstr(err.text, strerror(EFBIG)));
+}
+
 /* A container's user can have the ID that the user of tasks has on the new node. */
 static void an_owner_may_have_the_id_of_the_receivers_task_user(void **state)
 {
@@ -567,6 +592,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_owner_may_have_the_id_of_the_receivers_task_user, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(an_acl_may_name_the_id_of_the_receivers_task_user, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_retry_reports_why_a_file_cannot_be_written, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_fifo_loses_its_set_id_bits, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_copy_that_differs_is_refused, set_up, tear_down),
