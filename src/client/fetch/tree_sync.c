@@ -116,7 +116,7 @@ static int write_at(int fd, struct str bytes, off_t at)
     return lseek(fd, at, SEEK_SET) < 0 ? -errno : write_all(fd, bytes);
 }
 
-/* Writes only the blocks that differ. A NULL `p` stands for zeros. */
+/* Writes only the blocks that differ. A NULL `p` stands for zeros, and zeros become holes. */
 static int write_changed(struct tree_sync *r, int fd, const char *p, size_t n, off_t at)
 {
     static const char zeros[PART];
@@ -126,9 +126,11 @@ static int write_changed(struct tree_sync *r, int fd, const char *p, size_t n, o
         ssize_t had = pread(fd, r->old, part, at);
         if (had < 0)
             return -errno;
-        bool beyond = !p && had == 0; /* ftruncate() adds these zeros. */
+        const bool is_hole = !p || memcmp(p, zeros, part) == 0;
+        bool beyond = is_hole && had == 0; /* ftruncate() adds these zeros. */
         if (!beyond && ((size_t)had < part || memcmp(r->old, now, part) != 0) &&
-            (p || fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, at, (off_t)part) < 0)) {
+            (!is_hole ||
+             fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, at, (off_t)part) < 0)) {
             const int e = write_at(fd, str_n(now, part), at);
             if (e < 0)
                 return e;

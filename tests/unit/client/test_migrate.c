@@ -377,6 +377,15 @@ static void a_retry_reports_why_a_file_cannot_be_written(void **state)
     assert_non_null(strstr(err.text, strerror(EFBIG)));
 }
 
+static void a_retry_keeps_the_holes_of_a_file(void **state)
+{
+    struct err err = {0};
+    assert_true(move_volume_within(4096, &err) < 0);
+    assert_true(stat_target("web/local/big").st_size <= 4096);
+    assert_int_equal(move_volume_within(1 << 30, &err), 0);
+    assert_true(stat_target("web/local/big").st_blocks * 512 < 1 << 20);
+}
+
 /* A container's user can have the ID that the user of tasks has on the new node. */
 static void an_owner_may_have_the_id_of_the_receivers_task_user(void **state)
 {
@@ -595,6 +604,7 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_retry_reports_why_a_file_cannot_be_written, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(a_retry_keeps_the_holes_of_a_file, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_fifo_loses_its_set_id_bits, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_copy_that_differs_is_refused, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_does_not_come_is_an_error, set_up, tear_down),
