@@ -35,6 +35,7 @@
 #include "client/node/client_silence.h"
 #include "client/node/client_transfers.h"
 #include "client/node/client_update.h"
+#include "client/node/client_volume_sizes.h"
 #include "client/node/client_volumes.h"
 #include "client/node/host_meter.h"
 #include "client/template/keys.h"
@@ -88,6 +89,7 @@ static const struct {
     {client_silence_new},
     {client_transfers_new, client_transfers_free},
     {client_update_new},
+    {client_volume_sizes_new, client_volume_sizes_free},
     {client_volumes_new, client_volumes_free},
 };
 

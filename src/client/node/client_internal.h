@@ -58,6 +58,7 @@ struct client {
     struct client_silence *silence;
     struct client_transfers *transfers;
     struct client_update *update;
+    struct client_volume_sizes *volume_sizes;
     struct client_volumes *volumes;
 
     struct client_timers *timers;       /* See client_timer_new(). */

@@ -12,6 +12,7 @@
 #include "client/node/client_peers.h"
 #include "client/node/client_plugins.h"
 #include "client/node/client_servers.h"
+#include "client/node/client_volume_sizes.h"
 #include "client/node/host_meter.h"
 #include "client/task/task_usage.h"
 #include "client/volume/volume_manager.h"
@@ -252,6 +253,8 @@ static int look(struct client *c, const struct fingerprint_input *in, struct are
     if (r == 0)
         r = volume_manager_fill_node(c->env.volumes, a, n);
     if (r == 0)
+        r = client_volume_sizes_add(c, a, n);
+    if (r == 0)
         r = client_plugins_add(c, a, &n->attributes);
     if (r < 0)
         return r;
@@ -267,11 +270,13 @@ static void replace_node(struct client *c, struct arena *a, struct node *n)
     c->env.node = n;
 }
 
+/* Drains compare the free space with the sizes of volumes, so it is more exact when it is short. */
 static bool moved_a_little(const char *told, const char *now, const char *total)
 {
     int64_t a, b, all;
     return parse_i64(str_of(nonull(told)), &a) == 0 && parse_i64(str_of(nonull(now)), &b) == 0 &&
-           parse_i64(str_of(nonull(total)), &all) == 0 && llabs(a - b) < all / 20;
+           parse_i64(str_of(nonull(total)), &all) == 0 &&
+           llabs(a - b) < MIN(all / 20, MAX(a / 10, (int64_t)64 << 20));
 }
 
 bool node_is_news(const struct node *told, const struct node *now)

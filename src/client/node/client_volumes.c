@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "client/node/client_methods.h"
 #include "client/node/client_restore.h"
+#include "client/node/client_volume_sizes.h"
 #include "client/node/client_volumes.h"
 #include "client/volume/volume_manager.h"
 #include "client/volume/volume_receive.h"
@@ -36,8 +37,10 @@ static struct client *client_of_env(struct client_env *env)
 
 static void on_volumes_changed(struct client_env *env)
 {
-    if (env->node)
-        client_look(client_of_env(env));
+    if (!env->node)
+        return;
+    client_look(client_of_env(env));
+    client_volume_sizes_start(client_of_env(env));
 }
 
 static void on_ready(struct client_env *env)
@@ -118,6 +121,7 @@ int client_volumes_create(struct client *c, struct err *err)
         return -ENOMEM;
     static const struct volume_manager_ops ops = {on_volumes_changed, on_ready, wake_waiting_tasks,
                                                   user_of, has_unknown_user};
+    client_volume_sizes_subscribe(c, client_look);
     return volume_manager_create(&c->env, &ops, &c->env.volumes, err);
 }
 
@@ -126,6 +130,7 @@ int client_reload(struct client *c, const struct omap *volumes)
     int r = volumes_configure(&c->env, &c->volumes->arena, volumes);
     volume_manager_fingerprint(c->env.volumes);
     volume_manager_retry(c->env.volumes);
+    client_volume_sizes_refresh(c);
     client_look(c);
     return r;
 }

@@ -31,6 +31,7 @@ client_sources += files(
   'client_silence.c',
   'client_timers.c',
   'client_transfers.c',
+  'client_volume_sizes.c',
   'client_update.c',
   'client_volumes.c',
   'credentials.c',

@@ -8,6 +8,7 @@
 #include "client/env/oneshot.h"
 #include "client/volume/manager_internal.h"
 #include "client/volume/volume_dir.h"
+#include "model/volume_size.h"
 
 /* The first heartbeat waits this long, and the servers' default grace is ten seconds. */
 #define STARTUP_TIMEOUT_MS 5000
@@ -61,6 +62,34 @@ bool volume_manager_is_complete(const struct volume_manager *mgr, const struct u
 {
     const struct known_volume *v = known_volume_find(mgr, id);
     return v && v->record->since && !v->record->arriving;
+}
+
+static bool is_measured(const struct known_volume *v)
+{
+    return v->record->phase == VOLUME_PHASE_READY && !v->record->arriving &&
+           volume_plugin_is_measured(v->record->plugin_id);
+}
+
+bool volume_manager_has_measured(const struct volume_manager *mgr)
+{
+    list_for_each (it, &mgr->volumes)
+        if (is_measured(list_item(it, struct known_volume, node)))
+            return true;
+    return false;
+}
+
+int volume_manager_list_measured(const struct volume_manager *mgr, struct arena *a,
+                                 struct objs *out)
+{
+    list_for_each (it, &mgr->volumes) {
+        const struct known_volume *v = list_item(it, struct known_volume, node);
+        if (!is_measured(v))
+            continue;
+        struct host_volume *h = host_volume_of(a, v);
+        if (!h || objs_add(a, out, h) < 0)
+            return -ENOMEM;
+    }
+    return 0;
 }
 
 int volume_manager_fill_node(const struct volume_manager *mgr, struct arena *a, struct node *n)

@@ -51,6 +51,12 @@ bool volume_manager_offers_quota(const struct volume_manager *mgr);
 /* Returns whether the volume was created or registered for a namespace other than `ns`. */
 bool volume_manager_is_foreign(const struct volume_manager *mgr, const struct uuid *id,
                                const char *ns);
+/* Appends a host_volume for each complete volume whose size the node reports (model/volume_size.h).
+ * Returns 0 or -ENOMEM. */
+int volume_manager_list_measured(const struct volume_manager *mgr, struct arena *a,
+                                 struct objs *out);
+/* Returns whether volume_manager_list_measured() would find a volume. */
+bool volume_manager_has_measured(const struct volume_manager *mgr);
 /* Deletes all volumes, when a -dev agent exits. Returns true while that is in progress. */
 bool volume_manager_clear(struct volume_manager *mgr);
 /* Retries the volumes that are unavailable, whose disks may have appeared. Call it periodically. */

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "model/constraint.h"
+#include "model/volume_size.h"
 #include "sched/rules/feasible.h"
 #include "server/apply/fsm_namespace.h"
 #include "state/moves.h"
@@ -227,6 +228,11 @@ struct candidates {
     size_t n;
     VEC(struct candidate) found;
     size_t taken, infeasible, not_ready;
+    int64_t bytes;       /* It is the known size of the volumes that move, or 0. */
+    struct map incoming; /* It maps a node's ID to the bytes that moves will bring, as int64_t. */
+    /* This node has the most space among those that suit the volumes except for their size. */
+    const struct node *largest;
+    int64_t largest_space;
 };
 
 static int compile_volume(struct arena *a, const struct volume *v, struct candidates *c)
@@ -318,6 +324,102 @@ int volume_check_count(const struct snap *snap, const struct uuid *node, const c
                    UUID_Z(node), OF_NAMESPACE_MAX, ALL_MAX);
 }
 
+/* --- disk space --- */
+
+static int64_t add_sizes(int64_t a, int64_t b)
+{
+    return MIN(a + b, VOLUME_CAPACITY_MAX);
+}
+
+/* The old node reports a volume until its copy is deleted. */
+static int64_t find_size(const struct snap *snap, const struct volume *v)
+{
+    if (!v || !volume_plugin_is_measured(v->plugin_id))
+        return 0;
+    int64_t bytes = MAX(volume_size_on(state_get_node(snap, &v->node_id), &v->id),
+                        volume_size_on(state_get_node(snap, &v->from_node), &v->id));
+    for (size_t i = 0; !bytes && i < v->copies.n; i++)
+        bytes = volume_size_on(state_get_node(snap, &v->copies.items[i]), &v->id);
+    return bytes;
+}
+
+static bool includes_volume(const struct candidates *c, const struct uuid *id)
+{
+    OBJS_FOR (const struct volume, v, c->volumes)
+        if (uuid_eq(&v->id, id))
+            return true;
+    return false;
+}
+
+static bool reports_volume(const struct node *n, const struct uuid *id)
+{
+    OBJS_FOR (const struct volume_report, r, n->volume_reports)
+        if (uuid_eq(&r->id, id))
+            return true;
+    return false;
+}
+
+/* Counts the volumes that a move's target does not report yet. find_space() counts the others. */
+static int add_incoming(const struct snap *snap, const struct move *m, struct candidates *c)
+{
+    const struct node *target = m->volumes.n && m->step > MOVE_PLANNED && m->step <= MOVE_COPYING
+                                    ? state_get_node(snap, &m->target_id)
+                                    : NULL;
+    int64_t *sum =
+        target ? map_get_or_create(&c->incoming, UUID_Z(&target->id), sizeof(*sum)) : NULL;
+    if (!sum)
+        return target ? -ENOMEM : 0;
+    OBJS_FOR (const struct move_volume, v, m->volumes)
+        if (!includes_volume(c, &v->id) && !reports_volume(target, &v->id))
+            *sum = add_sizes(*sum, find_size(snap, state_get_volume(snap, &v->id)));
+    return 0;
+}
+
+/* Returns the bytes that are left for further volumes, or -1 if that is unknown. An arriving volume
+ * counts in full, because the node may have reported its free space before the copy began. */
+static int64_t find_space(const struct snap *snap, const struct node *n, const struct candidates *c)
+{
+    const int64_t space = volume_space_on(n);
+    if (space < 0)
+        return -1;
+    const int64_t *incoming = map_get(&c->incoming, str_of(UUID_Z(&n->id)));
+    int64_t taken = incoming ? *incoming : 0;
+    OBJS_FOR (const struct volume_report, r, n->volume_reports) {
+        const struct volume *v = r->arriving ? state_get_volume(snap, &r->id) : NULL;
+        if (v && uuid_eq(&v->node_id, &n->id))
+            taken = add_sizes(taken, find_size(snap, v));
+    }
+    return MAX(space - taken, (int64_t)0);
+}
+
+static bool has_space(const struct snap *snap, const struct node *n, struct candidates *c)
+{
+    const int64_t space = c->bytes ? find_space(snap, n, c) : -1;
+    if (space < 0 || space >= c->bytes)
+        return true;
+    if (!c->largest || space > c->largest_space) {
+        c->largest = n;
+        c->largest_space = space;
+    }
+    return false;
+}
+
+/* Tokens without node:read see this text, so it names no node. */
+static int explain_lack_of_space(const struct candidates *c, struct err *err)
+{
+    const struct volume *v = c->volumes.items[0];
+    char needed[24], available[24];
+    return err_set(
+        err, -EINVAL,
+        "could not place volume \"%s\": not enough disk space: %s at least %s, but no "
+        "suitable node has more than %s free%s",
+        v->name, c->volumes.n > 1 ? "it and the volumes that go with it hold" : "it holds",
+        size_text((uint64_t)c->bytes, needed), size_text((uint64_t)c->largest_space, available),
+        c->largest_space < volume_space_on(c->largest) ? " after other moves" : "");
+}
+
+/* --- choosing nodes --- */
+
 static int consider_node(const struct snap *snap, const struct node *n, struct candidates *c)
 {
     bool taken = false;
@@ -333,7 +435,7 @@ static int consider_node(const struct snap *snap, const struct node *n, struct c
     c->taken += taken;
     c->infeasible += !taken && !feasible;
     c->not_ready += !taken && !node_is_ready(n);
-    if (!feasible)
+    if (!feasible || !has_space(snap, n, c))
         return 0;
     const bool is_full = volume_check_count(snap, &n->id, ns, 0, NULL) < 0;
     return vec_push(&c->found,
@@ -356,6 +458,8 @@ static int rank_nodes(const struct snap *snap, struct candidates *c, struct err 
     for (const struct node *n; (n = state_next(&it));)
         if (consider_node(snap, n, c) < 0)
             return err_set(err, -ENOMEM, "out of memory");
+    if (!c->found.n && c->largest)
+        return explain_lack_of_space(c, err);
     if (!c->found.n && c->not_ready && c->not_ready == c->infeasible)
         return err_set(err, -EINVAL,
                        "could not place volume \"%s\": every node that does not have it yet is "
@@ -417,12 +521,34 @@ int volume_place(struct arena *a, const struct snap *snap, struct volume *v, str
     return 0;
 }
 
+int volume_find_nodes_given_moves(struct arena *a, const struct snap *snap, struct objs volumes,
+                                  struct uuids avoided, struct objs moves, struct budget *budget,
+                                  struct err *err, struct objs *ret)
+{
+    enum { STEPS_PER_NODE = 20 };
+    struct candidates c = {budget, volumes, &avoided};
+    int r = 0;
+    (void)budget_step(budget, STEPS_PER_NODE * volumes.n * snap_count(snap, TABLE_NODES));
+    OBJS_FOR (const struct volume, v, volumes)
+        c.bytes = add_sizes(c.bytes, find_size(snap, v));
+    for (size_t i = 0; c.bytes && r == 0 && i < moves.n; i++)
+        r = add_incoming(snap, moves.items[i], &c);
+    r = r < 0 ? err_set(err, r, "out of memory") : find_nodes(a, snap, &c, false, err, ret);
+    map_free_with_values(&c.incoming);
+    return r;
+}
+
 int volume_find_nodes(struct arena *a, const struct snap *snap, struct objs volumes,
                       struct uuids avoided, struct budget *budget, struct err *err,
                       struct objs *ret)
 {
-    enum { STEPS_PER_NODE = 20 };
-    struct candidates c = {budget, volumes, &avoided};
-    (void)budget_step(budget, STEPS_PER_NODE * volumes.n * snap_count(snap, TABLE_NODES));
-    return find_nodes(a, snap, &c, false, err, ret);
+    struct objs moves = {0};
+    struct state_iter it;
+    bool has_size = false;
+    OBJS_FOR (const struct volume, v, volumes)
+        has_size |= find_size(snap, v) > 0;
+    state_iter_all(&it, snap, TABLE_MOVES);
+    if (has_size && state_collect(&it, a, &moves) < 0)
+        return err_set(err, -ENOMEM, "out of memory");
+    return volume_find_nodes_given_moves(a, snap, volumes, avoided, moves, budget, err, ret);
 }

@@ -34,6 +34,11 @@ static void free_space_is_news_when_it_moved_far(void **state)
     assert_true(node_is_news(told, node_with(a, "440000", "10.0.0.1")));
     assert_true(node_is_news(told, node_with(a, "560000", "10.0.0.1")));
     assert_true(node_is_news(told, node_with(a, "499999", "10.0.0.2")));
+
+    struct node *full = node_with(a, "10000000000", ""), *later = node_with(a, "40000000000", "");
+    smap_set(a, &full->attributes, "unique.storage.bytestotal", "1000000000000");
+    smap_set(a, &later->attributes, "unique.storage.bytestotal", "1000000000000");
+    assert_true(node_is_news(full, later));
 }
 
 static void a_reason_is_needed_to_collect(void **state)

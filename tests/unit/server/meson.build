@@ -57,6 +57,7 @@ suites = {
   'test_vault.c': 'server-vault',
   'test_volume_moves.c': 'server-volume_moves',
   'test_volume_recovery.c': 'server-volume_recovery',
+  'test_volume_sizes.c': 'server-volume_sizes',
   'test_volumes.c': 'server-volumes',
   'test_write.c': 'server-write',
 }
