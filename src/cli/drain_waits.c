@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Explains why a drain has not finished: moves that are stuck, stopped allocations that cannot be
  * placed elsewhere, batch work, and data that is still migrating. */
+#include "cli/moves.h"
 #include "cli/node_names.h"
 #include "cli/drain.h"
 #include "model/diagnosis.h"
@@ -176,6 +177,17 @@ static void add_batch_work(struct cli *c, const struct objs *allocs, const struc
     }
 }
 
+/* A job's evaluation is also blocked while a healthy move copies its volumes. */
+static void add_blocked_evaluation(struct cli *c, const struct evaluation *e, struct strs *out)
+{
+    const struct omap failures = drain_placement_failures(c, e);
+    const struct strs copies = moves_explain_failures(c, e, failures);
+    for (size_t i = 0; i < copies.n; i++)
+        add_once(c, out, copies.items[i]);
+    if (!copies.n)
+        add_once(c, out, blocked_text(c, e->job_id, failures));
+}
+
 static void add_blocked_job(struct cli *c, const struct objs *unplaced,
                             const struct evaluation *blocked, bool has_time, struct strs *out)
 {
@@ -184,8 +196,7 @@ static void add_blocked_job(struct cli *c, const struct objs *unplaced,
         if (!is_of_job(a, blocked))
             continue;
         if (!is_named)
-            add_once(c, out,
-                     blocked_text(c, blocked->job_id, drain_placement_failures(c, blocked)));
+            add_blocked_evaluation(c, blocked, out);
         is_named = true;
         if (has_time && awaits_replacement(a) && alloc_wants_data(a) && alloc_has_started(a))
             strs_add(

@@ -3,6 +3,7 @@
 #include "cli/deployment.h"
 #include "cli/diagnosis.h"
 #include "cli/job_wait.h"
+#include "cli/moves.h"
 #include "model/deployment.h"
 #include "rpc/messages_stub.h"
 
@@ -78,9 +79,12 @@ static void report_failures(struct cli *c, const struct evaluation *e)
 static int finished(struct cli *c, const struct evaluation *e, const char **last_problem)
 {
     const char *status = enum_text(&eval_status_texts, e->status);
-    if (e->failed_tg_allocs.n == 0) {
+    const struct strs copies = moves_explain_failures(c, e, e->failed_tg_allocs);
+    if (e->failed_tg_allocs.n == 0 || copies.n) {
         say("==> Evaluation \"%s\" finished with status \"%s\"%s%s", id_short(c, &e->id), status,
             isempty(e->status_description) ? "" : ": ", nonull(e->status_description));
+        for (size_t i = 0; i < copies.n; i++)
+            say("    %s", copies.items[i]);
         return e->status == EVAL_FAILED ? 1 : 0;
     }
     say("==> Evaluation \"%s\" finished with status \"%s\" but failed to place all allocations:",

@@ -87,6 +87,51 @@ const char *move_step_text(struct cli *c, const struct move *m)
                     isempty(m->reason) ? step : arena_printf(c->arena, "%s: %s", step, m->reason));
 }
 
+/* --- placement failures --- */
+
+/* Only a move without volumes has the ID of its allocation, so this holds even if the token may not
+ * read volumes. A move that began to start before the evaluation has not caused its failure. */
+static bool delays_placement(const struct move *m, const struct evaluation *e)
+{
+    return (m->volumes.n || !move_has_alloc(m, &m->id)) && !uuid_is_zero(&m->target_id) &&
+           !uuid_eq(&m->target_id, &m->source_id) &&
+           (m->step == MOVE_STOPPING || m->step == MOVE_COPYING ||
+            (m->step == MOVE_STARTING && m->step_time > e->create_time));
+}
+
+static void add_waiting_instances(struct cli *c, const struct move *m, const char *job_id,
+                                  const char *group, struct strs *out)
+{
+    OBJS_FOR (const struct move_instance, i, m->instances)
+        if (!i->is_idle && streq(i->job_id, job_id) && streq(i->task_group, group))
+            strs_add(
+                c->arena, out,
+                one_line(c->arena,
+                         arena_printf(c->arena,
+                                      "Instance %s waits for the copy of its volumes to node %s",
+                                      nonull(i->name), target_text(c, m))));
+}
+
+struct strs moves_explain_failures(struct cli *c, const struct evaluation *e, struct omap failures)
+{
+    struct strs out = {0};
+    struct objs moves;
+    const char *path = arena_printf(c->arena, "/v1/job/%s/moves?namespace=%s",
+                                    url_escape(c, nonull(e->job_id)), url_escape(c, nonull(e->ns)));
+    if (!failures.n || get_list_once(c, &move_schema, path, c->timeout_ms, &moves))
+        return out;
+    for (size_t i = 0; i < failures.n; i++) {
+        const struct alloc_metric *metrics = failures.items[i].value;
+        const size_t before = out.n;
+        OBJS_FOR (const struct move, m, moves)
+            if (delays_placement(m, e))
+                add_waiting_instances(c, m, e->job_id, failures.items[i].key, &out);
+        if ((int64_t)(out.n - before) <= metrics->coalesced_failures)
+            return (struct strs){0};
+    }
+    return out;
+}
+
 /* --- progress --- */
 
 static struct copy_progress *sum_transfers(struct cli *c, const struct move *m,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Reads the moves that leave a node (model/move.h), and describes them for `node drain` and `node
- * status`. The functions make blocking API requests, and their results are allocated from the
- * command's arena. */
+/* Reads the moves of a node or a job (model/move.h), and describes them for `node drain`, `node
+ * status` and the monitor of evaluations. The functions make blocking API requests, and their
+ * results are allocated from the command's arena. */
 #pragma once
 #include "cli/internal.h"
 #include "model/move.h"
@@ -15,6 +15,10 @@ bool moves_read(struct cli *c, const struct uuid *node_id, struct objs *ret);
 const char *move_subject_text(struct cli *c, const struct move *m);
 /* Returns a text such as `copying data to node db2`, which includes the reason if there is one. */
 const char *move_step_text(struct cli *c, const struct move *m);
+/* Explains an evaluation's placement failures by the moves of its job. Returns a text such as
+ * `db.main[0] waits for the copy of its volumes to node db2` for each such instance, or none unless
+ * these account for all failures. */
+struct strs moves_explain_failures(struct cli *c, const struct evaluation *e, struct omap failures);
 /* Prints the section "Moves" of `node status`, unless all moves have ended. */
 void moves_print(struct cli *c, const struct uuid *node_id, struct objs moves);
 

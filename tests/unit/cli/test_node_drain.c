@@ -520,6 +520,44 @@ static void a_service_that_waits_for_a_restart_elsewhere_is_named(void **state)
     run_against(answers, "node status -short " ID, 0, "on node n2 is waiting for a main task");
 }
 
+#define AWAITS_COPY "web.app[0] waits for the copy of its volumes to node n2"
+#define NO_ROOM_FOR(more)                                                                          \
+    "{\"ID\":\"" RUNS "\",\"Status\":\"complete\"" OF_WEB                                          \
+    ",\"FailedTGAllocs\":{\"app\":{\"CoalescedFailures\":" more "}}}"
+
+/* The node's moves do not name the allocation, as when the volumes come from another node. */
+static void a_job_whose_volume_is_being_copied_does_not_lack_capacity(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        STILL_DRAINING,
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("complete", TOLD SERVICE)},
+        LISTS("[]"),
+        {"GET", "/v1/job/web/moves?namespace=team", 200, MOVE("copying", TO_N2 WITH_DB)},
+        {"GET", "/v1/evaluations", 200, BLOCKED},
+        {"GET", "/v1/evaluation/" RUNS, 200, NO_ROOM},
+        {NULL},
+    };
+    assert_null(strstr(run_against(answers, "node status -short " ID, 0, AWAITS_COPY).out, WAITS));
+}
+
+static void an_evaluation_that_awaits_only_copies_has_not_failed(void **state)
+{
+    struct canned answers[] = {
+        {"GET", "/v1/evaluation/" RUNS, 200, NO_ROOM_FOR("0")},
+        {"GET", "/v1/job/web/moves?namespace=team", 200, MOVE("copying", TO_N2 WITH_DB)},
+        {"GET", "/v1/evaluation/" RUNS "/allocations", 200, "[]"},
+        {"GET", "/v1/evaluations", 200, "[" NO_ROOM_FOR("0") "]"},
+        {NULL},
+    };
+    run_against(answers, "eval status -monitor " RUNS, 0, AWAITS_COPY);
+    answers[0].body = NO_ROOM_FOR("1");
+    run_against(answers, "eval status -monitor " RUNS, 2, "failed to place 2 allocations");
+    answers[0].body = NO_ROOM_FOR("0");
+    answers[1].body = MOVE("starting", TO_N2 WITH_DB); /* It was copied before the evaluation. */
+    run_against(answers, "eval status -monitor " RUNS, 2, "failed to place 1 allocation");
+}
+
 /* Nomad's servers stop it at once, and keep no moves. */
 static void a_service_that_has_just_been_stopped_is_not_said_to_be_kept(void **state)
 {
@@ -861,6 +899,8 @@ int main(void)
         cmocka_unit_test(a_service_that_runs_fewer_instances_is_named_but_not_down),
         cmocka_unit_test(a_service_that_was_stopped_scaled_to_zero_or_purged_is_not_down),
         cmocka_unit_test(a_service_that_cannot_be_read_is_not_taken_for_running),
+        cmocka_unit_test(a_job_whose_volume_is_being_copied_does_not_lack_capacity),
+        cmocka_unit_test(an_evaluation_that_awaits_only_copies_has_not_failed),
         cmocka_unit_test(a_dry_run_shows_what_moves_where),
         cmocka_unit_test(a_dry_run_explains_once_what_has_no_place),
         cmocka_unit_test(a_dry_run_says_when_the_agent_does_not_know_it),
