@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/moves.h"
 
+#include "base/hash.h"
 #include "rpc/messages_move.h"
 
 /* A node that is cut off must not delay the rest of the output. */
@@ -19,10 +20,50 @@ static int get_list_once(struct cli *c, const struct schema *s, const char *path
     return r;
 }
 
+static bool has_repeated_name(struct objs moves)
+{
+    cleanup_map struct map names = {0};
+    OBJS_FOR (const struct move, m, moves)
+        OBJS_FOR (struct move_instance, i, m->instances) {
+            if (map_get(&names, str_of(nonull(i->name))))
+                return true;
+            (void)map_put(&names, str_of(nonull(i->name)), i, NULL);
+        }
+    return false;
+}
+
+static void mark_canary(struct cli *c, struct objs moves, const struct uuid *alloc_id)
+{
+    OBJS_FOR (struct move, m, moves)
+        OBJS_FOR (struct move_instance, i, m->instances) {
+            if (!uuid_eq(&i->alloc_id, alloc_id))
+                continue;
+            const bool is_unplaced = streq(m->unplaced, i->name);
+            i->name = arena_printf(c->arena, "%s (canary)", nonull(i->name));
+            m->unplaced = is_unplaced ? i->name : m->unplaced;
+        }
+}
+
+/* A canary has the name of the instance that it is to replace. */
+static void mark_canaries(struct cli *c, const struct uuid *node_id, struct objs moves)
+{
+    struct objs allocs;
+    const char *path = arena_printf(c->arena, "/v1/node/%s/allocations", UUID_Z(node_id));
+    if (!has_repeated_name(moves) ||
+        get_list_once(c, &allocation_schema, path, c->timeout_ms, &allocs))
+        return;
+    OBJS_FOR (const struct allocation, a, allocs)
+        if (alloc_is_canary(a))
+            mark_canary(c, moves, &a->id);
+}
+
 bool moves_read(struct cli *c, const struct uuid *node_id, struct objs *ret)
 {
     const char *path = arena_printf(c->arena, "/v1/node/%s/moves", UUID_Z(node_id));
-    return get_list_once(c, &move_schema, path, c->timeout_ms, ret) == 0;
+    if (get_list_once(c, &move_schema, path, c->timeout_ms, ret))
+        return false;
+    mark_canaries(c, node_id, *ret);
+    return true;
 }
 
 /* --- texts --- */

@@ -520,6 +520,21 @@ static void a_service_that_waits_for_a_restart_elsewhere_is_named(void **state)
     run_against(answers, "node status -short " ID, 0, "on node n2 is waiting for a main task");
 }
 
+static void the_move_of_a_canary_is_marked(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        STILL_DRAINING,
+        {"GET", "/v1/node/" ID "/allocations", 200,
+         "[{\"ID\":\"" RUNS "\"},{\"ID\":\"" NEXT "\",\"DeploymentStatus\":{\"Canary\":true}}]"},
+        LISTS("[{\"Instances\":[{\"Name\":\"web.app[0]\",\"AllocID\":\"" RUNS "\"}]},"
+              "{\"Instances\":[{\"Name\":\"web.app[0]\",\"AllocID\":\"" NEXT "\"}]}]"),
+        {NULL},
+    };
+    const struct ran r = run_against(answers, "node status -short " ID, 0, "web.app[0] (canary) ");
+    assert_non_null(strstr(r.out, "web.app[0]  "));
+}
+
 #define AWAITS_COPY "web.app[0] waits for the copy of its volumes to node n2"
 #define NO_ROOM_FOR(more)                                                                          \
     "{\"ID\":\"" RUNS "\",\"Status\":\"complete\"" OF_WEB                                          \
@@ -901,6 +916,7 @@ int main(void)
         cmocka_unit_test(a_service_that_cannot_be_read_is_not_taken_for_running),
         cmocka_unit_test(a_job_whose_volume_is_being_copied_does_not_lack_capacity),
         cmocka_unit_test(an_evaluation_that_awaits_only_copies_has_not_failed),
+        cmocka_unit_test(the_move_of_a_canary_is_marked),
         cmocka_unit_test(a_dry_run_shows_what_moves_where),
         cmocka_unit_test(a_dry_run_explains_once_what_has_no_place),
         cmocka_unit_test(a_dry_run_says_when_the_agent_does_not_know_it),
