@@ -39,21 +39,59 @@ static bool show_target(const struct move *m, struct drain_plan_entry *e)
 
 /* --- volumes --- */
 
+static struct drain_plan_entry *add_volume_entry(struct planner *p, const struct volume *v)
+{
+    struct drain_plan_entry *e = model_new(&drain_plan_entry_schema, p->a);
+    if (!e || objs_add(p->a, &p->out->volumes, e) < 0)
+        return NULL;
+    e->id = v->id;
+    e->ns = v->ns;
+    e->name = v->name;
+    return e;
+}
+
+static bool is_volume_listed(const struct planner *p, const struct volume *v)
+{
+    OBJS_FOR (const struct drain_plan_entry, e, p->out->volumes)
+        if (uuid_eq(&e->id, &v->id))
+            return true;
+    return false;
+}
+
+/* The record of a volume in transit already names its target, so it has no outlook on this node. */
+static int plan_volumes_in_transit(struct planner *p, const struct move *m)
+{
+    OBJS_FOR (const struct move_volume, each, m->volumes) {
+        const struct volume *v = state_get_volume(p->in->snap, &each->id);
+        if (!v || !streq(v->unfinished, VOLUME_MOVE) || !uuid_eq(&v->from_node, &p->in->node->id) ||
+            is_volume_listed(p, v))
+            continue;
+        struct drain_plan_entry *e = add_volume_entry(p, v);
+        if (!e)
+            return -ENOMEM;
+        if (m->step == MOVE_RETURNING || !show_target(m, e)) {
+            e->action = DRAIN_ACTION_STAY;
+            e->reason = "its transfer is being rolled back";
+        }
+    }
+    return 0;
+}
+
 static int plan_volumes(struct planner *p)
 {
+    int r = 0;
     OBJS_FOR (const struct volume_outlook, o, p->preview.volumes) {
-        struct drain_plan_entry *e = model_new(&drain_plan_entry_schema, p->a);
-        if (!e || objs_add(p->a, &p->out->volumes, e) < 0)
+        struct drain_plan_entry *e = add_volume_entry(p, o->volume);
+        if (!e)
             return -ENOMEM;
-        e->id = o->volume->id;
-        e->ns = o->volume->ns;
-        e->name = o->volume->name;
         e->reason = o->move ? o->move->reason : o->why;
         e->action = o->is_needed ? DRAIN_ACTION_NO_PLACE : DRAIN_ACTION_STAY;
         if (o->move)
             show_target(o->move, e);
     }
-    return 0;
+    OBJS_FOR (const struct move, m, p->preview.moves)
+        r = r < 0 ? r : plan_volumes_in_transit(p, m);
+    return r;
 }
 
 /* --- allocations --- */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Node.PlanDrain, the dry run of a drain. Node 1 is the one to be drained. Each node has room for
  * two allocations. */
+#include "model/move.h"
 #include "rpc/messages_drain.h"
 #include "rpc/messages_node.h"
 #include "server/controllers/scheduling.h"
@@ -199,6 +200,33 @@ static void a_service_follows_its_volume(void **state)
     assert_string_equal(summary(x, p->allocs), "db.g[0] move node-3");
 }
 
+static void a_volume_in_transit_is_listed(void **state)
+{
+    struct srv *x = *state;
+    create_data(x);
+    fx_add_node(x->f, volume_node(x->f, 2));
+    struct volume *v = model_copy(&volume_schema, x->f->a, stored_volume(x));
+    struct move m = {.id = v->id,
+                     .ns = v->ns,
+                     .volumes = {(void *[]){&(struct move_volume){v->id, v->name}}, 1},
+                     .source_id = v->node_id,
+                     .target_id = fx_id('n', 2),
+                     .target_name = "node-2",
+                     .step = MOVE_COPYING,
+                     .step_time = x->v.now};
+    v->from_node = m.source_id;
+    v->node_id = m.target_id;
+    v->unfinished = VOLUME_MOVE;
+    struct command *c = fx_command(x->f, CMD_VOLUME);
+    c->volume.op = VOLUME_OP_SET;
+    c->volume.object = v;
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    c = fx_command(x->f, CMD_ALLOC_TRANSITION);
+    objs_add(x->f->a, &c->alloc_transition.moves, &m);
+    assert_int_equal(fx_apply(x->f, c)->code, 0);
+    assert_string_equal(summary(x, plan(x, NULL)->volumes), "data move node-2");
+}
+
 static void a_volume_that_cannot_move_leaves_its_service_without_a_place(void **state)
 {
     struct srv *x = *state;
@@ -271,6 +299,7 @@ int main(void)
         TEST(instances_on_other_nodes_count_for_distinct_hosts),
         TEST(batch_and_system_work_follow_the_strategy),
         TEST(a_service_follows_its_volume),
+        TEST(a_volume_in_transit_is_listed),
         TEST(a_volume_that_cannot_move_leaves_its_service_without_a_place),
         TEST(a_volume_that_nobody_needs_stays),
         TEST(entries_that_the_caller_may_not_read_are_only_counted),
