@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Implements the commands that change CSI volumes. Their requests have no timeout, because a
  * plugin can take minutes. */
+#include <unistd.h>
+
 #include "cli/csi.h"
 #include "cli/node_names.h"
 
@@ -136,6 +138,18 @@ static int find_claiming_node(struct cli *c, const char *volume_id, const char *
     return 0;
 }
 
+/* The servers refuse a request if a claim has advanced since they read it. */
+static int send_detach(struct cli *c, const char *path)
+{
+    enum { ATTEMPTS = 20, PAUSE_MS = 50 };
+    for (unsigned attempt = 1;; attempt++) {
+        const int r = api_send(c, "DELETE", path, NULL, NULL, NULL);
+        if (r != 409 || attempt == ATTEMPTS)
+            return r;
+        usleep((attempt - 1) * PAUSE_MS * 1000);
+    }
+}
+
 static int run_detach(struct cli *c)
 {
     struct any_volume v;
@@ -145,7 +159,7 @@ static int run_detach(struct cli *c)
         return 1;
     const char *suffix = arena_printf(c->arena, "/detach?node=%s%s", UUID_Z(&node),
                                       flag_on(c, "force") ? "&force=true" : "");
-    if (api_send(c, "DELETE", csi_volume_path(c, v.csi->id, suffix), NULL, NULL, NULL))
+    if (send_detach(c, csi_volume_path(c, v.csi->id, suffix)))
         return fail_api(c, "detaching volume");
     return 0;
 }

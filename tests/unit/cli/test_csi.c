@@ -37,6 +37,8 @@ static void run_expecting(int code, const char *line)
          "\"NodeExpansionBytes\":1024,\"Topologies\":[{\"Segments\":{\"a\":\"1\",\"b\":\"2\"}}],"
          "\"Claims\":[{\"AllocID\":\"" ALLOC "\",\"NodeID\":\"" NODE "\","
          "\"JobID\":\"pg\",\"Step\":\"detaching\",\"Status\":\"the disk is busy\"}]}"},
+        {"DELETE", "/v1/volume/csi/db[0]/detach", 409,
+         "the volume's claims have changed meanwhile; try again"},
         {"DELETE", "/v1/volume/csi/db[0]/detach", 200, ""},
         {"DELETE", "/v1/volume/csi/db/delete", 200, ""},
         {"DELETE", "/v1/volume/csi/a%20%23%3F?", 200, ""},
