@@ -15,6 +15,7 @@
 #include "server/access/access.h"
 #include "server/access/identity_queue.h"
 #include "server/controllers/heartbeat.h"
+#include "server/methods/drain_warnings.h"
 #include "server/methods/plan_endpoint.h"
 #include "server/alloc_reports.h"
 #include "server/query.h"
@@ -501,6 +502,22 @@ static bool decide_downtime(struct server *s, struct rpc_call *call, struct drai
     return true;
 }
 
+/* Extends the warning of decide_downtime(). The drain goes ahead even if memory is short. */
+static void add_drain_warnings(struct server *s, struct rpc_call *call,
+                               const struct drain_strategy *d)
+{
+    cleanup_snap struct snap *snap = state_pin(s->state);
+    cleanup_buf struct buf text = {0};
+    const struct node_drain_args *args = call->args;
+    const struct node *n = state_get_node(snap, &args->node_id);
+    struct node_change_reply *reply = call->reply;
+    buf_addz(&text, nonull(reply->warnings));
+    if (n)
+        drain_add_warnings(snap, n, d, &text);
+    if (text.n && !text.failed)
+        reply->warnings = arena_strdup(call->arena, text.p);
+}
+
 static void handle_drain(void *impl, struct rpc_call *call)
 {
     struct server *s = impl;
@@ -526,8 +543,12 @@ static void handle_drain(void *impl, struct rpc_call *call)
     if (s->env->command_version >= DRAIN_ACCESSOR_FORMAT)
         server_describe_token(s, call, &token);
     c->node_drain.accessor_id = token.accessor;
-    if (!c->node_drain.strategy || decide_downtime(s, call, c->node_drain.strategy))
-        server_write(s, call, c, node_changed);
+    if (c->node_drain.strategy) {
+        if (!decide_downtime(s, call, c->node_drain.strategy))
+            return;
+        add_drain_warnings(s, call, c->node_drain.strategy);
+    }
+    server_write(s, call, c, node_changed);
 }
 
 static void node_evaluated(struct server *s, struct rpc_call *call, const struct fsm_result *res)

@@ -2,6 +2,7 @@
 /* Reads that wait, and writes the log refuses, through the method table. */
 #include <errno.h>
 
+#include "model/csi.h"
 #include "rpc/authorize.h"
 #include "rpc/list_limits.h"
 #include "rpc/messages_alloc.h"
@@ -15,6 +16,7 @@
 #include "server/endpoints.h"
 #include "server/leader.h"
 #include "server/query.h"
+#include "state/write.h"
 #include "tests/unit/server/served.h"
 #include "tests/unit/cmocka_all.h"
 
@@ -958,6 +960,49 @@ static void the_setting_allows_downtime_unless_a_drain_refuses_it(void **state)
     }
 }
 
+static void keep_drain_warnings(struct rpc_call *call)
+{
+    struct answer *a = call->ctx;
+    assert_int_equal(call->code, 0);
+    snprintf(a->text, sizeof(a->text), "%s",
+             nonull(((struct node_change_reply *)call->reply)->warnings));
+    rpc_call_free(call);
+}
+
+static struct answer drain_for_warnings(struct srv *x, unsigned node)
+{
+    struct rpc_call *call = rpc_call_new(x->rpc, "Node.UpdateDrain");
+    struct node_drain_args *args = call->args;
+    struct answer a = {.text = "no response"};
+    args->node_id = fx_id('n', node);
+    args->spec = &(struct drain_strategy){.allows_downtime = TRI_UNSET};
+    call->done = keep_drain_warnings;
+    call->ctx = &a;
+    rpc_invoke(x->rpc, call);
+    venv_settle(&x->v);
+    return a;
+}
+
+static void the_drain_of_the_last_csi_controller_warns(void **state)
+{
+    struct srv *x = *state;
+    struct csi_instance controller = {
+        .plugin_id = "ebs", .healthy = true, .controller = &(struct csi_controller_info){0}};
+    (void)state_begin(x->f->st, ++x->f->index, 0);
+    for (unsigned number = 1; number <= 2; number++) {
+        struct node *n = fx_node(x->f, number);
+        omap_set(x->f->a, &n->csi_controllers, "ebs", &controller);
+        state_upsert_node(x->f->st, n);
+    }
+    state_commit(x->f->st);
+    x->v.index = x->f->index;
+    x->v.leading = true;
+    const struct answer first = drain_for_warnings(x, 1);
+    assert_string_equal(first.text, "");
+    const struct answer last = drain_for_warnings(x, 2);
+    assert_non_null(strstr(last.text, "last healthy controller of CSI plugin \"ebs\""));
+}
+
 static void every_list_of_a_request_is_limited(void **state)
 {
     struct srv *x = *state;
@@ -1011,6 +1056,7 @@ int main(void)
         T(a_node_may_fetch_the_disk_for_an_allocation_that_is_to_stop),
         T(a_node_hears_that_a_restored_state_has_nothing_for_it),
         T(a_leader_that_was_paused_confirms_its_leadership_before_a_read),
+        T(the_drain_of_the_last_csi_controller_warns),
         T(the_setting_allows_downtime_unless_a_drain_refuses_it),
         T(every_list_of_a_request_is_limited),
     };
