@@ -10,6 +10,7 @@
 #include "cli/moves.h"
 #include "cli/verbs.h"
 #include "model/migration.h"
+#include "model/orphans.h"
 #include "rpc/messages_node.h"
 
 /* --- following --- */
@@ -261,6 +262,12 @@ static int report_services(struct following *f, const struct node *n, size_t *re
     return r;
 }
 
+static void report_orphans(struct following *f, const struct node *n)
+{
+    if (node_has_orphans(n))
+        tell(f, "[yellow]", arena_printf(f->c->arena, NODE_ORPHANS_WARNING, UUID_Z(&n->id)));
+}
+
 /* The operator who switches the node off has to know what is still there, and what is down. */
 static int tell_end(struct following *f, const struct node *n)
 {
@@ -276,7 +283,11 @@ static int tell_end(struct following *f, const struct node *n)
     if (down)
         text = arena_printf(a, "%s, %s %zu %s down", text, failed ? "and" : "but", down,
                             down == 1 ? "service is" : "services are");
-    tell(f, failed || down ? "[red]" : "[green]", text);
+    report_orphans(f, n);
+    if (node_has_orphans(n))
+        text =
+            arena_printf(a, "%s, %s orphans still run there", text, failed || down ? "and" : "but");
+    tell(f, failed || down ? "[red]" : node_has_orphans(n) ? "[yellow]" : "[green]", text);
     return failed ? 1 : down ? DRAIN_EXIT_UNPLACED : 0;
 }
 
@@ -374,6 +385,7 @@ static int report_last_drain(struct cli *c, const struct node *n)
         return 0;
     bool failed;
     tell_waits(&f, drain_leftovers(c, n, &failed));
+    report_orphans(&f, n);
     int r = report_services(&f, n, &down);
     following_clear(&f);
     return r ? r : failed ? 1 : down ? DRAIN_EXIT_UNPLACED : 0;

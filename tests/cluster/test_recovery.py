@@ -221,11 +221,15 @@ def test_without_a_snapshot_the_operator_registers_volumes_and_stops_orphans(age
     wait_until(lambda: len(server.wait_nodes()) == 2)
     server.cli("node", "eligibility", "-disable", node_of(server, old))
     server.run_job(job("db", WRITER, in_group=VOLUME % "data", in_task=MOUNT))
-    server.cli("node", "drain", "-enable", "-detach", "-yes", node_of(server, old))
+    node = f"/v1/node/{node_of(server, old)}"
+    wait_until(lambda: "unique.has_orphans" in server.get(node)["Attributes"])
+    drain = server.cli("node", "drain", "-enable", "-detach", "-yes", node_of(server, old))
+    assert "nomad node stop-orphans" in drain.stderr
     status = ("volume", "status", "-type", "host", data["ID"])
     wait_until(lambda: "is in use by allocation" in server.cli(*status).stdout, what="a refusal")
     assert [len(t) for t in tasks([old, new])] == [1, 0]
 
     type_in(server, commands("servers.md", "stop-orphans"))
     wait_until(lambda: tasks([old]) == [[]] and "WARNING" not in status_of(old))
+    wait_until(lambda: "unique.has_orphans" not in server.get(node)["Attributes"])
     wait_starts(new, path, 5)

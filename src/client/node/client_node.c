@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "client/env/listeners.h"
 #include "client/node/client_devices.h"
+#include "client/node/client_orphans.h"
 #include "client/node/client_peers.h"
 #include "client/node/client_plugins.h"
 #include "client/node/client_servers.h"
@@ -21,6 +22,7 @@
 #include "fingerprint/fingerprint.h"
 #include "helper/cni_dir.h"
 #include "model/csi.h"
+#include "model/orphans.h"
 #include "model/resize.h"
 #include "model/task_systemd.h"
 
@@ -246,6 +248,8 @@ static int look(struct client *c, const struct fingerprint_input *in, struct are
         r = smap_set(a, &n->attributes, CSI_ATTRIBUTE, "true");
     if (r == 0)
         r = smap_set(a, &n->attributes, DISKS_ATTRIBUTE, "true");
+    if (r == 0 && client_orphans_warning(c))
+        r = smap_set(a, &n->attributes, NODE_ORPHANS_ATTRIBUTE, "true");
     if (r == 0)
         r = volumes_add_configured(&c->env, a, n);
     if (r == 0)
@@ -351,5 +355,6 @@ int client_node_build(struct client *c, struct err *err)
     replace_node(c, take_ptr(a), n);
     env_timer_start(c->node->timer, on_look_timer, LOOK_EVERY_MS);
     volumes_probe(&c->env, client_look);
+    client_orphans_subscribe(c, client_look);
     return 0;
 }

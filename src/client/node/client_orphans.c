@@ -11,11 +11,27 @@ struct client_orphans {
     uint64_t epoch; /* The epoch of the servers that have lost their state. */
     bool released;  /* An operator has asked to stop them. */
     char warning[320];
+    void (*changed)(struct client *c); /* It may be NULL. */
+    bool is_reported;                  /* There were orphans at the last call of `changed`. */
 };
 
 bool client_orphans_new(struct client *c)
 {
     return (c->orphans = arena_new_of(c->arena, struct client_orphans));
+}
+
+void client_orphans_subscribe(struct client *c, void (*changed)(struct client *c))
+{
+    c->orphans->changed = changed;
+}
+
+static void report_change(struct client *c, bool has_orphans)
+{
+    if (c->orphans->is_reported == has_orphans)
+        return;
+    c->orphans->is_reported = has_orphans;
+    if (c->orphans->changed && !c->env.stopping)
+        c->orphans->changed(c);
 }
 
 static size_t count_unfinished(const struct client *c)
@@ -77,6 +93,7 @@ bool client_keep_orphans(struct client *c, const struct client_allocs_reply *lis
     }
     c->orphans->epoch = list->epoch;
     c->env.servers_in_doubt = n > 0;
+    report_change(c, n > 0);
     return true;
 }
 
@@ -92,6 +109,7 @@ void client_end_orphans(struct client *c)
         log_info("client", "this node follows its servers again");
     c->orphans->since = 0;
     c->orphans->released = c->env.servers_in_doubt = false;
+    report_change(c, false);
 }
 
 const char *client_orphans_warning(const struct client *c)

@@ -9,6 +9,9 @@
 
 /* Creates c->orphans. Returns false if memory is short. */
 bool client_orphans_new(struct client *c);
+/* Calls `changed` whenever client_orphans_warning() begins or ceases to have a text after a list.
+ */
+void client_orphans_subscribe(struct client *c, void (*changed)(struct client *c));
 
 /* Returns true if the caller must ignore `list` and keep the local allocations as orphans.
  * `is_blank` is the result of listing_is_blank_state(). */

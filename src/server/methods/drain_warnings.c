@@ -3,6 +3,7 @@
 
 #include "base/buf.h"
 #include "model/csi.h"
+#include "model/orphans.h"
 #include "sched/rules/csi_claims.h"
 #include "state/csi.h"
 
@@ -29,6 +30,8 @@ static bool controller_stays(const struct snap *snap, const struct drain_strateg
 void drain_add_warnings(const struct snap *snap, const struct node *n,
                         const struct drain_strategy *d, struct buf *out)
 {
+    if (node_has_orphans(n))
+        buf_printf(out, "%s" NODE_ORPHANS_WARNING, out->n ? " " : "", UUID_Z(&n->id));
     for (size_t i = 0; i < n->csi_controllers.n; i++) {
         const char *id = n->csi_controllers.items[i].key;
         const struct csi_instance *x = node_healthy_csi_instance(n, CSI_CONTROLLER, id);

@@ -111,6 +111,25 @@ static void a_drain_that_a_restore_has_erased_is_not_complete(void **state)
     fake_stop();
 }
 
+static void a_drain_says_that_orphans_still_run(void **state)
+{
+    static const struct canned one[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        {"GET", "/v1/node/" ID, 200, DRAINING},
+        {"GET", "/v1/node/" ID, 200,
+         "{\"ID\":\"" ID "\",\"Attributes\":{\"unique.has_orphans\":\"true\"},"
+         "\"LastDrain\":{\"Status\":\"complete\"}}"},
+        {"GET", "/v1/node/" ID "/allocations", 200, "[]"},
+        {NULL},
+    };
+    fake_start(one);
+    struct ran r = run_cli("node drain -monitor " ID);
+    assert_int_equal(r.code, 0);
+    assert_non_null(strstr(r.out, "`nomad node stop-orphans 11111111`"));
+    assert_non_null(strstr(r.out, "Drain complete for node " ID ", but orphans still run there\n"));
+    fake_stop();
+}
+
 /* Servers that read the request otherwise than it was meant. */
 static void a_drain_that_did_nothing_is_not_complete(void **state)
 {
@@ -917,6 +936,7 @@ int main(void)
         cmocka_unit_test(a_job_whose_volume_is_being_copied_does_not_lack_capacity),
         cmocka_unit_test(an_evaluation_that_awaits_only_copies_has_not_failed),
         cmocka_unit_test(the_move_of_a_canary_is_marked),
+        cmocka_unit_test(a_drain_says_that_orphans_still_run),
         cmocka_unit_test(a_dry_run_shows_what_moves_where),
         cmocka_unit_test(a_dry_run_explains_once_what_has_no_place),
         cmocka_unit_test(a_dry_run_says_when_the_agent_does_not_know_it),
