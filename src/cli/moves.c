@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/moves.h"
 
+#include "base/hash.h"
 #include "rpc/messages_move.h"
 
 /* A node that is cut off must not delay the rest of the output. */
@@ -19,10 +20,50 @@ static int get_list_once(struct cli *c, const struct schema *s, const char *path
     return r;
 }
 
+static bool has_repeated_name(struct objs moves)
+{
+    cleanup_map struct map names = {0};
+    OBJS_FOR (const struct move, m, moves)
+        OBJS_FOR (struct move_instance, i, m->instances) {
+            if (map_get(&names, str_of(nonull(i->name))))
+                return true;
+            (void)map_put(&names, str_of(nonull(i->name)), i, NULL);
+        }
+    return false;
+}
+
+static void mark_canary(struct cli *c, struct objs moves, const struct uuid *alloc_id)
+{
+    OBJS_FOR (struct move, m, moves)
+        OBJS_FOR (struct move_instance, i, m->instances) {
+            if (!uuid_eq(&i->alloc_id, alloc_id))
+                continue;
+            const bool is_unplaced = streq(m->unplaced, i->name);
+            i->name = arena_printf(c->arena, "%s (canary)", nonull(i->name));
+            m->unplaced = is_unplaced ? i->name : m->unplaced;
+        }
+}
+
+/* A canary has the name of the instance that it is to replace. */
+static void mark_canaries(struct cli *c, const struct uuid *node_id, struct objs moves)
+{
+    struct objs allocs;
+    const char *path = arena_printf(c->arena, "/v1/node/%s/allocations", UUID_Z(node_id));
+    if (!has_repeated_name(moves) ||
+        get_list_once(c, &allocation_schema, path, c->timeout_ms, &allocs))
+        return;
+    OBJS_FOR (const struct allocation, a, allocs)
+        if (alloc_is_canary(a))
+            mark_canary(c, moves, &a->id);
+}
+
 bool moves_read(struct cli *c, const struct uuid *node_id, struct objs *ret)
 {
     const char *path = arena_printf(c->arena, "/v1/node/%s/moves", UUID_Z(node_id));
-    return get_list_once(c, &move_schema, path, c->timeout_ms, ret) == 0;
+    if (get_list_once(c, &move_schema, path, c->timeout_ms, ret))
+        return false;
+    mark_canaries(c, node_id, *ret);
+    return true;
 }
 
 /* --- texts --- */
@@ -85,6 +126,51 @@ const char *move_step_text(struct cli *c, const struct move *m)
     const char *step = step_phrase(c, m);
     return one_line(c->arena,
                     isempty(m->reason) ? step : arena_printf(c->arena, "%s: %s", step, m->reason));
+}
+
+/* --- placement failures --- */
+
+/* Only a move without volumes has the ID of its allocation, so this holds even if the token may not
+ * read volumes. A move that began to start before the evaluation has not caused its failure. */
+static bool delays_placement(const struct move *m, const struct evaluation *e)
+{
+    return (m->volumes.n || !move_has_alloc(m, &m->id)) && !uuid_is_zero(&m->target_id) &&
+           !uuid_eq(&m->target_id, &m->source_id) &&
+           (m->step == MOVE_STOPPING || m->step == MOVE_COPYING ||
+            (m->step == MOVE_STARTING && m->step_time > e->create_time));
+}
+
+static void add_waiting_instances(struct cli *c, const struct move *m, const char *job_id,
+                                  const char *group, struct strs *out)
+{
+    OBJS_FOR (const struct move_instance, i, m->instances)
+        if (!i->is_idle && streq(i->job_id, job_id) && streq(i->task_group, group))
+            strs_add(
+                c->arena, out,
+                one_line(c->arena,
+                         arena_printf(c->arena,
+                                      "Instance %s waits for the copy of its volumes to node %s",
+                                      nonull(i->name), target_text(c, m))));
+}
+
+struct strs moves_explain_failures(struct cli *c, const struct evaluation *e, struct omap failures)
+{
+    struct strs out = {0};
+    struct objs moves;
+    const char *path = arena_printf(c->arena, "/v1/job/%s/moves?namespace=%s",
+                                    url_escape(c, nonull(e->job_id)), url_escape(c, nonull(e->ns)));
+    if (!failures.n || get_list_once(c, &move_schema, path, c->timeout_ms, &moves))
+        return out;
+    for (size_t i = 0; i < failures.n; i++) {
+        const struct alloc_metric *metrics = failures.items[i].value;
+        const size_t before = out.n;
+        OBJS_FOR (const struct move, m, moves)
+            if (delays_placement(m, e))
+                add_waiting_instances(c, m, e->job_id, failures.items[i].key, &out);
+        if ((int64_t)(out.n - before) <= metrics->coalesced_failures)
+            return (struct strs){0};
+    }
+    return out;
 }
 
 /* --- progress --- */

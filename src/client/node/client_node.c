@@ -9,9 +9,11 @@
 #include "base/log.h"
 #include "client/env/listeners.h"
 #include "client/node/client_devices.h"
+#include "client/node/client_orphans.h"
 #include "client/node/client_peers.h"
 #include "client/node/client_plugins.h"
 #include "client/node/client_servers.h"
+#include "client/node/client_volume_sizes.h"
 #include "client/node/host_meter.h"
 #include "client/task/task_usage.h"
 #include "client/volume/volume_manager.h"
@@ -20,6 +22,7 @@
 #include "fingerprint/fingerprint.h"
 #include "helper/cni_dir.h"
 #include "model/csi.h"
+#include "model/orphans.h"
 #include "model/resize.h"
 #include "model/task_systemd.h"
 
@@ -245,12 +248,16 @@ static int look(struct client *c, const struct fingerprint_input *in, struct are
         r = smap_set(a, &n->attributes, CSI_ATTRIBUTE, "true");
     if (r == 0)
         r = smap_set(a, &n->attributes, DISKS_ATTRIBUTE, "true");
+    if (r == 0 && client_orphans_warning(c))
+        r = smap_set(a, &n->attributes, NODE_ORPHANS_ATTRIBUTE, "true");
     if (r == 0)
         r = volumes_add_configured(&c->env, a, n);
     if (r == 0)
         r = client_peers_add(c, a, &n->attributes);
     if (r == 0)
         r = volume_manager_fill_node(c->env.volumes, a, n);
+    if (r == 0)
+        r = client_volume_sizes_add(c, a, n);
     if (r == 0)
         r = client_plugins_add(c, a, &n->attributes);
     if (r < 0)
@@ -267,11 +274,13 @@ static void replace_node(struct client *c, struct arena *a, struct node *n)
     c->env.node = n;
 }
 
+/* Drains compare the free space with the sizes of volumes, so it is more exact when it is short. */
 static bool moved_a_little(const char *told, const char *now, const char *total)
 {
     int64_t a, b, all;
     return parse_i64(str_of(nonull(told)), &a) == 0 && parse_i64(str_of(nonull(now)), &b) == 0 &&
-           parse_i64(str_of(nonull(total)), &all) == 0 && llabs(a - b) < all / 20;
+           parse_i64(str_of(nonull(total)), &all) == 0 &&
+           llabs(a - b) < MIN(all / 20, MAX(a / 10, (int64_t)64 << 20));
 }
 
 bool node_is_news(const struct node *told, const struct node *now)
@@ -346,5 +355,6 @@ int client_node_build(struct client *c, struct err *err)
     replace_node(c, take_ptr(a), n);
     env_timer_start(c->node->timer, on_look_timer, LOOK_EVERY_MS);
     volumes_probe(&c->env, client_look);
+    client_orphans_subscribe(c, client_look);
     return 0;
 }
