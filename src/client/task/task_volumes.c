@@ -51,6 +51,9 @@ static int resolve_host_volume(const struct task_runner *tr, struct arena *a, co
     /* The name may have been given to another volume since the allocation was placed. */
     if (!is_running && volume_manager_is_foreign(node->volumes, &v->id, tr->ctx->alloc->ns))
         return err_set(err, -ENODEV, "volume \"%s\" belongs to another namespace", name);
+    /* A restore brings old allocations back. The name may mean a partial copy or other data now. */
+    if (!is_running && volume_manager_is_newer(node->volumes, &v->id, tr->ctx->alloc->create_time))
+        return err_set(err, -EINVAL, "volume \"%s\" came to this node after the allocation", name);
     m->read_only |= v->read_only;
     m->source = client_volume_source(node, a, v);
     return m->source ? 0 : -ENOMEM;

@@ -65,7 +65,7 @@ static struct task_run *find_run(const struct host *h, const struct uuid *alloc_
     return NULL;
 }
 
-/* The task fails if the host lacks one of its volumes. */
+/* The task fails if the host lacks one of its volumes, or got it after the allocation. */
 static void start_task(struct host *h, const struct allocation *x, struct task_run *run)
 {
     struct arena *a = h->w->arena;
@@ -73,7 +73,7 @@ static void start_task(struct host *h, const struct allocation *x, struct task_r
     for (size_t i = 0; i < requests->n; i++) {
         const char *name = volume_source(a, requests->items[i].value, x->name);
         struct volume_data *d = volumes_find_named(h, name);
-        if (!d) {
+        if (!d || d->copies[h->number].since > x->create_time) {
             world_trace_event(h->w, "host %u lacks volume %s for %s", h->number, name, x->name);
             run->status = ALLOC_FAILED;
             return;
