@@ -79,6 +79,15 @@ static const char *log_error_text(int r)
                : "the Raft log rejected the entry";
 }
 
+/* After a restore, the target of a move that is rolled back may have the newest data. */
+static bool may_drop_copy(const struct work *w)
+{
+    cleanup_snap struct snap *snap = w->deposed ? NULL : state_pin(w->s->state);
+    const struct volume *v = snap ? state_get_volume(snap, &w->v->id) : NULL;
+    const struct node *n = v ? state_get_node(snap, &w->copy_on) : NULL;
+    return n && volume_copy_is_obsolete(snap, v, n);
+}
+
 static enum step step_after_entry(const struct work *w)
 {
     switch (w->step) {
@@ -89,7 +98,7 @@ static enum step step_after_entry(const struct work *w)
         return w->o.type == VOLUME_ROLLBACK ? STEP_EXECUTE : STEP_DELETE;
     case STEP_COMMIT:
     case STEP_ABORT_MOVE:
-        return uuid_is_zero(&w->copy_on) ? STEP_END : STEP_VERIFY;
+        return may_drop_copy(w) ? STEP_VERIFY : STEP_END;
     default:
         return STEP_END;
     }
