@@ -94,8 +94,11 @@ void fsm_forget_node_volumes(struct fsm_apply *f, const struct node *n)
     struct state_iter it;
     const struct volume *v;
     state_volumes_by_node(&it, f->snap, &n->id);
+    /* A volume that was on its way to the node returns to its source, where its data are. */
     while ((v = state_next(&it)))
-        if (uuids_add(f->arena, &volumes, &v->id) < 0)
+        if (!(f->cmd->version >= MOVE_FORMAT && streq(v->unfinished, VOLUME_MOVE) &&
+              state_get_node(f->snap, &v->from_node)) &&
+            uuids_add(f->arena, &volumes, &v->id) < 0)
             abort();
     for (size_t i = 0; i < volumes.n; i++)
         if (n->gc_volumes)
