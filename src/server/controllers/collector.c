@@ -22,6 +22,7 @@ struct collection {
     nsec_t now;
     struct garbage found; /* what is left to delete */
     bool keeps_causes;
+    bool is_obsolete;          /* The collector was stopped meanwhile, perhaps for a restore. */
     struct objs cause_records; /* These are written before anything is deleted. */
     size_t deleted;
     int r;
@@ -133,6 +134,7 @@ static void delete_next(void *ctx, int r, const struct fsm_result *res unused_ar
 {
     struct collector *c = ctx;
     struct collection *run = &c->run;
+    r = r < 0 ? r : run->is_obsolete ? -ENOTCONN : 0;
     struct command *piece = r < 0 ? NULL : command_new(run->arena, CMD_REAP);
     if (!piece) {
         end(c, r < 0 ? r : -ENOMEM);
@@ -201,10 +203,7 @@ static void searched(void *ctx)
 {
     struct collector *c = ctx;
     state_unpin(c->run.snap);
-    if (c->run.r < 0 || !c->leading)
-        end(c, c->run.r ?: -ENOTCONN);
-    else
-        delete_next(c, 0, NULL);
+    delete_next(c, c->run.r, NULL);
 }
 
 static void begin(struct collector *c)
@@ -257,6 +256,7 @@ void collector_start(struct collector *c)
 void collector_stop(struct collector *c)
 {
     c->leading = false;
+    c->run.is_obsolete = true;
     env_cancel_timer(c->env, &c->timer);
 }
 

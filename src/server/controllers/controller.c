@@ -15,7 +15,8 @@ struct pass {
     nsec_t now;
     uint64_t seed[2];
     struct controller_result result;
-    size_t proposed; /* The number of commands whose outcome is not known yet. */
+    size_t proposed;  /* The number of commands whose outcome is not known yet. */
+    bool is_obsolete; /* The controller was stopped meanwhile, perhaps for a restore. */
     int r;
 };
 
@@ -106,7 +107,7 @@ static void propose_results(void *ctx)
     p->proposed = 1; /* This function holds one count itself. */
     if (p->result.has_freed_room && ctl->leading)
         scheduling_room_again(ctl->ctx);
-    if (p->r == 0 && ctl->leading)
+    if (p->r == 0 && !p->is_obsolete)
         OBJS_FOR (struct command, c, p->result.commands) {
             const int r = ctl->proposer && c->type == (int32_t)ctl->delegated
                               ? ctl->proposer(ctl->proposer_ctx, c, on_applied, ctl)
@@ -183,6 +184,7 @@ void controller_start(struct controller *ctl)
 void controller_stop(struct controller *ctl)
 {
     ctl->leading = false;
+    ctl->pass.is_obsolete = true;
     env_cancel_timer(ctl->env, &ctl->timer);
 }
 

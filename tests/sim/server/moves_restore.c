@@ -40,6 +40,8 @@ void moves_save_snapshot(struct world *w)
 static void apply_restore(void *ctx)
 {
     struct world *w = ctx;
+    if (!w->v.after) /* A check has failed, and the world is being freed. */
+        return;
     cleanup_arena struct arena *a = arena_new(0);
     struct command *c = command_new(a, CMD_RESTORE);
     struct restore_part part = {.last = true, .data = chosen->image};
