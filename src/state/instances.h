@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Reads and writes the records of instances (model/instance.h). Every change of an allocation
- * updates its instance's record, and the deletion of a job removes its records.
+ * updates its instance's record, and the deletion of a job removes its records. An instance that
+ * only runs may have none.
  *
  * Until the first entry of INSTANCE_FORMAT, the table is only this server's guess. It is then not
  * part of snapshots, and the state machine must not read it. That entry derives it from the

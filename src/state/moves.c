@@ -64,6 +64,12 @@ const struct reservation *state_reservation_of(const struct snap *v, const struc
                                     });
 }
 
+bool state_awaits_volumes(const struct snap *v, const struct allocation *x)
+{
+    const struct reservation *r = x->job ? state_reservation_of(v, x->job, x) : NULL;
+    return r && r->has_volumes && uuid_eq(&r->previous_id, &x->id);
+}
+
 const struct job *state_job_of_reservation(const struct snap *v, const struct reservation *r)
 {
     return state_job_of_alloc(v, &(struct allocation){.ns = r->ns,

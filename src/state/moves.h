@@ -21,6 +21,8 @@ const struct reservation *state_get_reservation(const struct snap *v,
 /* Returns the reservation for the instance of an allocation of the job. */
 const struct reservation *state_reservation_of(const struct snap *v, const struct job *j,
                                                const struct allocation *x);
+/* Returns whether a move of volumes has reserved the room for the allocation's successor. */
+bool state_awaits_volumes(const struct snap *v, const struct allocation *x);
 /* Returns the version of the job that the reservation was made for, or NULL if that is gone. */
 const struct job *state_job_of_reservation(const struct snap *v, const struct reservation *r);
 void state_reservations_by_node(struct state_iter *it, const struct snap *v,

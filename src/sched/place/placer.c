@@ -10,6 +10,7 @@
 #include "sched/rules/cost.h"
 #include "sched/place/holds.h"
 #include "sched/place/preempt.h"
+#include "state/moves.h"
 
 #define SCORES_SHOWN 5 /* nodes in score_meta */
 /* This many placements of a group show them all, and the others only their own node. */
@@ -740,8 +741,10 @@ static int place_all(struct call *c)
     if (in->first == 0 && !in->dry_run && !in->is_query &&
         ledger_release_stops(c->p->l, in->job->ns, in->job->id) < 0)
         return -ENOMEM;
+    /* A reservation for volumes counts the stop of its old allocation already. */
     for (size_t i = 0; in->first == 0 && i < in->n_stops; i++)
-        if (claim_stop(c, in->stops[i].alloc) < 0)
+        if (!state_awaits_volumes(c->p->l->snap, in->stops[i].alloc) &&
+            claim_stop(c, in->stops[i].alloc) < 0)
             return -ENOMEM;
     for (size_t i = 0; in->first == 0 && i < in->resizes.n; i++)
         if (claim_growth(c, in->resizes.items[i]) < 0)

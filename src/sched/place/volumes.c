@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "sched/place/ledger_impl.h"
+#include "state/moves.h"
 
 /* An allocation that writes to a volume, which is identified by node and name. */
 struct volume_writer {
@@ -154,7 +155,8 @@ struct volume_demand volume_demand_of(const struct snap *snap, const struct job 
     const struct allocation x = {.ns = j->ns, .job_id = j->id, .name = alloc_name};
     const struct volume_claim *c =
         q->sticky && !job_runs_everywhere(j) ? state_volume_claim_of(snap, &x, name) : NULL;
-    return (struct volume_demand){q, name, c ? &c->volume_id : NULL};
+    return (struct volume_demand){q, name, c ? &c->volume_id : NULL,
+                                  .yields_to_move = !job_runs_everywhere(j)};
 }
 
 static const struct volume_writer *other_writer(const struct ledger_volumes *l,
@@ -213,11 +215,24 @@ const char *volumes_refusal(const struct snap *snap, const struct node *n, const
     return dynamic_refusal(v, demand);
 }
 
+/* The users of a volume that a move has stopped get it back before anybody else. */
+static bool is_leaving(const struct ledger *l, const struct node *n, const struct volume_demand *d)
+{
+    const struct volume *v =
+        d->yields_to_move && !d->arriving && snap_count(l->snap, TABLE_RESERVATIONS)
+            ? state_volume_on(l->snap, n, d->name)
+            : NULL;
+    const struct move *m = v ? state_move_of_volume(l->snap, v) : NULL;
+    return m && move_is_under_way(m) && m->step != MOVE_STARTING;
+}
+
 struct volume_conflict volumes_conflict(const struct ledger *l, const struct node *n,
                                         const char *ns, const struct volume_demand *demand,
                                         const struct uuid *replaced)
 {
-    const char *why = volumes_refusal(l->snap, n, ns, demand);
+    const char *why = volumes_refusal(l->snap, n, ns, demand)
+                          ?: is_leaving(l, n, demand) ? "is being moved"
+                                                      : NULL;
     const struct volume_writer *w = why ? NULL : other_writer(&l->volumes, n, demand, replaced);
     struct volume_conflict c = {.name = demand->name, .why = w ? "has another writer" : why};
     if (w)

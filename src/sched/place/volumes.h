@@ -30,6 +30,7 @@ struct volume_demand {
     const char *name;              /* The volume's name on the node. */
     const struct uuid *claimed;    /* The allocation has a claim on this volume. It may be NULL. */
     const struct volume *arriving; /* This volume counts as being on every node. It may be NULL. */
+    bool yields_to_move;           /* A system job does not, because nothing would wake it. */
 };
 struct volume_demand volume_demand_of(const struct snap *snap, const struct job *j,
                                       const char *alloc_name, const struct volume_request *q,

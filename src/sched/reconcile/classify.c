@@ -85,8 +85,7 @@ static void classify_terminal(struct classifier *c, struct group_state *s,
         rollout_see_canary(r, s, x);
     else if (i->result == RESULT_FAILED)
         classify_failed(c, s, x);
-    else if (!i->is_canary && alloc_should_migrate(x) &&
-             state_reservation_of(r->in->snap, x->job, x))
+    else if (!i->is_canary && instance_awaits_successor(i) && state_awaits_volumes(r->in->snap, x))
         add_alloc(r, &s->in_transit, x);
 }
 

@@ -29,7 +29,7 @@ const struct instance *find_instance(struct reconciler *r, const char *name,
                                   .job_id = j->id,
                                   .name = name,
                                   .is_canary = is_canary,
-                                  .node_id = is_everywhere(r) ? *node : (struct uuid){{0}}};
+                                  .node_id = node && is_everywhere(r) ? *node : (struct uuid){{0}}};
     return state_get_instance(r->in->snap, &like);
 }
 

@@ -24,6 +24,7 @@ static void index_names(struct reconciler *r, struct group_state *s)
     take_names(&s->names, &s->failed);
     take_names(&s->names, &s->lost);
     take_names(&s->names, &s->absent);
+    take_names(&s->names, &s->in_transit);
     /* A successor can be handing over too. It is the one to replace, or it would be replaced again
      * at its drain's deadline. */
     replace_handing_over(r, s, false);
@@ -106,6 +107,7 @@ static void place_missing(struct reconciler *r, struct group_state *s)
 {
     const struct task_group *g = s->group;
     int64_t missing = g->count - (int64_t)(s->over.n + s->keep.n + s->migrate.n + s->failed.n);
+    missing = place_lost(r, s, &s->in_transit, missing);
     missing = place_lost(r, s, &s->lost, missing);
     missing = place_lost(r, s, &s->absent, missing);
     if (missing <= 0 || !versions_may_fill(r, s))

@@ -521,9 +521,9 @@ int volume_place(struct arena *a, const struct snap *snap, struct volume *v, str
     return 0;
 }
 
-int volume_find_nodes_given_moves(struct arena *a, const struct snap *snap, struct objs volumes,
-                                  struct uuids avoided, struct objs moves, struct budget *budget,
-                                  struct err *err, struct objs *ret)
+int volume_find_nodes(struct arena *a, const struct snap *snap, struct objs volumes,
+                      struct uuids avoided, struct objs moves, struct budget *budget,
+                      struct err *err, struct objs *ret)
 {
     enum { STEPS_PER_NODE = 20 };
     struct candidates c = {budget, volumes, &avoided};
@@ -536,19 +536,4 @@ int volume_find_nodes_given_moves(struct arena *a, const struct snap *snap, stru
     r = r < 0 ? err_set(err, r, "out of memory") : find_nodes(a, snap, &c, false, err, ret);
     map_free_with_values(&c.incoming);
     return r;
-}
-
-int volume_find_nodes(struct arena *a, const struct snap *snap, struct objs volumes,
-                      struct uuids avoided, struct budget *budget, struct err *err,
-                      struct objs *ret)
-{
-    struct objs moves = {0};
-    struct state_iter it;
-    bool has_size = false;
-    OBJS_FOR (const struct volume, v, volumes)
-        has_size |= find_size(snap, v) > 0;
-    state_iter_all(&it, snap, TABLE_MOVES);
-    if (has_size && state_collect(&it, a, &moves) < 0)
-        return err_set(err, -ENOMEM, "out of memory");
-    return volume_find_nodes_given_moves(a, snap, volumes, avoided, moves, budget, err, ret);
 }

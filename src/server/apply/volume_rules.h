@@ -18,15 +18,10 @@ int volume_check(struct arena *a, const struct snap *snap, struct volume *v,
 int volume_place(struct arena *a, const struct snap *snap, struct volume *v, struct err *err);
 /* Appends the nodes to which all these volumes could move, by the same rules and with the best one
  * first. A node is left out if its disk is known to be too small for their data, after those of the
- * stored moves that are under way. The results are those of volume_place(). */
+ * `moves` that are under way. The results are those of volume_place(). */
 int volume_find_nodes(struct arena *a, const struct snap *snap, struct objs volumes,
-                      struct uuids avoided, struct budget *budget, struct err *err,
-                      struct objs *ret);
-
-/* Works like volume_find_nodes(), but takes the moves from a list, which may have unstored ones. */
-int volume_find_nodes_given_moves(struct arena *a, const struct snap *snap, struct objs volumes,
-                                  struct uuids avoided, struct objs moves, struct budget *budget,
-                                  struct err *err, struct objs *ret);
+                      struct uuids avoided, struct objs moves, struct budget *budget,
+                      struct err *err, struct objs *ret);
 
 /* Checks that the node may get another volume of the namespace, after `pending` that are not stored
  * yet. Returns 0 or -EINVAL. */

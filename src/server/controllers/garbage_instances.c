@@ -6,6 +6,7 @@
 #include "model/migration.h"
 #include "model/work.h"
 #include "sched/rules/distinct.h"
+#include "state/moves.h"
 
 /* Until then, an update may fall back to an earlier version or keep a group that it has removed. */
 static bool is_updating(const struct job *j)
@@ -44,7 +45,8 @@ static bool needs_last_alloc(const struct snap *snap, const struct job *j, const
         return true;
     if (i->result == RESULT_FAILED)
         return j->type != JOB_BATCH || instance_has_result_of(i, j);
-    return !i->is_canary && is_within_count &&
+    const struct allocation *last = is_within_count ? NULL : state_get_alloc(snap, &i->alloc_id);
+    return !i->is_canary && (is_within_count || (last && state_awaits_volumes(snap, last))) &&
            (instance_awaits_successor(i) || (!g && i->stop_reason == STOP_UPDATING));
 }
 

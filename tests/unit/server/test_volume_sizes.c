@@ -43,7 +43,7 @@ static size_t count_targets(struct volume *v, struct move *other, struct err *er
 {
     struct budget budget = budget_make((struct budget_limits){"test", .steps = 1000000}, NULL);
     struct objs nodes = {0};
-    const int r = volume_find_nodes_given_moves(
+    const int r = volume_find_nodes(
         cluster.f->a, fx_snap(cluster.f), (struct objs){(void *[]){v}, 1}, (struct uuids){0},
         (struct objs){(void *[]){other}, other != NULL}, &budget, err, &nodes);
     assert_int_equal(r, nodes.n ? 0 : -EINVAL);

@@ -65,9 +65,17 @@ static int mark_for_system_job(struct move_pass *p, const struct active_move *am
                : NO_MARK;
 }
 
+/* A move of volumes needs several entries, each of which can fail. It therefore stops allocations
+ * and starts transfers only once its step and its reservations are stored. */
+static bool may_act(const struct active_move *am)
+{
+    return !am->m.volumes.n || (am->stored && am->stored->step == am->m.step);
+}
+
 static int choose_mark(struct move_pass *p, const struct active_move *am, const struct member *x)
 {
     if (!member_runs(x) || !x->job || x->instance->is_idle || !am->source || !am->is_wanted ||
+        !may_act(am) ||
         (alloc_should_migrate(x->alloc) && alloc_migrate_mode(x->alloc) == MIGRATE_NOW))
         return NO_MARK;
     const int mark =
@@ -103,8 +111,10 @@ static void keep_reservations(struct move_pass *p, struct active_move *am, struc
             drop_reservation(p, am, x);
         const struct reservation *stored =
             is_new(x->room) ? state_get_reservation(p->snap, x->room) : NULL;
-        if (x->room)
+        if (x->room) {
             pass_add_id(p, kept, &x->room->id, am);
+            pass_wake_at(p, x->room->expires_at);
+        }
         if (!stored)
             continue;
         pass_add_id(p, kept, &stored->id, am);
@@ -166,9 +176,11 @@ static void store_move(struct move_pass *p, struct active_move *am, int mark)
 
 static void start_transfers(struct move_pass *p, const struct active_move *am)
 {
+    const struct node *target = pass_node(p, &am->m.target_id);
     OBJS_FOR (const struct move_volume, each, am->m.volumes) {
         const struct volume *old = state_get_volume(p->snap, &each->id);
-        if (!old || volume_is_busy(old) || !uuid_eq(&old->node_id, &am->m.source_id))
+        if (!old || !target || target->outdated || volume_is_busy(old) ||
+            !uuid_eq(&old->node_id, &am->m.source_id))
             continue;
         struct command *c = pass_require(p, command_new(p->a, CMD_VOLUME));
         struct volume *v = pass_require(p, arena_memdup(p->a, old, sizeof(*v)));
@@ -216,6 +228,6 @@ void moves_commit(struct move_pass *p)
     OBJS_FOR (struct active_move, am, p->moves)
         commit_move(p, am);
     OBJS_FOR (const struct active_move, am, p->moves)
-        if (am->m.step == MOVE_COPYING)
+        if (am->m.step == MOVE_COPYING && may_act(am))
             start_transfers(p, am);
 }

@@ -2,6 +2,8 @@
 #include "server/controllers/moves/limits.h"
 
 #include "sched/place/placer.h"
+#include "sched/reconcile/reconcile.h"
+#include "server/apply/fsm_namespace.h"
 #include "server/controllers/rebalance.h"
 
 struct group_limit {
@@ -98,6 +100,7 @@ void job_facts_clear(struct move_pass *p)
     for (size_t i = 0; (slot = map_next(&p->jobs, &i));) {
         struct job_facts *f = slot->value;
         map_free_with_values(&f->groups);
+        map_free(&f->by_name);
         map_free(&f->requests);
     }
     map_free_with_values(&p->jobs);
@@ -156,16 +159,32 @@ bool limit_offer(struct move_pass *p, const struct member *x, bool stops)
 
 /* --- replacements --- */
 
-const struct allocation *job_alloc_named(const struct move_pass *p, const struct job *j,
-                                         const char *name, const struct uuid *node)
+const struct allocation *job_alloc_named(struct move_pass *p, const struct job *j, const char *name)
 {
-    const struct instance like = {.job_create_index = j->create_index,
-                                  .job_id = j->id,
-                                  .name = name,
-                                  .node_id = job_runs_everywhere(j) ? *node : (struct uuid){{0}}};
-    const struct instance *i = state_get_instance(p->snap, &like);
-    const struct allocation *x = i ? state_get_alloc(p->snap, &i->alloc_id) : NULL;
-    return x && !alloc_terminal(x) ? x : NULL;
+    struct map *names = &job_facts_of(p, j)->by_name;
+    struct state_iter it;
+    const bool is_known = names->n;
+    state_allocs_by_job(&it, p->snap, j->ns, j->id);
+    for (const struct allocation *x; !is_known && !p->error && (x = state_next(&it));) {
+        const struct allocation *other = map_get(names, str_of(x->name));
+        if (!alloc_terminal(x) && !alloc_is_canary(x) && x->job_create_index == j->create_index &&
+            (!other || other->create_index < x->create_index))
+            pass_check(p, map_put(names, str_of(x->name), (void *)x, NULL));
+    }
+    return map_get(names, str_of(name));
+}
+
+static const struct allocation *find_on_target(struct move_pass *p, const struct active_move *am,
+                                               const struct member *x)
+{
+    struct state_iter it;
+    const struct allocation *other;
+    state_allocs_by_node(&it, p->snap, &am->m.target_id);
+    while ((other = state_next(&it)) &&
+           (alloc_terminal(other) || other->job_create_index != x->job->create_index ||
+            !streq(other->name, x->instance->name)))
+        ;
+    return other;
 }
 
 const struct allocation *member_successor(struct move_pass *p, const struct active_move *am,
@@ -173,12 +192,48 @@ const struct allocation *member_successor(struct move_pass *p, const struct acti
 {
     if (!x->job || (member_runs(x) && uuid_is_zero(&x->alloc->next_allocation)))
         return NULL;
-    const struct allocation *next = x->alloc && !job_runs_everywhere(x->job)
-                                        ? state_get_alloc(p->snap, &x->alloc->next_allocation)
-                                        : NULL;
+    if (job_runs_everywhere(x->job))
+        return find_on_target(p, am, x);
+    const struct allocation *next =
+        x->alloc ? state_get_alloc(p->snap, &x->alloc->next_allocation) : NULL;
     if (!next || alloc_terminal(next))
-        next = job_alloc_named(p, x->job, x->instance->name, &am->m.target_id);
+        next = job_alloc_named(p, x->job, x->instance->name);
     return next != x->alloc ? next : NULL;
+}
+
+/* Asks the reconciler what it would do if all moving allocations of the job had to leave now. */
+static void read_requests(struct move_pass *p, struct job *j, struct job_facts *f)
+{
+    static struct desired_transition leave = {.migrate = 1};
+    const struct evaluation e = {.ns = j->ns, .job_id = j->id, .triggered_by = TRIGGER_NODE_DRAIN};
+    struct reconcile_input in = {p->snap, &e,     j,         (uint8_t)snap_entry_version(p->snap),
+                                 p->now,  {1, 1}, p->cancel, fsm_check_old_version};
+    struct reconcile_result *result;
+    f->has_requests = true;
+    if (!pass_check(p, reconcile_read_job(p->a, &in)))
+        return;
+    struct allocation **allocs = (struct allocation **)in.allocs.items;
+    for (size_t i = 0; i < in.allocs.n; i++) {
+        if (alloc_terminal(allocs[i]) || !map_get(&p->owners, uuid_key(&allocs[i]->id)))
+            continue;
+        if (!(allocs[i] = pass_require(p, arena_memdup(p->a, allocs[i], sizeof(**allocs)))))
+            return;
+        allocs[i]->desired_transition = &leave;
+    }
+    p->out->visited += in.allocs.n;
+    if (reconcile(p->a, &in, NULL, &result) < 0)
+        return; /* The job's evaluations fail too, and they report why. */
+    for (struct place_request *q = result->place; q < result->place + result->n_place; q++)
+        if (!q->canary)
+            pass_check(p, map_put(&f->requests, str_of(q->name), q, NULL));
+}
+
+const struct place_request *member_request(struct move_pass *p, const struct member *x)
+{
+    struct job_facts *f = job_facts_of(p, x->job);
+    if (!f->has_requests)
+        read_requests(p, x->job, f);
+    return map_get(&f->requests, str_of(x->instance->name));
 }
 
 bool member_needs_room(struct move_pass *p, const struct active_move *am, const struct member *x)
@@ -189,5 +244,8 @@ bool member_needs_room(struct move_pass *p, const struct active_move *am, const 
         return true;
     /* Without volumes, the plan that stops an allocation places the next one, or fails to. */
     const struct job_facts *f = job_facts_of(p, x->job);
-    return am->m.volumes.n ? f->is_waiting : f->is_evaluated;
+    if (!am->m.volumes.n)
+        return f->is_evaluated;
+    return f->is_waiting &&
+           (!member_was_stopped(x) || alloc_is_canary(x->alloc) || member_request(p, x));
 }

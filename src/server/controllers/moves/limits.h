@@ -6,7 +6,8 @@
 
 struct job_facts {
     struct map groups;   /* It has a struct group_limit for each name. */
-    struct map requests; /* It belongs to targets.c. */
+    struct map by_name;  /* job_alloc_named() fills it. */
+    struct map requests; /* member_request() fills it. */
     bool has_requests;
     bool has_one_version;  /* All live allocations have the newest version. */
     bool awaits_verdict;   /* The health of some allocation is about to be decided. */
@@ -25,12 +26,14 @@ bool limit_take(struct move_pass *p, struct active_move *am, bool commits);
  * a limit of their own, so that an instance without a target holds up no other. */
 bool limit_offer(struct move_pass *p, const struct member *x, bool stops);
 
-/* Returns the live allocation of that instance, or NULL. `node` matters only to a system job. */
-const struct allocation *job_alloc_named(const struct move_pass *p, const struct job *j,
-                                         const char *name, const struct uuid *node);
+/* Returns the newest live allocation of that name that is no canary, or NULL. */
+const struct allocation *job_alloc_named(struct move_pass *p, const struct job *j,
+                                         const char *name);
 /* Returns the live allocation that has taken the member's place, or NULL. */
 const struct allocation *member_successor(struct move_pass *p, const struct active_move *am,
                                           const struct member *x);
+/* Returns what the reconciler would request to replace a member that is a service, or NULL. */
+const struct place_request *member_request(struct move_pass *p, const struct member *x);
 /* Returns whether the scheduler is yet to place a replacement for the member. */
 bool member_needs_room(struct move_pass *p, const struct active_move *am, const struct member *x);
 bool alloc_awaits_verdict(const struct move_pass *p, const struct allocation *x);

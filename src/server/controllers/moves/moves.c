@@ -240,6 +240,26 @@ static int run_pass(void *placer, struct arena *a, const struct snap *snap, nsec
     return end_pass(&p);
 }
 
+/* Forgets the move of volumes that an allocation is going to leave. Returns whether there was one.
+ */
+static bool split_move(struct move_pass *p, const struct active_move *own)
+{
+    struct active_move *am = own->m.leaves_volumes && !uuid_is_zero(&own->m.target_id)
+                                 ? map_get(&p->owners, uuid_key(&own->m.id))
+                                 : NULL;
+    if (am && am != own) {
+        FOR_EACH_MEMBER (x, am)
+            map_del(&p->owners, uuid_key(&x->instance->alloc_id));
+        OBJS_FOR (const struct move_volume, v, am->m.volumes)
+            map_del(&p->owners, uuid_key(&v->id));
+        map_del(&p->by_id, uuid_key(&am->m.id));
+        am->m = (struct move){.step = MOVE_ABANDONED};
+    }
+    if (own->m.leaves_volumes && !uuid_is_zero(&own->m.target_id))
+        pass_add_id(p, &p->owners, &own->m.id, own);
+    return am && am != own;
+}
+
 int moves_preview(struct placer *placer, struct arena *a, const struct snap *snap,
                   const struct node *draining, nsec_t now, struct budget_cancel cancel,
                   struct drain_preview *ret)
@@ -250,16 +270,25 @@ int moves_preview(struct placer *placer, struct arena *a, const struct snap *sna
     struct rebalancing plans = {0};
     load_moves_under_way(&p);
     const struct objs drains = want_moves_of_drains(&p);
+    struct objs volumes =
+        drains.n ? ((struct drained_node *)drains.items[0])->volumes : (struct objs){0};
     advance_moves(&p, &plans);
-    /* A later pass finds the distinct places and the quota that the other moves give up. */
+    /* Later passes plan the volumes without the allocations that leave them, and find the distinct
+     * places and the quota that the other moves give up. */
+    const size_t n_first = p.moves.n;
+    bool has_split = false;
+    OBJS_FOR (const struct active_move, am, p.moves)
+        has_split |= split_move(&p, am);
+    if (has_split)
+        volumes = volumes_want_moves(&p, draining, (struct objs){0});
     OBJS_FOR (struct active_move, am, p.moves) {
-        const struct budget *b = move_is_stuck(&am->m) ? pass_budget(&p, am->m.ns) : NULL;
+        const struct budget *b =
+            move_is_stuck(&am->m) || am_i >= n_first ? pass_budget(&p, am->m.ns) : NULL;
         if (b && !b->state)
             move_advance(&p, am);
     }
     map_free(&plans.awaited);
-    *ret = (struct drain_preview){
-        p.moves, drains.n ? ((struct drained_node *)drains.items[0])->volumes : (struct objs){0}};
+    *ret = (struct drain_preview){p.moves, volumes};
     return end_pass(&p);
 }
 

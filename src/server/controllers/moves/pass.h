@@ -16,13 +16,16 @@ struct member {
     struct job *job;                /* It is the newest version, or NULL if the job is stopped. */
     const struct reservation *room; /* It is stored or new, and may be NULL. */
     const struct allocation *found; /* It is the placer's last answer, and may be NULL. */
+    bool has_way_back;              /* Its room on the source has been reserved until now. */
     struct availability before;     /* limit_take() restores this count if it fails. */
 };
 
 /* Where a move's volumes are, and who uses them on the source. */
 struct volume_facts {
     size_t at_source, in_transit;
-    bool is_busy, is_used;           /* A node works on one, or an allocation may have it open. */
+    bool is_unmeasured, is_used; /* A size is awaited, or an allocation may have one open. */
+    bool is_name_taken; /* The target has a volume with the name of one that is yet to leave. */
+    const struct volume *busy;       /* See volume_is_busy(). */
     const struct volume *failed;     /* Its transfer has been failing for MOVE_RETRY_TIME. */
     const struct allocation *holder; /* It uses one, and the move does not stop it. */
 };
@@ -112,6 +115,7 @@ struct active_move *pass_load(struct move_pass *p, const struct move *stored);
 struct active_move *pass_want(struct move_pass *p, const struct move *m);
 /* Returns whether the move's drain stops its allocations whatever becomes of them. */
 bool pass_is_forced(const struct move_pass *p, const struct node *source);
+bool pass_is_being_vacated(const struct move_pass *p, const struct uuid *node_id);
 
 /* Returns the command that carries these marks, and counts that many more bytes for it. It is NULL
  * if memory is short. */

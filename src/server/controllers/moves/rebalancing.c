@@ -100,16 +100,6 @@ void rebalancing_advance(struct move_pass *p, struct rebalancing *r, struct acti
         pass_add_id(p, &r->awaited, &am->m.target_id, am);
 }
 
-static bool is_being_vacated(const struct snap *snap, const struct uuid *node_id)
-{
-    struct state_iter it;
-    const struct allocation *x;
-    state_allocs_by_node(&it, snap, node_id);
-    while ((x = state_next(&it)) && !(alloc_terminal(x) && alloc_holds_resources(x)))
-        ;
-    return x;
-}
-
 /* Returns whether the job's health, and with it its limit, is about to change. */
 static bool is_progressing(struct move_pass *p, const struct active_move *am)
 {
@@ -124,7 +114,7 @@ void rebalancing_finish(struct move_pass *p, struct rebalancing *r)
         advances =
             advances || (am->m.cause == MOVE_REBALANCE && !move_has_ended(&am->m) &&
                          (move_is_under_way(&am->m) || am->is_deferred || is_progressing(p, am) ||
-                          (move_is_stuck(&am->m) && is_being_vacated(p->snap, &am->m.target_id))));
+                          (move_is_stuck(&am->m) && pass_is_being_vacated(p, &am->m.target_id))));
     OBJS_FOR (struct active_move, am, p->moves) {
         const bool is_held = am->m.wait == MOVE_WAIT_LIMIT && am->m.cause == MOVE_REBALANCE &&
                              !is_progressing(p, am);

@@ -24,6 +24,7 @@ struct survey {
     struct move_pass *p;
     const struct node *n;
     struct objs uses, users;
+    size_t n_used; /* So many uses have a user. */
     struct map by_name;
     struct map by_stem; /* This maps "data" to a list of the uses of "data[0]", "data[1]", etc. */
 };
@@ -106,6 +107,7 @@ static struct use *join_volumes(struct survey *s, struct use *set, const struct 
         struct use *u = source && !volume_is_csi(q) ? find_use(s, j->ns, source) : NULL;
         if (!u)
             continue;
+        s->n_used += !u->has_user;
         u->has_user = true;
         u->outlook.is_needed |= !job_runs_everywhere(j);
         if (u->outlook.move && x)
@@ -145,8 +147,7 @@ static bool follows_volumes(const struct survey *s, const struct job *j, const s
 static bool moves_alone(const struct survey *s, const struct allocation *x)
 {
     const struct move *m = state_get_move(s->p->snap, &x->id);
-    return m && m->cause == MOVE_DRAIN && m->step == MOVE_PLANNED && !uuid_is_zero(&m->target_id) &&
-           m->leaves_volumes;
+    return m && m->step == MOVE_PLANNED && m->leaves_volumes && !uuid_is_zero(&m->target_id);
 }
 
 static void scan_allocation(struct survey *s, const struct allocation *x)
@@ -158,7 +159,9 @@ static void scan_allocation(struct survey *s, const struct allocation *x)
     if (!j || map_get(&p->owners, uuid_key(&x->id)) || moves_alone(s, x) ||
         !follows_volumes(s, j, x))
         return;
-    struct use *set = join_volumes(s, NULL, j, alloc_terminal(x) ? NULL : own, x->name, x);
+    /* The move of a system job's volumes begins only after the allocation has stopped. */
+    const bool counts_own = !alloc_terminal(x) || j->type == JOB_SYSTEM;
+    struct use *set = join_volumes(s, NULL, j, counts_own ? own : NULL, x->name, x);
     set = join_volumes(s, set, j, alloc_latest_group(j, x), x->name, x);
     struct move_instance *instance = set ? move_instance_of(p->a, x) : NULL;
     if (instance)
@@ -186,14 +189,16 @@ static bool can_run_here(struct survey *s, const struct job *j, const struct tas
     return can;
 }
 
-/* If the name exists on several nodes, a group that cannot run on this one means another volume. */
+/* If the name exists on several nodes, a group that cannot run on this one means another volume. If
+ * all volumes of the group have users, it only keeps them together. */
 static void scan_request(struct survey *s, const struct job *j, const struct task_group *g,
                          struct use *u)
 {
     struct move_pass *p = s->p;
     struct state_iter it;
-    if (!u || u->has_user || !streq(j->ns, u->outlook.volume->ns) ||
-        (u->has_duplicate && !can_run_here(s, j, g)))
+    const size_t n_used = s->n_used;
+    if (!u || (u->has_user && g->volumes.n < 2) || !streq(j->ns, u->outlook.volume->ns) ||
+        (u->has_duplicate && (u->has_user || !can_run_here(s, j, g))))
         return;
     int64_t index = MAX(alloc_name_index(u->outlook.volume->name), (int64_t)0);
     state_claims_by_volume(&it, p->snap, &u->outlook.volume->id);
@@ -204,13 +209,12 @@ static void scan_request(struct survey *s, const struct job *j, const struct tas
     const char *name =
         pass_require(p, arena_printf(p->a, "%s.%s[%lld]", j->id, g->name, (long long)index));
     struct use *set = name ? join_volumes(s, NULL, j, g, name, NULL) : NULL;
-    if (!set)
+    if (!set || s->n_used == n_used)
         return;
     const struct job_facts *f =
         j->type == JOB_SERVICE && index < g->count ? job_facts_of(p, j) : NULL;
     const struct move_instance i = {j->id, g->name, name, j->create_index,
-                                    .is_idle =
-                                        !f || !f->is_waiting || job_alloc_named(p, j, name, NULL)};
+                                    .is_idle = !f || !f->is_waiting || job_alloc_named(p, j, name)};
     add_user(s, set, arena_memdup(p->a, &i, sizeof(i)));
 }
 
@@ -240,7 +244,7 @@ static void find_users(struct survey *s)
         find_duplicates(s);
     OBJS_FOR (struct use, u, s->uses) {
         const char *ns = u->outlook.volume->ns;
-        if (u->has_user || u->outlook.move || map_get(&namespaces, str_of(ns)))
+        if ((u->has_user && s->uses.n < 2) || u->outlook.move || map_get(&namespaces, str_of(ns)))
             continue;
         if (!namespaces.n && !s->p->preview)
             find_duplicates(s);
@@ -303,7 +307,7 @@ static void want_moves(struct survey *s)
         const struct user *user = s->users.items[i];
         struct use *root = root_of(user->use);
         pass_check(s->p, objs_add(s->p->a, &root->move->instances, user->instance));
-        if (root->move->step == MOVE_COPYING)
+        if (root->move->step == MOVE_COPYING && !uuid_is_zero(&user->instance->alloc_id))
             add_arrived_volumes(s, root, user->instance);
     }
     OBJS_FOR (struct use, u, s->uses)

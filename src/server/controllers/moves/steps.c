@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/controllers/moves/steps.h"
 
+#include "model/volume_size.h"
 #include "sched/place/volumes.h"
 #include "sched/rules/csi_claims.h"
 #include "server/apply/fsm_volumes.h"
@@ -26,14 +27,22 @@ static bool holds_volume(const struct move_pass *p, const struct active_move *am
 
 static struct volume_facts read_volumes(struct move_pass *p, const struct active_move *am)
 {
+    const struct node *target =
+        am->m.volumes.n && move_is_under_way(&am->m) ? pass_node(p, &am->m.target_id) : NULL;
     struct volume_facts f = {0};
     struct state_iter it;
     OBJS_FOR (const struct move_volume, each, am->m.volumes) {
         const struct volume *v = state_get_volume(p->snap, &each->id);
-        const bool moves = v && streq(v->unfinished, VOLUME_MOVE);
+        const bool moves =
+            v && streq(v->unfinished, VOLUME_MOVE) && uuid_eq(&v->from_node, &am->m.source_id);
+        const bool is_here =
+            v && !streq(v->unfinished, VOLUME_MOVE) && uuid_eq(&v->node_id, &am->m.source_id);
         f.in_transit += moves;
-        f.at_source += v && !moves && uuid_eq(&v->node_id, &am->m.source_id);
-        f.is_busy |= v && !moves && volume_is_busy(v);
+        f.at_source += is_here;
+        f.is_name_taken |= is_here && target && omap_get(&target->host_volumes, v->name);
+        f.busy = v && !moves && volume_is_busy(v) ? v : f.busy;
+        f.is_unmeasured |= is_here && am->source && !p->preview &&
+                           volume_awaits_measurement(am->source, v, p->now);
         if (moves && v->failing_since) {
             pass_wake_at(p, v->failing_since + MOVE_RETRY_TIME);
             f.failed = p->now >= v->failing_since + MOVE_RETRY_TIME ? v : f.failed;
@@ -117,6 +126,23 @@ static bool because(struct active_move *am, const char *reason)
     return true;
 }
 
+/* The room was reserved for these volumes and all their users. */
+static bool has_other_members(struct move_pass *p, struct active_move *am)
+{
+    if (misses_volume(p, am))
+        return because(am, "one of its volumes was deleted, or is on another node");
+    if (am->m.step == MOVE_STARTING)
+        return false;
+    FOR_EACH_MEMBER (x, am) {
+        const struct job *j = x->job ? NULL : state_get_job(p->snap, am->m.ns, x->instance->job_id);
+        if (j && !j->stop)
+            return because(am, "one of its jobs was purged and registered again");
+    }
+    const bool is_unknown = am->m.volumes.n && am->m.step != MOVE_COPYING && !is_up(am->source);
+    return (am->volumes.holder || is_unknown) &&
+           because(am, "one of its volumes may still be in use");
+}
+
 /* --- leaving the planned step --- */
 
 /* The volumes move only once all members have stopped, which the safety rule may forbid. */
@@ -148,8 +174,14 @@ static enum move_wait check_volumes(struct move_pass *p, struct active_move *am,
 {
     const bool is_forced = pass_is_forced(p, am->source);
     const struct allocation *holder = am->volumes.holder;
-    if (am->volumes.is_busy || am->volumes.at_source < am->m.volumes.n || !is_up(am->source))
-        return *why = "it is not ready", MOVE_WAIT_VOLUME;
+    const struct volume *busy = am->volumes.busy;
+    if (busy || am->volumes.at_source < am->m.volumes.n || !is_up(am->source))
+        return *why = busy && !isempty(busy->conflict) ? busy->conflict : "it is not ready",
+               MOVE_WAIT_VOLUME;
+    if (am->volumes.is_unmeasured) {
+        pass_wake_at(p, volume_measurement_deadline(am->source));
+        return *why = "its node is measuring it", MOVE_WAIT_VOLUME;
+    }
     if (am->m.failed_nodes.n && is_forced)
         return *why = am->m.failure, MOVE_WAIT_TRANSFER;
     FOR_EACH_MEMBER (x, am) {
@@ -216,7 +248,7 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
 {
     struct move *m = &am->m;
     const char *why = NULL;
-    if (!am->is_wanted || !am->source)
+    if (!am->is_wanted || !am->source || (am->turned_back && has_other_members(p, am)))
         return false;
     forget_old_failures(p, am);
     enum move_wait wait = find_obstacle(p, am, &why);
@@ -252,17 +284,19 @@ static bool reserves_source(struct move_pass *p, struct active_move *am)
 {
     const struct node *n = am->source;
     bool is_down = false;
-    if (!am->m.volumes.n || !is_up(n) || am->is_deferred ||
+    if (!am->m.volumes.n || !is_up(n) || am->volumes.at_source < am->m.volumes.n ||
         (n->drain ? !drain_keeps_services(n->drain) || pass_is_forced(p, n)
                   : n->last_drain && n->last_drain->status == DRAIN_COMPLETE))
         return false;
     FOR_EACH_MEMBER (x, am)
         is_down |= member_was_stopped(x) && member_needs_room(p, am, x);
     const struct move before = am->m;
-    if (!is_down || am->volumes.at_source < am->m.volumes.n || !target_find(p, am, n)) {
+    if (!is_down ||
+        !((!am->volumes.busy && target_find(p, am, n)) || target_find_way_back(p, am))) {
         am->m = before;
         return false;
     }
+    am->m = before;
     set_target(am, n);
     target_reserve(p, am);
     am->m.retry_at = n->drain ? p->now + REST_TIME : 0;
@@ -357,26 +391,11 @@ static bool has_failed_transfer(struct move_pass *p, struct active_move *am,
     return because(am, am->m.failure);
 }
 
-/* The room was reserved for these volumes and all their users. */
-static bool has_other_members(struct move_pass *p, struct active_move *am)
-{
-    if (misses_volume(p, am))
-        return because(am, "one of its volumes was deleted, or is on another node");
-    if (am->m.step == MOVE_STARTING)
-        return false;
-    FOR_EACH_MEMBER (x, am) {
-        const struct job *j = x->job ? NULL : state_get_job(p->snap, am->m.ns, x->instance->job_id);
-        if (j && !j->stop)
-            return because(am, "one of its jobs was purged and registered again");
-    }
-    const bool is_unknown = am->m.volumes.n && am->m.step != MOVE_COPYING && !is_up(am->source);
-    return (am->volumes.holder || is_unknown) &&
-           because(am, "one of its volumes may still be in use");
-}
-
 /* A CSI plugin goes to the node that needs it, whatever becomes of that node's other work. */
 static bool is_refused_by(struct active_move *am, const struct node *target)
 {
+    if (am->volumes.is_name_taken)
+        return because(am, "its target has a volume of the same name");
     const bool is_closed =
         target->drain || (am->m.step == MOVE_RESERVED && target->eligibility != NODE_ELIGIBLE);
     return is_closed && am->m.cause != MOVE_CSI_PLUGIN &&
@@ -412,7 +431,7 @@ static bool must_turn_back(struct move_pass *p, struct active_move *am)
 static bool has_stopped(struct move_pass *p unused_arg, struct active_move *am)
 {
     const struct allocation *x = lone_alloc(am);
-    return !am->volumes.is_used && !am->volumes.is_busy &&
+    return !am->volumes.is_used && !am->volumes.busy &&
            (!x || alloc_client_terminal(x) || !is_up(am->source));
 }
 
@@ -441,19 +460,16 @@ static bool has_lost_source(struct move_pass *p unused_arg, struct active_move *
     return !am->source && because(am, "its source node was purged");
 }
 
-/* The room on the source stays reserved until the allocations that are stopping have left it. */
 static bool is_back(struct move_pass *p, struct active_move *am)
 {
     if (am->volumes.in_transit)
         return false;
-    FOR_EACH_MEMBER (x, am)
-        if (x->room && !member_runs(x) && x->alloc && !alloc_client_terminal(x->alloc) &&
-            is_up(am->source))
-            return false;
     am->turned_back = am->m.reason;
     am->m.failure = am->m.failed_nodes.n ? am->m.failure : am->m.reason;
-    FOR_EACH_MEMBER (x, am)
+    FOR_EACH_MEMBER (x, am) {
+        x->has_way_back = x->room && x->room->previous_resources;
         x->room = NULL;
+    }
     if (am->m.cause == MOVE_DRAIN)
         set_target(am, NULL);
     return true;
@@ -467,16 +483,19 @@ static bool has_lost_successor(struct move_pass *p, struct active_move *am)
     return x && member_runs(x) && !(alloc_should_migrate(x->alloc) && member_successor(p, am, x));
 }
 
-/* A drain without time left takes no work back. */
+/* A member keeps its reservation until the scheduler has had its chance on a node at rest. A drain
+ * without time left takes no work back. */
 static bool awaits_placement(struct move_pass *p, const struct active_move *am,
                              const struct member *x, bool is_late)
 {
+    const struct job_facts *f = job_facts_of(p, x->job);
+    const struct node *n = pass_node(p, &am->m.target_id);
     if (!am->m.volumes.n)
-        return !is_late && job_facts_of(p, x->job)->is_waiting && x->alloc &&
-               uuid_is_zero(&x->alloc->next_allocation);
-    pass_wake_at(p, x->room ? x->room->expires_at : 0);
-    return x->room && p->now < x->room->expires_at && member_needs_room(p, am, x) &&
-           !pass_is_forced(p, pass_node(p, &am->m.target_id));
+        return !is_late && f->is_waiting && x->alloc && uuid_is_zero(&x->alloc->next_allocation);
+    pass_wake_at(p, am->m.step_time + REST_TIME);
+    return x->room && !is_late && member_needs_room(p, am, x) && !pass_is_forced(p, n) &&
+           (p->now < am->m.step_time + REST_TIME || f->is_evaluated || !is_up(n) ||
+            am->volumes.busy || pass_is_being_vacated(p, &n->id));
 }
 
 /* Returns whether a member is still to be placed, or to get its verdict. A handover lasts until the

@@ -4,9 +4,7 @@
 #include <errno.h>
 
 #include "sched/place/room.h"
-#include "sched/reconcile/reconcile.h"
 #include "sched/rules/csi_claims.h"
-#include "server/apply/fsm_namespace.h"
 #include "server/apply/volume_rules.h"
 #include "server/controllers/moves/limits.h"
 
@@ -30,34 +28,6 @@ bool member_starts_first(const struct move_pass *p, const struct active_move *am
 
 /* --- what the reconciler would request --- */
 
-/* During an update, only the reconciler knows which version a replacement gets. It is asked what it
- * would do if all moving allocations of the job had to leave now. */
-static void read_requests(struct move_pass *p, struct job *j, struct job_facts *f)
-{
-    static struct desired_transition leave = {.migrate = 1};
-    const struct evaluation e = {.ns = j->ns, .job_id = j->id, .triggered_by = TRIGGER_NODE_DRAIN};
-    struct reconcile_input in = {p->snap, &e,     j,         (uint8_t)snap_entry_version(p->snap),
-                                 p->now,  {1, 1}, p->cancel, fsm_check_old_version};
-    struct reconcile_result *result;
-    f->has_requests = true;
-    if (!pass_check(p, reconcile_read_job(p->a, &in)))
-        return;
-    struct allocation **allocs = (struct allocation **)in.allocs.items;
-    for (size_t i = 0; i < in.allocs.n; i++) {
-        if (alloc_terminal(allocs[i]) || !map_get(&p->owners, uuid_key(&allocs[i]->id)))
-            continue;
-        if (!(allocs[i] = pass_require(p, arena_memdup(p->a, allocs[i], sizeof(**allocs)))))
-            return;
-        allocs[i]->desired_transition = &leave;
-    }
-    p->out->visited += in.allocs.n;
-    if (reconcile(p->a, &in, NULL, &result) < 0)
-        return; /* The job's evaluations fail too, and they report why. */
-    for (struct place_request *q = result->place; q < result->place + result->n_place; q++)
-        if (!q->canary)
-            pass_check(p, map_put(&f->requests, str_of(q->name), q, NULL));
-}
-
 static struct place_request request_of(const struct member *x, struct job *version,
                                        struct task_group *g, bool stops)
 {
@@ -76,13 +46,12 @@ static struct place_request request_of(const struct member *x, struct job *versi
 static bool describe_member(struct move_pass *p, const struct active_move *am,
                             const struct member *x, struct room_member *ret)
 {
-    struct job_facts *f = member_is_service(x) ? job_facts_of(p, x->job) : NULL;
-    if (f && !f->has_requests && !(f->has_one_version && (x->job->stable || !x->job->version)))
-        read_requests(p, x->job, f);
-    const struct place_request *q = f ? map_get(&f->requests, str_of(x->instance->name)) : NULL;
+    /* During an update, only the reconciler knows which version a replacement gets. */
+    const bool is_plain =
+        !member_is_service(x) || (x->alloc && alloc_is_canary(x->alloc)) ||
+        (job_facts_of(p, x->job)->has_one_version && (x->job->stable || !x->job->version));
+    const struct place_request *q = is_plain ? NULL : member_request(p, x);
     const bool stops = !member_starts_first(p, am, x);
-    if (x->alloc && alloc_is_canary(x->alloc))
-        q = NULL;
     struct task_group *g = q ? q->group : job_find_group(x->job, x->instance->task_group);
     *ret = (struct room_member){x->job, request_of(x, q ? q->job : NULL, g, stops)};
     if (q && q->fallback) {
@@ -93,14 +62,23 @@ static bool describe_member(struct move_pass *p, const struct active_move *am,
     return g;
 }
 
+/* A renewal has to end every difference, or the move would renew its reservations in each pass. */
+static bool has_version(const struct reservation *r, const struct room_member *wanted)
+{
+    const struct place_request *q = &wanted->request;
+    return r->job_version == (q->job ?: wanted->job)->version ||
+           (q->fallback && r->job_version == q->fallback->job->version);
+}
+
 bool target_is_reserved(struct move_pass *p, const struct active_move *am,
                         const struct node *target)
 {
     FOR_EACH_MEMBER (x, am) {
         struct room_member wanted;
         if (member_needs_room(p, am, x) && describe_member(p, am, x, &wanted) &&
-            (!x->room || x->room->modify_index < target->modify_index ||
-             x->room->job_version != (wanted.request.job ?: x->job)->version))
+            (x->room
+                 ? x->room->modify_index < target->modify_index || !has_version(x->room, &wanted)
+                 : member_is_service(x))) /* A system job may exclude the target. */
             return false;
     }
     return true;
@@ -191,8 +169,8 @@ static int choose_nodes(struct move_pass *p, const struct active_move *am, struc
             job_preempts_in(p->snap, q->members->job, (uint8_t)snap_entry_version(p->snap));
         return 0;
     }
-    const int r = volume_find_nodes(p->a, p->snap, q->volumes, list_avoided_nodes(p, am), budget,
-                                    err, &q->nodes);
+    const int r = volume_find_nodes(p->a, p->snap, q->volumes, list_avoided_nodes(p, am), p->moves,
+                                    budget, err, &q->nodes);
     for (size_t i = 1; r == 0 && i < q->nodes.n; i++)
         if (q->nodes.items[i] == planned) {
             q->nodes.items[i] = q->nodes.items[0];
@@ -278,6 +256,21 @@ const struct node *target_find(struct move_pass *p, struct active_move *am, cons
             q.members[i].placed && alloc_takes_others_resources(q.members[i].placed);
     }
     return answer.node;
+}
+
+bool target_find_way_back(struct move_pass *p, struct active_move *am)
+{
+    bool any = false;
+    FOR_EACH_MEMBER (x, am) {
+        struct allocation *again =
+            x->has_way_back && member_was_stopped(x) && member_needs_room(p, am, x)
+                ? pass_require(p, arena_memdup(p->a, x->alloc, sizeof(*again)))
+                : NULL;
+        if (again)
+            uuid_from_seed(p->seed, &again->id);
+        any |= (x->found = again) != NULL;
+    }
+    return any;
 }
 
 void target_reserve(struct move_pass *p, struct active_move *am)

@@ -10,6 +10,9 @@
  * none, or sets `is_deferred` if the pass has no time left. */
 const struct node *target_find(struct move_pass *p, struct active_move *am,
                                const struct node *only);
+/* The placer may refuse the source while allocations are stopping there. This answers with the room
+ * that the move has held for its way back, and returns whether there is any. */
+bool target_find_way_back(struct move_pass *p, struct active_move *am);
 /* Returns whether each member that needs room has a reservation, and whether its job and the node
  * are as they were when that was made. */
 bool target_is_reserved(struct move_pass *p, const struct active_move *am,
