@@ -83,11 +83,44 @@ static void nothing_is_proposed_behind_a_restore(void **state)
     venv_free(&v);
 }
 
+static bool has_passed;
+
+/* Only the first pass has a result. */
+static int add_evaluation_once(void *f, struct arena *a, const struct snap *snap, nsec_t now,
+                               uint64_t seed[2], struct controller_result *ret)
+{
+    const bool is_first = !has_passed;
+    has_passed = true;
+    return is_first ? add_evaluation(f, a, snap, now, seed, ret) : 0;
+}
+
+static void the_result_of_a_pass_that_spans_a_stop_is_dropped(void **state)
+{
+    static const struct controller_ops ops = {is_relevant, add_evaluation_once};
+    struct fx *f = *state;
+    struct venv v;
+    venv_init(&v, 1, NOW, f->st, 0);
+    struct controller *ctl = controller_new(&v.env, f->st, &ops, f);
+    controller_start(ctl);
+    while (!v.works)
+        assert_true(venv_step(&v));
+    controller_stop(ctl);
+    controller_start(ctl);
+    venv_run(&v, NOW + NSEC_MIN);
+    assert_true(has_passed);
+    assert_int_equal(snap_count(fx_snap(f), TABLE_EVALS), 0);
+    controller_stop(ctl);
+    controller_free(ctl, on_freed, NULL);
+    venv_free(&v);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_pause_grows_with_the_objects_that_a_pass_has_read),
         cmocka_unit_test_setup_teardown(nothing_is_proposed_behind_a_restore, fx_setup,
+                                        fx_teardown),
+        cmocka_unit_test_setup_teardown(the_result_of_a_pass_that_spans_a_stop_is_dropped, fx_setup,
                                         fx_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,6 +3,8 @@
 #include "tests/unit/server/move_cluster.h"
 
 #define DB MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "")
+#define PER_ALLOC MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "per_alloc = true")
+#define IDLE_TASK "task \"idle\" {\ndriver = \"exec\"\nconfig { command = \"x\" }\n}\n"
 #define DISTINCT "constraint { distinct_hosts = true }\n"
 
 static void start_db(const char *in_group, int memory)
@@ -232,6 +234,22 @@ static void a_volume_stays_beside_one_that_cannot_leave(void **state)
     }
 }
 
+static void a_volume_with_a_conflict_stays(void **state)
+{
+    start_db("", 10);
+    add_mover_node(2);
+    struct command *c = fx_command(cluster.f, CMD_VOLUME);
+    c->volume.op = VOLUME_OP_FOUND;
+    c->volume.object =
+        model_copy(&volume_schema, cluster.f->a,
+                   state_get_volume(fx_snap(cluster.f), (struct uuid[]){fx_id('v', 1)}));
+    c->volume.object->conflict = "node-3 has a newer copy";
+    apply(c);
+    DRAIN(1, 0);
+    assert_kept("db", "1", MOVE_WAIT_VOLUME);
+    assert_string_equal(move_of("db")->reason, "node-3 has a newer copy");
+}
+
 static void a_volume_is_not_judged_by_an_earlier_run_of_its_job(void **state)
 {
     add_volume("kept", 1);
@@ -277,6 +295,34 @@ static void a_reservation_keeps_others_out_for_hours_and_under_a_new_leader(void
     assert_true(!*nodes_of("memory") && !*nodes_of("port"));
     end_transfer();
     assert_string_equal(nodes_of("db"), "2");
+    assert_int_equal(count_reservations(), 0);
+}
+
+static void a_system_job_that_excludes_the_target_causes_no_renewals(void **state)
+{
+    start_on_shared_volume(SYSTEM, "", 10);
+    add_mover_node(2);
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    assert_int_equal(move_of("app")->step, MOVE_COPYING);
+    submit("other", SYSTEM ON_NODE(1), MOUNT("both"), 10);
+    const uint64_t settled = snap_index(fx_snap(cluster.f));
+    run_for(30);
+    assert_int_equal(snap_index(fx_snap(cluster.f)), settled);
+}
+
+static void an_instance_that_is_scaled_away_during_a_copy_keeps_no_room(void **state)
+{
+    add_volume("db[0]", 1);
+    add_mover_node(3);
+    add_volume("db[1]", 3);
+    start("db", "", "count = 2\n" PER_ALLOC, 600);
+    add_mover_node(2);
+    faults.transfers_hang = true;
+    DRAIN(3, 0);
+    assert_int_equal(count_reservations(), 1);
+    submit("db", "", "count = 1\n" PER_ALLOC "}\ngroup \"huge\" {\n" ON_NODE(9) IDLE_TASK, 600);
+    run_for(30);
     assert_int_equal(count_reservations(), 0);
 }
 
@@ -477,6 +523,19 @@ static void the_source_of_a_transfer_is_not_collected(void **state)
     assert_non_null(state_get_node(fx_snap(cluster.f), (struct uuid[]){fx_id('n', 1)}));
 }
 
+static void a_volume_keeps_its_claim_when_its_target_is_purged(void **state)
+{
+    add_volume("db", 1);
+    start("db", "", MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "sticky = true"), 10);
+    add_mover_node(2);
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    struct command *c = fx_command(cluster.f, CMD_NODE_PURGE);
+    c->node_purge.id = fx_id('n', 2);
+    apply(c);
+    assert_int_equal(snap_count(fx_snap(cluster.f), TABLE_VOLUME_CLAIMS), 1);
+}
+
 static void a_failed_handover_is_tried_on_another_node(void **state)
 {
     start("web", "",
@@ -525,8 +584,11 @@ int main(void)
         MOVE_TEST(a_shared_volume_stays_for_the_service_that_is_pinned),
         MOVE_TEST(a_service_stays_for_one_that_it_shares_no_volume_with_directly),
         MOVE_TEST(a_volume_stays_beside_one_that_cannot_leave),
+        MOVE_TEST(a_volume_with_a_conflict_stays),
         MOVE_TEST(a_volume_is_not_judged_by_an_earlier_run_of_its_job),
         MOVE_TEST(a_reservation_keeps_others_out_for_hours_and_under_a_new_leader),
+        MOVE_TEST(a_system_job_that_excludes_the_target_causes_no_renewals),
+        MOVE_TEST(an_instance_that_is_scaled_away_during_a_copy_keeps_no_room),
         MOVE_TEST(two_drains_do_not_take_the_same_port),
         MOVE_TEST(a_reservation_expires_if_the_scheduler_does_not_use_it),
         MOVE_TEST(a_moving_service_keeps_its_share_of_a_quota),
@@ -541,6 +603,7 @@ int main(void)
         MOVE_TEST(a_move_turns_back_for_a_job_that_is_purged_and_run_again),
         MOVE_TEST(a_service_is_not_bound_to_a_node_that_has_lost_its_volume),
         MOVE_TEST(the_source_of_a_transfer_is_not_collected),
+        MOVE_TEST(a_volume_keeps_its_claim_when_its_target_is_purged),
         MOVE_TEST(a_failed_handover_is_tried_on_another_node),
         MOVE_TEST(a_transfer_that_began_without_records_of_moves_is_finished),
     };
