@@ -133,8 +133,9 @@ static bool needs_operator(const struct volume_data *d, const struct volume_copy
     return count_copies(d) > 1;
 }
 
-static void register_copy(struct world *w, const struct volume_data *d, const struct host *h)
+static void register_copy(struct world *w, struct volume_data *d, const struct host *h)
 {
+    d->was_chosen = true;
     struct rpc_call *call = world_call("HostVolume.Register");
     struct volume *v = model_new(&volume_schema, call->arena);
     ((struct volume_write_args *)call->args)->volume = v;
@@ -151,7 +152,7 @@ bool data_resolve_conflicts(struct world *w)
 {
     cleanup_snap struct snap *snap = state_pin(w->v.state);
     bool has_acted = false;
-    OBJS_FOR (const struct volume_data, d, host_facts.volumes) {
+    OBJS_FOR (struct volume_data, d, host_facts.volumes) {
         const struct volume *v = state_get_volume(snap, &d->definition->id);
         size_t host = 0;
         while (host < HOSTS && !has_newest(d, host))

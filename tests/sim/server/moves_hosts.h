@@ -25,6 +25,7 @@ struct volume_data {
     bool is_doomed;     /* A user's request to delete the volume may have reached the log. */
     bool is_deleted;    /* A user has given up the data, so no rule protects them. */
     bool is_ambiguous;  /* It had several copies at the last restore, and still has. */
+    bool was_chosen;    /* The operator has chosen one of its copies. */
     nsec_t orphaned_at; /* The servers last lacked the node of one of its copies at this time. */
 };
 

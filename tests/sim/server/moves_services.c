@@ -141,6 +141,10 @@ void moves_check_volumes_together(struct world *w, const struct imap *serving)
     for (size_t i = 0; i < serving->n; i++) {
         const struct job *j = state_get_job(snap, "default", serving->items[i].key);
         bool has_home = !j || job_find_group(j, "g")->volumes.n < 2;
+        /* The operator chooses the newest copy of each volume, wherever the others are. */
+        OBJS_FOR (const struct volume_data, d, host_facts.volumes)
+            has_home = has_home || (d->was_chosen && omap_get(&job_find_group(j, "g")->volumes,
+                                                              d->definition->name));
         for (size_t k = 0; k < HOSTS && !has_home; k++)
             has_home = has_volumes(&w->hosts[k], j, j->id, false);
         if (!has_home)
