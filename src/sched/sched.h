@@ -20,6 +20,7 @@
 #include "model/eval.h"
 #include "model/quota.h"
 #include "model/launch.h"
+#include "model/lists.h"
 #include "model/preemption.h"
 #include "state/instances.h"
 

@@ -640,14 +640,3 @@ size_t ledger_claims(const struct ledger *l)
 {
     return l->claims.n;
 }
-
-bool ledger_usage(const struct ledger *l, const struct uuid *node_id, struct capacity *ret_cap,
-                  struct capacity *ret_used)
-{
-    uint32_t i = ledger_slot(l, node_id);
-    if (i == SLOT_NONE)
-        return false;
-    *ret_cap = (struct capacity){l->cap_cpu[i], l->cap_mem[i], l->cap_disk[i]};
-    *ret_used = (struct capacity){l->used_cpu[i], l->used_mem[i], l->used_disk[i]};
-    return true;
-}

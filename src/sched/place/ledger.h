@@ -58,7 +58,3 @@ void ledger_release(struct ledger *l, const struct uuid *alloc_id);
 /* All claimed stops of a job: what is left of an evaluation that came to nothing. -ENOMEM. */
 int ledger_release_stops(struct ledger *l, const char *ns, const char *job_id);
 size_t ledger_claims(const struct ledger *l);
-
-/* For tests and metrics; false when the node is unknown. */
-bool ledger_usage(const struct ledger *l, const struct uuid *node_id, struct capacity *ret_cap,
-                  struct capacity *ret_used);

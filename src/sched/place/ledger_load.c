@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "model/lists.h"
 #include "sched/place/ledger_impl.h"
 
 static int oldest_node_first(const void *left, const void *right)
 {
     const struct node *a = *(void *const *)left, *b = *(void *const *)right;
-    return (a->create_index > b->create_index) - (a->create_index < b->create_index);
+    return COMPARE(a->create_index, b->create_index);
 }
 
 /* Of two equal nodes, the placer takes the one that its ledger has got first. All ledgers get them
@@ -16,8 +17,7 @@ int ledger_load(struct ledger *l, const struct snap *snap)
     struct state_iter it;
     state_iter_all(&it, l->snap = snap, TABLE_NODES);
     int e = a ? state_collect(&it, a, &nodes) : -ENOMEM;
-    if (nodes.n)
-        qsort(nodes.items, nodes.n, sizeof(*nodes.items), oldest_node_first);
+    objs_sort(nodes, oldest_node_first);
     OBJS_FOR (const struct node, n, nodes)
         e = e ?: ledger_node(l, &n->id, n);
     state_iter_all(&it, snap, TABLE_ALLOCS);

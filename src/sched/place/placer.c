@@ -344,8 +344,7 @@ static struct allocation *build(struct call *c, const struct place_request *q,
 static int add_stop(struct call *c, const struct allocation *x, enum stop_reason why)
 {
     const struct stop_request s = {x, why, -1};
-    void *copy = arena_memdup(c->a, &s, sizeof(s));
-    return !copy || claim_stop(c, x) < 0 ? -ENOMEM : objs_add(c->a, &c->out->stops, copy);
+    return claim_stop(c, x) ?: objs_add_copy(c->a, &c->out->stops, &s, sizeof(s));
 }
 
 static int add_failed(struct call *c, const char *group, struct alloc_metric *m)

@@ -105,8 +105,7 @@ static int spare_on_node(struct node_placements *on)
 static int compare_placed(const void *left, const void *right)
 {
     const struct preempting_alloc *a = left, *b = right;
-    return a->slot != b->slot ? (a->slot < b->slot ? -1 : 1)
-                              : (a->position > b->position) - (a->position < b->position);
+    return COMPARE(a->slot, b->slot) ?: COMPARE(a->position, b->position);
 }
 
 int preemption_spare_victims(struct preemption *p)

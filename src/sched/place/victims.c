@@ -73,9 +73,7 @@ static int compare_candidates(const void *left, const void *right)
         return a->misfit < b->misfit ? -1 : 1;
     if (x->is_serving != y->is_serving)
         return x->is_serving - y->is_serving;
-    if (x->create_index != y->create_index)
-        return x->create_index > y->create_index ? -1 : 1;
-    return uuid_cmp(&x->id, &y->id);
+    return COMPARE(y->create_index, x->create_index) ?: uuid_cmp(&x->id, &y->id);
 }
 
 /* Judges each candidate as if all before it were victims. Returns whether any judgement is bad. */

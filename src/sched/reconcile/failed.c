@@ -82,9 +82,7 @@ static void replace_one(struct reconciler *r, struct group_state *s, const struc
 static int by_time(const void *pa, const void *pb)
 {
     const struct later *a = pa, *b = pb;
-    if (a->at != b->at)
-        return a->at < b->at ? -1 : 1;
-    return uuid_cmp(&a->alloc->id, &b->alloc->id);
+    return COMPARE(a->at, b->at) ?: uuid_cmp(&a->alloc->id, &b->alloc->id);
 }
 
 /* Failed allocations due within five seconds share one evaluation. */

@@ -25,14 +25,9 @@ struct hosts {
 
 static int by_host(const void *pa, const void *pb)
 {
-    const struct allocation *a = *(const struct allocation *const *)pa,
-                            *b = *(const struct allocation *const *)pb;
-    int d = uuid_cmp(&a->node_id, &b->node_id);
-    if (d == 0)
-        d = alloc_terminal(a) - alloc_terminal(b);
-    if (d == 0)
-        d = (a->create_index < b->create_index) - (a->create_index > b->create_index);
-    return d ? d : uuid_cmp(&a->id, &b->id);
+    const struct allocation *a = *(void *const *)pa, *b = *(void *const *)pb;
+    const int order = uuid_cmp(&a->node_id, &b->node_id) ?: alloc_terminal(a) - alloc_terminal(b);
+    return order ?: COMPARE(b->create_index, a->create_index) ?: uuid_cmp(&a->id, &b->id);
 }
 
 /* Both lists are in the order of node ids. */

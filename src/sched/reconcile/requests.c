@@ -20,12 +20,9 @@ size_t group_index(struct reconciler *r, const char *name, size_t hint)
 
 static int by_index(const void *pa, const void *pb)
 {
-    const struct allocation *a = *(const struct allocation *const *)pa,
-                            *b = *(const struct allocation *const *)pb;
-    int64_t ia = alloc_name_index(a->name), ib = alloc_name_index(b->name);
-    if (ia != ib)
-        return ia < ib ? -1 : 1;
-    return uuid_cmp(&a->id, &b->id);
+    const struct allocation *a = *(void *const *)pa, *b = *(void *const *)pb;
+    const int64_t ia = alloc_name_index(a->name), ib = alloc_name_index(b->name);
+    return COMPARE(ia, ib) ?: uuid_cmp(&a->id, &b->id);
 }
 
 void alloc_list_sort(struct alloc_list *l)

@@ -13,11 +13,7 @@ struct ranked {
 static int by_rank(const void *left, const void *right)
 {
     const struct ranked *a = left, *b = right;
-    if (a->rank != b->rank)
-        return a->rank - b->rank;
-    if (a->index != b->index)
-        return a->index > b->index ? -1 : 1;
-    return uuid_cmp(&b->alloc->id, &a->alloc->id);
+    return a->rank - b->rank ?: COMPARE(b->index, a->index) ?: uuid_cmp(&b->alloc->id, &a->alloc->id);
 }
 
 /* A version of a batch job runs exactly the indexes below its count. */

@@ -100,24 +100,19 @@ static struct str key_of(const struct reconciler *r, const struct task_group *g,
 static void index_vacancies(struct reconciler *r, const struct task_group *g,
                             struct alloc_list *allocs, struct map *ret)
 {
-    struct objs lists = {0};
     alloc_list_sort_by_standing(r, allocs, 0);
     OBJS_FOR (const struct allocation, x, *allocs) {
         const struct vacancy v = {.alloc = x, .node = node_of(r, x)};
         const struct str key = key_of(r, g, x->name, &x->node_id);
-        struct vacancy_list *l = map_get(ret, key);
-        if (!v.node || !x->resources)
-            continue;
-        if (!l) {
-            if (!(l = check_oom(r, arena_new_of(r->a, struct vacancy_list))))
-                return;
-            add_entry(r, ret, key, l);
-            add_object(r, &lists, l);
-        }
-        array_push(r, l->items, l->n, l->cap, v);
+        struct vacancy_list *l = v.node && x->resources
+                                     ? check_oom(r, map_get_or_create_str(ret, key, sizeof(*l)))
+                                     : NULL;
+        if (l)
+            array_push(r, l->items, l->n, l->cap, v);
     }
-    OBJS_FOR (struct vacancy_list, l, lists)
-        add_merged_vacancies(r, l);
+    struct map_slot *slot;
+    for (size_t i = 0; (slot = map_next(ret, &i));)
+        add_merged_vacancies(r, slot->value);
 }
 
 static void offer_to(const struct reconciler *r, const struct task_group *g,
@@ -138,15 +133,15 @@ static void offer_to(const struct reconciler *r, const struct task_group *g,
 void offer_vacancies(struct reconciler *r, const struct task_group *g, struct alloc_list *allocs,
                      struct vacancy_terms terms)
 {
-    cleanup_map struct map places = {0};
-    if (!allocs->n || terms.most <= 0)
+    struct map places = {0};
+    if (!allocs->n || terms.most <= 0 ||
+        !budget_step(&r->budget, r->n_destructive + r->out->n_place))
         return;
     struct vacancy_terms *shared = check_oom(r, arena_memdup(r->a, &terms, sizeof(terms)));
     index_vacancies(r, g, allocs, &places);
-    if (!budget_step(&r->budget, r->n_destructive + r->out->n_place))
-        return;
     for (size_t i = 0; i < r->n_destructive; i++)
         offer_to(r, g, &places, shared, &r->destructive[i]);
     for (size_t i = 0; i < r->out->n_place; i++)
         offer_to(r, g, &places, shared, &r->out->place[i]);
+    map_free_with_values(&places);
 }

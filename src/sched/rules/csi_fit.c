@@ -65,10 +65,9 @@ enum csi_misfit_kind csi_check_node(const struct csi_volume *v, const struct nod
 
 static int compare_volumes(const void *pa, const void *pb)
 {
-    const struct csi_claim *a = *(const struct csi_claim *const *)pa,
-                           *b = *(const struct csi_claim *const *)pb;
-    const int order = strcmp(nonull(a->volume_id), nonull(b->volume_id));
-    return order ? order : strcmp(nonull(a->ns), nonull(b->ns));
+    const struct csi_claim *a = *(void *const *)pa, *b = *(void *const *)pb;
+    return strcmp(nonull(a->volume_id), nonull(b->volume_id))
+               ?: strcmp(nonull(a->ns), nonull(b->ns));
 }
 
 bool csi_claims_exceed(const struct csi_claim **claims, size_t n, int64_t limit)

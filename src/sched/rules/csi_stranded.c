@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sched/rules/csi_stranded.h"
+#include "sched/rules/csi_claims.h"
 
 #include <errno.h>
 

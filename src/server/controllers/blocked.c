@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/controllers/blocked.h"
 
-#include <errno.h>
 #include <stdio.h>
 
-#include "base/hash.h"
 #include "base/list.h"
 #include "base/vec.h"
+#include "model/lists.h"
 
 enum { WINDOW_MAX = 64 };
 
@@ -269,8 +268,7 @@ static int by_priority_descending(const void *pa, const void *pb)
 {
     const struct evaluation *a = (*(struct queue *const *)pa)->attempt,
                             *b = (*(struct queue *const *)pb)->attempt;
-    return a->priority != b->priority ? (a->priority < b->priority ? 1 : -1)
-                                      : uuid_cmp(&a->id, &b->id);
+    return COMPARE(b->priority, a->priority) ?: uuid_cmp(&a->id, &b->id);
 }
 
 static void wake_queue(struct blocked *b, struct queue *q,

@@ -78,41 +78,29 @@ static void end(struct collector *c, int r)
 
 /* --- deleting --- */
 
-/* Moves up to *room ids from one list to the other. */
-static void take_ids(struct uuids *from, struct uuids *to, size_t *room)
-{
-    size_t n = MIN(from->n, *room);
-    if (!n)
-        return;
-    *to = (struct uuids){from->items, n};
-    from->items += n;
-    from->n -= n;
-    *room -= n;
-}
-
-static void take_objects(struct objs *from, struct objs *to, size_t *room)
-{
-    const size_t n = MIN(from->n, *room);
-    if (!n)
-        return;
-    *to = (struct objs){from->items, n};
-    *from = (struct objs){from->items + n, from->n - n};
-    *room -= n;
-}
+/* Moves as many items from one list to the other as there is room for. */
+#define TAKE(from, to, room)                                                                       \
+    do {                                                                                           \
+        (to) = (from);                                                                             \
+        (to).n = MIN((from).n, (room));                                                            \
+        (from).items = (to).n ? (from).items + (to).n : (from).items;                              \
+        (from).n -= (to).n;                                                                        \
+        (room) -= (to).n;                                                                          \
+    } while (0)
 
 static size_t take_piece(struct garbage *g, struct command *c)
 {
     size_t room = PIECE;
-    take_objects(&g->jobs, &c->reap.jobs, &room);
-    take_objects(&g->instances, &c->reap.instances, &room);
-    take_objects(&g->kept_disks, &c->reap.kept_disks, &room);
-    take_ids(&g->orphans, &c->reap.orphans, &room);
-    take_ids(&g->allocs, &c->reap.allocs, &room);
-    take_ids(&g->evals, &c->reap.evals, &room);
-    take_ids(&g->deployments, &c->reap.deployments, &room);
-    take_ids(&g->nodes, &c->reap.nodes, &room);
-    take_ids(&g->tokens, &c->reap.tokens, &room);
-    take_ids(&g->one_time_tokens, &c->reap.one_time_tokens, &room);
+    TAKE(g->jobs, c->reap.jobs, room);
+    TAKE(g->instances, c->reap.instances, room);
+    TAKE(g->kept_disks, c->reap.kept_disks, room);
+    TAKE(g->orphans, c->reap.orphans, room);
+    TAKE(g->allocs, c->reap.allocs, room);
+    TAKE(g->evals, c->reap.evals, room);
+    TAKE(g->deployments, c->reap.deployments, room);
+    TAKE(g->nodes, c->reap.nodes, room);
+    TAKE(g->tokens, c->reap.tokens, room);
+    TAKE(g->one_time_tokens, c->reap.one_time_tokens, room);
     return PIECE - room;
 }
 
@@ -122,10 +110,8 @@ static size_t take_cause_records(struct objs *left, struct command *c)
     size_t n = 0;
     for (size_t bytes = 0; n < left->n && bytes < BYTES_MAX; n++)
         bytes += model_encoded_size(&cause_record_schema, left->items[n]);
-    c->reap.cause_records = (struct objs){left->items, n};
-    if (n)
-        *left = (struct objs){left->items + n, left->n - n};
-    return n;
+    TAKE(*left, c->reap.cause_records, n);
+    return c->reap.cause_records.n;
 }
 
 /* Proposes the next piece after the search and after each piece, until none is left or `r` is an

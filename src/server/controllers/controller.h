@@ -7,6 +7,7 @@
  * server/leader.c creates, starts and stops the controllers, on the event loop. */
 #pragma once
 #include "model/alloc.h"
+#include "model/lists.h"
 #include "server/controllers/env.h"
 
 struct controller;

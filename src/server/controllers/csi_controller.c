@@ -4,8 +4,6 @@
  * results. A new leader therefore has nothing to resume. */
 #include "server/controllers/controller.h"
 
-#include <errno.h>
-
 #include "sched/rules/csi_claims.h"
 #include "sched/place/volumes.h"
 
@@ -179,11 +177,8 @@ static void advance_claim(struct pass *p, const struct csi_claim *c)
 
 static int oldest_first(const void *pa, const void *pb)
 {
-    const struct csi_claim *a = *(const struct csi_claim *const *)pa,
-                           *b = *(const struct csi_claim *const *)pb;
-    if (a->create_index != b->create_index)
-        return a->create_index < b->create_index ? -1 : 1;
-    return uuid_cmp(&a->id, &b->id);
+    const struct csi_claim *a = *(void *const *)pa, *b = *(void *const *)pb;
+    return COMPARE(a->create_index, b->create_index) ?: uuid_cmp(&a->id, &b->id);
 }
 
 static int reconcile_claims(void *ctx unused_arg, struct arena *a, const struct snap *snap,
@@ -203,7 +198,7 @@ static int reconcile_claims(void *ctx unused_arg, struct arena *a, const struct 
         ret->next = now + NSEC_SEC;
         return 0;
     }
-    qsort(claims.items, claims.n, sizeof(void *), oldest_first);
+    objs_sort(claims, oldest_first);
     OBJS_FOR (const struct csi_claim, c, claims)
         if (p.draft.changed.n < CHANGES_MAX && !map_get(&p.draft.changed, uuid_key(&c->id)))
             advance_claim(&p, c);

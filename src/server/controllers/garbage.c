@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/controllers/garbage.h"
 
-#include <errno.h>
-
-#include "base/hash.h"
 #include "base/vec.h"
 #include "model/deployment.h"
 #include "model/migration.h"
@@ -190,16 +187,11 @@ static int collect_job(struct walk *w, const struct job *j, nsec_t changed)
     struct state_iter it;
     const struct allocation *x;
     const struct evaluation *e;
-    int r = 0;
-    if (w->times) {
-        r = record_age(w, changed, job_bytes(w, j), NULL);
-    } else {
-        struct job_ref *ref = arena_new_of(w->a, struct job_ref);
-        if (!ref || objs_add(w->a, &w->out->jobs, ref) < 0)
-            return -ENOMEM;
-        *ref = (struct job_ref){arena_strdup(w->a, j->ns), arena_strdup(w->a, j->id)};
-        r = ref->ns && ref->id ? 0 : -ENOMEM;
-    }
+    struct job_ref ref = {j->ns, j->id};
+    int r = w->times ? record_age(w, changed, job_bytes(w, j), NULL)
+            : (ref.ns = arena_strdup(w->a, ref.ns)) && (ref.id = arena_strdup(w->a, ref.id))
+                ? objs_add_copy(w->a, &w->out->jobs, &ref, sizeof(ref))
+                : -ENOMEM;
     state_allocs_by_job(&it, w->snap, j->ns, j->id);
     while (r == 0 && (x = state_next(&it)))
         r = collect_alloc(w, &w->out->orphans, x, changed);
@@ -296,8 +288,7 @@ static int walk_jobs(struct walk *w)
 
 static int by_time(const void *pa, const void *pb)
 {
-    nsec_t a = ((const struct ended *)pa)->changed, b = ((const struct ended *)pb)->changed;
-    return (a > b) - (a < b);
+    return COMPARE(((const struct ended *)pa)->changed, ((const struct ended *)pb)->changed);
 }
 
 /* Returns the cutoff that keeps the newest `max` objects. The objects that ended last are kept even

@@ -147,12 +147,9 @@ static struct beat *get_beat(struct heartbeat *h, const struct uuid *id)
     struct beat *b = map_get(&h->beats, uuid_key(id));
     if (b)
         return b;
-    if (!(b = calloc(1, sizeof(*b))))
+    if (!(b = map_get_or_create_str(&h->beats, uuid_key(id), sizeof(*b))))
         abort();
-    b->id = *id;
-    b->down = true; /* until its caller says otherwise */
-    if (map_put(&h->beats, uuid_key(&b->id), b, NULL) < 0)
-        abort();
+    *b = (struct beat){*id, .down = true}; /* until its caller says otherwise */
     return b;
 }
 

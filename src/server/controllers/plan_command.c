@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A run's answer as plan entries: stops first, the evaluation's end and what follows from it with
  * the last. */
-#include <errno.h>
-
 #include "model/deployment.h"
 #include "model/resize.h"
 #include "server/apply/command.h"
@@ -27,17 +25,14 @@ struct evaluation *add_eval_with_status(struct arena *a, struct command *c,
 
 static int add_stop(struct eval_run *r, struct command *c, const struct stop_request *q)
 {
-    struct stop_record *s = arena_new_of(r->arena, struct stop_record);
-    if (!s)
-        return -ENOMEM;
-    *s = (struct stop_record){.id = q->alloc->id,
-                              .client_status = q->client_status,
-                              .needs_reservation = q->needs_reservation};
+    struct stop_record s = {.id = q->alloc->id,
+                            .client_status = q->client_status,
+                            .needs_reservation = q->needs_reservation};
     if (r->s->env->command_version >= INSTANCE_FORMAT)
-        s->reason = q->reason;
+        s.reason = q->reason;
     else
-        s->description = stop_reason_text(q->reason);
-    return objs_add(r->arena, &c->plan.stops, s);
+        s.description = stop_reason_text(q->reason);
+    return objs_add_copy(r->arena, &c->plan.stops, &s, sizeof(s));
 }
 
 static size_t n_untold(const struct eval_run *r)
@@ -95,10 +90,9 @@ static int add_placed(struct eval_run *r, struct command *c)
 static int add_marks(struct eval_run *r, struct command *c)
 {
     for (size_t i = 0; i < r->todo->n_marks; i++) {
-        struct mark_record *m = arena_new_of(r->arena, struct mark_record);
-        if (!m || objs_add(r->arena, &c->plan.marks, m) < 0)
+        const struct mark_record m = {r->todo->marks[i].alloc->id, r->todo->marks[i].eval_id};
+        if (objs_add_copy(r->arena, &c->plan.marks, &m, sizeof(m)) < 0)
             return -ENOMEM;
-        *m = (struct mark_record){r->todo->marks[i].alloc->id, r->todo->marks[i].eval_id};
     }
     return 0;
 }

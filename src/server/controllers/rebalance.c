@@ -56,12 +56,6 @@ int rebalance_add_moves(struct arena *a, struct command *c, struct objs moves, b
     return 0;
 }
 
-static int add_copy(struct planner *p, struct objs *list, const void *object, size_t size)
-{
-    void *copy = arena_memdup(p->a, object, size);
-    return copy ? objs_add(p->a, list, copy) : -ENOMEM;
-}
-
 printf_like(3, 4) static int add_note(struct planner *p, const struct job *j, const char *format,
                                       ...)
 {
@@ -69,7 +63,7 @@ printf_like(3, 4) static int add_note(struct planner *p, const struct job *j, co
     va_start(ap, format);
     const struct rebalance_note note = {j->ns, j->id, arena_vprintf(p->a, format, ap)};
     va_end(ap);
-    return note.text ? add_copy(p, &p->out->notes, &note, sizeof(note)) : -ENOMEM;
+    return note.text ? objs_add_copy(p->a, &p->out->notes, &note, sizeof(note)) : -ENOMEM;
 }
 
 static int add_move(struct planner *p, const struct allocation *x, const struct uuid *to,
@@ -79,7 +73,7 @@ static int add_move(struct planner *p, const struct allocation *x, const struct 
     const struct rebalance_move m = {x->id,           x->node_id, *to,          x->ns,
                                      x->job_id,       x->name,    x->node_name, n ? n->name : NULL,
                                      (int32_t)reason, order};
-    return add_copy(p, &p->out->moves, &m, sizeof(m));
+    return objs_add_copy(p->a, &p->out->moves, &m, sizeof(m));
 }
 
 /* --- what may move --- */
@@ -89,8 +83,8 @@ static int compare_movers(const void *left, const void *right)
 {
     const struct allocation *a = (*(struct mover *const *)left)->original,
                             *b = (*(struct mover *const *)right)->original;
-    return a->create_index != b->create_index ? (a->create_index < b->create_index ? 1 : -1)
-                                              : strverscmp(nonull(b->name), nonull(a->name));
+    return COMPARE(b->create_index, a->create_index)
+               ?: strverscmp(nonull(b->name), nonull(a->name));
 }
 
 /* Returns why this allocation keeps its group from being moved, or NULL. */
@@ -133,15 +127,15 @@ static int add_group(struct planner *p, const struct job *j, struct task_group *
             continue;
         obstacle = obstacle ? obstacle : find_obstacle(p, g, x, n);
         const struct mover m = {x, x, REBALANCE_NO_REASON};
-        if (add_copy(p, &group.movers, &m, sizeof(m)) < 0)
+        if (objs_add_copy(p->a, &group.movers, &m, sizeof(m)) < 0)
             return -ENOMEM;
     }
     if (!group.movers.n)
         return 0;
     if (obstacle || has_failed)
         return add_note(p, j, "group \"%s\" has %s", g->name, obstacle ?: UNHEALTHY_MEMBER);
-    qsort(group.movers.items, group.movers.n, sizeof(void *), compare_movers);
-    return add_copy(p, &p->groups, &group, sizeof(group));
+    objs_sort(group.movers, compare_movers);
+    return objs_add_copy(p->a, &p->groups, &group, sizeof(group));
 }
 
 static int add_job(struct planner *p, const struct job *j)
@@ -246,7 +240,7 @@ static int report_group(struct planner *p, const struct movable_group *g)
 static int compare_moves(const void *left, const void *right)
 {
     const struct rebalance_move *a = *(void *const *)left, *b = *(void *const *)right;
-    return (a->order > b->order) - (a->order < b->order);
+    return COMPARE(a->order, b->order);
 }
 
 int rebalance_plan(struct arena *a, const struct rebalance_input *in, struct rebalance_plan *out)
@@ -257,8 +251,7 @@ int rebalance_plan(struct arena *a, const struct rebalance_input *in, struct reb
         r = move_until_stable(&p);
     for (size_t i = 0; r == 0 && i < p.groups.n; i++)
         r = report_group(&p, p.groups.items[i]);
-    if (out->moves.n)
-        qsort(out->moves.items, out->moves.n, sizeof(void *), compare_moves);
+    objs_sort(out->moves, compare_moves);
     return r;
 }
 

@@ -8,8 +8,6 @@
  *   - A slot expires after healthy_deadline, whatever has happened to its node. */
 #include "server/controllers/controller.h"
 
-#include <errno.h>
-
 #include "state/by_group.h"
 
 #define DEFAULT_DEADLINE (5 * NSEC_MIN)
@@ -58,19 +56,10 @@ static struct group_slots find_limits(const struct snap *snap, const struct allo
     return (struct group_slots){u ? u->max_parallel : 1, MIN(deadline, DEADLINE_MAX), now};
 }
 
-/* Keeps the list ordered by the time of the request, oldest first. */
-static int enqueue_waiter(struct arena *a, struct objs *to, const struct allocation *x)
+static int oldest_request_first(const void *left, const void *right)
 {
-    int r = objs_add(a, to, (void *)(uintptr_t)x);
-    for (size_t i = to->n - 1; r == 0 && i > 0; i--) {
-        void **at = &to->items[i];
-        const struct allocation *before = at[-1], *is = at[0];
-        if (before->turn->asked <= is->turn->asked)
-            break;
-        at[0] = at[-1];
-        at[-1] = (void *)(uintptr_t)is;
-    }
-    return r;
+    const struct allocation *a = *(void *const *)left, *b = *(void *const *)right;
+    return COMPARE(a->turn->asked, b->turn->asked) ?: uuid_cmp(&a->id, &b->id);
 }
 
 static int classify_alloc(struct arena *a, struct group_slots *t, const struct allocation *x,
@@ -85,7 +74,7 @@ static int classify_alloc(struct arena *a, struct group_slots *t, const struct a
     if (!waits_for_slot(x))
         return 0;
     return has ? uuids_add(a, &t->granted, &x->id)
-               : enqueue_waiter(a, until ? &t->fresh_waiting : &t->waiting, x);
+               : objs_add(a, until ? &t->fresh_waiting : &t->waiting, (void *)x);
 }
 
 static bool has_free_slot(const struct group_slots *t, int64_t taken)
@@ -98,6 +87,8 @@ static bool has_free_slot(const struct group_slots *t, int64_t taken)
 static int grant_slots(struct arena *a, struct group_slots *t)
 {
     int r = 0;
+    objs_sort(t->fresh_waiting, oldest_request_first);
+    objs_sort(t->waiting, oldest_request_first);
     OBJS_FOR (const struct allocation, x, t->fresh_waiting)
         if (has_free_slot(t, t->busy + (int64_t)x_i))
             r = r ?: uuids_add(a, &t->granted, &x->id);

@@ -132,33 +132,21 @@ static void set_status(struct scheduling *s, const struct snap *snap, const stru
 
 /* --- what a commit means for the queues --- */
 
-struct woken {
-    struct scheduling *s;
-    const struct snap *snap;
-    struct uuid ids[256]; /* The size of a log entry is limited. */
-    size_t n;
-};
-
-static void flush_woken(struct woken *w)
-{
-    if (w->n)
-        set_status(w->s, w->snap, w->ids, w->n, EVAL_PENDING, "");
-    w->n = 0;
-}
-
 static void add_woken(void *ctx, const struct uuid *id)
 {
-    struct woken *w = ctx;
-    w->ids[w->n++] = *id;
-    if (w->n == ARRAY_LEN(w->ids))
-        flush_woken(w);
+    struct lead *l = ctx;
+    if (vec_push(&l->woken, *id) < 0)
+        rescan_later(l->owner);
 }
 
 static void wake_blocked(struct scheduling *s, const struct snap *snap)
 {
-    struct woken w = {.s = s, .snap = snap};
-    blocked_wake(s->lead->blocked, add_woken, &w);
-    flush_woken(&w);
+    const size_t most = 256; /* The size of a log entry is limited. */
+    struct lead *l = s->lead;
+    blocked_wake(l->blocked, add_woken, l);
+    for (size_t i = 0; i < l->woken.n; i += most)
+        set_status(s, snap, l->woken.items + i, MIN(l->woken.n - i, most), EVAL_PENDING, "");
+    vec_free(&l->woken);
 }
 
 static void forget_eval(struct lead *l, const struct evaluation *e)

@@ -15,7 +15,7 @@
 #include "rpc/messages_job.h"
 #include "rpc/messages_plan.h"
 #include "rpc/messages_statuses.h"
-#include "sched/rules/csi_stranded.h"
+#include "sched/rules/csi_claims.h"
 #include "server/apply/fsm_namespace.h"
 #include "server/follow.h"
 #include "server/methods/alloc_endpoint.h"

@@ -7,6 +7,7 @@
 #include "state/job_waits.h"
 #include "tests/sim/server/world.h"
 #include "state/instances.h"
+#include "tests/support/ledger_usage.h"
 
 static bool distinct(const struct task_group *g)
 {

@@ -7,7 +7,7 @@
 
 #include "base/vec.h"
 #include "placing.h"
-#include "sched/place/ledger_impl.h"
+#include "tests/support/ledger_usage.h"
 
 static void constrain(struct world *w, struct objs *to, const char *l, const char *op,
                       const char *r)

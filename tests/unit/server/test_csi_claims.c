@@ -2,7 +2,7 @@
 /* Tests the scheduling of CSI volumes and the steps of their claims. The tests play the nodes. */
 #include "base/name.h"
 #include "diagnosis/csi.h"
-#include "sched/rules/csi_stranded.h"
+#include "sched/rules/csi_claims.h"
 #include "server/controllers/controller.h"
 #include "server/controllers/moves/moves.h"
 #include "state/csi.h"

@@ -101,8 +101,7 @@ static void drop_reservation(struct move_pass *p, const struct active_move *am, 
     x->room = NULL;
 }
 
-/* Drops the reservations that the move no longer needs, and adds the IDs of the others to `kept`.
- */
+/* Drops the reservations that the move no longer needs, and adds the others to `kept`. */
 static void keep_reservations(struct move_pass *p, struct active_move *am, struct map *kept)
 {
     FOR_EACH_MEMBER (x, am) {
@@ -129,14 +128,12 @@ static void release_reservations(struct move_pass *p, const struct map *kept)
     for (const struct reservation *r; (r = state_next(&it));) {
         if (map_get(kept, uuid_key(&r->id)))
             continue;
-        struct reservation *key = pass_require(p, arena_memdup(p->a, r, sizeof(*r)));
-        if (!key)
-            return;
-        key->resources = key->previous_resources = NULL;
+        struct reservation key = *r;
+        key.resources = key.previous_resources = NULL;
         struct command *c =
-            pass_command(p, MIGRATE_NOW, model_encoded_size(&reservation_schema, key));
+            pass_command(p, MIGRATE_NOW, model_encoded_size(&reservation_schema, &key));
         if (c)
-            pass_check(p, objs_add(p->a, &c->alloc_transition.released, key));
+            pass_check(p, objs_add_copy(p->a, &c->alloc_transition.released, &key, sizeof(key)));
     }
 }
 

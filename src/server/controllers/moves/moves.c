@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/controllers/moves/moves.h"
 
-#include <errno.h>
-
 #include "model/csi.h"
 #include "sched/place/placer.h"
 #include "server/controllers/moves/effects.h"
@@ -61,14 +59,9 @@ static void find_strays(struct move_pass *p, struct map *ret)
 {
     struct state_iter it;
     state_iter_all(&it, p->snap, TABLE_VOLUMES);
-    for (const struct volume *v; (v = state_next(&it));) {
-        if (!streq(v->unfinished, VOLUME_MOVE) || map_get(&p->owners, uuid_key(&v->id)))
-            continue;
-        struct objs *list = map_get(ret, uuid_key(&v->from_node))
-                                ?: pass_require(p, arena_new_of(p->a, struct objs));
-        if (list && pass_check(p, objs_add(p->a, list, (void *)v)))
-            pass_add_id(p, ret, &v->from_node, list);
-    }
+    for (const struct volume *v; (v = state_next(&it));)
+        if (streq(v->unfinished, VOLUME_MOVE) && !map_get(&p->owners, uuid_key(&v->id)))
+            pass_check(p, objs_add_by_key(p->a, ret, uuid_key(&v->from_node), v));
 }
 
 /* A drain in a restored snapshot may have ended long ago. If it has no time left, it would stop all
@@ -240,8 +233,7 @@ static int run_pass(void *placer, struct arena *a, const struct snap *snap, nsec
     return end_pass(&p);
 }
 
-/* Forgets the move of volumes that an allocation is going to leave. Returns whether there was one.
- */
+/* Forgets the move of volumes that an allocation is going to leave. Returns whether it had one. */
 static bool split_move(struct move_pass *p, const struct active_move *own)
 {
     struct active_move *am = own->m.leaves_volumes && !uuid_is_zero(&own->m.target_id)

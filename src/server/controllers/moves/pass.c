@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/controllers/moves/pass.h"
 
-#include <errno.h>
-
 #include "model/constraint.h"
 #include "sched/sched.h"
 

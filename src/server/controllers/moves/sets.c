@@ -56,10 +56,7 @@ static void add_use(struct survey *s, const struct volume *v)
     if (alloc_name_index(v->name) < 0)
         return;
     const struct str stem = str_n(v->name, (size_t)(strrchr(v->name, '[') - v->name));
-    struct objs *list =
-        map_get(&s->by_stem, stem) ?: pass_require(p, arena_new_of(p->a, struct objs));
-    if (list)
-        pass_check(p, map_put(&s->by_stem, stem, list, NULL) ?: objs_add(p->a, list, u));
+    pass_check(p, objs_add_by_key(p->a, &s->by_stem, stem, u));
 }
 
 static struct use *find_use(const struct survey *s, const char *ns, const char *name)
@@ -124,10 +121,9 @@ static struct use *join_volumes(struct survey *s, struct use *set, const struct 
 
 static void add_user(struct survey *s, struct use *set, struct move_instance *instance)
 {
-    void *user = pass_require(
-        s->p, arena_memdup(s->p->a, &(struct user){set, instance}, sizeof(struct user)));
-    if (user && pass_require(s->p, instance))
-        pass_check(s->p, objs_add(s->p->a, &s->users, user));
+    const struct user user = {set, instance};
+    if (pass_require(s->p, instance))
+        pass_check(s->p, objs_add_copy(s->p->a, &s->users, &user, sizeof(user)));
 }
 
 /* Returns whether the allocation's instance is to go on elsewhere. */
@@ -262,14 +258,13 @@ static void add_to_move(struct survey *s, struct use *root, const struct volume 
 {
     struct move_pass *p = s->p;
     struct move *m = root->move ?: pass_require(p, arena_new_of(p->a, struct move));
-    void *entry = pass_require(
-        p, arena_memdup(p->a, &(struct move_volume){v->id, v->name}, sizeof(struct move_volume)));
-    if (!m || !entry)
+    const struct move_volume entry = {v->id, v->name};
+    if (!m)
         return;
     if (!root->move)
         *(root->move = m) = (struct move){v->id, v->ns, MOVE_DRAIN, .source_id = s->n->id,
                                           .source_name = s->n->name};
-    pass_check(p, objs_add(p->a, &m->volumes, entry));
+    pass_check(p, objs_add_copy(p->a, &m->volumes, &entry, sizeof(entry)));
     if (!streq(v->unfinished, VOLUME_MOVE))
         return;
     m->step = MOVE_COPYING;

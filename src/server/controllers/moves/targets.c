@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/controllers/moves/targets.h"
 
-#include <errno.h>
-
 #include "sched/place/room.h"
 #include "sched/rules/csi_claims.h"
 #include "server/apply/volume_rules.h"
