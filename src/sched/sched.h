@@ -80,7 +80,7 @@ struct place_request {
     enum stop_reason stop_reason;       /* STOP_NONE: nothing to stop with it */
     struct reschedule_tracker *tracker; /* of the new allocation; NULL unless rescheduled */
     struct job *job;    /* the version it is of, whose group `group` is; NULL: the newest */
-    bool needs_no_room; /* It matters only to place_input.fitting. */
+    bool needs_no_room; /* It only marks place_input.fitting, and uses no reservation. */
     bool canary, joins; /* joins: it belongs to the deployment */
     const struct uuid *disk_node; /* The instance's disk is there. It may be NULL. */
     /* Before any request is placed elsewhere, a copy of each that has a disk tries only the disk's

@@ -644,7 +644,7 @@ static int place_request(struct call *c, const struct place_request *q)
         return place_at_disk(c, q);
     if (q->is_placed && *q->is_placed)
         return 0;
-    struct hold *h = hold_find(c->p->l, c->in->job, q);
+    struct hold *h = q->needs_no_room ? NULL : hold_find(c->p->l, c->in->job, q);
     const int e = h ? place_reserved(c, q, h) : try_all_ways(c, q);
     return MIN(e, 0);
 }
