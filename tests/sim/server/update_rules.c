@@ -146,14 +146,20 @@ static void check_renamed_stops(struct world *w, const struct plan_view *p,
 }
 
 /* The reconciler may have found the node full, and the placer a moment later with room. */
-static bool awaits_later_stop(const struct plan_view *p, const struct allocation *placed)
+static bool has_found_later_room(const struct plan_view *p, const struct allocation *placed)
 {
+    struct state_iter it;
     for (size_t i = 0; i < alloc_awaited(placed).n; i++) {
         const struct allocation *a = state_get_alloc(p->snap, &alloc_awaited(placed).items[i]);
         if (a && !streq(a->job_id, p->job->id) &&
             (!alloc_terminal(a) || a->modify_index > p->c->plan.snapshot_index))
             return true;
     }
+    state_allocs_by_node(&it, p->snap, &placed->node_id);
+    for (const struct allocation *a; (a = state_next(&it));)
+        if (!streq(a->job_id, p->job->id) && alloc_client_terminal(a) &&
+            a->modify_index > p->c->plan.snapshot_index)
+            return true;
     return false;
 }
 
@@ -186,7 +192,8 @@ static void check_system_stops(struct world *w, const struct plan_view *p,
     OBJS_FOR (const struct allocation, x, p->c->plan.placed) {
         const struct allocation *a = state_get_alloc(p->snap, &x->previous_allocation);
         down += a && x->job_version == p->job->version && streq(a->task_group, g->name) &&
-                a->client_status == ALLOC_FAILED && !has_changed(p, a) && !awaits_later_stop(p, x);
+                a->client_status == ALLOC_FAILED && !has_changed(p, a) &&
+                !has_found_later_room(p, x);
     }
     if (updated && g->update && g->update->max_parallel && updated + down > g->update->max_parallel)
         world_fail(w, "safety: %lld allocations of %s stop while %lld are down", (long long)updated,
