@@ -110,6 +110,18 @@ void data_check_entry(struct world *w, const struct snap *snap)
     }
 }
 
+bool data_has_open_conflict(void)
+{
+    OBJS_FOR (const struct volume_data, d, host_facts.volumes) {
+        size_t complete = 0;
+        for (size_t i = 0; d->is_ambiguous && i < HOSTS; i++)
+            complete += d->copies[i].exists && d->copies[i].version != PARTIAL;
+        if (complete > 1)
+            return true;
+    }
+    return false;
+}
+
 /* The claims are those of the snapshot again. */
 void data_note_restore(struct world *w, struct objs bindings)
 {

@@ -76,6 +76,8 @@ void data_bind(struct host *h, const struct allocation *x, struct volume_data *d
 const struct volume_data *data_find_bound(const struct job *j, const char *instance,
                                           const char *volume);
 void data_check_entry(struct world *w, const struct snap *snap);
+/* Returns whether the last restore has left a volume with two complete copies. */
+bool data_has_open_conflict(void);
 /* Call it when a snapshot is restored, with the bindings as they were when that was saved. */
 void data_note_restore(struct world *w, struct objs bindings);
 /* Registers the newest copy of each volume that the servers have lost or report a conflict for, as

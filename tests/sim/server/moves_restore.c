@@ -42,6 +42,10 @@ static void apply_restore(void *ctx)
     struct world *w = ctx;
     if (!w->v.after) /* A check has failed, and the world is being freed. */
         return;
+    if (data_has_open_conflict()) { /* The manual tells the operator to resolve that first. */
+        w->v.env.restores--;
+        return;
+    }
     cleanup_arena struct arena *a = arena_new(0);
     struct command *c = command_new(a, CMD_RESTORE);
     struct restore_part part = {.last = true, .data = chosen->image};
