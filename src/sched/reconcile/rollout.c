@@ -13,13 +13,19 @@ static bool reports_health(const struct node *n)
     return !node_runs_nomad_before(n, 1, 11);
 }
 
+/* Earlier formats mark a scaled version as stable before it is deployed. */
+static bool was_deployed(const struct reconciler *r, const struct group_state *s)
+{
+    return s->ran || (r->in->job->stable && r->in->format >= OLD_VERSION_FORMAT);
+}
+
 /* A system job has one deployment for each version: a node that missed it catches up without
  * canaries. */
 static bool system_deploys(const struct reconciler *r, const struct group_state *s)
 {
     const struct reconcile_input *in = r->in;
     const struct deployment *last = in->deployment;
-    if (in->job->type != JOB_SYSTEM || s->ran ||
+    if (in->job->type != JOB_SYSTEM || was_deployed(r, s) ||
         (last && deployment_terminal(last) && deployment_is_of(last, in->job)))
         return false;
     OBJS_FOR (const struct node, n, in->nodes)
@@ -334,9 +340,7 @@ void rollout_end(struct reconciler *r, struct group_state *s, size_t n_outdated,
         r->rest = REST_UPDATES;
     else if (r->rest == REST_NOTHING && (u->place || s->out->queued))
         r->rest = REST_PLACEMENTS;
-    /* Earlier formats mark a scaled version as stable before it is deployed. */
-    const bool was_deployed = s->ran || (r->in->job->stable && r->in->format >= OLD_VERSION_FORMAT);
-    const bool is_update = !was_deployed || n_outdated || u->in_place;
+    const bool is_update = !was_deployed(r, s) || n_outdated || u->in_place;
     if (s->rollout.on && !r->deployment && total > 0 && is_update)
         add_deployment_group(r, s->group, total, s->rollout.canaries);
 }

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/controllers/garbage_instances.h"
 
-#include <errno.h>
-
+#include "model/lists.h"
 #include "model/migration.h"
 #include "model/work.h"
 #include "sched/rules/distinct.h"
@@ -20,12 +19,12 @@ static bool has_node(const struct snap *snap, const struct instance *i)
 }
 
 /* The scheduler has seen the node since it stopped the allocation, and has placed nothing there. If
- * a distinct constraint was the reason, each evaluation asks for the place again. */
+ * a distinct constraint or a volume is the reason, each evaluation asks for the place again. */
 static bool has_left_node(const struct snap *snap, const struct job *j, const struct instance *i)
 {
     const struct node *n = state_get_node(snap, &i->node_id);
     const struct task_group *g = job_find_group(j, i->task_group);
-    return n && !(g && asks_distinct(j, g)) && node_is_ready(n) &&
+    return n && !(g && (asks_distinct(j, g) || g->volumes.n)) && node_is_ready(n) &&
            i->result == RESULT_INTERRUPTED && i->stop_reason == STOP_NOT_NEEDED &&
            !is_updating(j) && !state_job_awaits_placement(snap, j);
 }
