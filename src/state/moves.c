@@ -70,6 +70,12 @@ bool state_awaits_volumes(const struct snap *v, const struct allocation *x)
     return r && r->has_volumes && uuid_eq(&r->previous_id, &x->id);
 }
 
+bool state_reservation_allows_stop(const struct snap *v, const struct reservation *r)
+{
+    const struct move *m = r && r->has_volumes ? state_get_move(v, &r->owner_id) : NULL;
+    return m && m->step != MOVE_RETURNING;
+}
+
 const struct job *state_job_of_reservation(const struct snap *v, const struct reservation *r)
 {
     return state_job_of_alloc(v, &(struct allocation){.ns = r->ns,

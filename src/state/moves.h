@@ -23,6 +23,9 @@ const struct reservation *state_reservation_of(const struct snap *v, const struc
                                                const struct allocation *x);
 /* Returns whether a move of volumes has reserved the room for the allocation's successor. */
 bool state_awaits_volumes(const struct snap *v, const struct allocation *x);
+/* Returns whether the old allocation may stop before its successor is placed. That ends when the
+ * move turns back, so that its next pass knows all stops. `r` may be NULL. */
+bool state_reservation_allows_stop(const struct snap *v, const struct reservation *r);
 /* Returns the version of the job that the reservation was made for, or NULL if that is gone. */
 const struct job *state_job_of_reservation(const struct snap *v, const struct reservation *r);
 void state_reservations_by_node(struct state_iter *it, const struct snap *v,

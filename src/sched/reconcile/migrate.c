@@ -28,7 +28,7 @@ static void move_within_limit(struct reconciler *r, struct group_state *s,
     }
     s->out->updates.migrate++;
     const bool needs_room = alloc_migrate_mode(x) == MIGRATE_WITH_ROOM;
-    if (needs_room && !(room && room->has_volumes)) {
+    if (needs_room && !state_reservation_allows_stop(r->in->snap, room)) {
         add_place(r, s, replacement_of(r, s->group, x, STOP_MIGRATING));
         return;
     }

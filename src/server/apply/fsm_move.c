@@ -36,7 +36,7 @@ bool fsm_is_reserved_for_volumes(const struct fsm_apply *f, const struct job *j,
 {
     const struct reservation *r =
         f->cmd->version >= MOVE_FORMAT ? state_reservation_of(f->snap, j, x) : NULL;
-    return r && r->has_volumes && (!node_id || uuid_eq(node_id, &r->node_id));
+    return r && r->has_volumes && uuid_eq(node_id, &r->node_id);
 }
 
 void fsm_note_stop(struct fsm_apply *f, const struct allocation *x)

@@ -7,8 +7,8 @@
 /* Applies the lists of a CMD_ALLOC_TRANSITION. */
 void fsm_store_moves(struct fsm_apply *f);
 
-/* Returns whether the instance of the allocation has a reservation that its volumes follow. Unless
- * `node_id` is NULL, that has to be on this node. */
+/* Returns whether the instance of the allocation has a reservation on that node, to which its
+ * volumes follow. */
 bool fsm_is_reserved_for_volumes(const struct fsm_apply *f, const struct job *j,
                                  const struct allocation *x, const struct uuid *node_id);
 struct capacity fsm_reserved_capacity(const struct fsm_apply *f, const struct uuid *node_id);

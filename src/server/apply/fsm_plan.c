@@ -15,6 +15,7 @@
 #include "sched/reconcile/reconcile.h"
 #include "server/apply/fsm_csi.h"
 #include "server/apply/fsm_move.h"
+#include "state/moves.h"
 #include "server/apply/fsm_volumes.h"
 #include "state/instances.h"
 
@@ -50,7 +51,8 @@ static bool has_lost_reservation(struct fsm_apply *f, const struct stop_record *
 {
     const struct allocation *a = s->needs_reservation ? state_get_alloc(f->snap, &s->id) : NULL;
     return a && f->cmd->version >= MOVE_FORMAT &&
-           !(alloc_should_migrate(a) && fsm_is_reserved_for_volumes(f, a->job, a, NULL));
+           !(alloc_should_migrate(a) &&
+             state_reservation_allows_stop(f->snap, state_reservation_of(f->snap, a->job, a)));
 }
 
 /* Given up by the plan, and meanwhile its client has told how it ended: that is what counts. */

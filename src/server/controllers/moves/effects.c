@@ -65,17 +65,10 @@ static int mark_for_system_job(struct move_pass *p, const struct active_move *am
                : NO_MARK;
 }
 
-/* A move of volumes needs several entries, each of which can fail. It therefore stops allocations
- * and starts transfers only once its step and its reservations are stored. */
-static bool may_act(const struct active_move *am)
-{
-    return !am->m.volumes.n || (am->stored && am->stored->step == am->m.step);
-}
-
 static int choose_mark(struct move_pass *p, const struct active_move *am, const struct member *x)
 {
     if (!member_runs(x) || !x->job || x->instance->is_idle || !am->source || !am->is_wanted ||
-        !may_act(am) ||
+        !move_may_act(am) ||
         (alloc_should_migrate(x->alloc) && alloc_migrate_mode(x->alloc) == MIGRATE_NOW))
         return NO_MARK;
     const int mark =
@@ -225,6 +218,6 @@ void moves_commit(struct move_pass *p)
     OBJS_FOR (struct active_move, am, p->moves)
         commit_move(p, am);
     OBJS_FOR (const struct active_move, am, p->moves)
-        if (am->m.step == MOVE_COPYING && may_act(am))
+        if (am->m.step == MOVE_COPYING && move_may_act(am))
             start_transfers(p, am);
 }

@@ -96,6 +96,13 @@ static inline bool member_was_stopped(const struct member *x)
     return member_is_service(x) && x->alloc && !member_runs(x) && alloc_should_migrate(x->alloc);
 }
 
+/* A move of volumes needs several entries, each of which can fail or be overtaken by a plan. It
+ * therefore stops allocations, starts transfers and gives up its room only in a stored step. */
+static inline bool move_may_act(const struct active_move *am)
+{
+    return !am->m.volumes.n || (am->stored && am->stored->step == am->m.step);
+}
+
 /* The first records a negative result as the error, and the second a NULL pointer. */
 bool pass_check(struct move_pass *p, int r);
 void *pass_require(struct move_pass *p, const void *pointer);

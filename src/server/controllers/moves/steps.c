@@ -462,7 +462,7 @@ static bool has_lost_source(struct move_pass *p unused_arg, struct active_move *
 
 static bool is_back(struct move_pass *p, struct active_move *am)
 {
-    if (am->volumes.in_transit)
+    if (am->volumes.in_transit || !move_may_act(am))
         return false;
     am->turned_back = am->m.reason;
     am->m.failure = am->m.failed_nodes.n ? am->m.failure : am->m.reason;
