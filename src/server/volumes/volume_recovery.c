@@ -473,6 +473,28 @@ static nsec_t end_of_survey(const struct survey *s, nsec_t now)
     return restored + (s->awaits_nodes ? WAIT_FOR_KNOWN_NODES : WAIT_FOR_NEW_NODES);
 }
 
+/* A node that was purged during a transfer can return with a copy that no record lists. */
+static int list_partial_copies(const struct survey *s, struct objs *commands)
+{
+    struct state_iter it;
+    state_iter_all(&it, s->snap, TABLE_NODES);
+    for (const struct node *n; commands->n < COMMANDS_MAX && (n = state_next(&it));)
+        OBJS_FOR (const struct volume_report, report, n->volume_reports) {
+            const struct holder h = {n, report};
+            const struct volume *old =
+                report->arriving ? state_get_volume(s->snap, &report->id) : NULL;
+            if (!old || !isempty(old->unfinished) || is_recorded(&h, old) ||
+                volume_has_copy_on(old, &n->id) || !could_hold(s, &h, old))
+                continue;
+            struct command *c = command_new(s->a, CMD_VOLUME);
+            if (!c || !(c->volume.object = model_copy(&volume_schema, s->a, old)) ||
+                add_copy(s->a, c->volume.object, &n->id) < 0 || objs_add(s->a, commands, c) < 0)
+                return -ENOMEM;
+            c->volume.op = VOLUME_OP_FOUND;
+        }
+    return 0;
+}
+
 int volume_recovery_decide(struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
                            struct volume_recovery *ret)
 {
@@ -480,8 +502,10 @@ int volume_recovery_decide(struct arena *a, const struct snap *snap, nsec_t now,
     struct state_iter it;
     struct map_slot *slot;
     *ret = (struct volume_recovery){0};
-    if (!snap_restored(snap) || snap_entry_version(snap) < 6)
+    if (snap_entry_version(snap) < 6)
         return 0;
+    if (!snap_restored(snap))
+        return list_partial_copies(&s, &ret->commands);
     int r = survey_nodes(&s);
     s.is_complete = now >= end_of_survey(&s, now);
     ret->next = s.is_complete ? 0 : end_of_survey(&s, now);

@@ -25,8 +25,8 @@ struct volume_recovery {
     nsec_t next; /* When to decide again even if nothing changes, or 0. */
 };
 
-/* Applies the rules to all volumes, for the volume controller. Does nothing if the state was never
- * restored. Returns 0 or -ENOMEM. */
+/* Applies the rules to all volumes, for the volume controller. If the state was never restored,
+ * only partial copies are listed for deletion. Returns 0 or -ENOMEM. */
 int volume_recovery_decide(struct arena *a, const struct snap *snap, nsec_t now, uint64_t seed[2],
                            struct volume_recovery *ret);
 /* Returns whether the change requires another volume_recovery_decide(). */

@@ -318,6 +318,15 @@ static void the_first_of_two_holders_does_not_win(void **state)
     assert_non_null(strstr(stored_volume(x)->conflict, "other nodes"));
 }
 
+static void a_partial_copy_of_a_node_that_was_purged_is_deleted_without_a_restore(void **state)
+{
+    struct srv *x = *state;
+    holds(x, 4, (struct held){LATER, .arriving = true});
+    run(x);
+    assert_usable_on(x, 1);
+    assert_string_equal(node.calls, "Usage Delete ");
+}
+
 static void a_partial_copy_is_deleted_and_never_used(void **state)
 {
     struct srv *x = *state;
@@ -553,6 +562,7 @@ int main(void)
         TEST(only_a_request_with_the_id_gives_up_another_copy),
         TEST(no_node_takes_a_volume_of_another_namespace_or_pool),
         TEST(the_first_of_two_holders_does_not_win),
+        TEST(a_partial_copy_of_a_node_that_was_purged_is_deleted_without_a_restore),
         TEST(a_partial_copy_is_deleted_and_never_used),
         TEST(a_move_that_has_finished_is_not_repeated),
         TEST(an_unfinished_move_continues),
