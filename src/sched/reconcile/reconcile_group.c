@@ -71,7 +71,8 @@ static int64_t place_lost(struct reconciler *r, struct group_state *s, struct al
                           int64_t missing)
 {
     alloc_list_sort(l);
-    for (size_t i = 0; i < l->n && missing > 0; i++, missing--) {
+    for (size_t i = 0; i < l->n && missing > 0 && !is_scaled_away(s->group, l->items[i]);
+         i++, missing--) {
         add_place(r, s, replacement_of(r, s->group, l->items[i], STOP_NONE));
         s->out->updates.place++;
     }

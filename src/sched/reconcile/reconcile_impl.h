@@ -261,6 +261,8 @@ void replace_stuck(struct reconciler *r, struct group_state *s);
 
 /* surplus.c. Removes the allocations that it stops from the sets. */
 void stop_surplus(struct reconciler *r, struct group_state *s);
+/* Returns whether the index selects data, and a lower count has removed it since. */
+bool is_scaled_away(const struct task_group *g, const struct allocation *x);
 
 /* removed.c. Stops each removed group or adds it to `r->outgoing`. The arguments are those of
  * classify_allocs(). */

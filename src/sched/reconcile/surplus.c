@@ -16,12 +16,20 @@ static int by_rank(const void *left, const void *right)
     return a->rank - b->rank ?: COMPARE(b->index, a->index) ?: uuid_cmp(&b->alloc->id, &a->alloc->id);
 }
 
-/* A version of a batch job runs exactly the indexes below its count. */
+/* Such an allocation stops even if a lower index is vacant, as during a move of its volumes. */
 enum { RANK_OBSOLETE = -3 };
+
+bool is_scaled_away(const struct task_group *g, const struct allocation *x)
+{
+    const int64_t index = group_is_indexed(g) ? alloc_name_index(x->name) : -1;
+    const struct task_group *own = index >= g->count ? job_find_group(x->job, g->name) : NULL;
+    return own && index < own->count;
+}
 
 static int rank_of(struct reconciler *r, const struct task_group *g, const struct allocation *x)
 {
-    if (is_batch(r) && alloc_name_index(x->name) >= g->count && update_class(r, g, x))
+    if (is_batch(r) ? alloc_name_index(x->name) >= g->count && update_class(r, g, x)
+                    : is_scaled_away(g, x))
         return RANK_OBSOLETE;
     if (group_is_indexed(g) && alloc_name_index(x->name) >= g->count)
         return -2;
@@ -40,12 +48,6 @@ static void remove_stopped(struct alloc_list *l, const struct map *stopped)
     l->n = n;
 }
 
-static bool may_have_obsolete(const struct reconciler *r, const struct task_group *g,
-                              const struct alloc_list *l)
-{
-    return is_batch(r) && r->in->job->version && (int64_t)names_end(l, 0) > g->count;
-}
-
 void stop_surplus(struct reconciler *r, struct group_state *s)
 {
     struct alloc_list *const lists[] = {&s->failed, &s->migrate, &s->keep};
@@ -53,8 +55,8 @@ void stop_surplus(struct reconciler *r, struct group_state *s)
     const size_t present = s->keep.n + s->migrate.n + s->failed.n;
     const int64_t surplus = (int64_t)(present + s->over.n) - g->count;
     bool may_stop = surplus > 0;
-    for (size_t k = 0; k < ARRAY_LEN(lists); k++)
-        may_stop |= may_have_obsolete(r, g, lists[k]);
+    for (size_t k = 0; k < ARRAY_LEN(lists) && (is_batch(r) || group_is_indexed(g)); k++)
+        may_stop |= r->in->job->version && (int64_t)names_end(lists[k], 0) > g->count;
     struct ranked *all =
         may_stop ? check_oom(r, arena_array(r->a, struct ranked, present + 1)) : NULL;
     if (!all)

@@ -3,6 +3,7 @@
  * data and room for it, and that the diagnosis then gives a true reason. */
 #include "diagnosis/diagnosis.h"
 #include "model/deployment.h"
+#include "sched/rules/resources.h"
 #include "tests/sim/server/moves.h"
 #include "tests/sim/server/moves_hosts.h"
 
@@ -109,13 +110,16 @@ static void check_missing_instance(struct world *w, const struct snap *snap, con
     check_reason(w, snap, j, instance);
 }
 
-/* A job that was scaled down may have kept an instance whose index is not below its count. The
- * scheduler fills the lowest free indexes. */
+/* A job that was scaled down may have kept an instance whose index is not below its count, unless
+ * that selects its data. The scheduler fills the lowest free indexes. */
 static void check_service(struct world *w, const struct snap *snap, const struct job *j)
 {
     cleanup_arena struct arena *a = arena_new(0);
-    int64_t missing =
-        job_find_group(j, "g")->count - tasks_count_running(arena_printf(a, "%s.g[", j->id));
+    const struct task_group *g = job_find_group(j, "g");
+    int64_t missing = g->count - tasks_count_running(arena_printf(a, "%s.g[", j->id));
+    const char *beyond = arena_printf(a, "%s.g[%lld]", j->id, (long long)g->count);
+    if (group_is_indexed(g) && tasks_count_running(beyond))
+        world_fail(w, "at rest: %s runs, although it was scaled away", beyond);
     for (int i = 0; missing > 0; i++) {
         const char *instance = arena_printf(a, "%s.g[%d]", j->id, i);
         if (tasks_count_running(instance))

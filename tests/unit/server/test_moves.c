@@ -326,6 +326,20 @@ static void an_instance_that_is_scaled_away_during_a_copy_keeps_no_room(void **s
     assert_int_equal(count_reservations(), 0);
 }
 
+static void scaling_down_during_a_copy_keeps_the_lowest_index(void **state)
+{
+    add_volume("db[0]", 1);
+    add_mover_node(3);
+    add_volume("db[1]", 3);
+    start("db", "", "count = 2\n" PER_ALLOC, 600);
+    add_mover_node(2);
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    submit("db", "", "count = 1\n" PER_ALLOC, 600);
+    end_transfer();
+    assert_string_equal(nodes_of("db"), "2");
+}
+
 static void two_drains_do_not_take_the_same_port(void **state)
 {
     start_db(PORT, 10);
@@ -589,6 +603,7 @@ int main(void)
         MOVE_TEST(a_reservation_keeps_others_out_for_hours_and_under_a_new_leader),
         MOVE_TEST(a_system_job_that_excludes_the_target_causes_no_renewals),
         MOVE_TEST(an_instance_that_is_scaled_away_during_a_copy_keeps_no_room),
+        MOVE_TEST(scaling_down_during_a_copy_keeps_the_lowest_index),
         MOVE_TEST(two_drains_do_not_take_the_same_port),
         MOVE_TEST(a_reservation_expires_if_the_scheduler_does_not_use_it),
         MOVE_TEST(a_moving_service_keeps_its_share_of_a_quota),
