@@ -402,7 +402,14 @@ def test_a_dynamic_volume_is_mounted_like_a_static_one(agent):
         purge(agent, "shelf")
 
 
-def test_a_restart_does_not_mount_another_namespaces_volume_of_the_same_name(agent):
+@pytest.mark.parametrize(
+    ("namespace", "reason"),
+    [
+        ("other", "belongs to another namespace"),
+        pytest.param("default", "came to this node after", marks=pytest.mark.extended),
+    ],
+)
+def test_a_restart_does_not_mount_a_new_volume_of_the_same_name(agent, namespace, reason):
     def volumes_of_node():
         (node,) = agent.get("/v1/nodes")
         return agent.get(f"/v1/node/{node['ID']}")["HostVolumes"]
@@ -423,13 +430,15 @@ def test_a_restart_does_not_mount_another_namespaces_volume_of_the_same_name(age
     agent.host.write("/root/old.hcl", text)
     refused = agent.cli("volume", "register", "-namespace=other", "/root/old.hcl", check=False)
     assert "an allocation of another namespace still mounts" in refused.stderr
-    spec = {"Name": "old", "Namespace": "other", "PluginID": "mkdir"}
-    agent.put("/v1/volume/host/create", {"Volume": spec})
+    spec = {"Name": "old", "Namespace": namespace, "PluginID": "mkdir"}
+    created = agent.put("/v1/volume/host/create", {"Volume": spec})["Volume"]
     wait_until(lambda: "old" in volumes_of_node())
     agent.cli("alloc", "restart", alloc["ID"], check=False)
     path = f"/v1/allocation/{alloc['ID']}"
-    wait_until(lambda: "belongs to another namespace" in str(agent.get(path)["TaskStates"]))
+    wait_until(lambda: reason in str(agent.get(path)["TaskStates"]))
     purge(agent, "old")
+    delete = ("volume", "delete", "-type=host", f"-namespace={namespace}", created["ID"])
+    wait_until(lambda: agent.cli(*delete, check=False).returncode == 0)
 
 
 LATE = """

@@ -251,7 +251,8 @@ bool volume_manager_offers_quota(const struct volume_manager *mgr)
 bool volume_manager_is_newer(const struct volume_manager *mgr, const struct uuid *id, nsec_t time)
 {
     const struct known_volume *v = uuid_is_zero(id) ? NULL : known_volume_find(mgr, id);
-    return v && v->record->since > time && v->record->since <= now_wall();
+    return v && !isempty(v->record->plugin_id) && v->record->since > time &&
+           v->record->since <= now_wall();
 }
 
 bool volume_manager_is_foreign(const struct volume_manager *mgr, const struct uuid *id,

@@ -48,8 +48,8 @@ bool volume_manager_is_complete(const struct volume_manager *mgr, const struct u
 bool volume_manager_has_quota(const struct volume_manager *mgr, const struct uuid *id);
 /* Returns whether the node can create volumes with a project quota. */
 bool volume_manager_offers_quota(const struct volume_manager *mgr);
-/* Returns whether this node's copy of the volume was created after that time of the servers. A time
- * of creation that is still to come proves nothing, because a clock was wrong. */
+/* Returns whether a plugin has created this node's copy after that time of the servers. A time of
+ * creation that is still to come proves nothing, because a clock was wrong. */
 bool volume_manager_is_newer(const struct volume_manager *mgr, const struct uuid *id, nsec_t time);
 /* Returns whether the volume was created or registered for a namespace other than `ns`. */
 bool volume_manager_is_foreign(const struct volume_manager *mgr, const struct uuid *id,

@@ -242,6 +242,13 @@ bool member_needs_room(struct move_pass *p, const struct active_move *am, const 
         return false;
     if (member_runs(x) || job_runs_everywhere(x->job))
         return true;
+    /* An instance without an allocation here leaves its reservation to the move that has it. */
+    const struct reservation *r =
+        x->alloc ? NULL
+                 : state_reservation_of(p->snap, x->job,
+                                        &(struct allocation){.name = x->instance->name});
+    if (r && !uuid_eq(&r->owner_id, &am->m.id))
+        return false;
     /* Without volumes, the plan that stops an allocation places the next one, or fails to. */
     const struct job_facts *f = job_facts_of(p, x->job);
     if (!am->m.volumes.n)

@@ -269,8 +269,11 @@ int moves_preview(struct placer *placer, struct arena *a, const struct snap *sna
      * places and the quota that the other moves give up. */
     const size_t n_first = p.moves.n;
     bool has_split = false;
-    OBJS_FOR (const struct active_move, am, p.moves)
+    OBJS_FOR (const struct active_move, am, p.moves) {
         has_split |= split_move(&p, am);
+        if (am->m.step == MOVE_RESERVED && !am->m.volumes.n && member_runs(am->members))
+            pass_check(&p, ledger_claim_stop(placer_ledger(placer), am->members->alloc));
+    }
     if (has_split)
         volumes = volumes_want_moves(&p, draining, (struct objs){0});
     OBJS_FOR (struct active_move, am, p.moves) {

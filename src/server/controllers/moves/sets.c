@@ -3,6 +3,7 @@
  * mounts y and z, then all five form one move. A volume without such an instance moves if a job
  * that may run again names it. */
 #include "sched/rules/feasible.h"
+#include "sched/rules/resources.h"
 #include "server/controllers/moves/features.h"
 #include "server/controllers/moves/limits.h"
 #include "state/instances.h"
@@ -202,15 +203,18 @@ static void scan_request(struct survey *s, const struct job *j, const struct tas
         index = streq(c->job_id, j->id) && streq(c->task_group, g->name)
                     ? alloc_name_index(c->alloc_name)
                     : index;
-    const char *name =
-        pass_require(p, arena_printf(p->a, "%s.%s[%lld]", j->id, g->name, (long long)index));
+    const bool is_waiting =
+        j->type == JOB_SERVICE && index < g->count && job_facts_of(p, j)->is_waiting;
+    const char *name;
+    do /* Unless the index selects the volume, any instance that waits will take it. */
+        name = pass_require(p, arena_printf(p->a, "%s.%s[%lld]", j->id, g->name, (long long)index));
+    while (name && is_waiting && !group_is_indexed(g) && ++index < g->count &&
+           job_alloc_named(p, j, name));
     struct use *set = name ? join_volumes(s, NULL, j, g, name, NULL) : NULL;
     if (!set || s->n_used == n_used)
         return;
-    const struct job_facts *f =
-        j->type == JOB_SERVICE && index < g->count ? job_facts_of(p, j) : NULL;
     const struct move_instance i = {j->id, g->name, name, j->create_index,
-                                    .is_idle = !f || !f->is_waiting || job_alloc_named(p, j, name)};
+                                    .is_idle = !is_waiting || job_alloc_named(p, j, name)};
     add_user(s, set, arena_memdup(p->a, &i, sizeof(i)));
 }
 
