@@ -151,6 +151,22 @@ static void trace_plan(const struct world *w, struct objs entries)
                           e->metrics && e->metrics->quota_exhausted.n ? " (quota)" : "");
 }
 
+/* The arrival of a volume can let a system job start on a node, in room that a later move needs. */
+static bool has_system_newcomer(const struct snap *before, const struct snap *after,
+                                struct objs entries)
+{
+    struct state_iter it;
+    state_iter_all(&it, after, TABLE_ALLOCS);
+    for (const struct allocation *x; (x = state_next(&it));) {
+        bool is_new = x->create_index > snap_index(before) && x->job->type == JOB_SYSTEM;
+        OBJS_FOR (const struct drain_plan_entry, e, entries)
+            is_new &= !streq(e->job_id, x->job_id);
+        if (is_new)
+            return true;
+    }
+    return false;
+}
+
 size_t moves_check_dry_run(struct world *w, const struct host *h, bool compares_targets)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -169,6 +185,8 @@ size_t moves_check_dry_run(struct world *w, const struct host *h, bool compares_
     if (w->failure[0])
         return 0;
     cleanup_snap struct snap *after = state_pin(w->v.state);
+    if (has_system_newcomer(before, after, plan.allocs))
+        return 0;
     OBJS_FOR (const struct drain_plan_entry, e, plan.allocs) {
         const struct allocation *old = state_get_alloc(before, &e->id),
                                 *x = find_instance(after, e);
