@@ -44,6 +44,17 @@ static inline bool alloc_started_without_data(const struct allocation *a, nsec_t
     return false;
 }
 
+/* Returns the text of a pending allocation's last event if its disk cannot be fetched, or NULL. */
+static inline const char *alloc_transfer_error(const struct allocation *a)
+{
+    const struct task_state *t = a->task_states.n ? a->task_states.items[0].value : NULL;
+    const struct task_event *e = t && t->events.n ? t->events.items[t->events.n - 1] : NULL;
+    return e && a->client_status == ALLOC_PENDING &&
+                   has_prefix(e->display_message, ALLOC_TRANSFER_FAILED)
+               ? e->display_message
+               : NULL;
+}
+
 /* Returns whether a drain or `alloc stop` has requested a replacement. */
 static inline bool alloc_should_migrate(const struct allocation *a)
 {

@@ -26,7 +26,8 @@ struct reservation {
     struct allocated_resources *resources;
     bool is_binding; /* The allocation is placed on this node or on none. */
     /* The instance's volumes follow after its old allocation has ended. That may therefore stop
-     * before the new one is placed, and the new one may be placed on an ineligible node. */
+     * before the new one is placed, and the new one may be placed on an ineligible node. A way back
+     * to the source has the same terms. */
     bool has_volumes;
 
     struct uuid previous_id, previous_node_id; /* These are zero without an old allocation. */
@@ -63,7 +64,7 @@ enum move_wait {
     MOVE_WAIT_USERS,    /* Work that does not move with a volume still uses it. */
     MOVE_WAIT_VOLUME,   /* A volume is not ready. */
     MOVE_WAIT_ROOM,     /* The placer has found no node. This and the rest need an operator. */
-    MOVE_WAIT_TOGETHER, /* More instances share a volume than max_parallel allows to stop. */
+    MOVE_WAIT_TOGETHER, /* More instances have to stop together than max_parallel allows. */
     MOVE_WAIT_BLOCKED,  /* The drain ignores a system job that uses a volume. */
     MOVE_WAIT_TRANSFER, /* The data could not be copied to any node that fits. */
 };
@@ -133,6 +134,13 @@ static inline bool move_is_under_way(const struct move *m)
 static inline bool move_is_stuck(const struct move *m)
 {
     return m->step == MOVE_PLANNED && m->wait >= MOVE_WAIT_ROOM;
+}
+static inline void move_copy_failures(struct move *to, const struct move *from)
+{
+    to->failed_nodes = from->failed_nodes;
+    to->failure = from->failure;
+    to->failed_at = from->failed_at;
+    to->retry_at = from->retry_at;
 }
 bool move_has_volume(const struct move *m, const struct uuid *id);
 /* Returns whether the move has a volume of that name, but with another ID. */

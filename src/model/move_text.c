@@ -8,7 +8,7 @@ static const char *const wait_clauses[] = {
     [MOVE_WAIT_USERS] = "other work still uses a volume",
     [MOVE_WAIT_VOLUME] = "a volume is not ready",
     [MOVE_WAIT_ROOM] = "no other node can take it",
-    [MOVE_WAIT_TOGETHER] = "more instances share a volume than max_parallel allows to stop",
+    [MOVE_WAIT_TOGETHER] = "more instances have to stop together than max_parallel allows",
     [MOVE_WAIT_BLOCKED] = "a system job that the drain ignores uses a volume",
     [MOVE_WAIT_TRANSFER] = "the data could not be copied to any node that fits",
 };

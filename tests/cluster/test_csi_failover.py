@@ -259,6 +259,21 @@ def test_a_service_jobs_controller_waits_for_another_forced_drain(server, storag
     server.cli("job", "stop", "-detach", "solo-node", "solo-controller")
 
 
+@pytest.mark.extended
+def test_a_plugin_starts_first_if_its_users_have_no_other_node(server, storage):
+    server.run_job(plugin_job("lone", kind="service", in_job=NODE_NAME % "h6"))
+    csi.wait_plugin(server, "lone")
+    server.run_job(plugin_job("lone", kind="service", in_job=NODE_NAME % "h[56]"))
+    create_volume(server, "follower", plugin="lone")
+    run_user(server, "follower", "h[456]")
+    wait_writer(server, storage, "follower", "h6")
+    drain(server, "h6", "-no-deadline")
+    wait_writer(server, storage, "follower", "h5")
+    wait_drained(server, "h6")
+    end_users(server, storage, "follower")
+    server.cli("job", "stop", "-detach", "lone-monolith")
+
+
 def test_a_drain_that_ignores_a_system_job_leaves_it_its_plugin(server, storage):
     server.run_job(plugin_job("own", kind="service", in_job=NODE_NAME % "h6"))
     csi.wait_plugin(server, "own")

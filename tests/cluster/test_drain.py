@@ -317,6 +317,23 @@ def test_garbage_collection_spares_a_disk_that_has_yet_to_migrate(pool, collecto
 
 
 @pytest.mark.extended
+def test_a_canceled_drain_brings_a_service_back_to_the_disk_that_it_could_not_take(pool):
+    server, two, three = fleet.start(pool.hosts(3))
+    server.cli("node", "eligibility", "-disable", node_of(server, three)["ID"])
+    server.run_job(job("keeps", RUNS, in_group="ephemeral_disk { migrate = true }"))
+    wait_until(lambda: output_on(server, "h2"))
+    server.cli("node", "eligibility", "-enable", node_of(server, three)["ID"])
+    three.host.run("ip", "route", "add", "prohibit", two.host.address)
+    drain(server, two, "-detach")
+    wait_until(lambda: "Cannot take over" in str(server.allocs("keeps")))
+    server.cli("node", "drain", "-disable", "-yes", node_of(server, two)["ID"])
+    (back,) = server.wait_allocs("keeps")
+    assert back["NodeName"] == "h2"
+    wait_until(lambda: server.cli("alloc", "logs", back["ID"]).stdout == "run\nrun\n")
+    three.host.run("ip", "route", "del", "prohibit", two.host.address)
+
+
+@pytest.mark.extended
 def test_a_disk_migrates_past_a_replacement_whose_node_is_disconnected(pool):
     server, two, three, four = pool.fleet(4, in_server=fleet.FREQUENT_HEARTBEATS)
     for agent in (three, four):

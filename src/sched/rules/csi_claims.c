@@ -179,6 +179,13 @@ const struct csi_claim *csi_find_drain_holder(const struct snap *snap, const str
     return plugin ? csi_find_remote_holder(snap, n, plugin, now) : NULL;
 }
 
+bool csi_plugin_is_held(const struct snap *snap, const struct allocation *x, nsec_t now)
+{
+    const struct node *n =
+        snap_count(snap, TABLE_CSI_CLAIMS) ? state_get_node(snap, &x->node_id) : NULL;
+    return n && n->drain && csi_find_drain_holder(snap, n, x, now);
+}
+
 bool csi_excludes_replacement(const struct snap *snap, const struct allocation *x)
 {
     struct state_iter it;

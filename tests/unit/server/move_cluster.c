@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/unit/server/move_cluster.h"
 
+#include "model/migration.h"
 #include "server/controllers/moves/moves.h"
 
 enum { NODES_MAX = 9 };
@@ -178,6 +179,12 @@ static void play_clients(void)
             continue;
         struct allocation *r = report_of(x->job_id, ends ? ALLOC_COMPLETE : ALLOC_RUNNING,
                                          ends ? "Started,Killing,Killed" : "Started", 0);
+        if (faults.disk_transfers_fail && number_of(&x->node_id) != 1) {
+            r = report_of(x->job_id, ends ? ALLOC_COMPLETE : ALLOC_PENDING, "Received", 0);
+            const struct task_state *task = r->task_states.items[0].value;
+            ((struct task_event *)task->events.items[0])->display_message =
+                ALLOC_TRANSFER_FAILED " of allocation 1 since noon: no route";
+        }
         r->id = x->id;
         send_report(r);
     }

@@ -15,6 +15,7 @@
 extern struct move_faults {
     const char *lingering; /* The allocations of this job do not end. */
     bool transfers_hang, transfers_fail;
+    bool disk_transfers_fail; /* No allocation outside of node 1 gets its ephemeral disk. */
 } faults;
 
 void move_cluster_open(uint8_t format);

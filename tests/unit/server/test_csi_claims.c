@@ -648,6 +648,7 @@ static void a_service_plugins_successor_goes_to_the_node_of_its_users(void **sta
         if (i % STATES == INELIGIBLE) {
             make_ineligible(1);
         } else if (i % STATES == DRAINING) {
+            end_job("web"); /* Its volume stays mounted. */
             drain_node(1);
         } else if (i % STATES == UNUSED) {
             end_job("web");
@@ -658,6 +659,20 @@ static void a_service_plugins_successor_goes_to_the_node_of_its_users(void **sta
         if (uuid_eq(&x->id, &old) || !is_on_node(x, i % STATES == UNUSED ? 2 : 1))
             fail_msg("change %zu in state %zu: %s", i / STATES, i % STATES, why_job("plugin"));
     }
+}
+
+static void a_service_plugin_starts_first_if_its_user_has_no_other_node(void **state)
+{
+    start_service_plugin();
+    const struct uuid old = newest_alloc("plugin")->id;
+    drain_node(1);
+    assert_true(is_on_node(newest_alloc("plugin"), 2));
+    send_report(report_of("plugin", ALLOC_RUNNING, "Started", 1));
+    pass_seconds(60);
+    assert_false(alloc_terminal(state_get_alloc(fx_snap(cluster.f), &old)));
+    end_job("web");
+    finish(CSI_UNMOUNTING);
+    assert_true(alloc_terminal(state_get_alloc(fx_snap(cluster.f), &old)));
 }
 
 static void an_ineligible_node_gets_only_the_instance_that_it_needs(void **state)
@@ -924,6 +939,7 @@ int main(void)
         TEST(a_plugin_that_is_stopped_during_a_drain_is_replaced),
         TEST(a_plugin_returns_after_a_drain_has_given_up_on_its_volume),
         TEST(a_service_plugins_successor_goes_to_the_node_of_its_users),
+        TEST(a_service_plugin_starts_first_if_its_user_has_no_other_node),
         TEST(an_ineligible_node_gets_only_the_instance_that_it_needs),
         TEST(a_service_plugins_update_waits_for_capacity_beside_its_users),
         TEST(a_service_plugins_update_fails_if_the_node_of_its_users_is_unsuitable),

@@ -26,6 +26,14 @@ static void end_job(const char *id)
     run_for(60);
 }
 
+static void pause_scheduler(void)
+{
+    struct command *c = fx_command(cluster.f, CMD_SCHEDULER_CONFIG);
+    c->scheduler_config.config = &(struct scheduler_config){.pause_eval_broker = true};
+    c->scheduler_config.replaced_index = UINT64_MAX;
+    apply(c);
+}
+
 static void assert_kept(const char *job, const char *nodes, enum move_wait wait)
 {
     assert_string_equal(nodes_of(job), nodes);
@@ -90,6 +98,14 @@ static void a_replica_that_has_no_distinct_node_stays_unless_downtime_is_allowed
     assert_true(node_of_volume("db[0]") == 1 && !is_draining(1));
     set_drain(1, NULL);
     assert_string_equal(nodes_of("db"), "12");
+}
+
+static void a_group_that_may_never_migrate_is_reported_as_blocked(void **state)
+{
+    start("web", "", "migrate { max_parallel = 0 }", 10);
+    add_mover_node(2);
+    DRAIN(1, 0);
+    assert_kept("web", "1", MOVE_WAIT_TOGETHER);
 }
 
 static void downtime_is_allowed_for_instances_that_have_no_verdict_yet(void **state)
@@ -209,7 +225,7 @@ static void a_service_stays_for_one_that_it_shares_no_volume_with_directly(void 
     start("far", "", MOUNT("right") "migrate { max_parallel = 0 }", 10);
     add_mover_node(2);
     DRAIN(1, 0);
-    assert_kept("near", "1", MOVE_WAIT_LIMIT);
+    assert_kept("near", "1", MOVE_WAIT_TOGETHER);
 }
 
 static void a_volume_stays_beside_one_that_cannot_leave(void **state)
@@ -514,14 +530,11 @@ static void a_move_turns_back_for_a_job_that_is_purged_and_run_again(void **stat
 
 static void a_service_is_not_bound_to_a_node_that_has_lost_its_volume(void **state)
 {
-    struct command *c = fx_command(cluster.f, CMD_SCHEDULER_CONFIG);
     begin_transfer("");
-    c->scheduler_config.config = &(struct scheduler_config){.pause_eval_broker = true};
-    c->scheduler_config.replaced_index = UINT64_MAX;
-    apply(c);
+    pause_scheduler();
     end_transfer();
     assert_int_equal(count_reservations(), 1);
-    c = fx_command(cluster.f, CMD_VOLUME);
+    struct command *c = fx_command(cluster.f, CMD_VOLUME);
     c->volume.op = VOLUME_OP_FORGET;
     c->volume.object = &(struct volume){.id = fx_id('v', 1)};
     apply(c);
@@ -548,6 +561,68 @@ static void a_volume_keeps_its_claim_when_its_target_is_purged(void **state)
     c->node_purge.id = fx_id('n', 2);
     apply(c);
     assert_int_equal(snap_count(fx_snap(cluster.f), TABLE_VOLUME_CLAIMS), 1);
+}
+
+static void a_service_without_volumes_returns_when_its_only_target_is_lost(void **state)
+{
+    start("web", "", "", 10);
+    add_mover_node(2);
+    faults.lingering = "web";
+    DRAIN(1, 0);
+    set_node_down(2);
+    end_transfer();
+    assert_kept("web", "1", MOVE_WAIT_ROOM);
+    assert_true(is_draining(1));
+    add_mover_node(3);
+    run_for(120);
+    assert_string_equal(nodes_of("web"), "3");
+}
+
+/* The replacement on node 2 then waits for the ephemeral disk. */
+static void fail_disk_transfer(void)
+{
+    start("web", "", "ephemeral_disk { migrate = true }", 10);
+    add_mover_node(2);
+    faults.disk_transfers_fail = true;
+    DRAIN(1, 0);
+    run_for(10);
+    assert_int_equal(move_of("web")->step, MOVE_COPYING);
+}
+
+static void a_service_returns_to_its_disk_when_the_drain_is_canceled(void **state)
+{
+    fail_disk_transfer();
+    set_drain(1, NULL);
+    run_for(5);
+    assert_string_equal(nodes_of("web"), "1");
+    assert_int_equal(count_reservations(), 0);
+}
+
+static void a_service_runs_beside_its_disk_when_the_transfer_has_failed(void **state)
+{
+    fail_disk_transfer();
+    run_for(20 * 60);
+    assert_kept("web", "1", MOVE_WAIT_TRANSFER);
+    assert_matches(move_of("web")->reason, "*node-2: no route");
+    assert_int_equal(snap_count(fx_snap(cluster.f), TABLE_ALLOCS), 3);
+    faults = (struct move_faults){0};
+    DRAIN(1, .deadline = NSEC_HOUR);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
+static void a_move_gives_up_a_target_that_no_longer_suits_it(void **state)
+{
+    start("web", "constraint {\nattribute = \"${meta.old}\"\noperator = \"is_not_set\"\n}", "", 10);
+    struct node *n = mover_node(2);
+    add_node(n);
+    pause_scheduler();
+    DRAIN(1, 0);
+    assert_int_equal(move_of("web")->step, MOVE_RESERVED);
+    smap_set(cluster.f->a, &n->meta, "old", "yes");
+    n->computed_class = NULL;
+    add_node(n);
+    assert_kept("web", "1", MOVE_WAIT_ROOM);
 }
 
 static void a_failed_handover_is_tried_on_another_node(void **state)
@@ -588,6 +663,7 @@ int main(void)
         MOVE_TEST(a_database_stays_until_a_node_has_every_resource),
         MOVE_TEST(two_services_are_not_stopped_for_the_same_room),
         MOVE_TEST(a_replica_that_has_no_distinct_node_stays_unless_downtime_is_allowed),
+        MOVE_TEST(a_group_that_may_never_migrate_is_reported_as_blocked),
         MOVE_TEST(downtime_is_allowed_for_instances_that_have_no_verdict_yet),
         MOVE_TEST(a_forced_drain_moves_only_the_volume_whose_service_fits),
         MOVE_TEST(the_allocation_of_a_purged_job_needs_no_room),
@@ -619,6 +695,10 @@ int main(void)
         MOVE_TEST(a_service_is_not_bound_to_a_node_that_has_lost_its_volume),
         MOVE_TEST(the_source_of_a_transfer_is_not_collected),
         MOVE_TEST(a_volume_keeps_its_claim_when_its_target_is_purged),
+        MOVE_TEST(a_service_without_volumes_returns_when_its_only_target_is_lost),
+        MOVE_TEST(a_service_returns_to_its_disk_when_the_drain_is_canceled),
+        MOVE_TEST(a_service_runs_beside_its_disk_when_the_transfer_has_failed),
+        MOVE_TEST(a_move_gives_up_a_target_that_no_longer_suits_it),
         MOVE_TEST(a_failed_handover_is_tried_on_another_node),
         MOVE_TEST(a_transfer_that_began_without_records_of_moves_is_finished),
     };

@@ -32,12 +32,28 @@ static bool has_non_system_allocs(struct move_pass *p, const struct node *n)
     return false;
 }
 
+/* The allocation has come back during the drain, and its move continues the one that returned. */
+static void inherit_failures(struct move_pass *p, struct active_move *am,
+                             const struct allocation *x)
+{
+    struct state_iter it;
+    state_moves_by_source(&it, p->snap, &x->node_id);
+    for (const struct move *m; (m = state_next(&it));) {
+        const struct move_instance *i = m->volumes.n ? NULL : move_find_instance(m, x->job);
+        if (i && streq(i->name, x->name) && m->retry_at > am->m.retry_at)
+            move_copy_failures(&am->m, m);
+    }
+}
+
 static void drain_alloc(struct move_pass *p, const struct node *n, const struct allocation *x,
                         bool has_others)
 {
     if (x->job->type == JOB_SERVICE && pass_job(p, x->ns, x->job_id, x->job_create_index)) {
-        if (!map_get(&p->owners, uuid_key(&x->id)))
-            pass_want(p, move_of_alloc(p->a, x, MOVE_DRAIN));
+        struct active_move *am = map_get(&p->owners, uuid_key(&x->id))
+                                     ? NULL
+                                     : pass_want(p, move_of_alloc(p->a, x, MOVE_DRAIN));
+        if (am && !am->stored && x->create_time > n->drain->started_at)
+            inherit_failures(p, am, x);
         return;
     }
     const bool is_due =
@@ -146,14 +162,17 @@ static bool list_left_volumes(struct move_pass *p, const struct drained_node *d,
     return true;
 }
 
-/* A reservation for volumes can still bring an allocation to the node. */
-static bool has_volumes_under_way(const struct move_pass *p, const struct node *n)
+/* A move that turns back can still bring an allocation to the node. */
+static bool may_get_work_back(const struct move_pass *p, const struct node *n)
 {
     struct state_iter it;
     state_moves_by_source(&it, p->snap, &n->id);
-    for (const struct move *m; (m = state_next(&it));)
-        if (m->volumes.n && move_is_under_way(m) && m->step != MOVE_STARTING)
+    for (const struct move *m; (m = state_next(&it));) {
+        const struct active_move *am = map_get(&p->by_id, uuid_key(&m->id));
+        if ((am && am->is_fresh) ||
+            (m->volumes.n && move_is_under_way(m) && m->step != MOVE_STARTING))
             return true;
+    }
     state_reservations_by_node(&it, p->snap, &n->id);
     return state_next(&it);
 }
@@ -161,7 +180,7 @@ static bool has_volumes_under_way(const struct move_pass *p, const struct node *
 void drain_finish(struct move_pass *p, const struct drained_node *d)
 {
     struct smap left = {0};
-    if (!d->is_empty || has_volumes_under_way(p, d->node) || !list_left_volumes(p, d, &left))
+    if (!d->is_empty || may_get_work_back(p, d->node) || !list_left_volumes(p, d, &left))
         return;
     struct command *c = pass_require(p, command_new(p->a, CMD_NODE_DRAINED));
     if (!c || !pass_check(p, uuids_add(p->a, &c->node_drained.ids, &d->node->id)))

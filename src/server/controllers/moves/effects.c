@@ -188,6 +188,19 @@ static void start_transfers(struct move_pass *p, const struct active_move *am)
     }
 }
 
+/* Nothing else tells the scheduler that a plugin which has handed over is no longer needed. */
+static bool is_released_plugin(struct move_pass *p, const struct active_move *am,
+                               const struct member *x)
+{
+    if (am->m.step != MOVE_STARTING || !member_runs(x) || !job_has_csi_plugin(x->alloc->job))
+        return false;
+    const struct allocation *next = member_successor(p, am, x);
+    return next && alloc_is_handing_over(x->alloc) && !job_facts_of(p, x->job)->is_evaluated &&
+           alloc_standing(next, pass_node(p, &next->node_id)) == STANDING_SERVING &&
+           !alloc_should_migrate(next) && streq(next->name, x->alloc->name) &&
+           !csi_plugin_is_held(p->snap, x->alloc, p->now);
+}
+
 static void commit_move(struct move_pass *p, struct active_move *am)
 {
     if (am->m.leaves_volumes && am->m.step == MOVE_PLANNED && uuid_is_zero(&am->m.target_id)) {
@@ -202,6 +215,10 @@ static void commit_move(struct move_pass *p, struct active_move *am)
         const int mark = x == am->members ? first : choose_mark(p, am, x);
         if (mark != NO_MARK)
             pass_mark(p, mark, x->alloc, trigger_of(am));
+        if (x->stranded)
+            pass_mark(p, MIGRATE_NOW, x->stranded, trigger_of(am));
+        if (is_released_plugin(p, am, x))
+            pass_evaluate(p, MIGRATE_NOW, x->job, trigger_of(am));
     }
 }
 

@@ -198,7 +198,10 @@ const struct allocation *member_successor(struct move_pass *p, const struct acti
         x->alloc ? state_get_alloc(p->snap, &x->alloc->next_allocation) : NULL;
     if (!next || alloc_terminal(next))
         next = job_alloc_named(p, x->job, x->instance->name);
-    return next != x->alloc ? next : NULL;
+    const bool is_given_up = next && move_has_returned(am) && !am->m.volumes.n &&
+                             !uuid_eq(&next->node_id, &am->m.source_id) &&
+                             (alloc_should_migrate(next) || alloc_transfer_error(next));
+    return next != x->alloc && !is_given_up ? next : NULL;
 }
 
 /* Asks the reconciler what it would do if all moving allocations of the job had to leave now. */
@@ -252,7 +255,7 @@ bool member_needs_room(struct move_pass *p, const struct active_move *am, const 
     /* Without volumes, the plan that stops an allocation places the next one, or fails to. */
     const struct job_facts *f = job_facts_of(p, x->job);
     if (!am->m.volumes.n)
-        return f->is_evaluated;
+        return f->is_evaluated || move_has_returned(am);
     return f->is_waiting &&
            (!member_was_stopped(x) || alloc_is_canary(x->alloc) || member_request(p, x));
 }

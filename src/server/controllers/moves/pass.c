@@ -22,10 +22,11 @@ void pass_add_id(struct move_pass *p, struct map *set, const struct uuid *id, co
         pass_check(p, map_put(set, uuid_key(id), (void *)(uintptr_t)value, NULL));
 }
 
-void pass_wake_at(struct move_pass *p, nsec_t at)
+bool pass_has_come(struct move_pass *p, nsec_t at)
 {
     if (at > p->now)
         controller_wake_at(p->out, at);
+    return at <= p->now;
 }
 
 const struct node *pass_node(const struct move_pass *p, const struct uuid *id)
@@ -126,10 +127,7 @@ struct active_move *pass_want(struct move_pass *p, const struct move *wanted)
         m.order = wanted->order;
         m.target_id = wanted->cause == MOVE_DRAIN ? m.target_id : wanted->target_id;
     } else if (is_same) {
-        m.failed_nodes = stored->failed_nodes;
-        m.failure = stored->failure;
-        m.failed_at = stored->failed_at;
-        m.retry_at = stored->retry_at;
+        move_copy_failures(&m, stored);
     }
     struct active_move *am = add_move(p, &m, stored);
     if (am)

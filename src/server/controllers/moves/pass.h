@@ -16,8 +16,9 @@ struct member {
     struct job *job;                /* It is the newest version, or NULL if the job is stopped. */
     const struct reservation *room; /* It is stored or new, and may be NULL. */
     const struct allocation *found; /* It is the placer's last answer, and may be NULL. */
-    bool has_way_back;              /* Its room on the source has been reserved until now. */
-    struct availability before;     /* limit_take() restores this count if it fails. */
+    const struct allocation *stranded; /* This successor cannot get its disk, and is to stop. */
+    bool has_way_back;                 /* Its room on the source has been reserved until now. */
+    struct availability before;        /* limit_take() restores this count if it fails. */
 };
 
 /* Where a move's volumes are, and who uses them on the source. */
@@ -96,6 +97,12 @@ static inline bool member_was_stopped(const struct member *x)
     return member_is_service(x) && x->alloc && !member_runs(x) && alloc_should_migrate(x->alloc);
 }
 
+/* Returns whether the move has given up, and starts its instances on the source again. */
+static inline bool move_has_returned(const struct active_move *am)
+{
+    return uuid_eq(&am->m.target_id, &am->m.source_id) && (am->m.volumes.n || am->m.failure);
+}
+
 /* A move of volumes needs several entries, each of which can fail or be overtaken by a plan. It
  * therefore stops allocations, starts transfers and gives up its room only in a stored step. */
 static inline bool move_may_act(const struct active_move *am)
@@ -108,7 +115,12 @@ bool pass_check(struct move_pass *p, int r);
 void *pass_require(struct move_pass *p, const void *pointer);
 /* Adds the ID, which must outlive the pass, unless the map has it already. */
 void pass_add_id(struct move_pass *p, struct map *set, const struct uuid *id, const void *value);
-void pass_wake_at(struct move_pass *p, nsec_t at);
+/* Returns whether the time has come. If not, there will be another pass then. */
+bool pass_has_come(struct move_pass *p, nsec_t at);
+static inline void pass_wake_at(struct move_pass *p, nsec_t at)
+{
+    (void)pass_has_come(p, at);
+}
 const struct node *pass_node(const struct move_pass *p, const struct uuid *id);
 /* Returns the budget for the placer's work for a namespace, or NULL if memory is short. */
 struct budget *pass_budget(struct move_pass *p, const char *ns);

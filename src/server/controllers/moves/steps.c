@@ -43,10 +43,8 @@ static struct volume_facts read_volumes(struct move_pass *p, const struct active
         f.busy = v && !moves && volume_is_busy(v) ? v : f.busy;
         f.is_unmeasured |= is_here && am->source && !p->preview &&
                            volume_awaits_measurement(am->source, v, p->now);
-        if (moves && v->failing_since) {
-            pass_wake_at(p, v->failing_since + MOVE_RETRY_TIME);
-            f.failed = p->now >= v->failing_since + MOVE_RETRY_TIME ? v : f.failed;
-        }
+        if (moves && v->failing_since && pass_has_come(p, v->failing_since + MOVE_RETRY_TIME))
+            f.failed = v;
     }
     if (!f.at_source)
         return f;
@@ -108,11 +106,6 @@ static bool is_up(const struct node *n)
     return n && !node_is_away(n);
 }
 
-static bool is_going_home(const struct active_move *am)
-{
-    return uuid_eq(&am->m.target_id, &am->m.source_id);
-}
-
 static void set_target(struct active_move *am, const struct node *n)
 {
     am->m.target_id = n ? n->id : (struct uuid){{0}};
@@ -145,7 +138,7 @@ static bool has_other_members(struct move_pass *p, struct active_move *am)
 
 /* --- leaving the planned step --- */
 
-/* The volumes move only once all members have stopped, which the safety rule may forbid. */
+/* All members have to be down at once, which the safety rule may forbid. */
 static const char *find_group_over_limit(struct move_pass *p, const struct active_move *am)
 {
     FOR_EACH_MEMBER (x, am) {
@@ -158,7 +151,9 @@ static const char *find_group_over_limit(struct move_pass *p, const struct activ
         FOR_EACH_MEMBER (other, am)
             count += other->job == x->job && !(other->alloc && alloc_is_canary(other->alloc)) &&
                      streq(other->instance->task_group, x->instance->task_group);
-        if (count > MAX(limit, (int64_t)1))
+        if (limit < 1)
+            return "its group has migrate.max_parallel = 0, so it stops at the drain's deadline";
+        if (count > limit)
             return pass_require(
                 p, arena_printf(
                        p->a,
@@ -197,8 +192,6 @@ static enum move_wait check_volumes(struct move_pass *p, struct active_move *am,
         if (!count_running_services(am) && am->m.instances.n == 1 && !is_forced)
             holder = x->alloc; /* No service needs the volume, so the system job stops last. */
     }
-    if (!is_forced && (*why = find_group_over_limit(p, am)))
-        return MOVE_WAIT_TOGETHER;
     if (holder)
         *why = pass_require(
             p, arena_printf(p->a, "an allocation of job \"%s\" uses it", holder->job_id));
@@ -208,17 +201,25 @@ static enum move_wait check_volumes(struct move_pass *p, struct active_move *am,
 /* Returns what keeps the move from beginning, apart from a lack of room. */
 static enum move_wait find_obstacle(struct move_pass *p, struct active_move *am, const char **why)
 {
+    const bool is_drain = am->m.cause == MOVE_DRAIN, is_forced = pass_is_forced(p, am->source);
     const enum move_wait wait = am->m.volumes.n ? check_volumes(p, am, why) : MOVE_WAIT_NONE;
     FOR_EACH_MEMBER (x, am)
-        if (am->m.cause == MOVE_DRAIN && member_is_service(x) && member_runs(x) &&
-            csi_find_drain_holder(p->snap, am->source, x->alloc, p->now))
+        if (is_drain && member_is_service(x) && member_runs(x) &&
+            csi_find_drain_holder(p->snap, am->source, x->alloc, p->now) &&
+            !(map_get(&p->with_stuck_move, uuid_key(&am->m.source_id)) &&
+              member_starts_first(p, am, x)))
             return *why = NULL, MOVE_WAIT_CLAIMS;
-    if (wait || pass_is_forced(p, am->source))
+    const char *excess =
+        is_drain && !is_forced && wait < MOVE_WAIT_VOLUME ? find_group_over_limit(p, am) : NULL;
+    if (excess)
+        return *why = excess, MOVE_WAIT_TOGETHER;
+    if (wait || is_forced)
         return wait;
-    pass_wake_at(p, am->m.retry_at);
+    if (!am->m.volumes.n && am->m.failed_nodes.n)
+        return *why = am->m.failure, MOVE_WAIT_TRANSFER;
     if (!limit_take(p, am, false))
         return MOVE_WAIT_LIMIT;
-    if (p->now < am->m.retry_at && !has_stopped_service(am))
+    if (!pass_has_come(p, am->m.retry_at) && !has_stopped_service(am))
         return *why = am->m.failure, MOVE_WAIT_TURN;
     return am->awaits_turn ? MOVE_WAIT_TURN : MOVE_WAIT_NONE;
 }
@@ -229,10 +230,9 @@ static void forget_old_failures(struct move_pass *p, struct active_move *am)
     const struct drain_metadata *d = am->source->last_drain;
     if (p->preview && !state_get_node(p->snap, &am->m.source_id)->drain)
         am->m.failed_at = 0;
-    if (p->now >= am->m.failed_at + AVOID_TIME || (d && d->updated_at > am->m.failed_at))
+    if (am->m.failed_nodes.n &&
+        (pass_has_come(p, am->m.failed_at + AVOID_TIME) || (d && d->updated_at > am->m.failed_at)))
         am->m.failed_nodes = (struct uuids){0};
-    if (am->m.failed_nodes.n)
-        pass_wake_at(p, am->m.failed_at + AVOID_TIME);
 }
 
 /* A drain asks for a target before the move may begin, so that it can tell at once what is stuck.
@@ -279,28 +279,42 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
     return true;
 }
 
-/* A service that has stopped for volumes which cannot leave now starts again where they are. */
-static bool reserves_source(struct move_pass *p, struct active_move *am)
+/* Every drain's move has a way back, until the drain has ended or has to stop its services. */
+static bool source_takes_work_back(const struct move_pass *p, const struct node *n)
 {
-    const struct node *n = am->source;
+    return is_up(n) && (n->drain ? drain_keeps_services(n->drain) && !pass_is_forced(p, n)
+                                 : !n->last_drain || n->last_drain->status != DRAIN_COMPLETE);
+}
+
+static bool reserves_way_back(struct move_pass *p, struct active_move *am, const char *reason)
+{
+    const struct move before = am->m;
+    set_target(am, am->source);
+    am->m.failure = am->m.volumes.n ? am->m.failure : reason;
+    const char *failure = am->m.failure;
+    const bool fits =
+        (!am->volumes.busy && target_find(p, am, am->source)) || target_find_way_back(p, am);
+    am->m = before;
+    if (!fits)
+        return false;
+    set_target(am, am->source);
+    am->m.failure = failure;
+    am->m.retry_at = am->source->drain ? p->now + REST_TIME : 0;
+    target_reserve(p, am);
+    return because(am, reason);
+}
+
+/* A service that has stopped for volumes which cannot leave now starts again where they are. */
+static bool returns_to_volumes(struct move_pass *p, struct active_move *am)
+{
     bool is_down = false;
-    if (!am->m.volumes.n || !is_up(n) || am->volumes.at_source < am->m.volumes.n ||
-        (n->drain ? !drain_keeps_services(n->drain) || pass_is_forced(p, n)
-                  : n->last_drain && n->last_drain->status == DRAIN_COMPLETE))
+    if (!am->m.volumes.n || am->volumes.at_source < am->m.volumes.n ||
+        !source_takes_work_back(p, am->source))
         return false;
     FOR_EACH_MEMBER (x, am)
         is_down |= member_was_stopped(x) && member_needs_room(p, am, x);
-    const struct move before = am->m;
-    if (!is_down ||
-        !((!am->volumes.busy && target_find(p, am, n)) || target_find_way_back(p, am))) {
-        am->m = before;
-        return false;
-    }
-    am->m = before;
-    set_target(am, n);
-    target_reserve(p, am);
-    am->m.retry_at = n->drain ? p->now + REST_TIME : 0;
-    return because(am, am->m.reason ?: am->turned_back ?: "it cannot go on now");
+    return is_down &&
+           reserves_way_back(p, am, am->m.reason ?: am->turned_back ?: "it cannot go on now");
 }
 
 static bool is_withdrawn(struct move_pass *p, struct active_move *am)
@@ -341,18 +355,17 @@ static bool keeps_reservations(struct move_pass *p, struct active_move *am,
                                const struct node *target)
 {
     const bool renews = am->m.volumes.n && !count_running_services(am);
-    bool is_due = am->m.volumes.n && !target_is_reserved(p, am, target);
+    bool is_due = !target_is_reserved(p, am, target);
     FOR_EACH_MEMBER (x, am) {
         const nsec_t at = x->room ? x->room->expires_at - (renews ? RESERVATION_TIME / 2 : 0) : 0;
-        pass_wake_at(p, at);
-        if (x->room && p->now >= at && !renews) {
+        if (x->room && pass_has_come(p, at) && !renews) {
             am->m.retry_at = p->now + REST_TIME;
             return !because(am, "its reservation has expired");
         }
         is_due |= x->room && p->now >= at;
     }
-    if (!am->m.volumes.n)
-        return am->members->room || !because(am, "it has lost its reservation");
+    if (!am->m.volumes.n && !am->members->room)
+        return !because(am, "it has lost its reservation");
     if (!is_due || target->status != NODE_READY)
         return true;
     if (!target_find(p, am, target))
@@ -371,24 +384,27 @@ static bool must_finish(struct move_pass *p, struct active_move *am)
 }
 
 /* A move remembers the nodes to which its transfers have failed, and avoids them. */
-static bool has_failed_transfer(struct move_pass *p, struct active_move *am,
-                                const struct node *target)
+static bool note_failure(struct move_pass *p, struct active_move *am, const struct node *target,
+                         const char *why)
 {
-    const bool awaits_start = am->m.step == MOVE_COPYING && !am->volumes.in_transit;
     struct uuids failed = {0};
-    if (awaits_start)
-        pass_wake_at(p, am->m.step_time + MOVE_RETRY_TIME);
-    if (!am->volumes.failed && !(awaits_start && p->now >= am->m.step_time + MOVE_RETRY_TIME))
-        return false;
     for (size_t i = 0; i <= am->m.failed_nodes.n; i++)
         pass_check(p, uuids_add(p->a, &failed, i ? &am->m.failed_nodes.items[i - 1] : &target->id));
-    const char *why =
-        am->volumes.failed ? am->volumes.failed->failure : "the transfer could not begin";
     am->m.failed_nodes = failed;
     am->m.failed_at = p->now;
     am->m.failure = pass_require(p, arena_printf(p->a, "its data could not go to node %s: %s",
                                                  nonull(target->name), nonull(why)));
     return because(am, am->m.failure);
+}
+
+static bool has_failed_transfer(struct move_pass *p, struct active_move *am,
+                                const struct node *target)
+{
+    if (am->volumes.failed)
+        return note_failure(p, am, target, am->volumes.failed->failure);
+    return am->m.step == MOVE_COPYING && !am->volumes.in_transit &&
+           pass_has_come(p, am->m.step_time + MOVE_RETRY_TIME) &&
+           note_failure(p, am, target, "the transfer could not begin");
 }
 
 /* A CSI plugin goes to the node that needs it, whatever becomes of that node's other work. */
@@ -477,6 +493,29 @@ static bool is_back(struct move_pass *p, struct active_move *am)
 
 /* --- starting --- */
 
+/* Without volumes, the way back is a new allocation on the source. It is taken if no other node can
+ * take the instance any more, or if the successor cannot get the ephemeral disk. */
+static bool returns_alone(struct move_pass *p, struct active_move *am)
+{
+    struct member *x = am->members;
+    if (am->m.volumes.n || am->m.cause != MOVE_DRAIN || move_has_returned(am) ||
+        !member_was_stopped(x) || !source_takes_work_back(p, am->source))
+        return false;
+    const struct job_facts *f = job_facts_of(p, x->job);
+    const struct allocation *next = member_successor(p, am, x);
+    if (!next)
+        return f->is_waiting && !f->is_evaluated && member_request(p, x) &&
+               reserves_way_back(p, am, "no other node can take it any more");
+    const struct node *target = pass_node(p, &next->node_id);
+    const char *error = target && !target->drain ? alloc_transfer_error(next) : NULL;
+    if (!error || (am->is_wanted && !pass_has_come(p, am->m.step_time + MOVE_RETRY_TIME)) ||
+        !reserves_way_back(p, am, "the drain was canceled"))
+        return false;
+    x->stranded = next;
+    return !am->is_wanted ||
+           note_failure(p, am, target, strstr(error, ": ") ? strstr(error, ": ") + 2 : error);
+}
+
 static bool has_lost_successor(struct move_pass *p, struct active_move *am)
 {
     const struct member *x = am->m.volumes.n ? NULL : am->members;
@@ -491,26 +530,30 @@ static bool awaits_placement(struct move_pass *p, const struct active_move *am,
     const struct job_facts *f = job_facts_of(p, x->job);
     const struct node *n = pass_node(p, &am->m.target_id);
     if (!am->m.volumes.n)
-        return !is_late && f->is_waiting && x->alloc && uuid_is_zero(&x->alloc->next_allocation);
-    pass_wake_at(p, am->m.step_time + REST_TIME);
+        return am->is_fresh || (!is_late && (f->is_evaluated || (f->is_waiting && am->is_wanted)));
     return x->room && !is_late && member_needs_room(p, am, x) && !pass_is_forced(p, n) &&
-           (p->now < am->m.step_time + REST_TIME || f->is_evaluated || !is_up(n) ||
+           (!pass_has_come(p, am->m.step_time + REST_TIME) || f->is_evaluated || !is_up(n) ||
             am->volumes.busy || pass_is_being_vacated(p, &n->id));
+}
+
+/* The scheduler has yet to give up a successor whose node has just gone down. */
+static bool is_undecided(struct move_pass *p, const struct member *x, const struct allocation *next)
+{
+    return alloc_awaits_verdict(p, next) ||
+           (job_facts_of(p, x->job)->is_evaluated && !is_up(pass_node(p, &next->node_id)));
 }
 
 /* Returns whether a member is still to be placed, or to get its verdict. A handover lasts until the
  * old allocation has stopped. */
 static bool is_starting(struct move_pass *p, struct active_move *am)
 {
-    const bool is_late = p->now >= am->m.step_time + RESERVATION_TIME;
-    pass_wake_at(p, am->m.step_time + RESERVATION_TIME);
+    const bool is_late = pass_has_come(p, am->m.step_time + RESERVATION_TIME);
     FOR_EACH_MEMBER (x, am) {
         if (!member_is_service(x) || (member_runs(x) && am->m.volumes.n))
             continue;
         const struct allocation *next = member_successor(p, am, x);
-        if (member_runs(x) ||
-            (next ? !is_late && !is_going_home(am) && alloc_awaits_verdict(p, next)
-                  : awaits_placement(p, am, x, is_late)))
+        if (member_runs(x) || (next ? !is_late && !move_has_returned(am) && is_undecided(p, x, next)
+                                    : awaits_placement(p, am, x, is_late)))
             return true;
     }
     return false;
@@ -520,7 +563,7 @@ static bool has_failed(struct move_pass *p, struct active_move *am)
 {
     if (is_starting(p, am))
         return false;
-    if (is_going_home(am) && am->m.volumes.n)
+    if (move_has_returned(am))
         return true;
     FOR_EACH_MEMBER (x, am) {
         const struct allocation *next = member_is_service(x) ? member_successor(p, am, x) : NULL;
@@ -548,7 +591,7 @@ static const struct {
     {MOVE_PLANNED, MOVE_STOPPING, has_left},
     {MOVE_PLANNED, MOVE_STARTING, hands_over},
     {MOVE_PLANNED, MOVE_RESERVED, reserves_target},
-    {MOVE_PLANNED, MOVE_STARTING, reserves_source},
+    {MOVE_PLANNED, MOVE_STARTING, returns_to_volumes},
     {MOVE_PLANNED, MOVE_ABANDONED, is_withdrawn},
     {MOVE_RESERVED, MOVE_STARTING, hands_over},
     {MOVE_RESERVED, MOVE_STOPPING, has_begun_to_stop},
@@ -557,11 +600,13 @@ static const struct {
     {MOVE_STOPPING, MOVE_COPYING, begins_to_copy},
     {MOVE_STOPPING, MOVE_STARTING, has_stopped},
     {MOVE_COPYING, MOVE_STARTING, has_copied},
+    {MOVE_COPYING, MOVE_STARTING, returns_alone},
     {MOVE_COPYING, MOVE_RETURNING, must_turn_back},
     {MOVE_RETURNING, MOVE_COPYING, must_finish},
     {MOVE_RETURNING, MOVE_PLANNED, is_back},
     {MOVE_RETURNING, MOVE_ABANDONED, has_lost_source},
     {MOVE_STARTING, MOVE_PLANNED, has_lost_successor},
+    {MOVE_STARTING, MOVE_STARTING, returns_alone},
     {MOVE_STARTING, MOVE_ABANDONED, has_other_members},
     {MOVE_STARTING, MOVE_ABANDONED, has_failed},
     {MOVE_STARTING, MOVE_DONE, has_started},
@@ -570,7 +615,7 @@ static const struct {
 static void enter_step(struct move_pass *p, struct active_move *am, enum move_step step)
 {
     struct move *m = &am->m;
-    if (step != MOVE_RETURNING && step != MOVE_ABANDONED && !(is_going_home(am) && m->volumes.n))
+    if (step != MOVE_RETURNING && step != MOVE_ABANDONED && !move_has_returned(am))
         m->reason = NULL;
     m->step = step;
     m->step_time = p->now;

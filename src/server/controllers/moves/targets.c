@@ -9,14 +9,16 @@
 /* After about 0.1 s of the placer's time, a namespace's other nodes wait for the next pass. */
 enum { STEPS_PER_PASS = 10000000, STEPS_PER_VISIT = 400, STEPS_PER_FAILED_VISIT = 40 };
 
-/* A volume or a disk follows only after the allocation has ended. */
+/* A volume or a disk follows only after the allocation has ended. A CSI plugin that its node still
+ * needs can only start first, and its users may have no other node until it has. */
 bool member_starts_first(const struct move_pass *p, const struct active_move *am,
                          const struct member *x)
 {
     const struct task_group *g = member_runs(x) ? alloc_latest_group(x->job, x->alloc) : NULL;
-    if (!g || !g->migrate || g->migrate->start_first != 1 || am->m.volumes.n ||
-        am->m.cause == MOVE_CSI_PLUGIN || alloc_is_canary(x->alloc) ||
-        pass_is_forced(p, am->source))
+    if (!g || am->m.volumes.n || am->m.cause == MOVE_CSI_PLUGIN || alloc_is_canary(x->alloc) ||
+        pass_is_forced(p, am->source) ||
+        !((g->migrate && g->migrate->start_first == 1) ||
+          csi_plugin_is_held(p->snap, x->alloc, p->now)))
         return false;
     const bool may_serve = alloc_standing(x->alloc, am->source) >= STANDING_UNPROVEN ||
                            x->alloc->healthy_before_update || alloc_is_handing_over(x->alloc);
@@ -284,7 +286,7 @@ bool target_find_way_back(struct move_pass *p, struct active_move *am)
 
 void target_reserve(struct move_pass *p, struct active_move *am)
 {
-    const bool has_volumes = am->m.volumes.n;
+    const bool has_volumes = am->m.volumes.n || move_has_returned(am);
     am->is_fresh = true;
     FOR_EACH_MEMBER (x, am) {
         const struct allocation *found = x->found, *old = x->alloc;
