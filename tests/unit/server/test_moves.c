@@ -625,6 +625,17 @@ static void a_move_gives_up_a_target_that_no_longer_suits_it(void **state)
     assert_kept("web", "1", MOVE_WAIT_ROOM);
 }
 
+static void a_handover_whose_target_is_lost_counts_as_serving(void **state)
+{
+    start("web", "", "migrate { start_first = true }", 10);
+    add_mover_node(2);
+    drain_node(1);
+    set_node_down(2);
+    pass_seconds(5);
+    assert_string_equal(nodes_of("web"), "1");
+    assert_matches(why_job("web"), "degraded: *cannot be moved*");
+}
+
 static void a_failed_handover_is_tried_on_another_node(void **state)
 {
     start("web", "",
@@ -699,6 +710,7 @@ int main(void)
         MOVE_TEST(a_service_returns_to_its_disk_when_the_drain_is_canceled),
         MOVE_TEST(a_service_runs_beside_its_disk_when_the_transfer_has_failed),
         MOVE_TEST(a_move_gives_up_a_target_that_no_longer_suits_it),
+        MOVE_TEST(a_handover_whose_target_is_lost_counts_as_serving),
         MOVE_TEST(a_failed_handover_is_tried_on_another_node),
         MOVE_TEST(a_transfer_that_began_without_records_of_moves_is_finished),
     };
