@@ -31,14 +31,12 @@ struct place_input {
     bool dry_run;     /* `job plan`: one call places all requests and then undoes its claims. */
     bool empty_first; /* the scheduler algorithm "spread" */
     bool may_preempt; /* It has an effect only with ledger_track_residents(). */
-    /* The placer sets this while a request names the node of a CSI plugin, which may be ineligible.
-     */
+    /* The placer sets this while a request names a CSI plugin's node, which may be ineligible. */
     bool is_pinned_plugin;
     struct budget_cancel cancel; /* It may be empty. */
     bool has_move_format;        /* A reservation for volumes can then use an ineligible node. */
 
-    /* The rest is for sched/place/room.h. The arrays have an item for each slot, and may be NULL.
-     */
+    /* The rest is for sched/place/room.h. The arrays have an item per slot, and may be NULL. */
     bool is_query;
     const uint8_t *usable; /* These nodes may be used, instead of those that are ready. */
     uint8_t *fitting;      /* The placer marks each node on which a request would fit. */

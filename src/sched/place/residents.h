@@ -22,8 +22,7 @@ struct resident {
     struct capacity use;
     uint64_t create_index;
     int64_t priority;
-    /* The group's migrate block wants this many allocations to keep serving. Without one it is -1.
-     */
+    /* The group's migrate block wants this many to keep serving. Without one it is -1. */
     int64_t min_serving;
     uint32_t slot, position;
     bool is_stopping, has_claimed_stop;

@@ -282,8 +282,7 @@ bool outgoing_input(struct reconciler *r, const struct outgoing *o, struct recon
 void outgoing_take_result(struct reconciler *r, const struct outgoing *o,
                           const struct reconcile_result *from);
 
-/* rechecks.c. Returns whether an in-place update from the version `old` has to wait for its turn.
- */
+/* rechecks.c. Returns whether an in-place update from the version `old` waits for its turn. */
 bool needs_recheck(const struct reconciler *r, const struct task_group *g, const struct job *old);
 void recheck_some(struct reconciler *r, struct group_state *s, int64_t max_parallel);
 
@@ -355,8 +354,7 @@ static inline bool rollout_is_held(const struct reconciler *r)
 
 /* rollout_system.c. For a node that lacks the group, unless that has to wait. */
 void system_place(struct reconciler *r, struct group_state *s, struct place_request p);
-/* Returns whether this evaluation has to leave the allocation that ended last on a node as it is.
- */
+/* Returns whether this evaluation must not replace the allocation that ended last on a node. */
 bool system_restart_would_loop(const struct reconciler *r, const struct group_state *s,
                                const struct allocation *last);
 /* The next step, after system_place(). */

@@ -45,6 +45,14 @@ static inline void controller_wake_at(struct controller_result *out, nsec_t at)
         out->next = at;
 }
 
+/* Returns whether the time has come, and otherwise asks for a pass then. INT64_MAX never comes. */
+static inline bool controller_has_come(struct controller_result *out, nsec_t now, nsec_t at)
+{
+    if (at > now && at < INT64_MAX)
+        controller_wake_at(out, at);
+    return at <= now;
+}
+
 /* Creates a pending evaluation of the job, for a controller's command. It borrows from the job.
  * Returns NULL if out of memory. */
 struct evaluation *controller_new_eval(struct arena *a, uint64_t seed[2], const struct job *j,

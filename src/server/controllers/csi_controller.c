@@ -46,17 +46,10 @@ static void enter_step(struct pass *p, struct csi_claim c, enum csi_step step,
     add_to(p, &p->command->csi_claims.stored, &c);
 }
 
-/* Asks for another pass at that time if it has not come yet. INT64_MAX never comes. */
-static bool has_come(struct pass *p, nsec_t at)
-{
-    if (at > p->now && at < INT64_MAX)
-        controller_wake_at(p->out, at);
-    return at <= p->now;
-}
-
 static bool keeps_failing(struct pass *p, const struct csi_claim *c)
 {
-    return !isempty(c->failure) && has_come(p, c->step_time + ESCALATE_AFTER);
+    return !isempty(c->failure) &&
+           controller_has_come(p->out, p->now, c->step_time + ESCALATE_AFTER);
 }
 
 /* A claim stays with its controller if possible, because only one instance can order the calls. */
@@ -153,7 +146,7 @@ static void release_claim(struct pass *p, struct csi_claim c)
     } else if (c.may_be_mounted && !csi_claim_is_ending(&c)) {
         enter_step(p, c, CSI_UNMOUNTING, NULL);
     } else if (!c.may_be_mounted || c.step == CSI_DETACHING ||
-               has_come(p, csi_unmount_deadline(p->draft.snap, &c))) {
+               controller_has_come(p->out, p->now, csi_unmount_deadline(p->draft.snap, &c))) {
         detach_claim(p, &c);
     }
 }

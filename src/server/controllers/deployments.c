@@ -231,8 +231,7 @@ static int has_too_few_slots(struct deployment_pass *l, const struct task_group 
     return !budget->state && wanted > 0;
 }
 
-/* A group that the update has renamed runs until its successor serves (sched/reconcile/removed.c).
- */
+/* A renamed group runs until its successor serves (sched/reconcile/removed.c). */
 static bool has_outgoing_group(const struct deployment_pass *l, const struct map *by_group)
 {
     struct map_slot *slot;
@@ -269,8 +268,8 @@ static int check_deployment(struct deployment_pass *l)
         c.incomplete |= is_renaming;
         bool enough = has_enough_healthy(s, c), waits_here = deployment_waits_for_promotion(s);
         const nsec_t recover_by = relapse_deadline(l, g, s, c);
-        bool late_here =
-            (!enough && missed_deadline(l, s, c)) || (recover_by && recover_by <= l->now);
+        bool late_here = (!enough && missed_deadline(l, s, c)) ||
+                         (recover_by && controller_has_come(l->out, l->now, recover_by));
         int too_many = !enough && job_runs_everywhere(l->job)
                            ? has_too_few_slots(l, g, allocs, s->desired_total)
                            : 0;
@@ -283,10 +282,7 @@ static int check_deployment(struct deployment_pass *l)
         all &= enough;
         waits |= waits_here;
         promotes &= !waits_here || (c.ready >= s->desired_canaries && s->auto_promote);
-        if (!enough && progress_deadline(l, s, c) > l->now)
-            controller_wake_at(l->out, progress_deadline(l, s, c));
-        if (recover_by > l->now)
-            controller_wake_at(l->out, recover_by);
+        (void)controller_has_come(l->out, l->now, enough ? 0 : progress_deadline(l, s, c));
     }
     if (unrecoverable || late)
         return fail_deployment(l, unrecoverable ? DEPLOYMENT_BAD_ALLOCS : DEPLOYMENT_TOO_LATE,

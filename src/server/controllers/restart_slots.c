@@ -98,8 +98,7 @@ static int grant_slots(struct arena *a, struct group_slots *t)
     return r;
 }
 
-/* `allocs` has the allocations of the waiter's group, including those of a purged job of that ID.
- */
+/* `allocs` are those of the waiter's group, including those of a purged job of that ID. */
 static int assign_group_slots(struct arena *a, const struct snap *snap, nsec_t now,
                               const struct allocation *waiter, struct objs allocs,
                               struct controller_result *out)

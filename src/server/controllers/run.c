@@ -213,14 +213,6 @@ static void give_up(struct eval_run *r, const char *why, bool again)
 static void go_on(struct eval_run *r);
 static void restart(struct eval_run *r);
 
-static void measure_run(const struct eval_run *r)
-{
-    char name[64];
-    stpcpy(stpcpy(name, "nomad.nomad.worker.invoke_scheduler."),
-           enum_text(&job_type_texts, r->eval->type));
-    metric_time(name, r->started);
-}
-
 static void plan_applied(void *ctx, int code, const struct fsm_result *res)
 {
     struct eval_run *r = ctx;
@@ -249,7 +241,10 @@ static void plan_applied(void *ctx, int code, const struct fsm_result *res)
         go_on(r);
     } else {
         s->stats.evals_done++;
-        measure_run(r);
+        char name[64];
+        stpcpy(stpcpy(name, "nomad.nomad.worker.invoke_scheduler."),
+               enum_text(&job_type_texts, r->eval->type));
+        metric_time(name, r->started);
         finished(r, false);
     }
 }

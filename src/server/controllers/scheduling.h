@@ -16,8 +16,7 @@ void scheduling_stop(struct scheduling *s);
 /* After stop, once nothing is in flight: then calls freed_cb. */
 void scheduling_free(struct scheduling *s, void (*freed_cb)(void *), void *ctx);
 
-/* These two are for the leader. The placer may be used by work that is queued for its thread now.
- */
+/* These two are for the leader. Work that is queued for its thread now may use the placer. */
 struct placer *scheduling_placer(struct scheduling *s);
 /* Claims were given back: somebody else may have been blocked by them. */
 void scheduling_room_again(struct scheduling *s);

@@ -99,14 +99,12 @@ static void keep_reservations(struct move_pass *p, struct active_move *am, struc
 {
     FOR_EACH_MEMBER (x, am) {
         if (x->room && (!move_is_under_way(&am->m) || !member_needs_room(p, am, x) ||
-                        (p->now >= x->room->expires_at && !am->is_deferred)))
+                        (pass_has_come(p, x->room->expires_at) && !am->is_deferred)))
             drop_reservation(p, am, x);
         const struct reservation *stored =
             is_new(x->room) ? state_get_reservation(p->snap, x->room) : NULL;
-        if (x->room) {
+        if (x->room)
             pass_add_id(p, kept, &x->room->id, am);
-            pass_wake_at(p, x->room->expires_at);
-        }
         if (!stored)
             continue;
         pass_add_id(p, kept, &stored->id, am);
@@ -204,9 +202,8 @@ static bool is_released_plugin(struct move_pass *p, const struct active_move *am
 static void commit_move(struct move_pass *p, struct active_move *am)
 {
     if (am->m.leaves_volumes && am->m.step == MOVE_PLANNED && uuid_is_zero(&am->m.target_id)) {
-        struct command *c = am->stored ? pass_command(p, MIGRATE_NOW, sizeof(am->m.id)) : NULL;
-        if (c)
-            pass_check(p, uuids_add(p->a, &c->alloc_transition.forgotten_moves, &am->m.id));
+        if (am->stored)
+            pass_forget(p, &am->m.id);
         return;
     }
     const int first = am->m.instances.n ? choose_mark(p, am, am->members) : NO_MARK;

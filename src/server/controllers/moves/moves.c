@@ -42,15 +42,10 @@ static void load_other_moves(struct move_pass *p)
         if (map_get(&p->by_id, uuid_key(&m->id)))
             continue;
         const nsec_t until = (m->step_time / NSEC_MIN + 1) * NSEC_MIN + KEEP_TIME;
-        struct command *c = move_has_ended(m) && p->now >= until
-                                ? pass_command(p, MIGRATE_NOW, sizeof(m->id))
-                                : NULL;
-        if (c)
-            pass_check(p, uuids_add(p->a, &c->alloc_transition.forgotten_moves, &m->id));
-        else if (move_has_ended(m))
-            pass_wake_at(p, until);
-        else
+        if (!move_has_ended(m))
             pass_load(p, m);
+        else if (pass_has_come(p, until))
+            pass_forget(p, &m->id);
     }
 }
 
@@ -125,47 +120,24 @@ static struct objs want_moves_of_drains(struct move_pass *p)
 
 /* Moves that hold room come first, and those that have found none come after the others. Within a
  * group, the allocations that contribute least stop first. */
-struct rank {
-    int64_t keys[5];
-    struct active_move *move;
-};
-
-static struct rank rank_of(struct active_move *am)
+static void set_rank(struct active_move *am)
 {
-    const struct member *x = am->m.instances.n ? am->members : &(struct member){0};
+    const struct member *x = am->members; /* It is empty if the move has no instance. */
     const bool is_plan = am->m.cause == MOVE_REBALANCE;
-    return (struct rank){{move_is_under_way(&am->m) ? 0
-                          : is_plan                 ? 3
-                          : move_is_stuck(&am->m)   ? 2
-                                                    : 1,
-                          is_plan  ? am->m.order
-                          : x->job ? -x->job->priority
-                                   : 0,
-                          x->job ? (int64_t)x->job->create_index : 0,
-                          x->alloc ? alloc_standing(x->alloc, am->source) : 0,
-                          x->instance ? alloc_name_index(nonull(x->instance->name)) : 0},
-                         am};
+    am->rank[0] = move_is_under_way(&am->m) ? 0 : is_plan ? 3 : 1 + move_is_stuck(&am->m);
+    am->rank[1] = is_plan ? am->m.order : x->job ? -x->job->priority : 0;
+    am->rank[2] = x->job ? (int64_t)x->job->create_index : 0;
+    am->rank[3] = x->alloc ? alloc_standing(x->alloc, am->source) : 0;
+    am->rank[4] = x->instance ? alloc_name_index(nonull(x->instance->name)) : 0;
 }
 
 static int compare_ranks(const void *left, const void *right)
 {
-    const struct rank *a = left, *b = right;
-    for (size_t i = 0; i < ARRAY_LEN(a->keys); i++)
-        if (a->keys[i] != b->keys[i])
-            return a->keys[i] < b->keys[i] ? -1 : 1;
-    return uuid_cmp(&a->move->m.id, &b->move->m.id);
-}
-
-static void sort_moves(struct move_pass *p)
-{
-    struct rank *ranks = pass_require(p, arena_array(p->a, struct rank, p->moves.n + 1));
-    if (!ranks)
-        return;
-    OBJS_FOR (struct active_move, am, p->moves)
-        ranks[am_i] = rank_of(am);
-    qsort(ranks, p->moves.n, sizeof(*ranks), compare_ranks);
-    for (size_t i = 0; i < p->moves.n; i++)
-        p->moves.items[i] = ranks[i].move;
+    const struct active_move *a = *(void *const *)left, *b = *(void *const *)right;
+    for (size_t i = 0; i < ARRAY_LEN(a->rank); i++)
+        if (a->rank[i] != b->rank[i])
+            return COMPARE(a->rank[i], b->rank[i]);
+    return uuid_cmp(&a->m.id, &b->m.id);
 }
 
 /* If volumes cannot move, each service that uses them may find others of the same names. */
@@ -186,7 +158,9 @@ static void try_members_alone(struct move_pass *p, const struct active_move *am)
 
 static void advance_moves(struct move_pass *p, struct rebalancing *plans)
 {
-    sort_moves(p);
+    OBJS_FOR (struct active_move, am, p->moves)
+        set_rank(am);
+    objs_sort(p->moves, compare_ranks);
     for (size_t i = 0; !p->error && i < p->moves.n; i++) {
         struct active_move *am = p->moves.items[i];
         if (am->m.cause == MOVE_REBALANCE)

@@ -22,13 +22,6 @@ void pass_add_id(struct move_pass *p, struct map *set, const struct uuid *id, co
         pass_check(p, map_put(set, uuid_key(id), (void *)(uintptr_t)value, NULL));
 }
 
-bool pass_has_come(struct move_pass *p, nsec_t at)
-{
-    if (at > p->now)
-        controller_wake_at(p->out, at);
-    return at <= p->now;
-}
-
 const struct node *pass_node(const struct move_pass *p, const struct uuid *id)
 {
     return p->preview && uuid_eq(id, &p->preview->id) ? p->preview : state_get_node(p->snap, id);
@@ -179,4 +172,11 @@ void pass_mark(struct move_pass *p, int mark, const struct allocation *x, const 
     struct command *c = pass_command(p, mark, 256 + strlen(x->job_id));
     if (c && pass_check(p, uuids_add(p->a, &c->alloc_transition.ids, &x->id)))
         pass_evaluate(p, mark, x->job, trigger);
+}
+
+void pass_forget(struct move_pass *p, const struct uuid *move_id)
+{
+    struct command *c = pass_command(p, MIGRATE_NOW, sizeof(*move_id));
+    if (c)
+        pass_check(p, uuids_add(p->a, &c->alloc_transition.forgotten_moves, move_id));
 }

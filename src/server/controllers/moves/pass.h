@@ -37,6 +37,7 @@ struct active_move {
     const struct node *source;   /* It is NULL if the node was purged. */
     struct member *members;      /* It has one for each of m.instances. */
     struct volume_facts volumes; /* move_advance() reads them. */
+    int64_t rank[5];             /* A pass advances the moves in this order. */
     bool is_wanted;              /* Its cause still exists. */
     bool awaits_turn;            /* Its feature lets another move go first. */
     const char *turned_back;     /* It says why the move has given up its target in this pass. */
@@ -115,12 +116,8 @@ bool pass_check(struct move_pass *p, int r);
 void *pass_require(struct move_pass *p, const void *pointer);
 /* Adds the ID, which must outlive the pass, unless the map has it already. */
 void pass_add_id(struct move_pass *p, struct map *set, const struct uuid *id, const void *value);
-/* Returns whether the time has come. If not, there will be another pass then. */
-bool pass_has_come(struct move_pass *p, nsec_t at);
-static inline void pass_wake_at(struct move_pass *p, nsec_t at)
-{
-    (void)pass_has_come(p, at);
-}
+#define pass_has_come(p, at) controller_has_come((p)->out, (p)->now, (at))
+#define pass_wake_at(p, at) ((void)pass_has_come(p, at))
 const struct node *pass_node(const struct move_pass *p, const struct uuid *id);
 /* Returns the budget for the placer's work for a namespace, or NULL if memory is short. */
 struct budget *pass_budget(struct move_pass *p, const char *ns);
@@ -141,3 +138,4 @@ bool pass_is_being_vacated(const struct move_pass *p, const struct uuid *node_id
 struct command *pass_command(struct move_pass *p, int mark, size_t bytes);
 void pass_evaluate(struct move_pass *p, int mark, const struct job *j, const char *trigger);
 void pass_mark(struct move_pass *p, int mark, const struct allocation *x, const char *trigger);
+void pass_forget(struct move_pass *p, const struct uuid *move_id);

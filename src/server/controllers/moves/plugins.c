@@ -63,10 +63,8 @@ static bool want_spare(struct move_pass *p, const struct job *j, const struct cs
     if (!x || map_get(&p->owners, uuid_key(&x->id)) || job_facts_of(p, j)->is_evaluated)
         return false;
     if (x->create_index > MAX(c->step_index, n->modify_index) &&
-        p->now < x->create_time + MOVE_INTERVAL) {
-        pass_wake_at(p, x->create_time + MOVE_INTERVAL);
+        !pass_has_come(p, x->create_time + MOVE_INTERVAL))
         return false;
-    }
     struct move *m = move_of_alloc(p->a, x, MOVE_CSI_PLUGIN);
     if (m)
         m->target_id = n->id;

@@ -291,17 +291,14 @@ static bool reserves_way_back(struct move_pass *p, struct active_move *am, const
     const struct move before = am->m;
     set_target(am, am->source);
     am->m.failure = am->m.volumes.n ? am->m.failure : reason;
-    const char *failure = am->m.failure;
+    am->m.retry_at = am->source->drain ? p->now + REST_TIME : 0;
+    const struct move returned = am->m;
     const bool fits =
         (!am->volumes.busy && target_find(p, am, am->source)) || target_find_way_back(p, am);
-    am->m = before;
-    if (!fits)
-        return false;
-    set_target(am, am->source);
-    am->m.failure = failure;
-    am->m.retry_at = am->source->drain ? p->now + REST_TIME : 0;
-    target_reserve(p, am);
-    return because(am, reason);
+    am->m = fits ? returned : before;
+    if (fits)
+        target_reserve(p, am);
+    return fits && because(am, reason);
 }
 
 /* A service that has stopped for volumes which cannot leave now starts again where they are. */
