@@ -4,6 +4,7 @@
 #include "model/migration.h"
 #include "server/methods/drain_plan.h"
 #include "state/moves.h"
+#include "sched/place/volumes.h"
 #include "tests/sim/server/moves.h"
 
 /* A transfer may fail for five minutes on each of the other hosts. */
@@ -151,7 +152,8 @@ static void trace_plan(const struct world *w, struct objs entries)
                           e->metrics && e->metrics->quota_exhausted.n ? " (quota)" : "");
 }
 
-/* The arrival of a volume can let a system job start on a node, in room that a later move needs. */
+/* The drain evaluates system jobs, and the arrival of a volume can let one start on a node. Unless
+ * it follows its volumes, the dry run does not know of the room that it takes. */
 static bool has_system_newcomer(const struct snap *before, const struct snap *after,
                                 struct objs entries)
 {
@@ -160,7 +162,7 @@ static bool has_system_newcomer(const struct snap *before, const struct snap *af
     for (const struct allocation *x; (x = state_next(&it));) {
         bool is_new = x->create_index > snap_index(before) && x->job->type == JOB_SYSTEM;
         OBJS_FOR (const struct drain_plan_entry, e, entries)
-            is_new &= !streq(e->job_id, x->job_id);
+            is_new &= !streq(e->job_id, x->job_id) || !alloc_volume_requests(x)->n;
         if (is_new)
             return true;
     }
