@@ -181,24 +181,19 @@ static int send_command(struct work *w, enum volume_op op, struct volume *v, env
 {
     struct server *s = w->s;
     struct command *c = command_new(w->arena, CMD_VOLUME);
-    cleanup_buf struct buf b = {0};
-    int r = -ENOMEM;
-    if (c) {
-        c->now = server_stamp(s);
-        c->volume.op = (int32_t)op;
-        c->volume.object = v;
-        OBJS_FOR (const struct work, other, w->companions)
-            if (objs_add(w->arena, &c->volume.companions, other->v) < 0)
-                return -ENOMEM;
-        c->volume.region = s->o->region;
-        c->volume.force = w->o.force || w->code; /* A volume whose creation failed has no users. */
-        const bool may_arrive = op == VOLUME_OP_SET && s->env->command_version >= 6;
-        if ((op == VOLUME_OP_FOUND || may_arrive) && add_evals(w, c) < 0)
+    if (!c)
+        return -ENOMEM;
+    c->volume.op = (int32_t)op;
+    c->volume.object = v;
+    OBJS_FOR (const struct work, other, w->companions)
+        if (objs_add(w->arena, &c->volume.companions, other->v) < 0)
             return -ENOMEM;
-        command_encode(c, s->env->command_version, &b);
-        r = b.failed ? -ENOMEM : s->env->propose(s->env, b.p, b.n, cb, w);
-    }
-    return r;
+    c->volume.region = s->o->region;
+    c->volume.force = w->o.force || w->code; /* A volume whose creation failed has no users. */
+    const bool may_arrive = op == VOLUME_OP_SET && s->env->command_version >= 6;
+    if ((op == VOLUME_OP_FOUND || may_arrive) && add_evals(w, c) < 0)
+        return -ENOMEM;
+    return env_propose_decision(s->env, c, cb, w);
 }
 
 static void propose_volume(struct work *w, enum volume_op op, struct volume *v)

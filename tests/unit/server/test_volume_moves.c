@@ -47,6 +47,18 @@ static void a_volume_moves_with_its_data_and_leaves_nothing(void **state)
     assert_true(uuid_eq(&stored_volume(x)->node_id, &there));
 }
 
+static void the_end_of_a_move_is_not_proposed_behind_a_restore(void **state)
+{
+    struct srv *x = *state;
+    send_to_node_2(x, true);
+    x->v.env.restores = 1;
+    run_controller(x);
+    assert_string_equal(stored_volume(x)->unfinished, VOLUME_MOVE);
+    x->v.env.restores = 0; /* The restore has failed. */
+    run_controller(x);
+    assert_true(isempty(stored_volume(x)->unfinished));
+}
+
 static void send_with_snapshots(struct srv *x)
 {
     static const char *const names[] = {"monday", "tuesday"};
@@ -1081,6 +1093,7 @@ int main(void)
         TEST(a_job_that_means_another_volume_of_that_name_moves_nothing),
         TEST(an_unconfirmed_leader_calls_no_node),
         TEST(a_volume_moves_with_its_data_and_leaves_nothing),
+        TEST(the_end_of_a_move_is_not_proposed_behind_a_restore),
         TEST(a_move_survives_a_failure_of_each_step),
         TEST(snapshots_go_along_in_their_order),
         TEST(a_volume_whose_node_is_back_stays),
