@@ -32,7 +32,8 @@ static void drop_parts(struct ledger *l, struct hold *h)
             ledger_undo_part(l, take_ptr(h->parts[i]));
 }
 
-static int claim_parts(struct ledger *l, struct hold *h)
+/* The first part is the new allocation. The second is the stop or the room of the old one. */
+static int claim_parts(struct ledger *l, struct hold *h, bool with_first)
 {
     const struct reservation *r = h->reservation;
     struct allocation x = {.id = r->id,
@@ -44,14 +45,16 @@ static int claim_parts(struct ledger *l, struct hold *h)
                            .job = (struct job *)(uintptr_t)state_job_of_reservation(l->snap, r),
                            .resources = r->resources};
     h->is_member = x.job;
-    if (!(h->parts[0] = ledger_claim_part(l, &x, x.job ? CLAIM_PLACEMENT : CLAIM_ROOM)))
+    if (with_first &&
+        !(h->parts[0] = ledger_claim_part(l, &x, x.job ? CLAIM_PLACEMENT : CLAIM_ROOM)))
         return -ENOMEM;
-    if (r->replaces_running ? !x.job : !r->previous_resources)
+    if (r->replaces_running && with_first ? !x.job : !r->previous_resources)
         return 0;
     x.node_id = r->previous_node_id;
     x.resources = r->previous_resources ?: r->resources;
     x.client_status = ALLOC_RUNNING;
-    h->parts[1] = ledger_claim_part(l, &x, r->replaces_running ? CLAIM_STOP : CLAIM_ROOM);
+    h->parts[1] =
+        ledger_claim_part(l, &x, r->replaces_running && with_first ? CLAIM_STOP : CLAIM_ROOM);
     return h->parts[1] ? 0 : -ENOMEM;
 }
 
@@ -70,16 +73,19 @@ static void on_claim_released(struct ledger *l, const struct uuid *placed)
     if (!h)
         return;
     hold_lift(l, h);
-    (void)claim_parts(l, h);
+    (void)claim_parts(l, h, true);
 }
 
-int hold_restore(struct ledger *l, struct hold *h, const struct uuid *placed)
+int hold_restore(struct ledger *l, struct hold *h, const struct allocation *placed)
 {
     if (!placed)
-        return claim_parts(l, h);
-    h->placed = *placed;
+        return claim_parts(l, h, true);
+    h->placed = placed->id;
     l->on_claim_released = on_claim_released;
-    return map_put(&l->used_holds, uuid_key(&h->placed), h, NULL);
+    const bool keeps_way_back = !uuid_eq(&placed->node_id, &h->reservation->previous_node_id);
+    return map_put(&l->used_holds, uuid_key(&h->placed), h, NULL)
+               ?: keeps_way_back ? claim_parts(l, h, false)
+                                 : 0;
 }
 
 int ledger_reservation(struct ledger *l, const struct reservation *r, bool exists)
@@ -99,5 +105,5 @@ int ledger_reservation(struct ledger *l, const struct reservation *r, bool exist
     ledger_release(l, &r->id); /* The placer's answer has been claimed under this ID until now. */
     drop_parts(l, h);
     h->reservation = r;
-    return uuid_is_zero(&h->placed) ? claim_parts(l, h) : 0;
+    return claim_parts(l, h, uuid_is_zero(&h->placed));
 }

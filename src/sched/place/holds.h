@@ -11,5 +11,5 @@
 struct hold *hold_find(const struct ledger *l, const struct job *j, const struct place_request *q);
 void hold_lift(struct ledger *l, struct hold *h);
 /* Counts the hold again: at once if `placed` is NULL, or else when the claim of that placement is
- * released. Returns 0 or -ENOMEM. */
-int hold_restore(struct ledger *l, struct hold *h, const struct uuid *placed);
+ * released. A way back to another node stays counted meanwhile. Returns 0 or -ENOMEM. */
+int hold_restore(struct ledger *l, struct hold *h, const struct allocation *placed);

@@ -635,7 +635,7 @@ static int place_reserved(struct call *c, const struct place_request *q, struct 
     const struct allocation *x = e > 0 ? c->out->allocs.items[c->out->allocs.n - 1] : NULL;
     c->reserved = NULL;
     c->usable = c->in->usable;
-    return hold_restore(c->p->l, h, x ? &x->id : NULL) ?: e ?: note_hold(c, h, 1);
+    return hold_restore(c->p->l, h, x) ?: e ?: note_hold(c, h, 1);
 }
 
 static int place_request(struct call *c, const struct place_request *q)

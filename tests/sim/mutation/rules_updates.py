@@ -80,7 +80,7 @@ MUTANTS = [
     Mutant(
         "safety: a drain keeps an instance until it can be replaced",
         "src/sched/reconcile/migrate.c",
-        "if (needs_room && !(room && room->has_volumes))",
+        "if (needs_room && !state_reservation_allows_stop(r->in->snap, room))",
         "if (needs_room && room && !room->has_volumes)",
         Case("sched-reconcile", "a_drains_mark_waits_if_another_allocation_has_failed_since"),
     ),

@@ -3,6 +3,7 @@
  * it can call a server that was restored from any point of the log. */
 #include "base/hash.h"
 #include "model/deployment.h"
+#include "model/migration.h"
 #include "model/resize.h"
 #include "rpc/messages_node.h"
 #include "tests/sim/server/world.h"
@@ -157,6 +158,15 @@ bool world_has_finished(const struct world *w, const struct allocation *x)
     return s && s->state == TASK_DEAD && !s->failed && s->events.n <= 1;
 }
 
+/* A pending allocation is reported only if it cannot fetch its ephemeral disk. Later reports repeat
+ * that event, or they would count as stale. */
+static void add_transfer_error(struct arena *arena, struct task_state *s)
+{
+    struct task_event *e = model_new(&task_event_schema, arena);
+    e->display_message = ALLOC_TRANSFER_FAILED ": the connection broke";
+    objs_add(arena, &s->events, e);
+}
+
 /* Every report repeats the resizes that are in force. */
 static struct allocation *report_of(struct host *h, struct arena *arena, const struct allocation *a,
                                     int status)
@@ -164,6 +174,12 @@ static struct allocation *report_of(struct host *h, struct arena *arena, const s
     struct allocation *report = host_report(arena, &a->id, a->job->type, status, h->w->v.now);
     report->check_failure = status == ALLOC_FAILED ? "Check \"alive\" failed" : NULL;
     struct task_state *model = omap_get(&report->task_states, "main");
+    const struct task_state *known = omap_get(&a->task_states, "main");
+    if (status == ALLOC_PENDING || (known && known->events.n &&
+                                    ((struct task_event *)known->events.items[0])->display_message))
+        add_transfer_error(arena, model);
+    if (status == ALLOC_PENDING)
+        report->deployment_status = NULL;
     if (status == ALLOC_COMPLETE && report->deployment_status) /* A stop is no verdict. */
         report->deployment_status->healthy = deployment_health_of(a);
     if (status == ALLOC_COMPLETE)

@@ -103,6 +103,8 @@ void data_check_entry(struct world *w, const struct snap *snap)
         for (size_t i = 0; i < HOSTS; i++)
             if (d->copies[i].exists && !state_get_node(snap, &w->hosts[i].id))
                 d->orphaned_at = w->v.now;
+        if (v && !streq(v->unfinished, VOLUME_MOVE) && !state_get_node(snap, &v->node_id))
+            d->orphaned_at = w->v.now; /* After a restore, that node may have had no copy. */
         d->is_ambiguous &= count_copies(d) > 1;
         d->is_deleted |= d->is_doomed && v && streq(v->unfinished, VOLUME_DELETE);
         if (v)

@@ -45,11 +45,12 @@ struct binding {
 };
 
 extern struct host_facts {
-    struct objs volumes;     /* Each is a volume_data. */
-    struct objs runs[HOSTS]; /* Each is a task_run. */
-    struct objs bindings;    /* They are immutable, and the last one of a key counts. */
-    nsec_t down_at[HOSTS];   /* Each host was last seen dead at this time. */
-    nsec_t restored_at;      /* It is 0 before the first restore. */
+    struct objs volumes;            /* Each is a volume_data. */
+    struct objs runs[HOSTS];        /* Each is a task_run. */
+    struct objs bindings;           /* They are immutable, and the last one of a key counts. */
+    nsec_t down_at[HOSTS];          /* Each host was last seen dead at this time. */
+    nsec_t may_return_since[HOSTS]; /* An allocation there could have returned to its disk. */
+    nsec_t restored_at;             /* It is 0 before the first restore. */
 } host_facts;
 
 /* moves_tasks.c */
@@ -80,6 +81,10 @@ void data_check_entry(struct world *w, const struct snap *snap);
 bool data_has_open_conflict(void);
 /* Call it when a snapshot is restored, with the bindings as they were when that was saved. */
 void data_note_restore(struct world *w, struct objs bindings);
+
+/* moves_services.c. Call it while the allocation cannot fetch its disk from that node. */
+void moves_check_way_back(const struct host *h, const struct snap *snap, const struct allocation *x,
+                          const struct node *source);
 /* Registers the newest copy of each volume that the servers have lost or report a conflict for, as
  * the manual advises. Returns whether there was one. */
 bool data_resolve_conflicts(struct world *w);

@@ -3,7 +3,10 @@
  * data and room for it, and that the diagnosis then gives a true reason. */
 #include "diagnosis/diagnosis.h"
 #include "model/deployment.h"
+#include "model/migration.h"
 #include "sched/rules/resources.h"
+#include "state/instances.h"
+#include "state/moves.h"
 #include "tests/sim/server/moves.h"
 #include "tests/sim/server/moves_hosts.h"
 
@@ -51,6 +54,29 @@ static bool has_room(const struct snap *snap, const struct node *n, const struct
     return check_fits(j, g, n) && used.cpu + wanted.cpu <= all.cpu &&
            used.memory_mb + wanted.memory_mb <= all.memory_mb &&
            used.disk_mb + wanted.disk_mb <= all.disk_mb;
+}
+
+static bool may_return(const struct world *w, const struct snap *snap, const struct allocation *x,
+                       const struct node *n)
+{
+    const struct job *j = state_get_job(snap, x->ns, x->job_id);
+    const struct instance *i = state_instance_of(snap, x);
+    const struct move *m = state_get_move(snap, &i->disk->id);
+    const bool is_due = n->drain ? drain_keeps_services(n->drain) && !n->drain->deadline &&
+                                       w->v.now > x->modify_time + MOVE_RETRY_TIME
+                                 : n->last_drain && n->last_drain->status != DRAIN_COMPLETE;
+    return w->quiet && is_due && m && m->cause == MOVE_DRAIN && n->status == NODE_READY && j &&
+           !j->version && !state_quota_of(snap, x->ns) && has_room(snap, n, j);
+}
+
+void moves_check_way_back(const struct host *h, const struct snap *snap, const struct allocation *x,
+                          const struct node *source)
+{
+    nsec_t *since = &host_facts.may_return_since[h->number];
+    const nsec_t now = h->w->v.now;
+    *since = !may_return(h->w, snap, x, source) ? 0 : *since > x->create_time ? *since : now;
+    if (*since && now > *since + NSEC_MIN)
+        world_fail(h->w, "moves: %s does not return to its disk on %s", x->name, source->name);
 }
 
 /* Until an update has succeeded, a replacement may get an earlier version. */

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Simulates the tasks on the hosts of server_moves. A task mounts volumes by name, and writes to
  * them for as long as it runs. */
+#include "model/migration.h"
 #include "rpc/messages_instance.h"
+#include "state/instances.h"
 #include "tests/sim/server/moves_hosts.h"
 
 const struct task_run *tasks_find_user(const struct host *h, const struct volume_data *d)
@@ -101,12 +103,30 @@ static struct task_run *add_run(struct host *h, const struct allocation *x, int 
     return run;
 }
 
+/* The connection heals after a while, and the agent gives up as the real one does. */
+static bool cannot_fetch_disk(const struct host *h, const struct allocation *x)
+{
+    struct world *w = h->w;
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    const struct instance *i = state_instance_of(snap, x);
+    const struct node *source = i && i->disk ? state_get_node(snap, &i->disk->node_id) : NULL;
+    const nsec_t since = alloc_transfer_error(x) ? x->modify_time : 0;
+    if (!(w->broken_receivers >> h->number & 1) || !source ||
+        !alloc_awaits_data_from(x, &source->id) || w->v.now > x->create_time + 15 * NSEC_MIN)
+        return false;
+    if (since)
+        moves_check_way_back(h, snap, x, source);
+    return !move_has_timed_out(node_drain_deadline(source), since, w->v.now);
+}
+
 /* After a restore, an allocation that has ended stays so, unless the host has forgotten it. */
 int tasks_update(struct host *h, const struct allocation *x, int status)
 {
     if (alloc_client_terminal(x))
         return status;
     struct task_run *run = find_run(h, &x->id);
+    if (!run && status == ALLOC_RUNNING && cannot_fetch_disk(h, x))
+        return alloc_transfer_error(x) ? -1 : ALLOC_PENDING;
     const bool restarts = x->client_status == ALLOC_RUNNING && x->desired_status == ALLOC_RUN;
     if (!run && (status >= 0 || restarts))
         run = add_run(h, x, status >= 0 ? status : ALLOC_RUNNING);

@@ -92,10 +92,14 @@ static inline bool member_is_service(const struct member *x)
 {
     return x->job && x->job->type == JOB_SERVICE && !x->instance->is_idle;
 }
-
+/* The cancellation of a drain withdraws its marks, also from what a plan is about to stop. */
+static inline bool alloc_has_left(const struct allocation *x)
+{
+    return alloc_terminal(x) && (alloc_should_migrate(x) || alloc_stop_reason(x) == STOP_MIGRATING);
+}
 static inline bool member_was_stopped(const struct member *x)
 {
-    return member_is_service(x) && x->alloc && !member_runs(x) && alloc_should_migrate(x->alloc);
+    return member_is_service(x) && x->alloc && alloc_has_left(x->alloc);
 }
 
 /* Returns whether the move has given up, and starts its instances on the source again. */

@@ -330,7 +330,7 @@ static bool is_withdrawn(struct move_pass *p, struct active_move *am)
 static bool has_left(struct move_pass *p unused_arg, struct active_move *am)
 {
     const struct allocation *x = lone_alloc(am);
-    return x && alloc_terminal(x) && alloc_should_migrate(x);
+    return x && alloc_has_left(x);
 }
 
 static bool hands_over(struct move_pass *p, struct active_move *am)
@@ -475,7 +475,11 @@ static bool has_lost_source(struct move_pass *p unused_arg, struct active_move *
 
 static bool is_back(struct move_pass *p, struct active_move *am)
 {
-    if (am->volumes.in_transit || !move_may_act(am))
+    const struct member *lone = lone_alloc(am) && am->members->job ? am->members : NULL;
+    /* A plan that is under way may still replace the allocation, and the move then goes on. */
+    if (am->volumes.in_transit || !move_may_act(am) ||
+        (lone && !am->is_wanted && job_facts_of(p, lone->job)->is_evaluated &&
+         !pass_has_come(p, am->m.step_time + REST_TIME)))
         return false;
     am->turned_back = am->m.reason;
     am->m.failure = am->m.failed_nodes.n ? am->m.failure : am->m.reason;
@@ -504,8 +508,11 @@ static bool returns_alone(struct move_pass *p, struct active_move *am)
         return f->is_waiting && !f->is_evaluated && member_request(p, x) &&
                reserves_way_back(p, am, "no other node can take it any more");
     const struct node *target = pass_node(p, &next->node_id);
-    const char *error = target && !target->drain ? alloc_transfer_error(next) : NULL;
-    if (!error || (am->is_wanted && !pass_has_come(p, am->m.step_time + MOVE_RETRY_TIME)) ||
+    const struct active_move *onward = map_get(&p->owners, uuid_key(&next->id));
+    const char *error =
+        target && !(onward && move_is_under_way(&onward->m)) ? alloc_transfer_error(next) : NULL;
+    if (!error || am->m.step != MOVE_COPYING ||
+        (am->is_wanted && !pass_has_come(p, am->m.step_time + MOVE_RETRY_TIME)) ||
         !reserves_way_back(p, am, "the drain was canceled"))
         return false;
     x->stranded = next;
