@@ -37,7 +37,8 @@ static int volumes_begin(struct run *r)
         const struct volume_request *q = all->items[i].value;
         if (volume_is_csi(q))
             continue;
-        d->items[d->n++] = (struct volume_demand){.q = q, .name = nonull(q->source)};
+        d->items[d->n++] = (struct volume_demand){
+            q, nonull(q->source), .yields_to_move = !job_runs_everywhere(r->in->job)};
         r->request_steps += VOLUME_STEPS + strlen(nonull(q->source)) / 4;
     }
     r->node_steps += all->n;

@@ -41,6 +41,7 @@ static void check_marks(struct world *w, const struct snap *snap, const struct c
     for (size_t i = 0; is_drains_mark(c) && i < c->alloc_transition.ids.n; i++) {
         const struct allocation *x = state_get_alloc(snap, &c->alloc_transition.ids.items[i]);
         if (x && !alloc_terminal(x) && alloc_should_migrate(x) &&
+            c->alloc_transition.transition->migrate_mode <= MIGRATE_WITHIN_LIMIT &&
             alloc_migrate_mode(x) <= MIGRATE_WITHIN_LIMIT && is_wanted_service(snap, x) &&
             !alloc_is_canary(x) && !has_reservation(snap, x) && !allows_downtime(snap, c->now, x))
             world_fail(w, "moves: %s is marked to stop without a reservation", x->name);

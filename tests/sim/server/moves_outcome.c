@@ -152,17 +152,17 @@ static void trace_plan(const struct world *w, struct objs entries)
                           e->metrics && e->metrics->quota_exhausted.n ? " (quota)" : "");
 }
 
-/* The drain evaluates system jobs, and the arrival of a volume can let one start on a node. Unless
- * it follows its volumes, the dry run does not know of the room that it takes. */
-static bool has_system_newcomer(const struct snap *before, const struct snap *after,
-                                struct objs entries)
+/* The drain evaluates system jobs, and the arrival of a volume can let a job start on a node. The
+ * dry run does not know of the room that such work takes. */
+static bool has_newcomer(const struct snap *before, const struct snap *after, struct objs entries)
 {
     struct state_iter it;
     state_iter_all(&it, after, TABLE_ALLOCS);
     for (const struct allocation *x; (x = state_next(&it));) {
-        bool is_new = x->create_index > snap_index(before) && x->job->type == JOB_SYSTEM;
+        bool is_new = x->create_index > snap_index(before);
         OBJS_FOR (const struct drain_plan_entry, e, entries)
-            is_new &= !streq(e->job_id, x->job_id) || !alloc_volume_requests(x)->n;
+            is_new &= !streq(e->job_id, x->job_id) ||
+                      (x->job->type == JOB_SYSTEM && !alloc_volume_requests(x)->n);
         if (is_new)
             return true;
     }
@@ -187,7 +187,7 @@ size_t moves_check_dry_run(struct world *w, const struct host *h, bool compares_
     if (w->failure[0])
         return 0;
     cleanup_snap struct snap *after = state_pin(w->v.state);
-    if (has_system_newcomer(before, after, plan.allocs))
+    if (has_newcomer(before, after, plan.allocs))
         return 0;
     OBJS_FOR (const struct drain_plan_entry, e, plan.allocs) {
         const struct allocation *old = state_get_alloc(before, &e->id),

@@ -65,8 +65,10 @@ static bool may_return(const struct world *w, const struct snap *snap, const str
     const bool is_due = n->drain ? drain_keeps_services(n->drain) && !n->drain->deadline &&
                                        w->v.now > x->modify_time + MOVE_RETRY_TIME
                                  : n->last_drain && n->last_drain->status != DRAIN_COMPLETE;
-    return w->quiet && is_due && m && m->cause == MOVE_DRAIN && n->status == NODE_READY && j &&
-           !j->version && !state_quota_of(snap, x->ns) && has_room(snap, n, j);
+    const struct allocation *old = state_get_alloc(snap, &i->disk->id);
+    return w->quiet && is_due && old && alloc_stop_reason(old) == STOP_MIGRATING && m &&
+           m->cause == MOVE_DRAIN && n->status == NODE_READY && j && !j->version &&
+           !state_quota_of(snap, x->ns) && has_room(snap, n, j);
 }
 
 void moves_check_way_back(const struct host *h, const struct snap *snap, const struct allocation *x,

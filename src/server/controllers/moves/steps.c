@@ -494,6 +494,12 @@ static bool is_back(struct move_pass *p, struct active_move *am)
 
 /* --- starting --- */
 
+/* The first successor was lost before it had the ephemeral disk. */
+static bool copies_again(struct move_pass *p, struct active_move *am)
+{
+    return !am->m.volumes.n && !move_has_returned(am) && has_data_to_copy(p, am);
+}
+
 /* Without volumes, the way back is a new allocation on the source. It is taken if no other node can
  * take the instance any more, or if the successor cannot get the ephemeral disk. */
 static bool returns_alone(struct move_pass *p, struct active_move *am)
@@ -533,8 +539,8 @@ static bool awaits_placement(struct move_pass *p, const struct active_move *am,
 {
     const struct job_facts *f = job_facts_of(p, x->job);
     const struct node *n = pass_node(p, &am->m.target_id);
-    if (!am->m.volumes.n)
-        return am->is_fresh || (!is_late && (f->is_evaluated || (f->is_waiting && am->is_wanted)));
+    if (!am->m.volumes.n && !move_has_returned(am))
+        return !is_late && (f->is_evaluated || (f->is_waiting && am->is_wanted));
     return x->room && !is_late && member_needs_room(p, am, x) && !pass_is_forced(p, n) &&
            (!pass_has_come(p, am->m.step_time + REST_TIME) || f->is_evaluated || !is_up(n) ||
             am->volumes.busy || pass_is_being_vacated(p, &n->id));
@@ -610,6 +616,7 @@ static const struct {
     {MOVE_RETURNING, MOVE_PLANNED, is_back},
     {MOVE_RETURNING, MOVE_ABANDONED, has_lost_source},
     {MOVE_STARTING, MOVE_PLANNED, has_lost_successor},
+    {MOVE_STARTING, MOVE_COPYING, copies_again},
     {MOVE_STARTING, MOVE_STARTING, returns_alone},
     {MOVE_STARTING, MOVE_ABANDONED, has_other_members},
     {MOVE_STARTING, MOVE_ABANDONED, has_failed},
