@@ -122,17 +122,6 @@ void check_moves(struct world *w, const struct snap *snap, const struct command 
         check_stops(w, snap, c);
 }
 
-/* The rollback of a transfer waits until the operator has chosen a copy. */
-bool move_awaits_operator(const struct snap *snap, const struct move *m)
-{
-    OBJS_FOR (const struct move_volume, each, m->volumes) {
-        const struct volume *v = state_get_volume(snap, &each->id);
-        if (m->step == MOVE_RETURNING && v && !isempty(v->conflict))
-            return true;
-    }
-    return false;
-}
-
 /* A replacement that fits nowhere is awaited for minutes, which is longer than some rests. */
 void rest_moves(struct world *w, const struct snap *snap)
 {
@@ -142,7 +131,7 @@ void rest_moves(struct world *w, const struct snap *snap)
         world_fail(w, "at rest: room is still reserved for %s", r->name);
     state_iter_all(&it, snap, TABLE_MOVES);
     for (const struct move *m; (m = state_next(&it));)
-        if (move_is_under_way(m) && !move_awaits_operator(snap, m) &&
+        if (move_is_under_way(m) &&
             (m->step != MOVE_STARTING || w->v.now - m->step_time > RESERVATION_TIME + NSEC_MIN))
             world_fail(w, "at rest: move %.8s is still %s", UUID_Z(&m->id),
                        enum_text(&move_step_texts, m->step));

@@ -29,7 +29,7 @@ static bool is_moving(const struct world *w)
     struct state_iter it;
     state_iter_all(&it, snap, TABLE_MOVES);
     for (const struct move *m; (m = state_next(&it));)
-        if ((move_is_under_way(m) && !move_awaits_operator(snap, m)) ||
+        if (move_is_under_way(m) ||
             w->v.now < MAX(m->step_time + QUIET_TIME, m->retry_at + QUIET_TIME))
             return true;
     state_iter_all(&it, snap, TABLE_ALLOCS);
@@ -96,7 +96,7 @@ void moves_settle(struct world *w)
     rest_moves(w, snap);
     state_iter_all(&it, snap, TABLE_MOVES);
     for (const struct move *m; (m = state_next(&it));)
-        if (!move_has_ended(m) && !may_wait(snap, m) && !move_awaits_operator(snap, m))
+        if (!move_has_ended(m) && !may_wait(snap, m))
             world_fail(w, "moves: %.8s waits for ever (%s)", UUID_Z(&m->id),
                        enum_text(&move_wait_texts, m->wait));
     if (w->v.now >= end)

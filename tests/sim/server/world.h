@@ -258,8 +258,6 @@ void check_promotion(struct world *w, const struct snap *snap, const struct comm
 void check_deployment(struct world *w, const struct snap *snap, const struct command *c);
 /* move_rules.c. The first function takes an entry after it was applied. */
 void check_moves(struct world *w, const struct snap *snap, const struct command *c);
-struct move;
-bool move_awaits_operator(const struct snap *snap, const struct move *m);
 void rest_moves(struct world *w, const struct snap *snap);
 /* usage.c */
 struct capacity group_needs(const struct task_group *g);

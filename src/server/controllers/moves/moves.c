@@ -55,7 +55,8 @@ static void find_strays(struct move_pass *p, struct map *ret)
     struct state_iter it;
     state_iter_all(&it, p->snap, TABLE_VOLUMES);
     for (const struct volume *v; (v = state_next(&it));)
-        if (streq(v->unfinished, VOLUME_MOVE) && !map_get(&p->owners, uuid_key(&v->id)))
+        if (streq(v->unfinished, VOLUME_MOVE) && isempty(v->conflict) &&
+            !map_get(&p->owners, uuid_key(&v->id)))
             pass_check(p, objs_add_by_key(p->a, ret, uuid_key(&v->from_node), v));
 }
 

@@ -54,6 +54,7 @@ static void add_use(struct survey *s, const struct volume *v)
         return;
     u->outlook = (struct volume_outlook){
         v, owner ? &owner->m : NULL, streq(v->unfinished, VOLUME_MOVE) ? NULL : why_fixed(s->n, v)};
+    u->has_user = owner;
     if (alloc_name_index(v->name) < 0)
         return;
     const struct str stem = str_n(v->name, (size_t)(strrchr(v->name, '[') - v->name));

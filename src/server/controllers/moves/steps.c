@@ -40,6 +40,7 @@ static struct volume_facts read_volumes(struct move_pass *p, const struct active
         f.in_transit += moves;
         f.at_source += is_here;
         f.is_name_taken |= is_here && target && omap_get(&target->host_volumes, v->name);
+        f.conflict = moves && !isempty(v->conflict) ? v->conflict : f.conflict;
         f.busy = v && !moves && volume_is_busy(v) ? v : f.busy;
         f.is_unmeasured |= is_here && am->source && !p->preview &&
                            volume_awaits_measurement(am->source, v, p->now);
@@ -468,9 +469,12 @@ static bool has_copied(struct move_pass *p, struct active_move *am)
     return !has_data_to_copy(p, am);
 }
 
-static bool has_lost_source(struct move_pass *p unused_arg, struct active_move *am)
+/* Only an operator can say where the volumes are now. */
+static bool has_lost_volumes(struct move_pass *p unused_arg, struct active_move *am)
 {
-    return !am->source && because(am, "its source node was purged");
+    if (am->volumes.conflict)
+        return because(am, am->volumes.conflict);
+    return am->m.step == MOVE_RETURNING && !am->source && because(am, "its source node was purged");
 }
 
 static bool is_back(struct move_pass *p, struct active_move *am)
@@ -612,9 +616,10 @@ static const struct {
     {MOVE_COPYING, MOVE_STARTING, has_copied},
     {MOVE_COPYING, MOVE_STARTING, returns_alone},
     {MOVE_COPYING, MOVE_RETURNING, must_turn_back},
+    {MOVE_COPYING, MOVE_ABANDONED, has_lost_volumes},
     {MOVE_RETURNING, MOVE_COPYING, must_finish},
     {MOVE_RETURNING, MOVE_PLANNED, is_back},
-    {MOVE_RETURNING, MOVE_ABANDONED, has_lost_source},
+    {MOVE_RETURNING, MOVE_ABANDONED, has_lost_volumes},
     {MOVE_STARTING, MOVE_PLANNED, has_lost_successor},
     {MOVE_STARTING, MOVE_COPYING, copies_again},
     {MOVE_STARTING, MOVE_STARTING, returns_alone},
