@@ -376,9 +376,11 @@ static bool keeps_reservations(struct move_pass *p, struct active_move *am,
 static bool must_finish(struct move_pass *p, struct active_move *am)
 {
     const size_t arrived = count_arrived(p, am);
-    return arrived &&
-           (arrived == am->m.volumes.n || (!am->volumes.failed && !misses_volume(p, am) &&
-                                           is_up(state_get_node(p->snap, &am->m.target_id))));
+    const bool has_failed =
+        am->volumes.failed ||
+        (am->m.failed_nodes.n && uuid_eq(am->m.failed_nodes.items, &am->m.target_id));
+    return arrived && (arrived == am->m.volumes.n || (!has_failed && !misses_volume(p, am) &&
+                                                      is_up(pass_node(p, &am->m.target_id))));
 }
 
 /* A move remembers the nodes to which its transfers have failed, and avoids them. */
