@@ -205,6 +205,15 @@ static void update_copies(struct fsm_apply *f, const struct volume *old, struct 
         abort();
 }
 
+/* An allocation may have been placed since the controller found the volume unused. */
+static bool is_in_use(struct fsm_apply *f, const struct volume *v)
+{
+    struct objs users = {0};
+    if (volume_users(f->arena, f->snap, v, &users) < 0)
+        abort();
+    return users.n;
+}
+
 static void store_volume(struct fsm_apply *f, const struct volume *old, struct volume *v)
 {
     const struct node *n = state_get_node(f->snap, &v->node_id);
@@ -216,6 +225,9 @@ static void store_volume(struct fsm_apply *f, const struct volume *old, struct v
     else if (old && !is_valid_move(old, v))
         fsm_refuse(f, 409, "host volume %s stays on node %s", UUID_Z(&v->id),
                    UUID_Z(&old->node_id));
+    else if (old && !uuid_eq(&v->node_id, &old->node_id) && streq(v->unfinished, VOLUME_MOVE) &&
+             f->cmd->version >= MOVE_FORMAT && is_in_use(f, old))
+        fsm_refuse(f, 409, "host volume %s is in use", UUID_Z(&v->id));
     if (f->result->code || !name_is_free(f, n, v) || !check_quota(f, old, v))
         return;
     update_copies(f, old, v);
