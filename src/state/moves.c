@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "state/moves.h"
 
+#include "model/migration.h"
 #include "state/state_impl.h"
 
 const struct move *state_get_move(const struct snap *v, const struct uuid *id)
@@ -74,6 +75,19 @@ bool state_reservation_allows_stop(const struct snap *v, const struct reservatio
 {
     const struct move *m = r && r->has_volumes ? state_get_move(v, &r->owner_id) : NULL;
     return m && m->step != MOVE_RETURNING;
+}
+
+bool state_work_may_return(const struct snap *v, const struct node *n, nsec_t now)
+{
+    struct state_iter it;
+    if (!n->drain || !drain_keeps_services(n->drain) || drain_is_expired(n->drain, now))
+        return false;
+    state_moves_by_source(&it, v, &n->id);
+    for (const struct move *m; (m = state_next(&it));)
+        if (m->step == MOVE_STARTING ? uuid_eq(&m->target_id, &n->id)
+                                     : m->step > MOVE_RESERVED && !move_has_ended(m))
+            return true;
+    return false;
 }
 
 const struct job *state_job_of_reservation(const struct snap *v, const struct reservation *r)

@@ -26,6 +26,9 @@ bool state_awaits_volumes(const struct snap *v, const struct allocation *x);
 /* Returns whether the old allocation may stop before its successor is placed. That ends when the
  * move turns back, so that its next pass knows all stops. `r` may be NULL. */
 bool state_reservation_allows_stop(const struct snap *v, const struct reservation *r);
+/* Returns whether a move has stopped work on a draining node, and may still bring it back. The node
+ * keeps its system jobs and CSI plugins until then. */
+bool state_work_may_return(const struct snap *v, const struct node *n, nsec_t now);
 /* Returns the version of the job that the reservation was made for, or NULL if that is gone. */
 const struct job *state_job_of_reservation(const struct snap *v, const struct reservation *r);
 void state_reservations_by_node(struct state_iter *it, const struct snap *v,

@@ -76,12 +76,32 @@ static int csi_begin(struct run *r)
     return r->demands[COUNTABLE_CSI] ? USES_REQUEST | USES_CHECK : -ENOMEM;
 }
 
+/* A service that has stopped for its move has no claim, but its reservation keeps the volume. */
+static struct csi_misfit find_reserved(const struct ledger *l, const struct csi_demand *d)
+{
+    struct map_slot *s;
+    for (size_t i = 0; (s = map_next(&l->holds, &i));) {
+        const uint32_t slot = ledger_slot(l, &((struct hold *)s->value)->reservation->node_id);
+        for (size_t k = 0; slot != SLOT_NONE && k < d->claims.n; k++) {
+            const struct csi_claim *c = d->claims.items[k];
+            OBJS_FOR (const struct csi_claim, other, pending_of(l, slot)->claims)
+                if (streq(other->ns, c->ns) && streq(other->volume_id, c->volume_id) &&
+                    !streq(other->job_id, c->job_id) &&
+                    csi_claims_conflict(d->volumes[k], other, c))
+                    return (struct csi_misfit){CSI_IN_USE, c, d->volumes[k], other};
+        }
+    }
+    return (struct csi_misfit){CSI_FITS};
+}
+
 static int csi_prepare(struct run *r, const struct place_request *q)
 {
     struct csi_demand *d = r->demands[COUNTABLE_CSI];
     if ((!d->claims.n || group_is_indexed(r->group)) &&
         csi_demand_init(d, r->f->arena, r->l->snap, r->in->job, r->group, q->name) < 0)
         return -ENOMEM;
+    if (!d->everywhere.kind && budget_step(&r->x->budget, r->l->holds.n))
+        d->everywhere = find_reserved(r->l, d);
     d->replaced = q->previous ? q->previous->id : (struct uuid){{0}};
     return 0;
 }

@@ -38,13 +38,15 @@ static void move_within_limit(struct reconciler *r, struct group_state *s,
         r->out->stop[r->out->n_stop - 1].needs_reservation = needs_room;
 }
 
-/* Allocations without a reservation come last, so that they cannot use up the limit in vain. */
+/* Allocations without a target come last, so that they cannot use up the limit in vain. */
 void migrate_marked(struct reconciler *r, struct group_state *s, struct availability *v)
 {
     alloc_list_sort_by_standing(r, &s->migrate, 0);
     for (int pass = 0; pass < 2; pass++)
         OBJS_FOR (const struct allocation, x, s->migrate) {
-            if ((state_reservation_of(r->in->snap, x->job, x) != NULL) != (pass == 0))
+            const struct move *m = state_get_move(r->in->snap, &x->id);
+            if ((state_reservation_of(r->in->snap, x->job, x) || (m && m->preempts && !m->wait)) !=
+                (pass == 0))
                 continue;
             if (alloc_migrate_mode(x) == MIGRATE_NOW) {
                 s->out->updates.migrate++;

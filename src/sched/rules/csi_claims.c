@@ -3,6 +3,7 @@
 
 #include "base/vec.h"
 #include "model/migration.h"
+#include "state/moves.h"
 
 /* Nodes register as soon as they see a restore. This time is for those that the snapshot lacks. */
 #define WAIT_FOR_NEW_NODES (10 * NSEC_SEC)
@@ -181,9 +182,11 @@ const struct csi_claim *csi_find_drain_holder(const struct snap *snap, const str
 
 bool csi_plugin_is_held(const struct snap *snap, const struct allocation *x, nsec_t now)
 {
-    const struct node *n =
-        snap_count(snap, TABLE_CSI_CLAIMS) ? state_get_node(snap, &x->node_id) : NULL;
-    return n && n->drain && csi_find_drain_holder(snap, n, x, now);
+    const bool is_plugin = snap_count(snap, TABLE_CSI_PLUGINS) &&
+                           group_has_csi_plugin(job_find_group(x->job, x->task_group));
+    const struct node *n = is_plugin ? state_get_node(snap, &x->node_id) : NULL;
+    return n && n->drain &&
+           (csi_find_drain_holder(snap, n, x, now) || state_work_may_return(snap, n, now));
 }
 
 bool csi_excludes_replacement(const struct snap *snap, const struct allocation *x)

@@ -675,6 +675,22 @@ static void a_service_plugin_starts_first_if_its_user_has_no_other_node(void **s
     assert_true(alloc_terminal(state_get_alloc(fx_snap(cluster.f), &old)));
 }
 
+static void a_reservation_keeps_the_volume_from_another_job(void **state)
+{
+    start_writer((struct plugin){.skips_attach = true}, NULL);
+    run_plugin(2, (struct plugin){.skips_attach = true});
+    controller_stop(controllers[1]); /* It would release a reservation without a move. */
+    reserve_node(2, "web", NULL);
+    stop_job("web", false);
+    send_report(report_of("web", ALLOC_COMPLETE, "Killed", 1));
+    finish(CSI_UNMOUNTING);
+    submit_writer("rival");
+    assert_null(newest_alloc("rival"));
+    controller_start(controllers[1]);
+    pass_seconds(5);
+    assert_non_null(newest_alloc("rival"));
+}
+
 static void an_ineligible_node_gets_only_the_instance_that_it_needs(void **state)
 {
     start_service_plugin();
@@ -940,6 +956,7 @@ int main(void)
         TEST(a_plugin_returns_after_a_drain_has_given_up_on_its_volume),
         TEST(a_service_plugins_successor_goes_to_the_node_of_its_users),
         TEST(a_service_plugin_starts_first_if_its_user_has_no_other_node),
+        TEST(a_reservation_keeps_the_volume_from_another_job),
         TEST(an_ineligible_node_gets_only_the_instance_that_it_needs),
         TEST(a_service_plugins_update_waits_for_capacity_beside_its_users),
         TEST(a_service_plugins_update_fails_if_the_node_of_its_users_is_unsuitable),

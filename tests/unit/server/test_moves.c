@@ -460,6 +460,32 @@ static void a_service_returns_although_one_that_never_ran_has_no_room_there(void
     assert_kept("app", "1", MOVE_WAIT_TRANSFER);
 }
 
+static void system_jobs_stay_while_a_service_may_return(void **state)
+{
+    start("agent", SYSTEM ON_NODE(1), "", 10);
+    begin_transfer("");
+    run_for(30);
+    assert_string_equal(nodes_of("agent"), "1");
+    end_transfer();
+    assert_string_equal(nodes_of("agent"), "");
+    assert_false(is_draining(1));
+}
+
+static void no_transfer_begins_for_a_volume_that_is_in_use(void **state)
+{
+    start_db("", 10);
+    add_mover_node(2);
+    struct command *c = fx_command(cluster.f, CMD_VOLUME);
+    struct volume *v = c->volume.object =
+        model_copy(&volume_schema, cluster.f->a,
+                   state_get_volume(fx_snap(cluster.f), (struct uuid[]){fx_id('v', 1)}));
+    c->volume.op = VOLUME_OP_SET;
+    v->from_node = v->node_id;
+    v->node_id = fx_id('n', 2);
+    v->unfinished = VOLUME_MOVE;
+    assert_int_equal(leader_try_apply(&cluster, c), 409);
+}
+
 static void a_move_turns_back_when_its_target_is_drained(void **state)
 {
     begin_transfer("");
@@ -697,6 +723,8 @@ int main(void)
         MOVE_TEST(a_canceled_move_returns_before_waiting_work_takes_its_room),
         MOVE_TEST(a_service_runs_beside_its_data_when_the_transfer_has_failed),
         MOVE_TEST(a_service_returns_although_one_that_never_ran_has_no_room_there),
+        MOVE_TEST(system_jobs_stay_while_a_service_may_return),
+        MOVE_TEST(no_transfer_begins_for_a_volume_that_is_in_use),
         MOVE_TEST(a_move_turns_back_when_its_target_is_drained),
         MOVE_TEST(a_move_turns_back_when_its_job_has_outgrown_the_target),
         MOVE_TEST(a_version_that_is_submitted_during_a_copy_waits_for_its_canary),

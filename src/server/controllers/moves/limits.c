@@ -243,15 +243,18 @@ bool member_needs_room(struct move_pass *p, const struct active_move *am, const 
 {
     if (!x->job || x->instance->is_idle || member_successor(p, am, x))
         return false;
-    if (member_runs(x) || job_runs_everywhere(x->job))
+    if (job_runs_everywhere(x->job))
         return true;
-    /* An instance without an allocation here leaves its reservation to the move that has it. */
-    const struct reservation *r =
-        x->alloc ? NULL
-                 : state_reservation_of(p->snap, x->job,
-                                        &(struct allocation){.name = x->instance->name});
-    if (r && !uuid_eq(&r->owner_id, &am->m.id))
+    /* An instance has one reservation. Another move keeps it if that binds a lone allocation, or if
+     * the instance has no allocation here. */
+    const struct allocation *own = x->alloc ?: &(struct allocation){.name = x->instance->name};
+    const struct reservation *r = x->room || (x->alloc && am->m.volumes.n)
+                                      ? NULL
+                                      : state_reservation_of(p->snap, x->job, own);
+    if (r && !uuid_eq(&r->owner_id, &am->m.id) && (!x->alloc || r->has_volumes))
         return false;
+    if (member_runs(x))
+        return true;
     /* Without volumes, the plan that stops an allocation places the next one, or fails to. */
     const struct job_facts *f = job_facts_of(p, x->job);
     if (!am->m.volumes.n)

@@ -206,7 +206,7 @@ static enum move_wait find_obstacle(struct move_pass *p, struct active_move *am,
     const enum move_wait wait = am->m.volumes.n ? check_volumes(p, am, why) : MOVE_WAIT_NONE;
     FOR_EACH_MEMBER (x, am)
         if (is_drain && member_is_service(x) && member_runs(x) &&
-            csi_find_drain_holder(p->snap, am->source, x->alloc, p->now) &&
+            csi_plugin_is_held(p->snap, x->alloc, p->now) &&
             !(map_get(&p->with_stuck_move, uuid_key(&am->m.source_id)) &&
               member_starts_first(p, am, x)))
             return *why = NULL, MOVE_WAIT_CLAIMS;
@@ -520,7 +520,7 @@ static bool returns_alone(struct move_pass *p, struct active_move *am)
         return f->is_waiting && !f->is_evaluated && member_request(p, x) &&
                reserves_way_back(p, am, "no other node can take it any more");
     const struct node *target = pass_node(p, &next->node_id);
-    const struct active_move *onward = map_get(&p->owners, uuid_key(&next->id));
+    struct active_move *onward = map_get(&p->owners, uuid_key(&next->id));
     const char *error =
         target && !(onward && move_is_under_way(&onward->m)) ? alloc_transfer_error(next) : NULL;
     if (!error || am->m.step != MOVE_COPYING ||
@@ -528,6 +528,8 @@ static bool returns_alone(struct move_pass *p, struct active_move *am)
         !reserves_way_back(p, am, "the drain was canceled"))
         return false;
     x->stranded = next;
+    if (onward)
+        onward->is_wanted = false;
     return !am->is_wanted ||
            note_failure(p, am, target, strstr(error, ": ") ? strstr(error, ": ") + 2 : error);
 }
