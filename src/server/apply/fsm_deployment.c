@@ -2,6 +2,7 @@
 /* Applies the state transitions of deployments (model/deployment.h) together with their effects. A
  * failure can revert the job, a promotion stops the allocations that the canaries replace, and a
  * job change cancels the outdated deployment. */
+#include "model/move.h"
 #include "model/deployment.h"
 
 #include "base/hash.h"
@@ -311,7 +312,8 @@ static bool may_promote(struct fsm_apply *f, const struct deployment *d)
     return true;
 }
 
-/* Stops the old allocations that have the same names as the promoted canaries. */
+/* Stops the allocations that have the same names as the promoted canaries. One may have joined the
+ * deployment, if a move has taken it to a node where it could be updated in place. */
 static void stop_replaced(struct fsm_apply *f, const struct deployment *d, const struct map *names)
 {
     struct state_iter it;
@@ -320,7 +322,8 @@ static void stop_replaced(struct fsm_apply *f, const struct deployment *d, const
     state_allocs_by_job(&it, f->snap, d->ns, d->job_id);
     while ((x = state_next(&it)))
         if (!alloc_terminal(x) && map_get(names, str_of(x->name)) &&
-            !uuid_eq(&x->deployment_id, &d->id) &&
+            (!uuid_eq(&x->deployment_id, &d->id) ||
+             (f->cmd->version >= MOVE_FORMAT && !alloc_is_canary(x))) &&
             objs_add(f->arena, &ended, (void *)(uintptr_t)x) < 0)
             abort();
     OBJS_FOR (const struct allocation, old, ended) {

@@ -288,20 +288,6 @@ static void check_finished(struct world *w, const struct snap *snap, const struc
     note_dropped(w, snap, c);
 }
 
-/* A promotion keeps a canary's namesake if that was updated in place. Its evaluation stops one. */
-static bool is_fresh_promotion(const struct snap *snap, const struct allocation *a,
-                               const struct allocation *b)
-{
-    struct state_iter it;
-    state_evals_by_job(&it, snap, a->ns, a->job_id);
-    for (const struct evaluation *e; (e = state_next(&it));)
-        if (e->status == EVAL_PENDING && streq(e->triggered_by, TRIGGER_DEPLOYMENT) &&
-            uuid_eq(&e->deployment_id, &a->deployment_id) &&
-            uuid_eq(&e->deployment_id, &b->deployment_id))
-            return true;
-    return false;
-}
-
 static void check_names(struct world *w, const struct snap *snap, struct arena *arena)
 {
     struct state_iter it;
@@ -318,9 +304,8 @@ static void check_names(struct world *w, const struct snap *snap, struct arena *
         /* A cancelled drain can leave two successors of one handover until the next evaluation. */
         const struct allocation *before =
             old ? state_get_alloc(snap, &a->previous_allocation) : NULL;
-        if (old && !is_fresh_promotion(snap, a, old) &&
-            !(before && !alloc_terminal(before) &&
-              uuid_eq(&((struct allocation *)old)->previous_allocation, &before->id)))
+        if (old && !(before && !alloc_terminal(before) &&
+                     uuid_eq(&((struct allocation *)old)->previous_allocation, &before->id)))
             world_fail(w, "two living allocations are called %s", a->name);
     }
     map_free(&names);
