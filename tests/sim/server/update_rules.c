@@ -235,7 +235,7 @@ void check_promotion(struct world *w, const struct snap *snap, const struct comm
     state_allocs_by_deployment(&it, snap, &d->id);
     for (const struct allocation *a; (a = state_next(&it));)
         if (a->modify_index == snap_index(snap) && a->job->type == JOB_SERVICE &&
-            !check_serves(snap, a))
+            a->desired_status == ALLOC_RUN && !check_serves(snap, a))
             world_fail(w, "safety: %s is promoted and does not serve", a->name);
 }
 
