@@ -624,6 +624,15 @@ static void a_service_returns_to_its_disk_when_the_drain_is_canceled(void **stat
     assert_int_equal(count_reservations(), 0);
 }
 
+static void a_service_returns_to_its_disk_although_its_update_fits_nowhere(void **state)
+{
+    fail_disk_transfer();
+    submit("web", "", "ephemeral_disk { migrate = true }", 5000);
+    set_drain(1, NULL);
+    run_for(5);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
 static void a_service_runs_beside_its_disk_when_the_transfer_has_failed(void **state)
 {
     fail_disk_transfer();
@@ -736,6 +745,7 @@ int main(void)
         MOVE_TEST(a_volume_keeps_its_claim_when_its_target_is_purged),
         MOVE_TEST(a_service_without_volumes_returns_when_its_only_target_is_lost),
         MOVE_TEST(a_service_returns_to_its_disk_when_the_drain_is_canceled),
+        MOVE_TEST(a_service_returns_to_its_disk_although_its_update_fits_nowhere),
         MOVE_TEST(a_service_runs_beside_its_disk_when_the_transfer_has_failed),
         MOVE_TEST(a_move_gives_up_a_target_that_no_longer_suits_it),
         MOVE_TEST(a_handover_whose_target_is_lost_counts_as_serving),

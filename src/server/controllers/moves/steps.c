@@ -280,11 +280,12 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
     return true;
 }
 
-/* Every drain's move has a way back, until the drain has ended or has to stop its services. */
+/* A move has a way back, unless a drain has ended or has to stop its services. */
 static bool source_takes_work_back(const struct move_pass *p, const struct node *n)
 {
     return is_up(n) && (n->drain ? drain_keeps_services(n->drain) && !pass_is_forced(p, n)
-                                 : !n->last_drain || n->last_drain->status != DRAIN_COMPLETE);
+                                 : node_is_ready(n) || !n->last_drain ||
+                                       n->last_drain->status != DRAIN_COMPLETE);
 }
 
 static bool reserves_way_back(struct move_pass *p, struct active_move *am, const char *reason)
@@ -511,26 +512,29 @@ static bool copies_again(struct move_pass *p, struct active_move *am)
 static bool returns_alone(struct move_pass *p, struct active_move *am)
 {
     struct member *x = am->members;
-    if (am->m.volumes.n || am->m.cause != MOVE_DRAIN || move_has_returned(am) ||
+    const bool is_drain = am->m.cause == MOVE_DRAIN;
+    if (am->m.volumes.n || am->m.cause == MOVE_CSI_PLUGIN || move_has_returned(am) ||
         !member_was_stopped(x) || !source_takes_work_back(p, am->source))
         return false;
     const struct job_facts *f = job_facts_of(p, x->job);
     const struct allocation *next = member_successor(p, am, x);
     if (!next)
-        return f->is_waiting && !f->is_evaluated && member_request(p, x) &&
+        return is_drain && f->is_waiting && !f->is_evaluated && member_request(p, x) &&
                reserves_way_back(p, am, "no other node can take it any more");
     const struct node *target = pass_node(p, &next->node_id);
     struct active_move *onward = map_get(&p->owners, uuid_key(&next->id));
     const char *error =
         target && !(onward && move_is_under_way(&onward->m)) ? alloc_transfer_error(next) : NULL;
-    if (!error || am->m.step != MOVE_COPYING ||
-        (am->is_wanted && !pass_has_come(p, am->m.step_time + MOVE_RETRY_TIME)) ||
+    /* Without a drain, the client gives the data up after MOVE_RETRY_TIME. */
+    const bool is_canceled = is_drain && !am->is_wanted;
+    const nsec_t patience = is_canceled ? 0 : is_drain ? MOVE_RETRY_TIME : REST_TIME;
+    if (!error || am->m.step != MOVE_COPYING || !pass_has_come(p, am->m.step_time + patience) ||
         !reserves_way_back(p, am, "the drain was canceled"))
         return false;
     x->stranded = next;
     if (onward)
         onward->is_wanted = false;
-    return !am->is_wanted ||
+    return is_canceled ||
            note_failure(p, am, target, strstr(error, ": ") ? strstr(error, ": ") + 2 : error);
 }
 

@@ -65,9 +65,13 @@ static bool describe_member(struct move_pass *p, const struct active_move *am,
     struct task_group *g =
         q ? q->group : job_find_group(version ?: x->job, x->instance->task_group);
     *ret = (struct room_member){x->job, request_of(x, version, g, stops)};
-    if (q && q->fallback) {
+    /* While a stranded successor lives, the reconciler does not consider the version that ran. */
+    const bool lone = x->alloc && !am->m.volumes.n;
+    struct job *ran = !is_plain && lone && move_has_returned(am) ? x->alloc->job : NULL;
+    struct job *fallback = q && q->fallback ? q->fallback->job : ran;
+    if (fallback) {
         const struct place_request older =
-            request_of(x, q->fallback->job, q->fallback->group, stops);
+            request_of(x, fallback, job_find_group(fallback, x->instance->task_group), stops);
         ret->request.fallback = pass_require(p, arena_memdup(p->a, &older, sizeof(older)));
     }
     return g;
