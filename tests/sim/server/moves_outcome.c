@@ -161,7 +161,7 @@ static bool has_newcomer(const struct snap *before, const struct snap *after, st
     for (const struct allocation *x; (x = state_next(&it));) {
         bool is_new = x->create_index > snap_index(before);
         OBJS_FOR (const struct drain_plan_entry, e, entries)
-            is_new &= !streq(e->job_id, x->job_id) ||
+            is_new &= !streq(e->name, x->name) ||
                       (x->job->type == JOB_SYSTEM && !alloc_volume_requests(x)->n);
         if (is_new)
             return true;
