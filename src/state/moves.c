@@ -83,10 +83,13 @@ bool state_work_may_return(const struct snap *v, const struct node *n, nsec_t no
     if (!n->drain || !drain_keeps_services(n->drain) || drain_is_expired(n->drain, now))
         return false;
     state_moves_by_source(&it, v, &n->id);
-    for (const struct move *m; (m = state_next(&it));)
-        if (m->step == MOVE_STARTING ? uuid_eq(&m->target_id, &n->id)
-                                     : m->step > MOVE_RESERVED && !move_has_ended(m))
+    for (const struct move *m; (m = state_next(&it));) {
+        const struct node *target = state_get_node(v, &m->target_id);
+        if (m->step == MOVE_STARTING
+                ? uuid_eq(&m->target_id, &n->id) || (target && node_is_away(target))
+                : m->step > MOVE_RESERVED && !move_has_ended(m))
             return true;
+    }
     return false;
 }
 

@@ -94,8 +94,7 @@ void drain_want_moves(struct move_pass *p, struct drained_node *d)
     const struct node *n = d->node;
     const bool is_forced = pass_is_forced(p, n);
     const bool has_others =
-        has_non_system_allocs(p, n) || state_work_may_return(p->snap, n, p->now) ||
-        (drain_keeps_services(n->drain) && has_data_to_migrate(p, n, is_forced));
+        has_non_system_allocs(p, n) || state_work_may_return(p->snap, n, p->now);
     const bool has_claims = csi_find_drain_holder(p->snap, n, NULL, p->now);
     struct state_iter it;
     d->is_empty = !has_claims;
