@@ -527,8 +527,8 @@ static bool returns_alone(struct move_pass *p, struct active_move *am)
         target && !(onward && move_is_under_way(&onward->m)) ? alloc_transfer_error(next) : NULL;
     /* Without a drain, the client gives the data up after MOVE_RETRY_TIME. */
     const bool is_canceled = is_drain && !am->is_wanted;
-    const nsec_t patience = is_canceled ? 0 : is_drain ? MOVE_RETRY_TIME : REST_TIME;
-    if (!error || am->m.step != MOVE_COPYING || !pass_has_come(p, am->m.step_time + patience) ||
+    const nsec_t timeout = is_canceled ? 0 : is_drain ? MOVE_RETRY_TIME : REST_TIME;
+    if (!error || am->m.step != MOVE_COPYING || !pass_has_come(p, am->m.step_time + timeout) ||
         !reserves_way_back(p, am, "the drain was canceled"))
         return false;
     x->stranded = next;
