@@ -140,7 +140,8 @@ static const char *phrase_departure(struct diagnoser *d, const struct alloc_move
     static const char *const origins[] = {[MOVE_DRAIN] = "a drain",
                                           [MOVE_REBALANCE] = "a rebalancing",
                                           [MOVE_ALLOC_STOP] = "`alloc stop`",
-                                          [MOVE_CSI_PLUGIN] = "a CSI plugin"};
+                                          [MOVE_CSI_PLUGIN] = "a CSI plugin",
+                                          [MOVE_RETURN] = "an ephemeral disk that it cannot fetch"};
     const size_t cause = (size_t)am->move->cause;
     return phrase(d, "allocation %.8s %s node \"%s\" because of %s", UUID_Z(&am->alloc->id),
                   am->move->step == MOVE_PLANNED ? "has to leave" : "is leaving",

@@ -55,6 +55,20 @@ static inline const char *alloc_transfer_error(const struct allocation *a)
                : NULL;
 }
 
+/* Returns since when an allocation with such an error has had errors and no other events. */
+static inline nsec_t alloc_transfer_failing_since(const struct allocation *a)
+{
+    const struct objs events = ((const struct task_state *)a->task_states.items[0].value)->events;
+    nsec_t since = a->modify_time; /* The client's clock may be ahead. */
+    for (size_t i = events.n; i-- > 0;) {
+        const struct task_event *e = events.items[i];
+        if (!has_prefix(nonull(e->display_message), ALLOC_TRANSFER_FAILED))
+            break;
+        since = MIN(since, e->time);
+    }
+    return since;
+}
+
 /* Returns whether a drain or `alloc stop` has requested a replacement. */
 static inline bool alloc_should_migrate(const struct allocation *a)
 {

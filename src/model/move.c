@@ -34,10 +34,9 @@ SCHEMA(reservation_schema, "Reservation", reservation_fields);
 #undef S
 
 static const char *const cause_texts[] = {
-    [MOVE_DRAIN] = "drain",
-    [MOVE_REBALANCE] = "rebalance",
-    [MOVE_ALLOC_STOP] = "alloc-stop",
-    [MOVE_CSI_PLUGIN] = "csi-plugin",
+    [MOVE_DRAIN] = "drain",           [MOVE_REBALANCE] = "rebalance",
+    [MOVE_ALLOC_STOP] = "alloc-stop", [MOVE_CSI_PLUGIN] = "csi-plugin",
+    [MOVE_RETURN] = "return",
 };
 const struct enum_def move_cause_texts = {cause_texts, ARRAY_LEN(cause_texts)};
 

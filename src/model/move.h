@@ -43,7 +43,13 @@ struct reservation {
 };
 
 /* The numbers of these three enums are stored. */
-enum move_cause { MOVE_DRAIN, MOVE_REBALANCE, MOVE_ALLOC_STOP, MOVE_CSI_PLUGIN };
+enum move_cause {
+    MOVE_DRAIN,
+    MOVE_REBALANCE,
+    MOVE_ALLOC_STOP,
+    MOVE_CSI_PLUGIN, /* It takes a node plugin to a node whose CSI claims need it. */
+    MOVE_RETURN,     /* It takes an instance back to an ephemeral disk that it cannot fetch. */
+};
 
 enum move_step {
     MOVE_PLANNED,   /* It holds no room, and `wait` says why. */
@@ -84,7 +90,7 @@ struct move_volume {
 };
 
 struct move {
-    struct uuid id; /* It is the lowest ID of its volumes, or else the ID of its allocation. */
+    struct uuid id; /* It is the ID of its allocation, or the lowest ID of a drain's volumes. */
     const char *ns;
     int32_t cause; /* enum move_cause */
     struct objs instances, volumes;
@@ -134,6 +140,12 @@ static inline bool move_is_under_way(const struct move *m)
 static inline bool move_is_stuck(const struct move *m)
 {
     return m->step == MOVE_PLANNED && m->wait >= MOVE_WAIT_ROOM;
+}
+/* A repair ends an outage, so it has a fixed target that may be draining, obeys no group's limit,
+ * and cannot be canceled. */
+static inline bool move_is_repair(const struct move *m)
+{
+    return m->cause == MOVE_CSI_PLUGIN || m->cause == MOVE_RETURN;
 }
 static inline void move_copy_failures(struct move *to, const struct move *from)
 {

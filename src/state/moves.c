@@ -2,6 +2,7 @@
 #include "state/moves.h"
 
 #include "model/migration.h"
+#include "state/instances.h"
 #include "state/state_impl.h"
 
 const struct move *state_get_move(const struct snap *v, const struct uuid *id)
@@ -77,20 +78,39 @@ bool state_reservation_allows_stop(const struct snap *v, const struct reservatio
     return m && m->step != MOVE_RETURNING;
 }
 
+bool node_takes_work_back(const struct node *n, nsec_t now)
+{
+    if (!n || node_is_away(n))
+        return false;
+    return n->drain ? drain_keeps_services(n->drain) && !drain_is_expired(n->drain, now)
+                    : node_is_ready(n) || !n->last_drain || n->last_drain->status != DRAIN_COMPLETE;
+}
+
+/* A replacement may still fail to be placed, or to fetch its ephemeral disk. */
+static bool may_fail_to_start(const struct snap *v, const struct move *m)
+{
+    const struct node *target = state_get_node(v, &m->target_id);
+    OBJS_FOR (const struct move_instance, each, m->instances) {
+        const struct allocation *x = m->volumes.n ? state_get_alloc(v, &each->alloc_id) : NULL;
+        const struct instance *i = x ? state_instance_of(v, x) : NULL;
+        if (i && state_disk_transfer(v, i) != TRANSFER_NONE)
+            return true;
+    }
+    return target && node_is_away(target);
+}
+
 bool state_work_may_return(const struct snap *v, const struct node *n, nsec_t now)
 {
     struct state_iter it;
-    if (!n->drain || !drain_keeps_services(n->drain) || drain_is_expired(n->drain, now))
+    if (!n->drain || !node_takes_work_back(n, now))
         return false;
     state_moves_by_source(&it, v, &n->id);
-    for (const struct move *m; (m = state_next(&it));) {
-        const struct node *target = state_get_node(v, &m->target_id);
-        if (m->step == MOVE_STARTING
-                ? uuid_eq(&m->target_id, &n->id) || (target && node_is_away(target))
-                : m->step > MOVE_RESERVED && !move_has_ended(m))
+    for (const struct move *m; (m = state_next(&it));)
+        if (m->step == MOVE_STARTING ? may_fail_to_start(v, m)
+                                     : m->step > MOVE_RESERVED && !move_has_ended(m))
             return true;
-    }
-    return false;
+    state_reservations_by_node(&it, v, &n->id);
+    return state_next(&it);
 }
 
 const struct job *state_job_of_reservation(const struct snap *v, const struct reservation *r)

@@ -26,6 +26,9 @@ bool state_awaits_volumes(const struct snap *v, const struct allocation *x);
 /* Returns whether the old allocation may stop before its successor is placed. That ends when the
  * move turns back, so that its next pass knows all stops. `r` may be NULL. */
 bool state_reservation_allows_stop(const struct snap *v, const struct reservation *r);
+/* Returns whether work that has left the node, which may be NULL, can start there again. That ends
+ * when a drain is complete or has to stop its services. */
+bool node_takes_work_back(const struct node *n, nsec_t now);
 /* Returns whether a move has stopped work on a draining node, and may still bring it back. The node
  * keeps its system jobs and CSI plugins until then. */
 bool state_work_may_return(const struct snap *v, const struct node *n, nsec_t now);

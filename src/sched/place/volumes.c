@@ -215,15 +215,16 @@ const char *volumes_refusal(const struct snap *snap, const struct node *n, const
     return dynamic_refusal(v, demand);
 }
 
-/* The users of a volume that a move has stopped get it back before anybody else. */
+/* The users of a volume that a move has stopped get it back before anybody else. After the cancel
+ * of a drain, nothing would wake a system job. */
 static bool is_leaving(const struct ledger *l, const struct node *n, const struct volume_demand *d)
 {
-    const struct volume *v =
-        d->yields_to_move && !d->arriving && snap_count(l->snap, TABLE_RESERVATIONS)
-            ? state_volume_on(l->snap, n, d->name)
-            : NULL;
+    const struct volume *v = !d->arriving && snap_count(l->snap, TABLE_RESERVATIONS)
+                                 ? state_volume_on(l->snap, n, d->name)
+                                 : NULL;
     const struct move *m = v ? state_move_of_volume(l->snap, v) : NULL;
-    return m && move_is_under_way(m) && m->step != MOVE_STARTING;
+    return m && move_is_under_way(m) && m->step != MOVE_STARTING &&
+           uuid_eq(&m->source_id, &n->id) && (d->yields_to_move || m->cause == MOVE_RETURN);
 }
 
 struct volume_conflict volumes_conflict(const struct ledger *l, const struct node *n,

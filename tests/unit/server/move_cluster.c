@@ -179,11 +179,16 @@ static void play_clients(void)
             continue;
         struct allocation *r = report_of(x->job_id, ends ? ALLOC_COMPLETE : ALLOC_RUNNING,
                                          ends ? "Started,Killing,Killed" : "Started", 0);
-        if (faults.disk_transfers_fail && number_of(&x->node_id) != 1) {
+        const bool fetches = alloc_wants_data(x) && number_of(&x->node_id) != 1;
+        if (fetches && !ends &&
+            (faults.disk_transfers_hang || (faults.disk_transfers_fail && alloc_transfer_error(x))))
+            continue;
+        if (fetches && faults.disk_transfers_fail) {
             r = report_of(x->job_id, ends ? ALLOC_COMPLETE : ALLOC_PENDING, "Received", 0);
             const struct task_state *task = r->task_states.items[0].value;
-            ((struct task_event *)task->events.items[0])->display_message =
-                ALLOC_TRANSFER_FAILED " of allocation 1 since noon: no route";
+            struct task_event *e = task->events.items[0];
+            e->display_message = ALLOC_TRANSFER_FAILED " of allocation 1 since noon: no route";
+            e->time = cluster.v.now;
         }
         r->id = x->id;
         send_report(r);

@@ -15,7 +15,8 @@
 extern struct move_faults {
     const char *lingering; /* The allocations of this job do not end. */
     bool transfers_hang, transfers_fail;
-    bool disk_transfers_fail; /* No allocation outside of node 1 gets its ephemeral disk. */
+    /* No allocation outside of node 1 gets its migrating disk. */
+    bool disk_transfers_hang, disk_transfers_fail;
 } faults;
 
 void move_cluster_open(uint8_t format);

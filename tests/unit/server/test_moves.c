@@ -5,6 +5,7 @@
 #define DB MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "")
 #define PER_ALLOC MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "per_alloc = true")
 #define IDLE_TASK "task \"idle\" {\ndriver = \"exec\"\nconfig { command = \"x\" }\n}\n"
+#define MIGRATING_DISK "ephemeral_disk { migrate = true }\n"
 #define DISTINCT "constraint { distinct_hosts = true }\n"
 
 static void start_db(const char *in_group, int memory)
@@ -607,7 +608,7 @@ static void a_service_without_volumes_returns_when_its_only_target_is_lost(void 
 /* The replacement on node 2 then waits for the ephemeral disk. */
 static void fail_disk_transfer(void)
 {
-    start("web", "", "ephemeral_disk { migrate = true }", 10);
+    start("web", "", MIGRATING_DISK, 10);
     add_mover_node(2);
     faults.disk_transfers_fail = true;
     DRAIN(1, 0);
@@ -627,7 +628,7 @@ static void a_service_returns_to_its_disk_when_the_drain_is_canceled(void **stat
 static void a_service_returns_to_its_disk_although_its_update_fits_nowhere(void **state)
 {
     fail_disk_transfer();
-    submit("web", "", "ephemeral_disk { migrate = true }", 5000);
+    submit("web", "", MIGRATING_DISK, 5000);
     set_drain(1, NULL);
     run_for(5);
     assert_string_equal(nodes_of("web"), "1");
@@ -642,6 +643,87 @@ static void a_service_runs_beside_its_disk_when_the_transfer_has_failed(void **s
     assert_int_equal(snap_count(fx_snap(cluster.f), TABLE_ALLOCS), 3);
     faults = (struct move_faults){0};
     DRAIN(1, .deadline = NSEC_HOUR);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
+/* The volume is then on node 2, but the disk is not. */
+static void fail_disk_transfer_after_volume(void)
+{
+    add_volume("db", 1);
+    start("db", "", MOUNT("db") MIGRATING_DISK, 10);
+    start("reader", "", MOUNT("db"), 10);
+    start("shipper", SYSTEM, MOUNT("db"), 10);
+    add_mover_node(2);
+    faults.disk_transfers_fail = true;
+    DRAIN(1, 0);
+    run_for(30);
+    assert_int_equal(node_of_volume("db"), 2);
+    assert_string_equal(nodes_of("reader"), "2");
+    assert_string_equal(nodes_of("shipper"), "2");
+    assert_int_equal(move_of("db")->step, MOVE_COPYING);
+}
+
+static void volumes_return_to_a_disk_when_the_drain_is_canceled(void **state)
+{
+    fail_disk_transfer_after_volume();
+    set_drain(1, NULL);
+    run_for(60);
+    assert_int_equal(node_of_volume("db"), 1);
+    assert_string_equal(nodes_of("db"), "1");
+    assert_string_equal(nodes_of("reader"), "1");
+    assert_string_equal(nodes_of("shipper"), "1");
+    assert_int_equal(count_reservations(), 0);
+}
+
+static void volumes_return_to_a_disk_that_cannot_be_fetched(void **state)
+{
+    start("agent", SYSTEM ON_NODE(1), "", 10);
+    fail_disk_transfer_after_volume();
+    run_for(20 * 60);
+    assert_int_equal(node_of_volume("db"), 1);
+    assert_kept("db", "1", MOVE_WAIT_TRANSFER);
+    assert_matches(move_of("db")->reason, "*node-2: no route");
+    assert_string_equal(nodes_of("reader"), "1");
+    assert_string_equal(nodes_of("agent"), "1");
+    faults = (struct move_faults){0};
+    DRAIN(1, .deadline = NSEC_HOUR);
+    run_for(120);
+    assert_string_equal(nodes_of("db"), "2");
+    assert_false(is_draining(1));
+}
+
+static void a_failed_return_leaves_the_services_with_their_volume(void **state)
+{
+    fail_disk_transfer_after_volume();
+    faults.transfers_fail = true;
+    set_drain(1, NULL);
+    run_for(20 * 60);
+    assert_int_equal(node_of_volume("db"), 2);
+    assert_string_equal(nodes_of("reader"), "2");
+    assert_string_equal(nodes_of("shipper"), "2");
+    assert_int_equal(count_reservations(), 0);
+}
+
+static void a_service_returns_to_its_disk_after_a_second_drain(void **state)
+{
+    fail_disk_transfer();
+    add_mover_node(3);
+    DRAIN(2, 0);
+    run_for(30);
+    assert_string_equal(nodes_of("web"), "3");
+    run_for(20 * 60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+static void a_long_copy_of_a_disk_survives_a_short_failure(void **state)
+{
+    start("web", "", MIGRATING_DISK, 10);
+    add_mover_node(2);
+    faults.disk_transfers_hang = true;
+    DRAIN(1, 0);
+    run_for(20 * 60);
+    faults = (struct move_faults){.disk_transfers_fail = true};
     run_for(60);
     assert_string_equal(nodes_of("web"), "2");
 }
@@ -747,6 +829,11 @@ int main(void)
         MOVE_TEST(a_service_returns_to_its_disk_when_the_drain_is_canceled),
         MOVE_TEST(a_service_returns_to_its_disk_although_its_update_fits_nowhere),
         MOVE_TEST(a_service_runs_beside_its_disk_when_the_transfer_has_failed),
+        MOVE_TEST(volumes_return_to_a_disk_when_the_drain_is_canceled),
+        MOVE_TEST(volumes_return_to_a_disk_that_cannot_be_fetched),
+        MOVE_TEST(a_failed_return_leaves_the_services_with_their_volume),
+        MOVE_TEST(a_service_returns_to_its_disk_after_a_second_drain),
+        MOVE_TEST(a_long_copy_of_a_disk_survives_a_short_failure),
         MOVE_TEST(a_move_gives_up_a_target_that_no_longer_suits_it),
         MOVE_TEST(a_handover_whose_target_is_lost_counts_as_serving),
         MOVE_TEST(a_failed_handover_is_tried_on_another_node),

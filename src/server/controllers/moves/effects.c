@@ -12,9 +12,9 @@ enum { NO_MARK = -1 };
 
 static const char *trigger_of(const struct active_move *am)
 {
-    return am->m.cause == MOVE_REBALANCE    ? TRIGGER_REBALANCE
-           : am->m.cause == MOVE_CSI_PLUGIN ? TRIGGER_NODE_UPDATE
-                                            : TRIGGER_NODE_DRAIN;
+    return am->m.cause == MOVE_REBALANCE ? TRIGGER_REBALANCE
+           : move_is_repair(&am->m)      ? TRIGGER_NODE_UPDATE
+                                         : TRIGGER_NODE_DRAIN;
 }
 
 /* --- marks --- */
@@ -44,8 +44,7 @@ static int mark_for_service(struct move_pass *p, const struct active_move *am,
         return csi_find_drain_holder(p->snap, am->source, x->alloc, p->now) ? NO_MARK : MIGRATE_NOW;
     if (!may_stop && !is_offered(p, am, x, keeps))
         return NO_MARK;
-    if (alloc_is_canary(x->alloc) || am->m.cause == MOVE_CSI_PLUGIN ||
-        snap_entry_version(p->snap) < 6)
+    if (alloc_is_canary(x->alloc) || move_is_repair(&am->m) || snap_entry_version(p->snap) < 6)
         return may_stop || !keeps ? MIGRATE_NOW : NO_MARK;
     return member_starts_first(p, am, x) ? MIGRATE_START_FIRST
            : keeps                       ? MIGRATE_WITH_ROOM
@@ -157,7 +156,8 @@ static void store_move(struct move_pass *p, struct active_move *am, int mark)
         const struct member *x = &am->members[i];
         if (is_new(x->room))
             pass_check(p, objs_add(p->a, &c->alloc_transition.reserved, (void *)x->room));
-        if (x->room && (has_arrived || (is_new(x->room) && am->m.step != MOVE_COPYING)))
+        if (x->room ? has_arrived || (is_new(x->room) && am->m.step != MOVE_COPYING)
+                    : x->job && is_changed && am->m.cause == MOVE_RETURN)
             pass_evaluate(p, mark, x->job, trigger_of(am));
     }
 }
@@ -212,8 +212,6 @@ static void commit_move(struct move_pass *p, struct active_move *am)
         const int mark = x == am->members ? first : choose_mark(p, am, x);
         if (mark != NO_MARK)
             pass_mark(p, mark, x->alloc, trigger_of(am));
-        if (x->stranded)
-            pass_mark(p, MIGRATE_NOW, x->stranded, trigger_of(am));
         if (is_released_plugin(p, am, x))
             pass_evaluate(p, MIGRATE_NOW, x->job, trigger_of(am));
     }

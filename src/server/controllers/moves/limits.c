@@ -119,7 +119,7 @@ static struct group_limit *limit_of(struct move_pass *p, const struct member *x)
 
 bool limit_take(struct move_pass *p, struct active_move *am, bool commits)
 {
-    if (am->has_slot || am->m.cause == MOVE_CSI_PLUGIN || pass_is_forced(p, am->source))
+    if (am->has_slot || move_is_repair(&am->m) || pass_is_forced(p, am->source))
         return true;
     struct member *x = am->members;
     bool is_allowed = true;
@@ -198,15 +198,13 @@ const struct allocation *member_successor(struct move_pass *p, const struct acti
         x->alloc ? state_get_alloc(p->snap, &x->alloc->next_allocation) : NULL;
     if (!next || alloc_terminal(next))
         next = job_alloc_named(p, x->job, x->instance->name);
-    const bool is_given_up = next && move_has_returned(am) && !am->m.volumes.n &&
-                             !uuid_eq(&next->node_id, &am->m.source_id) &&
-                             (alloc_should_migrate(next) || alloc_transfer_error(next));
-    return next != x->alloc && !is_given_up ? next : NULL;
+    return next != x->alloc ? next : NULL;
 }
 
 /* Asks the reconciler what it would do if all moving allocations of the job had to leave now. */
-static void read_requests(struct move_pass *p, struct job *j, struct job_facts *f)
+static void read_requests(struct move_pass *p, const struct member *x, struct job_facts *f)
 {
+    struct job *j = x->job;
     static struct desired_transition leave = {.migrate = 1};
     const struct evaluation e = {.ns = j->ns, .job_id = j->id, .triggered_by = TRIGGER_NODE_DRAIN};
     struct reconcile_input in = {p->snap, &e,     j,         (uint8_t)snap_entry_version(p->snap),
@@ -217,7 +215,8 @@ static void read_requests(struct move_pass *p, struct job *j, struct job_facts *
         return;
     struct allocation **allocs = (struct allocation **)in.allocs.items;
     for (size_t i = 0; i < in.allocs.n; i++) {
-        if (alloc_terminal(allocs[i]) || !map_get(&p->owners, uuid_key(&allocs[i]->id)))
+        if (alloc_terminal(allocs[i]) ||
+            (allocs[i] != x->alloc && !map_get(&p->owners, uuid_key(&allocs[i]->id))))
             continue;
         if (!(allocs[i] = pass_require(p, arena_memdup(p->a, allocs[i], sizeof(**allocs)))))
             return;
@@ -234,8 +233,9 @@ static void read_requests(struct move_pass *p, struct job *j, struct job_facts *
 const struct place_request *member_request(struct move_pass *p, const struct member *x)
 {
     struct job_facts *f = job_facts_of(p, x->job);
-    if (!f->has_requests)
-        read_requests(p, x->job, f);
+    /* A return is no part of the pass until it has found room. */
+    if (!f->has_requests || (member_runs(x) && !map_get(&p->owners, uuid_key(&x->alloc->id))))
+        read_requests(p, x, f);
     return map_get(&f->requests, str_of(x->instance->name));
 }
 
@@ -243,8 +243,8 @@ bool member_needs_room(struct move_pass *p, const struct active_move *am, const 
 {
     if (!x->job || x->instance->is_idle || member_successor(p, am, x))
         return false;
-    if (job_runs_everywhere(x->job))
-        return true;
+    if (job_runs_everywhere(x->job)) /* It starts on a draining node only when that is over. */
+        return am->m.cause != MOVE_RETURN;
     /* An instance has one reservation. Another move keeps it if that binds a lone allocation, or if
      * the instance has no allocation here. */
     const struct allocation *own = x->alloc ?: &(struct allocation){.name = x->instance->name};
@@ -258,7 +258,7 @@ bool member_needs_room(struct move_pass *p, const struct active_move *am, const 
     /* Without volumes, the plan that stops an allocation places the next one, or fails to. */
     const struct job_facts *f = job_facts_of(p, x->job);
     if (!am->m.volumes.n)
-        return f->is_evaluated || move_has_returned(am);
+        return f->is_evaluated || move_goes_back(am);
     return f->is_waiting &&
            (!member_was_stopped(x) || alloc_is_canary(x->alloc) || member_request(p, x));
 }

@@ -7,6 +7,7 @@
 #include "server/controllers/moves/features.h"
 #include "server/controllers/moves/limits.h"
 #include "server/controllers/moves/steps.h"
+#include "server/controllers/moves/targets.h"
 #include "server/controllers/scheduling.h"
 
 #define KEEP_TIME (5 * NSEC_MIN) /* A move that has ended can be read for at least this long. */
@@ -27,7 +28,7 @@ static void load_moves_under_way(struct move_pass *p)
     iterate_stored(p, &it);
     for (const struct move *m; (m = state_next(&it));) {
         if (move_is_under_way(m))
-            pass_load(p, m);
+            pass_add(p, pass_prepare(p, m));
         else if (move_is_stuck(m))
             pass_add_id(p, &p->with_stuck_move, &m->source_id, m);
     }
@@ -43,7 +44,7 @@ static void load_other_moves(struct move_pass *p)
             continue;
         const nsec_t until = (m->step_time / NSEC_MIN + 1) * NSEC_MIN + KEEP_TIME;
         if (!move_has_ended(m))
-            pass_load(p, m);
+            pass_add(p, pass_prepare(p, m));
         else if (pass_has_come(p, until))
             pass_forget(p, &m->id);
     }
@@ -208,13 +209,20 @@ static int run_pass(void *placer, struct arena *a, const struct snap *snap, nsec
     return end_pass(&p);
 }
 
-/* Forgets the move of volumes that an allocation is going to leave. Returns whether it had one. */
-static bool split_move(struct move_pass *p, const struct active_move *own)
+static bool leaves_alone(const struct active_move *am)
 {
-    struct active_move *am = own->m.leaves_volumes && !uuid_is_zero(&own->m.target_id)
-                                 ? map_get(&p->owners, uuid_key(&own->m.id))
-                                 : NULL;
-    if (am && am != own) {
+    return am->m.leaves_volumes && !uuid_is_zero(&am->m.target_id);
+}
+
+/* Each pass derives the planned moves of volumes again, without the allocations that leave them. */
+static void forget_planned_volumes(struct move_pass *p)
+{
+    OBJS_FOR (struct active_move, am, p->moves) {
+        if (leaves_alone(am))
+            pass_check(p, map_put(&p->owners, uuid_key(&am->m.id), am, NULL));
+        if (!am->m.volumes.n || am->m.step != MOVE_PLANNED)
+            continue;
+        target_forget(p, am);
         FOR_EACH_MEMBER (x, am)
             map_del(&p->owners, uuid_key(&x->instance->alloc_id));
         OBJS_FOR (const struct move_volume, v, am->m.volumes)
@@ -222,9 +230,6 @@ static bool split_move(struct move_pass *p, const struct active_move *own)
         map_del(&p->by_id, uuid_key(&am->m.id));
         am->m = (struct move){.step = MOVE_ABANDONED};
     }
-    if (own->m.leaves_volumes && !uuid_is_zero(&own->m.target_id))
-        pass_add_id(p, &p->owners, &own->m.id, own);
-    return am && am != own;
 }
 
 int moves_preview(struct placer *placer, struct arena *a, const struct snap *snap,
@@ -245,12 +250,14 @@ int moves_preview(struct placer *placer, struct arena *a, const struct snap *sna
     const size_t n_first = p.moves.n;
     bool has_split = false;
     OBJS_FOR (const struct active_move, am, p.moves) {
-        has_split |= split_move(&p, am);
+        has_split |= leaves_alone(am);
         if (am->m.step == MOVE_RESERVED && !am->m.volumes.n && member_runs(am->members))
             pass_check(&p, ledger_claim_stop(placer_ledger(placer), am->members->alloc));
     }
-    if (has_split)
+    if (has_split) {
+        forget_planned_volumes(&p);
         volumes = volumes_want_moves(&p, draining, (struct objs){0});
+    }
     OBJS_FOR (struct active_move, am, p.moves) {
         const struct budget *b =
             move_is_stuck(&am->m) || am_i >= n_first ? pass_budget(&p, am->m.ns) : NULL;

@@ -74,32 +74,36 @@ static struct member read_member(struct move_pass *p, const struct move *m,
     return x;
 }
 
-static struct active_move *add_move(struct move_pass *p, const struct move *m,
-                                    const struct move *stored)
+struct active_move *pass_prepare(struct move_pass *p, const struct move *m)
 {
     struct active_move *am = pass_require(p, arena_new_of(p->a, struct active_move));
     struct member *members = pass_require(p, arena_array(p->a, struct member, m->instances.n + 1));
-    if (!am || !members || !pass_check(p, objs_add(p->a, &p->moves, am)))
+    if (!am || !members)
         return NULL;
-    *am = (struct active_move){*m, stored, pass_node(p, &m->source_id), members};
-    pass_add_id(p, &p->by_id, &am->m.id, am);
-    OBJS_FOR (const struct move_instance, i, m->instances) {
+    *am = (struct active_move){*m, state_get_move(p->snap, &m->id), pass_node(p, &m->source_id),
+                               members};
+    am->m.create_index = am->stored ? am->stored->create_index : 0;
+    am->is_wanted = move_is_repair(m) && move_is_under_way(m);
+    OBJS_FOR (const struct move_instance, i, m->instances)
         members[i_i] = read_member(p, m, i);
-        if (members[i_i].alloc)
-            pass_add_id(p, &p->owners, &i->alloc_id, am);
-    }
-    OBJS_FOR (const struct move_volume, v, m->volumes)
-        pass_add_id(p, &p->owners, &v->id, am);
     p->out->busy = true;
     p->out->visited += 1 + m->instances.n;
     return am;
 }
 
-struct active_move *pass_load(struct move_pass *p, const struct move *stored)
+struct active_move *pass_add(struct move_pass *p, struct active_move *am)
 {
-    struct active_move *am = add_move(p, stored, stored);
-    if (am) /* The mark of a plugin cannot be withdrawn. */
-        am->is_wanted = stored->cause == MOVE_CSI_PLUGIN && move_is_under_way(stored);
+    struct active_move *planned = am ? map_get(&p->by_id, uuid_key(&am->m.id)) : NULL;
+    if (planned)
+        return memcpy(planned, am, sizeof(*am));
+    if (!am || !pass_check(p, objs_add(p->a, &p->moves, am)))
+        return NULL;
+    pass_add_id(p, &p->by_id, &am->m.id, am);
+    FOR_EACH_MEMBER (x, am)
+        if (x->alloc)
+            pass_add_id(p, &p->owners, &x->alloc->id, am);
+    OBJS_FOR (const struct move_volume, v, am->m.volumes)
+        pass_add_id(p, &p->owners, &v->id, am);
     return am;
 }
 
@@ -112,7 +116,6 @@ struct active_move *pass_want(struct move_pass *p, const struct move *wanted)
         stored && stored->cause == wanted->cause && uuid_eq(&stored->source_id, &wanted->source_id);
     struct move m = *wanted;
     m.step_time = p->now;
-    m.create_index = stored ? stored->create_index : 0;
     if (is_same && stored->step == MOVE_PLANNED && wanted->step == MOVE_PLANNED) {
         m = *stored;
         m.instances = wanted->instances;
@@ -122,7 +125,7 @@ struct active_move *pass_want(struct move_pass *p, const struct move *wanted)
     } else if (is_same) {
         move_copy_failures(&m, stored);
     }
-    struct active_move *am = add_move(p, &m, stored);
+    struct active_move *am = pass_add(p, pass_prepare(p, &m));
     if (am)
         am->is_wanted = true;
     return am;

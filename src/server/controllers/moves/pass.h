@@ -16,9 +16,8 @@ struct member {
     struct job *job;                /* It is the newest version, or NULL if the job is stopped. */
     const struct reservation *room; /* It is stored or new, and may be NULL. */
     const struct allocation *found; /* It is the placer's last answer, and may be NULL. */
-    const struct allocation *stranded; /* This successor cannot get its disk, and is to stop. */
-    bool has_way_back;                 /* Its room on the source has been reserved until now. */
-    struct availability before;        /* limit_take() restores this count if it fails. */
+    bool has_way_back;              /* Its room on the source has been reserved until now. */
+    struct availability before;     /* limit_take() restores this count if it fails. */
 };
 
 /* Where a move's volumes are, and who uses them on the source. */
@@ -109,6 +108,11 @@ static inline bool move_has_returned(const struct active_move *am)
     return uuid_eq(&am->m.target_id, &am->m.source_id) && (am->m.volumes.n || am->m.failure);
 }
 
+static inline bool move_goes_back(const struct active_move *am)
+{
+    return move_has_returned(am) || am->m.cause == MOVE_RETURN;
+}
+
 /* A move of volumes needs several entries, each of which can fail or be overtaken by a plan. It
  * therefore stops allocations, starts transfers and gives up its room only in a stored step. */
 static inline bool move_may_act(const struct active_move *am)
@@ -129,8 +133,10 @@ struct budget *pass_budget(struct move_pass *p, const char *ns);
 /* Returns the newest version of the job, unless that is stopped or the job was purged. */
 struct job *pass_job(const struct move_pass *p, const char *ns, const char *id, uint64_t created);
 
-/* Adds a working copy of a stored move. Returns NULL if memory is short. */
-struct active_move *pass_load(struct move_pass *p, const struct move *stored);
+/* Returns a working copy that is no part of the pass yet, or NULL if memory is short. */
+struct active_move *pass_prepare(struct move_pass *p, const struct move *m);
+/* Adds such a copy, which may be NULL, and returns it. It replaces a planned move of its ID. */
+struct active_move *pass_add(struct move_pass *p, struct active_move *am);
 /* Adds a move that a feature wants, which may be NULL for lack of memory. It continues the planned
  * move of that ID, if there is one. */
 struct active_move *pass_want(struct move_pass *p, const struct move *m);

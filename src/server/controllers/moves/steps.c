@@ -27,8 +27,7 @@ static bool holds_volume(const struct move_pass *p, const struct active_move *am
 
 static struct volume_facts read_volumes(struct move_pass *p, const struct active_move *am)
 {
-    const struct node *target =
-        am->m.volumes.n && move_is_under_way(&am->m) ? pass_node(p, &am->m.target_id) : NULL;
+    const struct node *target = am->m.volumes.n ? pass_node(p, &am->m.target_id) : NULL;
     struct volume_facts f = {0};
     struct state_iter it;
     OBJS_FOR (const struct move_volume, each, am->m.volumes) {
@@ -280,19 +279,34 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
     return true;
 }
 
-/* A move has a way back, unless a drain has ended or has to stop its services. */
-static bool source_takes_work_back(const struct move_pass *p, const struct node *n)
+/* Without volumes, the scheduler has looked for another node already. */
+static bool is_left_without_node(struct move_pass *p, const struct active_move *am,
+                                 const struct member *x)
 {
-    return is_up(n) && (n->drain ? drain_keeps_services(n->drain) && !pass_is_forced(p, n)
-                                 : node_is_ready(n) || !n->last_drain ||
-                                       n->last_drain->status != DRAIN_COMPLETE);
+    if (!member_was_stopped(x))
+        return false;
+    if (am->m.volumes.n)
+        return member_needs_room(p, am, x);
+    const struct job_facts *f = job_facts_of(p, x->job);
+    return am->m.cause == MOVE_DRAIN && f->is_waiting && !f->is_evaluated &&
+           !member_successor(p, am, x) && member_request(p, x);
 }
 
-static bool reserves_way_back(struct move_pass *p, struct active_move *am, const char *reason)
+/* A service that has stopped and cannot go on starts again where its data are. */
+static bool restarts_on_source(struct move_pass *p, struct active_move *am)
 {
+    bool is_down = false;
+    if (am->volumes.at_source < am->m.volumes.n || !node_takes_work_back(am->source, p->now) ||
+        (am->m.step == MOVE_STARTING && move_has_returned(am)))
+        return false;
+    FOR_EACH_MEMBER (x, am)
+        is_down |= is_left_without_node(p, am, x);
+    if (!is_down)
+        return false;
     const struct move before = am->m;
     set_target(am, am->source);
-    am->m.failure = am->m.volumes.n ? am->m.failure : reason;
+    am->m.reason = am->m.reason ?: am->turned_back ?: "no other node can take it any more";
+    am->m.failure = am->m.failure ?: am->m.reason;
     am->m.retry_at = am->source->drain ? p->now + REST_TIME : 0;
     const struct move returned = am->m;
     const bool fits =
@@ -300,20 +314,7 @@ static bool reserves_way_back(struct move_pass *p, struct active_move *am, const
     am->m = fits ? returned : before;
     if (fits)
         target_reserve(p, am);
-    return fits && because(am, reason);
-}
-
-/* A service that has stopped for volumes which cannot leave now starts again where they are. */
-static bool returns_to_volumes(struct move_pass *p, struct active_move *am)
-{
-    bool is_down = false;
-    if (!am->m.volumes.n || am->volumes.at_source < am->m.volumes.n ||
-        !source_takes_work_back(p, am->source))
-        return false;
-    FOR_EACH_MEMBER (x, am)
-        is_down |= member_was_stopped(x) && member_needs_room(p, am, x);
-    return is_down &&
-           reserves_way_back(p, am, am->m.reason ?: am->turned_back ?: "it cannot go on now");
+    return fits;
 }
 
 static bool is_withdrawn(struct move_pass *p, struct active_move *am)
@@ -408,15 +409,15 @@ static bool has_failed_transfer(struct move_pass *p, struct active_move *am,
            note_failure(p, am, target, "the transfer could not begin");
 }
 
-/* A CSI plugin goes to the node that needs it, whatever becomes of that node's other work. */
-static bool is_refused_by(struct active_move *am, const struct node *target)
+static bool is_refused_by(struct move_pass *p, struct active_move *am, const struct node *target)
 {
     if (am->volumes.is_name_taken)
         return because(am, "its target has a volume of the same name");
-    const bool is_closed =
-        target->drain || (am->m.step == MOVE_RESERVED && target->eligibility != NODE_ELIGIBLE);
-    return is_closed && am->m.cause != MOVE_CSI_PLUGIN &&
-           because(am, "its target takes no new work");
+    const bool is_closed = move_is_repair(&am->m)
+                               ? am->m.cause == MOVE_RETURN && !node_takes_work_back(target, p->now)
+                               : target->drain || (am->m.step == MOVE_RESERVED &&
+                                                   target->eligibility != NODE_ELIGIBLE);
+    return is_closed && because(am, "its target takes no new work");
 }
 
 /* A move goes on while all that let it begin still holds: its target, its cause, its members, its
@@ -438,7 +439,7 @@ static bool must_turn_back(struct move_pass *p, struct active_move *am)
     if (!am->is_wanted)
         return because(am,
                        am->m.cause == MOVE_DRAIN ? "the drain was canceled" : "it was canceled");
-    if (is_refused_by(am, target) || has_other_members(p, am))
+    if (is_refused_by(p, am, target) || has_other_members(p, am))
         return true;
     if (!limit_take(p, am, true))
         return because(am, "too many other instances are down");
@@ -452,14 +453,31 @@ static bool has_stopped(struct move_pass *p unused_arg, struct active_move *am)
            (!x || alloc_client_terminal(x) || !is_up(am->source));
 }
 
+/* Returns the member's instance if an allocation has yet to fetch its ephemeral disk. That need not
+ * be on the source, because the member may never have got it. */
+static const struct instance *find_pending_disk(const struct move_pass *p, const struct member *x)
+{
+    const struct instance *i =
+        x->alloc && alloc_wants_data(x->alloc) ? state_instance_of(p->snap, x->alloc) : NULL;
+    return i && state_disk_transfer(p->snap, i) == TRANSFER_PENDING &&
+                   is_up(pass_node(p, &i->disk->node_id))
+               ? i
+               : NULL;
+}
+
+/* The disks follow the volumes once all members are placed. A drain of the target that has no time
+ * left takes the volumes over. */
 static bool has_data_to_copy(struct move_pass *p, struct active_move *am)
 {
-    if (am->m.volumes.n)
-        return count_arrived(p, am) < am->m.volumes.n;
-    const struct allocation *x = am->members->alloc;
-    const struct instance *i = x && is_up(am->source) ? state_instance_of(p->snap, x) : NULL;
-    return i && i->disk && uuid_eq(&i->disk->node_id, &x->node_id) &&
-           state_disk_transfer(p->snap, i) == TRANSFER_PENDING;
+    bool has_disk = false, has_room = false;
+    FOR_EACH_MEMBER (x, am) {
+        has_disk = has_disk || find_pending_disk(p, x);
+        has_room |= x->room != NULL;
+    }
+    if (!am->m.volumes.n)
+        return has_disk;
+    return count_arrived(p, am) < am->m.volumes.n ||
+           (has_disk && !has_room && !pass_is_forced(p, pass_node(p, &am->m.target_id)));
 }
 
 static bool begins_to_copy(struct move_pass *p, struct active_move *am)
@@ -489,6 +507,7 @@ static bool is_back(struct move_pass *p, struct active_move *am)
          !pass_has_come(p, am->m.step_time + REST_TIME)))
         return false;
     am->turned_back = am->m.reason;
+    am->is_wanted &= am->m.cause != MOVE_RETURN;
     am->m.failure = am->m.failed_nodes.n ? am->m.failure : am->m.reason;
     FOR_EACH_MEMBER (x, am) {
         x->has_way_back = x->room && x->room->previous_resources;
@@ -499,43 +518,76 @@ static bool is_back(struct move_pass *p, struct active_move *am)
     return true;
 }
 
-/* --- starting --- */
+/* --- the way back to a disk --- */
 
-/* The first successor was lost before it had the ephemeral disk. */
-static bool copies_again(struct move_pass *p, struct active_move *am)
+/* Returns whether the allocation has failed to fetch its disk from that node for long enough.
+ * Without a drain, its client gives the data up after MOVE_RETRY_TIME. */
+static bool is_stranded(struct move_pass *p, const struct allocation *x, const struct node *home)
 {
-    return !am->m.volumes.n && !move_has_returned(am) && has_data_to_copy(p, am);
+    const bool is_canceled = home->last_drain && home->last_drain->updated_at > x->create_time;
+    const nsec_t timeout = home->drain ? MOVE_RETRY_TIME : is_canceled ? 0 : REST_TIME;
+    return alloc_transfer_error(x) && node_takes_work_back(home, p->now) &&
+           pass_has_come(p, alloc_transfer_failing_since(x) + timeout);
 }
 
-/* Without volumes, the way back is a new allocation on the source. It is taken if no other node can
- * take the instance any more, or if the successor cannot get the ephemeral disk. */
-static bool returns_alone(struct move_pass *p, struct active_move *am)
+/* Adds a move of the stranded allocation, with the volumes that have arrived and their other users.
+ * Returns NULL unless that move can reserve its room at once. */
+static struct active_move *add_return(struct move_pass *p, const struct active_move *am,
+                                      const struct allocation *stranded, const struct node *home)
 {
-    struct member *x = am->members;
-    const bool is_drain = am->m.cause == MOVE_DRAIN;
-    if (am->m.volumes.n || am->m.cause == MOVE_CSI_PLUGIN || move_has_returned(am) ||
-        !member_was_stopped(x) || !source_takes_work_back(p, am->source))
+    const struct active_move *onward = map_get(&p->owners, uuid_key(&stranded->id));
+    struct move m = {stranded->id,
+                     am->m.ns,
+                     MOVE_RETURN,
+                     .volumes = am->m.volumes,
+                     .source_id = stranded->node_id,
+                     .source_name = stranded->node_name,
+                     .target_id = home->id,
+                     .step_time = p->now};
+    if (onward && onward != am && move_is_under_way(&onward->m))
+        return NULL;
+    FOR_EACH_MEMBER (x, am) {
+        const struct allocation *next = member_successor(p, am, x);
+        struct move_instance i = *x->instance;
+        i.alloc_id = next && uuid_eq(&next->node_id, &m.source_id) ? next->id : i.alloc_id;
+        pass_check(p, objs_add_copy(p->a, &m.instances, &i, sizeof(i)));
+    }
+    struct active_move *back = p->error ? NULL : pass_prepare(p, &m);
+    if (!back)
+        return NULL;
+    back->is_wanted = true;
+    back->volumes = read_volumes(p, back);
+    return !back->volumes.is_name_taken && reserves_target(p, back) ? pass_add(p, back) : NULL;
+}
+
+static bool gives_way_to_return(struct move_pass *p, struct active_move *am)
+{
+    if (am->m.cause == MOVE_CSI_PLUGIN || move_has_returned(am))
         return false;
-    const struct job_facts *f = job_facts_of(p, x->job);
-    const struct allocation *next = member_successor(p, am, x);
-    if (!next)
-        return is_drain && f->is_waiting && !f->is_evaluated && member_request(p, x) &&
-               reserves_way_back(p, am, "no other node can take it any more");
-    const struct node *target = pass_node(p, &next->node_id);
-    struct active_move *onward = map_get(&p->owners, uuid_key(&next->id));
-    const char *error =
-        target && !(onward && move_is_under_way(&onward->m)) ? alloc_transfer_error(next) : NULL;
-    /* Without a drain, the client gives the data up after MOVE_RETRY_TIME. */
-    const bool is_canceled = is_drain && !am->is_wanted;
-    const nsec_t timeout = is_canceled ? 0 : is_drain ? MOVE_RETRY_TIME : REST_TIME;
-    if (!error || am->m.step != MOVE_COPYING || !pass_has_come(p, am->m.step_time + timeout) ||
-        !reserves_way_back(p, am, "the drain was canceled"))
-        return false;
-    x->stranded = next;
-    if (onward)
-        onward->is_wanted = false;
-    return is_canceled ||
-           note_failure(p, am, target, strstr(error, ": ") ? strstr(error, ": ") + 2 : error);
+    FOR_EACH_MEMBER (x, am) {
+        const struct instance *i = member_is_service(x) ? find_pending_disk(p, x) : NULL;
+        const struct allocation *next = i ? state_get_alloc(p->snap, &i->alloc_id) : NULL;
+        const struct node *home = i ? pass_node(p, &i->disk->node_id) : NULL;
+        struct active_move *back =
+            i && is_stranded(p, next, home) ? add_return(p, am, next, home) : NULL;
+        if (!back)
+            continue;
+        const char *error = alloc_transfer_error(next), *detail = strstr(error, ": ");
+        note_failure(p, am, back->source, detail ? detail + 2 : error);
+        am->m.retry_at = p->now + REST_TIME;
+        back->m.reason = am->m.reason;
+        back->m.step = MOVE_RESERVED;
+        return true;
+    }
+    return false;
+}
+
+/* --- starting --- */
+
+/* The successor has been placed only now, or the first one was lost before it had the disk. */
+static bool copies_again(struct move_pass *p, struct active_move *am)
+{
+    return !move_goes_back(am) && !misses_volume(p, am) && has_data_to_copy(p, am);
 }
 
 static bool has_lost_successor(struct move_pass *p, struct active_move *am)
@@ -551,7 +603,7 @@ static bool awaits_placement(struct move_pass *p, const struct active_move *am,
 {
     const struct job_facts *f = job_facts_of(p, x->job);
     const struct node *n = pass_node(p, &am->m.target_id);
-    if (!am->m.volumes.n && !move_has_returned(am))
+    if (!am->m.volumes.n && !move_goes_back(am))
         return !is_late && (f->is_evaluated || (f->is_waiting && am->is_wanted));
     return x->room && !is_late && member_needs_room(p, am, x) && !pass_is_forced(p, n) &&
            (!pass_has_come(p, am->m.step_time + REST_TIME) || f->is_evaluated || !is_up(n) ||
@@ -613,7 +665,7 @@ static const struct {
     {MOVE_PLANNED, MOVE_STOPPING, has_left},
     {MOVE_PLANNED, MOVE_STARTING, hands_over},
     {MOVE_PLANNED, MOVE_RESERVED, reserves_target},
-    {MOVE_PLANNED, MOVE_STARTING, returns_to_volumes},
+    {MOVE_PLANNED, MOVE_STARTING, restarts_on_source},
     {MOVE_PLANNED, MOVE_ABANDONED, is_withdrawn},
     {MOVE_RESERVED, MOVE_STARTING, hands_over},
     {MOVE_RESERVED, MOVE_STOPPING, has_begun_to_stop},
@@ -622,7 +674,7 @@ static const struct {
     {MOVE_STOPPING, MOVE_COPYING, begins_to_copy},
     {MOVE_STOPPING, MOVE_STARTING, has_stopped},
     {MOVE_COPYING, MOVE_STARTING, has_copied},
-    {MOVE_COPYING, MOVE_STARTING, returns_alone},
+    {MOVE_COPYING, MOVE_ABANDONED, gives_way_to_return},
     {MOVE_COPYING, MOVE_RETURNING, must_turn_back},
     {MOVE_COPYING, MOVE_ABANDONED, has_lost_volumes},
     {MOVE_RETURNING, MOVE_COPYING, must_finish},
@@ -630,7 +682,8 @@ static const struct {
     {MOVE_RETURNING, MOVE_ABANDONED, has_lost_volumes},
     {MOVE_STARTING, MOVE_PLANNED, has_lost_successor},
     {MOVE_STARTING, MOVE_COPYING, copies_again},
-    {MOVE_STARTING, MOVE_STARTING, returns_alone},
+    {MOVE_STARTING, MOVE_ABANDONED, gives_way_to_return},
+    {MOVE_STARTING, MOVE_STARTING, restarts_on_source},
     {MOVE_STARTING, MOVE_ABANDONED, has_other_members},
     {MOVE_STARTING, MOVE_ABANDONED, has_failed},
     {MOVE_STARTING, MOVE_DONE, has_started},
@@ -639,7 +692,7 @@ static const struct {
 static void enter_step(struct move_pass *p, struct active_move *am, enum move_step step)
 {
     struct move *m = &am->m;
-    if (step != MOVE_RETURNING && step != MOVE_ABANDONED && !move_has_returned(am))
+    if (step != MOVE_RETURNING && step != MOVE_ABANDONED && !move_goes_back(am))
         m->reason = NULL;
     m->step = step;
     m->step_time = p->now;

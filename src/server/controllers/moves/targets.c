@@ -15,7 +15,7 @@ bool member_starts_first(const struct move_pass *p, const struct active_move *am
                          const struct member *x)
 {
     const struct task_group *g = member_runs(x) ? alloc_latest_group(x->job, x->alloc) : NULL;
-    if (!g || am->m.volumes.n || am->m.cause == MOVE_CSI_PLUGIN || alloc_is_canary(x->alloc) ||
+    if (!g || am->m.volumes.n || move_is_repair(&am->m) || alloc_is_canary(x->alloc) ||
         pass_is_forced(p, am->source) ||
         !((g->migrate && g->migrate->start_first == 1) ||
           csi_plugin_is_held(p->snap, x->alloc, p->now)))
@@ -65,10 +65,7 @@ static bool describe_member(struct move_pass *p, const struct active_move *am,
     struct task_group *g =
         q ? q->group : job_find_group(version ?: x->job, x->instance->task_group);
     *ret = (struct room_member){x->job, request_of(x, version, g, stops)};
-    /* While a stranded successor lives, the reconciler does not consider the version that ran. */
-    const bool lone = x->alloc && !am->m.volumes.n;
-    struct job *ran = !is_plain && lone && move_has_returned(am) ? x->alloc->job : NULL;
-    struct job *fallback = q && q->fallback ? q->fallback->job : ran;
+    struct job *fallback = q && q->fallback ? q->fallback->job : NULL;
     if (fallback) {
         const struct place_request older =
             request_of(x, fallback, job_find_group(fallback, x->instance->task_group), stops);
@@ -101,6 +98,13 @@ bool target_is_reserved(struct move_pass *p, const struct active_move *am,
 
 /* --- the query --- */
 
+void target_forget(struct move_pass *p, struct active_move *am)
+{
+    FOR_EACH_MEMBER (x, am)
+        if (x->found)
+            ledger_release(placer_ledger(p->placer), &take_ptr(x->found)->id);
+}
+
 static void add_members(struct move_pass *p, struct active_move *am, struct room_query *q,
                         struct member **asking, const struct node *only)
 {
@@ -108,8 +112,6 @@ static void add_members(struct move_pass *p, struct active_move *am, struct room
         const bool is_idle = !member_needs_room(p, am, x);
         const bool is_left_out = only == am->source ? is_idle || !member_was_stopped(x)
                                                     : is_idle && (only || !am->m.volumes.n);
-        if (x->found) /* An earlier step has asked in this pass too. */
-            ledger_release(placer_ledger(p->placer), &take_ptr(x->found)->id);
         if (!x->job || is_left_out || !describe_member(p, am, x, &q->members[q->n_members]))
             continue;
         q->members[q->n_members].is_idle = is_idle;
@@ -241,6 +243,7 @@ const struct node *target_find(struct move_pass *p, struct active_move *am, cons
     };
     if (!budget || p->error)
         return NULL;
+    target_forget(p, am); /* An earlier step may have asked in this pass too. */
     add_members(p, am, &q, asking, only);
     OBJS_FOR (const struct move_volume, each, am->m.volumes)
         add_volume(p, state_get_volume(p->snap, &each->id), &q);
@@ -290,7 +293,7 @@ bool target_find_way_back(struct move_pass *p, struct active_move *am)
 
 void target_reserve(struct move_pass *p, struct active_move *am)
 {
-    const bool has_volumes = am->m.volumes.n || move_has_returned(am);
+    const bool has_volumes = am->m.volumes.n || move_goes_back(am);
     am->is_fresh = true;
     FOR_EACH_MEMBER (x, am) {
         const struct allocation *found = x->found, *old = x->alloc;

@@ -10,6 +10,8 @@
  * none, or sets `is_deferred` if the pass has no time left. */
 const struct node *target_find(struct move_pass *p, struct active_move *am,
                                const struct node *only);
+/* Releases the claims of the last answer. */
+void target_forget(struct move_pass *p, struct active_move *am);
 /* The placer may refuse the source while allocations are stopping there. This answers with the room
  * that the move has held for its way back, and returns whether there is any. */
 bool target_find_way_back(struct move_pass *p, struct active_move *am);
