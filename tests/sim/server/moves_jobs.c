@@ -8,6 +8,7 @@
     "volume \"" name "\" {\ntype = \"host\"\nsource = \"" name "\"\n" more                         \
     "\naccess_mode = \"" mode "\"\nattachment_mode = \"file-system\"\n}\n"
 #define MOUNT(name, more) MOUNT_AS(VOLUME_MULTI_WRITER, name, more)
+#define MIGRATING_DISK "ephemeral_disk {\nmigrate = true\nsize = 500\n}\n"
 #define MIGRATE(more) "migrate {\nmin_healthy_time = \"1s\"\n" more "\n}\n"
 
 static const struct kind {
@@ -34,7 +35,10 @@ static const struct kind {
     {"indexer", "", MOUNT("logs", ""), 1},
     {"web", "", "", 3},
     {"front", "", MIGRATE("start_first = true"), 2},
-    {"cache", "", "ephemeral_disk {\nmigrate = true\nsize = 500\n}\n", 2},
+    {"cache", "", MIGRATING_DISK, 2},
+    {"queue", "", MOUNT("queue", "") MIGRATING_DISK, 1, {"queue"}},
+    {"worker", "", MOUNT("queue", ""), 1},
+    {"tailer", "type = \"system\"", MOUNT("queue", ""), 1},
     {"agent", "type = \"system\"", "", 1},
 };
 

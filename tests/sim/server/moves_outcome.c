@@ -6,9 +6,12 @@
 #include "state/moves.h"
 #include "sched/place/volumes.h"
 #include "tests/sim/server/moves.h"
+#include "tests/sim/server/moves_hosts.h"
 
-/* A transfer may fail for five minutes on each of the other hosts. */
-#define LONGEST_SETTLING (40 * NSEC_MIN)
+/* A transfer may fail for five minutes on each of the other hosts. Moves that need the same room do
+ * so in turns and begin again after an hour, so the hosts are repaired at some point. */
+#define REPAIR_TIME (30 * NSEC_MIN)
+#define LONGEST_SETTLING (REPAIR_TIME + 15 * NSEC_MIN)
 #define QUIET_TIME (30 * NSEC_SEC)
 
 void moves_count_serving(struct world *w, struct imap *counts)
@@ -86,8 +89,10 @@ static bool may_wait(const struct snap *snap, const struct move *m)
 
 void moves_settle(struct world *w)
 {
-    const nsec_t end = w->v.now + LONGEST_SETTLING;
+    const nsec_t repair = w->v.now + REPAIR_TIME, end = w->v.now + LONGEST_SETTLING;
     do {
+        if (w->v.now > repair)
+            w->broken_receivers = host_facts.broken_disks = 0;
         people_release_awaited_disks(w);
         world_run(w, QUIET_TIME);
     } while (!w->failure[0] && w->v.now < end && is_moving(w));

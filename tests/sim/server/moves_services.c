@@ -10,6 +10,16 @@
 #include "tests/sim/server/moves.h"
 #include "tests/sim/server/moves_hosts.h"
 
+/* A purged node may come back with a copy of a volume that the servers have elsewhere by now. */
+static bool is_spare_copy(const struct host *h, const struct volume_data *d)
+{
+    cleanup_snap struct snap *snap = state_pin(h->w->v.state);
+    const struct volume *v = state_get_volume(snap, &d->definition->id);
+    const struct host *owner = v ? world_find_host(h->w, &v->node_id) : NULL;
+    return d->copies[h->number].is_arriving ||
+           (d->orphaned_at && owner && owner != h && d->copies[owner->number].version == d->newest);
+}
+
 static bool has_volumes(const struct host *h, const struct job *j, const char *instance,
                         bool must_be_free)
 {
@@ -23,10 +33,9 @@ static bool has_volumes(const struct host *h, const struct job *j, const char *i
         if (!d || d->is_deleted || d->copies[h->number].version != d->newest ||
             (bound && bound != d))
             return false;
-        /* Without a binding, the claim of an allocation that never started may name any volume. A
-         * second copy may be one that a purged node has kept. */
+        /* Without a binding, the claim of an allocation that never started may name any volume. */
         if (must_be_free && ((volume_is_exclusive(q) && tasks_find_user(h, d)) ||
-                             (q->sticky && !bound) || d->copies[h->number].is_arriving))
+                             (q->sticky && !bound) || is_spare_copy(h, d)))
             return false;
     }
     return true;
@@ -56,18 +65,32 @@ static bool has_room(const struct snap *snap, const struct node *n, const struct
            used.disk_mb + wanted.disk_mb <= all.disk_mb;
 }
 
+/* Returns the move in which the allocation has left the node, even if that has ended. */
+static const struct move *find_move_of(const struct snap *snap, const struct node *n,
+                                       const struct uuid *alloc_id)
+{
+    const struct move *m;
+    struct state_iter it;
+    state_moves_by_source(&it, snap, &n->id);
+    while ((m = state_next(&it)) && !move_has_alloc(m, alloc_id))
+        ;
+    return m;
+}
+
+/* The other users of the volumes need room too, which has_room() does not add up. */
 static bool may_return(const struct world *w, const struct snap *snap, const struct allocation *x,
                        const struct node *n)
 {
     const struct job *j = state_get_job(snap, x->ns, x->job_id);
     const struct instance *i = state_instance_of(snap, x);
-    const struct move *m = state_get_move(snap, &i->disk->id);
+    const struct move *m = find_move_of(snap, n, &i->disk->id);
     const bool is_due = n->drain ? drain_keeps_services(n->drain) && !n->drain->deadline &&
                                        w->v.now > x->modify_time + MOVE_RETRY_TIME
                                  : n->last_drain && n->last_drain->status != DRAIN_COMPLETE;
     const struct allocation *old = state_get_alloc(snap, &i->disk->id);
     return w->quiet && is_due && old && alloc_stop_reason(old) == STOP_MIGRATING && m &&
-           m->cause == MOVE_DRAIN && n->status == NODE_READY && j && !j->version &&
+           m->cause == MOVE_DRAIN && m->instances.n == 1 &&
+           !(m->volumes.n && w->broken_receivers) && n->status == NODE_READY && j && !j->version &&
            !state_quota_of(snap, x->ns) && has_room(snap, n, j);
 }
 

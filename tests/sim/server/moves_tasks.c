@@ -111,7 +111,7 @@ static bool cannot_fetch_disk(const struct host *h, const struct allocation *x)
     const struct instance *i = state_instance_of(snap, x);
     const struct node *source = i && i->disk ? state_get_node(snap, &i->disk->node_id) : NULL;
     const nsec_t since = alloc_transfer_error(x) ? x->modify_time : 0;
-    if (!(w->broken_receivers >> h->number & 1) || !source ||
+    if (!((w->broken_receivers | host_facts.broken_disks) >> h->number & 1) || !source ||
         !alloc_awaits_data_from(x, &source->id) || w->v.now > x->create_time + 15 * NSEC_MIN)
         return false;
     if (since)
