@@ -102,6 +102,7 @@ static int csi_prepare(struct run *r, const struct place_request *q)
         return -ENOMEM;
     if (!d->everywhere.kind && budget_step(&r->x->budget, r->l->holds.n))
         d->everywhere = find_reserved(r->l, d);
+    d->arriving = r->in->arriving_plugin;
     d->replaced = q->previous ? q->previous->id : (struct uuid){{0}};
     return 0;
 }

@@ -41,6 +41,7 @@ struct place_input {
     const uint8_t *usable; /* These nodes may be used, instead of those that are ready. */
     uint8_t *fitting;      /* The placer marks each node on which a request would fit. */
     struct objs arriving;  /* These volumes count as being on every node. */
+    const struct task_group *arriving_plugin; /* Its CSI node plugins do too. It may be NULL. */
 };
 
 struct place_result {

@@ -3,6 +3,7 @@
  * that belong in none. */
 #include "model/migration.h"
 #include "sched/reconcile/reconcile_impl.h"
+#include "sched/rules/csi_claims.h"
 #include "state/moves.h"
 
 /* The state of the maps in struct classifier. */
@@ -32,7 +33,9 @@ static const struct allocation *pick_one(const struct reconciler *r, const struc
 {
     if (alloc_should_migrate(a) != alloc_should_migrate(b))
         return alloc_should_migrate(a) ? b : a;
-    return pick_returned(r, a, b);
+    const enum csi_need needs[] = {csi_node_need(r->in->snap, node_of(r, a), a->job, NULL),
+                                   csi_node_need(r->in->snap, node_of(r, b), b->job, NULL)};
+    return needs[0] == needs[1] ? pick_returned(r, a, b) : needs[0] > needs[1] ? a : b;
 }
 
 static void find_living(struct classifier *c, enum name_check names)

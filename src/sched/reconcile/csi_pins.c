@@ -21,7 +21,7 @@ static bool is_leaving(const struct reconciler *r, const struct allocation *x)
     for (size_t i = 0; i < r->out->n_stop; i++)
         if (uuid_eq(&r->out->stop[i].alloc->id, &x->id))
             return true;
-    if (alloc_is_handing_over(x) && csi_plugin_is_held(r->in->snap, x, r->in->now))
+    if (alloc_is_handing_over(x) && csi_plugin_is_held(r->in->snap, node_of(r, x), x, r->in->now))
         return false;
     for (size_t i = 0; i < r->out->n_place; i++)
         if (succeeds(r, &r->out->place[i], x))

@@ -180,12 +180,11 @@ const struct csi_claim *csi_find_drain_holder(const struct snap *snap, const str
     return plugin ? csi_find_remote_holder(snap, n, plugin, now) : NULL;
 }
 
-bool csi_plugin_is_held(const struct snap *snap, const struct allocation *x, nsec_t now)
+bool csi_plugin_is_held(const struct snap *snap, const struct node *n, const struct allocation *x,
+                        nsec_t now)
 {
-    const bool is_plugin = snap_count(snap, TABLE_CSI_PLUGINS) &&
-                           group_has_csi_plugin(job_find_group(x->job, x->task_group));
-    const struct node *n = is_plugin ? state_get_node(snap, &x->node_id) : NULL;
-    return n && n->drain &&
+    return n && n->drain && snap_count(snap, TABLE_CSI_PLUGINS) &&
+           group_has_csi_plugin(job_find_group(x->job, x->task_group)) &&
            (csi_find_drain_holder(snap, n, x, now) || state_work_may_return(snap, n, now));
 }
 

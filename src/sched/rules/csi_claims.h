@@ -34,7 +34,8 @@ bool csi_awaits_reports(const struct snap *snap, nsec_t now);
 const struct csi_claim *csi_find_drain_holder(const struct snap *snap, const struct node *n,
                                               const struct allocation *plugin, nsec_t now);
 /* Returns whether the allocation's node is draining, and such a claim or a way back needs it. */
-bool csi_plugin_is_held(const struct snap *snap, const struct allocation *x, nsec_t now);
+bool csi_plugin_is_held(const struct snap *snap, const struct node *n, const struct allocation *x,
+                        nsec_t now);
 /* Returns a claim on another draining node that needs the controller of `plugin`, because drains
  * are about to stop all controllers. It is NULL if there is none. csi_find_drain_holder() includes
  * it. */

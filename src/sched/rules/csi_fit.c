@@ -112,6 +112,9 @@ struct csi_misfit csi_demand_check(const struct csi_demand *d, const struct node
         const struct csi_volume *v = d->volumes[i];
         const bool is_counted = i && streq(v->plugin_id, d->volumes[i - 1]->plugin_id);
         struct csi_misfit m = {csi_check_node(v, n), d->claims.items[i], v};
+        if ((m.kind == CSI_NO_PLUGIN || m.kind == CSI_UNHEALTHY_PLUGIN) &&
+            group_runs_csi_plugin(d->arriving, v->plugin_id, CSI_NODE))
+            continue;
         if (!m.kind && !is_counted && exceeds_limit(d, n, pending, nonull(v->plugin_id)))
             m.kind = CSI_TOO_MANY_VOLUMES;
         if (m.kind)

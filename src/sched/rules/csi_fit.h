@@ -30,6 +30,7 @@ struct csi_demand {
     const struct csi_volume **volumes; /* It has the volume of each claim. */
     struct csi_misfit everywhere;      /* It does not depend on the node. */
     struct uuid replaced;              /* This allocation's claims end first. It may be zero. */
+    const struct task_group *arriving; /* Its node plugins count as being on every node. */
 };
 
 /* Returns 0 or -ENOMEM. */

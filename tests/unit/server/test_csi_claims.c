@@ -5,7 +5,9 @@
 #include "sched/rules/csi_claims.h"
 #include "server/controllers/controller.h"
 #include "server/controllers/moves/moves.h"
+#include "server/methods/drain_plan.h"
 #include "state/csi.h"
+#include "state/moves.h"
 #include "tests/unit/server/diagnosed.h"
 
 #define ONE_WRITER CSI_MULTI_NODE_SINGLE_WRITER
@@ -665,14 +667,88 @@ static void a_service_plugin_starts_first_if_its_user_has_no_other_node(void **s
 {
     start_service_plugin();
     const struct uuid old = newest_alloc("plugin")->id;
+    add_node(fx_node(cluster.f, 3)); /* Node 2 has no room for both. */
     drain_node(1);
-    assert_true(is_on_node(newest_alloc("plugin"), 2));
+    assert_true(is_on_node(newest_alloc("plugin"), 3));
     send_report(report_of("plugin", ALLOC_RUNNING, "Started", 1));
     pass_seconds(60);
     assert_false(alloc_terminal(state_get_alloc(fx_snap(cluster.f), &old)));
     end_job("web");
     finish(CSI_UNMOUNTING);
     assert_true(alloc_terminal(state_get_alloc(fx_snap(cluster.f), &old)));
+}
+
+#define ON_NODES(pattern)                                                                          \
+    "constraint {\nattribute = \"${node.unique.name}\"\noperator = \"regexp\"\nvalue = \"" pattern \
+    "\"\n}\n"
+
+/* Returns the dry run's targets for the plugin and for its user, such as "node-3 node-3". */
+static const char *plan_drain_of_plugin(void)
+{
+    const struct uuid id = fx_id('n', 1);
+    const struct snap *snap = fx_snap(cluster.f);
+    const struct drain_plan_input in = {snap, state_get_node(snap, &id), .now = cluster.v.now};
+    struct drain_plan_reply plan = {0};
+    assert_int_equal(drain_plan(cluster.f->a, &in, &plan), 0);
+    assert_int_equal(plan.allocs.n, 2);
+    const struct drain_plan_entry *plugin = plan.allocs.items[0], *user = plan.allocs.items[1];
+    return arena_printf(cluster.f->a, "%s %s", plugin->node_name ?: "none",
+                        user->node_name ?: "none");
+}
+
+/* Nodes 2 to 4 are empty, and the user may only run on those that match the pattern. */
+static void start_plugin_with_choosy_user(const char *constraint)
+{
+    add_node(fx_node(cluster.f, 1));
+    submit_service_plugin(ON_NODES("[123]$"), 10);
+    send_report(report_of("plugin", ALLOC_RUNNING, "Started", 1));
+    start_writer((struct plugin){.skips_attach = true}, NULL);
+    submit("web", constraint, volume_block("db", VOLUME_WRITER, ""), 10);
+    send_report(report_of("web", ALLOC_RUNNING, "Started", 1));
+    for (unsigned n = 2; n <= 4; n++)
+        add_node(fx_node(cluster.f, n));
+}
+
+static void a_service_plugin_goes_where_its_users_can_follow(void **state)
+{
+    for (unsigned n = 2; n <= 3; n++, reset_cluster()) {
+        start_plugin_with_choosy_user(n == 2 ? ON_NODES("[124]$") : ON_NODES("[134]$"));
+        assert_string_equal(plan_drain_of_plugin(), n == 2 ? "node-2 node-2" : "node-3 node-3");
+        drain_node(1);
+        assert_true(is_on_node(newest_alloc("plugin"), n));
+        assert_false(move_is_stuck(state_get_move(fx_snap(cluster.f), &newest_alloc("web")->id)));
+        assert_true(is_on_node(newest_alloc("web"), 1));
+        run_plugin(n, (struct plugin){.skips_attach = true});
+        pass_seconds(5);
+        assert_true(is_on_node(newest_alloc("web"), n));
+    }
+}
+
+static void a_service_plugin_stays_if_its_users_could_not_follow(void **state)
+{
+    start_plugin_with_choosy_user(ON_NODES("[14]$"));
+    assert_string_equal(plan_drain_of_plugin(), "none none");
+    drain_node(1);
+    pass_seconds(60);
+    assert_true(is_on_node(newest_alloc("plugin"), 1));
+}
+
+static void a_canceled_drain_leaves_a_service_plugin_beside_its_users(void **state)
+{
+    start_plugin_with_choosy_user("");
+    submit_service_plugin(ON_NODES("[123]$") "disconnect { reconcile = \"keep_replacement\" }", 10);
+    send_report(report_of("plugin", ALLOC_RUNNING, "Started", 1));
+    const struct uuid old = newest_alloc("plugin")->id;
+    drain_node(1);
+    send_report(report_of("plugin", ALLOC_RUNNING, "Started", 1));
+    const struct uuid fresh_id = newest_alloc("plugin")->id;
+    struct command *cancel = fx_command(cluster.f, CMD_NODE_DRAIN);
+    cancel->node_drain.id = fx_id('n', 1);
+    cancel->node_drain.mark_eligible = true;
+    apply(cancel);
+    pass_seconds(60);
+    assert_false(alloc_terminal(state_get_alloc(fx_snap(cluster.f), &old)));
+    assert_true(alloc_terminal(state_get_alloc(fx_snap(cluster.f), &fresh_id)));
 }
 
 static void a_reservation_keeps_the_volume_from_another_job(void **state)
@@ -956,6 +1032,9 @@ int main(void)
         TEST(a_plugin_returns_after_a_drain_has_given_up_on_its_volume),
         TEST(a_service_plugins_successor_goes_to_the_node_of_its_users),
         TEST(a_service_plugin_starts_first_if_its_user_has_no_other_node),
+        TEST(a_service_plugin_goes_where_its_users_can_follow),
+        TEST(a_service_plugin_stays_if_its_users_could_not_follow),
+        TEST(a_canceled_drain_leaves_a_service_plugin_beside_its_users),
         TEST(a_reservation_keeps_the_volume_from_another_job),
         TEST(an_ineligible_node_gets_only_the_instance_that_it_needs),
         TEST(a_service_plugins_update_waits_for_capacity_beside_its_users),

@@ -196,7 +196,7 @@ static bool is_released_plugin(struct move_pass *p, const struct active_move *am
     return next && alloc_is_handing_over(x->alloc) && !job_facts_of(p, x->job)->is_evaluated &&
            alloc_standing(next, pass_node(p, &next->node_id)) == STANDING_SERVING &&
            !alloc_should_migrate(next) && streq(next->name, x->alloc->name) &&
-           !csi_plugin_is_held(p->snap, x->alloc, p->now);
+           !csi_plugin_is_held(p->snap, am->source, x->alloc, p->now);
 }
 
 static void commit_move(struct move_pass *p, struct active_move *am)

@@ -30,3 +30,4 @@ void rebalancing_finish(struct move_pass *p, struct rebalancing *r);
 
 /* plugins.c */
 void plugins_want_moves(struct move_pass *p);
+void plugins_lead_users(struct move_pass *p);

@@ -201,6 +201,7 @@ static int run_pass(void *placer, struct arena *a, const struct snap *snap, nsec
     plugins_want_moves(&p);
     load_other_moves(&p);
     advance_moves(&p, &plans);
+    plugins_lead_users(&p);
     rebalancing_finish(&p, &plans);
     moves_commit(&p);
     OBJS_FOR (const struct drained_node, d, drains)
@@ -264,6 +265,7 @@ int moves_preview(struct placer *placer, struct arena *a, const struct snap *sna
         if (b && !b->state)
             move_advance(&p, am);
     }
+    plugins_lead_users(&p);
     map_free(&plans.awaited);
     *ret = (struct drain_preview){p.moves, volumes};
     return end_pass(&p);

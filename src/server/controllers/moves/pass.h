@@ -41,9 +41,12 @@ struct active_move {
     bool is_wanted;              /* Its cause still exists. */
     bool awaits_turn;            /* Its feature lets another move go first. */
     const char *turned_back;     /* It says why the move has given up its target in this pass. */
-    bool has_slot;               /* It counts against the limits of its groups. */
-    bool is_fresh;               /* Its reservations were made in this pass. */
-    bool is_deferred;            /* The pass had no time left to ask the placer. */
+    /* The placer answers as if this group's CSI node plugins were on every node. It may be NULL. */
+    const struct task_group *plugin;
+    bool leads_users; /* It is a CSI plugin's, whose users can follow it to its target. */
+    bool has_slot;    /* It counts against the limits of its groups. */
+    bool is_fresh;    /* Its reservations were made in this pass. */
+    bool is_deferred; /* The pass had no time left to ask the placer. */
     /* The scheduler needs no reservation for it, because it preempts or places nothing. */
     bool needs_no_reservation;
 };
@@ -100,6 +103,12 @@ static inline bool alloc_has_left(const struct allocation *x)
 static inline bool member_was_stopped(const struct member *x)
 {
     return member_is_service(x) && x->alloc && alloc_has_left(x->alloc);
+}
+
+static inline void move_set_target(struct move *m, const struct node *n)
+{
+    m->target_id = n ? n->id : (struct uuid){{0}};
+    m->target_name = n ? n->name : NULL;
 }
 
 /* Returns whether the move has given up, and starts its instances on the source again. */

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Brings the node plugin of a service job back to a node whose CSI claims cannot advance without
- * it, by moving an instance that is needed less urgently where it is. */
+/* Keeps the CSI node plugin of a service job and its users together. A node whose claims cannot
+ * advance without the plugin gets an instance that is needed less urgently where it is. In a drain,
+ * the plugin goes ahead of the users that have no other node. */
 #include "sched/rules/csi_claims.h"
 #include "server/controllers/moves/features.h"
 #include "server/controllers/moves/limits.h"
+#include "server/controllers/moves/steps.h"
+#include "server/controllers/moves/targets.h"
 #include "state/csi.h"
 
 /* An instance that was placed for the claim stays for this long. */
@@ -90,5 +93,81 @@ void plugins_want_moves(struct move_pass *p)
         for (const struct job *j; !map_get(&served, uuid_key(&n->id)) && (j = state_next(&jobs));)
             if (j->type == JOB_SERVICE && !j->stop && want_spare(p, j, c, n))
                 pass_add_id(p, &served, &n->id, n);
+    }
+}
+
+/* --- drains --- */
+
+/* Returns the moves that have found no node for an allocation that the plugin serves. */
+static struct objs list_stuck_users(struct move_pass *p, const struct active_move *am,
+                                    const struct task_group *plugin)
+{
+    struct objs users = {0};
+    struct state_iter it;
+    OBJS_FOR (struct active_move, other, p->moves) {
+        const struct csi_claim *c = NULL;
+        if (other->source != am->source || other->m.wait != MOVE_WAIT_ROOM ||
+            other->m.leaves_volumes || other == am)
+            continue;
+        state_csi_claims_by(&it, p->snap, CSI_CLAIMS_BY_NODE, &am->m.source_id);
+        while ((c = state_next(&it)) && !(move_has_alloc(&other->m, &c->alloc_id) &&
+                                          group_runs_csi_plugin(plugin, c->plugin_id, CSI_NODE)))
+            ;
+        if (c)
+            pass_check(p, objs_add(p->a, &users, other));
+    }
+    return users;
+}
+
+/* Asks for a node that takes all these users, and the plugin unless that is under way already. */
+static const struct node *find_common_node(struct move_pass *p, struct active_move *am,
+                                           const struct task_group *plugin, struct objs users)
+{
+    const bool is_planned = am->m.step == MOVE_PLANNED;
+    const struct allocation *next = member_successor(p, am, am->members);
+    struct move all = am->m;
+    all.instances = (struct objs){0};
+    if (!member_starts_first(p, am, am->members) || (next && !alloc_awaits_verdict(p, next)))
+        return NULL;
+    if (is_planned)
+        pass_check(p, objs_add(p->a, &all.instances, am->m.instances.items[0]));
+    OBJS_FOR (const struct active_move, user, users) {
+        OBJS_FOR (struct move_instance, i, user->m.instances)
+            pass_check(p, objs_add(p->a, &all.instances, i));
+        OBJS_FOR (struct move_volume, v, user->m.volumes)
+            pass_check(p, objs_add(p->a, &all.volumes, v));
+    }
+    struct active_move *query = p->error ? NULL : pass_prepare(p, &all);
+    if (!query)
+        return NULL;
+    query->plugin = plugin;
+    if (!is_planned)
+        return target_find(p, query, pass_node(p, &all.target_id));
+    target_forget(p, am);
+    const struct node *n = target_find(p, query, NULL);
+    am->members->found = query->members->found;
+    return n;
+}
+
+/* Only a running plugin can tell whether a node can access the volumes, so it starts first. Its
+ * users then get reservations as usual. */
+void plugins_lead_users(struct move_pass *p)
+{
+    for (size_t i = 0; snap_count(p->snap, TABLE_CSI_CLAIMS) && i < p->moves.n; i++) {
+        struct active_move *am = p->moves.items[i];
+        const struct member *x = am->members;
+        if (am->m.cause != MOVE_DRAIN || !am->is_wanted || move_has_ended(&am->m) || !x->job ||
+            !member_runs(x) || !csi_plugin_is_held(p->snap, am->source, x->alloc, p->now))
+            continue;
+        const struct task_group *plugin = job_find_group(x->alloc->job, x->alloc->task_group);
+        const struct objs users = list_stuck_users(p, am, plugin);
+        const struct node *n = users.n ? find_common_node(p, am, plugin, users) : NULL;
+        if (users.n && am->m.wait == MOVE_WAIT_CLAIMS) {
+            move_set_target(&am->m, n);
+            if ((am->leads_users = n))
+                move_advance(p, am);
+        }
+        for (size_t k = 0; n && k < users.n; k++)
+            move_follow(users.items[k], n, "its CSI plugin has to start there first");
     }
 }

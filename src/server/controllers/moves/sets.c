@@ -273,9 +273,8 @@ static void add_to_move(struct survey *s, struct use *root, const struct volume 
     if (!streq(v->unfinished, VOLUME_MOVE))
         return;
     m->step = MOVE_COPYING;
-    const struct node *target = state_get_node(p->snap, &v->node_id);
-    m->target_id = v->node_id;
-    m->target_name = target ? target->name : NULL;
+    move_set_target(m, state_get_node(p->snap, &v->node_id));
+    m->target_id = v->node_id; /* The node may have been purged. */
 }
 
 /* An earlier release has committed each volume by itself, so some may have arrived already. */

@@ -106,12 +106,6 @@ static bool is_up(const struct node *n)
     return n && !node_is_away(n);
 }
 
-static void set_target(struct active_move *am, const struct node *n)
-{
-    am->m.target_id = n ? n->id : (struct uuid){{0}};
-    am->m.target_name = n ? n->name : NULL;
-}
-
 /* Sets the reason for the next step, and returns true. */
 static bool because(struct active_move *am, const char *reason)
 {
@@ -204,10 +198,8 @@ static enum move_wait find_obstacle(struct move_pass *p, struct active_move *am,
     const bool is_drain = am->m.cause == MOVE_DRAIN, is_forced = pass_is_forced(p, am->source);
     const enum move_wait wait = am->m.volumes.n ? check_volumes(p, am, why) : MOVE_WAIT_NONE;
     FOR_EACH_MEMBER (x, am)
-        if (is_drain && member_is_service(x) && member_runs(x) &&
-            csi_plugin_is_held(p->snap, x->alloc, p->now) &&
-            !(map_get(&p->with_stuck_move, uuid_key(&am->m.source_id)) &&
-              member_starts_first(p, am, x)))
+        if (is_drain && member_is_service(x) && member_runs(x) && !am->leads_users &&
+            csi_plugin_is_held(p->snap, am->source, x->alloc, p->now))
             return *why = NULL, MOVE_WAIT_CLAIMS;
     const char *excess =
         is_drain && !is_forced && wait < MOVE_WAIT_VOLUME ? find_group_over_limit(p, am) : NULL;
@@ -255,18 +247,19 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
     const bool is_possible = wait < MOVE_WAIT_VOLUME;
     const struct node *target = is_possible ? state_get_node(p->snap, &m->target_id) : NULL;
     if (is_possible && (!wait || wants_forecast(p, am))) {
-        const struct node *found = target_find(p, am, m->cause == MOVE_DRAIN ? NULL : target);
+        const bool chooses = m->cause == MOVE_DRAIN && !am->leads_users;
+        const struct node *found = target_find(p, am, chooses ? NULL : target);
         if (am->is_deferred) {
             m->wait = move_is_stuck(m) ? m->wait : (int32_t)(wait ?: MOVE_WAIT_TURN);
             return false;
         }
-        target = m->cause == MOVE_DRAIN ? found : target;
+        target = chooses ? found : target;
         if (!found && !am->needs_no_reservation && wait != MOVE_WAIT_CLAIMS) {
             wait = m->failed_nodes.n ? MOVE_WAIT_TRANSFER : MOVE_WAIT_ROOM;
             why = m->failed_nodes.n ? m->failure : m->reason;
         }
     }
-    set_target(am, target);
+    move_set_target(&am->m, target);
     m->wait = wait;
     m->reason = why;
     if (wait != MOVE_WAIT_ROOM) {
@@ -304,7 +297,7 @@ static bool restarts_on_source(struct move_pass *p, struct active_move *am)
     if (!is_down)
         return false;
     const struct move before = am->m;
-    set_target(am, am->source);
+    move_set_target(&am->m, am->source);
     am->m.reason = am->m.reason ?: am->turned_back ?: "no other node can take it any more";
     am->m.failure = am->m.failure ?: am->m.reason;
     am->m.retry_at = am->source->drain ? p->now + REST_TIME : 0;
@@ -514,7 +507,7 @@ static bool is_back(struct move_pass *p, struct active_move *am)
         x->room = NULL;
     }
     if (am->m.cause == MOVE_DRAIN)
-        set_target(am, NULL);
+        move_set_target(&am->m, NULL);
     return true;
 }
 
@@ -707,6 +700,15 @@ void move_abandon(struct move_pass *p, struct active_move *am, const char *reaso
     enter_step(p, am, MOVE_ABANDONED);
 }
 
+void move_follow(struct active_move *am, const struct node *target, const char *reason)
+{
+    move_set_target(&am->m, target);
+    am->m.wait = MOVE_WAIT_TURN;
+    am->m.reason = reason;
+    am->m.unplaced = NULL;
+    am->m.metrics = NULL;
+}
+
 void move_advance(struct move_pass *p, struct active_move *am)
 {
     size_t steps = 0;
@@ -726,5 +728,5 @@ void move_advance(struct move_pass *p, struct active_move *am)
     /* The scheduler may have found another node. A canary shares its name with another instance. */
     const struct allocation *x = lone_alloc(am);
     if (next && !(x && alloc_is_canary(x)))
-        set_target(am, state_get_node(p->snap, &next->node_id));
+        move_set_target(&am->m, state_get_node(p->snap, &next->node_id));
 }

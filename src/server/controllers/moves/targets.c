@@ -18,7 +18,7 @@ bool member_starts_first(const struct move_pass *p, const struct active_move *am
     if (!g || am->m.volumes.n || move_is_repair(&am->m) || alloc_is_canary(x->alloc) ||
         pass_is_forced(p, am->source) ||
         !((g->migrate && g->migrate->start_first == 1) ||
-          csi_plugin_is_held(p->snap, x->alloc, p->now)))
+          csi_plugin_is_held(p->snap, am->source, x->alloc, p->now)))
         return false;
     const bool may_serve = alloc_standing(x->alloc, am->source) >= STANDING_UNPROVEN ||
                            x->alloc->healthy_before_update || alloc_is_handing_over(x->alloc);
@@ -173,11 +173,21 @@ static struct uuids list_avoided_nodes(struct move_pass *p, const struct active_
     return nodes;
 }
 
+static int list_ready_nodes(struct move_pass *p, struct err *err, struct objs *ret)
+{
+    struct state_iter it;
+    state_iter_all(&it, p->snap, TABLE_NODES);
+    for (const struct node *n; (n = state_next(&it));)
+        if (node_is_ready(pass_node(p, &n->id)))
+            pass_check(p, objs_add(p->a, ret, (void *)n));
+    return ret->n ? 0 : err_set(err, -ENOENT, "no other node is ready");
+}
+
 static int choose_nodes(struct move_pass *p, const struct active_move *am, struct room_query *q,
                         struct budget *budget, struct err *err)
 {
     const struct node *planned = state_get_node(p->snap, &am->m.target_id);
-    if (!am->m.volumes.n) {
+    if (!am->m.volumes.n && !am->plugin) {
         struct place_request *request = &q->members->request;
         const struct allocation *failed = request->stop_reason ? NULL : find_failed_trial(p, am);
         request->previous = failed ?: request->previous;
@@ -186,8 +196,10 @@ static int choose_nodes(struct move_pass *p, const struct active_move *am, struc
             job_preempts_in(p->snap, q->members->job, (uint8_t)snap_entry_version(p->snap));
         return 0;
     }
-    const int r = volume_find_nodes(p->a, p->snap, q->volumes, list_avoided_nodes(p, am), p->moves,
-                                    budget, err, &q->nodes);
+    const int r = am->m.volumes.n
+                      ? volume_find_nodes(p->a, p->snap, q->volumes, list_avoided_nodes(p, am),
+                                          p->moves, budget, err, &q->nodes)
+                      : list_ready_nodes(p, err, &q->nodes);
     for (size_t i = 1; r == 0 && i < q->nodes.n; i++)
         if (q->nodes.items[i] == planned) {
             q->nodes.items[i] = q->nodes.items[0];
@@ -239,7 +251,8 @@ const struct node *target_find(struct move_pass *p, struct active_move *am, cons
         .nodes = {only ? named : NULL, only != NULL},
         .terms = {.now = p->now,
                   .empty_first = state_scheduler_config(p->snap)->algorithm == SCHEDULER_SPREAD,
-                  .cancel = p->cancel},
+                  .cancel = p->cancel,
+                  .arriving_plugin = am->plugin},
     };
     if (!budget || p->error)
         return NULL;
