@@ -26,6 +26,12 @@ void moves_count_serving(struct world *w, struct imap *counts)
 
 /* --- every move ends --- */
 
+/* If the volumes cannot return either, only the repair of a connection ends the outage. */
+static bool is_parted_from_disk(const struct allocation *x)
+{
+    return !alloc_terminal(x) && alloc_transfer_error(x) && alloc_volume_requests(x)->n;
+}
+
 static bool is_moving(const struct world *w)
 {
     cleanup_snap struct snap *snap = state_pin(w->v.state);
@@ -37,7 +43,7 @@ static bool is_moving(const struct world *w)
             return true;
     state_iter_all(&it, snap, TABLE_ALLOCS);
     for (const struct allocation *x; (x = state_next(&it));)
-        if (w->v.now < x->modify_time + QUIET_TIME)
+        if (w->v.now < x->modify_time + QUIET_TIME || is_parted_from_disk(x))
             return true;
     state_iter_all(&it, snap, TABLE_DEPLOYMENTS);
     for (const struct deployment *d; (d = state_next(&it));)

@@ -87,7 +87,15 @@ static bool may_return(const struct world *w, const struct snap *snap, const str
     const bool is_due = n->drain ? drain_keeps_services(n->drain) && !n->drain->deadline &&
                                        w->v.now > x->modify_time + MOVE_RETRY_TIME
                                  : n->last_drain && n->last_drain->status != DRAIN_COMPLETE;
-    const struct allocation *old = state_get_alloc(snap, &i->disk->id);
+    const struct allocation *old = x; /* A reschedule is no move, and has no way back. */
+    do
+        old = state_get_alloc(snap, &old->previous_allocation);
+    while (old && alloc_stop_reason(old) == STOP_MIGRATING && !uuid_eq(&old->id, &i->disk->id));
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_RESERVATIONS);
+    for (const struct reservation *r; (r = state_next(&it));)
+        if (r->previous_resources && uuid_eq(&r->previous_node_id, &n->id))
+            return false; /* Another way back holds room that has_room() does not count. */
     return w->quiet && is_due && old && alloc_stop_reason(old) == STOP_MIGRATING && m &&
            m->cause == MOVE_DRAIN && m->instances.n == 1 &&
            !(m->volumes.n && w->broken_receivers) && n->status == NODE_READY && j && !j->version &&

@@ -259,9 +259,10 @@ int moves_preview(struct placer *placer, struct arena *a, const struct snap *sna
         forget_planned_volumes(&p);
         volumes = volumes_want_moves(&p, draining, (struct objs){0});
     }
-    OBJS_FOR (struct active_move, am, p.moves) {
-        const struct budget *b =
-            move_is_stuck(&am->m) || am_i >= n_first ? pass_budget(&p, am->m.ns) : NULL;
+    for (size_t i = 0; i < p.moves.n; i++) { /* The stuck moves come last. */
+        struct active_move *am = p.moves.items[(n_first + i) % p.moves.n];
+        const bool is_due = move_is_stuck(&am->m) || n_first + i < p.moves.n;
+        const struct budget *b = is_due ? pass_budget(&p, am->m.ns) : NULL;
         if (b && !b->state)
             move_advance(&p, am);
     }

@@ -537,7 +537,7 @@ static struct active_move *add_return(struct move_pass *p, const struct active_m
                      .source_name = stranded->node_name,
                      .target_id = home->id,
                      .step_time = p->now};
-    if (onward && onward != am && move_is_under_way(&onward->m))
+    if (onward && onward != am && onward->m.step > MOVE_RESERVED)
         return NULL;
     FOR_EACH_MEMBER (x, am) {
         const struct allocation *next = member_successor(p, am, x);
