@@ -334,6 +334,30 @@ def test_a_canceled_drain_brings_a_service_back_to_the_disk_that_it_could_not_ta
 
 
 @pytest.mark.extended
+def test_a_volume_returns_to_the_disk_that_could_not_follow_it(agents):
+    server, two, three = agents
+    first, spare = (node_of(server, agent)["ID"] for agent in (two, three))
+    server.cli("node", "eligibility", "-disable", spare)
+    server.host.write("/tmp/db.hcl", VOLUME % first)
+    server.cli("volume", "create", "/tmp/db.hcl")
+    script = (
+        "echo run >> local/db/runs; cd $NOMAD_ALLOC_DIR/data; echo run >> runs; "
+        f"cat runs $NOMAD_TASK_DIR/db/runs; {TOO_DEEP % 1}"
+    )
+    group = f"{QUICK}{ASKS}ephemeral_disk {{ migrate = true }}"
+    server.run_job(job("keeps", script, in_group=group, in_task=MOUNTS))
+    wait_until(lambda: "made" in output_on(server, "h2"))
+    server.cli("node", "eligibility", "-enable", spare)
+    drain(server, two, "-detach")
+    wait_until(lambda: "Cannot take over" in str(server.allocs("keeps")))
+    assert server.get("/v1/volumes?type=host")[0]["NodeID"] == spare
+    server.cli("node", "drain", "-disable", "-yes", first)
+    (back,) = server.wait_allocs("keeps")
+    assert back["NodeName"] == "h2"
+    wait_until(lambda: server.cli("alloc", "logs", back["ID"]).stdout.startswith("run\n" * 4))
+
+
+@pytest.mark.extended
 def test_a_disk_migrates_past_a_replacement_whose_node_is_disconnected(pool):
     server, two, three, four = pool.fleet(4, in_server=fleet.FREQUENT_HEARTBEATS)
     for agent in (three, four):
