@@ -55,18 +55,16 @@ static inline const char *alloc_transfer_error(const struct allocation *a)
                : NULL;
 }
 
-/* Returns since when an allocation with such an error has had errors and no other events. */
+/* Returns the time of the first failure, which such an error states. Progress between two failed
+ * attempts does not change it. The client's clock may be ahead. */
 static inline nsec_t alloc_transfer_failing_since(const struct allocation *a)
 {
-    const struct objs events = ((const struct task_state *)a->task_states.items[0].value)->events;
-    nsec_t since = a->modify_time; /* The client's clock may be ahead. */
-    for (size_t i = events.n; i-- > 0;) {
-        const struct task_event *e = events.items[i];
-        if (!has_prefix(nonull(e->display_message), ALLOC_TRANSFER_FAILED))
-            break;
-        since = MIN(since, e->time);
-    }
-    return since;
+    const char *label = " since ", *begin = strstr(alloc_transfer_error(a), label);
+    const char *end = begin ? strstr(begin += strlen(label), ": ") : NULL;
+    nsec_t since;
+    return end && time_parse_rfc3339(str_n(begin, (size_t)(end - begin)), &since) == 0
+               ? MIN(since, a->modify_time)
+               : a->modify_time;
 }
 
 /* Returns whether a drain or `alloc stop` has requested a replacement. */

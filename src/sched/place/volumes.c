@@ -172,7 +172,7 @@ static const struct volume_writer *other_writer(const struct ledger_volumes *l,
     const bool exclusive = volume_is_exclusive(demand->q);
     for (size_t i = 0; w && (exclusive || w->n_exclusive) && i < w->all.n; i++) {
         const struct volume_writer *x = &w->all.items[i];
-        if ((x->exclusive || exclusive) && !(replaced && uuid_eq(replaced, &x->alloc)))
+        if ((x->exclusive || exclusive) && !uuid_eq(replaced, &x->alloc))
             return x;
     }
     return NULL;
@@ -234,7 +234,8 @@ struct volume_conflict volumes_conflict(const struct ledger *l, const struct nod
     const char *why = volumes_refusal(l->snap, n, ns, demand)
                           ?: is_leaving(l, n, demand) ? "is being moved"
                                                       : NULL;
-    const struct volume_writer *w = why ? NULL : other_writer(&l->volumes, n, demand, replaced);
+    const struct volume_writer *w =
+        why || !replaced ? NULL : other_writer(&l->volumes, n, demand, replaced);
     struct volume_conflict c = {.name = demand->name, .why = w ? "has another writer" : why};
     if (w)
         c.writer = w->alloc;

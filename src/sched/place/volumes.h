@@ -40,7 +40,7 @@ struct volume_conflict {
     struct uuid writer;     /* The conflicting writer, or zero. */
 };
 /* Checks whether the node's volume can be used as requested. `replaced` is an allocation that will
- * stop first and so does not conflict, or NULL. */
+ * stop first and so does not conflict. If it is NULL, no writer does. */
 struct volume_conflict volumes_conflict(const struct ledger *l, const struct node *n,
                                         const char *ns, const struct volume_demand *demand,
                                         const struct uuid *replaced);

@@ -10,6 +10,7 @@
 struct volume_demands {
     struct uuid replaced; /* This allocation ends before the new one starts. */
     bool awaits_request;  /* The names of the volumes are not known yet. */
+    bool ignores_writers; /* The request needs no room, so only the volumes themselves matter. */
     size_t n;
     struct volume_demand items[];
 };
@@ -51,6 +52,7 @@ static int volumes_prepare(struct run *r, const struct place_request *q)
 {
     struct volume_demands *d = r->demands[COUNTABLE_VOLUMES];
     d->awaits_request = false;
+    d->ignores_writers = q->needs_no_room;
     d->replaced = q->previous ? q->previous->id : (struct uuid){{0}};
     for (size_t i = 0; i < d->n; i++) {
         struct volume_demand *v = &d->items[i];
@@ -69,7 +71,8 @@ struct volume_conflict run_volume_conflict(const struct run *r, uint32_t slot)
     const struct volume_demands *d = r->demands[COUNTABLE_VOLUMES];
     struct volume_conflict c = {0};
     for (size_t i = 0; !c.why && i < d->n && budget_step(&r->x->budget, 2); i++)
-        c = volumes_conflict(r->l, r->l->nodes[slot], r->in->job->ns, &d->items[i], &d->replaced);
+        c = volumes_conflict(r->l, r->l->nodes[slot], r->in->job->ns, &d->items[i],
+                             d->ignores_writers ? NULL : &d->replaced);
     return c;
 }
 

@@ -8,15 +8,20 @@
 
 /* --- users of a volume --- */
 
-const struct volume_request *volume_use_of(const struct allocation *x, const char *name)
+const struct volume_request *volume_find_request(const struct omap *all, const char *alloc_name,
+                                                 const char *name)
 {
-    const struct omap *all = alloc_volume_requests(x);
     for (size_t i = 0; i < all->n; i++) {
         const struct volume_request *q = all->items[i].value;
-        if (streq(q->type, "host") && volume_source_is(q, x->name, name))
+        if (streq(q->type, "host") && volume_source_is(q, alloc_name, name))
             return q;
     }
     return NULL;
+}
+
+const struct volume_request *volume_use_of(const struct allocation *x, const char *name)
+{
+    return volume_find_request(alloc_volume_requests(x), x->name, name);
 }
 
 int volume_users(struct arena *a, const struct snap *snap, const struct volume *v, struct objs *ret)

@@ -17,6 +17,9 @@ int volume_displaced_users(struct arena *a, const struct snap *snap, const struc
 
 /* Returns the allocation's request for the host volume of this name, or NULL. */
 const struct volume_request *volume_use_of(const struct allocation *x, const char *name);
+/* Does the same for the requests of a group, and an instance of that name. */
+const struct volume_request *volume_find_request(const struct omap *all, const char *alloc_name,
+                                                 const char *name);
 /* Returns whether the allocation is in that namespace and mounts a volume of that name. */
 static inline bool alloc_mounts(const struct allocation *x, const char *ns, const char *name)
 {

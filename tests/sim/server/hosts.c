@@ -160,10 +160,9 @@ bool world_has_finished(const struct world *w, const struct allocation *x)
 
 /* A pending allocation is reported only if it cannot fetch its ephemeral disk. Later reports repeat
  * that event, or they would count as stale. */
-static void add_transfer_error(struct arena *arena, struct task_state *s, nsec_t since)
+static void add_transfer_error(struct arena *arena, struct task_state *s)
 {
     struct task_event *e = model_new(&task_event_schema, arena);
-    e->time = since;
     e->display_message = ALLOC_TRANSFER_FAILED ": the connection broke";
     objs_add(arena, &s->events, e);
 }
@@ -178,7 +177,7 @@ static struct allocation *report_of(struct host *h, struct arena *arena, const s
     const struct task_state *known = omap_get(&a->task_states, "main");
     if (status == ALLOC_PENDING || (known && known->events.n &&
                                     ((struct task_event *)known->events.items[0])->display_message))
-        add_transfer_error(arena, model, a->create_time);
+        add_transfer_error(arena, model);
     if (status == ALLOC_PENDING)
         report->deployment_status = NULL;
     if (status == ALLOC_COMPLETE && report->deployment_status) /* A stop is no verdict. */

@@ -187,8 +187,10 @@ static void play_clients(void)
             r = report_of(x->job_id, ends ? ALLOC_COMPLETE : ALLOC_PENDING, "Received", 0);
             const struct task_state *task = r->task_states.items[0].value;
             struct task_event *e = task->events.items[0];
-            e->display_message = ALLOC_TRANSFER_FAILED " of allocation 1 since noon: no route";
-            e->time = cluster.v.now;
+            cleanup_buf struct buf since = {0};
+            time_format_rfc3339(&since, faults.disks_fail_since ?: cluster.v.now);
+            e->display_message = arena_printf(
+                cluster.f->a, ALLOC_TRANSFER_FAILED " of allocation 1 since %s: no route", since.p);
         }
         r->id = x->id;
         send_report(r);

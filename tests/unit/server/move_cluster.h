@@ -17,6 +17,7 @@ extern struct move_faults {
     bool transfers_hang, transfers_fail;
     /* No allocation outside of node 1 gets its migrating disk. */
     bool disk_transfers_hang, disk_transfers_fail;
+    nsec_t disks_fail_since; /* The error states this time instead of the current one. */
 } faults;
 
 void move_cluster_open(uint8_t format);

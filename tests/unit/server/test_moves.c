@@ -516,6 +516,21 @@ static void a_version_that_is_submitted_during_a_copy_waits_for_its_canary(void 
     assert_int_equal(newest_alloc("db")->job_version, 0);
 }
 
+static void a_volume_that_an_update_adds_during_a_copy_follows_the_others(void **state)
+{
+    add_volume("logs", 1);
+    begin_transfer("");
+    struct node *roomy = mover_node(3);
+    roomy->resources->disk->mb *= 2;
+    add_node(roomy);
+    submit("db", "", DB MOUNT("logs"), 100);
+    run_for(10);
+    end_transfer();
+    run_for(120);
+    assert_int_equal(node_of_volume("logs"), node_of_volume("db"));
+    assert_int_equal(newest_alloc("db")->job_version, 1);
+}
+
 static void two_drains_do_not_send_volumes_of_one_name_to_one_node(void **state)
 {
     add_mover_node(3);
@@ -716,16 +731,29 @@ static void a_service_returns_to_its_disk_after_a_second_drain(void **state)
     assert_string_equal(nodes_of("web"), "1");
 }
 
-static void a_long_copy_of_a_disk_survives_a_short_failure(void **state)
+/* The copy runs for 20 minutes, and then reports an error that has that age. */
+static void fail_long_copy(nsec_t age)
 {
     start("web", "", MIGRATING_DISK, 10);
     add_mover_node(2);
     faults.disk_transfers_hang = true;
     DRAIN(1, 0);
     run_for(20 * 60);
-    faults = (struct move_faults){.disk_transfers_fail = true};
+    faults =
+        (struct move_faults){.disk_transfers_fail = true, .disks_fail_since = cluster.v.now - age};
     run_for(60);
+}
+
+static void a_long_copy_of_a_disk_survives_a_short_failure(void **state)
+{
+    fail_long_copy(0);
     assert_string_equal(nodes_of("web"), "2");
+}
+
+static void a_copy_of_a_disk_that_fails_again_and_again_is_given_up(void **state)
+{
+    fail_long_copy(10 * NSEC_MIN);
+    assert_string_equal(nodes_of("web"), "1");
 }
 
 static void a_move_gives_up_a_target_that_no_longer_suits_it(void **state)
@@ -819,6 +847,7 @@ int main(void)
         MOVE_TEST(a_move_turns_back_when_its_target_is_drained),
         MOVE_TEST(a_move_turns_back_when_its_job_has_outgrown_the_target),
         MOVE_TEST(a_version_that_is_submitted_during_a_copy_waits_for_its_canary),
+        MOVE_TEST(a_volume_that_an_update_adds_during_a_copy_follows_the_others),
         MOVE_TEST(two_drains_do_not_send_volumes_of_one_name_to_one_node),
         MOVE_TEST(a_volume_is_not_created_under_a_name_that_is_on_its_way),
         MOVE_TEST(a_move_turns_back_for_a_job_that_is_purged_and_run_again),
@@ -834,6 +863,7 @@ int main(void)
         MOVE_TEST(a_failed_return_leaves_the_services_with_their_volume),
         MOVE_TEST(a_service_returns_to_its_disk_after_a_second_drain),
         MOVE_TEST(a_long_copy_of_a_disk_survives_a_short_failure),
+        MOVE_TEST(a_copy_of_a_disk_that_fails_again_and_again_is_given_up),
         MOVE_TEST(a_move_gives_up_a_target_that_no_longer_suits_it),
         MOVE_TEST(a_handover_whose_target_is_lost_counts_as_serving),
         MOVE_TEST(a_failed_handover_is_tried_on_another_node),

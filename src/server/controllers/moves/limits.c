@@ -225,9 +225,10 @@ static void read_requests(struct move_pass *p, const struct member *x, struct jo
     p->out->visited += in.allocs.n;
     if (reconcile(p->a, &in, NULL, &result) < 0)
         return; /* The job's evaluations fail too, and they report why. */
-    for (struct place_request *q = result->place; q < result->place + result->n_place; q++)
-        if (!q->canary)
-            pass_check(p, map_put(&f->requests, str_of(q->name), q, NULL));
+    for (size_t i = 0; i < result->n_place; i++)
+        if (!result->place[i].canary)
+            pass_check(
+                p, map_put(&f->requests, str_of(result->place[i].name), &result->place[i], NULL));
 }
 
 const struct place_request *member_request(struct move_pass *p, const struct member *x)

@@ -4,6 +4,7 @@
  * that may run again names it. */
 #include "sched/rules/feasible.h"
 #include "sched/rules/resources.h"
+#include "server/apply/fsm_volumes.h"
 #include "server/controllers/moves/features.h"
 #include "server/controllers/moves/limits.h"
 #include "state/instances.h"
@@ -285,11 +286,9 @@ static void add_arrived_volumes(struct survey *s, struct use *root, const struct
     struct state_iter it;
     state_volumes_by_node(&it, s->p->snap, &root->move->target_id);
     for (const struct volume *v; g && (v = state_next(&it));)
-        for (size_t k = 0; k < g->volumes.n; k++)
-            if (streq(v->ns, j->ns) &&
-                volume_source_is(g->volumes.items[k].value, i->name, v->name) &&
-                !omap_get(&s->n->host_volumes, v->name) && !move_has_volume(root->move, &v->id))
-                add_to_move(s, root, v);
+        if (streq(v->ns, j->ns) && volume_find_request(&g->volumes, i->name, v->name) &&
+            !omap_get(&s->n->host_volumes, v->name) && !move_has_volume(root->move, &v->id))
+            add_to_move(s, root, v);
 }
 
 static void want_moves(struct survey *s)

@@ -3,6 +3,7 @@
 
 #include "sched/place/room.h"
 #include "sched/rules/csi_claims.h"
+#include "server/apply/fsm_volumes.h"
 #include "server/apply/volume_rules.h"
 #include "server/controllers/moves/limits.h"
 
@@ -130,22 +131,33 @@ static void add_volume(struct move_pass *p, const struct volume *stored, struct 
     pass_check(p, objs_add(p->a, &q->volumes, v));
 }
 
+static void prefer_node(struct room_query *q, const struct uuid *id)
+{
+    OBJS_FOR (struct node, n, q->nodes)
+        if (uuid_eq(&n->id, id)) {
+            q->nodes.items[n_i] = q->nodes.items[0];
+            q->nodes.items[0] = n;
+        }
+}
+
 /* A job whose volumes are on different nodes cannot run. If those are drained too, they must not
- * wait for each other, so the others count as arriving. */
+ * wait for each other, so the others count as arriving. One that is in transit leads the way. */
 static void add_leaving_volumes(struct move_pass *p, const struct active_move *am,
-                                struct room_query *q)
+                                struct room_query *q, const struct place_request *r)
 {
     struct state_iter it;
-    bool has_others = false;
-    for (size_t i = 0; i < q->n_members; i++)
-        has_others |= !q->members[i].request.previous &&
-                      q->members[i].request.group->volumes.n > am->m.volumes.n;
+    if (!am->m.volumes.n || r->previous || r->group->volumes.n < 2)
+        return;
     state_iter_all(&it, p->snap, TABLE_VOLUMES);
-    for (const struct volume *v; has_others && (v = state_next(&it)); p->out->visited++) {
+    for (const struct volume *v; (v = state_next(&it)); p->out->visited++) {
         const struct node *n = state_get_node(p->snap, &v->node_id);
-        if (n && streq(v->ns, am->m.ns) && !uuid_eq(&n->id, &am->m.source_id) &&
-            (n->drain || streq(v->unfinished, VOLUME_MOVE)))
+        if (!n || uuid_eq(&n->id, &am->m.source_id) || !streq(v->ns, am->m.ns) ||
+            !volume_find_request(&r->group->volumes, r->name, v->name))
+            continue;
+        if (n->drain || streq(v->unfinished, VOLUME_MOVE))
             add_volume(p, v, q);
+        if (streq(v->unfinished, VOLUME_MOVE))
+            prefer_node(q, &n->id);
     }
 }
 
@@ -200,11 +212,7 @@ static int choose_nodes(struct move_pass *p, const struct active_move *am, struc
                       ? volume_find_nodes(p->a, p->snap, q->volumes, list_avoided_nodes(p, am),
                                           p->moves, budget, err, &q->nodes)
                       : list_ready_nodes(p, err, &q->nodes);
-    for (size_t i = 1; r == 0 && i < q->nodes.n; i++)
-        if (q->nodes.items[i] == planned) {
-            q->nodes.items[i] = q->nodes.items[0];
-            q->nodes.items[0] = (void *)planned;
-        }
+    prefer_node(q, &am->m.target_id);
     return r;
 }
 
@@ -270,8 +278,8 @@ const struct node *target_find(struct move_pass *p, struct active_move *am, cons
     uuid_from_seed(p->seed, &seed);
     memcpy(q.terms.seed, seed.b, sizeof(q.terms.seed));
     int r = only ? 0 : choose_nodes(p, am, &q, budget, &err);
-    if (am->m.volumes.n)
-        add_leaving_volumes(p, am, &q);
+    for (size_t i = 0; i < q.n_members; i++)
+        add_leaving_volumes(p, am, &q, &q.members[i].request);
     r = r < 0 ? r : room_find(p->placer, p->a, &q, budget, &err, &answer);
     p->out->visited +=
         (budget->steps - before) / (answer.node ? STEPS_PER_VISIT : STEPS_PER_FAILED_VISIT);
