@@ -121,10 +121,21 @@ static void do_without_source(struct claim *c, const char *why, bool is_gone)
 
 /* --- taking the data --- */
 
-static void on_fetched(struct claim *c, int r, const char *why)
+static void report_transfer_error(struct claim *c, const char *why)
 {
     char text[2 * ERR_TEXT_MAX];
     cleanup_buf struct buf since = {0};
+    c->stalled_since = c->stalled_since ?: now_wall() / NSEC_SEC * NSEC_SEC;
+    time_format_rfc3339(&since, c->failing_since ?: c->stalled_since);
+    snprintf(text, sizeof(text), ALLOC_TRANSFER_FAILED " of allocation %.8s since %s: %s",
+             UUID_Z(&c->ar->disk.source), nonull(since.p), why);
+    if (alloc_watch_event(&c->watch, text))
+        log_warn("client", "allocation %s: %s", UUID_Z(&c->ar->ctx.id), text);
+}
+
+static void on_fetched(struct claim *c, int r, const char *why)
+{
+    char text[64];
     const struct uuid *source = &c->ar->disk.source;
     if (r == 0) {
         snprintf(text, sizeof(text), "Took over the data of allocation %.8s", UUID_Z(source));
@@ -132,17 +143,13 @@ static void on_fetched(struct claim *c, int r, const char *why)
         record_claim(c);
         return;
     }
-    c->failing_since = c->failing_since ?: now_wall() / NSEC_SEC * NSEC_SEC;
+    c->failing_since = c->failing_since ?: c->stalled_since ?: now_wall() / NSEC_SEC * NSEC_SEC;
     if (r == -ENOENT) {
         do_without_source(c, "its node has removed it", true);
         return;
     }
-    time_format_rfc3339(&since, c->failing_since);
     snprintf(c->failure, sizeof(c->failure), "%s", why);
-    snprintf(text, sizeof(text), ALLOC_TRANSFER_FAILED " of allocation %.8s since %s: %s",
-             UUID_Z(source), nonull(since.p), why);
-    if (alloc_watch_event(&c->watch, text))
-        log_warn("client", "allocation %s: %s", UUID_Z(&c->ar->ctx.id), text);
+    report_transfer_error(c, why);
     ask_later(c);
 }
 
@@ -186,7 +193,7 @@ static bool adopt_source(struct claim *c)
     if (!uuid_is_zero(&own->source) && has_own_data(c))
         return false;
     own->source = source;
-    c->failing_since = 0;
+    c->failing_since = c->stalled_since = 0;
     c->ar->ctx.ops->changed(&c->ar->ctx);
     return true;
 }
@@ -332,7 +339,7 @@ void alloc_claim_cancel(struct alloc_runner *ar)
 
 int alloc_claim_disk(struct alloc_runner *ar, alloc_claim_cb done_cb)
 {
-    static const struct claim_ops ops = {obey, wait_and_ask, on_fetched};
+    static const struct claim_ops ops = {obey, wait_and_ask, on_fetched, report_transfer_error};
     if (!alloc_disk_is_awaited(ar))
         return 0;
     struct claim *c = hooks_make_state(&ar->hooks, &state_key, sizeof(*c));

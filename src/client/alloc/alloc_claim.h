@@ -21,6 +21,7 @@ struct claim_ops {
     void (*wait)(struct claim *c, const char *why);
     /* `r` is 0, -ENOENT if the source's node has no such data, or another negative errno. */
     void (*fetched)(struct claim *c, int r, const char *why);
+    void (*stalled)(struct claim *c, const char *why); /* The fetcher is still trying. */
 };
 
 /* It is the state of hook_alloc_data, and is private to the three files. */
@@ -45,6 +46,9 @@ struct claim {
     /* These two are about the transfers from ar->disk.source. The time is 0 if none has failed. */
     nsec_t failing_since;
     char failure[ERR_TEXT_MAX];
+    /* The last transfer has had no data since this time, or it is 0. Its error is the last event
+     * meanwhile, by which the servers decide on the way back (alloc_transfer_error()). */
+    nsec_t stalled_since;
     struct fetch_unit *unit;
     struct alloc_dir staging; /* It receives the download. */
     nsec_t reported_at;       /* The progress was last shown at this monotonic time. */

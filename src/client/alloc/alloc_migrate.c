@@ -29,8 +29,15 @@ static void report_progress(struct claim *c, int64_t done)
 static void on_progress(void *user, int64_t done, int64_t total unused_arg)
 {
     struct claim *c = user;
-    if (now_mono() >= c->reported_at + PROGRESS_INTERVAL)
+    if (c->stalled_since || now_mono() >= c->reported_at + PROGRESS_INTERVAL)
         report_progress(c, done);
+    c->stalled_since = 0;
+}
+
+static void on_stall(void *user, const char *why)
+{
+    struct claim *c = user;
+    c->ops->stalled(c, why);
 }
 
 static void discard_staging(struct claim *c)
@@ -89,7 +96,8 @@ static int build_request(struct claim *c, struct fetch_spec *ret, struct err *er
 
 static int start_download(struct claim *c, struct err *err)
 {
-    static const struct fetch_unit_ops ops = {.progress = on_progress, .done = on_downloaded};
+    static const struct fetch_unit_ops ops = {
+        .progress = on_progress, .done = on_downloaded, .stalled = on_stall};
     struct alloc_context *ac = &c->ar->ctx;
     struct fetch_spec *spec = arena_new_of(c->arena, struct fetch_spec);
     int r = spec ? build_request(c, spec, err) : -ENOMEM;

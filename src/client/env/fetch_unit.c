@@ -59,6 +59,13 @@ static void on_progress(void *user, int64_t done, int64_t total)
         u->ops->progress(u->user, done, total);
 }
 
+static void on_stall(void *user, const char *why)
+{
+    const struct fetch_unit *u = user;
+    if (u->ops->stalled)
+        u->ops->stalled(u->user, why);
+}
+
 static void on_done(void *user, const struct oneshot_result *result)
 {
     struct fetch_unit *u = user;
@@ -121,8 +128,11 @@ static int encode_input(struct fetch_unit *u, const struct fetch_unit_spec *spec
 
 static int start_fetcher(struct fetch_unit *u, const struct fetch_unit_spec *spec, struct err *err)
 {
-    static const struct oneshot_ops ops = {
-        .describe = describe_unit, .progress = on_progress, .done = on_done, .uses_launcher = true};
+    static const struct oneshot_ops ops = {.describe = describe_unit,
+                                           .progress = on_progress,
+                                           .stalled = on_stall,
+                                           .done = on_done,
+                                           .uses_launcher = true};
     cleanup_buf struct buf b = {0};
     char name[300];
     if (!u->target || (spec->network.namespace_path && !u->network_path))

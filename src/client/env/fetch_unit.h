@@ -26,6 +26,7 @@ struct fetch_unit_spec {
 struct fetch_unit_ops {
     void (*progress)(void *user, int64_t done, int64_t total);     /* as oneshot_ops have it */
     void (*done)(void *user, const struct oneshot_result *result); /* fetch_may_go_away(error) */
+    void (*stalled)(void *user, const char *why); /* Optional. Only a migration reports stalls. */
 };
 
 /* Everything is copied but `ops`. */

@@ -10,6 +10,7 @@
 #define PEM_MAX (1 << 20)
 #define TRIES 10
 #define MAX_SILENCE (3 * NSEC_MIN)
+#define STALL_TIME (10 * NSEC_SEC)
 
 static int read_pem(struct arena *a, const char *path, const char **ret, struct err *err)
 {
@@ -40,8 +41,11 @@ int migration_request_build(const struct client_env *env, struct arena *a,
     const char *host = from->tls ? arena_printf(a, "client.%s.nomad", cf->region) : from->address,
                *token = arena_strdup(a, from->token);
     struct user_ids tasks;
-    *ret = (struct fetch_spec){
-        .tries = TRIES, .backoff = NSEC_SEC, .max_silence = MAX_SILENCE, .moved = *roots};
+    *ret = (struct fetch_spec){.tries = TRIES,
+                               .backoff = NSEC_SEC,
+                               .max_silence = MAX_SILENCE,
+                               .stall_time = STALL_TIME,
+                               .moved = *roots};
     /* The other node chooses its address, and other characters would let it change the URL's
      * path. */
     if (!name_has_only(str_of(nonull(from->address)), ".-_:[]%"))

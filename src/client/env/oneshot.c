@@ -136,6 +136,9 @@ static void parse_line(struct oneshot *os, const char *line)
     if (sscanf(line, "P %lld %lld", &a, &b) == 2) {
         if (os->ops->progress)
             os->ops->progress(os->user, a, b);
+    } else if (has_prefix(line, "S ")) {
+        if (os->ops->stalled)
+            os->ops->stalled(os->user, line + 2);
     } else if (sscanf(line, "OK %lld", &a) == 1) {
         os->result = (struct oneshot_result){.bytes = a};
         os->has_result = true;

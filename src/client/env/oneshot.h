@@ -3,8 +3,9 @@
  * start that systemd loses is retried. All functions and callbacks run on the event loop.
  *
  * Our own programs read a request from stdin and report on stdout, one line at a time: any number
- * of "P <done> <total>" for progress, then "OK <bytes>" or "FAIL <errno> <text>". Third-party
- * programs are started through the launcher, and the request is then the launcher's command. */
+ * of "P <done> <total>" for progress and "S <text>" for a stall, then "OK <bytes>" or "FAIL <errno>
+ * <text>". Third-party programs are started through the launcher, and the request is then the
+ * launcher's command. */
 #pragma once
 #include "base/err.h"
 #include "base/str.h"
@@ -42,6 +43,8 @@ struct oneshot_ops {
     void (*describe)(void *user, struct unit_spec *s);
     /* Optional. Reports progress; `total` is 0 if it is unknown. */
     void (*progress)(void *user, int64_t done, int64_t total);
+    /* Optional. Reports that the program is still trying, but has stopped making progress. */
+    void (*stalled)(void *user, const char *why);
     /* Receives the raw stdout of a third-party program, piece by piece. Leave it NULL for our own
      * programs. */
     void (*output)(void *user, struct str bytes);

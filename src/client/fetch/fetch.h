@@ -3,6 +3,7 @@
  * writable place is spec.target, an empty directory; it gets the spec on stdin and answers by lines
  * on stdout:
  *   P <bytes done> <bytes in all or 0>     progress
+ *   S <reason>                             a migration has stalled, until the next P line
  *   OK <bytes>                             the last line of success
  *   FAIL <errno> <reason>                  the last line of failure: see fetch_may_go_away()
  * The digest is checked before anything is unpacked. */
@@ -47,6 +48,7 @@ struct fetch_spec {
     int64_t tries;      /* one that got further than the one before does not count */
     nsec_t backoff;     /* the first delay of the retry policy */
     nsec_t max_silence; /* No try begins later than this after the last byte. 0 is no limit. */
+    nsec_t stall_time;  /* A migration reports a stall after this time without data. 0 is never. */
     /* Not an artifact, but these directories of an allocation on another node
      * (client/fetch/pack.h): whose files are the user's of tasks there become that user's here. */
     struct strs moved;

@@ -12,6 +12,7 @@
 #include "client/fetch/pack.h"
 
 #define PROGRESS_STEP (INT64_C(1) << 20)
+#define STREAM_PROGRESS_INTERVAL NSEC_SEC /* A slow stream does not wait for a whole step. */
 #define STALL_SECONDS 60L
 /* A stream's sender is silent while it reads again what it has sent. It is at least this fast. */
 #define SKIPPED_PER_SECOND (INT64_C(1) << 20)
@@ -36,6 +37,7 @@ struct transfer {
     bool offers_http2;
     bool is_job_range; /* The body is the part that the job's own Range header asks for. */
     fetch_progress_cb progress;
+    fetch_stall_cb stalled; /* Only a stream has it. */
     void *user;
     struct s3_session *s3; /* It is NULL for other sources. */
     int64_t listed_size;   /* An S3 listing has stated this size, unless it is 0. */
@@ -49,6 +51,8 @@ struct transfer {
     char *resource;     /* The result of fetch_url_resource() for the source of `file`. */
     bool has_gzip_name; /* The name of `resource` is that of a gzip file. */
     int64_t reported, restarts, mismatches;
+    nsec_t began_at, reported_at; /* These are the monotonic times of a stream. */
+    bool is_stalled;              /* No byte has arrived since `stalled` was called. */
 };
 
 /* The state of one request and its response. */
@@ -74,6 +78,43 @@ int fetch_need_space(int fd, uint64_t bytes, struct err *err)
         return 0;
     return err_set(err, -ENOSPC, "no space: it needs %s, %s are free", size_text(bytes, need),
                    size_text((uint64_t)v.f_bavail * v.f_frsize, have));
+}
+
+/* ---- the progress of a stream ---- */
+
+static void report_stream_data(struct transfer *t, int64_t position)
+{
+    if (!t->is_stalled && position - t->reported < PROGRESS_STEP &&
+        t->last_byte_at - t->reported_at < STREAM_PROGRESS_INTERVAL)
+        return;
+    t->is_stalled = false;
+    t->reported = position;
+    t->reported_at = t->last_byte_at;
+    t->progress(t->user, position, 0);
+}
+
+/* Returns whether a stream that gets no byte until that monotonic time counts as stalled. */
+static bool is_stalled_at(const struct transfer *t, nsec_t time)
+{
+    return t->stalled && t->spec->stall_time &&
+           time - (t->last_byte_at ?: t->began_at) >= t->spec->stall_time;
+}
+
+static void report_stall(struct transfer *t, const char *why)
+{
+    t->is_stalled = true;
+    t->stalled(t->user, why);
+}
+
+/* A sender that has the request may be reading again what it has sent, which is no fault. */
+static void check_stream_silence(struct transfer *t, bool has_body)
+{
+    long request_size = 0;
+    if (t->is_stalled || !is_stalled_at(t, now_mono()))
+        return;
+    curl_easy_getinfo(t->curl, CURLINFO_REQUEST_SIZE, &request_size);
+    if (has_body || !request_size)
+        report_stall(t, has_body ? "no data arrive" : "it does not accept the connection");
 }
 
 /* ---- receiving a response ---- */
@@ -173,6 +214,8 @@ static size_t on_data(char *p, size_t size, size_t n, void *user)
         (x->failure = write_all(t->fd, str_n(data.p + overlap, data.n - overlap))) < 0)
         err_errno(t->err, x->failure, "cannot store it");
     t->last_byte_at = now_mono();
+    if (t->streams && x->failure == 0)
+        report_stream_data(t, x->position);
     return x->failure < 0 ? 0 : data.n;
 }
 
@@ -187,7 +230,9 @@ static int on_progress(void *user, curl_off_t total unused_arg, curl_off_t now,
         x->has_stalled = true;
         return 1;
     }
-    if (t->progress && x->position - t->reported >= PROGRESS_STEP) {
+    if (t->streams) {
+        check_stream_silence(t, x->takes_body && now > 0);
+    } else if (t->progress && x->position - t->reported >= PROGRESS_STEP) {
         t->reported = x->position;
         t->progress(t->user, x->position, MAX(t->file.known.total, (int64_t)0));
     }
@@ -472,6 +517,8 @@ static int retry_download(struct transfer *t)
         const int64_t most = t->streams && !t->file.size ? MIN(s->tries, FIRST_TRIES) : s->tries;
         if (++tries >= most || !may_wait(t, wait))
             return give_up(t, -EHOSTUNREACH);
+        if (is_stalled_at(t, now_mono() + wait))
+            report_stall(t, t->err->text);
         const struct timespec pause = {wait / NSEC_SEC, wait % NSEC_SEC};
         nanosleep(&pause, NULL);
     }
@@ -535,14 +582,18 @@ int fetch_download_s3(struct s3_session *session, const char *url, int fd, int64
     return r;
 }
 
-int fetch_stream(const struct fetch_spec *s, int fd, fetch_progress_cb progress, void *user,
-                 struct err *err)
+int fetch_stream(const struct fetch_spec *s, int fd, fetch_progress_cb progress,
+                 fetch_stall_cb stalled, void *user, struct err *err)
 {
+    const nsec_t now = now_mono();
     return run_transfer(&(struct transfer){.spec = s,
                                            .url = s->url,
                                            .fd = fd,
                                            .streams = true,
+                                           .began_at = now,
+                                           .reported_at = now,
                                            .progress = progress,
+                                           .stalled = stalled,
                                            .user = user,
                                            .err = err});
 }

@@ -44,6 +44,11 @@ static void on_progress(void *user, int64_t done, int64_t total)
     say(user, "P %lld %lld", (long long)done, (long long)total);
 }
 
+static void on_stall(void *user, const char *why)
+{
+    say(user, "S %s", why);
+}
+
 static int read_spec(int fd, struct fetch_run *r, struct err *err)
 {
     cleanup_buf struct buf b = {0};
@@ -220,7 +225,7 @@ static int fetch(struct fetch_run *r, struct err *err)
     const struct fetch_spec *s = r->s;
     const struct fetch_limits l = {s->max_bytes, s->max_files};
     if (s->moved.n)
-        return fetch_move(s, r->dir_fd, on_progress, r, err);
+        return fetch_move(s, r->dir_fd, on_progress, on_stall, r, err);
     if (s->git)
         return fetch_git(s, s->target, err);
     if (fetch_is_s3(s))

@@ -33,6 +33,7 @@ struct receiver {
     const struct fetch_spec *s;
     const struct pack_owner *tasks;
     fetch_progress_cb progress;
+    fetch_stall_cb stalled;
     void *user;
     int pipe[2];
     int download_result; /* The result of the download thread. */
@@ -46,10 +47,37 @@ struct receiver {
     char last[PACK_DIGEST_LEN + 1]; /* The last bytes read, which end up as the digest. */
 };
 
+/* Returns the "host:port" of the other node. */
+static struct str address_of(const struct fetch_spec *s)
+{
+    const char *at = strstr(s->url, "://");
+    if (!isempty(s->connect_to))
+        return str_of(s->connect_to + strspn(s->connect_to, ":"));
+    at = at ? at + 3 : s->url;
+    return str_n(at, strcspn(at, "/"));
+}
+
+static void on_progress(void *user, int64_t done, int64_t total)
+{
+    const struct receiver *m = user;
+    if (m->progress)
+        m->progress(m->user, done, total);
+}
+
+static void on_stall(void *user, const char *why)
+{
+    const struct receiver *m = user;
+    const struct str from = address_of(m->s);
+    struct err err;
+    err_set(&err, 0, "%.*s: %s", (int)from.n, from.p, why);
+    if (m->stalled)
+        m->stalled(m->user, err.text);
+}
+
 static void *download_thread(void *user)
 {
     struct receiver *m = user;
-    m->download_result = fetch_stream(m->s, m->pipe[1], m->progress, m->user, &m->download_err);
+    m->download_result = fetch_stream(m->s, m->pipe[1], on_progress, on_stall, m, &m->download_err);
     close(m->pipe[1]);
     return NULL;
 }
@@ -277,21 +305,12 @@ static int verify_digest(const struct receiver *m, int dir, struct err *err)
                    has_digest ? m->last : "none");
 }
 
-/* Returns the "host:port" of the other node. */
-static struct str address_of(const struct fetch_spec *s)
-{
-    const char *at = strstr(s->url, "://");
-    if (!isempty(s->connect_to))
-        return str_of(s->connect_to + strspn(s->connect_to, ":"));
-    at = at ? at + 3 : s->url;
-    return str_n(at, strcspn(at, "/"));
-}
-
-int fetch_move(const struct fetch_spec *s, int dir, fetch_progress_cb progress, void *user,
-               struct err *err)
+int fetch_move(const struct fetch_spec *s, int dir, fetch_progress_cb progress,
+               fetch_stall_cb stalled, void *user, struct err *err)
 {
     const struct pack_owner tasks = {(uid_t)s->uid, (gid_t)s->gid};
-    struct receiver m = {.s = s, .tasks = &tasks, .progress = progress, .user = user};
+    struct receiver m = {
+        .s = s, .tasks = &tasks, .progress = progress, .stalled = stalled, .user = user};
     pthread_t thread;
     signal(SIGPIPE, SIG_IGN);
     if (fchdir(dir) < 0 || pipe2(m.pipe, O_CLOEXEC) < 0)

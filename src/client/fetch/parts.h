@@ -81,13 +81,16 @@ int fetch_download(const struct fetch_spec *s, int fd, fetch_progress_cb progres
  * wants the encoded bytes. The job's digest, if it has one, must be known by now. */
 int fetch_decode_body(const struct fetch_spec *s, const struct fetch_encoding *encoding, int from,
                       int to, struct err *err);
+/* Reports that a stream has had no data for s->stall_time, although it is still being tried. The
+ * next byte that arrives is reported as progress. */
+typedef void (*fetch_stall_cb)(void *user, const char *why);
 /* Into a pipe, each byte once: after a broken connection the source is asked for `offset=N`. */
-int fetch_stream(const struct fetch_spec *s, int fd, fetch_progress_cb progress, void *user,
-                 struct err *err);
+int fetch_stream(const struct fetch_spec *s, int fd, fetch_progress_cb progress,
+                 fetch_stall_cb stalled, void *user, struct err *err);
 /* Directories of an allocation on another node, into this one: s->moved. -EBADMSG: the copy is not
  * what was sent. */
-int fetch_move(const struct fetch_spec *s, int dir, fetch_progress_cb progress, void *user,
-               struct err *err);
+int fetch_move(const struct fetch_spec *s, int dir, fetch_progress_cb progress,
+               fetch_stall_cb stalled, void *user, struct err *err);
 /* The same of an archive that is here, without the comparison. */
 int fetch_move_from(const struct fetch_spec *s, int fd, int dir, struct err *err);
 /* A clone without its way to the server, into the directory. */

@@ -74,6 +74,7 @@ program = executable(
   '../../sim/host/files.c',
   '../../sim/host/box.c', '../../sim/host/disk.c', '../../sim/host/helper.c', '../../sim/host/systemd.c',
   dependencies: [client, server_test, test_suites],
+  link_args: '-Wl,--wrap=fetch_unit_start,--wrap=fetch_unit_make_target',
 )
 foreach file, name : suites
   test(name, program, args: file, suite: 'unit')

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* An allocation gets its instance's ephemeral disk as the servers order, and then claims it. */
+#include <errno.h>
+
 #include "client/alloc/alloc_disk.h"
+#include "client/env/user_cache.h"
 #include "model/migration.h"
 #include "tests/unit/client/waiting_node.h"
 
@@ -174,6 +177,50 @@ static void a_required_disk_is_never_given_up(void **state)
     assert_int_equal(count_events(b, ALLOC_WITHOUT_DATA), 1);
 }
 
+static struct alloc_runner *begin_transfer(void)
+{
+    store(A, ALLOC_STOP, ALLOC_COMPLETE);
+    order(DISK_TAKE, A, NULL);
+    user_cache_restore(&w.env, "nobody", &(struct user_ids){65534, 65534, "nobody"});
+    w.order->token = "token";
+    w.order->address = "192.0.2.1:4646";
+    struct alloc_runner *b = run_here(B);
+    assert_non_null(w.fetcher);
+    return b;
+}
+
+/* Returns what the servers conclude from the allocation's events. */
+static const char *transfer_error_of(struct alloc_runner *ar)
+{
+    struct allocation reported = {.client_status = ALLOC_PENDING};
+    omap_set(w.arena, &reported.task_states, "main",
+             task_status_copy(&ar->ctx.tasks[0].status, w.arena));
+    return alloc_transfer_error(&reported);
+}
+
+static void a_transfer_fails_only_while_it_is_stalled(void **state)
+{
+    struct alloc_runner *b = begin_transfer();
+    for (int64_t bytes = 1; bytes <= 2; bytes++) {
+        w.fetcher->stalled(w.fetcher_user, "no route");
+        assert_true(has_suffix(nonull(transfer_error_of(b)), ": no route"));
+        w.fetcher->progress(w.fetcher_user, bytes, 0);
+        assert_null(transfer_error_of(b));
+    }
+}
+
+static void a_failed_transfer_recovers_with_the_first_data_of_a_retry(void **state)
+{
+    struct alloc_runner *b = begin_transfer();
+    pass(10 * NSEC_SEC);
+    w.fetcher->progress(w.fetcher_user, 1, 0);
+    take_ptr(w.fetcher)->done(w.fetcher_user, &(struct oneshot_result){.error = -EIO, .text = "x"});
+    pass(2 * NSEC_SEC);
+    assert_non_null(transfer_error_of(b));
+    w.fetcher->progress(w.fetcher_user, 1, 0);
+    assert_null(transfer_error_of(b));
+}
+
 static void a_poststop_task_does_not_run_without_the_disk(void **state)
 {
     struct task *cleanup = model_copy(&task_schema, w.arena, w.group->tasks.items[0]);
@@ -211,6 +258,8 @@ int main(void)
         TEST(a_disk_that_is_given_up_leaves_an_event_and_a_reason),
         TEST(a_released_disk_on_this_node_stays_where_it_is),
         TEST(a_required_disk_is_never_given_up),
+        TEST(a_transfer_fails_only_while_it_is_stalled),
+        TEST(a_failed_transfer_recovers_with_the_first_data_of_a_retry),
         TEST(a_poststop_task_does_not_run_without_the_disk),
         TEST(servers_without_records_leave_the_disk_to_the_predecessor),
     };

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <microhttpd.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <sys/resource.h>
 #include <sys/resource.h>
@@ -27,8 +28,12 @@ static struct {
 
     int answers;
     bool sends_once; /* Later responses break before their first byte. */
-    nsec_t max_silence;
+    bool hangs; /* The first response is silent instead of breaking, until a stall is reported. */
+    nsec_t max_silence, stall_time;
 } source;
+static char reports[64]; /* It has a P for each report of progress, and an S for each stall. */
+static char stall_reason[ERR_TEXT_MAX];
+static atomic_bool has_stalled;
 static struct buf packed; /* the complete archive */
 
 static ssize_t give(void *cls, uint64_t at, char *p, size_t max)
@@ -36,6 +41,8 @@ static ssize_t give(void *cls, uint64_t at, char *p, size_t max)
     size_t offset = (size_t)(uintptr_t)cls + at;
     if (offset >= packed.n)
         return MHD_CONTENT_READER_END_OF_STREAM;
+    if (source.hangs && at >= source.breaks_after && !has_stalled)
+        return 0;
     if ((source.sends_once && source.answers > 1) ||
         (source.breaks_after && at >= source.breaks_after))
         return MHD_CONTENT_READER_END_WITH_ERROR;
@@ -127,6 +134,8 @@ static int set_up(void **state)
     mkdir(path, 0700);
     to = open(path, O_RDONLY | O_DIRECTORY);
     memset(&source, 0, sizeof(source));
+    memset(reports, 0, sizeof(reports));
+    has_stalled = false;
     make_source();
     pack_all(&moved);
     return 0;
@@ -142,6 +151,24 @@ static int tear_down(void **state)
     return system(cmd);
 }
 
+static void record_report(char kind)
+{
+    if (strlen(reports) + 1 < sizeof(reports))
+        reports[strlen(reports)] = kind;
+}
+
+static void progress_cb(void *user, int64_t done, int64_t total)
+{
+    record_report('P');
+}
+
+static void stall_cb(void *user, const char *why)
+{
+    record_report('S');
+    snprintf(stall_reason, sizeof(stall_reason), "%s", why);
+    has_stalled = true;
+}
+
 static int move(const struct strs *what, struct err *err)
 {
     struct sockaddr_in any = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
@@ -154,10 +181,11 @@ static int move(const struct strs *what, struct err *err)
     const struct fetch_spec s = {.url = url,
                                  .tries = 3,
                                  .max_silence = source.max_silence,
+                                 .stall_time = source.stall_time,
                                  .moved = *what,
                                  .uid = there.uid,
                                  .gid = there.gid};
-    int r = fetch_move(&s, to, NULL, NULL, err);
+    int r = fetch_move(&s, to, progress_cb, stall_cb, NULL, err);
     MHD_stop_daemon(d);
     return r;
 }
@@ -444,6 +472,37 @@ static void what_does_not_come_is_an_error(void **state)
     assert_true(err.text[0]);
 }
 
+/* The rest of the archive is less than a step of progress. */
+static void a_stall_is_reported_until_the_next_byte_arrives(void **state)
+{
+    struct err err = {0};
+    source.breaks_after = packed.n - 100;
+    source.stall_time = 50 * NSEC_MSEC;
+    source.hangs = true;
+    assert_int_equal(move(&moved, &err), 0);
+    assert_true(has_suffix(reports, "SP"));
+    assert_true(has_prefix(stall_reason, "127.0.0.1:"));
+}
+
+static void a_broken_connection_is_reported_before_the_last_retry(void **state)
+{
+    struct err err = {0};
+    source.breaks_after = 5000;
+    source.sends_once = true;
+    source.stall_time = 1;
+    assert_int_equal(move(&moved, &err), -EHOSTUNREACH);
+    assert_true(has_suffix(reports, "SS"));
+}
+
+static void a_transfer_that_resumes_at_once_has_not_stalled(void **state)
+{
+    struct err err = {0};
+    source.breaks_after = 1000001;
+    source.stall_time = NSEC_HOUR;
+    assert_int_equal(move(&moved, &err), 0);
+    assert_false(has_stalled);
+}
+
 static void a_source_that_stays_silent_is_not_tried_again(void **state)
 {
     struct err err = {0};
@@ -581,6 +640,12 @@ static void the_file_that_was_examined_is_the_one_that_is_read(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_stall_is_reported_until_the_next_byte_arrives, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_broken_connection_is_reported_before_the_last_retry,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_transfer_that_resumes_at_once_has_not_stalled, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(all_arrives_as_it_was_over_connections_that_break, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(an_entry_that_is_refused_fails_a_move_without_a_digest,

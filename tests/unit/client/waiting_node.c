@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/unit/client/waiting_node.h"
 
+#include "client/env/user_cache.h"
 #include "rpc/messages.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_node.h"
@@ -117,6 +118,24 @@ struct allocation *store(unsigned number, int32_t desired, int32_t status)
 
 /* --- this node --- */
 
+__typeof__(fetch_unit_start) __wrap_fetch_unit_start;
+__typeof__(fetch_unit_make_target) __wrap_fetch_unit_make_target;
+
+int __wrap_fetch_unit_start(struct client_env *env, const struct fetch_unit_spec *spec,
+                            const struct fetch_unit_ops *ops, void *user, struct fetch_unit **ret,
+                            struct err *err)
+{
+    w.fetcher = ops;
+    w.fetcher_user = user;
+    *ret = NULL;
+    return 0;
+}
+
+int __wrap_fetch_unit_make_target(const struct client_env *env, const char *path, struct err *err)
+{
+    return 0;
+}
+
 /* Tasks get no further than this hook. */
 static int begin_task_hook(void *runner, struct hook_failure *failure)
 {
@@ -221,6 +240,7 @@ int tear_down(void **state)
     allocs_free(&w.allocs);
     record_store_free(w.env.store);
     units_free(w.env.units);
+    user_cache_free(&w.env);
     box_free(&w.box);
     box_enter(NULL);
     venv_free(&w.clock);

@@ -3,6 +3,7 @@
  * servers are a mock that knows a few allocations and one other node. */
 #pragma once
 #include "client/alloc/alloc_runner.h"
+#include "client/env/fetch_unit.h"
 #include "tests/sim/host/box.h"
 #include "tests/support/server/venv.h"
 #include "tests/unit/cmocka_all.h"
@@ -31,6 +32,9 @@ struct waiting_node {
     void *user;
     nsec_t call_ends_at;
     unsigned queries, blocking_queries;
+    /* The test plays the fetcher that was started last, by calling these. */
+    const struct fetch_unit_ops *fetcher;
+    void *fetcher_user;
     /* This allocation's teardown waits until the test ends it. */
     const struct alloc_runner *slow;
 };
