@@ -111,6 +111,13 @@ static void add_residents(struct diagnoser *d, const struct node *n, struct diag
 
 /* --- moves --- */
 
+enum { NAMES_MAX = 3 }; /* A cause names this many jobs of a move, and this many volumes. */
+
+static bool is_unplaced(const struct move *m, const struct move_instance *i)
+{
+    return m->unplaced && streq(i->name, m->unplaced);
+}
+
 /* Returns the allocation of the move that has advanced least, or NULL if it has none. */
 static const struct allocation *find_moved_alloc(struct diagnoser *d, const struct move *m)
 {
@@ -123,17 +130,56 @@ static const struct allocation *find_moved_alloc(struct diagnoser *d, const stru
     return found;
 }
 
-/* Returns a text such as `job "db" and host volume "data"`. `x` may be NULL. */
+static void add_name(struct diagnoser *d, struct strs *names, const char *name)
+{
+    if (names->n <= NAMES_MAX && !strs_has(names, name))
+        d->is_out_of_memory |=
+            strs_add(d->arena, names, names->n < NAMES_MAX ? name : "others") < 0;
+}
+
+static const char *phrase_volume(struct diagnoser *d, const struct move *m, const char *name)
+{
+    return diagnoser_may(d, CAP_HOST_VOLUME_READ, m->ns)
+               ? phrase(d, "host volume \"%s\"", nonull(name))
+               : "a host volume";
+}
+
+/* Returns a text such as `job "db" and host volume "data"`. The job of `x`, which may be NULL, is
+ * the first job, and the awaited volume is the first volume. */
 static const char *phrase_moved(struct diagnoser *d, const struct move *m,
                                 const struct allocation *x)
 {
-    const struct move_volume *v = m->volumes.n ? m->volumes.items[0] : NULL;
-    if (!v)
-        return x ? phrase_job(d, x->ns, x->job_id) : "an allocation";
-    const char *volume = diagnoser_may(d, CAP_HOST_VOLUME_READ, m->ns)
-                             ? phrase(d, "host volume \"%s\"", nonull(v->name))
-                             : "a host volume";
-    return x ? phrase(d, "%s and %s", phrase_job(d, x->ns, x->job_id), volume) : volume;
+    const struct volume *awaited = move_find_awaited_volume(d, m);
+    struct strs jobs = {0}, volumes = {0};
+    if (x)
+        add_name(d, &jobs, phrase_job(d, x->ns, x->job_id));
+    OBJS_FOR (const struct move_instance, i, m->instances)
+        if (!i->is_idle || is_unplaced(m, i))
+            add_name(d, &jobs, phrase_job(d, m->ns, i->job_id));
+    if (awaited)
+        add_name(d, &volumes, phrase_volume(d, m, awaited->name));
+    OBJS_FOR (const struct move_volume, v, m->volumes)
+        add_name(d, &volumes, phrase_volume(d, m, v->name));
+    const char *text = NULL;
+    for (size_t i = 0, n = jobs.n + volumes.n; i < n; i++) {
+        const char *name = i < jobs.n ? jobs.items[i] : volumes.items[i - jobs.n];
+        text = i ? phrase(d, "%s%s%s", text, i + 1 < n ? ", " : " and ", name) : name;
+    }
+    return text ?: "an allocation";
+}
+
+/* Returns why the successor of `x` cannot fetch its ephemeral disk, or NULL. */
+static const char *find_disk_error(struct diagnoser *d, const struct move *m,
+                                   const struct allocation *x)
+{
+    const struct instance *i = m->step == MOVE_COPYING ? state_instance_of(d->in.snap, x) : NULL;
+    const struct allocation *next = i ? state_get_alloc(d->in.snap, &i->alloc_id) : NULL;
+    const char *event = next ? alloc_transfer_error(next) : NULL;
+    if (!event)
+        return NULL;
+    const char *reason = strstr(event, ": ");
+    return reason && diagnoser_may(d, CAP_READ_JOB, x->ns) ? phrase_quote(d, reason + 2)
+                                                           : "the transfer fails";
 }
 
 /* Returns the problem of the allocation's job that keeps the move from advancing, or NULL. */
@@ -156,12 +202,36 @@ static const struct cause *find_move_problem(struct diagnoser *d, const struct m
     return c && diagnosis_needs_attention(c->health) ? c : NULL;
 }
 
+/* Returns the allocation that holds the move up, or else the one that has advanced least, or NULL.
+ * `*ret_problem` is the problem of its job, or NULL. */
+static const struct allocation *find_awaited_alloc(struct diagnoser *d, const struct move *m,
+                                                   const struct cause **ret_problem)
+{
+    const struct move_instance *checked = NULL;
+    OBJS_FOR (const struct move_instance, i, m->instances) {
+        const struct allocation *x = state_get_alloc(d->in.snap, &i->alloc_id);
+        if (!x)
+            continue;
+        const bool is_repeated = checked && streq(checked->job_id, i->job_id) &&
+                                 streq(checked->task_group, i->task_group);
+        *ret_problem = is_repeated ? NULL : find_move_problem(d, m, x);
+        if (*ret_problem || is_unplaced(m, i) || find_disk_error(d, m, x))
+            return x;
+        checked = i;
+    }
+    *ret_problem = NULL;
+    return find_moved_alloc(d, m);
+}
+
 static void suggest_for_move(struct diagnoser *d, struct cause *c, const struct move *m,
                              const struct allocation *x)
 {
     const struct move_volume *v = m->volumes.n ? m->volumes.items[0] : NULL;
-    if (v && diagnoser_may(d, CAP_HOST_VOLUME_READ, m->ns))
-        cause_suggest(d, c, "volume status -type=host", m->ns, phrase(d, "%.8s", UUID_Z(&v->id)));
+    const struct volume *awaited = move_find_awaited_volume(d, m);
+    const bool is_about_job = !awaited && x && m->wait != MOVE_WAIT_TRANSFER && m->instances.n > 1;
+    if (v && !is_about_job && diagnoser_may(d, CAP_HOST_VOLUME_READ, m->ns))
+        cause_suggest(d, c, "volume status -type=host", m->ns,
+                      phrase(d, "%.8s", UUID_Z(awaited ? &awaited->id : &v->id)));
     else if (x && diagnoser_may(d, CAP_READ_JOB, m->ns))
         cause_suggest(d, c, "job why", x->ns, x->job_id);
 }
@@ -180,10 +250,13 @@ static enum move_phase move_phase_of(struct diagnoser *d, const struct move *m)
 
 static struct cause *drain_move_cause(struct diagnoser *d, const struct move *m)
 {
-    const struct allocation *x = find_moved_alloc(d, m);
+    const struct cause *problem;
+    const struct allocation *x = find_awaited_alloc(d, m, &problem);
     const bool may_read = diagnoser_may(d, CAP_READ_JOB, m->ns);
-    const struct cause *problem = x ? find_move_problem(d, m, x) : NULL;
-    const char *error = move_transfer_error(d, m), *state = phrase_move_state(d, m, may_read);
+    const char *error = move_transfer_error(d, m)
+                            ?: x && !problem ? find_disk_error(d, m, x)
+                                             : NULL;
+    const char *state = phrase_move_state(d, m, may_read);
     const bool is_blocked = problem || error || move_is_stuck(m);
     const char *moved = phrase_moved(d, m, x);
     const char *subject = move_phase_of(d, m) == PHASE_ARRIVED

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Finds a job's earlier events: failures, and allocations that were stopped or moved. */
 #include "diagnosis/alloc.h"
+#include "diagnosis/failure.h"
 #include "diagnosis/job_view.h"
 #include "diagnosis/obstacle.h"
 #include "model/deployment.h"
@@ -106,10 +107,39 @@ static struct cause *updated_cause(const struct job_view *v, const struct alloca
     return c;
 }
 
-/* Entries before DIAGNOSIS_FORMAT do not say who has asked for a migration. */
-static bool was_stopped_by_user(const struct allocation *x, const struct node *n)
+/* The record of a move is kept only for minutes, so the history cannot rely on its cause. */
+static bool may_have_been_drained(const struct allocation *x, const struct node *n)
 {
-    return !isempty(x->desired_transition->actor) || (n && !n->last_drain);
+    const struct drain_metadata *m = n ? n->last_drain : NULL;
+    return !n || n->drain || (m && m->updated_at >= x->create_time);
+}
+
+static bool has_failed_to_fetch_disk(const struct allocation *x)
+{
+    bool has_failed = false;
+    if (!x->task_states.n || alloc_has_started(x))
+        return false;
+    OBJS_FOR (const struct task_event, e, task_at(x, 0).state->events)
+        has_failed |= has_prefix(nonull(e->display_message), ALLOC_TRANSFER_FAILED);
+    return has_failed;
+}
+
+/* A controller's mark has no actor, and neither has any mark from before DIAGNOSIS_FORMAT. */
+static struct cause *migrated_cause(struct diagnoser *d, const struct allocation *x,
+                                    const struct node *n, const char *outcome)
+{
+    const char *actor = x->desired_transition->actor;
+    if (isempty(actor) && has_failed_to_fetch_disk(x))
+        return cause_new(d, CAUSE_STOPPED,
+                         "a move stopped group \"%s\"%s, because it could not fetch its ephemeral "
+                         "disk on node \"%s\"",
+                         nonull(x->task_group), outcome, nonull(x->node_name));
+    if (isempty(actor) && may_have_been_drained(x, n))
+        return drained_cause(d, x, n, outcome);
+    return cause_new(d, CAUSE_STOPPED,
+                     "a %s%s stopped the allocation on node \"%s\" of group \"%s\"%s",
+                     isempty(actor) ? "move" : "request", phrase_actor(d, actor),
+                     nonull(x->node_name), nonull(x->task_group), outcome);
 }
 
 /* A node that returns changes its lost allocations again, so their own time is too late. */
@@ -166,13 +196,8 @@ struct cause *alloc_stop_cause(const struct job_view *v, const struct allocation
                       "a rebalancing%s stopped the allocation on node \"%s\" of group \"%s\"%s",
                       phrase_actor(d, x->desired_transition->actor), nonull(x->node_name),
                       nonull(x->task_group), outcome);
-    else if (alloc_should_migrate(x) && was_stopped_by_user(x, n))
-        c = cause_new(d, CAUSE_STOPPED,
-                      "a request%s stopped the allocation on node \"%s\" of group \"%s\"%s",
-                      phrase_actor(d, x->desired_transition->actor), nonull(x->node_name),
-                      nonull(x->task_group), outcome);
     else if (alloc_should_migrate(x))
-        c = drained_cause(d, x, n, outcome);
+        c = migrated_cause(d, x, n, outcome);
     else if (alloc_stop_reason(x) == STOP_RECONNECTED)
         c = cause_new(
             d, CAUSE_RECONNECTED,

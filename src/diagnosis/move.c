@@ -48,6 +48,25 @@ const char *phrase_move_state(struct diagnoser *d, const struct move *m, bool ma
                : phrase(d, "%s, but %s", phrase_step(d, m), reason);
 }
 
+static bool is_failing_transfer(const struct volume *v)
+{
+    return v->failing_since && streq(v->unfinished, VOLUME_MOVE);
+}
+
+const struct volume *move_find_awaited_volume(struct diagnoser *d, const struct move *m)
+{
+    const struct volume *busy = NULL;
+    OBJS_FOR (const struct move_volume, moved, m->volumes) {
+        const struct volume *v = state_get_volume(d->in.snap, &moved->id);
+        if (v && is_failing_transfer(v))
+            return v;
+        if (v && !busy &&
+            (!streq(v->state, VOLUME_READY) || !isempty(v->unfinished) || !isempty(v->conflict)))
+            busy = v;
+    }
+    return busy;
+}
+
 const char *move_transfer_error(struct diagnoser *d, const struct move *m)
 {
     const struct uuid ends[] = {m->source_id, m->target_id};
@@ -58,14 +77,14 @@ const char *move_transfer_error(struct diagnoser *d, const struct move *m)
         if (n && node_is_unreachable(n))
             return phrase(d, "%s is not responding", phrase_node(d, n));
     }
-    OBJS_FOR (const struct move_volume, moved, m->volumes) {
-        const struct volume *v = state_get_volume(d->in.snap, &moved->id);
-        if (v && v->failing_since && streq(v->unfinished, VOLUME_MOVE))
-            return diagnoser_may(d, CAP_HOST_VOLUME_READ, v->ns) && !isempty(v->failure)
-                       ? phrase_quote(d, v->failure)
-                       : "the transfer fails";
-    }
-    return NULL;
+    const struct volume *v = move_find_awaited_volume(d, m);
+    if (!v || !is_failing_transfer(v))
+        return NULL;
+    if (!diagnoser_may(d, CAP_HOST_VOLUME_READ, v->ns) || isempty(v->failure))
+        return "the transfer fails";
+    return m->volumes.n > 1
+               ? phrase(d, "host volume \"%s\": %s", nonull(v->name), phrase_quote(d, v->failure))
+               : phrase_quote(d, v->failure);
 }
 
 /* The diagnosis would look for a node that has the volumes already, so it cannot judge those. */

@@ -8,6 +8,8 @@
 /* Returns a clause with the step, the target and the reason of a move that has not ended, such as
  * `its data are being copied to node "db2"`. */
 const char *phrase_move_state(struct diagnoser *d, const struct move *m, bool may_read_job);
+/* Returns a volume of the move whose transfer fails, or else one that is not ready, or NULL. */
+const struct volume *move_find_awaited_volume(struct diagnoser *d, const struct move *m);
 /* Returns why the volumes of the move do not arrive, or NULL if nothing is known to be wrong. */
 const char *move_transfer_error(struct diagnoser *d, const struct move *m);
 /* Returns the obstacle that keeps a move without volumes from finding a node, or NULL. */

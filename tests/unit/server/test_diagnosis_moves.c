@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Tests what `node why` and `job why` say about moves. The tests write the records themselves, and
- * no controller sees them. Job "web" runs on node 1. */
+/* Tests what `node why` and `job why` say about moves. The first tests write the records
+ * themselves, and no controller sees them. Job "web" runs on node 1. */
 #include "state/moves.h"
 #include "state/write.h"
-#include "tests/unit/server/diagnosed.h"
+#include "tests/unit/server/move_cluster.h"
 
 #define USES_VOLUME "volume \"v\" {\ntype = \"host\"\nsource = \"data\"\n}"
 
@@ -149,6 +149,102 @@ static void a_rebalancing_counts_its_moves(void **state)
     assert_matches(c->evidence.items[0], "*max_parallel allows no further*");
 }
 
+/* --- with the controller --- */
+
+static const char *history_of(const char *id)
+{
+    const struct job *j = state_get_job(fx_snap(cluster.f), "default", id);
+    const struct objs causes = diagnose_job(diagnoser(), j)->causes;
+    struct strs events = {0};
+    OBJS_FOR (const struct cause, c, causes)
+        if (c->is_past)
+            strs_add(cluster.f->a, &events, c->summary);
+    return strs_join(cluster.f->a, &events);
+}
+
+static const char *command_for_node(unsigned n)
+{
+    const struct uuid id = fx_id('n', n);
+    const struct node *node = state_get_node(fx_snap(cluster.f), &id);
+    return ((const struct cause *)diagnose_node(diagnoser(), node)->causes.items[0])->command;
+}
+
+/* Node 2 has been drained once, long before. */
+static void drain_with_failing_disk_transfer(void)
+{
+    start("web", "", "ephemeral_disk { migrate = true }", 10);
+    add_mover_node(2);
+    DRAIN(2, 0);
+    set_drain(2, NULL);
+    faults.disk_transfers_fail = true;
+    DRAIN(1, 0);
+}
+
+static void a_disk_that_cannot_be_fetched_blocks_the_drain(void **state)
+{
+    drain_with_failing_disk_transfer();
+    assert_matches(why_node(1), "degraded: *copied to node \"node-2\", but that fails: no route.");
+}
+
+static void a_return_to_the_disk_is_not_blamed_on_a_drain_of_the_target(void **state)
+{
+    drain_with_failing_disk_transfer();
+    run_for(900);
+    assert_string_equal(nodes_of("web"), "1");
+    assert_matches(history_of("web"), "*could not fetch its ephemeral disk on node \"node-2\".*");
+    assert_null(strstr(history_of("web"), "drain of node \"node-2\""));
+}
+
+static void a_drain_has_not_stopped_an_allocation_that_is_younger_than_its_end(void **state)
+{
+    DRAIN(1, 0);
+    set_drain(1, NULL);
+    start("web", "", "", 10);
+    struct command *mark = fx_drain_deadline(cluster.f, newest_alloc("web")->id);
+    mark->now = cluster.v.now;
+    mark->version = COMMAND_VERSION;
+    objs_add(cluster.f->a, &mark->evals, fx_eval(cluster.f, 99, "web"));
+    leader_apply(&cluster, mark); /* A controller's mark has no actor. */
+    run_for(10);
+    assert_matches(history_of("web"), "*stopped*");
+    assert_null(strstr(history_of("web"), "drain"));
+}
+
+/* The move has both jobs and both volumes, and "web" and "a" are its first ones. */
+static struct volume *share_volume(const char *in_db)
+{
+    add_volume("a", 1);
+    struct volume *b = add_volume("b", 1);
+    start("web", "", MOUNT("a") MOUNT("b"), 10);
+    start("db", "", in_db, 10);
+    add_mover_node(2);
+    return b;
+}
+
+static void a_drain_names_the_job_that_fits_nowhere_first(void **state)
+{
+    share_volume(MOUNT("b") ON_NODE(1));
+    DRAIN(1, 0);
+    assert_matches(why_node(1),
+                   "degraded: The drain waits for job \"db\", job \"web\", host volume "
+                   "\"a\" and host volume \"b\" to move: *");
+    assert_string_equal(command_for_node(1), "nomad job why db");
+}
+
+static void a_drain_names_the_volume_whose_transfer_fails(void **state)
+{
+    const struct volume *b = share_volume(MOUNT("b"));
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    struct volume failing = *state_get_volume(fx_snap(cluster.f), &b->id);
+    failing.failure = "no route";
+    failing.failing_since = cluster.v.now;
+    store_volume(&failing);
+    assert_matches(why_node(1), "degraded: *, but that fails: host volume \"b\": no route.");
+    assert_true(
+        has_suffix(command_for_node(1), arena_printf(cluster.f->a, "%.8s", UUID_Z(&b->id))));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -157,6 +253,11 @@ int main(void)
         CLUSTER_TEST(the_reason_of_a_move_is_only_for_callers_who_may_read_its_job),
         CLUSTER_TEST(an_instance_that_follows_its_volume_needs_attention_only_if_the_copy_fails),
         CLUSTER_TEST(a_rebalancing_counts_its_moves),
+        MOVE_TEST(a_disk_that_cannot_be_fetched_blocks_the_drain),
+        MOVE_TEST(a_return_to_the_disk_is_not_blamed_on_a_drain_of_the_target),
+        MOVE_TEST(a_drain_has_not_stopped_an_allocation_that_is_younger_than_its_end),
+        MOVE_TEST(a_drain_names_the_job_that_fits_nowhere_first),
+        MOVE_TEST(a_drain_names_the_volume_whose_transfer_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
