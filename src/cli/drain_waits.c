@@ -35,16 +35,23 @@ static const struct move *find_move(const struct objs *moves, const struct alloc
     return NULL;
 }
 
-/* Returns whether a blocked evaluation of the allocation's job is worth a warning. A move explains
- * its own allocations, unless it has stopped them without a target. Without moves, a running
+/* Returns whether the allocation's job may be short of capacity for it. A move says so itself, but
+ * has no metrics if it has stopped the allocation without a target. Without moves, a running
  * allocation counts even with a replacement, which may have been lost since. */
 static bool may_lack_node(const struct allocation *a, const struct objs *moves)
 {
     if (!moves)
         return awaits_replacement(a) || !alloc_client_terminal(a);
-    const struct move *m = find_move(moves, a);
-    return awaits_replacement(a) &&
-           (!m || (uuid_is_zero(&m->target_id) && m->step != MOVE_RETURNING && !move_is_stuck(m)));
+    const struct move *m = awaits_replacement(a) ? find_move(moves, a) : NULL;
+    return m && uuid_is_zero(&m->target_id) &&
+           (m->step == MOVE_STOPPING || m->step == MOVE_STARTING);
+}
+
+/* The drain also waits for the disk of an allocation that has no move, as after a preemption. */
+static bool has_unclaimed_disk(const struct allocation *a, const struct objs *moves)
+{
+    return awaits_replacement(a) && alloc_wants_data(a) && alloc_has_started(a) &&
+           (may_lack_node(a, moves) || !find_move(moves, a));
 }
 
 static bool is_of_job(const struct allocation *a, const struct evaluation *e)
@@ -178,9 +185,9 @@ static void add_batch_work(struct cli *c, const struct objs *allocs, const struc
 }
 
 /* A job's evaluation is also blocked while a healthy move copies its volumes. */
-static void add_blocked_evaluation(struct cli *c, const struct evaluation *e, struct strs *out)
+static void add_blocked_evaluation(struct cli *c, const struct evaluation *e, struct omap failures,
+                                   struct strs *out)
 {
-    const struct omap failures = drain_placement_failures(c, e);
     const struct strs copies = moves_explain_failures(c, e, failures);
     for (size_t i = 0; i < copies.n; i++)
         add_once(c, out, copies.items[i]);
@@ -188,17 +195,23 @@ static void add_blocked_evaluation(struct cli *c, const struct evaluation *e, st
         add_once(c, out, blocked_text(c, e->job_id, failures));
 }
 
-static void add_blocked_job(struct cli *c, const struct objs *unplaced,
+static void add_blocked_job(struct cli *c, const struct objs *unplaced, const struct objs *moves,
                             const struct evaluation *blocked, bool has_time, struct strs *out)
 {
+    struct objs own = {0};
     bool is_named = false;
-    OBJS_FOR (const struct allocation, a, *unplaced) {
-        if (!is_of_job(a, blocked))
+    OBJS_FOR (struct allocation, a, *unplaced)
+        if (is_of_job(a, blocked))
+            objs_add(c->arena, &own, a);
+    const struct omap failures = own.n ? drain_placement_failures(c, blocked) : (struct omap){0};
+    OBJS_FOR (const struct allocation, a, own) {
+        if (moves && !omap_get(&failures, nonull(a->task_group)))
             continue;
-        if (!is_named)
-            add_blocked_evaluation(c, blocked, out);
-        is_named = true;
-        if (has_time && awaits_replacement(a) && alloc_wants_data(a) && alloc_has_started(a))
+        if (!is_named && may_lack_node(a, moves)) {
+            add_blocked_evaluation(c, blocked, failures, out);
+            is_named = true;
+        }
+        if (has_time && has_unclaimed_disk(a, moves))
             strs_add(
                 c->arena, out,
                 arena_printf(c->arena,
@@ -220,14 +233,14 @@ struct strs drain_wait_reasons(struct cli *c, const struct objs *allocs, const s
     if (moves)
         add_stuck_moves(c, allocs, moves, strategy, &out);
     OBJS_FOR (struct allocation, a, *allocs)
-        if (may_lack_node(a, moves))
+        if (may_lack_node(a, moves) || has_unclaimed_disk(a, moves))
             objs_add(c->arena, &unplaced, a);
     if (!unplaced.n ||
         api_get_list(c, &evaluation_schema, "/v1/evaluations?namespace=*&status=blocked", &evals))
         return out;
     OBJS_FOR (const struct evaluation, e, evals)
         if (e->status == EVAL_BLOCKED)
-            add_blocked_job(c, &unplaced, e, has_time, &out);
+            add_blocked_job(c, &unplaced, moves, e, has_time, &out);
     return out;
 }
 

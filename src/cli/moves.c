@@ -57,13 +57,13 @@ static void mark_canaries(struct cli *c, const struct uuid *node_id, struct objs
             mark_canary(c, moves, &a->id);
 }
 
-bool moves_read(struct cli *c, const struct uuid *node_id, struct objs *ret)
+int moves_read(struct cli *c, const struct uuid *node_id, struct objs *ret)
 {
     const char *path = arena_printf(c->arena, "/v1/node/%s/moves", UUID_Z(node_id));
-    if (get_list_once(c, &move_schema, path, c->timeout_ms, ret))
-        return false;
-    mark_canaries(c, node_id, *ret);
-    return true;
+    const int r = get_list_once(c, &move_schema, path, c->timeout_ms, ret);
+    if (r == 0)
+        mark_canaries(c, node_id, *ret);
+    return r;
 }
 
 /* --- texts --- */

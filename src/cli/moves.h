@@ -8,9 +8,9 @@
 
 /* --- moves.c --- */
 
-/* Returns false if the moves cannot be read, as with Nomad's servers and those of earlier releases.
- * The request is not retried. If instances share a name, a canary's gets the suffix " (canary)". */
-bool moves_read(struct cli *c, const struct uuid *node_id, struct objs *ret);
+/* Returns as api_get_list(). It fails with Nomad's servers and those of earlier releases. The
+ * request is not retried. If instances share a name, a canary's gets the suffix " (canary)". */
+int moves_read(struct cli *c, const struct uuid *node_id, struct objs *ret);
 /* Returns a text such as `db.main[0], volume "data"`. */
 const char *move_subject_text(struct cli *c, const struct move *m);
 /* Returns a text such as `copying data to node db2`, which includes the reason if there is one. */

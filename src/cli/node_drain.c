@@ -46,8 +46,10 @@ struct following {
      * so they are judged once the node has been read. */
     struct objs round_allocs;
     VEC(struct seen_move) moves;
-    bool has_moves; /* The servers have listed moves at least once. */
-    int wait_s;     /* The blocking queries wait this many seconds. */
+    bool has_moves;        /* The servers have listed moves at least once. */
+    bool has_failed_moves; /* The last query for moves has failed. */
+    bool lacks_moves;      /* The servers are taken to keep none. */
+    int wait_s;            /* The blocking queries wait this many seconds. */
     struct copy_display copies;
 };
 
@@ -124,7 +126,11 @@ static void report_move(struct following *f, const struct move *m)
 /* Prints the changes of the node's moves. Returns false if those cannot be read. */
 static bool follow_moves(struct following *f, const struct node *n, struct objs *ret)
 {
-    if (!moves_read(f->c, &n->id, ret))
+    const int r = moves_read(f->c, &n->id, ret);
+    /* Servers that lack the method fail in the same way as those that have no leader just now. */
+    f->lacks_moves = r && !f->has_moves && (r == 404 || f->has_failed_moves);
+    f->has_failed_moves = r;
+    if (r)
         return false;
     f->wait_s = f->has_moves ? LOOK_S : MOVE_POLL_S;
     OBJS_FOR (const struct move, m, *ret) {
@@ -142,7 +148,7 @@ static void report_progress(struct following *f, const struct node *n)
     struct cli *c = f->c;
     struct objs moves = {0};
     bool is_copying = false;
-    if (!follow_moves(f, n, &moves) && f->has_moves)
+    if (!follow_moves(f, n, &moves) && !f->lacks_moves)
         return; /* The next round repeats the query. */
     OBJS_FOR (const struct move, m, moves)
         is_copying |= m->step == MOVE_COPYING;

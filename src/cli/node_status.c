@@ -478,7 +478,7 @@ int node_detail(struct cli *c, const char *prefix)
     else
         print_long(c, n, &allocs);
     struct objs moves;
-    const bool has_moves = moves_read(c, &n->id, &moves);
+    const bool has_moves = moves_read(c, &n->id, &moves) == 0;
     if (has_moves)
         moves_print(c, &n->id, moves);
     struct strs waits = n->drain

@@ -478,6 +478,60 @@ static void an_instance_that_was_stopped_without_a_target_names_its_evaluation(v
     run_against(answers, "node status -short " ID, 0, WAITS);
 }
 
+static void a_blocked_evaluation_is_no_warning_unless_a_move_lacks_a_node(void **state)
+{
+    static const char *const moves[] = {
+        "[]", /* The allocation is from an earlier drain, or was a canary. */
+        MOVE("done", TO_N2),
+        MOVE("planned", WITH_DB ",\"Wait\":\"volume\""),
+        MOVE("planned", WITH_DB ",\"Wait\":\"turn\""),
+    };
+    for (size_t i = 0; i < ARRAY_LEN(moves); i++) {
+        const struct canned answers[] = {
+            {"GET", "/v1/nodes", 200, "[" NODE "]"},
+            STILL_DRAINING,
+            {"GET", "/v1/node/" ID "/allocations", 200, ONE("complete", TOLD SERVICE)},
+            {"GET", "/v1/evaluations", 200, BLOCKED},
+            {"GET", "/v1/evaluation/" RUNS, 200, NO_ROOM},
+            LISTS(moves[i]),
+            {NULL},
+        };
+        assert_null(strstr(run_against(answers, "node status -short " ID, 0, "").out, "capacity"));
+    }
+}
+
+static void a_blocked_evaluation_of_another_group_is_no_warning(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        STILL_DRAINING,
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("complete", TOLD SERVICE)},
+        {"GET", "/v1/evaluations", 200, BLOCKED},
+        {"GET", "/v1/evaluation/" RUNS, 200, "{\"FailedTGAllocs\":{\"other\":{}}}"},
+        LISTS(MOVE("starting", "")),
+        {NULL},
+    };
+    assert_null(strstr(run_against(answers, "node status -short " ID, 0, "").out, "capacity"));
+}
+
+static void one_failed_query_does_not_show_that_the_servers_keep_no_moves(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        STILL_DRAINING,
+        STILL_DRAINING,
+        STILL_DRAINING,
+        {"GET", "/v1/node/" ID, 200, AFTER("canceled")},
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("running", SERVICE)},
+        {"GET", "/v1/evaluations", 200, BLOCKED},
+        {"GET", "/v1/node/" ID "/moves", 500, "No cluster leader"},
+        LISTS(MOVE("reserved", TO_N2)),
+        {NULL},
+    };
+    const struct ran r = run_against(answers, "node drain -monitor " ID, 1, "is reserved");
+    assert_null(strstr(r.out, "waiting for capacity"));
+}
+
 static void a_service_with_nowhere_to_go_is_said_to_be_kept(void **state)
 {
     static const struct canned answers[] = {
@@ -559,14 +613,14 @@ static void the_move_of_a_canary_is_marked(void **state)
     "{\"ID\":\"" RUNS "\",\"Status\":\"complete\"" OF_WEB                                          \
     ",\"FailedTGAllocs\":{\"app\":{\"CoalescedFailures\":" more "}}}"
 
-/* The node's moves do not name the allocation, as when the volumes come from another node. */
+/* The node's moves do not name the volumes, as when those come from another node. */
 static void a_job_whose_volume_is_being_copied_does_not_lack_capacity(void **state)
 {
     static const struct canned answers[] = {
         {"GET", "/v1/nodes", 200, "[" NODE "]"},
         STILL_DRAINING,
         {"GET", "/v1/node/" ID "/allocations", 200, ONE("complete", TOLD SERVICE)},
-        LISTS("[]"),
+        LISTS(MOVE("starting", "")),
         {"GET", "/v1/job/web/moves?namespace=team", 200, MOVE("copying", TO_N2 WITH_DB)},
         {"GET", "/v1/evaluations", 200, BLOCKED},
         {"GET", "/v1/evaluation/" RUNS, 200, NO_ROOM},
@@ -943,6 +997,9 @@ int main(void)
         cmocka_unit_test(a_drain_is_asked_for_as_it_is_wanted),
         cmocka_unit_test(flags_of_a_drain_that_contradict_are_refused),
         cmocka_unit_test(a_drain_is_followed_through_a_change_of_the_leader),
+        cmocka_unit_test(a_blocked_evaluation_is_no_warning_unless_a_move_lacks_a_node),
+        cmocka_unit_test(a_blocked_evaluation_of_another_group_is_no_warning),
+        cmocka_unit_test(one_failed_query_does_not_show_that_the_servers_keep_no_moves),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
