@@ -28,6 +28,15 @@ struct seen {
 struct seen_move {
     struct uuid id;
     uint64_t text_hash; /* It is the hash of the step that was printed last. */
+    nsec_t step_time;
+    bool is_hidden;      /* The token may not read its jobs, so their allocations are not listed. */
+    bool is_unconfirmed; /* It has neither succeeded nor left its instances to a later move. */
+};
+
+/* The services that did not come through a drain, or of which that is not known. */
+struct drain_outcome {
+    size_t down;
+    bool has_unconfirmed;
 };
 
 struct following {
@@ -107,7 +116,10 @@ static void tell_waits(struct following *f, struct strs waits)
 static void report_move(struct following *f, const struct move *m)
 {
     const char *step = move_step_text(f->c, m);
-    const struct seen_move now = {m->id, hash_bytes(step, strlen(step), 0)};
+    const bool has_returned = m->step == MOVE_ABANDONED && uuid_eq(&m->target_id, &m->source_id);
+    const struct seen_move now = {m->id, hash_bytes(step, strlen(step), 0), m->step_time,
+                                  .is_hidden = !m->instances.n,
+                                  .is_unconfirmed = m->step != MOVE_DONE && !has_returned};
     size_t i = 0;
     while (i < f->moves.n && !uuid_eq(&f->moves.items[i].id, &m->id))
         i++;
@@ -161,13 +173,16 @@ static void report_progress(struct following *f, const struct node *n)
     copy_display_update(c, &f->copies, copies);
 }
 
+/* The list lacks the allocations that the token may not read, and a move may bring one back. Only
+ * the end of the drain therefore shows that the node is empty. */
 static int follow_allocs(struct following *f)
 {
     struct cli *c = f->c;
     struct objs allocs;
     size_t left = 0;
-    const char *path = arena_printf(c->arena, "/v1/node/%s/allocations?index=%llu&wait=%ds", f->id,
-                                    (unsigned long long)f->allocs_index, f->wait_s);
+    const char *path =
+        arena_printf(c->arena, "/v1/node/%s/allocations?index=%llu&wait=%ds", f->id,
+                     (unsigned long long)(f->stopped ? 0 : f->allocs_index), f->wait_s);
     if (api_get_list(c, &allocation_schema, path, &allocs))
         return fail(c, "Error monitoring allocations: %s", c->err.text);
     OBJS_FOR (const struct allocation, a, allocs) {
@@ -179,10 +194,7 @@ static int follow_allocs(struct following *f)
     drained_services_record(&f->services, &allocs, f->last.started_at);
     f->round_allocs = allocs;
     f->stopped = left == 0;
-    return f->stopped
-               ? tell(f, "[green]",
-                      arena_printf(c->arena, "All allocations on node \"%s\" have stopped", f->id))
-               : 0;
+    return 0;
 }
 
 static const char *describe(struct cli *c, const struct drain_strategy *d)
@@ -201,15 +213,46 @@ static bool has_drained(const struct following *f, const struct node *n)
                           : n->eligibility == NODE_INELIGIBLE);
 }
 
+/* Only its move shows what becomes of a service that the token may not read. */
+static bool awaits_hidden_moves(struct following *f, const struct node *n, nsec_t waited)
+{
+    struct objs moves;
+    if (f->lacks_moves)
+        return false;
+    if (!follow_moves(f, n, &moves))
+        return !f->lacks_moves && waited < FOLLOW_TIMEOUT;
+    OBJS_FOR (const struct move, m, moves)
+        if (!m->instances.n && !move_has_ended(m))
+            return waited < RESERVATION_TIME;
+    return false;
+}
+
+/* Returns whether the move of a service that the token may not read has not succeeded. */
+static bool report_hidden_moves(struct following *f, const struct node *n)
+{
+    const nsec_t since = n->last_drain ? n->last_drain->started_at : 0;
+    size_t hidden = 0, unconfirmed = 0;
+    for (size_t i = 0; i < f->moves.n; i++) {
+        const struct seen_move *m = &f->moves.items[i];
+        const bool counts = m->is_hidden && m->step_time >= since;
+        hidden += counts;
+        unconfirmed += counts && m->is_unconfirmed;
+    }
+    if (hidden)
+        tell(f, "[yellow]",
+             arena_printf(f->c->arena,
+                          "This token may not read the jobs of %zu move%s, of which %zu "
+                          "succeeded. Their services and ephemeral disks were not checked",
+                          hidden, hidden == 1 ? "" : "s", hidden - unconfirmed));
+    return unconfirmed;
+}
+
 /* Checks the services whose verdict is still open. The texts of the final verdicts are allocated in
  * f->services.arena. */
 static int check_services(struct following *f, const struct node *n, nsec_t waited,
                           struct service_report *verdicts, bool *ret_is_final)
 {
-    struct objs moves;
-    if (f->has_moves)
-        (void)follow_moves(f, n, &moves);
-    *ret_is_final = true;
+    *ret_is_final = !awaits_hidden_moves(f, n, waited);
     for (size_t i = 0; i < f->services.all.n; i++) {
         const struct drained_service *s = &f->services.all.items[i];
         struct service_report *v = &verdicts[i];
@@ -235,7 +278,7 @@ static bool has_allowed_downtime(const struct node *n)
 /* Waits until each service that had an instance on the node runs or is down, and lists those that
  * lack instances. A drain that allows downtime neither waits nor counts them. Returns 0 or an exit
  * code. */
-static int report_services(struct following *f, const struct node *n, size_t *ret_down)
+static int report_services(struct following *f, const struct node *n, struct drain_outcome *ret)
 {
     struct cli *c = f->c;
     struct arena *outer = c->arena;
@@ -263,8 +306,9 @@ static int report_services(struct following *f, const struct node *n, size_t *re
     for (size_t i = 0; r == 0 && i < count; i++) {
         if (verdicts[i].text && verdicts[i].state != SERVICE_STARTING)
             tell(f, verdicts[i].state == SERVICE_DOWN ? "[red]" : "[yellow]", verdicts[i].text);
-        *ret_down += verdicts[i].state == SERVICE_DOWN && !has_allowed_downtime(n);
+        ret->down += verdicts[i].state == SERVICE_DOWN && !has_allowed_downtime(n);
     }
+    ret->has_unconfirmed = r == 0 && report_hidden_moves(f, n) && !has_allowed_downtime(n);
     return r;
 }
 
@@ -274,27 +318,36 @@ static void report_orphans(struct following *f, const struct node *n)
         tell(f, "[yellow]", arena_printf(f->c->arena, NODE_ORPHANS_WARNING, UUID_Z(&n->id)));
 }
 
+static int exit_code_of(const struct drain_outcome *outcome, bool has_left_data)
+{
+    return has_left_data ? 1 : outcome->down ? DRAIN_EXIT_UNPLACED : outcome->has_unconfirmed;
+}
+
 /* The operator who switches the node off has to know what is still there, and what is down. */
 static int tell_end(struct following *f, const struct node *n)
 {
     struct arena *a = f->c->arena;
-    size_t down = 0;
+    struct drain_outcome outcome = {0};
     bool failed;
     tell_waits(f, drain_leftovers(f->c, n, &failed));
-    if (report_services(f, n, &down))
+    if (report_services(f, n, &outcome))
         return 1;
+    const size_t down = outcome.down;
     const char *text =
         arena_printf(a, "Drain complete for node %s%s", node_label(f->c, f->id, n->name),
                      failed ? ", but data that should have left it have not" : "");
     if (down)
         text = arena_printf(a, "%s, %s %zu %s down", text, failed ? "and" : "but", down,
                             down == 1 ? "service is" : "services are");
+    if (outcome.has_unconfirmed)
+        text = arena_printf(a, "%s, %s a service that this token may not read may be down", text,
+                            failed || down ? "and" : "but");
+    const int code = exit_code_of(&outcome, failed);
     report_orphans(f, n);
     if (node_has_orphans(n))
-        text =
-            arena_printf(a, "%s, %s orphans still run there", text, failed || down ? "and" : "but");
-    tell(f, failed || down ? "[red]" : node_has_orphans(n) ? "[yellow]" : "[green]", text);
-    return failed ? 1 : down ? DRAIN_EXIT_UNPLACED : 0;
+        text = arena_printf(a, "%s, %s orphans still run there", text, code ? "and" : "but");
+    tell(f, code ? "[red]" : node_has_orphans(n) ? "[yellow]" : "[green]", text);
+    return code;
 }
 
 /* *ret_over: the drain is. */
@@ -325,8 +378,11 @@ static int follow_node(struct following *f, bool *ret_over)
     }
     if (!n->drain) {
         f->allocs_index = 0; /* what became of them since the last look */
-        if (!f->stopped && follow_allocs(f))
+        if (follow_allocs(f))
             return 1;
+        if (f->stopped)
+            tell(f, "[green]",
+                 arena_printf(c->arena, "All allocations on node \"%s\" have stopped", f->id));
         copy_display_erase(&f->copies);
         return tell_end(f, n);
     }
@@ -369,7 +425,7 @@ static int follow(struct cli *c, const struct node *n, bool ignore_system)
         if (!(c->arena = arena_new(0)))
             abort();
         f.round_allocs = (struct objs){0};
-        r = f.stopped ? 0 : follow_allocs(&f);
+        r = follow_allocs(&f);
         if (r == 0)
             r = follow_node(&f, &over);
         arena_free(c->arena);
@@ -383,7 +439,7 @@ static int follow(struct cli *c, const struct node *n, bool ignore_system)
 static int report_last_drain(struct cli *c, const struct node *n)
 {
     struct following f = {.c = c, .services.arena = c->arena};
-    size_t down = 0;
+    struct drain_outcome outcome = {0};
     say("No drain strategy set");
     api_begin_following(c);
     if (!n->last_drain || n->last_drain->status != DRAIN_COMPLETE ||
@@ -392,9 +448,9 @@ static int report_last_drain(struct cli *c, const struct node *n)
     bool failed;
     tell_waits(&f, drain_leftovers(c, n, &failed));
     report_orphans(&f, n);
-    int r = report_services(&f, n, &down);
+    int r = report_services(&f, n, &outcome);
     following_clear(&f);
-    return r ? r : failed ? 1 : down ? DRAIN_EXIT_UNPLACED : 0;
+    return r ?: exit_code_of(&outcome, failed);
 }
 
 /* --- the command --- */

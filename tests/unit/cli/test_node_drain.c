@@ -827,6 +827,55 @@ static void a_service_that_cannot_be_read_is_not_taken_for_running(void **state)
     force_drain(answers, 1, "The drain is complete, but the status of job \"web\"");
 }
 
+/* --- a token that may not read jobs --- */
+
+#define HIDDEN_MOVE(step) "[{\"ID\":\"" RUNS "\",\"Step\":\"" step "\"" TO_N2 "}]"
+
+static void a_node_is_not_called_empty_before_its_drain_is_complete(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        STILL_DRAINING,
+        STILL_DRAINING,
+        {"GET", "/v1/node/" ID, 200, AFTER("canceled")},
+        {"GET", "/v1/node/" ID "/allocations", 200, "[]"},
+        {NULL},
+    };
+    assert_null(strstr(run_against(answers, "node drain -monitor " ID, 1, "").out, "have stopped"));
+}
+
+static void a_hidden_service_is_judged_by_its_move(void **state)
+{
+    struct canned answers[] = {
+        LISTS(HIDDEN_MOVE("starting")),
+        LISTS(HIDDEN_MOVE("abandoned")),
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        STILL_DRAINING,
+        {"GET", "/v1/node/" ID, 200, AFTER("complete")},
+        {"GET", "/v1/node/" ID "/allocations", 200, "[]"},
+        {NULL},
+    };
+    run_against(answers, "node drain -monitor " ID, 1,
+                "Drain complete for node " ID ", but a service that this token may not read may be "
+                "down\n");
+    answers[0].body = HIDDEN_MOVE("done");
+    run_against(answers, "node drain -monitor " ID, 0, "may not read the jobs of 1 move,");
+}
+
+static void a_hidden_move_of_an_earlier_drain_does_not_count(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        {"GET", "/v1/node/" ID, 200,
+         "{\"ID\":\"" ID "\",\"SchedulingEligibility\":\"ineligible\","
+         "\"LastDrain\":{\"Status\":\"complete\",\"StartedAt\":\"2026-01-02T03:04:05Z\"}}"},
+        {"GET", "/v1/node/" ID "/allocations", 200, "[]"},
+        LISTS("[{\"Step\":\"abandoned\",\"StepTime\":\"2026-01-02T03:00:00Z\"}]"),
+        {NULL},
+    };
+    assert_null(strstr(run_against(answers, "node drain -monitor " ID, 0, "").out, "token"));
+}
+
 /* --- the dry run --- */
 
 #define PLANNED(status, body)                                                                      \
@@ -1000,6 +1049,9 @@ int main(void)
         cmocka_unit_test(a_blocked_evaluation_is_no_warning_unless_a_move_lacks_a_node),
         cmocka_unit_test(a_blocked_evaluation_of_another_group_is_no_warning),
         cmocka_unit_test(one_failed_query_does_not_show_that_the_servers_keep_no_moves),
+        cmocka_unit_test(a_node_is_not_called_empty_before_its_drain_is_complete),
+        cmocka_unit_test(a_hidden_service_is_judged_by_its_move),
+        cmocka_unit_test(a_hidden_move_of_an_earlier_drain_does_not_count),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
