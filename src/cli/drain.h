@@ -35,9 +35,11 @@ struct strs drain_wait_reasons(struct cli *c, const struct objs *allocs, const s
                                const struct drain_strategy *strategy);
 /* Appends a message for each cause of the drain's delay that concerns a CSI volume. */
 void drain_add_csi_waits(struct cli *c, const char *node_id, struct strs *out);
-/* Returns a message for each volume and ephemeral disk that is still migrating from the node. With
- * `has_progress`, it leaves out the task events that only count bytes. */
-struct strs drain_migrations(struct cli *c, const char *node_id, bool has_progress);
+/* Returns a message for each volume and ephemeral disk that is still migrating from the node,
+ * unless one of `moves` has turned back with it. With `has_progress`, it leaves out the task events
+ * that only count bytes. */
+struct strs drain_migrations(struct cli *c, const char *node_id, const struct objs *moves,
+                             bool has_progress);
 /* Returns messages about the data that a completed drain has left on the node. Sets `*ret_failed`
  * if any of it should have migrated. */
 struct strs drain_leftovers(struct cli *c, const struct node *n, bool *ret_failed);

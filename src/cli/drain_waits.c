@@ -254,14 +254,26 @@ static const char *progress_text(const struct allocation *next)
     return e ? nonull(e->display_message) : "";
 }
 
-static void add_volumes(struct cli *c, const char *node_id, struct strs *out)
+/* A volume stays in transit, and a successor stays pending, for a while after that. `id` is the ID
+ * of the volume or of the old allocation. */
+static bool has_turned_back(const struct objs *moves, const struct uuid *id)
+{
+    OBJS_FOR (const struct move, m, *moves)
+        if (!move_has_ended(m) && (move_has_volume(m, id) || move_has_alloc(m, id)))
+            return m->step == MOVE_RETURNING || uuid_eq(&m->target_id, &m->source_id);
+    return false;
+}
+
+static void add_volumes(struct cli *c, const char *node_id, const struct objs *moves,
+                        struct strs *out)
 {
     struct node_names names = {0};
     struct objs volumes;
     if (api_get_list(c, &volume_stub_schema, "/v1/volumes?type=host&namespace=*", &volumes))
         return;
     OBJS_FOR (const struct volume, v, volumes) {
-        if (!streq(v->unfinished, VOLUME_MOVE) || !streq(UUID_Z(&v->from_node), node_id))
+        if (!streq(v->unfinished, VOLUME_MOVE) || !streq(UUID_Z(&v->from_node), node_id) ||
+            has_turned_back(moves, &v->id))
             continue;
         const char *what = arena_printf(
             c->arena, "Volume \"%s\" (%.8s) %s to node %s", one_line(c->arena, v->name),
@@ -302,17 +314,18 @@ void drain_add_csi_waits(struct cli *c, const char *node_id, struct strs *out)
                 strs_add(c->arena, out, one_line(c->arena, cause->summary));
 }
 
-struct strs drain_migrations(struct cli *c, const char *node_id, bool has_progress)
+struct strs drain_migrations(struct cli *c, const char *node_id, const struct objs *moves,
+                             bool has_progress)
 {
     struct strs out = {0};
     struct objs allocs;
-    add_volumes(c, node_id, &out);
+    add_volumes(c, node_id, moves, &out);
     const char *path = arena_printf(c->arena, "/v1/node/%s/allocations", node_id);
     if (api_get_list(c, &allocation_schema, path, &allocs))
         return out;
     OBJS_FOR (const struct allocation, a, allocs) {
         const struct allocation *next = find_successor(c, a);
-        if (!alloc_awaits_data_from(next, &a->node_id))
+        if (!alloc_awaits_data_from(next, &a->node_id) || has_turned_back(moves, &a->id))
             continue;
         const char *event = progress_text(next);
         if (!has_progress || (*event && !has_prefix(event, DISK_PROGRESS_EVENT)))

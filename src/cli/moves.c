@@ -185,7 +185,10 @@ static struct copy_progress *sum_transfers(struct cli *c, const struct move *m,
         const int64_t limit = INT64_MAX / (int64_t)transfers.n;
         if (!is_volume && !move_has_alloc(m, &t->id) && !uuid_eq(&m->id, &t->id))
             continue;
+        if (t->updated_at && t->updated_at < m->step_time)
+            continue; /* It is from before the move turned back. */
         found++;
+        sum.is_stalled |= t->is_stalled;
         measured += t->bytes_total > 0;
         volumes_measured += is_volume && t->bytes_total > 0;
         sum.bytes_sent += MIN(MAX(t->bytes_sent, (int64_t)0), limit);
@@ -194,6 +197,7 @@ static struct copy_progress *sum_transfers(struct cli *c, const struct move *m,
     }
     if (measured < found || volumes_measured < m->volumes.n)
         sum.bytes_total = 0;
+    sum.is_stalled &= !sum.bytes_per_second;
     return found ? arena_memdup(c->arena, &sum, sizeof(sum)) : NULL;
 }
 
@@ -232,6 +236,8 @@ const char *copy_progress_text(struct cli *c, const struct copy_progress *p)
         text =
             arena_printf(c->arena, "%s of %s (%d%%)", text, bytes_text(c, (double)p->bytes_total),
                          (int)(100.0 * (double)p->bytes_sent / (double)p->bytes_total));
+    if (p->is_stalled)
+        return arena_printf(c->arena, "%s, stalled", text);
     if (p->bytes_per_second)
         text = arena_printf(c->arena, "%s, %s/s", text, bytes_text(c, (double)p->bytes_per_second));
     if (p->bytes_per_second && p->bytes_total)

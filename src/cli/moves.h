@@ -27,6 +27,7 @@ struct copy_progress {
     const struct move *move;
     int64_t bytes_sent, bytes_total; /* The total is 0 if it is unknown. */
     int64_t bytes_per_second;
+    bool is_stalled; /* A transfer has stalled, and no other is running. */
 };
 /* Returns a copy_progress for each move that is copying data, if the node reports one. */
 struct objs moves_read_progress(struct cli *c, const struct uuid *node_id, struct objs moves);

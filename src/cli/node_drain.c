@@ -25,6 +25,11 @@ struct seen {
     bool told;
 };
 
+struct seen_wait {
+    uint64_t hash;   /* It is the hash of the printed text. */
+    bool is_current; /* This round has found it too. */
+};
+
 struct seen_move {
     struct uuid id;
     uint64_t text_hash; /* It is the hash of the step that was printed last. */
@@ -49,7 +54,7 @@ struct following {
     bool has_metadata; /* The node's last drain has been this one, which began at `began`. */
     nsec_t began;
     VEC(struct seen) allocs;
-    VEC(uint64_t) waits; /* hashes of what was said about jobs that wait */
+    VEC(struct seen_wait) waits;
     struct drained_services services;
     /* The allocations that this round has read. The drain strategy decides what is worth a warning,
      * so they are judged once the node has been read. */
@@ -99,17 +104,29 @@ static void report_alloc(struct following *f, const struct allocation *a)
                           drain_job_suffix(f->c, a)));
 }
 
-/* Each reason once. */
+/* Prints each reason once for as long as it holds. */
 static void tell_waits(struct following *f, struct strs waits)
 {
     for (size_t i = 0; i < waits.n; i++) {
-        uint64_t hash = hash_bytes(waits.items[i], strlen(waits.items[i]), 0);
-        bool said = false;
-        for (size_t k = 0; k < f->waits.n; k++)
-            said |= f->waits.items[k] == hash;
-        if (!said && vec_push(&f->waits, hash) == 0)
+        const struct seen_wait now = {hash_bytes(waits.items[i], strlen(waits.items[i]), 0), true};
+        size_t k = 0;
+        while (k < f->waits.n && f->waits.items[k].hash != now.hash)
+            k++;
+        if (k < f->waits.n)
+            f->waits.items[k] = now;
+        else if (vec_push(&f->waits, now) == 0)
             tell(f, "[yellow]", waits.items[i]);
     }
+}
+
+/* Ends a round. A reason that it has not repeated is printed again if it comes back. */
+static void forget_past_waits(struct following *f)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < f->waits.n; i++)
+        if (f->waits.items[i].is_current)
+            f->waits.items[kept++] = (struct seen_wait){f->waits.items[i].hash};
+    f->waits.n = kept;
 }
 
 /* A move that had ended before the first query belongs to the past. */
@@ -160,16 +177,19 @@ static void report_progress(struct following *f, const struct node *n)
     struct cli *c = f->c;
     struct objs moves = {0};
     bool is_copying = false;
-    if (!follow_moves(f, n, &moves) && !f->lacks_moves)
+    if (!follow_moves(f, n, &moves) && !f->lacks_moves) {
+        copy_display_erase(&f->copies);
         return; /* The next round repeats the query. */
+    }
     OBJS_FOR (const struct move, m, moves)
         is_copying |= m->step == MOVE_COPYING;
     const struct objs copies = moves_read_progress(c, &n->id, moves);
     tell_waits(f, drain_wait_reasons(c, &f->round_allocs, f->has_moves ? &moves : NULL, n->drain));
     struct strs waits =
-        f->stopped || is_copying ? drain_migrations(c, f->id, copies.n) : (struct strs){0};
+        f->stopped || is_copying ? drain_migrations(c, f->id, &moves, copies.n) : (struct strs){0};
     drain_add_csi_waits(c, f->id, &waits);
     tell_waits(f, waits);
+    forget_past_waits(f);
     copy_display_update(c, &f->copies, copies);
 }
 

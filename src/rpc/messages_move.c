@@ -14,7 +14,9 @@ MESSAGE(moves_reply_schema, "MovesResponse", RPC_META_FIELDS,
 MESSAGE(transfer_progress_schema, "TransferProgress", F(1, id, "ID", NULL, FT_UUID, B),
         F(2, bytes_sent, "BytesSent", NULL, FT_INT, B),
         F(3, bytes_total, "BytesTotal", NULL, FT_INT, B),
-        F(4, bytes_per_second, "BytesPerSecond", NULL, FT_INT, B));
+        F(4, bytes_per_second, "BytesPerSecond", NULL, FT_INT, B),
+        F(5, updated_at, "UpdatedAt", NULL, FT_TIME, B),
+        F(6, is_stalled, "Stalled", NULL, FT_BOOL, B));
 #undef S
 
 #define S struct transfers_reply

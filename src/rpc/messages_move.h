@@ -17,6 +17,8 @@ struct transfer_progress {
     int64_t bytes_sent;  /* It includes the bytes of earlier attempts that are being resumed. */
     int64_t bytes_total; /* It is an estimate until the end, and 0 until the data are measured. */
     int64_t bytes_per_second; /* It is the average of the current attempt, or 0. */
+    nsec_t updated_at; /* The node last read data for it then. A move may have begun again since. */
+    bool is_stalled;   /* It is incomplete, and has not advanced for some seconds. */
 };
 
 /* The response of ClientStats.Transfers. */

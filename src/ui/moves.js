@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lists the moves of a node or a job. They produce no events, so they are polled.
 import { ApiError, get, jobApi, url } from "./api.js";
-import { allocPage, bytes, groupBy, nodePage, shortId, sum } from "./format.js";
+import { allocPage, bytes, dateOf, groupBy, nodePage, shortId, sum } from "./format.js";
 import { poll } from "./loader.js";
 import { table } from "./table.js";
 import { badge, bar, link, muted, section } from "./widgets.js";
@@ -48,20 +48,24 @@ const timeLeft = (seconds) =>
       ? `${Math.round(seconds / 60)} min`
       : `${Math.round(seconds / 3600)} h`;
 
+/** A node also lists the transfers from before a move turned back. @param {Transfer} t @param {Move} m */
+const isCurrent = (t, m) => !t.UpdatedAt || dateOf(t.UpdatedAt) >= dateOf(m.StepTime);
+
 /** @param {Move} m @param {Transfer[]} transfers */
 function progressBar(m, transfers) {
   const volumes = (m.Volumes ?? []).map((v) => v.ID);
   const ids = [m.ID, ...volumes, ...(m.Instances ?? []).map((i) => i.AllocID)];
-  const own = transfers.filter((t) => ids.includes(t.ID));
+  const own = transfers.filter((t) => ids.includes(t.ID) && isCurrent(t, m));
   if (m.Step !== "copying" || !own.length) return null;
   const isMeasured =
     own.every((t) => t.BytesTotal) && volumes.every((id) => own.some((t) => t.ID === id));
   const sent = sum(own, (t) => t.BytesSent);
   const total = sum(own, (t) => t.BytesTotal);
   const rate = sum(own, (t) => t.BytesPerSecond);
-  if (!isMeasured) return bar({}, 1, `${bytes(sent)} sent`);
+  const stalled = !rate && own.some((t) => t.Stalled) ? ", stalled" : "";
+  if (!isMeasured) return bar({}, 1, `${bytes(sent)} sent${stalled}`);
   if (sent >= total) return bar({ busy: 1 }, 1, `${bytes(sent)} sent, verifying`);
-  const left = rate ? `, ${timeLeft((total - sent) / rate)} left` : "";
+  const left = rate ? `, ${timeLeft((total - sent) / rate)} left` : stalled;
   return bar({ busy: sent }, total, `${bytes(sent)} of ${bytes(total)}${left}`);
 }
 

@@ -253,6 +253,7 @@ interface Move {
   TargetNodeID: string;
   TargetNodeName: string;
   Step: string;
+  StepTime: string;
   Wait: string;
   Reason: string;
 }
@@ -261,6 +262,8 @@ interface Transfer {
   BytesSent: number;
   BytesTotal: number;
   BytesPerSecond: number;
+  UpdatedAt?: string;
+  Stalled?: boolean;
 }
 interface Machine {
   ID: string;

@@ -148,6 +148,7 @@ def test_data_are_elsewhere_before_a_node_is_drained(agents):
     sent = server.get(f"/v1/client/transfers?node_id={nodes['h2']}")
     megabytes = {t["ID"]: (t["BytesSent"] // 10**6, t["BytesTotal"] // 10**6) for t in sent}
     assert [megabytes[m["ID"]] for m in moves] == [(100, 100)] * 2
+    assert all(t["UpdatedAt"] > moves[0]["StepTime"] and not t["Stalled"] for t in sent)
     two.host.cut()
     for name, before in said.items():
 

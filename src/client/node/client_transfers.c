@@ -14,6 +14,7 @@
 
 /* A record outlasts its transfer, because the receiver still has to verify its copy. */
 #define RECORD_RETENTION (10 * NSEC_MIN)
+#define STALL_TIME (10 * NSEC_SEC)
 
 struct transfer_record {
     struct transfer_progress progress;
@@ -162,7 +163,9 @@ static struct transfer_progress progress_of(const struct transfer_record *r, nse
         p.bytes_total = p.bytes_sent;
     else if (p.bytes_total && p.bytes_total <= p.bytes_sent && p.bytes_sent < INT64_MAX)
         p.bytes_total = p.bytes_sent + 1;
-    if (!r->is_complete && elapsed >= NSEC_SEC / 2)
+    p.updated_at = now_wall() - (now - r->updated_at);
+    p.is_stalled = !r->is_complete && now - r->updated_at >= STALL_TIME;
+    if (!r->is_complete && !p.is_stalled && elapsed >= NSEC_SEC / 2)
         p.bytes_per_second =
             (int64_t)((double)(p.bytes_sent - r->offset) / (double)elapsed * (double)NSEC_SEC);
     return p;

@@ -435,6 +435,54 @@ static void a_node_that_cannot_report_progress_does_not_delay_the_monitor(void *
     assert_string_equal(r.err, "");
 }
 
+static void a_transfer_shows_no_old_progress(void **state)
+{
+    struct canned answers[] = {
+        {"GET", "/v1/client/transfers", 200,
+         "[{\"ID\":\"" NEXT "\",\"BytesSent\":9,\"BytesTotal\":9,"
+         "\"UpdatedAt\":\"2026-01-02T03:09:00Z\"}]"},
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        STILL_DRAINING,
+        {"GET", "/v1/node/" ID "/allocations", 200, "[]"},
+        LISTS(MOVE("copying", TO_N2 WITH_DB ",\"StepTime\":\"2026-01-02T03:10:00Z\"")),
+        {NULL},
+    };
+    assert_null(strstr(run_against(answers, "node status -short " ID, 0, "copying").out, "sent"));
+    answers[0].body = "[{\"ID\":\"" NEXT "\",\"BytesSent\":104857600,\"BytesTotal\":419430400,"
+                      "\"Stalled\":true,\"UpdatedAt\":\"2026-01-02T03:11:00Z\"}]";
+    run_against(answers, "node status -short " ID, 0, "100 MiB of 400 MiB (25%), stalled\n");
+}
+
+#define DB_TO_N2(more)                                                                             \
+    {                                                                                              \
+        "GET", "/v1/volumes", 200,                                                                 \
+            "[{\"ID\":\"" NEXT "\",\"Name\":\"db\",\"Unfinished\":\"move\",\"FromNodeID\":\"" ID   \
+            "\",\"NodeID\":\"" THERE "\"" more "}]"                                                \
+    }
+
+static void a_volume_is_said_to_move_only_while_its_move_copies(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        STILL_DRAINING,
+        STILL_DRAINING,
+        STILL_DRAINING,
+        STILL_DRAINING,
+        {"GET", "/v1/node/" ID, 200, AFTER("canceled")},
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("complete", TOLD SERVICE)},
+        LISTS(MOVE("copying", TO_N2 WITH_DB)),
+        LISTS(MOVE("returning", TO_N2 WITH_DB)),
+        LISTS(MOVE("copying", TO_N2 WITH_DB)),
+        DB_TO_N2(",\"FailingSince\":1767323045000000000,\"Failure\":\"no route\""),
+        DB_TO_N2(""),
+        DB_TO_N2(",\"FailingSince\":1767323045000000000,\"Failure\":\"no route\""),
+        {NULL},
+    };
+    const struct ran r = run_against(answers, "node drain -monitor " ID, 1, ": returning\n");
+    assert_null(strstr(r.out, "is moving to"));
+    assert_non_null(strstr(strstr(r.out, ": returning\n"), "no route"));
+}
+
 static void a_progress_bar_fits_into_its_row(void **state)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -1052,6 +1100,8 @@ int main(void)
         cmocka_unit_test(a_node_is_not_called_empty_before_its_drain_is_complete),
         cmocka_unit_test(a_hidden_service_is_judged_by_its_move),
         cmocka_unit_test(a_hidden_move_of_an_earlier_drain_does_not_count),
+        cmocka_unit_test(a_transfer_shows_no_old_progress),
+        cmocka_unit_test(a_volume_is_said_to_move_only_while_its_move_copies),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
