@@ -85,9 +85,10 @@ struct group_state {
     struct group_progress progress; /* It is known once the group has been reconciled. */
     struct later *later;            /* These failed allocations get a follow-up evaluation. */
     size_t n_later, cap_later;
-    struct alloc_list canaries;       /* of the deployment under way; they do not count */
-    struct alloc_list canaries_again; /* likewise, failed, to be replaced now */
-    bool ran;                         /* some are of the newest version and were not told to stop */
+    struct alloc_list canaries;         /* of the deployment under way; they do not count */
+    struct alloc_list canaries_again;   /* likewise, failed, to be replaced now */
+    struct alloc_list canaries_leaving; /* This evaluation stops them for their migration. */
+    bool ran; /* some are of the newest version and were not told to stop */
 };
 
 /* A group that the job no longer has, and that runs until its successor serves (removed.c). */

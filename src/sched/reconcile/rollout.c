@@ -132,6 +132,14 @@ static void classify_dead_canary(struct reconciler *r, struct group_state *s,
     add_alloc(r, when == REPLACE_NOW ? &s->canaries_again : &s->canaries, x);
 }
 
+/* The shortfall then causes a new canary. */
+static void stop_migrating_canary(struct reconciler *r, struct group_state *s,
+                                  const struct allocation *x)
+{
+    add_stop(r, x, STOP_MIGRATING);
+    add_alloc(r, &s->canaries_leaving, x);
+}
+
 void rollout_see_canary(struct reconciler *r, struct group_state *s, const struct allocation *x)
 {
     const bool is_lost = !alloc_terminal(x) && node_lost(r, x);
@@ -142,7 +150,7 @@ void rollout_see_canary(struct reconciler *r, struct group_state *s, const struc
     else if (is_lost && see_absent(r, x) <= ABSENT_OVER)
         add_stop(r, x, STOP_LOST);
     else if (!is_lost && alloc_should_migrate(x))
-        add_stop(r, x, STOP_MIGRATING); /* The shortfall then causes a new canary. */
+        stop_migrating_canary(r, s, x);
     else
         add_alloc(r, &s->canaries, x);
 }
@@ -170,6 +178,21 @@ static int64_t next_canary(struct canary_names *c, const struct name_index *name
     return i;
 }
 
+/* Returns the canary of that name that is stopping for its migration, or NULL. The new one waits
+ * for its end. */
+static const struct allocation *find_leaving_canary(struct reconciler *r,
+                                                    const struct group_state *s, const char *name)
+{
+    OBJS_FOR (const struct allocation, x, s->canaries_leaving)
+        if (streq(x->name, name))
+            return x;
+    const struct allocation *x = name ? last_alloc_of(r, find_instance(r, name, NULL, true)) : NULL;
+    return x && rollout_has(r, x) && alloc_should_migrate(x) && !alloc_client_terminal(x) &&
+                   uuid_is_zero(&x->next_allocation)
+               ? x
+               : NULL;
+}
+
 static void place_canary(struct reconciler *r, struct group_state *s, struct place_request p)
 {
     p.canary = true;
@@ -194,7 +217,9 @@ static void place_canaries(struct reconciler *r, struct group_state *s,
     int64_t missing = wanted - (int64_t)(s->canaries.n + s->canaries_again.n);
     for (; missing > 0 && !has_aborted(r); missing--) {
         const char *name = member_name(r, s->group, next_canary(&c, &s->names, replaced));
-        place_canary(r, s, (struct place_request){.name = name, .group = s->group});
+        const struct allocation *old = find_leaving_canary(r, s, name);
+        place_canary(r, s,
+                     (struct place_request){.name = name, .group = s->group, .previous = old});
     }
 }
 

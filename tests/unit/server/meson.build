@@ -15,6 +15,7 @@ suites = {
   'test_diagnosis_moves.c': 'server-diagnosis_moves',
   'test_diagnosis_placement.c': 'server-diagnosis_placement',
   'test_drain.c': 'server-drain',
+  'test_drain_canary.c': 'server-drain_canary',
   'test_drain_plan.c': 'server-drain_plan',
   'test_enrollment.c': 'server-enrollment',
   'test_env.c': 'server-env',
