@@ -22,7 +22,7 @@ struct member {
 
 /* Where a move's volumes are, and who uses them on the source. */
 struct volume_facts {
-    size_t at_source, in_transit;
+    size_t at_source, in_transit, arrived;
     bool is_unmeasured, is_used; /* A size is awaited, or an allocation may have one open. */
     bool is_name_taken;   /* The target has a volume with the name of one that is yet to leave. */
     const char *conflict; /* A restore has left one in transit to the operator. */
@@ -109,6 +109,14 @@ static inline void move_set_target(struct move *m, const struct node *n)
 {
     m->target_id = n ? n->id : (struct uuid){{0}};
     m->target_name = n ? n->name : NULL;
+}
+
+static inline void move_set_wait(struct move *m, enum move_wait wait, const char *reason)
+{
+    m->wait = wait;
+    m->reason = reason;
+    m->unplaced = wait == MOVE_WAIT_ROOM ? m->unplaced : NULL;
+    m->metrics = wait == MOVE_WAIT_ROOM ? m->metrics : NULL;
 }
 
 /* Returns whether the move has given up, and starts its instances on the source again. */

@@ -167,7 +167,10 @@ void plugins_lead_users(struct move_pass *p)
             if ((am->leads_users = n))
                 move_advance(p, am);
         }
-        for (size_t k = 0; n && k < users.n; k++)
-            move_follow(users.items[k], n, "its CSI plugin has to start there first");
+        for (size_t k = 0; n && k < users.n; k++) {
+            struct move *user = &((struct active_move *)users.items[k])->m;
+            move_set_target(user, n);
+            move_set_wait(user, MOVE_WAIT_TURN, "its CSI plugin has to start there first");
+        }
     }
 }

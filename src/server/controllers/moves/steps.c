@@ -32,15 +32,17 @@ static struct volume_facts read_volumes(struct move_pass *p, const struct active
     struct state_iter it;
     OBJS_FOR (const struct move_volume, each, am->m.volumes) {
         const struct volume *v = state_get_volume(p->snap, &each->id);
-        const bool moves =
-            v && streq(v->unfinished, VOLUME_MOVE) && uuid_eq(&v->from_node, &am->m.source_id);
-        const bool is_here =
-            v && !streq(v->unfinished, VOLUME_MOVE) && uuid_eq(&v->node_id, &am->m.source_id);
+        if (!v)
+            continue;
+        const bool is_settled = !streq(v->unfinished, VOLUME_MOVE);
+        const bool moves = !is_settled && uuid_eq(&v->from_node, &am->m.source_id);
+        const bool is_here = is_settled && uuid_eq(&v->node_id, &am->m.source_id);
         f.in_transit += moves;
         f.at_source += is_here;
+        f.arrived += is_settled && !is_here && uuid_eq(&v->node_id, &am->m.target_id);
         f.is_name_taken |= is_here && target && omap_get(&target->host_volumes, v->name);
         f.conflict = moves && !isempty(v->conflict) ? v->conflict : f.conflict;
-        f.busy = v && !moves && volume_is_busy(v) ? v : f.busy;
+        f.busy = !moves && volume_is_busy(v) ? v : f.busy;
         f.is_unmeasured |= is_here && am->source && !p->preview &&
                            volume_awaits_measurement(am->source, v, p->now);
         if (moves && v->failing_since && pass_has_come(p, v->failing_since + MOVE_RETRY_TIME))
@@ -61,22 +63,12 @@ static struct volume_facts read_volumes(struct move_pass *p, const struct active
     return f;
 }
 
-static size_t count_arrived(const struct move_pass *p, const struct active_move *am)
-{
-    size_t n = 0;
-    OBJS_FOR (const struct move_volume, each, am->m.volumes) {
-        const struct volume *v = state_get_volume(p->snap, &each->id);
-        n += v && !streq(v->unfinished, VOLUME_MOVE) && uuid_eq(&v->node_id, &am->m.target_id);
-    }
-    return n;
-}
-
 /* Returns whether a volume is nowhere on the move's way, as after a deletion or a restore. */
-static bool misses_volume(const struct move_pass *p, const struct active_move *am)
+static bool misses_volume(const struct active_move *am)
 {
-    const size_t on_way =
-        am->m.step == MOVE_STARTING ? 0 : am->volumes.at_source + am->volumes.in_transit;
-    return on_way + count_arrived(p, am) < am->m.volumes.n;
+    const struct volume_facts *f = &am->volumes;
+    const size_t on_way = am->m.step == MOVE_STARTING ? 0 : f->at_source + f->in_transit;
+    return on_way + (move_has_returned(am) ? f->at_source : f->arrived) < am->m.volumes.n;
 }
 
 static size_t count_running_services(const struct active_move *am)
@@ -116,7 +108,7 @@ static bool because(struct active_move *am, const char *reason)
 /* The room was reserved for these volumes and all their users. */
 static bool has_other_members(struct move_pass *p, struct active_move *am)
 {
-    if (misses_volume(p, am))
+    if (misses_volume(am))
         return because(am, "one of its volumes was deleted, or is on another node");
     if (am->m.step == MOVE_STARTING)
         return false;
@@ -260,12 +252,7 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
         }
     }
     move_set_target(&am->m, target);
-    m->wait = wait;
-    m->reason = why;
-    if (wait != MOVE_WAIT_ROOM) {
-        m->unplaced = NULL;
-        m->metrics = NULL;
-    }
+    move_set_wait(m, wait, why);
     if (wait || !limit_take(p, am, true) || am->needs_no_reservation)
         return false;
     target_reserve(p, am);
@@ -370,11 +357,11 @@ static bool keeps_reservations(struct move_pass *p, struct active_move *am,
 /* Once one volume has arrived, the others follow it for as long as they can. */
 static bool must_finish(struct move_pass *p, struct active_move *am)
 {
-    const size_t arrived = count_arrived(p, am);
+    const size_t arrived = am->volumes.arrived;
     const bool has_failed =
         am->volumes.failed ||
         (am->m.failed_nodes.n && uuid_eq(am->m.failed_nodes.items, &am->m.target_id));
-    return arrived && (arrived == am->m.volumes.n || (!has_failed && !misses_volume(p, am) &&
+    return arrived && (arrived == am->m.volumes.n || (!has_failed && !misses_volume(am) &&
                                                       is_up(pass_node(p, &am->m.target_id))));
 }
 
@@ -469,7 +456,7 @@ static bool has_data_to_copy(struct move_pass *p, struct active_move *am)
     }
     if (!am->m.volumes.n)
         return has_disk;
-    return count_arrived(p, am) < am->m.volumes.n ||
+    return am->volumes.arrived < am->m.volumes.n ||
            (has_disk && !has_room && !pass_is_forced(p, pass_node(p, &am->m.target_id)));
 }
 
@@ -580,7 +567,7 @@ static bool gives_way_to_return(struct move_pass *p, struct active_move *am)
 /* The successor has been placed only now, or the first one was lost before it had the disk. */
 static bool copies_again(struct move_pass *p, struct active_move *am)
 {
-    return !move_goes_back(am) && !misses_volume(p, am) && has_data_to_copy(p, am);
+    return !move_goes_back(am) && !misses_volume(am) && has_data_to_copy(p, am);
 }
 
 static bool has_lost_successor(struct move_pass *p, struct active_move *am)
@@ -684,29 +671,17 @@ static const struct {
 
 static void enter_step(struct move_pass *p, struct active_move *am, enum move_step step)
 {
-    struct move *m = &am->m;
-    if (step != MOVE_RETURNING && step != MOVE_ABANDONED && !move_goes_back(am))
-        m->reason = NULL;
-    m->step = step;
-    m->step_time = p->now;
-    m->wait = MOVE_WAIT_NONE;
-    m->unplaced = NULL;
-    m->metrics = NULL;
+    const bool keeps_reason =
+        step == MOVE_RETURNING || step == MOVE_ABANDONED || move_goes_back(am);
+    am->m.step = step;
+    am->m.step_time = p->now;
+    move_set_wait(&am->m, MOVE_WAIT_NONE, keeps_reason ? am->m.reason : NULL);
 }
 
 void move_abandon(struct move_pass *p, struct active_move *am, const char *reason)
 {
     am->m.reason = reason;
     enter_step(p, am, MOVE_ABANDONED);
-}
-
-void move_follow(struct active_move *am, const struct node *target, const char *reason)
-{
-    move_set_target(&am->m, target);
-    am->m.wait = MOVE_WAIT_TURN;
-    am->m.reason = reason;
-    am->m.unplaced = NULL;
-    am->m.metrics = NULL;
 }
 
 void move_advance(struct move_pass *p, struct active_move *am)

@@ -7,8 +7,6 @@
 void move_advance(struct move_pass *p, struct active_move *am);
 /* Ends a planned move for its feature. */
 void move_abandon(struct move_pass *p, struct active_move *am, const char *reason);
-/* Lets a planned move wait for another one, which makes that node fit for it. */
-void move_follow(struct active_move *am, const struct node *target, const char *reason);
 
 /* Returns whether the volume's node is still working on it, or a restore has left a doubt. */
 static inline bool volume_is_busy(const struct volume *v)
