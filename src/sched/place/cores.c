@@ -70,7 +70,7 @@ static int cores_set_node(struct ledger *l, uint32_t slot, const struct node *ol
 
 static int list_core_cb(void *items, int64_t core)
 {
-    return vec_push((held_items *)items, ((struct held_item){COUNTABLE_CORES, core}));
+    return vec_push((held_items *)items, ((struct held_item){COUNTABLE_CORES, ledger_clamp(core)}));
 }
 
 static int cores_list_items(struct ledger *l unused_arg, uint32_t slot unused_arg,
@@ -79,17 +79,17 @@ static int cores_list_items(struct ledger *l unused_arg, uint32_t slot unused_ar
     return alloc_cores(r, list_core_cb, out);
 }
 
-static int cores_count_item(struct ledger *l, uint32_t slot, intptr_t core, int sign)
+static int cores_count_item(struct ledger *l, uint32_t slot, struct held_item core, int sign)
 {
     struct slot_cores *c = cores_on(l, slot);
     if (!c->held && (!(c->held = held_new(CORES_MAX)) || cores_set_node(l, slot, NULL) < 0))
         return -ENOMEM;
-    const bool was_held = held_has(c->held, core);
-    if (held_change(c->held, core, sign) < 0)
+    const bool was_held = held_has(c->held, core.number);
+    if (held_change(c->held, core.number, sign) < 0)
         return -ENOMEM;
-    if (was_held != held_has(c->held, core))
+    if (was_held != held_has(c->held, core.number))
         set_counts(l, c, c->n_reservable,
-                   c->n_free - sign * (int32_t)held_count(c->reservable, core));
+                   c->n_free - sign * (int32_t)held_count(c->reservable, core.number));
     return 0;
 }
 

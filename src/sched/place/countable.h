@@ -20,10 +20,11 @@ struct place_request;
 struct run;
 struct snap;
 
-/* An item is one port, core or device of a node. Only its row knows what the key means. */
+/* An item is one port, core or device of a node. Only its row knows what it means. */
 struct held_item {
     enum countable_id row;
-    intptr_t key;
+    int32_t number;
+    void *object;
 };
 typedef VEC(struct held_item) held_items;
 
@@ -84,10 +85,10 @@ struct countable {
     void (*clear_slot)(struct ledger *l, uint32_t slot);
     /* The slot's node has replaced `old`. Either may be NULL. */
     int (*set_node)(struct ledger *l, uint32_t slot, const struct node *old);
-    /* A resource that consists of items has these two. A key stays valid while it is counted. */
+    /* A resource that consists of items has these two. An item stays valid while it is counted. */
     int (*list_items)(struct ledger *l, uint32_t slot, const struct allocated_resources *r,
                       held_items *out);
-    int (*count_item)(struct ledger *l, uint32_t slot, intptr_t key, int sign);
+    int (*count_item)(struct ledger *l, uint32_t slot, struct held_item item, int sign);
     /* Any other resource follows allocations and claims itself. The ledger passes a receipt that is
      * not NULL to unclaim(), and then frees it. */
     int (*update)(struct ledger *l, const struct allocation *old, const struct allocation *now);

@@ -18,21 +18,15 @@ struct slot_devices {
     int64_t n_free;                    /* Only healthy instances count. */
 };
 
-/* The slot has NULL until a device is known. */
-static struct slot_devices **devices_on(const struct ledger *l, uint32_t slot)
+static struct slot_devices *devices_on(const struct ledger *l, uint32_t slot)
 {
-    return (struct slot_devices **)l->rows[COUNTABLE_DEVICES] + slot;
+    return (struct slot_devices *)l->rows[COUNTABLE_DEVICES] + slot;
 }
 
 static void devices_clear_slot(struct ledger *l, uint32_t slot)
 {
-    struct slot_devices *d = *devices_on(l, slot);
-    if (!d)
-        return;
-    map_free_with_values(&d->by_name);
-    vec_free(&d->listed);
-    free(d);
-    *devices_on(l, slot) = NULL;
+    map_free_with_values(&devices_on(l, slot)->by_name);
+    vec_free(&devices_on(l, slot)->listed);
 }
 
 static struct device_group name_of(const struct allocated_device *d)
@@ -40,15 +34,15 @@ static struct device_group name_of(const struct allocated_device *d)
     return (struct device_group){d->vendor, d->type, d->model};
 }
 
-static struct known_device *intern_device(struct slot_devices **d, const struct device_group *g,
+static struct known_device *intern_device(struct slot_devices *d, const struct device_group *g,
                                           const char *id)
 {
     cleanup_buf struct buf name = {0};
     buf_printf(&name, "%s/%s/%s[%s]", nonull(g->vendor), nonull(g->type), nonull(g->model),
                nonull(id));
-    if (name.failed || (!*d && !(*d = calloc(1, sizeof(**d)))))
-        return NULL;
-    return map_get_or_create(&(*d)->by_name, name.p, offsetof(struct known_device, name));
+    return name.failed
+               ? NULL
+               : map_get_or_create(&d->by_name, name.p, offsetof(struct known_device, name));
 }
 
 static bool is_available(const struct known_device *x)
@@ -71,17 +65,16 @@ static void forget_listed(struct slot_devices *d)
 
 static int devices_set_node(struct ledger *l, uint32_t slot, const struct node *old unused_arg)
 {
-    struct slot_devices **d = devices_on(l, slot);
-    if (*d)
-        forget_listed(*d);
+    struct slot_devices *d = devices_on(l, slot);
+    forget_listed(d);
     OBJS_FOR (const struct device_group, g, node_devices(l->nodes[slot]))
         OBJS_FOR (const struct device_instance, instance, g->instances) {
             struct known_device *x = intern_device(d, g, instance->id);
-            if (!x || vec_push(&(*d)->listed, x) < 0)
+            if (!x || vec_push(&d->listed, x) < 0)
                 return -ENOMEM;
             x->is_listed = true;
             x->is_healthy = instance->healthy;
-            (*d)->n_free += is_available(x);
+            d->n_free += is_available(x);
         }
     return 0;
 }
@@ -94,20 +87,20 @@ static int devices_list_items(struct ledger *l, uint32_t slot, const struct allo
         OBJS_FOR (const struct allocated_device, block, t->devices)
             for (size_t k = 0; k < block->ids.n; k++) {
                 const struct device_group name = name_of(block);
-                const void *x = intern_device(devices_on(l, slot), &name, block->ids.items[k]);
-                if (!x || vec_push(out, ((struct held_item){COUNTABLE_DEVICES, (intptr_t)x})) < 0)
+                void *x = intern_device(devices_on(l, slot), &name, block->ids.items[k]);
+                if (!x || vec_push(out, ((struct held_item){COUNTABLE_DEVICES, .object = x})) < 0)
                     return -ENOMEM;
             }
     }
     return 0;
 }
 
-static int devices_count_item(struct ledger *l, uint32_t slot, intptr_t key, int sign)
+static int devices_count_item(struct ledger *l, uint32_t slot, struct held_item item, int sign)
 {
-    struct known_device *x = (struct known_device *)key;
+    struct known_device *x = item.object;
     const bool was_available = is_available(x);
     x->holders += sign;
-    (*devices_on(l, slot))->n_free += is_available(x) - was_available;
+    devices_on(l, slot)->n_free += is_available(x) - was_available;
     return 0;
 }
 
@@ -126,21 +119,19 @@ static int devices_begin(struct run *r)
 static bool devices_has_enough(const struct run *r, uint32_t slot,
                                const struct allocation *previous)
 {
-    const struct slot_devices *d = *devices_on(r->l, slot);
-    return d && (previous || d->n_free >= r->f->devices.instances);
+    return previous || devices_on(r->l, slot)->n_free >= r->f->devices.instances;
 }
 
 static int64_t devices_count_missing(const struct run *r, uint32_t slot)
 {
-    const struct slot_devices *d = *devices_on(r->l, slot);
-    return r->f->devices.instances - (d ? d->n_free : 0);
+    return r->f->devices.instances - devices_on(r->l, slot)->n_free;
 }
 
 /* Marks the instances of the previous allocation that at most so many allocations hold. */
 static void mark_inherited(const struct run *r, const struct offer *o, int32_t holders,
                            bool *is_free)
 {
-    const struct slot_devices *d = *devices_on(r->l, o->slot);
+    const struct slot_devices *d = devices_on(r->l, o->slot);
     size_t position = 0;
     OBJS_FOR (const struct device_group, g, node_devices(r->l->nodes[o->slot]))
         OBJS_FOR (const struct device_instance, instance, g->instances) {
@@ -153,7 +144,7 @@ static void mark_inherited(const struct run *r, const struct offer *o, int32_t h
 static bool choose_devices(const struct run *r, const struct offer *o, bool with_numa,
                            struct device_choice *out)
 {
-    const struct slot_devices *d = *devices_on(r->l, o->slot);
+    const struct slot_devices *d = devices_on(r->l, o->slot);
     bool is_free[DEVICE_INSTANCES_MAX];
     struct numa_supply numa;
     struct device_supply supply = {node_devices(r->l->nodes[o->slot]), is_free};
@@ -266,7 +257,7 @@ static bool devices_admits(const struct admission *x)
 }
 
 const struct countable devices_countable = {
-    .slot_size = sizeof(struct slot_devices *),
+    .slot_size = sizeof(struct slot_devices),
     .clear_slot = devices_clear_slot,
     .set_node = devices_set_node,
     .list_items = devices_list_items,

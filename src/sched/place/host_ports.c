@@ -3,80 +3,54 @@
 
 #include <errno.h>
 
-#include "base/hash.h"
-
-/* Checking this many addresses one by one is cheaper than maintaining their sum. */
-#define FEW_ADDRESSES 8
-
-struct address {
-    size_t index, holders;
+struct host_address {
+    size_t holders;
+    size_t index;          /* Its position in host_ports.few, or the length of that array. */
     struct held_set *held; /* NULL until a port is added. */
     char text[];
 };
 
-struct host_ports {
-    VEC(struct address *) all; /* A pruned address leaves NULL, and none is before `first_gap`. */
-    size_t first_gap;
-    struct map by_text;
-    struct address *last;  /* The address of the last lookup, which a range of ports repeats. */
-    struct held_set *rest; /* The sum of all addresses after the first FEW_ADDRESSES. */
-};
-
-struct host_ports *host_ports_free(struct host_ports *p)
+void host_ports_clear(struct host_ports *p)
 {
-    if (!p)
-        return NULL;
-    for (size_t i = 0; i < p->all.n; i++)
-        if (p->all.items[i])
-            held_free(p->all.items[i]->held);
+    struct map_slot *slot;
+    for (size_t i = 0; (slot = map_next(&p->by_text, &i));)
+        held_free(((struct host_address *)slot->value)->held);
     map_free_with_values(&p->by_text);
     held_free(p->rest);
-    vec_free(&p->all);
-    free(p);
-    return NULL;
+    *p = (struct host_ports){0};
 }
 
 void host_ports_prune(struct host_ports *p)
 {
-    for (size_t i = 0; p && i < p->all.n; i++) {
-        struct address *a = p->all.items[i];
-        if (!a || a->holders)
+    struct map_slot *slot;
+    for (size_t i = 0; (slot = map_next(&p->by_text, &i));) {
+        struct host_address *a = slot->value;
+        if (a->holders)
             continue;
-        p->all.items[i] = p->last = NULL;
-        p->first_gap = MIN(p->first_gap, i);
+        p->last = NULL;
+        if (a->index < ARRAY_LEN(p->few))
+            p->few[a->index] = NULL;
         held_free(a->held);
         free(map_del(&p->by_text, str_of(a->text)));
     }
 }
 
-static struct address *add_address(struct host_ports *p, const char *text)
+static struct host_address *add_address(struct host_ports *p, const char *text)
 {
-    while (p->first_gap < p->all.n && p->all.items[p->first_gap])
-        p->first_gap++;
-    if (p->first_gap == p->all.n && vec_push(&p->all, NULL) < 0)
-        return NULL;
-    struct address *a = map_get_or_create(&p->by_text, text, offsetof(struct address, text));
-    if (a)
-        a->index = p->first_gap;
-    return p->all.items[p->first_gap] = a;
+    struct host_address *a =
+        map_get_or_create(&p->by_text, text, offsetof(struct host_address, text));
+    while (a && a->index < ARRAY_LEN(p->few) && p->few[a->index])
+        a->index++;
+    if (a && a->index < ARRAY_LEN(p->few))
+        p->few[a->index] = a;
+    return a;
 }
 
-int host_ports_key(struct host_ports **p, const char *address, int64_t port, int64_t *ret)
+struct host_address *host_ports_address(struct host_ports *p, const char *text)
 {
-    const char *text = nonull(address);
-    *ret = -1;
-    if (port < 0 || port >= PORTS_MAX)
-        return 0;
-    if (!*p && !(*p = calloc(1, sizeof(**p))))
-        return -ENOMEM;
-    struct address *a = (*p)->last;
-    if (!a || !streq(a->text, text))
-        a = map_get(&(*p)->by_text, str_of(text));
-    if (!a && !(a = add_address(*p, text)))
-        return -ENOMEM;
-    (*p)->last = a;
-    *ret = (int64_t)a->index * PORTS_MAX + port;
-    return 0;
+    if (!p->last || !streq(p->last->text, nonull(text)))
+        p->last = map_get(&p->by_text, str_of(nonull(text))) ?: add_address(p, nonull(text));
+    return p->last;
 }
 
 static int count_port(struct held_set **set, int64_t port, int sign)
@@ -84,30 +58,26 @@ static int count_port(struct held_set **set, int64_t port, int sign)
     return *set || (*set = held_new(PORTS_MAX)) ? held_change(*set, port, sign) : -ENOMEM;
 }
 
-int host_ports_change(struct host_ports *p, int64_t key, int sign)
+int host_ports_change(struct host_ports *p, struct host_address *a, int64_t port, int sign)
 {
-    struct address *a = key < 0 ? NULL : p->all.items[key / PORTS_MAX];
-    const int64_t port = key % PORTS_MAX;
-    if (!a || (sign < 0 && !held_has(a->held, port)))
+    if (port < 0 || port >= PORTS_MAX || (a && sign < 0 && !held_has(a->held, port)))
         return 0;
-    if (count_port(&a->held, port, sign) < 0)
+    if (!a || count_port(&a->held, port, sign) < 0)
         return -ENOMEM;
     a->holders += (size_t)sign;
-    return a->index < FEW_ADDRESSES ? 0 : count_port(&p->rest, port, sign);
+    return a->index < ARRAY_LEN(p->few) ? 0 : count_port(&p->rest, port, sign);
 }
 
-static size_t count_on(const struct address *a, int64_t port)
+static size_t count_on(const struct host_address *a, int64_t port)
 {
     return a ? held_count(a->held, port) : 0;
 }
 
 size_t host_ports_count(const struct host_ports *p, const char *address, int64_t port)
 {
-    if (!p)
-        return 0;
     size_t anywhere = held_count(p->rest, port);
-    for (size_t i = 0; i < p->all.n && i < FEW_ADDRESSES; i++)
-        anywhere += count_on(p->all.items[i], port);
+    for (size_t i = 0; i < ARRAY_LEN(p->few); i++)
+        anywhere += count_on(p->few[i], port);
     if (!anywhere || isempty(address))
         return anywhere;
     return count_on(map_get(&p->by_text, str_of(address)), port) +

@@ -248,7 +248,7 @@ static int count_items(struct ledger *l, uint32_t slot, const struct held_item *
                        int sign)
 {
     for (size_t i = 0; i < n; i++)
-        if (countables[items[i].row]->count_item(l, slot, items[i].key, sign) < 0)
+        if (countables[items[i].row]->count_item(l, slot, items[i], sign) < 0)
             return -ENOMEM;
     return 0;
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Defines the countable resource of host ports, and gives an allocation its networks. */
+#include "base/bits.h"
 #include "sched/place/host_ports.h"
 #include "sched/place/run.h"
 
@@ -10,24 +11,23 @@
 
 /* --- the ledger --- */
 
-/* The set is NULL until a port is used. */
-static struct host_ports **ports_of(const struct ledger *l, uint32_t slot)
+static struct host_ports *ports_of(const struct ledger *l, uint32_t slot)
 {
-    return (struct host_ports **)l->rows[COUNTABLE_PORTS] + slot;
+    return (struct host_ports *)l->rows[COUNTABLE_PORTS] + slot;
 }
 
 static void ports_clear_slot(struct ledger *l, uint32_t slot)
 {
-    *ports_of(l, slot) = host_ports_free(*ports_of(l, slot));
+    host_ports_clear(ports_of(l, slot));
 }
 
-static int ports_count_item(struct ledger *l, uint32_t slot, intptr_t key, int sign)
+static int ports_count_item(struct ledger *l, uint32_t slot, struct held_item port, int sign)
 {
-    return host_ports_change(*ports_of(l, slot), key, sign);
+    return host_ports_change(ports_of(l, slot), port.object, port.number, sign);
 }
 
 struct port_visit {
-    struct host_ports **ports;
+    struct host_ports *ports;
     held_items *items;   /* An allocation's ports are appended here. */
     const char *address; /* This and `sign` apply to the node's reserved ports. */
     int sign;
@@ -36,9 +36,9 @@ struct port_visit {
 static int list_port_cb(void *ctx, const char *address, int64_t port)
 {
     const struct port_visit *v = ctx;
-    int64_t key;
-    return host_ports_key(v->ports, address, port, &key)
-               ?: vec_push(v->items, ((struct held_item){COUNTABLE_PORTS, key}));
+    const struct held_item item = {COUNTABLE_PORTS, ledger_clamp(port),
+                                   host_ports_address(v->ports, address)};
+    return item.object ? vec_push(v->items, item) : -ENOMEM;
 }
 
 static int ports_list_items(struct ledger *l, uint32_t slot, const struct allocated_resources *r,
@@ -50,9 +50,7 @@ static int ports_list_items(struct ledger *l, uint32_t slot, const struct alloca
 static int count_reserved_cb(void *ctx, int64_t port)
 {
     const struct port_visit *v = ctx;
-    int64_t key;
-    return host_ports_key(v->ports, v->address, port, &key)
-               ?: host_ports_change(*v->ports, key, v->sign);
+    return host_ports_change(v->ports, host_ports_address(v->ports, v->address), port, v->sign);
 }
 
 static int count_reserved(struct ledger *l, uint32_t slot, const struct node *n, int sign)
@@ -75,7 +73,7 @@ static int ports_set_node(struct ledger *l, uint32_t slot, const struct node *ol
 {
     if (count_reserved(l, slot, old, -1) < 0 || count_reserved(l, slot, l->nodes[slot], 1) < 0)
         return -ENOMEM;
-    host_ports_prune(*ports_of(l, slot));
+    host_ports_prune(ports_of(l, slot));
     return 0;
 }
 
@@ -124,15 +122,13 @@ struct port_set {
 
 /* The ports of a previous allocation, which stops before its replacement starts. */
 struct inheritance {
-    struct host_ports *held;
+    struct host_ports held;
     struct port_set shared; /* It got these with ignore_collision. */
 };
 
 static int add_held_cb(void *ctx, const char *address, int64_t port)
 {
-    struct inheritance *h = ctx;
-    int64_t key;
-    return host_ports_key(&h->held, address, port, &key) ?: host_ports_change(h->held, key, 1);
+    return host_ports_change(ctx, host_ports_address(ctx, address), port, 1);
 }
 
 static void add_shared(struct inheritance *h, const struct objs *networks)
@@ -146,7 +142,7 @@ static void add_shared(struct inheritance *h, const struct objs *networks)
 /* If memory is short, fewer ports are inherited. */
 static void inheritance_fill(struct inheritance *h, const struct allocated_resources *r)
 {
-    (void)alloc_ports(r, add_held_cb, h);
+    (void)alloc_ports(r, add_held_cb, &h->held);
     for (size_t i = 0; i < r->tasks.n; i++)
         add_shared(h, &((const struct allocated_task *)r->tasks.items[i].value)->networks);
     if (r->shared)
@@ -157,7 +153,7 @@ static void inheritance_fill(struct inheritance *h, const struct allocated_resou
 static bool is_inherited(const struct inheritance *h, const char *address, int64_t port,
                          size_t holders)
 {
-    const size_t own = h ? host_ports_count(h->held, address, port) : 0;
+    const size_t own = h ? host_ports_count(&h->held, address, port) : 0;
     return own > 0 && (holders <= own || !bits_has(h->shared.words, PORTS_MAX, port));
 }
 
@@ -172,10 +168,10 @@ static const struct static_port *find_conflict(const struct run *r, uint32_t slo
     const struct port_demand *d = r->demands[COUNTABLE_PORTS];
     for (size_t i = 0; i < d->n_statics; i++) {
         const struct port *p = d->statics[i].port;
-        if (p->ignore_collision || !host_ports_count(*ports_of(r->l, slot), NULL, p->value))
+        if (p->ignore_collision || !host_ports_count(ports_of(r->l, slot), NULL, p->value))
             continue;
         const char *address = address_of(r, slot, p->host_network);
-        const size_t holders = host_ports_count(*ports_of(r->l, slot), address, p->value);
+        const size_t holders = host_ports_count(ports_of(r->l, slot), address, p->value);
         if (holders && !is_inherited(h, address, p->value, holders))
             return &d->statics[i];
     }
@@ -190,7 +186,7 @@ static bool ports_has_enough(const struct run *r, uint32_t slot, const struct al
     struct inheritance h = {0};
     inheritance_fill(&h, previous->resources);
     conflict = find_conflict(r, slot, &h);
-    host_ports_free(h.held);
+    host_ports_clear(&h.held);
     return !conflict;
 }
 
@@ -220,7 +216,7 @@ static int64_t take_dynamic_port(const struct run *r, const struct offer *o, con
             !budget_step(&r->x->budget, PROBES_PER_CHARGE / 4 * (i < n ? 1 : lookup_cost)))
             break;
         if (bits_has(own->words, PORTS_MAX, port) ||
-            host_ports_count(*ports_of(r->l, o->slot), i < n ? NULL : address, port))
+            host_ports_count(ports_of(r->l, o->slot), i < n ? NULL : address, port))
             continue;
         bits_set(own->words, PORTS_MAX, port, true);
         return port;
@@ -304,7 +300,7 @@ static int ports_assign(struct run *r, struct offer *o)
 }
 
 const struct countable ports_countable = {
-    .slot_size = sizeof(struct host_ports *),
+    .slot_size = sizeof(struct host_ports),
     .clear_slot = ports_clear_slot,
     .set_node = ports_set_node,
     .list_items = ports_list_items,

@@ -214,8 +214,8 @@ static void a_node_forgets_the_addresses_that_it_no_longer_has(void **state)
     WORLD(w, 1, 1);
     feed(w);
     const struct uuid id = w->nodes[0]->id;
-    struct host_ports **ports =
-        (struct host_ports **)w->ledger->rows[COUNTABLE_PORTS] + ledger_slot(w->ledger, &id);
+    struct host_ports *ports =
+        (struct host_ports *)w->ledger->rows[COUNTABLE_PORTS] + ledger_slot(w->ledger, &id);
     for (int round = 0; round < 10; round++) {
         struct node *n = model_copy(&node_schema, w->a, w->nodes[0]);
         struct node_network *net = model_new(&node_network_schema, w->a);
@@ -227,13 +227,11 @@ static void a_node_forgets_the_addresses_that_it_no_longer_has(void **state)
         }
         objs_add(w->a, &n->resources->node_networks, net);
         assert_int_equal(ledger_node(w->ledger, &id, n), 0);
-        assert_int_equal(host_ports_count(*ports, NULL, 80), 40);
-        assert_int_equal(host_ports_count(*ports, NULL, 99 + round), 0);
-        assert_int_equal(host_ports_count(*ports, "10.0.3.7", 80), round == 3 ? 2 : 0);
+        assert_int_equal(host_ports_count(ports, NULL, 80), 40);
+        assert_int_equal(host_ports_count(ports, NULL, 99 + round), 0);
+        assert_int_equal(host_ports_count(ports, "10.0.3.7", 80), round == 3 ? 2 : 0);
     }
-    int64_t number;
-    assert_int_equal(host_ports_key(ports, "10.1.0.0", 0, &number), 0);
-    assert_in_range(number >> 16, 0, 40);
+    assert_int_equal(ports->by_text.n, 20);
 }
 
 int main(void)
