@@ -7,7 +7,7 @@
 #include "model/device.h"
 
 /* A constraint has the weight 0. */
-struct device_rule {
+struct weighted_rule {
     struct compiled c;
     int64_t weight;
 };
@@ -19,7 +19,7 @@ struct device_ask {
     const struct task *task;
     size_t task_index;
     struct device_name name;
-    struct device_rule *rules;
+    struct weighted_rule *rules;
     size_t n_rules;
     enum numa_binding binding; /* It ties the instances to the NUMA node of the task's cores. */
     bool prefers_ids;          /* An affinity refers to ${device.ids}. */

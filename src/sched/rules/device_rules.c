@@ -24,7 +24,7 @@ static enum numa_binding binding_of(const struct resources *r, const struct requ
 static int add_rule(struct arena *a, struct device_asks *asks, const struct affinity *x)
 {
     struct device_ask *ask = &asks->items[asks->n - 1];
-    struct device_rule *rule = &ask->rules[ask->n_rules];
+    struct weighted_rule *rule = &ask->rules[ask->n_rules];
     const int e =
         constraint_compile_within(a, asks->budget, x->ltarget, x->operand, x->rtarget, &rule->c);
     if (e < 0)
@@ -41,7 +41,7 @@ static int add_ask(struct arena *a, struct device_asks *asks, struct device_ask 
     const struct requested_device *d = ask.block;
     ask.name = device_name_parse(d->name);
     ask.binding = binding_of(ask.task->resources, d);
-    ask.rules = arena_array(a, struct device_rule, d->constraints.n + d->affinities.n + 1);
+    ask.rules = arena_array(a, struct weighted_rule, d->constraints.n + d->affinities.n + 1);
     asks->items[asks->n++] = ask;
     asks->instances += MIN(d->count, (int64_t)INT32_MAX);
     asks->uses_numa |= ask.binding != NUMA_FREE;

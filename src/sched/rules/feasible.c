@@ -27,7 +27,7 @@ static bool allocate_rules(struct feasible *f)
     f->by_class = arena_array(f->arena, struct compiled, constraints);
     f->by_node = arena_array(f->arena, struct compiled, constraints);
     f->distinct = arena_array(f->arena, struct distinct_property, constraints);
-    f->affinities = arena_array(f->arena, struct weighted, affinities);
+    f->affinities = arena_array(f->arena, struct weighted_rule, affinities);
     return f->by_class && f->by_node && f->distinct && f->affinities;
 }
 
@@ -75,12 +75,12 @@ static int add_constraints(struct feasible *f, const struct objs *list, bool who
 static int add_affinities(struct feasible *f, const struct objs *list)
 {
     OBJS_FOR (const struct affinity, x, *list) {
-        struct weighted *w = &f->affinities[f->n_affinities];
+        struct weighted_rule *w = &f->affinities[f->n_affinities];
         int e = constraint_compile_within(f->arena, f->budget, x->ltarget, x->operand, x->rtarget,
                                           &w->c);
         if (e < 0)
             return e;
-        w->weight = (double)x->weight;
+        w->weight = x->weight;
         f->n_affinities++;
     }
     return 0;
@@ -97,33 +97,28 @@ static int check_supported(const struct task_group *g, struct err *err)
     return 0;
 }
 
-static int add_host_networks(struct feasible *f, const struct objs *ports)
+static int add_bound_ports(struct feasible *f, const struct objs *ports)
 {
-    OBJS_FOR (const struct port, p, *ports) {
-        if (!has_prefix(p->host_network, "${"))
+    OBJS_FOR (struct port, p, *ports) {
+        if (isempty(p->host_network) || streq(p->host_network, "default"))
             continue;
         struct target *t = arena_new_of(f->arena, struct target);
-        if (!t || target_parse(f->arena, p->host_network, t) < 0 ||
-            omap_push(f->arena, &f->host_networks, p->host_network, t) < 0)
+        if (!t || objs_add(f->arena, &f->bound_ports, p) < 0 ||
+            (has_prefix(p->host_network, "${") &&
+             (target_parse(f->arena, p->host_network, t) < 0 ||
+              omap_push(f->arena, &f->host_networks, p->host_network, t) < 0)))
             return -ENOMEM;
     }
     return 0;
 }
 
-static int collect_networks(struct feasible *f)
+static int add_networks(struct feasible *f, const struct objs *networks)
 {
-    const struct task_group *g = f->group;
-    int e = 0;
-    OBJS_FOR (struct network_resource, w, g->networks)
-        e = e ? e : objs_add(f->arena, &f->networks, w);
-    OBJS_FOR (const struct task, t, g->tasks)
-        for (size_t i = 0; e == 0 && t->resources && i < t->resources->networks.n; i++)
-            e = objs_add(f->arena, &f->networks, t->resources->networks.items[i]);
-    OBJS_FOR (const struct network_resource, w, f->networks) {
-        e = e ? e : add_host_networks(f, &w->reserved_ports);
-        e = e ? e : add_host_networks(f, &w->dynamic_ports);
-    }
-    return e ? e : map_sort(f->arena, &f->host_networks);
+    OBJS_FOR (struct network_resource, w, *networks)
+        if (objs_add(f->arena, &f->networks, w) < 0 || add_bound_ports(f, &w->reserved_ports) < 0 ||
+            add_bound_ports(f, &w->dynamic_ports) < 0)
+            return -ENOMEM;
+    return 0;
 }
 
 static int compile_all(struct feasible *f)
@@ -132,12 +127,14 @@ static int compile_all(struct feasible *f)
     const struct task_group *g = f->group;
     if (!allocate_rules(f) || add_constraints(f, &j->constraints, true) < 0 ||
         add_constraints(f, &g->constraints, false) < 0 || add_affinities(f, &j->affinities) < 0 ||
-        add_affinities(f, &g->affinities) < 0)
+        add_affinities(f, &g->affinities) < 0 || add_networks(f, &g->networks) < 0)
         return -ENOMEM;
     OBJS_FOR (const struct task, t, g->tasks)
-        if (add_constraints(f, &t->constraints, false) < 0 || add_affinities(f, &t->affinities) < 0)
+        if (add_constraints(f, &t->constraints, false) < 0 ||
+            add_affinities(f, &t->affinities) < 0 ||
+            (t->resources && add_networks(f, &t->resources->networks) < 0))
             return -ENOMEM;
-    return 0;
+    return map_sort(f->arena, &f->host_networks);
 }
 
 static int collect_drivers(struct feasible *f)
@@ -191,21 +188,12 @@ static const char *network_mode(const struct network_resource *n)
     return isempty(n->mode) ? "host" : n->mode;
 }
 
-static bool wants_alias(const struct objs *ports)
-{
-    OBJS_FOR (const struct port, p, *ports)
-        if (!isempty(p->host_network) && !streq(p->host_network, "default"))
-            return true;
-    return false;
-}
-
 static bool network_by_node(const struct feasible *f)
 {
     OBJS_FOR (const struct network_resource, n, f->networks)
-        if (!streq(network_mode(n), "host") || wants_alias(&n->reserved_ports) ||
-            wants_alias(&n->dynamic_ports))
+        if (!streq(network_mode(n), "host"))
             return true;
-    return false;
+    return f->bound_ports.n > 0;
 }
 
 int feasible_new(const struct job *j, const struct task_group *g, struct budget *budget,
@@ -221,8 +209,8 @@ int feasible_new(const struct job *j, const struct task_group *g, struct budget 
         return err_set(err, -ENOMEM, "out of memory");
     }
     *f = (struct feasible){.arena = a, .budget = budget, .job = j, .group = g};
-    if (compile_all(f) < 0 || collect_drivers(f) < 0 || collect_networks(f) < 0 ||
-        make_reasons(f) < 0 || device_asks_compile(a, budget, g, &f->devices) < 0) {
+    if (compile_all(f) < 0 || collect_drivers(f) < 0 || make_reasons(f) < 0 ||
+        device_asks_compile(a, budget, g, &f->devices) < 0) {
         feasible_free(f);
         return budget->state ? budget_error(budget, err, -E2BIG)
                              : err_set(err, -ENOMEM, "out of memory");
@@ -359,11 +347,10 @@ const char *feasible_address(const struct feasible *f, const struct node *n, con
     return NULL;
 }
 
-static bool ports_have_alias(const struct feasible *f, const struct node *n,
-                             const struct objs *ports)
+static bool ports_have_alias(const struct feasible *f, const struct node *n)
 {
     struct uuid_text scratch;
-    OBJS_FOR (const struct port, p, *ports) {
+    OBJS_FOR (const struct port, p, f->bound_ports) {
         const char *name = feasible_host_network(f, n, p->host_network, &scratch);
         if (!name || (!streq(name, "default") && !feasible_find_alias(f, n, name)))
             return false;
@@ -398,10 +385,9 @@ static size_t check_node(const struct feasible *f, const struct node *n, bool wi
     if (with_volumes && !volumes_fit(f->group, n))
         return R_VOLUMES;
     OBJS_FOR (const struct network_resource, w, f->networks)
-        if (!has_mode(f, n, network_mode(w)) || !ports_have_alias(f, n, &w->reserved_ports) ||
-            !ports_have_alias(f, n, &w->dynamic_ports))
+        if (!has_mode(f, n, network_mode(w)))
             return R_NETWORK;
-    return FEAS_OK;
+    return ports_have_alias(f, n) ? FEAS_OK : R_NETWORK;
 }
 
 size_t feasible_node(const struct feasible *f, const struct node *n)
@@ -458,10 +444,10 @@ double feasible_affinity(const struct feasible *f, const struct node *n)
 {
     double sum = 0, all = 0;
     for (size_t i = 0; i < f->n_affinities; i++) {
-        const struct weighted *w = &f->affinities[i];
-        all += fabs(w->weight);
+        const struct weighted_rule *w = &f->affinities[i];
+        all += fabs((double)w->weight);
         if (constraint_check(&w->c, n))
-            sum += w->weight;
+            sum += (double)w->weight;
     }
     return all > 0 ? sum / all : 0;
 }

@@ -14,11 +14,6 @@ enum { FEAS_OK = 0, FEAS_OTHER_POOL = 1, FEAS_OTHER_DC = 2, FEAS_REASONS = 3 };
 
 #define FEAS_NO_VOLUMES "missing compatible host volumes"
 
-struct weighted {
-    struct compiled c;
-    double weight;
-};
-
 struct distinct_property {
     struct target target;
     const char *attribute;
@@ -36,12 +31,13 @@ struct feasible {
     const char **drivers, **driver_keys; /* of the tasks, each once; and "driver.<name>" */
     size_t n_drivers;
     struct device_asks devices;
-    struct weighted *affinities;
+    struct weighted_rule *affinities;
     size_t n_affinities;
     struct distinct_property *distinct;
     size_t n_distinct;
     bool distinct_hosts_job, distinct_hosts_group;
     struct objs networks;      /* network_resource: the group's, then its tasks' */
+    struct objs bound_ports;   /* These ports name a host network other than the default one. */
     struct omap host_networks; /* The target of each `host_network` that is a reference. */
     bool escaped;              /* a constraint names something unique */
     bool needs_node;           /* feasible_node() can say no */
