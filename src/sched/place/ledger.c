@@ -36,8 +36,7 @@ static void claim_free(struct claim *c)
     free(c->awaited.items);
     arena_free(c->arena);
     for (size_t i = 0; i < N_COUNTABLES; i++)
-        if (c->receipts[i])
-            free(c->receipts[i]);
+        free(c->receipts[i]);
     free(c);
 }
 
@@ -372,7 +371,8 @@ static int add_resident(struct ledger *l, const struct allocation *x)
     if (slot == SLOT_NONE || !alloc_holds_resources(x))
         return 0;
     if (list_items(l, slot, x->resources, &l->scratch_items) < 0 ||
-        residents_add(&l->residents, slot, x, &l->scratch_items) < 0)
+        residents_add(&l->residents, slot, x, ledger_members(l, x->ns, x->job_id),
+                      &l->scratch_items) < 0)
         return -ENOMEM;
     if (c && c->kind == CLAIM_STOP)
         residents_set_stop_claimed(&l->residents, &x->id, true);
@@ -609,19 +609,18 @@ void ledger_release(struct ledger *l, const struct uuid *alloc_id)
         l->on_claim_released(l, alloc_id);
 }
 
-int ledger_release_stops(struct ledger *l, const char *ns, const char *job_id)
+void ledger_release_stops(struct ledger *l, const char *ns, const char *job_id)
 {
     const struct members *m = ledger_members(l, ns, job_id);
-    cleanup_vec VEC(struct uuid) ids = {0};
     struct map_slot *slot;
-    for (size_t i = 0; m && m->claims && (slot = map_next(&l->claims, &i));) {
+    /* Releasing its last claim may free `m`, so the loop keeps a count of its own. */
+    for (size_t i = 0, left = m ? m->claims : 0; left && (slot = map_next(&l->claims, &i));) {
         const struct claim *c = slot->value;
-        if (c->kind == CLAIM_STOP && c->job == m && vec_push(&ids, c->id) < 0)
-            return -ENOMEM;
+        const struct uuid id = c->id;
+        left -= c->job == m;
+        if (c->kind == CLAIM_STOP && c->job == m)
+            ledger_release(l, &id);
     }
-    for (size_t i = 0; i < ids.n; i++)
-        ledger_release(l, &ids.items[i]);
-    return 0;
 }
 
 void ledger_note_exchange(struct ledger *l, const struct allocation *replaced)

@@ -55,6 +55,6 @@ int ledger_claim_stop(struct ledger *l, const struct allocation *stopped);
 struct resize_request;
 int ledger_claim_growth(struct ledger *l, const struct resize_request *q);
 void ledger_release(struct ledger *l, const struct uuid *alloc_id);
-/* All claimed stops of a job: what is left of an evaluation that came to nothing. -ENOMEM. */
-int ledger_release_stops(struct ledger *l, const char *ns, const char *job_id);
+/* All claimed stops of a job: what is left of an evaluation that came to nothing. */
+void ledger_release_stops(struct ledger *l, const char *ns, const char *job_id);
 size_t ledger_claims(const struct ledger *l);

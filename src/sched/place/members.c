@@ -42,10 +42,12 @@ int members_group(struct members *m, const char *name)
     return *number;
 }
 
-static struct member_cell *find(struct member_cell *cells, size_t cap, uint64_t key)
+static struct member_cell *find(struct member_cell *cells, size_t cap, uint32_t slot,
+                                uint16_t group)
 {
+    const uint64_t key = (uint64_t)slot << 16 | group;
     size_t i = (key * UINT64_C(0x9E3779B97F4A7C15)) >> 32 & (cap - 1);
-    while (cells[i].key && cells[i].key != key)
+    while (cells[i].is_used && (cells[i].slot != slot || cells[i].group != group))
         i = (i + 1) & (cap - 1);
     return &cells[i];
 }
@@ -62,7 +64,7 @@ static int rehash(struct members *m)
         return -ENOMEM;
     for (size_t i = 0; i < m->cap; i++)
         if (m->cells[i].count)
-            *find(fresh, cap, m->cells[i].key) = m->cells[i];
+            *find(fresh, cap, m->cells[i].slot, m->cells[i].group) = m->cells[i];
     free(m->cells);
     m->cells = fresh;
     m->cap = cap;
@@ -74,13 +76,9 @@ int members_add(struct members *m, uint32_t slot, uint16_t group, int delta)
 {
     if ((m->used + 1) * 4 > m->cap * 3 && rehash(m) < 0)
         return -ENOMEM;
-    uint64_t key = ((uint64_t)slot << 16 | group) + 1;
-    struct member_cell *c = find(m->cells, m->cap, key);
-    if (!c->key) {
-        c->key = key;
-        m->used++;
-    }
-    c->count += delta;
+    struct member_cell *c = find(m->cells, m->cap, slot, group);
+    m->used += !c->is_used;
+    *c = (struct member_cell){slot, group, true, c->count + delta};
     m->total += (size_t)delta;
     return 0;
 }

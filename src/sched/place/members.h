@@ -5,7 +5,9 @@
 #include "base/vec.h"
 
 struct member_cell {
-    uint64_t key; /* (slot << 16 | group) + 1; 0 = free */
+    uint32_t slot;
+    uint16_t group;
+    bool is_used;
     /* It is negative while a stop is claimed for an allocation that has been preempted since. */
     int32_t count;
 };
@@ -22,14 +24,6 @@ struct members {
 
 struct members *members_new(const char *ns, const char *job);
 void members_free(struct members *m);
-static inline uint32_t cell_slot(const struct member_cell *c)
-{
-    return (uint32_t)((c->key - 1) >> 16);
-}
-static inline uint16_t cell_group(const struct member_cell *c)
-{
-    return (uint16_t)(c->key - 1);
-}
 /* The group's number, entered when missing; -ENOMEM, -E2BIG beyond 65535 groups. */
 int members_group(struct members *m, const char *name);
 /* The group's number; -1 when unknown. */

@@ -38,7 +38,7 @@ struct call {
     const struct reservation *reserved; /* It belongs to the current request, or is NULL. */
     const uint8_t *usable;              /* The current request may use these nodes, or all. */
     struct alloc_metric *metric;        /* of the run, shared by its placements */
-    struct allocation *blank;           /* what all placements of the call have in common */
+    struct allocation blank;            /* It has the defaults of the schema. */
     size_t placed_in_run;
     size_t n_bound;                  /* Each of these requests has needed a run of its own. */
     size_t alloc_bytes, piece_bytes; /* Estimates of the last placement's size, and of all. */
@@ -293,31 +293,23 @@ static struct alloc_metric *metric_of(struct call *c, const struct place_request
     return m;
 }
 
-static struct allocation *make_blank(const struct call *c)
-{
-    struct allocation *x = model_new(&allocation_schema, c->a);
-    if (!x)
-        return NULL;
-    x->eval_id = c->in->eval->id;
-    x->ns = c->in->job->ns;
-    x->job_id = c->in->job->id;
-    x->job = c->in->job;
-    x->job_version = c->in->job->version;
-    x->job_create_index = c->in->job->create_index;
-    x->desired_status = ALLOC_RUN;
-    x->client_status = ALLOC_PENDING;
-    x->create_time = x->modify_time = c->in->now;
-    return x;
-}
-
 static struct allocation *build(struct call *c, const struct place_request *q,
                                 const struct uuid *id, const struct placement *at)
 {
     const struct node *n = c->p->l->nodes[at->slot];
-    struct allocation *x = arena_memdup(c->a, c->blank, sizeof(*x));
+    struct allocation *x = arena_memdup(c->a, &c->blank, sizeof(*x));
     if (!x)
         return NULL;
     x->id = *id;
+    x->eval_id = c->in->eval->id;
+    x->ns = c->in->job->ns;
+    x->job_id = c->in->job->id;
+    x->job = q->job ?: c->in->job;
+    x->job_version = x->job->version;
+    x->job_create_index = c->in->job->create_index;
+    x->desired_status = ALLOC_RUN;
+    x->client_status = ALLOC_PENDING;
+    x->create_time = x->modify_time = c->in->now;
     x->node_id = n->id;
     x->node_name = arena_strdup(c->a, n->name);
     x->name = q->name;
@@ -327,10 +319,6 @@ static struct allocation *build(struct call *c, const struct place_request *q,
     x->reschedule_tracker = q->tracker;
     if (q->previous)
         x->previous_allocation = q->previous->id;
-    if (q->job) {
-        x->job = q->job;
-        x->job_version = q->job->version;
-    }
     if (q->joins)
         x->deployment_id = c->in->deployment_id;
     if (q->canary) {
@@ -659,14 +647,6 @@ static int take_over_failed(struct call *c)
     return 0;
 }
 
-static int map_groups(const struct job *j, struct map *ret)
-{
-    OBJS_FOR (struct task_group, g, j->task_groups)
-        if (map_put(ret, str_of(g->name), g, NULL) < 0)
-            return -ENOMEM;
-    return 0;
-}
-
 /* A system job waits for room, not for nodes of another kind. */
 static bool waits_for_nodes(const struct call *c, const struct alloc_metric *m)
 {
@@ -696,23 +676,22 @@ static int sum_up_exhausted(struct arena *a, const struct task_group *g, struct 
  * found no node. */
 static int sum_up_failures(struct call *c)
 {
-    cleanup_map struct map groups = {0};
-    if (c->out->failed.n && map_groups(c->in->job, &groups) < 0)
-        return -ENOMEM;
     for (size_t i = 0; i < c->out->failed.n; i++) {
         const struct okv *kv = &c->out->failed.items[i];
-        struct task_group *g = map_get(&groups, str_of(kv->key));
-        struct alloc_metric *m = kv->value;
-        if (g && sum_up_exhausted(c->a, g, m) < 0)
-            return -ENOMEM;
-        bool for_quota = m->quota_exhausted.n, for_nodes = waits_for_nodes(c, m);
-        int64_t n = for_quota || for_nodes ? m->coalesced_failures + 1 : 0;
+        const struct alloc_metric *m = kv->value;
+        const bool for_quota = m->quota_exhausted.n;
+        int64_t n = for_quota || waits_for_nodes(c, m) ? m->coalesced_failures + 1 : 0;
         const struct quota *quota =
             for_quota ? state_quota_of(c->p->l->snap, c->in->job->ns) : NULL;
         if (imap_set(c->a, &c->out->queued, kv->key, n) < 0 ||
             (quota && !(c->out->quota_reached = arena_strdup(c->a, quota->name))))
             return -ENOMEM;
-        if (!g || (for_quota && !for_nodes))
+    }
+    OBJS_FOR (struct task_group, g, c->in->job->task_groups) {
+        struct alloc_metric *m = map_get(&c->failed, str_of(g->name));
+        if (m && sum_up_exhausted(c->a, g, m) < 0)
+            return -ENOMEM;
+        if (!m || (m->quota_exhausted.n && !waits_for_nodes(c, m)))
             continue;
         const int e =
             switch_run(c, NULL, g, false) ?: run_classes(&c->run, c->a, &c->out->class_eligibility);
@@ -737,9 +716,8 @@ static int place_all(struct call *c)
     const struct place_input *in = c->in;
     /* one evaluation of a job at a time: what an earlier one claimed and is not applied never will
      * be; a dry run may meet one under way */
-    if (in->first == 0 && !in->dry_run && !in->is_query &&
-        ledger_release_stops(c->p->l, in->job->ns, in->job->id) < 0)
-        return -ENOMEM;
+    if (in->first == 0 && !in->dry_run && !in->is_query)
+        ledger_release_stops(c->p->l, in->job->ns, in->job->id);
     /* A reservation for volumes counts the stop of its old allocation already. */
     for (size_t i = 0; in->first == 0 && i < in->n_stops; i++)
         if (!state_awaits_volumes(c->p->l->snap, in->stops[i].alloc) &&
@@ -757,7 +735,7 @@ static int place_all(struct call *c)
     c->out->has_missed_victims = in->may_preempt && !in->is_query && c->out->failed.n &&
                                  ledger_has_claim_up_to(c->p->l, job_preempts_up_to(in->job));
     e = e ?: map_sort(c->a, &c->out->failed);
-    return e < 0 || in->is_query ? e : sum_up_failures(c);
+    return e < 0 || in->is_query || !c->failed.n ? e : sum_up_failures(c);
 }
 
 int placer_place(struct placer *p, struct arena *a, const struct place_input *in, struct err *err,
@@ -773,10 +751,10 @@ int placer_place(struct placer *p, struct arena *a, const struct place_input *in
         .seed = {in->seed[0], in->seed[1]},
         .usable = in->usable,
     };
-    c.blank = make_blank(&c);
+    model_init(&allocation_schema, &c.blank);
     p->x.budget = sched_budget(p->l->n, in->n_requests, a);
     p->x.budget.cancel = in->cancel;
-    int e = c.out && c.blank ? place_all(&c) : -ENOMEM;
+    int e = c.out ? place_all(&c) : -ENOMEM;
     if (p->x.budget.state)
         e = scratch_budget_error(&p->x, err);
     run_end(&c.run);

@@ -161,14 +161,6 @@ int preemption_offer(struct preemption *p, const struct uuid *alloc_id, uint32_t
     return record_chosen(&p->search, out);
 }
 
-static int preemption_begin(struct preemption *p, struct run *r)
-{
-    cleanup_buf struct buf key = {0};
-    residents_job_key(r->in->job->ns, r->in->job->id, &key);
-    *p = (struct preemption){{r, key.failed ? NULL : arena_strdup(r->f->arena, key.p)}};
-    return p->search.own_key ? 0 : -ENOMEM;
-}
-
 /* Without victims, the placement would only reserve what others are about to free, and their end
  * wakes the evaluation anyway. That is not worth stopping a running predecessor early, or counting
  * a victim twice on its node. */
@@ -188,8 +180,8 @@ int preemption_choose(struct preemption *p, struct run *r, const struct place_re
                       const struct uuid *alloc_id, struct placement *out)
 {
     uint32_t slot = r->special.preferred;
-    if ((!p->search.own_key && preemption_begin(p, r) < 0) ||
-        (!q->node && find_best_slot(p, &slot) < 0))
+    p->search.run = r;
+    if (!q->node && find_best_slot(p, &slot) < 0)
         return -ENOMEM;
     if (slot == SLOT_NONE || !run_lacks_only_resources(r, slot))
         return 0;

@@ -9,11 +9,6 @@ struct promise {
     int64_t waiting, preempting; /* The second ones are among the first. */
 };
 
-void residents_job_key(const char *ns, const char *job_id, struct buf *out)
-{
-    buf_printf(out, "%s/%zu/%s/", nonull(ns), strlen(nonull(job_id)), nonull(job_id));
-}
-
 bool residents_is_promised(const struct residents *all, const struct uuid *id)
 {
     return all->promised.n && map_get(&all->promised, uuid_key(id));
@@ -35,11 +30,6 @@ static void count_resident(struct residents *all, struct resident *x, int sign)
     slot->lowest_priority = 0;
     x->group->residents += sign;
     x->group->serving += x->is_serving && !x->is_leaving ? sign : 0;
-}
-
-static struct resident *find_resident(const struct residents *all, const struct uuid *id)
-{
-    return all->are_tracked ? map_get(&all->by_id, uuid_key(id)) : NULL;
 }
 
 static void recount_resident(struct residents *all, struct resident *x)
@@ -70,21 +60,22 @@ static struct resident describe_resident(const struct allocation *x)
 }
 
 int residents_add(struct residents *all, uint32_t slot, const struct allocation *x,
-                  const held_items *items)
+                  const struct members *job, const held_items *items)
 {
-    if (!all->are_tracked || !x->job)
+    if (!x->job)
         return 0;
     while (all->slots.n <= slot)
         if (vec_push(&all->slots, (struct slot_residents){0}) < 0)
             return -ENOMEM;
     struct slot_residents *here = &all->slots.items[slot];
     cleanup_buf struct buf key = {0};
-    residents_job_key(x->ns, x->job_id, &key);
-    buf_printf(&key, "%s", nonull(x->task_group));
+    buf_printf(&key, "%s/%zu/%s/%s", nonull(x->ns), strlen(nonull(x->job_id)), nonull(x->job_id),
+               nonull(x->task_group));
     cleanup_free struct resident *r = malloc(sizeof(*r) + items->n * sizeof(*r->items));
     if (!r || key.failed || vec_reserve(&here->all, here->all.n + 1) < 0)
         return -ENOMEM;
     *r = describe_resident(x);
+    r->job = job;
     r->slot = slot;
     r->position = (uint32_t)here->all.n;
     for (; r->n_items < items->n; r->n_items++)
@@ -99,7 +90,7 @@ int residents_add(struct residents *all, uint32_t slot, const struct allocation 
 
 void residents_remove(struct residents *all, const struct uuid *id)
 {
-    struct resident *x = all->are_tracked ? map_del(&all->by_id, uuid_key(id)) : NULL;
+    struct resident *x = map_del(&all->by_id, uuid_key(id));
     if (!x)
         return;
     struct slot_residents *here = &all->slots.items[x->slot];
@@ -113,7 +104,7 @@ void residents_remove(struct residents *all, const struct uuid *id)
 
 void residents_set_stop_claimed(struct residents *all, const struct uuid *id, bool is_claimed)
 {
-    struct resident *x = find_resident(all, id);
+    struct resident *x = map_get(&all->by_id, uuid_key(id));
     if (x)
         x->has_claimed_stop = is_claimed;
     recount_resident(all, x);
@@ -131,7 +122,7 @@ int residents_count_promises(struct residents *all, struct uuids ids, size_t n_v
             p->preempting += sign;
         if (p && (p->waiting += sign) == 0)
             free(map_del(&all->promised, uuid_key(id)));
-        recount_resident(all, find_resident(all, id));
+        recount_resident(all, map_get(&all->by_id, uuid_key(id)));
     }
     return 0;
 }

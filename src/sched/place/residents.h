@@ -13,11 +13,13 @@
 struct resident_group {
     int64_t residents, serving;
     int64_t chosen; /* A search counts its victims here, and resets the count to 0. */
-    char key[];     /* It begins with the text of residents_job_key(). */
+    char key[];
 };
 
 struct resident {
     struct uuid id;
+    const struct members
+        *job; /* It identifies the job, and may be stale once is_stopping is set. */
     struct resident_group *group;
     struct capacity use;
     uint64_t create_index;
@@ -45,9 +47,10 @@ struct residents {
     struct map promised; /* It counts the waiting allocations for each promised ID. */
 };
 
-/* These do nothing unless residents are tracked. */
+/* Call this only while residents are tracked. */
 int residents_add(struct residents *all, uint32_t slot, const struct allocation *x,
-                  const held_items *items);
+                  const struct members *job, const held_items *items);
+/* These two ignore an ID that has no resident. */
 void residents_remove(struct residents *all, const struct uuid *id);
 void residents_set_stop_claimed(struct residents *all, const struct uuid *id, bool is_claimed);
 void residents_untrack(struct residents *all);
@@ -60,4 +63,3 @@ bool residents_is_promised(const struct residents *all, const struct uuid *id);
 
 /* Returns NULL if the slot has no residents. Otherwise, lowest_priority is known. */
 const struct slot_residents *residents_of_slot(struct residents *all, uint32_t slot);
-void residents_job_key(const char *ns, const char *job_id, struct buf *out);

@@ -11,7 +11,7 @@
 
 #define FIT(array, cap) ledger_widen(&(array), 0, (cap), sizeof(*(array)))
 
-int scratch_fit(struct scratch *x, const struct ledger *l)
+static int scratch_fit(struct scratch *x, const struct ledger *l)
 {
     if (x->class_epoch != l->class_epoch) {
         for (size_t i = 0; i < CLASS_MEMOS; i++)
@@ -356,11 +356,11 @@ static int count_members(struct run *r)
         return 0;
     int group = members_find_group(m, r->group->name);
     for (size_t i = 0; i < m->cap; i++) {
-        uint32_t slot = cell_slot(&m->cells[i]);
+        uint32_t slot = m->cells[i].slot;
         if (m->cells[i].count > 0 && touch(r, slot) < 0)
             return -ENOMEM;
         for (int32_t k = 0; k < m->cells[i].count; k++)
-            count_member(r, slot, cell_group(&m->cells[i]) == group, 1);
+            count_member(r, slot, m->cells[i].group == group, 1);
     }
     return 0;
 }

@@ -66,7 +66,6 @@ struct scratch {
     float *class_affinity;
     float *packed, *rest;
 };
-int scratch_fit(struct scratch *x, const struct ledger *l);
 void scratch_free(struct scratch *x);
 /* Describes the exhausted budget, and forgets the results that it may have made wrong. */
 int scratch_budget_error(struct scratch *x, struct err *err);

@@ -100,11 +100,11 @@ static size_t list_candidates(struct victim_search *s, uint32_t slot,
     struct run *r = s->run;
     struct victim_candidate *list = s->chosen.items + s->chosen.n;
     const struct shortage lack = shortage_of(r, slot);
+    const struct members *own_job = ledger_members(r->l, r->in->job->ns, r->in->job->id);
     size_t n = 0;
     for (size_t i = 0; i < here->all.n; i++) {
         struct resident *x = here->all.items[i];
-        if (!x->is_leaving && x->priority <= job_preempts_up_to(r->in->job) &&
-            !has_prefix(x->group->key, s->own_key) &&
+        if (!x->is_leaving && x->priority <= job_preempts_up_to(r->in->job) && x->job != own_job &&
             (!s->allowed || map_get(s->allowed, uuid_key(&x->id))))
             list[n++] = judge_resident(x, &lack, &r->ask);
     }

@@ -26,7 +26,6 @@ struct victim_candidate {
 
 struct victim_search {
     struct run *run;
-    const char *own_key;       /* It is the residents_job_key() of the job to be placed. */
     const struct map *allowed; /* Unless it is NULL, only these IDs may become victims. */
     VEC(struct victim_candidate) chosen;
     struct victim_cost cost;
