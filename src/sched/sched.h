@@ -92,8 +92,7 @@ struct place_request {
     struct objs *other_choices;
     /* A request for an earlier version, which is tried if this one fails. It may be NULL. */
     const struct place_request *fallback;
-    /* These places are tried before the fallback. Several requests may share the array. */
-    struct vacancy *vacancies;
-    size_t n_vacancies;
+    /* These places are tried before the fallback. Several requests may share the list. */
+    struct objs vacancies;
     struct vacancy_terms *terms; /* It is NULL if the group is offered none. */
 };

@@ -497,19 +497,18 @@ static int note_taken(struct call *c, const struct place_request *q, const struc
         e = objs_add(c->a, &c->out->displaced, (void *)q->previous);
     OBJS_FOR (struct allocation, x, v->others)
         e = e ?: add_stop(c, x, q->terms->stop_reason) ?: objs_add(c->a, &c->out->displaced, x);
-    for (size_t i = 0; i < q->n_vacancies; i++)
-        q->vacancies[i].is_spent |=
-            q->vacancies[i].node == v->node && (v->others.n || q->vacancies[i].others.n);
+    OBJS_FOR (struct vacancy, other, q->vacancies)
+        other->is_spent |= other->node == v->node && (v->others.n || other->others.n);
     q->terms->taken++;
     return e < 0 ? e : 1;
 }
 
 static int place_in_vacancy(struct call *c, const struct place_request *q)
 {
-    if (!budget_step(&c->p->x.budget, q->n_vacancies))
+    if (!budget_step(&c->p->x.budget, q->vacancies.n))
         return -E2BIG;
-    for (size_t i = 0; i < q->n_vacancies && q->terms->taken < q->terms->most; i++) {
-        struct vacancy *v = &q->vacancies[i];
+    for (size_t i = 0; i < q->vacancies.n && q->terms->taken < q->terms->most; i++) {
+        struct vacancy *v = q->vacancies.items[i];
         struct place_request instead = *q;
         if (v->is_spent)
             continue;
@@ -528,8 +527,8 @@ static int place_in_vacancy(struct call *c, const struct place_request *q)
 static int place_with_vacancies(struct call *c, const struct place_request *q)
 {
     const int e = place_version(c, q, ATTEMPT_TRIAL) ?: place_in_vacancy(c, q);
-    for (size_t i = 0; e == 0 && i < q->n_vacancies; i++)
-        if (!q->vacancies[i].is_spent)
+    OBJS_FOR (const struct vacancy, v, q->vacancies)
+        if (e == 0 && !v->is_spent)
             return 0;
     return e ?: place_version(c, q, ATTEMPT_MAIN);
 }

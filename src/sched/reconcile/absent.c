@@ -48,8 +48,8 @@ static void look_again(struct reconciler *r, nsec_t at)
     if (at == r->planned)
         return;
     r->planned = at;
-    for (size_t i = 0; i < r->out->n_followups; i++)
-        if (r->out->followups[i]->wait_until == at)
+    OBJS_FOR (const struct evaluation, e, r->out->followups)
+        if (e->wait_until == at)
             return;
     state_evals_by_job(&it, r->in->snap, own->ns, own->job_id);
     for (const struct evaluation *e; (e = state_next(&it));)
@@ -101,7 +101,7 @@ enum absent see_absent(struct reconciler *r, const struct allocation *x)
     if (until <= r->in->now)
         return replaced ? ABSENT_OVER : ABSENT_LOST;
     if (x->client_status != ALLOC_UNKNOWN)
-        array_push(r, r->out->unknown, r->out->n_unknown, r->cap_unknown, x);
+        add_object(r, &r->out->unknown, x);
     if (until != INT64_MAX)
         look_again(r, until);
     if (!replaced)

@@ -51,8 +51,8 @@ static void replace_by_other_version(struct reconciler *r, struct group_state *s
 
 void add_later(struct reconciler *r, struct group_state *s, const struct allocation *x, nsec_t at)
 {
-    const struct later l = {x, at};
-    array_push(r, s->later, s->n_later, s->cap_later, l);
+    const struct followup_mark m = {x, at};
+    add_copy(r, &s->later, &m, sizeof(m));
 }
 
 static void replace_one(struct reconciler *r, struct group_state *s, const struct allocation *x)
@@ -81,7 +81,7 @@ static void replace_one(struct reconciler *r, struct group_state *s, const struc
 
 static int by_time(const void *pa, const void *pb)
 {
-    const struct later *a = pa, *b = pb;
+    const struct followup_mark *a = *(void *const *)pa, *b = *(void *const *)pb;
     return COMPARE(a->at, b->at) ?: uuid_cmp(&a->alloc->id, &b->alloc->id);
 }
 
@@ -89,15 +89,14 @@ static int by_time(const void *pa, const void *pb)
 static void plan_followups(struct reconciler *r, struct group_state *s)
 {
     struct evaluation *e = NULL;
-    if (s->n_later > 1)
-        qsort(s->later, s->n_later, sizeof(*s->later), by_time);
-    for (size_t i = 0; i < s->n_later; i++) {
-        if (!e || s->later[i].at - e->wait_until >= FOLLOWUP_WINDOW)
-            e = add_followup(r, s->later[i].at, TRIGGER_ALLOC_FAILURE, EVAL_FOLLOWUP_DESC);
+    objs_sort(s->later, by_time);
+    OBJS_FOR (struct followup_mark, m, s->later) {
+        if (!e || m->at - e->wait_until >= FOLLOWUP_WINDOW)
+            e = add_followup(r, m->at, TRIGGER_ALLOC_FAILURE, EVAL_FOLLOWUP_DESC);
         if (!e)
             return;
-        struct followup_mark m = {s->later[i].alloc, e->id};
-        array_push(r, r->out->marks, r->out->n_marks, r->cap_marks, m);
+        m->eval_id = e->id;
+        add_object(r, &r->out->marks, m);
     }
 }
 

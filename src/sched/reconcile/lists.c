@@ -33,6 +33,11 @@ void add_object(struct reconciler *r, struct objs *l, const void *object)
     r->is_out_of_memory |= objs_add(r->a, l, (void *)object) < 0;
 }
 
+void add_copy(struct reconciler *r, struct objs *l, const void *object, size_t size)
+{
+    r->is_out_of_memory |= objs_add_copy(r->a, l, object, size) < 0;
+}
+
 void add_entry(struct reconciler *r, struct map *m, struct str key, const void *value)
 {
     r->is_out_of_memory |= map_put(m, key, (void *)value, NULL) < 0;

@@ -59,7 +59,7 @@ static bool is_partial_successor(const struct reconciler *r, const struct outgoi
         const char *name = ((const struct task *)g->tasks.items[i])->name;
         const bool has_task = group_find_task(half, name);
         shares_task |= has_task;
-        lacks_task |= !has_task && group_find_task(o->successor, name);
+        lacks_task |= !has_task && group_find_task(o->successor->group, name);
     }
     return shares_task && lacks_task;
 }
@@ -89,7 +89,7 @@ static void find_successors(struct reconciler *r, const struct outgoing *o,
         const bool is_substitute = is_proven(r, x) && !is_partial_successor(r, o, g, x);
         const bool is_wanted = x->desired_status == ALLOC_RUN && !alloc_is_replaced(x);
         ret->have_written |= alloc_has_started(x) && own && group_writes_for(own, g);
-        if (o->is_held_back ? is_substitute : is_wanted)
+        if (o->successor->rollout.waits ? is_substitute : is_wanted)
             add_entry(r, &ret->nodes, uuid_key(&x->node_id), x);
         if (!is_substitute && may_outlive_group(r, x))
             add_alloc(r, &ret->displaceable, x);
@@ -125,10 +125,17 @@ static void add_outgoing_request(struct reconciler *r, const struct outgoing *o,
     struct place_request *fallback = p.fallback ? arena_memdup(r->a, p.fallback, sizeof(p)) : NULL;
     p.fallback = fallback && assign_version(r, o, fallback) ? fallback : NULL;
     out->updates.place++;
-    if (o->is_held_back) /* The working group is placed before the one that is held back. */
+    if (o->successor->rollout
+            .waits) /* The working group is placed before the one that is held back. */
         add_destructive(r, out, p);
     else
         add_request(r, out, p);
+}
+
+/* A successor that is still trying keeps the slots in which it does not serve yet. */
+static int64_t count_reserved(const struct group_state *s)
+{
+    return s->rollout.waits ? 0 : s->progress.running + (int64_t)s->failed.n - s->progress.serving;
 }
 
 /* Once the deployment has failed, the group takes its slots back from allocations that are not
@@ -137,7 +144,7 @@ static void add_requests(struct reconciler *r, const struct outgoing *o,
                          const struct reconcile_result *from)
 {
     const struct task_group *g = job_find_group(o->version, r->out->groups[o->group].name);
-    struct successors s = {.reserved = o->reserved};
+    struct successors s = {.reserved = count_reserved(o->successor)};
     if (from->n_place)
         find_successors(r, o, g, &s);
     for (size_t i = 0; i < from->n_place && !has_aborted(r); i++) {
@@ -160,12 +167,12 @@ void outgoing_take_result(struct reconciler *r, const struct outgoing *o,
     add_requests(r, o, from);
     for (size_t i = 0; i < from->n_stop; i++)
         array_push(r, to->stop, to->n_stop, r->cap_stop, from->stop[i]);
-    for (size_t i = 0; i < from->n_unknown; i++)
-        array_push(r, to->unknown, to->n_unknown, r->cap_unknown, from->unknown[i]);
-    for (size_t i = 0; i < from->n_marks; i++)
-        array_push(r, to->marks, to->n_marks, r->cap_marks, from->marks[i]);
-    for (size_t i = 0; i < from->n_followups; i++)
-        array_push(r, to->followups, to->n_followups, r->cap_followups, from->followups[i]);
+    OBJS_FOR (const struct allocation, x, from->unknown)
+        add_object(r, &to->unknown, x);
+    OBJS_FOR (const struct followup_mark, m, from->marks)
+        add_object(r, &to->marks, m);
+    OBJS_FOR (const struct evaluation, e, from->followups)
+        add_object(r, &to->followups, e);
     u->stop += (int64_t)from->n_stop;
     u->ignore += from->groups[0].updates.ignore + from->groups[0].updates.in_place;
 }

@@ -113,7 +113,7 @@ static void reconciler_clear(struct reconciler *r)
     map_free_with_values(&r->checked);
     map_free(&r->resizes);
     probe_free(r->growth);
-    map_free(&r->forbidden);
+    map_free_with_values(&r->forbidden);
     map_free_with_values(&r->taken);
     map_free(&r->named);
 }
@@ -148,8 +148,8 @@ static void run_all_groups(struct reconciler *r)
     const struct job *j = r->in->job;
     const bool is_living = j && !j->stop && (!job_is_template(j) || r->in->eval->annotate_plan);
     run(r, is_living ? j->task_groups.n : 0);
-    for (size_t i = 0; i < r->n_outgoing && !has_aborted(r); i++)
-        run_outgoing(r, &r->outgoing[i]);
+    for (size_t i = 0; i < r->outgoing.n && !has_aborted(r); i++)
+        run_outgoing(r, r->outgoing.items[i]);
 }
 
 static void (*const phases[])(struct reconciler *r) = {

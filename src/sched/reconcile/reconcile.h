@@ -35,6 +35,7 @@ int reconcile_read_job(struct arena *a, struct reconcile_input *in); /* It retur
 /* A failed allocation that will be replaced later: followup_eval_id is to be set on it. */
 struct followup_mark {
     const struct allocation *alloc;
+    nsec_t at; /* The reschedule policy allows the replacement then. */
     struct uuid eval_id;
 };
 
@@ -54,15 +55,11 @@ struct reconcile_result {
     size_t n_place;
     struct stop_request *stop;
     size_t n_stop;
-    const struct allocation **inplace; /* get the new job version */
-    size_t n_inplace;
-    struct objs resizes; /* Each is a resize_request for one of `inplace`, in the same order. */
-    const struct allocation **unknown; /* their node may return: client status `unknown` */
-    size_t n_unknown;
-    struct followup_mark *marks;
-    size_t n_marks;
-    struct evaluation **followups; /* pending, wait_until set; indexes and times unset */
-    size_t n_followups;
+    struct objs inplace;   /* These allocations get the new job version. */
+    struct objs resizes;   /* Each is a resize_request for another one that gets it. */
+    struct objs unknown;   /* allocations whose node may return: client status `unknown` */
+    struct objs marks;     /* followup_mark */
+    struct objs followups; /* evaluations: pending, wait_until set; indexes and times unset */
     struct reconcile_group *groups; /* the job's, then those only allocations still name */
     size_t n_groups;
     struct deployment *begun;       /* a new one, to be stored before what is placed; or NULL */

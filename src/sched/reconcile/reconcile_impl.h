@@ -29,18 +29,11 @@ struct name_index {
     size_t size, cursor; /* No index below the cursor is free. */
 };
 
-struct later {
-    const struct allocation *alloc;
-    nsec_t at;
-};
-
 /* How far the newest version of a group has come. */
 struct group_progress {
-    bool is_unproven;  /* It has deployments, and does not fully serve or is held back. */
-    bool is_held_back; /* The deployment has failed, is paused or waits for another region. */
-    bool lacks_places; /* Allocations are still to be placed. */
+    bool is_unproven; /* It has deployments, and does not fully serve or is held back. */
     int64_t wanted, serving, max_parallel;
-    int64_t running, failed; /* `running` includes those that serve or are starting. */
+    int64_t running; /* It includes those that serve or are starting. */
 };
 
 /* What the deployment means for a group. rollout_begin() fills it in. */
@@ -82,9 +75,8 @@ struct group_state {
     struct alloc_list rechecks;     /* These are in `keep` too; see needs_recheck(). */
     struct alloc_list outdated;     /* These are in `keep` too, and cannot be updated in place. */
     struct name_index names;
-    struct group_progress progress; /* It is known once the group has been reconciled. */
-    struct later *later;            /* These failed allocations get a follow-up evaluation. */
-    size_t n_later, cap_later;
+    struct group_progress progress;     /* It is known once the group has been reconciled. */
+    struct objs later;                  /* Each is a followup_mark that has no evaluation yet. */
     struct alloc_list canaries;         /* of the deployment under way; they do not count */
     struct alloc_list canaries_again;   /* likewise, failed, to be replaced now */
     struct alloc_list canaries_leaving; /* This evaluation stops them for their migration. */
@@ -96,10 +88,8 @@ struct outgoing {
     struct job *version; /* It is the last one that had the group. */
     size_t group;        /* It is the index in the result's groups. */
     struct alloc_list allocs;
-    const struct task_group *successor;
+    const struct group_state *successor;
     int64_t substitutes; /* So many allocations of other groups serve in its place. */
-    int64_t reserved;    /* So many more places are left to a successor that is still trying. */
-    bool is_held_back;   /* The successor is held back. */
 };
 
 struct feasible;
@@ -124,7 +114,7 @@ struct reconciler {
     struct alloc_list allocs; /* The input's allocations that count; see read_instances(). */
     bool is_out_of_memory;
     uint64_t seed[2];
-    size_t cap_groups, cap_place, cap_stop, cap_inplace, cap_marks, cap_followups, cap_unknown;
+    size_t cap_groups, cap_place, cap_stop;
     /* destructive requests are collected apart, they come first in the result */
     struct place_request *destructive;
     size_t n_destructive, cap_destructive;
@@ -138,18 +128,17 @@ struct reconciler {
     uint64_t first_rescaled;   /* It caches first_rescaled_version() plus 1, or is 0. */
     int8_t is_like_milestone;  /* It caches a comparison of the whole job; 0: none was made yet. */
     struct alloc_list removed; /* Their groups are gone, and they may_outlive_group(). */
-    struct outgoing *outgoing;
-    size_t n_outgoing, cap_outgoing;
-    bool is_outgoing;         /* This reconciler has the input of one outgoing group. */
-    bool steps_on;            /* of a system job: its update is looked at again after a pause */
-    struct map changes;       /* See cached_change(). */
-    struct budget budget;     /* of all checkers */
-    struct feasible *checker; /* owned: of checker_group */
+    struct objs outgoing;      /* Each is a struct outgoing. */
+    bool is_outgoing;          /* This reconciler has the input of one outgoing group. */
+    bool steps_on;             /* of a system job: its update is looked at again after a pause */
+    struct map changes;        /* See cached_change(). */
+    struct budget budget;      /* of all checkers */
+    struct feasible *checker;  /* owned: of checker_group */
     const struct task_group *checker_group;
     struct map resizes;   /* It has the reserved resize_request for an allocation ID. */
     struct probe *growth; /* It counts their growth, and is NULL until there is one. */
     struct map checked;   /* The last result of group_fits() for each node ID. */
-    struct map forbidden; /* It caches the results of check_version by version, as "y" or "n". */
+    struct map forbidden; /* It caches the results of check_version by version, as 1 or -1. */
 };
 
 static inline bool has_aborted(const struct reconciler *r)
@@ -290,8 +279,6 @@ void recheck_some(struct reconciler *r, struct group_state *s, int64_t max_paral
 /* resize.c. Returns whether an allocation that is to keep running can be resized instead of being
  * replaced, and if so reserves its growth. */
 bool resize_reserve(struct reconciler *r, const struct task_group *g, const struct allocation *x);
-/* Adds the allocation's resize to the result, if one is reserved. */
-void resize_commit(struct reconciler *r, const struct allocation *x, struct reconcile_group *out);
 
 /* rescaled.c. Returns whether the job has only been scaled since the deployment, whose update is
  * unfinished. */
@@ -406,6 +393,7 @@ bool array_grow(struct reconciler *r, void **items, size_t n, size_t *cap, size_
 struct alloc_list alloc_list_with_capacity(struct reconciler *r, size_t n);
 void add_alloc(struct reconciler *r, struct alloc_list *l, const struct allocation *x);
 void add_object(struct reconciler *r, struct objs *l, const void *object);
+void add_copy(struct reconciler *r, struct objs *l, const void *object, size_t size);
 void add_entry(struct reconciler *r, struct map *m, struct str key, const void *value);
 /* Returns the index of that group in the result, to which it is added if it is new, or the number
  * of groups if memory is short. The index `hint` is tried first. */

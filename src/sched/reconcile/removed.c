@@ -137,7 +137,7 @@ static void add_offers(struct removal *m, size_t k, const struct succession *s)
     struct reconciler *r = m->r;
     const struct removed_group *group = &m->groups[k];
     const struct group_progress *p = &m->states[s->successor].progress;
-    if (!p->lacks_places || (m->offered.n && m->taker != s->successor))
+    if (!r->out->groups[s->successor].queued || (m->offered.n && m->taker != s->successor))
         return;
     const int64_t own_count = job_find_group(s->last, r->out->groups[k].name)->count;
     struct availability v = {.count = is_everywhere(r) ? p->wanted : MIN(p->wanted, own_count),
@@ -191,13 +191,10 @@ static void stop_or_keep_group(struct removal *m, size_t k, bool may_be_outgoing
     const struct outgoing o = {.version = (struct job *)(uintptr_t)last,
                                .group = k,
                                .allocs = m->groups[k].allocs,
-                               .successor = m->states[s->successor].group,
-                               .substitutes = p->serving + s->namesakes,
-                               .reserved =
-                                   p->is_held_back ? 0 : p->running + p->failed - p->serving,
-                               .is_held_back = p->is_held_back};
+                               .successor = &m->states[s->successor],
+                               .substitutes = p->serving + s->namesakes};
     add_offers(m, k, s);
-    array_push(r, r->outgoing, r->n_outgoing, r->cap_outgoing, o);
+    add_copy(r, &r->outgoing, &o, sizeof(o));
 }
 
 /* The allocations of a stable group may all have made way, and been collected since. */

@@ -126,9 +126,10 @@ void take_update(struct reconciler *r, struct group_state *s, const struct alloc
     if (c == CHG_DESTROY) {
         add_alloc(r, &s->outdated, x);
     } else if (c == CHG_INPLACE) {
+        const void *resize = map_get(&r->resizes, uuid_key(&x->id));
         s->out->updates.in_place++;
-        resize_commit(r, x, s->out);
-        array_push(r, r->out->inplace, r->out->n_inplace, r->cap_inplace, x);
+        s->out->updates.resize += resize != NULL;
+        add_object(r, resize ? &r->out->resizes : &r->out->inplace, resize ?: x);
     } else {
         s->out->updates.ignore++;
     }
@@ -185,6 +186,6 @@ struct evaluation *add_followup(struct reconciler *r, nsec_t at, const char *tri
     e->status_description = description;
     e->previous_eval = r->in->eval->id;
     e->wait_until = at;
-    array_push(r, r->out->followups, r->out->n_followups, r->cap_followups, e);
+    add_object(r, &r->out->followups, e);
     return e;
 }

@@ -111,11 +111,3 @@ bool resize_reserve(struct reconciler *r, const struct task_group *g, const stru
     return check_oom(r, resized.resources) && resources_resize(resized.resources, was, g, 0) &&
            reserve_growth(r, g, n, x, &resized);
 }
-
-void resize_commit(struct reconciler *r, const struct allocation *x, struct reconcile_group *out)
-{
-    const struct resize_request *q = map_get(&r->resizes, uuid_key(&x->id));
-    out->updates.resize += q != NULL;
-    if (q)
-        add_object(r, &r->out->resizes, q);
-}

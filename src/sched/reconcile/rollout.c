@@ -157,27 +157,6 @@ void rollout_see_canary(struct reconciler *r, struct group_state *s, const struc
 
 /* --- new canaries --- */
 
-struct canary_names {
-    struct name_index taken, kept; /* The indexes used by canaries, and by the other allocations. */
-    size_t at;                     /* The position in the list of allocations to replace. */
-};
-
-/* Returns the next canary's index: first those of the allocations that canaries may replace, then
- * unused ones. */
-static int64_t next_canary(struct canary_names *c, const struct name_index *names,
-                           const struct alloc_list *replaced)
-{
-    int64_t i;
-    while (c->at < replaced->n)
-        if ((i = alloc_name_index(replaced->items[c->at++]->name)) >= 0 &&
-            name_index_take(&c->taken, i))
-            return i;
-    while ((i = name_index_next(&c->taken)) >= 0 &&
-           (bits_has(c->kept.words, c->kept.size, i) || bits_has(names->words, names->size, i)))
-        ;
-    return i;
-}
-
 /* Returns the canary of that name that is stopping for its migration, or NULL. The new one waits
  * for its end. */
 static const struct allocation *find_leaving_canary(struct reconciler *r,
@@ -200,6 +179,19 @@ static void place_canary(struct reconciler *r, struct group_state *s, struct pla
     add_place(r, s, p);
 }
 
+/* Returns false if the index is taken. */
+static bool place_new_canary(struct reconciler *r, struct group_state *s, struct name_index *taken,
+                             int64_t index)
+{
+    if (index < 0 || !name_index_take(taken, index))
+        return false;
+    const char *name = member_name(r, s->group, index);
+    const struct allocation *old = find_leaving_canary(r, s, name);
+    place_canary(r, s, (struct place_request){.name = name, .group = s->group, .previous = old});
+    return true;
+}
+
+/* New canaries first get the indexes of the allocations that they may replace, then unused ones. */
 static void place_canaries(struct reconciler *r, struct group_state *s,
                            const struct alloc_list *replaced)
 {
@@ -207,20 +199,18 @@ static void place_canaries(struct reconciler *r, struct group_state *s,
     const size_t end = names_end(&s->keep, s->group->count); /* the count may have been higher */
     if (!budget_fits(&r->budget, (size_t)wanted))
         return;
-    struct canary_names c = {name_index_new(r, MAX(end, s->names.size) + (size_t)wanted),
-                             name_index_new(r, end)};
-    take_names(&c.kept, &s->keep);
-    take_names(&c.taken, &s->canaries);
-    take_names(&c.taken, &s->canaries_again);
+    struct name_index taken = name_index_new(r, MAX(end, s->names.size) + (size_t)wanted);
+    take_names(&taken, &s->canaries);
+    take_names(&taken, &s->canaries_again);
     OBJS_FOR (const struct allocation, x, s->canaries_again)
         place_canary(r, s, reschedule_of(r, s->group, x));
     int64_t missing = wanted - (int64_t)(s->canaries.n + s->canaries_again.n);
-    for (; missing > 0 && !has_aborted(r); missing--) {
-        const char *name = member_name(r, s->group, next_canary(&c, &s->names, replaced));
-        const struct allocation *old = find_leaving_canary(r, s, name);
-        place_canary(r, s,
-                     (struct place_request){.name = name, .group = s->group, .previous = old});
-    }
+    for (size_t i = 0; missing > 0 && i < replaced->n; i++)
+        missing -= place_new_canary(r, s, &taken, alloc_name_index(replaced->items[i]->name));
+    take_names(&taken, &s->keep);
+    for (int64_t index = 0; missing > 0 && !has_aborted(r); index++)
+        if (!bits_has(s->names.words, s->names.size, index))
+            missing -= place_new_canary(r, s, &taken, index);
 }
 
 /* --- advancing one group --- */
@@ -312,7 +302,7 @@ static bool is_group_deployed(const struct reconciler *r, const struct group_sta
 {
     const struct rollout *ro = &s->rollout;
     if (!r->deployment || ro->waits || n_outdated || s->out->updates.in_place || s->migrate.n ||
-        s->n_later || (ro->on && s->failed.n) || (ro->known && !s->keep.n))
+        s->later.n || (ro->on && s->failed.n) || (ro->known && !s->keep.n))
         return false;
     OBJS_FOR (const struct allocation, x, s->keep)
         if (rollout_has(r, x) &&
@@ -348,9 +338,6 @@ static void record_progress(const struct reconciler *r, struct group_state *s)
     OBJS_FOR (const struct allocation, x, s->migrate)
         p->serving += alloc_migrate_mode(x) != MIGRATE_NOW && is_proven(r, x);
     p->running = (int64_t)(s->keep.n + s->migrate.n);
-    p->failed = (int64_t)s->failed.n;
-    p->lacks_places = s->out->queued > 0;
-    p->is_held_back = ro->waits;
     p->is_unproven = p->wanted && (p->serving < p->wanted || ro->waits);
     p->max_parallel = rollout_max_parallel(r, s);
 }

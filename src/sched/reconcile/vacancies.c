@@ -6,11 +6,6 @@
 #include "model/migration.h"
 #include "sched/reconcile/reconcile_impl.h"
 
-struct vacancy_list {
-    struct vacancy *items;
-    size_t n, cap;
-};
-
 /* --- vacancies that combine several allocations --- */
 
 static void append_map(struct reconciler *r, struct omap *to, const struct omap *from,
@@ -62,14 +57,14 @@ static bool has_group(const struct vacancy *v, const char *name)
 }
 
 /* Adds a combined vacancy for each node in the list, with one allocation of every group there. */
-static void add_merged_vacancies(struct reconciler *r, struct vacancy_list *l)
+static void add_merged_vacancies(struct reconciler *r, struct objs *l)
 {
     cleanup_map struct map by_node = {0};
     struct objs joint = {0};
-    for (size_t i = 0; i < l->n; i++) {
-        const struct allocation *x = l->items[i].alloc;
+    OBJS_FOR (const struct vacancy, single, *l) {
+        const struct allocation *x = single->alloc;
         struct vacancy *v = map_get(&by_node, uuid_key(&x->node_id));
-        if (!v && (v = check_oom(r, arena_memdup(r->a, &l->items[i], sizeof(*v))))) {
+        if (!v && (v = check_oom(r, arena_memdup(r->a, single, sizeof(*v))))) {
             add_entry(r, &by_node, uuid_key(&x->node_id), v);
             add_object(r, &joint, v);
         }
@@ -81,7 +76,7 @@ static void add_merged_vacancies(struct reconciler *r, struct vacancy_list *l)
     OBJS_FOR (struct vacancy, v, joint)
         if (v->others.n) {
             merge_vacancy(r, v);
-            array_push(r, l->items, l->n, l->cap, *v);
+            add_object(r, l, v);
         }
 }
 
@@ -104,11 +99,9 @@ static void index_vacancies(struct reconciler *r, const struct task_group *g,
     OBJS_FOR (const struct allocation, x, *allocs) {
         const struct vacancy v = {.alloc = x, .node = node_of(r, x)};
         const struct str key = key_of(r, g, x->name, &x->node_id);
-        struct vacancy_list *l = v.node && x->resources
-                                     ? check_oom(r, map_get_or_create_str(ret, key, sizeof(*l)))
-                                     : NULL;
-        if (l)
-            array_push(r, l->items, l->n, l->cap, v);
+        struct vacancy *copy = check_oom(r, arena_memdup(r->a, &v, sizeof(v)));
+        if (v.node && x->resources && copy)
+            r->is_out_of_memory |= objs_add_by_key(r->a, ret, key, copy) < 0;
     }
     struct map_slot *slot;
     for (size_t i = 0; (slot = map_next(ret, &i));)
@@ -123,17 +116,15 @@ static void offer_to(const struct reconciler *r, const struct task_group *g,
     /* An allocation that moves must stay the predecessor, for its disk and as a single writer. */
     if (p->previous && alloc_should_migrate(p->previous) && !alloc_client_terminal(p->previous))
         return;
-    const struct vacancy_list *l =
-        map_get(places, key_of(r, g, p->name, p->node ? &p->node->id : NULL));
-    p->vacancies = l ? l->items : NULL;
-    p->n_vacancies = l ? l->n : 0;
+    const struct objs *l = map_get(places, key_of(r, g, p->name, p->node ? &p->node->id : NULL));
+    p->vacancies = l ? *l : (struct objs){0};
     p->terms = terms;
 }
 
 void offer_vacancies(struct reconciler *r, const struct task_group *g, struct alloc_list *allocs,
                      struct vacancy_terms terms)
 {
-    struct map places = {0};
+    cleanup_map struct map places = {0};
     if (!allocs->n || terms.most <= 0 ||
         !budget_step(&r->budget, r->n_destructive + r->out->n_place))
         return;
@@ -143,5 +134,4 @@ void offer_vacancies(struct reconciler *r, const struct task_group *g, struct al
         offer_to(r, g, &places, shared, &r->destructive[i]);
     for (size_t i = 0; i < r->out->n_place; i++)
         offer_to(r, g, &places, shared, &r->out->place[i]);
-    map_free_with_values(&places);
 }

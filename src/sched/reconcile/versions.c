@@ -20,15 +20,12 @@ const struct job *version_before(const struct reconciler *r, uint64_t version)
 static bool is_forbidden(struct reconciler *r, const struct job *j)
 {
     const struct str key = str_n((const char *)&j->version, sizeof(j->version));
-    char *known = map_get(&r->forbidden, key);
-    if (!known) {
-        struct err err;
-        known = r->in->check_version && r->in->check_version(r->in->snap, r->a, j, &err) < 0 ? "y"
-                                                                                             : "n";
-        /* If caching fails, the check is repeated. */
-        (void)map_put(&r->forbidden, key, known, NULL);
-    }
-    return *known == 'y';
+    int *known = map_get_or_create_str(&r->forbidden, key, sizeof(*known)) ?: &(int){0};
+    struct err err;
+    if (!*known)
+        *known =
+            r->in->check_version && r->in->check_version(r->in->snap, r->a, j, &err) < 0 ? 1 : -1;
+    return *known > 0;
 }
 
 /* An earlier version must not come back if the namespace has forbidden it since. */

@@ -86,13 +86,13 @@ static void release_claim(struct batch *b, const struct allocation *x)
 void feed_release(const struct eval_run *r)
 {
     struct batch b = {0};
-    for (size_t i = 0; i < r->todo->n_stop; i++)
-        release_claim(&b, r->todo->stop[i].alloc);
+    for (size_t i = 0; i < r->in.n_stops; i++)
+        release_claim(&b, r->in.stops[i].alloc);
     OBJS_FOR (const struct allocation, x, r->placed->allocs)
         release_claim(&b, x);
     OBJS_FOR (const struct stop_request, s, r->placed->stops)
         release_claim(&b, s->alloc);
-    OBJS_FOR (const struct resize_request, q, r->todo->resizes)
+    OBJS_FOR (const struct resize_request, q, r->in.resizes)
         release_claim(&b, q->alloc);
     send_batch(r->s, b);
 }

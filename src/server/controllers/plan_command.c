@@ -38,7 +38,7 @@ static int add_stop(struct eval_run *r, struct command *c, const struct stop_req
 static size_t n_untold(const struct eval_run *r)
 {
     const struct reconcile_result *t = r->todo;
-    return t->n_stop + t->n_inplace + t->n_unknown - r->told;
+    return t->n_stop + t->inplace.n + t->resizes.n + t->unknown.n;
 }
 
 bool run_stops_first(const struct eval_run *r)
@@ -46,30 +46,31 @@ bool run_stops_first(const struct eval_run *r)
     return n_untold(r) > SCHED_PIECE_MAX;
 }
 
-static int add_inplace(struct eval_run *r, struct command *c, const struct allocation *x)
+static void *take_first(struct objs *l)
 {
-    const struct objs *all = &r->todo->resizes;
-    const struct resize_request *next =
-        r->resizes_told < all->n ? all->items[r->resizes_told] : NULL;
-    const bool is_resize = next && next->alloc == x;
-    r->resizes_told += is_resize;
-    return uuids_add(r->arena, is_resize ? &c->plan.resizes : &c->plan.inplace, &x->id);
+    l->n--;
+    return *l->items++;
 }
 
 /* Those that no placement needs, in pieces too: an entry is applied in one go. */
 static int add_untold(struct eval_run *r, struct command *c)
 {
-    const struct reconcile_result *t = r->todo;
-    size_t n = MIN(n_untold(r), (size_t)SCHED_PIECE_MAX);
+    struct reconcile_result *t = r->todo;
     int e = 0;
-    for (; e == 0 && n; n--, r->told++) {
-        size_t i = r->told;
-        if (i < t->n_stop)
-            e = add_stop(r, c, &t->stop[i]);
-        else if ((i -= t->n_stop) < t->n_inplace)
-            e = add_inplace(r, c, t->inplace[i]);
-        else
-            e = uuids_add(r->arena, &c->plan.unknown, &t->unknown[i - t->n_inplace]->id);
+    for (size_t n = MIN(n_untold(r), (size_t)SCHED_PIECE_MAX); e == 0 && n; n--) {
+        if (t->n_stop) {
+            t->n_stop--;
+            e = add_stop(r, c, t->stop++);
+        } else if (t->inplace.n) {
+            const struct allocation *x = take_first(&t->inplace);
+            e = uuids_add(r->arena, &c->plan.inplace, &x->id);
+        } else if (t->resizes.n) {
+            const struct resize_request *q = take_first(&t->resizes);
+            e = uuids_add(r->arena, &c->plan.resizes, &q->alloc->id);
+        } else {
+            const struct allocation *x = take_first(&t->unknown);
+            e = uuids_add(r->arena, &c->plan.unknown, &x->id);
+        }
     }
     return e;
 }
@@ -89,8 +90,8 @@ static int add_placed(struct eval_run *r, struct command *c)
 /* With the evaluations they name: without these a marked allocation would never be replaced. */
 static int add_marks(struct eval_run *r, struct command *c)
 {
-    for (size_t i = 0; i < r->todo->n_marks; i++) {
-        const struct mark_record m = {r->todo->marks[i].alloc->id, r->todo->marks[i].eval_id};
+    OBJS_FOR (const struct followup_mark, mark, r->todo->marks) {
+        const struct mark_record m = {mark->alloc->id, mark->eval_id};
         if (objs_add_copy(r->arena, &c->plan.marks, &m, sizeof(m)) < 0)
             return -ENOMEM;
     }
@@ -205,8 +206,8 @@ static int add_last(struct eval_run *r, struct command *c)
         return -ENOMEM;
     if (run_waits_for_room(r->placed) && add_blocked(r, c, done) < 0)
         return -ENOMEM;
-    for (size_t i = 0; i < r->todo->n_followups; i++)
-        if (objs_add(r->arena, &c->evals, r->todo->followups[i]) < 0)
+    OBJS_FOR (struct evaluation, e, r->todo->followups)
+        if (objs_add(r->arena, &c->evals, e) < 0)
             return -ENOMEM;
     return add_marks(r, c) < 0 ? -ENOMEM : objs_add(r->arena, &c->evals, done);
 }

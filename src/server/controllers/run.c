@@ -49,24 +49,6 @@ static int refresh_predecessors(struct eval_run *r)
     return 0;
 }
 
-void run_place_input(struct eval_run *r)
-{
-    r->in = (struct place_input){
-        .eval = r->eval,
-        .job = r->job,
-        .deployment_id = r->todo->deployment_id,
-        .requests = r->todo->place,
-        .n_requests = r->todo->n_place,
-        .stops = r->todo->stop,
-        .n_stops = r->todo->n_stop,
-        .resizes = r->todo->resizes,
-        .empty_first = state_scheduler_config(r->snap)->algorithm == SCHEDULER_SPREAD,
-        .may_preempt = job_preempts_in(r->snap, r->job, r->s->env->command_version),
-        .cancel = r->cancel,
-        .has_move_format = r->s->env->command_version >= MOVE_FORMAT,
-    };
-}
-
 static void run_place(void *ctx)
 {
     struct eval_run *r = ctx;
@@ -133,7 +115,24 @@ static void begin_on_placer(void *ctx)
 {
     struct eval_run *r = ctx;
     struct server_env *env = r->s->env;
-    r->in.now = env->now(env);
+    r->in = (struct place_input){
+        .eval = r->eval,
+        .job = r->job,
+        .deployment_id = r->todo->deployment_id,
+        .requests = r->todo->place,
+        .n_requests = r->todo->n_place,
+        .first = r->placed ? r->placed->next : 0,
+        .stops = r->todo->stop,
+        .n_stops = r->todo->n_stop,
+        .resizes = r->todo->resizes,
+        .failed = r->placed ? r->placed->failed : (struct omap){0},
+        .now = env->now(env),
+        .dry_run = r->plan_cb != NULL,
+        .empty_first = state_scheduler_config(r->snap)->algorithm == SCHEDULER_SPREAD,
+        .may_preempt = job_preempts_in(r->snap, r->job, env->command_version),
+        .cancel = r->cancel,
+        .has_move_format = env->command_version >= MOVE_FORMAT,
+    };
     r->in.seed[0] = env->random(env);
     r->in.seed[1] = env->random(env);
     r->placer_snap = state_pin(r->s->st);
@@ -233,7 +232,7 @@ static void plan_applied(void *ctx, int code, const struct fsm_result *res)
     if (has_overbooked)
         log_error("scheduler", "placements refused for lack of room: eval_id=%s count=%llu",
                   UUID_Z(&r->eval_id), (unsigned long long)res->no_capacity);
-    if (res->code) {
+    if (res->code || !run_is_current(r)) {
         finished(r, false);
     } else if (res->dropped || res->dropped_changes) {
         restart(r);
@@ -288,29 +287,10 @@ static void after_place(void *ctx)
     }
 }
 
-static void place_next(struct eval_run *r)
-{
-    if (!run_is_current(r)) {
-        finished(r, true);
-        return;
-    }
-    size_t stopped = MIN(r->told, r->todo->n_stop); /* the ledger has heard of them */
-    r->in.stops = r->todo->n_stop ? r->todo->stop + stopped : NULL;
-    r->in.n_stops = r->todo->n_stop - stopped;
-    if (r->resizes_told)
-        r->in.resizes = (struct objs){r->todo->resizes.items + r->resizes_told,
-                                      r->todo->resizes.n - r->resizes_told};
-    if (r->placed) {
-        r->in.first = r->placed->next;
-        r->in.failed = r->placed->failed;
-    }
-    run_on_placer(r, after_place);
-}
-
 static void go_on(struct eval_run *r)
 {
     if ((r->todo->n_place || r->todo->resizes.n) && !run_stops_first(r))
-        place_next(r);
+        run_on_placer(r, after_place);
     else
         propose_plan(r);
 }
@@ -325,7 +305,6 @@ static void after_reconcile(void *ctx)
     } else {
         if (r->job && job_wait_prevents_placement(state_job_wait(r->snap, r->job)))
             r->todo->n_place = 0; /* The end of the wait creates another evaluation. */
-        run_place_input(r);
         go_on(r);
     }
 }
@@ -336,9 +315,7 @@ static void restart(struct eval_run *r)
     struct scheduling *s = r->s;
     struct uuid id = r->eval_id;
     int attempt = r->attempt + 1;
-    if (!run_is_current(r)) {
-        finished(r, true);
-    } else if (attempt > PLAN_ATTEMPTS_MAX) {
+    if (attempt > PLAN_ATTEMPTS_MAX) {
         give_up(r, "maximum attempts reached (5)", true);
     } else {
         run_free(r);

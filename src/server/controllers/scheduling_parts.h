@@ -61,10 +61,9 @@ struct eval_run {
     uint64_t seed[2];
     nsec_t now;
     nsec_t started, plan_started; /* These monotonic times are only for metrics. */
+    /* Its stops, updates and unknown allocations are removed once they are in a plan entry. */
     struct reconcile_result *todo;
     struct uuid begun_id; /* The deployment that this run has created, or zero. */
-    size_t told; /* of todo's stops, in-place updates and unknown ones: they are in a plan entry */
-    size_t resizes_told; /* So many of those are resizes. */
     struct place_result *placed;
     struct place_input in;
     bool last; /* the plan entry on its way ends the evaluation */
@@ -81,9 +80,8 @@ static inline bool run_is_current(const struct eval_run *r)
 {
     return r->s->lead && r->s->lead_serial == r->lead_serial;
 }
-/* Worker and placer halves, shared by real and dry runs. */
+/* Real and dry runs share these three. */
 void run_reconcile(void *ctx);
-void run_place_input(struct eval_run *r); /* r->in out of r->todo */
 /* Both wait for the turn of the run's namespace, and call `done` on the loop. They skip the work
  * and set -ECANCELED if the leadership has ended or nobody waits for the result by then. */
 void run_on_worker(struct eval_run *r, void (*work)(void *ctx), void (*done)(void *ctx));

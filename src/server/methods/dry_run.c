@@ -35,8 +35,8 @@ static void compare_and_reconcile(void *ctx)
 
 static int add_created_evals(struct eval_run *r, struct objs *ret)
 {
-    for (size_t i = 0; i < r->todo->n_followups; i++)
-        if (objs_add(r->arena, ret, r->todo->followups[i]) < 0)
+    OBJS_FOR (struct evaluation, e, r->todo->followups)
+        if (objs_add(r->arena, ret, e) < 0)
             return -ENOMEM;
     if (!run_waits_for_room(r->placed))
         return 0;
@@ -86,8 +86,6 @@ static void after_reconcile(void *ctx)
         finish_dry_run(r);
         return;
     }
-    run_place_input(r);
-    r->in.dry_run = true;
     run_on_placer(r, finish_dry_run);
 }
 

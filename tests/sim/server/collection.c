@@ -78,7 +78,7 @@ static void describe_result(const struct reconcile_result *r, struct buf *out)
     for (size_t i = 0; i < n; i++)
         buf_printf(out, "stop %.8s; ", UUID_Z(&stops[i]));
     free(stops);
-    buf_printf(out, "%zu in place, %zu delayed%s%s", r->n_inplace, r->n_marks,
+    buf_printf(out, "%zu in place, %zu delayed%s%s", r->inplace.n + r->resizes.n, r->marks.n,
                r->begun ? ", a new deployment" : "", r->deployed ? ", deployed" : "");
 }
 

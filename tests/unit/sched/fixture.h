@@ -18,6 +18,11 @@ struct node *fx_node(struct arena *a, unsigned n);
 struct allocation *fx_alloc(struct arena *a, struct job *j, unsigned n, int64_t index);
 void fx_failed(struct arena *a, struct allocation *x, nsec_t at);
 
+static inline const struct evaluation *fx_followup(const struct reconcile_result *r, size_t i)
+{
+    return r->followups.items[i];
+}
+
 /* A state that the code under test reads. It begins as zeros, and is empty then. */
 struct fx_state {
     struct state *st;

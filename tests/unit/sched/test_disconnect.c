@@ -20,14 +20,14 @@ static void what_may_return_is_replaced_but_not_given_up(void **state)
     lose_touch(&w, 1, NSEC_MIN, 10 * NSEC_SEC);
     run(&w);
     assert_int_equal(w.r->n_stop, 0);
-    assert_int_equal(w.r->n_unknown, 1);
-    assert_ptr_equal(w.r->unknown[0], nth(&w, 1));
+    assert_int_equal(w.r->unknown.n, 1);
+    assert_ptr_equal(w.r->unknown.items[0], nth(&w, 1));
     assert_int_equal(w.r->n_place, 1);
     assert_string_equal(w.r->place[0].name, "web.g[1]");
     assert_ptr_equal(w.r->place[0].previous, nth(&w, 1));
     assert_null(w.r->place[0].stop_reason);
-    assert_int_equal(w.r->n_followups, 1);
-    assert_int_equal(w.r->followups[0]->wait_until, NOW + 50 * NSEC_SEC);
+    assert_int_equal(w.r->followups.n, 1);
+    assert_int_equal(fx_followup(w.r, 0)->wait_until, NOW + 50 * NSEC_SEC);
 
     /* Once the allocation is replaced, nothing happens until its disconnect timeout expires. */
     nth(&w, 1)->client_status = ALLOC_UNKNOWN;
@@ -36,14 +36,14 @@ static void what_may_return_is_replaced_but_not_given_up(void **state)
     nth(&w, 1)->next_allocation = fresh->id;
     w.planned = NOW + 50 * NSEC_SEC;
     run(&w);
-    assert_int_equal(w.r->n_stop + w.r->n_place + w.r->n_unknown + w.r->n_followups, 0);
+    assert_int_equal(w.r->n_stop + w.r->n_place + w.r->unknown.n + w.r->followups.n, 0);
 
     /* The node reconnected for a moment, so its timeout starts again. */
     w.nodes[1]->status_updated_at += 5;
     run(&w);
     assert_int_equal(w.r->n_stop + w.r->n_place, 0);
-    assert_int_equal(w.r->n_followups, 1);
-    assert_int_equal(w.r->followups[0]->wait_until, NOW + 55 * NSEC_SEC);
+    assert_int_equal(w.r->followups.n, 1);
+    assert_int_equal(fx_followup(w.r, 0)->wait_until, NOW + 55 * NSEC_SEC);
     w.nodes[1]->status_updated_at -= 55;
     run(&w);
     assert_int_equal(w.r->n_place, 0);
@@ -65,7 +65,7 @@ static void an_allocation_that_never_started_is_lost_with_its_node(void **state)
     /* It may have started unseen, so a group that must not run twice waits for it. */
     d->replace = 0;
     run(&w);
-    assert_int_equal(w.r->n_unknown, 1);
+    assert_int_equal(w.r->unknown.n, 1);
     assert_int_equal(w.r->n_stop + w.r->n_place, 0);
 
     /* An allocation is also pending between two restarts of its task. */
@@ -74,7 +74,7 @@ static void an_allocation_that_never_started_is_lost_with_its_node(void **state)
     omap_set(w.a, &x->task_states, "t", t);
     d->replace = 1;
     run(&w);
-    assert_int_equal(w.r->n_unknown, 1);
+    assert_int_equal(w.r->unknown.n, 1);
     assert_int_equal(w.r->n_stop, 0);
 }
 
@@ -84,12 +84,12 @@ static void what_is_not_to_be_replaced_keeps_its_place(void **state)
     fill(&w, 3);
     lose_touch(&w, 1, 0, NSEC_HOUR)->replace = 0;
     run(&w);
-    assert_int_equal(w.r->n_unknown, 1);
-    assert_int_equal(w.r->n_stop + w.r->n_place + w.r->n_followups, 0);
+    assert_int_equal(w.r->unknown.n, 1);
+    assert_int_equal(w.r->n_stop + w.r->n_place + w.r->followups.n, 0);
     fx_group(w.job)->disconnect = NULL;
     fx_group(w.job)->prevent_reschedule_on_lost = true; /* the setting's former name */
     run(&w);
-    assert_int_equal(w.r->n_unknown, 1);
+    assert_int_equal(w.r->unknown.n, 1);
     assert_int_equal(w.r->n_stop + w.r->n_place, 0);
 }
 
@@ -114,7 +114,7 @@ static void what_ends_by_itself_is_replaced_after_that(void **state)
     ((struct task *)fx_group(w.job)->tasks.items[0])->kill_timeout = 5 * NSEC_SEC;
     run(&w);
     assert_int_equal(w.r->n_place + w.r->n_stop, 0);
-    assert_int_equal(w.r->followups[0]->wait_until, NOW + 65 * NSEC_SEC);
+    assert_int_equal(fx_followup(w.r, 0)->wait_until, NOW + 65 * NSEC_SEC);
     w.nodes[0]->status_updated_at -= 65;
     expect(run(&w), (struct desired_updates){.place = 1, .stop = 1});
 }
@@ -196,7 +196,7 @@ static void work_done_on_a_node_that_was_away_is_not_done_again(void **state)
 
     fx_failed(w.a, fresh, NOW - NSEC_HOUR);
     run(&w);
-    assert_int_equal(w.r->n_place + w.r->n_stop + w.r->n_followups, 0);
+    assert_int_equal(w.r->n_place + w.r->n_stop + w.r->followups.n, 0);
 
     /* Conversely, the replacement has completed and the original is back. */
     fresh->client_status = ALLOC_COMPLETE;
@@ -217,7 +217,7 @@ static void who_failed_beside_one_that_has_done_the_work_is_not_tried_again(void
     fx_failed(w.a, failed, NOW - NSEC_HOUR);
     done->client_status = ALLOC_COMPLETE;
     run(&w);
-    assert_int_equal(w.r->n_place + w.r->n_stop + w.r->n_followups, 0);
+    assert_int_equal(w.r->n_place + w.r->n_stop + w.r->followups.n, 0);
 }
 
 int main(void)

@@ -19,7 +19,7 @@ static void a_settled_job_is_left_alone(void **state)
     WORLD(w, JOB_SERVICE, 4);
     fill(&w, 4);
     expect(run(&w), (struct desired_updates){.ignore = 4});
-    assert_int_equal(w.r->n_place + w.r->n_stop + w.r->n_inplace, 0);
+    assert_int_equal(w.r->n_place + w.r->n_stop + w.r->inplace.n, 0);
 }
 
 static void scaling_up_fills_the_holes_first(void **state)
@@ -352,8 +352,8 @@ static void whoever_lives_against_a_distinct_constraint_is_replaced(void **state
         if (!stay)
             continue;
         /* The next look, with the others still there: the same ones have to go. */
-        for (size_t k = 0; k < w.r->n_inplace; k++) {
-            struct allocation *x = (struct allocation *)w.r->inplace[k];
+        for (size_t k = 0; k < w.r->inplace.n; k++) {
+            struct allocation *x = (struct allocation *)w.r->inplace.items[k];
             x->job = w.job;
             x->job_version = w.job->version;
         }
@@ -533,11 +533,11 @@ static void a_fresh_failure_waits_in_a_follow_up_evaluation(void **state)
     fx_failed(w.a, nth(&w, 1), NOW - 3 * NSEC_SEC);
     fx_failed(w.a, nth(&w, 2), NOW - 20 * NSEC_SEC);
     expect(run(&w), (struct desired_updates){.ignore = 3});
-    assert_int_equal(w.r->n_followups, 2); /* two within five seconds share one */
-    assert_int_equal(w.r->followups[0]->wait_until, NOW + 10 * NSEC_SEC);
-    assert_int_equal(w.r->followups[1]->wait_until, NOW + 27 * NSEC_SEC);
-    assert_int_equal(w.r->n_marks, 3);
-    assert_string_equal(w.r->followups[0]->triggered_by, TRIGGER_ALLOC_FAILURE);
+    assert_int_equal(w.r->followups.n, 2); /* two within five seconds share one */
+    assert_int_equal(fx_followup(w.r, 0)->wait_until, NOW + 10 * NSEC_SEC);
+    assert_int_equal(fx_followup(w.r, 1)->wait_until, NOW + 27 * NSEC_SEC);
+    assert_int_equal(w.r->marks.n, 3);
+    assert_string_equal(fx_followup(w.r, 0)->triggered_by, TRIGGER_ALLOC_FAILURE);
 }
 
 static void the_follow_up_evaluation_reschedules_whatever_the_clock_says(void **state)
@@ -549,7 +549,7 @@ static void the_follow_up_evaluation_reschedules_whatever_the_clock_says(void **
     expect(run(&w), (struct desired_updates){.place = 1, .stop = 1});
     x->followup_eval_id = w.open = fx_id(9, 77); /* somebody else's: wait */
     expect(run(&w), (struct desired_updates){.ignore = 1});
-    assert_int_equal(w.r->n_followups, 0);
+    assert_int_equal(w.r->followups.n, 0);
 }
 
 static void a_failure_whose_follow_up_found_no_room_gets_another(void **state)
@@ -559,8 +559,8 @@ static void a_failure_whose_follow_up_found_no_room_gets_another(void **state)
     fx_failed(w.a, x, NOW);
     x->followup_eval_id = fx_id(9, 77);
     expect(run(&w), (struct desired_updates){.ignore = 1});
-    assert_int_equal(w.r->n_followups, 1);
-    assert_int_equal(w.r->n_marks, 1);
+    assert_int_equal(w.r->followups.n, 1);
+    assert_int_equal(w.r->marks.n, 1);
 }
 
 static void attempts_run_out(void **state)
@@ -682,7 +682,7 @@ static void harmless_changes_update_in_place(void **state)
     w.job = fx_next(w.a, w.job);
     w.job->priority = 70;
     expect(run(&w), (struct desired_updates){.in_place = 2});
-    assert_int_equal(w.r->n_inplace, 2);
+    assert_int_equal(w.r->inplace.n, 2);
 }
 
 static void task_changes_are_destructive(void **state)

@@ -230,7 +230,7 @@ static void an_update_goes_everywhere_at_once_unless_it_is_told_to_roll(void **s
     next_version(&w, "nobody");
     expect(run(&w), (struct desired_updates){.destructive = 4});
     assert_int_equal(w.r->n_place, 4);
-    assert_int_equal(w.r->n_followups, 0);
+    assert_int_equal(w.r->followups.n, 0);
     assert_true(placed_on(&w, 2));
 
     struct update_strategy u = {.max_parallel = 1, .stagger = 30 * NSEC_SEC};
@@ -238,9 +238,9 @@ static void an_update_goes_everywhere_at_once_unless_it_is_told_to_roll(void **s
     expect(run(&w), (struct desired_updates){.destructive = 1, .ignore = 3});
     assert_int_equal(w.r->n_place, 1);
     assert_int_equal(w.r->groups[0].rolling_left, 3);
-    assert_int_equal(w.r->n_followups, 1);
-    assert_string_equal(w.r->followups[0]->triggered_by, TRIGGER_ROLLING_UPDATE);
-    assert_int_equal(w.r->followups[0]->wait_until, NOW + 30 * NSEC_SEC);
+    assert_int_equal(w.r->followups.n, 1);
+    assert_string_equal(fx_followup(w.r, 0)->triggered_by, TRIGGER_ROLLING_UPDATE);
+    assert_int_equal(fx_followup(w.r, 0)->wait_until, NOW + 30 * NSEC_SEC);
 
     /* A new one that fails holds up the others. */
     nth(&w, 0)->desired_status = ALLOC_STOP;
