@@ -100,12 +100,12 @@ static struct server_figures published_figures(struct server *s)
 static void loop_figures(struct server *s, const struct out *o)
 {
     const struct server_figures f = published_figures(s);
-    gauge(o, "nomad.nomad.broker.total_ready", (double)f.scheduling.ready);
-    gauge(o, "nomad.nomad.broker.total_waiting", (double)f.scheduling.waiting);
-    gauge(o, "nomad.nomad.broker.total_unacked", (double)f.scheduling.outstanding);
-    gauge(o, "nomad.nomad.broker.total_pending", (double)f.scheduling.behind_job);
+    gauge(o, "nomad.nomad.broker.total_ready", (double)f.scheduling.broker.ready);
+    gauge(o, "nomad.nomad.broker.total_waiting", (double)f.scheduling.broker.waiting);
+    gauge(o, "nomad.nomad.broker.total_unacked", (double)f.scheduling.broker.outstanding);
+    gauge(o, "nomad.nomad.broker.total_pending", (double)f.scheduling.broker.behind_job);
     /* This is the name of total_pending before Nomad 1.5. */
-    gauge(o, "nomad.nomad.broker.total_blocked", (double)f.scheduling.behind_job);
+    gauge(o, "nomad.nomad.broker.total_blocked", (double)f.scheduling.broker.behind_job);
     gauge(o, "nomad.nomad.plan.queue_depth", (double)f.scheduling.plans_queued);
     gauge(o, "nomad.nomad.blocked_evals.total_blocked", (double)f.scheduling.blocked);
     gauge(o, "nomad.nomad.plan.placements", (double)f.scheduling.placements);

@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "base/list.h"
-#include "base/vec.h"
 #include "model/lists.h"
 
 enum { WINDOW_MAX = 64 };
@@ -271,18 +270,18 @@ static int by_priority_descending(const void *pa, const void *pb)
     return COMPARE(b->priority, a->priority) ?: uuid_cmp(&a->id, &b->id);
 }
 
-static void wake_queue(struct blocked *b, struct queue *q,
-                       void (*cb)(void *ctx, const struct uuid *id), void *ctx)
+static int wake_queue(struct blocked *b, struct queue *q, eval_ids *out)
 {
     for (struct list *l = q->items.next; q->n_asleep && q->n_awake < q->window; l = l->next) {
         struct item *it = list_item(l, struct item, link);
-        if (!it->is_awake)
-            cb(ctx, &it->id);
+        if (!it->is_awake && vec_push(out, it->id) < 0)
+            return -ENOMEM;
         mark_awake(b, it);
     }
+    return 0;
 }
 
-void blocked_wake(struct blocked *b, void (*cb)(void *ctx, const struct uuid *id), void *ctx)
+int blocked_wake(struct blocked *b, eval_ids *out)
 {
     struct queue **due = b->sorted.items;
     size_t n = 0;
@@ -302,9 +301,10 @@ void blocked_wake(struct blocked *b, void (*cb)(void *ctx, const struct uuid *id
         struct queue *q = due[i];
         if (i && q->attempt->priority != due[i - 1]->attempt->priority)
             of_higher_priority = so_far;
-        if (of_higher_priority >= q->due_index)
-            wake_queue(b, q, cb, ctx);
+        if (of_higher_priority >= q->due_index && wake_queue(b, q, out) < 0)
+            return -ENOMEM;
         if (q->n_asleep)
             so_far = MIN(so_far, q->attempt->snapshot_index);
     }
+    return 0;
 }

@@ -7,10 +7,12 @@
  * which wakes only its head. Each woken evaluation that is not blocked again wakes two more, and
  * the first one that is blocked again puts the queue back to sleep. */
 #pragma once
+#include "base/vec.h"
 #include "model/eval.h"
 #include "server/controllers/shape.h"
 
 struct blocked;
+typedef VEC(struct uuid) eval_ids;
 
 /* The last log indexes at which capacity appeared on any node, and in any quota. */
 struct capacity_indexes {
@@ -39,10 +41,10 @@ void blocked_unblock(struct blocked *b, const char *computed_class, uint64_t ind
  * namespace that wait for a quota. */
 void blocked_unblock_quota(struct blocked *b, const char *quota, const char *ns, uint64_t index);
 
-/* Calls `cb` for each evaluation that should become pending. Call this after every change, and add
- * the evaluations again if making them pending fails. A queue waits until the queues of higher
- * priority have tried the same capacity. */
-void blocked_wake(struct blocked *b, void (*cb)(void *ctx, const struct uuid *id), void *ctx);
+/* Lists the evaluations that should become pending. Call this after every change, and add the
+ * evaluations again if it returns -ENOMEM or making them pending fails. A queue waits until the
+ * queues of higher priority have tried the same capacity. */
+int blocked_wake(struct blocked *b, eval_ids *out);
 
 /* Counts the evaluations that have not been woken. */
 size_t blocked_count(const struct blocked *b);

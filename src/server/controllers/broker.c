@@ -295,15 +295,13 @@ static struct item *best_ready(const struct broker *b)
     return best;
 }
 
-bool broker_next(struct broker *b, nsec_t now, struct uuid *ret_id, int *ret_attempt)
+bool broker_next(struct broker *b, nsec_t now, struct uuid *ret_id)
 {
     promote(b, now);
     for (struct item *it; (it = best_ready(b));) {
         struct item *busy = map_get(&b->busy_job, it->job_key);
-        if (!busy) {
-            *ret_attempt = it->attempts + 1;
+        if (!busy)
             return hand_out(b, it, ret_id);
-        }
         take_out(it);
         add_behind(b, busy, it);
     }
@@ -349,19 +347,16 @@ void broker_ack(struct broker *b, const struct uuid *eval_id)
     }
 }
 
-int broker_nack(struct broker *b, const struct uuid *eval_id, nsec_t now)
+void broker_nack(struct broker *b, const struct uuid *eval_id, nsec_t now)
 {
     struct item *it = map_get(&b->by_id, uuid_key(eval_id));
-    if (!it || !it->outstanding)
-        return 0;
-    if (it->removed) {
+    if (it && it->removed) {
         forget(b, it);
-        return 0;
+    } else if (it && it->outstanding) {
+        release_job(b, it);
+        it->due = now + (it->attempts <= 1 ? NSEC_SEC : 20 * NSEC_SEC);
+        put(b, it);
     }
-    release_job(b, it);
-    it->due = now + (it->attempts <= 1 ? NSEC_SEC : 20 * NSEC_SEC);
-    put(b, it);
-    return it->attempts;
 }
 
 nsec_t broker_wake_time(const struct broker *b)
@@ -375,11 +370,11 @@ nsec_t broker_wake_time(const struct broker *b)
     return at;
 }
 
-void broker_stats(const struct broker *b, struct broker_stats *ret)
+struct broker_stats broker_stats(const struct broker *b)
 {
-    *ret =
-        (struct broker_stats){.ready = b->by_id.n - b->later.items.n - b->busy_job.n - b->n_behind,
-                              .waiting = b->later.items.n,
-                              .outstanding = b->busy_job.n,
-                              .behind_job = b->n_behind};
+    return (struct broker_stats){.ready =
+                                     b->by_id.n - b->later.items.n - b->busy_job.n - b->n_behind,
+                                 .waiting = b->later.items.n,
+                                 .outstanding = b->busy_job.n,
+                                 .behind_job = b->n_behind};
 }

@@ -17,16 +17,15 @@ int broker_enqueue(struct broker *b, const struct evaluation *e, nsec_t now);
 void broker_remove(struct broker *b, const struct uuid *eval_id);
 /* Makes a delayed evaluation due now. This does not shorten the pause after a nack. */
 void broker_end_delay(struct broker *b, const struct uuid *eval_id);
-/* The next one to work on, now outstanding; false: nothing is due. ret_attempt counts from 1. */
-bool broker_next(struct broker *b, nsec_t now, struct uuid *ret_id, int *ret_attempt);
+/* The next one to work on, now outstanding; false: nothing is due. */
+bool broker_next(struct broker *b, nsec_t now, struct uuid *ret_id);
 /* For a caller whose regular runs are all busy. A namespace that has had evaluations ready for a
  * second and has none outstanding gets its best one, whatever the priorities of other namespaces.
  * Such namespaces take turns, and at most two of their evaluations are outstanding. */
 bool broker_next_overdue(struct broker *b, nsec_t now, struct uuid *ret_id);
 size_t broker_count_overdue(const struct broker *b); /* It counts the outstanding ones. */
 void broker_ack(struct broker *b, const struct uuid *eval_id);
-/* Returns the number of tries so far. */
-int broker_nack(struct broker *b, const struct uuid *eval_id, nsec_t now);
+void broker_nack(struct broker *b, const struct uuid *eval_id, nsec_t now);
 /* When either function may have something again; INT64_MAX: only after a change. */
 nsec_t broker_wake_time(const struct broker *b);
 
@@ -34,4 +33,4 @@ nsec_t broker_wake_time(const struct broker *b);
 struct broker_stats {
     size_t ready, waiting, outstanding, behind_job;
 };
-void broker_stats(const struct broker *b, struct broker_stats *ret);
+struct broker_stats broker_stats(const struct broker *b);

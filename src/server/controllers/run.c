@@ -270,13 +270,18 @@ static void propose_plan(struct eval_run *r)
         finished(r, true);
 }
 
-static void after_place(void *ctx)
+/* Continues after the reconciler or the placer has had its turn. */
+static void after_turn(void *ctx)
 {
     struct eval_run *r = ctx;
     if (!run_is_current(r) || r->code == -ENOMEM) {
         finished(r, true);
     } else if (r->code < 0) {
         give_up(r, r->err.text, false);
+    } else if (!r->placed) {
+        if (r->job && job_wait_prevents_placement(state_job_wait(r->snap, r->job)))
+            r->todo->n_place = 0; /* The end of the wait creates another evaluation. */
+        go_on(r);
     } else if (r->placed->is_late) {
         release_claims(r);
         restart(r);
@@ -290,23 +295,9 @@ static void after_place(void *ctx)
 static void go_on(struct eval_run *r)
 {
     if ((r->todo->n_place || r->todo->resizes.n) && !run_stops_first(r))
-        run_on_placer(r, after_place);
+        run_on_placer(r, after_turn);
     else
         propose_plan(r);
-}
-
-static void after_reconcile(void *ctx)
-{
-    struct eval_run *r = ctx;
-    if (!run_is_current(r) || r->code == -ENOMEM) {
-        finished(r, true);
-    } else if (r->code < 0) {
-        give_up(r, r->err.text, false);
-    } else {
-        if (r->job && job_wait_prevents_placement(state_job_wait(r->snap, r->job)))
-            r->todo->n_place = 0; /* The end of the wait creates another evaluation. */
-        go_on(r);
-    }
 }
 
 /* From a fresh snapshot, keeping the evaluation's place in the broker. */
@@ -355,5 +346,5 @@ void run_start(struct scheduling *s, const struct uuid *eval_id, int attempt)
         give_up(r, "the job's namespace does not exist", false);
         return;
     }
-    run_on_worker(r, run_reconcile, after_reconcile);
+    run_on_worker(r, run_reconcile, after_turn);
 }

@@ -62,8 +62,7 @@ static bool take_next(struct scheduling *s, struct uuid *ret)
 {
     struct broker *b = s->lead->broker;
     const nsec_t now = s->env->now(s->env);
-    int attempt;
-    return s->n_runs < RUNS_MAX + broker_count_overdue(b) ? broker_next(b, now, ret, &attempt)
+    return s->n_runs < RUNS_MAX + broker_count_overdue(b) ? broker_next(b, now, ret)
                                                           : broker_next_overdue(b, now, ret);
 }
 
@@ -100,8 +99,8 @@ struct placer *scheduling_placer(struct scheduling *s)
 void scheduling_room_again(struct scheduling *s)
 {
     cleanup_snap struct snap *snap = state_pin(s->st);
-    s->lead->capacity_index = MAX(s->lead->capacity_index, snap_index(snap) + 1);
-    s->lead->quota_index = MAX(s->lead->quota_index, snap_index(snap) + 1);
+    s->lead->latest.nodes = MAX(s->lead->latest.nodes, snap_index(snap) + 1);
+    s->lead->latest.quotas = MAX(s->lead->latest.quotas, snap_index(snap) + 1);
     rescan_later(s);
 }
 
@@ -132,21 +131,14 @@ static void set_status(struct scheduling *s, const struct snap *snap, const stru
 
 /* --- what a commit means for the queues --- */
 
-static void add_woken(void *ctx, const struct uuid *id)
-{
-    struct lead *l = ctx;
-    if (vec_push(&l->woken, *id) < 0)
-        rescan_later(l->owner);
-}
-
 static void wake_blocked(struct scheduling *s, const struct snap *snap)
 {
     const size_t most = 256; /* The size of a log entry is limited. */
-    struct lead *l = s->lead;
-    blocked_wake(l->blocked, add_woken, l);
-    for (size_t i = 0; i < l->woken.n; i += most)
-        set_status(s, snap, l->woken.items + i, MIN(l->woken.n - i, most), EVAL_PENDING, "");
-    vec_free(&l->woken);
+    cleanup_vec eval_ids woken = {0};
+    if (blocked_wake(s->lead->blocked, &woken) < 0)
+        rescan_later(s);
+    for (size_t i = 0; i < woken.n; i += most)
+        set_status(s, snap, woken.items + i, MIN(woken.n - i, most), EVAL_PENDING, "");
 }
 
 static void forget_eval(struct lead *l, const struct evaluation *e)
@@ -165,9 +157,8 @@ static void take_eval(struct scheduling *s, const struct evaluation *e, const st
             log_error("scheduler", "no memory to queue evaluation %s", UUID_Z(&e->id));
     } else if (e->status == EVAL_BLOCKED) {
         const struct shape shape = shape_of(snap, e);
-        const struct capacity_indexes latest = {l->capacity_index, l->quota_index};
         broker_remove(l->broker, &e->id);
-        if (blocked_add(l->blocked, e, &shape, latest, &dup) < 0)
+        if (blocked_add(l->blocked, e, &shape, l->latest, &dup) < 0)
             log_error("scheduler", "no memory to queue evaluation %s", UUID_Z(&e->id));
         else if (!uuid_is_zero(&dup))
             set_status(s, snap, &dup, 1, EVAL_CANCELED,
@@ -288,27 +279,18 @@ static void look_at_quotas(struct lead *l, const struct store_change *c, uint64_
         if (streq(was ? was->quota : NULL, is->quota))
             return;
         blocked_unblock_quota(l->blocked, NULL, is->name, index);
-        l->capacity_index = index; /* who waited for a quota may wait for none now */
+        l->latest.nodes = index; /* who waited for a quota may wait for none now */
     } else {
         return;
     }
-    l->quota_index = index;
-}
-
-static bool affects_broker(const struct store_changes *c)
-{
-    for (size_t i = 0; i < c->n; i++) {
-        const unsigned table = c->items[i].table;
-        if (table == TABLE_EVALS || table == TABLE_JOB_STATS || table == TABLE_SCHEDULER_CONFIG)
-            return true;
-    }
-    return false;
+    l->latest.quotas = index;
 }
 
 static void on_changes(struct store_listener *l, const struct store_changes *c)
 {
     struct scheduling *s = container_of(l, struct scheduling, listener);
     const char *done = NULL;
+    bool affects_broker = false;
     if (!s->lead || c->cause == STATE_RESTORED)
         return;
     feed_changes(s, c);
@@ -319,11 +301,13 @@ static void on_changes(struct store_listener *l, const struct store_changes *c)
         if (!computed_class || (done && streq(done, computed_class)))
             continue;
         done = computed_class;
-        s->lead->capacity_index = c->index;
+        s->lead->latest.nodes = c->index;
         blocked_unblock(s->lead->blocked, computed_class, c->index);
     }
     for (size_t i = 0; i < c->n; i++) {
         const struct store_change *x = &c->items[i];
+        affects_broker |= x->table == TABLE_EVALS || x->table == TABLE_JOB_STATS ||
+                          x->table == TABLE_SCHEDULER_CONFIG;
         if (x->table == TABLE_EVALS && x->now)
             take_eval(s, state_data(x->now), c->snap);
         else if (x->table == TABLE_EVALS && x->old)
@@ -334,7 +318,7 @@ static void on_changes(struct store_listener *l, const struct store_changes *c)
             delayed_evals_end_obsolete(s->lead->broker, c->snap, state_data(c->items[i].now),
                                        c->index);
     wake_blocked(s, c->snap);
-    if (affects_broker(c))
+    if (affects_broker)
         scheduling_pump_soon(s);
 }
 
@@ -404,7 +388,7 @@ void scheduling_start(struct scheduling *s)
     s->lead_serial++;
     /* Whoever led before may have died before it said that there is room, or before it sent a plan
      * whose room nobody else could have. All that waits is tried once. */
-    l->capacity_index = l->quota_index = snap_index(snap);
+    l->latest.nodes = l->latest.quotas = snap_index(snap);
     s->lead = l;
     s->paused = state_scheduler_config(snap)->pause_eval_broker;
     feed_changes(s, NULL);
@@ -436,14 +420,9 @@ void scheduling_free(struct scheduling *s, void (*freed_cb)(void *), void *ctx)
 
 void scheduling_stats(struct scheduling *s, struct scheduling_stats *ret)
 {
-    struct broker_stats b = {0};
     *ret = s->stats;
     if (!s->lead)
         return;
-    broker_stats(s->lead->broker, &b);
+    ret->broker = broker_stats(s->lead->broker);
     ret->blocked = blocked_count(s->lead->blocked);
-    ret->ready = b.ready;
-    ret->waiting = b.waiting;
-    ret->outstanding = b.outstanding;
-    ret->behind_job = b.behind_job;
 }

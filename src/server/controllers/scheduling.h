@@ -4,6 +4,7 @@
  * the state's change sets; everything it holds is rebuilt from the state on every leadership. */
 #pragma once
 #include "base/budget.h"
+#include "server/controllers/broker.h"
 #include "server/controllers/env.h"
 
 struct scheduling;
@@ -43,7 +44,8 @@ void scheduling_dry_run_work(struct scheduling *s, struct arena *a, int (*work)(
 
 struct scheduling_stats {
     uint64_t evals_done, placements, dropped, no_room;
-    size_t blocked, ready, waiting, outstanding, behind_job;
+    size_t blocked;
+    struct broker_stats broker;
     size_t plans_queued; /* So many plans wait to be committed and applied. */
 };
 void scheduling_stats(struct scheduling *s, struct scheduling_stats *ret);

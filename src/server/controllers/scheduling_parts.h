@@ -24,9 +24,7 @@ struct lead {
     struct snap *snap;     /* It is the last state that feed.c has sent to the ledger. */
     struct broker *broker;
     struct blocked *blocked;
-    VEC(struct uuid) woken;  /* These blocked evaluations are about to become pending. */
-    uint64_t capacity_index; /* last log index at which room appeared anywhere */
-    uint64_t quota_index;    /* likewise in any quota */
+    struct capacity_indexes latest;
 };
 
 struct scheduling {

@@ -116,8 +116,8 @@ int server_info(struct server *s, struct arena *a, struct val *ret)
     pair(&nomad, "leader_addr", "%s", nonull(cluster_leader(s)));
     pair(&nomad, "bootstrap", s->o->bootstrap_expect == 1 ? "true" : "false");
     pair(&nomad, "known_regions", "%zu", regions.n);
-    pair(&nomad, "evaluations_ready", "%zu", ss.ready);
-    pair(&nomad, "evaluations_waiting", "%zu", ss.waiting);
+    pair(&nomad, "evaluations_ready", "%zu", ss.broker.ready);
+    pair(&nomad, "evaluations_waiting", "%zu", ss.broker.waiting);
     pair(&nomad, "evaluations_blocked", "%zu", ss.blocked);
     pair(&nomad, "evaluations_done", "%llu", U(ss.evals_done));
     pair(&nomad, "placements", "%llu", U(ss.placements));

@@ -426,9 +426,10 @@ static void rest_evals(struct world *w, const struct snap *snap)
                        UUID_Z(&e->id), e->job_id);
     }
     scheduling_stats(world_server()->scheduling, &s);
-    if (s.blocked != blocked || s.ready || s.waiting != trying || s.outstanding)
+    if (s.blocked != blocked || s.broker.ready || s.broker.waiting != trying ||
+        s.broker.outstanding)
         world_fail(w, "at rest: %zu blocked, %zu known to be; %zu ready, %zu waiting, %zu at work",
-                   blocked, s.blocked, s.ready, s.waiting, s.outstanding);
+                   blocked, s.blocked, s.broker.ready, s.broker.waiting, s.broker.outstanding);
 }
 
 static void rest_allocs(struct world *w, const struct snap *snap)

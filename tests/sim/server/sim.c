@@ -72,7 +72,7 @@ static bool is_at_work(const struct world *w)
     state_unpin(snap);
     scheduling_stats(world_server()->scheduling, &s);
     /* An evaluation that has been woken stays blocked until its entry is applied. */
-    return busy || s.ready || s.outstanding || s.blocked < blocked;
+    return busy || s.broker.ready || s.broker.outstanding || s.blocked < blocked;
 }
 
 static bool has_due_evaluation(const struct world *w)

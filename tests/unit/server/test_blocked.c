@@ -30,16 +30,14 @@ static void add(struct blocked *b, const struct evaluation *e)
     assert_true(uuid_is_zero(&dup));
 }
 
-static void note_cb(void *ctx, const struct uuid *id)
-{
-    *(unsigned *)ctx = *(unsigned *)ctx * 10 + id->b[2];
-}
-
 /* Returns the numbers of the evaluations that are woken, as the digits of one number. */
 static unsigned woken(struct blocked *b)
 {
     unsigned digits = 0;
-    blocked_wake(b, note_cb, &digits);
+    cleanup_vec eval_ids ids = {0};
+    assert_int_equal(blocked_wake(b, &ids), 0);
+    for (size_t i = 0; i < ids.n; i++)
+        digits = digits * 10 + ids.items[i].b[2];
     return digits;
 }
 

@@ -22,8 +22,7 @@ static void put(struct broker *b, const struct evaluation *e)
 static void expect_next(struct broker *b, nsec_t now, unsigned n)
 {
     struct uuid id = {{0}}, want = fx_id('e', n);
-    int attempt;
-    assert_int_equal(broker_next(b, now, &id, &attempt), n != 0);
+    assert_int_equal(broker_next(b, now, &id), n != 0);
     if (n)
         assert_memory_equal(&id, &want, sizeof(id));
 }
@@ -56,7 +55,7 @@ static void a_job_is_worked_on_once_at_a_time(void **state)
     expect_next(b, NOW, 3);
     expect_next(b, NOW, 4); /* a job of the same name elsewhere */
     expect_next(b, NOW, 0);
-    broker_stats(b, &s);
+    s = broker_stats(b);
     assert_int_equal(s.behind_job, 1);
     assert_int_equal(s.outstanding, 3);
     broker_ack(b, &all[0].id);
@@ -76,7 +75,7 @@ static void delayed_evaluations_come_when_their_time_does(void **state)
     put(b, &pause);
     assert_int_equal(broker_wake_time(b), NOW + 5 * NSEC_SEC);
     put(b, &at_once);
-    broker_stats(b, &s);
+    s = broker_stats(b);
     assert_int_equal(s.waiting, 2);
     assert_int_equal(s.ready, 1);
     expect_next(b, NOW, 3);
@@ -92,17 +91,14 @@ static void a_nacked_evaluation_comes_back_after_a_pause(void **state)
 {
     struct broker *b = broker_new();
     struct evaluation e = eval(1, "a", 50, 1);
-    struct uuid id;
-    int attempt;
     put(b, &e);
     expect_next(b, NOW, 1);
-    assert_int_equal(broker_nack(b, &e.id, NOW), 1);
+    broker_nack(b, &e.id, NOW);
     expect_next(b, NOW, 0);
     assert_int_equal(broker_wake_time(b), NOW + NSEC_SEC);
-    assert_true(broker_next(b, NOW + NSEC_SEC, &id, &attempt));
-    assert_int_equal(attempt, 2);
-    assert_int_equal(broker_nack(b, &e.id, NOW), 2);
-    assert_int_equal(broker_nack(b, &e.id, NOW), 0); /* it is nobody's */
+    expect_next(b, NOW + NSEC_SEC, 1);
+    broker_nack(b, &e.id, NOW);
+    broker_nack(b, &e.id, NOW); /* it is nobody's */
     expect_next(b, NOW + 19 * NSEC_SEC, 0);
     expect_next(b, NOW + 20 * NSEC_SEC, 1);
     broker_free(b);
@@ -121,7 +117,7 @@ static void a_removed_evaluation_keeps_its_job_busy_until_its_run_ends(void **st
     broker_ack(b, &first.id);
     expect_next(b, NOW, 2);
     broker_remove(b, &second.id);
-    assert_int_equal(broker_nack(b, &second.id, NOW), 0);
+    broker_nack(b, &second.id, NOW);
     expect_next(b, NOW + NSEC_MIN, 0);
     broker_free(b);
 }
@@ -154,6 +150,7 @@ struct known {
     char job[16];
     nsec_t due;
     bool there, outstanding;
+    int nacks;
 };
 
 static bool is_free(const struct known *all, const struct known *k, nsec_t now)
@@ -188,7 +185,8 @@ static void one_event(struct broker *b, struct known *all, uint64_t dice, nsec_t
         broker_ack(b, &k->e.id);
         k->there = k->outstanding = false;
     } else if (k->outstanding) {
-        k->due = now + (broker_nack(b, &k->e.id, now) <= 1 ? NSEC_SEC : 20 * NSEC_SEC);
+        broker_nack(b, &k->e.id, now);
+        k->due = now + (++k->nacks == 1 ? NSEC_SEC : 20 * NSEC_SEC);
         k->outstanding = false;
     } else if (k->there && dice % 8 == 7) {
         broker_remove(b, &k->e.id);
@@ -197,6 +195,7 @@ static void one_event(struct broker *b, struct known *all, uint64_t dice, nsec_t
         k->due = k->e.wait_until = dice % 3 ? 0 : now + NSEC_SEC;
         put(b, &k->e);
         k->there = true;
+        k->nacks = 0;
     }
 }
 
