@@ -31,9 +31,9 @@ struct walk {
     nsec_t now, cutoff;
     struct garbage *out;
     struct ended_list *times;
-    const char *ns;            /* The current namespace, to which `cutoff` applies. */
-    nsec_t count_cutoff;       /* The cutoff for all namespaces. */
-    struct ended_list cutoffs; /* The cutoffs of the namespaces that use too much memory. */
+    const char *ns;      /* The current namespace, to which `cutoff` applies. */
+    nsec_t count_cutoff; /* The cutoff for all namespaces. */
+    struct imap cutoffs; /* The cutoffs of the namespaces that use too much memory. */
     struct map named; /* It has the IDs of the allocations that the current job's records keep. */
 };
 
@@ -141,11 +141,10 @@ static bool can_collect_job(const struct walk *w, const struct job *j, nsec_t *r
 
 static void enter_namespace(struct walk *w, const char *ns)
 {
+    nsec_t own = INT64_MIN;
     w->ns = nonull(ns);
-    w->cutoff = w->count_cutoff;
-    for (size_t i = 0; i < w->cutoffs.n; i++)
-        if (streq(w->cutoffs.items[i].ns, w->ns))
-            w->cutoff = MAX(w->cutoff, w->cutoffs.items[i].changed);
+    imap_get(&w->cutoffs, w->ns, &own);
+    w->cutoff = MAX(w->count_cutoff, own);
 }
 
 static int record_age(struct walk *w, nsec_t changed, size_t bytes, const struct job *held)
@@ -325,8 +324,8 @@ static int charge_held_jobs(struct ended_list *newest_first)
     return 0;
 }
 
-/* Adds the newest object of each namespace that exceeds `max`. The last to end always stay. */
-static int find_size_cutoffs(struct ended_list *times, size_t max, struct ended_list *cuts)
+/* Adds the newest object of each namespace that exceeds its size. The last to end always stay. */
+static int find_size_cutoffs(struct walk *w, struct ended_list *times)
 {
     if (times->n)
         qsort(times->items, times->n, sizeof(*times->items), by_namespace_newest_first);
@@ -336,10 +335,10 @@ static int find_size_cutoffs(struct ended_list *times, size_t max, struct ended_
         const struct ended *newest = &times->items[i], *cut = NULL;
         for (size_t bytes = 0; i < times->n && streq(times->items[i].ns, newest->ns); i++) {
             bytes += times->items[i].bytes;
-            if (!cut && bytes > max && times->items[i].changed < newest->changed)
+            if (!cut && bytes > w->o->max_ended_bytes && times->items[i].changed < newest->changed)
                 cut = &times->items[i];
         }
-        if (cut && vec_push(cuts, *cut) < 0)
+        if (cut && imap_set(w->a, &w->cutoffs, cut->ns, cut->changed) < 0)
             return -ENOMEM;
     }
     return 0;
@@ -379,7 +378,7 @@ static int find_cutoffs(struct walk *w)
     r = r ?: walk_deployments(w);
     w->times = NULL;
     w->count_cutoff = cut;
-    return r ?: find_size_cutoffs(&times, w->o->max_ended_bytes, &w->cutoffs);
+    return r ?: find_size_cutoffs(w, &times);
 }
 
 /* A node that has an instance's disk, or work without a result, gets a day to return. */
@@ -449,6 +448,5 @@ int garbage_find(struct arena *a, const struct snap *snap, const struct garbage_
     int r = find_cutoffs(&w) ?: walk_jobs(&w);
     w.count_cutoff = INT64_MIN; /* Deployments count only by their size. */
     r = r ?: walk_deployments(&w) ?: walk_nodes(&w) ?: walk_tokens(&w);
-    vec_free(&w.cutoffs);
     return r ?: garbage_find_one_time_tokens(a, snap, now, &ret->one_time_tokens);
 }

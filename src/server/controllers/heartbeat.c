@@ -3,7 +3,6 @@
 
 #include "base/hash.h"
 #include "base/log.h"
-#include "base/vec.h"
 
 /* Times are monotonic. */
 struct beat {
@@ -21,8 +20,9 @@ struct heartbeat {
     void *ctx;
     struct map beats;
     size_t active, held;
-    nsec_t alarm;      /* when too many were missing last; 0: never */
-    nsec_t overdue_at; /* All live nodes have called this leader by then. It is 0 afterwards. */
+    nsec_t alarm;            /* when too many were missing last; 0: never */
+    nsec_t overdue_at;       /* All live nodes have called this leader by then. It is INT64_MAX
+                                afterwards. */
     struct env_timer *timer; /* It is NULL unless this server leads. */
 };
 
@@ -67,23 +67,6 @@ static bool too_many_are_missing(const struct heartbeat *h, nsec_t now)
     return is_above(h, silent, heard) || is_above(h, down, h->active);
 }
 
-static void release_all(struct heartbeat *h)
-{
-    size_t i = 0;
-    struct map_slot *slot;
-    log_warn("server",
-             "the work of %zu nodes that fell silent together is moved now: the others are there",
-             h->held);
-    h->held = 0;
-    while ((slot = map_next(&h->beats, &i))) {
-        struct beat *b = slot->value;
-        if (!b->held)
-            continue;
-        b->held = false;
-        h->cb(h->ctx, &b->id, NODE_IS_RELEASED);
-    }
-}
-
 /* --- who is late --- */
 
 static void declare_down(struct heartbeat *h, struct beat *b, bool hold)
@@ -100,14 +83,23 @@ static void declare_down(struct heartbeat *h, struct beat *b, bool hold)
     h->cb(h->ctx, &b->id, hold ? NODE_IS_HELD : NODE_IS_LOST);
 }
 
-static void report_overdue(struct heartbeat *h)
+static bool is_late(const struct beat *b, nsec_t now)
 {
-    size_t i = 0;
-    h->overdue_at = 0;
-    for (struct map_slot *slot; (slot = map_next(&h->beats, &i));) {
-        const struct beat *b = slot->value;
-        if (!b->down && !b->heard)
-            h->cb(h->ctx, &b->id, NODE_IS_OVERDUE);
+    return !b->down && b->deadline <= now;
+}
+
+static void judge_beat(struct heartbeat *h, struct beat *b, nsec_t now, bool hold)
+{
+    if (is_late(b, now)) {
+        declare_down(h, b, hold);
+    } else if (b->held && !hold) {
+        b->held = false;
+        h->held--;
+        h->cb(h->ctx, &b->id, NODE_IS_RELEASED);
+    } else if (b->down && !b->held && now - b->deadline > h->o.loss_window) {
+        heartbeat_forget(h, &b->id);
+    } else if (!b->down && !b->heard && h->overdue_at <= now) {
+        h->cb(h->ctx, &b->id, NODE_IS_OVERDUE);
     }
 }
 
@@ -115,29 +107,23 @@ static void check(void *ctx)
 {
     struct heartbeat *h = ctx;
     nsec_t now = h->env->mono(h->env);
-    cleanup_vec VEC(struct beat *) late = {0};
-    cleanup_vec VEC(struct uuid) old = {0};
-    size_t i = 0;
     struct map_slot *slot;
-    while ((slot = map_next(&h->beats, &i))) {
-        struct beat *b = slot->value;
-        if (!b->down && b->deadline <= now)
-            (void)vec_push(&late, b);
-        else if (b->down && !b->held && now - b->deadline > h->o.loss_window)
-            (void)vec_push(&old, b->id);
-    }
+    bool is_any_missing = h->held;
+    for (size_t i = 0; !is_any_missing && (slot = map_next(&h->beats, &i));)
+        is_any_missing = is_late(slot->value, now);
     h->timer = h->env->timer(h->env, NSEC_SEC, check, h);
-    if ((late.n || h->held) && too_many_are_missing(h, now))
+    if (is_any_missing && too_many_are_missing(h, now))
         h->alarm = now;
     bool hold = h->alarm && now - h->alarm <= h->o.loss_window;
-    for (size_t k = 0; k < late.n; k++)
-        declare_down(h, late.items[k], hold);
-    for (size_t k = 0; k < old.n; k++)
-        heartbeat_forget(h, &old.items[k]);
     if (h->held && !hold)
-        release_all(h);
-    if (h->overdue_at && h->overdue_at <= now)
-        report_overdue(h);
+        log_warn(
+            "server",
+            "the work of %zu nodes that fell silent together is moved now: the others are there",
+            h->held);
+    for (size_t i = 0; (slot = map_next(&h->beats, &i));)
+        judge_beat(h, slot->value, now, hold);
+    if (h->overdue_at <= now)
+        h->overdue_at = INT64_MAX;
 }
 
 /* --- who is heard of --- */
