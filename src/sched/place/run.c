@@ -29,7 +29,7 @@ static int scratch_fit(struct scratch *x, const struct ledger *l)
         return 0;
     if (FIT(x->s.extra, l->cap) < 0 || FIT(x->s.inv_k, l->cap) < 0 || FIT(x->s.bias, l->cap) < 0 ||
         FIT(x->s.key, l->cap) < 0 || FIT(x->s.block, l->cap / SCORE_BLOCK) < 0 ||
-        FIT(x->packed, l->cap) < 0 || FIT(x->rest, l->cap) < 0 || FIT(x->out, l->cap) < 0 ||
+        FIT(x->s.packed, l->cap) < 0 || FIT(x->s.rest, l->cap) < 0 || FIT(x->out, l->cap) < 0 ||
         FIT(x->count, l->cap) < 0 || FIT(x->hosts, l->cap) < 0)
         return -ENOMEM;
     x->cap = l->cap;
@@ -40,9 +40,9 @@ static int scratch_fit(struct scratch *x, const struct ledger *l)
 
 void scratch_free(struct scratch *x)
 {
-    void *arrays[] = {x->s.extra, x->s.inv_k,    x->s.bias,        x->s.key, x->s.block,
-                      x->packed,  x->rest,       x->out,           x->count, x->hosts,
-                      x->class_n, x->class_node, x->class_affinity};
+    void *arrays[] = {x->s.extra,  x->s.inv_k,    x->s.bias,        x->s.key, x->s.block,
+                      x->s.packed, x->s.rest,     x->out,           x->count, x->hosts,
+                      x->class_n,  x->class_node, x->class_affinity};
     for (size_t i = 0; i < ARRAY_LEN(arrays); i++)
         free(arrays[i]);
     for (size_t i = 0; i < CLASS_MEMOS; i++)
@@ -157,12 +157,13 @@ static void even_boosts(struct spread_state *s)
         s->boost[i] = even_boost(s->v.counts[i], min, max);
 }
 
-static void spread_refresh(struct spread_state *s)
+static void spreads_refresh(struct run *r)
 {
-    if (s->spread->targets.n)
-        targeted_boosts(s);
-    else
-        even_boosts(s);
+    for (size_t i = 0; i < r->n_spreads; i++)
+        if (r->spreads[i].spread->targets.n)
+            targeted_boosts(&r->spreads[i]);
+        else
+            even_boosts(&r->spreads[i]);
 }
 
 /* So that the slots of the values that are due need no look at all others. */
@@ -383,8 +384,7 @@ int run_member(struct run *r, uint32_t slot, const char *group, int delta)
         set_others(r, slot);
     recheck_members(r, slot);
     run_rescore(r, slot);
-    for (size_t i = 0; i < r->n_spreads; i++)
-        spread_refresh(&r->spreads[i]);
+    spreads_refresh(r);
     for (uint32_t k = 0; r->f->n_distinct && k < r->l->n; k++) {
         if (k == slot || !shares_property(r, k, slot))
             continue;
@@ -738,13 +738,11 @@ static int run_init(struct run *r)
         return -ENOMEM;
     x->s.empty_first = r->in->empty_first;
     x->s.has_affinities = r->f->n_affinities > 0 || r->any_uses & USES_SCORE;
-    x->s.packed = r->n_spreads ? x->packed : NULL;
-    x->s.rest = r->n_spreads ? x->rest : NULL;
+    x->s.has_spreads = r->n_spreads > 0;
     scan(r);
     if (fill_others(r) < 0)
         return -ENOMEM;
-    for (size_t i = 0; i < r->n_spreads; i++)
-        spread_refresh(&r->spreads[i]);
+    spreads_refresh(r);
     score_first(r);
     return 0;
 }

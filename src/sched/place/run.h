@@ -37,7 +37,7 @@ struct spread_state {
     double want_rest; /* by the values no target names, together; below 0: none of them may */
     uint32_t n_rest;  /* Those values have this many allocations. */
     uint32_t *slots, *first; /* the slots by value; where a value's begin, and the last one's end */
-    double *boost;           /* by value number; filled by spread_refresh() */
+    double *boost;           /* by value number; filled by spreads_refresh() */
     struct value_best *best; /* likewise; filled when it is due */
 };
 
@@ -64,7 +64,6 @@ struct scratch {
     uint32_t *class_n;    /* ready nodes by class */
     const struct node **class_node;
     float *class_affinity;
-    float *packed, *rest;
 };
 void scratch_free(struct scratch *x);
 /* Describes the exhausted budget, and forgets the results that it may have made wrong. */

@@ -154,7 +154,7 @@ clones void score_all(const struct ledger *ledger, const struct score_ask *ask,
                                   *(const vi *)&l.used_mem[k], *(const vi *)&l.used_disk[k]);
             vf key = v.packed * *(const vf *)&s.inv_k[k] + v.rest;
             *(vf *)&s.key[k] = key;
-            if (s.packed) {
+            if (s.has_spreads) {
                 *(vf *)&s.packed[k] = v.packed;
                 *(vf *)&s.rest[k] = v.rest;
             }
@@ -179,7 +179,7 @@ clones void score_slot(const struct ledger *l, const struct score_ask *ask,
     struct vkey v = key_v(l, s, &a, i, ucpu, umem, udisk);
     vf key = v.packed * *(const vf *)&s->inv_k[i] + v.rest;
     s->key[slot] = key[lane];
-    if (s->packed) {
+    if (s->has_spreads) {
         s->packed[slot] = v.packed[lane];
         s->rest[slot] = v.rest[lane];
     }

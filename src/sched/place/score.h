@@ -37,7 +37,7 @@ struct score_arrays {
     float *packed, *rest; /* with spread only: binpack + extra, and the other terms */
     float *block;         /* maxima */
     bool empty_first;     /* the algorithm "spread" */
-    bool has_affinities;
+    bool has_affinities, has_spreads;
 };
 
 /* All keys of slots 0 .. ledger cap - 1 and the block maxima. */

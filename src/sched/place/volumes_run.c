@@ -87,44 +87,35 @@ static bool volumes_has_enough(const struct run *r, uint32_t slot,
 
 #define NAMED_NODES_MAX 3 /* A reason names this many nodes and counts the others. */
 
-/* A reason for a conflict, and the nodes to which it applies. */
+/* The nodes to which one reason for a conflict applies. */
 struct reason {
-    const char *text, *where;
+    const char *where;
     int64_t n;
 };
-struct reasons {
-    struct reason items[16];
-    size_t n;
-};
 
-/* The last entry counts the nodes of all reasons that have no entry of their own. */
-static int add_reason(struct run *r, struct reasons *all, const char *text, const char *node)
+/* A last entry counts the nodes of all reasons that have no entry of their own. */
+static int add_reason(struct run *r, struct omap *all, const char *text, const char *node)
 {
-    size_t i = 0;
-    while (i < all->n && text && !streq(all->items[i].text, text))
-        i++;
-    if (!text)
-        return -ENOMEM;
-    if (i >= ARRAY_LEN(all->items) - 1) {
-        i = ARRAY_LEN(all->items) - 1;
+    enum { NAMED_REASONS_MAX = 15 };
+    if (all->n >= NAMED_REASONS_MAX && !omap_get(all, text))
         text = "host volumes are unavailable for other reasons";
-    }
-    struct reason *x = &all->items[i];
-    if (i == all->n)
-        *x = (struct reason){text, "", 0}, all->n++;
+    struct reason *x = omap_get(all, text) ?: arena_new_of(r->a, struct reason);
+    if (!text || !x || omap_set(r->a, all, text, x) < 0)
+        return -ENOMEM;
     if (x->n++ < NAMED_NODES_MAX)
-        x->where = arena_printf(r->a, "%s%s%s", x->where, x->n > 1 ? ", " : "", nonull(node));
+        x->where =
+            arena_printf(r->a, "%s%s%s", nonull(x->where), x->n > 1 ? ", " : "", nonull(node));
     return x->where ? 0 : -ENOMEM;
 }
 
-static int report_reasons(struct run *r, struct alloc_metric *m, const struct reasons *all)
+static int report_reasons(struct run *r, struct alloc_metric *m, const struct omap *all)
 {
     for (size_t i = 0; i < all->n; i++) {
-        const struct reason *x = &all->items[i];
+        const struct reason *x = all->items[i].value;
         const char *text = x->n > NAMED_NODES_MAX
-                               ? arena_printf(r->a, "%s: %s and %lld more", x->text, x->where,
-                                              (long long)(x->n - NAMED_NODES_MAX))
-                               : arena_printf(r->a, "%s: %s", x->text, x->where);
+                               ? arena_printf(r->a, "%s: %s and %lld more", all->items[i].key,
+                                              x->where, (long long)(x->n - NAMED_NODES_MAX))
+                               : arena_printf(r->a, "%s: %s", all->items[i].key, x->where);
         if (!text || imap_add(r->a, &m->volumes_missing, text, x->n) < 0)
             return -ENOMEM;
     }
@@ -168,9 +159,8 @@ static const char *unusable_state(const struct node *n)
 static int explain_wait(struct run *r, struct alloc_metric *m, const struct volume_demand *demand)
 {
     const struct volume *v = awaited_volume(r, demand);
-    uint32_t slot = v ? ledger_slot(r->l, &v->node_id) : SLOT_NONE;
-    const struct node *n = slot == SLOT_NONE ? NULL : r->l->nodes[slot];
-    if (!v || (n && r->l->ready[slot]))
+    const struct node *n = v ? ledger_get_node(r->l, &v->node_id) : NULL;
+    if (!v || (n && node_is_ready(n)))
         return 0;
     bool away = !n || node_is_away(n);
     const char *advice =
@@ -208,7 +198,7 @@ static int explain_configured(struct run *r, struct alloc_metric *m, const char 
 static int volumes_explain(struct run *r, struct alloc_metric *m)
 {
     const struct volume_demands *d = r->demands[COUNTABLE_VOLUMES];
-    struct reasons all = {.n = 0};
+    struct omap all = {0};
     int e = 0;
     for (uint32_t i = 0; e == 0 && i < r->l->n; i++) {
         if (!r->x->out[i] || !run_class_suits(r, i))
