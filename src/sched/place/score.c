@@ -23,18 +23,6 @@ typedef uint32_t vu __attribute__((vector_size(32)));
 #endif
 #pragma GCC diagnostic ignored "-Wpsabi"
 
-struct vask {
-    vi cpu, mem, disk;
-    vf fcpu, fmem;
-    vf sign, shift; /* what becomes of the binpack score */
-    vf rest_weight;
-};
-
-always_inline_fn vi splat_i(int32_t x)
-{
-    return (vi){x, x, x, x, x, x, x, x};
-}
-
 always_inline_fn vf splat(float x)
 {
     return (vf){x, x, x, x, x, x, x, x};
@@ -103,41 +91,29 @@ struct vkey {
 };
 
 always_inline_fn struct vkey key_v(const struct ledger *l, const struct score_arrays *s,
-                                   const struct vask *ask, size_t i, vi ucpu, vi umem, vi udisk)
+                                   const struct score_ask *ask, size_t i, vi ucpu, vi umem,
+                                   vi udisk)
 {
     vi ccpu = *(const vi *)&l->cap_cpu[i], cmem = *(const vi *)&l->cap_mem[i];
     vi lcpu = ccpu - ucpu - ask->cpu, lmem = cmem - umem - ask->mem;
     vi ldisk = *(const vi *)&l->cap_disk[i] - udisk - ask->disk;
     vi misfit = (lcpu | lmem | ldisk) >> 31;
     vf rcpu = *(const vf *)&l->rcpu[i], rmem = *(const vf *)&l->rmem[i];
-    vf acpu = ask->fcpu * rcpu, amem = ask->fmem * rmem;
+    vf acpu = (float)ask->cpu * rcpu, amem = (float)ask->mem * rmem;
     vf after_cpu = 1.0f - to_float(ucpu + ask->cpu) * rcpu;
     vf after_mem = 1.0f - to_float(umem + ask->mem) * rmem;
     /* Where it does not fit they are below zero, and pow10v() would give anything at all. */
     after_cpu = max_v(after_cpu, splat(0));
     after_mem = max_v(after_mem, splat(0));
     vf pack = (20.0f - pow10v(after_cpu) - pow10v(after_mem)) * (1.0f / 18.0f);
-    pack = pack * ask->sign + ask->shift;
+    pack = s->empty_first ? 1.0f - pack : pack;
     vf fcpu = to_float(ccpu - ucpu) * rcpu, fmem = to_float(cmem - umem) * rmem;
     vf len = (acpu * acpu + amem * amem) * (fcpu * fcpu + fmem * fmem);
     vf cosine = (acpu * fcpu + amem * fmem) * rsqrtv(len + 1e-20f);
-    vf rest = (cosine - *(const vf *)&l->unstarted[i] * SCORE_UNSTARTED) * ask->rest_weight;
+    const float rest_weight = s->has_affinities ? 0 : 1;
+    vf rest = (cosine - *(const vf *)&l->unstarted[i] * SCORE_UNSTARTED) * rest_weight;
     rest = select_v(misfit, splat(SCORE_NONE), rest + *(const vf *)&s->bias[i]);
     return (struct vkey){pack + *(const vf *)&s->extra[i], rest};
-}
-
-always_inline_fn struct vask ask_v(const struct score_ask *a, const struct score_arrays *s)
-{
-    return (struct vask){
-        .cpu = splat_i(a->cpu),
-        .mem = splat_i(a->mem),
-        .disk = splat_i(a->disk),
-        .fcpu = splat((float)a->cpu),
-        .fmem = splat((float)a->mem),
-        .sign = splat(s->empty_first ? -1 : 1),
-        .shift = splat(s->empty_first ? 1 : 0),
-        .rest_weight = splat(s->has_affinities ? 0 : 1),
-    };
 }
 
 /* Local copies of the pointers: stores to the arrays might change them otherwise. */
@@ -146,7 +122,7 @@ clones void score_all(const struct ledger *ledger, const struct score_ask *ask,
 {
     const struct ledger l = *ledger;
     const struct score_arrays s = *arrays;
-    const struct vask a = ask_v(ask, &s);
+    const struct score_ask a = *ask;
     for (size_t i = 0; i < l.cap; i += SCORE_BLOCK) {
         vf top = splat(SCORE_NONE * 4);
         for (size_t k = i; k < i + SCORE_BLOCK; k += LANES) {
@@ -167,7 +143,6 @@ clones void score_all(const struct ledger *ledger, const struct score_ask *ask,
 clones void score_slot(const struct ledger *l, const struct score_ask *ask,
                        const struct score_arrays *s, uint32_t slot, const struct score_ask *credit)
 {
-    struct vask a = ask_v(ask, s);
     size_t i = slot & ~(uint32_t)(LANES - 1), lane = slot % LANES;
     vi ucpu = *(const vi *)&l->used_cpu[i], umem = *(const vi *)&l->used_mem[i],
        udisk = *(const vi *)&l->used_disk[i];
@@ -176,7 +151,7 @@ clones void score_slot(const struct ledger *l, const struct score_ask *ask,
         umem[lane] -= credit->mem;
         udisk[lane] -= credit->disk;
     }
-    struct vkey v = key_v(l, s, &a, i, ucpu, umem, udisk);
+    struct vkey v = key_v(l, s, ask, i, ucpu, umem, udisk);
     vf key = v.packed * *(const vf *)&s->inv_k[i] + v.rest;
     s->key[slot] = key[lane];
     if (s->has_spreads) {
