@@ -68,8 +68,7 @@ struct place_result {
                      that goes on is to be decided anew */
 };
 
-/* 0 also when nothing could be placed. -ENOMEM; -EOPNOTSUPP with text for what is asked of nodes
- * and not scheduled yet (unknown volumes); -E2BIG with text beyond sched_budget(). On error
+/* 0 also when nothing could be placed. -ENOMEM; -E2BIG with text beyond sched_budget(). On error
  * nothing stays claimed. The result lives in `a` and borrows from the input. */
 int placer_place(struct placer *p, struct arena *a, const struct place_input *in, struct err *err,
                  struct place_result **ret);

@@ -86,17 +86,6 @@ static int add_affinities(struct feasible *f, const struct objs *list)
     return 0;
 }
 
-static int check_supported(const struct task_group *g, struct err *err)
-{
-    for (size_t i = 0; i < g->volumes.n; i++) {
-        const struct volume_request *v = g->volumes.items[i].value;
-        if (!streq(v->type, "host") && !volume_is_csi(v))
-            return err_set(err, -EOPNOTSUPP, "not supported: volume \"%s\" of type \"%s\"",
-                           nonull(v->name), nonull(v->type));
-    }
-    return 0;
-}
-
 static int add_bound_ports(struct feasible *f, const struct objs *ports)
 {
     OBJS_FOR (struct port, p, *ports) {
@@ -199,9 +188,6 @@ static bool network_by_node(const struct feasible *f)
 int feasible_new(const struct job *j, const struct task_group *g, struct budget *budget,
                  struct err *err, struct feasible **ret)
 {
-    int e = check_supported(g, err);
-    if (e < 0)
-        return e;
     struct arena *a = arena_new(0);
     struct feasible *f = a ? arena_new_of(a, struct feasible) : NULL;
     if (!f) {

@@ -46,9 +46,9 @@ struct feasible {
     size_t n_reasons;
 };
 
-/* Borrows the job, which must outlive the result. -ENOMEM, -EOPNOTSUPP for what this scheduler
- * does not place (unknown volumes). All work is charged to `budget` (constraint_budget()), which is
- * borrowed too. Once that is used up this returns -E2BIG, and checks give wrong results. */
+/* Borrows the job, which must outlive the result. Returns 0 or -ENOMEM. All work is charged to
+ * `budget` (constraint_budget()), which is borrowed too. Once that is used up this returns -E2BIG,
+ * and checks give wrong results. */
 int feasible_new(const struct job *j, const struct task_group *g, struct budget *budget,
                  struct err *err, struct feasible **ret);
 struct feasible *feasible_free(struct feasible *f);
