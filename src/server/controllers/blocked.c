@@ -67,13 +67,12 @@ static struct str shape_key(const struct shape *shape)
 static struct queue *get_queue(struct blocked *b, const struct shape *shape)
 {
     struct queue *q = map_get(&b->by_shape, shape_key(shape));
-    if (q || vec_reserve(&b->sorted, b->by_shape.n + 1) < 0 || !(q = calloc(1, sizeof(*q))))
+    if (q || vec_reserve(&b->sorted, b->by_shape.n + 1) < 0 ||
+        !(q = map_get_or_create_str(&b->by_shape, shape_key(shape), sizeof(*q))))
         return q;
     *q = (struct queue){.shape = *shape, .window = 1};
     list_init(&q->items);
     list_init(&q->due_link);
-    if (map_put(&b->by_shape, shape_key(&q->shape), q, NULL) < 0)
-        free(take_ptr(q));
     return q;
 }
 

@@ -20,8 +20,7 @@ struct collection {
     struct snap *snap; /* until it was searched */
     uint64_t seen_index;
     nsec_t now;
-    struct garbage found; /* what is left to delete */
-    bool keeps_causes;
+    struct garbage found;      /* what is left to delete */
     bool is_obsolete;          /* The collector was stopped meanwhile, perhaps for a restore. */
     struct objs cause_records; /* These are written before anything is deleted. */
     size_t deleted;
@@ -126,7 +125,7 @@ static void delete_next(void *ctx, int r, const struct fsm_result *res unused_ar
         end(c, r < 0 ? r : -ENOMEM);
         return;
     }
-    if (c->env->command_version < DIAGNOSIS_FORMAT) /* An older server has joined meanwhile. */
+    if (c->env->command_version < DIAGNOSIS_FORMAT) /* Older servers cannot read them. */
         run->cause_records.n = 0;
     if (c->env->command_version < INSTANCE_FORMAT)
         run->found.instances.n = run->found.kept_disks.n = 0;
@@ -180,9 +179,8 @@ static void search(void *ctx)
                                            .max_ended_bytes = SIZE_MAX,
                                            .keep_global_tokens = c->o.keep_global_tokens};
     run->r =
-        garbage_find(run->arena, run->snap, c->served.n ? &forced : &c->o, run->now, &run->found);
-    if (run->r == 0 && run->keeps_causes)
-        run->r = find_cause_records(run);
+        garbage_find(run->arena, run->snap, c->served.n ? &forced : &c->o, run->now, &run->found)
+            ?: find_cause_records(run);
 }
 
 static void searched(void *ctx)
@@ -194,10 +192,8 @@ static void searched(void *ctx)
 
 static void begin(struct collector *c)
 {
-    c->run = (struct collection){.arena = arena_new(0),
-                                 .snap = state_pin(c->st),
-                                 .now = c->env->now(c->env),
-                                 .keeps_causes = c->env->command_version >= DIAGNOSIS_FORMAT};
+    c->run = (struct collection){
+        .arena = arena_new(0), .snap = state_pin(c->st), .now = c->env->now(c->env)};
     if (!c->run.arena)
         abort();
     c->run.seen_index = snap_index(c->run.snap);

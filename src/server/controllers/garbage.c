@@ -17,10 +17,7 @@ struct ended {
     const struct job *held;
 };
 
-struct ended_list {
-    struct ended *items;
-    size_t n, cap;
-};
+typedef VEC(struct ended) ended_list;
 
 /* One walk over the state. Objects older than `cutoff` are collected regardless of their threshold.
  * If `times` is set, the walk only records the age of each object that could be collected. */
@@ -30,7 +27,7 @@ struct walk {
     const struct garbage_options *o;
     nsec_t now, cutoff;
     struct garbage *out;
-    struct ended_list *times;
+    ended_list *times;
     const char *ns;      /* The current namespace, to which `cutoff` applies. */
     nsec_t count_cutoff; /* The cutoff for all namespaces. */
     struct imap cutoffs; /* The cutoffs of the namespaces that use too much memory. */
@@ -292,7 +289,7 @@ static int by_time(const void *pa, const void *pb)
 
 /* Returns the cutoff that keeps the newest `max` objects. The objects that ended last are kept even
  * if they are more than that. */
-static nsec_t cutoff_by_count(struct ended_list *times, size_t max)
+static nsec_t cutoff_by_count(ended_list *times, size_t max)
 {
     if (times->n <= max)
         return INT64_MIN;
@@ -309,7 +306,7 @@ static int by_namespace_newest_first(const void *a, const void *b)
     return order ? order : by_time(b, a);
 }
 
-static int charge_held_jobs(struct ended_list *newest_first)
+static int charge_held_jobs(ended_list *newest_first)
 {
     cleanup_map struct map charged = {0};
     for (size_t i = 0; i < newest_first->n; i++) {
@@ -325,7 +322,7 @@ static int charge_held_jobs(struct ended_list *newest_first)
 }
 
 /* Adds the newest object of each namespace that exceeds its size. The last to end always stay. */
-static int find_size_cutoffs(struct walk *w, struct ended_list *times)
+static int find_size_cutoffs(struct walk *w, ended_list *times)
 {
     if (times->n)
         qsort(times->items, times->n, sizeof(*times->items), by_namespace_newest_first);
@@ -370,7 +367,7 @@ static int walk_deployments(struct walk *w)
 
 static int find_cutoffs(struct walk *w)
 {
-    cleanup_vec struct ended_list times = {0};
+    cleanup_vec ended_list times = {0};
     w->count_cutoff = INT64_MAX;
     w->times = &times;
     int r = walk_jobs(w);
