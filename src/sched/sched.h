@@ -39,8 +39,7 @@ static inline bool job_preempts_in(const struct snap *snap, const struct job *j,
 
 struct stop_request {
     const struct allocation *alloc;
-    enum stop_reason reason;
-    int32_t client_status; /* enum alloc_client to be set (ALLOC_LOST), or -1: left alone */
+    enum stop_reason reason; /* STOP_LOST also sets the client status to ALLOC_LOST. */
     /* Its volumes are to follow, so it stops only if its move still has a reservation. */
     bool needs_reservation;
 };

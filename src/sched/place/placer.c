@@ -331,7 +331,7 @@ static struct allocation *build(struct call *c, const struct place_request *q,
 
 static int add_stop(struct call *c, const struct allocation *x, enum stop_reason why)
 {
-    const struct stop_request s = {x, why, -1};
+    const struct stop_request s = {x, why};
     return claim_stop(c, x) ?: objs_add_copy(c->a, &c->out->stops, &s, sizeof(s));
 }
 

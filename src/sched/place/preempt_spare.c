@@ -54,17 +54,14 @@ static int repeat_placements(struct node_placements *on)
 static bool has_room_to_keep(struct ledger *l, const struct resident *x)
 {
     const struct slot_residents *here = residents_of_slot(&l->residents, x->slot);
-    int64_t cpu = l->used_cpu[x->slot], memory = l->used_mem[x->slot], disk = l->used_disk[x->slot];
-    for (size_t i = 0; i < here->all.n; i++) {
-        const struct resident *other = here->all.items[i];
-        if (other == x || !other->is_leaving)
-            continue;
-        cpu -= other->use.cpu;
-        memory -= other->use.memory_mb;
-        disk -= other->use.disk_mb;
-    }
-    return cpu <= l->cap_cpu[x->slot] && memory <= l->cap_mem[x->slot] &&
-           disk <= l->cap_disk[x->slot];
+    const struct capacity excess = {l->used_cpu[x->slot] - l->cap_cpu[x->slot],
+                                    l->used_mem[x->slot] - l->cap_mem[x->slot],
+                                    l->used_disk[x->slot] - l->cap_disk[x->slot]};
+    struct capacity freed = {0};
+    OBJS_FOR (const struct resident, other, here->all)
+        if (other != x && other->is_leaving)
+            capacity_add(&freed, other->use);
+    return capacity_fits(excess, freed);
 }
 
 /* Returns 1 if the placements can be repeated. */

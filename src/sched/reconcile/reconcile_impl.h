@@ -410,7 +410,6 @@ bool name_index_take(struct name_index *names, int64_t index);
 int64_t
 name_index_next(struct name_index *names); /* It takes the lowest free one, or returns -1. */
 void take_names(struct name_index *names, const struct alloc_list *l);
-/* STOP_LOST also sets the client status to ALLOC_LOST. */
 void add_stop(struct reconciler *r, const struct allocation *x, enum stop_reason why);
 /* Notes what update_class() said of a living allocation; destructive ones go to `outdated`. */
 void take_update(struct reconciler *r, struct group_state *s, const struct allocation *x,

@@ -89,7 +89,7 @@ bool node_lost(const struct reconciler *r, const struct allocation *x)
 
 void add_stop(struct reconciler *r, const struct allocation *x, enum stop_reason why)
 {
-    const struct stop_request s = {x, why, .client_status = why == STOP_LOST ? ALLOC_LOST : -1};
+    const struct stop_request s = {x, why};
     if (is_frozen(r) && why == STOP_NOT_NEEDED && !alloc_should_migrate(x) && !alloc_is_canary(x) &&
         !is_of_purged_job(r->in->job, x))
         return; /* The new version may not be deployed yet. */

@@ -5,15 +5,15 @@
 #include "sched/reconcile/reconcile_impl.h"
 
 struct ranked {
-    const struct allocation *alloc;
-    int rank; /* Lower ranks are stopped first. */
+    const struct allocation **entry; /* It is in one of the lists, and is cleared by the stop. */
+    int rank;                        /* Lower ranks are stopped first. */
     int64_t index;
 };
 
 static int by_rank(const void *left, const void *right)
 {
     const struct ranked *a = left, *b = right;
-    return a->rank - b->rank ?: COMPARE(b->index, a->index) ?: uuid_cmp(&b->alloc->id, &a->alloc->id);
+    return a->rank - b->rank ?: COMPARE(b->index, a->index) ?: uuid_cmp(&(*b->entry)->id, &(*a->entry)->id);
 }
 
 /* Such an allocation stops even if a lower index is vacant, as during a move of its volumes. */
@@ -39,11 +39,11 @@ static int rank_of(struct reconciler *r, const struct task_group *g, const struc
     return 2 * standing + !alloc_should_migrate(x);
 }
 
-static void remove_stopped(struct alloc_list *l, const struct map *stopped)
+static void remove_stopped(struct alloc_list *l)
 {
     size_t n = 0;
     for (size_t i = 0; i < l->n; i++)
-        if (!map_get(stopped, uuid_key(&l->items[i]->id)))
+        if (l->items[i])
             l->items[n++] = l->items[i];
     l->n = n;
 }
@@ -64,15 +64,13 @@ void stop_surplus(struct reconciler *r, struct group_state *s)
     size_t n = 0;
     for (size_t k = 0; k < ARRAY_LEN(lists); k++)
         OBJS_FOR (const struct allocation, x, *lists[k])
-            all[n++] = (struct ranked){x, rank_of(r, g, x), alloc_name_index(x->name)};
+            all[n++] =
+                (struct ranked){&lists[k]->items[x_i], rank_of(r, g, x), alloc_name_index(x->name)};
     qsort(all, n, sizeof(*all), by_rank);
-    cleanup_map struct map stopped = {0};
     for (size_t i = 0; i < n && ((int64_t)i < surplus || all[i].rank == RANK_OBSOLETE); i++) {
-        const struct allocation *x = all[i].alloc;
-        add_stop(r, x, STOP_NOT_NEEDED);
-        add_entry(r, &stopped, uuid_key(&x->id), x);
+        add_stop(r, take_ptr(*all[i].entry), STOP_NOT_NEEDED);
         s->out->updates.stop++;
     }
     for (size_t k = 0; k < ARRAY_LEN(lists); k++)
-        remove_stopped(lists[k], &stopped);
+        remove_stopped(lists[k]);
 }

@@ -61,13 +61,9 @@ struct feasible *group_checker(struct reconciler *r, const struct task_group *g)
 {
     if (r->checker_group == g)
         return r->checker;
-    struct feasible *f = NULL;
     r->checker = feasible_free(r->checker);
-    r->checker_group = NULL;
-    if (feasible_new(r->in->job, g, &r->budget, NULL, &f) < 0)
-        return NULL;
-    r->checker_group = g;
-    return r->checker = f;
+    r->checker_group = feasible_new(r->in->job, g, &r->budget, NULL, &r->checker) == 0 ? g : NULL;
+    return r->checker;
 }
 
 struct node_check {

@@ -26,7 +26,7 @@ struct evaluation *add_eval_with_status(struct arena *a, struct command *c,
 static int add_stop(struct eval_run *r, struct command *c, const struct stop_request *q)
 {
     struct stop_record s = {.id = q->alloc->id,
-                            .client_status = q->client_status,
+                            .client_status = q->reason == STOP_LOST ? ALLOC_LOST : -1,
                             .needs_reservation = q->needs_reservation};
     if (r->s->env->command_version >= INSTANCE_FORMAT)
         s.reason = q->reason;

@@ -48,7 +48,7 @@ static void what_may_return_is_replaced_but_not_given_up(void **state)
     run(&w);
     assert_int_equal(w.r->n_place, 0);
     assert_int_equal(w.r->n_stop, 1);
-    assert_int_equal(w.r->stop[0].client_status, ALLOC_LOST);
+    assert_int_equal(w.r->stop[0].reason, STOP_LOST);
 }
 
 /* The allocation has no data, so it must not displace a replacement that has. */
@@ -60,7 +60,7 @@ static void an_allocation_that_never_started_is_lost_with_its_node(void **state)
     x->client_status = ALLOC_PENDING;
     x->task_states = (struct omap){0};
     expect(run(&w), (struct desired_updates){.place = 1, .stop = 1});
-    assert_int_equal(w.r->stop[0].client_status, ALLOC_LOST);
+    assert_int_equal(w.r->stop[0].reason, STOP_LOST);
 
     /* It may have started unseen, so a group that must not run twice waits for it. */
     d->replace = 0;
@@ -191,7 +191,7 @@ static void work_done_on_a_node_that_was_away_is_not_done_again(void **state)
     w.nodes[1]->status = NODE_DOWN;
     run(&w);
     assert_int_equal(w.r->n_place, 0);
-    assert_int_equal(w.r->stop[0].client_status, ALLOC_LOST);
+    assert_int_equal(w.r->stop[0].reason, STOP_LOST);
     w.nodes[1]->status = NODE_READY;
 
     fx_failed(w.a, fresh, NOW - NSEC_HOUR);

@@ -419,7 +419,7 @@ static void a_dry_run_changes_nothing(void **state)
     feed(w);
     struct allocation *x = fx_alloc(w->a, w->job, 0, 0);
     ledger_alloc(w->ledger, NULL, x);
-    w->stops[w->n_stops++] = (struct stop_request){x, STOP_NOT_NEEDED, -1};
+    w->stops[w->n_stops++] = (struct stop_request){x, STOP_NOT_NEEDED};
     ask_count(w, 5);
     assert_int_equal(place_from(w, 0, true), 0);
     unsigned first[5];
@@ -468,7 +468,7 @@ static void stops_of_a_plan_that_came_to_nothing_are_forgotten(void **state)
     feed(w);
     struct allocation *x = fx_alloc(w->a, w->job, 0, 0);
     ledger_alloc(w->ledger, NULL, x);
-    w->stops[w->n_stops++] = (struct stop_request){x, STOP_NOT_NEEDED, -1};
+    w->stops[w->n_stops++] = (struct stop_request){x, STOP_NOT_NEEDED};
     ask_count(w, 1);
     place(w);
     assert_int_equal(w->r->allocs.n, 1);

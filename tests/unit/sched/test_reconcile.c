@@ -42,7 +42,6 @@ static void scaling_down_stops_the_highest_indexes(void **state)
     expect(run(&w), (struct desired_updates){.stop = 2, .in_place = 3});
     assert_true(stops(&w, "web.g[4]") && stops(&w, "web.g[3]"));
     assert_int_equal(w.r->stop[0].reason, STOP_NOT_NEEDED);
-    assert_int_equal(w.r->stop[0].client_status, -1);
 }
 
 static void scaling_down_prefers_allocations_that_must_move_anyway(void **state)
@@ -67,8 +66,8 @@ static void a_stopped_or_purged_job_stops_all_that_lives(void **state)
         if (purged)
             w.job = NULL;
         expect(run(&w), (struct desired_updates){.stop = 2});
-        assert_int_equal(w.r->stop[0].client_status, -1);
-        assert_int_equal(w.r->stop[1].client_status, ALLOC_LOST);
+        assert_int_not_equal(w.r->stop[0].reason, STOP_LOST);
+        assert_int_equal(w.r->stop[1].reason, STOP_LOST);
         assert_int_equal(w.r->n_place, 0);
     }
 }
@@ -113,7 +112,6 @@ static void allocations_of_a_lost_node_are_replaced_under_their_name(void **stat
     w.nodes[1]->status = NODE_DOWN;
     expect(run(&w), (struct desired_updates){.place = 1, .stop = 1, .ignore = 2});
     assert_int_equal(w.r->stop[0].reason, STOP_LOST);
-    assert_int_equal(w.r->stop[0].client_status, ALLOC_LOST);
     assert_string_equal(w.r->place[0].name, "web.g[1]");
     assert_ptr_equal(w.r->place[0].previous, w.allocs[1]);
     assert_null(w.r->place[0].tracker);
@@ -136,7 +134,7 @@ static void a_stopping_allocation_on_a_lost_node_becomes_lost(void **state)
     w.nodes[1]->status = NODE_DOWN;
     run(&w);
     assert_int_equal(w.r->n_stop, 1);
-    assert_int_equal(w.r->stop[0].client_status, ALLOC_LOST);
+    assert_int_equal(w.r->stop[0].reason, STOP_LOST);
 }
 
 static void drained_allocations_migrate(void **state)
@@ -497,7 +495,7 @@ static void batch_work_of_a_node_that_dies_while_it_drains_is_not_replaced(void 
     run(&w);
     assert_int_equal(w.r->n_place, 0);
     assert_int_equal(w.r->n_stop, 1);
-    assert_int_equal(w.r->stop[0].client_status, ALLOC_LOST);
+    assert_int_equal(w.r->stop[0].reason, STOP_LOST);
 }
 
 static void a_changed_batch_job_runs_anew_what_a_drain_ended(void **state)

@@ -148,7 +148,6 @@ static void a_lost_node_is_not_made_up_for_elsewhere(void **state)
     fill(&w);
     w.nodes[2]->status = NODE_DOWN;
     expect(run(&w), (struct desired_updates){.stop = 1, .ignore = 3});
-    assert_int_equal(w.r->stop[0].client_status, ALLOC_LOST);
     assert_int_equal(w.r->stop[0].reason, STOP_LOST);
     assert_int_equal(w.r->n_place, 0);
 }
