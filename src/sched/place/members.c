@@ -25,21 +25,16 @@ void members_free(struct members *m)
 int members_find_group(const struct members *m, const char *name)
 {
     const int *number = map_get(&m->groups, str_of(nonull(name)));
-    return number ? *number : -1;
+    return number ? *number - 1 : -1;
 }
 
 int members_group(struct members *m, const char *name)
 {
-    int i = members_find_group(m, name);
-    if (i >= 0)
-        return i;
-    if (m->groups.n > UINT16_MAX)
-        return -E2BIG;
     int *number = map_get_or_create(&m->groups, nonull(name), sizeof(*number));
     if (!number)
         return -ENOMEM;
-    *number = (int)m->groups.n - 1;
-    return *number;
+    *number = *number ?: (int)m->groups.n;
+    return *number - 1 > UINT16_MAX ? -E2BIG : *number - 1;
 }
 
 static struct member_cell *find(struct member_cell *cells, size_t cap, uint32_t slot,

@@ -13,7 +13,7 @@ struct member_cell {
 };
 
 struct members {
-    struct map groups; /* Each name maps to an int that holds its number. */
+    struct map groups; /* Each name maps to an int that holds its number plus 1. */
     struct member_cell *cells;
     size_t used, cap; /* cells ever filled; a power of two */
     size_t total;     /* sum of the counts */

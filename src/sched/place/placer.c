@@ -680,6 +680,7 @@ static int sum_up_failures(struct call *c)
         const struct alloc_metric *m = kv->value;
         const bool for_quota = m->quota_exhausted.n;
         int64_t n = for_quota || waits_for_nodes(c, m) ? m->coalesced_failures + 1 : 0;
+        c->out->waits_for_room |= n > 0;
         const struct quota *quota =
             for_quota ? state_quota_of(c->p->l->snap, c->in->job->ns) : NULL;
         if (imap_set(c->a, &c->out->queued, kv->key, n) < 0 ||

@@ -58,6 +58,9 @@ struct place_result {
     struct imap queued; /* requests that failed, by group: evaluation.queued_allocations */
     struct imap class_eligibility; /* of the failed groups; empty when escaped */
     bool escaped;
+    /* Any room would serve the requests that are left, so a blocked evaluation waits for it. A
+     * system job that no node allows waits for nodes, which create evaluations themselves. */
+    bool waits_for_room;
     const char *quota_reached; /* the quota that some of them wait for; NULL: none does */
     /* A request has failed while placements that it might preempt were not applied yet. */
     bool has_missed_victims;

@@ -54,15 +54,15 @@ int port_ranges(const char *text, int (*cb)(void *ctx, int64_t port), void *ctx)
 
 typedef int port_cb(void *ctx, const char *address, int64_t port);
 
-static int network_ports(const struct network_resource *w, port_cb *cb, void *ctx)
+static int network_ports(struct objs networks, port_cb *cb, void *ctx)
 {
     int e = 0;
-    OBJS_FOR (const struct port, p, w->reserved_ports)
-        if (e == 0)
-            e = cb(ctx, w->ip, p->value);
-    OBJS_FOR (const struct port, p, w->dynamic_ports)
-        if (e == 0)
-            e = cb(ctx, w->ip, p->value);
+    OBJS_FOR (const struct network_resource, w, networks) {
+        OBJS_FOR (const struct port, p, w->reserved_ports)
+            e = e ?: cb(ctx, w->ip, p->value);
+        OBJS_FOR (const struct port, p, w->dynamic_ports)
+            e = e ?: cb(ctx, w->ip, p->value);
+    }
     return e;
 }
 
@@ -76,14 +76,10 @@ int alloc_ports(const struct allocated_resources *r, port_cb *cb, void *ctx)
             if (e == 0)
                 e = cb(ctx, p->host_ip, p->value);
     if (r->shared && !r->shared->ports.n)
-        OBJS_FOR (const struct network_resource, w, r->shared->networks)
-            if (e == 0)
-                e = network_ports(w, cb, ctx);
-    for (size_t i = 0; i < r->tasks.n; i++)
-        OBJS_FOR (const struct network_resource, w,
-                  ((const struct allocated_task *)r->tasks.items[i].value)->networks)
-            if (e == 0)
-                e = network_ports(w, cb, ctx);
+        e = network_ports(r->shared->networks, cb, ctx);
+    for (size_t i = 0; e == 0 && i < r->tasks.n; i++)
+        e = network_ports(((const struct allocated_task *)r->tasks.items[i].value)->networks, cb,
+                          ctx);
     return e;
 }
 

@@ -62,7 +62,7 @@ static int launch_due(struct periodic_pass *l, const struct job *j, const struct
         done = c->launch.until;
     }
     if (at != CRON_NEVER)
-        l->out->next = MIN(l->out->next, at * NSEC_SEC);
+        controller_wake_at(l->out, at * NSEC_SEC);
     return 0;
 }
 
@@ -70,8 +70,7 @@ static int check_periodic_job(struct periodic_pass *l, const struct job *j, nsec
 {
     struct timetable t;
     struct err err;
-    if (!l->out->next)
-        l->out->next = l->now + POLL_INTERVAL;
+    controller_wake_at(l->out, l->now + POLL_INTERVAL);
     if (done > l->now + CLOCK_JUMP_MAX)
         return advance_schedule(l, j, done, l->now) ? 0 : -ENOMEM;
     if (periodic_timetable(l->a, j->periodic, &t, &err) == 0)

@@ -121,15 +121,6 @@ static int add_blocked(struct eval_run *r, struct command *c, struct evaluation 
     return objs_add(r->arena, &c->evals, b);
 }
 
-/* A system job that no node allows waits for nodes, and those make evaluations themselves. */
-bool run_waits_for_room(const struct place_result *p)
-{
-    for (size_t i = 0; p && i < p->queued.n; i++)
-        if (p->queued.items[i].value)
-            return true;
-    return false;
-}
-
 /* Cancels evaluations that have nothing to add to this one, which saw them: many nodes that come or
  * go at once make one each, and the next step of a system job's update has just been planned anew.
  */
@@ -204,7 +195,7 @@ static int add_last(struct eval_run *r, struct command *c)
     }
     if (map_sort(r->arena, &done->queued_allocations) < 0)
         return -ENOMEM;
-    if (run_waits_for_room(r->placed) && add_blocked(r, c, done) < 0)
+    if (r->placed && r->placed->waits_for_room && add_blocked(r, c, done) < 0)
         return -ENOMEM;
     OBJS_FOR (struct evaluation, e, r->todo->followups)
         if (objs_add(r->arena, &c->evals, e) < 0)

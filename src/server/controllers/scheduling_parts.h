@@ -101,8 +101,6 @@ int run_command(struct eval_run *r, struct command *c);
 struct evaluation *add_eval_with_status(struct arena *a, struct command *c,
                                         const struct evaluation *old, int32_t status,
                                         const char *description);
-/* Placements are left that any room would serve. */
-bool run_waits_for_room(const struct place_result *p);
 /* That entry has no room for placements. */
 bool run_stops_first(const struct eval_run *r);
 

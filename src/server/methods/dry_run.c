@@ -38,7 +38,7 @@ static int add_created_evals(struct eval_run *r, struct objs *ret)
     OBJS_FOR (struct evaluation, e, r->todo->followups)
         if (objs_add(r->arena, ret, e) < 0)
             return -ENOMEM;
-    if (!run_waits_for_room(r->placed))
+    if (!r->placed || !r->placed->waits_for_room)
         return 0;
     struct uuid id;
     env_uuid(r->s->env, &id);
