@@ -75,12 +75,11 @@ struct group_state {
     struct alloc_list rechecks;     /* These are in `keep` too; see needs_recheck(). */
     struct alloc_list outdated;     /* These are in `keep` too, and cannot be updated in place. */
     struct name_index names;
-    struct group_progress progress;     /* It is known once the group has been reconciled. */
-    struct objs later;                  /* Each is a followup_mark that has no evaluation yet. */
-    struct alloc_list canaries;         /* of the deployment under way; they do not count */
-    struct alloc_list canaries_again;   /* likewise, failed, to be replaced now */
-    struct alloc_list canaries_leaving; /* This evaluation stops them for their migration. */
-    bool ran; /* some are of the newest version and were not told to stop */
+    struct group_progress progress;   /* It is known once the group has been reconciled. */
+    struct objs later;                /* Each is a followup_mark that has no evaluation yet. */
+    struct alloc_list canaries;       /* of the deployment under way; they do not count */
+    struct alloc_list canaries_again; /* likewise, failed, to be replaced now */
+    bool ran;                         /* some are of the newest version and were not told to stop */
 };
 
 /* A group that the job no longer has, and that runs until its successor serves (removed.c). */

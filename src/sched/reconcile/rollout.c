@@ -132,14 +132,6 @@ static void classify_dead_canary(struct reconciler *r, struct group_state *s,
     add_alloc(r, when == REPLACE_NOW ? &s->canaries_again : &s->canaries, x);
 }
 
-/* The shortfall then causes a new canary. */
-static void stop_migrating_canary(struct reconciler *r, struct group_state *s,
-                                  const struct allocation *x)
-{
-    add_stop(r, x, STOP_MIGRATING);
-    add_alloc(r, &s->canaries_leaving, x);
-}
-
 void rollout_see_canary(struct reconciler *r, struct group_state *s, const struct allocation *x)
 {
     const bool is_lost = !alloc_terminal(x) && node_lost(r, x);
@@ -150,27 +142,12 @@ void rollout_see_canary(struct reconciler *r, struct group_state *s, const struc
     else if (is_lost && see_absent(r, x) <= ABSENT_OVER)
         add_stop(r, x, STOP_LOST);
     else if (!is_lost && alloc_should_migrate(x))
-        stop_migrating_canary(r, s, x);
+        add_stop(r, x, STOP_MIGRATING); /* The shortfall then causes a new canary. */
     else
         add_alloc(r, &s->canaries, x);
 }
 
 /* --- new canaries --- */
-
-/* Returns the canary of that name that is stopping for its migration, or NULL. The new one waits
- * for its end. */
-static const struct allocation *find_leaving_canary(struct reconciler *r,
-                                                    const struct group_state *s, const char *name)
-{
-    OBJS_FOR (const struct allocation, x, s->canaries_leaving)
-        if (streq(x->name, name))
-            return x;
-    const struct allocation *x = name ? last_alloc_of(r, find_instance(r, name, NULL, true)) : NULL;
-    return x && rollout_has(r, x) && alloc_should_migrate(x) && !alloc_client_terminal(x) &&
-                   uuid_is_zero(&x->next_allocation)
-               ? x
-               : NULL;
-}
 
 static void place_canary(struct reconciler *r, struct group_state *s, struct place_request p)
 {
@@ -181,12 +158,12 @@ static void place_canary(struct reconciler *r, struct group_state *s, struct pla
 
 /* Returns false if the index is taken. */
 static bool place_new_canary(struct reconciler *r, struct group_state *s, struct name_index *taken,
-                             int64_t index)
+                             const struct map *leaving, int64_t index)
 {
     if (index < 0 || !name_index_take(taken, index))
         return false;
     const char *name = member_name(r, s->group, index);
-    const struct allocation *old = find_leaving_canary(r, s, name);
+    const struct allocation *old = map_get(leaving, str_of(nonull(name)));
     place_canary(r, s, (struct place_request){.name = name, .group = s->group, .previous = old});
     return true;
 }
@@ -205,12 +182,18 @@ static void place_canaries(struct reconciler *r, struct group_state *s,
     OBJS_FOR (const struct allocation, x, s->canaries_again)
         place_canary(r, s, reschedule_of(r, s->group, x));
     int64_t missing = wanted - (int64_t)(s->canaries.n + s->canaries_again.n);
+    cleanup_map struct map leaving = {0}; /* A new canary waits for the one that migrates. */
+    OBJS_FOR (const struct allocation, x, r->allocs)
+        if (missing > 0 && alloc_should_migrate(x) && alloc_is_canary(x) && rollout_has(r, x) &&
+            !alloc_client_terminal(x) && uuid_is_zero(&x->next_allocation))
+            add_entry(r, &leaving, str_of(x->name), x);
     for (size_t i = 0; missing > 0 && i < replaced->n; i++)
-        missing -= place_new_canary(r, s, &taken, alloc_name_index(replaced->items[i]->name));
+        missing -=
+            place_new_canary(r, s, &taken, &leaving, alloc_name_index(replaced->items[i]->name));
     take_names(&taken, &s->keep);
     for (int64_t index = 0; missing > 0 && !has_aborted(r); index++)
         if (!bits_has(s->names.words, s->names.size, index))
-            missing -= place_new_canary(r, s, &taken, index);
+            missing -= place_new_canary(r, s, &taken, &leaving, index);
 }
 
 /* --- advancing one group --- */

@@ -148,17 +148,16 @@ static bool list_left_volumes(struct move_pass *p, const struct drained_node *d,
             return false;
         if (am && am->m.wait == MOVE_WAIT_TRANSFER)
             pass_check(p, smap_set(p->a, left, DRAIN_FAILED, "true"));
-        const char *key = pass_require(
-            p, arena_printf(p->a, DRAIN_LEFT "%s (%.8s)", o->volume->name, UUID_Z(&o->volume->id)));
+        const char *key =
+            pass_printf(p, DRAIN_LEFT "%s (%.8s)", o->volume->name, UUID_Z(&o->volume->id));
         if (key && n_left++ < LEFT_MAX)
             pass_check(p, smap_set(p->a, left, key, nonull(am ? am->m.reason : o->why)));
     }
     const char *rest =
         n_left <= LEFT_MAX
             ? NULL
-            : pass_require(p, arena_printf(p->a,
-                                           "%zu more volumes; see `nomad volume status -node %.8s`",
-                                           n_left - LEFT_MAX, UUID_Z(&d->node->id)));
+            : pass_printf(p, "%zu more volumes; see `nomad volume status -node %.8s`",
+                          n_left - LEFT_MAX, UUID_Z(&d->node->id));
     if (rest)
         pass_check(p, smap_set(p->a, left, DRAIN_LEFT "list truncated", rest));
     return true;

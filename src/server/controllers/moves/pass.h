@@ -140,6 +140,7 @@ static inline bool move_may_act(const struct active_move *am)
 /* The first records a negative result as the error, and the second a NULL pointer. */
 bool pass_check(struct move_pass *p, int r);
 void *pass_require(struct move_pass *p, const void *pointer);
+#define pass_printf(p, ...) pass_require(p, arena_printf((p)->a, __VA_ARGS__))
 /* Adds the ID, which must outlive the pass, unless the map has it already. */
 void pass_add_id(struct move_pass *p, struct map *set, const struct uuid *id, const void *value);
 #define pass_has_come(p, at) controller_has_come((p)->out, (p)->now, (at))

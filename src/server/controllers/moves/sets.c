@@ -209,7 +209,7 @@ static void scan_request(struct survey *s, const struct job *j, const struct tas
         j->type == JOB_SERVICE && index < g->count && job_facts_of(p, j)->is_waiting;
     const char *name;
     do /* Unless the index selects the volume, any instance that waits will take it. */
-        name = pass_require(p, arena_printf(p->a, "%s.%s[%lld]", j->id, g->name, (long long)index));
+        name = pass_printf(p, "%s.%s[%lld]", j->id, g->name, (long long)index);
     while (name && is_waiting && !group_is_indexed(g) && ++index < g->count &&
            job_alloc_named(p, j, name));
     struct use *set = name ? join_volumes(s, NULL, j, g, name, NULL) : NULL;

@@ -71,18 +71,12 @@ static bool misses_volume(const struct active_move *am)
     return on_way + (move_has_returned(am) ? f->at_source : f->arrived) < am->m.volumes.n;
 }
 
-static size_t count_running_services(const struct active_move *am)
-{
-    size_t n = 0;
-    FOR_EACH_MEMBER (x, am)
-        n += member_is_service(x) && member_runs(x);
-    return n;
-}
+enum liveness { STOPPED, RUNNING };
 
-static bool has_stopped_service(const struct active_move *am)
+static bool has_service(const struct active_move *am, enum liveness wanted)
 {
     FOR_EACH_MEMBER (x, am)
-        if (member_is_service(x) && !member_runs(x))
+        if (member_is_service(x) && member_runs(x) == (wanted == RUNNING))
             return true;
     return false;
 }
@@ -140,13 +134,12 @@ static const char *find_group_over_limit(struct move_pass *p, const struct activ
         if (limit < 1)
             return "its group has migrate.max_parallel = 0, so it stops at the drain's deadline";
         if (count > limit)
-            return pass_require(
-                p, arena_printf(
-                       p->a,
-                       "%lld instances of group \"%s\" of job \"%s\" have to stop together, "
-                       "but its migrate.max_parallel is %lld; raise that, or they stop at "
-                       "the drain's deadline",
-                       (long long)count, x->instance->task_group, x->job->id, (long long)limit));
+            return pass_printf(
+                p,
+                "%lld instances of group \"%s\" of job \"%s\" have to stop together, "
+                "but its migrate.max_parallel is %lld; raise that, or they stop at "
+                "the drain's deadline",
+                (long long)count, x->instance->task_group, x->job->id, (long long)limit);
     }
     return NULL;
 }
@@ -169,18 +162,17 @@ static enum move_wait check_volumes(struct move_pass *p, struct active_move *am,
         if (!member_runs(x) || x->alloc->job->type != JOB_SYSTEM)
             continue;
         if (am->source->drain && am->source->drain->ignore_system_jobs) {
-            *why = pass_require(p, arena_printf(p->a,
-                                                "the drain ignores system job \"%s\", which uses "
-                                                "it or a volume that goes with it",
-                                                x->alloc->job_id));
+            *why = pass_printf(p,
+                               "the drain ignores system job \"%s\", which uses "
+                               "it or a volume that goes with it",
+                               x->alloc->job_id);
             return MOVE_WAIT_BLOCKED;
         }
-        if (!count_running_services(am) && am->m.instances.n == 1 && !is_forced)
+        if (!has_service(am, RUNNING) && am->m.instances.n == 1 && !is_forced)
             holder = x->alloc; /* No service needs the volume, so the system job stops last. */
     }
     if (holder)
-        *why = pass_require(
-            p, arena_printf(p->a, "an allocation of job \"%s\" uses it", holder->job_id));
+        *why = pass_printf(p, "an allocation of job \"%s\" uses it", holder->job_id);
     return holder ? MOVE_WAIT_USERS : MOVE_WAIT_NONE;
 }
 
@@ -203,7 +195,7 @@ static enum move_wait find_obstacle(struct move_pass *p, struct active_move *am,
         return *why = am->m.failure, MOVE_WAIT_TRANSFER;
     if (!limit_take(p, am, false))
         return MOVE_WAIT_LIMIT;
-    if (!pass_has_come(p, am->m.retry_at) && !has_stopped_service(am))
+    if (!pass_has_come(p, am->m.retry_at) && !has_service(am, STOPPED))
         return *why = am->m.failure, MOVE_WAIT_TURN;
     return am->awaits_turn ? MOVE_WAIT_TURN : MOVE_WAIT_NONE;
 }
@@ -326,7 +318,7 @@ static bool hands_over(struct move_pass *p, struct active_move *am)
 
 static bool has_begun_to_stop(struct move_pass *p unused_arg, struct active_move *am)
 {
-    return has_stopped_service(am) || !count_running_services(am);
+    return has_service(am, STOPPED) || !has_service(am, RUNNING);
 }
 
 /* Returns false if a reservation has expired, or if the target no longer fits after a change of the
@@ -334,7 +326,7 @@ static bool has_begun_to_stop(struct move_pass *p unused_arg, struct active_move
 static bool keeps_reservations(struct move_pass *p, struct active_move *am,
                                const struct node *target)
 {
-    const bool renews = am->m.volumes.n && !count_running_services(am);
+    const bool renews = am->m.volumes.n && !has_service(am, RUNNING);
     bool is_due = !target_is_reserved(p, am, target);
     FOR_EACH_MEMBER (x, am) {
         const nsec_t at = x->room ? x->room->expires_at - (renews ? RESERVATION_TIME / 2 : 0) : 0;
@@ -374,8 +366,8 @@ static bool note_failure(struct move_pass *p, struct active_move *am, const stru
         pass_check(p, uuids_add(p->a, &failed, i ? &am->m.failed_nodes.items[i - 1] : &target->id));
     am->m.failed_nodes = failed;
     am->m.failed_at = p->now;
-    am->m.failure = pass_require(p, arena_printf(p->a, "its data could not go to node %s: %s",
-                                                 nonull(target->name), nonull(why)));
+    am->m.failure =
+        pass_printf(p, "its data could not go to node %s: %s", nonull(target->name), nonull(why));
     return because(am, am->m.failure);
 }
 

@@ -241,11 +241,11 @@ static void explain_failure(struct move_pass *p, struct active_move *am,
     if (error)
         am->m.reason = pass_require(p, arena_strdup(p->a, error));
     else if (x && am->m.volumes.n)
-        am->m.reason = pass_require(
-            p, arena_printf(p->a,
-                            "for group \"%s\" of job \"%s\": no node that can take the volume has "
-                            "room for the group and meets its constraints",
-                            x->request.group->name, x->job->id));
+        am->m.reason =
+            pass_printf(p,
+                        "for group \"%s\" of job \"%s\": no node that can take the volume has "
+                        "room for the group and meets its constraints",
+                        x->request.group->name, x->job->id);
 }
 
 const struct node *target_find(struct move_pass *p, struct active_move *am, const struct node *only)
