@@ -60,8 +60,7 @@ const struct volume *move_find_awaited_volume(struct diagnoser *d, const struct 
         const struct volume *v = state_get_volume(d->in.snap, &moved->id);
         if (v && is_failing_transfer(v))
             return v;
-        if (v && !busy &&
-            (!streq(v->state, VOLUME_READY) || !isempty(v->unfinished) || !isempty(v->conflict)))
+        if (v && !busy && volume_is_busy(v))
             busy = v;
     }
     return busy;

@@ -4,6 +4,7 @@
  * retried. Servers, clients and the CLI share them, along with the status texts below. */
 #pragma once
 #include "model/alloc.h"
+#include "model/ending.h"
 #include "model/node.h"
 
 /* The client_description of an allocation that is fetching its predecessor's data. */
@@ -77,6 +78,13 @@ static inline enum migrate_mode alloc_migrate_mode(const struct allocation *a)
 {
     return alloc_should_migrate(a) ? (enum migrate_mode)a->desired_transition->migrate_mode
                                    : MIGRATE_NOW;
+}
+
+/* Returns whether it has stopped in order to migrate. The cancellation of a drain withdraws its
+ * marks, also from what a plan is about to stop. */
+static inline bool alloc_has_left(const struct allocation *x)
+{
+    return alloc_terminal(x) && (alloc_should_migrate(x) || alloc_stop_reason(x) == STOP_MIGRATING);
 }
 
 /* Returns whether the allocation runs only until its replacement is healthy. Meanwhile its name and

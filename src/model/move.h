@@ -5,6 +5,7 @@
  * ledger counts like allocations. The functions are pure. */
 #pragma once
 #include "model/alloc.h"
+#include "model/node.h"
 
 enum { MOVE_FORMAT = 14 }; /* This log format introduced moves and reservations. */
 
@@ -146,6 +147,18 @@ static inline bool move_is_stuck(const struct move *m)
 static inline bool move_is_repair(const struct move *m)
 {
     return m->cause == MOVE_CSI_PLUGIN || m->cause == MOVE_RETURN;
+}
+static inline void move_set_target(struct move *m, const struct node *n)
+{
+    m->target_id = n ? n->id : (struct uuid){{0}};
+    m->target_name = n ? n->name : NULL;
+}
+static inline void move_set_wait(struct move *m, enum move_wait wait, const char *reason)
+{
+    m->wait = wait;
+    m->reason = reason;
+    m->unplaced = wait == MOVE_WAIT_ROOM ? m->unplaced : NULL;
+    m->metrics = wait == MOVE_WAIT_ROOM ? m->metrics : NULL;
 }
 static inline void move_copy_failures(struct move *to, const struct move *from)
 {

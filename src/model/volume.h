@@ -134,6 +134,13 @@ bool volume_source_equals(const struct volume_request *q, const char *alloc_name
 /* Returns whether the request is for the host volume `name`. */
 bool volume_source_is(const struct volume_request *q, const char *alloc_name, const char *name);
 
+/* Returns whether the volume's node is still working on it, or a restore has left a doubt. */
+static inline bool volume_is_busy(const struct volume *v)
+{
+    return !isempty(v->unfinished) || !streq(v->state, VOLUME_READY) || v->unconfirmed ||
+           !isempty(v->conflict);
+}
+
 static inline bool volume_is_csi(const struct volume_request *q)
 {
     return streq(q->type, "csi");

@@ -95,28 +95,9 @@ static inline bool member_is_service(const struct member *x)
 {
     return x->job && x->job->type == JOB_SERVICE && !x->instance->is_idle;
 }
-/* The cancellation of a drain withdraws its marks, also from what a plan is about to stop. */
-static inline bool alloc_has_left(const struct allocation *x)
-{
-    return alloc_terminal(x) && (alloc_should_migrate(x) || alloc_stop_reason(x) == STOP_MIGRATING);
-}
 static inline bool member_was_stopped(const struct member *x)
 {
     return member_is_service(x) && x->alloc && alloc_has_left(x->alloc);
-}
-
-static inline void move_set_target(struct move *m, const struct node *n)
-{
-    m->target_id = n ? n->id : (struct uuid){{0}};
-    m->target_name = n ? n->name : NULL;
-}
-
-static inline void move_set_wait(struct move *m, enum move_wait wait, const char *reason)
-{
-    m->wait = wait;
-    m->reason = reason;
-    m->unplaced = wait == MOVE_WAIT_ROOM ? m->unplaced : NULL;
-    m->metrics = wait == MOVE_WAIT_ROOM ? m->metrics : NULL;
 }
 
 /* Returns whether the move has given up, and starts its instances on the source again. */

@@ -7,10 +7,3 @@
 void move_advance(struct move_pass *p, struct active_move *am);
 /* Ends a planned move for its feature. */
 void move_abandon(struct move_pass *p, struct active_move *am, const char *reason);
-
-/* Returns whether the volume's node is still working on it, or a restore has left a doubt. */
-static inline bool volume_is_busy(const struct volume *v)
-{
-    return !isempty(v->unfinished) || !streq(v->state, VOLUME_READY) || v->unconfirmed ||
-           !isempty(v->conflict);
-}
