@@ -30,11 +30,13 @@ static bool lacks_plugin(const struct snap *snap, const struct node *n, const ch
 
 /* If the plugin has failed on the node for good, each further instance would be lost there too. */
 static const struct allocation *find_spare(const struct snap *snap, const struct job *j,
-                                           struct objs allocs, const struct csi_claim *c)
+                                           const struct csi_claim *c)
 {
+    struct state_iter it;
     const struct allocation *spare = NULL;
     enum csi_need least = csi_claim_need(snap, c);
-    OBJS_FOR (const struct allocation, x, allocs) {
+    state_allocs_by_job(&it, snap, j->ns, j->id);
+    for (const struct allocation *x; (x = state_next(&it));) {
         const struct task_group *g = job_find_group(j, x->task_group);
         const struct node *own = state_get_node(snap, &x->node_id);
         if (!own || node_is_away(own) || !group_runs_csi_plugin(g, c->plugin_id, CSI_NODE))
@@ -57,12 +59,7 @@ static const struct allocation *find_spare(const struct snap *snap, const struct
 static bool want_spare(struct move_pass *p, const struct job *j, const struct csi_claim *c,
                        const struct node *n)
 {
-    struct objs allocs = {0};
-    struct state_iter it;
-    state_allocs_by_job(&it, p->snap, j->ns, j->id);
-    if (!pass_check(p, state_collect(&it, p->a, &allocs)))
-        return false;
-    const struct allocation *x = find_spare(p->snap, j, allocs, c);
+    const struct allocation *x = find_spare(p->snap, j, c);
     if (!x || map_get(&p->owners, uuid_key(&x->id)) || job_facts_of(p, j)->is_evaluated)
         return false;
     if (x->create_index > MAX(c->step_index, n->modify_index) &&
