@@ -292,7 +292,8 @@ static void after(struct voter *m, int r)
     arm_disk(m);
     if (raft_wanted_snapshot(m->r.raft).index)
         fetch(m);
-    if (m->r.loads.n || raft_commit_index(m->r.raft) > m->r.applied || has_confirmed(m))
+    const bool is_behind = raft_commit_index(m->r.raft) > m->r.applied;
+    if (m->r.loads.n || ((is_behind || has_confirmed(m)) && !replica_is_installing(&m->r)))
         turn_soon(m);
 }
 

@@ -402,13 +402,19 @@ static void serve_reads(struct replica *r)
     }
 }
 
+bool replica_is_installing(const struct replica *r)
+{
+    for (size_t i = 0; i < r->jobs.n; i++)
+        if (r->jobs.items[i].kind == JOB_INSTALL)
+            return true;
+    return false;
+}
+
 int replica_apply(struct replica *r, nsec_t now, struct err *err)
 {
     bool some = false;
-    /* What the snapshot replaces is not applied any more. */
-    for (size_t i = 0; i < r->jobs.n; i++)
-        if (r->jobs.items[i].kind == JOB_INSTALL)
-            return 0;
+    if (replica_is_installing(r))
+        return 0;
     for (; r->applied < raft_commit_index(r->raft); some = true)
         apply_one(r, raft_entry_at(r->raft, r->applied + 1));
     serve_reads(r);

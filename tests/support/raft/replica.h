@@ -84,6 +84,8 @@ int replica_take(struct replica *r, nsec_t now, const struct raft_piece *p);
 /* Does the first job, or all appends at the head of the queue. < 0: the disk failed and the process
  * would have stopped. */
 int replica_disk(struct replica *r, nsec_t now, struct err *err);
+/* Returns whether a snapshot is about to replace the state. Nothing is applied until it has. */
+bool replica_is_installing(const struct replica *r);
 int replica_apply(struct replica *r, nsec_t now, struct err *err);
 /* All of it until nothing is left to do: a single server without a network. */
 int replica_settle(struct replica *r, nsec_t now, struct err *err);
