@@ -195,6 +195,7 @@ void raft_host_stats(const struct raft_host *h, struct raft_host_stats *ret)
         .fsm_pending = raft_commit_index(h->raft) - h->applied,
         .num_peers = raft_config_voters(c) - (self && self->voter),
         .last_contact = since_contact(h),
+        .lacks_entries = raft_lacks_entries(h->raft),
         .last_snapshot_index = h->snap_index,
         .last_snapshot_term = h->snap_term,
         .protocol_version = 3,

@@ -152,6 +152,7 @@ struct raft_host_stats {
     uint64_t fsm_pending; /* committed, not yet applied */
     uint64_t num_peers;   /* other voters */
     nsec_t last_contact;  /* since the leader was heard; 0 on the leader, -1 = never */
+    bool lacks_entries;   /* See raft_lacks_entries(). */
     uint64_t last_snapshot_index, last_snapshot_term;
     uint32_t protocol_version, protocol_version_min, protocol_version_max;
     uint32_t snapshot_version_min, snapshot_version_max;

@@ -114,6 +114,11 @@ nsec_t raft_behind_until(const struct raft *r)
     return MAX(r->started, r->leader_contact) + 4 * r->o.election_timeout;
 }
 
+bool raft_lacks_entries(const struct raft *r)
+{
+    return r->role == RAFT_FOLLOWER && r->commit < r->leader_commit;
+}
+
 uint64_t raft_last_index(const struct raft *r)
 {
     return raft_log_last(&r->log);

@@ -57,6 +57,7 @@ static bool follow(struct raft *r, const struct raft_msg *m)
     raft_become_follower(r, r->hard.term, &m->from);
     update_catch_up(r, m);
     r->leader_contact = r->now;
+    r->leader_commit = m->commit;
     r->round = MAX(r->round, m->round);
     return news;
 }

@@ -68,6 +68,7 @@ struct raft {
     struct uuid transfer;
     nsec_t transfer_deadline, election_deadline, heartbeat_deadline, quorum_deadline;
     nsec_t leader_contact;
+    uint64_t leader_commit; /* The commit index in the last message from a leader. */
     nsec_t started;
     /* The server is behind until it has applied this index, which it learned in that term.
      * UINT64_MAX means that it has not heard a leader since its start. */

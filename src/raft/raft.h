@@ -113,6 +113,9 @@ uint64_t raft_commit_index(const struct raft *r); /* up to it entries can be app
  * leader after a silence, until it has applied what that leader had. If no leader is heard for
  * four election timeouts, it only has to apply what it knows to be committed. */
 nsec_t raft_behind_until(const struct raft *r);
+/* Returns whether this follower has not received all entries that its leader has committed. That
+ * lasts if it hears the leader but its responses are lost, because it is then sent no entries. */
+bool raft_lacks_entries(const struct raft *r);
 /* That entry is in our log and stays, whoever leads, though our own disk may not have it yet. */
 bool raft_is_committed(const struct raft *r, uint64_t index, uint64_t term);
 uint64_t raft_last_index(const struct raft *r);

@@ -76,6 +76,20 @@ static void a_follower_is_behind_after_a_silence_but_not_under_load(void **state
     rig_end(&g);
 }
 
+static void a_follower_that_gets_only_heartbeats_knows_that_it_lacks_entries(void **state)
+{
+    struct rig g;
+    start_current(&g);
+    assert_false(raft_lacks_entries(g.r));
+    rig_append(&g, 1, 2, 1, 3, "");
+    assert_true(raft_lacks_entries(g.r));
+    rig_append(&g, 1, 2, 1, 3, "1");
+    assert_false(raft_lacks_entries(g.r));
+    rig_append(&g, 2, 7, 2, 9, ""); /* A new leader's probe is refused. */
+    assert_true(raft_lacks_entries(g.r));
+    rig_end(&g);
+}
+
 static void the_whole_log_of_a_new_leader_counts(void **state)
 {
     struct rig g;
@@ -128,6 +142,7 @@ int main(void)
         cmocka_unit_test(a_restarted_server_is_behind_until_it_has_what_the_leader_had),
         cmocka_unit_test(without_a_leader_a_server_resumes_at_its_stored_commit_index),
         cmocka_unit_test(a_follower_is_behind_after_a_silence_but_not_under_load),
+        cmocka_unit_test(a_follower_that_gets_only_heartbeats_knows_that_it_lacks_entries),
         cmocka_unit_test(the_whole_log_of_a_new_leader_counts),
         cmocka_unit_test(nobody_waits_for_entries_that_the_next_leader_lacks),
         cmocka_unit_test(a_server_that_wins_is_behind_until_its_first_entry_is_applied),
