@@ -50,7 +50,7 @@ void server_publish_metrics(struct server *s)
     nsec_t heard = s->leader            ? INT64_MAX
                    : !cluster_leader(s) ? 0
                                         : s->env->mono(s->env) - MAX(f.raft.last_contact, 0);
-    queries_set_leader_contact(s, heard);
+    queries_set_leader_contact(s, heard, f.raft.lacks_entries);
 }
 
 struct out {

@@ -16,7 +16,7 @@
 struct queries {
     struct list waiting;
     nsec_t leader_heard; /* Access is atomic. */
-    nsec_t dismiss_at;   /* It is 0 while there is a leader. */
+    nsec_t dismiss_at;   /* It is 0 while this server keeps up with a leader. */
     /* The state has every write that was acknowledged before this time. Access is atomic. The wall
      * clock is kept too, because the monotonic one stands still while a machine is suspended. */
     nsec_t confirmed_mono, confirmed_wall;
@@ -42,7 +42,7 @@ struct waiting {
     struct state_key key;
     struct store_watch watch;
     struct env_timer *timer;
-    bool is_ahead; /* It fails, because this server has no leader and an older state. */
+    bool is_ahead; /* It fails, because this server is cut off and has an older state. */
     bool woken;    /* its turn will come */
     void (*again)(void *server, struct rpc_call *call); /* no read: see server/await.h */
 };
@@ -484,14 +484,15 @@ static void dismiss_query(struct waiting *w, uint64_t index)
     wake(w);
 }
 
-void queries_set_leader_contact(struct server *s, nsec_t when)
+void queries_set_leader_contact(struct server *s, nsec_t when, bool lacks_entries)
 {
     struct queries *q = s->queries;
     const nsec_t now = s->env->mono(s->env);
-    const bool is_due = !when && q->dismiss_at && q->dismiss_at <= now;
+    const bool is_current = when && !lacks_entries;
+    const bool is_due = !is_current && q->dismiss_at && q->dismiss_at <= now;
     __atomic_store_n(&q->leader_heard, when, __ATOMIC_RELAXED);
-    if (when || is_due || !q->dismiss_at)
-        q->dismiss_at = when ? 0 : now + RPC_HOLD;
+    if (is_current || is_due || !q->dismiss_at)
+        q->dismiss_at = is_current ? 0 : now + RPC_HOLD;
     if (!is_due)
         return;
     cleanup_snap struct snap *snap = state_pin(s->state);

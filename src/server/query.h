@@ -72,10 +72,10 @@ static inline struct snap *server_pin_reply(struct rpc_call *call, struct snap *
     return call->pin = snap;
 }
 /* Records the last contact with the leader, which responses report. The time is monotonic; it is
- * INT64_MAX on the leader, and 0 without a leader. A server without one may be cut off, so it ends
- * its blocking queries every RPC_HOLD, and their callers can turn to another. Call this regularly
- * on the event loop. */
-void queries_set_leader_contact(struct server *s, nsec_t when);
+ * INT64_MAX on the leader, and 0 without a leader. A server that has none, or keeps lacking entries
+ * (raft_lacks_entries()), may be cut off. It ends its blocking queries every RPC_HOLD, so that
+ * their callers can turn to another. Call this regularly on the event loop. */
+void queries_set_leader_contact(struct server *s, nsec_t when, bool lacks_entries);
 
 /* Allocates this module's state in `a`. Returns NULL if out of memory. */
 struct queries *queries_new(struct arena *a);

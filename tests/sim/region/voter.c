@@ -200,7 +200,8 @@ static void on_tick(void *ctx)
     m->tick = NULL;
     if (!m->up)
         return;
-    queries_set_leader_contact(&m->s, raft_leader(m->r.raft).b[0] ? m->v.now : 0);
+    queries_set_leader_contact(&m->s, raft_leader(m->r.raft).b[0] ? m->v.now : 0,
+                               raft_lacks_entries(m->r.raft));
     struct raft_event ev = {.type = RAFT_EV_TICK, .now = m->v.now};
     after(m, raft_deadline(m->r.raft) <= m->v.now ? replica_event(&m->r, &ev) : 0);
 }

@@ -169,7 +169,7 @@ static void a_wait_ends_at_its_deadline_with_what_there_is(void **state)
 static void report_contact(struct srv *x, int second, bool has_leader)
 {
     venv_run(&x->v, NOW + second * NSEC_SEC);
-    queries_set_leader_contact(&x->s, has_leader ? x->v.now : 0);
+    queries_set_leader_contact(&x->s, has_leader ? x->v.now : 0, false);
     srv_run_loop(x);
 }
 
@@ -191,6 +191,21 @@ static void a_server_without_a_leader_does_not_keep_its_callers_waiting(void **s
     assert_false(current.done);
     report_contact(x, 16, false);
     assert_true(current.done);
+}
+
+static void a_server_that_gets_no_entries_from_its_leader_ends_its_queries(void **state)
+{
+    struct srv *x = *state;
+    struct answer a;
+    fx_add_job(x->f, fx_job(x->f, "web", 1), 1);
+    get_job(x, "web", 1, 0, &a);
+    for (int second = 1; second <= 11; second++) {
+        assert_false(a.done);
+        venv_run(&x->v, NOW + second * NSEC_SEC);
+        queries_set_leader_contact(&x->s, x->v.now, second != 5);
+        srv_run_loop(x);
+    }
+    assert_true(a.done && a.found);
 }
 
 /* Three tokens: the first ends in time, the second is deleted, the third's policy is. */
@@ -1035,6 +1050,7 @@ int main(void)
         T(who_waits_is_told_only_what_is_allowed_by_then),
         T(waiting_reads_end_when_the_server_does),
         T(a_server_without_a_leader_does_not_keep_its_callers_waiting),
+        T(a_server_that_gets_no_entries_from_its_leader_ends_its_queries),
         T(a_write_answers_with_the_index_it_was_applied_at),
         T(the_end_of_a_job_is_evaluated_with_the_priority_asked_for),
         T(refused_writes_say_why),
