@@ -2,6 +2,7 @@
 /* What the state looks like where the first failure is, for whoever has to explain it. */
 #include <stdio.h>
 
+#include "model/csi.h"
 #include "model/deployment.h"
 #include "model/move.h"
 #include "tests/sim/server/world.h"
@@ -177,6 +178,23 @@ static void trace_transition(const struct world *w, const struct command *c)
         printf("; release %s", r->name);
 }
 
+static void trace_claim(const struct world *w, const struct csi_claim *c, const char *step)
+{
+    printf("; claim %.8s of %.8s on %s at host %zu is %s", UUID_Z(&c->id), UUID_Z(&c->alloc_id),
+           c->volume_id, host_number(w, &c->node_id), step);
+}
+
+static void trace_claims(const struct world *w, const struct command *c)
+{
+    OBJS_FOR (const struct csi_claim, claim, c->csi_claims.stored)
+        trace_claim(w, claim, enum_text(&csi_step_texts, claim->step));
+    OBJS_FOR (const struct csi_claim, claim, c->csi_claims.deleted)
+        trace_claim(w, claim, "deleted");
+    OBJS_FOR (const struct csi_report, report, c->csi_claims.reports)
+        printf("; claim %.8s reports %s", UUID_Z(&report->claim_id),
+               isempty(report->failure) ? "success" : report->failure);
+}
+
 static void trace_record(const struct world *w, const struct command *c)
 {
     switch (c->type) {
@@ -203,8 +221,13 @@ static void trace_record(const struct world *w, const struct command *c)
             print_volume(w, v);
         }
         break;
+    case CMD_CSI_CLAIMS:
+        trace_claims(w, c);
+        break;
     case CMD_NODE_REGISTER:
         printf(" host %zu", host_number(w, &c->node_register.node->id));
+        OBJS_FOR (const struct csi_claim, claim, c->node_register.node->csi_mounts)
+            trace_claim(w, claim, "listed");
         break;
     case CMD_NODE_PURGE:
         printf(" host %zu", host_number(w, &c->node_purge.id));
