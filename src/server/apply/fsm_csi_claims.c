@@ -175,17 +175,34 @@ void fsm_csi_claims(struct fsm_apply *f)
 
 /* --- recovery --- */
 
+enum { LATE_MOUNT_FORMAT = 14 }; /* This log format introduced withdraw_rivals(). */
+
 /* The volume may have moved on since the snapshot, so the allocation has to claim it again. */
 static void withdraw_claim(struct fsm_apply *f, struct csi_claim c)
 {
-    c.controller_id = (struct uuid){{0}};
     c.may_be_mounted = false;
     c.failure = NULL;
     begin_step(f, c, CSI_DETACHING);
+    c.controller_id = (struct uuid){{0}};
     c.may_be_attached = false;
     c.publish_context = (struct smap){0};
     if (!csi_claim_is_ending(&c))
         create_claim(f, c);
+}
+
+/* A node that was down after a restore reports its mounts late, so the volume may have been granted
+ * elsewhere. Such a claim keeps its controller, which may have a call in flight. */
+static void withdraw_rivals(struct fsm_apply *f, const struct csi_claim *holder)
+{
+    const struct csi_volume *v = state_get_csi_volume(f->snap, holder->ns, holder->volume_id);
+    struct state_iter it;
+    state_csi_claims_by_volume(&it, f->snap, holder->ns, holder->volume_id);
+    const struct objs claims = fsm_copy_csi_claims(f, &it);
+    OBJS_FOR (const struct csi_claim, c, claims)
+        if (c->step == CSI_ATTACHING && !c->may_be_mounted &&
+            c->step_index > snap_restored(f->snap) && !uuid_eq(&c->node_id, &holder->node_id) &&
+            csi_claims_conflict(v, holder, c))
+            withdraw_claim(f, *c);
 }
 
 /* A claim that the snapshot lacks gets no secrets, because only its node vouches for it. */
@@ -208,6 +225,8 @@ static void adopt_claim(struct fsm_apply *f, const struct node *n, const struct 
     if (!continues)
         c.tenure = 0;
     begin_step(f, c, continues ? CSI_MOUNTING : CSI_UNMOUNTING);
+    if (f->cmd->version >= LATE_MOUNT_FORMAT)
+        withdraw_rivals(f, &c);
 }
 
 void fsm_recover_csi_claims(struct fsm_apply *f, const struct node *old, const struct node *n)
@@ -220,7 +239,9 @@ void fsm_recover_csi_claims(struct fsm_apply *f, const struct node *old, const s
             adopt_claim(f, n, c);
     state_csi_claims_by(&it, f->snap, CSI_CLAIMS_BY_NODE, &n->id);
     const struct objs claims = fsm_copy_csi_claims(f, &it);
-    OBJS_FOR (const struct csi_claim, c, claims)
-        if (c->step != CSI_WAITING && c->step_index != f->result->index)
+    OBJS_FOR (struct csi_claim, c, claims)
+        if (c->step != CSI_WAITING && c->step_index != f->result->index) {
+            c->controller_id = (struct uuid){{0}};
             withdraw_claim(f, *c);
+        }
 }

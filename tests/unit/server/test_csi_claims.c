@@ -3,10 +3,12 @@
 #include "base/name.h"
 #include "diagnosis/csi.h"
 #include "sched/rules/csi_claims.h"
+#include "server/apply/restore.h"
 #include "server/controllers/controller.h"
 #include "server/controllers/moves/moves.h"
 #include "server/methods/drain_plan.h"
 #include "state/csi.h"
+#include "state/image.h"
 #include "state/moves.h"
 #include "tests/unit/server/diagnosed.h"
 
@@ -439,6 +441,59 @@ static void a_lost_writer_keeps_its_volume_unless_it_can_be_fenced(void **state)
             assert_matches(why_job("web"), "*is down and may still use it*");
         assert_int_equal(state_count_csi_instances(fx_snap(cluster.f), "p").healthy[CSI_NODE], 1);
     }
+}
+
+static int write_to_buf(void *buf, const void *p, size_t n)
+{
+    buf_add(buf, p, n);
+    return 0;
+}
+
+static void restore_own_snapshot(void)
+{
+    cleanup_buf struct buf image = {0};
+    struct command *c = fx_command(cluster.f, CMD_RESTORE);
+    struct restoring r = {0};
+    assert_int_equal(state_write(fx_snap(cluster.f), write_to_buf, &image), 0);
+    c->now = cluster.v.now;
+    c->version = COMMAND_VERSION;
+    c->restore.part = &(struct restore_part){.last = true, .data = buf_str(&image)};
+    scheduling_stop(cluster.s);
+    for (size_t i = 0; i < ARRAY_LEN(controllers); i++)
+        controller_stop(controllers[i]);
+    pass_seconds(1);
+    assert_true(restore_apply(&r, cluster.f->st, cluster.f->index + 1, c, &(struct fsm_result){0},
+                              &cluster.f->index));
+    cluster.v.index = cluster.f->index;
+    scheduling_start(cluster.s);
+    for (size_t i = 0; i < ARRAY_LEN(controllers); i++)
+        controller_start(controllers[i]);
+}
+
+static void a_mount_that_is_reported_late_after_a_restore_stops_a_rivals_attachment(void **state)
+{
+    start_writer((struct plugin){0}, NULL);
+    struct node *late = fx_node(cluster.f, 1);
+    objs_add(cluster.f->a, &late->csi_mounts, (void *)claim_in(CSI_MOUNTED));
+    end_job("web");
+    finish(CSI_UNMOUNTING);
+    finish(CSI_DETACHING);
+    restore_own_snapshot();
+    set_node_down(1);
+    run_plugin(2, (struct plugin){0});
+    submit_writer("rival");
+    pass_seconds(20);
+    const struct csi_claim *attaching = claim_in(CSI_ATTACHING);
+
+    add_node(late);
+    report(attaching, (struct csi_report){0});
+    assert_null(claim_in(CSI_MOUNTING));
+    assert_true(uuid_eq(&claim_in(CSI_DETACHING)->controller_id, &attaching->controller_id));
+    finish(CSI_DETACHING);
+    finish(CSI_UNMOUNTING);
+    assert_non_null(claim_in(CSI_WAITING));
+    finish(CSI_DETACHING);
+    assert_string_equal(claim_in(CSI_ATTACHING)->job_id, "rival");
 }
 
 static void a_released_writer_has_time_to_stop_itself_even_if_its_job_is_purged(void **state)
@@ -1024,6 +1079,7 @@ int main(void)
         TEST(one_controller_attaches_all_volumes),
         TEST(a_step_that_keeps_failing_is_handed_to_another_controller),
         TEST(a_lost_writer_keeps_its_volume_unless_it_can_be_fenced),
+        TEST(a_mount_that_is_reported_late_after_a_restore_stops_a_rivals_attachment),
         TEST(a_released_writer_has_time_to_stop_itself_even_if_its_job_is_purged),
         TEST(a_released_writer_has_the_longest_time_that_an_update_gave_it),
         TEST(only_an_ineligible_node_with_a_mount_gets_its_plugin_again),
