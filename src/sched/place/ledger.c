@@ -350,9 +350,10 @@ int ledger_add_member(struct ledger *l, const struct allocation *x, uint32_t slo
     return 0;
 }
 
+/* An allocation that has ended counts too, because its successor may have inherited the items. */
 static int count_promises(struct ledger *l, const struct allocation *x, int sign)
 {
-    if (!alloc_takes_others_resources(x))
+    if (!x || !alloc_takes_others_resources(x))
         return 0;
     const struct uuids victims = x->preempted_allocations;
     return residents_count_promises(&l->residents, victims, victims.n, sign)
@@ -419,7 +420,7 @@ static int count_alloc(struct ledger *l, uint32_t slot, const struct allocation 
     if (!alloc_is_member(x))
         count_stopping(l, slot, use, sign);
     if (list_items(l, slot, x->resources, held) < 0 ||
-        count_items(l, slot, held->items, held->n, sign) < 0 || count_promises(l, x, sign) < 0)
+        count_items(l, slot, held->items, held->n, sign) < 0)
         return -ENOMEM;
     return alloc_is_member(x) ? ledger_add_member(l, x, slot, sign) : 0;
 }
@@ -507,7 +508,8 @@ int ledger_alloc(struct ledger *l, const struct allocation *old, const struct al
         rebase_growth(l, c, fresh);
     else if (c)
         ledger_release(l, id);
-    if ((old && drop_alloc(l, old) < 0) || (fresh && add_alloc(l, fresh) < 0))
+    if (count_promises(l, old, -1) < 0 || (old && drop_alloc(l, old) < 0) ||
+        count_promises(l, fresh, 1) < 0 || (fresh && add_alloc(l, fresh) < 0))
         return -ENOMEM;
     for (size_t i = 0; i < N_COUNTABLES; i++)
         if (countables[i]->update && countables[i]->update(l, old, fresh) < 0)

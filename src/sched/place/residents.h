@@ -3,8 +3,8 @@
  * each allocation that holds resources, which says what its end would free and what that would
  * cost. ledger.c maintains them, and preempt.c reads them on the same thread.
  *
- * An allocation is "promised" while a later one waits for its resources. The ledger always tracks
- * that, because those resources must not be given away twice. */
+ * An allocation is "promised" once a later one has been placed to wait for its resources. The
+ * ledger always tracks that, because those resources must not be given away twice. */
 #pragma once
 #include "base/hash.h"
 #include "sched/place/countable.h"

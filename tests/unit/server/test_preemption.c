@@ -263,6 +263,37 @@ static void a_victim_does_not_take_its_room_twice_while_it_stops(void **state)
     assert_int_equal(newest_alloc("low")->desired_status, ALLOC_RUN);
 }
 
+static size_t count_failed_evals(void)
+{
+    struct state_iter it;
+    size_t n = 0;
+    state_iter_all(&it, fx_snap(cluster.f), TABLE_EVALS);
+    for (const struct evaluation *e; (e = state_next(&it));)
+        n += e->status == EVAL_FAILED;
+    return n;
+}
+
+static void an_awaited_device_is_not_taken_back_from_the_waiters_successor(void **state)
+{
+    static const char sticky[] = "ephemeral_disk { sticky = true }", gpu[] = "device \"gpu\" {}";
+    add_node(fx_with_gpu(cluster.f, fx_node(cluster.f, 1), true));
+    configure_preemption((struct preemption_config){.service = true});
+    submit_with_resources("slow", SYSTEM, sticky, gpu);
+    send_report(report_of("slow", ALLOC_RUNNING, "Started", 0));
+    stop_job("slow", false);
+    submit_with_resources("web", "", "", gpu);
+    assert_int_equal(alloc_awaited(newest_alloc("web")).n, 1);
+    struct allocation *end = report_of("web", ALLOC_COMPLETE, "Killed", 1);
+    submit_with_resources("web", "", PORT, gpu);
+    send_report(end);
+    assert_int_equal(newest_alloc("web")->job_version, 1);
+
+    submit_with_resources("slow", SYSTEM, sticky, gpu);
+    pass_seconds(10);
+    assert_int_equal(count_failed_evals(), 0);
+    assert_int_equal(newest_alloc("slow")->desired_status, ALLOC_STOP);
+}
+
 static void the_progress_deadline_begins_when_the_victim_has_ended(void **state)
 {
     configure_preemption((struct preemption_config){.service = true});
@@ -385,6 +416,7 @@ int main(void)
         CLUSTER_TEST(an_update_does_not_stop_an_instance_only_to_wait_for_a_stopping_job),
         CLUSTER_TEST(the_progress_deadline_limits_the_wait_of_a_replacement),
         CLUSTER_TEST(a_victim_does_not_take_its_room_twice_while_it_stops),
+        CLUSTER_TEST(an_awaited_device_is_not_taken_back_from_the_waiters_successor),
         CLUSTER_TEST(the_progress_deadline_begins_when_the_victim_has_ended),
         CLUSTER_TEST(a_lowered_priority_wakes_the_job_that_waits),
         CLUSTER_TEST(a_victims_job_is_evaluated_before_the_victim_has_ended),
