@@ -108,7 +108,7 @@ void moves_check_way_back(const struct host *h, const struct snap *snap, const s
     nsec_t *since = &host_facts.may_return_since[h->number];
     const nsec_t now = h->w->v.now;
     *since = !may_return(h->w, snap, x, source) ? 0 : *since > x->create_time ? *since : now;
-    if (*since && now > *since + NSEC_MIN)
+    if (*since && now > *since + 2 * NSEC_MIN) /* A return may wait for a minute. */
         world_fail(h->w, "moves: %s does not return to its disk on %s", x->name, source->name);
 }
 

@@ -198,6 +198,19 @@ static void a_system_job_on_the_volume_needs_room_and_follows(void **state)
     assert_true(streq(nodes_of("app"), "2") && streq(nodes_of("other"), "2"));
 }
 
+static void a_system_job_that_is_scaled_to_zero_during_a_copy_keeps_no_room(void **state)
+{
+    add_volume("db", 1);
+    start("db", "", MOUNT("db"), 100);
+    start("shipper", SYSTEM, MOUNT("db"), 600);
+    add_mover_node(2);
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    assert_int_equal(count_reservations(), 2);
+    start("shipper", SYSTEM, "count = 0\n" MOUNT("db"), 600);
+    assert_int_equal(count_reservations(), 1);
+}
+
 static void a_service_runs_while_batch_work_holds_its_volume(void **state)
 {
     start_on_shared_volume(BATCH, "", 10);
@@ -826,6 +839,7 @@ int main(void)
         MOVE_TEST(services_that_share_a_volume_stay_until_all_fit),
         MOVE_TEST(a_canary_does_not_count_against_the_limit_of_its_volume),
         MOVE_TEST(a_system_job_on_the_volume_needs_room_and_follows),
+        MOVE_TEST(a_system_job_that_is_scaled_to_zero_during_a_copy_keeps_no_room),
         MOVE_TEST(a_service_runs_while_batch_work_holds_its_volume),
         MOVE_TEST(a_shared_volume_stays_for_the_service_that_is_pinned),
         MOVE_TEST(a_service_stays_for_one_that_it_shares_no_volume_with_directly),

@@ -244,8 +244,9 @@ bool member_needs_room(struct move_pass *p, const struct active_move *am, const 
 {
     if (!x->job || x->instance->is_idle || member_successor(p, am, x))
         return false;
-    if (job_runs_everywhere(x->job)) /* It starts on a draining node only when that is over. */
-        return am->m.cause != MOVE_RETURN;
+    const struct task_group *g = job_find_group(x->job, x->instance->task_group);
+    if (job_runs_everywhere(x->job)) /* It does not start on the draining node of a return. */
+        return (!g || g->count > 0) && am->m.cause != MOVE_RETURN;
     /* An instance has one reservation. Another move keeps it if that binds a lone allocation, or if
      * the instance has no allocation here. */
     const struct allocation *own = x->alloc ?: &(struct allocation){.name = x->instance->name};
