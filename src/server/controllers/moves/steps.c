@@ -289,10 +289,20 @@ static bool restarts_on_source(struct move_pass *p, struct active_move *am)
     return fits;
 }
 
+/* A plan that is under way may still act on a mark that was withdrawn, and the move then goes on.
+ */
+static bool may_yet_leave(struct move_pass *p, const struct active_move *am)
+{
+    const struct drain_metadata *d = am->source ? am->source->last_drain : NULL;
+    return lone_alloc(am) && am->members->job && !am->is_wanted &&
+           job_facts_of(p, am->members->job)->is_evaluated &&
+           !pass_has_come(p, MAX(am->m.step_time, d ? d->updated_at : 0) + REST_TIME);
+}
+
 static bool is_withdrawn(struct move_pass *p, struct active_move *am)
 {
     const struct node *n = am->source;
-    if (am->is_wanted || am->is_deferred)
+    if (am->is_wanted || am->is_deferred || may_yet_leave(p, am))
         return false;
     if (am->m.cause != MOVE_DRAIN || !n || n->drain)
         return because(am, am->turned_back ?: "it is no longer needed");
@@ -472,11 +482,7 @@ static bool has_lost_volumes(struct move_pass *p unused_arg, struct active_move 
 
 static bool is_back(struct move_pass *p, struct active_move *am)
 {
-    const struct member *lone = lone_alloc(am) && am->members->job ? am->members : NULL;
-    /* A plan that is under way may still replace the allocation, and the move then goes on. */
-    if (am->volumes.in_transit || !move_may_act(am) ||
-        (lone && !am->is_wanted && job_facts_of(p, lone->job)->is_evaluated &&
-         !pass_has_come(p, am->m.step_time + REST_TIME)))
+    if (am->volumes.in_transit || !move_may_act(am) || may_yet_leave(p, am))
         return false;
     am->turned_back = am->m.reason;
     am->is_wanted &= am->m.cause != MOVE_RETURN;
