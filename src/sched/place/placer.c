@@ -616,10 +616,13 @@ static int place_reserved(struct call *c, const struct place_request *q, struct 
     if (r->is_binding && !c->in->is_query &&
         use_only(c, &r->node_id, r->has_volumes && c->in->has_move_format) < 0)
         return -ENOMEM;
+    /* The claim of a renewal may stand in for the hold, and then goes on doing so. */
+    const struct allocation renewal = {.id = h->placed, .node_id = r->node_id};
+    const struct allocation *stand_in = uuid_is_zero(&h->placed) ? NULL : &renewal;
     c->reserved = r;
     hold_lift(c->p->l, h);
     const int e = note_hold(c, h, -1) ?: try_all_ways(c, q);
-    const struct allocation *x = e > 0 ? c->out->allocs.items[c->out->allocs.n - 1] : NULL;
+    const struct allocation *x = e > 0 ? c->out->allocs.items[c->out->allocs.n - 1] : stand_in;
     c->reserved = NULL;
     c->usable = c->in->usable;
     return hold_restore(c->p->l, h, x) ?: e ?: note_hold(c, h, 1);

@@ -4,6 +4,7 @@
 #include "diagnosis/diagnosis.h"
 #include "model/deployment.h"
 #include "model/migration.h"
+#include "sched/place/volumes.h"
 #include "sched/rules/resources.h"
 #include "state/instances.h"
 #include "state/moves.h"
@@ -77,29 +78,49 @@ static const struct move *find_move_of(const struct snap *snap, const struct nod
     return m;
 }
 
-/* The other users of the volumes need room too, which has_room() does not add up. */
+/* Returns whether moves hold room on the node, which has_room() does not count. */
+static bool has_reserved_room(const struct snap *snap, const struct node *n)
+{
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_RESERVATIONS);
+    for (const struct reservation *r; (r = state_next(&it));)
+        if (uuid_eq(&r->node_id, &n->id) ||
+            (r->previous_resources && uuid_eq(&r->previous_node_id, &n->id)))
+            return true;
+    return false;
+}
+
+/* Returns the drain's move that has led from the disk on that node to the allocation, or NULL. A
+ * reschedule is no move, and one that allowed downtime may have ended without a replacement. */
+static const struct move *find_origin(const struct snap *snap, const struct allocation *x,
+                                      const struct node *n)
+{
+    const struct uuid *disk = &state_instance_of(snap, x)->disk->id;
+    const struct move *m = find_move_of(snap, n, disk);
+    for (const struct allocation *old; m && m->cause == MOVE_DRAIN; x = old) {
+        old = state_get_alloc(snap, &x->previous_allocation);
+        if (!old || alloc_stop_reason(old) != STOP_MIGRATING)
+            return NULL;
+        if (uuid_eq(&old->id, disk))
+            return move_has_ended(m) && x->create_time > m->step_time ? NULL : m;
+    }
+    return NULL;
+}
+
+/* Volumes must be able to return too, and has_room() does not add up their other users. */
 static bool may_return(const struct world *w, const struct snap *snap, const struct allocation *x,
                        const struct node *n)
 {
     const struct job *j = state_get_job(snap, x->ns, x->job_id);
-    const struct instance *i = state_instance_of(snap, x);
-    const struct move *m = find_move_of(snap, n, &i->disk->id);
+    const struct move *m = find_origin(snap, x, n);
     const bool is_due = n->drain ? drain_keeps_services(n->drain) && !n->drain->deadline &&
                                        w->v.now > x->modify_time + MOVE_RETRY_TIME
                                  : n->last_drain && n->last_drain->status != DRAIN_COMPLETE;
-    const struct allocation *old = x; /* A reschedule is no move, and has no way back. */
-    do
-        old = state_get_alloc(snap, &old->previous_allocation);
-    while (old && alloc_stop_reason(old) == STOP_MIGRATING && !uuid_eq(&old->id, &i->disk->id));
-    struct state_iter it;
-    state_iter_all(&it, snap, TABLE_RESERVATIONS);
-    for (const struct reservation *r; (r = state_next(&it));)
-        if (r->previous_resources && uuid_eq(&r->previous_node_id, &n->id))
-            return false; /* Another way back holds room that has_room() does not count. */
-    return w->quiet && is_due && old && alloc_stop_reason(old) == STOP_MIGRATING && m &&
-           m->cause == MOVE_DRAIN && m->instances.n == 1 &&
-           !(m->volumes.n && w->broken_receivers) && n->status == NODE_READY && j && !j->version &&
-           !state_quota_of(snap, x->ns) && has_room(snap, n, j);
+    if (!m || m->instances.n > 1 ||
+        (alloc_volume_requests(x)->n && (!m->volumes.n || w->broken_receivers)))
+        return false;
+    return w->quiet && is_due && n->status == NODE_READY && j && !j->version &&
+           !state_quota_of(snap, x->ns) && !has_reserved_room(snap, n) && has_room(snap, n, j);
 }
 
 void moves_check_way_back(const struct host *h, const struct snap *snap, const struct allocation *x,

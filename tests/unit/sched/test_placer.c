@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "base/vec.h"
+#include "model/move.h"
 #include "placing.h"
 #include "tests/support/ledger_usage.h"
 
@@ -658,6 +659,32 @@ static void a_port_that_is_taken_on_its_node_stops_system_work(void **state)
     assert_int_equal(node_of(placed(w, 0)), 1);
 }
 
+static void a_reservation_that_is_being_renewed_counts_once(void **state)
+{
+    WORLD(w, 1, 2);
+    first_task_resources(w)->memory_mb = 3000;
+    feed(w);
+    ask(w, "web.g[0]");
+    place(w);
+    const struct reservation r = {.id = placed(w, 0)->id,
+                                  .job_create_index = w->job->create_index,
+                                  .ns = w->job->ns,
+                                  .job_id = "web",
+                                  .task_group = "g",
+                                  .name = "web.g[0]",
+                                  .node_id = w->nodes[0]->id,
+                                  .resources = placed(w, 0)->resources};
+    assert_int_equal(ledger_reservation(w->ledger, &r, true), 0);
+    place(w); /* This claim stands in for the reservation, as that of a renewal does. */
+    first_task_resources(w)->memory_mb = 9000;
+    place(w);
+    assert_int_equal(w->r->allocs.n, 0);
+    first_task_resources(w)->memory_mb = 3000;
+    w->requests[0].name = "web.g[1]";
+    place(w);
+    assert_int_equal(w->r->allocs.n, 1);
+}
+
 static void meta_class_and_reserve_of_a_node_count(void **state)
 {
     static const struct {
@@ -1111,6 +1138,7 @@ int main(void)
         cmocka_unit_test(what_was_to_be_replaced_on_a_node_that_has_gone_is_judged_anew),
         cmocka_unit_test(a_node_that_filters_system_work_does_not_make_it_fail),
         cmocka_unit_test(a_port_that_is_taken_on_its_node_stops_system_work),
+        cmocka_unit_test(a_reservation_that_is_being_renewed_counts_once),
         cmocka_unit_test(meta_class_and_reserve_of_a_node_count),
         cmocka_unit_test(a_task_gets_ports_of_its_own),
         cmocka_unit_test(nodes_come_go_and_change),
