@@ -168,20 +168,6 @@ static const char *phrase_moved(struct diagnoser *d, const struct move *m,
     return text ?: "an allocation";
 }
 
-/* Returns why the successor of `x` cannot fetch its ephemeral disk, or NULL. */
-static const char *find_disk_error(struct diagnoser *d, const struct move *m,
-                                   const struct allocation *x)
-{
-    const struct instance *i = m->step == MOVE_COPYING ? state_instance_of(d->in.snap, x) : NULL;
-    const struct allocation *next = i ? state_get_alloc(d->in.snap, &i->alloc_id) : NULL;
-    const char *event = next ? alloc_transfer_error(next) : NULL;
-    if (!event)
-        return NULL;
-    const char *reason = strstr(event, ": ");
-    return reason && diagnoser_may(d, CAP_READ_JOB, x->ns) ? phrase_quote(d, reason + 2)
-                                                           : "the transfer fails";
-}
-
 /* Returns the problem of the allocation's job that keeps the move from advancing, or NULL. */
 static const struct cause *find_move_problem(struct diagnoser *d, const struct move *m,
                                              const struct allocation *x)
@@ -215,7 +201,7 @@ static const struct allocation *find_awaited_alloc(struct diagnoser *d, const st
         const bool is_repeated = checked && streq(checked->job_id, i->job_id) &&
                                  streq(checked->task_group, i->task_group);
         *ret_problem = is_repeated ? NULL : find_move_problem(d, m, x);
-        if (*ret_problem || is_unplaced(m, i) || find_disk_error(d, m, x))
+        if (*ret_problem || is_unplaced(m, i) || move_disk_error(d, m, x))
             return x;
         checked = i;
     }
@@ -254,7 +240,7 @@ static struct cause *drain_move_cause(struct diagnoser *d, const struct move *m)
     const struct allocation *x = find_awaited_alloc(d, m, &problem);
     const bool may_read = diagnoser_may(d, CAP_READ_JOB, m->ns);
     const char *error = move_transfer_error(d, m)
-                            ?: x && !problem ? find_disk_error(d, m, x)
+                            ?: x && !problem ? move_disk_error(d, m, x)
                                              : NULL;
     const char *state = phrase_move_state(d, m, may_read);
     const bool is_blocked = problem || error || move_is_stuck(m);

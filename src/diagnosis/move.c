@@ -3,6 +3,7 @@
 
 #include "model/migration.h"
 #include "model/move_text.h"
+#include "state/instances.h"
 #include "state/moves.h"
 
 /* --- one move --- */
@@ -86,6 +87,18 @@ const char *move_transfer_error(struct diagnoser *d, const struct move *m)
                : phrase_quote(d, v->failure);
 }
 
+const char *move_disk_error(struct diagnoser *d, const struct move *m, const struct allocation *x)
+{
+    const struct instance *i = m->step == MOVE_COPYING ? state_instance_of(d->in.snap, x) : NULL;
+    const struct allocation *next = i ? state_get_alloc(d->in.snap, &i->alloc_id) : NULL;
+    const char *event = next ? alloc_transfer_error(next) : NULL;
+    if (!event)
+        return NULL;
+    const char *reason = strstr(event, ": ");
+    return reason && diagnoser_may(d, CAP_READ_JOB, x->ns) ? phrase_quote(d, reason + 2)
+                                                           : "the transfer fails";
+}
+
 /* The diagnosis would look for a node that has the volumes already, so it cannot judge those. */
 struct cause *move_obstacle_cause(struct job_view *v, const struct move *m)
 {
@@ -159,7 +172,7 @@ static const char *phrase_departure(struct diagnoser *d, const struct alloc_move
                                           [MOVE_REBALANCE] = "a rebalancing",
                                           [MOVE_ALLOC_STOP] = "`alloc stop`",
                                           [MOVE_CSI_PLUGIN] = "a CSI plugin",
-                                          [MOVE_RETURN] = "an ephemeral disk that it cannot fetch"};
+                                          [MOVE_RETURN] = "a move that has failed"};
     const size_t cause = (size_t)am->move->cause;
     return phrase(d, "allocation %.8s %s node \"%s\" because of %s", UUID_Z(&am->alloc->id),
                   am->move->step == MOVE_PLANNED ? "has to leave" : "is leaving",
@@ -201,6 +214,11 @@ static struct cause *move_cause(struct job_view *v, const struct alloc_move *am)
                   d, m->step == MOVE_COPYING && m->volumes.n ? CAUSE_VOLUME_MOVING : CAUSE_MOVING,
                   "%s: %s", phrase_departure(d, am), phrase_move_state(d, m, true));
     const struct node *source = node_of(d, am->alloc);
+    const char *error = move_transfer_error(d, m) ?: move_disk_error(d, m, am->alloc);
+    if (error) {
+        c->summary = phrase(d, "%s, which fails: %s", c->summary, error);
+        c->health = DIAGNOSIS_FAILING;
+    }
     c->group = am->alloc->task_group;
     c->time = m->step_time;
     if (!c->command && source && source->drain)

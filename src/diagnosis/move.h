@@ -12,6 +12,8 @@ const char *phrase_move_state(struct diagnoser *d, const struct move *m, bool ma
 const struct volume *move_find_awaited_volume(struct diagnoser *d, const struct move *m);
 /* Returns why the volumes of the move do not arrive, or NULL if nothing is known to be wrong. */
 const char *move_transfer_error(struct diagnoser *d, const struct move *m);
+/* Returns why the successor of `x` cannot fetch its ephemeral disk, or NULL. */
+const char *move_disk_error(struct diagnoser *d, const struct move *m, const struct allocation *x);
 /* Returns the obstacle that keeps a move without volumes from finding a node, or NULL. */
 struct cause *move_obstacle_cause(struct job_view *v, const struct move *m);
 

@@ -4,6 +4,7 @@
  * retried. Servers, clients and the CLI share them, along with the status texts below. */
 #pragma once
 #include "model/alloc.h"
+#include "model/deployment.h"
 #include "model/ending.h"
 #include "model/node.h"
 
@@ -85,6 +86,13 @@ static inline enum migrate_mode alloc_migrate_mode(const struct allocation *a)
 static inline bool alloc_has_left(const struct allocation *x)
 {
     return alloc_terminal(x) && (alloc_should_migrate(x) || alloc_stop_reason(x) == STOP_MIGRATING);
+}
+
+/* Returns whether the allocation is unhealthy or has failed, and has not been replaced. */
+static inline bool alloc_has_gone_wrong(const struct allocation *a)
+{
+    return a->desired_status == ALLOC_RUN && uuid_is_zero(&a->next_allocation) &&
+           (a->client_status == ALLOC_FAILED || health_is_bad(a->deployment_status));
 }
 
 /* Returns whether the allocation runs only until its replacement is healthy. Meanwhile its name and

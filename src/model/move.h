@@ -49,7 +49,7 @@ enum move_cause {
     MOVE_REBALANCE,
     MOVE_ALLOC_STOP,
     MOVE_CSI_PLUGIN, /* It takes a node plugin to a node whose CSI claims need it. */
-    MOVE_RETURN,     /* It takes an instance back to an ephemeral disk that it cannot fetch. */
+    MOVE_RETURN,     /* It takes an instance back whose replacement cannot run. */
 };
 
 enum move_step {
@@ -73,7 +73,7 @@ enum move_wait {
     MOVE_WAIT_ROOM,     /* The placer has found no node. This and the rest need an operator. */
     MOVE_WAIT_TOGETHER, /* More instances have to stop together than max_parallel allows. */
     MOVE_WAIT_BLOCKED,  /* The drain ignores a system job that uses a volume. */
-    MOVE_WAIT_TRANSFER, /* The data could not be copied to any node that fits. */
+    MOVE_WAIT_TRANSFER, /* The copy or the replacement has failed on the nodes that it has tried. */
 };
 
 struct move_instance {
@@ -115,7 +115,7 @@ struct move {
     const char *unplaced;
     struct alloc_metric *metrics;
 
-    /* Transfers to these nodes have failed, the last of them at that time. Without such nodes,
+    /* It has failed on these nodes, on the last of them at that time. Without such nodes,
      * `failure` says why the move has last turned back. */
     struct uuids failed_nodes;
     const char *failure;

@@ -10,7 +10,7 @@ static const char *const wait_clauses[] = {
     [MOVE_WAIT_ROOM] = "no other node can take it",
     [MOVE_WAIT_TOGETHER] = "more instances have to stop together than max_parallel allows",
     [MOVE_WAIT_BLOCKED] = "a system job that the drain ignores uses a volume",
-    [MOVE_WAIT_TRANSFER] = "the data could not be copied to any node that fits",
+    [MOVE_WAIT_TRANSFER] = "the copy or the replacement has failed on another node",
 };
 
 const char *move_explain(const struct move *m, bool may_read)

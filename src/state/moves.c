@@ -2,7 +2,6 @@
 #include "state/moves.h"
 
 #include "model/migration.h"
-#include "state/instances.h"
 #include "state/state_impl.h"
 
 const struct move *state_get_move(const struct snap *v, const struct uuid *id)
@@ -86,14 +85,18 @@ bool node_takes_work_back(const struct node *n, nsec_t now)
                     : node_is_ready(n) || !n->last_drain || n->last_drain->status != DRAIN_COMPLETE;
 }
 
-/* A replacement may still fail to be placed, or to fetch its ephemeral disk. */
+/* Returns whether a replacement has yet to show that it can run on its node. */
 static bool may_fail_to_start(const struct snap *v, const struct move *m)
 {
     const struct node *target = state_get_node(v, &m->target_id);
-    OBJS_FOR (const struct move_instance, each, m->instances) {
-        const struct allocation *x = m->volumes.n ? state_get_alloc(v, &each->alloc_id) : NULL;
-        const struct instance *i = x ? state_instance_of(v, x) : NULL;
-        if (i && state_disk_transfer(v, i) != TRANSFER_NONE)
+    OBJS_FOR (const struct move_instance, i, m->instances) {
+        const struct allocation *x = state_get_alloc(v, &i->alloc_id);
+        if (!x || x->job->type != JOB_SERVICE || !alloc_terminal(x))
+            continue;
+        const struct allocation *next = state_get_alloc(v, &x->next_allocation);
+        if (next ? (!alloc_terminal(next) && next->client_status == ALLOC_PENDING) ||
+                       alloc_has_gone_wrong(next)
+                 : state_awaits_volumes(v, x))
             return true;
     }
     return target && node_is_away(target);

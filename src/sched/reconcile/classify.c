@@ -3,7 +3,6 @@
  * that belong in none. */
 #include "model/migration.h"
 #include "sched/reconcile/reconcile_impl.h"
-#include "sched/rules/csi_claims.h"
 #include "state/moves.h"
 
 /* The state of the maps in struct classifier. */
@@ -33,9 +32,9 @@ static const struct allocation *pick_one(const struct reconciler *r, const struc
 {
     if (alloc_should_migrate(a) != alloc_should_migrate(b))
         return alloc_should_migrate(a) ? b : a;
-    const enum csi_need needs[] = {csi_node_need(r->in->snap, node_of(r, a), a->job, NULL),
-                                   csi_node_need(r->in->snap, node_of(r, b), b->job, NULL)};
-    return needs[0] == needs[1] ? pick_returned(r, a, b) : needs[0] > needs[1] ? a : b;
+    if (is_needed_plugin(r, a) && is_needed_plugin(r, b))
+        return a->create_index > b->create_index ? a : b;
+    return is_needed_plugin(r, a) ? a : is_needed_plugin(r, b) ? b : pick_returned(r, a, b);
 }
 
 static void find_living(struct classifier *c, enum name_check names)
@@ -151,7 +150,7 @@ static void classify(struct classifier *c, struct group_state *s, const struct a
         add_alloc(r, &s->migrate, x); // NOLINT(bugprone-branch-clone): the order matters
     else if (node_lost(r, x))
         classify_absent(r, s, x);
-    else if (alloc_is_handing_over(x))
+    else if (alloc_is_handing_over(x) || (is_surplus(c, x) && is_needed_plugin(r, x)))
         add_alloc(r, &s->handing_over, x);
     else if (is_surplus(c, x))
         see_surplus(r, s, x);

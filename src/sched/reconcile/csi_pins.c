@@ -6,6 +6,13 @@
 #include "sched/rules/feasible.h"
 #include "sched/reconcile/reconcile_impl.h"
 
+bool is_needed_plugin(const struct reconciler *r, const struct allocation *x)
+{
+    const struct node *n = job_has_csi_plugin(x->job) ? node_of(r, x) : NULL;
+    return n && (csi_node_need(r->in->snap, n, x->job, job_find_group(x->job, x->task_group)) ||
+                 csi_plugin_is_held(r->in->snap, n, x, r->in->now));
+}
+
 /* A canary takes over from the allocation that has its name. */
 static bool succeeds(const struct reconciler *r, const struct place_request *p,
                      const struct allocation *x)
@@ -21,7 +28,7 @@ static bool is_leaving(const struct reconciler *r, const struct allocation *x)
     for (size_t i = 0; i < r->out->n_stop; i++)
         if (uuid_eq(&r->out->stop[i].alloc->id, &x->id))
             return true;
-    if (alloc_is_handing_over(x) && csi_plugin_is_held(r->in->snap, node_of(r, x), x, r->in->now))
+    if (alloc_is_handing_over(x) && is_needed_plugin(r, x))
         return false;
     for (size_t i = 0; i < r->out->n_place; i++)
         if (succeeds(r, &r->out->place[i], x))

@@ -4,7 +4,6 @@
 #include "model/migration.h"
 #include "model/rebalance.h"
 #include "sched/reconcile/reconcile_impl.h"
-#include "sched/rules/csi_claims.h"
 #include "state/moves.h"
 
 static void move_now(struct reconciler *r, struct group_state *s, const struct allocation *x)
@@ -76,7 +75,7 @@ void migrate_finish_handovers(struct reconciler *r, struct group_state *s)
         const struct allocation *x = all.items[i];
         const bool is_needed = (!map_get(&serving_names, str_of(x->name)) &&
                                 serving + (int64_t)s->handing_over.n < s->group->count) ||
-                               csi_plugin_is_held(r->in->snap, node_of(r, x), x, r->in->now);
+                               is_needed_plugin(r, x);
         s->out->updates.stop += !is_needed;
         if (is_needed)
             add_alloc(r, &s->handing_over, x);

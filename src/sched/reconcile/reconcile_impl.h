@@ -361,6 +361,8 @@ void place_destructive(struct reconciler *r, struct group_state *s, struct avail
 void reconcile_everywhere(struct reconciler *r, struct group_state *states);
 /* csi_pins.c: directs the finished list of requests to the nodes that need a CSI plugin. */
 void pin_csi_plugins(struct reconciler *r);
+/* Returns whether claims or a way back on the allocation's node need its CSI plugin. */
+bool is_needed_plugin(const struct reconciler *r, const struct allocation *x);
 /* update.c: what a new job version means for a running allocation: 0 nothing, CHG_INPLACE or
  * CHG_DESTROY. */
 enum change update_class(struct reconciler *r, const struct task_group *g,

@@ -269,13 +269,18 @@ static const char *find_obstacle(const struct disk_context *c, const struct allo
                                                                       : NULL;
 }
 
-/* A group that waits for a silent node does so in a drain too, until the deadline. */
+/* A group that waits for a silent node does so in a drain too, until the deadline. A node that has
+ * just sent the allocation's volumes is about to report again. */
 static bool waits_for_drain(const struct disk_context *c, const struct allocation *x,
                             const struct disk *d)
 {
     const struct node *from = state_get_node(c->snap, &d->node_id);
-    return from && drain_has_time(from, c->now) && alloc_wants_data(x) &&
-           group_forbids_replacement(job_find_group(x->job, x->task_group));
+    const struct task_group *g = job_find_group(x->job, x->task_group);
+    const struct allocation *holder = state_get_alloc(c->snap, &d->id);
+    const bool has_sent = holder && alloc_has_left(holder) && group_has_host_volume(g) &&
+                          c->now < x->create_time + CLIENT_REPORT_TIME;
+    return from && alloc_wants_data(x) &&
+           (has_sent || (drain_has_time(from, c->now) && group_forbids_replacement(g)));
 }
 
 static struct disk_order order_for_disk(const struct disk_context *c, const struct allocation *x,

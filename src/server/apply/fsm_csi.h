@@ -32,3 +32,5 @@ void fsm_evaluate_csi_users(struct fsm_apply *f, const char *ns, const char *vol
 void fsm_evaluate_needed_plugins(struct fsm_apply *f, const struct node *n);
 /* Call this after an unmount. A plugin's update may have been waiting for capacity on that node. */
 void fsm_evaluate_pinned_plugins(struct fsm_apply *f);
+/* Call this after a claim has ended. A canceled drain may have left a second instance for it. */
+void fsm_evaluate_surplus_plugins(struct fsm_apply *f, const struct uuid *node_id);

@@ -84,6 +84,7 @@ static void finish_step(struct fsm_apply *f, struct csi_claim c, const struct cs
 {
     if (c.step == CSI_DETACHING) {
         state_delete_csi_claim(f->st, &c);
+        fsm_evaluate_surplus_plugins(f, &c.node_id);
     } else if (c.step == CSI_MOUNTED) {
         finish_expansion(f, c, report->expanded_to);
     } else {
@@ -166,6 +167,7 @@ void fsm_csi_claims(struct fsm_apply *f)
         store_claim(f, *c);
     OBJS_FOR (const struct csi_claim, c, cmd->csi_claims.deleted) {
         state_delete_csi_claim(f->st, c);
+        fsm_evaluate_surplus_plugins(f, &c->node_id);
         if (!csi_claim_is_ending(c))
             fsm_evaluate_csi_users(f, c->ns, c->volume_id);
     }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Keeps the records of CSI plugins in step with the nodes and jobs that have them. */
+#include "model/move.h"
 #include "sched/rules/csi_claims.h"
 #include "server/apply/fsm_csi.h"
 
@@ -50,6 +51,24 @@ void fsm_evaluate_pinned_plugins(struct fsm_apply *f)
     OBJS_FOR (const struct job, j, jobs)
         if (!j->stop && j->type == JOB_SERVICE && state_job_awaits_placement(f->snap, j))
             fsm_add_eval(f, j, TRIGGER_NODE_UPDATE, NULL);
+}
+
+void fsm_evaluate_surplus_plugins(struct fsm_apply *f, const struct uuid *node_id)
+{
+    const struct node *n = state_get_node(f->snap, node_id);
+    struct state_iter it;
+    if (!n || f->cmd->version < MOVE_FORMAT)
+        return;
+    state_jobs_with_csi_plugins(&it, f->snap);
+    const struct objs jobs = collect_all(f, &it);
+    OBJS_FOR (const struct job, j, jobs) {
+        const struct job_stats *s = state_get_job_stats(f->snap, j->ns, j->id);
+        int64_t surplus = s && j->type == JOB_SERVICE && !j->stop ? s->live_allocs : 0;
+        OBJS_FOR (const struct task_group, g, j->task_groups)
+            surplus -= g->count;
+        if (surplus > 0 && !csi_node_need(f->snap, n, j, NULL))
+            fsm_add_eval(f, j, TRIGGER_NODE_UPDATE, n);
+    }
 }
 
 /* Creates the record or raises its index. `x` may be NULL. */

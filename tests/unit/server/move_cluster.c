@@ -158,8 +158,9 @@ static void play_transfers(void)
     OBJS_FOR (struct volume, v, all) {
         const struct move *m =
             streq(v->unfinished, VOLUME_MOVE) ? state_move_of_volume(fx_snap(cluster.f), v) : NULL;
-        if (m &&
-            (m->step == MOVE_RETURNING || (!faults.transfers_hang && !faults.transfers_fail))) {
+        const bool is_fast = m && m->volumes.n == 1 && streq(v->name, faults.fast_volume);
+        if (m && (m->step == MOVE_RETURNING || is_fast ||
+                  (!faults.transfers_hang && !faults.transfers_fail))) {
             end_transfer(v, m->step != MOVE_RETURNING);
         } else if (m && faults.transfers_fail && !v->failing_since) {
             v->failure = "no route";
@@ -175,7 +176,8 @@ static void play_clients(void)
     OBJS_FOR (const struct allocation, x, all) {
         const bool ends = alloc_terminal(x);
         if (ends ? alloc_client_terminal(x) || streq(x->job_id, faults.lingering)
-                 : x->client_status != ALLOC_PENDING)
+                 : x->client_status != ALLOC_PENDING ||
+                       (streq(x->job_id, faults.pending_on_node_2) && number_of(&x->node_id) == 2))
             continue;
         struct allocation *r = report_of(x->job_id, ends ? ALLOC_COMPLETE : ALLOC_RUNNING,
                                          ends ? "Started,Killing,Killed" : "Started", 0);
@@ -254,7 +256,9 @@ const struct move *move_of(const char *job)
     const struct move *newest = NULL;
     OBJS_FOR (const struct move, m, all)
         OBJS_FOR (const struct move_instance, i, m->instances)
-            if (streq(i->job_id, job) && (!newest || m->modify_index > newest->modify_index))
+            if (streq(i->job_id, job) &&
+                (!newest || (COMPARE(move_has_ended(newest), move_has_ended(m))
+                                 ?: COMPARE(m->modify_index, newest->modify_index)) > 0))
                 newest = m;
     assert_non_null(newest);
     return newest;

@@ -13,8 +13,10 @@
 
 /* A test sets these to hold something up. */
 extern struct move_faults {
-    const char *lingering; /* The allocations of this job do not end. */
+    const char *lingering;         /* The allocations of this job do not end. */
+    const char *pending_on_node_2; /* The allocations of this job do not start there. */
     bool transfers_hang, transfers_fail;
+    const char *fast_volume; /* Its transfer does not hang, if it is the only one of its move. */
     /* No allocation outside of node 1 gets its migrating disk. */
     bool disk_transfers_hang, disk_transfers_fail;
     nsec_t disks_fail_since; /* The error states this time instead of the current one. */
@@ -44,7 +46,7 @@ void run_for(int64_t seconds);
 /* Returns the numbers of the nodes on which the job runs, sorted, such as "112". */
 const char *nodes_of(const char *job);
 unsigned node_of_volume(const char *name);
-/* Returns the job's newest move. */
+/* Returns the job's newest move, and prefers one that has not ended. */
 const struct move *move_of(const char *job);
 size_t count_reservations(void);
 bool is_draining(unsigned n);

@@ -738,11 +738,12 @@ static void a_service_plugin_starts_first_if_its_user_has_no_other_node(void **s
     "\"\n}\n"
 
 /* Returns the dry run's targets for the plugin and for its user, such as "node-3 node-3". */
-static const char *plan_drain_of_plugin(void)
+static const char *plan_drain_of_plugin(nsec_t deadline)
 {
     const struct uuid id = fx_id('n', 1);
     const struct snap *snap = fx_snap(cluster.f);
-    const struct drain_plan_input in = {snap, state_get_node(snap, &id), .now = cluster.v.now};
+    const struct drain_plan_input in = {snap, state_get_node(snap, &id),
+                                        .strategy.deadline = deadline, .now = cluster.v.now};
     struct drain_plan_reply plan = {0};
     assert_int_equal(drain_plan(cluster.f->a, &in, &plan), 0);
     assert_int_equal(plan.allocs.n, 2);
@@ -768,7 +769,7 @@ static void a_service_plugin_goes_where_its_users_can_follow(void **state)
 {
     for (unsigned n = 2; n <= 3; n++, reset_cluster()) {
         start_plugin_with_choosy_user(n == 2 ? ON_NODES("[124]$") : ON_NODES("[134]$"));
-        assert_string_equal(plan_drain_of_plugin(), n == 2 ? "node-2 node-2" : "node-3 node-3");
+        assert_string_equal(plan_drain_of_plugin(0), n == 2 ? "node-2 node-2" : "node-3 node-3");
         drain_node(1);
         assert_true(is_on_node(newest_alloc("plugin"), n));
         assert_false(move_is_stuck(state_get_move(fx_snap(cluster.f), &newest_alloc("web")->id)));
@@ -782,10 +783,18 @@ static void a_service_plugin_goes_where_its_users_can_follow(void **state)
 static void a_service_plugin_stays_if_its_users_could_not_follow(void **state)
 {
     start_plugin_with_choosy_user(ON_NODES("[14]$"));
-    assert_string_equal(plan_drain_of_plugin(), "none none");
+    assert_string_equal(plan_drain_of_plugin(0), "none none");
     drain_node(1);
     pass_seconds(60);
     assert_true(is_on_node(newest_alloc("plugin"), 1));
+}
+
+static void cancel_drain_of_plugin(void)
+{
+    struct command *cancel = fx_command(cluster.f, CMD_NODE_DRAIN);
+    cancel->node_drain.id = fx_id('n', 1);
+    cancel->node_drain.mark_eligible = true;
+    apply(cancel);
 }
 
 static void a_canceled_drain_leaves_a_service_plugin_beside_its_users(void **state)
@@ -797,13 +806,41 @@ static void a_canceled_drain_leaves_a_service_plugin_beside_its_users(void **sta
     drain_node(1);
     send_report(report_of("plugin", ALLOC_RUNNING, "Started", 1));
     const struct uuid fresh_id = newest_alloc("plugin")->id;
-    struct command *cancel = fx_command(cluster.f, CMD_NODE_DRAIN);
-    cancel->node_drain.id = fx_id('n', 1);
-    cancel->node_drain.mark_eligible = true;
-    apply(cancel);
+    cancel_drain_of_plugin();
     pass_seconds(60);
     assert_false(alloc_terminal(state_get_alloc(fx_snap(cluster.f), &old)));
     assert_true(alloc_terminal(state_get_alloc(fx_snap(cluster.f), &fresh_id)));
+}
+
+static size_t count_live_plugins(void)
+{
+    return (size_t)state_get_job_stats(fx_snap(cluster.f), "default", "plugin")->live_allocs;
+}
+
+static void a_canceled_drain_leaves_both_plugins_until_one_has_no_users(void **state)
+{
+    start_plugin_with_choosy_user("");
+    drain_node(1);
+    send_report(report_of("plugin", ALLOC_RUNNING, "Started", 1));
+    run_plugin(2, (struct plugin){.skips_attach = true});
+    pass_seconds(5);
+    assert_true(is_on_node(newest_alloc("web"), 2));
+    cancel_drain_of_plugin();
+    pass_seconds(60);
+    assert_int_equal(count_live_plugins(), 2);
+    struct allocation *old_user_ends = report_of("web", ALLOC_COMPLETE, "Killed", 1);
+    old_user_ends->id = newest_alloc("web")->previous_allocation;
+    send_report(old_user_ends);
+    finish(CSI_UNMOUNTING);
+    pass_seconds(5);
+    assert_int_equal(count_live_plugins(), 1);
+    assert_false(alloc_terminal(newest_alloc("plugin")));
+}
+
+static void the_dry_run_of_a_forced_drain_lets_a_plugins_users_follow(void **state)
+{
+    start_plugin_with_choosy_user(ON_NODES("[134]$"));
+    assert_string_equal(plan_drain_of_plugin(-1), "node-3 node-3");
 }
 
 static void a_reservation_keeps_the_volume_from_another_job(void **state)
@@ -1091,6 +1128,8 @@ int main(void)
         TEST(a_service_plugin_goes_where_its_users_can_follow),
         TEST(a_service_plugin_stays_if_its_users_could_not_follow),
         TEST(a_canceled_drain_leaves_a_service_plugin_beside_its_users),
+        TEST(a_canceled_drain_leaves_both_plugins_until_one_has_no_users),
+        TEST(the_dry_run_of_a_forced_drain_lets_a_plugins_users_follow),
         TEST(a_reservation_keeps_the_volume_from_another_job),
         TEST(an_ineligible_node_gets_only_the_instance_that_it_needs),
         TEST(a_service_plugins_update_waits_for_capacity_beside_its_users),

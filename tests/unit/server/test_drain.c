@@ -299,7 +299,7 @@ static void a_node_is_needed_while_its_data_pass_from_one_to_the_next(void **sta
     fx_add_job(f, j, 3);
     place(f, 31, 1);
     drain(f, 1, strategy(f, NSEC_HOUR, false));
-    report(f, 31, ALLOC_RUNNING, 1);
+    report(f, 31, ALLOC_RUNNING, TRI_UNSET); /* One that was healthy would return. */
     assert_string_equal(look(f, NOW, NULL), "a31");
     replace(f, 31, 32, 2);
     report(f, 31, ALLOC_COMPLETE, TRI_UNSET);
@@ -313,7 +313,8 @@ static void a_node_is_needed_while_its_data_pass_from_one_to_the_next(void **sta
     replace(f, 32, 33, 3);
     describe(f, 33, ALLOC_TAKES_DATA);
     assert_string_equal(look(f, NOW, NULL), "");
-    describe(f, 33, "Has all that it needs");
+    report(f, 33, ALLOC_RUNNING, TRI_UNSET);
+    assert_string_equal(look(f, NOW, NULL), ""); /* This pass stores the end of the copy. */
     assert_string_equal(look(f, NOW, NULL), "done");
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests moves and their reservations with the real scheduler. A node has 1024 MiB. */
+#include "server/apply/disk_rules.h"
 #include "tests/unit/server/move_cluster.h"
 
 #define DB MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "")
@@ -264,10 +265,8 @@ static void a_volume_stays_beside_one_that_cannot_leave(void **state)
     }
 }
 
-static void a_volume_with_a_conflict_stays(void **state)
+static void set_conflict(void)
 {
-    start_db("", 10);
-    add_mover_node(2);
     struct command *c = fx_command(cluster.f, CMD_VOLUME);
     c->volume.op = VOLUME_OP_FOUND;
     c->volume.object =
@@ -275,6 +274,13 @@ static void a_volume_with_a_conflict_stays(void **state)
                    state_get_volume(fx_snap(cluster.f), (struct uuid[]){fx_id('v', 1)}));
     c->volume.object->conflict = "node-3 has a newer copy";
     apply(c);
+}
+
+static void a_volume_with_a_conflict_stays(void **state)
+{
+    start_db("", 10);
+    add_mover_node(2);
+    set_conflict();
     DRAIN(1, 0);
     assert_kept("db", "1", MOVE_WAIT_VOLUME);
     assert_string_equal(move_of("db")->reason, "node-3 has a newer copy");
@@ -397,7 +403,7 @@ static void a_reservation_expires_if_the_scheduler_does_not_use_it(void **state)
     run_for(RESERVATION_TIME / NSEC_SEC - 45);
     assert_int_equal(count_reservations(), 0);
     assert_kept("web", "1", MOVE_WAIT_TURN);
-    assert_string_equal(move_of("web")->reason, "its reservation has expired");
+    assert_matches(move_of("web")->reason, "it pauses *: its reservation has expired");
 }
 
 static void set_memory_quota(int64_t megabytes)
@@ -690,6 +696,7 @@ static void fail_disk_transfer_after_volume(void)
     assert_string_equal(nodes_of("reader"), "2");
     assert_string_equal(nodes_of("shipper"), "2");
     assert_int_equal(move_of("db")->step, MOVE_COPYING);
+    assert_matches(why_job("db"), "*no route*");
 }
 
 static void volumes_return_to_a_disk_when_the_drain_is_canceled(void **state)
@@ -767,6 +774,164 @@ static void a_copy_of_a_disk_that_fails_again_and_again_is_given_up(void **state
 {
     fail_long_copy(10 * NSEC_MIN);
     assert_string_equal(nodes_of("web"), "1");
+}
+
+/* The service has been healthy on node 1, and its replacement on node 2 stays pending. */
+static void hold_replacement(const char *in_group)
+{
+    start("agent", SYSTEM ON_NODE(1), "", 10);
+    start("web", "", in_group, 10);
+    add_mover_node(2);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    run_for(30);
+    assert_string_equal(nodes_of("web"), "2");
+    assert_string_equal(nodes_of("agent"), "1");
+    assert_true(is_draining(1));
+}
+
+static void report_unhealthy(const char *job, int32_t status, const char *events)
+{
+    struct allocation *r = report_of(job, status, events, 1);
+    r->deployment_status->healthy = 0;
+    send_report(r);
+}
+
+static void a_service_returns_if_its_replacement_does_not_start(void **state)
+{
+    hold_replacement("");
+    report_unhealthy("web", ALLOC_PENDING, "Received");
+    run_for(5 * 60);
+    assert_kept("web", "1", MOVE_WAIT_TRANSFER);
+    assert_matches(move_of("web")->reason, "*replacement on node node-2 is not healthy");
+    assert_string_equal(nodes_of("agent"), "1");
+}
+
+static void a_volume_returns_if_its_user_does_not_start(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB);
+    report_unhealthy("web", ALLOC_PENDING, "Received");
+    run_for(5 * 60);
+    assert_int_equal(node_of_volume("db"), 1);
+    assert_kept("web", "1", MOVE_WAIT_TRANSFER);
+}
+
+static void a_service_returns_if_its_replacement_fails(void **state)
+{
+    for (int has_volume = 0; has_volume < 2; has_volume++) {
+        if (has_volume) {
+            move_cluster_teardown(state);
+            move_cluster_setup(state);
+            add_volume("db", 1);
+        }
+        hold_replacement(has_volume ? DB : "");
+        add_mover_node(3);
+        report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+        run_for(45);
+        assert_string_equal(nodes_of("web"), "1");
+    }
+}
+
+static int32_t order_for_disk_of(const char *job, nsec_t delay)
+{
+    const struct allocation *x = newest_alloc(job);
+    const struct snap *snap = fx_snap(cluster.f);
+    const struct disk_context c = {cluster.f->a, snap, state_get_node(snap, &x->node_id),
+                                   cluster.v.now + delay};
+    return disk_order_for(&c, &x->id).action;
+}
+
+static void a_disk_is_awaited_if_its_node_has_just_sent_the_volume(void **state)
+{
+    begin_transfer(MIGRATING_DISK);
+    set_node_down(1);
+    faults = (struct move_faults){.disk_transfers_hang = true};
+    run_for(10);
+    assert_string_equal(nodes_of("db"), "2");
+    assert_int_equal(order_for_disk_of("db", 0), DISK_WAIT);
+    assert_int_equal(order_for_disk_of("db", 2 * NSEC_MIN), DISK_GIVE_UP);
+}
+
+static void a_job_is_not_progressing_while_one_of_its_volumes_cannot_be_copied(void **state)
+{
+    add_volume("logs", 1);
+    begin_transfer(MOUNT("logs"));
+    struct volume v = *state_get_volume(fx_snap(cluster.f), (struct uuid[]){fx_id('v', 1)});
+    v.failure = "no space";
+    v.failing_since = cluster.v.now;
+    store_volume(&v);
+    run_for(10);
+    assert_matches(why_job("db"), "failing: *no space*");
+}
+
+static void the_move_of_a_healthy_canary_ends(void **state)
+{
+    start("web", "", "update { canary = 1 }", 10);
+    start("web", "", "update { canary = 1 }", 20);
+    add_mover_node(2);
+    DRAIN(1, 0);
+    run_for(30);
+    struct state_iter it;
+    state_allocs_by_job(&it, fx_snap(cluster.f), "default", "web");
+    struct objs reports = {0};
+    for (const struct allocation *x; (x = state_next(&it));) {
+        struct allocation *r = report_of("web", ALLOC_RUNNING, "Started", 1);
+        r->id = x->id;
+        if (!alloc_terminal(x))
+            objs_add(cluster.f->a, &reports, r);
+    }
+    OBJS_FOR (struct allocation, r, reports)
+        send_report(r);
+    run_for(30);
+    state_iter_all(&it, fx_snap(cluster.f), TABLE_MOVES);
+    for (const struct move *m; (m = state_next(&it));)
+        assert_int_equal(m->step, MOVE_DONE);
+}
+
+/* Node 3 has the most disk space, but the job may not run there. */
+static void a_job_that_is_run_again_with_another_volume_keeps_both_together(void **state)
+{
+    static const char *const not_on_3 =
+        "constraint {\nattribute = \"${node.unique.name}\"\noperator = \"!=\"\nvalue = "
+        "\"node-3\"\n}\n";
+    add_volume("logs", 1);
+    begin_transfer(not_on_3);
+    struct node *roomy = mover_node(3);
+    roomy->resources->disk->mb *= 2;
+    add_node(roomy);
+    stop_job("db", false);
+    run_for(1);
+    start("db", not_on_3, DB MOUNT("logs"), 600);
+    run_for(30);
+    end_transfer();
+    run_for(120);
+    assert_string_equal(nodes_of("db"), "2");
+}
+
+static void a_canceled_drain_does_not_part_a_volume_from_one_that_an_update_has_added(void **state)
+{
+    add_volume("logs", 1);
+    begin_transfer("");
+    faults.fast_volume = "logs";
+    start("db", "", DB MOUNT("logs"), 100);
+    run_for(30);
+    set_drain(1, NULL);
+    run_for(60);
+    assert_int_equal(node_of_volume("logs"), node_of_volume("db"));
+}
+
+static void a_move_turns_back_if_a_volume_gets_a_conflict_before_its_copy(void **state)
+{
+    start_db("", 600);
+    add_mover_node(2);
+    faults.lingering = "db";
+    DRAIN(1, 0);
+    set_conflict();
+    end_transfer();
+    run_for(15 * 60);
+    assert_int_equal(count_reservations(), 0);
+    assert_int_equal(move_of("db")->wait, MOVE_WAIT_VOLUME);
 }
 
 static void a_move_gives_up_a_target_that_no_longer_suits_it(void **state)
@@ -878,6 +1043,15 @@ int main(void)
         MOVE_TEST(a_service_returns_to_its_disk_after_a_second_drain),
         MOVE_TEST(a_long_copy_of_a_disk_survives_a_short_failure),
         MOVE_TEST(a_copy_of_a_disk_that_fails_again_and_again_is_given_up),
+        MOVE_TEST(a_service_returns_if_its_replacement_does_not_start),
+        MOVE_TEST(a_volume_returns_if_its_user_does_not_start),
+        MOVE_TEST(a_service_returns_if_its_replacement_fails),
+        MOVE_TEST(the_move_of_a_healthy_canary_ends),
+        MOVE_TEST(a_job_that_is_run_again_with_another_volume_keeps_both_together),
+        MOVE_TEST(a_canceled_drain_does_not_part_a_volume_from_one_that_an_update_has_added),
+        MOVE_TEST(a_move_turns_back_if_a_volume_gets_a_conflict_before_its_copy),
+        MOVE_TEST(a_disk_is_awaited_if_its_node_has_just_sent_the_volume),
+        MOVE_TEST(a_job_is_not_progressing_while_one_of_its_volumes_cannot_be_copied),
         MOVE_TEST(a_move_gives_up_a_target_that_no_longer_suits_it),
         MOVE_TEST(a_handover_whose_target_is_lost_counts_as_serving),
         MOVE_TEST(a_failed_handover_is_tried_on_another_node),

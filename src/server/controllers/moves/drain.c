@@ -170,12 +170,11 @@ static bool may_get_work_back(const struct move_pass *p, const struct node *n)
     state_moves_by_source(&it, p->snap, &n->id);
     for (const struct move *m; (m = state_next(&it));) {
         const struct active_move *am = map_get(&p->by_id, uuid_key(&m->id));
-        if ((am && am->is_fresh) ||
-            (m->volumes.n && move_is_under_way(m) && m->step != MOVE_STARTING))
+        if (am && am->is_fresh)
             return true;
     }
     state_reservations_by_node(&it, p->snap, &n->id);
-    return state_next(&it);
+    return state_next(&it) || state_work_may_return(p->snap, n, p->now);
 }
 
 void drain_finish(struct move_pass *p, const struct drained_node *d)

@@ -65,6 +65,8 @@ static int mark_for_system_job(struct move_pass *p, const struct active_move *am
 
 static int choose_mark(struct move_pass *p, const struct active_move *am, const struct member *x)
 {
+    if (member_returns_failed(am, x) && move_is_under_way(&am->m) && !alloc_is_forced(x->alloc))
+        return MARK_RESCHEDULE;
     if (!member_runs(x) || !x->job || x->instance->is_idle || !am->source || !am->is_wanted ||
         !move_may_act(am) ||
         (alloc_should_migrate(x->alloc) && alloc_migrate_mode(x->alloc) == MIGRATE_NOW))

@@ -15,8 +15,8 @@ void drain_want_moves(struct move_pass *p, struct drained_node *n);
 void drain_finish(struct move_pass *p, const struct drained_node *n);
 
 /* sets.c. A volume, the instances that mount it, their other volumes and so on form one move.
- * `strays` are volumes in transit from the node that no move has. Returns the outlooks. */
-struct objs volumes_want_moves(struct move_pass *p, const struct node *n, struct objs strays);
+ * `leaving` has the volumes that are in transit from the node. Returns the outlooks. */
+struct objs volumes_want_moves(struct move_pass *p, const struct node *n, struct objs leaving);
 
 /* rebalancing.c */
 struct rebalancing {

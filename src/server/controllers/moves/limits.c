@@ -255,7 +255,7 @@ bool member_needs_room(struct move_pass *p, const struct active_move *am, const 
                                       : state_reservation_of(p->snap, x->job, own);
     if (r && !uuid_eq(&r->owner_id, &am->m.id) && (!x->alloc || r->has_volumes))
         return false;
-    if (member_runs(x))
+    if (member_runs(x) || member_returns_failed(am, x))
         return true;
     /* Without volumes, the plan that stops an allocation places the next one, or fails to. */
     const struct job_facts *f = job_facts_of(p, x->job);

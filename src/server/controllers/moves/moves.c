@@ -50,14 +50,13 @@ static void load_other_moves(struct move_pass *p)
     }
 }
 
-/* Maps the ID of a node to the list of the volumes that are leaving it without a move. */
-static void find_strays(struct move_pass *p, struct map *ret)
+/* Maps the ID of a node to the list of the volumes that are in transit from it. */
+static void find_leaving_volumes(struct move_pass *p, struct map *ret)
 {
     struct state_iter it;
     state_iter_all(&it, p->snap, TABLE_VOLUMES);
     for (const struct volume *v; (v = state_next(&it));)
-        if (streq(v->unfinished, VOLUME_MOVE) && isempty(v->conflict) &&
-            !map_get(&p->owners, uuid_key(&v->id)))
+        if (streq(v->unfinished, VOLUME_MOVE) && isempty(v->conflict))
             pass_check(p, objs_add_by_key(p->a, ret, uuid_key(&v->from_node), v));
 }
 
@@ -79,10 +78,10 @@ static bool cancels_outdated_drain(struct move_pass *p, const struct node *n)
     return true;
 }
 
-static void want_moves_of_node(struct move_pass *p, const struct node *n, const struct map *strays,
+static void want_moves_of_node(struct move_pass *p, const struct node *n, const struct map *leaving,
                                struct objs *drains)
 {
-    const struct objs *own = strays->n ? map_get(strays, uuid_key(&n->id)) : NULL;
+    const struct objs *own = leaving->n ? map_get(leaving, uuid_key(&n->id)) : NULL;
     if ((!n->drain && !own) || (n->drain && cancels_outdated_drain(p, n)))
         return;
     const struct objs volumes = volumes_want_moves(p, n, own ? *own : (struct objs){0});
@@ -98,15 +97,15 @@ static void want_moves_of_node(struct move_pass *p, const struct node *n, const 
 
 static struct objs want_moves_of_drains(struct move_pass *p)
 {
-    cleanup_map struct map strays = {0};
+    cleanup_map struct map leaving = {0};
     struct objs drains = {0};
     struct state_iter it;
-    find_strays(p, &strays);
+    find_leaving_volumes(p, &leaving);
     state_iter_all(&it, p->snap, TABLE_NODES);
     for (const struct node *n; !p->preview && (n = state_next(&it));)
-        want_moves_of_node(p, n, &strays, &drains);
+        want_moves_of_node(p, n, &leaving, &drains);
     if (p->preview)
-        want_moves_of_node(p, p->preview, &strays, &drains);
+        want_moves_of_node(p, p->preview, &leaving, &drains);
     OBJS_FOR (struct active_move, am, p->moves) {
         if (am->m.cause != MOVE_DRAIN)
             continue;

@@ -39,6 +39,7 @@ struct active_move {
     struct volume_facts volumes; /* move_advance() reads them. */
     int64_t rank[5];             /* A pass advances the moves in this order. */
     bool is_wanted;              /* Its cause still exists. */
+    bool has_grown;              /* An update has tied one of its volumes to one that it lacks. */
     bool awaits_turn;            /* Its feature lets another move go first. */
     const char *turned_back;     /* It says why the move has given up its target in this pass. */
     /* The placer answers as if this group's CSI node plugins were on every node. It may be NULL. */
@@ -109,6 +110,13 @@ static inline bool move_has_returned(const struct active_move *am)
 static inline bool move_goes_back(const struct active_move *am)
 {
     return move_has_returned(am) || am->m.cause == MOVE_RETURN;
+}
+
+/* Such a member starts again whatever its reschedule policy says. */
+static inline bool member_returns_failed(const struct active_move *am, const struct member *x)
+{
+    return am->m.cause == MOVE_RETURN && member_is_service(x) && x->alloc &&
+           x->alloc->client_status == ALLOC_FAILED && alloc_has_gone_wrong(x->alloc);
 }
 
 /* A move of volumes needs several entries, each of which can fail or be overtaken by a plan. It

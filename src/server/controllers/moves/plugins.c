@@ -124,7 +124,8 @@ static const struct node *find_common_node(struct move_pass *p, struct active_mo
     const struct allocation *next = member_successor(p, am, am->members);
     struct move all = am->m;
     all.instances = (struct objs){0};
-    if (!member_starts_first(p, am, am->members) || (next && !alloc_awaits_verdict(p, next)))
+    if (!(member_starts_first(p, am, am->members) || pass_is_forced(p, am->source)) ||
+        (next && !alloc_awaits_verdict(p, next)))
         return NULL;
     if (is_planned)
         pass_check(p, objs_add(p->a, &all.instances, am->m.instances.items[0]));

@@ -13,8 +13,9 @@ struct use {
     struct volume_outlook outlook;
     struct use *parent; /* The uses of one move form a tree. */
     bool has_user;
-    bool has_duplicate; /* Another node has a volume of this name. */
-    struct move *move;  /* The root of a tree has it. */
+    bool has_duplicate;        /* Another node has a volume of this name. */
+    struct move *move;         /* The root of a tree has it. */
+    struct active_move *owner; /* The root has it too, if a volume of the tree is under way. */
 };
 
 struct user {
@@ -94,10 +95,9 @@ static void find_duplicates(struct survey *s)
 /* --- their users --- */
 
 /* Joins the movable volumes of an instance with `set`, which may be NULL, and returns the result.
- * A volume that is in another move already takes the allocation, which may be NULL, along. */
+ */
 static struct use *join_volumes(struct survey *s, struct use *set, const struct job *j,
-                                const struct task_group *g, const char *name,
-                                const struct allocation *x)
+                                const struct task_group *g, const char *name)
 {
     cleanup_arena struct arena *scratch =
         g && g->volumes.n ? pass_require(s->p, arena_new(0)) : NULL;
@@ -110,10 +110,7 @@ static struct use *join_volumes(struct survey *s, struct use *set, const struct 
         s->n_used += !u->has_user;
         u->has_user = true;
         u->outlook.is_needed |= !job_runs_everywhere(j);
-        if (u->outlook.move && x)
-            pass_add_id(s->p, &s->p->owners, &x->id,
-                        container_of(u->outlook.move, struct active_move, m));
-        if (u->outlook.move || u->outlook.why)
+        if (u->outlook.why && !u->outlook.move)
             continue;
         if (set && root_of(set) != root_of(u))
             root_of(u)->parent = root_of(set);
@@ -160,12 +157,12 @@ static void scan_allocation(struct survey *s, const struct allocation *x)
         return;
     /* The move of a system job's volumes begins only after the allocation has stopped. */
     const bool counts_own = !alloc_terminal(x) || j->type == JOB_SYSTEM;
-    struct use *set = join_volumes(s, NULL, j, counts_own ? own : NULL, x->name, x);
-    set = join_volumes(s, set, j, alloc_latest_group(j, x), x->name, x);
+    struct use *set = join_volumes(s, NULL, j, counts_own ? own : NULL, x->name);
+    set = join_volumes(s, set, j, alloc_latest_group(j, x), x->name);
     struct move_instance *instance = set ? move_instance_of(p->a, x) : NULL;
     if (instance)
         instance->is_idle = j->type != JOB_SERVICE && j->type != JOB_SYSTEM;
-    if (set && !map_get(&p->owners, uuid_key(&x->id)))
+    if (set)
         add_user(s, set, instance);
 }
 
@@ -212,7 +209,7 @@ static void scan_request(struct survey *s, const struct job *j, const struct tas
         name = pass_printf(p, "%s.%s[%lld]", j->id, g->name, (long long)index);
     while (name && is_waiting && !group_is_indexed(g) && ++index < g->count &&
            job_alloc_named(p, j, name));
-    struct use *set = name ? join_volumes(s, NULL, j, g, name, NULL) : NULL;
+    struct use *set = name ? join_volumes(s, NULL, j, g, name) : NULL;
     if (!set || s->n_used == n_used)
         return;
     const struct move_instance i = {j->id, g->name, name, j->create_index,
@@ -291,21 +288,35 @@ static void add_arrived_volumes(struct survey *s, struct use *root, const struct
             add_to_move(s, root, v);
 }
 
+/* A tree that has a volume in a move waits for that move. If the tree has grown since, the move
+ * turns back, and all are planned together. */
 static void want_moves(struct survey *s)
 {
+    struct move_pass *p = s->p;
+    OBJS_FOR (struct use, u, s->uses)
+        if (u->outlook.move)
+            root_of(u)->owner = container_of(u->outlook.move, struct active_move, m);
     OBJS_FOR (struct use, u, s->uses) {
         const struct volume *v = u->outlook.volume;
-        if (!u->outlook.move && !u->outlook.why && !u->has_user &&
-            !streq(v->unfinished, VOLUME_MOVE))
+        struct active_move *owner = root_of(u)->owner;
+        if (owner && !u->outlook.move) {
+            owner->has_grown = owner->source == s->n && owner->m.cause == MOVE_DRAIN;
+            pass_add_id(p, &p->owners, &v->id, owner);
+        }
+        if (!u->outlook.why && !u->has_user && !streq(v->unfinished, VOLUME_MOVE))
             u->outlook.why = "no job waits for it";
-        if (!u->outlook.move && !u->outlook.why)
+        if (!owner && !u->outlook.why)
             add_to_move(s, root_of(u), v);
     }
-    for (size_t i = 0; !s->p->error && i < s->users.n; i++) {
+    for (size_t i = 0; !p->error && i < s->users.n; i++) {
         const struct user *user = s->users.items[i];
         struct use *root = root_of(user->use);
-        pass_check(s->p, objs_add(s->p->a, &root->move->instances, user->instance));
-        if (root->move->step == MOVE_COPYING && !uuid_is_zero(&user->instance->alloc_id))
+        if (root->owner)
+            pass_add_id(p, &p->owners, &user->instance->alloc_id, root->owner);
+        else
+            pass_check(p, objs_add(p->a, &root->move->instances, user->instance));
+        if (root->move && root->move->step == MOVE_COPYING &&
+            !uuid_is_zero(&user->instance->alloc_id))
             add_arrived_volumes(s, root, user->instance);
     }
     OBJS_FOR (struct use, u, s->uses)
@@ -313,7 +324,7 @@ static void want_moves(struct survey *s)
             pass_want(s->p, u->move);
 }
 
-struct objs volumes_want_moves(struct move_pass *p, const struct node *n, struct objs strays)
+struct objs volumes_want_moves(struct move_pass *p, const struct node *n, struct objs leaving)
 {
     struct survey s = {p, n};
     struct state_iter it;
@@ -321,7 +332,7 @@ struct objs volumes_want_moves(struct move_pass *p, const struct node *n, struct
     for (const struct volume *v; (v = state_next(&it));)
         if (!streq(v->unfinished, VOLUME_MOVE) || map_get(&p->owners, uuid_key(&v->id)))
             add_use(&s, v);
-    OBJS_FOR (const struct volume, v, strays)
+    OBJS_FOR (const struct volume, v, leaving)
         add_use(&s, v);
     if (s.uses.n && !p->error) {
         find_users(&s);

@@ -106,6 +106,10 @@ static bool has_other_members(struct move_pass *p, struct active_move *am)
         return because(am, "one of its volumes was deleted, or is on another node");
     if (am->m.step == MOVE_STARTING)
         return false;
+    if (am->has_grown)
+        return because(am, "one of its jobs needs another volume now");
+    if (am->volumes.busy && !isempty(am->volumes.busy->conflict))
+        return because(am, am->volumes.busy->conflict);
     FOR_EACH_MEMBER (x, am) {
         const struct job *j = x->job ? NULL : state_get_job(p->snap, am->m.ns, x->instance->job_id);
         if (j && !j->stop)
@@ -196,7 +200,9 @@ static enum move_wait find_obstacle(struct move_pass *p, struct active_move *am,
     if (!limit_take(p, am, false))
         return MOVE_WAIT_LIMIT;
     if (!pass_has_come(p, am->m.retry_at) && !has_service(am, STOPPED))
-        return *why = am->m.failure, MOVE_WAIT_TURN;
+        return *why =
+                   pass_printf(p, "it pauses for a minute after this: %s", nonull(am->m.failure)),
+               MOVE_WAIT_TURN;
     return am->awaits_turn ? MOVE_WAIT_TURN : MOVE_WAIT_NONE;
 }
 
@@ -367,28 +373,32 @@ static bool must_finish(struct move_pass *p, struct active_move *am)
                                                       is_up(pass_node(p, &am->m.target_id))));
 }
 
-/* A move remembers the nodes to which its transfers have failed, and avoids them. */
+static const char *describe_failed_copy(struct move_pass *p, const struct node *n, const char *why)
+{
+    return pass_printf(p, "its data could not go to node %s: %s", nonull(n->name), nonull(why));
+}
+
+/* A move remembers the nodes on which it has failed, and avoids them. */
 static bool note_failure(struct move_pass *p, struct active_move *am, const struct node *target,
-                         const char *why)
+                         const char *failure)
 {
     struct uuids failed = {0};
     for (size_t i = 0; i <= am->m.failed_nodes.n; i++)
         pass_check(p, uuids_add(p->a, &failed, i ? &am->m.failed_nodes.items[i - 1] : &target->id));
     am->m.failed_nodes = failed;
     am->m.failed_at = p->now;
-    am->m.failure =
-        pass_printf(p, "its data could not go to node %s: %s", nonull(target->name), nonull(why));
-    return because(am, am->m.failure);
+    return because(am, am->m.failure = failure);
 }
 
 static bool has_failed_transfer(struct move_pass *p, struct active_move *am,
                                 const struct node *target)
 {
-    if (am->volumes.failed)
-        return note_failure(p, am, target, am->volumes.failed->failure);
-    return am->m.step == MOVE_COPYING && !am->volumes.in_transit &&
-           pass_has_come(p, am->m.step_time + MOVE_RETRY_TIME) &&
-           note_failure(p, am, target, "the transfer could not begin");
+    const bool is_late = am->m.step == MOVE_COPYING && !am->volumes.in_transit &&
+                         pass_has_come(p, am->m.step_time + MOVE_RETRY_TIME);
+    const char *why =
+        am->volumes.failed ? am->volumes.failed->failure : "the transfer could not begin";
+    return (am->volumes.failed || is_late) &&
+           note_failure(p, am, target, describe_failed_copy(p, target, why));
 }
 
 static bool is_refused_by(struct move_pass *p, struct active_move *am, const struct node *target)
@@ -496,36 +506,67 @@ static bool is_back(struct move_pass *p, struct active_move *am)
     return true;
 }
 
-/* --- the way back to a disk --- */
+/* --- returns --- */
 
-/* Returns whether the allocation has failed to fetch its disk from that node for long enough.
- * Without a drain, its client gives the data up after MOVE_RETRY_TIME. */
-static bool is_stranded(struct move_pass *p, const struct allocation *x, const struct node *home)
+/* A replacement that cannot run on its node, and the node on which it could. */
+struct stranded {
+    const struct allocation *alloc;
+    const struct node *home;
+    const char *failure;
+};
+
+/* Without a drain, a client gives the data up after MOVE_RETRY_TIME, so the return is earlier. */
+static struct stranded find_without_disk(struct move_pass *p, const struct member *x)
 {
-    const bool is_canceled = home->last_drain && home->last_drain->updated_at > x->create_time;
+    const struct instance *i = find_pending_disk(p, x);
+    const struct allocation *next = i ? state_get_alloc(p->snap, &i->alloc_id) : NULL;
+    const char *error = next ? alloc_transfer_error(next) : NULL;
+    if (!error)
+        return (struct stranded){0};
+    const struct node *home = pass_node(p, &i->disk->node_id);
+    const bool is_canceled = home->last_drain && home->last_drain->updated_at > next->create_time;
     const nsec_t timeout = home->drain ? MOVE_RETRY_TIME : is_canceled ? 0 : REST_TIME;
-    return alloc_transfer_error(x) && node_takes_work_back(home, p->now) &&
-           pass_has_come(p, alloc_transfer_failing_since(x) + timeout);
+    if (!pass_has_come(p, alloc_transfer_failing_since(next) + timeout))
+        return (struct stranded){0};
+    error = strstr(error, ": ") ? strstr(error, ": ") + 2 : error;
+    return (struct stranded){next, home,
+                             describe_failed_copy(p, pass_node(p, &next->node_id), error)};
+}
+
+/* The new node is to blame if the same version was healthy on the old one. */
+static struct stranded find_unhealthy(struct move_pass *p, const struct active_move *am,
+                                      const struct member *x)
+{
+    const struct instance *i = am->m.cause <= MOVE_REBALANCE && member_was_stopped(x)
+                                   ? state_instance_of(p->snap, x->alloc)
+                                   : NULL;
+    const struct allocation *next =
+        i && uuid_eq(&i->healthy_id, &x->alloc->id) ? state_get_alloc(p->snap, &i->alloc_id) : NULL;
+    const struct node *n = next ? pass_node(p, &next->node_id) : NULL;
+    if (!is_up(n) || n == am->source || !alloc_has_gone_wrong(next) || alloc_is_canary(next) ||
+        next->job_version != x->alloc->job_version)
+        return (struct stranded){0};
+    return (struct stranded){
+        next, am->source,
+        pass_printf(p, "its replacement on node %s is not healthy", nonull(n->name))};
 }
 
 /* Adds a move of the stranded allocation, with the volumes that have arrived and their other users.
  * Returns NULL unless that move can reserve its room at once. */
 static struct active_move *add_return(struct move_pass *p, const struct active_move *am,
-                                      const struct allocation *stranded, const struct node *home)
+                                      struct stranded s)
 {
-    const struct active_move *onward = map_get(&p->owners, uuid_key(&stranded->id));
-    struct move m = {stranded->id,
-                     am->m.ns,
-                     MOVE_RETURN,
-                     .volumes = am->m.volumes,
-                     .source_id = stranded->node_id,
-                     .source_name = stranded->node_name,
-                     .target_id = home->id,
-                     .step_time = p->now};
+    const struct active_move *onward = map_get(&p->owners, uuid_key(&s.alloc->id));
+    struct move m = {s.alloc->id, am->m.ns, MOVE_RETURN, .volumes = am->m.volumes};
     if (onward && onward != am && onward->m.step > MOVE_RESERVED)
         return NULL;
+    m.source_id = s.alloc->node_id;
+    m.source_name = s.alloc->node_name;
+    m.target_id = s.home->id;
+    m.step_time = p->now;
     FOR_EACH_MEMBER (x, am) {
-        const struct allocation *next = member_successor(p, am, x);
+        const bool is_stranded = x->job && streq(x->instance->name, s.alloc->name);
+        const struct allocation *next = is_stranded ? s.alloc : member_successor(p, am, x);
         struct move_instance i = *x->instance;
         i.alloc_id = next && uuid_eq(&next->node_id, &m.source_id) ? next->id : i.alloc_id;
         pass_check(p, objs_add_copy(p->a, &m.instances, &i, sizeof(i)));
@@ -540,22 +581,20 @@ static struct active_move *add_return(struct move_pass *p, const struct active_m
 
 static bool gives_way_to_return(struct move_pass *p, struct active_move *am)
 {
-    if (am->m.cause == MOVE_CSI_PLUGIN || move_has_returned(am))
-        return false;
     FOR_EACH_MEMBER (x, am) {
-        const struct instance *i = member_is_service(x) ? find_pending_disk(p, x) : NULL;
-        const struct allocation *next = i ? state_get_alloc(p->snap, &i->alloc_id) : NULL;
-        const struct node *home = i ? pass_node(p, &i->disk->node_id) : NULL;
+        if (!member_is_service(x) || am->m.cause == MOVE_CSI_PLUGIN || move_has_returned(am))
+            continue;
+        struct stranded s = find_without_disk(p, x);
+        s = s.alloc ? s : find_unhealthy(p, am, x);
         struct active_move *back =
-            i && is_stranded(p, next, home) ? add_return(p, am, next, home) : NULL;
+            node_takes_work_back(s.home, p->now) ? add_return(p, am, s) : NULL;
         if (!back)
             continue;
-        const char *error = alloc_transfer_error(next), *detail = strstr(error, ": ");
-        note_failure(p, am, back->source, detail ? detail + 2 : error);
-        am->m.retry_at = p->now + REST_TIME;
-        back->m.reason = am->m.reason;
         back->m.step = MOVE_RESERVED;
-        return true;
+        back->m.reason = s.failure;
+        am->m.retry_at = p->now + REST_TIME;
+        am->is_fresh = true;
+        return note_failure(p, am, back->source, s.failure);
     }
     return false;
 }
@@ -591,7 +630,7 @@ static bool awaits_placement(struct move_pass *p, const struct active_move *am,
 /* The scheduler has yet to give up a successor whose node has just gone down. */
 static bool is_undecided(struct move_pass *p, const struct member *x, const struct allocation *next)
 {
-    return alloc_awaits_verdict(p, next) ||
+    return (alloc_awaits_verdict(p, next) && deployment_health_of(next) != 1) ||
            (job_facts_of(p, x->job)->is_evaluated && !is_up(pass_node(p, &next->node_id)));
 }
 
@@ -601,7 +640,7 @@ static bool is_starting(struct move_pass *p, struct active_move *am)
 {
     const bool is_late = pass_has_come(p, am->m.step_time + RESERVATION_TIME);
     FOR_EACH_MEMBER (x, am) {
-        if (!member_is_service(x) || (member_runs(x) && am->m.volumes.n))
+        if ((!member_is_service(x) && !x->room) || (member_runs(x) && am->m.volumes.n))
             continue;
         const struct allocation *next = member_successor(p, am, x);
         if (member_runs(x) || (next ? !is_late && !move_has_returned(am) && is_undecided(p, x, next)
