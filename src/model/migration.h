@@ -95,6 +95,12 @@ static inline bool alloc_has_gone_wrong(const struct allocation *a)
            (a->client_status == ALLOC_FAILED || health_is_bad(a->deployment_status));
 }
 
+/* Returns 0 if it may stay, 1 if it leaves once it can be replaced, and 2 if it leaves at once. */
+static inline int alloc_urgency_to_leave(const struct allocation *a)
+{
+    return !alloc_should_migrate(a) ? 0 : alloc_migrate_mode(a) == MIGRATE_NOW ? 2 : 1;
+}
+
 /* Returns whether the allocation runs only until its replacement is healthy. Meanwhile its name and
  * its place in the group's count belong to the replacement. */
 static inline bool alloc_is_handing_over(const struct allocation *a)

@@ -30,8 +30,8 @@ static bool is_there(const struct classifier *c, const struct allocation *x)
 static const struct allocation *pick_one(const struct reconciler *r, const struct allocation *a,
                                          const struct allocation *b)
 {
-    if (alloc_should_migrate(a) != alloc_should_migrate(b))
-        return alloc_should_migrate(a) ? b : a;
+    if (alloc_urgency_to_leave(a) != alloc_urgency_to_leave(b))
+        return alloc_urgency_to_leave(a) > alloc_urgency_to_leave(b) ? b : a;
     if (is_needed_plugin(r, a) && is_needed_plugin(r, b))
         return a->create_index > b->create_index ? a : b;
     return is_needed_plugin(r, a) ? a : is_needed_plugin(r, b) ? b : pick_returned(r, a, b);

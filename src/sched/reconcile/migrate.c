@@ -58,7 +58,7 @@ void migrate_marked(struct reconciler *r, struct group_state *s, struct availabi
 
 void migrate_finish_handovers(struct reconciler *r, struct group_state *s)
 {
-    cleanup_map struct map serving_names = {0};
+    cleanup_map struct map serving_keys = {0}; /* It has names that stay, and IDs that hand over. */
     struct alloc_list all = s->handing_over;
     int64_t serving = 0;
     if (!all.n)
@@ -67,15 +67,20 @@ void migrate_finish_handovers(struct reconciler *r, struct group_state *s)
         if (standing_of(r, x) != STANDING_SERVING)
             continue;
         serving++;
-        add_entry(r, &serving_names, str_of(x->name), x);
+        add_entry(r, &serving_keys, str_of(x->name), x);
     }
+    OBJS_FOR (const struct allocation, x, all)
+        if (standing_of(r, x) == STANDING_SERVING)
+            add_entry(r, &serving_keys, uuid_key(&x->id), x);
     alloc_list_sort_by_standing(r, &all, 0);
     s->handing_over = (struct alloc_list){0};
     for (size_t i = all.n; i-- > 0;) {
         const struct allocation *x = all.items[i];
-        const bool is_needed = (!map_get(&serving_names, str_of(x->name)) &&
-                                serving + (int64_t)s->handing_over.n < s->group->count) ||
-                               is_needed_plugin(r, x);
+        const bool is_relieved = map_get(&serving_keys, str_of(x->name)) ||
+                                 map_get(&serving_keys, uuid_key(&x->next_allocation));
+        const bool is_needed =
+            (!is_relieved && serving + (int64_t)s->handing_over.n < s->group->count) ||
+            is_needed_plugin(r, x);
         s->out->updates.stop += !is_needed;
         if (is_needed)
             add_alloc(r, &s->handing_over, x);

@@ -24,13 +24,16 @@ static bool is_drains_mark(const struct command *c)
     return false;
 }
 
-/* The controller may have read the node or the job before their last change. */
+/* The controller may have read the node, the job or its canaries before their last change. */
 static bool allows_downtime(const struct snap *snap, nsec_t now, const struct allocation *x)
 {
     const struct node *n = state_get_node(snap, &x->node_id);
     const struct job *j = state_get_job(snap, x->ns, x->job_id);
     const nsec_t recently = now - 5 * NSEC_SEC;
-    if (!n || !n->drain || n->last_drain->updated_at > recently || j->submit_time > recently)
+    const struct deployment *d = state_latest_deployment(snap, x->ns, x->job_id);
+    const struct deployment_state *s = d ? omap_get(&d->task_groups, x->task_group) : NULL;
+    if (!n || !n->drain || n->last_drain->updated_at > recently || j->submit_time > recently ||
+        (s && s->promoted && d->modify_time > recently))
         return true;
     return drain_is_expired(n->drain, now) || n->drain->allows_downtime == 1;
 }

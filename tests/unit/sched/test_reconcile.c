@@ -191,6 +191,35 @@ static void the_last_of_two_handovers_gets_the_successor(void **state)
     }
 }
 
+static void a_chain_of_handovers_does_not_displace_another_instance(void **state)
+{
+    WORLD(w, JOB_SERVICE, 2);
+    struct desired_transition mark = {.migrate = 1, .migrate_mode = MIGRATE_START_FIRST};
+    fill(&w, 3);
+    nth(&w, 2)->name = nth(&w, 1)->name;
+    nth(&w, 1)->next_allocation = nth(&w, 2)->id;
+    for (size_t i = 0; i < 3; i++)
+        nth(&w, i)->desired_transition = &mark;
+    run(&w);
+    assert_int_equal(w.r->n_stop, 1);
+    assert_ptr_equal(w.r->stop[0].alloc, nth(&w, 1));
+}
+
+static void of_two_leaving_allocations_of_one_name_the_forced_one_stops(void **state)
+{
+    WORLD(w, JOB_SERVICE, 1);
+    fill(&w, 2);
+    nth(&w, 1)->name = nth(&w, 0)->name;
+    nth(&w, 1)->client_status = ALLOC_PENDING;
+    nth(&w, 0)->next_allocation = nth(&w, 1)->id;
+    nth(&w, 0)->desired_transition = &(struct desired_transition){.migrate = 1};
+    nth(&w, 1)->desired_transition =
+        &(struct desired_transition){.migrate = 1, .migrate_mode = MIGRATE_WITH_ROOM};
+    run(&w);
+    assert_int_equal(w.r->n_stop, 1);
+    assert_ptr_equal(w.r->stop[0].alloc, nth(&w, 0));
+}
+
 static void a_drains_mark_waits_if_another_allocation_has_failed_since(void **state)
 {
     WORLD(w, JOB_SERVICE, 3);
@@ -903,6 +932,8 @@ int main(void)
         cmocka_unit_test(a_late_replacement_names_the_allocation_that_was_lost),
         cmocka_unit_test(scaling_down_keeps_the_indexes_that_select_volumes),
         cmocka_unit_test(the_last_of_two_handovers_gets_the_successor),
+        cmocka_unit_test(a_chain_of_handovers_does_not_displace_another_instance),
+        cmocka_unit_test(of_two_leaving_allocations_of_one_name_the_forced_one_stops),
         cmocka_unit_test(a_drains_mark_waits_if_another_allocation_has_failed_since),
         cmocka_unit_test(a_late_replacement_names_a_migrated_allocation_without_a_disk),
         cmocka_unit_test(canaries_of_an_allocation_with_a_high_index_get_different_names),
