@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/controllers/moves/effects.h"
-
+/* Turns the moves of a pass into commands: it stores those that have changed, and their
+ * reservations, marks the allocations that may stop, and starts the transfers of volumes. */
 #include "model/rebalance.h"
 #include "sched/place/placer.h"
 #include "sched/rules/csi_claims.h"

@@ -3,10 +3,8 @@
 
 #include "model/csi.h"
 #include "sched/place/placer.h"
-#include "server/controllers/moves/effects.h"
 #include "server/controllers/moves/features.h"
 #include "server/controllers/moves/limits.h"
-#include "server/controllers/moves/steps.h"
 #include "server/controllers/moves/targets.h"
 #include "server/controllers/scheduling.h"
 

@@ -157,3 +157,9 @@ struct command *pass_command(struct move_pass *p, int mark, size_t bytes);
 void pass_evaluate(struct move_pass *p, int mark, const struct job *j, const char *trigger);
 void pass_mark(struct move_pass *p, int mark, const struct allocation *x, const char *trigger);
 void pass_forget(struct move_pass *p, const struct uuid *move_id);
+
+/* steps.c. The second function ends a planned move for its feature. */
+void move_advance(struct move_pass *p, struct active_move *am);
+void move_abandon(struct move_pass *p, struct active_move *am, const char *reason);
+/* effects.c. It also releases all claims of the pass that have not become reservations. */
+void moves_commit(struct move_pass *p);

@@ -5,7 +5,6 @@
 #include "sched/rules/csi_claims.h"
 #include "server/controllers/moves/features.h"
 #include "server/controllers/moves/limits.h"
-#include "server/controllers/moves/steps.h"
 #include "server/controllers/moves/targets.h"
 #include "state/csi.h"
 

@@ -4,7 +4,6 @@
  * waits for its target as long as any other one can still advance. */
 #include "server/controllers/moves/features.h"
 #include "server/controllers/moves/limits.h"
-#include "server/controllers/moves/steps.h"
 #include "server/controllers/rebalance.h"
 
 static void cancel_plan(struct move_pass *p, struct rebalancing *r, const struct allocation *x)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "server/controllers/moves/steps.h"
-
+/* Advances one move by the table of transitions. Each condition reads only the snapshot, so a new
+ * leader continues where the last one stopped. */
 #include "model/volume_size.h"
 #include "sched/place/volumes.h"
 #include "sched/rules/csi_claims.h"
