@@ -19,14 +19,9 @@ void drain_finish(struct move_pass *p, const struct drained_node *n);
 struct objs volumes_want_moves(struct move_pass *p, const struct node *n, struct objs leaving);
 
 /* rebalancing.c */
-struct rebalancing {
-    struct command *cancellations;
-    struct map sources; /* Moves leave these nodes. */
-    struct map awaited; /* A move that has not begun goes to these nodes. */
-};
-void rebalancing_want_moves(struct move_pass *p, struct rebalancing *r);
-void rebalancing_advance(struct move_pass *p, struct rebalancing *r, struct active_move *am);
-void rebalancing_finish(struct move_pass *p, struct rebalancing *r);
+void rebalancing_want_moves(struct move_pass *p);
+void rebalancing_advance(struct move_pass *p, struct active_move *am);
+void rebalancing_finish(struct move_pass *p);
 
 /* plugins.c */
 void plugins_want_moves(struct move_pass *p);

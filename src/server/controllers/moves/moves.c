@@ -76,8 +76,7 @@ static bool cancels_outdated_drain(struct move_pass *p, const struct node *n)
     return true;
 }
 
-static void want_moves_of_node(struct move_pass *p, const struct node *n, const struct map *leaving,
-                               struct objs *drains)
+static void want_moves_of_node(struct move_pass *p, const struct node *n, const struct map *leaving)
 {
     const struct objs *own = leaving->n ? map_get(leaving, uuid_key(&n->id)) : NULL;
     if ((!n->drain && !own) || (n->drain && cancels_outdated_drain(p, n)))
@@ -85,7 +84,7 @@ static void want_moves_of_node(struct move_pass *p, const struct node *n, const 
     const struct objs volumes = volumes_want_moves(p, n, own ? *own : (struct objs){0});
     struct drained_node *d =
         n->drain ? pass_require(p, arena_new_of(p->a, struct drained_node)) : NULL;
-    if (!d || !pass_check(p, objs_add(p->a, drains, d)))
+    if (!d || !pass_check(p, objs_add(p->a, &p->drains, d)))
         return;
     *d = (struct drained_node){n, volumes};
     p->out->busy = true;
@@ -93,17 +92,16 @@ static void want_moves_of_node(struct move_pass *p, const struct node *n, const 
     drain_want_moves(p, d);
 }
 
-static struct objs want_moves_of_drains(struct move_pass *p)
+static void want_moves_of_drains(struct move_pass *p)
 {
     cleanup_map struct map leaving = {0};
-    struct objs drains = {0};
     struct state_iter it;
     find_leaving_volumes(p, &leaving);
     state_iter_all(&it, p->snap, TABLE_NODES);
     for (const struct node *n; !p->preview && (n = state_next(&it));)
-        want_moves_of_node(p, n, &leaving, &drains);
+        want_moves_of_node(p, n, &leaving);
     if (p->preview)
-        want_moves_of_node(p, p->preview, &leaving, &drains);
+        want_moves_of_node(p, p->preview, &leaving);
     OBJS_FOR (struct active_move, am, p->moves) {
         if (am->m.cause != MOVE_DRAIN)
             continue;
@@ -112,7 +110,6 @@ static struct objs want_moves_of_drains(struct move_pass *p)
             am->m.deadline = am->source->drain->deadline < 0 ? am->source->drain->started_at
                                                              : am->source->drain->force_deadline;
     }
-    return drains;
 }
 
 /* --- their order --- */
@@ -155,7 +152,7 @@ static void try_members_alone(struct move_pass *p, const struct active_move *am)
     }
 }
 
-static void advance_moves(struct move_pass *p, struct rebalancing *plans)
+static void advance_moves(struct move_pass *p)
 {
     OBJS_FOR (struct active_move, am, p->moves)
         set_rank(am);
@@ -163,7 +160,7 @@ static void advance_moves(struct move_pass *p, struct rebalancing *plans)
     for (size_t i = 0; !p->error && i < p->moves.n; i++) {
         struct active_move *am = p->moves.items[i];
         if (am->m.cause == MOVE_REBALANCE)
-            rebalancing_advance(p, plans, am);
+            rebalancing_advance(p, am);
         else
             move_advance(p, am);
         try_members_alone(p, am);
@@ -174,8 +171,9 @@ static void advance_moves(struct move_pass *p, struct rebalancing *plans)
 
 static int end_pass(struct move_pass *p)
 {
-    struct map *sets[] = {&p->by_id, &p->owners,          &p->draining,
-                          &p->asked, &p->with_stuck_move, &p->with_planned_target};
+    struct map *sets[] = {&p->by_id,        &p->owners,          &p->draining,
+                          &p->asked,        &p->with_stuck_move, &p->with_planned_target,
+                          &p->plan_sources, &p->plan_targets};
     for (size_t i = 0; i < ARRAY_LEN(sets); i++)
         map_free(sets[i]);
     map_free_with_values(&p->budgets);
@@ -188,20 +186,19 @@ static int run_pass(void *placer, struct arena *a, const struct snap *snap, nsec
                     uint64_t seed[2], struct controller_result *ret)
 {
     struct move_pass p = {a, snap, placer, now, seed, ret};
-    struct rebalancing plans = {0};
     ledger_set_snapshot(placer_ledger(placer), snap);
     /* The reservations of the last pass are in the ledger by now, unless their entry has failed. */
     ret->has_freed_room = placer_undo_queries(placer, 0, NULL) > 0;
     load_moves_under_way(&p);
-    const struct objs drains = want_moves_of_drains(&p);
-    rebalancing_want_moves(&p, &plans);
+    want_moves_of_drains(&p);
+    rebalancing_want_moves(&p);
     plugins_want_moves(&p);
     load_other_moves(&p);
-    advance_moves(&p, &plans);
+    advance_moves(&p);
     plugins_lead_users(&p);
-    rebalancing_finish(&p, &plans);
+    rebalancing_finish(&p);
     moves_commit(&p);
-    OBJS_FOR (const struct drained_node, d, drains)
+    OBJS_FOR (const struct drained_node, d, p.drains)
         drain_finish(&p, d);
     ret->visited += p.allocs_read / 8;
     return end_pass(&p);
@@ -237,12 +234,11 @@ int moves_preview(struct placer *placer, struct arena *a, const struct snap *sna
     uint64_t seed[2] = {snap_index(snap), 1};
     struct controller_result unused = {};
     struct move_pass p = {a, snap, placer, now, seed, &unused, draining, cancel};
-    struct rebalancing plans = {0};
     load_moves_under_way(&p);
-    const struct objs drains = want_moves_of_drains(&p);
+    want_moves_of_drains(&p);
     struct objs volumes =
-        drains.n ? ((struct drained_node *)drains.items[0])->volumes : (struct objs){0};
-    advance_moves(&p, &plans);
+        p.drains.n ? ((struct drained_node *)p.drains.items[0])->volumes : (struct objs){0};
+    advance_moves(&p);
     /* Later passes plan the volumes without the allocations that leave them, and find the distinct
      * places and the quota that the other moves give up. */
     const size_t n_first = p.moves.n;
@@ -264,7 +260,6 @@ int moves_preview(struct placer *placer, struct arena *a, const struct snap *sna
             move_advance(&p, am);
     }
     plugins_lead_users(&p);
-    map_free(&plans.awaited);
     *ret = (struct drain_preview){p.moves, volumes};
     return end_pass(&p);
 }

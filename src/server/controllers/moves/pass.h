@@ -71,13 +71,16 @@ struct move_pass {
     int error;
     size_t allocs_read; /* Reading one costs much less than the objects in `out->visited`. */
 
-    struct objs moves;
+    struct objs moves, drains; /* Each is an active_move or a drained_node. */
     struct map by_id;
     struct map owners;  /* It has the active_move for the IDs of allocations and volumes. */
     struct map jobs;    /* It belongs to limits.c. */
     struct map budgets; /* It has the placer's work so far for each namespace. */
     /* These sets have the IDs of source nodes. */
     struct map draining, asked, with_stuck_move, with_planned_target;
+    struct map plan_sources; /* The moves of rebalancings leave these nodes. */
+    struct map plan_targets; /* Such a move that has not begun goes to these nodes. */
+    struct command *plan_cancellations;
     struct {
         struct command *command;
         size_t bytes;

@@ -6,12 +6,12 @@
 #include "server/controllers/moves/limits.h"
 #include "server/controllers/rebalance.h"
 
-static void cancel_plan(struct move_pass *p, struct rebalancing *r, const struct allocation *x)
+static void cancel_plan(struct move_pass *p, const struct allocation *x)
 {
     struct command *c =
-        r->cancellations ?: pass_require(p, command_new(p->a, CMD_ALLOC_TRANSITION));
-    if (c && !r->cancellations)
-        pass_check(p, objs_add(p->a, &p->out->commands, r->cancellations = c));
+        p->plan_cancellations ?: pass_require(p, command_new(p->a, CMD_ALLOC_TRANSITION));
+    if (c && !p->plan_cancellations)
+        pass_check(p, objs_add(p->a, &p->out->commands, p->plan_cancellations = c));
     if (c && c->alloc_transition.ids.n < REBALANCE_MOVES_MAX)
         pass_check(p, rebalance_add_target(p->a, c, &x->id, NULL));
 }
@@ -43,7 +43,7 @@ static bool job_has_failed_handover(const struct snap *snap, const struct job *j
 }
 
 /* A drain's move takes the place of the plan. */
-static void want_move(struct move_pass *p, struct rebalancing *r, const struct allocation *x)
+static void want_move(struct move_pass *p, const struct allocation *x)
 {
     struct active_move *am = map_get(&p->owners, uuid_key(&x->id));
     struct move *m = am ? NULL : move_of_alloc(p->a, x, MOVE_REBALANCE);
@@ -54,10 +54,10 @@ static void want_move(struct move_pass *p, struct rebalancing *r, const struct a
     if ((am = am ?: pass_want(p, m)) && am->m.cause == MOVE_REBALANCE)
         am->is_wanted =
             uuid_eq(&am->m.target_id, alloc_rebalance_target(x)) || am->m.step > MOVE_RESERVED;
-    pass_add_id(p, &r->sources, &x->node_id, x);
+    pass_add_id(p, &p->plan_sources, &x->node_id, x);
 }
 
-static void want_moves_of_job(struct move_pass *p, struct rebalancing *r, const struct job *j)
+static void want_moves_of_job(struct move_pass *p, const struct job *j)
 {
     const bool is_over = j->type != JOB_SERVICE || j->stop || job_is_deploying(p->snap, j);
     const bool gives_up = !is_over && job_has_failed_handover(p->snap, j);
@@ -70,13 +70,13 @@ static void want_moves_of_job(struct move_pass *p, struct rebalancing *r, const 
         const bool is_obsolete = is_over || gives_up || x->job_version != j->version || !target ||
                                  !node_is_ready(target);
         if (alloc_awaits_rebalancing(x) ? is_obsolete : gives_up && has_failed_handover(p->snap, x))
-            cancel_plan(p, r, x);
+            cancel_plan(p, x);
         else
-            want_move(p, r, x);
+            want_move(p, x);
     }
 }
 
-void rebalancing_want_moves(struct move_pass *p, struct rebalancing *r)
+void rebalancing_want_moves(struct move_pass *p)
 {
     struct state_iter it;
     state_iter_all(&it, p->snap, TABLE_JOB_STATS);
@@ -84,19 +84,19 @@ void rebalancing_want_moves(struct move_pass *p, struct rebalancing *r)
         const struct job *j = s->rebalancing ? state_get_job(p->snap, s->ns, s->job_id) : NULL;
         p->out->busy |= j != NULL;
         if (j)
-            want_moves_of_job(p, r, j);
+            want_moves_of_job(p, j);
     }
 }
 
 /* If the plan counts on room that moves free on a node, the arrivals there keep its order. A later
  * one could otherwise take the room of the move that all others wait for. */
-void rebalancing_advance(struct move_pass *p, struct rebalancing *r, struct active_move *am)
+void rebalancing_advance(struct move_pass *p, struct active_move *am)
 {
     const struct str target = uuid_key(&am->m.target_id);
-    am->awaits_turn = map_get(&r->sources, target) && map_get(&r->awaited, target);
+    am->awaits_turn = map_get(&p->plan_sources, target) && map_get(&p->plan_targets, target);
     move_advance(p, am);
     if (am->m.step == MOVE_PLANNED)
-        pass_add_id(p, &r->awaited, &am->m.target_id, am);
+        pass_add_id(p, &p->plan_targets, &am->m.target_id, am);
 }
 
 /* Returns whether the job's health, and with it its limit, is about to change. */
@@ -106,7 +106,7 @@ static bool is_progressing(struct move_pass *p, const struct active_move *am)
     return f && (f->is_evaluated || f->awaits_verdict || f->has_moving_alloc);
 }
 
-void rebalancing_finish(struct move_pass *p, struct rebalancing *r)
+void rebalancing_finish(struct move_pass *p)
 {
     bool advances = false;
     OBJS_FOR (const struct active_move, am, p->moves)
@@ -119,10 +119,8 @@ void rebalancing_finish(struct move_pass *p, struct rebalancing *r)
                              !is_progressing(p, am);
         if (am->m.cause != MOVE_REBALANCE || !(is_held || (move_is_stuck(&am->m) && !advances)))
             continue;
-        cancel_plan(p, r, am->members->alloc);
+        cancel_plan(p, am->members->alloc);
         move_abandon(p, am,
                      is_held ? "too many other instances are down" : "its target has no room");
     }
-    map_free(&r->sources);
-    map_free(&r->awaited);
 }
