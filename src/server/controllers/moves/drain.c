@@ -182,10 +182,9 @@ void drain_finish(struct move_pass *p, const struct drained_node *d)
     struct smap left = {0};
     if (!d->is_empty || may_get_work_back(p, d->node) || !list_left_volumes(p, d, &left))
         return;
-    struct command *c = pass_require(p, command_new(p->a, CMD_NODE_DRAINED));
+    struct command *c = pass_propose(p, CMD_NODE_DRAINED);
     if (!c || !pass_check(p, uuids_add(p->a, &c->node_drained.ids, &d->node->id)))
         return;
     c->node_drained.seen_index = snap_index(p->snap);
     c->node_drained.left = left;
-    pass_check(p, objs_add(p->a, &p->out->commands, c));
 }

@@ -151,12 +151,12 @@ static void store_move(struct move_pass *p, struct active_move *am, int mark)
         bytes += is_new(x->room) ? model_encoded_size(&reservation_schema, x->room) : 0;
     struct command *c = bytes ? pass_command(p, mark, bytes) : NULL;
     if (c && is_changed)
-        pass_check(p, objs_add(p->a, &c->alloc_transition.moves, &am->m));
+        pass_append(p, &c->alloc_transition.moves, &am->m);
     const bool has_arrived = am->m.step == MOVE_STARTING && is_changed;
     for (size_t i = 0; c && i < am->m.instances.n; i++) {
         const struct member *x = &am->members[i];
         if (is_new(x->room))
-            pass_check(p, objs_add(p->a, &c->alloc_transition.reserved, (void *)x->room));
+            pass_append(p, &c->alloc_transition.reserved, (void *)x->room);
         if (x->room ? has_arrived || (is_new(x->room) && am->m.step != MOVE_COPYING)
                     : x->job && is_changed && am->m.cause == MOVE_RETURN)
             pass_evaluate(p, mark, x->job, trigger_of(am));
@@ -171,8 +171,8 @@ static void start_transfers(struct move_pass *p, const struct active_move *am)
         if (!old || !target || target->outdated || volume_is_busy(old) ||
             !uuid_eq(&old->node_id, &am->m.source_id))
             continue;
-        struct command *c = pass_require(p, command_new(p->a, CMD_VOLUME));
-        struct volume *v = pass_require(p, arena_memdup(p->a, old, sizeof(*v)));
+        struct command *c = pass_propose(p, CMD_VOLUME);
+        struct volume *v = pass_copy(p, old);
         if (!c || !v)
             return;
         v->from_node = old->node_id;
@@ -183,7 +183,6 @@ static void start_transfers(struct move_pass *p, const struct active_move *am)
         v->failed_node = (struct uuid){{0}};
         c->volume.op = VOLUME_OP_SET;
         c->volume.object = v;
-        pass_check(p, objs_add(p->a, &p->out->commands, c));
     }
 }
 

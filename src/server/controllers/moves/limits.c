@@ -218,7 +218,7 @@ static void read_requests(struct move_pass *p, const struct member *x, struct jo
         if (alloc_terminal(allocs[i]) ||
             (allocs[i] != x->alloc && !map_get(&p->owners, uuid_key(&allocs[i]->id))))
             continue;
-        if (!(allocs[i] = pass_require(p, arena_memdup(p->a, allocs[i], sizeof(**allocs)))))
+        if (!(allocs[i] = pass_copy(p, allocs[i])))
             return;
         allocs[i]->desired_transition = &leave;
     }

@@ -66,12 +66,12 @@ static bool cancels_outdated_drain(struct move_pass *p, const struct node *n)
     if (p->preview || !n->last_drain || n->last_drain->updated_at >= restored ||
         !drain_is_expired(n->drain, restored + CLIENT_REPORT_TIME))
         return false;
-    struct command *c = pass_require(p, command_new(p->a, CMD_NODE_DRAIN));
-    if (c && pass_check(p, smap_set(p->a, &c->node_drain.meta, "cancel_message",
-                                    "A snapshot was restored when the drain had no time left"))) {
+    struct command *c = pass_propose(p, CMD_NODE_DRAIN);
+    if (c) {
         c->node_drain.id = n->id;
         c->node_drain.mark_eligible = n->until_start;
-        pass_check(p, objs_add(p->a, &p->out->commands, c));
+        pass_check(p, smap_set(p->a, &c->node_drain.meta, "cancel_message",
+                               "A snapshot was restored when the drain had no time left"));
     }
     return true;
 }
@@ -82,9 +82,8 @@ static void want_moves_of_node(struct move_pass *p, const struct node *n, const 
     if ((!n->drain && !own) || (n->drain && cancels_outdated_drain(p, n)))
         return;
     const struct objs volumes = volumes_want_moves(p, n, own ? *own : (struct objs){0});
-    struct drained_node *d =
-        n->drain ? pass_require(p, arena_new_of(p->a, struct drained_node)) : NULL;
-    if (!d || !pass_check(p, objs_add(p->a, &p->drains, d)))
+    struct drained_node *d = n->drain ? pass_new(p, struct drained_node) : NULL;
+    if (!d || !pass_append(p, &p->drains, d))
         return;
     *d = (struct drained_node){n, volumes};
     p->out->busy = true;

@@ -76,7 +76,7 @@ static struct member read_member(struct move_pass *p, const struct move *m,
 
 struct active_move *pass_prepare(struct move_pass *p, const struct move *m)
 {
-    struct active_move *am = pass_require(p, arena_new_of(p->a, struct active_move));
+    struct active_move *am = pass_new(p, struct active_move);
     struct member *members = pass_require(p, arena_array(p->a, struct member, m->instances.n + 1));
     if (!am || !members)
         return NULL;
@@ -96,7 +96,7 @@ struct active_move *pass_add(struct move_pass *p, struct active_move *am)
     struct active_move *planned = am ? map_get(&p->by_id, uuid_key(&am->m.id)) : NULL;
     if (planned)
         return memcpy(planned, am, sizeof(*am));
-    if (!am || !pass_check(p, objs_add(p->a, &p->moves, am)))
+    if (!am || !pass_append(p, &p->moves, am))
         return NULL;
     pass_add_id(p, &p->by_id, &am->m.id, am);
     FOR_EACH_MEMBER (x, am)
@@ -133,12 +133,17 @@ struct active_move *pass_want(struct move_pass *p, const struct move *wanted)
 
 /* --- commands --- */
 
+struct command *pass_propose(struct move_pass *p, enum command_type type)
+{
+    struct command *c = pass_require(p, command_new(p->a, type));
+    return c && pass_append(p, &p->out->commands, c) ? c : NULL;
+}
+
 static struct command *new_command(struct move_pass *p, int mark)
 {
-    struct command *c = command_new(p->a, CMD_ALLOC_TRANSITION);
-    struct desired_transition *t = model_new(&desired_transition_schema, p->a);
-    if (!pass_require(p, c) || !pass_require(p, t) ||
-        !pass_check(p, objs_add(p->a, &p->out->commands, c)))
+    struct command *c = pass_propose(p, CMD_ALLOC_TRANSITION);
+    struct desired_transition *t = pass_require(p, model_new(&desired_transition_schema, p->a));
+    if (!c || !t)
         return NULL;
     *(mark == MARK_RESCHEDULE ? &t->force_reschedule : &t->migrate) = 1;
     t->migrate_mode = mark < MARK_END ? mark : MIGRATE_NOW;
@@ -167,7 +172,7 @@ void pass_evaluate(struct move_pass *p, int mark, const struct job *j, const cha
     if (!c || !is_done || *is_done)
         return;
     struct evaluation *e = pass_require(p, controller_new_eval(p->a, p->seed, j, trigger));
-    *is_done = e && pass_check(p, objs_add(p->a, &c->evals, e));
+    *is_done = e && pass_append(p, &c->evals, e);
 }
 
 void pass_mark(struct move_pass *p, int mark, const struct allocation *x, const char *trigger)

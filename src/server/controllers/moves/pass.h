@@ -133,6 +133,9 @@ static inline bool move_may_act(const struct active_move *am)
 bool pass_check(struct move_pass *p, int r);
 void *pass_require(struct move_pass *p, const void *pointer);
 #define pass_printf(p, ...) pass_require(p, arena_printf((p)->a, __VA_ARGS__))
+#define pass_new(p, type) ((type *)pass_require(p, arena_new_of((p)->a, type)))
+#define pass_copy(p, object) pass_require(p, arena_memdup((p)->a, object, sizeof(*(object))))
+#define pass_append(p, list, object) pass_check(p, objs_add((p)->a, list, object))
 /* Adds the ID, which must outlive the pass, unless the map has it already. */
 void pass_add_id(struct move_pass *p, struct map *set, const struct uuid *id, const void *value);
 #define pass_has_come(p, at) controller_has_come((p)->out, (p)->now, (at))
@@ -154,6 +157,8 @@ struct active_move *pass_want(struct move_pass *p, const struct move *m);
 bool pass_is_forced(const struct move_pass *p, const struct node *source);
 bool pass_is_being_vacated(const struct move_pass *p, const struct uuid *node_id);
 
+/* Adds an empty command to those of the pass, and returns it, or NULL if memory is short. */
+struct command *pass_propose(struct move_pass *p, enum command_type type);
 /* Returns the command that carries these marks, and counts that many more bytes for it. It is NULL
  * if memory is short. */
 struct command *pass_command(struct move_pass *p, int mark, size_t bytes);

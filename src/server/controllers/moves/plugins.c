@@ -110,7 +110,7 @@ static struct objs list_stuck_users(struct move_pass *p, const struct active_mov
                                           group_runs_csi_plugin(plugin, c->plugin_id, CSI_NODE)))
             ;
         if (c)
-            pass_check(p, objs_add(p->a, &users, other));
+            pass_append(p, &users, other);
     }
     return users;
 }
@@ -127,12 +127,12 @@ static const struct node *find_common_node(struct move_pass *p, struct active_mo
         (next && !alloc_awaits_verdict(p, next)))
         return NULL;
     if (is_planned)
-        pass_check(p, objs_add(p->a, &all.instances, am->m.instances.items[0]));
+        pass_append(p, &all.instances, am->m.instances.items[0]);
     OBJS_FOR (const struct active_move, user, users) {
         OBJS_FOR (struct move_instance, i, user->m.instances)
-            pass_check(p, objs_add(p->a, &all.instances, i));
+            pass_append(p, &all.instances, i);
         OBJS_FOR (struct move_volume, v, user->m.volumes)
-            pass_check(p, objs_add(p->a, &all.volumes, v));
+            pass_append(p, &all.volumes, v);
     }
     struct active_move *query = p->error ? NULL : pass_prepare(p, &all);
     if (!query)

@@ -8,10 +8,8 @@
 
 static void cancel_plan(struct move_pass *p, const struct allocation *x)
 {
-    struct command *c =
-        p->plan_cancellations ?: pass_require(p, command_new(p->a, CMD_ALLOC_TRANSITION));
-    if (c && !p->plan_cancellations)
-        pass_check(p, objs_add(p->a, &p->out->commands, p->plan_cancellations = c));
+    p->plan_cancellations = p->plan_cancellations ?: pass_propose(p, CMD_ALLOC_TRANSITION);
+    struct command *c = p->plan_cancellations;
     if (c && c->alloc_transition.ids.n < REBALANCE_MOVES_MAX)
         pass_check(p, rebalance_add_target(p->a, c, &x->id, NULL));
 }

@@ -50,7 +50,7 @@ static void add_use(struct survey *s, const struct volume *v)
 {
     struct move_pass *p = s->p;
     const struct active_move *owner = map_get(&p->owners, uuid_key(&v->id));
-    struct use *u = pass_require(p, arena_new_of(p->a, struct use));
+    struct use *u = pass_new(p, struct use);
     if (!u || !pass_check(p, objs_add(p->a, &s->uses, u)
                                  ?: map_put(&s->by_name, str_of(v->name), u, NULL)))
         return;
@@ -260,7 +260,7 @@ static void find_users(struct survey *s)
 static void add_to_move(struct survey *s, struct use *root, const struct volume *v)
 {
     struct move_pass *p = s->p;
-    struct move *m = root->move ?: pass_require(p, arena_new_of(p->a, struct move));
+    struct move *m = root->move ?: pass_new(p, struct move);
     const struct move_volume entry = {v->id, v->name};
     if (!m)
         return;
@@ -314,7 +314,7 @@ static void want_moves(struct survey *s)
         if (root->owner)
             pass_add_id(p, &p->owners, &user->instance->alloc_id, root->owner);
         else
-            pass_check(p, objs_add(p->a, &root->move->instances, user->instance));
+            pass_append(p, &root->move->instances, user->instance);
         if (root->move && root->move->step == MOVE_COPYING &&
             !uuid_is_zero(&user->instance->alloc_id))
             add_arrived_volumes(s, root, user->instance);

@@ -70,7 +70,7 @@ static bool describe_member(struct move_pass *p, const struct active_move *am,
     if (fallback) {
         const struct place_request older =
             request_of(x, fallback, job_find_group(fallback, x->instance->task_group), stops);
-        ret->request.fallback = pass_require(p, arena_memdup(p->a, &older, sizeof(older)));
+        ret->request.fallback = pass_copy(p, &older);
     }
     return g;
 }
@@ -122,13 +122,13 @@ static void add_members(struct move_pass *p, struct active_move *am, struct room
 
 static void add_volume(struct move_pass *p, const struct volume *stored, struct room_query *q)
 {
-    struct volume *v = stored ? pass_require(p, arena_memdup(p->a, stored, sizeof(*v))) : NULL;
+    struct volume *v = stored ? pass_copy(p, stored) : NULL;
     if (!v)
         return;
     v->unfinished = NULL;
     v->unconfirmed = false;
     v->state = VOLUME_READY;
-    pass_check(p, objs_add(p->a, &q->volumes, v));
+    pass_append(p, &q->volumes, v);
 }
 
 static void prefer_node(struct room_query *q, const struct uuid *id)
@@ -191,7 +191,7 @@ static int list_ready_nodes(struct move_pass *p, struct err *err, struct objs *r
     state_iter_all(&it, p->snap, TABLE_NODES);
     for (const struct node *n; (n = state_next(&it));)
         if (node_is_ready(pass_node(p, &n->id)))
-            pass_check(p, objs_add(p->a, ret, (void *)n));
+            pass_append(p, ret, (void *)n);
     return ret->n ? 0 : err_set(err, -ENOENT, "no other node is ready");
 }
 
@@ -303,7 +303,7 @@ bool target_find_way_back(struct move_pass *p, struct active_move *am)
     FOR_EACH_MEMBER (x, am) {
         struct allocation *again =
             x->has_way_back && member_was_stopped(x) && member_needs_room(p, am, x)
-                ? pass_require(p, arena_memdup(p->a, x->alloc, sizeof(*again)))
+                ? pass_copy(p, x->alloc)
                 : NULL;
         if (again)
             uuid_from_seed(p->seed, &again->id);
@@ -318,8 +318,7 @@ void target_reserve(struct move_pass *p, struct active_move *am)
     am->is_fresh = true;
     FOR_EACH_MEMBER (x, am) {
         const struct allocation *found = x->found, *old = x->alloc;
-        struct reservation *r =
-            found ? pass_require(p, arena_new_of(p->a, struct reservation)) : NULL;
+        struct reservation *r = found ? pass_new(p, struct reservation) : NULL;
         if (!(x->room = r))
             continue;
         *r = (struct reservation){
