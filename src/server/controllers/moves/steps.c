@@ -472,11 +472,6 @@ static bool has_data_to_copy(struct move_pass *p, struct active_move *am)
            (has_disk && !has_room && !pass_is_forced(p, pass_node(p, &am->m.target_id)));
 }
 
-static bool begins_to_copy(struct move_pass *p, struct active_move *am)
-{
-    return has_stopped(p, am) && has_data_to_copy(p, am);
-}
-
 static bool has_copied(struct move_pass *p, struct active_move *am)
 {
     return !has_data_to_copy(p, am);
@@ -688,8 +683,7 @@ static const struct {
     {MOVE_RESERVED, MOVE_STOPPING, has_begun_to_stop},
     {MOVE_RESERVED, MOVE_RETURNING, must_turn_back},
     {MOVE_STOPPING, MOVE_RETURNING, must_turn_back},
-    {MOVE_STOPPING, MOVE_COPYING, begins_to_copy},
-    {MOVE_STOPPING, MOVE_STARTING, has_stopped},
+    {MOVE_STOPPING, MOVE_COPYING, has_stopped},
     {MOVE_COPYING, MOVE_STARTING, has_copied},
     {MOVE_COPYING, MOVE_ABANDONED, gives_way_to_return},
     {MOVE_COPYING, MOVE_RETURNING, must_turn_back},
