@@ -82,8 +82,8 @@ static bool has_data_to_migrate(const struct move_pass *p, const struct node *n,
 static bool must_reschedule_now(const struct move_pass *p, const struct allocation *x)
 {
     nsec_t at;
-    if (x->client_status != ALLOC_FAILED || x->desired_status != ALLOC_RUN ||
-        !uuid_is_zero(&x->next_allocation) || alloc_is_forced(x) || !alloc_wants_data(x))
+    if (x->client_status != ALLOC_FAILED || !alloc_has_gone_wrong(x) || alloc_is_forced(x) ||
+        !alloc_wants_data(x))
         return false;
     const struct job *j = state_get_job(p->snap, x->ns, x->job_id);
     return j && !j->stop && state_job_awaits_placement(p->snap, j) && reschedule_time(x, &at);
@@ -153,11 +153,10 @@ static bool list_left_volumes(struct move_pass *p, const struct drained_node *d,
         if (key && n_left++ < LEFT_MAX)
             pass_check(p, smap_set(p->a, left, key, nonull(am ? am->m.reason : o->why)));
     }
-    const char *rest =
-        n_left <= LEFT_MAX
-            ? NULL
-            : pass_printf(p, "%zu more volumes; see `nomad volume status -node %.8s`",
-                          n_left - LEFT_MAX, UUID_Z(&d->node->id));
+    if (n_left <= LEFT_MAX)
+        return true;
+    const char *rest = pass_printf(p, "%zu more volumes; see `nomad volume status -node %.8s`",
+                                   n_left - LEFT_MAX, UUID_Z(&d->node->id));
     if (rest)
         pass_check(p, smap_set(p->a, left, DRAIN_LEFT "list truncated", rest));
     return true;

@@ -12,18 +12,13 @@
 
 /* --- collecting the moves --- */
 
-static void iterate_stored(const struct move_pass *p, struct state_iter *it)
-{
-    if (p->preview)
-        state_moves_by_source(it, p->snap, &p->preview->id);
-    else
-        state_iter_all(it, p->snap, TABLE_MOVES);
-}
-
 static void load_moves_under_way(struct move_pass *p)
 {
     struct state_iter it;
-    iterate_stored(p, &it);
+    if (p->preview)
+        state_moves_by_source(&it, p->snap, &p->preview->id);
+    else
+        state_iter_all(&it, p->snap, TABLE_MOVES);
     for (const struct move *m; (m = state_next(&it));) {
         if (move_is_under_way(m))
             pass_add(p, pass_prepare(p, m));
@@ -36,7 +31,7 @@ static void load_moves_under_way(struct move_pass *p)
 static void load_other_moves(struct move_pass *p)
 {
     struct state_iter it;
-    iterate_stored(p, &it);
+    state_iter_all(&it, p->snap, TABLE_MOVES);
     for (const struct move *m; (m = state_next(&it));) {
         if (map_get(&p->by_id, uuid_key(&m->id)))
             continue;
