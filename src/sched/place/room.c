@@ -53,10 +53,9 @@ static int narrow_nodes(struct search *s, uint8_t **usable)
 {
     for (size_t i = 0; i < s->query->n_members; i++) {
         struct room_member *m = &s->query->members[i];
-        if (!m->is_idle && (s->query->nodes.n == 1 || job_runs_everywhere(m->job)))
+        if (!m->request.needs_no_room && (s->query->nodes.n == 1 || job_runs_everywhere(m->job)))
             continue;
         uint8_t *fitting = arena_array(s->a, uint8_t, s->ledger->cap);
-        m->request.needs_no_room = m->is_idle;
         const int r = fitting ? place_member(s, m, *usable, fitting) : -ENOMEM;
         if (r < 0 || !memchr(fitting, 1, s->ledger->cap))
             return MIN(r, 0);
@@ -72,7 +71,7 @@ static int place_together(struct search *s, const struct node *n, const uint8_t 
     for (size_t i = 0; r > 0 && i < s->query->n_members; i++) {
         struct room_member *m = &s->query->members[i];
         m->request.node = job_runs_everywhere(m->job) ? n : NULL;
-        r = m->is_idle ? 1 : place_member(s, m, only, NULL);
+        r = m->request.needs_no_room ? 1 : place_member(s, m, only, NULL);
     }
     if (r > 0)
         *s->answer = (struct room_answer){n};

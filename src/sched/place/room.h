@@ -7,10 +7,9 @@
 #include "sched/place/placer.h"
 
 struct room_member {
-    struct job *job; /* It is the newest version. */
-    struct place_request request;
-    bool is_idle;              /* The node has to suit its group, but nothing is claimed. */
-    struct allocation *placed; /* It stays NULL for a system job that may not run on the node. */
+    struct job *job;              /* It is the newest version. */
+    struct place_request request; /* With `needs_no_room`, the node only has to suit its group. */
+    struct allocation *placed;    /* It stays NULL for a system job that may not run on the node. */
 };
 
 struct room_query {

@@ -236,8 +236,7 @@ struct volume_conflict volumes_conflict(const struct ledger *l, const struct nod
                                                       : NULL;
     const struct volume_writer *w =
         why || !replaced ? NULL : other_writer(&l->volumes, n, demand, replaced);
-    struct volume_conflict c = {.name = demand->name, .why = w ? "has another writer" : why};
     if (w)
-        c.writer = w->alloc;
-    return c;
+        return (struct volume_conflict){demand->name, "has another writer", w->alloc};
+    return (struct volume_conflict){demand->name, why};
 }

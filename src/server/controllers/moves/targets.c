@@ -115,7 +115,7 @@ static void add_members(struct move_pass *p, struct active_move *am, struct room
                                                     : is_idle && (only || !am->m.volumes.n);
         if (!x->job || is_left_out || !describe_member(p, am, x, &q->members[q->n_members]))
             continue;
-        q->members[q->n_members].is_idle = is_idle;
+        q->members[q->n_members].request.needs_no_room = is_idle;
         asking[q->n_members++] = x;
     }
 }
