@@ -6,23 +6,15 @@
 #include "sched/reconcile/reconcile_impl.h"
 #include "state/moves.h"
 
-static void move_now(struct reconciler *r, struct group_state *s, const struct allocation *x)
-{
-    const bool ends = is_dropped(r->in->job, x);
-    add_stop(r, x, ends && node_lost(r, x) ? STOP_LOST : STOP_MIGRATING);
-    if (!ends)
-        add_place(r, s, replacement_of(r, s->group, x, STOP_NONE));
-}
-
 /* The controller of moves has marked only what the limit allowed, but an update or a failure may
  * have taken other allocations down since. Unless its volumes have to go first, an allocation stops
  * in the same entry that places its replacement. */
-static void move_within_limit(struct reconciler *r, struct group_state *s,
-                              const struct allocation *x, struct availability *v)
+static void migrate_alloc(struct reconciler *r, struct group_state *s, const struct allocation *x,
+                          const struct reservation *room, struct availability *v)
 {
-    const struct reservation *room = state_reservation_of(r->in->snap, x->job, x);
     const int64_t limit = s->group->migrate ? s->group->migrate->max_parallel : 1;
-    if ((alloc_rebalance_target(x) && !room) || !availability_take(v, standing_of(r, x), limit)) {
+    if (alloc_migrate_mode(x) != MIGRATE_NOW &&
+        ((alloc_rebalance_target(x) && !room) || !availability_take(v, standing_of(r, x), limit))) {
         s->out->updates.ignore++;
         return;
     }
@@ -32,9 +24,12 @@ static void move_within_limit(struct reconciler *r, struct group_state *s,
         add_place(r, s, replacement_of(r, s->group, x, STOP_MIGRATING));
         return;
     }
-    move_now(r, s, x);
+    const bool ends = is_dropped(r->in->job, x);
+    add_stop(r, x, ends && node_lost(r, x) ? STOP_LOST : STOP_MIGRATING);
     if (!has_aborted(r))
         r->out->stop[r->out->n_stop - 1].needs_reservation = needs_room;
+    if (!ends)
+        add_place(r, s, replacement_of(r, s->group, x, STOP_NONE));
 }
 
 /* Allocations without a target come last, so that they cannot use up the limit in vain. */
@@ -44,15 +39,10 @@ void migrate_marked(struct reconciler *r, struct group_state *s, struct availabi
     for (int pass = 0; pass < 2; pass++)
         OBJS_FOR (const struct allocation, x, s->migrate) {
             const struct move *m = state_get_move(r->in->snap, &x->id);
-            if ((state_reservation_of(r->in->snap, x->job, x) || (m && m->preempts && !m->wait)) !=
-                (pass == 0))
-                continue;
-            if (alloc_migrate_mode(x) == MIGRATE_NOW) {
-                s->out->updates.migrate++;
-                move_now(r, s, x);
-            } else {
-                move_within_limit(r, s, x, v);
-            }
+            const struct reservation *room = state_reservation_of(r->in->snap, x->job, x);
+            const bool has_target = room || (m && m->preempts && !m->wait);
+            if (has_target == (pass == 0))
+                migrate_alloc(r, s, x, room, v);
         }
 }
 
