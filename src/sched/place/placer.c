@@ -5,7 +5,6 @@
 #include "model/csi.h"
 #include "model/migration.h"
 #include "model/preemption.h"
-#include "model/rebalance.h"
 #include "model/task_systemd.h"
 #include "sched/rules/cost.h"
 #include "sched/place/holds.h"

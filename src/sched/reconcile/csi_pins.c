@@ -3,7 +3,6 @@
  * its volumes. Only the plugin on that node can mount and release them. */
 #include "model/migration.h"
 #include "sched/rules/csi_claims.h"
-#include "sched/rules/feasible.h"
 #include "sched/reconcile/reconcile_impl.h"
 
 bool is_needed_plugin(const struct reconciler *r, const struct allocation *x)

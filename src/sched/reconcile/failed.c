@@ -2,7 +2,6 @@
 /* Decides when a failed allocation is replaced: at once if another version takes its place, and
  * otherwise as its reschedule policy says. After a deployment has failed, stuck allocations are
  * replaced too. */
-#include "model/deployment.h"
 #include "model/migration.h"
 #include "sched/reconcile/reconcile_impl.h"
 

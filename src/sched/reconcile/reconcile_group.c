@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /* What one task group needs: how many to stop, update and place, and under which names. */
-#include "model/deployment.h"
 #include "model/migration.h"
 #include "sched/rules/distinct.h"
 #include "sched/reconcile/reconcile_impl.h"

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The lists that reconcile builds: allocations, stops, placements and later evaluations. */
-#include "model/deployment.h"
 #include "model/migration.h"
 #include "sched/reconcile/reconcile_impl.h"
 

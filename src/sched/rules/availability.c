@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sched/rules/availability.h"
 
-#include "model/migration.h"
 #include "model/deployment.h"
 
 static bool is_waiting(const struct task_state *s)

@@ -4,8 +4,6 @@
  * way to one that needs a particular one. */
 #include "sched/rules/device_match.h"
 
-#include "sched/rules/resources.h"
-
 enum { ATTEMPTS_MAX = 4096, UNSUITABLE = INT32_MIN };
 
 struct search {

@@ -9,7 +9,6 @@
  * necessary. */
 #include "server/controllers/scheduling_parts.h"
 
-#include "sched/reconcile/reconcile.h"
 #include "state/instances.h"
 
 static bool has_alloc_to_reschedule(const struct snap *snap, const struct job *j,

@@ -2,9 +2,6 @@
 #include "server/controllers/garbage.h"
 
 #include "base/vec.h"
-#include "model/deployment.h"
-#include "model/migration.h"
-#include "model/preemption.h"
 #include "sched/reconcile/reconcile.h"
 #include "server/apply/references.h"
 #include "server/controllers/garbage_instances.h"

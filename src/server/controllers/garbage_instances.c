@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/controllers/garbage_instances.h"
 
-#include "model/lists.h"
 #include "model/migration.h"
 #include "model/work.h"
 #include "sched/rules/distinct.h"

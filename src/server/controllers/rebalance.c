@@ -4,7 +4,6 @@
 
 #include "model/csi.h"
 #include "model/deployment.h"
-#include "model/migration.h"
 #include "sched/rules/availability.h"
 #include "sched/place/rebalance.h"
 #include "sched/place/run.h"

@@ -6,7 +6,6 @@
 #include "server/controllers/moves/features.h"
 #include "server/controllers/moves/limits.h"
 #include "server/controllers/moves/targets.h"
-#include "server/controllers/scheduling.h"
 
 #define KEEP_TIME (5 * NSEC_MIN) /* A move that has ended can be read for at least this long. */
 
