@@ -73,8 +73,8 @@ static void put_sysctls(struct spec_writer *s, bool has_own_network)
 int spec_put_network(struct spec_writer *s)
 {
     const char *mode = find_mode(s);
-    const bool joins = has_prefix(mode, "container:");
-    const bool has_path = has_prefix(mode, "ns:");
+    const bool joins = str_has_prefix(str_of(mode), "container:");
+    const bool has_path = str_has_prefix(str_of(mode), "ns:");
     const bool is_usermode = !*mode || list_has("slirp4netns, pasta", mode);
     const bool is_bridge = !joins && !has_path && !is_usermode && !list_has("host, none", mode);
     spec_put_namespace(s->w, "netns", is_bridge ? "bridge" : mode);
