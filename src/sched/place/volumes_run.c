@@ -159,7 +159,8 @@ static const char *unusable_state(const struct node *n)
 static int explain_wait(struct run *r, struct alloc_metric *m, const struct volume_demand *demand)
 {
     const struct volume *v = awaited_volume(r, demand);
-    const struct node *n = v ? ledger_get_node(r->l, &v->node_id) : NULL;
+    const uint32_t slot = v ? ledger_slot(r->l, &v->node_id) : SLOT_NONE;
+    const struct node *n = slot == SLOT_NONE ? NULL : r->l->nodes[slot];
     if (!v || (n && node_is_ready(n)))
         return 0;
     bool away = !n || node_is_away(n);
