@@ -264,6 +264,14 @@ static bool has_turned_back(const struct objs *moves, const struct uuid *id)
     return false;
 }
 
+static bool is_returning(const struct objs *moves, const struct uuid *volume_id)
+{
+    OBJS_FOR (const struct move, m, *moves)
+        if (m->cause == MOVE_RETURN && !move_has_ended(m) && move_has_volume(m, volume_id))
+            return true;
+    return false;
+}
+
 static void add_volumes(struct cli *c, const char *node_id, const struct objs *moves,
                         struct strs *out)
 {
@@ -272,8 +280,9 @@ static void add_volumes(struct cli *c, const char *node_id, const struct objs *m
     if (api_get_list(c, &volume_stub_schema, "/v1/volumes?type=host&namespace=*", &volumes))
         return;
     OBJS_FOR (const struct volume, v, volumes) {
-        if (!streq(v->unfinished, VOLUME_MOVE) || !streq(UUID_Z(&v->from_node), node_id) ||
-            has_turned_back(moves, &v->id))
+        const bool is_at_node =
+            streq(UUID_Z(&v->from_node), node_id) || is_returning(moves, &v->id);
+        if (!streq(v->unfinished, VOLUME_MOVE) || !is_at_node || has_turned_back(moves, &v->id))
             continue;
         const char *what = arena_printf(
             c->arena, "Volume \"%s\" (%.8s) %s to node %s", one_line(c->arena, v->name),
@@ -330,9 +339,10 @@ struct strs drain_migrations(struct cli *c, const char *node_id, const struct ob
         const char *event = progress_text(next);
         if (!has_progress || (*event && !has_prefix(event, DISK_PROGRESS_EVENT)))
             strs_add(c->arena, &out,
-                     arena_printf(c->arena, "Data of alloc \"%s\" is moving to node %s: %s%s",
+                     arena_printf(c->arena, "Data of alloc \"%s\" is moving to node %s%s%s%s",
                                   UUID_Z(&a->id), one_line(c->arena, next->node_name),
-                                  one_line(c->arena, event), drain_job_suffix(c, a)));
+                                  *event ? ": " : "", one_line(c->arena, event),
+                                  drain_job_suffix(c, a)));
     }
     return out;
 }

@@ -201,18 +201,20 @@ static struct copy_progress *sum_transfers(struct cli *c, const struct move *m,
     return found ? arena_memdup(c->arena, &sum, sizeof(sum)) : NULL;
 }
 
-struct objs moves_read_progress(struct cli *c, const struct uuid *node_id, struct objs moves)
+struct objs moves_read_progress(struct cli *c, struct objs moves)
 {
-    struct objs transfers, out = {0};
-    bool is_copying = false;
-    OBJS_FOR (const struct move, m, moves)
-        is_copying |= m->step == MOVE_COPYING;
-    const char *path = arena_printf(c->arena, "/v1/client/transfers?node_id=%s", UUID_Z(node_id));
-    if (!is_copying ||
-        get_list_once(c, &transfer_progress_schema, path, PROGRESS_TIMEOUT_MS, &transfers))
-        return out;
+    struct objs transfers = {0}, out = {0};
+    const struct uuid *sender = NULL; /* The moves of one node follow each other. */
     OBJS_FOR (const struct move, m, moves) {
-        struct copy_progress *p = m->step == MOVE_COPYING ? sum_transfers(c, m, transfers) : NULL;
+        if (m->step != MOVE_COPYING)
+            continue;
+        const char *path =
+            arena_printf(c->arena, "/v1/client/transfers?node_id=%s", UUID_Z(&m->source_id));
+        if (!(sender && uuid_eq(sender, &m->source_id)) &&
+            get_list_once(c, &transfer_progress_schema, path, PROGRESS_TIMEOUT_MS, &transfers))
+            transfers = (struct objs){0};
+        sender = &m->source_id;
+        struct copy_progress *p = sum_transfers(c, m, transfers);
         if (p)
             objs_add(c->arena, &out, p);
     }
@@ -259,7 +261,7 @@ static const char *detail_text(struct cli *c, const struct move *m, struct objs 
 
 void moves_print(struct cli *c, const struct uuid *node_id, struct objs moves)
 {
-    const struct objs copies = moves_read_progress(c, node_id, moves);
+    const struct objs copies = moves_read_progress(c, moves);
     struct table t = {0};
     size_t rows = 0;
     OBJS_FOR (const struct move, m, moves) {

@@ -29,8 +29,8 @@ struct copy_progress {
     int64_t bytes_per_second;
     bool is_stalled; /* A transfer has stalled, and no other is running. */
 };
-/* Returns a copy_progress for each move that is copying data, if the node reports one. */
-struct objs moves_read_progress(struct cli *c, const struct uuid *node_id, struct objs moves);
+/* Returns a copy_progress for each move that is copying data, if its source reports one. */
+struct objs moves_read_progress(struct cli *c, struct objs moves);
 /* Returns a text such as `1.0 GiB of 4.0 GiB (25%), 100 MiB/s, 31s left`. */
 const char *copy_progress_text(struct cli *c, const struct copy_progress *p);
 

@@ -183,7 +183,7 @@ static void report_progress(struct following *f, const struct node *n)
     }
     OBJS_FOR (const struct move, m, moves)
         is_copying |= m->step == MOVE_COPYING;
-    const struct objs copies = moves_read_progress(c, &n->id, moves);
+    const struct objs copies = moves_read_progress(c, moves);
     tell_waits(f, drain_wait_reasons(c, &f->round_allocs, f->has_moves ? &moves : NULL, n->drain));
     struct strs waits =
         f->stopped || is_copying ? drain_migrations(c, f->id, &moves, copies.n) : (struct strs){0};

@@ -224,10 +224,11 @@ static void suggest_for_move(struct diagnoser *d, struct cause *c, const struct 
 
 enum move_phase { PHASE_LEAVING, PHASE_WAITING, PHASE_ARRIVED };
 
-/* The drain does not wait for a replacement once the old allocations and their data have left. */
+/* A move has arrived once the old allocations and their data have left. */
 static enum move_phase move_phase_of(struct diagnoser *d, const struct move *m)
 {
-    if (m->step != MOVE_STARTING || uuid_eq(&m->target_id, &m->source_id))
+    if (m->step != MOVE_STARTING || m->cause == MOVE_RETURN ||
+        uuid_eq(&m->target_id, &m->source_id))
         return m->step == MOVE_PLANNED ? PHASE_WAITING : PHASE_LEAVING;
     const struct allocation *x = find_moved_alloc(d, m);
     return x && (!alloc_client_terminal(x) || awaits_disk_transfer(d->in.snap, x)) ? PHASE_LEAVING
@@ -247,7 +248,8 @@ static struct cause *drain_move_cause(struct diagnoser *d, const struct move *m)
     const char *moved = phrase_moved(d, m, x);
     const char *subject = move_phase_of(d, m) == PHASE_ARRIVED
                               ? phrase(d, "the drain has taken %s off the node", moved)
-                              : phrase(d, "the drain waits for %s to move", moved);
+                              : phrase(d, "the drain waits for %s to %s", moved,
+                                       m->cause == MOVE_RETURN ? "return" : "move");
     const char *clause =
         phrase(d, "%s: %s%s%s%s", subject, state, error ? ", but that fails: " : "", nonull(error),
                may_read && x && m->step == MOVE_STOPPING ? alloc_stop_progress(d, x) : "");
@@ -281,9 +283,9 @@ static void add_moves(struct diagnoser *d, const struct node *n, enum move_phase
                       struct diagnosis *out)
 {
     cleanup_map struct map seen = {0};
-    struct state_iter it;
-    state_moves_by_source(&it, d->in.snap, &n->id);
-    for (const struct move *m; (m = state_next(&it));)
+    struct objs moves = {0};
+    d->is_out_of_memory |= state_list_moves_of_node(d->in.snap, &n->id, d->arena, &moves) < 0;
+    OBJS_FOR (const struct move, m, moves)
         if (!move_has_ended(m) && move_phase_of(d, m) == phase && !repeats_wait(d, &seen, m))
             list_append(d, &out->causes, drain_move_cause(d, m));
 }

@@ -207,18 +207,16 @@ static struct cause *move_cause(struct job_view *v, const struct alloc_move *am)
 {
     struct diagnoser *d = v->d;
     const struct move *m = am->move;
+    const char *error = move_transfer_error(d, m) ?: move_disk_error(d, m, am->alloc);
+    const bool copies_volumes = m->step == MOVE_COPYING && m->volumes.n;
     struct cause *c =
         move_is_stuck(m)
             ? blocked_move_cause(v, am)
-            : cause_new(
-                  d, m->step == MOVE_COPYING && m->volumes.n ? CAUSE_VOLUME_MOVING : CAUSE_MOVING,
-                  "%s: %s", phrase_departure(d, am), phrase_move_state(d, m, true));
+            : cause_new(d, copies_volumes ? CAUSE_VOLUME_MOVING : CAUSE_MOVING, "%s: %s%s%s",
+                        phrase_departure(d, am), phrase_move_state(d, m, true),
+                        error ? "; the copy fails: " : "", nonull(error));
     const struct node *source = node_of(d, am->alloc);
-    const char *error = move_transfer_error(d, m) ?: move_disk_error(d, m, am->alloc);
-    if (error) {
-        c->summary = phrase(d, "%s, which fails: %s", c->summary, error);
-        c->health = DIAGNOSIS_FAILING;
-    }
+    c->health = error ? DIAGNOSIS_FAILING : c->health;
     c->group = am->alloc->task_group;
     c->time = m->step_time;
     if (!c->command && source && source->drain)

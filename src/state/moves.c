@@ -2,6 +2,7 @@
 #include "state/moves.h"
 
 #include "model/migration.h"
+#include "state/instances.h"
 #include "state/state_impl.h"
 
 const struct move *state_get_move(const struct snap *v, const struct uuid *id)
@@ -14,6 +15,16 @@ void state_moves_by_source(struct state_iter *it, const struct snap *v, const st
 {
     const struct key k = key_of_uuid(node_id);
     iter_key(it, v, TABLE_MOVES, MOVES_BY_SOURCE, &k);
+}
+
+int state_list_moves_of_node(const struct snap *v, const struct uuid *node_id, struct arena *a,
+                             struct objs *list)
+{
+    const struct key k = key_of_uuid(node_id);
+    struct state_iter leaving, returning;
+    iter_key(&leaving, v, TABLE_MOVES, MOVES_BY_SOURCE, &k);
+    iter_key(&returning, v, TABLE_MOVES, MOVES_BY_RETURN, &k);
+    return state_collect(&leaving, a, list) ?: state_collect(&returning, a, list);
 }
 
 static const struct move *find_move(const struct snap *v, const struct uuid *source,
@@ -93,10 +104,13 @@ static bool may_fail_to_start(const struct snap *v, const struct move *m)
         const struct allocation *x = state_get_alloc(v, &i->alloc_id);
         if (!x || x->job->type != JOB_SERVICE || !alloc_terminal(x))
             continue;
-        const struct allocation *next = state_get_alloc(v, &x->next_allocation);
-        if (next ? (!alloc_terminal(next) && next->client_status == ALLOC_PENDING) ||
-                       alloc_has_gone_wrong(next)
-                 : state_awaits_volumes(v, x))
+        const struct instance *record = state_instance_of(v, x);
+        const struct allocation *last = record ? state_get_alloc(v, &record->alloc_id) : NULL;
+        const struct allocation *next = last != x ? last : NULL;
+        const bool is_starting =
+            next && !alloc_terminal(next) &&
+            (next->client_status == ALLOC_PENDING || alloc_awaits_main_task(next));
+        if (next ? is_starting || alloc_has_gone_wrong(next) : state_awaits_volumes(v, x))
             return true;
     }
     return target && node_is_away(target);

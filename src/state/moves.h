@@ -11,6 +11,9 @@
 
 const struct move *state_get_move(const struct snap *v, const struct uuid *id);
 void state_moves_by_source(struct state_iter *it, const struct snap *v, const struct uuid *node_id);
+/* Appends the moves that leave the node, and the returns to it. Returns 0 or -ENOMEM. */
+int state_list_moves_of_node(const struct snap *v, const struct uuid *node_id, struct arena *a,
+                             struct objs *list);
 /* These return the move that the allocation or the volume is in, unless that has ended. */
 const struct move *state_move_of_alloc(const struct snap *v, const struct allocation *x);
 const struct move *state_move_of_volume(const struct snap *v, const struct volume *volume);

@@ -87,6 +87,7 @@ enum state_index {
     CSI_CLAIMS_BY_CONTROLLER,
     INSTANCES_BY_NODE = 1,
     MOVES_BY_SOURCE = 1,
+    MOVES_BY_RETURN,
     RESERVATIONS_BY_NODE = 1,
 };
 

@@ -358,6 +358,69 @@ def test_a_volume_returns_to_the_disk_that_could_not_follow_it(agents):
     wait_until(lambda: server.cli("alloc", "logs", back["ID"]).stdout.startswith("run\n" * 4))
 
 
+NO_RESTARTS = 'restart {\n attempts = 0\n mode = "fail"\n}\n'
+GATE = """
+ephemeral_disk { migrate = true }
+task "gate" {
+  driver = "raw_exec"
+  lifecycle { hook = "prestart" }
+  config {
+    command = "/bin/sh"
+    args    = ["-c", "until test -e /tmp/may-run; do sleep 0.1; done"]
+  }
+}
+"""
+
+
+def is_healthy(server, alloc_id):
+    return (server.get(f"/v1/allocation/{alloc_id}")["DeploymentStatus"] or {}).get("Healthy")
+
+
+def wait_for_second_run(server, first):
+    """Waits for a replacement on the first allocation's node that has found its data."""
+
+    def has_run_again():
+        own = [a for a in server.allocs("keeps") if a["NodeID"] == first["NodeID"]]
+        logs = [server.cli("alloc", "logs", "-task", "t", a["ID"], check=False) for a in own]
+        return "run\nrun\n" in [log.stdout for log in logs]
+
+    wait_until(has_run_again, what="a second run")
+
+
+@pytest.mark.extended
+def test_a_service_that_fails_elsewhere_returns_to_its_sticky_disk(agents):
+    server, two, three = agents
+    spare = node_of(server, three)["ID"]
+    server.cli("node", "eligibility", "-disable", spare)
+    two.host.run("cp", "/bin/sh", "/usr/local/bin/only-here")
+    group = f"{QUICK}\n{QUICK_UPDATE}{NO_RESTARTS}ephemeral_disk {{ sticky = true }}"
+    text = job("keeps", RUNS, in_group=group).replace("/bin/sh", "/usr/local/bin/only-here")
+    server.run_job(text)
+    (first,) = server.wait_allocs("keeps")
+    wait_until(lambda: is_healthy(server, first["ID"]))
+    server.cli("node", "eligibility", "-enable", spare)
+    drain(server, two, "-detach")
+    wait_for_second_run(server, first)
+    assert "is not healthy" in str(server.get(f"/v1/node/{first['NodeID']}/moves"))
+
+
+@pytest.mark.extended
+def test_a_service_gets_its_old_disk_if_its_target_dies_before_it_has_run(pool):
+    server, two, three = fleet.start(pool.hosts(3))
+    spare = node_of(server, three)["ID"]
+    server.cli("node", "eligibility", "-disable", spare)
+    two.host.run("touch", "/tmp/may-run")
+    server.run_job(job("keeps", RUNS, in_group=QUICK + GATE))
+    (first,) = server.wait_allocs("keeps")
+    wait_until(lambda: is_healthy(server, first["ID"]))
+    server.cli("node", "eligibility", "-enable", spare)
+    drain(server, two, "-detach")
+    wait_until(lambda: server.get("/v1/job/keeps/instances")[0]["Disk"]["NodeID"] == spare)
+    three.host.cut()
+    wait_for_second_run(server, first)
+    three.host.heal()
+
+
 @pytest.mark.extended
 def test_a_disk_migrates_past_a_replacement_whose_node_is_disconnected(pool):
     server, two, three, four = pool.fleet(4, in_server=fleet.FREQUENT_HEARTBEATS)

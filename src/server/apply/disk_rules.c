@@ -283,6 +283,27 @@ static bool waits_for_drain(const struct disk_context *c, const struct allocatio
            (has_sent || (drain_has_time(from, c->now) && group_forbids_replacement(g)));
 }
 
+/* A moved disk is provisional until its holder has been healthy. Returns the copy that the move has
+ * left behind, if the allocation can get that one, or NULL. Its node may have deleted it since. */
+static struct disk *find_fallback(const struct disk_context *c, const struct allocation *x,
+                                  const struct instance *i)
+{
+    const struct allocation *holder = i->disk ? state_get_alloc(c->snap, &i->disk->id) : NULL;
+    const struct allocation *old =
+        holder ? state_get_alloc(c->snap, &holder->previous_allocation) : NULL;
+    if (!old || !alloc_has_left(old) || x->job->type != JOB_SERVICE || holder == x ||
+        snap_entry_version(c->snap) < MOVE_FORMAT || requires_disk(x, i->disk) ||
+        alloc_was_healthy(holder) || uuid_eq(&i->healthy_id, &holder->id) ||
+        uuid_eq(&old->node_id, &holder->node_id))
+        return NULL;
+    const struct disk *kept = instance_find_disk(i, &old->id);
+    struct disk *d = kept ? model_copy(&disk_schema, c->arena, kept)
+                     : uuid_eq(&i->disk->source, &old->id)
+                         ? disk_of_alloc(c->arena, old, old->create_index, i->disk->epoch)
+                         : NULL;
+    return d && (uuid_eq(&d->node_id, &x->node_id) || !find_obstacle(c, x, d)) ? d : NULL;
+}
+
 static struct disk_order order_for_disk(const struct disk_context *c, const struct allocation *x,
                                         const struct instance *i)
 {
@@ -297,7 +318,8 @@ static struct disk_order order_for_disk(const struct disk_context *c, const stru
         o.action = DISK_WAIT;
         o.reason = alloc_terminal(holder) ? "it has yet to stop" : "it is back with its node";
     }
-    return o;
+    struct disk *fallback = o.action == DISK_GIVE_UP ? find_fallback(c, x, i) : NULL;
+    return fallback ? (struct disk_order){DISK_TAKE, fallback} : o;
 }
 
 struct disk_order disk_order_for(const struct disk_context *c, const struct uuid *alloc_id)
@@ -334,7 +356,9 @@ int disk_apply_claim(const struct disk_context *c, const struct disk_claim *clai
         return 0;
     const struct instance identity = instance_of_alloc(x);
     const struct instance *record = state_get_instance(c->snap, &identity) ?: &identity;
-    const struct disk *source = record->disk;
+    struct disk *fallback = find_fallback(c, x, record);
+    const bool falls_back = fallback && uuid_eq(&claim->source, &fallback->id);
+    const struct disk *source = falls_back ? fallback : record->disk;
     if (!uuid_eq(&claim->source, source ? &source->id : &record->lost_id) ||
         (source ? has_loss && requires_disk(x, source) : claim->is_takeover))
         return 0;
@@ -342,11 +366,15 @@ int disk_apply_claim(const struct disk_context *c, const struct disk_claim *clai
     struct disk *d = disk_of_alloc(c->arena, x, snap_index(c->snap), disk_epoch(c));
     const bool is_left_behind = has_loss && !claim->is_source_gone;
     if (!i || !d ||
+        (falls_back &&
+         instance_replace_disk(c->arena, i, fallback, "its move has failed", c->now) < 0) ||
         instance_replace_disk(c->arena, i, d, is_left_behind ? claim->loss : NULL, c->now) < 0)
         return -ENOMEM;
     d->source = claim->is_takeover && !has_loss ? claim->source : (struct uuid){{0}};
-    i->lost_id = has_loss ? claim->source : record->lost_id;
-    i->loss = has_loss ? claim->loss : record->loss;
+    if (has_loss || !falls_back) {
+        i->lost_id = has_loss ? claim->source : record->lost_id;
+        i->loss = has_loss ? claim->loss : record->loss;
+    }
     if (uuid_is_zero(&i->alloc_id))
         i->alloc_id = x->id;
     *ret = i;

@@ -45,14 +45,19 @@ static int read_node_moves(struct server *s unused_arg, struct rpc_call *call,
                            const struct snap *snap, struct state_key *ret_key)
 {
     const struct node_args *args = call->args;
-    struct state_iter it;
+    struct objs moves = {0};
     int code = 0;
     *ret_key = state_key_uuid(TABLE_MOVES, MOVES_BY_SOURCE, &args->node_id);
     if (!state_get_node(snap, &args->node_id))
         return read_error(call, 404, "node not found");
-    state_moves_by_source(&it, snap, &args->node_id);
-    for (const struct move *m; code == 0 && (m = state_next(&it));)
-        code = add_move(call, m);
+    if (state_list_moves_of_node(snap, &args->node_id, call->arena, &moves) < 0)
+        return read_error(call, 503, "out of memory");
+    OBJS_FOR (const struct move, m, moves) {
+        /* A return begins with a change of the move that it replaces, but goes on by itself. */
+        if (!uuid_eq(&m->source_id, &args->node_id))
+            *ret_key = state_key_table(TABLE_MOVES);
+        code = code ?: add_move(call, m);
+    }
     return code;
 }
 

@@ -106,6 +106,11 @@ static void toggle_disk_receiver(struct world *w)
     host_facts.broken_disks ^= 1u << any_host(w)->number;
 }
 
+static void toggle_starts(struct world *w)
+{
+    host_facts.broken_starts ^= 1u << any_host(w)->number;
+}
+
 static void restart_agent(struct world *w)
 {
     host_restart_agent(any_host(w));
@@ -164,6 +169,7 @@ static const struct {
     {"cancellations", 1, cancel_drain},
     {"broken transfers", 8, toggle_receiver},
     {"broken disk transfers", 5, toggle_disk_receiver},
+    {"broken starts", 6, toggle_starts},
     {"agent restarts", 4, restart_agent},
     {"rivals", 10, moves_submit_rival},
     {"rebalancing", 5, people_rebalance},
@@ -272,7 +278,7 @@ static void run_history(struct world *w, uint64_t scenario, struct totals *t)
     if (!kinds)
         check_still_serving(w, &serving);
 
-    w->broken_receivers = host_facts.broken_disks = 0;
+    w->broken_receivers = host_facts.broken_disks = host_facts.broken_starts = 0;
     disable_preemption(w);
     for (size_t i = 0; i < DRY_RUNS && !w->failure[0]; i++) {
         end_all_drains(w);

@@ -51,6 +51,7 @@ extern struct host_facts {
     nsec_t down_at[HOSTS];          /* Each host was last seen dead at this time. */
     nsec_t may_return_since[HOSTS]; /* An allocation there could have returned to its disk. */
     uint32_t broken_disks;          /* These hosts receive volumes, but no ephemeral disks. */
+    uint32_t broken_starts;         /* No replacement that a move places starts on these hosts. */
     nsec_t restored_at;             /* It is 0 before the first restore. */
 } host_facts;
 

@@ -98,7 +98,7 @@ void moves_settle(struct world *w)
     const nsec_t repair = w->v.now + REPAIR_TIME, end = w->v.now + LONGEST_SETTLING;
     do {
         if (w->v.now > repair)
-            w->broken_receivers = host_facts.broken_disks = 0;
+            w->broken_receivers = host_facts.broken_disks = host_facts.broken_starts = 0;
         people_release_awaited_disks(w);
         world_run(w, QUIET_TIME);
     } while (!w->failure[0] && w->v.now < end && is_moving(w));

@@ -119,6 +119,15 @@ static bool cannot_fetch_disk(const struct host *h, const struct allocation *x)
     return !move_has_timed_out(node_drain_deadline(source), since, w->v.now);
 }
 
+/* The host lacks something that the task needs, such as a program or a path to its storage. */
+static bool cannot_start(const struct host *h, const struct allocation *x)
+{
+    cleanup_snap struct snap *snap = state_pin(h->w->v.state);
+    const struct allocation *old = state_get_alloc(snap, &x->previous_allocation);
+    return host_facts.broken_starts >> h->number & 1 && old && alloc_has_left(old) &&
+           alloc_has_started(old) && !uuid_eq(&old->node_id, &h->id);
+}
+
 /* After a restore, an allocation that has ended stays so, unless the host has forgotten it. */
 int tasks_update(struct host *h, const struct allocation *x, int status)
 {
@@ -127,6 +136,8 @@ int tasks_update(struct host *h, const struct allocation *x, int status)
     struct task_run *run = find_run(h, &x->id);
     if (!run && status == ALLOC_RUNNING && cannot_fetch_disk(h, x))
         return alloc_transfer_error(x) ? -1 : ALLOC_PENDING;
+    if (!run && status == ALLOC_RUNNING && cannot_start(h, x))
+        return add_run(h, x, ALLOC_FAILED)->status;
     const bool restarts = x->client_status == ALLOC_RUNNING && x->desired_status == ALLOC_RUN;
     if (!run && (status >= 0 || restarts))
         run = add_run(h, x, status >= 0 ? status : ALLOC_RUNNING);

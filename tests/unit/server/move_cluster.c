@@ -34,6 +34,11 @@ int move_cluster_teardown(void **state)
     return cluster_teardown(state);
 }
 
+void controller_pause(bool pauses)
+{
+    (pauses ? controller_stop : controller_start)(controller);
+}
+
 void change_leader(void)
 {
     controller_stop(controller);
@@ -177,7 +182,9 @@ static void play_clients(void)
         const bool ends = alloc_terminal(x);
         if (ends ? alloc_client_terminal(x) || streq(x->job_id, faults.lingering)
                  : x->client_status != ALLOC_PENDING ||
-                       (streq(x->job_id, faults.pending_on_node_2) && number_of(&x->node_id) == 2))
+                       ((streq(x->job_id, faults.pending_on_node_2) ||
+                         streq(x->job_id, faults.also_pending)) &&
+                        number_of(&x->node_id) == 2))
             continue;
         struct allocation *r = report_of(x->job_id, ends ? ALLOC_COMPLETE : ALLOC_RUNNING,
                                          ends ? "Started,Killing,Killed" : "Started", 0);

@@ -13,8 +13,9 @@
 
 /* A test sets these to hold something up. */
 extern struct move_faults {
-    const char *lingering;         /* The allocations of this job do not end. */
-    const char *pending_on_node_2; /* The allocations of this job do not start there. */
+    const char *lingering; /* The allocations of this job do not end. */
+    /* The allocations of these two jobs do not start on node 2. */
+    const char *pending_on_node_2, *also_pending;
     bool transfers_hang, transfers_fail;
     const char *fast_volume; /* Its transfer does not hang, if it is the only one of its move. */
     /* No allocation outside of node 1 gets its migrating disk. */
@@ -40,6 +41,8 @@ void start(const char *id, const char *in_job, const char *in_group, int memory)
 void set_drain(unsigned n, const struct drain_strategy *d);
 #define DRAIN(n, ...) set_drain(n, &(struct drain_strategy){__VA_ARGS__})
 void change_leader(void);
+/* Stops or resumes the controller, so that its next pass sees several changes at once. */
+void controller_pause(bool pauses);
 /* Lets that much time pass, while the nodes do their work. */
 void run_for(int64_t seconds);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests moves and their reservations with the real scheduler. A node has 1024 MiB. */
 #include "server/apply/disk_rules.h"
+#include "state/instances.h"
 #include "tests/unit/server/move_cluster.h"
 
 #define DB MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "")
@@ -865,6 +866,111 @@ static void a_job_is_not_progressing_while_one_of_its_volumes_cannot_be_copied(v
     assert_matches(why_job("db"), "failing: *no space*");
 }
 
+static void all_users_of_a_volume_return_if_their_replacements_have_failed(void **state)
+{
+    add_volume("db", 1);
+    start("reader", "", MOUNT("db"), 10);
+    faults.also_pending = "reader";
+    hold_replacement(MOUNT("db"));
+    controller_pause(true);
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    report_unhealthy("reader", ALLOC_FAILED, LAST_CRASH);
+    controller_pause(false);
+    run_for(2 * 60);
+    assert_int_equal(node_of_volume("db"), 1);
+    assert_string_equal(nodes_of("web"), "1");
+    assert_string_equal(nodes_of("reader"), "1");
+}
+
+static void a_service_that_is_scaled_during_its_move_still_returns(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", MOUNT("db"), 10);
+    add_mover_node(2);
+    faults = (struct move_faults){.lingering = "web", .pending_on_node_2 = "web"};
+    DRAIN(1, 0);
+    submit("web", "", MOUNT("db") "migrate { healthy_deadline = \"1m\" }", 10);
+    faults.lingering = NULL;
+    run_for(30);
+    assert_int_equal(newest_alloc("web")->job_version, 1);
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+static void the_drained_node_explains_a_return_that_fails(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB);
+    faults.transfers_fail = true;
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    run_for(60);
+    assert_matches(why_node(1), "degraded: *\"web\"*no route*");
+}
+
+/* Lets the job's newest allocation claim the disk that the servers offer it, and returns that. */
+static struct disk_order claim_disk(const char *job)
+{
+    const struct allocation *x = model_copy(&allocation_schema, cluster.f->a, newest_alloc(job));
+    const struct snap *snap = fx_snap(cluster.f);
+    const struct disk_context context = {cluster.f->a, snap, state_get_node(snap, &x->node_id),
+                                         cluster.v.now};
+    const struct disk_order found = disk_order_for(&context, &x->id);
+    const struct disk_order *o = model_copy(&disk_order_schema, cluster.f->a, &found);
+    struct disk_claim claim = {.alloc_id = x->id, .is_takeover = o->action == DISK_TAKE};
+    claim.source = o->source ? o->source->id : claim.source;
+    claim.loss = o->action == DISK_GIVE_UP ? o->reason : NULL;
+    struct command *c = fx_command(cluster.f, CMD_INSTANCE_SYNC);
+    c->instance_sync = (struct instance_sync){x->node_id, .claim = &claim};
+    apply(c);
+    const struct instance *i = state_instance_of(fx_snap(cluster.f), x);
+    assert_memory_equal(&i->disk->id, &x->id, sizeof(x->id));
+    return *o;
+}
+
+static void a_service_falls_back_to_its_old_disk_if_the_target_is_lost(void **state)
+{
+    hold_replacement(MIGRATING_DISK);
+    const struct uuid old = newest_alloc("web")->previous_allocation;
+    assert_int_equal(claim_disk("web").action, DISK_TAKE);
+    faults.pending_on_node_2 = NULL;
+    faults.disk_transfers_hang = true;
+    add_mover_node(3);
+    set_node_down(2);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "3");
+    assert_true(is_draining(1));
+    const struct disk_order o = claim_disk("web");
+    assert_int_equal(o.action, DISK_TAKE);
+    assert_memory_equal(&o.source->id, &old, sizeof(old));
+    assert_int_equal(state_instance_of(fx_snap(cluster.f), newest_alloc("web"))->kept.n, 1);
+}
+
+static void a_service_that_has_worked_on_its_target_does_not_fall_back(void **state)
+{
+    hold_replacement(MIGRATING_DISK);
+    (void)claim_disk("web");
+    send_report(report_of("web", ALLOC_RUNNING, "Started", 1));
+    faults = (struct move_faults){.disk_transfers_hang = true};
+    add_mover_node(3);
+    set_node_down(2);
+    run_for(60);
+    assert_int_equal(claim_disk("web").action, DISK_GIVE_UP);
+}
+
+static void a_service_that_returns_gets_its_sticky_disk_back(void **state)
+{
+    hold_replacement("ephemeral_disk { sticky = true }");
+    const struct uuid old = newest_alloc("web")->previous_allocation;
+    assert_int_equal(claim_disk("web").action, DISK_GIVE_UP);
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    pass_seconds(2);
+    assert_string_equal(nodes_of("web"), "1");
+    const struct disk_order o = claim_disk("web");
+    assert_int_equal(o.action, DISK_TAKE);
+    assert_memory_equal(&o.source->id, &old, sizeof(old));
+}
+
 static void the_move_of_a_healthy_canary_ends(void **state)
 {
     start("web", "", "update { canary = 1 }", 10);
@@ -1052,6 +1158,12 @@ int main(void)
         MOVE_TEST(a_move_turns_back_if_a_volume_gets_a_conflict_before_its_copy),
         MOVE_TEST(a_disk_is_awaited_if_its_node_has_just_sent_the_volume),
         MOVE_TEST(a_job_is_not_progressing_while_one_of_its_volumes_cannot_be_copied),
+        MOVE_TEST(all_users_of_a_volume_return_if_their_replacements_have_failed),
+        MOVE_TEST(a_service_that_is_scaled_during_its_move_still_returns),
+        MOVE_TEST(the_drained_node_explains_a_return_that_fails),
+        MOVE_TEST(a_service_falls_back_to_its_old_disk_if_the_target_is_lost),
+        MOVE_TEST(a_service_that_has_worked_on_its_target_does_not_fall_back),
+        MOVE_TEST(a_service_that_returns_gets_its_sticky_disk_back),
         MOVE_TEST(a_move_gives_up_a_target_that_no_longer_suits_it),
         MOVE_TEST(a_handover_whose_target_is_lost_counts_as_serving),
         MOVE_TEST(a_failed_handover_is_tried_on_another_node),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Advances one move by the table of transitions. Each condition reads only the snapshot, so a new
  * leader continues where the last one stopped. */
+#include "model/group_change.h"
 #include "model/volume_size.h"
 #include "sched/place/volumes.h"
 #include "sched/rules/csi_claims.h"
@@ -528,18 +529,25 @@ static struct stranded find_without_disk(struct move_pass *p, const struct membe
                              describe_failed_copy(p, pass_node(p, &next->node_id), error)};
 }
 
-/* The new node is to blame if the same version was healthy on the old one. */
+/* Returns the allocation that fills the member's instance now, even if it has failed, or NULL. */
+static const struct allocation *find_latest(struct move_pass *p, const struct active_move *am,
+                                            const struct member *x)
+{
+    const struct instance *i = member_was_stopped(x) ? state_instance_of(p->snap, x->alloc) : NULL;
+    return member_successor(p, am, x) ?: i ? state_get_alloc(p->snap, &i->alloc_id) : NULL;
+}
+
+/* The new node is to blame if the same tasks were healthy on the old one. */
 static struct stranded find_unhealthy(struct move_pass *p, const struct active_move *am,
                                       const struct member *x)
 {
-    const struct instance *i = am->m.cause <= MOVE_REBALANCE && member_was_stopped(x)
-                                   ? state_instance_of(p->snap, x->alloc)
-                                   : NULL;
-    const struct allocation *next =
-        i && uuid_eq(&i->healthy_id, &x->alloc->id) ? state_get_alloc(p->snap, &i->alloc_id) : NULL;
-    const struct node *n = next ? pass_node(p, &next->node_id) : NULL;
-    if (!is_up(n) || n == am->source || !alloc_has_gone_wrong(next) || alloc_is_canary(next) ||
-        next->job_version != x->alloc->job_version)
+    const struct allocation *next = member_was_stopped(x) ? find_latest(p, am, x) : NULL;
+    const struct node *n = next && alloc_has_gone_wrong(next) ? pass_node(p, &next->node_id) : NULL;
+    const struct instance *i = is_up(n) ? state_instance_of(p->snap, x->alloc) : NULL;
+    if (!i || !uuid_eq(&i->healthy_id, &x->alloc->id) || am->m.cause > MOVE_REBALANCE ||
+        n == am->source || alloc_is_canary(x->alloc) ||
+        group_change(x->alloc->job, next->job, job_find_group(next->job, next->task_group)) ==
+            CHG_DESTROY)
         return (struct stranded){0};
     return (struct stranded){
         next, am->source,
@@ -560,8 +568,7 @@ static struct active_move *add_return(struct move_pass *p, const struct active_m
     m.target_id = s.home->id;
     m.step_time = p->now;
     FOR_EACH_MEMBER (x, am) {
-        const bool is_stranded = x->job && streq(x->instance->name, s.alloc->name);
-        const struct allocation *next = is_stranded ? s.alloc : member_successor(p, am, x);
+        const struct allocation *next = find_latest(p, am, x);
         struct move_instance i = *x->instance;
         i.alloc_id = next && uuid_eq(&next->node_id, &m.source_id) ? next->id : i.alloc_id;
         pass_check(p, objs_add_copy(p->a, &m.instances, &i, sizeof(i)));
@@ -638,6 +645,10 @@ static bool is_starting(struct move_pass *p, struct active_move *am)
         if ((!member_is_service(x) && !x->room) || (member_runs(x) && am->m.volumes.n))
             continue;
         const struct allocation *next = member_successor(p, am, x);
+        const struct stranded s = find_unhealthy(p, am, x);
+        if (!is_late && node_takes_work_back(s.home, p->now) && !move_has_returned(am) &&
+            !pass_has_come(p, s.alloc->modify_time + REST_TIME))
+            return true; /* Its old node may not be ready for the return yet. */
         if (member_runs(x) || (next ? !is_late && !move_has_returned(am) && is_undecided(p, x, next)
                                     : awaits_placement(p, am, x, is_late)))
             return true;
