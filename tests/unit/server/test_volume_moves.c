@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "model/migration.h"
+#include "model/move.h"
 #include "rpc/messages_node.h"
 #include "server/endpoints.h"
 #include "server/methods/drain_plan.h"
@@ -311,6 +312,7 @@ static void another_node_gets_what_one_cannot_have(void **state)
                 isempty(stored_volume(x)->unfinished));
     assert_true(isempty(stored_volume(x)->failure) && !stored_volume(x)->failing_since &&
                 !stored_volume(x)->copies.n);
+    lead_for(x, RESERVATION_TIME); /* No scheduler places the replacement here. */
     assert_null(node_1(x)->drain);
 }
 
@@ -874,6 +876,7 @@ static void a_node_that_dies_over_a_move_does_not_end_the_drain(void **state)
     lead_for(x, NSEC_MIN);
     assert_false(uuid_eq(&stored_volume(x)->node_id, &first));
     assert_true(isempty(stored_volume(x)->unfinished)); /* it may be used */
+    lead_for(x, RESERVATION_TIME); /* No scheduler places the replacement here. */
     assert_null(node_1(x)->drain);
     assert_int_equal(stored_volume(x)->copies.n, 2);
     const struct uuid id = stored_volume(x)->id;
