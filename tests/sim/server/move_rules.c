@@ -115,10 +115,24 @@ static void check_volumes_together(struct world *w, const struct snap *snap,
     }
 }
 
+/* Any entry can be the last one of its leader. Several moves can give way to the same return. */
+static void check_returns(struct world *w, const struct command *c)
+{
+    bool gives_way = false, has_return = false;
+    OBJS_FOR (const struct move, m, c->alloc_transition.moves) {
+        gives_way |= m->step == MOVE_ABANDONED && m->failed_at == m->step_time;
+        has_return |= m->cause == MOVE_RETURN;
+    }
+    if (gives_way && !has_return)
+        world_fail(w, "moves: a move gives way to a return that its entry does not store");
+}
+
 void check_moves(struct world *w, const struct snap *snap, const struct command *c)
 {
-    if (c->type == CMD_ALLOC_TRANSITION)
+    if (c->type == CMD_ALLOC_TRANSITION) {
         check_marks(w, snap, c);
+        check_returns(w, c);
+    }
     if (c->type == CMD_VOLUME && c->volume.object)
         check_volumes_together(w, snap, c);
     if (c->type == CMD_PLAN)

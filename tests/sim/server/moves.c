@@ -199,10 +199,23 @@ static void live(struct world *w, uint64_t scenario, unsigned kinds)
         }
 }
 
+/* A task that has failed gives up its room, and a rival may take it. */
+static void count_failed(struct world *w, struct imap *counts)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_ALLOCS);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (x->client_status == ALLOC_FAILED && !alloc_is_replaced(x) &&
+            !moves_awaits_return(w, snap, x))
+            imap_add(w->arena, counts, arena_strdup(w->arena, x->job_id), 1);
+}
+
 static void check_still_serving(struct world *w, const struct imap *before)
 {
     struct imap after = {0};
     moves_count_serving(w, &after);
+    count_failed(w, &after);
     int64_t n;
     for (size_t i = 0; i < before->n; i++)
         if (!imap_get(&after, before->items[i].key, &n) || n < before->items[i].value)
@@ -295,6 +308,7 @@ static void run_host(struct host *h, const struct snap *snap)
 {
     tasks_run(h, snap);
     moves_check_progress(h, snap);
+    moves_check_failed_starts(h, snap);
 }
 
 static bool run_seed(struct seed seed, void *ctx)

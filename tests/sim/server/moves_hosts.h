@@ -45,14 +45,15 @@ struct binding {
 };
 
 extern struct host_facts {
-    struct objs volumes;            /* Each is a volume_data. */
-    struct objs runs[HOSTS];        /* Each is a task_run. */
-    struct objs bindings;           /* They are immutable, and the last one of a key counts. */
-    nsec_t down_at[HOSTS];          /* Each host was last seen dead at this time. */
-    nsec_t may_return_since[HOSTS]; /* An allocation there could have returned to its disk. */
-    uint32_t broken_disks;          /* These hosts receive volumes, but no ephemeral disks. */
-    uint32_t broken_starts;         /* No replacement that a move places starts on these hosts. */
-    nsec_t restored_at;             /* It is 0 before the first restore. */
+    struct objs volumes;               /* Each is a volume_data. */
+    struct objs runs[HOSTS];           /* Each is a task_run. */
+    struct objs bindings;              /* They are immutable, and the last one of a key counts. */
+    nsec_t down_at[HOSTS];             /* Each host was last seen dead at this time. */
+    nsec_t may_return_since[HOSTS];    /* An allocation there could have returned to its disk. */
+    nsec_t awaits_return_since[HOSTS]; /* A failed replacement there could have returned. */
+    uint32_t broken_disks;             /* These hosts receive volumes, but no ephemeral disks. */
+    uint32_t broken_starts; /* No replacement that a move places starts on these hosts. */
+    nsec_t restored_at;     /* It is 0 before the first restore. */
 } host_facts;
 
 /* moves_tasks.c */
@@ -85,6 +86,11 @@ bool data_has_open_conflict(void);
 void data_note_restore(struct world *w, struct objs bindings);
 
 /* moves_services.c. Call it while the allocation cannot fetch its disk from that node. */
+/* Returns whether a drain has replaced a healthy allocation with this failed one, and its old node
+ * could take the instance back. */
+bool moves_awaits_return(const struct world *w, const struct snap *snap,
+                         const struct allocation *x);
+void moves_check_failed_starts(const struct host *h, const struct snap *snap);
 void moves_check_way_back(const struct host *h, const struct snap *snap, const struct allocation *x,
                           const struct node *source);
 /* Registers the newest copy of each volume that the servers have lost or report a conflict for, as

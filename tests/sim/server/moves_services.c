@@ -133,6 +133,38 @@ void moves_check_way_back(const struct host *h, const struct snap *snap, const s
         world_fail(h->w, "moves: %s does not return to its disk on %s", x->name, source->name);
 }
 
+/* A return forces the reschedule of the failed allocation. */
+bool moves_awaits_return(const struct world *w, const struct snap *snap, const struct allocation *x)
+{
+    const struct instance *i = x->client_status == ALLOC_FAILED ? state_instance_of(snap, x) : NULL;
+    if (!i || !uuid_eq(&i->alloc_id, &x->id) || alloc_is_forced(x) ||
+        !uuid_eq(&i->healthy_id, &x->previous_allocation))
+        return false;
+    const struct allocation *old = state_get_alloc(snap, &x->previous_allocation);
+    const struct node *n = old && alloc_has_left(old) ? state_get_node(snap, &old->node_id) : NULL;
+    const struct move *m = n ? find_move_of(snap, n, &old->id) : NULL;
+    const struct job *j = state_get_job(snap, x->ns, x->job_id);
+    if (!m || m->cause != MOVE_DRAIN || m->deadline || m->instances.n > 1 || !j || j->version ||
+        !uuid_eq(&m->target_id, &x->node_id) || m->step_time < x->modify_time ||
+        (alloc_volume_requests(x)->n && (!m->volumes.n || w->broken_receivers)))
+        return false;
+    return w->quiet && n->status == NODE_READY && !state_quota_of(snap, x->ns) &&
+           !has_reserved_room(snap, n) && has_room(snap, n, j);
+}
+
+void moves_check_failed_starts(const struct host *h, const struct snap *snap)
+{
+    nsec_t *since = &host_facts.awaits_return_since[h->number];
+    const struct allocation *x;
+    struct state_iter it;
+    state_allocs_by_node(&it, snap, &h->id);
+    while ((x = state_next(&it)) && !moves_awaits_return(h->w, snap, x))
+        ;
+    *since = !x ? 0 : *since > x->create_time ? *since : h->w->v.now;
+    if (*since && h->w->v.now > *since + 2 * NSEC_MIN)
+        world_fail(h->w, "moves: %s has failed on its new node, and does not return", x->name);
+}
+
 /* Until an update has succeeded, a replacement may get an earlier version. */
 static bool can_run_on(const struct snap *snap, const struct host *h, const struct job *j,
                        const char *instance)

@@ -834,6 +834,36 @@ static void a_service_returns_if_its_replacement_fails(void **state)
     }
 }
 
+static void a_service_that_returns_from_another_volume_avoids_that_node(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB, 10);
+    add_mover_node(2);
+    add_volume("db", 2);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    run_for(30);
+    assert_string_equal(nodes_of("web"), "2");
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    run_for(15 * 60);
+    assert_string_equal(nodes_of("web"), "1");
+    faults.pending_on_node_2 = NULL;
+    DRAIN(1, .deadline = NSEC_HOUR);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
+static void a_failed_service_restarts_beside_a_volume_that_cannot_leave(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB, 10);
+    start("other", "", "", 10); /* It keeps the drain from ending. */
+    send_report(report_of("web", ALLOC_FAILED, LAST_CRASH, 1));
+    DRAIN(1, 0);
+    run_for(2 * 60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
 static int32_t order_for_disk_of(const char *job, nsec_t delay)
 {
     const struct allocation *x = newest_alloc(job);
@@ -1152,6 +1182,8 @@ int main(void)
         MOVE_TEST(a_service_returns_if_its_replacement_does_not_start),
         MOVE_TEST(a_volume_returns_if_its_user_does_not_start),
         MOVE_TEST(a_service_returns_if_its_replacement_fails),
+        MOVE_TEST(a_service_that_returns_from_another_volume_avoids_that_node),
+        MOVE_TEST(a_failed_service_restarts_beside_a_volume_that_cannot_leave),
         MOVE_TEST(the_move_of_a_healthy_canary_ends),
         MOVE_TEST(a_job_that_is_run_again_with_another_volume_keeps_both_together),
         MOVE_TEST(a_canceled_drain_does_not_part_a_volume_from_one_that_an_update_has_added),

@@ -32,28 +32,28 @@ static bool has_non_system_allocs(struct move_pass *p, const struct node *n)
     return false;
 }
 
-/* The allocation has come back during the drain, and its move continues the one that returned. */
-static void inherit_failures(struct move_pass *p, struct active_move *am,
-                             const struct allocation *x)
+/* If the allocation has come back during the drain, its move continues the one that returned. */
+struct active_move *drain_want_alloc_move(struct move_pass *p, const struct allocation *x)
 {
+    struct active_move *am = pass_want(p, move_of_alloc(p->a, x, MOVE_DRAIN));
     struct state_iter it;
+    if (!am || am->stored || !am->source->drain || x->create_time <= am->source->drain->started_at)
+        return am;
     state_moves_by_source(&it, p->snap, &x->node_id);
     for (const struct move *m; (m = state_next(&it));) {
         const struct move_instance *i = m->volumes.n ? NULL : move_find_instance(m, x->job);
         if (i && streq(i->name, x->name) && m->retry_at > am->m.retry_at)
             move_copy_failures(&am->m, m);
     }
+    return am;
 }
 
 static void drain_alloc(struct move_pass *p, const struct node *n, const struct allocation *x,
                         bool has_others)
 {
     if (x->job->type == JOB_SERVICE && pass_job(p, x->ns, x->job_id, x->job_create_index)) {
-        struct active_move *am = map_get(&p->owners, uuid_key(&x->id))
-                                     ? NULL
-                                     : pass_want(p, move_of_alloc(p->a, x, MOVE_DRAIN));
-        if (am && !am->stored && x->create_time > n->drain->started_at)
-            inherit_failures(p, am, x);
+        if (!map_get(&p->owners, uuid_key(&x->id)))
+            drain_want_alloc_move(p, x);
         return;
     }
     const bool is_due =

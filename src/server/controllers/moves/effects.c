@@ -65,8 +65,9 @@ static int mark_for_system_job(struct move_pass *p, const struct active_move *am
 
 static int choose_mark(struct move_pass *p, const struct active_move *am, const struct member *x)
 {
+    /* A new return is stored without this mark, in the entry that ends the move before it. */
     if (member_returns_failed(am, x) && move_is_under_way(&am->m) && !alloc_is_forced(x->alloc))
-        return MARK_RESCHEDULE;
+        return am->stored && move_is_under_way(am->stored) ? MARK_RESCHEDULE : NO_MARK;
     if (!member_runs(x) || !x->job || x->instance->is_idle || !am->source || !am->is_wanted ||
         !move_may_act(am) ||
         (alloc_should_migrate(x->alloc) && alloc_migrate_mode(x->alloc) == MIGRATE_NOW))
@@ -201,7 +202,7 @@ static bool is_released_plugin(struct move_pass *p, const struct active_move *am
 
 static void commit_move(struct move_pass *p, struct active_move *am)
 {
-    if (am->m.leaves_volumes && am->m.step == MOVE_PLANNED && uuid_is_zero(&am->m.target_id)) {
+    if (am->m.leaves_volumes && am->m.step == MOVE_PLANNED && !move_goes_alone(&am->m)) {
         if (am->stored)
             pass_forget(p, &am->m.id);
         return;
@@ -222,7 +223,8 @@ void moves_commit(struct move_pass *p)
     cleanup_map struct map kept = {0};
     OBJS_FOR (struct active_move, am, p->moves) {
         keep_reservations(p, am, &kept);
-        if (am->m.step == MOVE_PLANNED && !uuid_is_zero(&am->m.target_id))
+        if (am->m.step == MOVE_PLANNED &&
+            (!uuid_is_zero(&am->m.target_id) || move_goes_alone(&am->m)))
             pass_add_id(p, &p->with_planned_target, &am->m.source_id, am);
     }
     release_reservations(p, &kept);

@@ -12,6 +12,8 @@ struct drained_node {
     bool is_empty;       /* No allocation and no ephemeral disk keeps the drain from ending. */
 };
 void drain_want_moves(struct move_pass *p, struct drained_node *n);
+/* Returns NULL if the allocation has a move of its own already. */
+struct active_move *drain_want_alloc_move(struct move_pass *p, const struct allocation *x);
 void drain_finish(struct move_pass *p, const struct drained_node *n);
 
 /* sets.c. A volume, the instances that mount it, their other volumes and so on form one move.

@@ -135,9 +135,8 @@ static void try_members_alone(struct move_pass *p, const struct active_move *am)
     if (!am->m.volumes.n || !move_is_stuck(&am->m) || am->m.wait == MOVE_WAIT_TRANSFER)
         return;
     FOR_EACH_MEMBER (x, am) {
-        struct active_move *own = member_is_service(x) && member_runs(x)
-                                      ? pass_want(p, move_of_alloc(p->a, x->alloc, MOVE_DRAIN))
-                                      : NULL;
+        struct active_move *own =
+            member_is_service(x) && member_runs(x) ? drain_want_alloc_move(p, x->alloc) : NULL;
         if (own) {
             own->m.leaves_volumes = true;
             own->m.deadline = am->m.deadline;
@@ -197,16 +196,11 @@ static int run_pass(void *placer, struct arena *a, const struct snap *snap, nsec
     return end_pass(&p);
 }
 
-static bool leaves_alone(const struct active_move *am)
-{
-    return am->m.leaves_volumes && !uuid_is_zero(&am->m.target_id);
-}
-
 /* Each pass derives the planned moves of volumes again, without the allocations that leave them. */
 static void forget_planned_volumes(struct move_pass *p)
 {
     OBJS_FOR (struct active_move, am, p->moves) {
-        if (leaves_alone(am))
+        if (move_goes_alone(&am->m))
             pass_check(p, map_put(&p->owners, uuid_key(&am->m.id), am, NULL));
         if (!am->m.volumes.n || am->m.step != MOVE_PLANNED)
             continue;
@@ -237,7 +231,7 @@ int moves_preview(struct placer *placer, struct arena *a, const struct snap *sna
     const size_t n_first = p.moves.n;
     bool has_split = false;
     OBJS_FOR (const struct active_move, am, p.moves) {
-        has_split |= leaves_alone(am);
+        has_split |= move_goes_alone(&am->m);
         if (am->m.step == MOVE_RESERVED && !am->m.volumes.n && member_runs(am->members))
             pass_check(&p, ledger_claim_stop(placer_ledger(placer), am->members->alloc));
     }

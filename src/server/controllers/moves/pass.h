@@ -103,6 +103,15 @@ static inline bool member_was_stopped(const struct member *x)
 {
     return member_is_service(x) && x->alloc && alloc_has_left(x->alloc);
 }
+static inline bool member_has_failed(const struct member *x)
+{
+    return member_is_service(x) && x->alloc && x->alloc->client_status == ALLOC_FAILED &&
+           alloc_has_gone_wrong(x->alloc);
+}
+static inline bool member_is_down(const struct member *x)
+{
+    return member_was_stopped(x) || member_has_failed(x);
+}
 
 /* Returns whether the move has given up, and starts its instances on the source again. */
 static inline bool move_has_returned(const struct active_move *am)
@@ -115,11 +124,17 @@ static inline bool move_goes_back(const struct active_move *am)
     return move_has_returned(am) || am->m.cause == MOVE_RETURN;
 }
 
+/* Returns whether the allocation has found a volume of the same name elsewhere, or has come back
+ * from one. The move of its present volumes then does not decide about it. */
+static inline bool move_goes_alone(const struct move *m)
+{
+    return m->leaves_volumes && (!uuid_is_zero(&m->target_id) || m->failed_nodes.n);
+}
+
 /* Such a member starts again whatever its reschedule policy says. */
 static inline bool member_returns_failed(const struct active_move *am, const struct member *x)
 {
-    return am->m.cause == MOVE_RETURN && member_is_service(x) && x->alloc &&
-           x->alloc->client_status == ALLOC_FAILED && alloc_has_gone_wrong(x->alloc);
+    return am->m.cause == MOVE_RETURN && member_has_failed(x);
 }
 
 /* A move of volumes needs several entries, each of which can fail or be overtaken by a plan. It

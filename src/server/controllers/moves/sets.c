@@ -139,11 +139,10 @@ static bool follows_volumes(const struct survey *s, const struct job *j, const s
                                    : j->type == JOB_SERVICE && i->result == RESULT_FAILED;
 }
 
-/* An allocation that has found a volume of the same name elsewhere moves by itself. */
 static bool moves_alone(const struct survey *s, const struct allocation *x)
 {
     const struct move *m = state_get_move(s->p->snap, &x->id);
-    return m && m->step == MOVE_PLANNED && m->leaves_volumes && !uuid_is_zero(&m->target_id);
+    return m && m->step == MOVE_PLANNED && move_goes_alone(m);
 }
 
 static void scan_allocation(struct survey *s, const struct allocation *x)

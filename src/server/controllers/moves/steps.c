@@ -262,10 +262,10 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
 static bool is_left_without_node(struct move_pass *p, const struct active_move *am,
                                  const struct member *x)
 {
-    if (!member_was_stopped(x))
+    if (!member_is_down(x))
         return false;
     if (am->m.volumes.n)
-        return member_needs_room(p, am, x);
+        return member_needs_room(p, am, x) && (member_was_stopped(x) || member_request(p, x));
     const struct job_facts *f = job_facts_of(p, x->job);
     return am->m.cause == MOVE_DRAIN && f->is_waiting && !f->is_evaluated &&
            !member_successor(p, am, x) && member_request(p, x);
