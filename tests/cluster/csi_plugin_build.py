@@ -32,7 +32,7 @@ def main() -> int:
     env |= {"GOROOT": "", "GOWORK": "off"}  # The caller's values may belong to another Go.
     # The rename keeps an interrupted or concurrent build from leaving half a program.
     with tempfile.TemporaryDirectory(dir=target.parent) as work:
-        argv = ["/usr/bin/go", "build", "-mod=readonly", "-buildvcs=false", "-ldflags=-s -w"]
+        argv = ["go", "build", "-mod=readonly", "-buildvcs=false", "-ldflags=-s -w"]
         code = subprocess.call([*argv, "-o", f"{work}/plugin"], cwd=SOURCES, env=os.environ | env)
         if code == 0:
             os.replace(f"{work}/plugin", target)

@@ -2,6 +2,7 @@
 """The DNS responder with real clients and real upstream servers, and without its agent."""
 
 import json
+import os
 import subprocess
 
 import cluster
@@ -193,7 +194,8 @@ def test_musl_resolves_names(agent):
 def test_go_resolves_names(agent, tmp_path):
     (tmp_path / "main.go").write_text(GO)
     env = {"CGO_ENABLED": "0", "GOCACHE": f"{packages.CACHE}/go", "GOPATH": str(tmp_path)}
-    subprocess.run(["/usr/bin/go", "build", "-o", tmp_path / "go", tmp_path / "main.go"], env=env)
+    argv = ["go", "build", "-o", tmp_path / "go", tmp_path / "main.go"]
+    subprocess.run(argv, env=env | {"PATH": os.environ["PATH"]}, check=True)
     subprocess.run(["cp", tmp_path / "go", f"/proc/{agent.host.leader}/root/usr/local/bin/lookup"])
     assert in_task(agent, "lookup") == "c0000201.addr.nomad. 8000 50 [192.0.2.77]\n"
 

@@ -16,8 +16,10 @@ CPUS = len(os.sched_getaffinity(0))
 PYTHON = "/usr/bin/python3"
 # Without SUDO_UID, git refuses a checkout that belongs to the user who called sudo.
 INHERITED = "http_proxy https_proxy no_proxy XDG_CACHE_HOME TERM CC_WRAPPER SUDO_UID".split()
+# tests/toolchains links the caller's Go and Node.js here.
+TOOLS = ROOT / "build-tools/bin"
 ENVIRONMENT = {
-    "PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+    "PATH": f"{TOOLS}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
     "HOME": os.environ.get("HOME", "/root"),
     "LANG": "C.UTF-8",
     "PYTHONDONTWRITEBYTECODE": "1",

@@ -1,5 +1,5 @@
 module facts
 
-go 1.22
+go 1.27
 
 require github.com/hashicorp/cronexpr v1.1.3

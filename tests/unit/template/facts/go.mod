@@ -1,6 +1,6 @@
 module facts
 
-go 1.26.4
+go 1.27
 
 require (
 	github.com/Masterminds/sprig/v3 v3.3.0
