@@ -7,6 +7,8 @@ package main
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/container-storage-interface/spec/lib/go/csi"
 	"google.golang.org/grpc/codes"
@@ -118,7 +120,7 @@ func (p *plugin) ControllerGetCapabilities(
 		return nil, status.Error(codes.Unimplemented, "the plugin has no controller service")
 	}
 	var list []*csi.ControllerServiceCapability
-	for _, kind := range sortedKeys(controllerCapabilities) {
+	for _, kind := range slices.Sorted(maps.Keys(controllerCapabilities)) {
 		if p.supports(controllerCapabilities[kind]) {
 			rpc := &csi.ControllerServiceCapability_RPC{Type: kind}
 			list = append(list, &csi.ControllerServiceCapability{
@@ -133,7 +135,7 @@ func (p *plugin) NodeGetCapabilities(
 	context.Context, *csi.NodeGetCapabilitiesRequest,
 ) (*csi.NodeGetCapabilitiesResponse, error) {
 	var list []*csi.NodeServiceCapability
-	for _, kind := range sortedKeys(nodeCapabilities) {
+	for _, kind := range slices.Sorted(maps.Keys(nodeCapabilities)) {
 		if p.supports(nodeCapabilities[kind]) {
 			rpc := &csi.NodeServiceCapability_RPC{Type: kind}
 			list = append(list, &csi.NodeServiceCapability{

@@ -6,6 +6,8 @@ package main
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strconv"
 
 	"github.com/container-storage-interface/spec/lib/go/csi"
@@ -39,7 +41,7 @@ func (p *plugin) ListVolumes(
 	for _, v := range all {
 		entries = append(entries, &csi.ListVolumesResponse_Entry{
 			Volume: v.toMessage(),
-			Status: &csi.ListVolumesResponse_VolumeStatus{PublishedNodeIds: sortedKeys(v.Attachments)},
+			Status: &csi.ListVolumesResponse_VolumeStatus{PublishedNodeIds: slices.Sorted(maps.Keys(v.Attachments))},
 		})
 	}
 	page, next, err := selectPage(entries, r.StartingToken, r.MaxEntries)

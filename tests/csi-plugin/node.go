@@ -6,6 +6,7 @@ package main
 
 import (
 	"context"
+	"maps"
 	"os"
 	"path/filepath"
 
@@ -24,7 +25,7 @@ func (p *plugin) admitMount(v *volume, r mountRequest, m mount) error {
 	if !attached && p.supports("attach") {
 		return violationf(codes.FailedPrecondition, "the volume is not attached to %s", m.Node)
 	}
-	if given := r.GetPublishContext(); !equalMaps(given, a.Context) {
+	if given := r.GetPublishContext(); !maps.Equal(given, a.Context) {
 		return violationf(codes.InvalidArgument, "publish_context is %v, not %v", given, a.Context)
 	}
 	if a.ReadOnly && m.isWriter() {

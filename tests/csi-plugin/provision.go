@@ -6,6 +6,7 @@ package main
 
 import (
 	"context"
+	"maps"
 
 	"github.com/container-storage-interface/spec/lib/go/csi"
 	"google.golang.org/grpc/codes"
@@ -121,7 +122,7 @@ func (p *plugin) CreateVolume(
 		return nil, err
 	}
 	if !fitsRange(v.Capacity, r.CapacityRange) ||
-		!equalMaps(v.Context, wanted.Context) || !equalMaps(v.Topology, wanted.Topology) ||
+		!maps.Equal(v.Context, wanted.Context) || !maps.Equal(v.Topology, wanted.Topology) ||
 		v.SourceVolume != wanted.SourceVolume || v.SourceSnapshot != wanted.SourceSnapshot {
 		return nil, status.Errorf(codes.AlreadyExists, "volume %q exists with other properties", r.Name)
 	}

@@ -6,6 +6,7 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/container-storage-interface/spec/lib/go/csi"
@@ -105,7 +106,7 @@ func (v *volume) acceptContext(context map[string]string) error {
 	if v.Implicit && !v.isInUse() {
 		v.Context = context
 	}
-	if !equalMaps(context, v.Context) {
+	if !maps.Equal(context, v.Context) {
 		return violationf(codes.InvalidArgument, "volume_context is %v, not %v", context, v.Context)
 	}
 	return nil
