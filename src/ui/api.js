@@ -97,7 +97,7 @@ export async function* streamText(path, signal, timeout) {
   const either = signal ? AbortSignal.any([signal, watchdog.signal]) : watchdog.signal;
   const { body } = await withTimeout(request(path, { signal: either }));
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
-  for (let piece; reader && !(piece = await withTimeout(reader.read())).done; ) yield piece.value;
+  for (let piece; reader && !(piece = await withTimeout(reader.read())).done;) yield piece.value;
 }
 
 /**

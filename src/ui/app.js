@@ -48,7 +48,10 @@ function regionSelector(regions) {
   );
 }
 
-/** @extends {Component<{loginError: unknown}, {visit?: number, regions?: string[]}>} */
+/** @typedef {{loginError: unknown}} AppProps */
+/** @typedef {{visit?: number, regions?: string[]}} AppState */
+
+/** @extends {Component<AppProps, AppState>} */
 class App extends Component {
   async componentDidMount() {
     addEventListener("popstate", () => {

@@ -65,7 +65,7 @@ export async function measureUsage(nodes, signal) {
   /** @type {{node: Machine, used: Amount}[]} */
   const measured = [];
   async function measureQueued() {
-    for (let node; !signal.aborted && (node = queue.pop()); ) {
+    for (let node; !signal.aborted && (node = queue.pop());) {
       const used = await get(
         url`/v1/client/stats?node_id=${node.ID}`,
         AbortSignal.timeout(TIMEOUT_MS),

@@ -67,7 +67,10 @@ export const checkboxes = (legend, name, options, chosen) =>
 /** @param {Event} event an event of an input element */
 export const valueOf = (event) => /** @type {HTMLInputElement} */ (event.target).value;
 
-/** @extends {Component<{label: string, act: Act, fields: View} & FormOptions, {busy?: boolean, error?: unknown}>} */
+/** @typedef {{label: string, act: Act, fields: View} & FormOptions} FormProps */
+/** @typedef {{busy?: boolean, error?: unknown}} FormState */
+
+/** @extends {Component<FormProps, FormState>} */
 class Form extends Component {
   /** @param {SubmitEvent} event */
   submit = async (event) => {

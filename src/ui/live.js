@@ -36,10 +36,12 @@ export const allocSource = (path, key) => ({
   merge: mergeAllocs,
 });
 
+/** @typedef {{data?: Data, error?: unknown, streamError?: unknown, missedEvents?: boolean}} LiveState */
+
 /**
  * @typedef {Record<string, any>} Data
  * @typedef {{sources: Record<string, Source<any>>, namespace: string, view: (data: any) => View}} Props
- * @extends {Component<Props, {data?: Data, error?: unknown, streamError?: unknown, missedEvents?: boolean}>}
+ * @extends {Component<Props, LiveState>}
  */
 class Live extends Component {
   stop = new AbortController();

@@ -11,7 +11,9 @@ import { errorNote, loading } from "./widgets.js";
  * @property {(data: any, error?: Error) => View} view
  */
 
-/** @extends {Component<Props, {data?: unknown, error?: Error}>} */
+/** @typedef {{data?: unknown, error?: Error}} PollState */
+
+/** @extends {Component<Props, PollState>} */
 class Poll extends Component {
   stop = new AbortController();
 

@@ -46,7 +46,9 @@ export const lastLines = (allocId, task) =>
     },
   );
 
-/** @extends {Component<Props, {type?: string, text?: string, error?: unknown}>} */
+/** @typedef {{type?: string, text?: string, error?: unknown}} LogState */
+
+/** @extends {Component<Props, LogState>} */
 export class Log extends Component {
   stop = new AbortController();
   atEnd = true;

@@ -68,7 +68,9 @@ function findMatches(all, text) {
     );
 }
 
-/** @extends {Component<{}, {all?: Entry[], text?: string, selected?: number, error?: unknown}>} */
+/** @typedef {{all?: Entry[], text?: string, selected?: number, error?: unknown}} SearchState */
+
+/** @extends {Component<{}, SearchState>} */
 class Search extends Component {
   loaded = this.load();
 

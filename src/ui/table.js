@@ -18,7 +18,9 @@ import { emptyState, muted } from "./widgets.js";
  * @property {number} [pageSize]
  */
 
-/** @extends {Component<TableOptions<any>, {page?: number, filter?: string}>} */
+/** @typedef {{page?: number, filter?: string}} TableState */
+
+/** @extends {Component<TableOptions<any>, TableState>} */
 class Table extends Component {
   /** @param {unknown[]} rows */
   grid(rows) {

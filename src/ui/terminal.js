@@ -8,7 +8,10 @@ import { loadStylesheet } from "./loader.js";
 const ROWS = 24;
 const CHARACTER = 8.5; // pixels
 
-/** @extends {Component<{alloc: Alloc, task: string}, {status?: string}>} */
+/** @typedef {{alloc: Alloc, task: string}} ShellProps */
+/** @typedef {{status?: string}} ShellState */
+
+/** @extends {Component<ShellProps, ShellState>} */
 export class Shell extends Component {
   close = () => {};
 

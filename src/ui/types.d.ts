@@ -442,6 +442,8 @@ declare module "codemirror/lib/codemirror.js" {
   };
   export default CodeMirror;
 }
+declare module "codemirror/addon/edit/matchbrackets.js" {}
+declare module "codemirror/addon/mode/simple.js" {}
 declare module "d3-shape/src/index.js" {
   export function line(): (points: number[][]) => string | null;
 }

@@ -45,7 +45,10 @@ async function parse({ Source, Format, Variables }, namespace) {
   return { ...job, Namespace: job.Namespace || namespace };
 }
 
-/** @extends {Component<{text: string, variables: string, namespaces: string[], warning?: View, notice?: View}, {planned?: {job: Job, file: Submission, plan: Plan, selected: string}}>} */
+/** @typedef {{text: string, variables: string, namespaces: string[], warning?: View, notice?: View}} EditorProps */
+/** @typedef {{planned?: {job: Job, file: Submission, plan: Plan, selected: string}}} EditorState */
+
+/** @extends {Component<EditorProps, EditorState>} */
 class Editor extends Component {
   edits = 0;
 

@@ -25,7 +25,7 @@ const changesOnlyStop = (d) =>
 export async function findSubmission(job) {
   /** @type {JobHistory | undefined} */
   let known;
-  for (let version = job.Version; ; ) {
+  for (let version = job.Version; ;) {
     try {
       return await get(`${jobApi(job, "/submission")}&version=${version}`);
     } catch (error) {

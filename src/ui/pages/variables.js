@@ -27,15 +27,19 @@ async function write(v, method) {
     await send(url`/v1/var/${v.Path}?namespace=${v.Namespace}&cas=${v.ModifyIndex}`, v, method);
   } catch (error) {
     if (!(error instanceof ApiError && error.status === 409)) throw error;
-    if (!v.ModifyIndex) throw new Error(`The variable ${v.Path} already exists.`);
+    if (!v.ModifyIndex) throw new Error(`The variable ${v.Path} already exists.`, { cause: error });
     throw new Error(
       "Another user has changed or locked this variable. Reload it to see the current values.",
+      { cause: error },
     );
   }
   navigate(method === "PUT" ? variablePage(v) : "/ui/variables");
 }
 
-/** @extends {Component<{v: Variable, namespaces?: string[]}, {edited?: Variable, more?: number}>} */
+/** @typedef {{v: Variable, namespaces?: string[]}} ItemsProps */
+/** @typedef {{edited?: Variable, more?: number}} ItemsState */
+
+/** @extends {Component<ItemsProps, ItemsState>} */
 class Items extends Component {
   /** @param {Variable} v as it was when the form was opened */
   form(v) {
