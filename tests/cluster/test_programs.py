@@ -56,7 +56,7 @@ def outcome():
     return of
 
 
-@pytest.mark.parametrize("program, case", cases())
+@pytest.mark.parametrize("program, case", list(cases()))
 def test_program(outcome, program, case):
     verdicts, text = outcome(program)
     assert case in verdicts, f"{case} did not run:\n{text[-6000:]}"
