@@ -56,6 +56,7 @@ WORKER = os.environ.get("NOMAD_TEST_WORKER", "")
 MARK = f"{zlib.crc32((ROOT + WORKER).encode()) >> 4:07x}"
 BRIDGE = f"ct{MARK}"
 CLONE_NEWNET = 0x40000000
+SYS_PIDFD_OPEN = 434  # The number is the same on x86-64 and arm64.
 # Seconds. A machine may be slow, or stand still for a while; where all is well nobody waits so long.
 PATIENCE = 60
 # Host.run() enters a host as `dist/host exec` does. That script costs more than most commands.
@@ -101,6 +102,14 @@ def wait_until(condition, timeout=PATIENCE, what=None):
             raise TimeoutError(f"{what} not seen in {timeout} s; last: {last!r}")
         # An expensive condition must leave the processors to the work that it waits for.
         time.sleep(min(0.05 + 3 * (time.monotonic() - began), 0.4))
+
+
+def open_pidfd(pid):
+    """A Python that was compiled with old kernel headers has no os.pidfd_open()."""
+    fd = LIBC.syscall(ctypes.c_long(SYS_PIDFD_OPEN), ctypes.c_long(pid), ctypes.c_long(0))
+    if fd < 0:
+        raise OSError(ctypes.get_errno(), f"pidfd_open {pid}")
+    return fd
 
 
 class Namespace:
@@ -158,7 +167,7 @@ class Host:
         self.forget_leader()
         found = subprocess.run([DIST_HOST, "leader", self.name], capture_output=True, text=True)
         self.leader = int(found.stdout)
-        self.leader_fd = os.pidfd_open(self.leader)
+        self.leader_fd = open_pidfd(self.leader)
 
     def forget_leader(self):
         descriptor, self.leader, self.leader_fd = self.leader_fd, None, None
