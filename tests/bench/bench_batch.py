@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../python" "$0" "$@"'
 # SPDX-License-Identifier: Apache-2.0
 """Measures batch throughput: a job array of /bin/true on three nodes, compared with Slurm, Nomad,
 and xargs on one node.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Finds and installs the Vault, Consul, MinIO, Traefik and Valgrind that the cluster tests need.
 

@@ -5,6 +5,7 @@ import contextlib
 import os
 import signal
 import subprocess
+import sys
 import threading
 import time
 from collections.abc import Mapping, Sequence
@@ -13,7 +14,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 CPUS = len(os.sched_getaffinity(0))
-PYTHON = "/usr/bin/python3"
+PYTHON = sys.executable
 # Without SUDO_UID, git refuses a checkout that belongs to the user who called sudo.
 INHERITED = "http_proxy https_proxy no_proxy XDG_CACHE_HOME TERM CC_WRAPPER SUDO_UID".split()
 # tests/toolchains links the caller's Go and Node.js here.
