@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // What consul-template makes of templates. It reads a table such as ../functions.jsonl, of which the
-// first column counts, and writes it with the results: TZ=UTC go run . < old > new
+// first column counts, and writes it with the results:
+//
+//	GOEXPERIMENT=nojsonv2 TZ=UTC go run . < old > new
+//
+// The table records the JSON encoder of Go 1.26, which that setting selects. The default encoder of
+// Go 1.27 also accepts the maps that parseYAML returns. A row is a template and its result:
 //
 //	["{{ toUpper \"a\" }}","A"]
 //	["{{ toUpper }}",null,"execute"]     or "parse": it fails, and when
