@@ -44,6 +44,9 @@ add_project_arguments(
   language: 'c',
 )
 
+# Debug packages and core dumps identify a program by its build ID. Only distributions' compilers add one by default.
+add_project_link_arguments(cc.get_supported_link_arguments('-Wl,--build-id'), language: 'c')
+
 # At -O3 gcc inlines so far that it doubts values written "only on success".
 if get_option('optimization') == '3'
   add_project_arguments(
