@@ -130,7 +130,8 @@ static bool is_stopped(const struct moment *m, unsigned which)
 /* --- nodes --- */
 
 /* A deadline of 0 ends the drain. */
-static void set_drain(const struct moment *m, const struct uuid *node_id, nsec_t deadline)
+static void set_drain(const struct moment *m, const struct uuid *node_id, nsec_t deadline,
+                      bool allows_downtime)
 {
     struct rpc_call *call = world_call("Node.UpdateDrain");
     struct node_drain_args *args = call->args;
@@ -139,17 +140,17 @@ static void set_drain(const struct moment *m, const struct uuid *node_id, nsec_t
     if (deadline) {
         args->strategy = model_new(&drain_strategy_schema, call->arena);
         args->strategy->deadline = deadline;
-        args->strategy->allows_downtime = 0; /* Some stories have only one node. */
+        args->strategy->allows_downtime = allows_downtime;
     }
     world_send(m->w, call);
 }
 
-static bool is_drained(const struct moment *m, unsigned which)
+static bool is_drained(const struct moment *m, unsigned which, bool allows_downtime)
 {
     const struct allocation *a = choose_alloc(m, which);
     if (!a || state_get_node(m->snap, &a->node_id)->drain)
         return false;
-    set_drain(m, &a->node_id, 1000 * NSEC_HOUR);
+    set_drain(m, &a->node_id, 1000 * NSEC_HOUR, allows_downtime);
     return true;
 }
 
@@ -160,7 +161,7 @@ static bool ineligible_nodes_get(const struct moment *m, nsec_t deadline)
     state_iter_all(&it, m->snap, TABLE_NODES);
     for (const struct node *n; (n = state_next(&it));)
         if (deadline ? n->drain != NULL : n->eligibility != NODE_ELIGIBLE) {
-            set_drain(m, &n->id, deadline);
+            set_drain(m, &n->id, deadline, false);
             any = true;
         }
     return any;
@@ -444,9 +445,10 @@ static bool is_idle(const struct moment *m)
     X(new_fails, "a new one fails", ACTION, fail_alloc(m, IS_NEW | NO_CANARY))                     \
     X(old_fails, "an old one fails", ACTION, fail_alloc(m, IS_OLD))                                \
     X(canary_fails, "a canary fails", ACTION, fail_alloc(m, IS_CANARY))                            \
-    X(new_drained, "a new one's node is drained", ACTION, is_drained(m, IS_NEW | NO_CANARY))       \
-    X(old_drained, "an old one's node is drained", ACTION, is_drained(m, IS_OLD))                  \
-    X(canary_drained, "a canary's node is drained", ACTION, is_drained(m, IS_CANARY))              \
+    X(new_drained, "a new one's node is drained", ACTION,                                          \
+      is_drained(m, IS_NEW | NO_CANARY, false))                                                    \
+    X(old_drained, "an old one's node is drained", ACTION, is_drained(m, IS_OLD, false))           \
+    X(canary_drained, "a canary's node is drained", ACTION, is_drained(m, IS_CANARY, false))       \
     X(forced, "the drain is forced", ACTION, ineligible_nodes_get(m, -1))                          \
     X(new_lost, "a new one's node is lost", ACTION, is_lost(m, IS_NEW | NO_CANARY))                \
     X(old_lost, "an old one's node is lost", ACTION, is_lost(m, IS_OLD))                           \
@@ -464,6 +466,7 @@ static bool is_idle(const struct moment *m)
     X(bad_sticky, "a bad version changes `sticky`", STORY, stickiness_changes(m))                  \
     X(unhealthy, "the new one is found unhealthy", STORY, is_found_unhealthy(m, IS_NEW))           \
     X(old_unhealthy, "an old one is found unhealthy", STORY, is_found_unhealthy(m, IS_OLD))        \
+    X(left, "a new one's node is drained for good", STORY, is_drained(m, IS_NEW, true))            \
     X(restarting, "a main task is restarting", STORY, relapses(m, IS_NEW, RELAPSE_RESTART))        \
     X(critical, "a check turns critical", STORY, relapses(m, IS_NEW, RELAPSE_CHECK))               \
     X(last_critical, "the last check turns critical", STORY,                                       \

@@ -214,7 +214,7 @@ static const struct story stories[] = {
      {"a new one's node is drained", "a check turns critical"},
      "successful 0:0+drained 0:0?"},
     {JOB(2, .nodes = 1),
-     {"a node joins", "a new one's node is drained", "the new one is found unhealthy",
+     {"a node joins", "a new one's node is drained for good", "the new one is found unhealthy",
       "a main task is restarting"},
      "successful 0:0- 1:0+drained"},
     {JOB(1, .canary = 1),
@@ -440,8 +440,11 @@ static const struct story stories[] = {
      {"a new one's node is drained", LATE, RECOVERS},
      "successful 0:0-"},
     {JOB(2, .nodes = 1),
-     {"a node joins", "a new one's node is drained", LATE, RECOVERS},
+     {"a node joins", "a new one's node is drained for good", LATE, RECOVERS},
      "successful 0:0- 1:0?"},
+    {JOB(2, .nodes = 1),
+     {"a node joins", "a new one's node is drained", LATE},
+     "successful 0:0?drained 1:0+drained"},
 };
 
 static const struct update_event *event_named(const char *what)
