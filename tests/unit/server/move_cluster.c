@@ -144,7 +144,7 @@ static struct objs copy_table(enum state_table table, const struct schema *schem
     return all;
 }
 
-static void end_transfer(struct volume *v, bool has_arrived)
+static void settle_transfer(struct volume *v, bool has_arrived)
 {
     const struct uuid unused = has_arrived ? v->from_node : v->node_id;
     v->node_id = has_arrived ? v->node_id : v->from_node;
@@ -166,7 +166,7 @@ static void play_transfers(void)
         const bool is_fast = m && m->volumes.n == 1 && streq(v->name, faults.fast_volume);
         if (m && (m->step == MOVE_RETURNING || is_fast ||
                   (!faults.transfers_hang && !faults.transfers_fail))) {
-            end_transfer(v, m->step != MOVE_RETURNING);
+            settle_transfer(v, m->step != MOVE_RETURNING);
         } else if (m && faults.transfers_fail && !v->failing_since) {
             v->failure = "no route";
             v->failing_since = cluster.v.now;
@@ -280,4 +280,35 @@ bool is_draining(unsigned n)
 {
     const struct uuid id = fx_id('n', n);
     return state_get_node(fx_snap(cluster.f), &id)->drain;
+}
+
+/* --- common scenes --- */
+
+void start_db(const char *in_group, int memory)
+{
+    add_volume("db", 1);
+    start("db", "", arena_printf(cluster.f->a, DB "%s", in_group), memory);
+}
+
+void assert_kept(const char *job, const char *nodes, enum move_wait wait)
+{
+    assert_string_equal(nodes_of(job), nodes);
+    assert_int_equal(move_of(job)->step, MOVE_PLANNED);
+    assert_int_equal(move_of(job)->wait, wait);
+}
+
+void begin_transfer(const char *in_group)
+{
+    start_db(in_group, 600);
+    add_mover_node(2);
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    assert_int_equal(move_of("db")->step, MOVE_COPYING);
+    assert_string_equal(nodes_of("db"), "");
+}
+
+void end_transfer(void)
+{
+    faults = (struct move_faults){0};
+    run_for(60);
 }

@@ -9,6 +9,8 @@
     "volume \"" name "\" {\ntype = \"host\"\nsource = \"" name "\"\n" more                         \
     "\naccess_mode = \"" mode "\"\nattachment_mode = \"file-system\"\n}\n"
 #define MOUNT(name) MOUNT_AS(VOLUME_MULTI_WRITER, name, "")
+#define DB MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "")
+#define MIGRATING_DISK "ephemeral_disk { migrate = true }\n"
 #define ON_NODE(n) "constraint {\nattribute = \"${node.unique.name}\"\nvalue = \"node-" #n "\"\n}\n"
 
 /* A test sets these to hold something up. */
@@ -53,3 +55,9 @@ unsigned node_of_volume(const char *name);
 const struct move *move_of(const char *job);
 size_t count_reservations(void);
 bool is_draining(unsigned n);
+
+void start_db(const char *in_group, int memory);
+void assert_kept(const char *job, const char *nodes, enum move_wait wait);
+/* The database has stopped, and its volume is on the way to node 2. */
+void begin_transfer(const char *in_group);
+void end_transfer(void);

@@ -1,0 +1,411 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Tests how a service returns to its old node when its replacement cannot run. */
+#include "server/apply/disk_rules.h"
+#include "state/instances.h"
+#include "tests/unit/server/move_cluster.h"
+
+static void a_service_without_volumes_returns_when_its_only_target_is_lost(void **state)
+{
+    start("web", "", "", 10);
+    add_mover_node(2);
+    faults.lingering = "web";
+    DRAIN(1, 0);
+    set_node_down(2);
+    end_transfer();
+    assert_kept("web", "1", MOVE_WAIT_ROOM);
+    assert_true(is_draining(1));
+    add_mover_node(3);
+    run_for(120);
+    assert_string_equal(nodes_of("web"), "3");
+}
+
+/* The replacement on node 2 then waits for the ephemeral disk. */
+static void fail_disk_transfer(void)
+{
+    start("web", "", MIGRATING_DISK, 10);
+    add_mover_node(2);
+    faults.disk_transfers_fail = true;
+    DRAIN(1, 0);
+    run_for(10);
+    assert_int_equal(move_of("web")->step, MOVE_COPYING);
+}
+
+static void a_service_returns_to_its_disk_when_the_drain_is_canceled(void **state)
+{
+    fail_disk_transfer();
+    set_drain(1, NULL);
+    run_for(5);
+    assert_string_equal(nodes_of("web"), "1");
+    assert_int_equal(count_reservations(), 0);
+}
+
+static void a_service_returns_to_its_disk_although_its_update_fits_nowhere(void **state)
+{
+    fail_disk_transfer();
+    submit("web", "", MIGRATING_DISK, 5000);
+    set_drain(1, NULL);
+    run_for(5);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+static void a_service_runs_beside_its_disk_when_the_transfer_has_failed(void **state)
+{
+    fail_disk_transfer();
+    run_for(20 * 60);
+    assert_kept("web", "1", MOVE_WAIT_TRANSFER);
+    assert_matches(move_of("web")->reason, "*node-2: no route");
+    assert_int_equal(snap_count(fx_snap(cluster.f), TABLE_ALLOCS), 3);
+    faults = (struct move_faults){0};
+    DRAIN(1, .deadline = NSEC_HOUR);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
+/* The volume is then on node 2, but the disk is not. */
+static void fail_disk_transfer_after_volume(void)
+{
+    add_volume("db", 1);
+    start("db", "", MOUNT("db") MIGRATING_DISK, 10);
+    start("reader", "", MOUNT("db"), 10);
+    start("shipper", SYSTEM, MOUNT("db"), 10);
+    add_mover_node(2);
+    faults.disk_transfers_fail = true;
+    DRAIN(1, 0);
+    run_for(30);
+    assert_int_equal(node_of_volume("db"), 2);
+    assert_string_equal(nodes_of("reader"), "2");
+    assert_string_equal(nodes_of("shipper"), "2");
+    assert_int_equal(move_of("db")->step, MOVE_COPYING);
+    assert_matches(why_job("db"), "*no route*");
+}
+
+static void volumes_return_to_a_disk_when_the_drain_is_canceled(void **state)
+{
+    fail_disk_transfer_after_volume();
+    set_drain(1, NULL);
+    run_for(60);
+    assert_int_equal(node_of_volume("db"), 1);
+    assert_string_equal(nodes_of("db"), "1");
+    assert_string_equal(nodes_of("reader"), "1");
+    assert_string_equal(nodes_of("shipper"), "1");
+    assert_int_equal(count_reservations(), 0);
+}
+
+static void volumes_return_to_a_disk_that_cannot_be_fetched(void **state)
+{
+    start("agent", SYSTEM ON_NODE(1), "", 10);
+    fail_disk_transfer_after_volume();
+    run_for(20 * 60);
+    assert_int_equal(node_of_volume("db"), 1);
+    assert_kept("db", "1", MOVE_WAIT_TRANSFER);
+    assert_matches(move_of("db")->reason, "*node-2: no route");
+    assert_string_equal(nodes_of("reader"), "1");
+    assert_string_equal(nodes_of("agent"), "1");
+    faults = (struct move_faults){0};
+    DRAIN(1, .deadline = NSEC_HOUR);
+    run_for(120);
+    assert_string_equal(nodes_of("db"), "2");
+    assert_false(is_draining(1));
+}
+
+static void a_failed_return_leaves_the_services_with_their_volume(void **state)
+{
+    fail_disk_transfer_after_volume();
+    faults.transfers_fail = true;
+    set_drain(1, NULL);
+    run_for(20 * 60);
+    assert_int_equal(node_of_volume("db"), 2);
+    assert_string_equal(nodes_of("reader"), "2");
+    assert_string_equal(nodes_of("shipper"), "2");
+    assert_int_equal(count_reservations(), 0);
+}
+
+static void a_service_returns_to_its_disk_after_a_second_drain(void **state)
+{
+    fail_disk_transfer();
+    add_mover_node(3);
+    DRAIN(2, 0);
+    run_for(30);
+    assert_string_equal(nodes_of("web"), "3");
+    run_for(20 * 60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+/* The copy runs for 20 minutes, and then reports an error that has that age. */
+static void fail_long_copy(nsec_t age)
+{
+    start("web", "", MIGRATING_DISK, 10);
+    add_mover_node(2);
+    faults.disk_transfers_hang = true;
+    DRAIN(1, 0);
+    run_for(20 * 60);
+    faults =
+        (struct move_faults){.disk_transfers_fail = true, .disks_fail_since = cluster.v.now - age};
+    run_for(60);
+}
+
+static void a_long_copy_of_a_disk_survives_a_short_failure(void **state)
+{
+    fail_long_copy(0);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
+static void a_copy_of_a_disk_that_fails_again_and_again_is_given_up(void **state)
+{
+    fail_long_copy(10 * NSEC_MIN);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+/* The service has been healthy on node 1, and its replacement on node 2 stays pending. */
+static void hold_replacement(const char *in_group)
+{
+    start("agent", SYSTEM ON_NODE(1), "", 10);
+    start("web", "", in_group, 10);
+    add_mover_node(2);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    run_for(30);
+    assert_string_equal(nodes_of("web"), "2");
+    assert_string_equal(nodes_of("agent"), "1");
+    assert_true(is_draining(1));
+}
+
+static void report_unhealthy(const char *job, int32_t status, const char *events)
+{
+    struct allocation *r = report_of(job, status, events, 1);
+    r->deployment_status->healthy = 0;
+    send_report(r);
+}
+
+static void a_service_returns_if_its_replacement_does_not_start(void **state)
+{
+    hold_replacement("");
+    report_unhealthy("web", ALLOC_PENDING, "Received");
+    run_for(5 * 60);
+    assert_kept("web", "1", MOVE_WAIT_TRANSFER);
+    assert_matches(move_of("web")->reason, "*replacement on node node-2 is not healthy");
+    assert_string_equal(nodes_of("agent"), "1");
+}
+
+static void a_volume_returns_if_its_user_does_not_start(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB);
+    report_unhealthy("web", ALLOC_PENDING, "Received");
+    run_for(5 * 60);
+    assert_int_equal(node_of_volume("db"), 1);
+    assert_kept("web", "1", MOVE_WAIT_TRANSFER);
+}
+
+static void a_service_returns_if_its_replacement_fails(void **state)
+{
+    for (int has_volume = 0; has_volume < 2; has_volume++) {
+        if (has_volume) {
+            move_cluster_teardown(state);
+            move_cluster_setup(state);
+            add_volume("db", 1);
+        }
+        hold_replacement(has_volume ? DB : "");
+        add_mover_node(3);
+        report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+        run_for(45);
+        assert_string_equal(nodes_of("web"), "1");
+    }
+}
+
+static void a_service_that_returns_from_another_volume_avoids_that_node(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB, 10);
+    add_mover_node(2);
+    add_volume("db", 2);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    run_for(30);
+    assert_string_equal(nodes_of("web"), "2");
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    run_for(15 * 60);
+    assert_string_equal(nodes_of("web"), "1");
+    faults.pending_on_node_2 = NULL;
+    DRAIN(1, .deadline = NSEC_HOUR);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
+static void a_failed_service_restarts_beside_a_volume_that_cannot_leave(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB, 10);
+    start("other", "", "", 10); /* It keeps the drain from ending. */
+    send_report(report_of("web", ALLOC_FAILED, LAST_CRASH, 1));
+    DRAIN(1, 0);
+    run_for(2 * 60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+static int32_t order_for_disk_of(const char *job, nsec_t delay)
+{
+    const struct allocation *x = newest_alloc(job);
+    const struct snap *snap = fx_snap(cluster.f);
+    const struct disk_context c = {cluster.f->a, snap, state_get_node(snap, &x->node_id),
+                                   cluster.v.now + delay};
+    return disk_order_for(&c, &x->id).action;
+}
+
+static void a_disk_is_awaited_if_its_node_has_just_sent_the_volume(void **state)
+{
+    begin_transfer(MIGRATING_DISK);
+    set_node_down(1);
+    faults = (struct move_faults){.disk_transfers_hang = true};
+    run_for(10);
+    assert_string_equal(nodes_of("db"), "2");
+    assert_int_equal(order_for_disk_of("db", 0), DISK_WAIT);
+    assert_int_equal(order_for_disk_of("db", 2 * NSEC_MIN), DISK_GIVE_UP);
+}
+
+static void a_job_is_not_progressing_while_one_of_its_volumes_cannot_be_copied(void **state)
+{
+    add_volume("logs", 1);
+    begin_transfer(MOUNT("logs"));
+    struct volume v = *state_get_volume(fx_snap(cluster.f), (struct uuid[]){fx_id('v', 1)});
+    v.failure = "no space";
+    v.failing_since = cluster.v.now;
+    store_volume(&v);
+    run_for(10);
+    assert_matches(why_job("db"), "failing: *no space*");
+}
+
+static void all_users_of_a_volume_return_if_their_replacements_have_failed(void **state)
+{
+    add_volume("db", 1);
+    start("reader", "", MOUNT("db"), 10);
+    faults.also_pending = "reader";
+    hold_replacement(MOUNT("db"));
+    controller_pause(true);
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    report_unhealthy("reader", ALLOC_FAILED, LAST_CRASH);
+    controller_pause(false);
+    run_for(2 * 60);
+    assert_int_equal(node_of_volume("db"), 1);
+    assert_string_equal(nodes_of("web"), "1");
+    assert_string_equal(nodes_of("reader"), "1");
+}
+
+static void a_service_that_is_scaled_during_its_move_still_returns(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", MOUNT("db"), 10);
+    add_mover_node(2);
+    faults = (struct move_faults){.lingering = "web", .pending_on_node_2 = "web"};
+    DRAIN(1, 0);
+    submit("web", "", MOUNT("db") "migrate { healthy_deadline = \"1m\" }", 10);
+    faults.lingering = NULL;
+    run_for(30);
+    assert_int_equal(newest_alloc("web")->job_version, 1);
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+static void the_drained_node_explains_a_return_that_fails(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB);
+    faults.transfers_fail = true;
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    run_for(60);
+    assert_matches(why_node(1), "degraded: *\"web\"*no route*");
+}
+
+/* Lets the job's newest allocation claim the disk that the servers offer it, and returns that. */
+static struct disk_order claim_disk(const char *job)
+{
+    const struct allocation *x = model_copy(&allocation_schema, cluster.f->a, newest_alloc(job));
+    const struct snap *snap = fx_snap(cluster.f);
+    const struct disk_context context = {cluster.f->a, snap, state_get_node(snap, &x->node_id),
+                                         cluster.v.now};
+    const struct disk_order found = disk_order_for(&context, &x->id);
+    const struct disk_order *o = model_copy(&disk_order_schema, cluster.f->a, &found);
+    struct disk_claim claim = {.alloc_id = x->id, .is_takeover = o->action == DISK_TAKE};
+    claim.source = o->source ? o->source->id : claim.source;
+    claim.loss = o->action == DISK_GIVE_UP ? o->reason : NULL;
+    struct command *c = fx_command(cluster.f, CMD_INSTANCE_SYNC);
+    c->instance_sync = (struct instance_sync){x->node_id, .claim = &claim};
+    apply(c);
+    const struct instance *i = state_instance_of(fx_snap(cluster.f), x);
+    assert_memory_equal(&i->disk->id, &x->id, sizeof(x->id));
+    return *o;
+}
+
+static void a_service_falls_back_to_its_old_disk_if_the_target_is_lost(void **state)
+{
+    hold_replacement(MIGRATING_DISK);
+    const struct uuid old = newest_alloc("web")->previous_allocation;
+    assert_int_equal(claim_disk("web").action, DISK_TAKE);
+    faults.pending_on_node_2 = NULL;
+    faults.disk_transfers_hang = true;
+    add_mover_node(3);
+    set_node_down(2);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "3");
+    assert_true(is_draining(1));
+    const struct disk_order o = claim_disk("web");
+    assert_int_equal(o.action, DISK_TAKE);
+    assert_memory_equal(&o.source->id, &old, sizeof(old));
+    assert_int_equal(state_instance_of(fx_snap(cluster.f), newest_alloc("web"))->kept.n, 1);
+}
+
+static void a_service_that_has_worked_on_its_target_does_not_fall_back(void **state)
+{
+    hold_replacement(MIGRATING_DISK);
+    (void)claim_disk("web");
+    send_report(report_of("web", ALLOC_RUNNING, "Started", 1));
+    faults = (struct move_faults){.disk_transfers_hang = true};
+    add_mover_node(3);
+    set_node_down(2);
+    run_for(60);
+    assert_int_equal(claim_disk("web").action, DISK_GIVE_UP);
+}
+
+static void a_service_that_returns_gets_its_sticky_disk_back(void **state)
+{
+    hold_replacement("ephemeral_disk { sticky = true }");
+    const struct uuid old = newest_alloc("web")->previous_allocation;
+    assert_int_equal(claim_disk("web").action, DISK_GIVE_UP);
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    pass_seconds(2);
+    assert_string_equal(nodes_of("web"), "1");
+    const struct disk_order o = claim_disk("web");
+    assert_int_equal(o.action, DISK_TAKE);
+    assert_memory_equal(&o.source->id, &old, sizeof(old));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        MOVE_TEST(a_service_without_volumes_returns_when_its_only_target_is_lost),
+        MOVE_TEST(a_service_returns_to_its_disk_when_the_drain_is_canceled),
+        MOVE_TEST(a_service_returns_to_its_disk_although_its_update_fits_nowhere),
+        MOVE_TEST(a_service_runs_beside_its_disk_when_the_transfer_has_failed),
+        MOVE_TEST(volumes_return_to_a_disk_when_the_drain_is_canceled),
+        MOVE_TEST(volumes_return_to_a_disk_that_cannot_be_fetched),
+        MOVE_TEST(a_failed_return_leaves_the_services_with_their_volume),
+        MOVE_TEST(a_service_returns_to_its_disk_after_a_second_drain),
+        MOVE_TEST(a_long_copy_of_a_disk_survives_a_short_failure),
+        MOVE_TEST(a_copy_of_a_disk_that_fails_again_and_again_is_given_up),
+        MOVE_TEST(a_service_returns_if_its_replacement_does_not_start),
+        MOVE_TEST(a_volume_returns_if_its_user_does_not_start),
+        MOVE_TEST(a_service_returns_if_its_replacement_fails),
+        MOVE_TEST(a_service_that_returns_from_another_volume_avoids_that_node),
+        MOVE_TEST(a_failed_service_restarts_beside_a_volume_that_cannot_leave),
+        MOVE_TEST(a_disk_is_awaited_if_its_node_has_just_sent_the_volume),
+        MOVE_TEST(a_job_is_not_progressing_while_one_of_its_volumes_cannot_be_copied),
+        MOVE_TEST(all_users_of_a_volume_return_if_their_replacements_have_failed),
+        MOVE_TEST(a_service_that_is_scaled_during_its_move_still_returns),
+        MOVE_TEST(the_drained_node_explains_a_return_that_fails),
+        MOVE_TEST(a_service_falls_back_to_its_old_disk_if_the_target_is_lost),
+        MOVE_TEST(a_service_that_has_worked_on_its_target_does_not_fall_back),
+        MOVE_TEST(a_service_that_returns_gets_its_sticky_disk_back),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
