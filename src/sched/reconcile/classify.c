@@ -30,10 +30,10 @@ static bool is_there(const struct classifier *c, const struct allocation *x)
 static const struct allocation *pick_one(const struct reconciler *r, const struct allocation *a,
                                          const struct allocation *b)
 {
-    if (alloc_urgency_to_leave(a) != alloc_urgency_to_leave(b))
-        return alloc_urgency_to_leave(a) > alloc_urgency_to_leave(b) ? b : a;
     if (is_needed_plugin(r, a) && is_needed_plugin(r, b))
         return a->create_index > b->create_index ? a : b;
+    if (alloc_urgency_to_leave(a) != alloc_urgency_to_leave(b))
+        return alloc_urgency_to_leave(a) > alloc_urgency_to_leave(b) ? b : a;
     return is_needed_plugin(r, a) ? a : is_needed_plugin(r, b) ? b : pick_returned(r, a, b);
 }
 
@@ -42,7 +42,9 @@ static void find_living(struct classifier *c, enum name_check names)
     struct reconciler *r = c->r;
     c->names = names;
     OBJS_FOR (const struct allocation, x, r->allocs) {
-        if (alloc_is_canary(x) || alloc_is_handing_over(x)) /* Another one has the same name. */
+        /* Another one has its name, unless it is the newest of several needed plugins. */
+        if (alloc_is_canary(x) || (alloc_is_handing_over(x) &&
+                                   !(uuid_is_zero(&x->next_allocation) && is_needed_plugin(r, x))))
             continue;
         const struct str name = str_of(x->name);
         if (!is_there(c, x)) {

@@ -4,6 +4,7 @@
  * what it was to replace does not stop; then the evaluation's own update is held back, so that it
  * is tried again. */
 #include "base/hash.h"
+#include "model/csi.h"
 #include "model/deployment.h"
 #include "model/migration.h"
 #include "model/move.h"
@@ -211,6 +212,15 @@ static struct str name_key(struct fsm_apply *f, const struct job *j, const struc
     return str_of(key);
 }
 
+/* A CSI plugin that its node needs stays beside its successor, even after a canceled drain. */
+static bool has_passed_name_on(struct fsm_apply *f, const struct allocation *a)
+{
+    const struct allocation *next = f->cmd->version >= MOVE_FORMAT && job_has_csi_plugin(a->job)
+                                        ? state_get_alloc(f->snap, &a->next_allocation)
+                                        : NULL;
+    return alloc_is_handing_over(a) || (next && alloc_is_handing_over(next));
+}
+
 /* Allocations that are away or are handing over have none: their replacements have it. The names
  * are borrowed from objects that this entry has not stored itself, which last until its commit. */
 static void live_names(struct fsm_apply *f, const struct job *j, struct map *names)
@@ -219,7 +229,7 @@ static void live_names(struct fsm_apply *f, const struct job *j, struct map *nam
     const struct allocation *a;
     state_allocs_by_job(&it, f->snap, f->cmd->plan.ns, f->cmd->plan.job_id);
     while ((a = state_next(&it)))
-        if (!alloc_terminal(a) && a->client_status != ALLOC_UNKNOWN && !alloc_is_handing_over(a) &&
+        if (!alloc_terminal(a) && a->client_status != ALLOC_UNKNOWN && !has_passed_name_on(f, a) &&
             map_put(names, name_key(f, j, a), (void *)a, NULL) < 0)
             abort();
 }

@@ -837,6 +837,23 @@ static void a_canceled_drain_leaves_both_plugins_until_one_has_no_users(void **s
     assert_false(alloc_terminal(newest_alloc("plugin")));
 }
 
+static void a_plugin_moves_on_while_a_canceled_drain_has_left_two_instances(void **state)
+{
+    start_plugin_with_choosy_user("");
+    drain_node(1);
+    send_report(report_of("plugin", ALLOC_RUNNING, "Started", 1));
+    run_plugin(2, (struct plugin){.skips_attach = true});
+    pass_seconds(5);
+    send_report(report_of("web", ALLOC_RUNNING, "Started", 1));
+    cancel_drain_of_plugin();
+    pass_seconds(60);
+    drain_node(1);
+    drain_node(2);
+    pass_seconds(60);
+    assert_int_equal(count_live_plugins(), 3);
+    assert_true(is_on_node(newest_alloc("plugin"), 3));
+}
+
 static void the_dry_run_of_a_forced_drain_lets_a_plugins_users_follow(void **state)
 {
     start_plugin_with_choosy_user(ON_NODES("[134]$"));
@@ -1129,6 +1146,7 @@ int main(void)
         TEST(a_service_plugin_stays_if_its_users_could_not_follow),
         TEST(a_canceled_drain_leaves_a_service_plugin_beside_its_users),
         TEST(a_canceled_drain_leaves_both_plugins_until_one_has_no_users),
+        TEST(a_plugin_moves_on_while_a_canceled_drain_has_left_two_instances),
         TEST(the_dry_run_of_a_forced_drain_lets_a_plugins_users_follow),
         TEST(a_reservation_keeps_the_volume_from_another_job),
         TEST(an_ineligible_node_gets_only_the_instance_that_it_needs),
