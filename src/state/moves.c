@@ -105,12 +105,7 @@ static bool may_fail_to_start(const struct snap *v, const struct move *m)
         if (!x || x->job->type != JOB_SERVICE || !alloc_terminal(x))
             continue;
         const struct instance *record = state_instance_of(v, x);
-        const struct allocation *last = record ? state_get_alloc(v, &record->alloc_id) : NULL;
-        const struct allocation *next = last != x ? last : NULL;
-        const bool is_starting =
-            next && !alloc_terminal(next) &&
-            (next->client_status == ALLOC_PENDING || alloc_awaits_main_task(next));
-        if (next ? is_starting || alloc_has_gone_wrong(next) : state_awaits_volumes(v, x))
+        if ((record && !uuid_eq(&record->alloc_id, &x->id)) || state_awaits_volumes(v, x))
             return true;
     }
     return target && node_is_away(target);

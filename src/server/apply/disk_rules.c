@@ -269,18 +269,22 @@ static const char *find_obstacle(const struct disk_context *c, const struct allo
                                                                       : NULL;
 }
 
-/* A group that waits for a silent node does so in a drain too, until the deadline. A node that has
- * just sent the allocation's volumes is about to report again. */
+/* A drain's transfer lasts until the deadline, whichever allocation or agent continues it. So does
+ * the wait of a group that is never replaced. A node that has just sent the allocation's volumes is
+ * about to report again. */
 static bool waits_for_drain(const struct disk_context *c, const struct allocation *x,
                             const struct disk *d)
 {
     const struct node *from = state_get_node(c->snap, &d->node_id);
     const struct task_group *g = job_find_group(x->job, x->task_group);
     const struct allocation *holder = state_get_alloc(c->snap, &d->id);
-    const bool has_sent = holder && alloc_has_left(holder) && group_has_host_volume(g) &&
-                          c->now < x->create_time + CLIENT_REPORT_TIME;
+    const bool has_left = holder && alloc_has_left(holder);
+    const bool has_sent =
+        has_left && group_has_host_volume(g) && c->now < x->create_time + CLIENT_REPORT_TIME;
+    const bool has_stopped = has_left && holder->client_status == ALLOC_COMPLETE;
     return from && alloc_wants_data(x) &&
-           (has_sent || (drain_has_time(from, c->now) && group_forbids_replacement(g)));
+           (has_sent ||
+            (drain_has_time(from, c->now) && (has_stopped || group_forbids_replacement(g))));
 }
 
 /* A moved disk is provisional until its holder has been healthy. Returns the copy that the move has

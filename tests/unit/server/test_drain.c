@@ -314,7 +314,9 @@ static void a_node_is_needed_while_its_data_pass_from_one_to_the_next(void **sta
     describe(f, 33, ALLOC_TAKES_DATA);
     assert_string_equal(look(f, NOW, NULL), "");
     report(f, 33, ALLOC_RUNNING, TRI_UNSET);
-    assert_string_equal(look(f, NOW, NULL), ""); /* This pass stores the end of the copy. */
+    assert_string_equal(look(f, NOW, NULL), "");
+    report(f, 33, ALLOC_RUNNING, 1);
+    assert_string_equal(look(f, NOW, NULL), ""); /* This pass stores the end of the move. */
     assert_string_equal(look(f, NOW, NULL), "done");
 }
 

@@ -197,6 +197,37 @@ static void a_volume_returns_if_its_user_does_not_start(void **state)
     assert_kept("web", "1", MOVE_WAIT_TRANSFER);
 }
 
+static void a_service_returns_if_its_replacement_fails_soon_after_its_start(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB);
+    struct allocation *started = report_of("web", ALLOC_RUNNING, "Started", 0);
+    started->deployment_status->healthy = TRI_UNSET;
+    send_report(started);
+    run_for(10);
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    run_for(60);
+    assert_int_equal(node_of_volume("db"), 1);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+static void a_service_whose_target_is_lost_does_not_leave_its_volume(void **state)
+{
+    start_db("", 10);
+    add_mover_node(2);
+    add_mover_node(3);
+    add_volume("db", 3);
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    run_for(10);
+    set_node_down(2);
+    run_for(5 * 60);
+    assert_string_equal(nodes_of("db"), "1");
+    DRAIN(1, .deadline = NSEC_HOUR);
+    run_for(2 * 60);
+    assert_string_equal(nodes_of("db"), "3");
+}
+
 static void a_service_returns_if_its_replacement_fails(void **state)
 {
     for (int has_volume = 0; has_volume < 2; has_volume++) {
@@ -252,9 +283,23 @@ static int32_t order_for_disk_of(const char *job, nsec_t delay)
     return disk_order_for(&c, &x->id).action;
 }
 
+static void a_disk_whose_node_goes_down_is_awaited_until_the_deadline(void **state)
+{
+    start("web", "", MIGRATING_DISK, 10);
+    add_mover_node(2);
+    faults.disk_transfers_hang = true;
+    DRAIN(1, .deadline = NSEC_HOUR);
+    run_for(10);
+    set_node_down(1);
+    run_for(2 * 60);
+    assert_int_equal(order_for_disk_of("web", 0), DISK_WAIT);
+    assert_int_equal(order_for_disk_of("web", NSEC_HOUR), DISK_GIVE_UP);
+}
+
 static void a_disk_is_awaited_if_its_node_has_just_sent_the_volume(void **state)
 {
     begin_transfer(MIGRATING_DISK);
+    DRAIN(1, .deadline = -1);
     set_node_down(1);
     faults = (struct move_faults){.disk_transfers_hang = true};
     run_for(10);
@@ -395,9 +440,12 @@ int main(void)
         MOVE_TEST(a_copy_of_a_disk_that_fails_again_and_again_is_given_up),
         MOVE_TEST(a_service_returns_if_its_replacement_does_not_start),
         MOVE_TEST(a_volume_returns_if_its_user_does_not_start),
+        MOVE_TEST(a_service_returns_if_its_replacement_fails_soon_after_its_start),
+        MOVE_TEST(a_service_whose_target_is_lost_does_not_leave_its_volume),
         MOVE_TEST(a_service_returns_if_its_replacement_fails),
         MOVE_TEST(a_service_that_returns_from_another_volume_avoids_that_node),
         MOVE_TEST(a_failed_service_restarts_beside_a_volume_that_cannot_leave),
+        MOVE_TEST(a_disk_whose_node_goes_down_is_awaited_until_the_deadline),
         MOVE_TEST(a_disk_is_awaited_if_its_node_has_just_sent_the_volume),
         MOVE_TEST(a_job_is_not_progressing_while_one_of_its_volumes_cannot_be_copied),
         MOVE_TEST(all_users_of_a_volume_return_if_their_replacements_have_failed),

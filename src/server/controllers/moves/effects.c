@@ -26,8 +26,8 @@ static bool is_offered(struct move_pass *p, const struct active_move *am, const 
 {
     if (am->m.step != MOVE_PLANNED || am->m.cause != MOVE_DRAIN || am->m.leaves_volumes)
         return false;
-    const bool is_next = am->m.wait != MOVE_WAIT_TRANSFER &&
-                         !map_get(&p->with_planned_target, uuid_key(&am->m.source_id));
+    const bool is_next =
+        !move_was_attempted(am) && !map_get(&p->with_planned_target, uuid_key(&am->m.source_id));
     return (node_is_away(am->source) || (move_is_stuck(&am->m) && (!keeps || is_next))) &&
            limit_offer(p, x, !keeps);
 }
@@ -67,7 +67,9 @@ static int choose_mark(struct move_pass *p, const struct active_move *am, const 
 {
     /* A new return is stored without this mark, in the entry that ends the move before it. */
     if (member_returns_failed(am, x) && move_is_under_way(&am->m) && !alloc_is_forced(x->alloc))
-        return am->stored && move_is_under_way(am->stored) ? MARK_RESCHEDULE : NO_MARK;
+        return am->stored && am->stored->cause == MOVE_RETURN && move_is_under_way(am->stored)
+                   ? MARK_RESCHEDULE
+                   : NO_MARK;
     if (!member_runs(x) || !x->job || x->instance->is_idle || !am->source || !am->is_wanted ||
         !move_may_act(am) ||
         (alloc_should_migrate(x->alloc) && alloc_migrate_mode(x->alloc) == MIGRATE_NOW))

@@ -132,7 +132,7 @@ static int compare_ranks(const void *left, const void *right)
 /* If volumes cannot move, each service that uses them may find others of the same names. */
 static void try_members_alone(struct move_pass *p, const struct active_move *am)
 {
-    if (!am->m.volumes.n || !move_is_stuck(&am->m) || am->m.wait == MOVE_WAIT_TRANSFER)
+    if (!am->m.volumes.n || !move_is_stuck(&am->m) || move_was_attempted(am))
         return;
     FOR_EACH_MEMBER (x, am) {
         struct active_move *own =

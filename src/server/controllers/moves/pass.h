@@ -9,6 +9,9 @@
 #include "server/controllers/moves/moves.h"
 #include "state/moves.h"
 
+/* A move that has turned back does not stop the work again for this long. */
+#define REST_TIME NSEC_MIN
+
 /* One instance of a move, with what the snapshot says about it. */
 struct member {
     const struct move_instance *instance;
@@ -117,6 +120,15 @@ static inline bool member_is_down(const struct member *x)
 static inline bool move_has_returned(const struct active_move *am)
 {
     return uuid_eq(&am->m.target_id, &am->m.source_id) && (am->m.volumes.n || am->m.failure);
+}
+
+/* Returns whether the move's transfer has failed or turned back since the drain was last set. Its
+ * services then stay with their data, whatever other volumes have the same names. */
+static inline bool move_was_attempted(const struct active_move *am)
+{
+    const struct drain_metadata *d = am->source ? am->source->last_drain : NULL;
+    return am->m.wait == MOVE_WAIT_TRANSFER ||
+           (am->m.volumes.n && d && am->m.retry_at - REST_TIME > d->updated_at);
 }
 
 static inline bool move_goes_back(const struct active_move *am)

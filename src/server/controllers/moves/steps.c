@@ -10,8 +10,6 @@
 #include "server/controllers/moves/targets.h"
 #include "state/instances.h"
 
-/* A move that has turned back does not stop the work again for this long. */
-#define REST_TIME NSEC_MIN
 /* A node to which a transfer has failed is not tried for this long. */
 #define AVOID_TIME NSEC_HOUR
 
