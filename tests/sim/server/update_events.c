@@ -6,6 +6,7 @@
 #include "rpc/messages_job.h"
 #include "rpc/messages_node.h"
 #include "server/leader.h"
+#include "state/moves.h"
 #include "tests/sim/server/updates.h"
 
 /* --- choosing an allocation --- */
@@ -406,6 +407,19 @@ static bool pass_time(const struct moment *m, bool is_possible, nsec_t t)
     return is_possible;
 }
 
+/* After a return, the drain tries again when the operator repeats it and its pause is over. */
+static bool repeats_blocked_drain(const struct moment *m)
+{
+    struct state_iter it;
+    const struct move *x;
+    state_iter_all(&it, m->snap, TABLE_MOVES);
+    while ((x = state_next(&it)) && !(x->step == MOVE_PLANNED && x->wait == MOVE_WAIT_TRANSFER))
+        ;
+    if (x)
+        set_drain(m, &x->source_id, 1000 * NSEC_HOUR, false);
+    return pass_time(m, x, NSEC_MIN);
+}
+
 /* Nothing is about to happen, so only the deadline can end the wait. */
 static bool is_idle(const struct moment *m)
 {
@@ -423,6 +437,7 @@ static bool is_idle(const struct moment *m)
       change_deployment(m, m->d && m->d->status == DEPLOYMENT_PAUSED, "Deployment.Pause", false))  \
     X(timer, "half a minute passes", CERTAIN,                                                      \
       pass_time(m, update_has_timer(m->snap, m->w->v.now), UPDATE_RESCHEDULE_DELAY))               \
+    X(repeated, "the blocked drain is repeated", CERTAIN, repeats_blocked_drain(m))                \
     X(idle, "the deadline passes idly", CERTAIN, pass_time(m, is_idle(m), UPDATE_DEADLINE))        \
     X(evaluated, "the system job is evaluated", CERTAIN, system_job_is_evaluated(m))               \
     X(returns, "the node returns", OPTIONAL, nodes_return(m))                                      \
