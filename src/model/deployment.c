@@ -80,28 +80,3 @@ const char *deployment_running_text(const struct deployment *d)
            : automatic ? "Deployment is running pending automatic promotion"
                        : "Deployment is running but requires manual promotion";
 }
-
-static bool is_waiting(const struct task_state *s)
-{
-    return s->state == TASK_PENDING && !task_is_paused(s);
-}
-
-bool group_awaits_main_task(const struct task_group *g, const struct omap *task_states)
-{
-    for (size_t i = 0; g && i < task_states->n; i++) {
-        const struct okv *state = &task_states->items[i];
-        const struct task *t = is_waiting(state->value) ? group_find_task(g, state->key) : NULL;
-        if (t && !t->lifecycle)
-            return true;
-    }
-    return false;
-}
-
-/* Finding the group takes time in a large job, so that is done only if a task waits. */
-bool alloc_awaits_main_task(const struct allocation *x)
-{
-    for (size_t i = 0; x->job && i < x->task_states.n; i++)
-        if (is_waiting(x->task_states.items[i].value))
-            return group_awaits_main_task(job_find_group(x->job, x->task_group), &x->task_states);
-    return false;
-}

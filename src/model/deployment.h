@@ -99,8 +99,3 @@ const char *deployment_running_text(const struct deployment *d);
 #define DEPLOYMENT_IS_BLOCKED "Deployment is complete but waiting for peer region"
 /* The status description of the job version that auto_revert creates begins with this text. */
 #define JOB_REVERTED "Reverted automatically from version "
-
-/* Returns whether a main task waits for its start or restart. The allocation's status does not
- * tell, because it stays `running` as long as any task runs, such as a sidecar. */
-bool group_awaits_main_task(const struct task_group *g, const struct omap *task_states);
-bool alloc_awaits_main_task(const struct allocation *x);

@@ -3,6 +3,31 @@
 
 #include "model/deployment.h"
 
+static bool is_waiting(const struct task_state *s)
+{
+    return s->state == TASK_PENDING && !task_is_paused(s);
+}
+
+bool group_awaits_main_task(const struct task_group *g, const struct omap *task_states)
+{
+    for (size_t i = 0; g && i < task_states->n; i++) {
+        const struct okv *state = &task_states->items[i];
+        const struct task *t = is_waiting(state->value) ? group_find_task(g, state->key) : NULL;
+        if (t && !t->lifecycle)
+            return true;
+    }
+    return false;
+}
+
+/* Finding the group takes time in a large job, so that is done only if a task waits. */
+static bool awaits_main_task(const struct allocation *x)
+{
+    for (size_t i = 0; x->job && i < x->task_states.n; i++)
+        if (is_waiting(x->task_states.items[i].value))
+            return group_awaits_main_task(job_find_group(x->job, x->task_group), &x->task_states);
+    return false;
+}
+
 static bool has_failed_device(const struct allocation *x)
 {
     for (size_t i = 0; i < x->task_states.n; i++) {
@@ -16,13 +41,13 @@ static bool has_failed_device(const struct allocation *x)
 bool alloc_has_relapsed(const struct allocation *x)
 {
     return !alloc_terminal(x) && alloc_was_healthy(x) &&
-           (x->checks_failing || alloc_awaits_main_task(x) || has_failed_device(x));
+           (x->checks_failing || awaits_main_task(x) || has_failed_device(x));
 }
 
 bool alloc_is_stuck(const struct allocation *x)
 {
     return !alloc_terminal(x) && health_is_bad(x->deployment_status) &&
-           (x->client_status == ALLOC_PENDING || alloc_awaits_main_task(x));
+           (x->client_status == ALLOC_PENDING || awaits_main_task(x));
 }
 
 /* Clients report the health of service allocations and of all members of a deployment. */
@@ -38,7 +63,7 @@ enum standing alloc_standing(const struct allocation *x, const struct node *node
         return STANDING_UNHEALTHY;
     if (alloc_has_relapsed(x))
         return STANDING_RELAPSED;
-    if (x->client_status != ALLOC_RUNNING || alloc_awaits_main_task(x))
+    if (x->client_status != ALLOC_RUNNING || awaits_main_task(x))
         return STANDING_STARTING;
     if (alloc_is_canary(x) && !job_runs_everywhere(x->job))
         return STANDING_UNPROVEN;
