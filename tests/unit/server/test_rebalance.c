@@ -176,6 +176,8 @@ static void an_unhealthy_replacement_cancels_the_remaining_moves(void **state)
     settle();
     assert_string_equal(layout(), "4000"); /* The instance has returned. */
     assert_int_equal(state_get_job_stats(fx_snap(cluster.f), "default", "web")->rebalancing, 0);
+    send_report(report_of("web", ALLOC_RUNNING, "Started", 1));
+    assert_int_equal(rebalance(false).moves.n, 2);
 }
 
 static void an_allocation_leaves_a_node_that_no_longer_suits_it(void **state)
