@@ -6,7 +6,7 @@ project(
   license: 'Apache-2.0',
   meson_version: '>= 0.63.0',
   default_options: [
-    'c_std=gnu2x', # It is C23, under the name that the compilers of Debian 12 and RHEL 9 know too.,
+    'c_std=gnu2x', # It is C23, under the name that the compilers of Debian 12 and RHEL 9 know too.
     'warning_level=2',
     'buildtype=debugoptimized',
     'b_ndebug=false',

@@ -85,12 +85,13 @@ bool data_has_open_conflict(void);
 /* Call it when a snapshot is restored, with the bindings as they were when that was saved. */
 void data_note_restore(struct world *w, struct objs bindings);
 
-/* moves_services.c. Call it while the allocation cannot fetch its disk from that node. */
+/* moves_services.c */
 /* Returns whether a drain has replaced a healthy allocation with this failed one, and its old node
  * could take the instance back. */
 bool moves_awaits_return(const struct world *w, const struct snap *snap,
                          const struct allocation *x);
 void moves_check_failed_starts(const struct host *h, const struct snap *snap);
+/* Call it while the allocation cannot fetch its disk from that node. */
 void moves_check_way_back(const struct host *h, const struct snap *snap, const struct allocation *x,
                           const struct node *source);
 /* Registers the newest copy of each volume that the servers have lost or report a conflict for, as
