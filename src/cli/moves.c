@@ -108,6 +108,7 @@ static const char *step_phrase(struct cli *c, const struct move *m)
         [MOVE_RETURNING] = {"returning"},
         [MOVE_DONE] = {"done", "done, now on"},
         [MOVE_ABANDONED] = {"abandoned"},
+        [MOVE_CLEANING] = {"deleting the old copy", "deleting the old copy, now on"},
     };
     const char *target = target_text(c, m);
     if ((size_t)m->step >= ARRAY_LEN(phrases))

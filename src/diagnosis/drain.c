@@ -227,7 +227,7 @@ enum move_phase { PHASE_LEAVING, PHASE_WAITING, PHASE_ARRIVED };
 /* A move has arrived once the old allocations and their data have left. */
 static enum move_phase move_phase_of(struct diagnoser *d, const struct move *m)
 {
-    if (m->step != MOVE_STARTING || m->cause == MOVE_RETURN ||
+    if ((m->step != MOVE_STARTING && m->step != MOVE_CLEANING) || m->cause == MOVE_RETURN ||
         uuid_eq(&m->target_id, &m->source_id))
         return m->step == MOVE_PLANNED ? PHASE_WAITING : PHASE_LEAVING;
     const struct allocation *x = find_moved_alloc(d, m);

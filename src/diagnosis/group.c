@@ -58,14 +58,6 @@ static void merge_cause(struct group_view *w, struct cause *c, const struct allo
         d->is_out_of_memory |= uuids_add(d->arena, &kept->alloc_ids, &x->id) < 0;
 }
 
-static bool has_live_successor(const struct snap *snap, const struct allocation *x)
-{
-    const struct allocation *next = state_get_alloc(snap, &x->next_allocation);
-    while (next && alloc_terminal(next) && next->create_index > x->create_index)
-        next = state_get_alloc(snap, &(x = next)->next_allocation);
-    return next && !alloc_terminal(next);
-}
-
 /* Returns whether the allocation takes one of the places that the group's count asks for. */
 static bool holds_place(const struct job_view *v, const struct allocation *x)
 {
@@ -73,7 +65,7 @@ static bool holds_place(const struct job_view *v, const struct allocation *x)
     const struct instance *i = is_batch ? state_instance_of(v->d->in.snap, x) : NULL;
     if (!alloc_terminal(x))
         return !alloc_is_replaced(x) && !instance_is_over(i, v->job) &&
-               !(alloc_is_handing_over(x) && has_live_successor(v->d->in.snap, x));
+               !(alloc_is_handing_over(x) && state_live_successor(v->d->in.snap, x));
     if (v->job->type == JOB_SYSTEM) {
         const struct node *n = node_of(v->d, x);
         const bool is_in_use = n && n->status == NODE_READY &&

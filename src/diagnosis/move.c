@@ -30,6 +30,8 @@ static const char *phrase_step(struct diagnoser *d, const struct move *m)
         return uuid_eq(&m->target_id, &m->source_id) ? "it is starting again where its data are"
                : n                                   ? phrase(d, "it is starting on %s", target)
                                                      : "it has yet to be placed";
+    case MOVE_CLEANING:
+        return phrase(d, "it is on %s, and the old copy of its data is being deleted", target);
     case MOVE_RETURNING:
         return "it is returning to its node";
     default:

@@ -316,6 +316,20 @@ static struct cause *resource_cause(const struct fit *fit, const struct obstacle
     return c;
 }
 
+/* A move leaves its old copy of a volume while the volume's node is away. */
+static void mention_old_copy(struct diagnoser *d, struct cause *c, const struct volume *v)
+{
+    for (size_t i = 0; v && isempty(v->unfinished) && i < v->copies.n; i++) {
+        const struct node *n = state_get_node(d->in.snap, &v->copies.items[i]);
+        if (!n || node_is_away(n))
+            continue;
+        cause_add_evidence(d, c, "an old copy of the volume is still on %s", phrase_node(d, n));
+        c->advice =
+            "Bring the node back. If it is lost, `nomad volume register` can choose the old "
+            "copy, which lacks what was written after the move.";
+    }
+}
+
 static struct cause *not_ready_cause(const struct fit *fit, const struct obstacle *o, int64_t count)
 {
     struct diagnoser *d = fit->d;
@@ -333,16 +347,19 @@ static struct cause *not_ready_cause(const struct fit *fit, const struct obstacl
     const char *node = map_get(&fit->by_node, uuid_key(&n->id))
                            ? phrase(d, "node \"%s\"", nonull(n->name))
                            : phrase_node(d, n);
-    struct cause *c =
+    const char *volume =
         volumes->n && !volume_is_csi(volumes->items[0].value)
-            ? cause_new(d, kind, "host volume \"%s\" is on %s, which is %s",
-                        nonull(volume_source(d->arena, volumes->items[0].value, fit->alloc_name)),
-                        node, state)
-            : cause_new(d, kind, "%s could run it, but is %s", node, state);
+            ? nonull(volume_source(d->arena, volumes->items[0].value, fit->alloc_name))
+            : NULL;
+    struct cause *c =
+        volume ? cause_new(d, kind, "host volume \"%s\" is on %s, which is %s", volume, node, state)
+               : cause_new(d, kind, "%s could run it, but is %s", node, state);
     if (count > 1)
         cause_add_evidence(d, c, "%s could run it, and none of them is ready",
                            phrase_count(d, count, "node"));
     c->advice = kind == CAUSE_NODE_DOWN ? "Bring the node back." : NULL;
+    if (volume && kind == CAUSE_NODE_DOWN)
+        mention_old_copy(d, c, state_volume_on(d->in.snap, n, volume));
     cause_suggest_for_node(
         d, c, kind == CAUSE_NODE_INELIGIBLE ? "node eligibility -enable" : "node why", n);
     if (d->may_read_nodes) {

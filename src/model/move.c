@@ -43,7 +43,7 @@ const struct enum_def move_cause_texts = {cause_texts, ARRAY_LEN(cause_texts)};
 static const char *const step_texts[] = {
     [MOVE_PLANNED] = "planned", [MOVE_RESERVED] = "reserved",   [MOVE_STOPPING] = "stopping",
     [MOVE_COPYING] = "copying", [MOVE_STARTING] = "starting",   [MOVE_RETURNING] = "returning",
-    [MOVE_DONE] = "done",       [MOVE_ABANDONED] = "abandoned",
+    [MOVE_DONE] = "done",       [MOVE_ABANDONED] = "abandoned", [MOVE_CLEANING] = "cleaning",
 };
 const struct enum_def move_step_texts = {step_texts, ARRAY_LEN(step_texts)};
 
@@ -103,7 +103,7 @@ static const struct field move_fields[] = {
     F(18, failed_nodes, "FailedNodeIDs", NULL, FT_UUIDS, B),
     F(19, failure, "Failure", NULL, FT_STR, B),
     F(20, failed_at, "FailedAt", NULL, FT_TIME, B),
-    F(21, retry_at, "RetryAt", NULL, FT_TIME, B),
+    F(21, turned_back_at, "TurnedBackAt", NULL, FT_TIME, B),
     F(22, create_index, "CreateIndex", NULL, FT_UINT, B),
     F(23, modify_index, "ModifyIndex", NULL, FT_UINT, B),
     F(24, leaves_volumes, "LeavesVolumes", NULL, FT_BOOL, B),

@@ -11,6 +11,8 @@ enum { MOVE_FORMAT = 14 }; /* This log format introduced moves and reservations.
 
 /* A reservation that its owner does not renew ends after this time. */
 #define RESERVATION_TIME (10 * NSEC_MIN)
+/* A move that has turned back does not stop the work again for this long. */
+#define REST_TIME NSEC_MIN
 
 /* Room on a node for the next allocation of one instance. The plan that places that allocation
  * deletes the reservation. */
@@ -61,6 +63,7 @@ enum move_step {
     MOVE_RETURNING, /* It has given up its target, and transfers are being rolled back. */
     MOVE_DONE,
     MOVE_ABANDONED, /* It was cancelled or has failed, and `reason` says why. */
+    MOVE_CLEANING,  /* It has succeeded, and the source deletes its old copies of the volumes. */
 };
 
 enum move_wait {
@@ -109,7 +112,7 @@ struct move {
 
     int32_t step, wait; /* enum move_step and enum move_wait */
     nsec_t step_time;
-    nsec_t retry_at;    /* After it has turned back, it seeks no target before this time. */
+    nsec_t turned_back_at; /* It has last given up a target at this time, or 0. */
     const char *reason; /* It explains `wait`, or why the move has turned back. It may be NULL. */
     /* With MOVE_WAIT_ROOM, these say why no node fits this instance. Both may be NULL. */
     const char *unplaced;
@@ -130,7 +133,7 @@ extern const struct schema reservation_schema, move_instance_schema, move_volume
 
 static inline bool move_has_ended(const struct move *m)
 {
-    return m->step >= MOVE_DONE;
+    return m->step == MOVE_DONE || m->step == MOVE_ABANDONED;
 }
 /* Returns whether the move may hold room, and may have stopped allocations. */
 static inline bool move_is_under_way(const struct move *m)
@@ -165,7 +168,7 @@ static inline void move_copy_failures(struct move *to, const struct move *from)
     to->failed_nodes = from->failed_nodes;
     to->failure = from->failure;
     to->failed_at = from->failed_at;
-    to->retry_at = from->retry_at;
+    to->turned_back_at = from->turned_back_at;
 }
 bool move_has_volume(const struct move *m, const struct uuid *id);
 /* Returns whether the move has a volume of that name, but with another ID. */

@@ -17,7 +17,8 @@ const char *move_explain(const struct move *m, bool may_read)
 {
     if (may_read && !isempty(m->reason))
         return m->reason;
-    if (m->step == MOVE_PLANNED && m->wait == MOVE_WAIT_TURN && m->retry_at > m->step_time)
+    if (m->step == MOVE_PLANNED && m->wait == MOVE_WAIT_TURN && m->turned_back_at &&
+        m->turned_back_at + REST_TIME > m->step_time)
         return "it has turned back, and pauses before the next attempt";
     return m->step == MOVE_PLANNED && (size_t)m->wait < ARRAY_LEN(wait_clauses)
                ? wait_clauses[m->wait]

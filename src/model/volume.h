@@ -29,6 +29,11 @@ struct volume {
     const char *unfinished;
     struct uuid from_node; /* The source node of a VOLUME_MOVE. Not in Nomad. */
     struct uuids copies;   /* Nodes with a stale copy to delete. Not in Nomad. */
+    /* The volume has come from this node, and no task can have written to it since. It can return
+     * to the old copy there without a transfer. It is zero otherwise. Not in Nomad. */
+    struct uuid unchanged_on;
+    /* The time at which an old copy on its node became the volume again, or 0. Not in Nomad. */
+    int64_t returned_at;
     /* The last error of the unfinished operation, and the time of its first consecutive failure.
      * `failed_node` is the target of a move that was abandoned. Not in Nomad. */
     const char *failure;
@@ -111,7 +116,10 @@ extern const struct schema volume_capability_schema, volume_snapshot_schema, vol
         F(26, AT unconfirmed, "Unconfirmed", NULL, FT_BOOL, CHG_NONE,                              \
           .flags = FF_SERVER | FF_OMIT),                                                           \
         F(27, AT conflict, "Conflict", NULL, FT_STR, CHG_NONE, .flags = FF_SERVER | FF_OMIT),      \
-        F(28, AT chosen_time, "ChosenTime", NULL, FT_INT, CHG_NONE, .flags = FF_SERVER | FF_OMIT)
+        F(28, AT chosen_time, "ChosenTime", NULL, FT_INT, CHG_NONE, .flags = FF_SERVER | FF_OMIT), \
+        F(29, AT unchanged_on, "UnchangedOnNodeID", NULL, FT_UUID, CHG_NONE,                       \
+          .flags = FF_SERVER | FF_OMIT),                                                           \
+        F(30, AT returned_at, "ReturnTime", NULL, FT_INT, CHG_NONE, .flags = FF_SERVER | FF_OMIT)
 
 #define VOLUME_CAPACITY_MAX (INT64_C(8) << 50)
 /* A node with this attribute calls HostVolume.CheckMove before it sends the data of a volume. */
@@ -139,6 +147,21 @@ static inline bool volume_is_busy(const struct volume *v)
 {
     return !isempty(v->unfinished) || !streq(v->state, VOLUME_READY) || v->unconfirmed ||
            !isempty(v->conflict);
+}
+
+/* Returns whether the node has an old copy with the current data. A move to that node copies
+ * nothing, and so does not need the volume's present node. */
+static inline bool volume_is_unchanged_on(const struct volume *v, const struct uuid *node)
+{
+    return !uuid_is_zero(node) && uuid_eq(&v->unchanged_on, node) && !v->unconfirmed &&
+           isempty(v->conflict);
+}
+
+/* Returns whether a transfer to the node may begin. A copy with other data is deleted first. */
+static inline bool volume_may_go_to(const struct volume *v, const struct uuid *node)
+{
+    return isempty(v->unfinished) &&
+           (volume_is_unchanged_on(v, node) || !volume_has_copy_on(v, node));
 }
 
 static inline bool volume_is_csi(const struct volume_request *q)

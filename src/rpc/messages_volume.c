@@ -35,6 +35,7 @@ static const struct field node_volume_args_fields[] = {
       .sub = &constraint_schema),
     F(23, arriving, "Arriving", NULL, FT_BOOL, B, .flags = FF_OMIT),
     F(24, describe, "Describe", NULL, FT_BOOL, B, .flags = FF_OMIT),
+    F(25, returned_at, "ReturnTime", NULL, FT_INT, B, .flags = FF_OMIT),
 };
 SCHEMA(node_volume_args_schema, "ClientHostVolumeCreateRequest", node_volume_args_fields);
 #undef S

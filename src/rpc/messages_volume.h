@@ -33,7 +33,8 @@ struct node_volume_args {
     struct objs capabilities, constraints;
     /* The node is the target of a move that has not finished. */
     bool arriving;
-    bool describe; /* .Usage returns the node's record of the volume and measures nothing. */
+    int64_t returned_at; /* Unless it is 0, the node's old copy has been the volume since then. */
+    bool describe;       /* .Usage returns the node's record of the volume and measures nothing. */
 };
 /* The request of ClientHostVolume.Data, which streams a volume's content from its node, and of
  * HostVolume.CheckMove. */

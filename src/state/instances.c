@@ -32,6 +32,27 @@ void state_instances_by_node(struct state_iter *it, const struct snap *v, const 
     iter_key(it, v, TABLE_INSTANCES, INSTANCES_BY_NODE, &k);
 }
 
+static const struct allocation *get_successor(const struct snap *v, const struct allocation *x)
+{
+    const struct allocation *next =
+        uuid_is_zero(&x->next_allocation) ? NULL : state_get_alloc(v, &x->next_allocation);
+    return next && next->create_index > x->create_index ? next : NULL;
+}
+
+const struct allocation *state_last_successor(const struct snap *v, const struct allocation *x)
+{
+    for (const struct allocation *next; (next = get_successor(v, x));)
+        x = next;
+    return x;
+}
+
+const struct allocation *state_live_successor(const struct snap *v, const struct allocation *x)
+{
+    while ((x = get_successor(v, x)) && alloc_terminal(x))
+        ;
+    return x;
+}
+
 bool state_alloc_has_result(const struct snap *v, const struct job *j, const struct allocation *x)
 {
     const struct instance *i = state_instance_of(v, x);

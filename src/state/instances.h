@@ -18,6 +18,12 @@ void state_instances_by_job(struct state_iter *it, const struct snap *v, const s
 /* Iterates over the instances that belong to the node, or whose current disk is there. */
 void state_instances_by_node(struct state_iter *it, const struct snap *v, const struct uuid *node);
 
+/* Returns the last allocation in the chain of replacements that begins with `x`. That is `x` itself
+ * if it has not been replaced. */
+const struct allocation *state_last_successor(const struct snap *v, const struct allocation *x);
+/* Returns the first replacement in that chain that has not ended, or NULL. */
+const struct allocation *state_live_successor(const struct snap *v, const struct allocation *x);
+
 /* Returns whether an allocation that has stopped still counts for the latest version `j`: its batch
  * work is over, or it has failed and has not been replaced. */
 bool state_alloc_has_result(const struct snap *v, const struct job *j, const struct allocation *x);

@@ -53,6 +53,39 @@ const struct move *state_move_of_volume(const struct snap *v, const struct volum
                      &volume->id);
 }
 
+bool state_alloc_loses_volume(const struct snap *v, const struct node *n,
+                              const struct allocation *x)
+{
+    const struct task_group *g = job_find_group(x->job, x->task_group);
+    const struct move *m = state_move_of_alloc(v, x);
+    for (size_t i = 0; g && i < g->volumes.n; i++)
+        for (size_t k = 0; k < n->host_volumes.n; k++) {
+            const struct host_volume *offer = n->host_volumes.items[k].value;
+            const struct volume *stored =
+                volume_source_is(g->volumes.items[i].value, x->name, offer->name)
+                    ? state_get_volume(v, &offer->id)
+                    : NULL;
+            if (stored && !uuid_eq(&stored->node_id, &n->id))
+                return true;
+        }
+    return m && m->cause == MOVE_RETURN;
+}
+
+bool state_move_keeps_copy(const struct snap *v, const struct volume *volume,
+                           const struct uuid *node_id)
+{
+    const struct key k = key_of_uuid(node_id);
+    const struct move *m = find_move(v, node_id, move_has_volume, &volume->id);
+    struct state_iter it;
+    if (m && uuid_eq(&m->source_id, node_id) && move_is_under_way(m) && m->step != MOVE_CLEANING)
+        return true;
+    iter_key(&it, v, TABLE_MOVES, MOVES_BY_RETURN, &k);
+    while ((m = state_next(&it)))
+        if (move_is_under_way(m) && move_has_volume(m, &volume->id))
+            return m->step != MOVE_COPYING || volume_is_unchanged_on(volume, node_id);
+    return false;
+}
+
 const struct reservation *state_get_reservation(const struct snap *v,
                                                 const struct reservation *like)
 {

@@ -18,6 +18,15 @@ int state_list_moves_of_node(const struct snap *v, const struct uuid *node_id, s
 const struct move *state_move_of_alloc(const struct snap *v, const struct allocation *x);
 const struct move *state_move_of_volume(const struct snap *v, const struct volume *volume);
 
+/* Returns whether the allocation's node `n` is losing a volume of it to a return, or has only a
+ * copy of one that is recorded elsewhere. No successor can start there. */
+bool state_alloc_loses_volume(const struct snap *v, const struct node *n,
+                              const struct allocation *x);
+/* Returns whether a move still needs the volume's old copy on that node. The source keeps it until
+ * the move has succeeded or failed. A return that has to copy the volume gives it up for that. */
+bool state_move_keeps_copy(const struct snap *v, const struct volume *volume,
+                           const struct uuid *node_id);
+
 /* Returns the reservation for the same instance as `like`. */
 const struct reservation *state_get_reservation(const struct snap *v,
                                                 const struct reservation *like);

@@ -334,9 +334,8 @@ def test_a_canceled_drain_brings_a_service_back_to_the_disk_that_it_could_not_ta
     three.host.run("ip", "route", "del", "prohibit", two.host.address)
 
 
-@pytest.mark.extended
-def test_a_volume_returns_to_the_disk_that_could_not_follow_it(agents):
-    server, two, three = agents
+def send_volume_without_disk(server, two, three):
+    """Drains `two`, whose volume then arrives on `three` although its user's disk cannot."""
     first, spare = (node_of(server, agent)["ID"] for agent in (two, three))
     server.cli("node", "eligibility", "-disable", spare)
     server.host.write("/tmp/db.hcl", VOLUME % first)
@@ -352,10 +351,40 @@ def test_a_volume_returns_to_the_disk_that_could_not_follow_it(agents):
     drain(server, two, "-detach")
     wait_until(lambda: "Cannot take over" in str(server.allocs("keeps")))
     assert server.get("/v1/volumes?type=host")[0]["NodeID"] == spare
-    server.cli("node", "drain", "-disable", "-yes", first)
-    (back,) = server.wait_allocs("keeps")
-    assert back["NodeName"] == "h2"
+
+
+def wait_for_return_with_all_data(server):
+    def find_new_allocation():
+        running = [a for a in server.allocs("keeps") if a["ClientStatus"] == "running"]
+        return next((a for a in running if a["NodeName"] == "h2"), None)
+
+    back = wait_until(find_new_allocation)
     wait_until(lambda: server.cli("alloc", "logs", back["ID"]).stdout.startswith("run\n" * 4))
+
+
+def volume_directories(agent):
+    return agent.host.run("find", "/var/lib/nomad", "-path", "*/host_volumes/*/runs").stdout.split()
+
+
+@pytest.mark.extended
+def test_a_volume_returns_to_the_disk_that_could_not_follow_it(agents):
+    server, two, three = agents
+    send_volume_without_disk(server, two, three)
+    server.cli("node", "drain", "-disable", "-yes", node_of(server, two)["ID"])
+    wait_for_return_with_all_data(server)
+
+
+@pytest.mark.extended
+def test_a_service_gets_the_old_copy_of_its_volume_if_its_target_dies_before_it_has_run(pool):
+    server, two, three = fleet.start(pool.hosts(3))
+    send_volume_without_disk(server, two, three)
+    three.host.cut()
+    wait_for_return_with_all_data(server)
+    assert volume_directories(three)
+    server.cli("node", "drain", "-disable", "-yes", node_of(server, two)["ID"])
+    three.host.heal()
+    wait_until(lambda: not volume_directories(three), what="the deletion of the unused copy")
+    assert volume_directories(two)
 
 
 NO_RESTARTS = 'restart {\n attempts = 0\n mode = "fail"\n}\n'

@@ -65,7 +65,8 @@ struct volume_change {
     const char *snapshot;
     bool must_exist; /* This and the two markers are copied from node_volume_args. */
     int64_t create_marker, remove_marker;
-    bool describes; /* The response is the record, and nothing is measured. */
+    bool describes;      /* The response is the record, and nothing is measured. */
+    int64_t returned_at; /* It is copied from node_volume_args. */
     bool redefines; /* The request has something to record, even if it only asks for the usage. */
     int64_t phase;  /* The volume's phase before the change. */
     enum change_stage stage;

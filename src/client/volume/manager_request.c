@@ -108,6 +108,7 @@ static int merge_request(struct volume_change *ch)
         all->host_path = path;
     if (ch->redefines)
         merge_definition(all, w);
+    all->since = MAX(all->since, ch->returned_at);
     ch->want = all;
     return 0;
 }
@@ -269,6 +270,7 @@ void volume_manager_call(struct volume_manager *mgr, enum volume_manager_op what
     ch->remove_marker = args->remove_marker;
     ch->describes = what == MANAGER_OP_USAGE && args->describe;
     ch->redefines = args->request_time != 0;
+    ch->returned_at = args->returned_at;
     ch->call = call;
     ch->is_requested = true;
     call->cancel = on_cancel;

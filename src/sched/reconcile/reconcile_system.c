@@ -150,11 +150,10 @@ static bool accepts_group(const struct everywhere *e, const struct node *n,
 /* Somebody wants it to go. On a node that may be used a system job's comes again. */
 static void migrate(struct everywhere *e, const struct host *h, const struct allocation *x)
 {
-    const struct move *m = state_move_of_alloc(e->r->in->snap, x);
-    const bool loses_volumes = m && m->cause == MOVE_RETURN;
     e->s->out->updates.migrate++;
-    if (e->r->in->job->type == JOB_SYSTEM && !loses_volumes && accepts_group(e, h->node, x) &&
-        group_fits(e->r, e->s->group, h->node))
+    if (e->r->in->job->type == JOB_SYSTEM && accepts_group(e, h->node, x) &&
+        group_fits(e->r, e->s->group, h->node) &&
+        !state_alloc_loses_volume(e->r->in->snap, h->node, x))
         place_here(e, h, x->name, x, STOP_MIGRATING);
     else
         add_stop(e->r, x, STOP_MIGRATING);

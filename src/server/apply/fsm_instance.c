@@ -4,7 +4,7 @@
 
 #include "model/migration.h"
 #include "server/apply/disk_rules.h"
-#include "server/apply/fsm_parts.h"
+#include "server/apply/fsm_volumes.h"
 #include "state/instances.h"
 
 static void evaluate_job_of(struct fsm_apply *f, const struct instance *i, const char *trigger)
@@ -75,8 +75,10 @@ void fsm_instance_sync(struct fsm_apply *f)
         return;
     if (disk_apply_claim(&c, sync->claim, &i) < 0)
         abort();
-    if (i)
-        state_upsert_instance(f->st, i);
+    if (!i)
+        return;
+    state_upsert_instance(f->st, i);
+    fsm_note_volume_writer(f, state_get_alloc(f->snap, &sync->claim->alloc_id));
 }
 
 /* --- `nomad disk release` and `nomad disk restore` --- */

@@ -212,13 +212,13 @@ static struct str name_key(struct fsm_apply *f, const struct job *j, const struc
     return str_of(key);
 }
 
-/* A CSI plugin that its node needs stays beside its successor, even after a canceled drain. */
+/* A name belongs to the last of the allocations that replace each other. An earlier one can outlive
+ * the handover, as a CSI plugin does while its node needs it. */
 static bool has_passed_name_on(struct fsm_apply *f, const struct allocation *a)
 {
-    const struct allocation *next = f->cmd->version >= MOVE_FORMAT && job_has_csi_plugin(a->job)
-                                        ? state_get_alloc(f->snap, &a->next_allocation)
-                                        : NULL;
-    return alloc_is_handing_over(a) || (next && alloc_is_handing_over(next));
+    const struct allocation *next =
+        f->cmd->version >= MOVE_FORMAT ? state_live_successor(f->snap, a) : NULL;
+    return alloc_is_handing_over(a) || (next && next->client_status != ALLOC_UNKNOWN);
 }
 
 /* Allocations that are away or are handing over have none: their replacements have it. The names

@@ -2,6 +2,8 @@
 /* Applies changes to dynamic host volumes. A volume is recorded before its node creates it, and
  * removed after its node has deleted it, so a crash neither loses nor repeats an operation. */
 #include "base/hash.h"
+#include "model/instance.h"
+#include "model/migration.h"
 #include "sched/place/volumes.h"
 #include "server/apply/fsm_volumes.h"
 #include "state/moves.h"
@@ -24,14 +26,21 @@ const struct volume_request *volume_use_of(const struct allocation *x, const cha
     return volume_find_request(alloc_volume_requests(x), x->name, name);
 }
 
+/* An allocation that was lost while the volume was unchanged can no longer start. */
+static bool may_use(const struct allocation *x, const struct volume *v)
+{
+    const bool cannot_start =
+        x->client_status == ALLOC_LOST && !uuid_is_zero(&v->unchanged_on) && !alloc_has_started(x);
+    return volumes_are_used_by(x) && !cannot_start && alloc_mounts(x, v->ns, v->name);
+}
+
 int volume_users(struct arena *a, const struct snap *snap, const struct volume *v, struct objs *ret)
 {
     struct state_iter it;
     const struct allocation *x;
     state_allocs_by_node(&it, snap, &v->node_id);
     while ((x = state_next(&it)))
-        if (volumes_are_used_by(x) && alloc_mounts(x, v->ns, v->name) &&
-            objs_add(a, ret, (void *)x) < 0)
+        if (may_use(x, v) && objs_add(a, ret, (void *)x) < 0)
             return -ENOMEM;
     return 0;
 }
@@ -134,11 +143,31 @@ static void store_claim(struct fsm_apply *f, const struct allocation *a, const c
     state_upsert_volume_claim(f->st, &c);
 }
 
+void fsm_note_volume_writer(struct fsm_apply *f, const struct allocation *x)
+{
+    struct objs unchanged = {0};
+    struct state_iter it;
+    state_volumes_by_node(&it, f->snap, &x->node_id);
+    for (const struct volume *v; (v = state_next(&it));)
+        if (!uuid_is_zero(&v->unchanged_on) && alloc_mounts(x, v->ns, v->name) &&
+            objs_add(f->arena, &unchanged, (void *)v) < 0)
+            abort();
+    OBJS_FOR (const struct volume, v, unchanged) {
+        struct volume now = *v;
+        now.unchanged_on = (struct uuid){0};
+        state_upsert_volume(f->st, &now);
+    }
+}
+
 void fsm_claim_volumes(struct fsm_apply *f, const struct job *j, const struct node *n,
                        const struct allocation *a)
 {
-    const struct task_group *g = job_runs_everywhere(j) ? NULL : job_find_group(j, a->task_group);
-    for (size_t i = 0; g && f->cmd->version >= 5 && i < g->volumes.n; i++) {
+    const struct task_group *g = job_find_group(j, a->task_group);
+    if (!group_has_host_volume(g) || f->cmd->version < 5)
+        return;
+    if (!disk_is_taken_over(g->ephemeral_disk) || !smap_get(&n->attributes, DISKS_ATTRIBUTE))
+        fsm_note_volume_writer(f, state_get_alloc(f->snap, &a->id));
+    for (size_t i = 0; !job_runs_everywhere(j) && i < g->volumes.n; i++) {
         const struct volume_request *q = g->volumes.items[i].value;
         const char *name = volume_source_or_abort(f->arena, q, a->name);
         const struct volume *v =
@@ -190,24 +219,42 @@ static bool is_valid_move(const struct volume *old, const struct volume *v)
     bool goes = streq(v->unfinished, VOLUME_MOVE);
     if (uuid_eq(&v->node_id, &old->node_id))
         return !goes || streq(old->unfinished, VOLUME_MOVE);
-    return goes ? isempty(old->unfinished) && !volume_has_copy_on(old, &v->node_id)
+    return goes ? volume_may_go_to(old, &v->node_id)
                 : streq(old->unfinished, VOLUME_MOVE) && uuid_eq(&v->node_id, &old->from_node);
 }
 
-/* When a move ends, records its source, or its abandoned target, as a copy to delete. */
+static struct uuids copies_except(struct fsm_apply *f, const struct volume *v,
+                                  const struct uuid *node)
+{
+    struct uuids others = {0};
+    for (size_t i = 0; v && i < v->copies.n; i++)
+        if (!uuid_eq(&v->copies.items[i], node) &&
+            uuids_add(f->arena, &others, &v->copies.items[i]) < 0)
+            abort();
+    return others;
+}
+
+/* When a move ends, records its source, or its abandoned target, as a copy to delete. The source
+ * has the current data until anything else happens to the volume. */
 static void update_copies(struct fsm_apply *f, const struct volume *old, struct volume *v)
 {
-    bool there = old && uuid_eq(&v->node_id, &old->node_id);
-    v->copies = (struct uuids){0};
-    for (size_t i = 0; old && i < old->copies.n; i++)
-        if (uuids_add(f->arena, &v->copies, &old->copies.items[i]) < 0)
-            abort();
+    const bool was_moving = old && streq(old->unfinished, VOLUME_MOVE);
+    const bool is_returning = old && volume_is_unchanged_on(old, &v->node_id);
+    v->copies = copies_except(f, old, is_returning ? &v->node_id : &(struct uuid){{0}});
+    v->unchanged_on = is_returning ? v->node_id : (struct uuid){0};
+    v->returned_at = old ? old->returned_at : 0;
     if (streq(v->unfinished, VOLUME_MOVE))
         return;
     v->from_node = (struct uuid){0};
-    if (old && streq(old->unfinished, VOLUME_MOVE) &&
-        uuids_add(f->arena, &v->copies, there ? &old->from_node : &old->node_id) < 0)
+    if (!was_moving)
+        return;
+    const bool has_arrived = uuid_eq(&v->node_id, &old->node_id);
+    if (uuids_add(f->arena, &v->copies, has_arrived ? &old->from_node : &old->node_id) < 0)
         abort();
+    if (has_arrived && f->cmd->version >= MOVE_FORMAT) {
+        v->unchanged_on = old->from_node;
+        v->returned_at = is_returning ? f->cmd->now : 0;
+    }
 }
 
 /* An allocation may have been placed since the controller found the volume unused. */
@@ -300,6 +347,7 @@ static void store_found(struct fsm_apply *f, const struct volume *old, struct vo
     if (!old || changes_node || !streq(old->unfinished, v->unfinished))
         v->modify_time = f->cmd->now;
     v->node_pool = n ? n->node_pool : v->node_pool;
+    v->unchanged_on = (struct uuid){0};
     v->state = old ? old->state : VOLUME_PENDING;
     v->state = derive_state(n, v);
     if (changes_node)
@@ -338,6 +386,7 @@ static void mark_deleted(struct fsm_apply *f, const struct volume *old)
     }
     struct volume now = *old;
     now.unfinished = f->cmd->volume.object->unfinished;
+    now.unchanged_on = (struct uuid){0};
     now.modify_time = f->cmd->now;
     state_upsert_volume(f->st, &now);
 }
@@ -375,12 +424,11 @@ static void forget_report(struct fsm_apply *f, const struct uuid *node, const st
 static void forget_copy(struct fsm_apply *f, const struct volume *old)
 {
     struct volume now = *old;
-    forget_report(f, &f->cmd->volume.object->from_node, &old->id);
-    now.copies = (struct uuids){0};
-    for (size_t i = 0; i < old->copies.n; i++)
-        if (!uuid_eq(&old->copies.items[i], &f->cmd->volume.object->from_node) &&
-            uuids_add(f->arena, &now.copies, &old->copies.items[i]) < 0)
-            abort();
+    const struct uuid *node = &f->cmd->volume.object->from_node;
+    forget_report(f, node, &old->id);
+    now.copies = copies_except(f, old, node);
+    if (uuid_eq(&old->unchanged_on, node))
+        now.unchanged_on = (struct uuid){0};
     state_upsert_volume(f->st, &now);
 }
 

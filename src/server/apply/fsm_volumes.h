@@ -34,6 +34,9 @@ void fsm_update_node_volumes(struct fsm_apply *f, const struct node *n);
  * it. */
 void fsm_forget_node_volumes(struct fsm_apply *f, const struct node *n);
 
+/* Records that the tasks of an allocation may write to its volumes from now on. That begins with
+ * its placement, or with the claim of its ephemeral disk if its node has to make one first. */
+void fsm_note_volume_writer(struct fsm_apply *f, const struct allocation *x);
 /* Claims the sticky volumes of an allocation that has been placed on the node. */
 void fsm_claim_volumes(struct fsm_apply *f, const struct job *j, const struct node *n,
                        const struct allocation *a);

@@ -168,6 +168,8 @@ static void copy_server_fields(struct volume *v, const struct volume *old)
     v->unconfirmed = old->unconfirmed;
     v->conflict = old->conflict;
     v->chosen_time = old->chosen_time;
+    v->unchanged_on = old->unchanged_on;
+    v->returned_at = old->returned_at;
     v->from_node = (struct uuid){0};
     v->unfinished = NULL;
 }

@@ -214,10 +214,13 @@ int drain_plan(struct arena *a, const struct drain_plan_input *in, struct drain_
     struct ledger *ledger = ledger_new();
     struct placer *placer = ledger ? placer_new(ledger) : NULL;
     struct drain_strategy strategy = in->strategy;
+    struct drain_metadata begun = {.started_at = in->now, .updated_at = in->now};
     struct node draining = *in->node;
     strategy.started_at = in->now;
     strategy.force_deadline = 0;
     draining.drain = &strategy;
+    if (!in->node->drain) /* A new drain forgets the failures of earlier ones. */
+        draining.last_drain = &begun;
     draining.eligibility = NODE_INELIGIBLE;
     int r = placer ? ledger_load(ledger, in->snap) : -ENOMEM;
     r = r ?: ledger_node(ledger, &draining.id, &draining);

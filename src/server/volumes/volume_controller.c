@@ -89,12 +89,13 @@ static const struct uuid *find_obsolete_copy(const struct snap *snap, const stru
 {
     for (size_t i = 0; i < v->copies.n; i++) {
         const struct node *n = state_get_node(snap, &v->copies.items[i]);
-        if (!n || (!node_is_away(n) && volume_copy_is_obsolete(snap, v, n)))
+        if (!n || volume_copy_may_go(snap, v, n))
             return &v->copies.items[i];
     }
     return NULL;
 }
 
+/* The first step also tells the volume's node that its copy is the current one. */
 static void drop_copy(struct server *s, const struct snap *snap, const struct volume *v,
                       const struct uuid *node)
 {
@@ -117,7 +118,7 @@ static const struct node *responsible_node(const struct snap *snap, const struct
 static bool is_request_stuck(const struct work *w, const struct snap *snap, const struct volume *v)
 {
     const struct node_volume_args *args = w->request->args;
-    if (streq(v->unfinished, VOLUME_MOVE) && target_is_lost(snap, v))
+    if ((streq(v->unfinished, VOLUME_MOVE) || w->step == STEP_VERIFY) && target_is_lost(snap, v))
         return true;
     if (uuid_eq(&args->node_id, &v->node_id))
         return false;
@@ -144,8 +145,8 @@ static void resume_volume(struct server *s, const struct snap *snap, const struc
         abort_move(s, v, failed);
     else if (responsible_node(snap, v))
         resume_operation(s, v);
-    else if (copy)
-        drop_copy(s, snap, v, copy);
+    else if (copy || volume_awaits_confirmation(snap, v))
+        drop_copy(s, snap, v, copy ?: v->copies.items);
 }
 
 static void resume_volumes(void *arg)
@@ -258,7 +259,7 @@ static bool is_relevant_change(const struct store_change *c, bool busy)
     const struct node *old = c->table == TABLE_NODES ? state_data(c->old) : NULL,
                       *now = c->table == TABLE_NODES ? state_data(c->now) : NULL;
     const struct move *m = c->table == TABLE_MOVES ? state_data(c->now) : NULL;
-    if (volume_recovery_is_relevant(c) || (m && m->step == MOVE_RETURNING))
+    if (volume_recovery_is_relevant(c) || (m && m->volumes.n && m->step != MOVE_PLANNED))
         return true;
     if (busy && c->table == TABLE_NODES)
         return !now || !old || node_is_away(now) != node_is_away(old) ||

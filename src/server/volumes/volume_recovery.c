@@ -156,13 +156,20 @@ static bool is_newer_copy(const struct volume_report *copy, const struct volume_
                           const struct volume *v)
 {
     const int64_t since = own && own->since ? own->since : v->modify_time;
-    return copy && !copy->arriving && copy->since > MAX(since, v->chosen_time);
+    return copy && !copy->arriving && copy->since > MAX(MAX(since, v->returned_at), v->chosen_time);
 }
 
 bool volume_copy_is_obsolete(const struct snap *snap, const struct volume *v, const struct node *n)
 {
     const struct volume_report *own = report_of(state_get_node(snap, &v->node_id), &v->id);
     return !n->outdated && !(snap_restored(snap) && is_newer_copy(report_of(n, &v->id), own, v));
+}
+
+bool volume_awaits_confirmation(const struct snap *snap, const struct volume *v)
+{
+    const struct node *n = v->copies.n ? state_get_node(snap, &v->node_id) : NULL;
+    const struct volume_report *own = report_of(n, &v->id);
+    return own && !node_is_away(n) && (own->arriving || own->since < v->returned_at);
 }
 
 static int add_copy(struct arena *a, struct volume *v, const struct uuid *node)
@@ -211,6 +218,7 @@ static void confirm_on_node(struct volume *v, const struct holder *h)
         v->from_node = v->failed_node = (struct uuid){0};
     }
     v->unconfirmed = false;
+    v->returned_at = uuid_eq(&v->node_id, &h->node->id) ? v->returned_at : 0;
     v->node_id = h->node->id;
     remove_copy(v, &h->node->id);
     if (h->offered)
@@ -577,6 +585,30 @@ static int choose_copy(const struct survey *s, struct volume *v, const struct ho
     return 1;
 }
 
+/* The copy that a move has left behind lacks whatever was written on the volume's present node. */
+static int choose_old_copy(struct arena *a, const struct snap *snap, struct volume *v,
+                           const struct holder *chosen, bool names_id, nsec_t now, struct err *err)
+{
+    const struct node *own = state_get_node(snap, &v->node_id);
+    if (!chosen->report || chosen->report->arriving || !isempty(v->unfinished))
+        return err_set(err, -EINVAL, "the node's copy is from an unfinished move");
+    if (own && !node_is_away(own))
+        return err_set(err, -EINVAL,
+                       "this is an old copy of a volume that is on node %s, which is up",
+                       nonull(own->name));
+    if (!names_id)
+        return err_set(err, -EINVAL,
+                       "this is an old copy, which lacks all that was written after the volume "
+                       "had left the node. To use it, and to delete the newer one if its node "
+                       "returns, add `id = \"%s\"`",
+                       UUID_Z(&v->id));
+    if (add_copy(a, v, &v->node_id) < 0)
+        return err_set(err, -ENOMEM, "out of memory");
+    confirm_on_node(v, chosen);
+    v->returned_at = now;
+    return 1;
+}
+
 int volume_recovery_choose(struct arena *a, const struct snap *snap, const struct volume *wanted,
                            nsec_t now, struct volume **ret, struct err *err)
 {
@@ -588,9 +620,10 @@ int volume_recovery_choose(struct arena *a, const struct snap *snap, const struc
         return 0;
     const struct volume *old = state_get_volume(snap, &h->id);
     const struct volume_report *report = report_of(n, &h->id);
-    if (old && (!streq(old->ns, wanted->ns) || (!old->unconfirmed && isempty(old->conflict))))
+    const bool is_settled = old && !old->unconfirmed && isempty(old->conflict);
+    if (old && (!streq(old->ns, wanted->ns) || (is_settled && !volume_has_copy_on(old, &n->id))))
         return 0;
-    if (report && report->arriving && !names_id)
+    if (report && report->arriving && !names_id && !is_settled)
         return err_set(
             err, -EINVAL,
             "the node's copy is from an unfinished move and may be incomplete. To use it "
@@ -599,7 +632,9 @@ int volume_recovery_choose(struct arena *a, const struct snap *snap, const struc
     struct volume *v = old ? model_copy(&volume_schema, a, old) : adoption_new(a, n, h, wanted->ns);
     struct survey s = {.a = a, .snap = snap};
     int r = !v || (old && survey_nodes(&s) < 0) ? err_set(err, -ENOMEM, "out of memory") : 1;
-    if (r > 0 && old)
+    if (r > 0 && is_settled)
+        r = choose_old_copy(a, snap, v, &(struct holder){n, report, h}, names_id, now, err);
+    else if (r > 0 && old)
         r = choose_copy(&s, v, holder_on(&s, v, &n->id), names_id, now, err);
     else if (r > 0)
         v->capabilities = wanted->capabilities;

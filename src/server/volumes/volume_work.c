@@ -79,13 +79,22 @@ static const char *log_error_text(int r)
                : "the Raft log rejected the entry";
 }
 
-/* After a restore, the target of a move that is rolled back may have the newest data. */
+bool volume_copy_may_go(const struct snap *snap, const struct volume *v, const struct node *n)
+{
+    const struct node *own = state_get_node(snap, &v->node_id);
+    return own && !node_is_away(own) && !node_is_away(n) && volume_copy_is_obsolete(snap, v, n) &&
+           !state_move_keeps_copy(snap, v, &n->id);
+}
+
+/* After a restore, the target of a move that is rolled back may have the newest data. A shared
+ * directory is given up at once, because only this operation knows for certain that it is one. */
 static bool may_drop_copy(const struct work *w)
 {
-    cleanup_snap struct snap *snap = w->deposed ? NULL : state_pin(w->s->state);
-    const struct volume *v = snap ? state_get_volume(snap, &w->v->id) : NULL;
+    cleanup_snap struct snap *snap = state_pin(w->s->state);
+    const struct volume *v = state_get_volume(snap, &w->v->id);
     const struct node *n = v ? state_get_node(snap, &w->copy_on) : NULL;
-    return n && volume_copy_is_obsolete(snap, v, n);
+    return n &&
+           (w->keep_data ? volume_copy_is_obsolete(snap, v, n) : volume_copy_may_go(snap, v, n));
 }
 
 static enum step step_after_entry(const struct work *w)
@@ -98,7 +107,7 @@ static enum step step_after_entry(const struct work *w)
         return w->o.type == VOLUME_ROLLBACK ? STEP_EXECUTE : STEP_DELETE;
     case STEP_COMMIT:
     case STEP_ABORT_MOVE:
-        return may_drop_copy(w) ? STEP_VERIFY : STEP_END;
+        return uuid_is_zero(&w->copy_on) ? STEP_END : STEP_VERIFY;
     default:
         return STEP_END;
     }
@@ -238,9 +247,14 @@ static enum step copy_next_snapshot(struct work *w)
     return STEP_FILL;
 }
 
+static bool needs_copy(const struct work *w)
+{
+    return w->o.type == VOLUME_TRANSFER && !volume_is_unchanged_on(w->v, &w->v->node_id);
+}
+
 static enum step step_after_data(struct work *w)
 {
-    if (w->step != STEP_SIZE && w->v->snapshots.n)
+    if (w->step != STEP_SIZE && w->v->snapshots.n && needs_copy(w))
         return STEP_SIZE;
     w->copy_on = w->v->from_node;
     return STEP_AWAIT_OTHERS;
@@ -335,7 +349,7 @@ static void on_node_response(struct rpc_call *call)
     } else if (w->step == STEP_VERIFY) {
         w->inode = reply->inode;
         w->birth_time = reply->birth_time;
-        w->step = w->inode ? STEP_MATCH : STEP_DROP_COPY;
+        w->step = !may_drop_copy(w) ? STEP_END : w->inode ? STEP_MATCH : STEP_DROP_COPY;
     } else if (w->step == STEP_MATCH) {
         w->keep_data |= has_no_copy || is_same_directory(w, reply);
         w->step = STEP_DROP_COPY;
@@ -364,7 +378,9 @@ static void on_node_response(struct rpc_call *call)
         set_error(w, 503, "out of memory");
         w->step = STEP_END;
     } else {
-        w->step = w->o.type == VOLUME_TRANSFER ? STEP_MARK : STEP_COMMIT;
+        w->step = needs_copy(w)                  ? STEP_MARK
+                  : w->o.type == VOLUME_TRANSFER ? step_after_data(w)
+                                                 : STEP_COMMIT;
     }
     rpc_call_free(call);
     volume_work_continue(w);
@@ -419,6 +435,13 @@ static int64_t marker_of(const struct work *w)
     return volume_move_marker(w->v, state_get_node(snap, &w->v->from_node));
 }
 
+static int64_t stored_return_time(const struct work *w)
+{
+    cleanup_snap struct snap *snap = state_pin(w->s->state);
+    const struct volume *v = state_get_volume(snap, &w->v->id);
+    return v ? v->returned_at : 0;
+}
+
 /* The node keeps this for servers that restore an older snapshot. */
 static int add_definition(const struct work *w, struct arena *arena, struct node_volume_args *a)
 {
@@ -437,11 +460,14 @@ static int add_step_arguments(const struct work *w, struct arena *arena, struct 
 {
     switch (w->step) {
     case STEP_VERIFY: /* The target of a move learns of its success before the source is deleted. */
+        a->returned_at = stored_return_time(w);
         return add_definition(w, arena, a);
     case STEP_EXECUTE:
         a->describe = w->o.type == VOLUME_ADOPT;
-        a->must_exist = isempty(w->v->unfinished) && !isempty(w->v->plugin_id);
-        if (w->o.type == VOLUME_TRANSFER && w->v->snapshots.n)
+        a->must_exist = w->o.type == VOLUME_TRANSFER
+                            ? !needs_copy(w)
+                            : isempty(w->v->unfinished) && !isempty(w->v->plugin_id);
+        if (needs_copy(w) && w->v->snapshots.n)
             a->capacity_min = a->capacity_max = a->capacity = 0;
         return a->describe ? 0 : add_definition(w, arena, a);
     case STEP_MARK:

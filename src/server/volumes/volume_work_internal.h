@@ -65,5 +65,7 @@ struct work *volume_work_find(struct server *s, const struct uuid *id);
  * Returns NULL when memory is short. */
 struct work *volume_work_new(struct server *s, const struct volume *v,
                              const struct volume_action *o);
+/* Returns whether the volume's old copy on that node is to be deleted now. */
+bool volume_copy_may_go(const struct snap *snap, const struct volume *v, const struct node *n);
 /* Runs the current step. The operation frees itself when it ends, which may be within this call. */
 void volume_work_continue(struct work *w);

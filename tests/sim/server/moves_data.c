@@ -2,6 +2,7 @@
 /* The rules for the data of volumes in server_moves: tasks write only to the newest data, those are
  * never lost, and the servers' records lead to them. */
 #include "rpc/messages_volume.h"
+#include "state/moves.h"
 #include "tests/sim/server/moves_hosts.h"
 
 static bool has_newest(const struct volume_data *d, size_t host)
@@ -32,6 +33,19 @@ void data_write(struct host *h, const struct task_run *run, struct volume_data *
                    UUID_Z(&d->definition->id), h->number);
 }
 
+/* The target may yet be lost. A request that a former leader has sent may arrive after a restore.
+ */
+static void check_way_back(const struct host *h, const struct snap *snap, const struct volume *v)
+{
+    struct state_iter it;
+    state_moves_by_source(&it, snap, &h->id);
+    for (const struct move *m; !host_facts.restored_at && (m = state_next(&it));)
+        if ((m->step == MOVE_COPYING || m->step == MOVE_STARTING) && move_has_volume(m, &v->id) &&
+            uuid_eq(&v->node_id, &m->target_id) && !streq(v->unfinished, VOLUME_DELETE))
+            world_fail(h->w, "data: host %u discards volume %s (%.8s) before its move has ended",
+                       h->number, v->name, UUID_Z(&v->id));
+}
+
 void data_check_discard(struct host *h, struct volume_data *d)
 {
     cleanup_snap struct snap *snap = state_pin(h->w->v.state);
@@ -40,6 +54,8 @@ void data_check_discard(struct host *h, struct volume_data *d)
     for (size_t i = 0; i < HOSTS; i++)
         is_last &= i == h->number || !has_newest(d, i);
     d->is_deleted |= d->is_doomed && v && streq(v->unfinished, VOLUME_DELETE);
+    if (v && has_newest(d, h->number))
+        check_way_back(h, snap, v);
     d->is_deleted |= is_last && !d->newest; /* Nothing has ever been written. */
     if (is_last && !d->is_deleted)
         world_fail(h->w, "data: host %u discards the newest data of volume %s (%.8s)", h->number,

@@ -39,7 +39,7 @@ static bool is_moving(const struct world *w)
     state_iter_all(&it, snap, TABLE_MOVES);
     for (const struct move *m; (m = state_next(&it));)
         if (move_is_under_way(m) ||
-            w->v.now < MAX(m->step_time + QUIET_TIME, m->retry_at + QUIET_TIME))
+            w->v.now < MAX(m->step_time, m->turned_back_at + REST_TIME) + QUIET_TIME)
             return true;
     state_iter_all(&it, snap, TABLE_ALLOCS);
     for (const struct allocation *x; (x = state_next(&it));)

@@ -3,6 +3,7 @@
  * them for as long as it runs. */
 #include "model/migration.h"
 #include "rpc/messages_instance.h"
+#include "server/apply/disk_rules.h"
 #include "state/instances.h"
 #include "tests/sim/server/moves_hosts.h"
 
@@ -30,13 +31,14 @@ static void write_to_volumes(struct host *h, const struct task_run *run)
         data_write(h, run, d);
 }
 
-/* These hosts keep no ephemeral disks, so their report is empty. */
-static void report_instances(struct host *h)
+/* These hosts keep no ephemeral disks, so their report is empty. `claim` may be NULL. */
+static void sync_instances(struct host *h, const struct disk_claim *claim)
 {
     struct rpc_call *call = world_call("Node.SyncInstances");
     struct instance_sync_args *args = call->args;
     args->c.auth_token = arena_strdup(call->arena, UUID_Z(&h->secret));
-    args->sync = (struct instance_sync){h->id, .is_complete = true};
+    args->sync = (struct instance_sync){h->id, .is_complete = !claim};
+    args->sync.claim = claim ? model_copy(&disk_claim_schema, call->arena, claim) : NULL;
     world_send(h->w, call);
 }
 
@@ -56,7 +58,7 @@ void tasks_run(struct host *h, const struct snap *snap)
     }
     runs->n = kept;
     if (n && n->owes_instance_reports && !n->outdated)
-        report_instances(h);
+        sync_instances(h, NULL);
 }
 
 static struct task_run *find_run(const struct host *h, const struct uuid *alloc_id)
@@ -119,6 +121,24 @@ static bool cannot_fetch_disk(const struct host *h, const struct allocation *x)
     return !move_has_timed_out(node_drain_deadline(source), since, w->v.now);
 }
 
+/* No task starts before the servers have accepted the claim of its ephemeral disk. */
+static bool has_claimed_disk(struct host *h, const struct allocation *x)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    cleanup_snap struct snap *snap = state_pin(h->w->v.state);
+    const struct disk_context c = {a, snap, state_get_node(snap, &h->id), h->w->v.now};
+    if (!alloc_wants_data(x) || !c.node)
+        return c.node;
+    const struct disk_order o = disk_order_for(&c, &x->id);
+    const struct disk_claim claim = {.alloc_id = x->id,
+                                     .source = o.source ? o.source->id : (struct uuid){{0}},
+                                     .loss = o.action == DISK_GIVE_UP ? o.reason : NULL,
+                                     .is_takeover = o.action == DISK_TAKE};
+    if (o.action != DISK_OWN && o.action != DISK_WAIT)
+        sync_instances(h, &claim);
+    return o.action == DISK_OWN;
+}
+
 /* The host lacks something that the task needs, such as a program or a path to its storage. */
 static bool cannot_start(const struct host *h, const struct allocation *x)
 {
@@ -136,6 +156,8 @@ int tasks_update(struct host *h, const struct allocation *x, int status)
     struct task_run *run = find_run(h, &x->id);
     if (!run && status == ALLOC_RUNNING && cannot_fetch_disk(h, x))
         return alloc_transfer_error(x) ? -1 : ALLOC_PENDING;
+    if (!run && status == ALLOC_RUNNING && !has_claimed_disk(h, x))
+        return -1;
     if (!run && status == ALLOC_RUNNING && cannot_start(h, x))
         return add_run(h, x, ALLOC_FAILED)->status;
     const bool restarts = x->client_status == ALLOC_RUNNING && x->desired_status == ALLOC_RUN;

@@ -66,6 +66,8 @@ static void redefine_copy(struct host *h, struct volume_data *d,
                           const struct node_volume_args *args)
 {
     struct volume_copy *c = &d->copies[h->number];
+    h->has_changed |= args->returned_at > c->since;
+    c->since = MAX(c->since, args->returned_at);
     if (!args->request_time || !c->is_arriving || args->arriving)
         return;
     world_trace_event(h->w, "host %u learns that its copy of %.8s is complete", h->number,

@@ -40,7 +40,7 @@ static const struct difference ours_alone[] = {
     {"JobApplyTagRequest", "Description"},
     {"AllocMetric", "VolumesMissing"},
     {"HostVolume", "Snapshots Unfinished FromNodeID CopyNodeIDs Failure FailingSince FailedNodeID "
-                   "Unconfirmed Conflict ChosenTime"},
+                   "Unconfirmed Conflict ChosenTime UnchangedOnNodeID ReturnTime"},
     {"HostVolumeStub", "Unfinished FromNodeID Failure FailingSince"},
     {"TaskGroupHostVolumeClaim", "AllocName"},
     {"HostCPUStats", "TotalPercent"},

@@ -146,15 +146,31 @@ static struct objs copy_table(enum state_table table, const struct schema *schem
 
 static void settle_transfer(struct volume *v, bool has_arrived)
 {
-    const struct uuid unused = has_arrived ? v->from_node : v->node_id;
     v->node_id = has_arrived ? v->node_id : v->from_node;
     v->unfinished = v->failure = NULL;
     v->failing_since = 0;
     if (has_arrived)
         report_volume(&v->node_id, v->name, &v->id);
     store_volume(v);
-    report_volume(&unused, v->name, NULL);
-    apply_volume(VOLUME_OP_LEFT, v, &unused);
+}
+
+static bool is_up(const struct uuid *node)
+{
+    const struct node *n = state_get_node(fx_snap(cluster.f), node);
+    return n && !node_is_away(n);
+}
+
+static void delete_old_copies(void)
+{
+    const struct objs all = copy_table(TABLE_VOLUMES, &volume_schema);
+    OBJS_FOR (const struct volume, v, all) {
+        const struct uuid *node = v->copies.n && isempty(v->unfinished) ? v->copies.items : NULL;
+        if (!node || !is_up(node) || !is_up(&v->node_id) ||
+            state_move_keeps_copy(fx_snap(cluster.f), v, node))
+            continue;
+        report_volume(node, v->name, NULL);
+        apply_volume(VOLUME_OP_LEFT, v, node);
+    }
 }
 
 static void play_transfers(void)
@@ -163,7 +179,8 @@ static void play_transfers(void)
     OBJS_FOR (struct volume, v, all) {
         const struct move *m =
             streq(v->unfinished, VOLUME_MOVE) ? state_move_of_volume(fx_snap(cluster.f), v) : NULL;
-        const bool is_fast = m && m->volumes.n == 1 && streq(v->name, faults.fast_volume);
+        const bool is_fast = volume_is_unchanged_on(v, &v->node_id) ||
+                             (m && m->volumes.n == 1 && streq(v->name, faults.fast_volume));
         if (m && (m->step == MOVE_RETURNING || is_fast ||
                   (!faults.transfers_hang && !faults.transfers_fail))) {
             settle_transfer(v, m->step != MOVE_RETURNING);
@@ -211,6 +228,8 @@ void run_for(int64_t seconds)
     for (const nsec_t end = cluster.v.now + seconds * NSEC_SEC; cluster.v.now < end;) {
         play_clients();
         play_transfers();
+        if (!faults.deletions_hang)
+            delete_old_copies();
         pass_seconds(5);
     }
 }
@@ -223,13 +242,18 @@ void start(const char *id, const char *in_job, const char *in_group, int memory)
     run_for(1);
 }
 
-void set_drain(unsigned n, const struct drain_strategy *d)
+void begin_drain(unsigned n, const struct drain_strategy *d)
 {
     struct command *c = fx_command(cluster.f, CMD_NODE_DRAIN);
     c->node_drain.id = fx_id('n', n);
     c->node_drain.mark_eligible = true;
     c->node_drain.strategy = d ? model_copy(&drain_strategy_schema, cluster.f->a, d) : NULL;
     apply(c);
+}
+
+void set_drain(unsigned n, const struct drain_strategy *d)
+{
+    begin_drain(n, d);
     run_for(60);
 }
 
@@ -255,6 +279,15 @@ unsigned node_of_volume(const char *name)
         if (streq(v->name, name))
             return number_of(streq(v->unfinished, VOLUME_MOVE) ? &v->from_node : &v->node_id);
     return 0;
+}
+
+bool has_old_copy(const char *name, unsigned node)
+{
+    const struct objs all = copy_table(TABLE_VOLUMES, &volume_schema);
+    OBJS_FOR (const struct volume, v, all)
+        if (streq(v->name, name))
+            return volume_has_copy_on(v, (struct uuid[]){fx_id('n', node)});
+    return false;
 }
 
 const struct move *move_of(const char *job)

@@ -19,6 +19,7 @@ extern struct move_faults {
     /* The allocations of these two jobs do not start on node 2. */
     const char *pending_on_node_2, *also_pending;
     bool transfers_hang, transfers_fail;
+    bool deletions_hang;     /* No node deletes the old copy of a volume. */
     const char *fast_volume; /* Its transfer does not hang, if it is the only one of its move. */
     /* No allocation outside of node 1 gets its migrating disk. */
     bool disk_transfers_hang, disk_transfers_fail;
@@ -39,7 +40,8 @@ struct volume *add_volume(const char *name, unsigned node);
 void store_volume(const struct volume *v);
 /* Submits a job like submit(), and lets it start. */
 void start(const char *id, const char *in_job, const char *in_group, int memory);
-/* A NULL strategy cancels the drain. */
+/* A NULL strategy cancels the drain. The second function also lets a minute pass. */
+void begin_drain(unsigned n, const struct drain_strategy *d);
 void set_drain(unsigned n, const struct drain_strategy *d);
 #define DRAIN(n, ...) set_drain(n, &(struct drain_strategy){__VA_ARGS__})
 void change_leader(void);
@@ -51,6 +53,7 @@ void run_for(int64_t seconds);
 /* Returns the numbers of the nodes on which the job runs, sorted, such as "112". */
 const char *nodes_of(const char *job);
 unsigned node_of_volume(const char *name);
+bool has_old_copy(const char *name, unsigned node);
 /* Returns the job's newest move, and prefers one that has not ended. */
 const struct move *move_of(const char *job);
 size_t count_reservations(void);

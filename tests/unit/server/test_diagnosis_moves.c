@@ -83,7 +83,7 @@ static void a_job_and_its_node_name_the_step_and_the_target(void **state)
     assert_matches(why_job("web"), "progressing: *capacity is reserved on node \"node-2\".");
     assert_matches(why_drain(diagnoser()), "progressing: The drain waits for job \"web\" to move: "
                                            "capacity is reserved on node \"node-2\".");
-    m->retry_at = cluster.v.now + NSEC_MIN;
+    m->turned_back_at = cluster.v.now;
     store(m, MOVE_PLANNED, MOVE_WAIT_TURN);
     assert_matches(why_job("web"), "progressing: *it has turned back*");
     store(m, MOVE_DONE, MOVE_WAIT_NONE);

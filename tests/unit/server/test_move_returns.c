@@ -425,6 +425,82 @@ static void a_service_that_returns_gets_its_sticky_disk_back(void **state)
     assert_memory_equal(&o.source->id, &old, sizeof(old));
 }
 
+/* --- the old copy of a volume --- */
+
+/* The volume is then on node 2, where no task starts before it has claimed the disk. */
+static void hold_disk_after_volume(struct move_faults held)
+{
+    add_volume("db", 1);
+    start("db", "", MOUNT("db") MIGRATING_DISK, 10);
+    struct node *n = mover_node(2);
+    smap_set(cluster.f->a, &n->attributes, DISKS_ATTRIBUTE, "true");
+    add_node(n);
+    faults = held;
+    DRAIN(1, 0);
+    run_for(30);
+    assert_int_equal(node_of_volume("db"), 2);
+    assert_true(has_old_copy("db", 1));
+}
+
+static void a_service_returns_to_the_old_copy_if_its_target_is_lost(void **state)
+{
+    hold_disk_after_volume((struct move_faults){.disk_transfers_hang = true});
+    faults.transfers_fail = true;
+    set_node_down(2);
+    run_for(30);
+    assert_int_equal(node_of_volume("db"), 1);
+    assert_string_equal(nodes_of("db"), "1");
+    assert_true(has_old_copy("db", 2));
+    assert_true(is_draining(1));
+}
+
+static void a_service_returns_to_the_old_copy_if_the_nodes_cannot_reach_each_other(void **state)
+{
+    hold_disk_after_volume((struct move_faults){.disk_transfers_fail = true});
+    faults.transfers_fail = true;
+    run_for(7 * 60);
+    assert_int_equal(node_of_volume("db"), 1);
+    assert_kept("db", "1", MOVE_WAIT_TRANSFER);
+    assert_false(has_old_copy("db", 2));
+}
+
+static void an_old_copy_is_not_used_once_a_task_may_have_written_to_the_volume(void **state)
+{
+    hold_disk_after_volume((struct move_faults){.disk_transfers_hang = true});
+    (void)claim_disk("db");
+    set_node_down(2);
+    run_for(30 * 60);
+    assert_int_equal(node_of_volume("db"), 2);
+    assert_string_equal(nodes_of("db"), "");
+    assert_true(has_old_copy("db", 1));
+    assert_matches(evidence_of_job("db"), "*old copy*node-1*");
+}
+
+static void a_drain_waits_a_minute_for_the_deletion_of_an_old_copy(void **state)
+{
+    begin_transfer("");
+    faults = (struct move_faults){.deletions_hang = true};
+    run_for(30);
+    assert_string_equal(nodes_of("db"), "2");
+    assert_int_equal(move_of("db")->step, MOVE_CLEANING);
+    assert_true(is_draining(1));
+    run_for(60);
+    assert_int_equal(move_of("db")->step, MOVE_DONE);
+    assert_false(is_draining(1));
+}
+
+static void a_new_drain_does_not_pause_for_the_return_of_an_earlier_one(void **state)
+{
+    begin_transfer("");
+    begin_drain(1, NULL);
+    for (int i = 0; i < 10 && isempty(nodes_of("db")); i++)
+        run_for(1);
+    assert_string_equal(nodes_of("db"), "1");
+    begin_drain(1, &(struct drain_strategy){0});
+    run_for(15);
+    assert_int_equal(move_of("db")->step, MOVE_COPYING);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -454,6 +530,11 @@ int main(void)
         MOVE_TEST(a_service_falls_back_to_its_old_disk_if_the_target_is_lost),
         MOVE_TEST(a_service_that_has_worked_on_its_target_does_not_fall_back),
         MOVE_TEST(a_service_that_returns_gets_its_sticky_disk_back),
+        MOVE_TEST(a_service_returns_to_the_old_copy_if_its_target_is_lost),
+        MOVE_TEST(a_service_returns_to_the_old_copy_if_the_nodes_cannot_reach_each_other),
+        MOVE_TEST(an_old_copy_is_not_used_once_a_task_may_have_written_to_the_volume),
+        MOVE_TEST(a_drain_waits_a_minute_for_the_deletion_of_an_old_copy),
+        MOVE_TEST(a_new_drain_does_not_pause_for_the_return_of_an_earlier_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,8 @@
 #define DISTINCT "constraint { distinct_hosts = true }\n"
 
 /* The job "holder" then has that much of the new node 2. */
+#define NO_RESCHEDULING "reschedule {\nattempts = 0\nunlimited = false\n}\n"
+
 static void add_occupied_node(int memory)
 {
     add_mover_node(2);
@@ -701,6 +703,28 @@ static void a_failed_handover_is_tried_on_another_node(void **state)
     assert_string_equal(nodes_of("web"), "3");
 }
 
+static void a_handover_that_is_not_tried_again_says_why(void **state)
+{
+    start("web", "", "migrate { start_first = true }\n" NO_RESCHEDULING, 10);
+    add_mover_node(2);
+    drain_node(1);
+    send_report(report_of("web", ALLOC_FAILED, LAST_CRASH, 0));
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "1");
+    assert_matches(move_of("web")->reason, "its replacement is not healthy*");
+}
+
+static void a_move_whose_replacement_has_failed_is_not_done(void **state)
+{
+    start("web", "", NO_RESCHEDULING, 10);
+    add_mover_node(2);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, .allows_downtime = 1);
+    send_report(report_of("web", ALLOC_FAILED, LAST_CRASH, 0));
+    run_for(10);
+    assert_int_equal(move_of("web")->step, MOVE_ABANDONED);
+}
+
 /* --- upgrades --- */
 
 static void a_transfer_that_began_without_records_of_moves_is_finished(void **state)
@@ -767,6 +791,8 @@ int main(void)
         MOVE_TEST(a_move_gives_up_a_target_that_no_longer_suits_it),
         MOVE_TEST(a_handover_whose_target_is_lost_counts_as_serving),
         MOVE_TEST(a_failed_handover_is_tried_on_another_node),
+        MOVE_TEST(a_handover_that_is_not_tried_again_says_why),
+        MOVE_TEST(a_move_whose_replacement_has_failed_is_not_done),
         MOVE_TEST(a_transfer_that_began_without_records_of_moves_is_finished),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

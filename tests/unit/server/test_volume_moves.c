@@ -207,6 +207,9 @@ static void a_move_waits_for_a_snapshot_and_takes_it_along(void **state)
     assert_int_equal(x->code, 0);
     assert_true(uuid_eq(&stored_volume(x)->node_id, &there));
     assert_non_null(strstr(node.calls, "Fill Snapshot Fill Create"));
+    assert_null(strstr(node.calls, " Delete ")); /* The service has yet to start there. */
+    lead_for(x, RESERVATION_TIME);
+    assert_non_null(strstr(node.calls, " Delete "));
     assert_null(strstr(strstr(node.calls, " Delete ") + 1, " Delete "));
 }
 
@@ -310,9 +313,11 @@ static void another_node_gets_what_one_cannot_have(void **state)
     lead_for(x, NSEC_MIN);
     assert_true(uuid_eq(&stored_volume(x)->node_id, &second) &&
                 isempty(stored_volume(x)->unfinished));
-    assert_true(isempty(stored_volume(x)->failure) && !stored_volume(x)->failing_since &&
-                !stored_volume(x)->copies.n);
+    assert_true(isempty(stored_volume(x)->failure) && !stored_volume(x)->failing_since);
+    assert_int_equal(stored_volume(x)->copies.n, 1);
+    assert_true(volume_has_copy_on(stored_volume(x), &here));
     lead_for(x, RESERVATION_TIME); /* No scheduler places the replacement here. */
+    assert_int_equal(stored_volume(x)->copies.n, 0);
     assert_null(node_1(x)->drain);
 }
 

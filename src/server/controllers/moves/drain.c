@@ -42,7 +42,7 @@ struct active_move *drain_want_alloc_move(struct move_pass *p, const struct allo
     state_moves_by_source(&it, p->snap, &x->node_id);
     for (const struct move *m; (m = state_next(&it));) {
         const struct move_instance *i = m->volumes.n ? NULL : move_find_instance(m, x->job);
-        if (i && streq(i->name, x->name) && m->retry_at > am->m.retry_at)
+        if (i && streq(i->name, x->name) && m->turned_back_at > am->m.turned_back_at)
             move_copy_failures(&am->m, m);
     }
     return am;

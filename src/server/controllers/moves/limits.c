@@ -194,9 +194,8 @@ const struct allocation *member_successor(struct move_pass *p, const struct acti
         return NULL;
     if (job_runs_everywhere(x->job))
         return find_on_target(p, am, x);
-    const struct allocation *next =
-        x->alloc ? state_get_alloc(p->snap, &x->alloc->next_allocation) : NULL;
-    if (!next || alloc_terminal(next))
+    const struct allocation *next = x->alloc ? state_live_successor(p->snap, x->alloc) : NULL;
+    if (!next && !(x->alloc && alloc_is_canary(x->alloc))) /* Another instance has its name. */
         next = job_alloc_named(p, x->job, x->instance->name);
     return next != x->alloc ? next : NULL;
 }

@@ -196,13 +196,14 @@ static int run_pass(void *placer, struct arena *a, const struct snap *snap, nsec
     return end_pass(&p);
 }
 
-/* Each pass derives the planned moves of volumes again, without the allocations that leave them. */
-static void forget_planned_volumes(struct move_pass *p)
+/* The next pass derives the stuck moves of volumes again, without the allocations that leave them.
+ * The others keep their targets. */
+static void forget_stuck_volumes(struct move_pass *p)
 {
     OBJS_FOR (struct active_move, am, p->moves) {
         if (move_goes_alone(&am->m))
             pass_check(p, map_put(&p->owners, uuid_key(&am->m.id), am, NULL));
-        if (!am->m.volumes.n || am->m.step != MOVE_PLANNED)
+        if (!am->m.volumes.n || !move_is_stuck(&am->m))
             continue;
         target_forget(p, am);
         FOR_EACH_MEMBER (x, am)
@@ -236,7 +237,7 @@ int moves_preview(struct placer *placer, struct arena *a, const struct snap *sna
             pass_check(&p, ledger_claim_stop(placer_ledger(placer), am->members->alloc));
     }
     if (has_split) {
-        forget_planned_volumes(&p);
+        forget_stuck_volumes(&p);
         volumes = volumes_want_moves(&p, draining, (struct objs){0});
     }
     for (size_t i = 0; i < p.moves.n; i++) { /* The stuck moves come last. */

@@ -71,6 +71,8 @@ static struct member read_member(struct move_pass *p, const struct move *m,
     const struct reservation *r =
         x.job && move_is_under_way(m) ? state_reservation_of(p->snap, x.job, &on_target) : NULL;
     x.room = r && uuid_eq(&r->owner_id, &m->id) ? r : NULL;
+    x.has_way_back =
+        x.room ? x.room->previous_resources != NULL : x.alloc && alloc_holds_resources(x.alloc);
     return x;
 }
 

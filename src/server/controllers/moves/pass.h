@@ -7,10 +7,8 @@
 #include "model/migration.h"
 #include "sched/rules/availability.h"
 #include "server/controllers/moves/moves.h"
+#include "state/instances.h"
 #include "state/moves.h"
-
-/* A move that has turned back does not stop the work again for this long. */
-#define REST_TIME NSEC_MIN
 
 /* One instance of a move, with what the snapshot says about it. */
 struct member {
@@ -19,13 +17,16 @@ struct member {
     struct job *job;                /* It is the newest version, or NULL if the job is stopped. */
     const struct reservation *room; /* It is stored or new, and may be NULL. */
     const struct allocation *found; /* It is the placer's last answer, and may be NULL. */
-    bool has_way_back;              /* Its room on the source has been reserved until now. */
+    bool has_way_back;              /* It has held or reserved its room on the source until now. */
     struct availability before;     /* limit_take() restores this count if it fails. */
 };
 
 /* Where a move's volumes are, and who uses them on the source. */
 struct volume_facts {
     size_t at_source, in_transit, arrived;
+    size_t unchanged;    /* So many have arrived, and their old copies still have the same data. */
+    bool has_old_copy;   /* The source has yet to delete one that has arrived. */
+    bool is_unreachable; /* One has to be copied from a source that is away. */
     bool is_unmeasured, is_used; /* A size is awaited, or an allocation may have one open. */
     bool is_name_taken;   /* The target has a volume with the name of one that is yet to leave. */
     const char *conflict; /* A restore has left one in transit to the operator. */
@@ -44,6 +45,7 @@ struct active_move {
     bool is_wanted;              /* Its cause still exists. */
     bool has_grown;              /* An update has tied one of its volumes to one that it lacks. */
     bool awaits_turn;            /* Its feature lets another move go first. */
+    bool awaits_return;          /* A member is stranded, and its old node is not ready for it. */
     const char *turned_back;     /* It says why the move has given up its target in this pass. */
     /* The placer answers as if this group's CSI node plugins were on every node. It may be NULL. */
     const struct task_group *plugin;
@@ -122,13 +124,18 @@ static inline bool move_has_returned(const struct active_move *am)
     return uuid_eq(&am->m.target_id, &am->m.source_id) && (am->m.volumes.n || am->m.failure);
 }
 
+/* An operator who sets the drain again has probably repaired what had failed before that time. */
+static inline bool drain_is_newer(const struct active_move *am, nsec_t time)
+{
+    return time <= (am->source && am->source->last_drain ? am->source->last_drain->updated_at : 0);
+}
+
 /* Returns whether the move's transfer has failed or turned back since the drain was last set. Its
  * services then stay with their data, whatever other volumes have the same names. */
 static inline bool move_was_attempted(const struct active_move *am)
 {
-    const struct drain_metadata *d = am->source ? am->source->last_drain : NULL;
     return am->m.wait == MOVE_WAIT_TRANSFER ||
-           (am->m.volumes.n && d && am->m.retry_at - REST_TIME > d->updated_at);
+           (am->m.volumes.n && !drain_is_newer(am, am->m.turned_back_at));
 }
 
 static inline bool move_goes_back(const struct active_move *am)
@@ -180,6 +187,13 @@ struct active_move *pass_add(struct move_pass *p, struct active_move *am);
 /* Adds a move that a feature wants, which may be NULL for lack of memory. It continues the planned
  * move of that ID, if there is one. */
 struct active_move *pass_want(struct move_pass *p, const struct move *m);
+/* Returns the last replacement of a handover if it has failed. The placer avoids its nodes. */
+static inline const struct allocation *member_failed_trial(const struct move_pass *p,
+                                                           const struct member *x)
+{
+    const struct allocation *last = x->alloc ? state_last_successor(p->snap, x->alloc) : NULL;
+    return last != x->alloc && last->client_status == ALLOC_FAILED ? last : NULL;
+}
 /* Returns whether the move's drain stops its allocations whatever becomes of them. */
 bool pass_is_forced(const struct move_pass *p, const struct node *source);
 bool pass_is_being_vacated(const struct move_pass *p, const struct uuid *node_id);

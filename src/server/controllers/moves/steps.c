@@ -15,51 +15,64 @@
 
 /* --- facts --- */
 
-/* A lost allocation may run on until its node reports. */
-static bool holds_volume(const struct move_pass *p, const struct active_move *am,
-                         const struct allocation *x)
+static bool is_up(const struct node *n)
 {
-    return x->client_status == ALLOC_LOST ||
-           (!alloc_terminal(x) && !pass_is_forced(p, am->source) &&
-            !move_has_alloc(&am->m, &x->id));
+    return n && !node_is_away(n);
 }
 
-static struct volume_facts read_volumes(struct move_pass *p, const struct active_move *am)
+/* A lost allocation may run on until its node reports. */
+static void read_users(struct move_pass *p, struct active_move *am, const struct volume *v)
 {
-    const struct node *target = am->m.volumes.n ? pass_node(p, &am->m.target_id) : NULL;
-    struct volume_facts f = {0};
-    struct state_iter it;
+    struct objs users = {0};
+    pass_check(p, volume_users(p->a, p->snap, v, &users));
+    p->out->visited += (size_t)state_node_usage(p->snap, &v->node_id).allocs;
+    am->volumes.is_used |= users.n;
+    OBJS_FOR (const struct allocation, x, users)
+        if (x->client_status == ALLOC_LOST ||
+            (!alloc_terminal(x) && !pass_is_forced(p, am->source) &&
+             !move_has_alloc(&am->m, &x->id)))
+            am->volumes.holder = x;
+}
+
+static void read_volume(struct move_pass *p, struct active_move *am, const struct volume *v)
+{
+    struct volume_facts *f = &am->volumes;
+    const struct node *target = pass_node(p, &am->m.target_id);
+    const bool is_settled = !streq(v->unfinished, VOLUME_MOVE);
+    const bool needs_copy = !volume_is_unchanged_on(v, &am->m.target_id);
+    if (!is_settled && uuid_eq(&v->from_node, &am->m.source_id)) {
+        f->in_transit++;
+        f->conflict = isempty(v->conflict) ? f->conflict : v->conflict;
+        if (v->failing_since && pass_has_come(p, v->failing_since + MOVE_RETRY_TIME))
+            f->failed = v;
+        return;
+    }
+    f->busy = needs_copy && volume_is_busy(v) ? v : f->busy;
+    if (is_settled && uuid_eq(&v->node_id, &am->m.source_id)) {
+        const struct host_volume *namesake =
+            target ? omap_get(&target->host_volumes, v->name) : NULL;
+        f->at_source++;
+        f->is_name_taken |=
+            namesake && !(am->m.cause == MOVE_RETURN && uuid_eq(&namesake->id, &v->id));
+        f->is_unreachable |= needs_copy && !is_up(am->source);
+        f->is_unmeasured |= needs_copy && am->source && !p->preview &&
+                            volume_awaits_measurement(am->source, v, p->now);
+        read_users(p, am, v);
+    } else if (is_settled && uuid_eq(&v->node_id, &am->m.target_id)) {
+        f->arrived++;
+        f->unchanged += volume_is_unchanged_on(v, &am->m.source_id);
+        f->has_old_copy |= volume_has_copy_on(v, &am->m.source_id);
+    }
+}
+
+static void read_volumes(struct move_pass *p, struct active_move *am)
+{
+    am->volumes = (struct volume_facts){0};
     OBJS_FOR (const struct move_volume, each, am->m.volumes) {
         const struct volume *v = state_get_volume(p->snap, &each->id);
-        if (!v)
-            continue;
-        const bool is_settled = !streq(v->unfinished, VOLUME_MOVE);
-        const bool moves = !is_settled && uuid_eq(&v->from_node, &am->m.source_id);
-        const bool is_here = is_settled && uuid_eq(&v->node_id, &am->m.source_id);
-        f.in_transit += moves;
-        f.at_source += is_here;
-        f.arrived += is_settled && !is_here && uuid_eq(&v->node_id, &am->m.target_id);
-        f.is_name_taken |= is_here && target && omap_get(&target->host_volumes, v->name);
-        f.conflict = moves && !isempty(v->conflict) ? v->conflict : f.conflict;
-        f.busy = !moves && volume_is_busy(v) ? v : f.busy;
-        f.is_unmeasured |= is_here && am->source && !p->preview &&
-                           volume_awaits_measurement(am->source, v, p->now);
-        if (moves && v->failing_since && pass_has_come(p, v->failing_since + MOVE_RETRY_TIME))
-            f.failed = v;
+        if (v)
+            read_volume(p, am, v);
     }
-    if (!f.at_source)
-        return f;
-    state_allocs_by_node(&it, p->snap, &am->m.source_id);
-    for (const struct allocation *x; (x = state_next(&it)); p->out->visited++) {
-        const struct omap *requests = volumes_are_used_by(x) ? alloc_volume_requests(x) : NULL;
-        for (size_t i = 0; requests && requests->n && i < am->m.volumes.n; i++)
-            if (alloc_mounts(x, am->m.ns, ((struct move_volume *)am->m.volumes.items[i])->name)) {
-                f.is_used = true;
-                f.holder = holds_volume(p, am, x) ? x : f.holder;
-                break;
-            }
-    }
-    return f;
 }
 
 /* Returns whether a volume is nowhere on the move's way, as after a deletion or a restore. */
@@ -86,11 +99,6 @@ static const struct allocation *lone_alloc(const struct active_move *am)
     return am->m.volumes.n ? NULL : am->members->alloc;
 }
 
-static bool is_up(const struct node *n)
-{
-    return n && !node_is_away(n);
-}
-
 /* Sets the reason for the next step, and returns true. */
 static bool because(struct active_move *am, const char *reason)
 {
@@ -114,8 +122,7 @@ static bool has_other_members(struct move_pass *p, struct active_move *am)
         if (j && !j->stop)
             return because(am, "one of its jobs was purged and registered again");
     }
-    const bool is_unknown = am->m.volumes.n && am->m.step != MOVE_COPYING && !is_up(am->source);
-    return (am->volumes.holder || is_unknown) &&
+    return (am->volumes.holder || (am->volumes.is_unreachable && am->m.step != MOVE_COPYING)) &&
            because(am, "one of its volumes may still be in use");
 }
 
@@ -152,7 +159,7 @@ static enum move_wait check_volumes(struct move_pass *p, struct active_move *am,
     const bool is_forced = pass_is_forced(p, am->source);
     const struct allocation *holder = am->volumes.holder;
     const struct volume *busy = am->volumes.busy;
-    if (busy || am->volumes.at_source < am->m.volumes.n || !is_up(am->source))
+    if (busy || am->volumes.at_source < am->m.volumes.n || am->volumes.is_unreachable)
         return *why = busy && !isempty(busy->conflict) ? busy->conflict : "it is not ready",
                MOVE_WAIT_VOLUME;
     if (am->volumes.is_unmeasured) {
@@ -198,22 +205,12 @@ static enum move_wait find_obstacle(struct move_pass *p, struct active_move *am,
         return *why = am->m.failure, MOVE_WAIT_TRANSFER;
     if (!limit_take(p, am, false))
         return MOVE_WAIT_LIMIT;
-    if (!pass_has_come(p, am->m.retry_at) && !has_service(am, STOPPED))
+    if (!drain_is_newer(am, am->m.turned_back_at) && !has_service(am, STOPPED) &&
+        !pass_has_come(p, am->m.turned_back_at + REST_TIME))
         return *why =
                    pass_printf(p, "it pauses for a minute after this: %s", nonull(am->m.failure)),
                MOVE_WAIT_TURN;
     return am->awaits_turn ? MOVE_WAIT_TURN : MOVE_WAIT_NONE;
-}
-
-/* An operator who repeats the drain has probably repaired the cause. */
-static void forget_old_failures(struct move_pass *p, struct active_move *am)
-{
-    const struct drain_metadata *d = am->source->last_drain;
-    if (p->preview && !state_get_node(p->snap, &am->m.source_id)->drain)
-        am->m.failed_at = 0;
-    if (am->m.failed_nodes.n &&
-        (pass_has_come(p, am->m.failed_at + AVOID_TIME) || (d && d->updated_at > am->m.failed_at)))
-        am->m.failed_nodes = (struct uuids){0};
 }
 
 /* A drain asks for a target before the move may begin, so that it can tell at once what is stuck.
@@ -231,7 +228,9 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
     const char *why = NULL;
     if (!am->is_wanted || !am->source || (am->turned_back && has_other_members(p, am)))
         return false;
-    forget_old_failures(p, am);
+    if (m->failed_nodes.n &&
+        (drain_is_newer(am, m->failed_at) || pass_has_come(p, m->failed_at + AVOID_TIME)))
+        m->failed_nodes = (struct uuids){0};
     enum move_wait wait = find_obstacle(p, am, &why);
     const bool is_possible = wait < MOVE_WAIT_VOLUME;
     const struct node *target = is_possible ? state_get_node(p->snap, &m->target_id) : NULL;
@@ -284,7 +283,7 @@ static bool restarts_on_source(struct move_pass *p, struct active_move *am)
     move_set_target(&am->m, am->source);
     am->m.reason = am->m.reason ?: am->turned_back ?: "no other node can take it any more";
     am->m.failure = am->m.failure ?: am->m.reason;
-    am->m.retry_at = am->source->drain ? p->now + REST_TIME : 0;
+    am->m.turned_back_at = p->now;
     const struct move returned = am->m;
     const bool fits =
         (!am->volumes.busy && target_find(p, am, am->source)) || target_find_way_back(p, am);
@@ -346,7 +345,7 @@ static bool keeps_reservations(struct move_pass *p, struct active_move *am,
     FOR_EACH_MEMBER (x, am) {
         const nsec_t at = x->room ? x->room->expires_at - (renews ? RESERVATION_TIME / 2 : 0) : 0;
         if (x->room && pass_has_come(p, at) && !renews) {
-            am->m.retry_at = p->now + REST_TIME;
+            am->m.turned_back_at = p->now;
             return !because(am, "its reservation has expired");
         }
         is_due |= x->room && p->now >= at;
@@ -491,10 +490,8 @@ static bool is_back(struct move_pass *p, struct active_move *am)
     am->turned_back = am->m.reason;
     am->is_wanted &= am->m.cause != MOVE_RETURN;
     am->m.failure = am->m.failed_nodes.n ? am->m.failure : am->m.reason;
-    FOR_EACH_MEMBER (x, am) {
-        x->has_way_back = x->room && x->room->previous_resources;
+    FOR_EACH_MEMBER (x, am)
         x->room = NULL;
-    }
     if (am->m.cause == MOVE_DRAIN)
         move_set_target(&am->m, NULL);
     return true;
@@ -505,9 +502,20 @@ static bool is_back(struct move_pass *p, struct active_move *am)
 /* A replacement that cannot run on its node, and the node on which it could. */
 struct stranded {
     const struct allocation *alloc;
-    const struct node *home;
+    const struct node *node, *home;
     const char *failure;
+    nsec_t since;
 };
+
+/* Returns the allocation that fills the member's instance now, even if it has ended, or NULL. */
+static const struct allocation *find_latest(struct move_pass *p, const struct active_move *am,
+                                            const struct member *x)
+{
+    const struct allocation *next = member_successor(p, am, x);
+    const struct instance *i =
+        !next && member_was_stopped(x) ? state_instance_of(p->snap, x->alloc) : NULL;
+    return i ? state_get_alloc(p->snap, &i->alloc_id) : next;
+}
 
 /* Without a drain, a client gives the data up after MOVE_RETRY_TIME, so the return is earlier. */
 static struct stranded find_without_disk(struct move_pass *p, const struct member *x)
@@ -517,54 +525,50 @@ static struct stranded find_without_disk(struct move_pass *p, const struct membe
     const char *error = next ? alloc_transfer_error(next) : NULL;
     if (!error)
         return (struct stranded){0};
-    const struct node *home = pass_node(p, &i->disk->node_id);
+    const struct node *home = pass_node(p, &i->disk->node_id), *n = pass_node(p, &next->node_id);
     const bool is_canceled = home->last_drain && home->last_drain->updated_at > next->create_time;
     const nsec_t timeout = home->drain ? MOVE_RETRY_TIME : is_canceled ? 0 : REST_TIME;
     if (!pass_has_come(p, alloc_transfer_failing_since(next) + timeout))
         return (struct stranded){0};
     error = strstr(error, ": ") ? strstr(error, ": ") + 2 : error;
-    return (struct stranded){next, home,
-                             describe_failed_copy(p, pass_node(p, &next->node_id), error)};
+    return (struct stranded){next, n, home, describe_failed_copy(p, n, error)};
 }
 
-/* Returns the allocation that fills the member's instance now, even if it has failed, or NULL. */
-static const struct allocation *find_latest(struct move_pass *p, const struct active_move *am,
-                                            const struct member *x)
+/* The new node is to blame if the same tasks were healthy on the old one. Volumes that are lost
+ * with their new node can return only if no task may have written to them there. */
+static struct stranded find_stranded(struct move_pass *p, const struct active_move *am,
+                                     const struct member *x)
 {
-    const struct instance *i = member_was_stopped(x) ? state_instance_of(p->snap, x->alloc) : NULL;
-    return member_successor(p, am, x) ?: i ? state_get_alloc(p->snap, &i->alloc_id) : NULL;
-}
-
-/* The new node is to blame if the same tasks were healthy on the old one. */
-static struct stranded find_unhealthy(struct move_pass *p, const struct active_move *am,
-                                      const struct member *x)
-{
-    const struct allocation *next = member_was_stopped(x) ? find_latest(p, am, x) : NULL;
-    const struct node *n = next && alloc_has_gone_wrong(next) ? pass_node(p, &next->node_id) : NULL;
+    const struct stranded s = find_without_disk(p, x);
+    const struct allocation *next =
+        !s.alloc && member_was_stopped(x) ? find_latest(p, am, x) : NULL;
+    const bool is_unchanged = am->m.volumes.n && am->volumes.unchanged == am->m.volumes.n;
+    const struct node *n = next && is_unchanged ? pass_node(p, &am->m.target_id) : NULL;
+    if (n && n->status == NODE_DOWN)
+        return (struct stranded){next, n, am->source, "its target is down",
+                                 n->status_updated_at * NSEC_SEC};
+    n = next && alloc_has_gone_wrong(next) ? pass_node(p, &next->node_id) : NULL;
     const struct instance *i = is_up(n) ? state_instance_of(p->snap, x->alloc) : NULL;
     if (!i || !uuid_eq(&i->healthy_id, &x->alloc->id) || am->m.cause > MOVE_REBALANCE ||
         n == am->source || alloc_is_canary(x->alloc) ||
         group_change(x->alloc->job, next->job, job_find_group(next->job, next->task_group)) ==
             CHG_DESTROY)
-        return (struct stranded){0};
+        return s;
     return (struct stranded){
-        next, am->source,
-        pass_printf(p, "its replacement on node %s is not healthy", nonull(n->name))};
+        next, n, am->source,
+        pass_printf(p, "its replacement on node %s is not healthy", nonull(n->name)),
+        next->modify_time};
 }
 
 /* Adds a move of the stranded allocation, with the volumes that have arrived and their other users.
- * Returns NULL unless that move can reserve its room at once. */
-static struct active_move *add_return(struct move_pass *p, const struct active_move *am,
-                                      struct stranded s)
+ * Returns false unless that move can reserve its room at once. */
+static bool add_return(struct move_pass *p, const struct active_move *am, struct stranded s)
 {
     const struct active_move *onward = map_get(&p->owners, uuid_key(&s.alloc->id));
-    struct move m = {s.alloc->id, am->m.ns, MOVE_RETURN, .volumes = am->m.volumes};
+    struct move m = {s.alloc->id, am->m.ns,   MOVE_RETURN,  .volumes = am->m.volumes,
+                     s.node->id,  s.home->id, s.node->name, .step_time = p->now};
     if (onward && onward != am && onward->m.step > MOVE_RESERVED)
-        return NULL;
-    m.source_id = s.alloc->node_id;
-    m.source_name = s.alloc->node_name;
-    m.target_id = s.home->id;
-    m.step_time = p->now;
+        return false;
     FOR_EACH_MEMBER (x, am) {
         const struct allocation *next = find_latest(p, am, x);
         struct move_instance i = *x->instance;
@@ -573,10 +577,14 @@ static struct active_move *add_return(struct move_pass *p, const struct active_m
     }
     struct active_move *back = p->error ? NULL : pass_prepare(p, &m);
     if (!back)
-        return NULL;
+        return false;
     back->is_wanted = true;
-    back->volumes = read_volumes(p, back);
-    return !back->volumes.is_name_taken && reserves_target(p, back) ? pass_add(p, back) : NULL;
+    read_volumes(p, back);
+    if (back->volumes.is_name_taken || !reserves_target(p, back))
+        return false;
+    back->m.step = MOVE_RESERVED;
+    back->m.reason = s.failure;
+    return pass_add(p, back);
 }
 
 static bool gives_way_to_return(struct move_pass *p, struct active_move *am)
@@ -584,17 +592,17 @@ static bool gives_way_to_return(struct move_pass *p, struct active_move *am)
     FOR_EACH_MEMBER (x, am) {
         if (!member_is_service(x) || am->m.cause == MOVE_CSI_PLUGIN || move_has_returned(am))
             continue;
-        struct stranded s = find_without_disk(p, x);
-        s = s.alloc ? s : find_unhealthy(p, am, x);
-        struct active_move *back =
-            node_takes_work_back(s.home, p->now) ? add_return(p, am, s) : NULL;
-        if (!back)
+        const struct stranded s = find_stranded(p, am, x);
+        if (!node_takes_work_back(s.home, p->now))
             continue;
-        back->m.step = MOVE_RESERVED;
-        back->m.reason = s.failure;
-        am->m.retry_at = p->now + REST_TIME;
+        if (!add_return(p, am, s)) {
+            am->awaits_return |= !pass_has_come(p, s.since + REST_TIME);
+            continue;
+        }
+        am->m.turned_back_at = p->now;
         am->is_fresh = true;
-        return note_failure(p, am, back->source, s.failure);
+        return is_up(s.node) ? note_failure(p, am, s.node, s.failure)
+                             : because(am, am->m.failure = s.failure);
     }
     return false;
 }
@@ -639,14 +647,12 @@ static bool is_undecided(struct move_pass *p, const struct member *x, const stru
 static bool is_starting(struct move_pass *p, struct active_move *am)
 {
     const bool is_late = pass_has_come(p, am->m.step_time + RESERVATION_TIME);
+    if (am->awaits_return && !is_late)
+        return true;
     FOR_EACH_MEMBER (x, am) {
         if ((!member_is_service(x) && !x->room) || (member_runs(x) && am->m.volumes.n))
             continue;
         const struct allocation *next = member_successor(p, am, x);
-        const struct stranded s = find_unhealthy(p, am, x);
-        if (!is_late && node_takes_work_back(s.home, p->now) && !move_has_returned(am) &&
-            !pass_has_come(p, s.alloc->modify_time + REST_TIME))
-            return true; /* Its old node may not be ready for the return yet. */
         if (member_runs(x) || (next ? !is_late && !move_has_returned(am) && is_undecided(p, x, next)
                                     : awaits_placement(p, am, x, is_late)))
             return true;
@@ -661,12 +667,14 @@ static bool has_failed(struct move_pass *p, struct active_move *am)
     if (move_has_returned(am))
         return true;
     FOR_EACH_MEMBER (x, am) {
-        const struct allocation *next = member_is_service(x) ? member_successor(p, am, x) : NULL;
-        if (next ? alloc_standing(next, state_get_node(p->snap, &next->node_id)) ==
-                       STANDING_UNHEALTHY
-                 : member_is_service(x) && job_facts_of(p, x->job)->is_waiting)
-            return because(am,
-                           next ? "its replacement is not healthy" : "no replacement is running");
+        const struct allocation *next = member_is_service(x) ? find_latest(p, am, x) : NULL;
+        const bool has_ended = !next || alloc_terminal(next);
+        if (next && next != x->alloc &&
+            (has_ended ? alloc_has_gone_wrong(next)
+                       : alloc_standing(next, pass_node(p, &next->node_id)) == STANDING_UNHEALTHY))
+            return because(am, "its replacement is not healthy");
+        if (has_ended && member_is_service(x) && job_facts_of(p, x->job)->is_waiting)
+            return because(am, "no replacement is running");
     }
     return false;
 }
@@ -674,6 +682,13 @@ static bool has_failed(struct move_pass *p, struct active_move *am)
 static bool has_started(struct move_pass *p, struct active_move *am)
 {
     return !is_starting(p, am) && because(am, NULL);
+}
+
+/* The node may be switched off when its drain is complete, so a deletion gets a minute. */
+static bool has_cleaned_up(struct move_pass *p, struct active_move *am)
+{
+    return !am->volumes.has_old_copy || !is_up(am->source) || am->volumes.busy ||
+           pass_has_come(p, am->m.step_time + REST_TIME);
 }
 
 /* --- the table --- */
@@ -706,7 +721,8 @@ static const struct {
     {MOVE_STARTING, MOVE_STARTING, restarts_on_source},
     {MOVE_STARTING, MOVE_ABANDONED, has_other_members},
     {MOVE_STARTING, MOVE_ABANDONED, has_failed},
-    {MOVE_STARTING, MOVE_DONE, has_started},
+    {MOVE_STARTING, MOVE_CLEANING, has_started},
+    {MOVE_CLEANING, MOVE_DONE, has_cleaned_up},
 };
 
 static void enter_step(struct move_pass *p, struct active_move *am, enum move_step step)
@@ -727,7 +743,7 @@ void move_abandon(struct move_pass *p, struct active_move *am, const char *reaso
 void move_advance(struct move_pass *p, struct active_move *am)
 {
     size_t steps = 0;
-    am->volumes = read_volumes(p, am);
+    read_volumes(p, am);
     for (size_t i = 0; i < ARRAY_LEN(transitions) && steps < ARRAY_LEN(transitions) && !p->error;) {
         if (transitions[i].from != (enum move_step)am->m.step || !transitions[i].applies(p, am)) {
             i++;
@@ -740,8 +756,10 @@ void move_advance(struct move_pass *p, struct active_move *am)
     const struct allocation *next = am->m.volumes.n || am->m.step <= MOVE_RESERVED
                                         ? NULL
                                         : member_successor(p, am, am->members);
-    /* The scheduler may have found another node. A canary shares its name with another instance. */
-    const struct allocation *x = lone_alloc(am);
-    if (next && !(x && alloc_is_canary(x)))
+    if (next) /* The scheduler may have found another node. */
         move_set_target(&am->m, state_get_node(p->snap, &next->node_id));
+    if (lone_alloc(am) && member_runs(am->members) && move_is_under_way(&am->m) &&
+        (next ? alloc_has_gone_wrong(next)
+              : am->m.step == MOVE_RESERVED && member_failed_trial(p, am->members)))
+        am->m.reason = "its replacement is not healthy, so it runs on until another one is";
 }

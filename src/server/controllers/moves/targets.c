@@ -161,17 +161,6 @@ static void add_leaving_volumes(struct move_pass *p, const struct active_move *a
     }
 }
 
-/* Returns the last replacement of a handover if it has failed. The placer avoids its nodes. */
-static const struct allocation *find_failed_trial(const struct move_pass *p,
-                                                  const struct active_move *am)
-{
-    const struct allocation *x = am->members->alloc, *next;
-    while (x && (next = state_get_alloc(p->snap, &x->next_allocation)) &&
-           next->create_index > x->create_index)
-        x = next;
-    return x && x != am->members->alloc && x->client_status == ALLOC_FAILED ? x : NULL;
-}
-
 /* A node has one volume of a name, and the moves that began in this pass are not stored yet. */
 static struct uuids list_avoided_nodes(struct move_pass *p, const struct active_move *am)
 {
@@ -201,7 +190,8 @@ static int choose_nodes(struct move_pass *p, const struct active_move *am, struc
     const struct node *planned = state_get_node(p->snap, &am->m.target_id);
     if (!am->m.volumes.n && !am->plugin) {
         struct place_request *request = &q->members->request;
-        const struct allocation *failed = request->stop_reason ? NULL : find_failed_trial(p, am);
+        const struct allocation *failed =
+            request->stop_reason ? NULL : member_failed_trial(p, am->members);
         request->previous = failed ?: request->previous;
         request->first_choice = !failed && planned && node_is_ready(planned) ? planned : NULL;
         q->terms.may_preempt =
@@ -342,7 +332,8 @@ void target_reserve(struct move_pass *p, struct active_move *am)
                 member_is_service(x) && member_runs(x) && !member_starts_first(p, am, x),
             .expires_at = p->now + RESERVATION_TIME,
         };
-        if (old && has_volumes && member_is_service(x) && !uuid_eq(&found->node_id, &old->node_id))
+        if (old && x->has_way_back && has_volumes && member_is_service(x) &&
+            !uuid_eq(&found->node_id, &old->node_id))
             r->previous_resources = old->resources;
     }
 }
