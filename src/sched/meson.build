@@ -15,7 +15,7 @@ sched_lib = static_library(
   'rules/resources.c',
   sched_place_sources,
   'reconcile/absent.c', 'reconcile/classify.c', 'reconcile/csi_pins.c', 'reconcile/distinct.c',
-  'reconcile/failed.c', 'reconcile/instances.c', 'reconcile/lists.c', 'reconcile/migrate.c',
+  'reconcile/failed.c', 'reconcile/instances.c', 'reconcile/migrate.c',
   'reconcile/outgoing.c', 'reconcile/rechecks.c', 'reconcile/reconcile.c',
   'reconcile/reconcile_group.c', 'reconcile/reconcile_system.c', 'reconcile/removed.c',
   'reconcile/requests.c', 'reconcile/rescaled.c', 'reconcile/reschedule.c', 'reconcile/resize.c',

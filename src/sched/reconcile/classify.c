@@ -72,7 +72,7 @@ static void classify_failed(struct classifier *c, struct group_state *s, const s
     if (lives_again && !is_batch(c->r))
         add_stop(c->r, x, STOP_NOT_NEEDED);
     else if (!lives_again && !map_get(&c->held, str_of(x->name)))
-        add_alloc(c->r, &s->failed, x);
+        add_object(c->r, &s->failed, x);
 }
 
 /* A new version of a batch job begins afresh, whatever has become of the earlier one. */
@@ -90,20 +90,20 @@ static void classify_terminal(struct classifier *c, struct group_state *s,
     else if (i->result == RESULT_FAILED)
         classify_failed(c, s, x);
     else if (!i->is_canary && instance_awaits_successor(i) && state_awaits_volumes(r->in->snap, x))
-        add_alloc(r, &s->in_transit, x);
+        add_object(r, &s->in_transit, x);
 }
 
 static void classify_absent(struct reconciler *r, struct group_state *s, const struct allocation *x)
 {
     const enum absent a = see_absent(r, x);
     if (a == ABSENT_LOST)
-        add_alloc(r, &s->lost, x);
+        add_object(r, &s->lost, x);
     else if (a == ABSENT_OVER)
         add_stop(r, x, STOP_LOST);
     else if (a == ABSENT_STAYS)
-        add_alloc(r, &s->keep, x);
+        add_object(r, &s->keep, x);
     else if (a == ABSENT_REPLACE)
-        add_alloc(r, &s->absent, x);
+        add_object(r, &s->absent, x);
     else
         s->out->updates.ignore++;
 }
@@ -149,17 +149,17 @@ static void classify(struct classifier *c, struct group_state *s, const struct a
     else if (is_batch(r) && instance_is_over(instance_of(r, x), r->in->job))
         see_duplicate_work(r, x);
     else if (is_dropped(r->in->job, x) && uuid_is_zero(&x->next_allocation))
-        add_alloc(r, &s->migrate, x); // NOLINT(bugprone-branch-clone): the order matters
+        add_object(r, &s->migrate, x); // NOLINT(bugprone-branch-clone): the order matters
     else if (node_lost(r, x))
         classify_absent(r, s, x);
     else if (alloc_is_handing_over(x) || (is_surplus(c, x) && is_needed_plugin(r, x)))
-        add_alloc(r, &s->handing_over, x);
+        add_object(r, &s->handing_over, x);
     else if (is_surplus(c, x))
         see_surplus(r, s, x);
     else if (alloc_should_migrate(x))
-        add_alloc(r, &s->migrate, x);
+        add_object(r, &s->migrate, x);
     else
-        add_alloc(r, alloc_only_cleans_up(x) ? &s->failed : &s->keep, x);
+        add_object(r, alloc_only_cleans_up(x) ? &s->failed : &s->keep, x);
 }
 
 /* A stopping allocation whose node died will never report its end. */
@@ -201,9 +201,9 @@ void classify_allocs(struct reconciler *r, struct group_state *states, const siz
         if (!r->is_outgoing && is_orphan(r, x))
             add_stop(r, x, STOP_LOST);
         if (!s && n_living && may_outlive_group(r, x))
-            add_alloc(r, &r->removed, x);
+            add_object(r, &r->removed, x);
         if (s && older(r->in->job, x))
-            add_alloc(r, &s->older, x);
+            add_object(r, &s->older, x);
         if (s && !is_everywhere(r))
             classify(&c, s, x);
     }

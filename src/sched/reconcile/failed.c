@@ -101,7 +101,7 @@ static void plan_followups(struct reconciler *r, struct group_state *s)
 
 void replace_failed(struct reconciler *r, struct group_state *s)
 {
-    alloc_list_sort(&s->failed);
+    allocs_sort_by_index(s->failed);
     OBJS_FOR (const struct allocation, x, s->failed)
         replace_one(r, s, x);
     plan_followups(r, s);

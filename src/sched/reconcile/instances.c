@@ -11,13 +11,12 @@ void read_instances(struct reconciler *r)
         add_entry(r, &named, uuid_key(&i->alloc_id), i);
         add_entry(r, &named, uuid_key(&i->healthy_id), i);
     }
-    r->allocs = alloc_list_with_capacity(r, r->in->allocs.n);
     OBJS_FOR (const struct allocation, x, r->in->allocs) {
         const bool is_named = alloc_terminal(x) && map_get(&named, uuid_key(&x->id));
         if (is_named)
             add_entry(r, &r->named, uuid_key(&x->id), x);
         if (is_named || !alloc_client_terminal(x))
-            add_alloc(r, &r->allocs, x);
+            add_object(r, &r->allocs, x);
     }
 }
 

@@ -35,7 +35,7 @@ static void migrate_alloc(struct reconciler *r, struct group_state *s, const str
 /* Allocations without a target come last, so that they cannot use up the limit in vain. */
 void migrate_marked(struct reconciler *r, struct group_state *s, struct availability *v)
 {
-    alloc_list_sort_by_standing(r, &s->migrate, 0);
+    allocs_sort_by_standing(r, &s->migrate, 0);
     for (int pass = 0; pass < 2; pass++)
         OBJS_FOR (const struct allocation, x, s->migrate) {
             const struct move *m = state_get_move(r->in->snap, &x->id);
@@ -49,7 +49,7 @@ void migrate_marked(struct reconciler *r, struct group_state *s, struct availabi
 void migrate_finish_handovers(struct reconciler *r, struct group_state *s)
 {
     cleanup_map struct map serving_keys = {0}; /* It has names that stay, and IDs that hand over. */
-    struct alloc_list all = s->handing_over;
+    struct objs all = s->handing_over;
     int64_t serving = 0;
     if (!all.n)
         return;
@@ -62,8 +62,8 @@ void migrate_finish_handovers(struct reconciler *r, struct group_state *s)
     OBJS_FOR (const struct allocation, x, all)
         if (standing_of(r, x) == STANDING_SERVING)
             add_entry(r, &serving_keys, uuid_key(&x->id), x);
-    alloc_list_sort_by_standing(r, &all, 0);
-    s->handing_over = (struct alloc_list){0};
+    allocs_sort_by_standing(r, &all, 0);
+    s->handing_over = (struct objs){0};
     for (size_t i = all.n; i-- > 0;) {
         const struct allocation *x = all.items[i];
         const bool is_relieved = map_get(&serving_keys, str_of(x->name)) ||
@@ -73,7 +73,7 @@ void migrate_finish_handovers(struct reconciler *r, struct group_state *s)
             is_needed_plugin(r, x);
         s->out->updates.stop += !is_needed;
         if (is_needed)
-            add_alloc(r, &s->handing_over, x);
+            add_object(r, &s->handing_over, x);
         else
             add_stop(r, x, STOP_MIGRATING);
     }

@@ -33,7 +33,7 @@ bool outgoing_input(struct reconciler *r, const struct outgoing *o, struct recon
     *ret = *r->in;
     ret->job = j;
     ret->deployment = d;
-    ret->allocs = (struct objs){(void **)o->allocs.items, o->allocs.n};
+    ret->allocs = o->allocs;
     return true;
 }
 
@@ -43,7 +43,7 @@ bool outgoing_input(struct reconciler *r, const struct outgoing *o, struct recon
 struct successors {
     struct map nodes; /* The nodes on which they replace the group. */
     int64_t reserved; /* The number of a service's slots that they fill. */
-    struct alloc_list displaceable;
+    struct objs displaceable;
     bool have_written; /* They may have converted the data in the group's volumes. */
 };
 
@@ -92,7 +92,7 @@ static void find_successors(struct reconciler *r, const struct outgoing *o,
         if (o->successor->rollout.waits ? is_substitute : is_wanted)
             add_entry(r, &ret->nodes, uuid_key(&x->node_id), x);
         if (!is_substitute && may_outlive_group(r, x))
-            add_alloc(r, &ret->displaceable, x);
+            add_object(r, &ret->displaceable, x);
     }
     OBJS_FOR (const struct instance, i, r->in->instances)
         ret->have_written |= has_written_for(r, i, o->version, g);
@@ -166,7 +166,7 @@ void outgoing_take_result(struct reconciler *r, const struct outgoing *o,
     struct desired_updates *u = &to->groups[o->group].updates;
     add_requests(r, o, from);
     for (size_t i = 0; i < from->n_stop; i++)
-        array_push(r, to->stop, to->n_stop, r->cap_stop, from->stop[i]);
+        array_push(r, to->stop, to->n_stop, from->stop[i]);
     OBJS_FOR (const struct allocation, x, from->unknown)
         add_object(r, &to->unknown, x);
     OBJS_FOR (const struct followup_mark, m, from->marks)

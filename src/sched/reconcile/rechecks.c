@@ -62,7 +62,7 @@ void recheck_some(struct reconciler *r, struct group_state *s, int64_t max_paral
     if (!s->rechecks.n)
         return;
     struct availability v = count_checked(r, s);
-    alloc_list_sort_by_standing(r, &s->rechecks, 0);
+    allocs_sort_by_standing(r, &s->rechecks, 0);
     OBJS_FOR (const struct allocation, x, s->rechecks) {
         const bool is_due = max_parallel && availability_take(&v, standing_of(r, x), max_parallel);
         take_update(r, s, x, is_due ? CHG_INPLACE : CHG_NONE);

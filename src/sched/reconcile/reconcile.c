@@ -20,8 +20,7 @@ static const size_t *collect_groups(struct reconciler *r, size_t n_living)
     size_t n = 0, k = 0;
     for (size_t i = 0; i < n_living; i++) {
         const struct task_group *g = r->in->job->task_groups.items[i];
-        array_push(r, out->groups, out->n_groups, r->cap_groups,
-                   (struct reconcile_group){.name = g->name});
+        array_push(r, out->groups, out->n_groups, (struct reconcile_group){.name = g->name});
     }
     OBJS_FOR (const struct allocation, x, r->allocs) {
         k = group_index(r, x->task_group, k);
@@ -31,7 +30,7 @@ static const size_t *collect_groups(struct reconciler *r, size_t n_living)
             stop_needless(r, x, &out->groups[k]);
         } else {
             of[n] = k;
-            r->allocs.items[n++] = x;
+            r->allocs.items[n++] = (void *)x;
         }
     }
     r->allocs.n = n;
@@ -62,8 +61,6 @@ static void run(struct reconciler *r, size_t n_living)
         states[i].group = r->in->job->task_groups.items[i];
         states[i].out = &r->out->groups[i];
     }
-    if (n_living == 1) /* most jobs have one group, and most of its allocations stay */
-        states[0].keep = alloc_list_with_capacity(r, r->allocs.n);
     classify_allocs(r, states, of, n_living);
     if (is_everywhere(r) && n_living)
         reconcile_everywhere(r, states);
@@ -80,7 +77,7 @@ static void join_requests(struct reconciler *r)
     if (!r->n_destructive)
         return;
     for (size_t i = 0; i < r->out->n_place; i++)
-        array_push(r, r->destructive, r->n_destructive, r->cap_destructive, r->out->place[i]);
+        array_push(r, r->destructive, r->n_destructive, r->out->place[i]);
     r->out->place = r->destructive;
     r->out->n_place = r->n_destructive;
 }

@@ -10,7 +10,7 @@ static void replace_handing_over(struct reconciler *r, struct group_state *s, bo
     OBJS_FOR (const struct allocation, x, s->handing_over)
         if (uuid_is_zero(&x->next_allocation) != has_successor &&
             name_index_take(&s->names, alloc_name_index(x->name)))
-            add_alloc(r, &s->absent, x);
+            add_object(r, &s->absent, x);
 }
 
 static void index_names(struct reconciler *r, struct group_state *s)
@@ -36,7 +36,7 @@ static void split_updates(struct reconciler *r, struct group_state *s)
     const struct task_group *g = s->group;
     bool distinct = asks_distinct(r->in->job, g);
     if (distinct)
-        alloc_list_sort(&s->keep);
+        allocs_sort_by_index(s->keep);
     for (size_t i = 0; i < s->keep.n && !has_aborted(r); i++) {
         const struct allocation *x = s->keep.items[i];
         enum change c = update_class(r, g, x);
@@ -45,7 +45,7 @@ static void split_updates(struct reconciler *r, struct group_state *s)
         if (c == CHG_INPLACE && distinct && !keep_distinct(r, g, x))
             c = CHG_DESTROY;
         if (c == CHG_INPLACE && needs_recheck(r, g, x->job))
-            add_alloc(r, &s->rechecks, x);
+            add_object(r, &s->rechecks, x);
         else
             take_update(r, s, x, c);
     }
@@ -53,23 +53,23 @@ static void split_updates(struct reconciler *r, struct group_state *s)
 
 /* Returns the allocations that the newest version would replace, with those that are about to be
  * replaced anyway. They need canaries like any others, unless they have a replacement already. */
-static struct alloc_list find_all_outdated(struct reconciler *r, const struct group_state *s)
+static struct objs find_all_outdated(struct reconciler *r, const struct group_state *s)
 {
-    const struct alloc_list lists[] = {s->outdated, s->failed, s->migrate, s->handing_over,
-                                       s->in_transit};
-    struct alloc_list all = {0};
+    const struct objs lists[] = {s->outdated, s->failed, s->migrate, s->handing_over,
+                                 s->in_transit};
+    struct objs all = {0};
     for (size_t i = 0; i < ARRAY_LEN(lists) && !has_aborted(r); i++)
         OBJS_FOR (const struct allocation, x, lists[i])
             if (uuid_is_zero(&x->next_allocation) && update_class(r, s->group, x) == CHG_DESTROY)
-                add_alloc(r, &all, x);
+                add_object(r, &all, x);
     return all;
 }
 
 /* Replaces at most `missing` allocations of the list. Returns how many are missing after that. */
-static int64_t place_lost(struct reconciler *r, struct group_state *s, struct alloc_list *l,
+static int64_t place_lost(struct reconciler *r, struct group_state *s, struct objs *l,
                           int64_t missing)
 {
-    alloc_list_sort(l);
+    allocs_sort_by_index(*l);
     for (size_t i = 0; i < l->n && missing > 0 && !is_scaled_away(s->group, l->items[i]);
          i++, missing--) {
         add_place(r, s, replacement_of(r, s->group, l->items[i], STOP_NONE));
@@ -138,14 +138,14 @@ struct availability count_available(struct reconciler *r, const struct group_sta
 void place_destructive(struct reconciler *r, struct group_state *s, struct availability *v,
                        int64_t max_parallel, size_t most)
 {
-    struct alloc_list *l = &s->outdated;
+    struct objs *l = &s->outdated;
     size_t n = 0;
     if (!max_parallel)
         most = 0;
     /* A node without room for the new version of a system job must not hold up the others, so each
      * evaluation begins with another one. */
     if (most && l->n)
-        alloc_list_sort_by_standing(r, l, is_everywhere(r) ? r->in->seed[0] % l->n : 0);
+        allocs_sort_by_standing(r, l, is_everywhere(r) ? r->in->seed[0] % l->n : 0);
     for (; n < MIN(l->n, most); n++) {
         const struct allocation *x = l->items[n];
         if (!availability_take(v, standing_of(r, x), max_parallel))
@@ -198,7 +198,7 @@ void reconcile_group(struct reconciler *r, struct group_state *s)
     migrate_finish_handovers(r, s);
     split_updates(r, s);
 
-    struct alloc_list all_outdated = find_all_outdated(r, s);
+    struct objs all_outdated = find_all_outdated(r, s);
     const int64_t unchanged = (int64_t)(s->keep.n - s->outdated.n - s->rechecks.n) - u->in_place;
     if (all_outdated.n || (int64_t)s->keep.n < count)
         index_names(r, s);

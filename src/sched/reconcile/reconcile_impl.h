@@ -18,11 +18,6 @@
 /* These log formats introduced deployments, and placements of earlier versions. */
 enum { DEPLOYMENT_FORMAT = 5, OLD_VERSION_FORMAT = 6 };
 
-struct alloc_list {
-    const struct allocation **items;
-    size_t n, cap;
-};
-
 /* These are the indexes of allocation names ("job.group[3]") that are taken. */
 struct name_index {
     uint64_t *words;
@@ -62,31 +57,31 @@ struct group_state {
     struct rollout rollout;
     struct group_versions versions;
     /* These four count towards the group's count. */
-    struct objs over;          /* These instances of a batch job have nothing left to do. */
-    struct alloc_list keep;    /* They are to run. */
-    struct alloc_list migrate; /* They are marked for migration. */
-    struct alloc_list failed;  /* They have failed and have no replacement. */
+    struct objs over;    /* These instances of a batch job have nothing left to do. */
+    struct objs keep;    /* They are to run. */
+    struct objs migrate; /* They are marked for migration. */
+    struct objs failed;  /* They have failed and have no replacement. */
     /* The places of these four are free. */
-    struct alloc_list lost;         /* Their node is down or gone. */
-    struct alloc_list absent;       /* Their node may return, and they are to be replaced. */
-    struct alloc_list handing_over; /* See alloc_is_handing_over(). */
-    struct alloc_list in_transit;   /* They have stopped for a move, and have a reservation. */
-    struct alloc_list older;        /* These are all of earlier versions, in any state. */
-    struct alloc_list rechecks;     /* These are in `keep` too; see needs_recheck(). */
-    struct alloc_list outdated;     /* These are in `keep` too, and cannot be updated in place. */
+    struct objs lost;         /* Their node is down or gone. */
+    struct objs absent;       /* Their node may return, and they are to be replaced. */
+    struct objs handing_over; /* See alloc_is_handing_over(). */
+    struct objs in_transit;   /* They have stopped for a move, and have a reservation. */
+    struct objs older;        /* These are all of earlier versions, in any state. */
+    struct objs rechecks;     /* These are in `keep` too; see needs_recheck(). */
+    struct objs outdated;     /* These are in `keep` too, and cannot be updated in place. */
     struct name_index names;
-    struct group_progress progress;   /* It is known once the group has been reconciled. */
-    struct objs later;                /* Each is a followup_mark that has no evaluation yet. */
-    struct alloc_list canaries;       /* of the deployment under way; they do not count */
-    struct alloc_list canaries_again; /* likewise, failed, to be replaced now */
-    bool ran;                         /* some are of the newest version and were not told to stop */
+    struct group_progress progress; /* It is known once the group has been reconciled. */
+    struct objs later;              /* Each is a followup_mark that has no evaluation yet. */
+    struct objs canaries;           /* of the deployment under way; they do not count */
+    struct objs canaries_again;     /* likewise, failed, to be replaced now */
+    bool ran;                       /* some are of the newest version and were not told to stop */
 };
 
 /* A group that the job no longer has, and that runs until its successor serves (removed.c). */
 struct outgoing {
     struct job *version; /* It is the last one that had the group. */
     size_t group;        /* It is the index in the result's groups. */
-    struct alloc_list allocs;
+    struct objs allocs;
     const struct group_state *successor;
     int64_t substitutes; /* So many allocations of other groups serve in its place. */
 };
@@ -109,14 +104,13 @@ struct reconciler {
     struct reconcile_result *out;
     const struct node **node_cache; /* It has an item for each first byte of an ID. */
     enum rollout_hold hold;
-    enum rollout_rest rest;   /* It is about the groups seen so far. */
-    struct alloc_list allocs; /* The input's allocations that count; see read_instances(). */
+    enum rollout_rest rest; /* It is about the groups seen so far. */
+    struct objs allocs;     /* The input's allocations that count; see read_instances(). */
     bool is_out_of_memory;
     uint64_t seed[2];
-    size_t cap_groups, cap_place, cap_stop;
     /* destructive requests are collected apart, they come first in the result */
     struct place_request *destructive;
-    size_t n_destructive, cap_destructive;
+    size_t n_destructive;
     struct map taken; /* owned: by value, how many allocations have a distinct place */
     bool taken_known; /* those of the newest version are in it */
     struct map named; /* It is owned, and has the stopped allocations that records name, by ID. */
@@ -124,15 +118,15 @@ struct reconciler {
     const struct deployment *deployment; /* of the newest version, under way or failed; or NULL */
     const struct deployment *joint; /* of several regions: it has just begun here, or is done */
     bool has_steps; /* A group of the job is updated in steps, so the job has deployments. */
-    uint64_t first_rescaled;   /* It caches first_rescaled_version() plus 1, or is 0. */
-    int8_t is_like_milestone;  /* It caches a comparison of the whole job; 0: none was made yet. */
-    struct alloc_list removed; /* Their groups are gone, and they may_outlive_group(). */
-    struct objs outgoing;      /* Each is a struct outgoing. */
-    bool is_outgoing;          /* This reconciler has the input of one outgoing group. */
-    bool steps_on;             /* of a system job: its update is looked at again after a pause */
-    struct map changes;        /* See cached_change(). */
-    struct budget budget;      /* of all checkers */
-    struct feasible *checker;  /* owned: of checker_group */
+    uint64_t first_rescaled;  /* It caches first_rescaled_version() plus 1, or is 0. */
+    int8_t is_like_milestone; /* It caches a comparison of the whole job; 0: none was made yet. */
+    struct objs removed;      /* Their groups are gone, and they may_outlive_group(). */
+    struct objs outgoing;     /* Each is a struct outgoing. */
+    bool is_outgoing;         /* This reconciler has the input of one outgoing group. */
+    bool steps_on;            /* of a system job: its update is looked at again after a pause */
+    struct map changes;       /* See cached_change(). */
+    struct budget budget;     /* of all checkers */
+    struct feasible *checker; /* owned: of checker_group */
     const struct task_group *checker_group;
     struct map resizes;   /* It has the reserved resize_request for an allocation ID. */
     struct probe *growth; /* It counts their growth, and is NULL until there is one. */
@@ -262,7 +256,7 @@ bool may_outlive_group(const struct reconciler *r, const struct allocation *x);
 void stop_needless(struct reconciler *r, const struct allocation *x, struct reconcile_group *out);
 
 /* vacancies.c. Offers the places of `allocs` to the requests that the group has made so far. */
-void offer_vacancies(struct reconciler *r, const struct task_group *g, struct alloc_list *allocs,
+void offer_vacancies(struct reconciler *r, const struct task_group *g, struct objs *allocs,
                      struct vacancy_terms terms);
 
 /* outgoing.c. The caller reconciles the input and hands the result back. The first function returns
@@ -319,7 +313,7 @@ static inline bool rollout_has_steps(const struct reconciler *r, const struct up
 }
 void rollout_see_canary(struct reconciler *r, struct group_state *s, const struct allocation *x);
 /* `outdated` are the allocations that the newest version cannot update in place. */
-void rollout_begin(struct reconciler *r, struct group_state *s, struct alloc_list *outdated);
+void rollout_begin(struct reconciler *r, struct group_state *s, struct objs *outdated);
 /* Returns the limit for the next step of the group's update, which is 0 if it must wait. */
 int64_t rollout_max_parallel(const struct reconciler *r, const struct group_state *s);
 /* `total` is the number of allocations that a new deployment would be about. */
@@ -384,33 +378,43 @@ bool keep_distinct(struct reconciler *r, const struct task_group *g, const struc
 /* reschedule.c. The tracker of prev's replacement. NULL when memory is short. */
 struct reschedule_tracker *tracker_next(struct arena *a, const struct allocation *prev, nsec_t now);
 
-/* lists.c and requests.c. Doubles an arena array when full. The old piece stays until the arena
- * goes. */
-bool array_grow(struct reconciler *r, void **items, size_t n, size_t *cap, size_t size);
-#define array_push(r, list, n_, cap_, x)                                                           \
-    (array_grow((r), (void **)&(list), (n_), &(cap_), sizeof(*(list)))                             \
-         ? (void)((list)[(n_)++] = (x))                                                            \
-         : (void)0)
-struct alloc_list alloc_list_with_capacity(struct reconciler *r, size_t n);
-void add_alloc(struct reconciler *r, struct alloc_list *l, const struct allocation *x);
-void add_object(struct reconciler *r, struct objs *l, const void *object);
-void add_copy(struct reconciler *r, struct objs *l, const void *object, size_t size);
-void add_entry(struct reconciler *r, struct map *m, struct str key, const void *value);
+/* These add to the containers of a reconciliation, and record a lack of memory. */
+#define array_push(r, list, n, x)                                                                  \
+    do {                                                                                           \
+        void *grown =                                                                              \
+            arena_extend((r)->a, (list), (n) * sizeof(*(list)), ((n) + 1) * sizeof(*(list)));      \
+        if (check_oom((r), grown))                                                                 \
+            ((list) = grown)[(n)++] = (x);                                                         \
+    } while (0)
+static inline void add_object(struct reconciler *r, struct objs *l, const void *object)
+{
+    r->is_out_of_memory |= objs_add(r->a, l, (void *)object) < 0;
+}
+static inline void add_copy(struct reconciler *r, struct objs *l, const void *object, size_t size)
+{
+    r->is_out_of_memory |= objs_add_copy(r->a, l, object, size) < 0;
+}
+static inline void add_entry(struct reconciler *r, struct map *m, struct str key, const void *value)
+{
+    r->is_out_of_memory |= map_put(m, key, (void *)value, NULL) < 0;
+}
+
+/* requests.c */
 /* Returns the index of that group in the result, to which it is added if it is new, or the number
  * of groups if memory is short. The index `hint` is tried first. */
 size_t group_index(struct reconciler *r, const char *name, size_t hint);
-void alloc_list_sort(struct alloc_list *l); /* by the index of the name */
-/* Puts those first that contribute least. Equals are in the order of alloc_list_sort(), rotated to
- * begin at the position `first`. */
-void alloc_list_sort_by_standing(struct reconciler *r, struct alloc_list *l, size_t first);
+void allocs_sort_by_index(struct objs allocs);
+/* Puts those first that contribute least. Equals are in the order of allocs_sort_by_index(),
+ * rotated to begin at the position `first`. */
+void allocs_sort_by_standing(struct reconciler *r, struct objs *l, size_t first);
 /* Returns the number of indexes that covers both the count and the names in the list. */
-size_t names_end(const struct alloc_list *l, int64_t count);
+size_t names_end(const struct objs *l, int64_t count);
 struct name_index name_index_new(struct reconciler *r, size_t size);
 /* Takes the index, and returns whether it was free. One that is out of range always is. */
 bool name_index_take(struct name_index *names, int64_t index);
 int64_t
 name_index_next(struct name_index *names); /* It takes the lowest free one, or returns -1. */
-void take_names(struct name_index *names, const struct alloc_list *l);
+void take_names(struct name_index *names, const struct objs *l);
 void add_stop(struct reconciler *r, const struct allocation *x, enum stop_reason why);
 /* Notes what update_class() said of a living allocation; destructive ones go to `outdated`. */
 void take_update(struct reconciler *r, struct group_state *s, const struct allocation *x,

@@ -65,15 +65,15 @@ struct everywhere {
     bool may_preempt;
     bool distinct;                 /* the group asks for distinct hosts or properties */
     struct place_request *missing; /* a deployment has its say before they are asked for */
-    size_t n_missing, cap_missing;
+    size_t n_missing;
     struct probe *probe;              /* It is NULL until has_capacity() needs it. */
     const struct allocation *leaving; /* The probe is being asked about its successor. */
     size_t elsewhere;                 /* nodes the group may not run on */
     size_t restarts; /* These requests replace an allocation that has failed or was stopped. */
-    bool serves_on_ineligible;   /* The newest version serves on a node that is not eligible. */
-    struct alloc_list displaced; /* They run where the newest version may not. */
-    struct alloc_list vacated;   /* They have ended on such a node. */
-    struct objs bare;            /* These are such nodes, but no allocation has ended there. */
+    bool serves_on_ineligible; /* The newest version serves on a node that is not eligible. */
+    struct objs displaced;     /* They run where the newest version may not. */
+    struct objs vacated;       /* They have ended on such a node. */
+    struct objs bare;          /* These are such nodes, but no allocation has ended there. */
 };
 
 static const struct allocation *find_named(const struct host *h, const char *name)
@@ -126,7 +126,7 @@ static void place_here(struct everywhere *e, const struct host *h, const char *n
          has_capacity(e, h->node, find_named(h, e->names[0])));
     /* The request is copied into further lists, which grow by doubling. */
     if (budget_hold(&e->r->budget, 8 * sizeof(p)))
-        array_push(e->r, e->missing, e->n_missing, e->cap_missing, p);
+        array_push(e->r, e->missing, e->n_missing, p);
 }
 
 static void stop_here(struct everywhere *e, const struct allocation *x, enum stop_reason why)
@@ -165,7 +165,7 @@ static void displace(struct everywhere *e, const struct allocation *x)
     if (is_newest(e->r, x) || e->r->in->job->type != JOB_SYSTEM)
         stop_here(e, x, STOP_NOT_NEEDED);
     else
-        add_alloc(e->r, &e->displaced, x);
+        add_object(e->r, &e->displaced, x);
 }
 
 static void update_living(struct everywhere *e, const struct host *h, const struct allocation *x)
@@ -179,7 +179,7 @@ static void update_living(struct everywhere *e, const struct host *h, const stru
         /* Its replacement would have the same node, and so the same distinct place. */
         stop_here(e, x, STOP_NOT_NEEDED);
     } else {
-        add_alloc(r, &e->s->keep, x);
+        add_object(r, &e->s->keep, x);
         take_update(r, e->s, x, c == CHG_DESTROY && resize_reserve(r, g, x) ? CHG_INPLACE : c);
     }
 }
@@ -215,7 +215,7 @@ static void see_living(struct everywhere *e, const struct host *h, const struct 
             !h->node->drain && is_newest(e->r, x) && standing_of(e->r, x) == STANDING_SERVING;
         e->s->out->updates.ignore++;
         if (rollout_has(e->r, x))
-            add_alloc(e->r, &e->s->keep, x);
+            add_object(e->r, &e->s->keep, x);
     } else {
         update_living(e, h, x);
     }
@@ -227,7 +227,7 @@ static void note_vacated(struct everywhere *e, const struct host *h, const struc
     if (is_bare && (!e->bare.n || e->bare.items[e->bare.n - 1] != h))
         add_object(e->r, &e->bare, h);
     else if (was_wanted(last) && older(e->r->in->job, last))
-        add_alloc(e->r, &e->vacated, last);
+        add_object(e->r, &e->vacated, last);
 }
 
 /* The deployment is to fail by such an allocation, so it is not replaced. */
@@ -252,7 +252,7 @@ static void see_missing(struct everywhere *e, const struct host *h, const char *
         note_vacated(e, h, last);
     } else if (last && is_failed_member(e->r, last)) {
         e->s->out->updates.ignore++;
-        add_alloc(e->r, &e->s->keep, last);
+        add_object(e->r, &e->s->keep, last);
     } else {
         place_here(e, h, name, last, STOP_NONE);
     }
@@ -285,10 +285,9 @@ static size_t count_stranded(const struct everywhere *e)
     if (e->s->keep.n || e->serves_on_ineligible || e->n_missing || !e->count ||
         e->r->in->job->type != JOB_SYSTEM)
         return 0;
-    const struct alloc_list *removed = &e->r->removed;
-    const bool is_renamed =
-        removed->n && !job_find_group(removed->items[0]->job, e->s->group->name);
-    return e->displaced.n + e->vacated.n + (is_renamed ? removed->n : 0);
+    const struct allocation *removed = e->r->removed.n ? e->r->removed.items[0] : NULL;
+    const bool is_renamed = removed && !job_find_group(removed->job, e->s->group->name);
+    return e->displaced.n + e->vacated.n + (is_renamed ? e->r->removed.n : 0);
 }
 
 static bool may_need_distinct_place(struct everywhere *e)
@@ -347,7 +346,7 @@ static void ask_anywhere(struct everywhere *e)
     const bool fits_nowhere =
         e->elsewhere && !e->n_missing && !(u->ignore + u->in_place + u->destructive + u->migrate);
     if (count_stranded(e) || is_awaited || fits_nowhere)
-        array_push(e->r, e->r->out->place, e->r->out->n_place, e->r->cap_place, p);
+        array_push(e->r, e->r->out->place, e->r->out->n_place, p);
 }
 
 static void place_all(struct everywhere *e)

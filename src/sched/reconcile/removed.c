@@ -7,7 +7,7 @@
 #include "sched/reconcile/reconcile_impl.h"
 
 struct removed_group {
-    struct alloc_list allocs;
+    struct objs allocs;
     int64_t serving;
 };
 
@@ -27,7 +27,7 @@ struct removal {
     size_t n_living;
     struct removed_group *groups; /* Indexed like the result's groups. */
     const struct job *milestone;  /* The result of versions_milestone(). */
-    struct alloc_list offered;    /* The group `taker` may displace `most` of these. */
+    struct objs offered;          /* The group `taker` may displace `most` of these. */
     size_t taker;
     int64_t most;
 };
@@ -148,7 +148,7 @@ static void add_offers(struct removal *m, size_t k, const struct succession *s)
     const size_t before = m->offered.n;
     OBJS_FOR (const struct allocation, x, group->allocs)
         if (may_outlive_group(r, x) && (spare || standing_of(r, x) != STANDING_SERVING))
-            add_alloc(r, &m->offered, x);
+            add_object(r, &m->offered, x);
     if (m->offered.n == before)
         return;
     m->taker = s->successor;
@@ -228,7 +228,7 @@ void sort_removed_groups(struct reconciler *r, const struct group_state *states,
         if (is_of_purged_job(r->in->job, x))
             stop_needless(r, x, &r->out->groups[k]);
         else
-            add_alloc(r, &m.groups[k].allocs, x);
+            add_object(r, &m.groups[k].allocs, x);
     }
     for (size_t k = n_living; k < r->out->n_groups && !has_aborted(r); k++)
         stop_or_keep_group(&m, k, is_unproven);

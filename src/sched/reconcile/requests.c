@@ -12,8 +12,7 @@ size_t group_index(struct reconciler *r, const char *name, size_t hint)
     while (i < out->n_groups && !streq(out->groups[i].name, name))
         i++;
     if (i == out->n_groups)
-        array_push(r, out->groups, out->n_groups, r->cap_groups,
-                   (struct reconcile_group){.name = name});
+        array_push(r, out->groups, out->n_groups, (struct reconcile_group){.name = name});
     return i;
 }
 
@@ -24,27 +23,26 @@ static int by_index(const void *pa, const void *pb)
     return COMPARE(ia, ib) ?: uuid_cmp(&a->id, &b->id);
 }
 
-void alloc_list_sort(struct alloc_list *l)
+void allocs_sort_by_index(struct objs allocs)
 {
-    if (l->n > 1)
-        qsort(l->items, l->n, sizeof(*l->items), by_index);
+    objs_sort(allocs, by_index);
 }
 
-void alloc_list_sort_by_standing(struct reconciler *r, struct alloc_list *l, size_t first)
+void allocs_sort_by_standing(struct reconciler *r, struct objs *l, size_t first)
 {
-    struct alloc_list by[STANDING_SERVING + 1] = {0};
-    alloc_list_sort(l);
+    struct objs by[STANDING_SERVING + 1] = {0};
+    allocs_sort_by_index(*l);
     for (size_t i = 0; i < l->n; i++) {
         const struct allocation *x = l->items[(first + i) % l->n];
-        add_alloc(r, &by[standing_of(r, x)], x);
+        add_object(r, &by[standing_of(r, x)], x);
     }
     l->n = 0;
     for (size_t s = 0; s < ARRAY_LEN(by); s++)
         OBJS_FOR (const struct allocation, x, by[s])
-            l->items[l->n++] = x;
+            l->items[l->n++] = (void *)x;
 }
 
-size_t names_end(const struct alloc_list *l, int64_t count)
+size_t names_end(const struct objs *l, int64_t count)
 {
     int64_t end = MAX(count, (int64_t)0);
     OBJS_FOR (const struct allocation, x, *l)
@@ -73,10 +71,10 @@ int64_t name_index_next(struct name_index *names)
     return -1;
 }
 
-void take_names(struct name_index *names, const struct alloc_list *l)
+void take_names(struct name_index *names, const struct objs *l)
 {
-    for (size_t i = 0; i < l->n; i++)
-        name_index_take(names, alloc_name_index(l->items[i]->name));
+    OBJS_FOR (const struct allocation, x, *l)
+        name_index_take(names, alloc_name_index(x->name));
 }
 
 bool node_lost(const struct reconciler *r, const struct allocation *x)
@@ -92,7 +90,7 @@ void add_stop(struct reconciler *r, const struct allocation *x, enum stop_reason
     if (is_frozen(r) && why == STOP_NOT_NEEDED && !alloc_should_migrate(x) && !alloc_is_canary(x) &&
         !is_of_purged_job(r->in->job, x))
         return; /* The new version may not be deployed yet. */
-    array_push(r, r->out->stop, r->out->n_stop, r->cap_stop, s);
+    array_push(r, r->out->stop, r->out->n_stop, s);
 }
 
 const char *member_name(struct reconciler *r, const struct task_group *g, int64_t index)
@@ -123,7 +121,7 @@ void take_update(struct reconciler *r, struct group_state *s, const struct alloc
                  enum change c)
 {
     if (c == CHG_DESTROY) {
-        add_alloc(r, &s->outdated, x);
+        add_object(r, &s->outdated, x);
     } else if (c == CHG_INPLACE) {
         const void *resize = map_get(&r->resizes, uuid_key(&x->id));
         s->out->updates.in_place++;
@@ -137,13 +135,13 @@ void take_update(struct reconciler *r, struct group_state *s, const struct alloc
 void add_request(struct reconciler *r, struct reconcile_group *out, struct place_request p)
 {
     out->queued++;
-    array_push(r, r->out->place, r->out->n_place, r->cap_place, p);
+    array_push(r, r->out->place, r->out->n_place, p);
 }
 
 void add_destructive(struct reconciler *r, struct reconcile_group *out, struct place_request p)
 {
     out->queued++;
-    array_push(r, r->destructive, r->n_destructive, r->cap_destructive, p);
+    array_push(r, r->destructive, r->n_destructive, p);
 }
 
 void add_place(struct reconciler *r, struct group_state *s, struct place_request p)

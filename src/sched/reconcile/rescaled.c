@@ -69,9 +69,9 @@ bool has_only_failed_trials(struct reconciler *r, const struct group_state *s)
         if (!i->is_canary && i->unhealthy_version < r->in->job->version &&
             streq(i->task_group, s->group->name))
             newest_bad = MAX(newest_bad, i->unhealthy_version);
-    for (size_t i = 0; newest_bad && i < s->keep.n; i++)
-        if (alloc_was_healthy(s->keep.items[i]))
-            newest_good = MAX(newest_good, s->keep.items[i]->job_version);
+    OBJS_FOR (const struct allocation, x, s->keep)
+        if (newest_bad && alloc_was_healthy(x))
+            newest_good = MAX(newest_good, x->job_version);
     return newest_bad > newest_good && newest_bad >= first_rescaled_version(r) &&
            newest_good < first_rescaled_version(r);
 }

@@ -129,7 +129,7 @@ static void classify_dead_canary(struct reconciler *r, struct group_state *s,
     const enum replace when = replace_when(r, x, &at);
     if (when == REPLACE_LATER)
         add_later(r, s, x, at);
-    add_alloc(r, when == REPLACE_NOW ? &s->canaries_again : &s->canaries, x);
+    add_object(r, when == REPLACE_NOW ? &s->canaries_again : &s->canaries, x);
 }
 
 void rollout_see_canary(struct reconciler *r, struct group_state *s, const struct allocation *x)
@@ -144,7 +144,7 @@ void rollout_see_canary(struct reconciler *r, struct group_state *s, const struc
     else if (!is_lost && alloc_should_migrate(x))
         add_stop(r, x, STOP_MIGRATING); /* The shortfall then causes a new canary. */
     else
-        add_alloc(r, &s->canaries, x);
+        add_object(r, &s->canaries, x);
 }
 
 /* --- new canaries --- */
@@ -169,8 +169,7 @@ static bool place_new_canary(struct reconciler *r, struct group_state *s, struct
 }
 
 /* New canaries first get the indexes of the allocations that they may replace, then unused ones. */
-static void place_canaries(struct reconciler *r, struct group_state *s,
-                           const struct alloc_list *replaced)
+static void place_canaries(struct reconciler *r, struct group_state *s, const struct objs *replaced)
 {
     const int64_t wanted = s->rollout.canaries;
     const size_t end = names_end(&s->keep, s->group->count); /* the count may have been higher */
@@ -187,9 +186,9 @@ static void place_canaries(struct reconciler *r, struct group_state *s,
         if (missing > 0 && alloc_should_migrate(x) && alloc_is_canary(x) && rollout_has(r, x) &&
             !alloc_client_terminal(x) && uuid_is_zero(&x->next_allocation))
             add_entry(r, &leaving, str_of(x->name), x);
-    for (size_t i = 0; missing > 0 && i < replaced->n; i++)
+    OBJS_FOR (const struct allocation, x, *replaced)
         missing -=
-            place_new_canary(r, s, &taken, &leaving, alloc_name_index(replaced->items[i]->name));
+            missing > 0 && place_new_canary(r, s, &taken, &leaving, alloc_name_index(x->name));
     take_names(&taken, &s->keep);
     for (int64_t index = 0; missing > 0 && !has_aborted(r); index++)
         if (!bits_has(s->names.words, s->names.size, index))
@@ -234,7 +233,7 @@ static bool would_take_place_of_failed(const struct reconciler *r, const struct 
     return false;
 }
 
-void rollout_begin(struct reconciler *r, struct group_state *s, struct alloc_list *outdated)
+void rollout_begin(struct reconciler *r, struct group_state *s, struct objs *outdated)
 {
     const struct deployment *d = r->deployment;
     const struct task_group *g = s->group;
@@ -252,11 +251,11 @@ void rollout_begin(struct reconciler *r, struct group_state *s, struct alloc_lis
     s->versions.has_failed = ro->waits && rollout_has_failed(r);
     if (rollout_is_held(r) || !ro->canaries || is_everywhere(r) || would_take_place_of_failed(r, s))
         return;
-    alloc_list_sort(outdated);
+    allocs_sort_by_index(*outdated);
     place_canaries(r, s, outdated);
 }
 
-static bool has_unhealthy_member(const struct reconciler *r, const struct alloc_list *l)
+static bool has_unhealthy_member(const struct reconciler *r, const struct objs *l)
 {
     for (size_t i = 0; i < l->n; i++)
         if (rollout_has(r, l->items[i]) && deployment_health_of(l->items[i]) == 0)

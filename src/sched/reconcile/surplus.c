@@ -5,15 +5,16 @@
 #include "sched/reconcile/reconcile_impl.h"
 
 struct ranked {
-    const struct allocation **entry; /* It is in one of the lists, and is cleared by the stop. */
-    int rank;                        /* Lower ranks are stopped first. */
+    void **entry; /* It is the allocation in one of the lists, and is cleared by the stop. */
+    int rank;     /* Lower ranks are stopped first. */
     int64_t index;
 };
 
 static int by_rank(const void *left, const void *right)
 {
     const struct ranked *a = left, *b = right;
-    return a->rank - b->rank ?: COMPARE(b->index, a->index) ?: uuid_cmp(&(*b->entry)->id, &(*a->entry)->id);
+    const struct allocation *x = *a->entry, *y = *b->entry;
+    return a->rank - b->rank ?: COMPARE(b->index, a->index) ?: uuid_cmp(&y->id, &x->id);
 }
 
 /* Such an allocation stops even if a lower index is vacant, as during a move of its volumes. */
@@ -39,7 +40,7 @@ static int rank_of(struct reconciler *r, const struct task_group *g, const struc
     return 2 * standing + !alloc_should_migrate(x);
 }
 
-static void remove_stopped(struct alloc_list *l)
+static void remove_stopped(struct objs *l)
 {
     size_t n = 0;
     for (size_t i = 0; i < l->n; i++)
@@ -50,7 +51,7 @@ static void remove_stopped(struct alloc_list *l)
 
 void stop_surplus(struct reconciler *r, struct group_state *s)
 {
-    struct alloc_list *const lists[] = {&s->failed, &s->migrate, &s->keep};
+    struct objs *const lists[] = {&s->failed, &s->migrate, &s->keep};
     const struct task_group *g = s->group;
     const size_t present = s->keep.n + s->migrate.n + s->failed.n;
     const int64_t surplus = (int64_t)(present + s->over.n) - g->count;

@@ -92,10 +92,10 @@ static struct str key_of(const struct reconciler *r, const struct task_group *g,
     return str_of(group_is_indexed(g) ? nonull(strrchr(name, '[')) : "");
 }
 
-static void index_vacancies(struct reconciler *r, const struct task_group *g,
-                            struct alloc_list *allocs, struct map *ret)
+static void index_vacancies(struct reconciler *r, const struct task_group *g, struct objs *allocs,
+                            struct map *ret)
 {
-    alloc_list_sort_by_standing(r, allocs, 0);
+    allocs_sort_by_standing(r, allocs, 0);
     OBJS_FOR (const struct allocation, x, *allocs) {
         const struct vacancy v = {.alloc = x, .node = node_of(r, x)};
         const struct str key = key_of(r, g, x->name, &x->node_id);
@@ -121,7 +121,7 @@ static void offer_to(const struct reconciler *r, const struct task_group *g,
     p->terms = terms;
 }
 
-void offer_vacancies(struct reconciler *r, const struct task_group *g, struct alloc_list *allocs,
+void offer_vacancies(struct reconciler *r, const struct task_group *g, struct objs *allocs,
                      struct vacancy_terms terms)
 {
     cleanup_map struct map places = {0};
