@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 base_lib = static_library(
   'base',
-  'address.c', 'arena.c', 'base64.c', 'budget.c', 'buf.c', 'child.c', 'cidr.c', 'clock.c', 'dir.c', 'err.c', 'fair_queue.c',
+  'address.c', 'arena.c', 'base64.c', 'budget.c', 'buf.c', 'child.c', 'cidr.c', 'clock.c', 'dir.c', 'err.c', 'fair_queue.c', 'priority_queue.c',
   'hash.c', 'hex.c', 'json_repair.c', 'log.c', 'metric.c', 'name.c', 'number.c', 'path.c', 'percent.c',
   'plain_file.c', 'program.c',
   'clock_random.c', 'quoted.c', 'read.c', 'redact.c', 'regex_cost.c', 'regex_syntax.c', 'retry.c', 'signal_probe.c', 'signals.c', 'str.c', 'strs.c', 'text.c', 'text_file.c', 'trie.c', 'trie_heap.c',

@@ -5,12 +5,13 @@
 
 #include "base/hash.h"
 #include "base/list.h"
-#include "base/vec.h"
+#include "base/priority_queue.h"
 
 #define OVERDUE_AFTER NSEC_SEC
 enum { OVERDUE_MAX = 2 };
 
 struct item {
+    size_t position; /* It belongs to the queue. */
     struct uuid id;
     struct str job_key; /* It points to `job`. Each job has at most one outstanding item. */
     struct tenant *tenant;
@@ -19,25 +20,18 @@ struct item {
     nsec_t due; /* wall clock; 0: at once */
     int attempts;
     bool outstanding;
-    bool overdue;       /* It is outstanding through broker_next_overdue(). */
-    bool again;         /* while outstanding: pending once more after the next ack */
-    bool removed;       /* while outstanding: gone with the next ack */
-    struct queue *in;   /* NULL: outstanding, or behind its job */
-    size_t at;          /* there */
-    struct list link;   /* in the outstanding item's `behind` */
-    struct list behind; /* while outstanding: others of the job */
-    char job[];         /* "namespace\0job" */
-};
-
-/* A binary heap, for there may be very many. */
-struct queue {
-    VEC(struct item *) items;
-    bool (*before)(const struct item *a, const struct item *b);
+    bool overdue;              /* It is outstanding through broker_next_overdue(). */
+    bool again;                /* while outstanding: pending once more after the next ack */
+    bool removed;              /* while outstanding: gone with the next ack */
+    struct priority_queue *in; /* NULL: outstanding, or behind its job */
+    struct list link;          /* in the outstanding item's `behind` */
+    struct list behind;        /* while outstanding: others of the job */
+    char job[];                /* "namespace\0job" */
 };
 
 /* A namespace that has evaluations. */
 struct tenant {
-    struct queue ready;
+    struct priority_queue ready;
     struct list link; /* It is in the broker's `waiting` while `ready` is not empty. */
     size_t n_items, n_outstanding;
     nsec_t overdue_at; /* It is 0 until all runs are found busy while evaluations are ready. */
@@ -48,14 +42,15 @@ struct broker {
     struct map busy_job; /* job_key -> outstanding item */
     struct map tenants;  /* by namespace */
     struct list waiting; /* The tenant that was served last is at the end. */
-    struct queue later;
+    struct priority_queue later;
     size_t n_behind, n_overdue;
 };
 
 /* --- queues --- */
 
-static bool is_better(const struct item *a, const struct item *b)
+static bool is_better(const void *left, const void *right)
 {
+    const struct item *a = left, *b = right;
     if (a->priority != b->priority)
         return a->priority > b->priority;
     if (a->create_index != b->create_index)
@@ -63,47 +58,16 @@ static bool is_better(const struct item *a, const struct item *b)
     return uuid_cmp(&a->id, &b->id) < 0;
 }
 
-static bool is_sooner(const struct item *a, const struct item *b)
+static bool is_sooner(const void *left, const void *right)
 {
+    const struct item *a = left, *b = right;
     return a->due != b->due ? a->due < b->due : is_better(a, b);
-}
-
-static void set_at(struct queue *q, size_t at, struct item *it)
-{
-    q->items.items[at] = it;
-    it->at = at;
-}
-
-/* To where it belongs; the place `at` is free. */
-static void settle(struct queue *q, size_t at, struct item *it)
-{
-    struct item **all = q->items.items;
-    for (; at && q->before(it, all[(at - 1) / 2]); at = (at - 1) / 2)
-        set_at(q, at, all[(at - 1) / 2]);
-    for (size_t next; (next = 2 * at + 1) < q->items.n; at = next) {
-        next += next + 1 < q->items.n && q->before(all[next + 1], all[next]);
-        if (!q->before(all[next], it))
-            break;
-        set_at(q, at, all[next]);
-    }
-    set_at(q, at, it);
-}
-
-/* Never fails: there is room for every item. */
-static void push(struct queue *q, struct item *it)
-{
-    assert(q->items.n < q->items.cap);
-    it->in = q;
-    settle(q, q->items.n++, it);
 }
 
 static void take_out(struct item *it)
 {
-    struct queue *q = take_ptr(it->in);
-    struct item *last = q->items.items[--q->items.n];
-    if (last != it)
-        settle(q, it->at, last);
-    if (it->tenant->ready.items.n == 0) {
+    priority_queue_remove(take_ptr(it->in), it);
+    if (it->tenant->ready.heap.n == 0) {
         list_del(&it->tenant->link);
         it->tenant->overdue_at = 0;
     }
@@ -116,7 +80,7 @@ struct broker *broker_new(void)
     struct broker *b = calloc(1, sizeof(*b));
     if (b) {
         list_init(&b->waiting);
-        b->later.before = is_sooner;
+        b->later.is_before = is_sooner;
     }
     return b;
 }
@@ -127,16 +91,16 @@ static int join_tenant(struct broker *b, struct item *it)
     if (!t)
         return -ENOMEM;
     if (t->n_items++ == 0) {
-        t->ready.before = is_better;
+        t->ready.is_before = is_better;
         list_init(&t->link);
     }
-    return vec_reserve(&t->ready.items, t->n_items);
+    return vec_reserve(&t->ready.heap, t->n_items);
 }
 
 static void free_item(struct broker *b, struct item *it)
 {
     if (it->tenant && --it->tenant->n_items == 0) {
-        vec_free(&it->tenant->ready.items);
+        vec_free(&it->tenant->ready.heap);
         free(map_del(&b->tenants, str_of(it->job)));
     }
     free(it);
@@ -150,7 +114,7 @@ void broker_free(struct broker *b)
     map_free(&b->by_id);
     map_free(&b->busy_job);
     map_free(&b->tenants);
-    vec_free(&b->later.items);
+    vec_free(&b->later.heap);
     free(b);
 }
 
@@ -160,16 +124,15 @@ static void add_behind(struct broker *b, struct item *busy, struct item *it)
     b->n_behind++;
 }
 
+/* It cannot fail, because each queue has room for all items that it can get. */
 static void put(struct broker *b, struct item *it)
 {
-    struct item *busy = map_get(&b->busy_job, it->job_key);
-    if (it->due)
-        push(&b->later, it);
-    else if (busy)
+    struct item *busy = it->due ? NULL : map_get(&b->busy_job, it->job_key);
+    if (busy)
         add_behind(b, busy, it);
     else
-        push(&it->tenant->ready, it);
-    if (it->tenant->ready.items.n && list_empty(&it->tenant->link))
+        priority_queue_push(it->in = it->due ? &b->later : &it->tenant->ready, it);
+    if (it->tenant->ready.heap.n && list_empty(&it->tenant->link))
         list_add_tail(&b->waiting, &it->tenant->link);
 }
 
@@ -183,8 +146,8 @@ static void make_ready(struct broker *b, struct item *delayed)
 /* Those whose time has come. */
 static void promote(struct broker *b, nsec_t now)
 {
-    while (b->later.items.n && b->later.items.items[0]->due <= now)
-        make_ready(b, b->later.items.items[0]);
+    for (struct item *it; (it = priority_queue_first(&b->later)) && it->due <= now;)
+        make_ready(b, it);
 }
 
 static struct item *new_item(const struct evaluation *e, nsec_t now)
@@ -217,7 +180,7 @@ int broker_enqueue(struct broker *b, const struct evaluation *e, nsec_t now)
     it = new_item(e, now);
     if (!it)
         return -ENOMEM;
-    if (join_tenant(b, it) < 0 || vec_reserve(&b->later.items, b->by_id.n + 1) < 0 ||
+    if (join_tenant(b, it) < 0 || vec_reserve(&b->later.heap, b->by_id.n + 1) < 0 ||
         map_put(&b->by_id, uuid_key(&it->id), it, NULL) < 0) {
         free_item(b, it);
         return -ENOMEM;
@@ -288,7 +251,7 @@ static struct item *best_ready(const struct broker *b)
 {
     struct item *best = NULL;
     list_for_each (l, &b->waiting) {
-        struct item *it = list_item(l, struct tenant, link)->ready.items.items[0];
+        struct item *it = priority_queue_first(&list_item(l, struct tenant, link)->ready);
         if (!best || is_better(it, best))
             best = it;
     }
@@ -318,7 +281,7 @@ bool broker_next_overdue(struct broker *b, nsec_t now, struct uuid *ret_id)
     promote(b, now);
     list_for_each (l, &b->waiting) {
         struct tenant *t = list_item(l, struct tenant, link);
-        struct item *it = t->ready.items.items[0];
+        struct item *it = priority_queue_first(&t->ready);
         if (!t->overdue_at || t->overdue_at > now + OVERDUE_AFTER) /* The clock can go back. */
             t->overdue_at = now + OVERDUE_AFTER;
         if (now < t->overdue_at || !may_overtake(b, t))
@@ -361,7 +324,8 @@ void broker_nack(struct broker *b, const struct uuid *eval_id, nsec_t now)
 
 nsec_t broker_wake_time(const struct broker *b)
 {
-    nsec_t at = b->later.items.n ? b->later.items.items[0]->due : INT64_MAX;
+    const struct item *first = priority_queue_first(&b->later);
+    nsec_t at = first ? first->due : INT64_MAX;
     list_for_each (l, &b->waiting) {
         const struct tenant *t = list_item(l, struct tenant, link);
         if (t->overdue_at && may_overtake(b, t))
@@ -373,8 +337,8 @@ nsec_t broker_wake_time(const struct broker *b)
 struct broker_stats broker_stats(const struct broker *b)
 {
     return (struct broker_stats){.ready =
-                                     b->by_id.n - b->later.items.n - b->busy_job.n - b->n_behind,
-                                 .waiting = b->later.items.n,
+                                     b->by_id.n - b->later.heap.n - b->busy_job.n - b->n_behind,
+                                 .waiting = b->later.heap.n,
                                  .outstanding = b->busy_job.n,
                                  .behind_job = b->n_behind};
 }

@@ -8,9 +8,9 @@
 #include "state/image.h"
 
 struct env_timer {
+    size_t position; /* It belongs to the queue. */
     nsec_t at;
     uint64_t seq;
-    size_t slot; /* in the heap */
     void (*cb)(void *);
     void *ctx;
 };
@@ -41,55 +41,32 @@ static void *must(void *p)
 
 /* --- the queue --- */
 
-static bool earlier(const struct env_timer *a, const struct env_timer *b)
+static bool earlier(const void *left, const void *right)
 {
+    const struct env_timer *a = left, *b = right;
     return a->at != b->at ? a->at < b->at : a->seq < b->seq;
-}
-
-static void put(struct venv *v, size_t i, struct env_timer *t)
-{
-    v->heap.items[i] = t;
-    t->slot = i;
-}
-
-static void sift(struct venv *v, size_t i)
-{
-    struct env_timer *t = v->heap.items[i];
-    for (; i && earlier(t, v->heap.items[(i - 1) / 2]); i = (i - 1) / 2)
-        put(v, i, v->heap.items[(i - 1) / 2]);
-    for (size_t k; (k = 2 * i + 1) < v->heap.n; i = k) {
-        k += k + 1 < v->heap.n && earlier(v->heap.items[k + 1], v->heap.items[k]);
-        if (!earlier(v->heap.items[k], t))
-            break;
-        put(v, i, v->heap.items[k]);
-    }
-    put(v, i, t);
 }
 
 static struct env_timer *add(struct venv *v, nsec_t at, void (*cb)(void *), void *ctx)
 {
     struct env_timer *t = must(calloc(1, sizeof(*t)));
     *t = (struct env_timer){.at = at, .seq = ++v->seq, .cb = cb, .ctx = ctx};
-    if (vec_push(&v->heap, t) < 0)
+    v->timers.is_before = earlier;
+    if (priority_queue_push(&v->timers, t) < 0)
         abort();
-    sift(v, v->heap.n - 1);
     return t;
 }
 
 static void drop(struct venv *v, struct env_timer *t)
 {
-    size_t i = t->slot;
-    struct env_timer *last = v->heap.items[--v->heap.n];
-    if (last != t) {
-        put(v, i, last);
-        sift(v, i);
-    }
+    priority_queue_remove(&v->timers, t);
     free(t);
 }
 
 nsec_t venv_next(const struct venv *v)
 {
-    return v->heap.n ? v->heap.items[0]->at : INT64_MAX;
+    const struct env_timer *t = priority_queue_first(&v->timers);
+    return t ? t->at : INT64_MAX;
 }
 
 static _Thread_local uint64_t total_steps;
@@ -101,9 +78,9 @@ uint64_t venv_count_steps(void)
 
 bool venv_step(struct venv *v)
 {
-    if (!v->heap.n)
+    struct env_timer *t = priority_queue_first(&v->timers);
+    if (!t)
         return false;
-    struct env_timer *t = v->heap.items[0];
     void (*cb)(void *) = t->cb;
     void *ctx = t->ctx;
     v->now = MAX(v->now, t->at);
@@ -116,7 +93,7 @@ bool venv_step(struct venv *v)
 
 void venv_run(struct venv *v, nsec_t until)
 {
-    while (v->heap.n && v->heap.items[0]->at <= until)
+    while (v->timers.heap.n && venv_next(v) <= until)
         venv_step(v);
     v->now = MAX(v->now, until);
 }
@@ -334,9 +311,9 @@ void venv_init(struct venv *v, uint64_t seed, nsec_t now, struct state *state, u
 void venv_free(struct venv *v)
 {
     assert(list_empty(&v->proposals));
-    for (size_t i = 0; i < v->heap.n; i++)
-        free(v->heap.items[i]);
-    vec_free(&v->heap);
+    for (size_t i = 0; i < v->timers.heap.n; i++)
+        free(v->timers.heap.items[i]);
+    vec_free(&v->timers.heap);
     for (size_t i = 0; i < v->log.n; i++)
         free(v->log.items[i].p);
     vec_free(&v->log);

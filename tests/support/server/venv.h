@@ -3,7 +3,7 @@
  * threads, the placer's thread and the log. Everything is decided by the seed. Placer and log keep
  * the order of calls; workers do not. */
 #pragma once
-#include "base/vec.h"
+#include "base/priority_queue.h"
 #include "server/controllers/env.h"
 #include "tests/support/random_stream.h"
 
@@ -40,7 +40,7 @@ struct venv {
     void *ctx;
     VEC(struct venv_entry) log;
 
-    VEC(struct env_timer *) heap;
+    struct priority_queue timers;
     uint64_t seq;
     nsec_t last_commit, last_place, last_placed;
     struct list proposals;

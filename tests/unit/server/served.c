@@ -23,7 +23,7 @@ int srv_close(void **state)
     struct srv *x = *state;
     void *f = x->f;
     server_cancel_queries(&x->s);
-    assert_int_equal(x->v.heap.n, 0); /* no timer is left */
+    assert_int_equal(x->v.timers.heap.n, 0); /* no timer is left */
     venv_free(&x->v);
     rpc_table_free(x->rpc);
     uv_run(&x->loop, UV_RUN_DEFAULT);

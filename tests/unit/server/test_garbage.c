@@ -535,7 +535,7 @@ static void close_duty(struct duty *d, struct fx *f)
     collector_free(d->c, freed, d);
     venv_run(&d->v, d->v.now + MINUTES(1));
     assert_int_equal(d->freed, 1);
-    assert_int_equal(d->v.heap.n, 0); /* no timer is left */
+    assert_int_equal(d->v.timers.heap.n, 0); /* no timer is left */
     f->index = d->v.index;
     venv_free(&d->v);
 }

@@ -39,7 +39,7 @@ static void open_hb(struct hb *x, struct fx *f)
 static void close_hb(struct hb *x)
 {
     heartbeat_free(x->h);
-    assert_int_equal(x->v.heap.n, 0); /* no timer is left */
+    assert_int_equal(x->v.timers.heap.n, 0); /* no timer is left */
     venv_free(&x->v);
 }
 

@@ -209,7 +209,7 @@ static void a_lock_that_is_not_renewed_is_free_after_its_delay(void **state)
     apply(f, VARIABLE_RELEASE, "", 0, "me");
     locks_stop(l);
     locks_free(l);
-    assert_int_equal(v.heap.n, 0);
+    assert_int_equal(v.timers.heap.n, 0);
     venv_free(&v);
 }
 
