@@ -35,24 +35,6 @@ static int compare_with_job(const char *ns, const char *id, const struct job *j)
     return strcmp(nonull(ns), j->ns) ?: strcmp(nonull(id), j->id);
 }
 
-/* Each step uses a pointer from the object that an earlier step has fetched. */
-static void prefetch_allocs(const struct cursor *c)
-{
-    const struct allocation *far = peek(c, 5), *near = peek(c, 2);
-    objs_fetch_ahead(&c->objects, c->next, 0, offsetof(struct allocation, network_status));
-    if (far) {
-        __builtin_prefetch(far->task_group);
-        __builtin_prefetch(far->task_states.items);
-        __builtin_prefetch(far->deployment_status);
-    }
-    const struct task_state *s =
-        near && near->task_states.n ? near->task_states.items[0].value : NULL;
-    if (s) {
-        __builtin_prefetch(s);
-        __builtin_prefetch(&s->outages.n);
-    }
-}
-
 static const void *first_of(const struct objs *list)
 {
     return list->n ? list->items[0] : NULL;
@@ -100,7 +82,7 @@ static void take_allocs(struct cursor *c, struct job_view *v)
     v->allocs.items = c->objects.n ? c->objects.items + c->next : NULL;
     for (const struct allocation *x; (x = peek(c, 0)) && (order = compare_alloc(x, v)) <= 0;
          c->next++) {
-        prefetch_allocs(c);
+        allocs_fetch_ahead(&c->objects, c->next);
         if (order == 0 && x->job_create_index == v->job->create_index)
             v->allocs.items[v->allocs.n++] = (void *)x;
     }

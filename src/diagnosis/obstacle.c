@@ -179,9 +179,9 @@ static bool find_missing_volume(const struct fit *fit, struct obstacle *o)
 
 static bool find_missing_driver(const struct fit *fit, struct obstacle *o)
 {
-    for (size_t i = 0; i < fit->f->n_drivers; i++) {
-        const struct driver_info *info = omap_get(&o->node->drivers, fit->f->drivers[i]);
-        o->name = fit->f->drivers[i];
+    for (size_t i = 0; i < fit->f->drivers.n; i++) {
+        const struct driver_info *info = omap_get(&o->node->drivers, fit->f->drivers.items[i]);
+        o->name = fit->f->drivers.items[i];
         o->passed = info && info->detected;
         if (!feasible_has_driver(fit->f, i, o->node))
             return true;

@@ -370,3 +370,23 @@ int64_t alloc_name_index(const char *name)
         return -1;
     return i;
 }
+
+/* Each step uses a pointer from the object that an earlier step has fetched. */
+void allocs_fetch_ahead(const struct objs *allocs, size_t i)
+{
+    const struct allocation *far = i + 5 < allocs->n ? allocs->items[i + 5] : NULL;
+    const struct allocation *near = i + 2 < allocs->n ? allocs->items[i + 2] : NULL;
+    objs_fetch_ahead(allocs, i, 0, offsetof(struct allocation, network_status));
+    if (far) {
+        __builtin_prefetch(far->name);
+        __builtin_prefetch(far->task_group);
+        __builtin_prefetch(far->task_states.items);
+        __builtin_prefetch(far->deployment_status);
+    }
+    const struct task_state *s =
+        near && near->task_states.n ? near->task_states.items[0].value : NULL;
+    if (s) {
+        __builtin_prefetch(s);
+        __builtin_prefetch(&s->outages.n);
+    }
+}

@@ -214,6 +214,9 @@ extern const struct schema allocation_schema, allocated_resources_schema, alloca
 struct capacity alloc_usage(const struct allocated_resources *r);
 /* Likewise the memory that they may take where there is some left. */
 int64_t alloc_memory_max(const struct allocated_resources *r);
+/* Like objs_fetch_ahead(), this fetches the parts of later allocations that describe their state.
+ */
+void allocs_fetch_ahead(const struct objs *allocs, size_t i);
 /* One of a new version beside what it may replace, until the deployment is promoted. */
 static inline bool alloc_is_canary(const struct allocation *a)
 {

@@ -6,6 +6,8 @@
 #include "sched/place/ledger_impl.h"
 #include "sched/sched.h"
 
+enum { JOB_KEY_SIZE = 512 };
+
 struct claim {
     struct uuid id;       /* of the allocation */
     enum claim_kind kind; /* A growth has only `slot`, `use`, `planned` and `receipts`. */
@@ -74,7 +76,8 @@ struct ledger *ledger_free(struct ledger *l)
         free(l->rows[i]);
     }
     vec_free(&l->scratch_items);
-    residents_clear(&l->residents);
+    residents_untrack(&l->residents);
+    map_free_with_values(&l->residents.promised);
     vec_free(&l->free_slots);
     vec_free(&l->class_list);
     void *arrays[] = {l->cap_cpu,    l->cap_mem,  l->cap_disk, l->used_cpu,  l->used_mem,
@@ -120,7 +123,8 @@ static void slot_clear(struct ledger *l, size_t i)
 
 static int ledger_grow(struct ledger *l)
 {
-    size_t cap = MAX(l->cap * 2, (size_t)64), n = l->n;
+    /* The placer's loops run over all slots, so few of them are spare. */
+    const size_t n = l->n, cap = l->cap + (l->cap / 16 | 63) + 1;
 #define WIDEN(array) ledger_widen(&l->array, n, cap, sizeof(*l->array))
     if (WIDEN(cap_cpu) < 0 || WIDEN(cap_mem) < 0 || WIDEN(cap_disk) < 0 || WIDEN(used_cpu) < 0 ||
         WIDEN(used_mem) < 0 || WIDEN(used_disk) < 0 || WIDEN(rcpu) < 0 || WIDEN(rmem) < 0 ||
@@ -152,6 +156,7 @@ static uint32_t slot_make(struct ledger *l, const struct uuid *id)
         return SLOT_NONE;
     *slot = l->free_slots.n ? l->free_slots.items[--l->free_slots.n] : (uint32_t)l->n++;
     l->ids[*slot] = *id;
+    l->n_absent[id->b[0]]++;
     return *slot;
 }
 
@@ -163,6 +168,7 @@ static int slot_release(struct ledger *l, uint32_t slot)
     if (vec_push(&l->free_slots, slot) < 0)
         return -ENOMEM;
     free(map_del(&l->by_id, uuid_key(&l->ids[slot])));
+    l->n_absent[l->ids[slot].b[0]]--;
     slot_drop_sets(l, slot);
     l->used_cpu[slot] = l->used_mem[slot] = l->used_disk[slot] = 0;
     l->unstarted[slot] = 0;
@@ -270,6 +276,11 @@ const struct node *ledger_get_node(const struct ledger *l, const struct uuid *id
     return slot == SLOT_NONE ? NULL : l->nodes[slot];
 }
 
+bool ledger_may_be_absent(const struct ledger *l, const struct uuid *node_id)
+{
+    return l->n_absent[node_id->b[0]];
+}
+
 int ledger_node(struct ledger *l, const struct uuid *id, const struct node *node)
 {
     const uint32_t slot = node ? slot_make(l, id) : ledger_slot(l, id);
@@ -283,6 +294,7 @@ int ledger_node(struct ledger *l, const struct uuid *id, const struct node *node
     l->n_pressured -= l->pressured[slot];
     l->pressured[slot] = node && smap_get(&node->attributes, NODE_PRESSURE_ATTRIBUTE);
     l->n_pressured += l->pressured[slot];
+    l->n_absent[id->b[0]] += (old && !node_is_away(old)) - (node && !node_is_away(node));
     l->n_nodes += (node != NULL) - (size_t)(old != NULL);
     if (node) {
         l->nodes[slot] = node;
@@ -312,25 +324,28 @@ static void count_stopping(struct ledger *l, uint32_t slot, struct capacity u, i
     l->stopping[slot].disk_mb += sign * u.disk_mb;
 }
 
+/* Returns an empty key if the names are longer than any valid ones. */
+static struct str job_key(char key[static JOB_KEY_SIZE], const char *ns, const char *job)
+{
+    const size_t a = strlen(nonull(ns)) + 1, b = strlen(nonull(job)) + 1;
+    if (a + b <= JOB_KEY_SIZE)
+        memcpy(mempcpy(key, nonull(ns), a), nonull(job), b);
+    return str_n(key, a + b <= JOB_KEY_SIZE ? a + b : 0);
+}
+
 struct members *ledger_members(const struct ledger *l, const char *ns, const char *job)
 {
-    char key[512];
-    size_t a = strlen(nonull(ns)) + 1, b = strlen(nonull(job)) + 1;
-    if (a + b > sizeof(key))
-        return NULL;
-    memcpy(key, nonull(ns), a);
-    memcpy(key + a, nonull(job), b);
-    return map_get(&l->jobs, str_n(key, a + b));
+    return map_get(&l->jobs, job_key((char[JOB_KEY_SIZE]){}, ns, job));
 }
 
 static struct members *job_make(struct ledger *l, const struct allocation *x)
 {
-    struct members *m = ledger_members(l, x->ns, x->job_id);
-    if (m || !(m = members_new(x->ns, x->job_id)) ||
-        map_put(&l->jobs, str_n(m->name, m->name_len), m, NULL) == 0)
-        return m;
-    members_free(m);
-    return NULL;
+    char text[JOB_KEY_SIZE];
+    const struct str key = job_key(text, x->ns, x->job_id);
+    struct members *m = map_get_or_create_str(&l->jobs, key, offsetof(struct members, name));
+    if (m)
+        m->name_len = key.n;
+    return m;
 }
 
 static void job_release(struct ledger *l, struct members *m)
@@ -576,8 +591,10 @@ int ledger_claim_stop(struct ledger *l, const struct allocation *stopped)
 {
     if (!alloc_is_member(stopped) || map_get(&l->claims, uuid_key(&stopped->id)))
         return 0;
-    if (!claim_by_id(l, stopped, CLAIM_STOP))
+    const struct claim *c = claim_by_id(l, stopped, CLAIM_STOP);
+    if (!c)
         return -ENOMEM;
+    c->job->stops++;
     residents_set_stop_claimed(&l->residents, &stopped->id, true);
     return 1;
 }
@@ -606,6 +623,8 @@ void ledger_release(struct ledger *l, const struct uuid *alloc_id)
     struct claim *c = map_del(&l->claims, uuid_key(alloc_id));
     if (!c)
         return;
+    if (c->kind == CLAIM_STOP)
+        c->job->stops--;
     ledger_undo_part(l, c);
     if (l->used_holds.n)
         l->on_claim_released(l, alloc_id);
@@ -616,11 +635,12 @@ void ledger_release_stops(struct ledger *l, const char *ns, const char *job_id)
     const struct members *m = ledger_members(l, ns, job_id);
     struct map_slot *slot;
     /* Releasing its last claim may free `m`, so the loop keeps a count of its own. */
-    for (size_t i = 0, left = m ? m->claims : 0; left && (slot = map_next(&l->claims, &i));) {
+    for (size_t i = 0, left = m ? m->stops : 0; left && (slot = map_next(&l->claims, &i));) {
         const struct claim *c = slot->value;
         const struct uuid id = c->id;
-        left -= c->job == m;
-        if (c->kind == CLAIM_STOP && c->job == m)
+        const bool is_own = c->kind == CLAIM_STOP && c->job == m;
+        left -= is_own;
+        if (is_own)
             ledger_release(l, &id);
     }
 }

@@ -24,8 +24,9 @@ struct ledger *ledger_free(struct ledger *l);
 /* A node's new state, NULL when it was deleted. The node must stay alive as long as the ledger has
  * it (until the next call for the same id has returned). -ENOMEM. */
 int ledger_node(struct ledger *l, const struct uuid *id, const struct node *node);
-const struct node *ledger_get_node(const struct ledger *l,
-                                   const struct uuid *id); /* It may be NULL. */
+const struct node *ledger_get_node(const struct ledger *l, const struct uuid *id); /* or NULL */
+/* Returns false only if the node of a counted allocation is neither away nor deleted. */
+bool ledger_may_be_absent(const struct ledger *l, const struct uuid *node_id);
 /* An allocation's change; old NULL: new, fresh NULL: deleted. Both are only read during the call.
  * A placement claimed before is thereby confirmed, a claimed stop too. -ENOMEM. */
 int ledger_alloc(struct ledger *l, const struct allocation *old, const struct allocation *fresh);

@@ -54,7 +54,9 @@ struct ledger {
     struct map classes;                  /* struct node_class by digest */
     VEC(struct node_class *) class_list; /* sorted by text */
     size_t n_nodes;
-    bool has_one_class;   /* Further nodes get the first class, because a probe needs none. */
+    int n_absent[256];  /* It counts the slots whose node is away or gone by their ID's first byte.
+                         */
+    bool has_one_class; /* Further nodes get the first class, because a probe needs none. */
     uint64_t class_epoch; /* It advances when the classes are renumbered. */
     struct map jobs;      /* struct members by "ns\0job\0" */
     struct map claims;    /* struct claim by alloc id */

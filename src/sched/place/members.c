@@ -3,18 +3,6 @@
 
 #include "sched/place/members.h"
 
-struct members *members_new(const char *ns, const char *job)
-{
-    size_t a = strlen(nonull(ns)) + 1, b = strlen(nonull(job)) + 1;
-    struct members *m = calloc(1, sizeof(*m) + a + b);
-    if (!m)
-        return NULL;
-    memcpy(m->name, nonull(ns), a);
-    memcpy(m->name + a, nonull(job), b);
-    m->name_len = a + b;
-    return m;
-}
-
 void members_free(struct members *m)
 {
     map_free_with_values(&m->groups);

@@ -15,14 +15,13 @@ struct member_cell {
 struct members {
     struct map groups; /* Each name maps to an int that holds its number plus 1. */
     struct member_cell *cells;
-    size_t used, cap; /* cells ever filled; a power of two */
-    size_t total;     /* sum of the counts */
-    size_t claims;    /* claims that point here */
+    size_t used, cap;     /* cells ever filled; a power of two */
+    size_t total;         /* sum of the counts */
+    size_t claims, stops; /* All claims that point here, and the claimed stops among them. */
     size_t name_len;
     char name[]; /* "ns\0job\0" */
 };
 
-struct members *members_new(const char *ns, const char *job);
 void members_free(struct members *m);
 /* The group's number, entered when missing; -ENOMEM, -E2BIG beyond 65535 groups. */
 int members_group(struct members *m, const char *name);

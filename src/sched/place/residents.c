@@ -150,9 +150,3 @@ void residents_untrack(struct residents *all)
     map_free_with_values(&all->groups);
     *all = (struct residents){.promised = all->promised};
 }
-
-void residents_clear(struct residents *all)
-{
-    residents_untrack(all);
-    map_free_with_values(&all->promised);
-}

@@ -18,8 +18,7 @@ struct resident_group {
 
 struct resident {
     struct uuid id;
-    const struct members
-        *job; /* It identifies the job, and may be stale once is_stopping is set. */
+    const struct members *job; /* It identifies the job, and may be stale with is_stopping. */
     struct resident_group *group;
     struct capacity use;
     uint64_t create_index;
@@ -54,7 +53,6 @@ int residents_add(struct residents *all, uint32_t slot, const struct allocation 
 void residents_remove(struct residents *all, const struct uuid *id);
 void residents_set_stop_claimed(struct residents *all, const struct uuid *id, bool is_claimed);
 void residents_untrack(struct residents *all);
-void residents_clear(struct residents *all);
 
 /* Counts an allocation that waits for these (1), or that does so no longer (-1). It preempts the
  * first `n_victims` of them. */

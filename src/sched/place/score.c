@@ -13,11 +13,7 @@ typedef uint32_t vu __attribute__((vector_size(32)));
 #define always_inline_fn static inline __attribute__((always_inline))
 
 #if defined(__x86_64__) && !defined(__clang__) && !defined(__SANITIZE_ADDRESS__)
-#if __GNUC__ >= 12
 #define clones __attribute__((target_clones("default", "arch=x86-64-v3")))
-#else
-#define clones __attribute__((target_clones("default", "avx2")))
-#endif
 #else
 #define clones
 #endif

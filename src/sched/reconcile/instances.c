@@ -12,6 +12,7 @@ void read_instances(struct reconciler *r)
         add_entry(r, &named, uuid_key(&i->healthy_id), i);
     }
     OBJS_FOR (const struct allocation, x, r->in->allocs) {
+        allocs_fetch_ahead(&r->in->allocs, x_i);
         const bool is_named = alloc_terminal(x) && map_get(&named, uuid_key(&x->id));
         if (is_named)
             add_entry(r, &r->named, uuid_key(&x->id), x);

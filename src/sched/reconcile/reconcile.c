@@ -173,7 +173,7 @@ int reconcile_read_job(struct arena *a, struct reconcile_input *in)
 int reconcile(struct arena *a, const struct reconcile_input *in, struct err *err,
               struct reconcile_result **ret)
 {
-    const struct node *node_cache[256] = {0};
+    const struct node *node_cache[1024] = {0};
     struct reconciler r = {a,
                            in,
                            arena_new_of(a, struct reconcile_result),

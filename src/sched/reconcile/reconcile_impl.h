@@ -102,7 +102,7 @@ struct reconciler {
     struct arena *a;
     const struct reconcile_input *in;
     struct reconcile_result *out;
-    const struct node **node_cache; /* It has an item for each first byte of an ID. */
+    const struct node **node_cache; /* Ten bits of an ID select its item. */
     enum rollout_hold hold;
     enum rollout_rest rest; /* It is about the groups seen so far. */
     struct objs allocs;     /* The input's allocations that count; see read_instances(). */
@@ -167,7 +167,7 @@ static inline bool is_of_purged_job(const struct job *j, const struct allocation
 /* Returns the allocation's node, or NULL if that is gone. */
 static inline const struct node *node_of(const struct reconciler *r, const struct allocation *x)
 {
-    const struct node **n = &r->node_cache[x->node_id.b[0]];
+    const struct node **n = &r->node_cache[x->node_id.b[0] << 2 | (x->node_id.b[1] & 3)];
     if (!*n || !uuid_eq(&(*n)->id, &x->node_id))
         *n = state_get_node(r->in->snap, &x->node_id);
     return *n;

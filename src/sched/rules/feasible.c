@@ -2,9 +2,11 @@
 #include <errno.h>
 #include <math.h>
 #include <openssl/sha.h>
+#include <stdio.h>
 
 #include "sched/rules/feasible.h"
 
+#include "base/strs.h"
 #include "model/volume.h"
 
 /* Each driver and each constraint has a reason of its own behind the fixed ones. */
@@ -121,32 +123,16 @@ static int compile_all(struct feasible *f)
     OBJS_FOR (const struct task, t, g->tasks)
         if (add_constraints(f, &t->constraints, false) < 0 ||
             add_affinities(f, &t->affinities) < 0 ||
+            (!strs_has(&f->drivers, t->driver) &&
+             strs_add(f->arena, &f->drivers, nonull(t->driver)) < 0) ||
             (t->resources && add_networks(f, &t->resources->networks) < 0))
             return -ENOMEM;
     return map_sort(f->arena, &f->host_networks);
 }
 
-static int collect_drivers(struct feasible *f)
-{
-    f->drivers = arena_array(f->arena, const char *, f->group->tasks.n + 1);
-    f->driver_keys = arena_array(f->arena, const char *, f->group->tasks.n + 1);
-    if (!f->drivers || !f->driver_keys)
-        return -ENOMEM;
-    OBJS_FOR (const struct task, t, f->group->tasks) {
-        if (strs_has(&(struct strs){.items = f->drivers, .n = f->n_drivers}, t->driver))
-            continue;
-        const char *key = arena_printf(f->arena, "driver.%s", nonull(t->driver));
-        if (!key)
-            return -ENOMEM;
-        f->drivers[f->n_drivers] = nonull(t->driver);
-        f->driver_keys[f->n_drivers++] = key;
-    }
-    return 0;
-}
-
 static size_t class_reason(const struct feasible *f, size_t i)
 {
-    return R_DRIVERS + f->n_drivers + i;
+    return R_DRIVERS + f->drivers.n + i;
 }
 
 static size_t node_reason(const struct feasible *f, size_t i)
@@ -161,9 +147,9 @@ static int make_reasons(struct feasible *f)
     if (!f->reasons)
         return -ENOMEM;
     memcpy(f->reasons, fixed_texts, sizeof(fixed_texts));
-    for (size_t i = 0; i < f->n_drivers; i++)
+    for (size_t i = 0; i < f->drivers.n; i++)
         if (!(f->reasons[R_DRIVERS + i] =
-                  arena_printf(f->arena, "missing drivers: %s", f->drivers[i])))
+                  arena_printf(f->arena, "missing drivers: %s", f->drivers.items[i])))
             return -ENOMEM;
     for (size_t i = 0; i < f->n_by_class; i++)
         f->reasons[class_reason(f, i)] = f->by_class[i].text;
@@ -195,7 +181,7 @@ int feasible_new(const struct job *j, const struct task_group *g, struct budget 
         return err_set(err, -ENOMEM, "out of memory");
     }
     *f = (struct feasible){.arena = a, .budget = budget, .job = j, .group = g};
-    if (compile_all(f) < 0 || collect_drivers(f) < 0 || make_reasons(f) < 0 ||
+    if (compile_all(f) < 0 || make_reasons(f) < 0 ||
         device_asks_compile(a, budget, g, &f->devices) < 0) {
         feasible_free(f);
         return budget->state ? budget_error(budget, err, -E2BIG)
@@ -211,11 +197,11 @@ struct feasible *feasible_free(struct feasible *f)
 {
     if (!f)
         return NULL;
-    for (size_t i = 0; f->by_class && i < f->n_by_class; i++)
+    for (size_t i = 0; i < f->n_by_class; i++)
         constraint_clear(&f->by_class[i]);
-    for (size_t i = 0; f->by_node && i < f->n_by_node; i++)
+    for (size_t i = 0; i < f->n_by_node; i++)
         constraint_clear(&f->by_node[i]);
-    for (size_t i = 0; f->affinities && i < f->n_affinities; i++)
+    for (size_t i = 0; i < f->n_affinities; i++)
         constraint_clear(&f->affinities[i].c);
     device_asks_clear(&f->devices);
     arena_free(f->arena);
@@ -246,10 +232,12 @@ bool job_targets(const struct job *j, const struct node *n)
 
 bool feasible_has_driver(const struct feasible *f, size_t i, const struct node *n)
 {
-    const struct driver_info *d = omap_get(&n->drivers, f->drivers[i]);
+    const struct driver_info *d = omap_get(&n->drivers, f->drivers.items[i]);
     if (d)
         return d->detected && d->healthy;
-    const char *v = smap_get(&n->attributes, f->driver_keys[i]);
+    char key[128];
+    snprintf(key, sizeof(key), "driver.%s", f->drivers.items[i]);
+    const char *v = smap_get(&n->attributes, key);
     bool on = false;
     return v && parse_bool(str_of(v), &on) == 0 && on;
 }
@@ -260,7 +248,7 @@ size_t feasible_class(const struct feasible *f, const struct node *n)
         return FEAS_OTHER_POOL;
     if (!budget_step(f->budget, job_targets_steps(f->job)) || !in_datacenters(f->job, n))
         return FEAS_OTHER_DC;
-    for (size_t i = 0; i < f->n_drivers; i++)
+    for (size_t i = 0; i < f->drivers.n; i++)
         if (!feasible_has_driver(f, i, n))
             return R_DRIVERS + i;
     for (size_t i = 0; i < f->n_by_class; i++)
@@ -412,8 +400,8 @@ int feasible_signature(const struct feasible *f, uint64_t ret[2])
         model_encode_framed(&requested_device_schema, f->devices.items[i].block, &b);
     for (size_t i = 0; i < f->job->datacenters.n; i++)
         describe(&b, DATACENTER, f->job->datacenters.items[i]);
-    for (size_t i = 0; i < f->n_drivers; i++)
-        describe(&b, DRIVER, f->drivers[i]);
+    for (size_t i = 0; i < f->drivers.n; i++)
+        describe(&b, DRIVER, f->drivers.items[i]);
     for (size_t i = 0; i < f->n_by_class; i++) {
         const struct compiled *c = &f->by_class[i];
         describe(&b, (int)c->op, NULL);

@@ -28,8 +28,7 @@ struct feasible {
     const struct task_group *group;
     struct compiled *by_class, *by_node; /* constraints */
     size_t n_by_class, n_by_node;
-    const char **drivers, **driver_keys; /* of the tasks, each once; and "driver.<name>" */
-    size_t n_drivers;
+    struct strs drivers; /* It has each driver of the tasks once. */
     struct device_asks devices;
     struct weighted_rule *affinities;
     size_t n_affinities;
@@ -57,7 +56,7 @@ struct feasible *feasible_free(struct feasible *f);
 bool job_targets(const struct job *j, const struct node *n);
 /* Returns the steps that job_targets() costs. */
 uint64_t job_targets_steps(const struct job *j);
-/* Returns whether the node can run tasks of f->drivers[i]. */
+/* Returns whether the node can run tasks of f->drivers.items[i]. */
 bool feasible_has_driver(const struct feasible *f, size_t i, const struct node *n);
 /* FEAS_OK, FEAS_OTHER_* or a reason. */
 size_t feasible_class(const struct feasible *f, const struct node *n);

@@ -221,17 +221,28 @@ static bool has_passed_name_on(struct fsm_apply *f, const struct allocation *a)
     return alloc_is_handing_over(a) || (next && next->client_status != ALLOC_UNKNOWN);
 }
 
+/* Most plans place one allocation of a large job, whose other names then need not be collected. */
+static bool may_be_placed(const struct objs *placed, const char *name)
+{
+    return placed->n > 1 || streq(((const struct allocation *)placed->items[0])->name, name);
+}
+
 /* Allocations that are away or are handing over have none: their replacements have it. The names
  * are borrowed from objects that this entry has not stored itself, which last until its commit. */
 static void live_names(struct fsm_apply *f, const struct job *j, struct map *names)
 {
     struct state_iter it;
-    const struct allocation *a;
+    struct objs allocs = {0};
     state_allocs_by_job(&it, f->snap, f->cmd->plan.ns, f->cmd->plan.job_id);
-    while ((a = state_next(&it)))
-        if (!alloc_terminal(a) && a->client_status != ALLOC_UNKNOWN && !has_passed_name_on(f, a) &&
+    if (state_collect(&it, f->arena, &allocs) < 0)
+        abort();
+    OBJS_FOR (const struct allocation, a, allocs) {
+        allocs_fetch_ahead(&allocs, a_i);
+        if (may_be_placed(&f->cmd->plan.placed, a->name) && !alloc_terminal(a) &&
+            a->client_status != ALLOC_UNKNOWN && !has_passed_name_on(f, a) &&
             map_put(names, name_key(f, j, a), (void *)a, NULL) < 0)
             abort();
+    }
 }
 
 /* The job the plan was made for; NULL when it changed or is to stop: another evaluation sees to

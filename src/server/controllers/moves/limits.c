@@ -12,10 +12,12 @@ struct group_limit {
     const struct allocation *newest;
 };
 
-/* The ledger finds a node several times faster than the snapshot. */
+/* Looking up the node of each allocation would take more time than all the rest. */
 static enum standing standing_of(const struct move_pass *p, const struct allocation *x)
 {
-    return alloc_standing(x, ledger_get_node(placer_ledger(p->placer), &x->node_id));
+    static const struct node reachable = {.status = NODE_READY};
+    const bool may_be_absent = ledger_may_be_absent(placer_ledger(p->placer), &x->node_id);
+    return alloc_standing(x, may_be_absent ? state_get_node(p->snap, &x->node_id) : &reachable);
 }
 
 bool alloc_awaits_verdict(const struct move_pass *p, const struct allocation *x)
@@ -71,11 +73,15 @@ struct job_facts *job_facts_of(struct move_pass *p, const struct job *j)
     struct job_facts *f =
         map_get_or_create_str(&p->jobs, str_n((const char *)&j, sizeof(j)), sizeof(*f));
     struct state_iter it;
+    struct objs allocs = {0};
     if (p->jobs.n == known)
         return pass_require(p, f) ?: memset(&none, 0, sizeof(none));
     f->has_one_version = true;
     state_allocs_by_job(&it, p->snap, j->ns, j->id);
-    for (const struct allocation *x; (x = state_next(&it)); p->allocs_read++) {
+    pass_check(p, state_collect(&it, p->a, &allocs));
+    p->allocs_read += allocs.n;
+    OBJS_FOR (const struct allocation, x, allocs) {
+        allocs_fetch_ahead(&allocs, x_i);
         if (x->desired_status != ALLOC_RUN || x->job_create_index != j->create_index)
             continue;
         count_alloc(p, f, x);

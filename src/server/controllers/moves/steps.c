@@ -263,9 +263,9 @@ static bool is_left_without_node(struct move_pass *p, const struct active_move *
         return false;
     if (am->m.volumes.n)
         return member_needs_room(p, am, x) && (member_was_stopped(x) || member_request(p, x));
-    const struct job_facts *f = job_facts_of(p, x->job);
-    return am->m.cause == MOVE_DRAIN && f->is_waiting && !f->is_evaluated &&
-           !member_successor(p, am, x) && member_request(p, x);
+    return am->m.cause == MOVE_DRAIN && !member_successor(p, am, x) &&
+           job_facts_of(p, x->job)->is_waiting && !job_facts_of(p, x->job)->is_evaluated &&
+           member_request(p, x);
 }
 
 /* A service that has stopped and cannot go on starts again where its data are. */
@@ -293,8 +293,7 @@ static bool restarts_on_source(struct move_pass *p, struct active_move *am)
     return fits;
 }
 
-/* A plan that is under way may still act on a mark that was withdrawn, and the move then goes on.
- */
+/* A plan that is under way may still act on a mark that was withdrawn. The move then goes on. */
 static bool may_yet_leave(struct move_pass *p, const struct active_move *am)
 {
     const struct drain_metadata *d = am->source ? am->source->last_drain : NULL;
@@ -639,7 +638,7 @@ static bool awaits_placement(struct move_pass *p, const struct active_move *am,
 static bool is_undecided(struct move_pass *p, const struct member *x, const struct allocation *next)
 {
     return (alloc_awaits_verdict(p, next) && deployment_health_of(next) != 1) ||
-           (job_facts_of(p, x->job)->is_evaluated && !is_up(pass_node(p, &next->node_id)));
+           (!is_up(pass_node(p, &next->node_id)) && job_facts_of(p, x->job)->is_evaluated);
 }
 
 /* Returns whether a member is still to be placed, or to get its verdict. A handover lasts until the
