@@ -14,8 +14,8 @@
 /* The client status "complete" does not say whether batch work has finished. */
 static bool is_unfinished_work(const struct allocation *a)
 {
-    return a->job && (a->job->type == JOB_BATCH || a->job->type == JOB_SYSBATCH) &&
-           a->client_status == ALLOC_COMPLETE && alloc_end(a) != END_FINISHED;
+    return a->job && job_type_is_batch(a->job->type) && a->client_status == ALLOC_COMPLETE &&
+           alloc_end(a) != END_FINISHED;
 }
 
 static void print_basic(struct cli *c, const struct allocation *a)

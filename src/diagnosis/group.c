@@ -61,7 +61,7 @@ static void merge_cause(struct group_view *w, struct cause *c, const struct allo
 /* Returns whether the allocation takes one of the places that the group's count asks for. */
 static bool holds_place(const struct job_view *v, const struct allocation *x)
 {
-    const bool is_batch = v->job->type == JOB_BATCH || v->job->type == JOB_SYSBATCH;
+    const bool is_batch = job_type_is_batch(v->job->type);
     const struct instance *i = is_batch ? state_instance_of(v->d->in.snap, x) : NULL;
     if (!alloc_terminal(x))
         return !alloc_is_replaced(x) && !instance_is_over(i, v->job) &&

@@ -126,7 +126,7 @@ static struct cause *scaled_to_zero_cause(const struct job_view *v)
 static void conclude_without_cause(const struct job_view *v)
 {
     struct diagnosis *out = v->out;
-    const bool is_batch = v->job->type == JOB_BATCH || v->job->type == JOB_SYSBATCH;
+    const bool is_batch = job_type_is_batch(v->job->type);
     bool is_complete = is_batch && v->completed >= out->desired;
     /* A second run that has begun goes on to its end. */
     for (size_t i = 0; is_complete && i < v->allocs.n; i++)

@@ -27,7 +27,7 @@
 
 static void fill_restart(struct restart_policy *p, int32_t type)
 {
-    bool batch = type == JOB_BATCH || type == JOB_SYSBATCH;
+    bool batch = job_type_is_batch(type);
     FILL(p->attempts, batch ? 3 : 2);
     FILL(p->interval, batch ? 24 * NSEC_HOUR : 30 * NSEC_MIN);
     FILL(p->delay, 15 * NSEC_SEC);

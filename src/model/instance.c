@@ -224,7 +224,7 @@ bool alloc_is_abandoned(const struct allocation *x)
 /* A service has no work that could finish, so its end is an interruption. */
 static enum instance_result result_of(const struct allocation *x)
 {
-    const bool is_batch = x->job->type == JOB_BATCH || x->job->type == JOB_SYSBATCH;
+    const bool is_batch = job_type_is_batch(x->job->type);
     const enum work_end end = alloc_end(x);
     if (!alloc_terminal(x))
         return RESULT_NONE;

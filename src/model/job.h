@@ -365,6 +365,11 @@ extern const struct schema job_schema, task_group_schema, task_schema, resources
     secret_schema, action_schema, ui_schema, ui_link_schema, version_tag_schema,
     task_schedule_schema, schedule_cron_schema;
 
+/* Returns whether the tasks of such a job run to an end. */
+static inline bool job_type_is_batch(int32_t type)
+{
+    return type == JOB_BATCH || type == JOB_SYSBATCH;
+}
 /* System and sysbatch jobs: on every node they may run on. */
 static inline bool job_runs_everywhere(const struct job *j)
 {
@@ -429,6 +434,5 @@ static inline nsec_t group_stop_after(const struct task_group *g)
 /* After which time an allocation of the group is ended; 0: never. */
 static inline nsec_t group_max_run(const struct job *j, const struct task_group *g)
 {
-    return j->type == JOB_BATCH || j->type == JOB_SYSBATCH ? MAX(g->max_run_duration, (nsec_t)0)
-                                                           : 0;
+    return job_type_is_batch(j->type) ? MAX(g->max_run_duration, (nsec_t)0) : 0;
 }

@@ -6,9 +6,8 @@
 
 const struct job_wait *state_job_wait(const struct snap *v, const struct job *j)
 {
-    const struct job_summary *s = j->type == JOB_BATCH || j->type == JOB_SYSBATCH
-                                      ? state_get_job_summary(v, j->ns, j->id)
-                                      : NULL;
+    const struct job_summary *s =
+        job_type_is_batch(j->type) ? state_get_job_summary(v, j->ns, j->id) : NULL;
     return s ? s->wait : NULL;
 }
 

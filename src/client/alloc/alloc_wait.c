@@ -59,8 +59,8 @@ static void expect_stop(struct alloc_wait *w, const struct allocation *before, e
 {
     const struct allocation *own = w->watch.ar->ctx.alloc;
     const bool is_final = end == END_FINISHED || alloc_timeout_is_final(before, end);
-    if (is_final && (own->job->type == JOB_BATCH || own->job->type == JOB_SYSBATCH) &&
-        before->job && streq(before->name, own->name) &&
+    if (is_final && job_type_is_batch(own->job->type) && before->job &&
+        streq(before->name, own->name) &&
         job_work_index(before->job, own->task_group) == job_work_index(own->job, own->task_group))
         w->stop_expected_by = now_wall() + CLIENT_REPORT_TIME;
 }

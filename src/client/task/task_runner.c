@@ -18,8 +18,7 @@ static bool is_batch_without_restarts(const struct task_runner *tr)
 {
     const struct restart_policy *policy = policy_of(tr);
     const int32_t type = tr->ctx->alloc->job->type;
-    return (type == JOB_BATCH || type == JOB_SYSBATCH) && policy && !policy->attempts &&
-           streq(policy->mode, "fail");
+    return job_type_is_batch(type) && policy && !policy->attempts && streq(policy->mode, "fail");
 }
 
 static struct task_fsm_config config_of(const struct task_runner *tr)

@@ -185,7 +185,7 @@ static void schedule_reading(struct task_runner *tr, struct usage_state *s)
 {
     const int32_t type = tr->ctx->alloc->job->type;
     const struct lifecycle *l = tr->task->lifecycle;
-    const bool ends = l ? !l->sidecar : type == JOB_BATCH || type == JOB_SYSBATCH;
+    const bool ends = l ? !l->sidecar : job_type_is_batch(type);
     const nsec_t age = now_wall() - s->meter.started_at;
     const nsec_t delay = ends       ? MAX(age / 4, BATCH_INTERVAL_MIN)
                          : s->timer ? INTERVAL_MAX

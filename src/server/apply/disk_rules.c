@@ -161,8 +161,7 @@ static int recover_disk(const struct disk_context *c, const struct subject *s,
 static bool recovers_result(const struct disk_context *c, const struct subject *s,
                             const struct instance_report *report)
 {
-    return !s->alloc && c->node->owes_instance_reports &&
-           (s->job->type == JOB_BATCH || s->job->type == JOB_SYSBATCH) &&
+    return !s->alloc && c->node->owes_instance_reports && job_type_is_batch(s->job->type) &&
            report->finished_job_index == job_work_index(s->job, s->identity.task_group) &&
            job_find_group(s->job, s->identity.task_group) && !instance_is_over(s->record, s->job);
 }

@@ -31,11 +31,6 @@ struct walk {
     struct map named; /* It has the IDs of the allocations that the current job's records keep. */
 };
 
-static bool is_batch(int32_t type)
-{
-    return type == JOB_BATCH || type == JOB_SYSBATCH;
-}
-
 static bool is_old(const struct walk *w, nsec_t changed, nsec_t threshold)
 {
     return changed <= w->cutoff || w->now - changed > threshold;
@@ -43,7 +38,7 @@ static bool is_old(const struct walk *w, nsec_t changed, nsec_t threshold)
 
 static nsec_t eval_threshold(const struct walk *w, int32_t type)
 {
-    return is_batch(type) ? w->o->batch_eval_threshold : w->o->eval_threshold;
+    return job_type_is_batch(type) ? w->o->batch_eval_threshold : w->o->eval_threshold;
 }
 
 /* --- eligibility for collection --- */
@@ -99,7 +94,7 @@ static bool can_collect_eval(const struct walk *w, const struct evaluation *e, n
 
 static bool job_is_finished(const struct job *j)
 {
-    return j && j->status == JOB_DEAD && (j->stop || is_batch(j->type));
+    return j && j->status == JOB_DEAD && (j->stop || job_type_is_batch(j->type));
 }
 
 /* Returns whether the job can be collected together with all its allocations and evaluations. */

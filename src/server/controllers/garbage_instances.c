@@ -71,7 +71,7 @@ bool instance_is_needed(const struct snap *snap, const struct job *j, const stru
     if (needs_disks(snap, j, i))
         return true;
     /* The outcome of batch work is that of its records, whatever becomes of its job and nodes. */
-    if (j->type == JOB_BATCH || j->type == JOB_SYSBATCH)
+    if (job_type_is_batch(j->type))
         return true;
     if (!has_node(snap, i)) /* It may still show which version has worked. */
         return is_updating(j) && !uuid_is_zero(&i->healthy_id);

@@ -94,8 +94,7 @@ static void find_duplicates(struct survey *s)
 
 /* --- their users --- */
 
-/* Joins the movable volumes of an instance with `set`, which may be NULL, and returns the result.
- */
+/* Joins the movable volumes of an instance with `set`, which may be NULL. Returns the union. */
 static struct use *join_volumes(struct survey *s, struct use *set, const struct job *j,
                                 const struct task_group *g, const char *name)
 {
@@ -129,9 +128,8 @@ static void add_user(struct survey *s, struct use *set, struct move_instance *in
 /* Returns whether the allocation's instance is to go on elsewhere. */
 static bool follows_volumes(const struct survey *s, const struct job *j, const struct allocation *x)
 {
-    const bool is_batch = j->type != JOB_SERVICE && j->type != JOB_SYSTEM;
     if (!alloc_terminal(x))
-        return !is_batch || pass_is_forced(s->p, s->n);
+        return !job_type_is_batch(j->type) || pass_is_forced(s->p, s->n);
     const struct instance *i = state_instance_of(s->p->snap, x);
     if (!i || !uuid_eq(&i->alloc_id, &x->id) || !uuid_is_zero(&x->next_allocation))
         return false;
@@ -160,7 +158,7 @@ static void scan_allocation(struct survey *s, const struct allocation *x)
     set = join_volumes(s, set, j, alloc_latest_group(j, x), x->name);
     struct move_instance *instance = set ? move_instance_of(p->a, x) : NULL;
     if (instance)
-        instance->is_idle = j->type != JOB_SERVICE && j->type != JOB_SYSTEM;
+        instance->is_idle = job_type_is_batch(j->type);
     if (set)
         add_user(s, set, instance);
 }
@@ -170,7 +168,7 @@ static void scan_allocation(struct survey *s, const struct allocation *x)
 /* Periodic and parameterized jobs launch again, and a service can be scaled up from zero. */
 static bool may_run_again(const struct snap *snap, const struct job *j)
 {
-    return !j->stop && (j->type == JOB_SERVICE || j->type == JOB_SYSTEM || job_is_template(j) ||
+    return !j->stop && (!job_type_is_batch(j->type) || job_is_template(j) ||
                         state_job_awaits_placement(snap, j));
 }
 
