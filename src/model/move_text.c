@@ -24,3 +24,15 @@ const char *move_explain(const struct move *m, bool may_read)
                ? wait_clauses[m->wait]
                : NULL;
 }
+
+const char *move_explain_cancellation(struct arena *a, const struct move *m)
+{
+    const struct alloc_metric *why = m->metrics;
+    if (m->wait == MOVE_WAIT_LIMIT)
+        return "too many other instances are down";
+    if (why && why->quota_exhausted.n)
+        return "its quota has no room for another instance";
+    const char *rule =
+        why && why->constraint_filtered.n ? why->constraint_filtered.items->key : NULL;
+    return rule ? arena_printf(a, "its target is excluded by %s", rule) : "its target has no room";
+}

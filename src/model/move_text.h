@@ -7,3 +7,5 @@
 /* Returns a clause that says what a planned move waits for, or why a move has turned back. Returns
  * NULL if there is nothing to say. Unless `may_read` is set, the clause names no job or volume. */
 const char *move_explain(const struct move *m, bool may_read);
+/* Returns why a planned move of a rebalancing cannot begin, or NULL if memory is short. */
+const char *move_explain_cancellation(struct arena *a, const struct move *m);

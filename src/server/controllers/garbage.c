@@ -2,7 +2,7 @@
 #include "server/controllers/garbage.h"
 
 #include "base/vec.h"
-#include "sched/reconcile/reconcile.h"
+#include "model/lists.h"
 #include "server/apply/references.h"
 #include "server/controllers/garbage_instances.h"
 

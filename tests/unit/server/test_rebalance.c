@@ -372,6 +372,24 @@ static void start_first_needs_room_in_the_quota(void **state)
     expect_only_note("*quota has no room*");
 }
 
+static void a_handover_that_a_distinct_property_forbids_names_that(void **state)
+{
+    struct state_iter it;
+    run_job("web", 1,
+            "migrate { start_first = true }\n"
+            "constraint { distinct_property = \"${meta.rack}\" }\n"
+            "affinity {\nattribute = \"${node.unique.name}\"\nvalue = \"node-2\"\n}\n",
+            50);
+    add_to_rack(2, "a");
+    rebalance(false);
+    settle();
+    assert_string_equal(layout(), "1000");
+    state_iter_all(&it, fx_snap(cluster.f), TABLE_MOVES);
+    const struct move *m = state_next(&it);
+    assert_non_null(m);
+    assert_matches(m->reason, "*distinct_property*");
+}
+
 static void report_paused(void)
 {
     struct allocation *report = report_of("web", ALLOC_PENDING, "Received", 0);
@@ -540,6 +558,7 @@ int main(void)
         REBALANCE_TEST(the_survivor_of_a_failed_move_precedes_a_late_replacement),
         REBALANCE_TEST(a_partition_ends_a_move_and_the_disconnect_block_decides),
         REBALANCE_TEST(start_first_needs_room_in_the_quota),
+        REBALANCE_TEST(a_handover_that_a_distinct_property_forbids_names_that),
         REBALANCE_TEST(a_paused_replacement_does_not_take_over),
         REBALANCE_TEST(a_group_that_must_never_run_twice_stays),
         REBALANCE_TEST(the_replacement_of_a_disconnected_original_can_move_on),

@@ -2,6 +2,7 @@
 /* Gives each allocation that a rebalancing has planned to move (model/rebalance.h) a move, and
  * cancels those that cannot succeed. A move may depend on the room that another one frees, so it
  * waits for its target as long as any other one can still advance. */
+#include "model/move_text.h"
 #include "server/controllers/moves/features.h"
 #include "server/controllers/moves/limits.h"
 #include "server/controllers/rebalance.h"
@@ -118,7 +119,6 @@ void rebalancing_finish(struct move_pass *p)
         if (am->m.cause != MOVE_REBALANCE || !(is_held || (move_is_stuck(&am->m) && !advances)))
             continue;
         cancel_plan(p, am->members->alloc);
-        move_abandon(p, am,
-                     is_held ? "too many other instances are down" : "its target has no room");
+        move_abandon(p, am, move_explain_cancellation(p->a, &am->m));
     }
 }

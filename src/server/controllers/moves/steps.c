@@ -3,7 +3,6 @@
  * leader continues where the last one stopped. */
 #include "model/group_change.h"
 #include "model/volume_size.h"
-#include "sched/place/volumes.h"
 #include "sched/rules/csi_claims.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/controllers/moves/limits.h"
