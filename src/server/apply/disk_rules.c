@@ -268,6 +268,16 @@ static const char *find_obstacle(const struct disk_context *c, const struct allo
                                                                       : NULL;
 }
 
+/* Returns whether the allocation was stopped while its node was up, even if the node has not
+ * reported its end. A drain also gives up those that were running when their node went away. */
+static bool was_stopped_in_time(const struct disk_context *c, const struct allocation *x,
+                                const struct node *n)
+{
+    return x->client_status == ALLOC_COMPLETE ||
+           (snap_entry_version(c->snap) >= MOVE_FORMAT && x->client_status == ALLOC_LOST &&
+            x->stop_time && x->stop_time < n->status_updated_at * NSEC_SEC);
+}
+
 /* A drain's transfer lasts until the deadline, whichever allocation or agent continues it. So does
  * the wait of a group that is never replaced. A node that has just sent the allocation's volumes is
  * about to report again. */
@@ -280,7 +290,7 @@ static bool waits_for_drain(const struct disk_context *c, const struct allocatio
     const bool has_left = holder && alloc_has_left(holder);
     const bool has_sent =
         has_left && group_has_host_volume(g) && c->now < x->create_time + CLIENT_REPORT_TIME;
-    const bool has_stopped = has_left && holder->client_status == ALLOC_COMPLETE;
+    const bool has_stopped = has_left && from && was_stopped_in_time(c, holder, from);
     return from && alloc_wants_data(x) &&
            (has_sent ||
             (drain_has_time(from, c->now) && (has_stopped || group_forbids_replacement(g))));

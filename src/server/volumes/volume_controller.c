@@ -38,7 +38,7 @@ static struct volume_action unfinished_action(const struct volume *v)
 static bool target_is_lost(const struct snap *snap, const struct volume *v)
 {
     const struct node *to = state_get_node(snap, &v->node_id);
-    return !to || to->status == NODE_DOWN;
+    return !to || node_is_away(to);
 }
 
 /* Returns whether the volume's move has turned back. *ret_failed is set if a transfer was the

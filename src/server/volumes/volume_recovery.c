@@ -523,6 +523,8 @@ int volume_recovery_decide(struct arena *a, const struct snap *snap, nsec_t now,
             r = review_record(&s, v, seed, &ret->commands);
     /* The commands may free the name of a volume that is to be adopted. */
     const bool adopts = s.is_complete && !ret->commands.n;
+    if (s.is_complete && !adopts)
+        ret->next = now + NSEC_SEC;
     for (size_t i = 0; r == 0 && adopts && (slot = map_next(&s.holders, &i));) {
         const struct holder *h = slot->value;
         if (ret->adoptions.n < COMMANDS_MAX && !state_get_volume(snap, &h->report->id))

@@ -46,12 +46,17 @@ void add_node(struct node *n)
     apply(c);
 }
 
-void set_node_down(unsigned n)
+void set_node_status(unsigned n, int32_t status)
 {
     struct command *c = fx_command(cluster.f, CMD_NODE_STATUS);
     c->node_status.id = fx_id('n', n);
-    c->node_status.status = NODE_DOWN;
+    c->node_status.status = status;
     apply(c);
+}
+
+void set_node_down(unsigned n)
+{
+    set_node_status(n, NODE_DOWN);
 }
 
 void drain_node(unsigned n)

@@ -24,6 +24,7 @@ void pass_seconds(int64_t seconds);
 void apply(struct command *c);
 void apply_with_eval(struct command *c, const char *id);
 void add_node(struct node *n);
+void set_node_status(unsigned n, int32_t status);
 void set_node_down(unsigned n);
 void drain_node(unsigned n);
 void configure_preemption(struct preemption_config p);

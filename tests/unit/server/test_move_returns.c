@@ -296,6 +296,21 @@ static void a_disk_whose_node_goes_down_is_awaited_until_the_deadline(void **sta
     assert_int_equal(order_for_disk_of("web", NSEC_HOUR), DISK_GIVE_UP);
 }
 
+static void a_disk_is_awaited_if_its_node_goes_down_while_the_drain_stops_its_holder(void **state)
+{
+    start("web", "", MIGRATING_DISK, 10);
+    start("late", "", MIGRATING_DISK "migrate { max_parallel = 0 }", 10);
+    add_mover_node(2);
+    faults = (struct move_faults){.lingering = "web", .disk_transfers_hang = true};
+    DRAIN(1, .deadline = NSEC_HOUR);
+    set_node_down(1);
+    run_for(2 * 60);
+    assert_int_equal(order_for_disk_of("web", 0), DISK_WAIT);
+    assert_int_equal(order_for_disk_of("web", NSEC_HOUR), DISK_GIVE_UP);
+    assert_string_equal(nodes_of("late"), "2");
+    assert_int_equal(order_for_disk_of("late", 0), DISK_GIVE_UP);
+}
+
 static void a_disk_is_awaited_if_its_node_has_just_sent_the_volume(void **state)
 {
     begin_transfer(MIGRATING_DISK);
@@ -427,14 +442,21 @@ static void a_service_that_returns_gets_its_sticky_disk_back(void **state)
 
 /* --- the old copy of a volume --- */
 
-/* The volume is then on node 2, where no task starts before it has claimed the disk. */
-static void hold_disk_after_volume(struct move_faults held)
+static void add_claiming_node(unsigned number)
 {
-    add_volume("db", 1);
-    start("db", "", MOUNT("db") MIGRATING_DISK, 10);
-    struct node *n = mover_node(2);
+    struct node *n = mover_node(number);
     smap_set(cluster.f->a, &n->attributes, DISKS_ATTRIBUTE, "true");
     add_node(n);
+}
+
+/* The volume is then on node 2, where no task starts before it has claimed the disk. */
+static void hold_disk_after_volume(const char *disk, struct move_faults held)
+{
+    add_claiming_node(1);
+    add_volume("db", 1);
+    start("db", "", arena_printf(cluster.f->a, MOUNT("db") "%s", disk), 10);
+    (void)claim_disk("db");
+    add_claiming_node(2);
     faults = held;
     DRAIN(1, 0);
     run_for(30);
@@ -444,19 +466,27 @@ static void hold_disk_after_volume(struct move_faults held)
 
 static void a_service_returns_to_the_old_copy_if_its_target_is_lost(void **state)
 {
-    hold_disk_after_volume((struct move_faults){.disk_transfers_hang = true});
-    faults.transfers_fail = true;
-    set_node_down(2);
-    run_for(30);
-    assert_int_equal(node_of_volume("db"), 1);
-    assert_string_equal(nodes_of("db"), "1");
-    assert_true(has_old_copy("db", 2));
-    assert_true(is_draining(1));
+    static const char *const disks[] = {MIGRATING_DISK, "ephemeral_disk { required = true }",
+                                        MIGRATING_DISK "disconnect { lost_after = \"1h\" }",
+                                        MIGRATING_DISK
+                                        "disconnect {\nlost_after = \"1h\"\nreplace = false\n}"};
+    for (size_t i = 0; i < 2 * ARRAY_LEN(disks); i++) {
+        move_cluster_teardown(state);
+        move_cluster_setup(state);
+        hold_disk_after_volume(disks[i / 2], (struct move_faults){.disk_transfers_hang = true});
+        faults.transfers_fail = true;
+        set_node_status(2, i % 2 ? NODE_DISCONNECTED : NODE_DOWN);
+        run_for(30);
+        if (node_of_volume("db") != 1 || !streq(nodes_of("db"), "1"))
+            fail_msg("case %zu runs on \"%s\"", i, nodes_of("db"));
+        assert_true(has_old_copy("db", 2));
+        assert_true(is_draining(1));
+    }
 }
 
 static void a_service_returns_to_the_old_copy_if_the_nodes_cannot_reach_each_other(void **state)
 {
-    hold_disk_after_volume((struct move_faults){.disk_transfers_fail = true});
+    hold_disk_after_volume(MIGRATING_DISK, (struct move_faults){.disk_transfers_fail = true});
     faults.transfers_fail = true;
     run_for(7 * 60);
     assert_int_equal(node_of_volume("db"), 1);
@@ -466,7 +496,7 @@ static void a_service_returns_to_the_old_copy_if_the_nodes_cannot_reach_each_oth
 
 static void an_old_copy_is_not_used_once_a_task_may_have_written_to_the_volume(void **state)
 {
-    hold_disk_after_volume((struct move_faults){.disk_transfers_hang = true});
+    hold_disk_after_volume(MIGRATING_DISK, (struct move_faults){.disk_transfers_hang = true});
     (void)claim_disk("db");
     set_node_down(2);
     run_for(30 * 60);
@@ -522,6 +552,7 @@ int main(void)
         MOVE_TEST(a_service_that_returns_from_another_volume_avoids_that_node),
         MOVE_TEST(a_failed_service_restarts_beside_a_volume_that_cannot_leave),
         MOVE_TEST(a_disk_whose_node_goes_down_is_awaited_until_the_deadline),
+        MOVE_TEST(a_disk_is_awaited_if_its_node_goes_down_while_the_drain_stops_its_holder),
         MOVE_TEST(a_disk_is_awaited_if_its_node_has_just_sent_the_volume),
         MOVE_TEST(a_job_is_not_progressing_while_one_of_its_volumes_cannot_be_copied),
         MOVE_TEST(all_users_of_a_volume_return_if_their_replacements_have_failed),

@@ -557,6 +557,20 @@ static void a_volume_that_was_replaced_before_the_snapshot_is_not_adopted(void *
     assert_int_equal(snap_count(fx_snap(x->f), TABLE_VOLUMES), 1);
 }
 
+static void a_volume_is_adopted_although_another_one_gets_a_conflict(void **state)
+{
+    struct srv *x = *state;
+    node.act = describe;
+    restore(x);
+    holds(x, 1, (struct held){EARLIER});
+    holds(x, 3, (struct held){LATER, .id = 2});
+    lead_for(x, NSEC_SEC);
+    holds(x, 2, (struct held){LATER});
+    run(x);
+    assert_false(isempty(state_get_volume(fx_snap(x->f), (struct uuid[]){ID})->conflict));
+    assert_int_equal(snap_count(fx_snap(x->f), TABLE_VOLUMES), 2);
+}
+
 static void register_adopts_a_forgotten_volume_of_its_own_namespace(void **state)
 {
     struct srv *x = *state;
@@ -600,6 +614,7 @@ int main(void)
         TEST(a_deleted_volume_is_forgotten_once_all_nodes_have_reported),
         TEST(a_volume_that_was_created_again_takes_the_name),
         TEST(a_volume_that_was_replaced_before_the_snapshot_is_not_adopted),
+        TEST(a_volume_is_adopted_although_another_one_gets_a_conflict),
         TEST(register_adopts_a_forgotten_volume_of_its_own_namespace),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

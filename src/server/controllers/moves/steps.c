@@ -542,7 +542,7 @@ static struct stranded find_stranded(struct move_pass *p, const struct active_mo
         !s.alloc && member_was_stopped(x) ? find_latest(p, am, x) : NULL;
     const bool is_unchanged = am->m.volumes.n && am->volumes.unchanged == am->m.volumes.n;
     const struct node *n = next && is_unchanged ? pass_node(p, &am->m.target_id) : NULL;
-    if (n && n->status == NODE_DOWN)
+    if (n && node_is_away(n))
         return (struct stranded){next, n, am->source, "its target is down",
                                  n->status_updated_at * NSEC_SEC};
     n = next && alloc_has_gone_wrong(next) ? pass_node(p, &next->node_id) : NULL;
