@@ -10,7 +10,7 @@ sched_place_sources = files(
 )
 sched_lib = static_library(
   'sched',
-  'rules/availability.c', 'rules/csi_claims.c', 'rules/csi_fit.c', 'rules/csi_stranded.c',
+  'rules/availability.c', 'rules/csi_claims.c', 'rules/csi_fit.c',
   'rules/device_match.c', 'rules/device_rules.c', 'rules/distinct.c', 'rules/feasible.c',
   'rules/resources.c',
   sched_place_sources,

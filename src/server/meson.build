@@ -13,7 +13,7 @@ server_lib = static_library(
   'access/identity.c', 'access/identity_queue.c', 'keys/rotation.c', 'keys/kek_sharing.c', 'keys/keyring.c', 'leave.c', 'access/login.c', 'access/login_secrets.c', 'machine.c',
   'access/extra_claims.c', 'follow.c',
   'membership/autopilot.c', 'membership/founding.c', 'membership/peers.c',
-  'methods/token_endpoint.c', 'methods/alloc_endpoint.c', 'methods/auth_endpoint.c', 'methods/deployment_change.c', 'methods/deployment_endpoint.c', 'methods/drain_plan.c', 'methods/drain_warnings.c', 'methods/dry_run.c', 'methods/eval_delete.c', 'methods/eval_endpoint.c',
+  'methods/token_endpoint.c', 'methods/alloc_endpoint.c', 'methods/auth_endpoint.c', 'methods/deployment_change.c', 'methods/deployment_endpoint.c', 'methods/csi_stranded.c', 'methods/drain_plan.c', 'methods/drain_warnings.c', 'methods/dry_run.c', 'methods/eval_delete.c', 'methods/eval_endpoint.c',
   'methods/gossip_endpoint.c', 'methods/identity_endpoint.c', 'methods/job_change.c', 'methods/job_consul.c', 'methods/job_endpoint.c', 'methods/job_resize.c', 'methods/job_secrets.c', 'methods/job_services.c', 'methods/job_statuses.c', 'methods/job_submitted.c', 'methods/job_systemd.c', 'methods/job_vault.c', 'methods/job_view.c', 'methods/keyring_endpoint.c',
   'methods/members_endpoint.c', 'methods/object_endpoint.c', 'methods/object_read.c', 'methods/object_write.c', 'methods/move_endpoint.c', 'methods/node_endpoint.c',
   'apply/fsm_enrollment.c', 'keys/authority.c', 'keys/own_certificate.c', 'methods/enroll_endpoint.c', 'methods/setup_endpoint.c',

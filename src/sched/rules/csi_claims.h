@@ -58,8 +58,3 @@ enum csi_need csi_claim_need(const struct snap *snap, const struct csi_claim *c)
  * service job. A needed group can be placed on an ineligible node. A NULL group stands for any. */
 enum csi_need csi_node_need(const struct snap *snap, const struct node *n, const struct job *j,
                             const struct task_group *g);
-
-/* csi_stranded.c. Adds a warning if running allocations need a plugin that only the stored job
- * provides to them, and not `next`, which is NULL for a stop. Returns 0 or -ENOMEM. */
-int csi_warn_of_stranded_claims(const struct snap *snap, struct arena *a, const struct job *stored,
-                                const struct job *next, struct strs *warnings);

@@ -6,6 +6,7 @@
 #include "server/apply/restore.h"
 #include "server/controllers/controller.h"
 #include "server/controllers/moves/moves.h"
+#include "server/methods/csi_stranded.h"
 #include "server/methods/drain_plan.h"
 #include "state/csi.h"
 #include "state/image.h"

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sched/rules/csi_claims.h"
+#include "server/methods/csi_stranded.h"
 
 #include <errno.h>
 
+#include "sched/rules/csi_claims.h"
 #include "sched/rules/feasible.h"
 
 struct plugin_change {
