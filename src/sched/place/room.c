@@ -64,12 +64,16 @@ static int narrow_nodes(struct search *s, uint8_t **usable)
     return 1;
 }
 
+/* The scheduler may place the members in any order, and one version of a job may have a distinct
+ * constraint that another lacks. So each is placed once more, beside all the others. */
 static int place_together(struct search *s, const struct node *n, const uint8_t *only)
 {
     const size_t mark = placer_mark_queries(s->placer);
     int r = 1;
-    for (size_t i = 0; r > 0 && i < s->query->n_members; i++) {
-        struct room_member *m = &s->query->members[i];
+    for (size_t i = 0; r > 0 && i + 1 < 2 * s->query->n_members; i++) {
+        struct room_member *m = &s->query->members[i % s->query->n_members];
+        if (i >= s->query->n_members && m->placed)
+            ledger_release(s->ledger, &m->placed->id);
         m->request.node = job_runs_everywhere(m->job) ? n : NULL;
         r = m->request.needs_no_room ? 1 : place_member(s, m, only, NULL);
     }

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests moves and their reservations with the real scheduler. A node has 1024 MiB. */
+#include "model/constraint.h"
+#include "sched/place/room.h"
 #include "state/instances.h"
 #include "tests/unit/server/move_cluster.h"
 
 #define PER_ALLOC MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "per_alloc = true")
 #define IDLE_TASK "task \"idle\" {\ndriver = \"exec\"\nconfig { command = \"x\" }\n}\n"
 #define DISTINCT "constraint { distinct_hosts = true }\n"
-
-/* The job "holder" then has that much of the new node 2. */
 #define NO_RESCHEDULING "reschedule {\nattempts = 0\nunlimited = false\n}\n"
 
+/* The job "holder" then has that much of the new node 2. */
 static void add_occupied_node(int memory)
 {
     add_mover_node(2);
@@ -725,6 +726,35 @@ static void a_move_whose_replacement_has_failed_is_not_done(void **state)
     assert_int_equal(move_of("web")->step, MOVE_ABANDONED);
 }
 
+/* Only the newer version forbids a second instance, so the first member fits until that has come.
+ */
+static void instances_move_together_only_if_each_fits_beside_the_others(void **state)
+{
+    submit("db", "", "count = 0", 10);
+    submit("db", "", "count = 0\nconstraint { distinct_hosts = true }", 10);
+    const struct snap *snap = fx_snap(cluster.f);
+    struct job *j = (struct job *)state_get_job(snap, "default", "db");
+    struct job *old = (struct job *)state_get_job_version(snap, "default", "db", 0);
+    struct room_member members[] = {{j, {"db.g[0]", j->task_groups.items[0]}},
+                                    {j, {"db.g[1]", old->task_groups.items[0], .job = old}}};
+    void *nodes[] = {(void *)state_get_node(snap, (struct uuid[]){fx_id('n', 1)})};
+    struct ledger *l = ledger_new();
+    struct placer *p = placer_new(l);
+    struct budget budget = constraint_budget(1);
+    struct room_query q = {members, ARRAY_LEN(members), .nodes = {nodes, 1}};
+    struct room_answer answer;
+    assert_int_equal(ledger_load(l, snap), 0);
+    assert_int_equal(room_find(p, cluster.f->a, &q, &budget, NULL, &answer), 0);
+    assert_null(answer.node);
+    assert_int_equal(ledger_claims(l), 0);
+    members[0].request = (struct place_request){"db.g[0]", old->task_groups.items[0], .job = old};
+    assert_int_equal(room_find(p, cluster.f->a, &q, &budget, NULL, &answer), 0);
+    assert_non_null(answer.node);
+    assert_int_equal(ledger_claims(l), 2);
+    placer_free(p);
+    ledger_free(l);
+}
+
 /* --- upgrades --- */
 
 static void a_transfer_that_began_without_records_of_moves_is_finished(void **state)
@@ -791,6 +821,7 @@ int main(void)
         MOVE_TEST(a_move_gives_up_a_target_that_no_longer_suits_it),
         MOVE_TEST(a_handover_whose_target_is_lost_counts_as_serving),
         MOVE_TEST(a_failed_handover_is_tried_on_another_node),
+        MOVE_TEST(instances_move_together_only_if_each_fits_beside_the_others),
         MOVE_TEST(a_handover_that_is_not_tried_again_says_why),
         MOVE_TEST(a_move_whose_replacement_has_failed_is_not_done),
         MOVE_TEST(a_transfer_that_began_without_records_of_moves_is_finished),
