@@ -29,6 +29,7 @@ static const struct field reservation_fields[] = {
     F(19, expires_at, "ExpiresAt", NULL, FT_TIME, B),
     F(20, create_index, "CreateIndex", NULL, FT_UINT, B),
     F(21, modify_index, "ModifyIndex", NULL, FT_UINT, B),
+    F(22, is_way_back, "WayBack", NULL, FT_BOOL, B),
 };
 SCHEMA(reservation_schema, "Reservation", reservation_fields);
 #undef S

@@ -15,7 +15,7 @@ enum { MOVE_FORMAT = 14 }; /* This log format introduced moves and reservations.
 #define REST_TIME NSEC_MIN
 
 /* Room on a node for the next allocation of one instance. The plan that places that allocation
- * deletes the reservation. */
+ * deletes the reservation, or turns it into a way back. */
 struct reservation {
     struct uuid id;
     struct uuid owner_id; /* It is the ID of the move. */
@@ -40,6 +40,9 @@ struct reservation {
     /* If these are set, the old allocation's room stays reserved after it has stopped, so that the
      * instance can return. */
     struct allocated_resources *previous_resources;
+    /* The new allocation has been placed, and this is what is left of its reservation: the old
+     * one's room, which counts for no job. It lasts until the move has ended. */
+    bool is_way_back;
 
     nsec_t expires_at;
     uint64_t create_index, modify_index;

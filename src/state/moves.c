@@ -95,8 +95,8 @@ const struct reservation *state_get_reservation(const struct snap *v,
     return table_data(v, TABLE_RESERVATIONS, &k);
 }
 
-const struct reservation *state_reservation_of(const struct snap *v, const struct job *j,
-                                               const struct allocation *x)
+const struct reservation *state_any_reservation_of(const struct snap *v, const struct job *j,
+                                                   const struct allocation *x)
 {
     const bool is_per_node = job_runs_everywhere(j);
     return state_get_reservation(v, &(struct reservation){
@@ -107,6 +107,13 @@ const struct reservation *state_reservation_of(const struct snap *v, const struc
                                         .is_canary = !is_per_node && alloc_is_canary(x),
                                         .node_id = x->node_id,
                                     });
+}
+
+const struct reservation *state_reservation_of(const struct snap *v, const struct job *j,
+                                               const struct allocation *x)
+{
+    const struct reservation *r = state_any_reservation_of(v, j, x);
+    return r && !r->is_way_back ? r : NULL;
 }
 
 bool state_awaits_volumes(const struct snap *v, const struct allocation *x)
@@ -144,6 +151,25 @@ static bool may_fail_to_start(const struct snap *v, const struct move *m)
     return target && node_is_away(target);
 }
 
+/* Returns whether a service of the move has ended, for whatever reason, and the scheduler has yet
+ * to look for another node. If it finds none, the move starts the service on its source. */
+static bool may_restart(const struct snap *v, const struct move *m)
+{
+    OBJS_FOR (const struct move_instance, i, m->instances) {
+        const struct allocation *x = state_get_alloc(v, &i->alloc_id);
+        const bool has_ended = x && x->job->type == JOB_SERVICE && alloc_terminal(x);
+        const struct instance *record = has_ended ? state_instance_of(v, x) : NULL;
+        struct state_iter it;
+        if (!record || !uuid_eq(&record->alloc_id, &x->id))
+            continue;
+        state_evals_by_job(&it, v, x->ns, x->job_id);
+        for (const struct evaluation *e; (e = state_next(&it));)
+            if (e->status == EVAL_PENDING)
+                return true;
+    }
+    return false;
+}
+
 bool state_work_may_return(const struct snap *v, const struct node *n, nsec_t now)
 {
     struct state_iter it;
@@ -151,8 +177,9 @@ bool state_work_may_return(const struct snap *v, const struct node *n, nsec_t no
         return false;
     state_moves_by_source(&it, v, &n->id);
     for (const struct move *m; (m = state_next(&it));)
-        if (m->step == MOVE_STARTING ? may_fail_to_start(v, m)
-                                     : m->step > MOVE_RESERVED && !move_has_ended(m))
+        if (!move_has_ended(m) &&
+            (m->step == MOVE_STARTING ? may_fail_to_start(v, m) || may_restart(v, m)
+                                      : m->step > MOVE_RESERVED || may_restart(v, m)))
             return true;
     state_reservations_by_node(&it, v, &n->id);
     return state_next(&it);

@@ -30,7 +30,10 @@ bool state_move_keeps_copy(const struct snap *v, const struct volume *volume,
 /* Returns the reservation for the same instance as `like`. */
 const struct reservation *state_get_reservation(const struct snap *v,
                                                 const struct reservation *like);
-/* Returns the reservation for the instance of an allocation of the job. */
+/* These return the reservation for the instance of an allocation of the job. Only the first also
+ * returns a way back. */
+const struct reservation *state_any_reservation_of(const struct snap *v, const struct job *j,
+                                                   const struct allocation *x);
 const struct reservation *state_reservation_of(const struct snap *v, const struct job *j,
                                                const struct allocation *x);
 /* Returns whether a move of volumes has reserved the room for the allocation's successor. */
@@ -41,7 +44,7 @@ bool state_reservation_allows_stop(const struct snap *v, const struct reservatio
 /* Returns whether work that has left the node, which may be NULL, can start there again. That ends
  * when a drain is complete or has to stop its services. */
 bool node_takes_work_back(const struct node *n, nsec_t now);
-/* Returns whether a move has stopped work on a draining node, and may still bring it back. The node
+/* Returns whether a move may still start work again that has ended on a draining node. The node
  * keeps its system jobs and CSI plugins until then. */
 bool state_work_may_return(const struct snap *v, const struct node *n, nsec_t now);
 /* Returns the version of the job that the reservation was made for, or NULL if that is gone. */

@@ -44,9 +44,9 @@ static int claim_parts(struct ledger *l, struct hold *h, bool with_first)
                            .task_group = r->task_group,
                            .job = (struct job *)(uintptr_t)state_job_of_reservation(l->snap, r),
                            .resources = r->resources};
-    h->is_member = x.job;
+    h->is_member = x.job && !r->is_way_back;
     if (with_first &&
-        !(h->parts[0] = ledger_claim_part(l, &x, x.job ? CLAIM_PLACEMENT : CLAIM_ROOM)))
+        !(h->parts[0] = ledger_claim_part(l, &x, h->is_member ? CLAIM_PLACEMENT : CLAIM_ROOM)))
         return -ENOMEM;
     if (r->replaces_running && with_first ? !x.job : !r->previous_resources)
         return 0;

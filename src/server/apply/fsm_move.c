@@ -11,7 +11,10 @@ static void store_reservation(struct fsm_apply *f, struct reservation *r)
 {
     const struct allocation *previous = state_get_alloc(f->snap, &r->previous_id);
     r->replaces_running &= previous && !alloc_terminal(previous);
-    if (r->resources && (!r->create_index || state_get_reservation(f->snap, r)))
+    const struct reservation *stored = state_get_reservation(f->snap, r);
+    const bool is_used =
+        !stored || (stored->is_way_back && uuid_eq(&stored->owner_id, &r->owner_id));
+    if (r->resources && (!r->create_index || !is_used))
         state_upsert_reservation(f->st, r);
 }
 
@@ -49,11 +52,23 @@ void fsm_note_stop(struct fsm_apply *f, const struct allocation *x)
     state_upsert_reservation(f->st, &now);
 }
 
+/* The node of a drain needs no reservation for the way back, because it takes no other work. */
 void fsm_use_reservation(struct fsm_apply *f, const struct job *j, const struct allocation *placed)
 {
-    const struct reservation *r = state_reservation_of(f->snap, j, placed);
-    if (r)
+    const struct reservation *r = state_any_reservation_of(f->snap, j, placed);
+    if (!r || (r->is_way_back && !uuid_eq(&r->node_id, &placed->node_id)))
+        return;
+    if (!r->previous_resources || r->has_volumes ||
+        uuid_eq(&r->previous_node_id, &placed->node_id)) {
         state_delete_reservation(f->st, r);
+        return;
+    }
+    struct reservation back = *r;
+    back.node_id = r->previous_node_id;
+    back.resources = take_ptr(back.previous_resources);
+    back.is_binding = back.replaces_running = false;
+    back.is_way_back = true;
+    state_upsert_reservation(f->st, &back);
 }
 
 struct capacity fsm_reserved_capacity(const struct fsm_apply *f, const struct uuid *node_id)

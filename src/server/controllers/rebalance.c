@@ -101,8 +101,8 @@ static const char *find_obstacle(const struct planner *p, const struct task_grou
     if (g->migrate && g->migrate->max_parallel < 1)
         return "migrate.max_parallel = 0";
     if (!starts_first && sched_forbids_duplicate(x))
-        return "a disconnect block that forbids a second instance, which a partition during a move "
-               "could cause";
+        return "a required disk or a disconnect block that forbids a second instance, which a "
+               "partition during a move could cause";
     if (next && !alloc_terminal(next))
         return "an allocation whose earlier replacement has not ended";
     if (starts_first && !quotas_countable.admits(&second))

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The rules of moves (docs/drains.md) that all simulators check. */
+#include "model/csi.h"
 #include "model/migration.h"
 #include "state/moves.h"
 #include "tests/sim/server/world.h"
@@ -43,6 +44,8 @@ static void check_marks(struct world *w, const struct snap *snap, const struct c
 {
     for (size_t i = 0; is_drains_mark(c) && i < c->alloc_transition.ids.n; i++) {
         const struct allocation *x = state_get_alloc(snap, &c->alloc_transition.ids.items[i]);
+        if (x && x->job->type == JOB_SYSTEM)
+            uuids_add(w->arena, &w->drained, &x->id);
         if (x && !alloc_terminal(x) && alloc_should_migrate(x) &&
             c->alloc_transition.transition->migrate_mode <= MIGRATE_WITHIN_LIMIT &&
             alloc_migrate_mode(x) <= MIGRATE_WITHIN_LIMIT && is_wanted_service(snap, x) &&
@@ -85,6 +88,28 @@ static void check_stops(struct world *w, const struct snap *snap, const struct c
             alloc_should_migrate(x) && alloc_migrate_mode(x) > MIGRATE_WITHIN_LIMIT &&
             !has_other_allocation(snap, x) && !is_surplus(snap, x) && !has_reservation(snap, x))
             world_fail(w, "moves: %s stops without a replacement or a reservation", x->name);
+    }
+}
+
+/* A system job that shares a volume stops for its move. A drain that is set again may have other
+ * terms, and a restore revives what had stopped. */
+static void check_system_jobs_stop_last(struct world *w, const struct snap *snap,
+                                        const struct allocation *placed)
+{
+    const struct allocation *x = state_get_alloc(snap, &placed->id);
+    const struct node *n = x ? state_get_node(snap, &x->node_id) : NULL;
+    if (!n || !n->drain || x->job->type != JOB_SERVICE ||
+        group_has_csi_plugin(job_find_group(x->job, x->task_group)) ||
+        !node_takes_work_back(n, x->create_time))
+        return;
+    for (size_t i = 0; i < w->drained.n; i++) {
+        const struct allocation *other = state_get_alloc(snap, &w->drained.items[i]);
+        if (other && uuid_eq(&other->node_id, &n->id) &&
+            other->stop_time > n->last_drain->updated_at + 5 * NSEC_SEC &&
+            other->create_index > snap_restored(snap) &&
+            !job_find_group(other->job, other->task_group)->volumes.n)
+            world_fail(w, "moves: %s starts on a node whose drain has stopped %s", x->name,
+                       other->name);
     }
 }
 
@@ -135,8 +160,11 @@ void check_moves(struct world *w, const struct snap *snap, const struct command 
     }
     if (c->type == CMD_VOLUME && c->volume.object)
         check_volumes_together(w, snap, c);
-    if (c->type == CMD_PLAN)
-        check_stops(w, snap, c);
+    if (c->type != CMD_PLAN)
+        return;
+    check_stops(w, snap, c);
+    OBJS_FOR (const struct allocation, x, c->plan.placed)
+        check_system_jobs_stop_last(w, snap, x);
 }
 
 /* A replacement that fits nowhere is awaited for minutes, which is longer than some rests. */

@@ -256,7 +256,7 @@ static void boot_all_hosts(struct world *w)
 /* The adoption of a volume can bring a conflict with its other copy to light. */
 static void check_data_and_services(struct world *w)
 {
-    for (int i = 0; i < 2 && !w->failure[0] && data_resolve_conflicts(w); i++)
+    for (int i = 0; i < 3 && !w->failure[0] && data_resolve_conflicts(w); i++)
         moves_settle(w);
     data_check_at_rest(w);
     moves_check_services(w);

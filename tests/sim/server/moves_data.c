@@ -178,6 +178,26 @@ static void register_copy(struct world *w, struct volume_data *d, const struct h
     world_send(w, call);
 }
 
+/* A volume that was requested under the name of a forgotten one cannot be created on that host, and
+ * keeps that one from being adopted. Its status shows the error, and the operator deletes it. */
+static bool delete_blocked_namesake(struct world *w, const struct snap *snap,
+                                    const struct volume_data *d, const struct host *h)
+{
+    struct state_iter it;
+    state_volumes_by_node(&it, snap, &h->id);
+    for (const struct volume *v; (v = state_next(&it));) {
+        if (!streq(v->name, d->definition->name) || !streq(v->unfinished, VOLUME_CREATE) ||
+            !strstr(nonull(v->failure), "already exists"))
+            continue;
+        struct rpc_call *call = world_call("HostVolume.Delete");
+        ((struct volume_args *)call->args)->id = v->id;
+        world_trace_event(w, "the operator deletes %.8s", UUID_Z(&v->id));
+        world_send(w, call);
+        return true;
+    }
+    return false;
+}
+
 bool data_resolve_conflicts(struct world *w)
 {
     cleanup_snap struct snap *snap = state_pin(w->v.state);
@@ -189,11 +209,13 @@ bool data_resolve_conflicts(struct world *w)
             host++;
         if (d->is_deleted || host == HOSTS || (v && isempty(v->conflict)))
             continue;
+        has_acted = true;
+        if (host_facts.restored_at && !v && delete_blocked_namesake(w, snap, d, &w->hosts[host]))
+            continue;
         if (!host_facts.restored_at || (!v && !needs_operator(d, &d->copies[host])))
             world_fail(w, "at rest: volume %s (%.8s) of host %zu has %s", d->definition->name,
                        UUID_Z(&d->definition->id), host, v ? "a conflict" : "no record");
         register_copy(w, d, &w->hosts[host]);
-        has_acted = true;
     }
     return has_acted;
 }

@@ -34,6 +34,7 @@ static const struct kind {
     {"logger", "type = \"system\"", MOUNT("logs", ""), 1, {"logs"}, .namesakes = 2},
     {"indexer", "", MOUNT("logs", ""), 1},
     {"web", "", "", 3},
+    {"edge", "", "disconnect { lost_after = \"2m\" }\n", 2},
     {"front", "", MIGRATE("start_first = true"), 2},
     {"cache", "", MIGRATING_DISK, 2},
     {"queue", "", MOUNT("queue", "") MIGRATING_DISK, 1, {"queue"}},

@@ -67,6 +67,7 @@ struct world {
     nsec_t misled_at;       /* by a rogue plan, or a restore: plans under way knew another state */
     struct uuids overtaken; /* It has the evaluation of each plan for an outdated job version. */
     struct uuids finishers; /* These allocations have finished, and may have been collected. */
+    struct uuids drained;   /* A drain has marked these system allocations. */
     uint64_t counts[CMD_TYPE_MAX];
     uint64_t refused, drops; /* commands, placements */
     size_t forks, leads;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* A node is emptied: who goes when, and when it is done. */
+#include "model/move.h"
 #include "model/migration.h"
 #include "tests/unit/server/fixture.h"
 #include "tests/unit/server/moving.h"
@@ -122,7 +123,9 @@ static void a_service_moves_as_fast_as_it_gets_well(void **state)
     report(f, 4, ALLOC_RUNNING, 1);
     assert_string_equal(look(f, NOW, NULL), "a2");
     report(f, 2, ALLOC_COMPLETE, 1);
-    assert_string_equal(look(f, NOW, NULL), "done");
+    assert_string_equal(look(f, NOW, NULL), ""); /* It may yet have to start here again. */
+    look(f, NOW + RESERVATION_TIME, NULL);       /* No scheduler places it, so its move gives up. */
+    assert_string_equal(look(f, NOW + RESERVATION_TIME, NULL), "done");
 }
 
 static void a_service_that_is_never_healthy_moves_one_verdict_at_a_time(void **state)

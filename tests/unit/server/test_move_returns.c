@@ -108,6 +108,16 @@ static void volumes_return_to_a_disk_that_cannot_be_fetched(void **state)
     assert_false(is_draining(1));
 }
 
+static void a_job_that_has_started_on_the_volume_meanwhile_returns_with_it(void **state)
+{
+    fail_disk_transfer_after_volume();
+    start("late", "", MOUNT("db"), 10);
+    assert_string_equal(nodes_of("late"), "2");
+    run_for(20 * 60);
+    assert_string_equal(nodes_of("db"), "1");
+    assert_string_equal(nodes_of("late"), "1");
+}
+
 static void a_failed_return_leaves_the_services_with_their_volume(void **state)
 {
     fail_disk_transfer_after_volume();
@@ -531,6 +541,72 @@ static void a_new_drain_does_not_pause_for_the_return_of_an_earlier_one(void **s
     assert_int_equal(move_of("db")->step, MOVE_COPYING);
 }
 
+/* --- services that end while their move waits --- */
+
+static void stop_alloc(const struct uuid *id)
+{
+    struct command *c = fx_command(cluster.f, CMD_ALLOC_TRANSITION);
+    uuids_add(cluster.f->a, &c->alloc_transition.ids, id);
+    c->alloc_transition.transition = model_new(&desired_transition_schema, cluster.f->a);
+    c->alloc_transition.transition->migrate = 1;
+    apply_with_eval(c, "web");
+}
+
+/* No other node can take the service, whose allocation then ends. */
+static void end_kept_service(const char *in_group, bool has_crashed)
+{
+    add_volume("db", 1);
+    start("agent", SYSTEM ON_NODE(1), "", 10);
+    start("web", "", in_group, 10);
+    add_mover_node(2);
+    set_node_down(2);
+    DRAIN(1, 0);
+    const struct uuid agent = newest_alloc("agent")->id, old = newest_alloc("web")->id;
+    if (has_crashed) {
+        send_report(report_of("web", ALLOC_FAILED, LAST_CRASH, 1));
+    } else {
+        controller_pause(true); /* Its next pass finds that the allocation has ended. */
+        stop_alloc(&old);
+        run_for(10);
+        controller_pause(false);
+    }
+    run_for(2 * 60);
+    assert_string_equal(nodes_of("web"), "1");
+    assert_false(uuid_eq(&newest_alloc("web")->id, &old));
+    assert_true(is_draining(1));
+    assert_false(alloc_terminal(state_get_alloc(fx_snap(cluster.f), &agent)));
+}
+
+static void a_kept_service_starts_again_beside_its_system_jobs(void **state)
+{
+    static const char *const groups[] = {"", MIGRATING_DISK, DB, "migrate { max_parallel = 0 }"};
+    for (size_t i = 0; i < 2 * ARRAY_LEN(groups); i++) {
+        move_cluster_teardown(state);
+        move_cluster_setup(state);
+        end_kept_service(groups[i / 2], i % 2);
+    }
+}
+
+static void a_service_returns_if_its_replacement_is_preempted(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB, 600);
+    struct command *c = fx_command(cluster.f, CMD_SCHEDULER_CONFIG);
+    c->scheduler_config.config = model_copy(&scheduler_config_schema, cluster.f->a,
+                                            state_scheduler_config(fx_snap(cluster.f)));
+    c->scheduler_config.config->preemption = &(struct preemption_config){.service = 1};
+    c->scheduler_config.replaced_index = UINT64_MAX;
+    apply(c);
+    add_mover_node(2);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    assert_string_equal(nodes_of("web"), "2");
+    start("urgent", "priority = 90", "", 600);
+    run_for(60);
+    assert_string_equal(nodes_of("urgent"), "2");
+    assert_string_equal(nodes_of("web"), "1");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -540,6 +616,7 @@ int main(void)
         MOVE_TEST(a_service_runs_beside_its_disk_when_the_transfer_has_failed),
         MOVE_TEST(volumes_return_to_a_disk_when_the_drain_is_canceled),
         MOVE_TEST(volumes_return_to_a_disk_that_cannot_be_fetched),
+        MOVE_TEST(a_job_that_has_started_on_the_volume_meanwhile_returns_with_it),
         MOVE_TEST(a_failed_return_leaves_the_services_with_their_volume),
         MOVE_TEST(a_service_returns_to_its_disk_after_a_second_drain),
         MOVE_TEST(a_long_copy_of_a_disk_survives_a_short_failure),
@@ -566,6 +643,8 @@ int main(void)
         MOVE_TEST(an_old_copy_is_not_used_once_a_task_may_have_written_to_the_volume),
         MOVE_TEST(a_drain_waits_a_minute_for_the_deletion_of_an_old_copy),
         MOVE_TEST(a_new_drain_does_not_pause_for_the_return_of_an_earlier_one),
+        MOVE_TEST(a_kept_service_starts_again_beside_its_system_jobs),
+        MOVE_TEST(a_service_returns_if_its_replacement_is_preempted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

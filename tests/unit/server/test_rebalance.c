@@ -235,6 +235,41 @@ static void local_data_stays_unless_it_is_asked_for(void **state)
     assert_string_equal(layout(), "1100");
 }
 
+/* A job waits for the room that the service leaves on node 1. */
+static void move_past_waiting_job(void)
+{
+    run_job("web", 1, RULE("affinity", "b"), 600);
+    submit("rival", "", RULE("constraint", "a"), 600);
+    add_to_rack(2, "b");
+    rebalance(false);
+    struct allocation *ended = report_of("web", ALLOC_COMPLETE, "Started", 0);
+    ended->id = newest_alloc("web")->previous_allocation;
+    send_report(ended);
+    pass_seconds(5);
+    assert_null(newest_alloc("rival"));
+}
+
+static void a_service_keeps_its_old_room_and_returns_there(void **state)
+{
+    move_past_waiting_job();
+    struct allocation *failed = report_of("web", ALLOC_FAILED, LAST_CRASH, 1);
+    failed->deployment_status->healthy = 0;
+    send_report(failed);
+    pass_seconds(5);
+    settle();
+    assert_null(newest_alloc("rival"));
+    assert_string_equal(layout(), "1000");
+    assert_int_equal(snap_count(fx_snap(cluster.f), TABLE_RESERVATIONS), 0);
+}
+
+static void a_service_gives_up_its_old_room_once_it_is_healthy(void **state)
+{
+    move_past_waiting_job();
+    settle();
+    assert_non_null(newest_alloc("rival"));
+    assert_int_equal(snap_count(fx_snap(cluster.f), TABLE_RESERVATIONS), 0);
+}
+
 static void start_first_keeps_the_old_instance_until_the_new_one_serves(void **state)
 {
     run_job("web", 2, "migrate { start_first = true }", 50);
@@ -552,6 +587,8 @@ int main(void)
         REBALANCE_TEST(a_note_says_that_the_better_node_is_full),
         REBALANCE_TEST(only_the_spread_algorithm_moves_single_instances_apart),
         REBALANCE_TEST(local_data_stays_unless_it_is_asked_for),
+        REBALANCE_TEST(a_service_keeps_its_old_room_and_returns_there),
+        REBALANCE_TEST(a_service_gives_up_its_old_room_once_it_is_healthy),
         REBALANCE_TEST(start_first_keeps_the_old_instance_until_the_new_one_serves),
         REBALANCE_TEST(start_first_gives_up_if_the_replacement_does_not_work),
         REBALANCE_TEST(the_survivor_of_a_failed_move_is_rescheduled_by_its_policy),

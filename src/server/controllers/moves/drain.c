@@ -48,9 +48,10 @@ struct active_move *drain_want_alloc_move(struct move_pass *p, const struct allo
     return am;
 }
 
-static void drain_alloc(struct move_pass *p, const struct node *n, const struct allocation *x,
+static void drain_alloc(struct move_pass *p, struct drained_node *d, const struct allocation *x,
                         bool has_others)
 {
+    const struct node *n = d->node;
     if (x->job->type == JOB_SERVICE && pass_job(p, x->ns, x->job_id, x->job_create_index)) {
         if (!map_get(&p->owners, uuid_key(&x->id)))
             drain_want_alloc_move(p, x);
@@ -60,7 +61,7 @@ static void drain_alloc(struct move_pass *p, const struct node *n, const struct 
         drain_is_expired(n->drain, p->now) || (x->job->type == JOB_SYSTEM && !has_others);
     const bool is_marked = alloc_should_migrate(x) && alloc_migrate_mode(x) == MIGRATE_NOW;
     if (is_due && !is_marked && !csi_find_drain_holder(p->snap, n, x, p->now))
-        pass_mark(p, x->job->type == JOB_BATCH ? MARK_END : MIGRATE_NOW, x, TRIGGER_NODE_DRAIN);
+        pass_append(p, &d->to_stop, (void *)x);
 }
 
 /* Returns whether a replacement still has to read a disk of the node. A node that is away can hold
@@ -93,8 +94,7 @@ void drain_want_moves(struct move_pass *p, struct drained_node *d)
 {
     const struct node *n = d->node;
     const bool is_forced = pass_is_forced(p, n);
-    const bool has_others =
-        has_non_system_allocs(p, n) || state_work_may_return(p->snap, n, p->now);
+    const bool has_others = has_non_system_allocs(p, n);
     const bool has_claims = csi_find_drain_holder(p->snap, n, NULL, p->now);
     struct state_iter it;
     d->is_empty = !has_claims;
@@ -107,7 +107,7 @@ void drain_want_moves(struct move_pass *p, struct drained_node *d)
             continue;
         d->is_empty = false;
         if (!alloc_terminal(x))
-            drain_alloc(p, n, x, has_others);
+            drain_alloc(p, d, x, has_others);
     }
     d->is_empty = d->is_empty && !has_data_to_migrate(p, n, is_forced);
     pass_wake_at(p, has_claims && drain_is_expired(n->drain, p->now) ? p->now + CSI_DRAIN_GRACE / 10
@@ -179,7 +179,11 @@ static bool may_get_work_back(const struct move_pass *p, const struct node *n)
 void drain_finish(struct move_pass *p, const struct drained_node *d)
 {
     struct smap left = {0};
-    if (!d->is_empty || may_get_work_back(p, d->node) || !list_left_volumes(p, d, &left))
+    const bool is_awaited = (d->is_empty || d->to_stop.n) && may_get_work_back(p, d->node);
+    OBJS_FOR (const struct allocation, x, d->to_stop)
+        if (!is_awaited || !node_takes_work_back(d->node, p->now))
+            pass_mark(p, x->job->type == JOB_BATCH ? MARK_END : MIGRATE_NOW, x, TRIGGER_NODE_DRAIN);
+    if (!d->is_empty || is_awaited || !list_left_volumes(p, d, &left))
         return;
     struct command *c = pass_propose(p, CMD_NODE_DRAINED);
     if (!c || !pass_check(p, uuids_add(p->a, &c->node_drained.ids, &d->node->id)))

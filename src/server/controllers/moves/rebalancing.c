@@ -105,14 +105,20 @@ static bool is_progressing(struct move_pass *p, const struct active_move *am)
     return f && (f->is_evaluated || f->awaits_verdict || f->has_moving_alloc);
 }
 
+/* A move that ends in this pass frees its old room only for the next one. */
+static bool may_make_room(struct move_pass *p, const struct active_move *am)
+{
+    if (move_has_ended(&am->m))
+        return am->stored && move_is_under_way(am->stored);
+    return move_is_under_way(&am->m) || am->is_deferred || is_progressing(p, am) ||
+           (move_is_stuck(&am->m) && pass_is_being_vacated(p, &am->m.target_id));
+}
+
 void rebalancing_finish(struct move_pass *p)
 {
     bool advances = false;
     OBJS_FOR (const struct active_move, am, p->moves)
-        advances =
-            advances || (am->m.cause == MOVE_REBALANCE && !move_has_ended(&am->m) &&
-                         (move_is_under_way(&am->m) || am->is_deferred || is_progressing(p, am) ||
-                          (move_is_stuck(&am->m) && pass_is_being_vacated(p, &am->m.target_id))));
+        advances = advances || (am->m.cause == MOVE_REBALANCE && may_make_room(p, am));
     OBJS_FOR (struct active_move, am, p->moves) {
         const bool is_held = am->m.wait == MOVE_WAIT_LIMIT && am->m.cause == MOVE_REBALANCE &&
                              !is_progressing(p, am);

@@ -313,11 +313,20 @@ static bool is_withdrawn(struct move_pass *p, struct active_move *am)
                            : "the drain was canceled");
 }
 
-/* The scheduler has acted on a mark that needed no reservation. */
-static bool has_left(struct move_pass *p unused_arg, struct active_move *am)
+/* The scheduler has acted on a mark that needed no reservation, or is to replace an allocation that
+ * has failed during a drain. */
+static bool has_left(struct move_pass *p, struct active_move *am)
 {
     const struct allocation *x = lone_alloc(am);
-    return x && alloc_has_left(x);
+    if (!x || !alloc_terminal(x))
+        return false;
+    const bool is_drained =
+        am->m.cause == MOVE_DRAIN && map_get(&p->draining, uuid_key(&am->m.source_id));
+    if (!alloc_has_left(x) && !(is_drained && member_has_failed(am->members) &&
+                                job_facts_of(p, am->members->job)->is_waiting))
+        return false;
+    am->is_wanted |= is_drained;
+    return true;
 }
 
 static bool hands_over(struct move_pass *p, struct active_move *am)
@@ -545,17 +554,33 @@ static struct stranded find_stranded(struct move_pass *p, const struct active_mo
     if (n && node_is_away(n))
         return (struct stranded){next, n, am->source, "its target is down",
                                  n->status_updated_at * NSEC_SEC};
-    n = next && alloc_has_gone_wrong(next) ? pass_node(p, &next->node_id) : NULL;
+    const bool is_preempted = next && am->m.volumes.n && next->desired_status == ALLOC_EVICT;
+    n = next && (is_preempted || alloc_has_gone_wrong(next)) ? pass_node(p, &next->node_id) : NULL;
     const struct instance *i = is_up(n) ? state_instance_of(p->snap, x->alloc) : NULL;
     if (!i || !uuid_eq(&i->healthy_id, &x->alloc->id) || am->m.cause > MOVE_REBALANCE ||
         n == am->source || alloc_is_canary(x->alloc) ||
         group_change(x->alloc->job, next->job, job_find_group(next->job, next->task_group)) ==
             CHG_DESTROY)
         return s;
-    return (struct stranded){
-        next, n, am->source,
-        pass_printf(p, "its replacement on node %s is not healthy", nonull(n->name)),
-        next->modify_time};
+    return (struct stranded){next, n, am->source,
+                             pass_printf(p, "its replacement on node %s %s", nonull(n->name),
+                                         is_preempted ? "was preempted" : "is not healthy"),
+                             next->modify_time};
+}
+
+/* Other jobs may have started on the volume since it has arrived. */
+static void add_new_users(struct move_pass *p, struct move *m, const struct volume *v)
+{
+    struct objs users = {0};
+    if (v)
+        pass_check(p, volume_users(p->a, p->snap, v, &users));
+    OBJS_FOR (const struct allocation, x, users) {
+        if (alloc_terminal(x) || job_type_is_batch(x->job->type) || move_has_alloc(m, &x->id))
+            continue;
+        struct move_instance *i = pass_require(p, move_instance_of(p->a, x));
+        if (i)
+            pass_append(p, &m->instances, i);
+    }
 }
 
 /* Adds a move of the stranded allocation, with the volumes that have arrived and their other users.
@@ -573,6 +598,8 @@ static bool add_return(struct move_pass *p, const struct active_move *am, struct
         i.alloc_id = next && uuid_eq(&next->node_id, &m.source_id) ? next->id : i.alloc_id;
         pass_check(p, objs_add_copy(p->a, &m.instances, &i, sizeof(i)));
     }
+    OBJS_FOR (const struct move_volume, v, m.volumes)
+        add_new_users(p, &m, state_get_volume(p->snap, &v->id));
     struct active_move *back = p->error ? NULL : pass_prepare(p, &m);
     if (!back)
         return false;

@@ -332,7 +332,8 @@ void target_reserve(struct move_pass *p, struct active_move *am)
                 member_is_service(x) && member_runs(x) && !member_starts_first(p, am, x),
             .expires_at = p->now + RESERVATION_TIME,
         };
-        if (old && x->has_way_back && has_volumes && member_is_service(x) &&
+        const bool keeps_room = has_volumes || (r->is_binding && r->replaces_running);
+        if (old && x->has_way_back && keeps_room && member_is_service(x) &&
             !uuid_eq(&found->node_id, &old->node_id))
             r->previous_resources = old->resources;
     }
