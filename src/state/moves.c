@@ -151,6 +151,16 @@ static bool may_fail_to_start(const struct snap *v, const struct move *m)
     return target && node_is_away(target);
 }
 
+static bool has_pending_eval(const struct snap *v, const struct allocation *x)
+{
+    struct state_iter it;
+    const struct evaluation *e;
+    state_evals_by_job(&it, v, x->ns, x->job_id);
+    while ((e = state_next(&it)) && e->status != EVAL_PENDING)
+        ;
+    return e;
+}
+
 /* Returns whether a service of the move has ended, for whatever reason, and the scheduler has yet
  * to look for another node. If it finds none, the move starts the service on its source. */
 static bool may_restart(const struct snap *v, const struct move *m)
@@ -159,15 +169,23 @@ static bool may_restart(const struct snap *v, const struct move *m)
         const struct allocation *x = state_get_alloc(v, &i->alloc_id);
         const bool has_ended = x && x->job->type == JOB_SERVICE && alloc_terminal(x);
         const struct instance *record = has_ended ? state_instance_of(v, x) : NULL;
-        struct state_iter it;
-        if (!record || !uuid_eq(&record->alloc_id, &x->id))
-            continue;
-        state_evals_by_job(&it, v, x->ns, x->job_id);
-        for (const struct evaluation *e; (e = state_next(&it));)
-            if (e->status == EVAL_PENDING)
-                return true;
+        if (record && uuid_eq(&record->alloc_id, &x->id) && has_pending_eval(v, x))
+            return true;
     }
     return false;
+}
+
+/* Each instance of a return belongs to that move until it has ended, and to the drain afterwards.
+ */
+static bool has_return(const struct snap *v, const struct node *n)
+{
+    const struct key k = key_of_uuid(&n->id);
+    struct state_iter it;
+    const struct move *m;
+    iter_key(&it, v, TABLE_MOVES, MOVES_BY_RETURN, &k);
+    while ((m = state_next(&it)) && move_has_ended(m))
+        ;
+    return m;
 }
 
 bool state_work_may_return(const struct snap *v, const struct node *n, nsec_t now)
@@ -182,7 +200,7 @@ bool state_work_may_return(const struct snap *v, const struct node *n, nsec_t no
                                       : m->step > MOVE_RESERVED || may_restart(v, m)))
             return true;
     state_reservations_by_node(&it, v, &n->id);
-    return state_next(&it);
+    return state_next(&it) || has_return(v, n);
 }
 
 const struct job *state_job_of_reservation(const struct snap *v, const struct reservation *r)

@@ -13,12 +13,13 @@ static bool was_up_since(const struct world *w, const struct uuid *node_id, nsec
     return h && host_facts.down_at[h->number] < time;
 }
 
-/* Returns whether a transfer, a node's report or an operator has the next turn. */
+/* Returns whether a transfer, a node's report or an operator has the next turn. A volume may
+ * also have been deleted in the very last entry. */
 static bool has_busy_volume(const struct snap *snap, const struct move *m)
 {
     OBJS_FOR (const struct move_volume, each, m->volumes) {
         const struct volume *v = state_get_volume(snap, &each->id);
-        if (v && (!isempty(v->unfinished) || v->unconfirmed))
+        if (!v || !isempty(v->unfinished) || v->unconfirmed)
             return true;
     }
     return false;

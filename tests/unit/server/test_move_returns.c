@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests how a service returns to its old node when its replacement cannot run. */
 #include "server/apply/disk_rules.h"
+#include "server/controllers/garbage.h"
 #include "state/instances.h"
 #include "tests/unit/server/move_cluster.h"
 
@@ -607,6 +608,47 @@ static void a_service_returns_if_its_replacement_is_preempted(void **state)
     assert_string_equal(nodes_of("web"), "1");
 }
 
+static void a_service_that_fails_right_after_its_return_starts_again(void **state)
+{
+    hold_replacement("");
+    const struct uuid agent = newest_alloc("agent")->id;
+    controller_pause(true);
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    controller_pause(false);
+    for (int i = 0; i < 1000 && isempty(nodes_of("web")); i++)
+        venv_step(&cluster.v);
+    assert_string_equal(nodes_of("web"), "1");
+    controller_pause(true); /* It never sees the new allocation alive. */
+    set_node_down(2);
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    controller_pause(false);
+    run_for(5 * 60);
+    assert_string_equal(nodes_of("web"), "1");
+    assert_false(alloc_terminal(state_get_alloc(fx_snap(cluster.f), &agent)));
+}
+
+static void the_collector_keeps_the_allocation_of_a_move(void **state)
+{
+    submit("web", "", "", 10);
+    const struct uuid never_started = newest_alloc("web")->id;
+    add_mover_node(2);
+    begin_drain(1, &(struct drain_strategy){0});
+    pass_seconds(2);
+    faults.pending_on_node_2 = "web";
+    struct allocation *ended = report_of("web", ALLOC_COMPLETE, "Received", 0);
+    ended->id = never_started;
+    ended->deployment_status = NULL;
+    send_report(ended);
+    run_for(10);
+    assert_int_equal(move_of("web")->step, MOVE_STARTING);
+    const struct garbage_options forced = {.max_ended = SIZE_MAX, .max_ended_bytes = SIZE_MAX};
+    struct garbage found = {0};
+    assert_int_equal(garbage_find(cluster.f->a, fx_snap(cluster.f), &forced, cluster.v.now, &found),
+                     0);
+    for (size_t i = 0; i < found.allocs.n; i++)
+        assert_false(uuid_eq(&found.allocs.items[i], &never_started));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -645,6 +687,8 @@ int main(void)
         MOVE_TEST(a_new_drain_does_not_pause_for_the_return_of_an_earlier_one),
         MOVE_TEST(a_kept_service_starts_again_beside_its_system_jobs),
         MOVE_TEST(a_service_returns_if_its_replacement_is_preempted),
+        MOVE_TEST(a_service_that_fails_right_after_its_return_starts_again),
+        MOVE_TEST(the_collector_keeps_the_allocation_of_a_move),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

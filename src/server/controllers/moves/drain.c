@@ -6,6 +6,7 @@
 #include "sched/reconcile/reconcile.h"
 #include "sched/rules/csi_claims.h"
 #include "server/controllers/moves/features.h"
+#include "server/controllers/moves/limits.h"
 #include "state/instances.h"
 
 enum { LEFT_MAX = 20 }; /* At most this many volumes that stay are listed by name. */
@@ -90,6 +91,17 @@ static bool must_reschedule_now(const struct move_pass *p, const struct allocati
     return j && !j->stop && state_job_awaits_placement(p->snap, j) && reschedule_time(x, &at);
 }
 
+/* An allocation that has come back can fail before the drain has a move for it again. */
+static bool has_failed_after_return(struct move_pass *p, const struct node *n,
+                                    const struct allocation *x)
+{
+    const bool has_failed = x->client_status == ALLOC_FAILED && alloc_has_gone_wrong(x) &&
+                            x->job->type == JOB_SERVICE && x->create_time > n->drain->started_at;
+    const struct job *j = has_failed ? pass_job(p, x->ns, x->job_id, x->job_create_index) : NULL;
+    return j && !map_get(&p->owners, uuid_key(&x->id)) && !state_get_move(p->snap, &x->id) &&
+           job_facts_of(p, j)->is_waiting;
+}
+
 void drain_want_moves(struct move_pass *p, struct drained_node *d)
 {
     const struct node *n = d->node;
@@ -103,6 +115,8 @@ void drain_want_moves(struct move_pass *p, struct drained_node *d)
         const bool reschedules = !is_forced && must_reschedule_now(p, x);
         if (reschedules)
             pass_mark(p, MARK_RESCHEDULE, x, TRIGGER_NODE_DRAIN);
+        if (has_failed_after_return(p, n, x))
+            drain_want_alloc_move(p, x);
         if (!reschedules && !must_leave(p, n, x))
             continue;
         d->is_empty = false;
@@ -162,16 +176,22 @@ static bool list_left_volumes(struct move_pass *p, const struct drained_node *d,
     return true;
 }
 
-/* A move that turns back can still bring an allocation to the node. */
+static bool has_down_service(const struct active_move *am)
+{
+    FOR_EACH_MEMBER (x, am)
+        if (member_is_down(x))
+            return true;
+    return false;
+}
+
+/* A move can still bring an allocation to the node. The snapshot lacks the steps of this pass. */
 static bool may_get_work_back(const struct move_pass *p, const struct node *n)
 {
     struct state_iter it;
-    state_moves_by_source(&it, p->snap, &n->id);
-    for (const struct move *m; (m = state_next(&it));) {
-        const struct active_move *am = map_get(&p->by_id, uuid_key(&m->id));
-        if (am && am->is_fresh)
+    OBJS_FOR (const struct active_move, am, p->moves)
+        if (am->source == n &&
+            (am->is_fresh || ((!am->stored || move_has_ended(am->stored)) && has_down_service(am))))
             return true;
-    }
     state_reservations_by_node(&it, p->snap, &n->id);
     return state_next(&it) || state_work_may_return(p->snap, n, p->now);
 }
