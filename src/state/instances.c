@@ -106,9 +106,9 @@ enum disk_transfer state_disk_transfer(const struct snap *v, const struct instan
         return TRANSFER_NONE;
     if (!alloc_terminal(x)) {
         const struct node *there = state_get_node(v, &x->node_id);
-        if (there && !node_is_away(there))
+        if (there && !node_is_away(there) && x->client_status != ALLOC_UNKNOWN)
             return alloc_awaits_data_from(x, &i->disk->node_id) ? TRANSFER_PENDING : TRANSFER_NONE;
-        /* The disk is needed whether that node returns or the allocation is replaced. */
+        /* The disk is needed whether that node reports again or the allocation is replaced. */
         return alloc_wants_data(x) && !uuid_eq(&x->node_id, &i->disk->node_id) ? TRANSFER_UNPLACED
                                                                                : TRANSFER_NONE;
     }

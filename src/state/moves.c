@@ -136,7 +136,8 @@ bool node_takes_work_back(const struct node *n, nsec_t now)
                     : node_is_ready(n) || !n->last_drain || n->last_drain->status != DRAIN_COMPLETE;
 }
 
-/* Returns whether a replacement has yet to show that it can run on its node. */
+/* Returns whether a replacement has yet to show that it can run on its node. The stored step may
+ * be any earlier one, because a plan and a report can both arrive between two passes. */
 static bool may_fail_to_start(const struct snap *v, const struct move *m)
 {
     const struct node *target = state_get_node(v, &m->target_id);
@@ -148,7 +149,7 @@ static bool may_fail_to_start(const struct snap *v, const struct move *m)
         if ((record && !uuid_eq(&record->alloc_id, &x->id)) || state_awaits_volumes(v, x))
             return true;
     }
-    return target && node_is_away(target);
+    return m->step == MOVE_STARTING && target && node_is_away(target);
 }
 
 static bool has_pending_eval(const struct snap *v, const struct allocation *x)
@@ -195,9 +196,12 @@ bool state_work_may_return(const struct snap *v, const struct node *n, nsec_t no
         return false;
     state_moves_by_source(&it, v, &n->id);
     for (const struct move *m; (m = state_next(&it));)
-        if (!move_has_ended(m) &&
-            (m->step == MOVE_STARTING ? may_fail_to_start(v, m) || may_restart(v, m)
-                                      : m->step > MOVE_RESERVED || may_restart(v, m)))
+        if (!move_has_ended(m) && ((m->step > MOVE_RESERVED && m->step != MOVE_STARTING) ||
+                                   may_fail_to_start(v, m) || may_restart(v, m)))
+            return true;
+    state_instances_by_node(&it, v, &n->id); /* The move may have begun on a third node. */
+    for (const struct instance *i; (i = state_next(&it));)
+        if (state_disk_transfer(v, i) == TRANSFER_PENDING)
             return true;
     state_reservations_by_node(&it, v, &n->id);
     return state_next(&it) || has_return(v, n);

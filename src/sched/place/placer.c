@@ -615,7 +615,9 @@ static int place_reserved(struct call *c, const struct place_request *q, struct 
     if (r->is_binding && !c->in->is_query &&
         use_only(c, &r->node_id, r->has_volumes && c->in->has_move_format) < 0)
         return -ENOMEM;
-    /* The claim of a renewal may stand in for the hold, and then goes on doing so. */
+    /* The claim of a renewal may stand in for the hold. It must not keep the instance out. */
+    if (!c->in->is_query)
+        ledger_release(c->p->l, (struct uuid[]){h->placed});
     const struct allocation renewal = {.id = h->placed, .node_id = r->node_id};
     const struct allocation *stand_in = uuid_is_zero(&h->placed) ? NULL : &renewal;
     c->reserved = r;

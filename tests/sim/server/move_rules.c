@@ -104,7 +104,7 @@ static void check_system_jobs_stop_last(struct world *w, const struct snap *snap
         return;
     for (size_t i = 0; i < w->drained.n; i++) {
         const struct allocation *other = state_get_alloc(snap, &w->drained.items[i]);
-        if (other && uuid_eq(&other->node_id, &n->id) &&
+        if (other && uuid_eq(&other->node_id, &n->id) && alloc_stop_reason(other) != STOP_LOST &&
             other->stop_time > n->last_drain->updated_at + 5 * NSEC_SEC &&
             other->create_index > snap_restored(snap) &&
             !job_find_group(other->job, other->task_group)->volumes.n)

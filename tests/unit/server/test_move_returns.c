@@ -649,6 +649,56 @@ static void the_collector_keeps_the_allocation_of_a_move(void **state)
         assert_false(uuid_eq(&found.allocs.items[i], &never_started));
 }
 
+/* The controller's next pass finds the old allocation ended and the new one placed. */
+static void a_drain_waits_for_the_replacement_of_a_task_that_ends_at_once(void **state)
+{
+    start("web", "", "", 10);
+    add_mover_node(2);
+    faults.pending_on_node_2 = "web";
+    struct command *c = fx_command(cluster.f, CMD_NODE_DRAIN);
+    c->now = cluster.v.now;
+    c->node_drain.id = fx_id('n', 1);
+    c->node_drain.strategy = model_new(&drain_strategy_schema, cluster.f->a);
+    leader_apply(&cluster, c);
+    for (int i = 0; i < 1000 && !streq(nodes_of("web"), "2"); i++)
+        venv_step(&cluster.v);
+    controller_pause(true);
+    assert_int_equal(move_of("web")->step, MOVE_RESERVED);
+    run_for(10);
+    controller_pause(false);
+    run_for(10);
+    assert_true(is_draining(1));
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    run_for(10);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+/* The replacement has started, but has no verdict yet. */
+static void a_service_returns_if_its_target_disconnects_and_it_may_be_replaced(void **state)
+{
+    hold_replacement("disconnect { lost_after = \"1h\" }");
+    struct allocation *started = report_of("web", ALLOC_RUNNING, "Started", 0);
+    started->deployment_status->healthy = TRI_UNSET;
+    send_report(started);
+    set_node_status(2, NODE_DISCONNECTED);
+    run_for(30);
+    assert_string_equal(nodes_of("web"), "12");
+}
+
+static void a_drain_waits_for_a_disk_whose_target_has_just_reconnected(void **state)
+{
+    start("web", "", MIGRATING_DISK "disconnect {\nlost_after = \"1h\"\nreplace = false\n}", 10);
+    add_mover_node(2);
+    faults.disk_transfers_hang = true;
+    DRAIN(1, 0);
+    set_node_status(2, NODE_DISCONNECTED);
+    run_for(30);
+    assert_int_equal(newest_alloc("web")->client_status, ALLOC_UNKNOWN);
+    set_node_status(2, NODE_READY);
+    run_for(30);
+    assert_true(is_draining(1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -689,6 +739,9 @@ int main(void)
         MOVE_TEST(a_service_returns_if_its_replacement_is_preempted),
         MOVE_TEST(a_service_that_fails_right_after_its_return_starts_again),
         MOVE_TEST(the_collector_keeps_the_allocation_of_a_move),
+        MOVE_TEST(a_drain_waits_for_the_replacement_of_a_task_that_ends_at_once),
+        MOVE_TEST(a_service_returns_if_its_target_disconnects_and_it_may_be_replaced),
+        MOVE_TEST(a_drain_waits_for_a_disk_whose_target_has_just_reconnected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

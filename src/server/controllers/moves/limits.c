@@ -193,6 +193,14 @@ static const struct allocation *find_on_target(struct move_pass *p, const struct
     return other;
 }
 
+/* The scheduler replaces such a successor although it may return. With volumes, it cannot. */
+static bool is_given_up(const struct active_move *am, const struct member *x,
+                        const struct allocation *next)
+{
+    return next && next->client_status == ALLOC_UNKNOWN && !am->m.volumes.n && !member_runs(x) &&
+           !sched_forbids_duplicate(next);
+}
+
 const struct allocation *member_successor(struct move_pass *p, const struct active_move *am,
                                           const struct member *x)
 {
@@ -201,9 +209,11 @@ const struct allocation *member_successor(struct move_pass *p, const struct acti
     if (job_runs_everywhere(x->job))
         return find_on_target(p, am, x);
     const struct allocation *next = x->alloc ? state_live_successor(p->snap, x->alloc) : NULL;
+    while (is_given_up(am, x, next))
+        next = state_live_successor(p->snap, next);
     if (!next && !(x->alloc && alloc_is_canary(x->alloc))) /* Another instance has its name. */
         next = job_alloc_named(p, x->job, x->instance->name);
-    return next != x->alloc ? next : NULL;
+    return next != x->alloc && !is_given_up(am, x, next) ? next : NULL;
 }
 
 /* Asks the reconciler what it would do if all moving allocations of the job had to leave now. */

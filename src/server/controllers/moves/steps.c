@@ -697,7 +697,9 @@ static bool has_failed(struct move_pass *p, struct active_move *am)
         if (next && next != x->alloc &&
             (has_ended ? alloc_has_gone_wrong(next)
                        : alloc_standing(next, pass_node(p, &next->node_id)) == STANDING_UNHEALTHY))
-            return because(am, "its replacement is not healthy");
+            return because(am, is_up(pass_node(p, &next->node_id))
+                                   ? "its replacement is not healthy"
+                                   : "its target is down");
         if (has_ended && member_is_service(x) && job_facts_of(p, x->job)->is_waiting)
             return because(am, "no replacement is running");
     }
