@@ -316,12 +316,20 @@ static struct cause *resource_cause(const struct fit *fit, const struct obstacle
     return c;
 }
 
+static bool has_partial_copy(const struct node *n, const struct volume *v)
+{
+    OBJS_FOR (const struct volume_report, report, n->volume_reports)
+        if (report && uuid_eq(&report->id, &v->id))
+            return report->arriving;
+    return false;
+}
+
 /* A move leaves its old copy of a volume while the volume's node is away. */
 static void mention_old_copy(struct diagnoser *d, struct cause *c, const struct volume *v)
 {
     for (size_t i = 0; v && isempty(v->unfinished) && i < v->copies.n; i++) {
         const struct node *n = state_get_node(d->in.snap, &v->copies.items[i]);
-        if (!n || node_is_away(n))
+        if (!n || node_is_away(n) || has_partial_copy(n, v))
             continue;
         cause_add_evidence(d, c, "an old copy of the volume is still on %s", phrase_node(d, n));
         c->advice =

@@ -201,7 +201,8 @@ static void play_clients(void)
                  : x->client_status != ALLOC_PENDING ||
                        ((streq(x->job_id, faults.pending_on_node_2) ||
                          streq(x->job_id, faults.also_pending)) &&
-                        number_of(&x->node_id) == 2))
+                        number_of(&x->node_id) == 2) ||
+                       (streq(x->job_id, faults.pending_on_node_3) && number_of(&x->node_id) == 3))
             continue;
         struct allocation *r = report_of(x->job_id, ends ? ALLOC_COMPLETE : ALLOC_RUNNING,
                                          ends ? "Started,Killing,Killed" : "Started", 0);

@@ -18,6 +18,7 @@ extern struct move_faults {
     const char *lingering; /* The allocations of this job do not end. */
     /* The allocations of these two jobs do not start on node 2. */
     const char *pending_on_node_2, *also_pending;
+    const char *pending_on_node_3;
     bool transfers_hang, transfers_fail;
     bool deletions_hang;     /* No node deletes the old copy of a volume. */
     const char *fast_volume; /* Its transfer does not hang, if it is the only one of its move. */

@@ -699,6 +699,23 @@ static void a_drain_waits_for_a_disk_whose_target_has_just_reconnected(void **st
     assert_true(is_draining(1));
 }
 
+/* The service was healthy only on node 1, and has to leave node 2 before its verdict there. */
+static void a_service_returns_although_it_had_no_verdict_on_its_last_node(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB);
+    add_mover_node(3);
+    faults.pending_on_node_3 = "web";
+    DRAIN(2, .deadline = 2 * NSEC_HOUR);
+    stop_alloc(&newest_alloc("web")->id);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "3");
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    run_for(30);
+    assert_int_equal(node_of_volume("db"), 2);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -742,6 +759,7 @@ int main(void)
         MOVE_TEST(a_drain_waits_for_the_replacement_of_a_task_that_ends_at_once),
         MOVE_TEST(a_service_returns_if_its_target_disconnects_and_it_may_be_replaced),
         MOVE_TEST(a_drain_waits_for_a_disk_whose_target_has_just_reconnected),
+        MOVE_TEST(a_service_returns_although_it_had_no_verdict_on_its_last_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -541,7 +541,17 @@ static struct stranded find_without_disk(struct move_pass *p, const struct membe
     return (struct stranded){next, n, home, describe_failed_copy(p, n, error)};
 }
 
-/* The new node is to blame if the same tasks were healthy on the old one. Volumes that are lost
+/* An allocation that has left before its verdict has that of an earlier one with the same tasks. */
+static bool has_worked_before(const struct move_pass *p, const struct instance *i,
+                              const struct allocation *x)
+{
+    const struct allocation *h = state_get_alloc(p->snap, &i->healthy_id);
+    return h == x ||
+           (h && h->create_index < x->create_index && !health_is_bad(x->deployment_status) &&
+            group_change(h->job, x->job, job_find_group(x->job, x->task_group)) != CHG_DESTROY);
+}
+
+/* The new node is to blame if the same tasks were healthy before. Volumes that are lost
  * with their new node can return only if no task may have written to them there. */
 static struct stranded find_stranded(struct move_pass *p, const struct active_move *am,
                                      const struct member *x)
@@ -557,7 +567,7 @@ static struct stranded find_stranded(struct move_pass *p, const struct active_mo
     const bool is_preempted = next && am->m.volumes.n && next->desired_status == ALLOC_EVICT;
     n = next && (is_preempted || alloc_has_gone_wrong(next)) ? pass_node(p, &next->node_id) : NULL;
     const struct instance *i = is_up(n) ? state_instance_of(p->snap, x->alloc) : NULL;
-    if (!i || !uuid_eq(&i->healthy_id, &x->alloc->id) || am->m.cause > MOVE_REBALANCE ||
+    if (!i || !has_worked_before(p, i, x->alloc) || am->m.cause > MOVE_REBALANCE ||
         n == am->source || alloc_is_canary(x->alloc) ||
         group_change(x->alloc->job, next->job, job_find_group(next->job, next->task_group)) ==
             CHG_DESTROY)
