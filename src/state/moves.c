@@ -189,6 +189,15 @@ static bool has_return(const struct snap *v, const struct node *n)
     return m;
 }
 
+/* The move that awaits the disk may have begun on a third node. */
+static bool may_return_to_disk(const struct snap *v, const struct instance *i)
+{
+    const struct allocation *x =
+        state_disk_transfer(v, i) == TRANSFER_PENDING ? state_get_alloc(v, &i->alloc_id) : NULL;
+    const struct allocation *old = x ? state_get_alloc(v, &x->previous_allocation) : NULL;
+    return old && state_move_of_alloc(v, old);
+}
+
 bool state_work_may_return(const struct snap *v, const struct node *n, nsec_t now)
 {
     struct state_iter it;
@@ -199,9 +208,9 @@ bool state_work_may_return(const struct snap *v, const struct node *n, nsec_t no
         if (!move_has_ended(m) && ((m->step > MOVE_RESERVED && m->step != MOVE_STARTING) ||
                                    may_fail_to_start(v, m) || may_restart(v, m)))
             return true;
-    state_instances_by_node(&it, v, &n->id); /* The move may have begun on a third node. */
+    state_instances_by_node(&it, v, &n->id);
     for (const struct instance *i; (i = state_next(&it));)
-        if (state_disk_transfer(v, i) == TRANSFER_PENDING)
+        if (may_return_to_disk(v, i))
             return true;
     state_reservations_by_node(&it, v, &n->id);
     return state_next(&it) || has_return(v, n);
