@@ -78,7 +78,8 @@ static bool may_wait(const struct snap *snap, const struct move *m)
             return true;
     OBJS_FOR (const struct move_volume, each, m->volumes) {
         const struct volume *v = state_get_volume(snap, &each->id);
-        if (m->wait == MOVE_WAIT_VOLUME && v && !isempty(v->conflict))
+        if (m->wait == MOVE_WAIT_VOLUME && v &&
+            (!isempty(v->conflict) || strstr(nonull(v->failure), "already exists")))
             return true;
     }
     struct state_iter it;
