@@ -176,8 +176,7 @@ static bool may_restart(const struct snap *v, const struct move *m)
     return false;
 }
 
-/* Each instance of a return belongs to that move until it has ended, and to the drain afterwards.
- */
+/* Each instance of a return belongs to that move until it ends, and then to the drain. */
 static bool has_return(const struct snap *v, const struct node *n)
 {
     const struct key k = key_of_uuid(&n->id);

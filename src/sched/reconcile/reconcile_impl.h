@@ -72,9 +72,9 @@ struct group_state {
     struct name_index names;
     struct group_progress progress; /* It is known once the group has been reconciled. */
     struct objs later;              /* Each is a followup_mark that has no evaluation yet. */
-    struct objs canaries;           /* of the deployment under way; they do not count */
-    struct objs canaries_again;     /* likewise, failed, to be replaced now */
-    bool ran;                       /* some are of the newest version and were not told to stop */
+    struct objs canaries;           /* They belong to the active deployment, and do not count. */
+    struct objs canaries_again;     /* These canaries have failed, and are to be replaced now. */
+    bool ran;                       /* One of the newest version has not been told to stop. */
 };
 
 /* A group that the job no longer has, and that runs until its successor serves (removed.c). */
