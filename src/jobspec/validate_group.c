@@ -150,8 +150,7 @@ void validate_group(struct findings *f, const struct job *j, const struct task_g
     if (g->migrate && j->type != JOB_SERVICE)
         find(f, "Job type \"%s\" does not allow migrate block",
              enum_text(&job_type_texts, j->type));
-    if (g->migrate && g->migrate->start_first == 1 && g->ephemeral_disk &&
-        g->ephemeral_disk->migrate)
+    if (group_starts_first(g) && g->ephemeral_disk && g->ephemeral_disk->migrate)
         find(f, "migrate.start_first cannot be used with ephemeral_disk.migrate: the disk moves "
                 "only after its allocation has ended");
     if (disk_is_required(g->ephemeral_disk) && j->type == JOB_SERVICE && g->update &&

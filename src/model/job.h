@@ -436,3 +436,13 @@ static inline nsec_t group_max_run(const struct job *j, const struct task_group 
 {
     return job_type_is_batch(j->type) ? MAX(g->max_run_duration, (nsec_t)0) : 0;
 }
+
+/* These read the migrate block of a group, which may be NULL. */
+static inline int64_t group_max_migrations(const struct task_group *g)
+{
+    return g && g->migrate ? g->migrate->max_parallel : 1;
+}
+static inline bool group_starts_first(const struct task_group *g)
+{
+    return g && g->migrate && g->migrate->start_first == 1;
+}

@@ -46,13 +46,13 @@ static struct resident describe_resident(const struct allocation *x)
     static const struct node reachable = {.status = NODE_READY};
     const struct task_group *g = job_find_group(x->job, x->task_group);
     const bool has_limit = g && x->job->type == JOB_SERVICE;
-    const int64_t max_parallel = has_limit && g->migrate ? g->migrate->max_parallel : 1;
+    const int64_t max_parallel = MAX(group_max_migrations(g), (int64_t)0);
     return (struct resident){
         .id = x->id,
         .use = alloc_usage(x->resources),
         .create_index = x->create_index,
         .priority = alloc_victim_priority(x),
-        .min_serving = has_limit ? MAX(g->count - MAX(max_parallel, (int64_t)0), (int64_t)0) : -1,
+        .min_serving = has_limit ? MAX(g->count - max_parallel, (int64_t)0) : -1,
         .is_stopping = alloc_terminal(x),
         .is_serving = alloc_standing(x, &reachable) >= STANDING_UNPROVEN,
         .has_local_data = g && group_has_local_data(g),

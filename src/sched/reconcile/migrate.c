@@ -12,7 +12,7 @@
 static void migrate_alloc(struct reconciler *r, struct group_state *s, const struct allocation *x,
                           const struct reservation *room, struct availability *v)
 {
-    const int64_t limit = s->group->migrate ? s->group->migrate->max_parallel : 1;
+    const int64_t limit = group_max_migrations(s->group);
     if (alloc_migrate_mode(x) != MIGRATE_NOW &&
         ((alloc_rebalance_target(x) && !room) || !availability_take(v, standing_of(r, x), limit))) {
         s->out->updates.ignore++;

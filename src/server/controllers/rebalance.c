@@ -92,20 +92,19 @@ static const char *find_obstacle(const struct planner *p, const struct task_grou
 {
     const struct admission second = {p->in->snap, .job = x->job, .alloc = x};
     const struct allocation *next = state_get_alloc(p->in->snap, &x->next_allocation);
-    const bool starts_first = g->migrate && g->migrate->start_first == 1;
     if (group_has_csi_plugin(g))
         return "a CSI plugin, which the volumes on its node may need";
     if (group_has_local_data(g) && !p->in->moves_local_data)
         return group_has_csi_volume(g) ? "a CSI volume, whose users only -local-data moves"
                                        : "local data, which only -local-data moves";
-    if (g->migrate && g->migrate->max_parallel < 1)
+    if (group_max_migrations(g) < 1)
         return "migrate.max_parallel = 0";
-    if (!starts_first && sched_forbids_duplicate(x))
+    if (!group_starts_first(g) && sched_forbids_duplicate(x))
         return "a required disk or a disconnect block that forbids a second instance, which a "
                "partition during a move could cause";
     if (next && !alloc_terminal(next))
         return "an allocation whose earlier replacement has not ended";
-    if (starts_first && !quotas_countable.admits(&second))
+    if (group_starts_first(g) && !quotas_countable.admits(&second))
         return "migrate.start_first, and its quota has no room for another instance";
     if (alloc_is_suspended(p->in->snap, x))
         return "an allocation that is paused or waits to restart";

@@ -109,7 +109,7 @@ static int check_updates(struct server *s, struct arena *a, const struct job *j,
 {
     cleanup_snap struct snap *snap = state_pin(s->state);
     OBJS_FOR (const struct task_group, g, j->task_groups) {
-        if (g->migrate && g->migrate->start_first == 1 && s->env->command_version < 6)
+        if (group_starts_first(g) && s->env->command_version < 6)
             return strs_add(a, errors, "migrate.start_first needs all servers to be upgraded");
         if (!group_outlasts_deadline(g))
             continue;

@@ -18,8 +18,7 @@ bool member_starts_first(const struct move_pass *p, const struct active_move *am
     const struct task_group *g = member_runs(x) ? alloc_latest_group(x->job, x->alloc) : NULL;
     if (!g || am->m.volumes.n || move_is_repair(&am->m) || alloc_is_canary(x->alloc) ||
         pass_is_forced(p, am->source) ||
-        !((g->migrate && g->migrate->start_first == 1) ||
-          csi_plugin_is_held(p->snap, am->source, x->alloc, p->now)))
+        !(group_starts_first(g) || csi_plugin_is_held(p->snap, am->source, x->alloc, p->now)))
         return false;
     const bool may_serve = alloc_standing(x->alloc, am->source) >= STANDING_UNPROVEN ||
                            x->alloc->healthy_before_update || alloc_is_handing_over(x->alloc);
