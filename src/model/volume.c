@@ -141,3 +141,12 @@ void volume_parameters_json(const struct smap *parameters, struct buf *out)
     }
     jw_obj_end(&w);
 }
+
+const char *volume_why_busy(struct arena *a, const struct volume *v)
+{
+    if (v && !isempty(v->conflict))
+        return v->conflict;
+    return v && !isempty(v->unfinished) && !isempty(v->failure)
+               ? arena_printf(a, "it is not ready: %s", v->failure)
+               : "it is not ready";
+}

@@ -149,6 +149,9 @@ static inline bool volume_is_busy(const struct volume *v)
            !isempty(v->conflict);
 }
 
+/* Says why such a volume, which may be NULL, is not ready. Returns NULL if memory is short. */
+const char *volume_why_busy(struct arena *a, const struct volume *v);
+
 /* Returns whether the node has an old copy with the current data. A move to that node copies
  * nothing, and so does not need the volume's present node. */
 static inline bool volume_is_unchanged_on(const struct volume *v, const struct uuid *node)
