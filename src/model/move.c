@@ -109,6 +109,7 @@ static const struct field move_fields[] = {
     F(23, modify_index, "ModifyIndex", NULL, FT_UINT, B),
     F(24, leaves_volumes, "LeavesVolumes", NULL, FT_BOOL, B),
     F(25, preempts, "Preempts", NULL, FT_BOOL, B),
+    F(26, keeps_home, "KeepsHome", NULL, FT_BOOL, B),
 };
 SCHEMA(move_schema, "Move", move_fields);
 #undef S

@@ -112,6 +112,9 @@ struct move {
      * exists only while the placer finds such a node. */
     bool leaves_volumes;
     bool preempts; /* It fits only instead of other allocations, so it has no reservation. */
+    /* Its services may still have to start on a *home*: its source, or the target of a return. This
+     * is stored before the first of them stops, so it holds whatever happens between two passes. */
+    bool keeps_home;
 
     int32_t step, wait; /* enum move_step and enum move_wait */
     nsec_t step_time;

@@ -2,6 +2,7 @@
 #include "state/moves.h"
 
 #include "model/migration.h"
+#include "state/csi.h"
 #include "state/instances.h"
 #include "state/state_impl.h"
 
@@ -136,83 +137,43 @@ bool node_takes_work_back(const struct node *n, nsec_t now)
                     : node_is_ready(n) || !n->last_drain || n->last_drain->status != DRAIN_COMPLETE;
 }
 
-/* Returns whether a replacement has yet to show that it can run on its node. The stored step may
- * be any earlier one, because a plan and a report can both arrive between two passes. */
-static bool may_fail_to_start(const struct snap *v, const struct move *m)
+static bool mounts_through(const struct snap *v, const struct allocation *x,
+                           const struct task_group *plugin)
 {
-    const struct node *target = state_get_node(v, &m->target_id);
-    OBJS_FOR (const struct move_instance, i, m->instances) {
-        const struct allocation *x = state_get_alloc(v, &i->alloc_id);
-        if (!x || x->job->type != JOB_SERVICE || !alloc_terminal(x))
-            continue;
-        const struct instance *record = state_instance_of(v, x);
-        if ((record && !uuid_eq(&record->alloc_id, &x->id)) || state_awaits_volumes(v, x))
-            return true;
-    }
-    return m->step == MOVE_STARTING && target && node_is_away(target);
-}
-
-static bool has_pending_eval(const struct snap *v, const struct allocation *x)
-{
-    struct state_iter it;
-    const struct evaluation *e;
-    state_evals_by_job(&it, v, x->ns, x->job_id);
-    while ((e = state_next(&it)) && e->status != EVAL_PENDING)
-        ;
-    return e;
-}
-
-/* Returns whether a service of the move has ended, for whatever reason, and the scheduler has yet
- * to look for another node. If it finds none, the move starts the service on its source. */
-static bool may_restart(const struct snap *v, const struct move *m)
-{
-    OBJS_FOR (const struct move_instance, i, m->instances) {
-        const struct allocation *x = state_get_alloc(v, &i->alloc_id);
-        const bool has_ended = x && x->job->type == JOB_SERVICE && alloc_terminal(x);
-        const struct instance *record = has_ended ? state_instance_of(v, x) : NULL;
-        if (record && uuid_eq(&record->alloc_id, &x->id) && has_pending_eval(v, x))
+    const struct task_group *g = x ? job_find_group(x->job, x->task_group) : NULL;
+    cleanup_arena struct arena *a = g && group_has_csi_volume(g) ? arena_new(0) : NULL;
+    for (size_t i = 0; a && i < g->volumes.n; i++) {
+        const struct volume_request *q = g->volumes.items[i].value;
+        const char *id = volume_is_csi(q) ? volume_source(a, q, x->name) : NULL;
+        const struct csi_volume *volume = id ? state_get_csi_volume(v, x->ns, id) : NULL;
+        if (volume && group_runs_csi_plugin(plugin, volume->plugin_id, CSI_ROLES))
             return true;
     }
     return false;
 }
 
-/* Each instance of a return belongs to that move until it ends, and then to the drain. */
-static bool has_return(const struct snap *v, const struct node *n)
+static bool needs_plugin(const struct snap *v, const struct move *m,
+                         const struct task_group *plugin)
 {
+    OBJS_FOR (const struct move_instance, i, m->instances)
+        if (mounts_through(v, state_get_alloc(v, &i->alloc_id), plugin))
+            return true;
+    return false;
+}
+
+bool state_node_is_home(const struct snap *v, const struct node *n, const struct task_group *plugin,
+                        nsec_t now)
+{
+    static const int indexes[] = {MOVES_BY_SOURCE, MOVES_BY_RETURN};
     const struct key k = key_of_uuid(&n->id);
     struct state_iter it;
-    const struct move *m;
-    iter_key(&it, v, TABLE_MOVES, MOVES_BY_RETURN, &k);
-    while ((m = state_next(&it)) && move_has_ended(m))
-        ;
-    return m;
-}
-
-/* The move that awaits the disk may have begun on a third node. */
-static bool may_return_to_disk(const struct snap *v, const struct instance *i)
-{
-    const struct allocation *x =
-        state_disk_transfer(v, i) == TRANSFER_PENDING ? state_get_alloc(v, &i->alloc_id) : NULL;
-    const struct allocation *old = x ? state_get_alloc(v, &x->previous_allocation) : NULL;
-    return old && state_move_of_alloc(v, old);
-}
-
-bool state_work_may_return(const struct snap *v, const struct node *n, nsec_t now)
-{
-    struct state_iter it;
-    if (!n->drain || !node_takes_work_back(n, now))
-        return false;
-    state_moves_by_source(&it, v, &n->id);
-    for (const struct move *m; (m = state_next(&it));)
-        if (!move_has_ended(m) && ((m->step > MOVE_RESERVED && m->step != MOVE_STARTING) ||
-                                   may_fail_to_start(v, m) || may_restart(v, m)))
-            return true;
-    state_instances_by_node(&it, v, &n->id);
-    for (const struct instance *i; (i = state_next(&it));)
-        if (may_return_to_disk(v, i))
-            return true;
-    state_reservations_by_node(&it, v, &n->id);
-    return state_next(&it) || has_return(v, n);
+    for (size_t i = 0; i < ARRAY_LEN(indexes) && node_takes_work_back(n, now); i++) {
+        iter_key(&it, v, TABLE_MOVES, indexes[i], &k);
+        for (const struct move *m; (m = state_next(&it));)
+            if (m->keeps_home && (!plugin || needs_plugin(v, m, plugin)))
+                return true;
+    }
+    return false;
 }
 
 const struct job *state_job_of_reservation(const struct snap *v, const struct reservation *r)

@@ -44,9 +44,10 @@ bool state_reservation_allows_stop(const struct snap *v, const struct reservatio
 /* Returns whether work that has left the node, which may be NULL, can start there again. That ends
  * when a drain is complete or has to stop its services. */
 bool node_takes_work_back(const struct node *n, nsec_t now);
-/* Returns whether a move may still start work again that has ended on a draining node. The node
- * keeps its system jobs and CSI plugins until then. */
-bool state_work_may_return(const struct snap *v, const struct node *n, nsec_t now);
+/* Returns whether the node is the home that some move keeps, and takes work back. With `plugin`,
+ * only moves count whose instances mount a volume through a CSI plugin of that group. */
+bool state_node_is_home(const struct snap *v, const struct node *n, const struct task_group *plugin,
+                        nsec_t now);
 /* Returns the version of the job that the reservation was made for, or NULL if that is gone. */
 const struct job *state_job_of_reservation(const struct snap *v, const struct reservation *r);
 void state_reservations_by_node(struct state_iter *it, const struct snap *v,

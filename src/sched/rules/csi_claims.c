@@ -183,9 +183,11 @@ const struct csi_claim *csi_find_drain_holder(const struct snap *snap, const str
 bool csi_plugin_is_held(const struct snap *snap, const struct node *n, const struct allocation *x,
                         nsec_t now)
 {
-    return n && n->drain && snap_count(snap, TABLE_CSI_PLUGINS) &&
-           group_has_csi_plugin(job_find_group(x->job, x->task_group)) &&
-           (csi_find_drain_holder(snap, n, x, now) || state_work_may_return(snap, n, now));
+    const struct task_group *g = n && n->drain && snap_count(snap, TABLE_CSI_PLUGINS)
+                                     ? job_find_group(x->job, x->task_group)
+                                     : NULL;
+    return g && group_has_csi_plugin(g) &&
+           (csi_find_drain_holder(snap, n, x, now) || state_node_is_home(snap, n, g, now));
 }
 
 bool csi_excludes_replacement(const struct snap *snap, const struct allocation *x)

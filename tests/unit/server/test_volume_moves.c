@@ -429,7 +429,7 @@ static struct uuid drain_with(struct srv *x, struct job *j)
     c->node_drain.strategy = model_new(&drain_strategy_schema, x->f->a);
     assert_int_equal(fx_apply(x->f, c)->code, 0);
     sync_index(x);
-    lead_for(x, NSEC_MIN);
+    lead_for(x, RESERVATION_TIME + NSEC_MIN); /* No scheduler places an instance that waits. */
     assert_null(node_1(x)->drain);
     return stored_volume(x)->node_id;
 }

@@ -130,25 +130,14 @@ void drain_want_moves(struct move_pass *p, struct drained_node *d)
 
 /* --- the end of the drain --- */
 
-static bool has_marked_service(const struct active_move *am)
-{
-    FOR_EACH_MEMBER (x, am)
-        if (member_is_service(x) && x->alloc && alloc_should_migrate(x->alloc))
-            return true;
-    return false;
-}
-
 /* Returns whether the drain of an empty node ends without this move of volumes. */
 static bool is_left_behind(const struct move_pass *p, const struct active_move *am)
 {
-    const struct node *n = am->source;
-    const bool has_time = drain_has_time(n, p->now);
     if (am->m.step != MOVE_PLANNED || am->is_deferred)
         return false;
     if (am->m.wait == MOVE_WAIT_VOLUME)
-        return n->status != NODE_READY || !has_time;
-    return (move_is_stuck(&am->m) || am->m.wait == MOVE_WAIT_USERS) &&
-           !(has_marked_service(am) && drain_keeps_services(n->drain) && has_time);
+        return am->source->status != NODE_READY || !drain_has_time(am->source, p->now);
+    return move_is_stuck(&am->m) || am->m.wait == MOVE_WAIT_USERS;
 }
 
 /* Returns false if the drain still waits for a volume. */
@@ -176,34 +165,19 @@ static bool list_left_volumes(struct move_pass *p, const struct drained_node *d,
     return true;
 }
 
-static bool has_down_service(const struct active_move *am)
-{
-    FOR_EACH_MEMBER (x, am)
-        if (member_is_down(x))
-            return true;
-    return false;
-}
-
-/* A move can still bring an allocation to the node. The snapshot lacks the steps of this pass. */
-static bool may_get_work_back(const struct move_pass *p, const struct node *n)
-{
-    struct state_iter it;
-    OBJS_FOR (const struct active_move, am, p->moves)
-        if (am->source == n &&
-            (am->is_fresh || ((!am->stored || move_has_ended(am->stored)) && has_down_service(am))))
-            return true;
-    state_reservations_by_node(&it, p->snap, &n->id);
-    return state_next(&it) || state_work_may_return(p->snap, n, p->now);
-}
-
+/* A home that this pass gives up counts until that is stored. A reservation can also bring a CSI
+ * plugin to the node. */
 void drain_finish(struct move_pass *p, const struct drained_node *d)
 {
     struct smap left = {0};
-    const bool is_awaited = (d->is_empty || d->to_stop.n) && may_get_work_back(p, d->node);
+    struct state_iter it;
+    if ((!d->is_empty && !d->to_stop.n) || state_node_is_home(p->snap, d->node, NULL, p->now) ||
+        (map_get(&p->homes, uuid_key(&d->node->id)) && node_takes_work_back(d->node, p->now)))
+        return;
     OBJS_FOR (const struct allocation, x, d->to_stop)
-        if (!is_awaited || !node_takes_work_back(d->node, p->now))
-            pass_mark(p, x->job->type == JOB_BATCH ? MARK_END : MIGRATE_NOW, x, TRIGGER_NODE_DRAIN);
-    if (!d->is_empty || is_awaited || !list_left_volumes(p, d, &left))
+        pass_mark(p, x->job->type == JOB_BATCH ? MARK_END : MIGRATE_NOW, x, TRIGGER_NODE_DRAIN);
+    state_reservations_by_node(&it, p->snap, &d->node->id);
+    if (!d->is_empty || state_next(&it) || !list_left_volumes(p, d, &left))
         return;
     struct command *c = pass_propose(p, CMD_NODE_DRAINED);
     if (!c || !pass_check(p, uuids_add(p->a, &c->node_drained.ids, &d->node->id)))

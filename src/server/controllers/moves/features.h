@@ -9,7 +9,7 @@
 struct drained_node {
     const struct node *node;
     struct objs volumes; /* Each is a volume_outlook. */
-    struct objs to_stop; /* These allocations have no move, and stop unless work may come back. */
+    struct objs to_stop; /* These allocations have no move, and stop once the node is no home. */
     bool is_empty;       /* No allocation and no ephemeral disk keeps the drain from ending. */
 };
 void drain_want_moves(struct move_pass *p, struct drained_node *n);

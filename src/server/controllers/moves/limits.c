@@ -63,7 +63,7 @@ static void read_limit(const struct job *j, struct group_limit *g)
     const struct task_group *spec = alloc_latest_group(j, g->newest);
     const bool is_outgoing = !job_find_group(j, g->newest->task_group);
     g->count.count = !spec ? 0 : is_outgoing ? MIN(spec->count, g->occupied) : spec->count;
-    g->max_parallel = spec && spec->migrate ? spec->migrate->max_parallel : 1;
+    g->max_parallel = group_max_migrations(spec);
 }
 
 struct job_facts *job_facts_of(struct move_pass *p, const struct job *j)
@@ -95,8 +95,10 @@ struct job_facts *job_facts_of(struct move_pass *p, const struct job *j)
     const struct job_stats *stats = state_get_job_stats(p->snap, j->ns, j->id);
     f->is_waiting = stats && stats->live_evals;
     state_evals_by_job(&it, p->snap, j->ns, j->id);
-    for (const struct evaluation *e; f->is_waiting && !f->is_evaluated && (e = state_next(&it));)
+    for (const struct evaluation *e; f->is_waiting && !f->is_evaluated && (e = state_next(&it));) {
+        f->is_pending |= e->status == EVAL_PENDING;
         f->is_evaluated = e->status == EVAL_PENDING && e->wait_until <= p->now;
+    }
     return f;
 }
 

@@ -13,6 +13,7 @@ struct job_facts {
     bool awaits_verdict;   /* The health of some allocation is about to be decided. */
     bool has_moving_alloc; /* A move counts against the limit of a group. */
     bool is_evaluated;     /* An evaluation is due. */
+    bool is_pending;       /* An evaluation is due or delayed. */
     bool is_waiting;       /* An evaluation is due, delayed or blocked. */
 };
 

@@ -107,19 +107,6 @@ static void want_moves_of_drains(struct move_pass *p)
 
 /* --- their order --- */
 
-/* Moves that hold room come first, and those that have found none come after the others. Within a
- * group, the allocations that contribute least stop first. */
-static void set_rank(struct active_move *am)
-{
-    const struct member *x = am->members; /* It is empty if the move has no instance. */
-    const bool is_plan = am->m.cause == MOVE_REBALANCE;
-    am->rank[0] = move_is_under_way(&am->m) ? 0 : is_plan ? 3 : 1 + move_is_stuck(&am->m);
-    am->rank[1] = is_plan ? am->m.order : x->job ? -x->job->priority : 0;
-    am->rank[2] = x->job ? (int64_t)x->job->create_index : 0;
-    am->rank[3] = x->alloc ? alloc_standing(x->alloc, am->source) : 0;
-    am->rank[4] = x->instance ? alloc_name_index(nonull(x->instance->name)) : 0;
-}
-
 static int compare_ranks(const void *left, const void *right)
 {
     const struct active_move *a = *(void *const *)left, *b = *(void *const *)right;
@@ -127,6 +114,22 @@ static int compare_ranks(const void *left, const void *right)
         if (a->rank[i] != b->rank[i])
             return COMPARE(a->rank[i], b->rank[i]);
     return uuid_cmp(&a->m.id, &b->m.id);
+}
+
+/* Moves that hold room come first, and those that have found none come after the others. Within a
+ * group, the allocations that contribute least stop first. */
+static void sort_moves(struct move_pass *p)
+{
+    OBJS_FOR (struct active_move, am, p->moves) {
+        const struct member *x = am->members; /* It is empty if the move has no instance. */
+        const bool is_plan = am->m.cause == MOVE_REBALANCE;
+        am->rank[0] = move_is_under_way(&am->m) ? 0 : is_plan ? 3 : 1 + move_is_stuck(&am->m);
+        am->rank[1] = is_plan ? am->m.order : x->job ? -x->job->priority : 0;
+        am->rank[2] = x->job ? (int64_t)x->job->create_index : 0;
+        am->rank[3] = x->alloc ? alloc_standing(x->alloc, am->source) : 0;
+        am->rank[4] = x->instance ? alloc_name_index(nonull(x->instance->name)) : 0;
+    }
+    objs_sort(p->moves, compare_ranks);
 }
 
 /* If volumes cannot move, each service that uses them may find others of the same names. */
@@ -146,9 +149,7 @@ static void try_members_alone(struct move_pass *p, const struct active_move *am)
 
 static void advance_moves(struct move_pass *p)
 {
-    OBJS_FOR (struct active_move, am, p->moves)
-        set_rank(am);
-    objs_sort(p->moves, compare_ranks);
+    sort_moves(p);
     for (size_t i = 0; !p->error && i < p->moves.n; i++) {
         struct active_move *am = p->moves.items[i];
         if (am->m.cause == MOVE_REBALANCE)
@@ -159,13 +160,40 @@ static void advance_moves(struct move_pass *p)
     }
 }
 
+/* --- homes --- */
+
+/* A planned move gives up a service that has ended by itself once the scheduler has had its last
+ * word. A CSI plugin that runs has no home, because it may be waiting for system jobs to stop. */
+static bool needs_home(struct move_pass *p, const struct active_move *am)
+{
+    const bool has_begun = move_is_under_way(&am->m);
+    FOR_EACH_MEMBER (x, am)
+        if (!move_has_ended(&am->m) && member_is_service(x) && x->alloc &&
+            (member_runs(x)
+                 ? !group_has_csi_plugin(job_find_group(x->alloc->job, x->alloc->task_group))
+                 : has_begun || alloc_should_migrate(x->alloc) || am->is_deferred ||
+                       job_facts_of(p, x->job)->is_pending))
+            return true;
+    return has_begun && (am->m.volumes.n || am->m.cause == MOVE_RETURN);
+}
+
+static void keep_homes(struct move_pass *p)
+{
+    OBJS_FOR (struct active_move, am, p->moves) {
+        if ((am->m.keeps_home = needs_home(p, am)))
+            pass_add_id(p, &p->homes, &am->m.source_id, am);
+        if (am->m.keeps_home && am->m.cause == MOVE_RETURN)
+            pass_add_id(p, &p->homes, &am->m.target_id, am);
+    }
+}
+
 /* --- a pass --- */
 
 static int end_pass(struct move_pass *p)
 {
     struct map *sets[] = {&p->by_id,        &p->owners,          &p->draining,
                           &p->asked,        &p->with_stuck_move, &p->with_planned_target,
-                          &p->plan_sources, &p->plan_targets};
+                          &p->plan_sources, &p->plan_targets,    &p->homes};
     for (size_t i = 0; i < ARRAY_LEN(sets); i++)
         map_free(sets[i]);
     map_free_with_values(&p->budgets);
@@ -189,6 +217,7 @@ static int run_pass(void *placer, struct arena *a, const struct snap *snap, nsec
     advance_moves(&p);
     plugins_lead_users(&p);
     rebalancing_finish(&p);
+    keep_homes(&p);
     moves_commit(&p);
     OBJS_FOR (const struct drained_node, d, p.drains)
         drain_finish(&p, d);
@@ -196,23 +225,33 @@ static int run_pass(void *placer, struct arena *a, const struct snap *snap, nsec
     return end_pass(&p);
 }
 
-/* The next pass derives the stuck moves of volumes again, without the allocations that leave them.
- * The others keep their targets. */
-static void forget_stuck_volumes(struct move_pass *p)
+/* Prepares a preview for the next pass. That derives the stuck moves of volumes again, without the
+ * allocations that leave them, and asks for all targets in a new order. Returns the outlooks. */
+static struct objs split_stuck_volumes(struct move_pass *p)
 {
+    struct uuids stuck = {0};
     OBJS_FOR (struct active_move, am, p->moves) {
+        if (am->m.step == MOVE_PLANNED)
+            target_forget(p, am);
         if (move_goes_alone(&am->m))
             pass_check(p, map_put(&p->owners, uuid_key(&am->m.id), am, NULL));
         if (!am->m.volumes.n || !move_is_stuck(&am->m))
             continue;
-        target_forget(p, am);
         FOR_EACH_MEMBER (x, am)
             map_del(&p->owners, uuid_key(&x->instance->alloc_id));
         OBJS_FOR (const struct move_volume, v, am->m.volumes)
             map_del(&p->owners, uuid_key(&v->id));
         map_del(&p->by_id, uuid_key(&am->m.id));
+        pass_check(p, uuids_add(p->a, &stuck, &am->m.id));
         am->m = (struct move){.step = MOVE_ABANDONED};
     }
+    const struct objs volumes = volumes_want_moves(p, p->preview, (struct objs){0});
+    for (size_t i = 0; i < stuck.n; i++) {
+        struct active_move *am = map_get(&p->by_id, uuid_key(&stuck.items[i]));
+        if (am)
+            am->m.wait = MOVE_WAIT_ROOM;
+    }
+    return volumes;
 }
 
 int moves_preview(struct placer *placer, struct arena *a, const struct snap *snap,
@@ -227,22 +266,17 @@ int moves_preview(struct placer *placer, struct arena *a, const struct snap *sna
     struct objs volumes =
         p.drains.n ? ((struct drained_node *)p.drains.items[0])->volumes : (struct objs){0};
     advance_moves(&p);
-    /* Later passes plan the volumes without the allocations that leave them, and find the distinct
-     * places and the quota that the other moves give up. */
-    const size_t n_first = p.moves.n;
+    /* The next pass finds the distinct places and the quota that the reserved moves give up. */
     bool has_split = false;
     OBJS_FOR (const struct active_move, am, p.moves) {
         has_split |= move_goes_alone(&am->m);
         if (am->m.step == MOVE_RESERVED && !am->m.volumes.n && member_runs(am->members))
             pass_check(&p, ledger_claim_stop(placer_ledger(placer), am->members->alloc));
     }
-    if (has_split) {
-        forget_stuck_volumes(&p);
-        volumes = volumes_want_moves(&p, draining, (struct objs){0});
-    }
-    for (size_t i = 0; i < p.moves.n; i++) { /* The stuck moves come last. */
-        struct active_move *am = p.moves.items[(n_first + i) % p.moves.n];
-        const bool is_due = move_is_stuck(&am->m) || n_first + i < p.moves.n;
+    volumes = has_split ? split_stuck_volumes(&p) : volumes;
+    sort_moves(&p);
+    OBJS_FOR (struct active_move, am, p.moves) {
+        const bool is_due = has_split ? am->m.step == MOVE_PLANNED : move_is_stuck(&am->m);
         const struct budget *b = is_due ? pass_budget(&p, am->m.ns) : NULL;
         if (b && !b->state)
             move_advance(&p, am);

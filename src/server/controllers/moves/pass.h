@@ -83,6 +83,7 @@ struct move_pass {
     struct map budgets; /* It has the placer's work so far for each namespace. */
     /* These sets have the IDs of source nodes. */
     struct map draining, asked, with_stuck_move, with_planned_target;
+    struct map homes;        /* The moves of this pass keep these nodes as their homes. */
     struct map plan_sources; /* The moves of rebalancings leave these nodes. */
     struct map plan_targets; /* Such a move that has not begun goes to these nodes. */
     struct command *plan_cancellations;

@@ -134,8 +134,7 @@ static const char *find_group_over_limit(struct move_pass *p, const struct activ
         if (!member_is_service(x) || !x->alloc || alloc_is_canary(x->alloc) ||
             alloc_standing(x->alloc, am->source) < STANDING_UNPROVEN)
             continue;
-        const struct task_group *g = alloc_latest_group(x->job, x->alloc);
-        const int64_t limit = g && g->migrate ? g->migrate->max_parallel : 1;
+        const int64_t limit = group_max_migrations(alloc_latest_group(x->job, x->alloc));
         int64_t count = 0;
         FOR_EACH_MEMBER (other, am)
             count += other->job == x->job && !(other->alloc && alloc_is_canary(other->alloc)) &&
@@ -159,8 +158,7 @@ static enum move_wait check_volumes(struct move_pass *p, struct active_move *am,
     const struct allocation *holder = am->volumes.holder;
     const struct volume *busy = am->volumes.busy;
     if (busy || am->volumes.at_source < am->m.volumes.n || am->volumes.is_unreachable)
-        return *why = busy && !isempty(busy->conflict) ? busy->conflict : "it is not ready",
-               MOVE_WAIT_VOLUME;
+        return *why = pass_require(p, volume_why_busy(p->a, busy)), MOVE_WAIT_VOLUME;
     if (am->volumes.is_unmeasured) {
         pass_wake_at(p, volume_measurement_deadline(am->source));
         return *why = "its node is measuring it", MOVE_WAIT_VOLUME;
@@ -628,8 +626,8 @@ static bool gives_way_to_return(struct move_pass *p, struct active_move *am)
         if (!member_is_service(x) || am->m.cause == MOVE_CSI_PLUGIN || move_has_returned(am))
             continue;
         const struct stranded s = find_stranded(p, am, x);
-        if (!node_takes_work_back(s.home, p->now))
-            continue;
+        if (!node_takes_work_back(s.home, p->now) || (s.home->drain && s.home != am->source))
+            continue; /* A draining node is prepared only for the moves whose home it is. */
         if (!add_return(p, am, s)) {
             am->awaits_return |= !pass_has_come(p, s.since + REST_TIME);
             continue;
