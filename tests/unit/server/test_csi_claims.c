@@ -790,6 +790,31 @@ static void a_service_plugin_stays_if_its_users_could_not_follow(void **state)
     assert_true(is_on_node(newest_alloc("plugin"), 1));
 }
 
+/* The replacement of "bystander" never becomes healthy, so that may still come back. */
+static void a_service_plugin_stays_only_while_its_own_users_may_come_back(void **state)
+{
+    add_node(fx_node(cluster.f, 1));
+    submit("bystander", ON_NODES("[14]$"), "", 10);
+    send_report(report_of("bystander", ALLOC_RUNNING, "Started", 1));
+    start_plugin_with_choosy_user("");
+    const struct uuid old = newest_alloc("plugin")->id;
+    drain_node(1);
+    send_report(report_of("plugin", ALLOC_RUNNING, "Started", 1));
+    run_plugin(2, (struct plugin){.skips_attach = true});
+    pass_seconds(5);
+    struct allocation *old_user_ends = report_of("web", ALLOC_COMPLETE, "Killed", 1);
+    old_user_ends->id = newest_alloc("web")->previous_allocation;
+    send_report(old_user_ends);
+    finish(CSI_UNMOUNTING);
+    pass_seconds(30);
+    assert_false(alloc_terminal(state_get_alloc(fx_snap(cluster.f), &old)));
+    finish(CSI_MOUNTING);
+    send_report(report_of("web", ALLOC_RUNNING, "Started", 1));
+    pass_seconds(30);
+    assert_false(is_on_node(newest_alloc("bystander"), 1));
+    assert_true(alloc_terminal(state_get_alloc(fx_snap(cluster.f), &old)));
+}
+
 static void cancel_drain_of_plugin(void)
 {
     struct command *cancel = fx_command(cluster.f, CMD_NODE_DRAIN);
@@ -1145,6 +1170,7 @@ int main(void)
         TEST(a_service_plugin_starts_first_if_its_user_has_no_other_node),
         TEST(a_service_plugin_goes_where_its_users_can_follow),
         TEST(a_service_plugin_stays_if_its_users_could_not_follow),
+        TEST(a_service_plugin_stays_only_while_its_own_users_may_come_back),
         TEST(a_canceled_drain_leaves_a_service_plugin_beside_its_users),
         TEST(a_canceled_drain_leaves_both_plugins_until_one_has_no_users),
         TEST(a_plugin_moves_on_while_a_canceled_drain_has_left_two_instances),

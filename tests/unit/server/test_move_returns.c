@@ -716,6 +716,23 @@ static void a_service_returns_although_it_had_no_verdict_on_its_last_node(void *
     assert_string_equal(nodes_of("web"), "2");
 }
 
+static void both_nodes_of_a_return_keep_their_system_jobs(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB);
+    start("probe", SYSTEM ON_NODE(2), "", 10);
+    DRAIN(2, 0);
+    faults = (struct move_faults){.transfers_fail = true, .pending_on_node_2 = "web"};
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    run_for(2 * 60);
+    assert_int_equal(move_of("web")->cause, MOVE_RETURN);
+    assert_string_equal(nodes_of("agent"), "1");
+    assert_string_equal(nodes_of("probe"), "2");
+    run_for(5 * 60);
+    assert_string_equal(nodes_of("web"), "2");
+    assert_string_equal(nodes_of("probe"), "2");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -760,6 +777,7 @@ int main(void)
         MOVE_TEST(a_service_returns_if_its_target_disconnects_and_it_may_be_replaced),
         MOVE_TEST(a_drain_waits_for_a_disk_whose_target_has_just_reconnected),
         MOVE_TEST(a_service_returns_although_it_had_no_verdict_on_its_last_node),
+        MOVE_TEST(both_nodes_of_a_return_keep_their_system_jobs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,12 +2,16 @@
 /* Tests moves and their reservations with the real scheduler. A node has 1024 MiB. */
 #include "model/constraint.h"
 #include "sched/place/room.h"
+#include "server/methods/drain_plan.h"
 #include "state/instances.h"
 #include "tests/unit/server/move_cluster.h"
 
 #define PER_ALLOC MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "per_alloc = true")
 #define IDLE_TASK "task \"idle\" {\ndriver = \"exec\"\nconfig { command = \"x\" }\n}\n"
 #define DISTINCT "constraint { distinct_hosts = true }\n"
+#define NOT_ON_NODE(n)                                                                             \
+    "constraint {\nattribute = \"${node.unique.name}\"\noperator = \"!=\"\nvalue = \"node-" #n     \
+    "\"\n}\n"
 #define NO_RESCHEDULING "reschedule {\nattempts = 0\nunlimited = false\n}\n"
 
 /* The job "holder" then has that much of the new node 2. */
@@ -272,6 +276,57 @@ static void a_volume_with_a_conflict_stays(void **state)
     DRAIN(1, 0);
     assert_kept("db", "1", MOVE_WAIT_VOLUME);
     assert_string_equal(move_of("db")->reason, "node-3 has a newer copy");
+}
+
+static void a_move_says_why_its_volume_is_not_ready(void **state)
+{
+    start_db("", 10);
+    add_mover_node(2);
+    struct volume *v =
+        model_copy(&volume_schema, cluster.f->a,
+                   state_get_volume(fx_snap(cluster.f), (struct uuid[]){fx_id('v', 1)}));
+    v->unfinished = VOLUME_CREATE;
+    v->failure = "the disk is full";
+    store_volume(v);
+    DRAIN(1, 0);
+    assert_kept("db", "1", MOVE_WAIT_VOLUME);
+    assert_string_equal(move_of("db")->reason, "it is not ready: the disk is full");
+}
+
+/* Returns the dry run's target for the job's allocation on node 1, or "none". */
+static const char *planned_target_of(const char *job)
+{
+    const struct snap *snap = fx_snap(cluster.f);
+    const struct drain_plan_input in = {snap, state_get_node(snap, (struct uuid[]){fx_id('n', 1)}),
+                                        .now = cluster.v.now};
+    struct drain_plan_reply plan = {0};
+    assert_int_equal(drain_plan(cluster.f->a, &in, &plan), 0);
+    OBJS_FOR (const struct drain_plan_entry, e, plan.allocs)
+        if (has_prefix(e->name, job))
+            return e->node_name ?: "none";
+    abort();
+}
+
+/* The volume of "first" can move only once "pair" has left for other volumes of the same names. */
+static void the_dry_run_gives_scarce_room_to_the_same_volume_as_the_drain(void **state)
+{
+    add_volume("a", 1);
+    add_volume("b", 1);
+    add_volume("c", 1);
+    start("first", NOT_ON_NODE(3), MOUNT("b"), 400);
+    start("second", NOT_ON_NODE(3), MOUNT("c"), 400);
+    start("pair", NOT_ON_NODE(2), MOUNT("a") MOUNT("b"), 10);
+    start("pinned", ON_NODE(1), MOUNT("a"), 10);
+    start("backup", BATCH, MOUNT("c"), 10);
+    add_occupied_node(400);
+    add_mover_node(3);
+    add_volume("a", 3);
+    add_volume("b", 3);
+    assert_string_equal(planned_target_of("first"), "node-2");
+    assert_string_equal(planned_target_of("second"), "none");
+    DRAIN(1, 0);
+    assert_string_equal(nodes_of("first"), "2");
+    assert_string_equal(nodes_of("second"), "1");
 }
 
 static void a_volume_is_not_judged_by_an_earlier_run_of_its_job(void **state)
@@ -791,6 +846,8 @@ int main(void)
         MOVE_TEST(a_service_stays_for_one_that_it_shares_no_volume_with_directly),
         MOVE_TEST(a_volume_stays_beside_one_that_cannot_leave),
         MOVE_TEST(a_volume_with_a_conflict_stays),
+        MOVE_TEST(a_move_says_why_its_volume_is_not_ready),
+        MOVE_TEST(the_dry_run_gives_scarce_room_to_the_same_volume_as_the_drain),
         MOVE_TEST(a_volume_is_not_judged_by_an_earlier_run_of_its_job),
         MOVE_TEST(a_reservation_keeps_others_out_for_hours_and_under_a_new_leader),
         MOVE_TEST(a_system_job_that_excludes_the_target_causes_no_renewals),
