@@ -289,6 +289,7 @@ static int add_forced_move(struct arena *a, const struct snap *snap, const struc
     if (!m || !(m = model_copy(&move_schema, a, m)))
         return -ENOMEM;
     m->step = MOVE_STOPPING;
+    m->keeps_home = true;
     m->deadline = m->step_time = now;
     return objs_add(a, &c->alloc_transition.moves, m);
 }

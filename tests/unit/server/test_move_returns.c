@@ -208,6 +208,20 @@ static void a_volume_returns_if_its_user_does_not_start(void **state)
     assert_kept("web", "1", MOVE_WAIT_TRANSFER);
 }
 
+static void a_job_that_was_idle_when_the_volume_left_returns_with_it(void **state)
+{
+    add_volume("db", 1);
+    add_volume("logs", 1);
+    start("late", "", MOUNT("db") MOUNT("logs") "count = 0", 10);
+    hold_replacement(MOUNT("db"));
+    start("late", "", MOUNT("db") MOUNT("logs"), 10);
+    assert_string_equal(nodes_of("late"), "2");
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "1");
+    assert_string_equal(nodes_of("late"), "1");
+}
+
 static void a_service_returns_if_its_replacement_fails_soon_after_its_start(void **state)
 {
     add_volume("db", 1);
@@ -749,6 +763,7 @@ int main(void)
         MOVE_TEST(a_copy_of_a_disk_that_fails_again_and_again_is_given_up),
         MOVE_TEST(a_service_returns_if_its_replacement_does_not_start),
         MOVE_TEST(a_volume_returns_if_its_user_does_not_start),
+        MOVE_TEST(a_job_that_was_idle_when_the_volume_left_returns_with_it),
         MOVE_TEST(a_service_returns_if_its_replacement_fails_soon_after_its_start),
         MOVE_TEST(a_service_whose_target_is_lost_does_not_leave_its_volume),
         MOVE_TEST(a_service_returns_if_its_replacement_fails),

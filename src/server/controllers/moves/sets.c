@@ -156,11 +156,8 @@ static void scan_allocation(struct survey *s, const struct allocation *x)
     const bool counts_own = !alloc_terminal(x) || j->type == JOB_SYSTEM;
     struct use *set = join_volumes(s, NULL, j, counts_own ? own : NULL, x->name);
     set = join_volumes(s, set, j, alloc_latest_group(j, x), x->name);
-    struct move_instance *instance = set ? move_instance_of(p->a, x) : NULL;
-    if (instance)
-        instance->is_idle = job_type_is_batch(j->type);
     if (set)
-        add_user(s, set, instance);
+        add_user(s, set, move_instance_of(p->a, x));
 }
 
 /* --- jobs without an allocation on the node --- */

@@ -29,7 +29,7 @@ static void read_users(struct move_pass *p, struct active_move *am, const struct
     OBJS_FOR (const struct allocation, x, users)
         if (x->client_status == ALLOC_LOST ||
             (!alloc_terminal(x) && !pass_is_forced(p, am->source) &&
-             !move_has_alloc(&am->m, &x->id)))
+             (job_type_is_batch(x->job->type) || !move_has_alloc(&am->m, &x->id))))
             am->volumes.holder = x;
 }
 
@@ -602,9 +602,9 @@ static bool add_return(struct move_pass *p, const struct active_move *am, struct
         return false;
     FOR_EACH_MEMBER (x, am) {
         const struct allocation *next = find_latest(p, am, x);
-        struct move_instance i = *x->instance;
-        i.alloc_id = next && uuid_eq(&next->node_id, &m.source_id) ? next->id : i.alloc_id;
-        pass_check(p, objs_add_copy(p->a, &m.instances, &i, sizeof(i)));
+        const bool is_there = next && uuid_eq(&next->node_id, &m.source_id);
+        const void *i = is_there ? pass_require(p, move_instance_of(p->a, next)) : x->instance;
+        pass_append(p, &m.instances, (void *)i);
     }
     OBJS_FOR (const struct move_volume, v, m.volumes)
         add_new_users(p, &m, state_get_volume(p->snap, &v->id));
