@@ -117,6 +117,8 @@ static const char *step_phrase(struct cli *c, const struct move *m)
         return "blocked";
     if (m->step == MOVE_STARTING && target && uuid_eq(&m->target_id, &m->source_id))
         return "starting again on this node, where its data are";
+    if (m->step == MOVE_DONE && m->cause == MOVE_RETURN && target)
+        return arena_printf(c->arena, "done, back on node %s", target);
     return target && phrases[m->step].before_target
                ? arena_printf(c->arena, "%s node %s", phrases[m->step].before_target, target)
                : phrases[m->step].alone;

@@ -155,7 +155,7 @@ static struct volume_demand demand_of(const struct fit *fit, size_t i)
         q->sticky && !job_runs_everywhere(j) && budget_step(&fit->d->budget, fit->allocs.n);
     const struct volume_claim *claim =
         may_have_claim ? state_volume_claim_of(fit->d->in.snap, &x, name) : NULL;
-    return (struct volume_demand){q, name, claim ? &claim->volume_id : NULL};
+    return (struct volume_demand){q, name, j, fit->alloc_name, claim ? &claim->volume_id : NULL};
 }
 
 /* A volume of the same name does not count if the allocation's data is in another one. */

@@ -179,9 +179,25 @@ static inline bool drain_is_expired(const struct drain_strategy *d, nsec_t now)
     return d->deadline < 0 || (d->force_deadline && d->force_deadline <= now);
 }
 
+/* Returns whether the allocation's node went down during its drain, which is still going on. */
+static inline bool alloc_was_lost_in_drain(const struct allocation *x, const struct node *n)
+{
+    return n && n->drain && alloc_stop_reason(x) == STOP_LOST &&
+           x->stop_time > n->drain->started_at;
+}
+
 /* Returns whether the drain keeps a service running while that has nowhere to go. On a machine that
  * is shutting down, this would only delay its return. */
 static inline bool drain_keeps_services(const struct drain_strategy *d)
 {
     return !d->until_start && d->allows_downtime != 1;
+}
+
+/* Returns whether a drain still waits for its node to do something. It outlasts an outage, unless
+ * the node was down already when it began. */
+static inline bool drain_awaits_node(const struct node *n, nsec_t now)
+{
+    return drain_has_time(n, now) &&
+           (n->status == NODE_READY || (drain_keeps_services(n->drain) &&
+                                        n->status_updated_at * NSEC_SEC > n->drain->started_at));
 }

@@ -148,9 +148,9 @@ bool move_has_alloc(const struct move *m, const struct uuid *id)
 
 struct move_instance *move_instance_of(struct arena *a, const struct allocation *x)
 {
-    const struct move_instance i = {x->job_id, x->task_group,
-                                    x->name,   x->job_create_index,
-                                    x->id,     .is_idle = job_type_is_batch(x->job->type)};
+    const struct move_instance i = {
+        x->job_id,           x->task_group, x->name,
+        x->job_create_index, x->id,         .is_idle = x->job && job_type_is_batch(x->job->type)};
     return arena_memdup(a, &i, sizeof(i));
 }
 

@@ -40,8 +40,9 @@ struct reservation {
     /* If these are set, the old allocation's room stays reserved after it has stopped, so that the
      * instance can return. */
     struct allocated_resources *previous_resources;
-    /* The new allocation has been placed, and this is what is left of its reservation: the old
-     * one's room, which counts for no job. It lasts until the move has ended. */
+    /* The new allocation has been placed and is `previous_id` now, and this holds the old one's
+     * place for as long as the move keeps its home. While the new one runs, both count for the
+     * distinct constraints, and only that one for a quota. */
     bool is_way_back;
 
     nsec_t expires_at;

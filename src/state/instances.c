@@ -118,6 +118,18 @@ enum disk_transfer state_disk_transfer(const struct snap *v, const struct instan
                                                                              : TRANSFER_NONE;
 }
 
+bool state_node_owes_disk(const struct snap *v, const struct node *n, bool is_urgent)
+{
+    struct state_iter it;
+    state_instances_by_node(&it, v, &n->id);
+    for (const struct instance *i; (i = state_next(&it));) {
+        const enum disk_transfer t = state_disk_transfer(v, i);
+        if (is_urgent ? t == TRANSFER_PENDING && !node_is_away(n) : t != TRANSFER_NONE)
+            return true;
+    }
+    return false;
+}
+
 /* A stop is a version of its own. A sysbatch job repeats its work only where it has changed. */
 static bool counts_for_version(const struct instance *i, const struct job *j)
 {

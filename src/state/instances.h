@@ -63,6 +63,9 @@ enum disk_transfer {
 };
 /* Returns whether the instance's disk is no longer in use, and is to leave its node. */
 enum disk_transfer state_disk_transfer(const struct snap *v, const struct instance *i);
+/* Returns whether a replacement still has to read a disk of the node. With `is_urgent`, only a
+ * transfer counts that can go on at once. */
+bool state_node_owes_disk(const struct snap *v, const struct node *n, bool is_urgent);
 
 /* Returns how the latest version of a job has ended, if it has no live allocation. */
 enum run_outcome state_outcome_of_version(const struct snap *v, const struct job *j);

@@ -129,12 +129,55 @@ bool state_reservation_allows_stop(const struct snap *v, const struct reservatio
     return m && m->step != MOVE_RETURNING;
 }
 
-bool node_takes_work_back(const struct node *n, nsec_t now)
+bool node_may_be_home(const struct node *n, nsec_t now)
 {
-    if (!n || node_is_away(n))
+    if (!n)
         return false;
     return n->drain ? drain_keeps_services(n->drain) && !drain_is_expired(n->drain, now)
                     : node_is_ready(n) || !n->last_drain || n->last_drain->status != DRAIN_COMPLETE;
+}
+
+const struct uuid *state_awaited_home(const struct snap *v, const struct allocation *x)
+{
+    const struct move *m = x && snap_count(v, TABLE_MOVES) ? state_get_move(v, &x->id) : NULL;
+    const struct node *n = m && m->keeps_home && m->cause == MOVE_DRAIN && m->failed_nodes.n
+                               ? state_get_node(v, &m->source_id)
+                               : NULL;
+    return n && !node_is_away(n) ? &n->id : NULL;
+}
+
+static bool has_instance(const struct move *m, const struct job *j, const char *name)
+{
+    OBJS_FOR (const struct move_instance, i, m->instances)
+        if (i->job_create_index == j->create_index && !i->is_idle &&
+            (!name || streq(i->name, name)))
+            return true;
+    return false;
+}
+
+/* Returns the move that has brought the volume to its node, and may still take it back. */
+static const struct move *find_arrival(const struct snap *v, const struct volume *volume)
+{
+    for (size_t i = 0; i < volume->copies.n; i++) {
+        const struct move *m = find_move(v, &volume->copies.items[i], move_has_volume, &volume->id);
+        if (m && m->keeps_home && m->cause != MOVE_RETURN && m->step != MOVE_CLEANING &&
+            move_is_under_way(m) && uuid_eq(&m->target_id, &volume->node_id) &&
+            !uuid_eq(&m->source_id, &m->target_id))
+            return m;
+    }
+    return NULL;
+}
+
+bool state_move_bars_user(const struct snap *v, const struct volume *volume, const struct job *j,
+                          const char *instance)
+{
+    const bool yields = !job_runs_everywhere(j);
+    const struct move *m = state_move_of_volume(v, volume);
+    if (m && move_is_under_way(m) && m->step != MOVE_STARTING &&
+        uuid_eq(&m->source_id, &volume->node_id))
+        return yields || m->cause == MOVE_RETURN;
+    m = yields ? find_arrival(v, volume) : NULL;
+    return m && !has_instance(m, j, instance);
 }
 
 static bool mounts_through(const struct snap *v, const struct allocation *x,
@@ -167,7 +210,7 @@ bool state_node_is_home(const struct snap *v, const struct node *n, const struct
     static const int indexes[] = {MOVES_BY_SOURCE, MOVES_BY_RETURN};
     const struct key k = key_of_uuid(&n->id);
     struct state_iter it;
-    for (size_t i = 0; i < ARRAY_LEN(indexes) && node_takes_work_back(n, now); i++) {
+    for (size_t i = 0; i < ARRAY_LEN(indexes) && node_may_be_home(n, now); i++) {
         iter_key(&it, v, TABLE_MOVES, indexes[i], &k);
         for (const struct move *m; (m = state_next(&it));)
             if (m->keeps_home && (!plugin || needs_plugin(v, m, plugin)))
@@ -230,6 +273,16 @@ void state_delete_reservation(struct state *st, const struct reservation *like)
 {
     const struct key k = key_of_reservation(like);
     (void)delete_plain(st, TABLE_RESERVATIONS, &k);
+}
+
+void state_reserve_share_of(struct state *st, const struct allocation *x)
+{
+    const struct reservation *r = state_any_reservation_of(state_txn(st), x->job, x);
+    if (!r || !r->replaces_running || !uuid_eq(&r->previous_id, &x->id))
+        return;
+    struct reservation now = *r;
+    now.replaces_running = false;
+    state_upsert_reservation(st, &now);
 }
 
 static const void *first_object(struct state *st, enum state_table t)

@@ -41,10 +41,24 @@ bool state_awaits_volumes(const struct snap *v, const struct allocation *x);
 /* Returns whether the old allocation may stop before its successor is placed. That ends when the
  * move turns back, so that its next pass knows all stops. `r` may be NULL. */
 bool state_reservation_allows_stop(const struct snap *v, const struct reservation *r);
-/* Returns whether work that has left the node, which may be NULL, can start there again. That ends
- * when a drain is complete or has to stop its services. */
-bool node_takes_work_back(const struct node *n, nsec_t now);
-/* Returns whether the node is the home that some move keeps, and takes work back. With `plugin`,
+/* Returns whether work that has left the node, which may be NULL, may come back. That ends when a
+ * drain is complete or has to stop its services. The second function also needs the node to be up.
+ */
+bool node_may_be_home(const struct node *n, nsec_t now);
+static inline bool node_takes_work_back(const struct node *n, nsec_t now)
+{
+    return node_may_be_home(n, now) && !node_is_away(n);
+}
+/* Returns the only node on which a successor of the allocation may start, or NULL. An instance
+ * whose move has failed on other nodes stays at home while that move is blocked. `x` may be NULL.
+ */
+const struct uuid *state_awaited_home(const struct snap *v, const struct allocation *x);
+/* Returns whether a move keeps this instance of the job, which may be NULL for any, from using the
+ * volume. On the source, the users that it has stopped come first. On the target, a new user could
+ * prevent the return. A system job yields only to a return, because nothing would wake it. */
+bool state_move_bars_user(const struct snap *v, const struct volume *volume, const struct job *j,
+                          const char *instance);
+/* Returns whether the node is the home that some move keeps, even if it is away. With `plugin`,
  * only moves count whose instances mount a volume through a CSI plugin of that group. */
 bool state_node_is_home(const struct snap *v, const struct node *n, const struct task_group *plugin,
                         nsec_t now);
@@ -62,4 +76,6 @@ void state_upsert_move(struct state *st, const struct move *m);
 void state_delete_move(struct state *st, const struct uuid *id);
 void state_upsert_reservation(struct state *st, const struct reservation *r);
 void state_delete_reservation(struct state *st, const struct reservation *like);
+/* Gives the share of an allocation that has just ended to the reservation that replaces it. */
+void state_reserve_share_of(struct state *st, const struct allocation *x);
 void state_forget_moves(struct state *st);

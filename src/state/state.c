@@ -165,6 +165,19 @@ bool state_job_awaits_placement(const struct snap *v, const struct job *j)
     return e;
 }
 
+bool state_job_is_deploying(const struct snap *v, const struct job *j)
+{
+    const struct deployment *d = state_latest_deployment(v, j->ns, j->id);
+    return d && deployment_is_of(d, j) && !deployment_terminal(d);
+}
+
+const struct job *state_version_before_failure(const struct snap *v, const struct job *j)
+{
+    const struct deployment *d = state_latest_deployment(v, j->ns, j->id);
+    const bool has_failed = d && deployment_is_of(d, j) && d->status == DEPLOYMENT_FAILED;
+    return has_failed ? state_revert_target(v, d) : NULL;
+}
+
 const struct job *state_revert_target(const struct snap *v, const struct deployment *d)
 {
     struct state_iter it;

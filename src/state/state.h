@@ -159,6 +159,10 @@ const struct job_summary *state_get_job_summary(const struct snap *v, const char
 const struct allocation *state_get_alloc(const struct snap *v, const struct uuid *id);
 /* Returns whether an evaluation of the job is pending or blocked. */
 bool state_job_awaits_placement(const struct snap *v, const struct job *j);
+/* Returns whether the deployment of this version is under way. */
+bool state_job_is_deploying(const struct snap *v, const struct job *j);
+/* Returns state_revert_target() if the deployment of this version has failed, or else NULL. */
+const struct job *state_version_before_failure(const struct snap *v, const struct job *j);
 const struct evaluation *state_get_eval(const struct snap *v, const struct uuid *id);
 const struct deployment *state_get_deployment(const struct snap *v, const struct uuid *id);
 /* Returns the newest stable version of the job, which auto_revert restores, or NULL. */

@@ -6,6 +6,7 @@
 #include "model/instance.h"
 #include "model/migration.h"
 #include "model/rebalance.h"
+#include "state/moves.h"
 
 static bool is_job_of(const struct job *j, const struct allocation *a)
 {
@@ -121,6 +122,8 @@ static int put_alloc(struct state *st, const struct allocation *given, bool by_c
         if (!old)
             link_previous(st, a);
         note_instance(st, old, a);
+        if (old && !alloc_terminal(old) && alloc_terminal(a))
+            state_reserve_share_of(st, a);
         if (alloc_client_terminal(a))
             forget_services(st, &a->id);
         dirty_job(st, a->ns, a->job_id, false);

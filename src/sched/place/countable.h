@@ -33,7 +33,9 @@ enum claim_kind {
     CLAIM_PLACEMENT,
     CLAIM_STOP,
     CLAIM_GROWTH,
-    CLAIM_ROOM, /* It takes resources, but makes no member of the job. No row's claim() gets it. */
+    CLAIM_MEMBER, /* It takes a node's resources for a member of the job. No row's claim() gets it.
+                   */
+    CLAIM_ROOM,   /* It is the same, but makes no member. */
 };
 struct claim_terms {
     enum claim_kind kind;

@@ -44,11 +44,12 @@ static int claim_parts(struct ledger *l, struct hold *h, bool with_first)
                            .task_group = r->task_group,
                            .job = (struct job *)(uintptr_t)state_job_of_reservation(l->snap, r),
                            .resources = r->resources};
-    h->is_member = x.job && !r->is_way_back;
-    if (with_first &&
-        !(h->parts[0] = ledger_claim_part(l, &x, h->is_member ? CLAIM_PLACEMENT : CLAIM_ROOM)))
+    const enum claim_kind kind =
+        r->is_way_back && r->replaces_running ? CLAIM_MEMBER : CLAIM_PLACEMENT;
+    h->is_member = x.job;
+    if (with_first && !(h->parts[0] = ledger_claim_part(l, &x, x.job ? kind : CLAIM_ROOM)))
         return -ENOMEM;
-    if (r->replaces_running && with_first ? !x.job : !r->previous_resources)
+    if (r->is_way_back || (r->replaces_running && with_first ? !x.job : !r->previous_resources))
         return 0;
     x.node_id = r->previous_node_id;
     x.resources = r->previous_resources ?: r->resources;

@@ -206,7 +206,7 @@ static uint32_t preferred(const struct call *c, const struct place_request *q)
 {
     if (q->node)
         return ledger_slot(c->p->l, &q->node->id);
-    if (c->reserved && !c->in->is_query)
+    if (c->reserved && !c->reserved->is_way_back && !c->in->is_query)
         return ledger_slot(c->p->l, &c->reserved->node_id);
     if (node_of_disk(q))
         return ledger_slot(c->p->l, node_of_disk(q));
@@ -571,7 +571,7 @@ static int place_as_planned(struct call *c, struct place_request q)
     enum { FEW_REQUESTS = 4 };
     if (c->in->is_query)
         q.node = q.first_choice;
-    else if (c->reserved && !q.node && !q.first_choice && !q.terms)
+    else if (c->reserved && !c->reserved->is_way_back && !q.node && !q.first_choice && !q.terms)
         q.node = ledger_get_node(c->p->l, &c->reserved->node_id);
     else
         return 0;
@@ -599,7 +599,7 @@ static int note_hold(struct call *c, const struct hold *h, int sign)
     if (!c->run.group || slot == SLOT_NONE)
         return 0;
     if (h->is_member && (run_member(&c->run, slot, r->task_group, sign) < 0 ||
-                         (r->replaces_running && old != SLOT_NONE &&
+                         (r->replaces_running && old != SLOT_NONE && !r->is_way_back &&
                           run_member(&c->run, old, r->task_group, -sign) < 0)))
         return -ENOMEM;
     run_refresh(&c->run, slot);
@@ -625,7 +625,6 @@ static int place_reserved(struct call *c, const struct place_request *q, struct 
     const int e = note_hold(c, h, -1) ?: try_all_ways(c, q);
     const struct allocation *x = e > 0 ? c->out->allocs.items[c->out->allocs.n - 1] : stand_in;
     c->reserved = NULL;
-    c->usable = c->in->usable;
     return hold_restore(c->p->l, h, x) ?: e ?: note_hold(c, h, 1);
 }
 
@@ -636,7 +635,10 @@ static int place_request(struct call *c, const struct place_request *q)
     if (q->is_placed && *q->is_placed)
         return 0;
     struct hold *h = q->needs_no_room ? NULL : hold_find(c->p->l, c->in->job, q);
-    const int e = h ? place_reserved(c, q, h) : try_all_ways(c, q);
+    const struct uuid *home =
+        h || c->in->is_query ? NULL : state_awaited_home(c->p->l->snap, q->previous);
+    const int e = h ? place_reserved(c, q, h) : (home ? use_only(c, home, false) : 0) ?: try_all_ways(c, q);
+    c->usable = c->in->usable;
     return MIN(e, 0);
 }
 

@@ -93,7 +93,7 @@ static bool quotas_admits(const struct admission *x)
     struct allocation with_job = *x->alloc;
     with_job.job = (struct job *)(uintptr_t)x->job;
     const struct reservation *r =
-        x->format >= MOVE_FORMAT ? state_reservation_of(x->snap, x->job, x->alloc) : NULL;
+        x->format >= MOVE_FORMAT ? state_any_reservation_of(x->snap, x->job, x->alloc) : NULL;
     struct quota_use used = state_quota_used(x->snap, q->name), growth = quota_use_of(q, &with_job),
                      back = share_of(q, &with_job, x->replaced, r);
     quota_use_add(&growth, &back, -1);

@@ -155,8 +155,7 @@ struct volume_demand volume_demand_of(const struct snap *snap, const struct job 
     const struct allocation x = {.ns = j->ns, .job_id = j->id, .name = alloc_name};
     const struct volume_claim *c =
         q->sticky && !job_runs_everywhere(j) ? state_volume_claim_of(snap, &x, name) : NULL;
-    return (struct volume_demand){q, name, c ? &c->volume_id : NULL,
-                                  .yields_to_move = !job_runs_everywhere(j)};
+    return (struct volume_demand){q, name, j, alloc_name, c ? &c->volume_id : NULL};
 }
 
 static const struct volume_writer *other_writer(const struct ledger_volumes *l,
@@ -215,16 +214,12 @@ const char *volumes_refusal(const struct snap *snap, const struct node *n, const
     return dynamic_refusal(v, demand);
 }
 
-/* The users of a volume that a move has stopped get it back before anybody else. After the cancel
- * of a drain, nothing would wake a system job. */
-static bool is_leaving(const struct ledger *l, const struct node *n, const struct volume_demand *d)
+static bool is_moving(const struct ledger *l, const struct node *n, const struct volume_demand *d)
 {
-    const struct volume *v = !d->arriving && snap_count(l->snap, TABLE_RESERVATIONS)
+    const struct volume *v = !d->arriving && snap_count(l->snap, TABLE_MOVES)
                                  ? state_volume_on(l->snap, n, d->name)
                                  : NULL;
-    const struct move *m = v ? state_move_of_volume(l->snap, v) : NULL;
-    return m && move_is_under_way(m) && m->step != MOVE_STARTING &&
-           uuid_eq(&m->source_id, &n->id) && (d->yields_to_move || m->cause == MOVE_RETURN);
+    return v && state_move_bars_user(l->snap, v, d->job, d->instance);
 }
 
 struct volume_conflict volumes_conflict(const struct ledger *l, const struct node *n,
@@ -232,8 +227,8 @@ struct volume_conflict volumes_conflict(const struct ledger *l, const struct nod
                                         const struct uuid *replaced)
 {
     const char *why = volumes_refusal(l->snap, n, ns, demand)
-                          ?: is_leaving(l, n, demand) ? "is being moved"
-                                                      : NULL;
+                          ?: is_moving(l, n, demand) ? "is being moved"
+                                                     : NULL;
     const struct volume_writer *w =
         why || !replaced ? NULL : other_writer(&l->volumes, n, demand, replaced);
     if (w)

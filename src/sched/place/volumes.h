@@ -27,10 +27,11 @@ void volumes_clear(struct ledger *l);
 /* A group's volume request, resolved for one allocation. */
 struct volume_demand {
     const struct volume_request *q;
-    const char *name;              /* The volume's name on the node. */
+    const char *name; /* The volume's name on the node. */
+    const struct job *job;
+    const char *instance;          /* It is NULL if the demand stands for the whole group. */
     const struct uuid *claimed;    /* The allocation has a claim on this volume. It may be NULL. */
     const struct volume *arriving; /* This volume counts as being on every node. It may be NULL. */
-    bool yields_to_move;           /* A system job does not, because nothing would wake it. */
 };
 struct volume_demand volume_demand_of(const struct snap *snap, const struct job *j,
                                       const char *alloc_name, const struct volume_request *q,

@@ -38,12 +38,11 @@ static int volumes_begin(struct run *r)
         const struct volume_request *q = all->items[i].value;
         if (volume_is_csi(q))
             continue;
-        d->items[d->n++] = (struct volume_demand){
-            q, nonull(q->source), .yields_to_move = !job_runs_everywhere(r->in->job)};
+        d->items[d->n++] = (struct volume_demand){q, nonull(q->source), r->in->job};
         r->request_steps += VOLUME_STEPS + strlen(nonull(q->source)) / 4;
     }
     r->node_steps += all->n;
-    d->awaits_request = r->in->arriving.n || volumes_by_allocation(r->group);
+    d->awaits_request = r->in->arriving.n || r->l->holds.n || volumes_by_allocation(r->group);
     r->f->ignores_volumes = r->in->arriving.n;
     return d->awaits_request ? USES_REQUEST | USES_CHECK : USES_SCAN;
 }

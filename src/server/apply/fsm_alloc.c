@@ -193,7 +193,7 @@ static void grant_restart_slots(struct fsm_apply *f)
 }
 
 /* A drain's conditional mark may arrive after the drain was cancelled, after `alloc stop`, or after
- * a handover has begun. */
+ * a handover has begun whose replacement is still there. */
 static bool is_stale_mark(const struct fsm_apply *f, const struct allocation *x)
 {
     const struct desired_transition *t = f->cmd->alloc_transition.transition;
@@ -201,7 +201,8 @@ static bool is_stale_mark(const struct fsm_apply *f, const struct allocation *x)
         return false;
     const struct node *n = state_get_node(f->snap, &x->node_id);
     const bool has_begun = f->cmd->version >= INSTANCE_FORMAT && alloc_is_handing_over(x) &&
-                           !uuid_is_zero(&x->next_allocation) && !alloc_rebalance_target(x);
+                           !uuid_is_zero(&x->next_allocation) && !alloc_rebalance_target(x) &&
+                           (f->cmd->version < MOVE_FORMAT || state_live_successor(f->snap, x));
     return !n || !n->drain || has_begun ||
            (alloc_should_migrate(x) && alloc_migrate_mode(x) == MIGRATE_NOW);
 }

@@ -42,32 +42,22 @@ bool fsm_is_reserved_for_volumes(const struct fsm_apply *f, const struct job *j,
     return r && r->has_volumes && uuid_eq(node_id, &r->node_id);
 }
 
-void fsm_note_stop(struct fsm_apply *f, const struct allocation *x)
-{
-    const struct reservation *r = x->job ? state_reservation_of(f->snap, x->job, x) : NULL;
-    if (!r || !r->replaces_running || !uuid_eq(&r->previous_id, &x->id))
-        return;
-    struct reservation now = *r;
-    now.replaces_running = false;
-    state_upsert_reservation(f->st, &now);
-}
-
-/* The node of a drain needs no reservation for the way back, because it takes no other work. */
 void fsm_use_reservation(struct fsm_apply *f, const struct job *j, const struct allocation *placed)
 {
     const struct reservation *r = state_any_reservation_of(f->snap, j, placed);
-    if (!r || (r->is_way_back && !uuid_eq(&r->node_id, &placed->node_id)))
+    if (!r)
         return;
-    if (!r->previous_resources || r->has_volumes ||
+    if (!(r->is_way_back || r->previous_resources) ||
         uuid_eq(&r->previous_node_id, &placed->node_id)) {
         state_delete_reservation(f->st, r);
         return;
     }
     struct reservation back = *r;
     back.node_id = r->previous_node_id;
-    back.resources = take_ptr(back.previous_resources);
-    back.is_binding = back.replaces_running = false;
-    back.is_way_back = true;
+    back.resources = take_ptr(back.previous_resources) ?: back.resources;
+    back.previous_id = placed->id;
+    back.is_binding = back.has_volumes = false;
+    back.is_way_back = back.replaces_running = true;
     state_upsert_reservation(f->st, &back);
 }
 

@@ -13,6 +13,5 @@ bool fsm_is_reserved_for_volumes(const struct fsm_apply *f, const struct job *j,
                                  const struct allocation *x, const struct uuid *node_id);
 struct capacity fsm_reserved_capacity(const struct fsm_apply *f, const struct uuid *node_id);
 
-/* A plan calls these for each allocation that it stops, and for each that it places. */
-void fsm_note_stop(struct fsm_apply *f, const struct allocation *x);
+/* Deletes the reservation of an allocation that a plan has placed, or turns it into a way back. */
 void fsm_use_reservation(struct fsm_apply *f, const struct job *j, const struct allocation *placed);

@@ -43,7 +43,6 @@ static void stop(struct fsm_apply *f, const struct stop_record *s)
     if (s->client_status >= 0 && !alloc_client_terminal(a))
         a->client_status = (int32_t)s->client_status;
     state_upsert_alloc(f->st, a);
-    fsm_note_stop(f, a);
 }
 
 /* The move may have turned back, or its drain may have been cancelled, since the plan was made. The

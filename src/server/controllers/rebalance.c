@@ -28,12 +28,6 @@ struct planner {
     size_t last_order;
 };
 
-bool job_is_deploying(const struct snap *snap, const struct job *j)
-{
-    const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
-    return d && deployment_is_of(d, j) && !deployment_terminal(d);
-}
-
 bool alloc_is_suspended(const struct snap *snap, const struct allocation *x)
 {
     return alloc_was_healthy(x) &&
@@ -146,7 +140,7 @@ static int add_job(struct planner *p, const struct job *j)
         return 0;
     if (stats->rebalancing || stats->migrating)
         return add_note(p, j, "some of its allocations are already being moved");
-    if (job_is_deploying(snap, j) || state_has_outgoing_allocs(snap, j))
+    if (state_job_is_deploying(snap, j) || state_has_outgoing_allocs(snap, j))
         return add_note(p, j, "its latest version is not completely deployed");
     state_allocs_by_job(&it, snap, j->ns, j->id);
     int r = allocs_by_group(&it, p->a, &by_group);

@@ -21,7 +21,6 @@ int rebalance_list_pending(struct arena *a, const struct rebalance_input *in,
 int rebalance_add_target(struct arena *a, struct command *c, const struct uuid *alloc_id,
                          const struct uuid *target);
 int rebalance_add_moves(struct arena *a, struct command *c, struct objs moves, bool cancels);
-bool job_is_deploying(const struct snap *snap, const struct job *j);
 /* Returns whether it counts as healthy, but is paused or waits to restart, without a deadline. */
 bool alloc_is_suspended(const struct snap *snap, const struct allocation *x);
 

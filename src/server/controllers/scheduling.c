@@ -239,7 +239,8 @@ static const char *class_of_room(const struct store_change *c, const struct snap
         const struct reservation *old = state_data(c->old), *now = state_data(c->now);
         if (now && uuid_eq(&old->id, &now->id))
             return NULL;
-        return old->previous_resources ? "" : class_of_node(snap, &old->node_id);
+        return old->previous_resources || old->is_way_back ? ""
+                                                           : class_of_node(snap, &old->node_id);
     }
     if (c->table == TABLE_NODES) {
         const struct node *old = state_data(c->old), *now = state_data(c->now);

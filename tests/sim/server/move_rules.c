@@ -158,7 +158,8 @@ static void check_returns(struct world *w, const struct command *c)
 {
     bool gives_way = false, has_return = false;
     OBJS_FOR (const struct move, m, c->alloc_transition.moves) {
-        gives_way |= m->step == MOVE_ABANDONED && m->failed_at == m->step_time;
+        gives_way |= m->step == MOVE_ABANDONED && m->failed_at == m->step_time &&
+                     streq(m->reason, m->failure);
         has_return |= m->cause == MOVE_RETURN;
     }
     if (gives_way && !has_return)

@@ -146,6 +146,7 @@ bool moves_awaits_return(const struct world *w, const struct snap *snap, const s
     const struct job *j = state_get_job(snap, x->ns, x->job_id);
     if (!m || m->cause != MOVE_DRAIN || m->deadline || m->instances.n > 1 || !j || j->version ||
         !uuid_eq(&m->target_id, &x->node_id) || m->step_time < x->modify_time ||
+        (move_has_ended(m) && (n->status_updated_at + 1) * NSEC_SEC > m->step_time) ||
         (alloc_volume_requests(x)->n && (!m->volumes.n || w->broken_receivers)))
         return false;
     return w->quiet && n->status == NODE_READY && !state_quota_of(snap, x->ns) &&

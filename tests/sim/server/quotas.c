@@ -2,6 +2,7 @@
 /* Simulates users who create, change and delete a quota that namespaces share. Checks that usage
  * never grows beyond a limit, and that the stored usage is the sum over the live allocations. */
 #include "rpc/messages_object.h"
+#include "state/moves.h"
 #include "tests/sim/server/world.h"
 
 #define QUOTA "few"
@@ -79,10 +80,21 @@ static struct quota_use recount_usage(const struct snap *snap)
     return sum;
 }
 
+/* These reservations have the share of an instance that has no allocation. */
+static size_t count_reserved_shares(const struct snap *snap)
+{
+    struct state_iter it;
+    size_t n = 0;
+    state_iter_all(&it, snap, TABLE_RESERVATIONS);
+    for (const struct reservation *r; (r = state_next(&it));)
+        n += !r->replaces_running;
+    return n;
+}
+
 void check_quota_before(struct world *w, const struct snap *snap)
 {
     w->quota_used = state_quota_used(snap, QUOTA);
-    w->reservations = snap_count(snap, TABLE_RESERVATIONS);
+    w->reservations = count_reserved_shares(snap);
 }
 
 void check_quota(struct world *w, const struct snap *snap, const struct command *c)
@@ -94,7 +106,7 @@ void check_quota(struct world *w, const struct snap *snap, const struct command 
     struct quota_use used = state_quota_used(snap, QUOTA), sum = recount_usage(snap);
     bool moved = c->type == CMD_NAMESPACES || c->type == CMD_QUOTAS || c->type == CMD_RESTORE;
     /* An instance that has stopped for a move has kept its share. */
-    moved |= c->type == CMD_PLAN && snap_count(snap, TABLE_RESERVATIONS) < w->reservations;
+    moved |= c->type == CMD_PLAN && count_reserved_shares(snap) < w->reservations;
     for (int i = 0; i < QUOTA_DIMENSIONS; i++) {
         int64_t limit = limits ? limits->limit.of[i] : 0;
         if (used.of[i] != sum.of[i])

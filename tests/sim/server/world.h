@@ -82,7 +82,7 @@ struct world {
     uint32_t broken_receivers;   /* No transfer to these hosts succeeds. It has a bit for each. */
     size_t transfers;            /* So many have succeeded. */
     struct quota_use quota_used; /* before the entry at hand */
-    size_t reservations;         /* So many were stored before the entry at hand. */
+    size_t reservations;         /* So many had a share before the entry at hand. */
     struct kept kept[8];
     struct random_stream
         spoilers; /* It selects the plans that people_propose() makes impossible. */

@@ -258,6 +258,34 @@ void set_drain(unsigned n, const struct drain_strategy *d)
     run_for(60);
 }
 
+void set_memory_quota(int64_t megabytes)
+{
+    struct arena *a = cluster.f->a;
+    struct quota *q = model_new(&quota_schema, a);
+    struct quota_limit *l = model_new(&quota_limit_schema, a);
+    struct namespace *ns = model_new(&namespace_schema, a);
+    l->region = "global";
+    l->region_limit = model_new(&quota_resources_schema, a);
+    l->region_limit->limit.of[QUOTA_MEMORY] = megabytes;
+    ns->name = "default";
+    ns->quota = q->name = "small";
+    objs_add(a, &q->limits, l);
+    struct command *c = fx_command(cluster.f, CMD_QUOTAS);
+    objs_add(a, &c->objects.stored, q);
+    apply(c);
+    c = fx_command(cluster.f, CMD_NAMESPACES);
+    objs_add(a, &c->objects.stored, ns);
+    apply(c);
+}
+
+void pause_scheduler(void)
+{
+    struct command *c = fx_command(cluster.f, CMD_SCHEDULER_CONFIG);
+    c->scheduler_config.config = &(struct scheduler_config){.pause_eval_broker = true};
+    c->scheduler_config.replaced_index = UINT64_MAX;
+    apply(c);
+}
+
 /* --- results --- */
 
 const char *nodes_of(const char *job)
@@ -345,4 +373,24 @@ void end_transfer(void)
 {
     faults = (struct move_faults){0};
     run_for(60);
+}
+
+void hold_replacement(const char *in_group)
+{
+    start("agent", SYSTEM ON_NODE(1), "", 10);
+    start("web", "", in_group, 10);
+    add_mover_node(2);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    run_for(30);
+    assert_string_equal(nodes_of("web"), "2");
+    assert_string_equal(nodes_of("agent"), "1");
+    assert_true(is_draining(1));
+}
+
+void report_unhealthy(const char *job, int32_t status, const char *events)
+{
+    struct allocation *r = report_of(job, status, events, 1);
+    r->deployment_status->healthy = 0;
+    send_report(r);
 }

@@ -12,6 +12,9 @@
 #define DB MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "")
 #define MIGRATING_DISK "ephemeral_disk { migrate = true }\n"
 #define ON_NODE(n) "constraint {\nattribute = \"${node.unique.name}\"\nvalue = \"node-" #n "\"\n}\n"
+#define NOT_ON_NODE(n)                                                                             \
+    "constraint {\nattribute = \"${node.unique.name}\"\noperator = \"!=\"\nvalue = \"node-" #n     \
+    "\"\n}\n"
 
 /* A test sets these to hold something up. */
 extern struct move_faults {
@@ -45,6 +48,8 @@ void start(const char *id, const char *in_job, const char *in_group, int memory)
 void begin_drain(unsigned n, const struct drain_strategy *d);
 void set_drain(unsigned n, const struct drain_strategy *d);
 #define DRAIN(n, ...) set_drain(n, &(struct drain_strategy){__VA_ARGS__})
+void set_memory_quota(int64_t megabytes);
+void pause_scheduler(void);
 void change_leader(void);
 /* Stops or resumes the controller, so that its next pass sees several changes at once. */
 void controller_pause(bool pauses);
@@ -65,3 +70,7 @@ void assert_kept(const char *job, const char *nodes, enum move_wait wait);
 /* The database has stopped, and its volume is on the way to node 2. */
 void begin_transfer(const char *in_group);
 void end_transfer(void);
+/* The service has been healthy on node 1, and its replacement on node 2 stays pending. The system
+ * job "agent" runs on node 1. */
+void hold_replacement(const char *in_group);
+void report_unhealthy(const char *job, int32_t status, const char *events);

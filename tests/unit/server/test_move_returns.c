@@ -109,14 +109,14 @@ static void volumes_return_to_a_disk_that_cannot_be_fetched(void **state)
     assert_false(is_draining(1));
 }
 
-static void a_job_that_has_started_on_the_volume_meanwhile_returns_with_it(void **state)
+static void a_system_job_that_has_started_on_the_volume_stops_for_its_return(void **state)
 {
     fail_disk_transfer_after_volume();
-    start("late", "", MOUNT("db"), 10);
+    start("late", SYSTEM, MOUNT("db"), 10);
     assert_string_equal(nodes_of("late"), "2");
     run_for(20 * 60);
     assert_string_equal(nodes_of("db"), "1");
-    assert_string_equal(nodes_of("late"), "1");
+    assert_string_equal(nodes_of("late"), "");
 }
 
 static void a_failed_return_leaves_the_services_with_their_volume(void **state)
@@ -167,27 +167,6 @@ static void a_copy_of_a_disk_that_fails_again_and_again_is_given_up(void **state
     assert_string_equal(nodes_of("web"), "1");
 }
 
-/* The service has been healthy on node 1, and its replacement on node 2 stays pending. */
-static void hold_replacement(const char *in_group)
-{
-    start("agent", SYSTEM ON_NODE(1), "", 10);
-    start("web", "", in_group, 10);
-    add_mover_node(2);
-    faults.pending_on_node_2 = "web";
-    DRAIN(1, 0);
-    run_for(30);
-    assert_string_equal(nodes_of("web"), "2");
-    assert_string_equal(nodes_of("agent"), "1");
-    assert_true(is_draining(1));
-}
-
-static void report_unhealthy(const char *job, int32_t status, const char *events)
-{
-    struct allocation *r = report_of(job, status, events, 1);
-    r->deployment_status->healthy = 0;
-    send_report(r);
-}
-
 static void a_service_returns_if_its_replacement_does_not_start(void **state)
 {
     hold_replacement("");
@@ -213,8 +192,11 @@ static void a_job_that_was_idle_when_the_volume_left_returns_with_it(void **stat
     add_volume("db", 1);
     add_volume("logs", 1);
     start("late", "", MOUNT("db") MOUNT("logs") "count = 0", 10);
+    start("slow", BATCH, "", 10);
     hold_replacement(MOUNT("db"));
+    DRAIN(1, .allows_downtime = 1); /* The volumes take new users while there is no way back. */
     start("late", "", MOUNT("db") MOUNT("logs"), 10);
+    DRAIN(1, 0);
     assert_string_equal(nodes_of("late"), "2");
     report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
     run_for(60);
@@ -756,7 +738,7 @@ int main(void)
         MOVE_TEST(a_service_runs_beside_its_disk_when_the_transfer_has_failed),
         MOVE_TEST(volumes_return_to_a_disk_when_the_drain_is_canceled),
         MOVE_TEST(volumes_return_to_a_disk_that_cannot_be_fetched),
-        MOVE_TEST(a_job_that_has_started_on_the_volume_meanwhile_returns_with_it),
+        MOVE_TEST(a_system_job_that_has_started_on_the_volume_stops_for_its_return),
         MOVE_TEST(a_failed_return_leaves_the_services_with_their_volume),
         MOVE_TEST(a_service_returns_to_its_disk_after_a_second_drain),
         MOVE_TEST(a_long_copy_of_a_disk_survives_a_short_failure),

@@ -9,9 +9,6 @@
 #define PER_ALLOC MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "per_alloc = true")
 #define IDLE_TASK "task \"idle\" {\ndriver = \"exec\"\nconfig { command = \"x\" }\n}\n"
 #define DISTINCT "constraint { distinct_hosts = true }\n"
-#define NOT_ON_NODE(n)                                                                             \
-    "constraint {\nattribute = \"${node.unique.name}\"\noperator = \"!=\"\nvalue = \"node-" #n     \
-    "\"\n}\n"
 #define NO_RESCHEDULING "reschedule {\nattempts = 0\nunlimited = false\n}\n"
 
 /* The job "holder" then has that much of the new node 2. */
@@ -25,14 +22,6 @@ static void end_job(const char *id)
 {
     stop_job(id, false);
     run_for(60);
-}
-
-static void pause_scheduler(void)
-{
-    struct command *c = fx_command(cluster.f, CMD_SCHEDULER_CONFIG);
-    c->scheduler_config.config = &(struct scheduler_config){.pause_eval_broker = true};
-    c->scheduler_config.replaced_index = UINT64_MAX;
-    apply(c);
 }
 
 /* --- nothing stops without room --- */
@@ -165,6 +154,21 @@ static void services_that_share_a_volume_stay_until_all_fit(void **state)
     assert_kept("other", "1", MOVE_WAIT_ROOM);
     end_job("holder");
     assert_true(streq(nodes_of("app"), "2") && streq(nodes_of("other"), "2"));
+}
+
+static void an_instance_that_waits_for_the_volume_counts_against_the_limit(void **state)
+{
+    add_volume("db", 1);
+    start("db", "", MOUNT("db"), 10);
+    add_occupied_node(1020);
+    DRAIN(1, 0);
+    start("db", "", MOUNT("db") "count = 2", 10);
+    add_mover_node(3);
+    run_for(60);
+    assert_kept("db", "1", MOVE_WAIT_TOGETHER);
+    start("db", "", MOUNT("db") "count = 2\nmigrate { max_parallel = 2 }", 10);
+    run_for(60);
+    assert_string_equal(nodes_of("db"), "33");
 }
 
 static void a_canary_does_not_count_against_the_limit_of_its_volume(void **state)
@@ -430,26 +434,6 @@ static void a_reservation_expires_if_the_scheduler_does_not_use_it(void **state)
     assert_int_equal(count_reservations(), 0);
     assert_kept("web", "1", MOVE_WAIT_TURN);
     assert_matches(move_of("web")->reason, "it pauses *: its reservation has expired");
-}
-
-static void set_memory_quota(int64_t megabytes)
-{
-    struct arena *a = cluster.f->a;
-    struct quota *q = model_new(&quota_schema, a);
-    struct quota_limit *l = model_new(&quota_limit_schema, a);
-    struct namespace *ns = model_new(&namespace_schema, a);
-    l->region = "global";
-    l->region_limit = model_new(&quota_resources_schema, a);
-    l->region_limit->limit.of[QUOTA_MEMORY] = megabytes;
-    ns->name = "default";
-    ns->quota = q->name = "small";
-    objs_add(a, &q->limits, l);
-    struct command *c = fx_command(cluster.f, CMD_QUOTAS);
-    objs_add(a, &c->objects.stored, q);
-    apply(c);
-    c = fx_command(cluster.f, CMD_NAMESPACES);
-    objs_add(a, &c->objects.stored, ns);
-    apply(c);
 }
 
 static void a_moving_service_keeps_its_share_of_a_quota(void **state)
@@ -744,6 +728,22 @@ static void a_handover_whose_target_is_lost_counts_as_serving(void **state)
     assert_matches(why_job("web"), "degraded: *cannot be moved*");
 }
 
+static void a_service_leaves_with_its_volume_after_its_handover_was_lost(void **state)
+{
+    start_db("migrate { start_first = true }\n", 10);
+    add_mover_node(2);
+    add_volume("db", 2);
+    faults.pending_on_node_2 = "db";
+    DRAIN(1, 0);
+    assert_string_equal(nodes_of("db"), "12");
+    set_node_down(2);
+    run_for(60);
+    add_mover_node(3);
+    run_for(2 * 60);
+    assert_string_equal(nodes_of("db"), "3");
+    assert_false(is_draining(1));
+}
+
 static void a_failed_handover_is_tried_on_another_node(void **state)
 {
     start("web", "",
@@ -838,6 +838,7 @@ int main(void)
         MOVE_TEST(a_forced_drain_moves_only_the_volume_whose_service_fits),
         MOVE_TEST(the_allocation_of_a_purged_job_needs_no_room),
         MOVE_TEST(services_that_share_a_volume_stay_until_all_fit),
+        MOVE_TEST(an_instance_that_waits_for_the_volume_counts_against_the_limit),
         MOVE_TEST(a_canary_does_not_count_against_the_limit_of_its_volume),
         MOVE_TEST(a_system_job_on_the_volume_needs_room_and_follows),
         MOVE_TEST(a_system_job_that_is_scaled_to_zero_during_a_copy_keeps_no_room),
@@ -877,6 +878,7 @@ int main(void)
         MOVE_TEST(a_move_turns_back_if_a_volume_gets_a_conflict_before_its_copy),
         MOVE_TEST(a_move_gives_up_a_target_that_no_longer_suits_it),
         MOVE_TEST(a_handover_whose_target_is_lost_counts_as_serving),
+        MOVE_TEST(a_service_leaves_with_its_volume_after_its_handover_was_lost),
         MOVE_TEST(a_failed_handover_is_tried_on_another_node),
         MOVE_TEST(instances_move_together_only_if_each_fits_beside_the_others),
         MOVE_TEST(a_handover_that_is_not_tried_again_says_why),

@@ -65,65 +65,46 @@ static void drain_alloc(struct move_pass *p, struct drained_node *d, const struc
         pass_append(p, &d->to_stop, (void *)x);
 }
 
-/* Returns whether a replacement still has to read a disk of the node. A node that is away can hold
- * up the drain only until its deadline. */
-static bool has_data_to_migrate(const struct move_pass *p, const struct node *n, bool over)
-{
-    struct state_iter it;
-    state_instances_by_node(&it, p->snap, &n->id);
-    for (const struct instance *i; (i = state_next(&it));) {
-        const enum disk_transfer t = state_disk_transfer(p->snap, i);
-        if (t == TRANSFER_PENDING ? !over || !node_is_away(n) : t == TRANSFER_UNPLACED && !over)
-            return true;
-    }
-    return false;
-}
-
 /* A failed allocation's disk can leave only with its replacement, so that does not wait for the
- * reschedule delay. */
-static bool must_reschedule_now(const struct move_pass *p, const struct allocation *x)
+ * reschedule delay. One that has come back does, and may not have had a move yet. Returns whether
+ * the drain has to wait for a replacement. */
+static bool drain_failed_alloc(struct move_pass *p, const struct node *n,
+                               const struct allocation *x)
 {
     nsec_t at;
-    if (x->client_status != ALLOC_FAILED || !alloc_has_gone_wrong(x) || alloc_is_forced(x) ||
-        !alloc_wants_data(x))
-        return false;
-    const struct job *j = state_get_job(p->snap, x->ns, x->job_id);
-    return j && !j->stop && state_job_awaits_placement(p->snap, j) && reschedule_time(x, &at);
-}
-
-/* An allocation that has come back can fail before the drain has a move for it again. */
-static bool has_failed_after_return(struct move_pass *p, const struct node *n,
-                                    const struct allocation *x)
-{
-    const bool has_failed = x->client_status == ALLOC_FAILED && alloc_has_gone_wrong(x) &&
-                            x->job->type == JOB_SERVICE && x->create_time > n->drain->started_at;
+    const bool has_failed = x->client_status == ALLOC_FAILED && alloc_has_gone_wrong(x);
     const struct job *j = has_failed ? pass_job(p, x->ns, x->job_id, x->job_create_index) : NULL;
-    return j && !map_get(&p->owners, uuid_key(&x->id)) && !state_get_move(p->snap, &x->id) &&
-           job_facts_of(p, j)->is_waiting;
+    if (!j || !job_facts_of(p, j)->is_waiting)
+        return false;
+    if (x->create_time > n->drain->started_at) {
+        if (j->type == JOB_SERVICE && !map_get(&p->owners, uuid_key(&x->id)) &&
+            !state_get_move(p->snap, &x->id))
+            drain_want_alloc_move(p, x);
+        return false;
+    }
+    if (pass_is_forced(p, n) || alloc_is_forced(x) || !alloc_wants_data(x) ||
+        !reschedule_time(x, &at))
+        return false;
+    pass_mark(p, MARK_RESCHEDULE, x, TRIGGER_NODE_DRAIN);
+    return true;
 }
 
 void drain_want_moves(struct move_pass *p, struct drained_node *d)
 {
     const struct node *n = d->node;
-    const bool is_forced = pass_is_forced(p, n);
     const bool has_others = has_non_system_allocs(p, n);
     const bool has_claims = csi_find_drain_holder(p->snap, n, NULL, p->now);
     struct state_iter it;
     d->is_empty = !has_claims;
     state_allocs_by_node(&it, p->snap, &n->id);
     for (const struct allocation *x; (x = state_next(&it)); p->allocs_read++) {
-        const bool reschedules = !is_forced && must_reschedule_now(p, x);
-        if (reschedules)
-            pass_mark(p, MARK_RESCHEDULE, x, TRIGGER_NODE_DRAIN);
-        if (has_failed_after_return(p, n, x))
-            drain_want_alloc_move(p, x);
-        if (!reschedules && !must_leave(p, n, x))
+        if (!drain_failed_alloc(p, n, x) && !must_leave(p, n, x))
             continue;
         d->is_empty = false;
         if (!alloc_terminal(x))
             drain_alloc(p, d, x, has_others);
     }
-    d->is_empty = d->is_empty && !has_data_to_migrate(p, n, is_forced);
+    d->is_empty = d->is_empty && !state_node_owes_disk(p->snap, n, pass_is_forced(p, n));
     pass_wake_at(p, has_claims && drain_is_expired(n->drain, p->now) ? p->now + CSI_DRAIN_GRACE / 10
                                                                      : n->drain->force_deadline);
 }
@@ -136,7 +117,7 @@ static bool is_left_behind(const struct move_pass *p, const struct active_move *
     if (am->m.step != MOVE_PLANNED || am->is_deferred)
         return false;
     if (am->m.wait == MOVE_WAIT_VOLUME)
-        return am->source->status != NODE_READY || !drain_has_time(am->source, p->now);
+        return !drain_awaits_node(am->source, p->now);
     return move_is_stuck(&am->m) || am->m.wait == MOVE_WAIT_USERS;
 }
 
@@ -172,7 +153,7 @@ void drain_finish(struct move_pass *p, const struct drained_node *d)
     struct smap left = {0};
     struct state_iter it;
     if ((!d->is_empty && !d->to_stop.n) || state_node_is_home(p->snap, d->node, NULL, p->now) ||
-        (map_get(&p->homes, uuid_key(&d->node->id)) && node_takes_work_back(d->node, p->now)))
+        (map_get(&p->homes, uuid_key(&d->node->id)) && node_may_be_home(d->node, p->now)))
         return;
     OBJS_FOR (const struct allocation, x, d->to_stop)
         pass_mark(p, x->job->type == JOB_BATCH ? MARK_END : MIGRATE_NOW, x, TRIGGER_NODE_DRAIN);

@@ -107,7 +107,7 @@ static void keep_reservations(struct move_pass *p, struct active_move *am, struc
                         (pass_has_come(p, x->room->expires_at) && !am->is_deferred)))
             drop_reservation(p, am, x);
         const struct reservation *back =
-            am->m.cause == MOVE_REBALANCE && move_is_under_way(&am->m) && x->job && x->alloc
+            am->m.keeps_home && move_is_under_way(&am->m) && x->job && x->alloc
                 ? state_any_reservation_of(p->snap, x->job, x->alloc)
                 : NULL;
         if (back && back->is_way_back && uuid_eq(&back->owner_id, &am->m.id))
@@ -119,7 +119,8 @@ static void keep_reservations(struct move_pass *p, struct active_move *am, struc
         if (!stored)
             continue;
         pass_add_id(p, kept, &stored->id, am);
-        ((struct reservation *)(uintptr_t)x->room)->create_index = stored->create_index;
+        if (!stored->is_way_back)
+            ((struct reservation *)(uintptr_t)x->room)->create_index = stored->create_index;
     }
 }
 

@@ -3,6 +3,7 @@
 
 #include "sched/place/placer.h"
 #include "sched/reconcile/reconcile.h"
+#include "sched/rules/resources.h"
 #include "server/apply/fsm_namespace.h"
 #include "server/controllers/rebalance.h"
 
@@ -148,6 +149,36 @@ bool limit_take(struct move_pass *p, struct active_move *am, bool commits)
         if (limit_of(p, x))
             limit_of(p, x)->count = x->before;
     return is_allowed;
+}
+
+const char *limit_find_excess(struct move_pass *p, const struct active_move *am)
+{
+    FOR_EACH_MEMBER (x, am) {
+        if (!member_is_service(x) || !x->alloc || alloc_is_canary(x->alloc) ||
+            alloc_standing(x->alloc, am->source) < STANDING_UNPROVEN)
+            continue;
+        const struct task_group *spec = alloc_latest_group(x->job, x->alloc);
+        const int64_t limit = group_max_migrations(spec);
+        int64_t count = 0;
+        FOR_EACH_MEMBER (other, am)
+            count += other->job == x->job && !(other->alloc && alloc_is_canary(other->alloc)) &&
+                     streq(other->instance->task_group, x->instance->task_group);
+        /* If the whole group is on the volumes, its missing instances wait for them too. */
+        const struct group_limit *g = spec && am->m.volumes.n ? limit_of(p, x) : NULL;
+        if (g && g->occupied <= count && !group_is_indexed(spec) &&
+            !job_facts_of(p, x->job)->is_evaluated)
+            count = MAX(count, g->count.count);
+        if (limit < 1)
+            return "its group has migrate.max_parallel = 0, so it stops at the drain's deadline";
+        if (count > limit)
+            return pass_printf(
+                p,
+                "%lld instances of group \"%s\" of job \"%s\" have to stop together, "
+                "but its migrate.max_parallel is %lld; raise that, or they stop at "
+                "the drain's deadline",
+                (long long)count, x->instance->task_group, x->job->id, (long long)limit);
+    }
+    return NULL;
 }
 
 bool limit_offer(struct move_pass *p, const struct member *x, bool stops)

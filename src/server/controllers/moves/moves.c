@@ -162,19 +162,22 @@ static void advance_moves(struct move_pass *p)
 
 /* --- homes --- */
 
-/* A planned move gives up a service that has ended by itself once the scheduler has had its last
- * word. A CSI plugin that runs has no home, because it may be waiting for system jobs to stop. */
+/* A planned move gives up a service that has failed once the scheduler has had its last word. A CSI
+ * plugin that runs has no home, because it may be waiting for system jobs to stop. */
 static bool needs_home(struct move_pass *p, const struct active_move *am)
 {
     const bool has_begun = move_is_under_way(&am->m);
+    if (move_has_ended(&am->m) || !node_may_be_home(am->source, p->now) ||
+        am->m.cause == MOVE_RETURN)
+        return has_begun && am->m.cause == MOVE_RETURN;
     FOR_EACH_MEMBER (x, am)
-        if (!move_has_ended(&am->m) && member_is_service(x) && x->alloc &&
+        if (member_is_service(x) && x->alloc &&
             (member_runs(x)
                  ? !group_has_csi_plugin(job_find_group(x->alloc->job, x->alloc->task_group))
-                 : has_begun || alloc_should_migrate(x->alloc) || am->is_deferred ||
+                 : has_begun || !member_has_failed(x) || am->is_deferred ||
                        job_facts_of(p, x->job)->is_pending))
             return true;
-    return has_begun && (am->m.volumes.n || am->m.cause == MOVE_RETURN);
+    return has_begun && am->m.volumes.n;
 }
 
 static void keep_homes(struct move_pass *p)

@@ -116,7 +116,8 @@ static inline bool member_has_failed(const struct member *x)
 }
 static inline bool member_is_down(const struct member *x)
 {
-    return member_was_stopped(x) || member_has_failed(x);
+    return member_was_stopped(x) || member_has_failed(x) ||
+           (member_is_service(x) && x->alloc && alloc_stop_reason(x->alloc) == STOP_LOST);
 }
 
 /* Returns whether the move has given up, and starts its instances on the source again. */

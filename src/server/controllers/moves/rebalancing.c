@@ -58,7 +58,7 @@ static void want_move(struct move_pass *p, const struct allocation *x)
 
 static void want_moves_of_job(struct move_pass *p, const struct job *j)
 {
-    const bool is_over = j->type != JOB_SERVICE || j->stop || job_is_deploying(p->snap, j);
+    const bool is_over = j->type != JOB_SERVICE || j->stop || state_job_is_deploying(p->snap, j);
     const bool gives_up = !is_over && job_has_failed_handover(p->snap, j);
     struct state_iter it;
     state_allocs_by_job(&it, p->snap, j->ns, j->id);

@@ -127,38 +127,15 @@ static bool has_other_members(struct move_pass *p, struct active_move *am)
 
 /* --- leaving the planned step --- */
 
-/* All members have to be down at once, which the safety rule may forbid. */
-static const char *find_group_over_limit(struct move_pass *p, const struct active_move *am)
-{
-    FOR_EACH_MEMBER (x, am) {
-        if (!member_is_service(x) || !x->alloc || alloc_is_canary(x->alloc) ||
-            alloc_standing(x->alloc, am->source) < STANDING_UNPROVEN)
-            continue;
-        const int64_t limit = group_max_migrations(alloc_latest_group(x->job, x->alloc));
-        int64_t count = 0;
-        FOR_EACH_MEMBER (other, am)
-            count += other->job == x->job && !(other->alloc && alloc_is_canary(other->alloc)) &&
-                     streq(other->instance->task_group, x->instance->task_group);
-        if (limit < 1)
-            return "its group has migrate.max_parallel = 0, so it stops at the drain's deadline";
-        if (count > limit)
-            return pass_printf(
-                p,
-                "%lld instances of group \"%s\" of job \"%s\" have to stop together, "
-                "but its migrate.max_parallel is %lld; raise that, or they stop at "
-                "the drain's deadline",
-                (long long)count, x->instance->task_group, x->job->id, (long long)limit);
-    }
-    return NULL;
-}
-
 static enum move_wait check_volumes(struct move_pass *p, struct active_move *am, const char **why)
 {
     const bool is_forced = pass_is_forced(p, am->source);
     const struct allocation *holder = am->volumes.holder;
     const struct volume *busy = am->volumes.busy;
     if (busy || am->volumes.at_source < am->m.volumes.n || am->volumes.is_unreachable)
-        return *why = pass_require(p, volume_why_busy(p->a, busy)), MOVE_WAIT_VOLUME;
+        return *why = pass_require(p, is_up(am->source) ? volume_why_busy(p->a, busy)
+                                                        : "its node is down"),
+               MOVE_WAIT_VOLUME;
     if (am->volumes.is_unmeasured) {
         pass_wake_at(p, volume_measurement_deadline(am->source));
         return *why = "its node is measuring it", MOVE_WAIT_VOLUME;
@@ -193,7 +170,7 @@ static enum move_wait find_obstacle(struct move_pass *p, struct active_move *am,
             csi_plugin_is_held(p->snap, am->source, x->alloc, p->now))
             return *why = NULL, MOVE_WAIT_CLAIMS;
     const char *excess =
-        is_drain && !is_forced && wait < MOVE_WAIT_VOLUME ? find_group_over_limit(p, am) : NULL;
+        is_drain && !is_forced && wait < MOVE_WAIT_VOLUME ? limit_find_excess(p, am) : NULL;
     if (excess)
         return *why = excess, MOVE_WAIT_TOGETHER;
     if (wait || is_forced)
@@ -312,7 +289,7 @@ static bool is_withdrawn(struct move_pass *p, struct active_move *am)
 }
 
 /* The scheduler has acted on a mark that needed no reservation, or is to replace an allocation that
- * has failed during a drain. */
+ * has failed or was lost during a drain. */
 static bool has_left(struct move_pass *p, struct active_move *am)
 {
     const struct allocation *x = lone_alloc(am);
@@ -320,7 +297,7 @@ static bool has_left(struct move_pass *p, struct active_move *am)
         return false;
     const bool is_drained =
         am->m.cause == MOVE_DRAIN && map_get(&p->draining, uuid_key(&am->m.source_id));
-    if (!alloc_has_left(x) && !(is_drained && member_has_failed(am->members) &&
+    if (!alloc_has_left(x) && !(is_drained && member_is_down(am->members) &&
                                 job_facts_of(p, am->members->job)->is_waiting))
         return false;
     am->is_wanted |= is_drained;
@@ -539,14 +516,17 @@ static struct stranded find_without_disk(struct move_pass *p, const struct membe
     return (struct stranded){next, n, home, describe_failed_copy(p, n, error)};
 }
 
-/* An allocation that has left before its verdict has that of an earlier one with the same tasks. */
+/* An allocation that has left before its verdict has that of an earlier one with the same tasks. If
+ * that one's move can still take the instance back, its home is the better one. */
 static bool has_worked_before(const struct move_pass *p, const struct instance *i,
                               const struct allocation *x)
 {
     const struct allocation *h = state_get_alloc(p->snap, &i->healthy_id);
-    return h == x ||
-           (h && h->create_index < x->create_index && !health_is_bad(x->deployment_status) &&
-            group_change(h->job, x->job, job_find_group(x->job, x->task_group)) != CHG_DESTROY);
+    const struct active_move *first = h ? map_get(&p->owners, uuid_key(&h->id)) : NULL;
+    if (h == x || (first && !first->m.volumes.n && node_takes_work_back(first->source, p->now)))
+        return h == x;
+    return h && h->create_index < x->create_index && !health_is_bad(x->deployment_status) &&
+           group_change(h->job, x->job, job_find_group(x->job, x->task_group)) != CHG_DESTROY;
 }
 
 /* The new node is to blame if the same tasks were healthy before. Volumes that are lost
@@ -622,6 +602,7 @@ static bool add_return(struct move_pass *p, const struct active_move *am, struct
 
 static bool gives_way_to_return(struct move_pass *p, struct active_move *am)
 {
+    am->m.reason = move_goes_back(am) ? am->m.reason : NULL;
     FOR_EACH_MEMBER (x, am) {
         if (!member_is_service(x) || am->m.cause == MOVE_CSI_PLUGIN || move_has_returned(am))
             continue;
@@ -630,6 +611,7 @@ static bool gives_way_to_return(struct move_pass *p, struct active_move *am)
             continue; /* A draining node is prepared only for the moves whose home it is. */
         if (!add_return(p, am, s)) {
             am->awaits_return |= !pass_has_come(p, s.since + REST_TIME);
+            am->m.reason = pass_printf(p, "%s, and it cannot return yet", nonull(s.failure));
             continue;
         }
         am->m.turned_back_at = p->now;
@@ -714,6 +696,13 @@ static bool has_failed(struct move_pass *p, struct active_move *am)
     return false;
 }
 
+/* The move owns its volumes and their users, so it would keep that drain from stopping them. */
+static bool has_forced_target(struct move_pass *p, struct active_move *am)
+{
+    return am->m.volumes.n && pass_is_forced(p, pass_node(p, &am->m.target_id)) &&
+           because(am, "the drain of its target has no time left");
+}
+
 static bool has_started(struct move_pass *p, struct active_move *am)
 {
     return !is_starting(p, am) && because(am, NULL);
@@ -723,7 +712,8 @@ static bool has_started(struct move_pass *p, struct active_move *am)
 static bool has_cleaned_up(struct move_pass *p, struct active_move *am)
 {
     return !am->volumes.has_old_copy || !is_up(am->source) || am->volumes.busy ||
-           pass_has_come(p, am->m.step_time + REST_TIME);
+           pass_has_come(p, am->m.step_time + REST_TIME) ||
+           pass_is_forced(p, pass_node(p, &am->m.target_id));
 }
 
 /* --- the table --- */
@@ -755,6 +745,7 @@ static const struct {
     {MOVE_STARTING, MOVE_ABANDONED, gives_way_to_return},
     {MOVE_STARTING, MOVE_STARTING, restarts_on_source},
     {MOVE_STARTING, MOVE_ABANDONED, has_other_members},
+    {MOVE_STARTING, MOVE_ABANDONED, has_forced_target},
     {MOVE_STARTING, MOVE_ABANDONED, has_failed},
     {MOVE_STARTING, MOVE_CLEANING, has_started},
     {MOVE_CLEANING, MOVE_DONE, has_cleaned_up},

@@ -42,15 +42,6 @@ static struct place_request request_of(const struct member *x, struct job *versi
     };
 }
 
-/* After a failed update, a system job brings an earlier version to a node that lacks it. */
-static struct job *find_working_version(const struct move_pass *p, const struct job *j)
-{
-    const struct deployment *d =
-        j->type == JOB_SYSTEM ? state_latest_deployment(p->snap, j->ns, j->id) : NULL;
-    const bool has_failed = d && deployment_is_of(d, j) && d->status == DEPLOYMENT_FAILED;
-    return has_failed ? (struct job *)(uintptr_t)state_revert_target(p->snap, d) : NULL;
-}
-
 /* Returns false if the job has no such group any more. */
 static bool describe_member(struct move_pass *p, const struct active_move *am,
                             const struct member *x, struct room_member *ret)
@@ -61,7 +52,10 @@ static bool describe_member(struct move_pass *p, const struct active_move *am,
         (job_facts_of(p, x->job)->has_one_version && (x->job->stable || !x->job->version));
     const struct place_request *q = is_plain ? NULL : member_request(p, x);
     const bool stops = !member_starts_first(p, am, x);
-    struct job *version = q ? q->job : find_working_version(p, x->job);
+    /* After a failed update, a system job brings an earlier version to a node that lacks it. */
+    const struct job *working =
+        x->job->type == JOB_SYSTEM ? state_version_before_failure(p->snap, x->job) : NULL;
+    struct job *version = q ? q->job : (struct job *)(uintptr_t)working;
     struct task_group *g =
         q ? q->group : job_find_group(version ?: x->job, x->instance->task_group);
     *ret = (struct room_member){x->job, request_of(x, version, g, stops)};
@@ -331,7 +325,8 @@ void target_reserve(struct move_pass *p, struct active_move *am)
                 member_is_service(x) && member_runs(x) && !member_starts_first(p, am, x),
             .expires_at = p->now + RESERVATION_TIME,
         };
-        const bool keeps_room = has_volumes || (r->is_binding && r->replaces_running);
+        const bool keeps_room =
+            has_volumes || (r->replaces_running && node_may_be_home(am->source, p->now));
         if (old && x->has_way_back && keeps_room && member_is_service(x) &&
             !uuid_eq(&found->node_id, &old->node_id))
             r->previous_resources = old->resources;

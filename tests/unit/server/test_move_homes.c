@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Tests that a move keeps all that its services need at home, until their replacements are healthy.
+ */
+#include "tests/unit/server/move_cluster.h"
+
+#define DISTINCT_RACKS "constraint { distinct_property = \"${meta.rack}\" }\n"
+
+static void reset_cluster(void **state)
+{
+    move_cluster_teardown(state);
+    move_cluster_setup(state);
+}
+
+static void fail_replacement(void)
+{
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    run_for(60);
+}
+
+/* --- what the way back holds --- */
+
+static void the_way_back_keeps_the_share_of_a_quota(void **state)
+{
+    for (int has_volume = 0; has_volume < 2; has_volume++, reset_cluster(state)) {
+        set_memory_quota(20);
+        add_volume("db", 1);
+        hold_replacement(has_volume ? DB NO_RESCHEDULE : NO_RESCHEDULE);
+        start("rival", "", "", 10);
+        fail_replacement();
+        assert_string_equal(nodes_of("web"), "1");
+        assert_string_equal(nodes_of("rival"), "");
+    }
+}
+
+static void the_way_back_takes_no_quota_while_the_replacement_runs(void **state)
+{
+    set_memory_quota(30);
+    hold_replacement("");
+    start("rival", "", "", 10);
+    assert_int_equal(count_reservations(), 1);
+    assert_string_equal(nodes_of("rival"), "2");
+}
+
+static void the_way_back_keeps_its_room_after_the_drain_is_canceled(void **state)
+{
+    start("web", "", "", 600);
+    add_mover_node(2);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    set_drain(1, NULL);
+    start("rival", "", "", 600);
+    fail_replacement();
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+static void add_node_in_rack(unsigned number, const char *rack)
+{
+    struct node *n = mover_node(number);
+    smap_set(cluster.f->a, &n->meta, "rack", rack);
+    add_node(n);
+}
+
+static void the_way_back_keeps_its_distinct_value_until_the_verdict(void **state)
+{
+    add_node_in_rack(1, "a");
+    start("web", "", DISTINCT_RACKS, 10);
+    add_node_in_rack(2, "b");
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    add_node_in_rack(3, "a");
+    start("web", "", DISTINCT_RACKS "count = 2", 10);
+    assert_string_equal(nodes_of("web"), "2");
+    faults.pending_on_node_2 = NULL;
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "23");
+    assert_int_equal(count_reservations(), 0);
+}
+
+static void an_allocation_that_fails_before_its_stop_leaves_its_room_reserved(void **state)
+{
+    start_db("", 600);
+    add_mover_node(2);
+    pause_scheduler();
+    DRAIN(1, 0);
+    controller_pause(true);
+    send_report(report_of("db", ALLOC_FAILED, LAST_CRASH, 1));
+    const struct allocation *x = newest_alloc("db");
+    assert_false(state_reservation_of(fx_snap(cluster.f), x->job, x)->replaces_running);
+    controller_pause(false);
+}
+
+static void start_new_users(void)
+{
+    add_volume("db", 1);
+    hold_replacement(MOUNT("db"));
+    start("backup", BATCH, MOUNT("db"), 10);
+    start("late", NOT_ON_NODE(1), MOUNT("db"), 10);
+    assert_string_equal(nodes_of("backup"), "");
+    assert_string_equal(nodes_of("late"), "");
+    assert_matches(why_job("late"), "*is being moved*");
+}
+
+static void new_users_of_a_volume_wait_for_the_verdict(void **state)
+{
+    start_new_users();
+    faults.pending_on_node_2 = NULL;
+    run_for(60);
+    assert_string_equal(nodes_of("backup"), "2");
+    assert_string_equal(nodes_of("late"), "2");
+}
+
+static void new_users_of_a_volume_do_not_prevent_its_return(void **state)
+{
+    start_new_users();
+    fail_replacement();
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+static void a_move_says_that_its_return_is_held_up(void **state)
+{
+    hold_replacement("constraint {\nattribute = \"${meta.rack}\"\noperator = \"is_not_set\"\n}\n");
+    add_node_in_rack(1, "a");
+    report_unhealthy("web", ALLOC_PENDING, "Received");
+    run_for(10);
+    assert_matches(move_of("web")->reason, "*is not healthy, and it cannot return yet");
+}
+
+/* --- which node is the home --- */
+
+static void a_service_that_has_returned_restarts_at_home(void **state)
+{
+    static const char *const groups[] = {"", MIGRATING_DISK, DB};
+    for (size_t i = 0; i < 2 * ARRAY_LEN(groups); i++, reset_cluster(state)) {
+        add_volume("db", 1);
+        hold_replacement(groups[i / 2]);
+        fail_replacement();
+        const struct uuid returned = newest_alloc("web")->id;
+        struct allocation *crash = report_of("web", ALLOC_FAILED, LAST_CRASH, 1);
+        crash->deployment_status->healthy = (int8_t)(i % 2);
+        send_report(crash);
+        run_for(3 * 60);
+        assert_string_equal(nodes_of("web"), "1");
+        assert_true(uuid_eq(&newest_alloc("web")->previous_allocation, &returned));
+    }
+}
+
+static void a_service_returns_to_the_node_where_it_was_healthy(void **state)
+{
+    hold_replacement("");
+    add_mover_node(3);
+    faults.pending_on_node_3 = "web";
+    DRAIN(2, 0);
+    assert_string_equal(nodes_of("web"), "3");
+    fail_replacement();
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+/* --- an outage of the home --- */
+
+/* The node then reports that its lost allocation has ended. */
+static void cut_off_home(const char *job)
+{
+    struct allocation *end = report_of(job, ALLOC_COMPLETE, "Started,Killing,Killed", 0);
+    set_node_down(1);
+    run_for(2 * 60);
+    assert_true(is_draining(1));
+    faults.lingering = NULL;
+    set_node_status(1, NODE_READY);
+    send_report(end);
+    run_for(3 * 60);
+}
+
+static void a_volume_moves_after_an_outage_of_its_node(void **state)
+{
+    start_db("", 10);
+    add_mover_node(2);
+    faults.lingering = "db";
+    DRAIN(1, .deadline = NSEC_HOUR);
+    cut_off_home("db");
+    assert_string_equal(nodes_of("db"), "2");
+    assert_false(is_draining(1));
+}
+
+static void a_kept_service_starts_again_after_an_outage_of_its_node(void **state)
+{
+    for (int has_volume = 0; has_volume < 2; has_volume++, reset_cluster(state)) {
+        add_volume("db", 1);
+        start("web", "", has_volume ? DB : "", 10);
+        add_mover_node(2);
+        set_node_down(2);
+        DRAIN(1, .deadline = NSEC_HOUR);
+        cut_off_home("web");
+        assert_kept("web", "1", MOVE_WAIT_ROOM);
+    }
+}
+
+static void a_drain_does_not_wait_for_a_node_that_was_down_before(void **state)
+{
+    start_db("", 10);
+    add_mover_node(2);
+    set_node_down(1);
+    run_for(60);
+    DRAIN(1, .deadline = NSEC_HOUR);
+    assert_false(is_draining(1));
+}
+
+static void a_forced_drain_stops_a_service_that_has_just_arrived(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB);
+    add_mover_node(3);
+    DRAIN(2, .deadline = -NSEC_SEC);
+    assert_string_equal(nodes_of("web"), "3");
+    assert_false(is_draining(2));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        MOVE_TEST(the_way_back_keeps_the_share_of_a_quota),
+        MOVE_TEST(the_way_back_takes_no_quota_while_the_replacement_runs),
+        MOVE_TEST(the_way_back_keeps_its_room_after_the_drain_is_canceled),
+        MOVE_TEST(the_way_back_keeps_its_distinct_value_until_the_verdict),
+        MOVE_TEST(an_allocation_that_fails_before_its_stop_leaves_its_room_reserved),
+        MOVE_TEST(new_users_of_a_volume_wait_for_the_verdict),
+        MOVE_TEST(new_users_of_a_volume_do_not_prevent_its_return),
+        MOVE_TEST(a_move_says_that_its_return_is_held_up),
+        MOVE_TEST(a_service_that_has_returned_restarts_at_home),
+        MOVE_TEST(a_service_returns_to_the_node_where_it_was_healthy),
+        MOVE_TEST(a_volume_moves_after_an_outage_of_its_node),
+        MOVE_TEST(a_kept_service_starts_again_after_an_outage_of_its_node),
+        MOVE_TEST(a_drain_does_not_wait_for_a_node_that_was_down_before),
+        MOVE_TEST(a_forced_drain_stops_a_service_that_has_just_arrived),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
