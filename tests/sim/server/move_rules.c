@@ -114,15 +114,15 @@ static void check_system_jobs_stop_last(struct world *w, const struct snap *snap
 }
 
 /* A drain that keeps services stops and starts one on its node only while that is a home. */
-static void check_home(struct world *w, const struct snap *snap, const struct uuid *alloc_id,
-                       const char *verb)
+static void check_home(struct world *w, const struct snap *snap, nsec_t now,
+                       const struct uuid *alloc_id, const char *verb)
 {
     const struct allocation *x = state_get_alloc(snap, alloc_id);
     const struct node *n = x ? state_get_node(snap, &x->node_id) : NULL;
     if (n && n->drain && x->modify_index == snap_index(snap) && is_wanted_service(snap, x) &&
         !group_has_csi_plugin(job_find_group(x->job, x->task_group)) &&
-        !allows_downtime(snap, w->v.now, x) && node_takes_work_back(n, w->v.now) &&
-        !state_node_is_home(snap, n, NULL, w->v.now))
+        !allows_downtime(snap, now, x) && node_takes_work_back(n, now) &&
+        !state_node_is_home(snap, n, NULL, now))
         world_fail(w, "moves: %s %s on a draining node that is no home", x->name, verb);
 }
 
@@ -179,10 +179,10 @@ void check_moves(struct world *w, const struct snap *snap, const struct command 
     check_stops(w, snap, c);
     OBJS_FOR (const struct stop_record, s, c->plan.stops)
         if (stop_record_reason(s) == STOP_MIGRATING)
-            check_home(w, snap, &s->id, "stops");
+            check_home(w, snap, c->now, &s->id, "stops");
     OBJS_FOR (const struct allocation, x, c->plan.placed) {
         check_system_jobs_stop_last(w, snap, x);
-        check_home(w, snap, &x->id, "starts");
+        check_home(w, snap, c->now, &x->id, "starts");
     }
 }
 

@@ -354,7 +354,8 @@ static void the_moves_of_format_14_keep_their_values(void **state)
     state_iter_all(&it, snap, TABLE_RESERVATIONS);
     for (const struct reservation *r; (r = state_next(&it));)
         reserved += r->has_volumes && r->resources && r->previous_resources &&
-                    move_is_under_way(state_get_move(snap, &r->owner_id));
+                    move_is_under_way(state_get_move(snap, &r->owner_id)) &&
+                    state_get_move(snap, &r->owner_id)->keeps_home;
     assert_true(failed > 0);
     assert_true(reserved > 0);
     state_unpin(snap);
