@@ -201,3 +201,10 @@ static inline bool drain_awaits_node(const struct node *n, nsec_t now)
            (n->status == NODE_READY || (drain_keeps_services(n->drain) &&
                                         n->status_updated_at * NSEC_SEC > n->drain->started_at));
 }
+
+/* An operator who sets the drain again has probably repaired what had failed before that time. The
+ * node may be NULL. */
+static inline bool drain_is_newer(const struct node *n, nsec_t time)
+{
+    return time <= (n && n->last_drain ? n->last_drain->updated_at : 0);
+}

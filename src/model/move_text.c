@@ -36,3 +36,16 @@ const char *move_explain_cancellation(struct arena *a, const struct move *m)
         why && why->constraint_filtered.n ? why->constraint_filtered.items->key : NULL;
     return rule ? arena_printf(a, "its target is excluded by %s", rule) : "its target has no room";
 }
+
+const char *move_explain_excess(struct arena *a, const struct move_instance *i, int64_t count,
+                                int64_t limit)
+{
+    if (limit < 1)
+        return "its group has migrate.max_parallel = 0, so it stops at the drain's deadline";
+    return arena_printf(
+        a,
+        "%lld instances of group \"%s\" of job \"%s\" have to stop together, but its "
+        "migrate.max_parallel is %lld; raise that, or they stop at the drain's "
+        "deadline",
+        (long long)count, i->task_group, i->job_id, (long long)limit);
+}

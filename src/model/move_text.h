@@ -9,3 +9,7 @@
 const char *move_explain(const struct move *m, bool may_read);
 /* Returns why a planned move of a rebalancing cannot begin, or NULL if memory is short. */
 const char *move_explain_cancellation(struct arena *a, const struct move *m);
+/* Says that `count` instances of that one's group exceed its limit. It is NULL if memory is short.
+ */
+const char *move_explain_excess(struct arena *a, const struct move_instance *i, int64_t count,
+                                int64_t limit);

@@ -157,6 +157,11 @@ static inline bool node_is_away(const struct node *n)
 {
     return n->status == NODE_DOWN || n->status == NODE_DISCONNECTED;
 }
+/* The node may be NULL. */
+static inline bool node_is_up(const struct node *n)
+{
+    return n && !node_is_away(n);
+}
 /* What ran there counts no more. NULL: it is gone. */
 static inline bool node_is_lost(const struct node *n)
 {

@@ -143,7 +143,7 @@ const struct uuid *state_awaited_home(const struct snap *v, const struct allocat
     const struct node *n = m && m->keeps_home && m->cause == MOVE_DRAIN && m->failed_nodes.n
                                ? state_get_node(v, &m->source_id)
                                : NULL;
-    return n && !node_is_away(n) ? &n->id : NULL;
+    return node_is_up(n) ? &n->id : NULL;
 }
 
 static bool has_instance(const struct move *m, const struct job *j, const char *name)

@@ -156,8 +156,7 @@ static void settle_transfer(struct volume *v, bool has_arrived)
 
 static bool is_up(const struct uuid *node)
 {
-    const struct node *n = state_get_node(fx_snap(cluster.f), node);
-    return n && !node_is_away(n);
+    return node_is_up(state_get_node(fx_snap(cluster.f), node));
 }
 
 static void delete_old_copies(void)

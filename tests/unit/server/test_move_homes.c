@@ -76,6 +76,26 @@ static void the_way_back_keeps_its_distinct_value_until_the_verdict(void **state
     assert_int_equal(count_reservations(), 0);
 }
 
+static void an_instance_that_waits_for_such_a_value_is_not_blocked(void **state)
+{
+    add_node_in_rack(1, "a");
+    add_node_in_rack(3, "a");
+    start("web", "",
+          "count = 2\nmigrate { max_parallel = 2 }\n"
+          "constraint {\ndistinct_property = \"${meta.rack}\"\nvalue = \"2\"\n}\n",
+          600);
+    add_node_in_rack(2, "a");
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    add_node_in_rack(4, "a");
+    DRAIN(3, 0);
+    assert_string_equal(nodes_of("web"), "23");
+    assert_int_equal(move_of("web")->wait, MOVE_WAIT_TURN);
+    faults.pending_on_node_2 = NULL;
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "24");
+}
+
 static void an_allocation_that_fails_before_its_stop_leaves_its_room_reserved(void **state)
 {
     start_db("", 600);
@@ -221,6 +241,7 @@ int main(void)
         MOVE_TEST(the_way_back_takes_no_quota_while_the_replacement_runs),
         MOVE_TEST(the_way_back_keeps_its_room_after_the_drain_is_canceled),
         MOVE_TEST(the_way_back_keeps_its_distinct_value_until_the_verdict),
+        MOVE_TEST(an_instance_that_waits_for_such_a_value_is_not_blocked),
         MOVE_TEST(an_allocation_that_fails_before_its_stop_leaves_its_room_reserved),
         MOVE_TEST(new_users_of_a_volume_wait_for_the_verdict),
         MOVE_TEST(new_users_of_a_volume_do_not_prevent_its_return),

@@ -106,12 +106,8 @@ static void keep_reservations(struct move_pass *p, struct active_move *am, struc
         if (x->room && (!move_is_under_way(&am->m) || !member_needs_room(p, am, x) ||
                         (pass_has_come(p, x->room->expires_at) && !am->is_deferred)))
             drop_reservation(p, am, x);
-        const struct reservation *back =
-            am->m.keeps_home && move_is_under_way(&am->m) && x->job && x->alloc
-                ? state_any_reservation_of(p->snap, x->job, x->alloc)
-                : NULL;
-        if (back && back->is_way_back && uuid_eq(&back->owner_id, &am->m.id))
-            pass_add_id(p, kept, &back->id, am);
+        if (x->back && am->m.keeps_home)
+            pass_add_id(p, kept, &x->back->id, am);
         const struct reservation *stored =
             is_new(x->room) ? state_get_reservation(p->snap, x->room) : NULL;
         if (x->room)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/controllers/moves/limits.h"
 
+#include "model/move_text.h"
 #include "sched/place/placer.h"
 #include "sched/reconcile/reconcile.h"
 #include "sched/rules/resources.h"
@@ -168,15 +169,8 @@ const char *limit_find_excess(struct move_pass *p, const struct active_move *am)
         if (g && g->occupied <= count && !group_is_indexed(spec) &&
             !job_facts_of(p, x->job)->is_evaluated)
             count = MAX(count, g->count.count);
-        if (limit < 1)
-            return "its group has migrate.max_parallel = 0, so it stops at the drain's deadline";
         if (count > limit)
-            return pass_printf(
-                p,
-                "%lld instances of group \"%s\" of job \"%s\" have to stop together, "
-                "but its migrate.max_parallel is %lld; raise that, or they stop at "
-                "the drain's deadline",
-                (long long)count, x->instance->task_group, x->job->id, (long long)limit);
+            return pass_require(p, move_explain_excess(p->a, x->instance, count, limit));
     }
     return NULL;
 }

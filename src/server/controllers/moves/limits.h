@@ -12,6 +12,7 @@ struct job_facts {
     bool has_one_version;  /* All live allocations have the newest version. */
     bool awaits_verdict;   /* The health of some allocation is about to be decided. */
     bool has_moving_alloc; /* A move counts against the limit of a group. */
+    bool lends_place;      /* A move of this pass has a way back with a distinct place. */
     bool is_evaluated;     /* An evaluation is due. */
     bool is_pending;       /* An evaluation is due or delayed. */
     bool is_waiting;       /* An evaluation is due, delayed or blocked. */

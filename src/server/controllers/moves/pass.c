@@ -69,8 +69,9 @@ static struct member read_member(struct move_pass *p, const struct move *m,
                                          .deployment_status =
                                              x.alloc ? x.alloc->deployment_status : NULL};
     const struct reservation *r =
-        x.job && move_is_under_way(m) ? state_reservation_of(p->snap, x.job, &on_target) : NULL;
-    x.room = r && uuid_eq(&r->owner_id, &m->id) ? r : NULL;
+        x.job && move_is_under_way(m) ? state_any_reservation_of(p->snap, x.job, &on_target) : NULL;
+    if (r && uuid_eq(&r->owner_id, &m->id))
+        *(r->is_way_back ? &x.back : &x.room) = r;
     x.has_way_back =
         x.room ? x.room->previous_resources != NULL : x.alloc && alloc_holds_resources(x.alloc);
     return x;

@@ -16,6 +16,7 @@ struct member {
     const struct allocation *alloc; /* It is the one on the source, and may be NULL. */
     struct job *job;                /* It is the newest version, or NULL if the job is stopped. */
     const struct reservation *room; /* It is stored or new, and may be NULL. */
+    const struct reservation *back; /* It is the stored way back, and may be NULL. */
     const struct allocation *found; /* It is the placer's last answer, and may be NULL. */
     bool has_way_back;              /* It has held or reserved its room on the source until now. */
     struct availability before;     /* limit_take() restores this count if it fails. */
@@ -126,18 +127,12 @@ static inline bool move_has_returned(const struct active_move *am)
     return uuid_eq(&am->m.target_id, &am->m.source_id) && (am->m.volumes.n || am->m.failure);
 }
 
-/* An operator who sets the drain again has probably repaired what had failed before that time. */
-static inline bool drain_is_newer(const struct active_move *am, nsec_t time)
-{
-    return time <= (am->source && am->source->last_drain ? am->source->last_drain->updated_at : 0);
-}
-
 /* Returns whether the move's transfer has failed or turned back since the drain was last set. Its
  * services then stay with their data, whatever other volumes have the same names. */
 static inline bool move_was_attempted(const struct active_move *am)
 {
     return am->m.wait == MOVE_WAIT_TRANSFER ||
-           (am->m.volumes.n && !drain_is_newer(am, am->m.turned_back_at));
+           (am->m.volumes.n && !drain_is_newer(am->source, am->m.turned_back_at));
 }
 
 static inline bool move_goes_back(const struct active_move *am)

@@ -3,7 +3,9 @@
  * leader continues where the last one stopped. */
 #include "model/group_change.h"
 #include "model/volume_size.h"
+#include "sched/place/placer.h"
 #include "sched/rules/csi_claims.h"
+#include "sched/rules/distinct.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/controllers/moves/limits.h"
 #include "server/controllers/moves/targets.h"
@@ -11,13 +13,9 @@
 
 /* A node to which a transfer has failed is not tried for this long. */
 #define AVOID_TIME NSEC_HOUR
+#define COPY_FAILED "its data could not go to node %s: %s"
 
 /* --- facts --- */
-
-static bool is_up(const struct node *n)
-{
-    return n && !node_is_away(n);
-}
 
 /* A lost allocation may run on until its node reports. */
 static void read_users(struct move_pass *p, struct active_move *am, const struct volume *v)
@@ -53,7 +51,7 @@ static void read_volume(struct move_pass *p, struct active_move *am, const struc
         f->at_source++;
         f->is_name_taken |=
             namesake && !(am->m.cause == MOVE_RETURN && uuid_eq(&namesake->id, &v->id));
-        f->is_unreachable |= needs_copy && !is_up(am->source);
+        f->is_unreachable |= needs_copy && !node_is_up(am->source);
         f->is_unmeasured |= needs_copy && am->source && !p->preview &&
                             volume_awaits_measurement(am->source, v, p->now);
         read_users(p, am, v);
@@ -133,8 +131,8 @@ static enum move_wait check_volumes(struct move_pass *p, struct active_move *am,
     const struct allocation *holder = am->volumes.holder;
     const struct volume *busy = am->volumes.busy;
     if (busy || am->volumes.at_source < am->m.volumes.n || am->volumes.is_unreachable)
-        return *why = pass_require(p, is_up(am->source) ? volume_why_busy(p->a, busy)
-                                                        : "its node is down"),
+        return *why = pass_require(p, node_is_up(am->source) ? volume_why_busy(p->a, busy)
+                                                             : "its node is down"),
                MOVE_WAIT_VOLUME;
     if (am->volumes.is_unmeasured) {
         pass_wake_at(p, volume_measurement_deadline(am->source));
@@ -179,7 +177,7 @@ static enum move_wait find_obstacle(struct move_pass *p, struct active_move *am,
         return *why = am->m.failure, MOVE_WAIT_TRANSFER;
     if (!limit_take(p, am, false))
         return MOVE_WAIT_LIMIT;
-    if (!drain_is_newer(am, am->m.turned_back_at) && !has_service(am, STOPPED) &&
+    if (!drain_is_newer(am->source, am->m.turned_back_at) && !has_service(am, STOPPED) &&
         !pass_has_come(p, am->m.turned_back_at + REST_TIME))
         return *why =
                    pass_printf(p, "it pauses for a minute after this: %s", nonull(am->m.failure)),
@@ -196,6 +194,15 @@ static bool wants_forecast(const struct move_pass *p, const struct active_move *
                                          map_get(&p->with_stuck_move, uuid_key(&am->m.source_id)));
 }
 
+/* The way back of another instance holds a distinct place, which is about to become free. */
+static bool awaits_distinct_place(struct move_pass *p, const struct active_move *am)
+{
+    bool awaits = false;
+    FOR_EACH_MEMBER (x, am)
+        awaits |= x->job && job_facts_of(p, x->job)->lends_place;
+    return awaits && am->m.cause == MOVE_DRAIN && !pass_is_forced(p, am->source);
+}
+
 static bool reserves_target(struct move_pass *p, struct active_move *am)
 {
     struct move *m = &am->m;
@@ -203,7 +210,7 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
     if (!am->is_wanted || !am->source || (am->turned_back && has_other_members(p, am)))
         return false;
     if (m->failed_nodes.n &&
-        (drain_is_newer(am, m->failed_at) || pass_has_come(p, m->failed_at + AVOID_TIME)))
+        (drain_is_newer(am->source, m->failed_at) || pass_has_come(p, m->failed_at + AVOID_TIME)))
         m->failed_nodes = (struct uuids){0};
     enum move_wait wait = find_obstacle(p, am, &why);
     const bool is_possible = wait < MOVE_WAIT_VOLUME;
@@ -211,7 +218,8 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
     if (is_possible && (!wait || wants_forecast(p, am))) {
         const bool chooses = m->cause == MOVE_DRAIN && !am->leads_users;
         const struct node *found = target_find(p, am, chooses ? NULL : target);
-        if (am->is_deferred) {
+        if (am->is_deferred ||
+            ((!found || (target && found != target)) && awaits_distinct_place(p, am))) {
             m->wait = move_is_stuck(m) ? m->wait : (int32_t)(wait ?: MOVE_WAIT_TURN);
             return false;
         }
@@ -350,12 +358,7 @@ static bool must_finish(struct move_pass *p, struct active_move *am)
         am->volumes.failed ||
         (am->m.failed_nodes.n && uuid_eq(am->m.failed_nodes.items, &am->m.target_id));
     return arrived && (arrived == am->m.volumes.n || (!has_failed && !misses_volume(am) &&
-                                                      is_up(pass_node(p, &am->m.target_id))));
-}
-
-static const char *describe_failed_copy(struct move_pass *p, const struct node *n, const char *why)
-{
-    return pass_printf(p, "its data could not go to node %s: %s", nonull(n->name), nonull(why));
+                                                      node_is_up(pass_node(p, &am->m.target_id))));
 }
 
 /* A move remembers the nodes on which it has failed, and avoids them. */
@@ -378,7 +381,8 @@ static bool has_failed_transfer(struct move_pass *p, struct active_move *am,
     const char *why =
         am->volumes.failed ? am->volumes.failed->failure : "the transfer could not begin";
     return (am->volumes.failed || is_late) &&
-           note_failure(p, am, target, describe_failed_copy(p, target, why));
+           note_failure(p, am, target,
+                        pass_printf(p, COPY_FAILED, nonull(target->name), nonull(why)));
 }
 
 static bool is_refused_by(struct move_pass *p, struct active_move *am, const struct node *target)
@@ -400,11 +404,11 @@ static bool must_turn_back(struct move_pass *p, struct active_move *am)
     if (am->is_fresh || (am->m.step != MOVE_RESERVED && !am->m.volumes.n))
         return false;
     if (am->m.step == MOVE_COPYING && must_finish(p, am)) {
-        if (is_up(target))
+        if (node_is_up(target))
             (void)keeps_reservations(p, am, target);
         return false;
     }
-    if (!is_up(target))
+    if (!node_is_up(target))
         return because(am, "its target is down");
     if (has_failed_transfer(p, am, target))
         return true;
@@ -422,7 +426,7 @@ static bool has_stopped(struct move_pass *p unused_arg, struct active_move *am)
 {
     const struct allocation *x = lone_alloc(am);
     return !am->volumes.is_used && !am->volumes.busy &&
-           (!x || alloc_client_terminal(x) || !is_up(am->source));
+           (!x || alloc_client_terminal(x) || !node_is_up(am->source));
 }
 
 /* Returns the member's instance if an allocation has yet to fetch its ephemeral disk. That need not
@@ -432,7 +436,7 @@ static const struct instance *find_pending_disk(const struct move_pass *p, const
     const struct instance *i =
         x->alloc && alloc_wants_data(x->alloc) ? state_instance_of(p->snap, x->alloc) : NULL;
     return i && state_disk_transfer(p->snap, i) == TRANSFER_PENDING &&
-                   is_up(pass_node(p, &i->disk->node_id))
+                   node_is_up(pass_node(p, &i->disk->node_id))
                ? i
                : NULL;
 }
@@ -513,7 +517,7 @@ static struct stranded find_without_disk(struct move_pass *p, const struct membe
     if (!pass_has_come(p, alloc_transfer_failing_since(next) + timeout))
         return (struct stranded){0};
     error = strstr(error, ": ") ? strstr(error, ": ") + 2 : error;
-    return (struct stranded){next, n, home, describe_failed_copy(p, n, error)};
+    return (struct stranded){next, n, home, pass_printf(p, COPY_FAILED, nonull(n->name), error)};
 }
 
 /* An allocation that has left before its verdict has that of an earlier one with the same tasks. If
@@ -544,7 +548,7 @@ static struct stranded find_stranded(struct move_pass *p, const struct active_mo
                                  n->status_updated_at * NSEC_SEC};
     const bool is_preempted = next && am->m.volumes.n && next->desired_status == ALLOC_EVICT;
     n = next && (is_preempted || alloc_has_gone_wrong(next)) ? pass_node(p, &next->node_id) : NULL;
-    const struct instance *i = is_up(n) ? state_instance_of(p->snap, x->alloc) : NULL;
+    const struct instance *i = node_is_up(n) ? state_instance_of(p->snap, x->alloc) : NULL;
     if (!i || !has_worked_before(p, i, x->alloc) || am->m.cause > MOVE_REBALANCE ||
         n == am->source || alloc_is_canary(x->alloc) ||
         group_change(x->alloc->job, next->job, job_find_group(next->job, next->task_group)) ==
@@ -616,8 +620,8 @@ static bool gives_way_to_return(struct move_pass *p, struct active_move *am)
         }
         am->m.turned_back_at = p->now;
         am->is_fresh = true;
-        return is_up(s.node) ? note_failure(p, am, s.node, s.failure)
-                             : because(am, am->m.failure = s.failure);
+        return node_is_up(s.node) ? note_failure(p, am, s.node, s.failure)
+                                  : because(am, am->m.failure = s.failure);
     }
     return false;
 }
@@ -646,7 +650,7 @@ static bool awaits_placement(struct move_pass *p, const struct active_move *am,
     if (!am->m.volumes.n && !move_goes_back(am))
         return !is_late && (f->is_evaluated || (f->is_waiting && am->is_wanted));
     return x->room && !is_late && member_needs_room(p, am, x) && !pass_is_forced(p, n) &&
-           (!pass_has_come(p, am->m.step_time + REST_TIME) || f->is_evaluated || !is_up(n) ||
+           (!pass_has_come(p, am->m.step_time + REST_TIME) || f->is_evaluated || !node_is_up(n) ||
             am->volumes.busy || pass_is_being_vacated(p, &n->id));
 }
 
@@ -654,7 +658,7 @@ static bool awaits_placement(struct move_pass *p, const struct active_move *am,
 static bool is_undecided(struct move_pass *p, const struct member *x, const struct allocation *next)
 {
     return (alloc_awaits_verdict(p, next) && deployment_health_of(next) != 1) ||
-           (!is_up(pass_node(p, &next->node_id)) && job_facts_of(p, x->job)->is_evaluated);
+           (!node_is_up(pass_node(p, &next->node_id)) && job_facts_of(p, x->job)->is_evaluated);
 }
 
 /* Returns whether a member is still to be placed, or to get its verdict. A handover lasts until the
@@ -687,7 +691,7 @@ static bool has_failed(struct move_pass *p, struct active_move *am)
         if (next && next != x->alloc &&
             (has_ended ? alloc_has_gone_wrong(next)
                        : alloc_standing(next, pass_node(p, &next->node_id)) == STANDING_UNHEALTHY))
-            return because(am, is_up(pass_node(p, &next->node_id))
+            return because(am, node_is_up(pass_node(p, &next->node_id))
                                    ? "its replacement is not healthy"
                                    : "its target is down");
         if (has_ended && member_is_service(x) && job_facts_of(p, x->job)->is_waiting)
@@ -703,15 +707,21 @@ static bool has_forced_target(struct move_pass *p, struct active_move *am)
            because(am, "the drain of its target has no time left");
 }
 
+/* The next instance of the group may need the old place in this very pass. */
 static bool has_started(struct move_pass *p, struct active_move *am)
 {
-    return !is_starting(p, am) && because(am, NULL);
+    if (is_starting(p, am))
+        return false;
+    FOR_EACH_MEMBER (x, am)
+        if (x->back)
+            pass_check(p, ledger_reservation(placer_ledger(p->placer), take_ptr(x->back), false));
+    return because(am, NULL);
 }
 
 /* The node may be switched off when its drain is complete, so a deletion gets a minute. */
 static bool has_cleaned_up(struct move_pass *p, struct active_move *am)
 {
-    return !am->volumes.has_old_copy || !is_up(am->source) || am->volumes.busy ||
+    return !am->volumes.has_old_copy || !node_is_up(am->source) || am->volumes.busy ||
            pass_has_come(p, am->m.step_time + REST_TIME) ||
            pass_is_forced(p, pass_node(p, &am->m.target_id));
 }
@@ -779,6 +789,10 @@ void move_advance(struct move_pass *p, struct active_move *am)
         steps++;
         i = 0;
     }
+    FOR_EACH_MEMBER (x, am)
+        if (x->back && x->alloc &&
+            asks_distinct(x->alloc->job, job_find_group(x->alloc->job, x->alloc->task_group)))
+            job_facts_of(p, x->job)->lends_place = true;
     const struct allocation *next = am->m.volumes.n || am->m.step <= MOVE_RESERVED
                                         ? NULL
                                         : member_successor(p, am, am->members);
