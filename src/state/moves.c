@@ -219,14 +219,6 @@ bool state_node_is_home(const struct snap *v, const struct node *n, const struct
     return false;
 }
 
-const struct job *state_job_of_reservation(const struct snap *v, const struct reservation *r)
-{
-    return state_job_of_alloc(v, &(struct allocation){.ns = r->ns,
-                                                      .job_id = r->job_id,
-                                                      .job_version = r->job_version,
-                                                      .job_create_index = r->job_create_index});
-}
-
 void state_reservations_by_node(struct state_iter *it, const struct snap *v,
                                 const struct uuid *node_id)
 {

@@ -31,6 +31,14 @@ const struct job *state_job_of_alloc(const struct snap *v, const struct allocati
     return other ? other->job : NULL;
 }
 
+const struct job *state_job_of_reservation(const struct snap *v, const struct reservation *r)
+{
+    return state_job_of_alloc(v, &(struct allocation){.ns = r->ns,
+                                                      .job_id = r->job_id,
+                                                      .job_version = r->job_version,
+                                                      .job_create_index = r->job_create_index});
+}
+
 /* Links the predecessor to its replacement. */
 static void link_previous(struct state *st, const struct allocation *a)
 {

@@ -3,6 +3,7 @@
  */
 #include "tests/unit/server/move_cluster.h"
 
+#define UNMARKED "migrate { max_parallel = 0 }\n" /* A drain never marks such an allocation. */
 #define DISTINCT_RACKS "constraint { distinct_property = \"${meta.rack}\" }\n"
 
 static void reset_cluster(void **state)
@@ -164,15 +165,20 @@ static void a_service_that_has_returned_restarts_at_home(void **state)
     }
 }
 
+/* The IDs of the two moves decide which one advances first, and each earlier job changes them. */
 static void a_service_returns_to_the_node_where_it_was_healthy(void **state)
 {
-    hold_replacement("");
-    add_mover_node(3);
-    faults.pending_on_node_3 = "web";
-    DRAIN(2, 0);
-    assert_string_equal(nodes_of("web"), "3");
-    fail_replacement();
-    assert_string_equal(nodes_of("web"), "1");
+    for (int others = 0; others < 4; others++, reset_cluster(state)) {
+        for (int i = 0; i < others; i++)
+            start(arena_printf(cluster.f->a, "probe-%d", i), SYSTEM, "", 10);
+        hold_replacement("");
+        add_mover_node(3);
+        faults.pending_on_node_3 = "web";
+        DRAIN(2, 0);
+        assert_string_equal(nodes_of("web"), "3");
+        fail_replacement();
+        assert_string_equal(nodes_of("web"), "1");
+    }
 }
 
 /* --- an outage of the home --- */
@@ -181,7 +187,10 @@ static void a_service_returns_to_the_node_where_it_was_healthy(void **state)
 static void cut_off_home(const char *job)
 {
     struct allocation *end = report_of(job, ALLOC_COMPLETE, "Started,Killing,Killed", 0);
+    controller_pause(true); /* The scheduler gives the allocation up first. */
     set_node_down(1);
+    run_for(10);
+    controller_pause(false);
     run_for(2 * 60);
     assert_true(is_draining(1));
     faults.lingering = NULL;
@@ -203,14 +212,15 @@ static void a_volume_moves_after_an_outage_of_its_node(void **state)
 
 static void a_kept_service_starts_again_after_an_outage_of_its_node(void **state)
 {
-    for (int has_volume = 0; has_volume < 2; has_volume++, reset_cluster(state)) {
+    static const char *const groups[] = {"", DB, UNMARKED, DB UNMARKED};
+    for (size_t i = 0; i < ARRAY_LEN(groups); i++, reset_cluster(state)) {
         add_volume("db", 1);
-        start("web", "", has_volume ? DB : "", 10);
+        start("web", "", groups[i], 10);
         add_mover_node(2);
         set_node_down(2);
         DRAIN(1, .deadline = NSEC_HOUR);
         cut_off_home("web");
-        assert_kept("web", "1", MOVE_WAIT_ROOM);
+        assert_kept("web", "1", i < 2 ? MOVE_WAIT_ROOM : MOVE_WAIT_TOGETHER);
     }
 }
 
