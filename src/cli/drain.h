@@ -58,9 +58,10 @@ struct drained_services {
     VEC(struct drained_service) all;
 };
 
-/* Records the services among a node's allocations that still run, or that were stopped by the drain
- * that began at `since`. Pass 0 while that time is unknown. */
-void drained_services_record(struct drained_services *s, const struct objs *allocs, nsec_t since);
+/* Records the services among a node's allocations that still run, that were stopped by the drain
+ * that began at `since`, or whose move has lasted until then. Pass 0 while that time is unknown. */
+void drained_services_record(struct drained_services *s, const struct objs *allocs,
+                             struct objs moves, nsec_t since);
 
 /* Appends a message for each service of `allocs` whose other instances are down. */
 void drained_services_add_blocked(struct cli *c, const struct objs *allocs, struct strs *out);

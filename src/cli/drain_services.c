@@ -5,6 +5,7 @@
 #include "model/deployment.h"
 #include "model/job_services.h"
 #include "model/migration.h"
+#include "model/move.h"
 #include "rpc/messages_stub.h"
 #include "rpc/messages_volume.h"
 #include "sched/rules/availability.h"
@@ -29,6 +30,15 @@ static bool is_affected(const struct allocation *a, nsec_t since)
     return !alloc_terminal(a) || (is_recent && a->client_status == ALLOC_LOST);
 }
 
+/* A rebalancing may have stopped the allocation before the drain began. */
+static bool was_moving(const struct allocation *a, struct objs moves, nsec_t since)
+{
+    OBJS_FOR (const struct move, m, moves)
+        if (move_has_alloc(m, &a->id) && (!move_has_ended(m) || (since && m->step_time >= since)))
+            return a->job && a->job->type == JOB_SERVICE;
+    return false;
+}
+
 static bool is_recorded(const struct drained_services *s, const struct allocation *a)
 {
     for (const struct drained_service *x = s->all.items; x && x < s->all.items + s->all.n; x++)
@@ -38,10 +48,11 @@ static bool is_recorded(const struct drained_services *s, const struct allocatio
     return false;
 }
 
-void drained_services_record(struct drained_services *s, const struct objs *allocs, nsec_t since)
+void drained_services_record(struct drained_services *s, const struct objs *allocs,
+                             struct objs moves, nsec_t since)
 {
     OBJS_FOR (const struct allocation, a, *allocs) {
-        if (!is_affected(a, since) || is_recorded(s, a))
+        if (is_recorded(s, a) || !(is_affected(a, since) || was_moving(a, moves, since)))
             continue;
         const struct task_group *g = job_find_group(a->job, a->task_group);
         const struct drained_service service = {
@@ -245,7 +256,7 @@ void drained_services_add_blocked(struct cli *c, const struct objs *allocs, stru
     OBJS_FOR (struct allocation, a, *allocs) {
         const size_t n = seen.all.n;
         if (!alloc_terminal(a) && health_is_good(a->deployment_status))
-            drained_services_record(&seen, &(struct objs){(void *[]){a}, 1}, 0);
+            drained_services_record(&seen, &(struct objs){(void *[]){a}, 1}, (struct objs){0}, 0);
         if (seen.all.n > n)
             add_if_blocked(c, a, &seen.all.items[n], out);
     }

@@ -183,6 +183,7 @@ static void report_progress(struct following *f, const struct node *n)
     }
     OBJS_FOR (const struct move, m, moves)
         is_copying |= m->step == MOVE_COPYING;
+    drained_services_record(&f->services, &f->round_allocs, moves, f->last.started_at);
     const struct objs copies = moves_read_progress(c, moves);
     tell_waits(f, drain_wait_reasons(c, &f->round_allocs, f->has_moves ? &moves : NULL, n->drain));
     struct strs waits =
@@ -211,7 +212,7 @@ static int follow_allocs(struct following *f)
         report_alloc(f, a);
         left += !stays && !alloc_client_terminal(a);
     }
-    drained_services_record(&f->services, &allocs, f->last.started_at);
+    drained_services_record(&f->services, &allocs, (struct objs){0}, f->last.started_at);
     f->round_allocs = allocs;
     f->stopped = left == 0;
     return 0;
@@ -302,11 +303,14 @@ static int report_services(struct following *f, const struct node *n, struct dra
 {
     struct cli *c = f->c;
     struct arena *outer = c->arena;
-    struct objs allocs;
+    struct objs allocs, moves;
     if (api_get_list(c, &allocation_schema,
                      arena_printf(outer, "/v1/node/%s/allocations", UUID_Z(&n->id)), &allocs))
         return fail(c, "Error monitoring allocations: %s", c->err.text);
-    drained_services_record(&f->services, &allocs, n->last_drain ? n->last_drain->started_at : 0);
+    if (f->lacks_moves || moves_read(c, &n->id, &moves))
+        moves = (struct objs){0};
+    drained_services_record(&f->services, &allocs, moves,
+                            n->last_drain ? n->last_drain->started_at : 0);
     const size_t count = f->services.all.n;
     struct service_report *verdicts = arena_array(outer, struct service_report, count + 1);
     for (size_t i = 0; i < count; i++)

@@ -235,6 +235,12 @@ static enum move_phase move_phase_of(struct diagnoser *d, const struct move *m)
                                                                                    : PHASE_ARRIVED;
 }
 
+static bool allows_downtime(const struct diagnoser *d, const struct move *m)
+{
+    const struct node *n = state_get_node(d->in.snap, &m->source_id);
+    return n && n->drain && !drain_keeps_services(n->drain);
+}
+
 static struct cause *drain_move_cause(struct diagnoser *d, const struct move *m)
 {
     const struct cause *problem;
@@ -259,7 +265,9 @@ static struct cause *drain_move_cause(struct diagnoser *d, const struct move *m)
     c->alloc_ids = (struct uuids){0};
     c->time = m->step_time;
     if (move_is_stuck(m) && !c->advice)
-        c->advice = "Remove the cause, or drain again with -allow-downtime or -force.";
+        c->advice = allows_downtime(d, m)
+                        ? "Remove the cause, or drain again with -force."
+                        : "Remove the cause, or drain again with -allow-downtime or -force.";
     if (is_blocked)
         suggest_for_move(d, c, m, x);
     return c;

@@ -129,12 +129,14 @@ bool state_reservation_allows_stop(const struct snap *v, const struct reservatio
     return m && m->step != MOVE_RETURNING;
 }
 
-bool node_may_be_home(const struct node *n, nsec_t now)
+bool node_may_be_home(const struct node *n, const struct allocation *x, nsec_t now)
 {
     if (!n)
         return false;
-    return n->drain ? drain_keeps_services(n->drain) && !drain_is_expired(n->drain, now)
-                    : node_is_ready(n) || !n->last_drain || n->last_drain->status != DRAIN_COMPLETE;
+    if (n->drain)
+        return drain_keeps_services(n->drain) && !drain_is_expired(n->drain, now);
+    return node_is_ready(n) || !n->last_drain || n->last_drain->status != DRAIN_COMPLETE ||
+           (x && !drain_is_newer(n, x->create_time));
 }
 
 const struct uuid *state_awaited_home(const struct snap *v, const struct allocation *x)
@@ -210,7 +212,7 @@ bool state_node_is_home(const struct snap *v, const struct node *n, const struct
     static const int indexes[] = {MOVES_BY_SOURCE, MOVES_BY_RETURN};
     const struct key k = key_of_uuid(&n->id);
     struct state_iter it;
-    for (size_t i = 0; i < ARRAY_LEN(indexes) && node_may_be_home(n, now); i++) {
+    for (size_t i = 0; i < ARRAY_LEN(indexes) && node_may_be_home(n, NULL, now); i++) {
         iter_key(&it, v, TABLE_MOVES, indexes[i], &k);
         for (const struct move *m; (m = state_next(&it));)
             if (m->keeps_home && (!plugin || needs_plugin(v, m, plugin)))

@@ -41,13 +41,13 @@ bool state_awaits_volumes(const struct snap *v, const struct allocation *x);
 /* Returns whether the old allocation may stop before its successor is placed. That ends when the
  * move turns back, so that its next pass knows all stops. `r` may be NULL. */
 bool state_reservation_allows_stop(const struct snap *v, const struct reservation *r);
-/* Returns whether work that has left the node, which may be NULL, may come back. That ends when a
- * drain is complete or has to stop its services. The second function also needs the node to be up.
- */
-bool node_may_be_home(const struct node *n, nsec_t now);
+/* Returns whether work that has left the node may come back. That ends when a drain has to stop its
+ * services or is complete, unless `x` was placed there after that. Both pointers may be NULL. The
+ * second function also needs the node to be up. */
+bool node_may_be_home(const struct node *n, const struct allocation *x, nsec_t now);
 static inline bool node_takes_work_back(const struct node *n, nsec_t now)
 {
-    return node_may_be_home(n, now) && !node_is_away(n);
+    return node_may_be_home(n, NULL, now) && !node_is_away(n);
 }
 /* Returns the only node on which a successor of the allocation may start, or NULL. An instance
  * whose move has failed on other nodes stays at home while that move is blocked. `x` may be NULL.

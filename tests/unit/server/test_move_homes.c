@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests that a move keeps all that its services need at home, until their replacements are healthy.
  */
+#include "server/controllers/rebalance.h"
 #include "tests/unit/server/move_cluster.h"
 
 #define UNMARKED "migrate { max_parallel = 0 }\n" /* A drain never marks such an allocation. */
@@ -16,6 +17,14 @@ static void fail_replacement(void)
 {
     report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
     run_for(60);
+}
+
+static void set_eligibility(unsigned number, int32_t eligibility)
+{
+    struct command *c = fx_command(cluster.f, CMD_NODE_ELIGIBILITY);
+    c->node_eligibility.id = fx_id('n', number);
+    c->node_eligibility.eligibility = eligibility;
+    apply(c);
 }
 
 /* --- what the way back holds --- */
@@ -181,6 +190,58 @@ static void a_service_returns_to_the_node_where_it_was_healthy(void **state)
     }
 }
 
+/* The rebalancing has stopped the service on node 1, and its replacement stays pending. */
+static void hold_rebalanced_replacement(void)
+{
+    start("web", "", NO_RESCHEDULE, 10);
+    add_mover_node(2);
+    faults.pending_on_node_2 = "web";
+    struct command *c = fx_command(cluster.f, CMD_ALLOC_TRANSITION);
+    assert_int_equal(rebalance_add_target(cluster.f->a, c, &newest_alloc("web")->id,
+                                          (struct uuid[]){fx_id('n', 2)}),
+                     0);
+    apply(c);
+    run_for(30);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
+static void a_rebalanced_service_returns_to_a_node_that_is_draining_by_now(void **state)
+{
+    hold_rebalanced_replacement();
+    DRAIN(1, 0);
+    set_node_down(2);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+static void a_rebalanced_service_returns_to_an_ineligible_node_that_was_drained_before(void **state)
+{
+    DRAIN(1, 0);
+    set_eligibility(1, NODE_ELIGIBLE);
+    hold_rebalanced_replacement();
+    set_eligibility(1, NODE_INELIGIBLE);
+    run_for(10);
+    fail_replacement();
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+static void an_updated_service_returns_with_its_volume_if_it_is_preempted(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB, 600);
+    configure_preemption((struct preemption_config){.service = 1});
+    add_mover_node(2);
+    faults = (struct move_faults){.transfers_hang = true, .pending_on_node_2 = "web"};
+    DRAIN(1, 0);
+    start("web", "", DB "meta { v = \"2\" }", 600);
+    faults.transfers_hang = false;
+    run_for(30);
+    assert_string_equal(nodes_of("web"), "2");
+    start("urgent", "priority = 90", "", 600);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
 /* --- an outage of the home --- */
 
 /* The node then reports that its lost allocation has ended. */
@@ -258,6 +319,9 @@ int main(void)
         MOVE_TEST(a_move_says_that_its_return_is_held_up),
         MOVE_TEST(a_service_that_has_returned_restarts_at_home),
         MOVE_TEST(a_service_returns_to_the_node_where_it_was_healthy),
+        MOVE_TEST(a_rebalanced_service_returns_to_a_node_that_is_draining_by_now),
+        MOVE_TEST(a_rebalanced_service_returns_to_an_ineligible_node_that_was_drained_before),
+        MOVE_TEST(an_updated_service_returns_with_its_volume_if_it_is_preempted),
         MOVE_TEST(a_volume_moves_after_an_outage_of_its_node),
         MOVE_TEST(a_kept_service_starts_again_after_an_outage_of_its_node),
         MOVE_TEST(a_drain_does_not_wait_for_a_node_that_was_down_before),

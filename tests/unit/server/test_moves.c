@@ -171,6 +171,21 @@ static void an_instance_that_waits_for_the_volume_counts_against_the_limit(void 
     assert_string_equal(nodes_of("db"), "33");
 }
 
+static void an_instance_that_is_in_another_move_does_not_wait_for_this_volume(void **state)
+{
+    add_volume("db", 1);
+    add_mover_node(2);
+    add_volume("db", 2);
+    start("db", "", DB "count = 2", 10);
+    add_mover_node(3);
+    add_mover_node(4);
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    DRAIN(2, 0);
+    assert_int_equal(state_get_move(fx_snap(cluster.f), (struct uuid[]){fx_id('v', 2)})->wait,
+                     MOVE_WAIT_LIMIT);
+}
+
 static void a_canary_does_not_count_against_the_limit_of_its_volume(void **state)
 {
     add_volume("both", 1);
@@ -839,6 +854,7 @@ int main(void)
         MOVE_TEST(the_allocation_of_a_purged_job_needs_no_room),
         MOVE_TEST(services_that_share_a_volume_stay_until_all_fit),
         MOVE_TEST(an_instance_that_waits_for_the_volume_counts_against_the_limit),
+        MOVE_TEST(an_instance_that_is_in_another_move_does_not_wait_for_this_volume),
         MOVE_TEST(a_canary_does_not_count_against_the_limit_of_its_volume),
         MOVE_TEST(a_system_job_on_the_volume_needs_room_and_follows),
         MOVE_TEST(a_system_job_that_is_scaled_to_zero_during_a_copy_keeps_no_room),

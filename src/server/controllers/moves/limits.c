@@ -144,7 +144,7 @@ bool limit_take(struct move_pass *p, struct active_move *am, bool commits)
     }
     am->has_slot = is_allowed && commits;
     for (size_t i = 0; am->has_slot && i < am->m.instances.n; i++)
-        if (limit_of(p, &am->members[i]))
+        if (member_is_service(&am->members[i]))
             job_facts_of(p, am->members[i].job)->has_moving_alloc = true;
     while (!am->has_slot && x-- > am->members)
         if (limit_of(p, x))
@@ -167,7 +167,7 @@ const char *limit_find_excess(struct move_pass *p, const struct active_move *am)
         /* If the whole group is on the volumes, its missing instances wait for them too. */
         const struct group_limit *g = spec && am->m.volumes.n ? limit_of(p, x) : NULL;
         if (g && g->occupied <= count && !group_is_indexed(spec) &&
-            !job_facts_of(p, x->job)->is_evaluated)
+            !job_facts_of(p, x->job)->is_evaluated && !job_facts_of(p, x->job)->has_moving_alloc)
             count = MAX(count, g->count.count);
         if (count > limit)
             return pass_require(p, move_explain_excess(p->a, x->instance, count, limit));

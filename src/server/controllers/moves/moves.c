@@ -167,7 +167,7 @@ static void advance_moves(struct move_pass *p)
 static bool needs_home(struct move_pass *p, const struct active_move *am)
 {
     const bool has_begun = move_is_under_way(&am->m);
-    if (move_has_ended(&am->m) || !node_may_be_home(am->source, p->now) ||
+    if (move_has_ended(&am->m) || !node_may_be_home(am->source, am->members->alloc, p->now) ||
         am->m.cause == MOVE_RETURN)
         return has_begun && am->m.cause == MOVE_RETURN;
     FOR_EACH_MEMBER (x, am)

@@ -245,7 +245,7 @@ static bool is_left_without_node(struct move_pass *p, const struct active_move *
         return false;
     if (am->m.volumes.n)
         return member_needs_room(p, am, x) && (member_was_stopped(x) || member_request(p, x));
-    return am->m.cause == MOVE_DRAIN && !member_successor(p, am, x) &&
+    return am->m.cause <= MOVE_REBALANCE && !member_successor(p, am, x) &&
            job_facts_of(p, x->job)->is_waiting && !job_facts_of(p, x->job)->is_evaluated &&
            member_request(p, x);
 }
@@ -254,7 +254,8 @@ static bool is_left_without_node(struct move_pass *p, const struct active_move *
 static bool restarts_on_source(struct move_pass *p, struct active_move *am)
 {
     bool is_down = false;
-    if (am->volumes.at_source < am->m.volumes.n || !node_takes_work_back(am->source, p->now) ||
+    if (am->volumes.at_source < am->m.volumes.n || !node_is_up(am->source) ||
+        !node_may_be_home(am->source, am->members->alloc, p->now) ||
         (am->m.step == MOVE_STARTING && move_has_returned(am)))
         return false;
     FOR_EACH_MEMBER (x, am)
@@ -389,10 +390,11 @@ static bool is_refused_by(struct move_pass *p, struct active_move *am, const str
 {
     if (am->volumes.is_name_taken)
         return because(am, "its target has a volume of the same name");
-    const bool is_closed = move_is_repair(&am->m)
-                               ? am->m.cause == MOVE_RETURN && !node_takes_work_back(target, p->now)
-                               : target->drain || (am->m.step == MOVE_RESERVED &&
-                                                   target->eligibility != NODE_ELIGIBLE);
+    const bool is_closed =
+        move_is_repair(&am->m)
+            ? am->m.cause == MOVE_RETURN && target->drain && !node_may_be_home(target, NULL, p->now)
+            : target->drain ||
+                  (am->m.step == MOVE_RESERVED && target->eligibility != NODE_ELIGIBLE);
     return is_closed && because(am, "its target takes no new work");
 }
 
@@ -530,7 +532,7 @@ static bool has_worked_before(const struct move_pass *p, const struct instance *
     if (h == x || (first && !first->m.volumes.n && node_takes_work_back(first->source, p->now)))
         return h == x;
     return h && h->create_index < x->create_index && !health_is_bad(x->deployment_status) &&
-           group_change(h->job, x->job, job_find_group(x->job, x->task_group)) != CHG_DESTROY;
+           allocs_have_same_tasks(h, x);
 }
 
 /* The new node is to blame if the same tasks were healthy before. Volumes that are lost
@@ -549,10 +551,9 @@ static struct stranded find_stranded(struct move_pass *p, const struct active_mo
     const bool is_preempted = next && am->m.volumes.n && next->desired_status == ALLOC_EVICT;
     n = next && (is_preempted || alloc_has_gone_wrong(next)) ? pass_node(p, &next->node_id) : NULL;
     const struct instance *i = node_is_up(n) ? state_instance_of(p->snap, x->alloc) : NULL;
-    if (!i || !has_worked_before(p, i, x->alloc) || am->m.cause > MOVE_REBALANCE ||
-        n == am->source || alloc_is_canary(x->alloc) ||
-        group_change(x->alloc->job, next->job, job_find_group(next->job, next->task_group)) ==
-            CHG_DESTROY)
+    if (!i || am->m.cause > MOVE_REBALANCE || n == am->source || alloc_is_canary(x->alloc) ||
+        !(is_preempted ||
+          (has_worked_before(p, i, x->alloc) && allocs_have_same_tasks(x->alloc, next))))
         return s;
     return (struct stranded){next, n, am->source,
                              pass_printf(p, "its replacement on node %s %s", nonull(n->name),
@@ -611,7 +612,9 @@ static bool gives_way_to_return(struct move_pass *p, struct active_move *am)
         if (!member_is_service(x) || am->m.cause == MOVE_CSI_PLUGIN || move_has_returned(am))
             continue;
         const struct stranded s = find_stranded(p, am, x);
-        if (!node_takes_work_back(s.home, p->now) || (s.home->drain && s.home != am->source))
+        if (!node_is_up(s.home) ||
+            !(s.home == am->source ? node_may_be_home(am->source, am->members->alloc, p->now)
+                                   : !s.home->drain && node_may_be_home(s.home, NULL, p->now)))
             continue; /* A draining node is prepared only for the moves whose home it is. */
         if (!add_return(p, am, s)) {
             am->awaits_return |= !pass_has_come(p, s.since + REST_TIME);

@@ -326,7 +326,8 @@ void target_reserve(struct move_pass *p, struct active_move *am)
             .expires_at = p->now + RESERVATION_TIME,
         };
         const bool keeps_room =
-            has_volumes || (r->replaces_running && node_may_be_home(am->source, p->now));
+            has_volumes ||
+            (r->replaces_running && node_may_be_home(am->source, am->members->alloc, p->now));
         if (old && x->has_way_back && keeps_room && member_is_service(x) &&
             !uuid_eq(&found->node_id, &old->node_id))
             r->previous_resources = old->resources;
