@@ -62,6 +62,12 @@ bool state_move_bars_user(const struct snap *v, const struct volume *volume, con
  * only moves count whose instances mount a volume through a CSI plugin of that group. */
 bool state_node_is_home(const struct snap *v, const struct node *n, const struct task_group *plugin,
                         nsec_t now);
+/* Returns whether an allocation that has been stopped still holds room on the node. */
+static inline bool state_node_is_being_vacated(const struct snap *v, const struct uuid *node_id)
+{
+    const struct node_usage u = state_node_usage(v, node_id);
+    return u.allocs > u.live_allocs;
+}
 /* Returns the version of the job that the reservation was made for, or NULL if that is gone. */
 const struct job *state_job_of_reservation(const struct snap *v, const struct reservation *r);
 void state_reservations_by_node(struct state_iter *it, const struct snap *v,

@@ -194,9 +194,10 @@ static void keep_homes(struct move_pass *p)
 
 static int end_pass(struct move_pass *p)
 {
-    struct map *sets[] = {&p->by_id,        &p->owners,          &p->draining,
-                          &p->asked,        &p->with_stuck_move, &p->with_planned_target,
-                          &p->plan_sources, &p->plan_targets,    &p->homes};
+    struct map *sets[] = {&p->by_id,           &p->owners,          &p->draining,
+                          &p->asked,           &p->with_stuck_move, &p->with_planned_target,
+                          &p->plan_sources,    &p->plan_targets,    &p->homes,
+                          &p->with_open_answer};
     for (size_t i = 0; i < ARRAY_LEN(sets); i++)
         map_free(sets[i]);
     map_free_with_values(&p->budgets);

@@ -51,12 +51,6 @@ bool pass_is_forced(const struct move_pass *p, const struct node *source)
                  (d->allows_downtime == 1 && snap_count(p->snap, TABLE_NODES) == 1));
 }
 
-bool pass_is_being_vacated(const struct move_pass *p, const struct uuid *node_id)
-{
-    const struct node_usage u = state_node_usage(p->snap, node_id);
-    return u.allocs > u.live_allocs;
-}
-
 /* --- working copies --- */
 
 static struct member read_member(struct move_pass *p, const struct move *m,

@@ -84,9 +84,10 @@ struct move_pass {
     struct map budgets; /* It has the placer's work so far for each namespace. */
     /* These sets have the IDs of source nodes. */
     struct map draining, asked, with_stuck_move, with_planned_target;
-    struct map homes;        /* The moves of this pass keep these nodes as their homes. */
-    struct map plan_sources; /* The moves of rebalancings leave these nodes. */
-    struct map plan_targets; /* Such a move that has not begun goes to these nodes. */
+    struct map with_open_answer; /* A move awaits a distinct place, and may need any room. */
+    struct map homes;            /* The moves of this pass keep these nodes as their homes. */
+    struct map plan_sources;     /* The moves of rebalancings leave these nodes. */
+    struct map plan_targets;     /* Such a move that has not begun goes to these nodes. */
     struct command *plan_cancellations;
     struct {
         struct command *command;
@@ -193,7 +194,6 @@ static inline const struct allocation *member_failed_trial(const struct move_pas
 }
 /* Returns whether the move's drain stops its allocations whatever becomes of them. */
 bool pass_is_forced(const struct move_pass *p, const struct node *source);
-bool pass_is_being_vacated(const struct move_pass *p, const struct uuid *node_id);
 
 /* Adds an empty command to those of the pass, and returns it, or NULL if memory is short. */
 struct command *pass_propose(struct move_pass *p, enum command_type type);

@@ -111,7 +111,7 @@ static bool may_make_room(struct move_pass *p, const struct active_move *am)
     if (move_has_ended(&am->m))
         return am->stored && move_is_under_way(am->stored);
     return move_is_under_way(&am->m) || am->is_deferred || is_progressing(p, am) ||
-           (move_is_stuck(&am->m) && pass_is_being_vacated(p, &am->m.target_id));
+           (move_is_stuck(&am->m) && state_node_is_being_vacated(p->snap, &am->m.target_id));
 }
 
 void rebalancing_finish(struct move_pass *p)

@@ -207,7 +207,8 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
 {
     struct move *m = &am->m;
     const char *why = NULL;
-    if (!am->is_wanted || !am->source || (am->turned_back && has_other_members(p, am)))
+    if (!am->is_wanted || !am->source || (am->turned_back && has_other_members(p, am)) ||
+        (move_is_stuck(m) && map_get(&p->with_open_answer, uuid_key(&m->source_id))))
         return false;
     if (m->failed_nodes.n &&
         (drain_is_newer(am->source, m->failed_at) || pass_has_come(p, m->failed_at + AVOID_TIME)))
@@ -220,7 +221,10 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
         const struct node *found = target_find(p, am, chooses ? NULL : target);
         if (am->is_deferred ||
             ((!found || (target && found != target)) && awaits_distinct_place(p, am))) {
-            m->wait = move_is_stuck(m) ? m->wait : (int32_t)(wait ?: MOVE_WAIT_TURN);
+            if (!move_is_stuck(m))
+                move_set_wait(m, wait ?: MOVE_WAIT_TURN, why);
+            if (!move_is_stuck(m) && !am->is_deferred)
+                pass_add_id(p, &p->with_open_answer, &m->source_id, am);
             return false;
         }
         target = chooses ? found : target;
@@ -654,7 +658,7 @@ static bool awaits_placement(struct move_pass *p, const struct active_move *am,
         return !is_late && (f->is_evaluated || (f->is_waiting && am->is_wanted));
     return x->room && !is_late && member_needs_room(p, am, x) && !pass_is_forced(p, n) &&
            (!pass_has_come(p, am->m.step_time + REST_TIME) || f->is_evaluated || !node_is_up(n) ||
-            am->volumes.busy || pass_is_being_vacated(p, &n->id));
+            am->volumes.busy || state_node_is_being_vacated(p->snap, &n->id));
 }
 
 /* The scheduler has yet to give up a successor whose node has just gone down. */
