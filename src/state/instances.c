@@ -118,6 +118,18 @@ enum disk_transfer state_disk_transfer(const struct snap *v, const struct instan
                                                                              : TRANSFER_NONE;
 }
 
+const struct allocation *state_live_alloc_on(const struct snap *v, const struct uuid *node_id,
+                                             const struct job *j, const char *name)
+{
+    struct state_iter it;
+    const struct allocation *x;
+    state_allocs_by_node(&it, v, node_id);
+    while ((x = state_next(&it)) &&
+           (alloc_terminal(x) || x->job_create_index != j->create_index || !streq(x->name, name)))
+        ;
+    return x;
+}
+
 bool state_node_owes_disk(const struct snap *v, const struct node *n, bool is_urgent)
 {
     struct state_iter it;

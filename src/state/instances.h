@@ -67,6 +67,10 @@ enum disk_transfer state_disk_transfer(const struct snap *v, const struct instan
  * transfer counts that can go on at once. */
 bool state_node_owes_disk(const struct snap *v, const struct node *n, bool is_urgent);
 
+/* Returns the job's live allocation of that name on the node, or NULL. */
+const struct allocation *state_live_alloc_on(const struct snap *v, const struct uuid *node_id,
+                                             const struct job *j, const char *name);
+
 /* Returns how the latest version of a job has ended, if it has no live allocation. */
 enum run_outcome state_outcome_of_version(const struct snap *v, const struct job *j);
 

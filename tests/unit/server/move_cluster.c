@@ -285,6 +285,15 @@ void pause_scheduler(void)
     apply(c);
 }
 
+void stop_alloc(const struct uuid *id)
+{
+    struct command *c = fx_command(cluster.f, CMD_ALLOC_TRANSITION);
+    uuids_add(cluster.f->a, &c->alloc_transition.ids, id);
+    c->alloc_transition.transition = model_new(&desired_transition_schema, cluster.f->a);
+    c->alloc_transition.transition->migrate = 1;
+    apply_with_eval(c, "web");
+}
+
 /* --- results --- */
 
 const char *nodes_of(const char *job)

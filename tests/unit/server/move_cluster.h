@@ -48,6 +48,8 @@ void start(const char *id, const char *in_job, const char *in_group, int memory)
 void begin_drain(unsigned n, const struct drain_strategy *d);
 void set_drain(unsigned n, const struct drain_strategy *d);
 #define DRAIN(n, ...) set_drain(n, &(struct drain_strategy){__VA_ARGS__})
+/* Acts as `nomad alloc stop` for an allocation of the job "web". */
+void stop_alloc(const struct uuid *id);
 void set_memory_quota(int64_t megabytes);
 void pause_scheduler(void);
 void change_leader(void);

@@ -242,6 +242,53 @@ static void an_updated_service_returns_with_its_volume_if_it_is_preempted(void *
     assert_string_equal(nodes_of("web"), "1");
 }
 
+/* The next allocation needs the port, so it is placed only once the stopped one has ended. */
+static void a_replacement_that_a_user_stops_does_not_end_the_way_back(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB PORT);
+    faults.lingering = "web";
+    stop_alloc(&newest_alloc("web")->id);
+    run_for(30);
+    assert_string_equal(nodes_of("web"), "");
+    faults.lingering = NULL;
+    run_for(30);
+    assert_string_equal(nodes_of("web"), "2");
+    fail_replacement();
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+static void set_overdue(unsigned number)
+{
+    struct command *c = fx_command(cluster.f, CMD_NODE_STATUS);
+    c->node_status.id = fx_id('n', number);
+    c->node_status.status = NODE_READY;
+    c->node_status.is_overdue = true;
+    apply(c);
+}
+
+static void nothing_stops_for_a_target_that_does_not_respond(void **state)
+{
+    start_db("", 10);
+    start("web", "", "", 10);
+    add_mover_node(2);
+    set_overdue(2);
+    DRAIN(1, 0);
+    assert_kept("db", "1", MOVE_WAIT_TURN);
+    assert_kept("web", "1", MOVE_WAIT_TURN);
+    set_node_status(2, NODE_READY);
+    run_for(60);
+    assert_false(is_draining(1));
+}
+
+static void a_move_turns_back_from_a_target_that_does_not_respond(void **state)
+{
+    begin_transfer("");
+    set_overdue(2);
+    run_for(30);
+    assert_string_equal(nodes_of("db"), "1");
+}
+
 /* --- an outage of the home --- */
 
 /* The node then reports that its lost allocation has ended. */
@@ -322,6 +369,9 @@ int main(void)
         MOVE_TEST(a_rebalanced_service_returns_to_a_node_that_is_draining_by_now),
         MOVE_TEST(a_rebalanced_service_returns_to_an_ineligible_node_that_was_drained_before),
         MOVE_TEST(an_updated_service_returns_with_its_volume_if_it_is_preempted),
+        MOVE_TEST(a_replacement_that_a_user_stops_does_not_end_the_way_back),
+        MOVE_TEST(nothing_stops_for_a_target_that_does_not_respond),
+        MOVE_TEST(a_move_turns_back_from_a_target_that_does_not_respond),
         MOVE_TEST(a_volume_moves_after_an_outage_of_its_node),
         MOVE_TEST(a_kept_service_starts_again_after_an_outage_of_its_node),
         MOVE_TEST(a_drain_does_not_wait_for_a_node_that_was_down_before),

@@ -540,15 +540,6 @@ static void a_new_drain_does_not_pause_for_the_return_of_an_earlier_one(void **s
 
 /* --- services that end while their move waits --- */
 
-static void stop_alloc(const struct uuid *id)
-{
-    struct command *c = fx_command(cluster.f, CMD_ALLOC_TRANSITION);
-    uuids_add(cluster.f->a, &c->alloc_transition.ids, id);
-    c->alloc_transition.transition = model_new(&desired_transition_schema, cluster.f->a);
-    c->alloc_transition.transition->migrate = 1;
-    apply_with_eval(c, "web");
-}
-
 /* No other node can take the service, whose allocation then ends. */
 static void end_kept_service(const char *in_group, bool has_crashed)
 {

@@ -207,19 +207,6 @@ const struct allocation *job_alloc_named(struct move_pass *p, const struct job *
     return map_get(names, str_of(name));
 }
 
-static const struct allocation *find_on_target(struct move_pass *p, const struct active_move *am,
-                                               const struct member *x)
-{
-    struct state_iter it;
-    const struct allocation *other;
-    state_allocs_by_node(&it, p->snap, &am->m.target_id);
-    while ((other = state_next(&it)) &&
-           (alloc_terminal(other) || other->job_create_index != x->job->create_index ||
-            !streq(other->name, x->instance->name)))
-        ;
-    return other;
-}
-
 /* The scheduler replaces such a successor although it may return. With volumes, it cannot. */
 static bool is_given_up(const struct active_move *am, const struct member *x,
                         const struct allocation *next)
@@ -234,7 +221,7 @@ const struct allocation *member_successor(struct move_pass *p, const struct acti
     if (!x->job || (member_runs(x) && uuid_is_zero(&x->alloc->next_allocation)))
         return NULL;
     if (job_runs_everywhere(x->job))
-        return find_on_target(p, am, x);
+        return state_live_alloc_on(p->snap, &am->m.target_id, x->job, x->instance->name);
     const struct allocation *next = x->alloc ? state_live_successor(p->snap, x->alloc) : NULL;
     while (is_given_up(am, x, next))
         next = state_live_successor(p->snap, next);

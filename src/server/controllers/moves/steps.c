@@ -233,6 +233,8 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
             why = m->failed_nodes.n ? m->failure : m->reason;
         }
     }
+    if (!wait && target && target->is_overdue && !pass_is_forced(p, am->source))
+        wait = MOVE_WAIT_TURN, why = "its target is not responding";
     move_set_target(&am->m, target);
     move_set_wait(m, wait, why);
     if (wait || !limit_take(p, am, true) || am->needs_no_reservation)
@@ -414,7 +416,7 @@ static bool must_turn_back(struct move_pass *p, struct active_move *am)
             (void)keeps_reservations(p, am, target);
         return false;
     }
-    if (!node_is_up(target))
+    if (!node_is_up(target) || (target->is_overdue && !pass_is_forced(p, am->source)))
         return because(am, "its target is down");
     if (has_failed_transfer(p, am, target))
         return true;
@@ -648,7 +650,7 @@ static bool has_lost_successor(struct move_pass *p, struct active_move *am)
 }
 
 /* A member keeps its reservation until the scheduler has had its chance on a node at rest. A drain
- * without time left takes no work back. */
+ * without time left takes no work back. A replacement that a user has stopped is no verdict. */
 static bool awaits_placement(struct move_pass *p, const struct active_move *am,
                              const struct member *x, bool is_late)
 {
@@ -656,6 +658,9 @@ static bool awaits_placement(struct move_pass *p, const struct active_move *am,
     const struct node *n = pass_node(p, &am->m.target_id);
     if (!am->m.volumes.n && !move_goes_back(am))
         return !is_late && (f->is_evaluated || (f->is_waiting && am->is_wanted));
+    const struct allocation *last = x->back ? find_latest(p, am, x) : NULL;
+    if (last && alloc_has_left(last) && node_is_up(n) && !n->drain)
+        return !is_late && f->is_waiting;
     return x->room && !is_late && member_needs_room(p, am, x) && !pass_is_forced(p, n) &&
            (!pass_has_come(p, am->m.step_time + REST_TIME) || f->is_evaluated || !node_is_up(n) ||
             am->volumes.busy || state_node_is_being_vacated(p->snap, &n->id));
