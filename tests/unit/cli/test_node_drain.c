@@ -4,6 +4,7 @@
 
 #include "base/macros.h"
 #include "base/str.h"
+#include "cli/drain.h"
 #include "cli/moves.h"
 #include "tests/unit/cli/fake.h"
 #include "tests/unit/cmocka_all.h"
@@ -1049,6 +1050,34 @@ static void a_drain_is_followed_through_a_change_of_the_leader(void **state)
     fake_stop();
 }
 
+/* A rebalancing has replaced the allocation before the drain began at the time 100. */
+static void a_service_is_checked_if_its_move_has_lasted_into_the_drain(void **state)
+{
+    static const struct {
+        int32_t step;
+        nsec_t step_time;
+        size_t checked;
+    } cases[] = {{MOVE_STARTING, 50, 1}, {MOVE_ABANDONED, 150, 1}, {MOVE_DONE, 50, 0}};
+    cleanup_arena struct arena *a = arena_new(0);
+    struct allocation old = {.id = {{1}},
+                             .next_allocation = {{2}},
+                             .job = &(struct job){.type = JOB_SERVICE},
+                             .desired_status = ALLOC_STOP,
+                             .client_status = ALLOC_COMPLETE,
+                             .desired_transition = &(struct desired_transition){.migrate = 1},
+                             .modify_time = 40};
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct drained_services services = {.arena = a};
+        struct move *m = move_of_alloc(a, &old, MOVE_REBALANCE);
+        m->step = cases[i].step;
+        m->step_time = cases[i].step_time;
+        drained_services_record(&services, &(struct objs){(void *[]){&old}, 1},
+                                (struct objs){(void *[]){m}, 1}, 100);
+        assert_int_equal(services.all.n, cases[i].checked);
+        vec_free(&services.all);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1100,6 +1129,7 @@ int main(void)
         cmocka_unit_test(a_node_is_not_called_empty_before_its_drain_is_complete),
         cmocka_unit_test(a_hidden_service_is_judged_by_its_move),
         cmocka_unit_test(a_hidden_move_of_an_earlier_drain_does_not_count),
+        cmocka_unit_test(a_service_is_checked_if_its_move_has_lasted_into_the_drain),
         cmocka_unit_test(a_transfer_shows_no_old_progress),
         cmocka_unit_test(a_volume_is_said_to_move_only_while_its_move_copies),
     };
