@@ -307,7 +307,7 @@ static int report_services(struct following *f, const struct node *n, struct dra
     if (api_get_list(c, &allocation_schema,
                      arena_printf(outer, "/v1/node/%s/allocations", UUID_Z(&n->id)), &allocs))
         return fail(c, "Error monitoring allocations: %s", c->err.text);
-    if (f->lacks_moves || moves_read(c, &n->id, &moves))
+    if (!allocs.n || f->lacks_moves || moves_read(c, &n->id, &moves))
         moves = (struct objs){0};
     drained_services_record(&f->services, &allocs, moves,
                             n->last_drain ? n->last_drain->started_at : 0);

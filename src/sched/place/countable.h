@@ -33,8 +33,7 @@ enum claim_kind {
     CLAIM_PLACEMENT,
     CLAIM_STOP,
     CLAIM_GROWTH,
-    CLAIM_MEMBER, /* It takes a node's resources for a member of the job. No row's claim() gets it.
-                   */
+    CLAIM_MEMBER, /* It takes a node's resources for a member of the job, but no row's claim(). */
     CLAIM_ROOM,   /* It is the same, but makes no member. */
 };
 struct claim_terms {
