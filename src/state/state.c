@@ -171,11 +171,14 @@ bool state_job_is_deploying(const struct snap *v, const struct job *j)
     return d && deployment_is_of(d, j) && !deployment_terminal(d);
 }
 
-const struct job *state_version_before_failure(const struct snap *v, const struct job *j)
+const struct job *state_version_before_failure(const struct snap *v, const struct job *j,
+                                               const struct allocation *x)
 {
     const struct deployment *d = state_latest_deployment(v, j->ns, j->id);
     const bool has_failed = d && deployment_is_of(d, j) && d->status == DEPLOYMENT_FAILED;
-    return has_failed ? state_revert_target(v, d) : NULL;
+    const struct job *stable = has_failed ? state_revert_target(v, d) : NULL;
+    const bool has_served = has_failed && x && x->job_version < j->version && alloc_was_healthy(x);
+    return has_served && (!stable || stable->version < x->job_version) ? x->job : stable;
 }
 
 const struct job *state_revert_target(const struct snap *v, const struct deployment *d)

@@ -161,8 +161,10 @@ const struct allocation *state_get_alloc(const struct snap *v, const struct uuid
 bool state_job_awaits_placement(const struct snap *v, const struct job *j);
 /* Returns whether the deployment of this version is under way. */
 bool state_job_is_deploying(const struct snap *v, const struct job *j);
-/* Returns state_revert_target() if the deployment of this version has failed, or else NULL. */
-const struct job *state_version_before_failure(const struct snap *v, const struct job *j);
+/* Returns NULL unless the deployment of this version has failed. The result is then the newer one
+ * of state_revert_target() and the earlier version in which `x`, which may be NULL, was healthy. */
+const struct job *state_version_before_failure(const struct snap *v, const struct job *j,
+                                               const struct allocation *x);
 const struct evaluation *state_get_eval(const struct snap *v, const struct uuid *id);
 const struct deployment *state_get_deployment(const struct snap *v, const struct uuid *id);
 /* Returns the newest stable version of the job, which auto_revert restores, or NULL. */

@@ -113,6 +113,14 @@ static void check_system_jobs_stop_last(struct world *w, const struct snap *snap
     }
 }
 
+/* Volumes that have arrived stay, even if their target has begun to drain meanwhile. */
+static bool follows_volumes(const struct snap *snap, const struct allocation *x)
+{
+    const struct allocation *old = state_get_alloc(snap, &x->previous_allocation);
+    const struct move *m = old && !alloc_terminal(x) ? state_move_of_alloc(snap, old) : NULL;
+    return m && m->volumes.n && m->cause == MOVE_DRAIN && !uuid_eq(&m->source_id, &x->node_id);
+}
+
 /* A drain that keeps services stops and starts one on its node only while that is a home. */
 static void check_home(struct world *w, const struct snap *snap, nsec_t now,
                        const struct uuid *alloc_id, const char *verb)
@@ -122,7 +130,7 @@ static void check_home(struct world *w, const struct snap *snap, nsec_t now,
     if (n && n->drain && x->modify_index == snap_index(snap) && is_wanted_service(snap, x) &&
         !group_has_csi_plugin(job_find_group(x->job, x->task_group)) &&
         !allows_downtime(snap, now, x) && node_takes_work_back(n, now) &&
-        !state_node_is_home(snap, n, NULL, now))
+        !state_node_is_home(snap, n, NULL, now) && !follows_volumes(snap, x))
         world_fail(w, "moves: %s %s on a draining node that is no home", x->name, verb);
 }
 

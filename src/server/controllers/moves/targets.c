@@ -54,7 +54,7 @@ static bool describe_member(struct move_pass *p, const struct active_move *am,
     const bool stops = !member_starts_first(p, am, x);
     /* After a failed update, a system job brings an earlier version to a node that lacks it. */
     const struct job *working =
-        x->job->type == JOB_SYSTEM ? state_version_before_failure(p->snap, x->job) : NULL;
+        x->job->type == JOB_SYSTEM ? state_version_before_failure(p->snap, x->job, x->alloc) : NULL;
     struct job *version = q ? q->job : (struct job *)(uintptr_t)working;
     struct task_group *g =
         q ? q->group : job_find_group(version ?: x->job, x->instance->task_group);
