@@ -92,13 +92,16 @@ static void check_stops(struct world *w, const struct snap *snap, const struct c
 }
 
 /* A system job that shares a volume stops for its move. A drain that is set again may have other
- * terms, and a restore revives what had stopped. */
+ * terms, and a restore revives what had stopped. A failed service that a quota has kept out may fit
+ * only once the system jobs have stopped. */
 static void check_system_jobs_stop_last(struct world *w, const struct snap *snap,
                                         const struct allocation *placed)
 {
     const struct allocation *x = state_get_alloc(snap, &placed->id);
     const struct node *n = x ? state_get_node(snap, &x->node_id) : NULL;
+    const struct allocation *old = x ? state_get_alloc(snap, &x->previous_allocation) : NULL;
     if (!n || !n->drain || x->job->type != JOB_SERVICE ||
+        (old && old->client_status == ALLOC_FAILED && state_quota_of(snap, x->ns)) ||
         group_has_csi_plugin(job_find_group(x->job, x->task_group)) ||
         !node_takes_work_back(n, x->create_time))
         return;
@@ -116,9 +119,14 @@ static void check_system_jobs_stop_last(struct world *w, const struct snap *snap
 /* Volumes that have arrived stay, even if their target has begun to drain meanwhile. */
 static bool follows_volumes(const struct snap *snap, const struct allocation *x)
 {
-    const struct allocation *old = state_get_alloc(snap, &x->previous_allocation);
-    const struct move *m = old && !alloc_terminal(x) ? state_move_of_alloc(snap, old) : NULL;
-    return m && m->volumes.n && m->cause == MOVE_DRAIN && !uuid_eq(&m->source_id, &x->node_id);
+    struct state_iter it;
+    state_iter_all(&it, snap, TABLE_MOVES);
+    for (const struct move *m; !alloc_terminal(x) && (m = state_next(&it));)
+        if (move_is_under_way(m) && m->volumes.n && m->cause == MOVE_DRAIN &&
+            move_find_instance(m, x->job) && uuid_eq(&m->target_id, &x->node_id) &&
+            !uuid_eq(&m->source_id, &x->node_id))
+            return true;
+    return false;
 }
 
 /* A drain that keeps services stops and starts one on its node only while that is a home. */

@@ -178,6 +178,18 @@ static void register_copy(struct world *w, struct volume_data *d, const struct h
     world_send(w, call);
 }
 
+/* A node has one volume of a name, so the adoption waits until the operator has resolved that. */
+static bool has_namesake_in_conflict(const struct snap *snap, const struct volume_data *d,
+                                     const struct host *h)
+{
+    struct state_iter it;
+    state_volumes_by_node(&it, snap, &h->id);
+    for (const struct volume *v; (v = state_next(&it));)
+        if (streq(v->name, d->definition->name) && !isempty(v->conflict))
+            return true;
+    return false;
+}
+
 /* A volume that was requested under the name of a forgotten one cannot be created on that host, and
  * keeps that one from being adopted. Its status shows the error, and the operator deletes it. */
 static bool delete_blocked_namesake(struct world *w, const struct snap *snap,
@@ -210,7 +222,9 @@ bool data_resolve_conflicts(struct world *w)
         if (d->is_deleted || host == HOSTS || (v && isempty(v->conflict)))
             continue;
         has_acted = true;
-        if (host_facts.restored_at && !v && delete_blocked_namesake(w, snap, d, &w->hosts[host]))
+        if (host_facts.restored_at && !v &&
+            (has_namesake_in_conflict(snap, d, &w->hosts[host]) ||
+             delete_blocked_namesake(w, snap, d, &w->hosts[host])))
             continue;
         if (!host_facts.restored_at || (!v && !needs_operator(d, &d->copies[host])))
             world_fail(w, "at rest: volume %s (%.8s) of host %zu has %s", d->definition->name,

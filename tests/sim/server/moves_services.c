@@ -150,7 +150,8 @@ bool moves_awaits_return(const struct world *w, const struct snap *snap, const s
         (alloc_volume_requests(x)->n && (!m->volumes.n || w->broken_receivers)))
         return false;
     return w->quiet && n->status == NODE_READY && !state_quota_of(snap, x->ns) &&
-           !has_reserved_room(snap, n) && has_room(snap, n, j);
+           (!n->drain || drain_keeps_services(n->drain)) && !has_reserved_room(snap, n) &&
+           has_room(snap, n, j);
 }
 
 void moves_check_failed_starts(const struct host *h, const struct snap *snap)
