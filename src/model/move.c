@@ -114,6 +114,19 @@ static const struct field move_fields[] = {
 SCHEMA(move_schema, "Move", move_fields);
 #undef S
 
+int move_note_failure(struct arena *a, struct move *m, const struct uuid *node_id,
+                      const char *failure, nsec_t now)
+{
+    struct uuids failed = {0};
+    int r = uuids_add(a, &failed, node_id);
+    for (size_t i = 0; r == 0 && i < m->failed_nodes.n; i++)
+        r = uuids_add(a, &failed, &m->failed_nodes.items[i]);
+    m->failed_nodes = failed;
+    m->failed_at = now;
+    m->reason = m->failure = failure;
+    return r;
+}
+
 bool move_has_volume(const struct move *m, const struct uuid *id)
 {
     OBJS_FOR (const struct move_volume, v, m->volumes)

@@ -177,6 +177,9 @@ static inline void move_copy_failures(struct move *to, const struct move *from)
     to->failed_at = from->failed_at;
     to->turned_back_at = from->turned_back_at;
 }
+/* A move remembers the nodes on which it has failed, and avoids them. Returns 0 or -ENOMEM. */
+int move_note_failure(struct arena *a, struct move *m, const struct uuid *node_id,
+                      const char *failure, nsec_t now);
 bool move_has_volume(const struct move *m, const struct uuid *id);
 /* Returns whether the move has a volume of that name, but with another ID. */
 bool move_has_namesake(const struct move *m, const struct uuid *id, const char *name);

@@ -49,3 +49,15 @@ const char *move_explain_excess(struct arena *a, const struct move_instance *i, 
         "deadline",
         (long long)count, i->task_group, i->job_id, (long long)limit);
 }
+
+const char *move_explain_no_return(struct arena *a, const char *failure, const struct move *back)
+{
+    const struct alloc_metric *m = back->metrics;
+    if (m && m->constraint_filtered.n)
+        return arena_printf(a, "%s, and it cannot return: its old node is excluded by %s",
+                            nonull(failure), m->constraint_filtered.items->key);
+    const char *why = back->wait == MOVE_WAIT_ROOM ? "its old node or its quota has no room"
+                                                   : move_explain(back, true);
+    return arena_printf(a, "%s, and it cannot return%s%s", nonull(failure), why ? ": " : "",
+                        nonull(why));
+}

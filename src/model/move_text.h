@@ -13,3 +13,6 @@ const char *move_explain_cancellation(struct arena *a, const struct move *m);
  */
 const char *move_explain_excess(struct arena *a, const struct move_instance *i, int64_t count,
                                 int64_t limit);
+/* Appends to a replacement's failure why the return `back` cannot begin. It is NULL if memory is
+ * short. */
+const char *move_explain_no_return(struct arena *a, const char *failure, const struct move *back);

@@ -5,6 +5,7 @@
 #include "tests/unit/server/move_cluster.h"
 
 #define UNMARKED "migrate { max_parallel = 0 }\n" /* A drain never marks such an allocation. */
+#define NO_RACK "constraint {\nattribute = \"${meta.rack}\"\noperator = \"is_not_set\"\n}\n"
 #define DISTINCT_RACKS "constraint { distinct_property = \"${meta.rack}\" }\n"
 
 static void reset_cluster(void **state)
@@ -148,11 +149,24 @@ static void new_users_of_a_volume_do_not_prevent_its_return(void **state)
 
 static void a_move_says_that_its_return_is_held_up(void **state)
 {
-    hold_replacement("constraint {\nattribute = \"${meta.rack}\"\noperator = \"is_not_set\"\n}\n");
+    hold_replacement(NO_RACK);
     add_node_in_rack(1, "a");
     report_unhealthy("web", ALLOC_PENDING, "Received");
     run_for(10);
-    assert_matches(move_of("web")->reason, "*is not healthy, and it cannot return yet");
+    assert_matches(move_of("web")->reason,
+                   "*is not healthy, and it cannot return: *excluded by*rack*");
+}
+
+static void a_canceled_move_goes_on_if_its_source_no_longer_suits_it(void **state)
+{
+    begin_transfer(NO_RACK);
+    struct node *n = model_copy(&node_schema, cluster.f->a,
+                                state_get_node(fx_snap(cluster.f), (struct uuid[]){fx_id('n', 1)}));
+    smap_set(cluster.f->a, &n->meta, "rack", "a");
+    add_node(n);
+    set_drain(1, NULL);
+    end_transfer();
+    assert_string_equal(nodes_of("db"), "2");
 }
 
 /* --- which node is the home --- */
@@ -364,6 +378,7 @@ int main(void)
         MOVE_TEST(new_users_of_a_volume_wait_for_the_verdict),
         MOVE_TEST(new_users_of_a_volume_do_not_prevent_its_return),
         MOVE_TEST(a_move_says_that_its_return_is_held_up),
+        MOVE_TEST(a_canceled_move_goes_on_if_its_source_no_longer_suits_it),
         MOVE_TEST(a_service_that_has_returned_restarts_at_home),
         MOVE_TEST(a_service_returns_to_the_node_where_it_was_healthy),
         MOVE_TEST(a_rebalanced_service_returns_to_a_node_that_is_draining_by_now),

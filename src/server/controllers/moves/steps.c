@@ -2,6 +2,7 @@
 /* Advances one move by the table of transitions. Each condition reads only the snapshot, so a new
  * leader continues where the last one stopped. */
 #include "model/group_change.h"
+#include "model/move_text.h"
 #include "model/volume_size.h"
 #include "sched/place/placer.h"
 #include "sched/rules/csi_claims.h"
@@ -368,16 +369,10 @@ static bool must_finish(struct move_pass *p, struct active_move *am)
                                                       node_is_up(pass_node(p, &am->m.target_id))));
 }
 
-/* A move remembers the nodes on which it has failed, and avoids them. */
 static bool note_failure(struct move_pass *p, struct active_move *am, const struct node *target,
                          const char *failure)
 {
-    struct uuids failed = {0};
-    for (size_t i = 0; i <= am->m.failed_nodes.n; i++)
-        pass_check(p, uuids_add(p->a, &failed, i ? &am->m.failed_nodes.items[i - 1] : &target->id));
-    am->m.failed_nodes = failed;
-    am->m.failed_at = p->now;
-    return because(am, am->m.failure = failure);
+    return pass_check(p, move_note_failure(p->a, &am->m, &target->id, failure, p->now));
 }
 
 static bool has_failed_transfer(struct move_pass *p, struct active_move *am,
@@ -404,6 +399,17 @@ static bool is_refused_by(struct move_pass *p, struct active_move *am, const str
     return is_closed && because(am, "its target takes no new work");
 }
 
+/* The way back is a placement, so a source that no longer suits a service refuses it. */
+static bool is_refused_at_home(struct move_pass *p, struct active_move *am)
+{
+    if (am->m.step != MOVE_COPYING || !node_is_up(am->source))
+        return false;
+    const bool is_refused = !target_find(p, am, am->source) && !am->is_deferred;
+    target_forget(p, am);
+    move_set_wait(&am->m, MOVE_WAIT_NONE, "it goes on, because its old node no longer suits it");
+    return is_refused;
+}
+
 /* A move goes on while all that let it begin still holds: its target, its cause, its members, its
  * groups' limits and its reservations. Without volumes, the stop of its allocation is final. */
 static bool must_turn_back(struct move_pass *p, struct active_move *am)
@@ -420,7 +426,7 @@ static bool must_turn_back(struct move_pass *p, struct active_move *am)
         return because(am, "its target is down");
     if (has_failed_transfer(p, am, target))
         return true;
-    if (!am->is_wanted)
+    if (!am->is_wanted && !is_refused_at_home(p, am))
         return because(am,
                        am->m.cause == MOVE_DRAIN ? "the drain was canceled" : "it was canceled");
     if (is_refused_by(p, am, target) || has_other_members(p, am))
@@ -584,7 +590,7 @@ static void add_new_users(struct move_pass *p, struct move *m, const struct volu
 
 /* Adds a move of the stranded allocation, with the volumes that have arrived and their other users.
  * Returns false unless that move can reserve its room at once. */
-static bool add_return(struct move_pass *p, const struct active_move *am, struct stranded s)
+static bool add_return(struct move_pass *p, struct active_move *am, struct stranded s)
 {
     const struct active_move *onward = map_get(&p->owners, uuid_key(&s.alloc->id));
     struct move m = {s.alloc->id, am->m.ns,   MOVE_RETURN,  .volumes = am->m.volumes,
@@ -605,7 +611,7 @@ static bool add_return(struct move_pass *p, const struct active_move *am, struct
     back->is_wanted = true;
     read_volumes(p, back);
     if (back->volumes.is_name_taken || !reserves_target(p, back))
-        return false;
+        return !because(am, pass_require(p, move_explain_no_return(p->a, s.failure, &back->m)));
     back->m.step = MOVE_RESERVED;
     back->m.reason = s.failure;
     return pass_add(p, back);
@@ -624,7 +630,6 @@ static bool gives_way_to_return(struct move_pass *p, struct active_move *am)
             continue; /* A draining node is prepared only for the moves whose home it is. */
         if (!add_return(p, am, s)) {
             am->awaits_return |= !pass_has_come(p, s.since + REST_TIME);
-            am->m.reason = pass_printf(p, "%s, and it cannot return yet", nonull(s.failure));
             continue;
         }
         am->m.turned_back_at = p->now;
