@@ -346,6 +346,43 @@ static void a_kept_service_starts_again_after_an_outage_of_its_node(void **state
     }
 }
 
+static void a_service_that_was_lost_in_the_drain_keeps_its_way_back(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", MOUNT("db") NO_RESCHEDULE, 10);
+    start("backup", BATCH, MOUNT("db"), 10);
+    add_mover_node(2);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    struct allocation *ends[] = {report_of("web", ALLOC_COMPLETE, "Started,Killed", 0),
+                                 report_of("backup", ALLOC_COMPLETE, "Started,Killed", 0)};
+    controller_pause(true);
+    set_node_down(1);
+    run_for(10);
+    stop_job("backup", false);
+    controller_pause(false);
+    run_for(10);
+    controller_pause(true);
+    set_node_status(1, NODE_READY);
+    send_report(ends[0]);
+    send_report(ends[1]);
+    controller_pause(false);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "2");
+    fail_replacement();
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+static void a_return_waits_for_a_home_that_is_down(void **state)
+{
+    hold_replacement(NO_RESCHEDULE);
+    set_node_down(1);
+    fail_replacement();
+    set_node_status(1, NODE_READY);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
 static void a_drain_does_not_wait_for_a_node_that_was_down_before(void **state)
 {
     start_db("", 10);
@@ -389,6 +426,8 @@ int main(void)
         MOVE_TEST(a_move_turns_back_from_a_target_that_does_not_respond),
         MOVE_TEST(a_volume_moves_after_an_outage_of_its_node),
         MOVE_TEST(a_kept_service_starts_again_after_an_outage_of_its_node),
+        MOVE_TEST(a_service_that_was_lost_in_the_drain_keeps_its_way_back),
+        MOVE_TEST(a_return_waits_for_a_home_that_is_down),
         MOVE_TEST(a_drain_does_not_wait_for_a_node_that_was_down_before),
         MOVE_TEST(a_forced_drain_stops_a_service_that_has_just_arrived),
     };

@@ -210,7 +210,9 @@ static bool is_released_plugin(struct move_pass *p, const struct active_move *am
 
 static void commit_move(struct move_pass *p, struct active_move *am)
 {
-    if (am->m.leaves_volumes && am->m.step == MOVE_PLANNED && !move_goes_alone(&am->m)) {
+    /* One that has just turned back keeps its home until the move of its volumes has it again. */
+    if (am->m.leaves_volumes && am->m.step == MOVE_PLANNED && !move_goes_alone(&am->m) &&
+        !am->turned_back) {
         if (am->stored)
             pass_forget(p, &am->m.id);
         return;

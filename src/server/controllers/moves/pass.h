@@ -109,7 +109,8 @@ static inline bool member_is_service(const struct member *x)
 }
 static inline bool member_was_stopped(const struct member *x)
 {
-    return member_is_service(x) && x->alloc && alloc_has_left(x->alloc);
+    return member_is_service(x) && x->alloc &&
+           (alloc_has_left(x->alloc) || alloc_stop_reason(x->alloc) == STOP_LOST);
 }
 static inline bool member_has_failed(const struct member *x)
 {
@@ -118,8 +119,7 @@ static inline bool member_has_failed(const struct member *x)
 }
 static inline bool member_is_down(const struct member *x)
 {
-    return member_was_stopped(x) || member_has_failed(x) ||
-           (member_is_service(x) && x->alloc && alloc_stop_reason(x->alloc) == STOP_LOST);
+    return member_was_stopped(x) || member_has_failed(x);
 }
 
 /* Returns whether the move has given up, and starts its instances on the source again. */

@@ -513,7 +513,7 @@ static const struct allocation *find_latest(struct move_pass *p, const struct ac
 {
     const struct allocation *next = member_successor(p, am, x);
     const struct instance *i =
-        !next && member_was_stopped(x) ? state_instance_of(p->snap, x->alloc) : NULL;
+        !next && member_is_down(x) ? state_instance_of(p->snap, x->alloc) : NULL;
     return i ? state_get_alloc(p->snap, &i->alloc_id) : next;
 }
 
@@ -624,6 +624,8 @@ static bool gives_way_to_return(struct move_pass *p, struct active_move *am)
         if (!member_is_service(x) || am->m.cause == MOVE_CSI_PLUGIN || move_has_returned(am))
             continue;
         const struct stranded s = find_stranded(p, am, x);
+        am->awaits_return |= s.home && s.home->drain && node_is_away(s.home) &&
+                             s.home == am->source && node_may_be_home(s.home, NULL, p->now);
         if (!node_is_up(s.home) ||
             !(s.home == am->source ? node_may_be_home(am->source, am->members->alloc, p->now)
                                    : !s.home->drain && node_may_be_home(s.home, NULL, p->now)))
