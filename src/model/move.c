@@ -110,6 +110,7 @@ static const struct field move_fields[] = {
     F(24, leaves_volumes, "LeavesVolumes", NULL, FT_BOOL, B),
     F(25, preempts, "Preempts", NULL, FT_BOOL, B),
     F(26, keeps_home, "KeepsHome", NULL, FT_BOOL, B),
+    F(27, resumptions, "Resumptions", NULL, FT_INT, B),
 };
 SCHEMA(move_schema, "Move", move_fields);
 #undef S
@@ -125,6 +126,28 @@ int move_note_failure(struct arena *a, struct move *m, const struct uuid *node_i
     m->failed_at = now;
     m->reason = m->failure = failure;
     return r;
+}
+
+struct move move_resumed(const struct move *ended, nsec_t now)
+{
+    struct move m = *ended;
+    if (!m.volumes.n)
+        move_set_target(&m, NULL);
+    m.step = MOVE_STARTING;
+    m.step_time = now;
+    m.resumptions++;
+    return m;
+}
+
+nsec_t move_verdict_time(const struct allocation *x)
+{
+    const struct task_group *g = job_find_group(x->job, x->task_group);
+    const nsec_t deadline = !g ? 0
+                            : !uuid_is_zero(&x->deployment_id) && g->update
+                                ? g->update->healthy_deadline
+                            : g->migrate ? g->migrate->healthy_deadline
+                                         : 0;
+    return MAX(RESERVATION_TIME, MIN(deadline, 24 * NSEC_HOUR) + RESERVATION_TIME / 2);
 }
 
 bool move_has_volume(const struct move *m, const struct uuid *id)

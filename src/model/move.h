@@ -70,6 +70,15 @@ enum move_step {
     MOVE_CLEANING,  /* It has succeeded, and the source deletes its old copies of the volumes. */
 };
 
+/* These are the reasons for a return. */
+enum stranding {
+    STRANDED_WITHOUT_DISK,
+    STRANDED_TARGET_DOWN,
+    STRANDED_UNHEALTHY,
+    STRANDED_PREEMPTED,
+    STRANDED_DRAINING, /* The replacement has ended, and no other can start beside its volumes. */
+};
+
 enum move_wait {
     MOVE_WAIT_NONE,
     MOVE_WAIT_TURN,     /* Another move comes first. */
@@ -114,8 +123,10 @@ struct move {
     bool leaves_volumes;
     bool preempts; /* It fits only instead of other allocations, so it has no reservation. */
     /* Its services may still have to start on a *home*: its source, or the target of a return. This
-     * is stored before the first of them stops, so it holds whatever happens between two passes. */
+     * is stored before the first of them stops, so it holds whatever happens between two passes.
+     * It outlasts a move whose services have gone back, until they are healthy (state/homes.h). */
     bool keeps_home;
+    int64_t resumptions; /* It has been resumed so often, because they did not stay there. */
 
     int32_t step, wait; /* enum move_step and enum move_wait */
     nsec_t step_time;
@@ -180,6 +191,10 @@ static inline void move_copy_failures(struct move *to, const struct move *from)
 /* A move remembers the nodes on which it has failed, and avoids them. Returns 0 or -ENOMEM. */
 int move_note_failure(struct arena *a, struct move *m, const struct uuid *node_id,
                       const char *failure, nsec_t now);
+/* Returns an ended move as it starts again, because its services did not get home or stay there. */
+struct move move_resumed(const struct move *ended, nsec_t now);
+/* Returns how long a move waits for the verdict on a replacement. */
+nsec_t move_verdict_time(const struct allocation *x);
 bool move_has_volume(const struct move *m, const struct uuid *id);
 /* Returns whether the move has a volume of that name, but with another ID. */
 bool move_has_namesake(const struct move *m, const struct uuid *id, const char *name);

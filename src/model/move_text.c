@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "model/move_text.h"
 
+#include "model/migration.h"
+
 static const char *const wait_clauses[] = {
     [MOVE_WAIT_TURN] = "another move comes first",
     [MOVE_WAIT_LIMIT] = "the group's max_parallel allows no further instance to stop",
@@ -48,6 +50,22 @@ const char *move_explain_excess(struct arena *a, const struct move_instance *i, 
         "migrate.max_parallel is %lld; raise that, or they stop at the drain's "
         "deadline",
         (long long)count, i->task_group, i->job_id, (long long)limit);
+}
+
+const char *move_explain_stranding(struct arena *a, enum stranding cause, const char *node,
+                                   const struct allocation *x)
+{
+    static const char *const fates[] = {
+        [STRANDED_UNHEALTHY] = "is not healthy",
+        [STRANDED_PREEMPTED] = "was preempted",
+        [STRANDED_DRAINING] = "has ended, and that node is draining",
+    };
+    if (cause == STRANDED_TARGET_DOWN)
+        return "its target is down";
+    if (cause != STRANDED_WITHOUT_DISK)
+        return arena_printf(a, "its replacement on node %s %s", nonull(node), fates[cause]);
+    const char *error = alloc_transfer_error(x), *detail = strstr(error, ": ");
+    return arena_printf(a, MOVE_COPY_FAILED, nonull(node), detail ? detail + 2 : error);
 }
 
 const char *move_explain_no_return(struct arena *a, const char *failure, const struct move *back)

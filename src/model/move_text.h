@@ -4,15 +4,20 @@
 #pragma once
 #include "model/move.h"
 
+#define MOVE_COPY_FAILED "its data could not go to node %s: %s"
+
 /* Returns a clause that says what a planned move waits for, or why a move has turned back. Returns
  * NULL if there is nothing to say. Unless `may_read` is set, the clause names no job or volume. */
 const char *move_explain(const struct move *m, bool may_read);
 /* Returns why a planned move of a rebalancing cannot begin, or NULL if memory is short. */
 const char *move_explain_cancellation(struct arena *a, const struct move *m);
-/* Says that `count` instances of that one's group exceed its limit. It is NULL if memory is short.
- */
+/* Says that `count` instances of that one's group exceed its limit, or returns NULL if memory
+ * is short. */
 const char *move_explain_excess(struct arena *a, const struct move_instance *i, int64_t count,
                                 int64_t limit);
+/* Says why the replacement `x` on that node has to return. It is NULL if memory is short. */
+const char *move_explain_stranding(struct arena *a, enum stranding cause, const char *node,
+                                   const struct allocation *x);
 /* Appends to a replacement's failure why the return `back` cannot begin. It is NULL if memory is
  * short. */
 const char *move_explain_no_return(struct arena *a, const char *failure, const struct move *back);

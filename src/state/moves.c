@@ -2,8 +2,6 @@
 #include "state/moves.h"
 
 #include "model/migration.h"
-#include "state/csi.h"
-#include "state/instances.h"
 #include "state/state_impl.h"
 
 const struct move *state_get_move(const struct snap *v, const struct uuid *id)
@@ -52,6 +50,16 @@ const struct move *state_move_of_volume(const struct snap *v, const struct volum
     const bool is_in_transit = streq(volume->unfinished, VOLUME_MOVE);
     return find_move(v, is_in_transit ? &volume->from_node : &volume->node_id, move_has_volume,
                      &volume->id);
+}
+
+bool state_move_needs_alloc(const struct snap *v, const struct allocation *x)
+{
+    struct state_iter it;
+    state_moves_by_source(&it, v, &x->node_id);
+    for (const struct move *m; (m = state_next(&it));)
+        if ((m->keeps_home || !move_has_ended(m)) && move_has_alloc(m, &x->id))
+            return true;
+    return false;
 }
 
 bool state_alloc_loses_volume(const struct snap *v, const struct node *n,
@@ -129,25 +137,6 @@ bool state_reservation_allows_stop(const struct snap *v, const struct reservatio
     return m && m->step != MOVE_RETURNING;
 }
 
-bool node_may_be_home(const struct node *n, const struct allocation *x, nsec_t now)
-{
-    if (!n)
-        return false;
-    if (n->drain)
-        return drain_keeps_services(n->drain) && !drain_is_expired(n->drain, now);
-    return node_is_ready(n) || !n->last_drain || n->last_drain->status != DRAIN_COMPLETE ||
-           (x && !drain_is_newer(n, x->create_time));
-}
-
-const struct uuid *state_awaited_home(const struct snap *v, const struct allocation *x)
-{
-    const struct move *m = x && snap_count(v, TABLE_MOVES) ? state_get_move(v, &x->id) : NULL;
-    const struct node *n = m && m->keeps_home && m->cause == MOVE_DRAIN && m->failed_nodes.n
-                               ? state_get_node(v, &m->source_id)
-                               : NULL;
-    return node_is_up(n) ? &n->id : NULL;
-}
-
 static bool has_instance(const struct move *m, const struct job *j, const char *name)
 {
     OBJS_FOR (const struct move_instance, i, m->instances)
@@ -180,45 +169,6 @@ bool state_move_bars_user(const struct snap *v, const struct volume *volume, con
         return yields || m->cause == MOVE_RETURN;
     m = yields ? find_arrival(v, volume) : NULL;
     return m && !has_instance(m, j, instance);
-}
-
-static bool mounts_through(const struct snap *v, const struct allocation *x,
-                           const struct task_group *plugin)
-{
-    const struct task_group *g = x ? job_find_group(x->job, x->task_group) : NULL;
-    cleanup_arena struct arena *a = g && group_has_csi_volume(g) ? arena_new(0) : NULL;
-    for (size_t i = 0; a && i < g->volumes.n; i++) {
-        const struct volume_request *q = g->volumes.items[i].value;
-        const char *id = volume_is_csi(q) ? volume_source(a, q, x->name) : NULL;
-        const struct csi_volume *volume = id ? state_get_csi_volume(v, x->ns, id) : NULL;
-        if (volume && group_runs_csi_plugin(plugin, volume->plugin_id, CSI_ROLES))
-            return true;
-    }
-    return false;
-}
-
-static bool needs_plugin(const struct snap *v, const struct move *m,
-                         const struct task_group *plugin)
-{
-    OBJS_FOR (const struct move_instance, i, m->instances)
-        if (mounts_through(v, state_get_alloc(v, &i->alloc_id), plugin))
-            return true;
-    return false;
-}
-
-bool state_node_is_home(const struct snap *v, const struct node *n, const struct task_group *plugin,
-                        nsec_t now)
-{
-    static const int indexes[] = {MOVES_BY_SOURCE, MOVES_BY_RETURN};
-    const struct key k = key_of_uuid(&n->id);
-    struct state_iter it;
-    for (size_t i = 0; i < ARRAY_LEN(indexes) && node_may_be_home(n, NULL, now); i++) {
-        iter_key(&it, v, TABLE_MOVES, indexes[i], &k);
-        for (const struct move *m; (m = state_next(&it));)
-            if (m->keeps_home && (!plugin || needs_plugin(v, m, plugin)))
-                return true;
-    }
-    return false;
 }
 
 void state_reservations_by_node(struct state_iter *it, const struct snap *v,

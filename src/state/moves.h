@@ -17,6 +17,8 @@ int state_list_moves_of_node(const struct snap *v, const struct uuid *node_id, s
 /* These return the move that the allocation or the volume is in, unless that has ended. */
 const struct move *state_move_of_alloc(const struct snap *v, const struct allocation *x);
 const struct move *state_move_of_volume(const struct snap *v, const struct volume *volume);
+/* Returns whether the allocation is in a move that has not ended, or that still keeps its home. */
+bool state_move_needs_alloc(const struct snap *v, const struct allocation *x);
 
 /* Returns whether the allocation's node `n` is losing a volume of it to a return, or has only a
  * copy of one that is recorded elsewhere. No successor can start there. */
@@ -41,27 +43,11 @@ bool state_awaits_volumes(const struct snap *v, const struct allocation *x);
 /* Returns whether the old allocation may stop before its successor is placed. That ends when the
  * move turns back, so that its next pass knows all stops. `r` may be NULL. */
 bool state_reservation_allows_stop(const struct snap *v, const struct reservation *r);
-/* Returns whether work that has left the node may come back. That ends when a drain has to stop its
- * services or is complete, unless `x` was placed there after that. Both pointers may be NULL. The
- * second function also needs the node to be up. */
-bool node_may_be_home(const struct node *n, const struct allocation *x, nsec_t now);
-static inline bool node_takes_work_back(const struct node *n, nsec_t now)
-{
-    return node_may_be_home(n, NULL, now) && !node_is_away(n);
-}
-/* Returns the only node on which a successor of the allocation may start, or NULL. An instance
- * whose move has failed on other nodes stays at home while that move is blocked. `x` may be NULL.
- */
-const struct uuid *state_awaited_home(const struct snap *v, const struct allocation *x);
 /* Returns whether a move keeps this instance of the job, which may be NULL for any, from using the
  * volume. On the source, the users that it has stopped come first. On the target, a new user could
  * prevent the return. A system job yields only to a return, because nothing would wake it. */
 bool state_move_bars_user(const struct snap *v, const struct volume *volume, const struct job *j,
                           const char *instance);
-/* Returns whether the node is the home that some move keeps, even if it is away. With `plugin`,
- * only moves count whose instances mount a volume through a CSI plugin of that group. */
-bool state_node_is_home(const struct snap *v, const struct node *n, const struct task_group *plugin,
-                        nsec_t now);
 /* Returns whether an allocation that has been stopped still holds room on the node. */
 static inline bool state_node_is_being_vacated(const struct snap *v, const struct uuid *node_id)
 {

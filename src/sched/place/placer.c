@@ -9,7 +9,7 @@
 #include "sched/rules/cost.h"
 #include "sched/place/holds.h"
 #include "sched/place/preempt.h"
-#include "state/moves.h"
+#include "state/homes.h"
 
 #define SCORES_SHOWN 5 /* nodes in score_meta */
 /* This many placements of a group show them all, and the others only their own node. */
@@ -635,9 +635,12 @@ static int place_request(struct call *c, const struct place_request *q)
     if (q->is_placed && *q->is_placed)
         return 0;
     struct hold *h = q->needs_no_room ? NULL : hold_find(c->p->l, c->in->job, q);
-    const struct uuid *home =
-        h || c->in->is_query ? NULL : state_awaited_home(c->p->l->snap, q->previous);
-    const int e = h ? place_reserved(c, q, h) : (home ? use_only(c, home, false) : 0) ?: try_all_ways(c, q);
+    const struct uuid *home = (h && !h->reservation->is_way_back) || c->in->is_query
+                                  ? NULL
+                                  : state_awaited_home(c->p->l->snap, q->previous);
+    const int e = (home ? use_only(c, home, false) : 0)
+                      ?: h ? place_reserved(c, q, h)
+                           : try_all_ways(c, q);
     c->usable = c->in->usable;
     return MIN(e, 0);
 }

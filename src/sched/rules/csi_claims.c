@@ -3,7 +3,7 @@
 
 #include "base/vec.h"
 #include "model/migration.h"
-#include "state/moves.h"
+#include "state/homes.h"
 
 /* Nodes register as soon as they see a restore. This time is for those that the snapshot lacks. */
 #define WAIT_FOR_NEW_NODES (10 * NSEC_SEC)

@@ -317,6 +317,16 @@ static struct disk *find_fallback(const struct disk_context *c, const struct all
     return d && (uuid_eq(&d->node_id, &x->node_id) || !find_obstacle(c, x, d)) ? d : NULL;
 }
 
+/* An instance that has returned to its old disk does not wait long for its replacement's, and does
+ * not want one that has begun empty. */
+static bool prefers_fallback(const struct disk_context *c, const struct allocation *x,
+                             const struct instance *i, const struct disk *fallback)
+{
+    return uuid_eq(&fallback->node_id, &x->node_id) &&
+           (uuid_is_zero(&i->disk->source) ||
+            (alloc_transfer_error(x) && c->now >= alloc_transfer_failing_since(x) + REST_TIME));
+}
+
 static struct disk_order order_for_disk(const struct disk_context *c, const struct allocation *x,
                                         const struct instance *i)
 {
@@ -331,8 +341,10 @@ static struct disk_order order_for_disk(const struct disk_context *c, const stru
         o.action = DISK_WAIT;
         o.reason = alloc_terminal(holder) ? "it has yet to stop" : "it is back with its node";
     }
-    struct disk *fallback = o.action == DISK_GIVE_UP ? find_fallback(c, x, i) : NULL;
-    return fallback ? (struct disk_order){DISK_TAKE, fallback} : o;
+    struct disk *fallback = is_local ? NULL : find_fallback(c, x, i);
+    return fallback && (o.action == DISK_GIVE_UP || prefers_fallback(c, x, i, fallback))
+               ? (struct disk_order){DISK_TAKE, fallback}
+               : o;
 }
 
 struct disk_order disk_order_for(const struct disk_context *c, const struct uuid *alloc_id)

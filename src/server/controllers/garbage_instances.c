@@ -54,6 +54,12 @@ static bool is_at_work(const struct snap *snap, const struct uuid *alloc_id)
     return x && !alloc_client_terminal(x);
 }
 
+/* After a reconnect, the record names the duplicate that was stopped. */
+static bool may_be_filled(const struct snap *snap, const struct job *j, const struct instance *i)
+{
+    return is_at_work(snap, &i->alloc_id) || (!j->stop && i->stop_reason == STOP_RECONNECTED);
+}
+
 static bool needs_disks(const struct snap *snap, const struct job *j, const struct instance *i)
 {
     if (i->kept.n || (i->disk && (i->disk->is_required || is_at_work(snap, &i->disk->id))))
@@ -76,7 +82,7 @@ bool instance_is_needed(const struct snap *snap, const struct job *j, const stru
     if (!has_node(snap, i)) /* It may still show which version has worked. */
         return is_updating(j) && !uuid_is_zero(&i->healthy_id);
     return is_updating(j) || needs_last_alloc(snap, j, i) || is_at_work(snap, &i->started_id) ||
-           (!uuid_is_zero(&i->healthy_id) && is_at_work(snap, &i->alloc_id));
+           (!uuid_is_zero(&i->healthy_id) && may_be_filled(snap, j, i));
 }
 
 static int add_id(struct map *ids, const struct uuid *id)
@@ -88,7 +94,8 @@ int instance_add_named(const struct snap *snap, const struct job *j, const struc
                        struct map *ids)
 {
     const bool needs_last = needs_last_alloc(snap, j, i);
-    const bool needs_healthy = !j->stop && (is_updating(j) || is_at_work(snap, &i->alloc_id));
+    const bool needs_healthy =
+        !j->stop && (needs_last || is_updating(j) || may_be_filled(snap, j, i));
     if ((needs_last && add_id(ids, &i->alloc_id) < 0) ||
         (needs_healthy && add_id(ids, &i->healthy_id) < 0) ||
         (i->disk && add_id(ids, &i->disk->id) < 0))

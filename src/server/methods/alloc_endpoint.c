@@ -283,7 +283,9 @@ static void handle_get_many(void *impl, struct rpc_call *call)
 static int add_forced_move(struct arena *a, const struct snap *snap, const struct allocation *x,
                            nsec_t now, struct command *c)
 {
-    if (x->job->type != JOB_SERVICE || alloc_terminal(x) || state_move_of_alloc(snap, x))
+    const struct node *n = state_get_node(snap, &x->node_id);
+    if (x->job->type != JOB_SERVICE || alloc_terminal(x) || state_move_of_alloc(snap, x) ||
+        (n && n->drain))
         return 0;
     struct move *m = move_of_alloc(a, x, MOVE_ALLOC_STOP);
     if (!m || !(m = model_copy(&move_schema, a, m)))

@@ -2,7 +2,7 @@
 /* The rules of moves (docs/drains.md) that all simulators check. */
 #include "model/csi.h"
 #include "model/migration.h"
-#include "state/moves.h"
+#include "state/homes.h"
 #include "tests/sim/server/world.h"
 
 static bool is_wanted_service(const struct snap *snap, const struct allocation *x)
@@ -169,13 +169,14 @@ static void check_volumes_together(struct world *w, const struct snap *snap,
     }
 }
 
-/* Any entry can be the last one of its leader. Several moves can give way to the same return. */
+/* Any entry can be the last one of its leader. Several moves can give way to the same return. One
+ * that has done so is stored again when it releases its home. */
 static void check_returns(struct world *w, const struct command *c)
 {
     bool gives_way = false, has_return = false;
     OBJS_FOR (const struct move, m, c->alloc_transition.moves) {
         gives_way |= m->step == MOVE_ABANDONED && m->failed_at == m->step_time &&
-                     streq(m->reason, m->failure);
+                     streq(m->reason, m->failure) && (m->keeps_home || m->cause == MOVE_ALLOC_STOP);
         has_return |= m->cause == MOVE_RETURN;
     }
     if (gives_way && !has_return)
@@ -193,8 +194,10 @@ void check_moves(struct world *w, const struct snap *snap, const struct command 
     if (c->type != CMD_PLAN)
         return;
     check_stops(w, snap, c);
-    OBJS_FOR (const struct stop_record, s, c->plan.stops)
-        if (stop_record_reason(s) == STOP_MIGRATING)
+    const struct evaluation *e = state_get_eval(snap, &c->plan.eval_id);
+    OBJS_FOR (const struct stop_record, s, c->plan.stops) /* A user does not wait for a move. */
+        if (stop_record_reason(s) == STOP_MIGRATING &&
+            !(e && streq(e->triggered_by, TRIGGER_ALLOC_STOP)))
             check_home(w, snap, c->now, &s->id, "stops");
     OBJS_FOR (const struct allocation, x, c->plan.placed) {
         check_system_jobs_stop_last(w, snap, x);

@@ -34,14 +34,15 @@ void data_write(struct host *h, const struct task_run *run, struct volume_data *
 }
 
 /* The target may yet be lost. A request that a former leader has sent may arrive after a restore.
- */
+ * A move that has resumed has lost its old copy to the return that failed. */
 static void check_way_back(const struct host *h, const struct snap *snap, const struct volume *v)
 {
     struct state_iter it;
     state_moves_by_source(&it, snap, &h->id);
     for (const struct move *m; !host_facts.restored_at && (m = state_next(&it));)
         if ((m->step == MOVE_COPYING || m->step == MOVE_STARTING) && move_has_volume(m, &v->id) &&
-            uuid_eq(&v->node_id, &m->target_id) && !streq(v->unfinished, VOLUME_DELETE))
+            !m->resumptions && uuid_eq(&v->node_id, &m->target_id) &&
+            !streq(v->unfinished, VOLUME_DELETE))
             world_fail(h->w, "data: host %u discards volume %s (%.8s) before its move has ended",
                        h->number, v->name, UUID_Z(&v->id));
 }

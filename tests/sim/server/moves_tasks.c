@@ -116,6 +116,11 @@ static bool cannot_fetch_disk(const struct host *h, const struct allocation *x)
     if (!((w->broken_receivers | host_facts.broken_disks) >> h->number & 1) || !source ||
         !alloc_awaits_data_from(x, &source->id) || w->v.now > x->create_time + 15 * NSEC_MIN)
         return false;
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct disk_context c = {a, snap, state_get_node(snap, &h->id), w->v.now};
+    const struct disk *ordered = c.node ? disk_order_for(&c, &x->id).source : NULL;
+    if (ordered && uuid_eq(&ordered->node_id, &h->id))
+        return false;
     if (since)
         moves_check_way_back(h, snap, x, source);
     return !move_has_timed_out(node_drain_deadline(source), since, w->v.now);

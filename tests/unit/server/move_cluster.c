@@ -191,6 +191,18 @@ static void play_transfers(void)
     }
 }
 
+struct allocation *transfer_error_of(const struct allocation *x, int32_t status)
+{
+    struct allocation *r = report_of(x->job_id, status, "Received", 0);
+    const struct task_state *task = r->task_states.items[0].value;
+    struct task_event *e = task->events.items[0];
+    cleanup_buf struct buf since = {0};
+    time_format_rfc3339(&since, faults.disks_fail_since ?: cluster.v.now);
+    e->display_message = arena_printf(
+        cluster.f->a, ALLOC_TRANSFER_FAILED " of allocation 1 since %s: no route", since.p);
+    return r;
+}
+
 static void play_clients(void)
 {
     const struct objs all = copy_table(TABLE_ALLOCS, &allocation_schema);
@@ -209,15 +221,8 @@ static void play_clients(void)
         if (fetches && !ends &&
             (faults.disk_transfers_hang || (faults.disk_transfers_fail && alloc_transfer_error(x))))
             continue;
-        if (fetches && faults.disk_transfers_fail) {
-            r = report_of(x->job_id, ends ? ALLOC_COMPLETE : ALLOC_PENDING, "Received", 0);
-            const struct task_state *task = r->task_states.items[0].value;
-            struct task_event *e = task->events.items[0];
-            cleanup_buf struct buf since = {0};
-            time_format_rfc3339(&since, faults.disks_fail_since ?: cluster.v.now);
-            e->display_message = arena_printf(
-                cluster.f->a, ALLOC_TRANSFER_FAILED " of allocation 1 since %s: no route", since.p);
-        }
+        if (fetches && faults.disk_transfers_fail)
+            r = transfer_error_of(x, ends ? ALLOC_COMPLETE : ALLOC_PENDING);
         r->id = x->id;
         send_report(r);
     }

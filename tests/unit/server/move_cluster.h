@@ -75,4 +75,6 @@ void end_transfer(void);
 /* The service has been healthy on node 1, and its replacement on node 2 stays pending. The system
  * job "agent" runs on node 1. */
 void hold_replacement(const char *in_group);
+/* Returns a report that the allocation cannot fetch its ephemeral disk. */
+struct allocation *transfer_error_of(const struct allocation *x, int32_t status);
 void report_unhealthy(const char *job, int32_t status, const char *events);

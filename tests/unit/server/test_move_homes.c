@@ -403,6 +403,111 @@ static void a_forced_drain_stops_a_service_that_has_just_arrived(void **state)
     assert_false(is_draining(2));
 }
 
+/* --- a home outlasts its move --- */
+
+/* The return has begun, and its home goes down before the service has started there. */
+static void cut_return_short(void)
+{
+    const struct uuid failed = newest_alloc("web")->id;
+    faults.transfers_hang = true;
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    pass_seconds(2);
+    const struct move *back = state_get_move(fx_snap(cluster.f), &failed);
+    assert_true(back && move_is_under_way(back));
+    set_node_down(1);
+    faults.transfers_hang = false;
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "2");
+    set_node_status(1, NODE_READY);
+    run_for(10);
+}
+
+static void a_move_resumes_if_its_return_is_cut_short(void **state)
+{
+    static const char *const groups[] = {NO_RESCHEDULE, DB NO_RESCHEDULE};
+    for (size_t i = 0; i < ARRAY_LEN(groups); i++, reset_cluster(state)) {
+        add_volume("db", 1);
+        hold_replacement(groups[i]);
+        cut_return_short();
+        fail_replacement();
+        assert_kept("web", "1", MOVE_WAIT_TRANSFER);
+    }
+}
+
+static void a_move_does_not_resume_for_ever(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB NO_RESCHEDULE);
+    for (int i = 0; i < 6; i++)
+        cut_return_short();
+    run_for(60);
+    assert_false(is_draining(1));
+}
+
+static void a_return_waits_until_its_home_is_ready(void **state)
+{
+    hold_replacement(NO_RESCHEDULE);
+    set_node_down(1);
+    fail_replacement();
+    set_node_status(1, NODE_INIT);
+    run_for(10);
+    set_node_status(1, NODE_READY);
+    run_for(10);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+static void the_way_back_outlasts_an_outage_of_the_target(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB NO_RESCHEDULE);
+    struct allocation *end = report_of("web", ALLOC_COMPLETE, "Received,Killed", 0);
+    end->deployment_status = NULL;
+    set_node_down(2);
+    run_for(3 * 60);
+    set_node_status(2, NODE_READY);
+    send_report(end);
+    run_for(30);
+    assert_string_equal(nodes_of("web"), "2");
+    fail_replacement();
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+static struct allocation *crash_of_healthy_task(void)
+{
+    struct allocation *crash = report_of("web", ALLOC_FAILED, LAST_CRASH, 1);
+    crash->deployment_status->healthy = 1;
+    return crash;
+}
+
+/* The scheduler replaces the allocation before the controller has seen its end. */
+static void a_kept_service_that_is_replaced_at_once_has_a_way_back(void **state)
+{
+    for (int has_crashed = 0; has_crashed < 2; has_crashed++, reset_cluster(state)) {
+        start("web", "", UNMARKED, 10);
+        add_mover_node(2);
+        faults.pending_on_node_2 = "web";
+        DRAIN(1, 0);
+        if (has_crashed)
+            send_report(crash_of_healthy_task());
+        controller_pause(true);
+        set_node_down(1);
+        run_for(60);
+        controller_pause(false);
+        assert_string_equal(nodes_of("web"), "2");
+        set_node_status(1, NODE_READY);
+        fail_replacement();
+        assert_string_equal(nodes_of("web"), "1");
+    }
+}
+
+static void a_move_waits_for_a_late_verdict(void **state)
+{
+    hold_replacement("migrate { healthy_deadline = \"30m\" }\n" NO_RESCHEDULE);
+    run_for(29 * 60);
+    fail_replacement();
+    assert_string_equal(nodes_of("web"), "1");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -430,6 +535,12 @@ int main(void)
         MOVE_TEST(a_return_waits_for_a_home_that_is_down),
         MOVE_TEST(a_drain_does_not_wait_for_a_node_that_was_down_before),
         MOVE_TEST(a_forced_drain_stops_a_service_that_has_just_arrived),
+        MOVE_TEST(a_move_resumes_if_its_return_is_cut_short),
+        MOVE_TEST(a_move_does_not_resume_for_ever),
+        MOVE_TEST(a_return_waits_until_its_home_is_ready),
+        MOVE_TEST(the_way_back_outlasts_an_outage_of_the_target),
+        MOVE_TEST(a_kept_service_that_is_replaced_at_once_has_a_way_back),
+        MOVE_TEST(a_move_waits_for_a_late_verdict),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

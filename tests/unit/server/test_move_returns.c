@@ -447,6 +447,37 @@ static void a_service_that_returns_gets_its_sticky_disk_back(void **state)
     assert_memory_equal(&o.source->id, &old, sizeof(old));
 }
 
+static void a_service_that_returns_does_not_wait_long_for_the_newer_disk(void **state)
+{
+    hold_replacement(MIGRATING_DISK);
+    const struct uuid old = newest_alloc("web")->previous_allocation;
+    assert_int_equal(claim_disk("web").action, DISK_TAKE);
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    pass_seconds(2);
+    assert_string_equal(nodes_of("web"), "1");
+    send_report(transfer_error_of(newest_alloc("web"), ALLOC_PENDING));
+    pass_seconds(2 * 60);
+    assert_string_equal(nodes_of("web"), "1");
+    const struct disk_order o = claim_disk("web");
+    assert_memory_equal(&o.source->id, &old, sizeof(old));
+}
+
+static void a_service_that_returns_prefers_its_old_disk_to_an_empty_one(void **state)
+{
+    hold_replacement(MIGRATING_DISK);
+    const struct uuid old = newest_alloc("web")->previous_allocation;
+    struct command *c = fx_command(cluster.f, CMD_INSTANCE_SYNC);
+    c->instance_sync = (struct instance_sync){
+        fx_id('n', 2), .claim = &(struct disk_claim){
+                           .alloc_id = newest_alloc("web")->id, .source = old, .loss = "no route"}};
+    apply(c);
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    pass_seconds(2);
+    const struct disk_order o = claim_disk("web");
+    assert_memory_equal(&o.source->id, &old, sizeof(old));
+    assert_null(state_instance_of(fx_snap(cluster.f), newest_alloc("web"))->loss);
+}
+
 /* --- the old copy of a volume --- */
 
 static void add_claiming_node(unsigned number)
@@ -695,12 +726,12 @@ static void a_service_returns_although_it_had_no_verdict_on_its_last_node(void *
     faults.pending_on_node_3 = "web";
     DRAIN(2, .deadline = 2 * NSEC_HOUR);
     stop_alloc(&newest_alloc("web")->id);
-    run_for(60);
+    run_for(3 * 60);
     assert_string_equal(nodes_of("web"), "3");
     report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
     run_for(30);
-    assert_int_equal(node_of_volume("db"), 2);
-    assert_string_equal(nodes_of("web"), "2");
+    assert_int_equal(node_of_volume("db"), 1);
+    assert_string_equal(nodes_of("web"), "1");
 }
 
 static void both_nodes_of_a_return_keep_their_system_jobs(void **state)
@@ -752,6 +783,8 @@ int main(void)
         MOVE_TEST(a_service_falls_back_to_its_old_disk_if_the_target_is_lost),
         MOVE_TEST(a_service_that_has_worked_on_its_target_does_not_fall_back),
         MOVE_TEST(a_service_that_returns_gets_its_sticky_disk_back),
+        MOVE_TEST(a_service_that_returns_does_not_wait_long_for_the_newer_disk),
+        MOVE_TEST(a_service_that_returns_prefers_its_old_disk_to_an_empty_one),
         MOVE_TEST(a_service_returns_to_the_old_copy_if_its_target_is_lost),
         MOVE_TEST(a_service_returns_to_the_old_copy_if_the_nodes_cannot_reach_each_other),
         MOVE_TEST(an_old_copy_is_not_used_once_a_task_may_have_written_to_the_volume),

@@ -290,6 +290,6 @@ bool member_needs_room(struct move_pass *p, const struct active_move *am, const 
     const struct job_facts *f = job_facts_of(p, x->job);
     if (!am->m.volumes.n)
         return f->is_evaluated || move_goes_back(am);
-    return f->is_waiting &&
-           (!member_was_stopped(x) || alloc_is_canary(x->alloc) || member_request(p, x));
+    return f->is_waiting && (!member_was_stopped(x) || member_has_failed(x) ||
+                             alloc_is_canary(x->alloc) || member_request(p, x));
 }

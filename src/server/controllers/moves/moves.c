@@ -23,6 +23,8 @@ static void load_moves_under_way(struct move_pass *p)
             pass_add(p, pass_prepare(p, m));
         else if (move_is_stuck(m))
             pass_add_id(p, &p->with_stuck_move, &m->source_id, m);
+        else if (state_home_of_ended_move(p->snap, m, p->now) == HOME_UNATTENDED)
+            pass_add(p, pass_prepare(p, (struct move[]){move_resumed(m, p->now)}));
     }
 }
 
@@ -35,7 +37,7 @@ static void load_other_moves(struct move_pass *p)
         if (map_get(&p->by_id, uuid_key(&m->id)))
             continue;
         const nsec_t until = (m->step_time / NSEC_MIN + 1) * NSEC_MIN + KEEP_TIME;
-        if (!move_has_ended(m))
+        if (!move_has_ended(m) || m->keeps_home)
             pass_add(p, pass_prepare(p, m));
         else if (pass_has_come(p, until))
             pass_forget(p, &m->id);
@@ -152,6 +154,8 @@ static void advance_moves(struct move_pass *p)
     sort_moves(p);
     for (size_t i = 0; !p->error && i < p->moves.n; i++) {
         struct active_move *am = p->moves.items[i];
+        if (move_has_ended(&am->m))
+            continue;
         if (am->m.cause == MOVE_REBALANCE)
             rebalancing_advance(p, am);
         else
@@ -167,8 +171,7 @@ static void advance_moves(struct move_pass *p)
 static bool needs_home(struct move_pass *p, const struct active_move *am)
 {
     const bool has_begun = move_is_under_way(&am->m);
-    if (move_has_ended(&am->m) || !node_may_be_home(am->source, am->members->alloc, p->now) ||
-        am->m.cause == MOVE_RETURN)
+    if (!node_may_be_home(am->source, am->members->alloc, p->now) || am->m.cause == MOVE_RETURN)
         return has_begun && am->m.cause == MOVE_RETURN;
     FOR_EACH_MEMBER (x, am)
         if (member_is_service(x) && x->alloc &&
@@ -180,10 +183,20 @@ static bool needs_home(struct move_pass *p, const struct active_move *am)
     return has_begun && am->m.volumes.n;
 }
 
+/* The snapshot does not have the return of a move that has only just ended. */
+static bool home_outlasts(const struct move_pass *p, const struct active_move *am)
+{
+    if (am->m.step_time != p->now)
+        return state_home_of_ended_move(p->snap, &am->m, p->now) != HOME_RELEASED;
+    return am->m.cause <= MOVE_REBALANCE &&
+           (am->m.turned_back_at == p->now || (move_has_returned(am) && !am->m.volumes.n));
+}
+
 static void keep_homes(struct move_pass *p)
 {
     OBJS_FOR (struct active_move, am, p->moves) {
-        if ((am->m.keeps_home = needs_home(p, am)))
+        am->m.keeps_home = move_has_ended(&am->m) ? home_outlasts(p, am) : needs_home(p, am);
+        if (am->m.keeps_home)
             pass_add_id(p, &p->homes, &am->m.source_id, am);
         if (am->m.keeps_home && am->m.cause == MOVE_RETURN)
             pass_add_id(p, &p->homes, &am->m.target_id, am);

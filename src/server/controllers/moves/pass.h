@@ -7,8 +7,8 @@
 #include "model/migration.h"
 #include "sched/rules/availability.h"
 #include "server/controllers/moves/moves.h"
+#include "state/homes.h"
 #include "state/instances.h"
-#include "state/moves.h"
 
 /* One instance of a move, with what the snapshot says about it. */
 struct member {
@@ -25,9 +25,8 @@ struct member {
 /* Where a move's volumes are, and who uses them on the source. */
 struct volume_facts {
     size_t at_source, in_transit, arrived;
-    size_t unchanged;    /* So many have arrived, and their old copies still have the same data. */
-    bool has_old_copy;   /* The source has yet to delete one that has arrived. */
-    bool is_unreachable; /* One has to be copied from a source that is away. */
+    bool has_old_copy;           /* The source has yet to delete one that has arrived. */
+    bool is_unreachable;         /* One has to be copied from a source that is away. */
     bool is_unmeasured, is_used; /* A size is awaited, or an allocation may have one open. */
     bool is_name_taken;   /* The target has a volume with the name of one that is yet to leave. */
     const char *conflict; /* A restore has left one in transit to the operator. */
@@ -46,7 +45,7 @@ struct active_move {
     bool is_wanted;              /* Its cause still exists. */
     bool has_grown;              /* An update has tied one of its volumes to one that it lacks. */
     bool awaits_turn;            /* Its feature lets another move go first. */
-    bool awaits_return;          /* A member is stranded, and its old node is not ready for it. */
+    bool awaits_return;          /* A member is on trial, and a node is not ready for a return. */
     const char *turned_back;     /* It says why the move has given up its target in this pass. */
     /* The placer answers as if this group's CSI node plugins were on every node. It may be NULL. */
     const struct task_group *plugin;

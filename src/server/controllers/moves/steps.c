@@ -14,7 +14,6 @@
 
 /* A node to which a transfer has failed is not tried for this long. */
 #define AVOID_TIME NSEC_HOUR
-#define COPY_FAILED "its data could not go to node %s: %s"
 
 /* --- facts --- */
 
@@ -58,7 +57,6 @@ static void read_volume(struct move_pass *p, struct active_move *am, const struc
         read_users(p, am, v);
     } else if (is_settled && uuid_eq(&v->node_id, &am->m.target_id)) {
         f->arrived++;
-        f->unchanged += volume_is_unchanged_on(v, &am->m.source_id);
         f->has_old_copy |= volume_has_copy_on(v, &am->m.source_id);
     }
 }
@@ -257,11 +255,13 @@ static bool is_left_without_node(struct move_pass *p, const struct active_move *
            member_request(p, x);
 }
 
-/* A service that has stopped and cannot go on starts again where its data are. */
+/* A service that has stopped and cannot go on starts again where its data are. Nothing would wake
+ * its evaluation when a draining node becomes ready. */
 static bool restarts_on_source(struct move_pass *p, struct active_move *am)
 {
     bool is_down = false;
     if (am->volumes.at_source < am->m.volumes.n || !node_is_up(am->source) ||
+        (am->source->drain && !node_is_in_service(am->source)) ||
         !node_may_be_home(am->source, am->members->alloc, p->now) ||
         (am->m.step == MOVE_STARTING && move_has_returned(am)))
         return false;
@@ -313,8 +313,9 @@ static bool has_left(struct move_pass *p, struct active_move *am)
         return false;
     const bool is_drained =
         am->m.cause == MOVE_DRAIN && map_get(&p->draining, uuid_key(&am->m.source_id));
-    if (!alloc_has_left(x) && !(is_drained && member_is_down(am->members) &&
-                                job_facts_of(p, am->members->job)->is_waiting))
+    if (!alloc_has_left(x) &&
+        !(is_drained && member_is_down(am->members) &&
+          (member_was_stopped(am->members) || job_facts_of(p, am->members->job)->is_waiting)))
         return false;
     am->is_wanted |= is_drained;
     return true;
@@ -384,7 +385,7 @@ static bool has_failed_transfer(struct move_pass *p, struct active_move *am,
         am->volumes.failed ? am->volumes.failed->failure : "the transfer could not begin";
     return (am->volumes.failed || is_late) &&
            note_failure(p, am, target,
-                        pass_printf(p, COPY_FAILED, nonull(target->name), nonull(why)));
+                        pass_printf(p, MOVE_COPY_FAILED, nonull(target->name), nonull(why)));
 }
 
 static bool is_refused_by(struct move_pass *p, struct active_move *am, const struct node *target)
@@ -443,25 +444,13 @@ static bool has_stopped(struct move_pass *p unused_arg, struct active_move *am)
            (!x || alloc_client_terminal(x) || !node_is_up(am->source));
 }
 
-/* Returns the member's instance if an allocation has yet to fetch its ephemeral disk. That need not
- * be on the source, because the member may never have got it. */
-static const struct instance *find_pending_disk(const struct move_pass *p, const struct member *x)
-{
-    const struct instance *i =
-        x->alloc && alloc_wants_data(x->alloc) ? state_instance_of(p->snap, x->alloc) : NULL;
-    return i && state_disk_transfer(p->snap, i) == TRANSFER_PENDING &&
-                   node_is_up(pass_node(p, &i->disk->node_id))
-               ? i
-               : NULL;
-}
-
 /* The disks follow the volumes once all members are placed. A drain of the target that has no time
  * left takes the volumes over. */
 static bool has_data_to_copy(struct move_pass *p, struct active_move *am)
 {
     bool has_disk = false, has_room = false;
     FOR_EACH_MEMBER (x, am) {
-        has_disk = has_disk || find_pending_disk(p, x);
+        has_disk = has_disk || state_pending_disk(p->snap, x->alloc);
         has_room |= x->room != NULL;
     }
     if (!am->m.volumes.n)
@@ -499,78 +488,14 @@ static bool is_back(struct move_pass *p, struct active_move *am)
 
 /* --- returns --- */
 
-/* A replacement that cannot run on its node, and the node on which it could. */
-struct stranded {
-    const struct allocation *alloc;
-    const struct node *node, *home;
-    const char *failure;
-    nsec_t since;
-};
-
 /* Returns the allocation that fills the member's instance now, even if it has ended, or NULL. */
 static const struct allocation *find_latest(struct move_pass *p, const struct active_move *am,
                                             const struct member *x)
 {
     const struct allocation *next = member_successor(p, am, x);
     const struct instance *i =
-        !next && member_is_down(x) ? state_instance_of(p->snap, x->alloc) : NULL;
+        !next && x->alloc && !member_runs(x) ? state_instance_of(p->snap, x->alloc) : NULL;
     return i ? state_get_alloc(p->snap, &i->alloc_id) : next;
-}
-
-/* Without a drain, a client gives the data up after MOVE_RETRY_TIME, so the return is earlier. */
-static struct stranded find_without_disk(struct move_pass *p, const struct member *x)
-{
-    const struct instance *i = find_pending_disk(p, x);
-    const struct allocation *next = i ? state_get_alloc(p->snap, &i->alloc_id) : NULL;
-    const char *error = next ? alloc_transfer_error(next) : NULL;
-    if (!error)
-        return (struct stranded){0};
-    const struct node *home = pass_node(p, &i->disk->node_id), *n = pass_node(p, &next->node_id);
-    const bool is_canceled = home->last_drain && home->last_drain->updated_at > next->create_time;
-    const nsec_t timeout = home->drain ? MOVE_RETRY_TIME : is_canceled ? 0 : REST_TIME;
-    if (!pass_has_come(p, alloc_transfer_failing_since(next) + timeout))
-        return (struct stranded){0};
-    error = strstr(error, ": ") ? strstr(error, ": ") + 2 : error;
-    return (struct stranded){next, n, home, pass_printf(p, COPY_FAILED, nonull(n->name), error)};
-}
-
-/* An allocation that has left before its verdict has that of an earlier one with the same tasks. If
- * that one's move can still take the instance back, its home is the better one. */
-static bool has_worked_before(const struct move_pass *p, const struct instance *i,
-                              const struct allocation *x)
-{
-    const struct allocation *h = state_get_alloc(p->snap, &i->healthy_id);
-    const struct active_move *first = h ? map_get(&p->owners, uuid_key(&h->id)) : NULL;
-    if (h == x || (first && !first->m.volumes.n && node_takes_work_back(first->source, p->now)))
-        return h == x;
-    return h && h->create_index < x->create_index && !health_is_bad(x->deployment_status) &&
-           allocs_have_same_tasks(h, x);
-}
-
-/* The new node is to blame if the same tasks were healthy before. Volumes that are lost
- * with their new node can return only if no task may have written to them there. */
-static struct stranded find_stranded(struct move_pass *p, const struct active_move *am,
-                                     const struct member *x)
-{
-    const struct stranded s = find_without_disk(p, x);
-    const struct allocation *next =
-        !s.alloc && member_was_stopped(x) ? find_latest(p, am, x) : NULL;
-    const bool is_unchanged = am->m.volumes.n && am->volumes.unchanged == am->m.volumes.n;
-    const struct node *n = next && is_unchanged ? pass_node(p, &am->m.target_id) : NULL;
-    if (n && node_is_away(n))
-        return (struct stranded){next, n, am->source, "its target is down",
-                                 n->status_updated_at * NSEC_SEC};
-    const bool is_preempted = next && am->m.volumes.n && next->desired_status == ALLOC_EVICT;
-    n = next && (is_preempted || alloc_has_gone_wrong(next)) ? pass_node(p, &next->node_id) : NULL;
-    const struct instance *i = node_is_up(n) ? state_instance_of(p->snap, x->alloc) : NULL;
-    if (!i || am->m.cause > MOVE_REBALANCE || n == am->source || alloc_is_canary(x->alloc) ||
-        !(is_preempted ||
-          (has_worked_before(p, i, x->alloc) && allocs_have_same_tasks(x->alloc, next))))
-        return s;
-    return (struct stranded){next, n, am->source,
-                             pass_printf(p, "its replacement on node %s %s", nonull(n->name),
-                                         is_preempted ? "was preempted" : "is not healthy"),
-                             next->modify_time};
 }
 
 /* Other jobs may have started on the volume since it has arrived. */
@@ -590,7 +515,8 @@ static void add_new_users(struct move_pass *p, struct move *m, const struct volu
 
 /* Adds a move of the stranded allocation, with the volumes that have arrived and their other users.
  * Returns false unless that move can reserve its room at once. */
-static bool add_return(struct move_pass *p, struct active_move *am, struct stranded s)
+static bool add_return(struct move_pass *p, struct active_move *am, struct stranded s,
+                       const char *failure)
 {
     const struct active_move *onward = map_get(&p->owners, uuid_key(&s.alloc->id));
     struct move m = {s.alloc->id, am->m.ns,   MOVE_RETURN,  .volumes = am->m.volumes,
@@ -611,9 +537,9 @@ static bool add_return(struct move_pass *p, struct active_move *am, struct stran
     back->is_wanted = true;
     read_volumes(p, back);
     if (back->volumes.is_name_taken || !reserves_target(p, back))
-        return !because(am, pass_require(p, move_explain_no_return(p->a, s.failure, &back->m)));
+        return !because(am, pass_require(p, move_explain_no_return(p->a, failure, &back->m)));
     back->m.step = MOVE_RESERVED;
-    back->m.reason = s.failure;
+    back->m.reason = failure;
     return pass_add(p, back);
 }
 
@@ -621,23 +547,23 @@ static bool gives_way_to_return(struct move_pass *p, struct active_move *am)
 {
     am->m.reason = move_goes_back(am) ? am->m.reason : NULL;
     FOR_EACH_MEMBER (x, am) {
-        if (!member_is_service(x) || am->m.cause == MOVE_CSI_PLUGIN || move_has_returned(am))
+        if (!member_is_service(x) || move_has_returned(am) || move_is_repair(&am->m))
             continue;
-        const struct stranded s = find_stranded(p, am, x);
-        am->awaits_return |= s.home && s.home->drain && node_is_away(s.home) &&
-                             s.home == am->source && node_may_be_home(s.home, NULL, p->now);
-        if (!node_is_up(s.home) ||
-            !(s.home == am->source ? node_may_be_home(am->source, am->members->alloc, p->now)
-                                   : !s.home->drain && node_may_be_home(s.home, NULL, p->now)))
-            continue; /* A draining node is prepared only for the moves whose home it is. */
-        if (!add_return(p, am, s)) {
-            am->awaits_return |= !pass_has_come(p, s.since + REST_TIME);
+        const struct stranded s =
+            state_find_stranded(p->snap, &am->m, x->alloc, find_latest(p, am, x), p->now);
+        am->awaits_return |= state_trial_awaits_node(p->snap, &am->m, x->alloc, p->now);
+        if (!s.alloc || !pass_has_come(p, s.due))
+            continue;
+        const char *failure =
+            pass_require(p, move_explain_stranding(p->a, s.cause, s.node->name, s.alloc));
+        if (!add_return(p, am, s, failure)) {
+            am->awaits_return |= !pass_has_come(p, s.changed_at + REST_TIME);
             continue;
         }
         am->m.turned_back_at = p->now;
         am->is_fresh = true;
-        return node_is_up(s.node) ? note_failure(p, am, s.node, s.failure)
-                                  : because(am, am->m.failure = s.failure);
+        return node_is_up(s.node) ? note_failure(p, am, s.node, failure)
+                                  : because(am, am->m.failure = failure);
     }
     return false;
 }
@@ -665,19 +591,23 @@ static bool awaits_placement(struct move_pass *p, const struct active_move *am,
     const struct node *n = pass_node(p, &am->m.target_id);
     if (!am->m.volumes.n && !move_goes_back(am))
         return !is_late && (f->is_evaluated || (f->is_waiting && am->is_wanted));
-    const struct allocation *last = x->back ? find_latest(p, am, x) : NULL;
-    if (last && alloc_has_left(last) && node_is_up(n) && !n->drain)
+    const struct allocation *last = x->room ? NULL : state_trial_after(p->snap, x->alloc).last;
+    if (last && last != x->alloc && !alloc_has_gone_wrong(last) && node_is_up(n) && !n->drain)
         return !is_late && f->is_waiting;
     return x->room && !is_late && member_needs_room(p, am, x) && !pass_is_forced(p, n) &&
            (!pass_has_come(p, am->m.step_time + REST_TIME) || f->is_evaluated || !node_is_up(n) ||
             am->volumes.busy || state_node_is_being_vacated(p->snap, &n->id));
 }
 
-/* The scheduler has yet to give up a successor whose node has just gone down. */
-static bool is_undecided(struct move_pass *p, const struct member *x, const struct allocation *next)
+/* The scheduler may be about to give up a successor whose node has just gone down or come back. */
+static bool is_undecided(struct move_pass *p, const struct active_move *am, const struct member *x,
+                         const struct allocation *next)
 {
+    if (pass_has_come(p, am->m.step_time + move_verdict_time(next)))
+        return false;
     return (alloc_awaits_verdict(p, next) && deployment_health_of(next) != 1) ||
-           (!node_is_up(pass_node(p, &next->node_id)) && job_facts_of(p, x->job)->is_evaluated);
+           ((!node_is_up(pass_node(p, &next->node_id)) || !uuid_is_zero(&next->next_allocation)) &&
+            job_facts_of(p, x->job)->is_evaluated);
 }
 
 /* Returns whether a member is still to be placed, or to get its verdict. A handover lasts until the
@@ -691,7 +621,7 @@ static bool is_starting(struct move_pass *p, struct active_move *am)
         if ((!member_is_service(x) && !x->room) || (member_runs(x) && am->m.volumes.n))
             continue;
         const struct allocation *next = member_successor(p, am, x);
-        if (member_runs(x) || (next ? !is_late && !move_has_returned(am) && is_undecided(p, x, next)
+        if (member_runs(x) || (next ? !move_has_returned(am) && is_undecided(p, am, x, next)
                                     : awaits_placement(p, am, x, is_late)))
             return true;
     }
@@ -713,6 +643,8 @@ static bool has_failed(struct move_pass *p, struct active_move *am)
             return because(am, node_is_up(pass_node(p, &next->node_id))
                                    ? "its replacement is not healthy"
                                    : "its target is down");
+        if (!has_ended && am->m.cause == MOVE_RETURN && !uuid_eq(&next->node_id, &am->m.target_id))
+            return because(am, "it was placed on another node");
         if (has_ended && member_is_service(x) && job_facts_of(p, x->job)->is_waiting)
             return because(am, "no replacement is running");
     }
@@ -815,7 +747,7 @@ void move_advance(struct move_pass *p, struct active_move *am)
     const struct allocation *next = am->m.volumes.n || am->m.step <= MOVE_RESERVED
                                         ? NULL
                                         : member_successor(p, am, am->members);
-    if (next) /* The scheduler may have found another node. */
+    if (next && !move_goes_back(am)) /* The scheduler may have found another node. */
         move_set_target(&am->m, state_get_node(p->snap, &next->node_id));
     if (lone_alloc(am) && member_runs(am->members) && move_is_under_way(&am->m) &&
         (next ? alloc_has_gone_wrong(next)

@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "state/homes.h"
+
+#include "model/group_change.h"
+#include "model/migration.h"
+#include "state/csi.h"
+#include "state/instances.h"
+#include "state/state_impl.h"
+
+/* Each return stops the other users of its volumes, and a drain without a deadline has to end. */
+enum { RESUMPTIONS_MAX = 5 };
+
+/* The record of an instance may name an allocation that has ended although an older one runs, as
+ * after a reconnect. It does not name a healthy one that was handing over, and may not exist then.
+ */
+struct trial state_trial_after(const struct snap *v, const struct allocation *x)
+{
+    static const struct instance unrecorded;
+    const struct instance *i =
+        x && alloc_terminal(x) ? state_instance_of(v, x) ?: &unrecorded : NULL;
+    if (!i || i->stop_reason == STOP_NOT_NEEDED)
+        return (struct trial){0};
+    const struct allocation *last = state_get_alloc(v, &i->alloc_id) ?: x;
+    const struct allocation *healthy = state_get_alloc(v, &i->healthy_id);
+    last = alloc_terminal(last) ? state_live_successor(v, x) ?: last : last;
+    if (alloc_was_healthy(x) && (last == x || !alloc_was_healthy(last)) &&
+        (!healthy || healthy->create_index < x->create_index))
+        healthy = x;
+    if (!healthy || healthy->create_index > x->create_index)
+        return (struct trial){0};
+    return (struct trial){healthy, last,
+                          healthy == x || (!health_is_bad(x->deployment_status) &&
+                                           allocs_have_same_tasks(healthy, x))};
+}
+
+bool node_may_be_home(const struct node *n, const struct allocation *x, nsec_t now)
+{
+    if (!n)
+        return false;
+    if (n->drain)
+        return drain_keeps_services(n->drain) && !drain_is_expired(n->drain, now);
+    return node_is_ready(n) || !n->last_drain || n->last_drain->status != DRAIN_COMPLETE ||
+           (x && !drain_is_newer(n, x->create_time));
+}
+
+const struct uuid *state_awaited_home(const struct snap *v, const struct allocation *x)
+{
+    const struct move *m = x && snap_count(v, TABLE_MOVES) ? state_get_move(v, &x->id) : NULL;
+    const struct node *n = m && m->keeps_home && m->cause == MOVE_DRAIN && m->failed_nodes.n
+                               ? state_get_node(v, &m->source_id)
+                               : NULL;
+    return node_is_up(n) ? &n->id : NULL;
+}
+
+/* If memory is short, the plugin counts as needed. */
+static bool mounts_through(const struct snap *v, const struct allocation *x,
+                           const struct task_group *plugin)
+{
+    const struct task_group *g = x ? job_find_group(x->job, x->task_group) : NULL;
+    cleanup_arena struct arena *a = g && group_has_csi_volume(g) ? arena_new(0) : NULL;
+    for (size_t i = 0; a && i < g->volumes.n; i++) {
+        const struct volume_request *q = g->volumes.items[i].value;
+        const char *id = volume_is_csi(q) ? volume_source(a, q, x->name) : NULL;
+        const struct csi_volume *volume = id ? state_get_csi_volume(v, x->ns, id) : NULL;
+        if (volume ? group_runs_csi_plugin(plugin, volume->plugin_id, CSI_ROLES)
+                   : volume_is_csi(q) && !id)
+            return true;
+    }
+    return !a && g && group_has_csi_volume(g);
+}
+
+static bool needs_plugin(const struct snap *v, const struct move *m,
+                         const struct task_group *plugin)
+{
+    OBJS_FOR (const struct move_instance, i, m->instances)
+        if (mounts_through(v, state_get_alloc(v, &i->alloc_id), plugin))
+            return true;
+    return false;
+}
+
+bool state_node_is_home(const struct snap *v, const struct node *n, const struct task_group *plugin,
+                        nsec_t now)
+{
+    static const int indexes[] = {MOVES_BY_SOURCE, MOVES_BY_RETURN};
+    const struct key k = key_of_uuid(&n->id);
+    struct state_iter it;
+    for (size_t i = 0; i < ARRAY_LEN(indexes) && node_may_be_home(n, NULL, now); i++) {
+        iter_key(&it, v, TABLE_MOVES, indexes[i], &k);
+        for (const struct move *m; (m = state_next(&it));)
+            if (m->keeps_home && (!plugin || needs_plugin(v, m, plugin)))
+                return true;
+    }
+    return false;
+}
+
+/* --- returns --- */
+
+const struct instance *state_pending_disk(const struct snap *v, const struct allocation *x)
+{
+    const struct instance *i = x && alloc_wants_data(x) ? state_instance_of(v, x) : NULL;
+    return i && state_disk_transfer(v, i) == TRANSFER_PENDING &&
+                   node_is_up(state_get_node(v, &i->disk->node_id))
+               ? i
+               : NULL;
+}
+
+/* Without a drain, a client gives the data up after MOVE_RETRY_TIME, so the return is earlier. */
+static struct stranded find_without_disk(const struct snap *v, const struct allocation *x)
+{
+    const struct instance *i = state_pending_disk(v, x);
+    const struct allocation *next = i ? state_get_alloc(v, &i->alloc_id) : NULL;
+    if (!next || !alloc_transfer_error(next))
+        return (struct stranded){0};
+    const struct node *home = state_get_node(v, &i->disk->node_id);
+    const bool is_canceled = home->last_drain && home->last_drain->updated_at > next->create_time;
+    const nsec_t timeout = home->drain ? MOVE_RETRY_TIME : is_canceled ? 0 : REST_TIME;
+    return (struct stranded){next, STRANDED_WITHOUT_DISK, state_get_node(v, &next->node_id), home,
+                             alloc_transfer_failing_since(next) + timeout};
+}
+
+/* Volumes that are lost with their new node can return only if no task may have written to them. */
+static bool has_unchanged_volumes(const struct snap *v, const struct move *m)
+{
+    OBJS_FOR (const struct move_volume, each, m->volumes) {
+        const struct volume *volume = state_get_volume(v, &each->id);
+        if (!volume || streq(volume->unfinished, VOLUME_MOVE) ||
+            !uuid_eq(&volume->node_id, &m->target_id) ||
+            !volume_is_unchanged_on(volume, &m->source_id))
+            return false;
+    }
+    return m->volumes.n;
+}
+
+/* The new node is to blame if the same tasks have been healthy. If the instance has come from an
+ * earlier move that can still take it back, that one's home is the better one. */
+static bool blames_node(const struct snap *v, const struct allocation *x,
+                        const struct allocation *latest, nsec_t now)
+{
+    const struct trial t = state_trial_after(v, x);
+    const struct move *first =
+        t.healthy && t.healthy != x ? state_get_move(v, &t.healthy->id) : NULL;
+    return t.has_worked && allocs_have_same_tasks(x, latest) &&
+           !(first && first->keeps_home && !first->volumes.n &&
+             node_takes_work_back(state_get_node(v, &first->source_id), now));
+}
+
+/* The users of volumes have no other node to go to if they lose their place on the new one. */
+static struct stranded judge_replacement(const struct snap *v, const struct move *m,
+                                         const struct allocation *x,
+                                         const struct allocation *latest, nsec_t now)
+{
+    const struct node *n = state_get_node(v, m->volumes.n ? &m->target_id : &latest->node_id);
+    struct stranded s = {latest, STRANDED_TARGET_DOWN, n, state_get_node(v, &m->source_id)};
+    if (n && node_is_away(n) && has_unchanged_volumes(v, m))
+        return s;
+    if (!n || n == s.home || !x || alloc_is_canary(x) || !uuid_eq(&latest->node_id, &n->id))
+        return (struct stranded){0};
+    s.cause = alloc_has_gone_wrong(latest)            ? STRANDED_UNHEALTHY
+              : latest->desired_status == ALLOC_EVICT ? STRANDED_PREEMPTED
+                                                      : STRANDED_DRAINING;
+    const bool is_stranded = s.cause == STRANDED_UNHEALTHY
+                                 ? blames_node(v, x, latest, now)
+                                 : m->volumes.n && (s.cause == STRANDED_PREEMPTED ||
+                                                    (n->drain && alloc_terminal(latest)));
+    return is_stranded ? s : (struct stranded){0};
+}
+
+/* A draining node is prepared only for the moves whose home it is. */
+struct stranded state_find_stranded(const struct snap *v, const struct move *m,
+                                    const struct allocation *x, const struct allocation *latest,
+                                    nsec_t now)
+{
+    struct stranded s = find_without_disk(v, x);
+    if (!s.alloc && latest && m->cause <= MOVE_REBALANCE && (!x || alloc_terminal(x)))
+        s = judge_replacement(v, m, x, latest, now);
+    const bool is_own = s.home && uuid_eq(&s.home->id, &m->source_id);
+    if (!s.node || !node_is_in_service(s.home) || (!is_own && s.home->drain) ||
+        !node_may_be_home(s.home, is_own ? x : NULL, now))
+        return (struct stranded){0};
+    s.changed_at = MAX(s.alloc->modify_time,
+                       MAX(s.home->status_updated_at, s.node->status_updated_at) * NSEC_SEC);
+    return s;
+}
+
+bool state_trial_awaits_node(const struct snap *v, const struct move *m, const struct allocation *x,
+                             nsec_t now)
+{
+    const struct node *home = state_get_node(v, &m->source_id);
+    const struct node *target = m->volumes.n ? state_get_node(v, &m->target_id) : NULL;
+    return m->cause <= MOVE_REBALANCE && node_may_be_home(home, x, now) &&
+           (!node_is_in_service(home) || (target && !node_is_in_service(target))) &&
+           state_trial_after(v, x).has_worked;
+}
+
+/* --- after the move --- */
+
+static enum home_state home_of_instance(const struct snap *v, const struct move *m,
+                                        const struct move_instance *i, nsec_t now)
+{
+    const struct allocation *x = state_get_alloc(v, &i->alloc_id);
+    const struct allocation *last = state_trial_after(v, x).last;
+    const struct job *j = last ? state_get_job(v, m->ns, i->job_id) : NULL;
+    const bool is_back = last && uuid_eq(&last->node_id, &m->source_id);
+    if (!j || j->stop || j->type != JOB_SERVICE || (is_back && alloc_has_gone_wrong(last)) ||
+        !node_may_be_home(state_get_node(v, &m->source_id), x, now))
+        return HOME_RELEASED;
+    const struct move *other = state_move_of_alloc(v, last);
+    return (is_back && !alloc_terminal(last)) || (other && (is_back || other->cause == MOVE_RETURN))
+               ? HOME_ATTENDED
+               : HOME_UNATTENDED;
+}
+
+/* Volumes that are back belong to the drain's next move. A return whose transfer has failed is not
+ * repeated. */
+enum home_state state_home_of_ended_move(const struct snap *v, const struct move *m, nsec_t now)
+{
+    enum home_state state = HOME_RELEASED;
+    if (!move_has_ended(m) || !m->keeps_home || m->resumptions >= RESUMPTIONS_MAX)
+        return state;
+    OBJS_FOR (const struct move_instance, i, m->instances)
+        state = MAX(state, home_of_instance(v, m, i, now));
+    OBJS_FOR (const struct move_volume, each, m->volumes) {
+        const struct volume *volume = state_get_volume(v, &each->id);
+        const struct move *other = volume ? state_move_of_volume(v, volume) : NULL;
+        if (other ? other->cause != MOVE_RETURN || other->failed_nodes.n
+                  : !volume || !uuid_eq(&volume->node_id, &m->target_id))
+            return HOME_RELEASED;
+        state = other ? MIN(state, HOME_ATTENDED) : state;
+    }
+    return state;
+}
