@@ -35,6 +35,7 @@ SOAK: tuple[tuple[str, str, tuple[str, ...], int, int], ...] = (
     ("server_sim", "release", (), 1, 5),
     ("server_sim", "sanitized", ("--no-kills",), 20, 4),
     ("server_moves", "release", (), 60, 15),
+    ("server_moves", "release", ("--returns",), 800, 5),
     ("server_anything", "sanitized", (), 40, 5),
     ("server_updates", "release", ("--actions", "3"), 1, 23),
     ("tasks_sim", "release", (), 3, 12),

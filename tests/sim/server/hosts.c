@@ -182,6 +182,8 @@ static struct allocation *report_of(struct host *h, struct arena *arena, const s
         report->deployment_status = NULL;
     if (status == ALLOC_COMPLETE && report->deployment_status) /* A stop is no verdict. */
         report->deployment_status->healthy = deployment_health_of(a);
+    if (h->w->memory && h->w->memory->judge_task)
+        h->w->memory->judge_task(h, a, report);
     if (status == ALLOC_COMPLETE)
         add_last_events(arena, a, model);
     else if (status == ALLOC_RUNNING)

@@ -21,7 +21,8 @@ server_anything = executable(
 server_moves = executable(
   'server_moves',
   'moves.c', 'moves_data.c', 'moves_interference.c', 'moves_jobs.c', 'moves_outcome.c',
-  'moves_progress.c', 'moves_restore.c', 'moves_services.c', 'moves_tasks.c', 'moves_volumes.c', 'outside.c',
+  'moves_progress.c', 'moves_restore.c', 'moves_returns.c', 'moves_services.c',
+  'moves_tasks.c', 'moves_volumes.c', 'outside.c',
   link_with: world_lib,
   dependencies: [server_test, jobspec, seed_range],
 )

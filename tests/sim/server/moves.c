@@ -8,7 +8,10 @@
  * snapshots, which may take a service down in any case. Each history ends with drains of the quiet
  * cluster, which must do what their dry runs have said.
  *
- *   server_moves [--seed FIRST] [--seeds N] [--failures N] [--trace] [--dump] [--write PATH] */
+ * With --returns, the histories are those of moves_returns.c instead.
+ *
+ *   server_moves [--seed FIRST] [--seeds N] [--failures N] [--returns] [--trace] [--dump]
+ *                [--write PATH] */
 #include <stdio.h>
 
 #include "base/log.h"
@@ -26,7 +29,7 @@ struct totals {
     size_t transfers, predictions, restores;
 };
 
-static bool dumping;
+static bool dumping, tests_returns;
 static const char *golden;
 
 void moves_set_drain(struct world *w, const struct host *h, const struct drain_strategy *d)
@@ -300,7 +303,6 @@ static void run_history(struct world *w, uint64_t scenario, struct totals *t)
             moves_check_volumes_together(w, &serving);
         t->predictions += moves_check_dry_run(w, any_host(w), !is_harsh);
     }
-    t->transfers += w->transfers;
     t->restores += w->counts[CMD_RESTORE];
 }
 
@@ -316,13 +318,22 @@ static bool run_seed(struct seed seed, void *ctx)
     static struct world w;
     static const struct host_memory memory = {volumes_report, volumes_handle_call, run_host,
                                               tasks_update, data_check_entry};
+    static const struct host_memory with_verdicts = {volumes_report,   volumes_handle_call,
+                                                     tasks_run,        returns_update_task,
+                                                     data_check_entry, returns_judge_task};
+    if (tests_returns)
+        returns_configure(seed.scenario);
     world_init(&w, seed.timing, START, NULL, 0);
-    w.memory = &memory;
+    w.memory = tests_returns ? &with_verdicts : &memory;
     w.sampling_shift = 2;
     host_facts = (struct host_facts){0};
     moves_forget_snapshots();
     w.v.hashes = golden;
-    run_history(&w, seed.scenario, ctx);
+    if (tests_returns)
+        returns_run_history(&w, seed.scenario);
+    else
+        run_history(&w, seed.scenario, ctx);
+    ((struct totals *)ctx)->transfers += w.transfers;
     const bool has_failed = w.failure[0];
     if (has_failed && dumping)
         world_dump(&w);
@@ -336,8 +347,11 @@ static bool run_seed(struct seed seed, void *ctx)
 
 int main(int argc, char **argv)
 {
-    const struct seed_flag flags[] = {
-        {"--dump", &dumping}, {"--trace", &world_tracing}, {"--write", .value = &golden}, {0}};
+    const struct seed_flag flags[] = {{"--dump", &dumping},
+                                      {"--returns", &tests_returns},
+                                      {"--trace", &world_tracing},
+                                      {"--write", .value = &golden},
+                                      {0}};
     struct seed_range range = seed_range_parse(argc, argv, flags);
     struct totals t = {0};
     world_rebalances = world_preempts = true;
@@ -348,6 +362,7 @@ int main(int argc, char **argv)
     bool ok = seed_range_report("moves_reserve_first_end_and_follow_the_dry_run", !range.failed);
     if (range.count >= SEEDS_FOR_COVERAGE)
         ok &= seed_range_report("the_seeds_move_volumes",
-                                t.transfers && t.predictions && (t.restores || golden));
+                                t.transfers &&
+                                    (tests_returns || (t.predictions && (t.restores || golden))));
     return !ok;
 }

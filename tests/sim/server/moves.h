@@ -3,10 +3,18 @@
 #pragma once
 #include "tests/sim/server/world.h"
 
+#define MOUNT_AS(mode, name, more)                                                                 \
+    "volume \"" name "\" {\ntype = \"host\"\nsource = \"" name "\"\n" more                         \
+    "\naccess_mode = \"" mode "\"\nattachment_mode = \"file-system\"\n}\n"
+#define MOUNT(name, more) MOUNT_AS(VOLUME_MULTI_WRITER, name, more)
+#define MIGRATING_DISK "ephemeral_disk {\nmigrate = true\nsize = 500\n}\n"
+
 enum { MOVING_HOSTS = HOSTS - 1 }; /* The last host is in another pool. */
 
 /* moves_jobs.c */
 void moves_submit_jobs(struct world *w);
+/* Submits a service of one instance, which needs a third of a host's memory. */
+void moves_submit_service(struct world *w, const char *id, const char *in_group);
 /* Submits a service that takes whatever room it finds. */
 void moves_submit_rival(struct world *w);
 /* Updates, scales, stops or purges the job, or a random one if `id` is NULL. */
@@ -26,6 +34,7 @@ void moves_drain_namesakes(struct world *w);
 void moves_await_steps(struct world *w);
 /* Does something to the jobs, nodes or volumes of a move, at a random step. */
 void moves_interfere(struct world *w);
+void moves_stop_alloc(struct world *w, const struct uuid *id);
 /* Deletes a random volume, or creates another of its name. */
 void moves_change_volumes(struct world *w);
 
@@ -36,6 +45,13 @@ void moves_check_progress(struct host *h, const struct snap *snap);
 void moves_forget_snapshots(void);
 void moves_save_snapshot(struct world *w);
 void moves_restore_snapshot(struct world *w);
+
+/* moves_returns.c. The last two functions are for struct host_memory. */
+void returns_configure(uint64_t scenario); /* Call it before world_init(). */
+void returns_run_history(struct world *w, uint64_t scenario);
+int returns_update_task(struct host *h, const struct allocation *x, int status);
+void returns_judge_task(const struct host *h, const struct allocation *x,
+                        struct allocation *report);
 
 /* moves_services.c. The cluster must be at rest, and all hosts must be up. */
 void moves_check_services(struct world *w);

@@ -99,15 +99,19 @@ static void change_job(struct world *w, const struct move *m)
         moves_change_job(w, i->job_id);
 }
 
+void moves_stop_alloc(struct world *w, const struct uuid *id)
+{
+    struct rpc_call *call = world_call("Alloc.Stop");
+    ((struct alloc_stop_args *)call->args)->alloc_id = *id;
+    world_trace_event(w, "a user stops %.8s", UUID_Z(id));
+    world_send(w, call);
+}
+
 static void stop_alloc(struct world *w, const struct move *m)
 {
     const struct move_instance *i = pick_instance(w, m);
-    if (!i)
-        return;
-    struct rpc_call *call = world_call("Alloc.Stop");
-    ((struct alloc_stop_args *)call->args)->alloc_id = i->alloc_id;
-    world_trace_event(w, "a user stops %.8s", UUID_Z(&i->alloc_id));
-    world_send(w, call);
+    if (i)
+        moves_stop_alloc(w, &i->alloc_id);
 }
 
 static void kill_host(struct world *w, const struct move *m)

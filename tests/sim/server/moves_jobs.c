@@ -4,11 +4,6 @@
 #include "rpc/messages_job.h"
 #include "tests/sim/server/moves.h"
 
-#define MOUNT_AS(mode, name, more)                                                                 \
-    "volume \"" name "\" {\ntype = \"host\"\nsource = \"" name "\"\n" more                         \
-    "\naccess_mode = \"" mode "\"\nattachment_mode = \"file-system\"\n}\n"
-#define MOUNT(name, more) MOUNT_AS(VOLUME_MULTI_WRITER, name, more)
-#define MIGRATING_DISK "ephemeral_disk {\nmigrate = true\nsize = 500\n}\n"
 #define MIGRATE(more) "migrate {\nmin_healthy_time = \"1s\"\n" more "\n}\n"
 
 static const struct kind {
@@ -55,10 +50,30 @@ static const char *const needs[] = {
     "ephemeral_disk { size = 6000 }\n",
 };
 
+#define TASK                                                                                       \
+    "task \"main\" {\ndriver = \"raw_exec\"\nconfig { command = \"/bin/true\" }\n"                 \
+    "resources {\ncpu = %d\nmemory = %d\n}\n}\n"
+
+static void send_job(struct world *w, struct rpc_call *call, const char *id, const char *text)
+{
+    struct err err;
+    if (jobspec_parse_hcl(call->arena, id, str_of(text), &(struct hcl_options){0},
+                          &((struct job_register_args *)call->args)->job, &err) < 0)
+        world_fail(w, "%s", err.text);
+    world_send(w, call);
+}
+
+void moves_submit_service(struct world *w, const char *id, const char *in_group)
+{
+    struct rpc_call *call = world_call("Job.Register");
+    send_job(w, call, id,
+             arena_printf(call->arena, "job \"%s\" {\ngroup \"g\" {\n%s" TASK "}\n}", id, in_group,
+                          HOST_CORE_MHZ, 600));
+}
+
 static void submit(struct world *w, const struct kind *k)
 {
     struct rpc_call *call = world_call("Job.Register");
-    struct err err;
     const char *need = needs[venv_roll(&w->v, ARRAY_LEN(needs))];
     const int memory = 100 * (1 + (int)venv_roll(&w->v, 7));
     const int priority = w->quiet ? 50 : 20 + 30 * (int)venv_roll(&w->v, 3);
@@ -66,19 +81,14 @@ static void submit(struct world *w, const struct kind *k)
     const char *text = arena_printf(
         call->arena,
         "job \"%s\" {\n%s\npriority = %d\ngroup \"g\" {\ncount = %d\n%s%s%s"
-        "update {\ncanary = %d\nauto_promote = %s\nmin_healthy_time = \"1s\"\n}\n"
-        "task \"main\" {\ndriver = \"raw_exec\"\nconfig { command = \"/bin/true\" }\n"
-        "resources {\ncpu = %d\nmemory = %d\n}\n}\n}\n}",
+        "update {\ncanary = %d\nauto_promote = %s\nmin_healthy_time = \"1s\"\n}\n" TASK "}\n}",
         k->id, k->in_job, priority, k->count, k->in_group,
         has_prefix(need, "ephemeral") && strstr(k->in_group, "ephemeral") ? ""
         : *k->in_job                                                      ? ""
                                                                           : need,
         *k->in_job ? "" : "reschedule {\ndelay = \"5s\"\nmax_delay = \"5s\"\nunlimited = true\n}\n",
         canaries, canaries ? "true" : "false", HOST_CORE_MHZ, *k->in_job ? 100 : memory);
-    if (jobspec_parse_hcl(call->arena, k->id, str_of(text), &(struct hcl_options){0},
-                          &((struct job_register_args *)call->args)->job, &err) < 0)
-        world_fail(w, "%s", err.text);
-    world_send(w, call);
+    send_job(w, call, k->id, text);
 }
 
 static void create_volumes(struct world *w, const struct kind *k, size_t host)

@@ -117,26 +117,27 @@ struct region_keys *world_keys(void)
     return the_keys;
 }
 
+struct server_settings world_settings = {
+    .min_heartbeat_ttl = 5 * NSEC_SEC,
+    .heartbeat_grace = 3 * NSEC_SEC,
+    .failover_heartbeat_ttl = 20 * NSEC_SEC, /* longer than what any leader promised */
+    .mass_loss_share = 60,
+    .mass_loss_window = 10 * NSEC_SEC,
+    .eval_gc_threshold = 10 * NSEC_SEC,
+    .batch_eval_gc_threshold = 30 * NSEC_SEC,
+    .job_gc_interval = 5 * NSEC_SEC,
+    .job_gc_threshold = 20 * NSEC_SEC,
+    .node_gc_threshold = 30 * NSEC_SEC,
+    .gc_max_ended = 40,
+    .root_key_rotation_threshold = 10 * NSEC_MIN,
+    .root_key_gc_threshold = 5 * NSEC_SEC,
+    .job_max_count = 1000,
+};
+
 struct arena *world_server_init(struct server *s, struct venv *v)
 {
-    static const struct server_settings settings = {
-        .min_heartbeat_ttl = 5 * NSEC_SEC,
-        .heartbeat_grace = 3 * NSEC_SEC,
-        .failover_heartbeat_ttl = 20 * NSEC_SEC, /* longer than what any leader promised */
-        .mass_loss_share = 60,
-        .mass_loss_window = 10 * NSEC_SEC,
-        .eval_gc_threshold = 10 * NSEC_SEC,
-        .batch_eval_gc_threshold = 30 * NSEC_SEC,
-        .job_gc_interval = 5 * NSEC_SEC,
-        .job_gc_threshold = 20 * NSEC_SEC,
-        .node_gc_threshold = 30 * NSEC_SEC,
-        .gc_max_ended = 40,
-        .root_key_rotation_threshold = 10 * NSEC_MIN,
-        .root_key_gc_threshold = 5 * NSEC_SEC,
-        .job_max_count = 1000,
-    };
     static const struct server_options options = {
-        .settings = &settings,
+        .settings = &world_settings,
         .region = "global",
         .datacenter = "dc1",
         .name = "s1",

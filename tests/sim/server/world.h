@@ -42,6 +42,9 @@ struct host_memory {
      * is -1 if nothing changes. */
     int (*update_task)(struct host *h, const struct allocation *x, int status);
     void (*check_entry)(struct world *w, const struct snap *snap);
+    /* It may change the health in a report, and may be NULL. By default, a running task is healthy.
+     */
+    void (*judge_task)(const struct host *h, const struct allocation *x, struct allocation *report);
 };
 
 /* A version somebody still reads. */
@@ -122,6 +125,7 @@ struct rpc_table *world_table(void);
 void world_turn(void);
 /* Of all servers. */
 struct region_keys *world_keys(void);
+extern struct server_settings world_settings; /* A history may change them before world_init(). */
 /* With duties that take seconds instead of minutes; the state is the world's. */
 /* Returns the arena of the server's components. */
 struct arena *world_server_init(struct server *s, struct venv *v);

@@ -1,0 +1,340 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The histories of `server_moves --returns`. A few services are healthy on host 0 and are moved to
+ * hosts on which their tasks do not work, while passing faults and users interfere. The only rule
+ * is the user's: each service ends up serving, unless it has been healthy on another host. It reads
+ * no record of a move, so it holds whatever the controller calls a way back. */
+#include "model/deployment.h"
+#include "rpc/messages_alloc.h"
+#include "rpc/messages_job.h"
+#include "tests/sim/server/moves.h"
+#include "tests/sim/server/moves_hosts.h"
+
+#define NO_RESCHEDULE "reschedule {\nattempts = 0\nunlimited = false\n}\n"
+#define PREFERS_HOST_1 "affinity {\nattribute = \"${node.unique.name}\"\nvalue = \"host-1\"\n}\n"
+#define LONGEST_OUTAGE (4 * NSEC_MIN) /* This is the sum for all hosts. */
+#define LONGEST_BREAK (2 * NSEC_MIN)  /* This is the sum for all transfers. */
+
+enum { HOME = 0, GOOD_HOST = 2, ACTIONS_MAX = 6 };
+
+static const struct scene {
+    const char *groups[2]; /* Each is that of one service. */
+    const char *volumes[2];
+} scenes[] = {
+    {{""}},
+    {{MIGRATING_DISK}},
+    {{"network {\nport \"p\" { static = 80 }\n}\n"}},
+    {{"count = 2\n"}},
+    {{"ephemeral_disk { sticky = true }\n"}},
+    {{"migrate { start_first = true }\n"}},
+    {{MOUNT("db", "") "count = 2\nmigrate { max_parallel = 2 }\n"}, {"db"}},
+    {{MOUNT("db", "") "disconnect { lost_after = \"2m\" }\n"}, {"db"}},
+    {{"disconnect { lost_after = \"2m\" }\n"}},
+    {{MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "sticky = true")}, {"db"}},
+    {{MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "")}, {"db"}},
+    {{MOUNT("db", "") MIGRATING_DISK}, {"db"}},
+    {{MOUNT("db", "") MOUNT("logs", "")}, {"db", "logs"}},
+    {{MOUNT("db", ""), MOUNT("db", "")}, {"db"}},
+    {{MOUNT("db", ""), ""}, {"db"}},
+};
+static const char *const services[] = {"first", "second"};
+
+static struct history {
+    const struct scene *scene;
+    uint32_t good_hosts;
+    bool rebalances; /* A rebalancing moves the services first, instead of a drain. */
+    bool reschedules;
+    bool tasks_exit;   /* A task that does not work exits, instead of failing its checks. */
+    bool second_works; /* The second service works on every host. */
+    nsec_t trial_time; /* A task has no verdict for this long. */
+    bool has_moved[2]; /* The service has been healthy on another host. */
+    bool is_draining, is_unreserved, has_rival;
+    struct uuid crashing;
+    nsec_t boots_at[HOSTS], repaired_at;
+    nsec_t outage_left, break_left;
+} history;
+
+static bool hands_over(const struct scene *s)
+{
+    return strstr(s->groups[0], "start_first");
+}
+
+/* --- tasks --- */
+
+static bool works_on(const struct host *h, const struct allocation *x)
+{
+    return history.good_hosts >> h->number & 1 || has_prefix(x->job_id, "rival") ||
+           (history.second_works && streq(x->job_id, services[1]));
+}
+
+static bool is_on_trial(const struct allocation *x)
+{
+    return x->client_status == ALLOC_RUNNING && x->desired_status == ALLOC_RUN &&
+           deployment_health_of(x) == TRI_UNSET;
+}
+
+int returns_update_task(struct host *h, const struct allocation *x, int status)
+{
+    if (is_on_trial(x))
+        status = h->w->v.now < x->modify_time + history.trial_time ? -1
+                 : history.tasks_exit && !works_on(h, x)           ? ALLOC_FAILED
+                                                                   : ALLOC_RUNNING;
+    if (uuid_eq(&x->id, &history.crashing) && !alloc_terminal(x))
+        status = ALLOC_FAILED;
+    return tasks_update(h, x, status);
+}
+
+void returns_judge_task(const struct host *h, const struct allocation *x, struct allocation *report)
+{
+    if (alloc_was_healthy(x))
+        report->deployment_status->healthy = deployment_health_of(x);
+    if (report->client_status != ALLOC_RUNNING)
+        return;
+    report->deployment_status->healthy = is_on_trial(x) ? works_on(h, x) : deployment_health_of(x);
+    for (size_t i = 0; i < ARRAY_LEN(services); i++)
+        history.has_moved[i] |=
+            h->number != HOME && streq(x->job_id, services[i]) && is_on_trial(x) && works_on(h, x);
+}
+
+/* --- time --- */
+
+static void end_faults(struct world *w)
+{
+    for (size_t i = 0; i < HOSTS; i++)
+        if (history.boots_at[i] && w->v.now >= history.boots_at[i]) {
+            world_trace_event(w, "host %zu boots", i);
+            history.boots_at[i] = 0;
+            host_boot(&w->hosts[i]);
+        }
+    if (w->v.now >= history.repaired_at)
+        w->broken_receivers = 0;
+}
+
+static void pass_time(struct world *w, nsec_t time)
+{
+    for (const nsec_t end = w->v.now + time; w->v.now < end && !w->failure[0]; end_faults(w))
+        world_run(w, MIN(end - w->v.now, NSEC_SEC));
+}
+
+static nsec_t take_time(struct world *w, nsec_t *left)
+{
+    const nsec_t time = (nsec_t)venv_roll(&w->v, (uint64_t)(*left / NSEC_MSEC) + 1) * NSEC_MSEC;
+    *left -= time;
+    return time;
+}
+
+/* --- actions --- */
+
+static void submit_service(struct world *w, size_t i, const char *more)
+{
+    const char *group = history.scene->groups[i];
+    moves_submit_service(w, services[i],
+                         arena_printf(w->arena, "%s%s%s%s", group,
+                                      history.rebalances ? PREFERS_HOST_1 : "",
+                                      strstr(group, "migrate {") ? "" : more,
+                                      history.reschedules ? "" : NO_RESCHEDULE));
+}
+
+static const struct allocation *find_newest(const struct snap *snap, const char *id)
+{
+    const struct allocation *newest = NULL;
+    struct state_iter it;
+    state_allocs_by_job(&it, snap, "default", id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        newest = !newest || x->create_index > newest->create_index ? x : newest;
+    return newest;
+}
+
+static struct host *find_other_host(struct world *w)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    struct host *h = world_find_host(w, &find_newest(snap, services[0])->node_id);
+    return h->number == HOME ? &w->hosts[1] : h;
+}
+
+static bool has_service_at_home(struct world *w)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    struct state_iter it;
+    state_allocs_by_node(&it, snap, &w->hosts[HOME].id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (!alloc_terminal(x) && !has_prefix(x->job_id, "rival"))
+            return true;
+    return false;
+}
+
+static void cut_off(struct world *w, struct host *h)
+{
+    if (!h->alive)
+        return;
+    moves_kill_host(h);
+    history.boots_at[h->number] = w->v.now + take_time(w, &history.outage_left);
+}
+
+/* Without a drain, a service that is lost at home is placed like any other. */
+static void cut_off_home(struct world *w)
+{
+    history.is_unreserved = true;
+    if (history.is_draining || !has_service_at_home(w))
+        cut_off(w, &w->hosts[HOME]);
+}
+
+static void cut_off_target(struct world *w)
+{
+    cut_off(w, find_other_host(w));
+}
+
+static void break_transfers(struct world *w)
+{
+    w->broken_receivers = (1u << HOSTS) - 1;
+    history.repaired_at = MAX(history.repaired_at, w->v.now) + take_time(w, &history.break_left);
+}
+
+static void drain_home(struct world *w)
+{
+    moves_set_drain(w, &w->hosts[HOME], &(struct drain_strategy){0});
+    history.is_draining = true;
+}
+
+/* Without a drain, a task that has crashed is rescheduled like any other. An instance that a user
+ * has stopped or that was lost has no reservation, so a rival could take its room. */
+static void cancel_drain(struct world *w)
+{
+    if (hosts_alive(w) & 1u << HOME && uuid_is_zero(&history.crashing) &&
+        !(history.is_unreserved && history.has_rival)) {
+        moves_set_drain(w, &w->hosts[HOME], NULL);
+        history.is_draining = false;
+    }
+}
+
+/* A handover that leaves the new node before its verdict has no way back. */
+static void drain_target(struct world *w)
+{
+    if (!hands_over(history.scene))
+        moves_set_drain(w, find_other_host(w), &(struct drain_strategy){0});
+}
+
+/* Without a drain, the scheduler may choose any node for the next allocation. */
+static void stop_alloc(struct world *w)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    history.is_unreserved = true;
+    if (history.is_draining)
+        moves_stop_alloc(w, &find_newest(snap, services[0])->id);
+}
+
+/* The task crashes once, and the reschedule policy replaces it. */
+static void crash_task(struct world *w)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    const struct allocation *x = find_newest(snap, services[0]);
+    if (history.reschedules && history.is_draining && alloc_was_healthy(x))
+        history.crashing = x->id;
+}
+
+/* The new version has the same tasks. */
+static void update_job(struct world *w)
+{
+    submit_service(w, 0,
+                   arena_printf(w->arena, "migrate { min_healthy_time = \"%ds\" }\n",
+                                (int)(1 + venv_roll(&w->v, 9))));
+}
+
+static void submit_rival(struct world *w)
+{
+    history.has_rival = true;
+    if (history.is_draining || !history.is_unreserved)
+        moves_submit_rival(w);
+}
+
+static void restart_agents(struct world *w)
+{
+    host_restart_agent(&w->hosts[HOME]);
+    host_restart_agent(find_other_host(w));
+}
+
+static void (*const actions[])(struct world *w) = {
+    cut_off_home,        cut_off_home, cut_off_target, cut_off_target, break_transfers,
+    drain_home,          cancel_drain, drain_target,   stop_alloc,     restart_agents,
+    moves_change_leader, submit_rival, crash_task,     update_job};
+
+/* --- a history --- */
+
+/* The services fit host 0 only, until the other hosts boot. */
+static void start_services(struct world *w)
+{
+    const struct scene *s = history.scene;
+    hosts_start(w, 1u << HOME);
+    world_lead(w);
+    world_run(w, 3 * NSEC_SEC);
+    for (size_t i = 0; i < ARRAY_LEN(s->volumes) && s->volumes[i]; i++)
+        people_create_volume(w, s->volumes[i], &w->hosts[HOME]);
+    world_run(w, 2 * NSEC_SEC);
+    for (size_t i = 0; i < ARRAY_LEN(s->groups) && s->groups[i]; i++)
+        submit_service(w, i, "");
+    world_run(w, 10 * NSEC_SEC + history.trial_time);
+}
+
+/* A service that shares a volume goes wherever the first one does. */
+static void check_services(struct world *w)
+{
+    const struct scene *s = history.scene;
+    struct imap serving = {0};
+    moves_count_serving(w, &serving);
+    for (size_t i = 0; i < ARRAY_LEN(services) && s->groups[i]; i++) {
+        int64_t n = 0;
+        (void)imap_get(&serving, services[i], &n);
+        if (!history.has_moved[*s->groups[i] ? 0 : i] &&
+            n < (strstr(s->groups[i], "count = 2") ? 2 : 1))
+            world_fail(w, "returns: %s is down, although it has not been healthy elsewhere",
+                       services[i]);
+    }
+}
+
+/* No record of an instance names an allocation that was lost during a handover, so the collector
+ * may erase what leads from it to its successors. */
+void returns_configure(uint64_t scenario)
+{
+    world_settings.eval_gc_threshold =
+        hands_over(&scenes[scenario % ARRAY_LEN(scenes)]) ? NSEC_HOUR : 10 * NSEC_SEC;
+    world_settings.node_gc_threshold = NSEC_HOUR;
+}
+
+void returns_run_history(struct world *w, uint64_t scenario)
+{
+    w->v.choices = random_stream_named(scenario, "returns", 0);
+    w->quiet = true;
+    history = (struct history){&scenes[scenario % ARRAY_LEN(scenes)], 1u << HOME,
+                               .outage_left = LONGEST_OUTAGE, .break_left = LONGEST_BREAK};
+    history.reschedules = world_decide(w, "reschedule", 2);
+    history.rebalances = !world_decide(w, "rebalancing", 3) && !history.scene->volumes[0];
+    history.tasks_exit = world_decide(w, "exit", 2);
+    history.second_works = world_decide(w, "second service", 2);
+    history.trial_time = (nsec_t)world_decide(w, "trial", 30) * NSEC_SEC;
+    history.good_hosts |= !world_decide(w, "good host", 4) << GOOD_HOST;
+    world_trace_event(w, "reschedules %d, exits %d, second works %d, good hosts %x",
+                      history.reschedules, history.tasks_exit, history.second_works,
+                      history.good_hosts);
+    start_services(w);
+    check_services(w);
+    for (size_t i = 1 + world_decide(w, "other hosts", 2); i > HOME; i--)
+        host_boot(&w->hosts[i]);
+    world_run(w, 5 * NSEC_SEC);
+
+    (history.rebalances ? people_rebalance : drain_home)(w);
+    world_run(w, 50 * NSEC_MSEC); /* An allocation that is stopped before that has no way back. */
+    for (size_t left = world_decide(w, "actions", ACTIONS_MAX + 1); left; left--) {
+        const size_t action = world_decide(w, "action", ARRAY_LEN(actions));
+        if (world_decide(w, "kind of wait", 2))
+            pass_time(w, (nsec_t)world_decide(w, "pause", 60000) * NSEC_MSEC);
+        moves_await_steps(w);
+        end_faults(w);
+        actions[action](w);
+    }
+    pass_time(w, LONGEST_OUTAGE);
+    if (hands_over(history.scene)) /* It tries again for as long as it may reschedule. */
+        pass_time(w, 20 * NSEC_MIN);
+    else
+        moves_settle(w);
+    data_check_at_rest(w);
+    check_services(w);
+}
