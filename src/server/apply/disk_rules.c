@@ -5,6 +5,7 @@
 
 #include "model/migration.h"
 #include "model/work.h"
+#include "state/homes.h"
 #include "state/instances.h"
 
 uint64_t disk_epoch(const struct disk_context *c)
@@ -280,7 +281,7 @@ static bool was_stopped_in_time(const struct disk_context *c, const struct alloc
 
 /* A drain's transfer lasts until the deadline, whichever allocation or agent continues it. So does
  * the wait of a group that is never replaced. A node that has just sent the allocation's volumes is
- * about to report again. */
+ * about to report again. After a cancel, the wait lasts as long as the move keeps its home. */
 static bool waits_for_drain(const struct disk_context *c, const struct allocation *x,
                             const struct disk *d)
 {
@@ -291,39 +292,82 @@ static bool waits_for_drain(const struct disk_context *c, const struct allocatio
     const bool has_sent =
         has_left && group_has_host_volume(g) && c->now < x->create_time + CLIENT_REPORT_TIME;
     const bool has_stopped = has_left && from && was_stopped_in_time(c, holder, from);
+    const struct move *m =
+        has_stopped && !from->drain ? state_move_of_alloc(c->snap, holder) : NULL;
     return from && alloc_wants_data(x) &&
-           (has_sent ||
+           (has_sent || (m && m->cause == MOVE_DRAIN && m->keeps_home) ||
             (drain_has_time(from, c->now) && (has_stopped || group_forbids_replacement(g))));
 }
 
-/* A moved disk is provisional until its holder has been healthy. Returns the copy that the move has
- * left behind, if the allocation can get that one, or NULL. Its node may have deleted it since. */
-static struct disk *find_fallback(const struct disk_context *c, const struct allocation *x,
-                                  const struct instance *i)
+/* Returns the last allocation that has had the instance's disk at its home, or NULL. */
+static const struct allocation *find_last_at_home(const struct disk_context *c,
+                                                  const struct instance *i)
 {
-    const struct allocation *holder = i->disk ? state_get_alloc(c->snap, &i->disk->id) : NULL;
-    const struct allocation *old =
-        holder ? state_get_alloc(c->snap, &holder->previous_allocation) : NULL;
-    if (!old || !alloc_has_left(old) || x->job->type != JOB_SERVICE || holder == x ||
-        snap_entry_version(c->snap) < MOVE_FORMAT || requires_disk(x, i->disk) ||
-        alloc_was_healthy(holder) || uuid_eq(&i->healthy_id, &holder->id) ||
-        uuid_eq(&old->node_id, &holder->node_id))
+    const struct allocation *last = state_get_alloc(c->snap, &i->healthy_id);
+    const struct node *home = last ? state_get_node(c->snap, &last->node_id) : NULL;
+    struct state_iter it;
+    if (!home || !state_node_is_home(c->snap, home, NULL, c->now))
         return NULL;
-    const struct disk *kept = instance_find_disk(i, &old->id);
-    struct disk *d = kept ? model_copy(&disk_schema, c->arena, kept)
-                     : uuid_eq(&i->disk->source, &old->id)
-                         ? disk_of_alloc(c->arena, old, old->create_index, i->disk->epoch)
-                         : NULL;
-    return d && (uuid_eq(&d->node_id, &x->node_id) || !find_obstacle(c, x, d)) ? d : NULL;
+    state_allocs_by_node(&it, c->snap, &home->id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (x->create_index > last->create_index && state_instance_of(c->snap, x) == i &&
+            (alloc_has_started(x) || instance_find_disk(i, &x->id) ||
+             uuid_eq(&i->disk->source, &x->id)))
+            last = x;
+    return last;
 }
 
-/* An instance that has returned to its old disk does not wait long for its replacement's, and does
- * not want one that has begun empty. */
-static bool prefers_fallback(const struct disk_context *c, const struct allocation *x,
-                             const struct instance *i, const struct disk *fallback)
+/* Returns whether an allocation has started without the disk since that one had it. */
+static bool was_lost_since(const struct instance *i, const struct allocation *x)
 {
-    return uuid_eq(&fallback->node_id, &x->node_id) &&
-           (uuid_is_zero(&i->disk->source) ||
+    OBJS_FOR (const struct disk, d, i->kept)
+        if (d->generation >= x->create_index)
+            return true;
+    return false;
+}
+
+struct fallback {
+    struct disk *disk;
+    bool is_better; /* The current disk does not descend from it. */
+};
+
+/* The allocation may be NULL. Its node may have deleted the copy since. */
+static struct fallback fall_back_to(const struct disk_context *c, const struct allocation *x,
+                                    const struct instance *i, const struct allocation *old)
+{
+    if (!old || uuid_eq(&old->node_id, &i->disk->node_id))
+        return (struct fallback){0};
+    const struct disk *kept = instance_find_disk(i, &old->id);
+    struct disk *d = kept ? model_copy(&disk_schema, c->arena, kept)
+                          : disk_of_alloc(c->arena, old, old->create_index, i->disk->epoch);
+    const bool is_reachable = d && (uuid_eq(&d->node_id, &x->node_id) || !find_obstacle(c, x, d));
+    return is_reachable ? (struct fallback){d, was_lost_since(i, old)} : (struct fallback){0};
+}
+
+/* A moved disk is provisional until its holder has been healthy. Returns the copy that the last
+ * move has left behind, or else the one at the instance's home, if the allocation can get it. */
+static struct fallback find_fallback(const struct disk_context *c, const struct allocation *x,
+                                     const struct instance *i)
+{
+    const struct allocation *holder = i->disk ? state_get_alloc(c->snap, &i->disk->id) : NULL;
+    if (!holder || x->job->type != JOB_SERVICE || holder == x ||
+        snap_entry_version(c->snap) < MOVE_FORMAT || requires_disk(x, i->disk) ||
+        alloc_was_healthy(holder) || uuid_eq(&i->healthy_id, &holder->id))
+        return (struct fallback){0};
+    const struct allocation *old = state_get_alloc(c->snap, &holder->previous_allocation);
+    const bool has_copy = old && alloc_has_left(old) &&
+                          (instance_find_disk(i, &old->id) || uuid_eq(&i->disk->source, &old->id));
+    const struct fallback last = fall_back_to(c, x, i, has_copy ? old : NULL);
+    const struct fallback at_home = fall_back_to(c, x, i, find_last_at_home(c, i));
+    return at_home.is_better || !last.disk ? at_home : last;
+}
+
+/* An instance that has returned to its old disk does not wait long for its replacement's. */
+static bool prefers_fallback(const struct disk_context *c, const struct allocation *x,
+                             struct fallback f)
+{
+    return uuid_eq(&f.disk->node_id, &x->node_id) &&
+           (f.is_better ||
             (alloc_transfer_error(x) && c->now >= alloc_transfer_failing_since(x) + REST_TIME));
 }
 
@@ -341,9 +385,9 @@ static struct disk_order order_for_disk(const struct disk_context *c, const stru
         o.action = DISK_WAIT;
         o.reason = alloc_terminal(holder) ? "it has yet to stop" : "it is back with its node";
     }
-    struct disk *fallback = is_local ? NULL : find_fallback(c, x, i);
-    return fallback && (o.action == DISK_GIVE_UP || prefers_fallback(c, x, i, fallback))
-               ? (struct disk_order){DISK_TAKE, fallback}
+    const struct fallback f = is_local ? (struct fallback){0} : find_fallback(c, x, i);
+    return f.disk && (o.action == DISK_GIVE_UP || prefers_fallback(c, x, f))
+               ? (struct disk_order){DISK_TAKE, f.disk}
                : o;
 }
 
@@ -381,7 +425,7 @@ int disk_apply_claim(const struct disk_context *c, const struct disk_claim *clai
         return 0;
     const struct instance identity = instance_of_alloc(x);
     const struct instance *record = state_get_instance(c->snap, &identity) ?: &identity;
-    struct disk *fallback = find_fallback(c, x, record);
+    struct disk *fallback = find_fallback(c, x, record).disk;
     const bool falls_back = fallback && uuid_eq(&claim->source, &fallback->id);
     const struct disk *source = falls_back ? fallback : record->disk;
     if (!uuid_eq(&claim->source, source ? &source->id : &record->lost_id) ||

@@ -182,12 +182,12 @@ static struct allocation *report_of(struct host *h, struct arena *arena, const s
         report->deployment_status = NULL;
     if (status == ALLOC_COMPLETE && report->deployment_status) /* A stop is no verdict. */
         report->deployment_status->healthy = deployment_health_of(a);
-    if (h->w->memory && h->w->memory->judge_task)
-        h->w->memory->judge_task(h, a, report);
     if (status == ALLOC_COMPLETE)
         add_last_events(arena, a, model);
     else if (status == ALLOC_RUNNING)
         model->started_at = a->create_time;
+    if (h->w->memory && h->w->memory->judge_task)
+        h->w->memory->judge_task(h, a, report);
     for (size_t i = 0; a->resources && i < a->resources->tasks.n; i++) {
         const struct okv *kv = &a->resources->tasks.items[i];
         const struct allocated_task *t = kv->value;

@@ -51,9 +51,10 @@ extern struct host_facts {
     nsec_t down_at[HOSTS];             /* Each host was last seen dead at this time. */
     nsec_t may_return_since[HOSTS];    /* An allocation there could have returned to its disk. */
     nsec_t awaits_return_since[HOSTS]; /* A failed replacement there could have returned. */
-    uint32_t broken_disks;             /* These hosts receive volumes, but no ephemeral disks. */
-    uint32_t broken_starts; /* No replacement that a move places starts on these hosts. */
-    nsec_t restored_at;     /* It is 0 before the first restore. */
+    struct uuids original_disks; /* The disks of these allocations go back to a first start. */
+    uint32_t broken_disks;       /* These hosts receive volumes, but no ephemeral disks. */
+    uint32_t broken_starts;      /* No replacement that a move places starts on these hosts. */
+    nsec_t restored_at;          /* It is 0 before the first restore. */
 } host_facts;
 
 /* moves_tasks.c */
@@ -61,6 +62,7 @@ void tasks_run(struct host *h, const struct snap *snap);
 int tasks_update(struct host *h, const struct allocation *x, int status);
 /* Returns a task that runs on the host and mounts the volume, or NULL. */
 const struct task_run *tasks_find_user(const struct host *h, const struct volume_data *d);
+bool tasks_has_original_disk(const struct uuid *alloc_id);
 /* Counts the running allocations whose names begin with the prefix. */
 int64_t tasks_count_running(const char *prefix);
 

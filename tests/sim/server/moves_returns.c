@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The histories of `server_moves --returns`. A few services are healthy on host 0 and are moved to
- * hosts on which their tasks do not work, while passing faults and users interfere. The only rule
- * is the user's: each service ends up serving, unless it has been healthy on another host. It reads
- * no record of a move, so it holds whatever the controller calls a way back. */
+ * hosts on which their tasks do not work, while passing faults and users interfere. The rules are
+ * the user's: each service ends up serving with its data, unless it has been healthy on another
+ * host. They read no record of a move, so they hold whatever the controller calls a way back. */
 #include "model/deployment.h"
-#include "rpc/messages_alloc.h"
-#include "rpc/messages_job.h"
+#include "model/migration.h"
 #include "tests/sim/server/moves.h"
 #include "tests/sim/server/moves_hosts.h"
 
@@ -47,7 +46,7 @@ static struct history {
     bool second_works; /* The second service works on every host. */
     nsec_t trial_time; /* A task has no verdict for this long. */
     bool has_moved[2]; /* The service has been healthy on another host. */
-    bool is_draining, is_unreserved, has_rival;
+    bool is_draining, is_unreserved, has_rival, has_outage;
     struct uuid crashing;
     nsec_t boots_at[HOSTS], repaired_at;
     nsec_t outage_left, break_left;
@@ -85,6 +84,9 @@ int returns_update_task(struct host *h, const struct allocation *x, int status)
 
 void returns_judge_task(const struct host *h, const struct allocation *x, struct allocation *report)
 {
+    struct task_state *task = omap_get(&report->task_states, "main");
+    if (x->client_status == ALLOC_LOST && !alloc_has_started(x))
+        task->started_at = 0; /* Otherwise the servers would guess that it has the disk. */
     if (alloc_was_healthy(x))
         report->deployment_status->healthy = deployment_health_of(x);
     if (report->client_status != ALLOC_RUNNING)
@@ -167,6 +169,7 @@ static void cut_off(struct world *w, struct host *h)
     if (!h->alive)
         return;
     moves_kill_host(h);
+    history.has_outage = true;
     history.boots_at[h->number] = w->v.now + take_time(w, &history.outage_left);
 }
 
@@ -189,8 +192,11 @@ static void break_transfers(struct world *w)
     history.repaired_at = MAX(history.repaired_at, w->v.now) + take_time(w, &history.break_left);
 }
 
+/* A drain does not wait for a node that was down before. */
 static void drain_home(struct world *w)
 {
+    if (!w->hosts[HOME].alive && !history.is_draining)
+        return;
     moves_set_drain(w, &w->hosts[HOME], &(struct drain_strategy){0});
     history.is_draining = true;
 }
@@ -246,6 +252,13 @@ static void submit_rival(struct world *w)
         moves_submit_rival(w);
 }
 
+/* A new leader refuses requests for a moment, and the actions do not retry. */
+static void change_leader(struct world *w)
+{
+    moves_change_leader(w);
+    world_run(w, NSEC_SEC);
+}
+
 static void restart_agents(struct world *w)
 {
     host_restart_agent(&w->hosts[HOME]);
@@ -253,9 +266,9 @@ static void restart_agents(struct world *w)
 }
 
 static void (*const actions[])(struct world *w) = {
-    cut_off_home,        cut_off_home, cut_off_target, cut_off_target, break_transfers,
-    drain_home,          cancel_drain, drain_target,   stop_alloc,     restart_agents,
-    moves_change_leader, submit_rival, crash_task,     update_job};
+    cut_off_home,  cut_off_home, cut_off_target, cut_off_target, break_transfers,
+    drain_home,    cancel_drain, drain_target,   stop_alloc,     restart_agents,
+    change_leader, submit_rival, crash_task,     update_job};
 
 /* --- a history --- */
 
@@ -288,6 +301,16 @@ static void check_services(struct world *w)
             world_fail(w, "returns: %s is down, although it has not been healthy elsewhere",
                        services[i]);
     }
+}
+
+/* A service may move on without its disk only if it was lost with the disk's host. */
+static void check_disk(struct world *w)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    const struct allocation *x = find_newest(snap, services[0]);
+    if (x && alloc_wants_data(x) && !(history.has_moved[0] && history.has_outage) &&
+        !tasks_has_original_disk(&x->id))
+        world_fail(w, "returns: %s runs without its ephemeral disk", x->name);
 }
 
 /* No record of an instance names an allocation that was lost during a handover, so the collector
@@ -337,4 +360,5 @@ void returns_run_history(struct world *w, uint64_t scenario)
         moves_settle(w);
     data_check_at_rest(w);
     check_services(w);
+    check_disk(w);
 }

@@ -126,6 +126,14 @@ static bool cannot_fetch_disk(const struct host *h, const struct allocation *x)
     return !move_has_timed_out(node_drain_deadline(source), since, w->v.now);
 }
 
+bool tasks_has_original_disk(const struct uuid *alloc_id)
+{
+    for (size_t i = 0; i < host_facts.original_disks.n; i++)
+        if (uuid_eq(&host_facts.original_disks.items[i], alloc_id))
+            return true;
+    return false;
+}
+
 /* No task starts before the servers have accepted the claim of its ephemeral disk. */
 static bool has_claimed_disk(struct host *h, const struct allocation *x)
 {
@@ -139,6 +147,8 @@ static bool has_claimed_disk(struct host *h, const struct allocation *x)
                                      .source = o.source ? o.source->id : (struct uuid){{0}},
                                      .loss = o.action == DISK_GIVE_UP ? o.reason : NULL,
                                      .is_takeover = o.action == DISK_TAKE};
+    if (o.action == DISK_START || (o.action == DISK_TAKE && tasks_has_original_disk(&claim.source)))
+        uuids_add(h->w->arena, &host_facts.original_disks, &x->id);
     if (o.action != DISK_OWN && o.action != DISK_WAIT)
         sync_instances(h, &claim);
     return o.action == DISK_OWN;

@@ -42,7 +42,7 @@ struct host_memory {
      * is -1 if nothing changes. */
     int (*update_task)(struct host *h, const struct allocation *x, int status);
     void (*check_entry)(struct world *w, const struct snap *snap);
-    /* It may change the health in a report, and may be NULL. By default, a running task is healthy.
+    /* It may change a report, and may be NULL. By default, a running task is healthy.
      */
     void (*judge_task)(const struct host *h, const struct allocation *x, struct allocation *report);
 };

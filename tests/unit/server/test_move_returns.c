@@ -478,6 +478,43 @@ static void a_service_that_returns_prefers_its_old_disk_to_an_empty_one(void **s
     assert_null(state_instance_of(fx_snap(cluster.f), newest_alloc("web"))->loss);
 }
 
+/* The allocation that has returned is lost, and two replacements in turn have an empty disk. */
+static void a_service_that_returns_again_gets_the_disk_that_it_had_at_home(void **state)
+{
+    hold_replacement(MIGRATING_DISK);
+    (void)claim_disk("web");
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    pass_seconds(2);
+    (void)claim_disk("web");
+    run_for(10);
+    const struct uuid returned = newest_alloc("web")->id;
+    set_node_down(1);
+    run_for(10);
+    assert_int_equal(claim_disk("web").action, DISK_GIVE_UP);
+    stop_alloc(&newest_alloc("web")->id);
+    run_for(10);
+    assert_int_equal(claim_disk("web").action, DISK_TAKE);
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    set_node_status(1, NODE_READY);
+    pass_seconds(2);
+    assert_string_equal(nodes_of("web"), "1");
+    const struct disk_order o = claim_disk("web");
+    assert_memory_equal(&o.source->id, &returned, sizeof(returned));
+}
+
+static void a_disk_whose_node_is_down_is_still_awaited_after_a_cancel(void **state)
+{
+    start("web", "", MIGRATING_DISK, 10);
+    add_mover_node(2);
+    faults.disk_transfers_hang = true;
+    DRAIN(1, .deadline = NSEC_HOUR);
+    set_node_down(1);
+    set_drain(1, NULL);
+    assert_int_equal(order_for_disk_of("web", 0), DISK_WAIT);
+    run_for(10 * 60);
+    assert_int_equal(order_for_disk_of("web", 0), DISK_GIVE_UP);
+}
+
 /* --- the old copy of a volume --- */
 
 static void add_claiming_node(unsigned number)
@@ -785,6 +822,8 @@ int main(void)
         MOVE_TEST(a_service_that_returns_gets_its_sticky_disk_back),
         MOVE_TEST(a_service_that_returns_does_not_wait_long_for_the_newer_disk),
         MOVE_TEST(a_service_that_returns_prefers_its_old_disk_to_an_empty_one),
+        MOVE_TEST(a_service_that_returns_again_gets_the_disk_that_it_had_at_home),
+        MOVE_TEST(a_disk_whose_node_is_down_is_still_awaited_after_a_cancel),
         MOVE_TEST(a_service_returns_to_the_old_copy_if_its_target_is_lost),
         MOVE_TEST(a_service_returns_to_the_old_copy_if_the_nodes_cannot_reach_each_other),
         MOVE_TEST(an_old_copy_is_not_used_once_a_task_may_have_written_to_the_volume),
