@@ -30,11 +30,13 @@ static bool is_affected(const struct allocation *a, nsec_t since)
     return !alloc_terminal(a) || (is_recent && a->client_status == ALLOC_LOST);
 }
 
-/* A rebalancing may have stopped the allocation before the drain began. */
+/* A rebalancing or an earlier drain may have stopped the allocation, whose instance is still on its
+ * way or on its way back. */
 static bool was_moving(const struct allocation *a, struct objs moves, nsec_t since)
 {
     OBJS_FOR (const struct move, m, moves)
-        if (move_has_alloc(m, &a->id) && (!move_has_ended(m) || (since && m->step_time >= since)))
+        if (move_has_alloc(m, &a->id) &&
+            (!move_has_ended(m) || m->keeps_home || (since && m->step_time >= since)))
             return a->job && a->job->type == JOB_SERVICE;
     return false;
 }

@@ -10,8 +10,7 @@
 enum change group_change(const struct job *old, const struct job *fresh,
                          const struct task_group *g);
 
-/* Returns whether the later allocation differs from the earlier one at most by an in-place update.
- */
+/* Returns whether at most an in-place update separates the two allocations. */
 static inline bool allocs_have_same_tasks(const struct allocation *earlier,
                                           const struct allocation *later)
 {

@@ -142,11 +142,9 @@ struct move move_resumed(const struct move *ended, nsec_t now)
 nsec_t move_verdict_time(const struct allocation *x)
 {
     const struct task_group *g = job_find_group(x->job, x->task_group);
-    const nsec_t deadline = !g ? 0
-                            : !uuid_is_zero(&x->deployment_id) && g->update
-                                ? g->update->healthy_deadline
-                            : g->migrate ? g->migrate->healthy_deadline
-                                         : 0;
+    nsec_t deadline = g && g->migrate ? g->migrate->healthy_deadline : 0;
+    if (g && g->update && !uuid_is_zero(&x->deployment_id))
+        deadline = g->update->healthy_deadline;
     return MAX(RESERVATION_TIME, MIN(deadline, 24 * NSEC_HOUR) + RESERVATION_TIME / 2);
 }
 
@@ -172,6 +170,15 @@ const struct move_instance *move_find_instance(const struct move *m, const struc
         if (i->job_create_index == j->create_index && streq(i->job_id, j->id))
             return streq(m->ns, j->ns) ? i : NULL;
     return NULL;
+}
+
+bool move_has_instance(const struct move *m, const struct job *j, const char *name)
+{
+    OBJS_FOR (const struct move_instance, i, m->instances)
+        if (i->job_create_index == j->create_index && !i->is_idle &&
+            (!name || streq(i->name, name)))
+            return true;
+    return false;
 }
 
 bool move_has_alloc(const struct move *m, const struct uuid *id)

@@ -76,6 +76,7 @@ const char *move_explain_no_return(struct arena *a, const char *failure, const s
                             nonull(failure), m->constraint_filtered.items->key);
     const char *why = back->wait == MOVE_WAIT_ROOM ? "its old node or its quota has no room"
                                                    : move_explain(back, true);
-    return arena_printf(a, "%s, and it cannot return%s%s", nonull(failure), why ? ": " : "",
+    return arena_printf(a, "%s, and %s cannot return%s%s", nonull(failure),
+                        back->wait == MOVE_WAIT_VOLUME ? "its volume" : "it", why ? ": " : "",
                         nonull(why));
 }

@@ -10,9 +10,8 @@
 /* Each return stops the other users of its volumes, and a drain without a deadline has to end. */
 enum { RESUMPTIONS_MAX = 5 };
 
-/* The record of an instance may name an allocation that has ended although an older one runs, as
- * after a reconnect. It does not name a healthy one that was handing over, and may not exist then.
- */
+/* After a reconnect, the instance's record names an allocation that has ended although an older one
+ * runs. It does not name a healthy one that was handing over, and may not even exist then. */
 struct trial state_trial_after(const struct snap *v, const struct allocation *x)
 {
     static const struct instance unrecorded;
@@ -57,16 +56,19 @@ static bool mounts_through(const struct snap *v, const struct allocation *x,
                            const struct task_group *plugin)
 {
     const struct task_group *g = x ? job_find_group(x->job, x->task_group) : NULL;
-    cleanup_arena struct arena *a = g && group_has_csi_volume(g) ? arena_new(0) : NULL;
-    for (size_t i = 0; a && i < g->volumes.n; i++) {
+    if (!g || !group_has_csi_volume(g))
+        return false;
+    cleanup_arena struct arena *a = arena_new(0);
+    for (size_t i = 0; i < g->volumes.n; i++) {
         const struct volume_request *q = g->volumes.items[i].value;
-        const char *id = volume_is_csi(q) ? volume_source(a, q, x->name) : NULL;
+        if (!volume_is_csi(q))
+            continue;
+        const char *id = a ? volume_source(a, q, x->name) : NULL;
         const struct csi_volume *volume = id ? state_get_csi_volume(v, x->ns, id) : NULL;
-        if (volume ? group_runs_csi_plugin(plugin, volume->plugin_id, CSI_ROLES)
-                   : volume_is_csi(q) && !id)
+        if (!id || (volume && group_runs_csi_plugin(plugin, volume->plugin_id, CSI_ROLES)))
             return true;
     }
-    return !a && g && group_has_csi_volume(g);
+    return false;
 }
 
 static bool needs_plugin(const struct snap *v, const struct move *m,
@@ -141,6 +143,7 @@ static bool blames_node(const struct snap *v, const struct allocation *x,
         t.healthy && t.healthy != x ? state_get_move(v, &t.healthy->id) : NULL;
     return t.has_worked && allocs_have_same_tasks(x, latest) &&
            !(first && first->keeps_home && !first->volumes.n &&
+             !uuid_eq(&first->source_id, &x->node_id) &&
              node_takes_work_back(state_get_node(v, &first->source_id), now));
 }
 
@@ -155,7 +158,12 @@ static struct stranded judge_replacement(const struct snap *v, const struct move
         return s;
     if (!n || n == s.home || !x || alloc_is_canary(x) || !uuid_eq(&latest->node_id, &n->id))
         return (struct stranded){0};
-    s.cause = alloc_has_gone_wrong(latest)            ? STRANDED_UNHEALTHY
+    /* One that has won a reconnect still names its duplicate as its successor. */
+    const bool is_unhealthy =
+        alloc_has_gone_wrong(latest) ||
+        (!alloc_terminal(latest) && health_is_bad(latest->deployment_status) &&
+         !state_live_successor(v, latest));
+    s.cause = is_unhealthy                            ? STRANDED_UNHEALTHY
               : latest->desired_status == ALLOC_EVICT ? STRANDED_PREEMPTED
                                                       : STRANDED_DRAINING;
     const bool is_stranded = s.cause == STRANDED_UNHEALTHY
@@ -182,17 +190,34 @@ struct stranded state_find_stranded(const struct snap *v, const struct move *m,
     return s;
 }
 
-bool state_trial_awaits_node(const struct snap *v, const struct move *m, const struct allocation *x,
-                             nsec_t now)
+const struct node *state_trial_awaits_node(const struct snap *v, const struct move *m,
+                                           const struct allocation *x, nsec_t now)
 {
     const struct node *home = state_get_node(v, &m->source_id);
     const struct node *target = m->volumes.n ? state_get_node(v, &m->target_id) : NULL;
-    return m->cause <= MOVE_REBALANCE && node_may_be_home(home, x, now) &&
-           (!node_is_in_service(home) || (target && !node_is_in_service(target))) &&
-           state_trial_after(v, x).has_worked;
+    const struct node *away = target && !node_is_in_service(target) ? target
+                              : node_is_in_service(home)            ? NULL
+                                                                    : home;
+    return away && m->cause <= MOVE_REBALANCE && node_may_be_home(home, x, now) &&
+                   state_trial_after(v, x).has_worked
+               ? away
+               : NULL;
 }
 
 /* --- after the move --- */
+
+/* Returns the move that takes the instance from its home again, and that has a way back itself. */
+static const struct move *find_later_move(const struct snap *v, const struct move *ended,
+                                          const struct job *j, const char *name)
+{
+    const struct move *m;
+    struct state_iter it;
+    state_moves_by_source(&it, v, &ended->source_id);
+    while ((m = state_next(&it)) &&
+           (move_has_ended(m) || m->cause > MOVE_REBALANCE || !move_has_instance(m, j, name)))
+        ;
+    return m;
+}
 
 static enum home_state home_of_instance(const struct snap *v, const struct move *m,
                                         const struct move_instance *i, nsec_t now)
@@ -204,8 +229,11 @@ static enum home_state home_of_instance(const struct snap *v, const struct move 
     if (!j || j->stop || j->type != JOB_SERVICE || (is_back && alloc_has_gone_wrong(last)) ||
         !node_may_be_home(state_get_node(v, &m->source_id), x, now))
         return HOME_RELEASED;
+    const struct move *later = find_later_move(v, m, j, i->name);
+    if (later)
+        return move_is_under_way(later) && !later->volumes.n ? HOME_RELEASED : HOME_ATTENDED;
     const struct move *other = state_move_of_alloc(v, last);
-    return (is_back && !alloc_terminal(last)) || (other && (is_back || other->cause == MOVE_RETURN))
+    return (is_back && !alloc_terminal(last)) || (other && other->cause == MOVE_RETURN)
                ? HOME_ATTENDED
                : HOME_UNATTENDED;
 }

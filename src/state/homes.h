@@ -23,8 +23,8 @@ static inline bool node_takes_work_back(const struct node *n, nsec_t now)
     return node_may_be_home(n, NULL, now) && !node_is_away(n);
 }
 /* Returns the only node on which a successor of the allocation may start, or NULL. An instance
- * whose move has failed on other nodes stays at home while that move is blocked. Without
- * an allocation, the result is NULL. */
+ * whose move has failed on other nodes stays at home while that move is blocked. The argument
+ * may be NULL. */
 const struct uuid *state_awaited_home(const struct snap *v, const struct allocation *x);
 /* Returns whether the node is the home that some move keeps, even if it is away. With `plugin`,
  * only moves count whose instances mount a volume through a CSI plugin of that group. */
@@ -48,10 +48,10 @@ struct stranded {
 struct stranded state_find_stranded(const struct snap *v, const struct move *m,
                                     const struct allocation *x, const struct allocation *latest,
                                     nsec_t now);
-/* Returns whether that instance is on trial, and a node that its return would need is out of
- * service. Such an outage decides nothing. */
-bool state_trial_awaits_node(const struct snap *v, const struct move *m, const struct allocation *x,
-                             nsec_t now);
+/* Returns a node that the return of that instance would need and that is out of service, or NULL.
+ * Such an outage decides nothing while the instance is on trial. */
+const struct node *state_trial_awaits_node(const struct snap *v, const struct move *m,
+                                           const struct allocation *x, nsec_t now);
 
 enum home_state {
     HOME_RELEASED,   /* No instance is on trial any more, or none can come back. */

@@ -52,6 +52,17 @@ const struct move *state_move_of_volume(const struct snap *v, const struct volum
                      &volume->id);
 }
 
+bool state_limit_holds_move(const struct snap *v, const struct job *j)
+{
+    const struct job_stats *stats = state_get_job_stats(v, j->ns, j->id);
+    struct state_iter it;
+    state_iter_all(&it, v, TABLE_MOVES);
+    for (const struct move *m; stats && stats->live_evals && (m = state_next(&it));)
+        if (m->wait == MOVE_WAIT_LIMIT && move_has_instance(m, j, NULL))
+            return true;
+    return false;
+}
+
 bool state_move_needs_alloc(const struct snap *v, const struct allocation *x)
 {
     struct state_iter it;
@@ -137,15 +148,6 @@ bool state_reservation_allows_stop(const struct snap *v, const struct reservatio
     return m && m->step != MOVE_RETURNING;
 }
 
-static bool has_instance(const struct move *m, const struct job *j, const char *name)
-{
-    OBJS_FOR (const struct move_instance, i, m->instances)
-        if (i->job_create_index == j->create_index && !i->is_idle &&
-            (!name || streq(i->name, name)))
-            return true;
-    return false;
-}
-
 /* Returns the move that has brought the volume to its node, and may still take it back. */
 static const struct move *find_arrival(const struct snap *v, const struct volume *volume)
 {
@@ -168,7 +170,7 @@ bool state_move_bars_user(const struct snap *v, const struct volume *volume, con
         uuid_eq(&m->source_id, &volume->node_id))
         return yields || m->cause == MOVE_RETURN;
     m = yields ? find_arrival(v, volume) : NULL;
-    return m && !has_instance(m, j, instance);
+    return m && !move_has_instance(m, j, instance);
 }
 
 void state_reservations_by_node(struct state_iter *it, const struct snap *v,

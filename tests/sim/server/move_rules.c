@@ -169,14 +169,13 @@ static void check_volumes_together(struct world *w, const struct snap *snap,
     }
 }
 
-/* Any entry can be the last one of its leader. Several moves can give way to the same return. One
- * that has done so is stored again when it releases its home. */
+/* Any entry can be the last one of its leader. Several moves can give way to the same return. */
 static void check_returns(struct world *w, const struct command *c)
 {
     bool gives_way = false, has_return = false;
     OBJS_FOR (const struct move, m, c->alloc_transition.moves) {
         gives_way |= m->step == MOVE_ABANDONED && m->failed_at == m->step_time &&
-                     streq(m->reason, m->failure) && (m->keeps_home || m->cause == MOVE_ALLOC_STOP);
+                     streq(m->reason, m->failure);
         has_return |= m->cause == MOVE_RETURN;
     }
     if (gives_way && !has_return)

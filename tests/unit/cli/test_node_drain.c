@@ -1057,7 +1057,11 @@ static void a_service_is_checked_if_its_move_has_lasted_into_the_drain(void **st
         int32_t step;
         nsec_t step_time;
         size_t checked;
-    } cases[] = {{MOVE_STARTING, 50, 1}, {MOVE_ABANDONED, 150, 1}, {MOVE_DONE, 50, 0}};
+        bool keeps_home;
+    } cases[] = {{MOVE_STARTING, 50, 1},
+                 {MOVE_ABANDONED, 150, 1},
+                 {MOVE_DONE, 50, 0},
+                 {MOVE_ABANDONED, 50, 1, true}};
     cleanup_arena struct arena *a = arena_new(0);
     struct allocation old = {.id = {{1}},
                              .next_allocation = {{2}},
@@ -1071,6 +1075,7 @@ static void a_service_is_checked_if_its_move_has_lasted_into_the_drain(void **st
         struct move *m = move_of_alloc(a, &old, MOVE_REBALANCE);
         m->step = cases[i].step;
         m->step_time = cases[i].step_time;
+        m->keeps_home = cases[i].keeps_home;
         drained_services_record(&services, &(struct objs){(void *[]){&old}, 1},
                                 (struct objs){(void *[]){m}, 1}, 100);
         assert_int_equal(services.all.n, cases[i].checked);

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* Tests that a move keeps all that its services need at home, until their replacements are healthy.
- */
+/* Tests that a move keeps all that its services need at home, until they are healthy again. */
 #include "server/controllers/rebalance.h"
 #include "tests/unit/server/move_cluster.h"
 
@@ -508,6 +507,55 @@ static void a_move_waits_for_a_late_verdict(void **state)
     assert_string_equal(nodes_of("web"), "1");
 }
 
+/* The drain command checks the services of the moves that have ended since its drain began. */
+static void a_move_counts_for_a_later_drain_that_ends_its_return(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB);
+    faults.transfers_hang = true;
+    fail_replacement();
+    set_drain(1, NULL);
+    const nsec_t began = cluster.v.now;
+    DRAIN(1, .deadline = -NSEC_SEC);
+    const struct move *first = state_get_move(fx_snap(cluster.f), (struct uuid[]){fx_id('v', 1)});
+    assert_true(first && first->step == MOVE_ABANDONED && first->step_time >= began);
+}
+
+static void an_instance_that_leaves_its_home_again_has_one_move(void **state)
+{
+    hold_replacement(NO_RESCHEDULE);
+    cut_return_short();
+    size_t following = 0;
+    struct state_iter it;
+    state_moves_by_source(&it, fx_snap(cluster.f), (struct uuid[]){fx_id('n', 1)});
+    for (const struct move *m; (m = state_next(&it));)
+        following += move_is_under_way(m);
+    assert_int_equal(following, 1);
+}
+
+/* Each job lacks the instance that waits for the volume of the other drain. */
+static void drains_do_not_wait_for_each_others_missing_instances(void **state)
+{
+#define SHARD MOUNT_AS(VOLUME_MULTI_WRITER, "x", "per_alloc = true")
+    add_mover_node(2);
+    add_mover_node(3);
+    add_volume("x[0]", 1);
+    add_volume("x[1]", 2);
+    start("k", "", SHARD, 10);
+    set_eligibility(1, NODE_INELIGIBLE);
+    start("l", "", SHARD "count = 2", 10);
+    set_eligibility(2, NODE_INELIGIBLE);
+    start("k", "", SHARD "count = 2", 10);
+    assert_string_equal(nodes_of("k"), "1");
+    assert_string_equal(nodes_of("l"), "2");
+    begin_drain(1, &(struct drain_strategy){0});
+    begin_drain(2, &(struct drain_strategy){0});
+    for (int i = 0; i < 60; i++, run_for(5))
+        assert_true(*nodes_of("k") && *nodes_of("l"));
+    assert_string_equal(nodes_of("k"), "33");
+    assert_string_equal(nodes_of("l"), "33");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -541,6 +589,9 @@ int main(void)
         MOVE_TEST(the_way_back_outlasts_an_outage_of_the_target),
         MOVE_TEST(a_kept_service_that_is_replaced_at_once_has_a_way_back),
         MOVE_TEST(a_move_waits_for_a_late_verdict),
+        MOVE_TEST(a_move_counts_for_a_later_drain_that_ends_its_return),
+        MOVE_TEST(an_instance_that_leaves_its_home_again_has_one_move),
+        MOVE_TEST(drains_do_not_wait_for_each_others_missing_instances),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

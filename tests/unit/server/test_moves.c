@@ -796,8 +796,7 @@ static void a_move_whose_replacement_has_failed_is_not_done(void **state)
     assert_int_equal(move_of("web")->step, MOVE_ABANDONED);
 }
 
-/* Only the newer version forbids a second instance, so the first member fits until that has come.
- */
+/* Only the newer version forbids a second instance, so the first member fits until then. */
 static void instances_move_together_only_if_each_fits_beside_the_others(void **state)
 {
     submit("db", "", "count = 0", 10);

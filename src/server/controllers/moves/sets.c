@@ -13,6 +13,7 @@ struct use {
     struct volume_outlook outlook;
     struct use *parent; /* The uses of one move form a tree. */
     bool has_user;
+    bool is_held;              /* Its move waits for a group's limit. */
     bool has_duplicate;        /* Another node has a volume of this name. */
     struct move *move;         /* The root of a tree has it. */
     struct active_move *owner; /* The root has it too, if a volume of the tree is under way. */
@@ -56,7 +57,9 @@ static void add_use(struct survey *s, const struct volume *v)
         return;
     u->outlook = (struct volume_outlook){
         v, owner ? &owner->m : NULL, streq(v->unfinished, VOLUME_MOVE) ? NULL : why_fixed(s->n, v)};
+    const struct move *stored = owner || p->preview ? NULL : state_move_of_volume(p->snap, v);
     u->has_user = owner;
+    u->is_held = stored && stored->wait == MOVE_WAIT_LIMIT;
     if (alloc_name_index(v->name) < 0)
         return;
     const struct str stem = str_n(v->name, (size_t)(strrchr(v->name, '[') - v->name));
@@ -180,15 +183,28 @@ static bool can_run_here(struct survey *s, const struct job *j, const struct tas
     return can;
 }
 
+static bool has_member(const struct survey *s, const struct move_instance *i)
+{
+    OBJS_FOR (const struct user, user, s->users)
+        if (user->instance->job_create_index == i->job_create_index &&
+            streq(user->instance->name, i->name))
+            return true;
+    return false;
+}
+
 /* If the name exists on several nodes, a group that cannot run on this one means another volume. If
- * all volumes of the group have users, it only keeps them together. */
+ * all volumes of the group have users, it only keeps them together. The exception is an instance
+ * whose absence holds up a move, while the volume that it waits for is held up too. It joins so
+ * that it can start here, or two drains could wait for each other. */
 static void scan_request(struct survey *s, const struct job *j, const struct task_group *g,
                          struct use *u)
 {
     struct move_pass *p = s->p;
     struct state_iter it;
     const size_t n_used = s->n_used;
-    if (!u || (u->has_user && g->volumes.n < 2) || !streq(j->ns, u->outlook.volume->ns) ||
+    const bool is_missed = u && u->is_held && state_limit_holds_move(p->snap, j);
+    if (!u || (u->has_user && g->volumes.n < 2 && !is_missed) ||
+        !streq(j->ns, u->outlook.volume->ns) ||
         (u->has_duplicate && (u->has_user || !can_run_here(s, j, g))))
         return;
     int64_t index = MAX(alloc_name_index(u->outlook.volume->name), (int64_t)0);
@@ -205,11 +221,10 @@ static void scan_request(struct survey *s, const struct job *j, const struct tas
     while (name && is_waiting && !group_is_indexed(g) && ++index < g->count &&
            job_alloc_named(p, j, name));
     struct use *set = name ? join_volumes(s, NULL, j, g, name) : NULL;
-    if (!set || s->n_used == n_used)
-        return;
     const struct move_instance i = {j->id, g->name, name, j->create_index,
-                                    .is_idle = !is_waiting || job_alloc_named(p, j, name)};
-    add_user(s, set, arena_memdup(p->a, &i, sizeof(i)));
+                                    .is_idle = !set || !is_waiting || job_alloc_named(p, j, name)};
+    if (set && (s->n_used > n_used || (is_missed && !i.is_idle && !has_member(s, &i))))
+        add_user(s, set, arena_memdup(p->a, &i, sizeof(i)));
 }
 
 static void scan_job(struct survey *s, const struct job *j)
@@ -238,7 +253,8 @@ static void find_users(struct survey *s)
         find_duplicates(s);
     OBJS_FOR (struct use, u, s->uses) {
         const char *ns = u->outlook.volume->ns;
-        if ((u->has_user && s->uses.n < 2) || u->outlook.move || map_get(&namespaces, str_of(ns)))
+        if ((u->has_user && s->uses.n < 2 && !u->is_held) || u->outlook.move ||
+            map_get(&namespaces, str_of(ns)))
             continue;
         if (!namespaces.n && !s->p->preview)
             find_duplicates(s);

@@ -246,7 +246,7 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
 static bool is_left_without_node(struct move_pass *p, const struct active_move *am,
                                  const struct member *x)
 {
-    if (!member_is_down(x))
+    if (!member_may_start_at_home(am, x))
         return false;
     if (am->m.volumes.n)
         return member_needs_room(p, am, x) && (member_was_stopped(x) || member_request(p, x));
@@ -263,7 +263,8 @@ static bool restarts_on_source(struct move_pass *p, struct active_move *am)
     if (am->volumes.at_source < am->m.volumes.n || !node_is_up(am->source) ||
         (am->source->drain && !node_is_in_service(am->source)) ||
         !node_may_be_home(am->source, am->members->alloc, p->now) ||
-        (am->m.step == MOVE_STARTING && move_has_returned(am)))
+        (am->m.step == MOVE_STARTING && move_has_returned(am)) ||
+        (p->preview && am->m.wait == MOVE_WAIT_LIMIT))
         return false;
     FOR_EACH_MEMBER (x, am)
         is_down |= is_left_without_node(p, am, x);
@@ -271,7 +272,7 @@ static bool restarts_on_source(struct move_pass *p, struct active_move *am)
         return false;
     const struct move before = am->m;
     move_set_target(&am->m, am->source);
-    am->m.reason = am->m.reason ?: am->turned_back ?: "no other node can take it any more";
+    am->m.reason = am->m.reason ?: am->turned_back ?: am->m.wait == MOVE_WAIT_LIMIT ? "a group's max_parallel has held it up" : "no other node can take it any more";
     am->m.failure = am->m.failure ?: am->m.reason;
     am->m.turned_back_at = p->now;
     const struct move returned = am->m;
@@ -298,7 +299,10 @@ static bool is_withdrawn(struct move_pass *p, struct active_move *am)
     if (am->is_wanted || am->is_deferred || may_yet_leave(p, am))
         return false;
     if (am->m.cause != MOVE_DRAIN || !n || n->drain)
-        return because(am, am->turned_back ?: "it is no longer needed");
+        return because(am, am->turned_back
+                               ?: lone_alloc(am) && member_failed_trial(p, am->members)
+                                  ? "its replacement has failed"
+                                  : "it is no longer needed");
     return because(am, n->last_drain && n->last_drain->status == DRAIN_COMPLETE
                            ? am->m.reason ?: "the drain has ended without it"
                            : "the drain was canceled");
@@ -392,11 +396,12 @@ static bool is_refused_by(struct move_pass *p, struct active_move *am, const str
 {
     if (am->volumes.is_name_taken)
         return because(am, "its target has a volume of the same name");
+    if (move_is_repair(&am->m))
+        return am->m.cause == MOVE_RETURN && target->drain &&
+               !node_may_be_home(target, NULL, p->now) &&
+               because(am, "the drain of its old node has no time left, or allows downtime");
     const bool is_closed =
-        move_is_repair(&am->m)
-            ? am->m.cause == MOVE_RETURN && target->drain && !node_may_be_home(target, NULL, p->now)
-            : target->drain ||
-                  (am->m.step == MOVE_RESERVED && target->eligibility != NODE_ELIGIBLE);
+        target->drain || (am->m.step == MOVE_RESERVED && target->eligibility != NODE_ELIGIBLE);
     return is_closed && because(am, "its target takes no new work");
 }
 
@@ -407,7 +412,9 @@ static bool is_refused_at_home(struct move_pass *p, struct active_move *am)
         return false;
     const bool is_refused = !target_find(p, am, am->source) && !am->is_deferred;
     target_forget(p, am);
-    move_set_wait(&am->m, MOVE_WAIT_NONE, "it goes on, because its old node no longer suits it");
+    if (is_refused)
+        move_set_wait(&am->m, MOVE_WAIT_NONE,
+                      "it goes on, because its old node no longer suits it");
     return is_refused;
 }
 
@@ -551,7 +558,10 @@ static bool gives_way_to_return(struct move_pass *p, struct active_move *am)
             continue;
         const struct stranded s =
             state_find_stranded(p->snap, &am->m, x->alloc, find_latest(p, am, x), p->now);
-        am->awaits_return |= state_trial_awaits_node(p->snap, &am->m, x->alloc, p->now);
+        const struct node *away = state_trial_awaits_node(p->snap, &am->m, x->alloc, p->now);
+        if (away)
+            am->awaits_return =
+                because(am, pass_printf(p, "node %s is not ready", nonull(away->name)));
         if (!s.alloc || !pass_has_come(p, s.due))
             continue;
         const char *failure =

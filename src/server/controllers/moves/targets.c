@@ -104,7 +104,7 @@ static void add_members(struct move_pass *p, struct active_move *am, struct room
 {
     FOR_EACH_MEMBER (x, am) {
         const bool is_idle = !member_needs_room(p, am, x);
-        const bool is_left_out = only == am->source ? is_idle || !member_is_down(x)
+        const bool is_left_out = only == am->source ? is_idle || !member_may_start_at_home(am, x)
                                                     : is_idle && (only || !am->m.volumes.n);
         if (!x->job || is_left_out || !describe_member(p, am, x, &q->members[q->n_members]))
             continue;
