@@ -76,7 +76,7 @@ enum stranding {
     STRANDED_TARGET_DOWN,
     STRANDED_UNHEALTHY,
     STRANDED_PREEMPTED,
-    STRANDED_DRAINING, /* The replacement has ended, and no other can start beside its volumes. */
+    STRANDED_UNPLACED, /* The replacement has ended, and no other can start beside its volumes. */
 };
 
 enum move_wait {

@@ -52,13 +52,29 @@ const char *move_explain_excess(struct arena *a, const struct move_instance *i, 
         (long long)count, i->task_group, i->job_id, (long long)limit);
 }
 
+const char *move_explain_restart(const struct move *m)
+{
+    return m->wait == MOVE_WAIT_LIMIT ? "a group's max_parallel has held it up"
+                                      : "no other node can take it any more";
+}
+
+const char *move_explain_withdrawal(const struct move *m, const struct node *source,
+                                    const char *known)
+{
+    if (m->cause != MOVE_DRAIN || !source || source->drain)
+        return known ?: "it is no longer needed";
+    if (source->last_drain && source->last_drain->status == DRAIN_COMPLETE)
+        return m->reason ?: "the drain has ended without it";
+    return "the drain was canceled";
+}
+
 const char *move_explain_stranding(struct arena *a, enum stranding cause, const char *node,
                                    const struct allocation *x)
 {
     static const char *const fates[] = {
         [STRANDED_UNHEALTHY] = "is not healthy",
         [STRANDED_PREEMPTED] = "was preempted",
-        [STRANDED_DRAINING] = "has ended, and that node is draining",
+        [STRANDED_UNPLACED] = "has ended, and no other can start there",
     };
     if (cause == STRANDED_TARGET_DOWN)
         return "its target is down";

@@ -15,6 +15,11 @@ const char *move_explain_cancellation(struct arena *a, const struct move *m);
  * is short. */
 const char *move_explain_excess(struct arena *a, const struct move_instance *i, int64_t count,
                                 int64_t limit);
+/* Says why a move that has no other reason starts its services on the source again. */
+const char *move_explain_restart(const struct move *m);
+/* Says why a planned move is no longer wanted. Its source and the known cause may be NULL. */
+const char *move_explain_withdrawal(const struct move *m, const struct node *source,
+                                    const char *known);
 /* Says why the replacement `x` on that node has to return. It is NULL if memory is short. */
 const char *move_explain_stranding(struct arena *a, enum stranding cause, const char *node,
                                    const struct allocation *x);

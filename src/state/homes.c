@@ -17,7 +17,7 @@ struct trial state_trial_after(const struct snap *v, const struct allocation *x)
     static const struct instance unrecorded;
     const struct instance *i =
         x && alloc_terminal(x) ? state_instance_of(v, x) ?: &unrecorded : NULL;
-    if (!i || i->stop_reason == STOP_NOT_NEEDED)
+    if (!i)
         return (struct trial){0};
     const struct allocation *last = state_get_alloc(v, &i->alloc_id) ?: x;
     const struct allocation *healthy = state_get_alloc(v, &i->healthy_id);
@@ -25,11 +25,22 @@ struct trial state_trial_after(const struct snap *v, const struct allocation *x)
     if (alloc_was_healthy(x) && (last == x || !alloc_was_healthy(last)) &&
         (!healthy || healthy->create_index < x->create_index))
         healthy = x;
-    if (!healthy || healthy->create_index > x->create_index)
+    if (!healthy || healthy->create_index > x->create_index ||
+        (i->stop_reason == STOP_NOT_NEEDED && alloc_terminal(last)))
         return (struct trial){0};
     return (struct trial){healthy, last,
                           healthy == x || (!health_is_bad(x->deployment_status) &&
                                            allocs_have_same_tasks(healthy, x))};
+}
+
+bool state_failed_on_trial(const struct snap *v, const struct allocation *x, nsec_t now)
+{
+    const bool may_move = x->client_status == ALLOC_FAILED && snap_count(v, TABLE_MOVES);
+    const struct allocation *healthy = may_move ? state_trial_after(v, x).healthy : NULL;
+    if (!healthy || uuid_eq(&healthy->node_id, &x->node_id) || !allocs_have_same_tasks(healthy, x))
+        return false;
+    const struct node *home = state_get_node(v, &healthy->node_id);
+    return home && state_node_is_home(v, home, NULL, now);
 }
 
 bool node_may_be_home(const struct node *n, const struct allocation *x, nsec_t now)
@@ -163,14 +174,16 @@ static struct stranded judge_replacement(const struct snap *v, const struct move
         alloc_has_gone_wrong(latest) ||
         (!alloc_terminal(latest) && health_is_bad(latest->deployment_status) &&
          !state_live_successor(v, latest));
-    s.cause = is_unhealthy                            ? STRANDED_UNHEALTHY
-              : latest->desired_status == ALLOC_EVICT ? STRANDED_PREEMPTED
-                                                      : STRANDED_DRAINING;
-    const bool is_stranded = s.cause == STRANDED_UNHEALTHY
-                                 ? blames_node(v, x, latest, now)
-                                 : m->volumes.n && (s.cause == STRANDED_PREEMPTED ||
-                                                    (n->drain && alloc_terminal(latest)));
-    return is_stranded ? s : (struct stranded){0};
+    if (is_unhealthy) {
+        s.cause = STRANDED_UNHEALTHY;
+        return blames_node(v, x, latest, now) ? s : (struct stranded){0};
+    }
+    s.cause = latest->desired_status == ALLOC_EVICT ? STRANDED_PREEMPTED : STRANDED_UNPLACED;
+    if (s.cause == STRANDED_UNPLACED && !n->drain) /* The scheduler gets its chance first. */
+        s.due = MAX(latest->modify_time, n->status_updated_at * NSEC_SEC) + REST_TIME;
+    const bool has_ended = node_is_in_service(n) && alloc_client_terminal(latest) &&
+                           (alloc_has_left(latest) || alloc_stop_reason(latest) == STOP_LOST);
+    return m->volumes.n && (s.cause == STRANDED_PREEMPTED || has_ended) ? s : (struct stranded){0};
 }
 
 /* A draining node is prepared only for the moves whose home it is. */
@@ -185,7 +198,7 @@ struct stranded state_find_stranded(const struct snap *v, const struct move *m,
     if (!s.node || !node_is_in_service(s.home) || (!is_own && s.home->drain) ||
         !node_may_be_home(s.home, is_own ? x : NULL, now))
         return (struct stranded){0};
-    s.changed_at = MAX(s.alloc->modify_time,
+    s.changed_at = MAX(MAX(s.due, s.alloc->modify_time),
                        MAX(s.home->status_updated_at, s.node->status_updated_at) * NSEC_SEC);
     return s;
 }
@@ -206,7 +219,8 @@ const struct node *state_trial_awaits_node(const struct snap *v, const struct mo
 
 /* --- after the move --- */
 
-/* Returns the move that takes the instance from its home again, and that has a way back itself. */
+/* Returns the move that takes the instance from its home again. It takes the home over, unless it
+ * cannot tell that the instance was healthy there. */
 static const struct move *find_later_move(const struct snap *v, const struct move *ended,
                                           const struct job *j, const char *name)
 {
@@ -226,12 +240,16 @@ static enum home_state home_of_instance(const struct snap *v, const struct move 
     const struct allocation *last = state_trial_after(v, x).last;
     const struct job *j = last ? state_get_job(v, m->ns, i->job_id) : NULL;
     const bool is_back = last && uuid_eq(&last->node_id, &m->source_id);
-    if (!j || j->stop || j->type != JOB_SERVICE || (is_back && alloc_has_gone_wrong(last)) ||
+    if (!j || j->stop || j->type != JOB_SERVICE ||
+        (is_back && last != x && alloc_has_gone_wrong(last)) ||
         !node_may_be_home(state_get_node(v, &m->source_id), x, now))
         return HOME_RELEASED;
     const struct move *later = find_later_move(v, m, j, i->name);
+    if (later && move_is_under_way(later) &&
+        state_trial_after(v, state_get_alloc(v, &later->id)).has_worked)
+        return HOME_RELEASED;
     if (later)
-        return move_is_under_way(later) && !later->volumes.n ? HOME_RELEASED : HOME_ATTENDED;
+        return HOME_ATTENDED;
     const struct move *other = state_move_of_alloc(v, last);
     return (is_back && !alloc_terminal(last)) || (other && other->cause == MOVE_RETURN)
                ? HOME_ATTENDED

@@ -14,6 +14,10 @@ struct trial {
  * one, and if `x` is NULL, the result is zero. */
 struct trial state_trial_after(const struct snap *v, const struct allocation *x);
 
+/* Returns whether the allocation has failed away from its home, with tasks that were healthy there.
+ * That says nothing about its version. */
+bool state_failed_on_trial(const struct snap *v, const struct allocation *x, nsec_t now);
+
 /* Returns whether work that has left the node may come back. That ends when a drain has to stop its
  * services or is complete, unless `x` was placed there after that. Both pointers may be NULL. The
  * second function also needs the node to be up. */

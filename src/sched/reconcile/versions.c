@@ -5,7 +5,7 @@
 #include "model/deployment.h"
 #include "model/migration.h"
 #include "sched/reconcile/reconcile_impl.h"
-#include "state/state.h"
+#include "state/homes.h"
 
 const struct job *version_before(const struct reconciler *r, uint64_t version)
 {
@@ -139,7 +139,7 @@ static struct job *held_version(struct reconciler *r, struct group_state *s,
     const struct task_group *g = s->group;
     struct job *newest = r->in->job, *own = versions_is_usable(r, x->job, g) ? x->job : NULL;
     const struct group_versions *v = &s->versions;
-    if (own && (alloc_was_healthy(x) ||
+    if (own && (alloc_was_healthy(x) || state_failed_on_trial(r->in->snap, x, r->in->now) ||
                 (!v->has_failed && !older(newest, x) && x->client_status != ALLOC_FAILED)))
         return own;
     struct job *working = working_version(r, s, g);
@@ -202,7 +202,11 @@ void versions_add_fallback(struct reconciler *r, struct group_state *s, struct p
 {
     const struct allocation *x = model->previous;
     struct job *v = p->job || p->canary ? NULL : working_version(r, s, p->group);
-    if (!v || (x && may_have_converted_data(r, x, v)))
+    if (v && x && may_have_converted_data(r, x, v)) { /* A version with the same tasks works too. */
+        const bool is_equal = is_like(r, x, v) && older(r->in->job, x);
+        v = is_equal && versions_is_usable(r, x->job, p->group) ? x->job : NULL;
+    }
+    if (!v)
         return;
     struct place_request *fallback = check_oom(r, arena_memdup(r->a, model, sizeof(*model)));
     if (fallback)

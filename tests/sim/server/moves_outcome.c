@@ -181,6 +181,18 @@ static bool has_newcomer(const struct snap *before, const struct snap *after, st
     return false;
 }
 
+/* An instance that takes another of two equally good nodes can take the room of a later one. */
+static bool has_other_target(const struct snap *after, const struct host *h, struct objs entries)
+{
+    OBJS_FOR (const struct drain_plan_entry, e, entries) {
+        const struct allocation *x =
+            e->action == DRAIN_ACTION_MOVE ? find_instance(after, e) : NULL;
+        if (x && !uuid_eq(&x->node_id, &h->id) && !uuid_eq(&x->node_id, &e->node_id))
+            return true;
+    }
+    return false;
+}
+
 size_t moves_check_dry_run(struct world *w, const struct host *h, bool compares_targets)
 {
     cleanup_arena struct arena *a = arena_new(0);
@@ -199,7 +211,8 @@ size_t moves_check_dry_run(struct world *w, const struct host *h, bool compares_
     if (w->failure[0])
         return 0;
     cleanup_snap struct snap *after = state_pin(w->v.state);
-    if (has_newcomer(before, after, plan.allocs))
+    if (has_newcomer(before, after, plan.allocs) ||
+        (!compares_targets && has_other_target(after, h, plan.allocs)))
         return 0;
     OBJS_FOR (const struct drain_plan_entry, e, plan.allocs) {
         const struct allocation *old = state_get_alloc(before, &e->id),

@@ -5,6 +5,7 @@
  * host. They read no record of a move, so they hold whatever the controller calls a way back. */
 #include "model/deployment.h"
 #include "model/migration.h"
+#include "rpc/messages_node.h"
 #include "tests/sim/server/moves.h"
 #include "tests/sim/server/moves_hosts.h"
 
@@ -195,9 +196,12 @@ static void break_transfers(struct world *w)
 /* A drain does not wait for a node that was down before. */
 static void drain_home(struct world *w)
 {
-    if (!w->hosts[HOME].alive && !history.is_draining)
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    const bool is_up = w->hosts[HOME].alive && node_is_up(state_get_node(snap, &w->hosts[HOME].id));
+    if (!is_up && !history.is_draining)
         return;
     moves_set_drain(w, &w->hosts[HOME], &(struct drain_strategy){0});
+    world_run(w, 50 * NSEC_MSEC); /* An allocation that is stopped before that has no way back. */
     history.is_draining = true;
 }
 
@@ -245,6 +249,24 @@ static void update_job(struct world *w)
                                 (int)(1 + venv_roll(&w->v, 9))));
 }
 
+/* The new version fits nowhere, so the old one has to keep serving. */
+static void block_update(struct world *w)
+{
+    submit_service(
+        w, 0,
+        "constraint {\nattribute = \"${meta.missing}\"\noperator = \"is_set\"\n}\n"
+        "task \"second\" {\ndriver = \"raw_exec\"\nconfig { command = \"/bin/true\" }\n}\n");
+}
+
+static void close_target(struct world *w)
+{
+    struct rpc_call *call = world_call("Node.UpdateEligibility");
+    struct node_eligibility_args *args = call->args;
+    args->node_id = find_other_host(w)->id;
+    args->eligibility = "ineligible";
+    world_send(w, call);
+}
+
 static void submit_rival(struct world *w)
 {
     history.has_rival = true;
@@ -266,9 +288,9 @@ static void restart_agents(struct world *w)
 }
 
 static void (*const actions[])(struct world *w) = {
-    cut_off_home,  cut_off_home, cut_off_target, cut_off_target, break_transfers,
-    drain_home,    cancel_drain, drain_target,   stop_alloc,     restart_agents,
-    change_leader, submit_rival, crash_task,     update_job};
+    cut_off_home, cut_off_home, cut_off_target, cut_off_target, break_transfers, drain_home,
+    cancel_drain, drain_target, stop_alloc,     restart_agents, change_leader,   submit_rival,
+    crash_task,   update_job,   block_update,   close_target};
 
 /* --- a history --- */
 
@@ -344,7 +366,6 @@ void returns_run_history(struct world *w, uint64_t scenario)
     world_run(w, 5 * NSEC_SEC);
 
     (history.rebalances ? people_rebalance : drain_home)(w);
-    world_run(w, 50 * NSEC_MSEC); /* An allocation that is stopped before that has no way back. */
     for (size_t left = world_decide(w, "actions", ACTIONS_MAX + 1); left; left--) {
         const size_t action = world_decide(w, "action", ARRAY_LEN(actions));
         if (world_decide(w, "kind of wait", 2))

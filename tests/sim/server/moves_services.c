@@ -6,8 +6,8 @@
 #include "model/migration.h"
 #include "sched/place/volumes.h"
 #include "sched/rules/resources.h"
+#include "state/homes.h"
 #include "state/instances.h"
-#include "state/moves.h"
 #include "tests/sim/server/moves.h"
 #include "tests/sim/server/moves_hosts.h"
 
@@ -150,7 +150,7 @@ bool moves_awaits_return(const struct world *w, const struct snap *snap, const s
         (alloc_volume_requests(x)->n && (!m->volumes.n || w->broken_receivers)))
         return false;
     return w->quiet && n->status == NODE_READY && !state_quota_of(snap, x->ns) &&
-           (!n->drain || drain_keeps_services(n->drain)) && !has_reserved_room(snap, n) &&
+           node_may_be_home(n, old, w->v.now) && !has_reserved_room(snap, n) &&
            has_room(snap, n, j);
 }
 

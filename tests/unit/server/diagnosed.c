@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/unit/server/diagnosed.h"
 
+#include "model/deployment.h"
 #include "base/name.h"
 #include "jobspec/jobspec.h"
 #include "sched/rules/resources.h"
@@ -103,6 +104,16 @@ void submit_with_resources(const char *id, const char *in_job, const char *in_gr
         fail_msg("%s", err.text);
     assert_int_equal(job_canonicalize(a, c->job_register.job), 0);
     apply_with_eval(c, id);
+}
+
+void fail_deployment(bool reverts)
+{
+    struct command *c = fx_command(cluster.f, CMD_DEPLOYMENT);
+    c->deployment.id = state_latest_deployment(fx_snap(cluster.f), "default", "web")->id;
+    c->deployment.event = DEPLOYMENT_FAIL;
+    c->deployment.why = DEPLOYMENT_TOO_LATE;
+    c->deployment.revert = reverts;
+    apply(c);
 }
 
 void stop_job(const char *id, bool purge)

@@ -37,6 +37,8 @@ void deploy(const char *id, const char *in_job, const char *in_group);
 /* Dispatches job "web". */
 void dispatch(const char *child);
 void dispatch_with(const char *child, struct dispatch with);
+/* Fails the deployment of job "web" for missing its progress deadline. */
+void fail_deployment(bool reverts);
 void stop_job(const char *id, bool purge);
 const struct allocation *newest_alloc(const char *id);
 /* Builds a report on the job's newest allocation. `events` lists types such as

@@ -132,16 +132,6 @@ static void urls_lose_their_credentials_and_queries(void **state)
 
 /* --- updates and earlier events --- */
 
-static void fail_deployment(bool reverts)
-{
-    struct command *c = fx_command(cluster.f, CMD_DEPLOYMENT);
-    c->deployment.id = state_latest_deployment(fx_snap(cluster.f), "default", "web")->id;
-    c->deployment.event = DEPLOYMENT_FAIL;
-    c->deployment.why = DEPLOYMENT_TOO_LATE;
-    c->deployment.revert = reverts;
-    apply(c);
-}
-
 static void a_late_allocation_explains_its_failed_update(void **state)
 {
     deploy("web", "", "");

@@ -271,6 +271,20 @@ static void a_replacement_that_a_user_stops_does_not_end_the_way_back(void **sta
     assert_string_equal(nodes_of("web"), "1");
 }
 
+static void a_volume_returns_if_a_rival_takes_the_room_of_its_stopped_user(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB PORT);
+    start("rival", "priority = 55\n" ON_NODE(2), PORT, 10);
+    faults.lingering = "web";
+    stop_alloc(&newest_alloc("web")->id);
+    faults.lingering = NULL;
+    run_for(30);
+    assert_string_equal(nodes_of("rival"), "2");
+    run_for(2 * 60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
 static void set_overdue(unsigned number)
 {
     struct command *c = fx_command(cluster.f, CMD_NODE_STATUS);
@@ -300,6 +314,38 @@ static void a_move_turns_back_from_a_target_that_does_not_respond(void **state)
     set_overdue(2);
     run_for(30);
     assert_string_equal(nodes_of("db"), "1");
+}
+
+/* --- which version returns --- */
+
+#define CANARY "update { canary = 1 }\n"
+
+/* The first version keeps serving, because the second fits nowhere or has been rejected. */
+static void a_service_returns_with_the_version_that_it_had(void **state)
+{
+    static const char *const groups[] = {"", NO_RESCHEDULE "\n", MOUNT("db"),
+                                         MOUNT("db") NO_RESCHEDULE "\n"};
+    enum { TOO_LARGE, CANARY_TOO_LARGE, REJECTED, UPDATES };
+    for (size_t i = 0; i < UPDATES * ARRAY_LEN(groups); i++, reset_cluster(state)) {
+        const size_t update = i % UPDATES;
+        const char *group =
+            arena_printf(cluster.f->a, "%s%s", groups[i / UPDATES], update ? CANARY : "");
+        add_volume("db", 1);
+        start("web", "", group, 10);
+        run_for(10);
+        submit("web", "", group, update == REJECTED ? 20 : 5000);
+        if (update == REJECTED)
+            fail_deployment(false);
+        run_for(10);
+        add_mover_node(2);
+        faults.pending_on_node_2 = "web";
+        DRAIN(1, 0);
+        assert_string_equal(nodes_of("web"), "2");
+        report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+        run_for(20);
+        assert_string_equal(nodes_of("web"), "1");
+        assert_int_equal(newest_alloc("web")->job_version, 0);
+    }
 }
 
 /* --- an outage of the home --- */
@@ -575,6 +621,8 @@ int main(void)
         MOVE_TEST(a_rebalanced_service_returns_to_an_ineligible_node_that_was_drained_before),
         MOVE_TEST(an_updated_service_returns_with_its_volume_if_it_is_preempted),
         MOVE_TEST(a_replacement_that_a_user_stops_does_not_end_the_way_back),
+        MOVE_TEST(a_volume_returns_if_a_rival_takes_the_room_of_its_stopped_user),
+        MOVE_TEST(a_service_returns_with_the_version_that_it_had),
         MOVE_TEST(nothing_stops_for_a_target_that_does_not_respond),
         MOVE_TEST(a_move_turns_back_from_a_target_that_does_not_respond),
         MOVE_TEST(a_volume_moves_after_an_outage_of_its_node),

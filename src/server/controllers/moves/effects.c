@@ -68,7 +68,7 @@ static int mark_for_system_job(struct move_pass *p, const struct active_move *am
 static int choose_mark(struct move_pass *p, const struct active_move *am, const struct member *x)
 {
     /* A new return is stored without this mark, in the entry that ends the move before it. */
-    if (member_returns_failed(am, x) && move_is_under_way(&am->m) && !alloc_is_forced(x->alloc))
+    if (member_returns_failed(x) && move_is_under_way(&am->m) && !alloc_is_forced(x->alloc))
         return am->stored && am->stored->cause == MOVE_RETURN && move_is_under_way(am->stored)
                    ? MARK_RESCHEDULE
                    : NO_MARK;

@@ -234,7 +234,7 @@ const struct allocation *member_successor(struct move_pass *p, const struct acti
 static void read_requests(struct move_pass *p, const struct member *x, struct job_facts *f)
 {
     struct job *j = x->job;
-    static struct desired_transition leave = {.migrate = 1};
+    static struct desired_transition leave = {.migrate = 1}, again = {.force_reschedule = 1};
     const struct evaluation e = {.ns = j->ns, .job_id = j->id, .triggered_by = TRIGGER_NODE_DRAIN};
     struct reconcile_input in = {p->snap, &e,     j,         (uint8_t)snap_entry_version(p->snap),
                                  p->now,  {1, 1}, p->cancel, fsm_check_old_version};
@@ -244,12 +244,14 @@ static void read_requests(struct move_pass *p, const struct member *x, struct jo
         return;
     struct allocation **allocs = (struct allocation **)in.allocs.items;
     for (size_t i = 0; i < in.allocs.n; i++) {
-        if (alloc_terminal(allocs[i]) ||
-            (allocs[i] != x->alloc && !map_get(&p->owners, uuid_key(&allocs[i]->id))))
+        const struct active_move *am = map_get(&p->owners, uuid_key(&allocs[i]->id));
+        const bool is_own = allocs[i] == x->alloc, has_ended = alloc_terminal(allocs[i]);
+        const bool returns = is_own ? x->returns : am && am->m.cause == MOVE_RETURN;
+        if (has_ended ? !returns || !alloc_has_gone_wrong(allocs[i]) : !is_own && !am)
             continue;
         if (!(allocs[i] = pass_copy(p, allocs[i])))
             return;
-        allocs[i]->desired_transition = &leave;
+        allocs[i]->desired_transition = has_ended ? &again : &leave;
     }
     p->out->visited += in.allocs.n;
     if (reconcile(p->a, &in, NULL, &result) < 0)
@@ -264,7 +266,8 @@ const struct place_request *member_request(struct move_pass *p, const struct mem
 {
     struct job_facts *f = job_facts_of(p, x->job);
     /* A return is no part of the pass until it has found room. */
-    if (!f->has_requests || (member_runs(x) && !map_get(&p->owners, uuid_key(&x->alloc->id))))
+    if (!f->has_requests ||
+        (x->returns && x->alloc && !map_get(&p->owners, uuid_key(&x->alloc->id))))
         read_requests(p, x, f);
     return map_get(&f->requests, str_of(x->instance->name));
 }
@@ -284,7 +287,7 @@ bool member_needs_room(struct move_pass *p, const struct active_move *am, const 
                                       : state_reservation_of(p->snap, x->job, own);
     if (r && !uuid_eq(&r->owner_id, &am->m.id) && (!x->alloc || r->has_volumes))
         return false;
-    if (member_runs(x) || member_returns_failed(am, x))
+    if (member_runs(x) || member_returns_failed(x))
         return true;
     /* Without volumes, the plan that stops an allocation places the next one, or fails to. */
     const struct job_facts *f = job_facts_of(p, x->job);

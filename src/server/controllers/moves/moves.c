@@ -196,9 +196,8 @@ static void keep_homes(struct move_pass *p)
 {
     OBJS_FOR (struct active_move, am, p->moves) {
         am->m.keeps_home = move_has_ended(&am->m) ? home_outlasts(p, am) : needs_home(p, am);
-        if (move_has_ended(&am->m) && !am->m.keeps_home)
-            am->m.step_time =
-                p->now; /* Its outcome is final now, and the record stays for readers. */
+        if (move_has_ended(&am->m) && !am->m.keeps_home) /* Only now is its outcome final. */
+            am->m.step_time = p->now;
         if (am->m.keeps_home)
             pass_add_id(p, &p->homes, &am->m.source_id, am);
         if (am->m.keeps_home && am->m.cause == MOVE_RETURN)

@@ -57,7 +57,8 @@ static struct member read_member(struct move_pass *p, const struct move *m,
                                  const struct move_instance *i)
 {
     struct member x = {i, state_get_alloc(p->snap, &i->alloc_id),
-                       pass_job(p, m->ns, i->job_id, i->job_create_index)};
+                       pass_job(p, m->ns, i->job_id, i->job_create_index),
+                       .returns = m->cause == MOVE_RETURN};
     const struct allocation on_target = {.name = i->name,
                                          .node_id = m->target_id,
                                          .deployment_status =

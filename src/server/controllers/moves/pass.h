@@ -18,6 +18,7 @@ struct member {
     const struct reservation *room; /* It is stored or new, and may be NULL. */
     const struct reservation *back; /* It is the stored way back, and may be NULL. */
     const struct allocation *found; /* It is the placer's last answer, and may be NULL. */
+    bool returns;                   /* Its move is a return. */
     bool has_way_back;              /* It has held or reserved its room on the source until now. */
     struct availability before;     /* limit_take() restores this count if it fails. */
 };
@@ -155,9 +156,9 @@ static inline bool move_goes_alone(const struct move *m)
 }
 
 /* Such a member starts again whatever its reschedule policy says. */
-static inline bool member_returns_failed(const struct active_move *am, const struct member *x)
+static inline bool member_returns_failed(const struct member *x)
 {
-    return am->m.cause == MOVE_RETURN && member_has_failed(x);
+    return x->returns && member_has_failed(x);
 }
 
 /* A move of volumes needs several entries, each of which can fail or be overtaken by a plan. It

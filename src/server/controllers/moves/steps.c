@@ -272,7 +272,7 @@ static bool restarts_on_source(struct move_pass *p, struct active_move *am)
         return false;
     const struct move before = am->m;
     move_set_target(&am->m, am->source);
-    am->m.reason = am->m.reason ?: am->turned_back ?: am->m.wait == MOVE_WAIT_LIMIT ? "a group's max_parallel has held it up" : "no other node can take it any more";
+    am->m.reason = am->m.reason ?: am->turned_back ?: move_explain_restart(&am->m);
     am->m.failure = am->m.failure ?: am->m.reason;
     am->m.turned_back_at = p->now;
     const struct move returned = am->m;
@@ -295,17 +295,11 @@ static bool may_yet_leave(struct move_pass *p, const struct active_move *am)
 
 static bool is_withdrawn(struct move_pass *p, struct active_move *am)
 {
-    const struct node *n = am->source;
     if (am->is_wanted || am->is_deferred || may_yet_leave(p, am))
         return false;
-    if (am->m.cause != MOVE_DRAIN || !n || n->drain)
-        return because(am, am->turned_back
-                               ?: lone_alloc(am) && member_failed_trial(p, am->members)
-                                  ? "its replacement has failed"
-                                  : "it is no longer needed");
-    return because(am, n->last_drain && n->last_drain->status == DRAIN_COMPLETE
-                           ? am->m.reason ?: "the drain has ended without it"
-                           : "the drain was canceled");
+    const bool has_failed = lone_alloc(am) && member_failed_trial(p, am->members);
+    const char *known = am->turned_back ?: has_failed ? "its replacement has failed" : NULL;
+    return because(am, move_explain_withdrawal(&am->m, am->source, known));
 }
 
 /* The scheduler has acted on a mark that needed no reservation, or is to replace an allocation that
@@ -479,9 +473,11 @@ static bool has_lost_volumes(struct move_pass *p unused_arg, struct active_move 
     return am->m.step == MOVE_RETURNING && !am->source && because(am, "its source node was purged");
 }
 
+/* The move keeps its way back while the agent of its source is starting. */
 static bool is_back(struct move_pass *p, struct active_move *am)
 {
-    if (am->volumes.in_transit || !move_may_act(am) || may_yet_leave(p, am))
+    if (am->volumes.in_transit || (am->source && am->source->status == NODE_INIT) ||
+        !move_may_act(am) || may_yet_leave(p, am))
         return false;
     am->turned_back = am->m.reason;
     am->is_wanted &= am->m.cause != MOVE_RETURN;
@@ -543,8 +539,10 @@ static bool add_return(struct move_pass *p, struct active_move *am, struct stran
         return false;
     back->is_wanted = true;
     read_volumes(p, back);
-    if (back->volumes.is_name_taken || !reserves_target(p, back))
+    if (back->volumes.is_name_taken || !reserves_target(p, back)) {
+        am->awaits_return |= back->m.wait == MOVE_WAIT_USERS;
         return !because(am, pass_require(p, move_explain_no_return(p->a, failure, &back->m)));
+    }
     back->m.step = MOVE_RESERVED;
     back->m.reason = failure;
     return pass_add(p, back);
@@ -592,8 +590,9 @@ static bool has_lost_successor(struct move_pass *p, struct active_move *am)
     return x && member_runs(x) && !(alloc_should_migrate(x->alloc) && member_successor(p, am, x));
 }
 
-/* A member keeps its reservation until the scheduler has had its chance on a node at rest. A drain
- * without time left takes no work back. A replacement that a user has stopped is no verdict. */
+/* A member keeps its reservation until the scheduler has had its chance on a node at rest, which
+ * for one that has crashed is after its reschedule delay. A drain without time left takes no work
+ * back. A replacement that a user has stopped is no verdict. */
 static bool awaits_placement(struct move_pass *p, const struct active_move *am,
                              const struct member *x, bool is_late)
 {
@@ -602,10 +601,14 @@ static bool awaits_placement(struct move_pass *p, const struct active_move *am,
     if (!am->m.volumes.n && !move_goes_back(am))
         return !is_late && (f->is_evaluated || (f->is_waiting && am->is_wanted));
     const struct allocation *last = x->room ? NULL : state_trial_after(p->snap, x->alloc).last;
-    if (last && last != x->alloc && !alloc_has_gone_wrong(last) && node_is_up(n) && !n->drain)
+    const bool is_unreserved =
+        last && (last == x->alloc ? am->m.resumptions : !alloc_has_gone_wrong(last));
+    if (is_unreserved && node_is_up(n) && !pass_is_forced(p, n) &&
+        !(n->drain && move_goes_back(am)))
         return !is_late && f->is_waiting;
     return x->room && !is_late && member_needs_room(p, am, x) && !pass_is_forced(p, n) &&
            (!pass_has_come(p, am->m.step_time + REST_TIME) || f->is_evaluated || !node_is_up(n) ||
+            (f->is_pending && state_trial_after(p->snap, x->alloc).has_worked) ||
             am->volumes.busy || state_node_is_being_vacated(p->snap, &n->id));
 }
 
