@@ -3,6 +3,7 @@
 #include "model/migration.h"
 #include "sched/rules/distinct.h"
 #include "sched/reconcile/reconcile_impl.h"
+#include "state/instances.h"
 
 /* Those whose name is free have no replacement now. They get one as absent ones do. */
 static void replace_handing_over(struct reconciler *r, struct group_state *s, bool has_successor)
@@ -51,8 +52,15 @@ static void split_updates(struct reconciler *r, struct group_state *s)
     }
 }
 
+static bool has_replacement(const struct reconciler *r, const struct allocation *x)
+{
+    return alloc_terminal(x) ? !uuid_is_zero(&x->next_allocation)
+                             : !!state_live_successor(r->in->snap, x);
+}
+
 /* Returns the allocations that the newest version would replace, with those that are about to be
- * replaced anyway. They need canaries like any others, unless they have a replacement already. */
+ * replaced anyway. They need canaries like any others, unless they have a replacement already. One
+ * that has outlived its replacement still names it. */
 static struct objs find_all_outdated(struct reconciler *r, const struct group_state *s)
 {
     const struct objs lists[] = {s->outdated, s->failed, s->migrate, s->handing_over,
@@ -60,7 +68,7 @@ static struct objs find_all_outdated(struct reconciler *r, const struct group_st
     struct objs all = {0};
     for (size_t i = 0; i < ARRAY_LEN(lists) && !has_aborted(r); i++)
         OBJS_FOR (const struct allocation, x, lists[i])
-            if (uuid_is_zero(&x->next_allocation) && update_class(r, s->group, x) == CHG_DESTROY)
+            if (!has_replacement(r, x) && update_class(r, s->group, x) == CHG_DESTROY)
                 add_object(r, &all, x);
     return all;
 }
