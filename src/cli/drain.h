@@ -51,6 +51,7 @@ struct drained_service {
     const char *ns, *job_id, *group;
     const struct task_group *last_seen; /* The group in that instance's job version, or NULL. */
     uint64_t job_create_index;          /* Distinguishes a purged job from a new one with its ID. */
+    struct strs old_groups;             /* It has the names of all groups in that version. */
 };
 /* The services affected by a drain. The caller sets `arena`, and frees `all` with vec_free(). */
 struct drained_services {

@@ -57,10 +57,12 @@ void drained_services_record(struct drained_services *s, const struct objs *allo
         if (is_recorded(s, a) || !(is_affected(a, since) || was_moving(a, moves, since)))
             continue;
         const struct task_group *g = job_find_group(a->job, a->task_group);
-        const struct drained_service service = {
+        struct drained_service service = {
             arena_strdup(s->arena, nonull(a->ns)), arena_strdup(s->arena, nonull(a->job_id)),
             arena_strdup(s->arena, nonull(a->task_group)),
             g ? model_copy(&task_group_schema, s->arena, g) : NULL, a->job->create_index};
+        OBJS_FOR (const struct task_group, each, a->job->task_groups)
+            strs_add(s->arena, &service.old_groups, arena_strdup(s->arena, nonull(each->name)));
         if (vec_push(&s->all, service) < 0)
             abort();
     }
@@ -290,19 +292,38 @@ static nsec_t max_start_time(const struct task_group *g)
     return (limit > 0 ? limit : DEFAULT_HEALTHY_DEADLINE) + REPORT_TIME;
 }
 
+/* Returns the first group that the job has got since the service was seen, or NULL. */
+static const char *find_new_group(const struct job *j, const struct drained_service *s)
+{
+    OBJS_FOR (const struct task_group, g, j->task_groups)
+        if (g->count > 0 && !strs_has(&s->old_groups, g->name))
+            return g->name;
+    return NULL;
+}
+
 /* *ret is NULL if the job wants no instance of the group any more. It is `s->last_seen` if an
- * unfinished update has removed the group, which may then still be needed. */
-static int read_group(struct cli *c, const struct drained_service *s, const struct task_group **ret)
+ * unfinished update has removed the group, which may then still be needed. If an update has removed
+ * it, *successor names the group that takes its place, and is NULL otherwise. */
+static int read_group(struct cli *c, const struct drained_service *s, const struct task_group **ret,
+                      const char **successor)
 {
     struct job *j = NULL;
     const int r = api_get(c, &job_schema, job_path(c, s, ""), (void **)&j);
-    if (r == 0 && j && j->create_index != s->job_create_index)
-        j = NULL;
-    const struct task_group *g = r == 0 && j && !j->stop ? job_find_group(j, s->group) : NULL;
-    if (r == 0 && j && !j->stop && !j->stable && !g)
+    const bool is_wanted = r == 0 && j && j->create_index == s->job_create_index && !j->stop;
+    const struct task_group *g = is_wanted ? job_find_group(j, s->group) : NULL;
+    *successor = is_wanted && !g ? find_new_group(j, s) : NULL;
+    if (is_wanted && !j->stable && !g)
         g = s->last_seen;
     *ret = g && g->count > 0 ? g : NULL;
     return r == 404 ? 0 : r;
+}
+
+static int check_successor(struct cli *c, const struct node *n, struct drained_service s,
+                           const char *group, nsec_t waited, struct service_report *ret)
+{
+    s.group = group;
+    s.last_seen = NULL;
+    return group ? drained_service_check(c, n, &s, waited, ret) : 0;
 }
 
 /* Returns whether the scheduler still keeps a removed group, or has yet to decide. */
@@ -334,15 +355,16 @@ int drained_service_check(struct cli *c, const struct node *n, const struct drai
     struct scheduling scheduling;
     struct instances found;
     *ret = (struct service_report){SERVICE_UP};
-    int r = read_group(c, s, &g);
+    const char *successor;
+    int r = read_group(c, s, &g, &successor);
     if (r || !g)
-        return r;
+        return r ?: check_successor(c, n, *s, successor, waited, ret);
     const nsec_t since = n->last_drain ? n->last_drain->started_at : 0;
     const bool gets_volume = volume_is_arriving(c, n, s->ns, g, since);
     if ((r = read_scheduling(c, s, &scheduling)) || (r = read_instances(c, s, g, since, &found)))
         return r;
     if (g == s->last_seen && !is_outgoing(c, s->group, &found, &scheduling))
-        return 0;
+        return check_successor(c, n, *s, successor, waited, ret);
     const char *name = drain_group_text(c, s->ns, s->job_id, s->group);
     const bool is_coming = found.starting || scheduling.is_due || gets_volume;
     if (found.running && (found.running >= g->count || !has_unplaced(c, &scheduling, g)))

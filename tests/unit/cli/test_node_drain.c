@@ -793,6 +793,19 @@ static void a_replacement_that_crashes_at_its_start_is_down(void **state)
     force_drain(answers, 2, WEB ": alloc \"" NEXT "\" on node n2 is failed: Exit Code: 1\n");
 }
 
+static void the_group_that_has_replaced_a_service_is_judged(void **state)
+{
+    static const struct canned answers[] = {
+        DRAINED,
+        {"GET", "/v1/job/web", 200,
+         "{\"ID\":\"web\",\"TaskGroups\":[{\"Name\":\"new\",\"Count\":1}]}"},
+        {"GET", "/v1/job/web/evaluations", 200, "[]"},
+        {"GET", "/v1/job/web/allocations", 200, "[]"},
+        {NULL},
+    };
+    force_drain(answers, 2, "Service is down: group \"new\" of job \"web\"");
+}
+
 static void a_replacement_that_misses_its_healthy_deadline_is_down(void **state)
 {
     static const struct canned answers[] = {
@@ -1112,6 +1125,7 @@ int main(void)
         cmocka_unit_test(a_drain_that_ended_before_it_was_monitored_still_lists_them),
         cmocka_unit_test(a_service_that_is_being_placed_or_started_is_awaited),
         cmocka_unit_test(a_replacement_that_crashes_at_its_start_is_down),
+        cmocka_unit_test(the_group_that_has_replaced_a_service_is_judged),
         cmocka_unit_test(a_replacement_that_fails_its_checks_is_down),
         cmocka_unit_test(a_replacement_that_misses_its_healthy_deadline_is_down),
         cmocka_unit_test(a_service_whose_volume_is_arriving_is_awaited),
