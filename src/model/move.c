@@ -172,10 +172,10 @@ const struct move_instance *move_find_instance(const struct move *m, const struc
     return NULL;
 }
 
-bool move_has_instance(const struct move *m, const struct job *j, const char *name)
+bool move_has_instance(const struct move *m, uint64_t job_create_index, const char *name)
 {
     OBJS_FOR (const struct move_instance, i, m->instances)
-        if (i->job_create_index == j->create_index && !i->is_idle &&
+        if (i->job_create_index == job_create_index && !i->is_idle &&
             (!name || streq(i->name, name)))
             return true;
     return false;

@@ -200,7 +200,7 @@ bool move_has_volume(const struct move *m, const struct uuid *id);
 bool move_has_namesake(const struct move *m, const struct uuid *id, const char *name);
 bool move_has_alloc(const struct move *m, const struct uuid *id);
 /* Idle instances do not count. A NULL name stands for any instance of the job. */
-bool move_has_instance(const struct move *m, const struct job *j, const char *name);
+bool move_has_instance(const struct move *m, uint64_t job_create_index, const char *name);
 /* Returns the first instance that belongs to the job, or NULL. */
 const struct move_instance *move_find_instance(const struct move *m, const struct job *j);
 

@@ -150,3 +150,14 @@ const char *volume_why_busy(struct arena *a, const struct volume *v)
                ? arena_printf(a, "it is not ready: %s", v->failure)
                : "it is not ready";
 }
+/* The snapshots of these plugins are directories, which another node can read. */
+const char *volume_why_fixed(const struct smap *attributes, const struct volume *v)
+{
+    if (isempty(v->plugin_id))
+        return "it was registered there";
+    if (!smap_get(attributes, "nomad.release"))
+        return "the node's agent is Nomad's, which cannot transfer volume data";
+    return v->snapshots.n && !list_has("mkdir,quota,btrfs", v->plugin_id)
+               ? "its plugin cannot take snapshots along"
+               : NULL;
+}

@@ -151,6 +151,8 @@ static inline bool volume_is_busy(const struct volume *v)
 
 /* Says why such a volume, which may be NULL, is not ready. Returns NULL if memory is short. */
 const char *volume_why_busy(struct arena *a, const struct volume *v);
+/* Returns why the volume can never leave its node, which has these attributes, or NULL. */
+const char *volume_why_fixed(const struct smap *attributes, const struct volume *v);
 
 /* Returns whether the node has an old copy with the current data. A move to that node copies
  * nothing, and so does not need the volume's present node. */

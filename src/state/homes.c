@@ -35,12 +35,22 @@ struct trial state_trial_after(const struct snap *v, const struct allocation *x)
 
 bool state_failed_on_trial(const struct snap *v, const struct allocation *x, nsec_t now)
 {
-    const bool may_move = x->client_status == ALLOC_FAILED && snap_count(v, TABLE_MOVES);
-    const struct allocation *healthy = may_move ? state_trial_after(v, x).healthy : NULL;
+    if (x->client_status != ALLOC_FAILED || !snap_count(v, TABLE_MOVES))
+        return false;
+    const struct allocation *healthy =
+        state_trial_after(v, x).healthy
+            ?: state_trial_after(v, state_get_alloc(v, &x->previous_allocation)).healthy;
     if (!healthy || uuid_eq(&healthy->node_id, &x->node_id) || !allocs_have_same_tasks(healthy, x))
         return false;
     const struct node *home = state_get_node(v, &healthy->node_id);
     return home && state_node_is_home(v, home, NULL, now);
+}
+
+bool state_has_way_back(const struct snap *v, const struct allocation *x)
+{
+    const struct reservation *r =
+        x && !alloc_terminal(x) ? state_any_reservation_of(v, x->job, x) : NULL;
+    return r && r->is_way_back && uuid_eq(&r->previous_id, &x->id);
 }
 
 bool node_may_be_home(const struct node *n, const struct allocation *x, nsec_t now)
@@ -144,18 +154,28 @@ static bool has_unchanged_volumes(const struct snap *v, const struct move *m)
     return m->volumes.n;
 }
 
-/* The new node is to blame if the same tasks have been healthy. If the instance has come from an
- * earlier move that can still take it back, that one's home is the better one. */
+/* Returns whether a move without volumes can still take the instance back to that allocation's
+ * node. */
+static bool has_home_at(const struct snap *v, const struct allocation *x, nsec_t now)
+{
+    const struct move *m;
+    struct state_iter it;
+    state_moves_by_source(&it, v, &x->node_id);
+    while ((m = state_next(&it)) &&
+           !(m->keeps_home && !m->volumes.n && m->cause <= MOVE_REBALANCE &&
+             move_has_instance(m, x->job_create_index, x->name)))
+        ;
+    return m && node_may_be_home(state_get_node(v, &x->node_id), NULL, now);
+}
+
+/* The new node is to blame if the same tasks have been healthy. If the instance has come from
+ * another node where it was healthy, that is the better home. */
 static bool blames_node(const struct snap *v, const struct allocation *x,
                         const struct allocation *latest, nsec_t now)
 {
     const struct trial t = state_trial_after(v, x);
-    const struct move *first =
-        t.healthy && t.healthy != x ? state_get_move(v, &t.healthy->id) : NULL;
     return t.has_worked && allocs_have_same_tasks(x, latest) &&
-           !(first && first->keeps_home && !first->volumes.n &&
-             !uuid_eq(&first->source_id, &x->node_id) &&
-             node_takes_work_back(state_get_node(v, &first->source_id), now));
+           (uuid_eq(&t.healthy->node_id, &x->node_id) || !has_home_at(v, t.healthy, now));
 }
 
 /* The users of volumes have no other node to go to if they lose their place on the new one. */
@@ -207,14 +227,13 @@ const struct node *state_trial_awaits_node(const struct snap *v, const struct mo
                                            const struct allocation *x, nsec_t now)
 {
     const struct node *home = state_get_node(v, &m->source_id);
-    const struct node *target = m->volumes.n ? state_get_node(v, &m->target_id) : NULL;
-    const struct node *away = target && !node_is_in_service(target) ? target
-                              : node_is_in_service(home)            ? NULL
-                                                                    : home;
-    return away && m->cause <= MOVE_REBALANCE && node_may_be_home(home, x, now) &&
-                   state_trial_after(v, x).has_worked
-               ? away
-               : NULL;
+    const struct trial t = state_trial_after(v, x);
+    if (!t.has_worked || m->cause > MOVE_REBALANCE || !node_may_be_home(home, x, now))
+        return NULL;
+    const bool is_bound = m->volumes.n || t.last->client_status == ALLOC_UNKNOWN;
+    const struct node *target =
+        is_bound ? state_get_node(v, m->volumes.n ? &m->target_id : &t.last->node_id) : NULL;
+    return target && !node_is_in_service(target) ? target : node_is_in_service(home) ? NULL : home;
 }
 
 /* --- after the move --- */
@@ -227,8 +246,8 @@ static const struct move *find_later_move(const struct snap *v, const struct mov
     const struct move *m;
     struct state_iter it;
     state_moves_by_source(&it, v, &ended->source_id);
-    while ((m = state_next(&it)) &&
-           (move_has_ended(m) || m->cause > MOVE_REBALANCE || !move_has_instance(m, j, name)))
+    while ((m = state_next(&it)) && (move_has_ended(m) || m->cause > MOVE_REBALANCE ||
+                                     !move_has_instance(m, j->create_index, name)))
         ;
     return m;
 }

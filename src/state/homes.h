@@ -18,6 +18,9 @@ struct trial state_trial_after(const struct snap *v, const struct allocation *x)
  * That says nothing about its version. */
 bool state_failed_on_trial(const struct snap *v, const struct allocation *x, nsec_t now);
 
+/* Returns whether the allocation, which may be NULL, runs and has room reserved at its home. */
+bool state_has_way_back(const struct snap *v, const struct allocation *x);
+
 /* Returns whether work that has left the node may come back. That ends when a drain has to stop its
  * services or is complete, unless `x` was placed there after that. Both pointers may be NULL. The
  * second function also needs the node to be up. */

@@ -52,13 +52,20 @@ const struct move *state_move_of_volume(const struct snap *v, const struct volum
                      &volume->id);
 }
 
+/* Periodic and parameterized jobs launch again, and a service can be scaled up from zero. */
+bool state_job_may_run_again(const struct snap *v, const struct job *j)
+{
+    return !j->stop &&
+           (!job_type_is_batch(j->type) || job_is_template(j) || state_job_awaits_placement(v, j));
+}
+
 bool state_limit_holds_move(const struct snap *v, const struct job *j)
 {
     const struct job_stats *stats = state_get_job_stats(v, j->ns, j->id);
     struct state_iter it;
     state_iter_all(&it, v, TABLE_MOVES);
     for (const struct move *m; stats && stats->live_evals && (m = state_next(&it));)
-        if (m->wait == MOVE_WAIT_LIMIT && move_has_instance(m, j, NULL))
+        if (m->wait == MOVE_WAIT_LIMIT && move_has_instance(m, j->create_index, NULL))
             return true;
     return false;
 }
@@ -170,7 +177,7 @@ bool state_move_bars_user(const struct snap *v, const struct volume *volume, con
         uuid_eq(&m->source_id, &volume->node_id))
         return yields || m->cause == MOVE_RETURN;
     m = yields ? find_arrival(v, volume) : NULL;
-    return m && !move_has_instance(m, j, instance);
+    return m && !move_has_instance(m, j->create_index, instance);
 }
 
 void state_reservations_by_node(struct state_iter *it, const struct snap *v,

@@ -17,6 +17,8 @@ int state_list_moves_of_node(const struct snap *v, const struct uuid *node_id, s
 /* These return the move that the allocation or the volume is in, unless that has ended. */
 const struct move *state_move_of_alloc(const struct snap *v, const struct allocation *x);
 const struct move *state_move_of_volume(const struct snap *v, const struct volume *volume);
+/* Returns whether the volumes that the job names have to move although nothing uses them. */
+bool state_job_may_run_again(const struct snap *v, const struct job *j);
 /* Returns whether the job waits for a placement, and the move of one of its instances for a limit.
  */
 bool state_limit_holds_move(const struct snap *v, const struct job *j);

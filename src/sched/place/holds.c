@@ -49,7 +49,9 @@ static int claim_parts(struct ledger *l, struct hold *h, bool with_first)
     h->is_member = x.job;
     if (with_first && !(h->parts[0] = ledger_claim_part(l, &x, x.job ? kind : CLAIM_ROOM)))
         return -ENOMEM;
-    if (r->is_way_back || (r->replaces_running && with_first ? !x.job : !r->previous_resources))
+    if (r->is_way_back                      ? with_first
+        : r->replaces_running && with_first ? !x.job
+                                            : !r->previous_resources)
         return 0;
     x.node_id = r->previous_node_id;
     x.resources = r->previous_resources ?: r->resources;

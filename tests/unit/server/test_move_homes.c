@@ -197,7 +197,28 @@ static void a_service_returns_to_the_node_where_it_was_healthy(void **state)
         add_mover_node(3);
         faults.pending_on_node_3 = "web";
         DRAIN(2, 0);
+        stop_alloc(&newest_alloc("web")->id);
+        run_for(10);
         assert_string_equal(nodes_of("web"), "3");
+        fail_replacement();
+        assert_string_equal(nodes_of("web"), "1");
+    }
+}
+
+static void a_drain_of_the_target_leaves_the_way_back_reserved(void **state)
+{
+    for (int is_forced = 0; is_forced < 2; is_forced++, reset_cluster(state)) {
+        start("web", "", "", 600);
+        add_mover_node(2);
+        faults.pending_on_node_2 = faults.pending_on_node_3 = "web";
+        DRAIN(1, 0);
+        set_drain(1, NULL);
+        set_eligibility(1, NODE_INELIGIBLE);
+        add_mover_node(3);
+        DRAIN(2, .deadline = -is_forced);
+        assert_string_equal(nodes_of("web"), is_forced ? "3" : "2");
+        set_eligibility(1, NODE_ELIGIBLE);
+        start("rival", ON_NODE(1), "", 600);
         fail_replacement();
         assert_string_equal(nodes_of("web"), "1");
     }
@@ -346,6 +367,20 @@ static void a_service_returns_with_the_version_that_it_had(void **state)
         assert_string_equal(nodes_of("web"), "1");
         assert_int_equal(newest_alloc("web")->job_version, 0);
     }
+}
+
+/* The old allocation still names the replacement that was stopped. */
+static void a_service_gets_a_canary_after_a_handover_that_was_canceled(void **state)
+{
+    start("web", "", CANARY "migrate { start_first = true }", 10);
+    add_mover_node(2);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    assert_string_equal(nodes_of("web"), "12");
+    set_drain(1, NULL);
+    assert_string_equal(nodes_of("web"), "1");
+    submit("web", "", CANARY "migrate { start_first = true }", 20);
+    assert_true(alloc_is_canary(newest_alloc("web")));
 }
 
 /* --- an outage of the home --- */
@@ -602,6 +637,39 @@ static void drains_do_not_wait_for_each_others_missing_instances(void **state)
     assert_string_equal(nodes_of("l"), "33");
 }
 
+static void a_move_waits_for_a_target_whose_allocation_must_not_be_replaced(void **state)
+{
+    hold_replacement("disconnect {\nlost_after = \"1h\"\nreplace = false\n}\n" NO_RESCHEDULE);
+    struct allocation *started = report_of("web", ALLOC_RUNNING, "Started", 0);
+    started->deployment_status->healthy = TRI_UNSET;
+    send_report(started);
+    set_node_status(2, NODE_DISCONNECTED);
+    run_for(2 * 60);
+    set_node_status(2, NODE_READY);
+    send_report(started);
+    fail_replacement();
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+/* The old group starts on the target, and makes way there for the new one, which keeps failing. */
+static void a_move_does_not_wait_for_an_instance_that_its_job_has_given_up(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB);
+    DRAIN(1, .deadline = -NSEC_SEC);
+    struct command *c = fx_command(cluster.f, CMD_JOB_REGISTER);
+    c->job_register.job = model_copy(&job_schema, cluster.f->a, newest_alloc("web")->job);
+    ((struct task_group *)c->job_register.job->task_groups.items[0])->name = "h";
+    controller_pause(true);
+    apply_with_eval(c, "web");
+    run_for(10);
+    assert_string_equal(newest_alloc("web")->task_group, "h");
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    controller_pause(false);
+    run_for(10);
+    assert_true(move_has_ended(move_of("web")));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -623,6 +691,10 @@ int main(void)
         MOVE_TEST(a_replacement_that_a_user_stops_does_not_end_the_way_back),
         MOVE_TEST(a_volume_returns_if_a_rival_takes_the_room_of_its_stopped_user),
         MOVE_TEST(a_service_returns_with_the_version_that_it_had),
+        MOVE_TEST(a_service_gets_a_canary_after_a_handover_that_was_canceled),
+        MOVE_TEST(a_move_waits_for_a_target_whose_allocation_must_not_be_replaced),
+        MOVE_TEST(a_drain_of_the_target_leaves_the_way_back_reserved),
+        MOVE_TEST(a_move_does_not_wait_for_an_instance_that_its_job_has_given_up),
         MOVE_TEST(nothing_stops_for_a_target_that_does_not_respond),
         MOVE_TEST(a_move_turns_back_from_a_target_that_does_not_respond),
         MOVE_TEST(a_volume_moves_after_an_outage_of_its_node),

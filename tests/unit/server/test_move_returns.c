@@ -135,7 +135,7 @@ static void a_service_returns_to_its_disk_after_a_second_drain(void **state)
 {
     fail_disk_transfer();
     add_mover_node(3);
-    DRAIN(2, 0);
+    DRAIN(2, .deadline = -NSEC_SEC);
     run_for(30);
     assert_string_equal(nodes_of("web"), "3");
     run_for(20 * 60);

@@ -28,14 +28,6 @@ bool alloc_awaits_verdict(const struct move_pass *p, const struct allocation *x)
     return (s == STANDING_STARTING && !alloc_is_suspended(p->snap, x)) || s == STANDING_UNPROVEN;
 }
 
-/* Such an allocation is about to stop, whatever becomes of its move. */
-static bool is_leaving(const struct allocation *x)
-{
-    return alloc_should_migrate(x) &&
-           (alloc_migrate_mode(x) <= MIGRATE_WITHIN_LIMIT ||
-            (alloc_is_handing_over(x) && !uuid_is_zero(&x->next_allocation)));
-}
-
 static void count_alloc(struct move_pass *p, struct job_facts *f, const struct allocation *x)
 {
     struct group_limit *g =
@@ -50,8 +42,8 @@ static void count_alloc(struct move_pass *p, struct job_facts *f, const struct a
     const struct active_move *am = s != STANDING_SERVING || alloc_should_migrate(x)
                                        ? map_get(&p->owners, uuid_key(&x->id))
                                        : NULL;
-    f->has_moving_alloc |= is_leaving(x);
-    if (is_leaving(x))
+    f->has_moving_alloc |= alloc_is_about_to_leave(x);
+    if (alloc_is_about_to_leave(x))
         g->count.starting++;
     else
         availability_add(&g->count, s, am);
@@ -122,7 +114,7 @@ void job_facts_clear(struct move_pass *p)
 static struct group_limit *limit_of(struct move_pass *p, const struct member *x)
 {
     if (!member_is_service(x) || !member_runs(x) || alloc_is_canary(x->alloc) ||
-        is_leaving(x->alloc))
+        alloc_is_about_to_leave(x->alloc))
         return NULL;
     return map_get(&job_facts_of(p, x->job)->groups, str_of(x->alloc->task_group));
 }
@@ -293,6 +285,8 @@ bool member_needs_room(struct move_pass *p, const struct active_move *am, const 
     const struct job_facts *f = job_facts_of(p, x->job);
     if (!am->m.volumes.n)
         return f->is_evaluated || move_goes_back(am);
-    return f->is_waiting && (!member_was_stopped(x) || member_has_failed(x) ||
-                             alloc_is_canary(x->alloc) || member_request(p, x));
+    if (!f->is_waiting || !member_was_stopped(x) || member_has_failed(x))
+        return f->is_waiting;
+    return alloc_is_canary(x->alloc) ? x->alloc->job_version == x->job->version
+                                     : !!member_request(p, x);
 }

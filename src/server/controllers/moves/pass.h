@@ -38,16 +38,17 @@ struct volume_facts {
 
 struct active_move {
     struct move m;
-    const struct move *stored;   /* It may be NULL. */
-    const struct node *source;   /* It is NULL if the node was purged. */
-    struct member *members;      /* It has one for each of m.instances. */
-    struct volume_facts volumes; /* move_advance() reads them. */
-    int64_t rank[5];             /* A pass advances the moves in this order. */
-    bool is_wanted;              /* Its cause still exists. */
-    bool has_grown;              /* An update has tied one of its volumes to one that it lacks. */
-    bool awaits_turn;            /* Its feature lets another move go first. */
-    bool awaits_return;          /* A member is on trial, and a node is not ready for a return. */
-    const char *turned_back;     /* It says why the move has given up its target in this pass. */
+    const struct move *stored;    /* It may be NULL. */
+    const struct node *source;    /* It is NULL if the node was purged. */
+    struct member *members;       /* It has one for each of m.instances. */
+    struct volume_facts volumes;  /* move_advance() reads them. */
+    int64_t rank[5];              /* A pass advances the moves in this order. */
+    bool is_wanted;               /* Its cause still exists. */
+    bool has_grown;               /* An update has tied one of its volumes to one that it lacks. */
+    bool awaits_turn;             /* Its feature lets another move go first. */
+    bool awaits_return;           /* A member is on trial, and a node is not ready for a return. */
+    const char *turned_back;      /* It says why the move has given up its target in this pass. */
+    struct move_instance *missed; /* It waits for a volume, and its absence holds up a move. */
     /* The placer answers as if this group's CSI node plugins were on every node. It may be NULL. */
     const struct task_group *plugin;
     bool leads_users; /* It is a CSI plugin's, whose users can follow it to its target. */

@@ -13,8 +13,9 @@ struct use {
     struct volume_outlook outlook;
     struct use *parent; /* The uses of one move form a tree. */
     bool has_user;
-    bool is_held;              /* Its move waits for a group's limit. */
-    bool has_duplicate;        /* Another node has a volume of this name. */
+    bool is_held;       /* Its move waits for a group's limit. */
+    bool has_duplicate; /* Another node has a volume of this name. */
+    struct move_instance *missed;
     struct move *move;         /* The root of a tree has it. */
     struct active_move *owner; /* The root has it too, if a volume of the tree is under way. */
 };
@@ -35,18 +36,6 @@ struct survey {
 
 /* --- volumes --- */
 
-/* The snapshots of these plugins are directories, which another node can read. */
-static const char *why_fixed(const struct node *n, const struct volume *v)
-{
-    if (isempty(v->plugin_id))
-        return "it was registered there";
-    if (!smap_get(&n->attributes, "nomad.release"))
-        return "the node's agent is Nomad's, which cannot transfer volume data";
-    return v->snapshots.n && !list_has("mkdir,quota,btrfs", v->plugin_id)
-               ? "its plugin cannot take snapshots along"
-               : NULL;
-}
-
 static void add_use(struct survey *s, const struct volume *v)
 {
     struct move_pass *p = s->p;
@@ -56,7 +45,8 @@ static void add_use(struct survey *s, const struct volume *v)
                                  ?: map_put(&s->by_name, str_of(v->name), u, NULL)))
         return;
     u->outlook = (struct volume_outlook){
-        v, owner ? &owner->m : NULL, streq(v->unfinished, VOLUME_MOVE) ? NULL : why_fixed(s->n, v)};
+        v, owner ? &owner->m : NULL,
+        streq(v->unfinished, VOLUME_MOVE) ? NULL : volume_why_fixed(&s->n->attributes, v)};
     const struct move *stored = owner || p->preview ? NULL : state_move_of_volume(p->snap, v);
     u->has_user = owner;
     u->is_held = stored && stored->wait == MOVE_WAIT_LIMIT;
@@ -166,13 +156,6 @@ static void scan_allocation(struct survey *s, const struct allocation *x)
 
 /* --- jobs without an allocation on the node --- */
 
-/* Periodic and parameterized jobs launch again, and a service can be scaled up from zero. */
-static bool may_run_again(const struct snap *snap, const struct job *j)
-{
-    return !j->stop && (!job_type_is_batch(j->type) || job_is_template(j) ||
-                        state_job_awaits_placement(snap, j));
-}
-
 static bool can_run_here(struct survey *s, const struct job *j, const struct task_group *g)
 {
     struct budget *budget = pass_budget(s->p, j->ns);
@@ -183,19 +166,9 @@ static bool can_run_here(struct survey *s, const struct job *j, const struct tas
     return can;
 }
 
-static bool has_member(const struct survey *s, const struct move_instance *i)
-{
-    OBJS_FOR (const struct user, user, s->users)
-        if (user->instance->job_create_index == i->job_create_index &&
-            streq(user->instance->name, i->name))
-            return true;
-    return false;
-}
-
 /* If the name exists on several nodes, a group that cannot run on this one means another volume. If
- * all volumes of the group have users, it only keeps them together. The exception is an instance
- * whose absence holds up a move, while the volume that it waits for is held up too. It joins so
- * that it can start here, or two drains could wait for each other. */
+ * all volumes of the group have users, it only keeps them together. A missed instance can start
+ * here if the volume is held up, or two drains could wait for each other. */
 static void scan_request(struct survey *s, const struct job *j, const struct task_group *g,
                          struct use *u)
 {
@@ -223,8 +196,10 @@ static void scan_request(struct survey *s, const struct job *j, const struct tas
     struct use *set = name ? join_volumes(s, NULL, j, g, name) : NULL;
     const struct move_instance i = {j->id, g->name, name, j->create_index,
                                     .is_idle = !set || !is_waiting || job_alloc_named(p, j, name)};
-    if (set && (s->n_used > n_used || (is_missed && !i.is_idle && !has_member(s, &i))))
+    if (set && s->n_used > n_used)
         add_user(s, set, arena_memdup(p->a, &i, sizeof(i)));
+    else if (is_missed && !i.is_idle)
+        u->missed = pass_copy(p, &i);
 }
 
 static void scan_job(struct survey *s, const struct job *j)
@@ -233,7 +208,7 @@ static void scan_job(struct survey *s, const struct job *j)
         for (size_t i = 0; i < g->volumes.n; i++) {
             const struct volume_request *q = g->volumes.items[i].value;
             const struct objs *numbered = map_get(&s->by_stem, str_of(nonull(q->source)));
-            if (volume_is_csi(q) || !may_run_again(s->p->snap, j))
+            if (volume_is_csi(q) || !state_job_may_run_again(s->p->snap, j))
                 continue;
             if (!q->per_alloc)
                 scan_request(s, j, g, find_use(s, NULL, nonull(q->source)));
@@ -350,7 +325,10 @@ struct objs volumes_want_moves(struct move_pass *p, const struct node *n, struct
         want_moves(&s);
     }
     OBJS_FOR (struct use, u, s.uses) {
-        const struct active_move *am = map_get(&p->owners, uuid_key(&u->outlook.volume->id));
+        struct active_move *am = map_get(&p->owners, uuid_key(&u->outlook.volume->id));
+        if (am && u->missed &&
+            !move_has_instance(&am->m, u->missed->job_create_index, u->missed->name))
+            am->missed = u->missed;
         u->outlook.move = am ? &am->m : NULL;
         u->outlook.is_needed &= !u->has_duplicate;
     }

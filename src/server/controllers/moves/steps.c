@@ -170,6 +170,9 @@ static enum move_wait find_obstacle(struct move_pass *p, struct active_move *am,
         is_drain && !is_forced && wait < MOVE_WAIT_VOLUME ? limit_find_excess(p, am) : NULL;
     if (excess)
         return *why = excess, MOVE_WAIT_TOGETHER;
+    FOR_EACH_MEMBER (x, am) /* An instance has one reservation, and its way back comes first. */
+        if (!wait && !move_is_repair(&am->m) && state_has_way_back(p->snap, x->alloc))
+            return *why = "it has no verdict yet after its last move", MOVE_WAIT_TURN;
     if (wait || is_forced)
         return wait;
     if (!am->m.volumes.n && am->m.failed_nodes.n)
@@ -282,6 +285,18 @@ static bool restarts_on_source(struct move_pass *p, struct active_move *am)
     if (fits)
         target_reserve(p, am);
     return fits;
+}
+
+/* The instance joins only to start on the source, so it has no say in the choice of a target. */
+static bool starts_missed_instance(struct move_pass *p, struct active_move *am)
+{
+    struct move m = am->m;
+    const bool joins =
+        am->missed && m.wait == MOVE_WAIT_LIMIT && pass_append(p, &m.instances, am->missed);
+    struct active_move *joined = joins ? pass_prepare(p, &m) : NULL;
+    if (joined)
+        joined->volumes = am->volumes, joined->is_wanted = am->is_wanted;
+    return joined && restarts_on_source(p, joined) && pass_add(p, joined);
 }
 
 /* A plan that is under way may still act on a mark that was withdrawn. The move then goes on. */
@@ -605,22 +620,24 @@ static bool awaits_placement(struct move_pass *p, const struct active_move *am,
         last && (last == x->alloc ? am->m.resumptions : !alloc_has_gone_wrong(last));
     if (is_unreserved && node_is_up(n) && !pass_is_forced(p, n) &&
         !(n->drain && move_goes_back(am)))
-        return !is_late && f->is_waiting;
+        return !is_late && f->is_waiting && (last == x->alloc || member_request(p, x));
     return x->room && !is_late && member_needs_room(p, am, x) && !pass_is_forced(p, n) &&
            (!pass_has_come(p, am->m.step_time + REST_TIME) || f->is_evaluated || !node_is_up(n) ||
             (f->is_pending && state_trial_after(p->snap, x->alloc).has_worked) ||
             am->volumes.busy || state_node_is_being_vacated(p->snap, &n->id));
 }
 
-/* The scheduler may be about to give up a successor whose node has just gone down or come back. */
+/* An outage is no verdict, and after one the scheduler may be about to give the successor up. */
 static bool is_undecided(struct move_pass *p, const struct active_move *am, const struct member *x,
                          const struct allocation *next)
 {
-    if (pass_has_come(p, am->m.step_time + move_verdict_time(next)))
-        return false;
-    return (alloc_awaits_verdict(p, next) && deployment_health_of(next) != 1) ||
-           ((!node_is_up(pass_node(p, &next->node_id)) || !uuid_is_zero(&next->next_allocation)) &&
-            job_facts_of(p, x->job)->is_evaluated);
+    const bool is_absent =
+        next->client_status == ALLOC_UNKNOWN || !node_is_up(pass_node(p, &next->node_id));
+    const bool is_awaited = alloc_awaits_verdict(p, next) || (is_absent && am->m.keeps_home);
+    return !pass_has_come(p, am->m.step_time + move_verdict_time(next)) &&
+           ((is_awaited && deployment_health_of(next) != 1) ||
+            ((is_absent || !uuid_is_zero(&next->next_allocation)) &&
+             job_facts_of(p, x->job)->is_evaluated));
 }
 
 /* Returns whether a member is still to be placed, or to get its verdict. A handover lasts until the
@@ -701,6 +718,7 @@ static const struct {
     {MOVE_PLANNED, MOVE_STARTING, hands_over},
     {MOVE_PLANNED, MOVE_RESERVED, reserves_target},
     {MOVE_PLANNED, MOVE_STARTING, restarts_on_source},
+    {MOVE_PLANNED, MOVE_STARTING, starts_missed_instance},
     {MOVE_PLANNED, MOVE_ABANDONED, is_withdrawn},
     {MOVE_RESERVED, MOVE_STARTING, hands_over},
     {MOVE_RESERVED, MOVE_STOPPING, has_begun_to_stop},
