@@ -13,8 +13,12 @@ enum { MOVING_HOSTS = HOSTS - 1 }; /* The last host is in another pool. */
 
 /* moves_jobs.c */
 void moves_submit_jobs(struct world *w);
-/* Submits a service of one instance, which needs a third of a host's memory. */
-void moves_submit_service(struct world *w, const char *id, const char *in_group);
+/* Submits a job with the group "g". The texts are HCL. */
+void moves_submit_job(struct world *w, const char *id, const char *in_job, const char *in_group,
+                      int memory);
+/* Submits the stored job again, if there is one, after `edit` has changed its group. */
+void moves_edit_job(struct world *w, const char *id,
+                    void (*edit)(struct world *w, struct arena *a, struct task_group *g));
 /* Submits a service that takes whatever room it finds. */
 void moves_submit_rival(struct world *w);
 /* Updates, scales, stops or purges the job, or a random one if `id` is NULL. */

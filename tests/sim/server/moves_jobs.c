@@ -63,12 +63,13 @@ static void send_job(struct world *w, struct rpc_call *call, const char *id, con
     world_send(w, call);
 }
 
-void moves_submit_service(struct world *w, const char *id, const char *in_group)
+void moves_submit_job(struct world *w, const char *id, const char *in_job, const char *in_group,
+                      int memory)
 {
     struct rpc_call *call = world_call("Job.Register");
     send_job(w, call, id,
-             arena_printf(call->arena, "job \"%s\" {\ngroup \"g\" {\n%s" TASK "}\n}", id, in_group,
-                          HOST_CORE_MHZ, 600));
+             arena_printf(call->arena, "job \"%s\" {\n%s\ngroup \"g\" {\n%s" TASK "}\n}", id,
+                          in_job, in_group, HOST_CORE_MHZ, memory));
 }
 
 static void submit(struct world *w, const struct kind *k)
@@ -158,12 +159,11 @@ static void scale_job(struct world *w, const struct kind *k)
     world_send(w, call);
 }
 
-/* Submits the stored job again, if there is one, after `edit` has changed its group. */
-static void edit_job(struct world *w, const struct kind *k,
-                     void (*edit)(struct world *w, struct arena *a, struct task_group *g))
+void moves_edit_job(struct world *w, const char *id,
+                    void (*edit)(struct world *w, struct arena *a, struct task_group *g))
 {
     cleanup_snap struct snap *snap = state_pin(w->v.state);
-    const struct job *old = state_get_job(snap, "default", k->id);
+    const struct job *old = state_get_job(snap, "default", id);
     if (!old)
         return;
     struct rpc_call *call = world_call("Job.Register");
@@ -200,12 +200,12 @@ static void remove_volume(struct world *w unused_arg, struct arena *a unused_arg
 
 static void grow_job(struct world *w, const struct kind *k)
 {
-    edit_job(w, k, add_memory);
+    moves_edit_job(w, k->id, add_memory);
 }
 
 static void change_mounts(struct world *w, const struct kind *k)
 {
-    edit_job(w, k, venv_roll(&w->v, 2) ? add_volume : remove_volume);
+    moves_edit_job(w, k->id, venv_roll(&w->v, 2) ? add_volume : remove_volume);
 }
 
 void moves_change_job(struct world *w, const char *id)

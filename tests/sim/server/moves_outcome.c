@@ -97,12 +97,16 @@ static bool may_wait(const struct snap *snap, const struct move *m)
 void moves_settle(struct world *w)
 {
     const nsec_t repair = w->v.now + REPAIR_TIME, end = w->v.now + LONGEST_SETTLING;
+    uint64_t entries;
     do {
+        entries = w->counts[CMD_ALLOC_TRANSITION];
         if (w->v.now > repair)
             w->broken_receivers = host_facts.broken_disks = host_facts.broken_starts = 0;
         people_release_awaited_disks(w);
         world_run(w, QUIET_TIME);
     } while (!w->failure[0] && w->v.now < end && is_moving(w));
+    if (w->counts[CMD_ALLOC_TRANSITION] > entries + QUIET_TIME / NSEC_SEC)
+        world_fail(w, "at rest: the moves are stored again and again");
     cleanup_snap struct snap *snap = state_pin(w->v.state);
     struct state_iter it;
     rest_moves(w, snap);

@@ -6,6 +6,8 @@
 #include "model/deployment.h"
 #include "model/migration.h"
 #include "rpc/messages_node.h"
+#include "rpc/messages_operator.h"
+#include "sched/rules/resources.h"
 #include "tests/sim/server/moves.h"
 #include "tests/sim/server/moves_hosts.h"
 
@@ -35,6 +37,8 @@ static const struct scene {
     {{MOUNT("db", "") MOUNT("logs", "")}, {"db", "logs"}},
     {{MOUNT("db", ""), MOUNT("db", "")}, {"db"}},
     {{MOUNT("db", ""), ""}, {"db"}},
+    {{MOUNT("db", "per_alloc = true") "count = 2\n"}, {"db[0]", "db[1]"}},
+    {{"ephemeral_disk {\nmigrate = true\nrequired = true\n}\n"}},
 };
 static const char *const services[] = {"first", "second"};
 
@@ -47,9 +51,9 @@ static struct history {
     bool second_works; /* The second service works on every host. */
     nsec_t trial_time; /* A task has no verdict for this long. */
     bool has_moved[2]; /* The service has been healthy on another host. */
-    bool is_draining, is_unreserved, has_rival, has_outage;
+    bool is_draining, is_unreserved, has_rival, has_outage, is_scaled;
     struct uuid crashing;
-    nsec_t boots_at[HOSTS], repaired_at;
+    nsec_t boots_at[HOSTS], repaired_at, drained_at;
     nsec_t outage_left, break_left;
 } history;
 
@@ -94,8 +98,8 @@ void returns_judge_task(const struct host *h, const struct allocation *x, struct
         return;
     report->deployment_status->healthy = is_on_trial(x) ? works_on(h, x) : deployment_health_of(x);
     for (size_t i = 0; i < ARRAY_LEN(services); i++)
-        history.has_moved[i] |=
-            h->number != HOME && streq(x->job_id, services[i]) && is_on_trial(x) && works_on(h, x);
+        history.has_moved[i] |= h->number != HOME && streq(x->job_id, services[i]) &&
+                                is_on_trial(x) && works_on(h, x) && !alloc_is_canary(x);
 }
 
 /* --- time --- */
@@ -130,11 +134,14 @@ static nsec_t take_time(struct world *w, nsec_t *left)
 static void submit_service(struct world *w, size_t i, const char *more)
 {
     const char *group = history.scene->groups[i];
-    moves_submit_service(w, services[i],
-                         arena_printf(w->arena, "%s%s%s%s", group,
-                                      history.rebalances ? PREFERS_HOST_1 : "",
-                                      strstr(group, "migrate {") ? "" : more,
-                                      history.reschedules ? "" : NO_RESCHEDULE));
+    if (history.is_scaled) /* The old count could drop the instance that has a home. */
+        return;
+    moves_submit_job(w, services[i], "",
+                     arena_printf(w->arena, "%s%s%s%s", group,
+                                  history.rebalances ? PREFERS_HOST_1 : "",
+                                  strstr(group, "migrate {") ? "" : more,
+                                  history.reschedules ? "" : NO_RESCHEDULE),
+                     600);
 }
 
 static const struct allocation *find_newest(const struct snap *snap, const char *id)
@@ -143,7 +150,8 @@ static const struct allocation *find_newest(const struct snap *snap, const char 
     struct state_iter it;
     state_allocs_by_job(&it, snap, "default", id);
     for (const struct allocation *x; (x = state_next(&it));)
-        newest = !newest || x->create_index > newest->create_index ? x : newest;
+        if (!alloc_is_canary(x) && (!newest || x->create_index > newest->create_index))
+            newest = x;
     return newest;
 }
 
@@ -203,6 +211,7 @@ static void drain_home(struct world *w)
     moves_set_drain(w, &w->hosts[HOME], &(struct drain_strategy){0});
     world_run(w, 50 * NSEC_MSEC); /* An allocation that is stopped before that has no way back. */
     history.is_draining = true;
+    history.drained_at = w->v.now;
 }
 
 /* Without a drain, a task that has crashed is rescheduled like any other. An instance that a user
@@ -216,7 +225,7 @@ static void cancel_drain(struct world *w)
     }
 }
 
-/* A handover that leaves the new node before its verdict has no way back. */
+/* A handover has no reservation at home, so it can leave the new node before its verdict. */
 static void drain_target(struct world *w)
 {
     if (!hands_over(history.scene))
@@ -232,12 +241,14 @@ static void stop_alloc(struct world *w)
         moves_stop_alloc(w, &find_newest(snap, services[0])->id);
 }
 
-/* The task crashes once, and the reschedule policy replaces it. */
+/* The task crashes once, and the reschedule policy replaces it. One that has failed before the
+ * drain has seen it does not return. */
 static void crash_task(struct world *w)
 {
     cleanup_snap struct snap *snap = state_pin(w->v.state);
     const struct allocation *x = find_newest(snap, services[0]);
-    if (history.reschedules && history.is_draining && alloc_was_healthy(x))
+    if (history.reschedules && history.is_draining && w->v.now > history.drained_at + NSEC_SEC &&
+        alloc_was_healthy(x))
         history.crashing = x->id;
 }
 
@@ -256,6 +267,56 @@ static void block_update(struct world *w)
         w, 0,
         "constraint {\nattribute = \"${meta.missing}\"\noperator = \"is_set\"\n}\n"
         "task \"second\" {\ndriver = \"raw_exec\"\nconfig { command = \"/bin/true\" }\n}\n");
+}
+
+static void add_canary(struct world *w, struct arena *a, struct task_group *g)
+{
+    if (!group_is_indexed(g))
+        g->update->canary = 1;
+    if (g->update->canary)
+        smap_set(a, &((struct task *)g->tasks.items[0])->env, "V",
+                 venv_roll(&w->v, 2) ? "bad" : "2");
+}
+
+/* Nobody promotes the canary, and it may fail. A service that was stopped or lost gets no canary.
+ */
+static void try_version(struct world *w)
+{
+    if (!history.has_outage && !history.is_unreserved)
+        moves_edit_job(w, services[0], add_canary);
+}
+
+static void add_instance(struct world *w unused_arg, struct arena *a unused_arg,
+                         struct task_group *g)
+{
+    g->count += !g->volumes.n;
+}
+
+static void scale_up(struct world *w)
+{
+    history.is_scaled = true;
+    moves_edit_job(w, services[0], add_instance);
+}
+
+/* It could take a volume that allows only one writer. */
+static void share_volume(struct world *w)
+{
+    if (!strstr(history.scene->groups[0], VOLUME_SINGLE_WRITER))
+        moves_submit_job(w, "rival-shipper", "type = \"system\"", MOUNT("db", ""), 10);
+}
+
+/* It fits only instead of the services, and a draining node takes no new work. */
+static void preempt(struct world *w)
+{
+    struct rpc_call *call = world_call("Operator.SchedulerSetConfiguration");
+    struct scheduler_config *c = model_new(&scheduler_config_schema, call->arena);
+    c->preemption = model_new(&preemption_config_schema, call->arena);
+    c->preemption->service = 1;
+    ((struct scheduler_config_args *)call->args)->config = c;
+    world_send(w, call);
+    history.is_unreserved = history.has_rival = true;
+    if (history.is_draining)
+        moves_submit_job(w, "rival-urgent", "priority = 90", "count = 2\n", 1800);
 }
 
 static void close_target(struct world *w)
@@ -288,9 +349,10 @@ static void restart_agents(struct world *w)
 }
 
 static void (*const actions[])(struct world *w) = {
-    cut_off_home, cut_off_home, cut_off_target, cut_off_target, break_transfers, drain_home,
-    cancel_drain, drain_target, stop_alloc,     restart_agents, change_leader,   submit_rival,
-    crash_task,   update_job,   block_update,   close_target};
+    cut_off_home,  cut_off_home, cut_off_target, cut_off_target, break_transfers,
+    drain_home,    cancel_drain, drain_target,   stop_alloc,     restart_agents,
+    change_leader, submit_rival, crash_task,     update_job,     block_update,
+    close_target,  try_version,  scale_up,       share_volume,   preempt};
 
 /* --- a history --- */
 
@@ -325,12 +387,14 @@ static void check_services(struct world *w)
     }
 }
 
-/* A service may move on without its disk only if it was lost with the disk's host. */
+/* A service may move on without its disk only if it was lost with the disk's host. Instances that
+ * were added later have no home. */
 static void check_disk(struct world *w)
 {
     cleanup_snap struct snap *snap = state_pin(w->v.state);
     const struct allocation *x = find_newest(snap, services[0]);
-    if (x && alloc_wants_data(x) && !(history.has_moved[0] && history.has_outage) &&
+    if (x && alloc_wants_data(x) && !alloc_name_index(x->name) &&
+        !(history.has_moved[0] && (history.has_outage || history.is_unreserved)) &&
         !tasks_has_original_disk(&x->id))
         world_fail(w, "returns: %s runs without its ephemeral disk", x->name);
 }
