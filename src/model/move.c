@@ -148,6 +148,20 @@ nsec_t move_verdict_time(const struct allocation *x)
     return MAX(RESERVATION_TIME, MIN(deadline, 24 * NSEC_HOUR) + RESERVATION_TIME / 2);
 }
 
+/* The counts of nodes in the metrics change all the time in a large cluster, and are refreshed only
+ * when the kind of shortage does. */
+bool move_has_changed(const struct move *m, const struct move *stored)
+{
+    struct move now = *m;
+    const struct alloc_metric *old = stored ? stored->metrics : NULL;
+    if (old && now.metrics && old->dimension_exhausted.n == now.metrics->dimension_exhausted.n &&
+        old->constraint_filtered.n == now.metrics->constraint_filtered.n &&
+        old->nodes_evaluated == now.metrics->nodes_evaluated &&
+        old->nodes_exhausted == now.metrics->nodes_exhausted)
+        now.metrics = stored->metrics;
+    return !stored || !model_equal(&move_schema, &now, stored, true);
+}
+
 bool move_has_volume(const struct move *m, const struct uuid *id)
 {
     OBJS_FOR (const struct move_volume, v, m->volumes)

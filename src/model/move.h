@@ -195,6 +195,8 @@ int move_note_failure(struct arena *a, struct move *m, const struct uuid *node_i
 struct move move_resumed(const struct move *ended, nsec_t now);
 /* Returns how long a move waits for the verdict on a replacement. */
 nsec_t move_verdict_time(const struct allocation *x);
+/* Returns whether the move has to be stored again. The stored one may be NULL. */
+bool move_has_changed(const struct move *m, const struct move *stored);
 bool move_has_volume(const struct move *m, const struct uuid *id);
 /* Returns whether the move has a volume of that name, but with another ID. */
 bool move_has_namesake(const struct move *m, const struct uuid *id, const char *name);

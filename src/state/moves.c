@@ -113,6 +113,27 @@ bool state_move_keeps_copy(const struct snap *v, const struct volume *volume,
     return false;
 }
 
+/* A node reports a deletion in two steps, for the volume's record and for its own. */
+static bool has_old_copy(const struct node *n, const struct volume *volume)
+{
+    const struct host_volume *offer = omap_get(&n->host_volumes, volume->name);
+    return !uuid_eq(&n->id, &volume->node_id) &&
+           (volume_has_copy_on(volume, &n->id) || (offer && uuid_eq(&offer->id, &volume->id)));
+}
+
+bool state_move_awaits_deletion(const struct snap *v, const struct move *m)
+{
+    struct state_iter it;
+    OBJS_FOR (const struct move_volume, each, m->volumes) {
+        const struct volume *volume = state_get_volume(v, &each->id);
+        state_iter_all(&it, v, TABLE_NODES);
+        for (const struct node *n; volume && (n = state_next(&it));)
+            if (node_is_up(n) && n->eligibility == NODE_ELIGIBLE && has_old_copy(n, volume))
+                return true;
+    }
+    return false;
+}
+
 const struct reservation *state_get_reservation(const struct snap *v,
                                                 const struct reservation *like)
 {

@@ -34,6 +34,10 @@ bool state_alloc_loses_volume(const struct snap *v, const struct node *n,
 bool state_move_keeps_copy(const struct snap *v, const struct volume *volume,
                            const struct uuid *node_id);
 
+/* Returns whether a node that could be the move's target still has an old copy of one of its
+ * volumes. */
+bool state_move_awaits_deletion(const struct snap *v, const struct move *m);
+
 /* Returns the reservation for the same instance as `like`. */
 const struct reservation *state_get_reservation(const struct snap *v,
                                                 const struct reservation *like);

@@ -41,7 +41,10 @@ static int place_member(struct search *s, struct room_member *m, const uint8_t *
     if (r < 0 || !has_budget)
         return r < 0 ? r : budget_error(s->budget, s->err, -E2BIG);
     m->placed = result->allocs.n && !fitting ? result->allocs.items[0] : NULL;
-    if (result->allocs.n || (m->request.node && !result->failed.n))
+    bool is_optional = false; /* Volumes that only system jobs use move for their sake. */
+    for (size_t i = 0; m->request.node && i < s->query->n_members; i++)
+        is_optional |= !job_runs_everywhere(s->query->members[i].job);
+    if (result->allocs.n || (is_optional && !result->failed.n))
         return 1;
     s->answer->unplaced = m;
     s->answer->metrics = omap_get(&result->failed, m->request.group->name);

@@ -129,6 +129,14 @@ static bool follows_volumes(const struct snap *snap, const struct allocation *x)
     return false;
 }
 
+/* A user's stop does not wait for a move. A drain marks only canaries and returns in that way. */
+static bool was_stopped_by_user(const struct snap *snap, const struct uuid *alloc_id)
+{
+    const struct allocation *x = state_get_alloc(snap, alloc_id);
+    const struct move *m = x ? state_move_of_alloc(snap, x) : NULL;
+    return x && !m && !alloc_is_canary(x) && alloc_migrate_mode(x) == MIGRATE_NOW;
+}
+
 /* A drain that keeps services stops and starts one on its node only while that is a home. */
 static void check_home(struct world *w, const struct snap *snap, nsec_t now,
                        const struct uuid *alloc_id, const char *verb)
@@ -193,10 +201,8 @@ void check_moves(struct world *w, const struct snap *snap, const struct command 
     if (c->type != CMD_PLAN)
         return;
     check_stops(w, snap, c);
-    const struct evaluation *e = state_get_eval(snap, &c->plan.eval_id);
-    OBJS_FOR (const struct stop_record, s, c->plan.stops) /* A user does not wait for a move. */
-        if (stop_record_reason(s) == STOP_MIGRATING &&
-            !(e && streq(e->triggered_by, TRIGGER_ALLOC_STOP)))
+    OBJS_FOR (const struct stop_record, s, c->plan.stops)
+        if (stop_record_reason(s) == STOP_MIGRATING && !was_stopped_by_user(snap, &s->id))
             check_home(w, snap, c->now, &s->id, "stops");
     OBJS_FOR (const struct allocation, x, c->plan.placed) {
         check_system_jobs_stop_last(w, snap, x);

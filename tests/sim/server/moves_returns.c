@@ -192,6 +192,7 @@ static void cut_off_home(struct world *w)
 
 static void cut_off_target(struct world *w)
 {
+    history.is_unreserved = true;
     cut_off(w, find_other_host(w));
 }
 
@@ -242,13 +243,13 @@ static void stop_alloc(struct world *w)
 }
 
 /* The task crashes once, and the reschedule policy replaces it. One that has failed before the
- * drain has seen it does not return. */
+ * drain has seen it does not return, nor does one that an update has made unhealthy. */
 static void crash_task(struct world *w)
 {
     cleanup_snap struct snap *snap = state_pin(w->v.state);
     const struct allocation *x = find_newest(snap, services[0]);
     if (history.reschedules && history.is_draining && w->v.now > history.drained_at + NSEC_SEC &&
-        alloc_was_healthy(x))
+        alloc_was_healthy(x) && !x->job_version)
         history.crashing = x->id;
 }
 

@@ -670,6 +670,34 @@ static void a_move_does_not_wait_for_an_instance_that_its_job_has_given_up(void 
     assert_true(move_has_ended(move_of("web")));
 }
 
+/* --- targets --- */
+
+static void a_volume_of_a_system_job_moves_only_to_a_node_that_suits_it(void **state)
+{
+    for (unsigned suitable = 1; suitable <= 3; suitable += 2, reset_cluster(state)) {
+        add_volume("db", 1);
+        start("agent", SYSTEM NOT_ON_NODE(2), MOUNT("db"), 10);
+        for (unsigned n = 2; n <= MAX(suitable, 2u); n++)
+            add_mover_node(n);
+        DRAIN(1, 0);
+        run_for(60);
+        assert_false(is_draining(1));
+        assert_int_equal(node_of_volume("db"), suitable);
+    }
+}
+
+static void a_forced_drain_waits_for_the_deletion_of_an_old_copy(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB);
+    set_drain(1, NULL);
+    faults.deletions_hang = true;
+    DRAIN(2, .deadline = -NSEC_SEC);
+    faults.deletions_hang = false;
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -695,6 +723,8 @@ int main(void)
         MOVE_TEST(a_move_waits_for_a_target_whose_allocation_must_not_be_replaced),
         MOVE_TEST(a_drain_of_the_target_leaves_the_way_back_reserved),
         MOVE_TEST(a_move_does_not_wait_for_an_instance_that_its_job_has_given_up),
+        MOVE_TEST(a_volume_of_a_system_job_moves_only_to_a_node_that_suits_it),
+        MOVE_TEST(a_forced_drain_waits_for_the_deletion_of_an_old_copy),
         MOVE_TEST(nothing_stops_for_a_target_that_does_not_respond),
         MOVE_TEST(a_move_turns_back_from_a_target_that_does_not_respond),
         MOVE_TEST(a_volume_moves_after_an_outage_of_its_node),

@@ -136,24 +136,10 @@ static void release_reservations(struct move_pass *p, const struct map *kept)
     }
 }
 
-/* The counts of nodes in the metrics change all the time in a large cluster, and are refreshed only
- * when the kind of shortage does. */
-static bool has_changed(const struct active_move *am)
-{
-    struct move now = am->m;
-    const struct alloc_metric *old = am->stored ? am->stored->metrics : NULL;
-    if (old && now.metrics && old->dimension_exhausted.n == now.metrics->dimension_exhausted.n &&
-        old->constraint_filtered.n == now.metrics->constraint_filtered.n &&
-        old->nodes_evaluated == now.metrics->nodes_evaluated &&
-        old->nodes_exhausted == now.metrics->nodes_exhausted)
-        now.metrics = am->stored->metrics;
-    return !am->stored || !model_equal(&move_schema, &now, am->stored, true);
-}
-
 /* A move and its reservations go into the same entry as the mark that they allow. */
 static void store_move(struct move_pass *p, struct active_move *am, int mark)
 {
-    const bool is_changed = has_changed(am);
+    const bool is_changed = move_has_changed(&am->m, am->stored);
     size_t bytes = is_changed ? model_encoded_size(&move_schema, &am->m) : 0;
     FOR_EACH_MEMBER (x, am)
         bytes += is_new(x->room) ? model_encoded_size(&reservation_schema, x->room) : 0;

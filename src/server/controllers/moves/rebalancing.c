@@ -51,8 +51,8 @@ static void want_move(struct move_pass *p, const struct allocation *x)
         m->order = x->desired_transition->rebalance_order;
     }
     if ((am = am ?: pass_want(p, m)) && am->m.cause == MOVE_REBALANCE)
-        am->is_wanted =
-            uuid_eq(&am->m.target_id, alloc_rebalance_target(x)) || am->m.step > MOVE_RESERVED;
+        am->is_wanted = uuid_eq(&am->m.target_id, alloc_rebalance_target(x)) ||
+                        (am->m.step > MOVE_RESERVED && am->m.step != MOVE_RETURNING);
     pass_add_id(p, &p->plan_sources, &x->node_id, x);
 }
 

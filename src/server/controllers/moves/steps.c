@@ -210,7 +210,8 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
     struct move *m = &am->m;
     const char *why = NULL;
     if (!am->is_wanted || !am->source || (am->turned_back && has_other_members(p, am)) ||
-        (move_is_stuck(m) && map_get(&p->with_open_answer, uuid_key(&m->source_id))))
+        ((move_is_stuck(m) || m->leaves_volumes) &&
+         map_get(&p->with_open_answer, uuid_key(&m->source_id))))
         return false;
     if (m->failed_nodes.n &&
         (drain_is_newer(am->source, m->failed_at) || pass_has_come(p, m->failed_at + AVOID_TIME)))
@@ -233,6 +234,9 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
         if (!found && !am->needs_no_reservation && wait != MOVE_WAIT_CLAIMS) {
             wait = m->failed_nodes.n ? MOVE_WAIT_TRANSFER : MOVE_WAIT_ROOM;
             why = m->failed_nodes.n ? m->failure : m->reason;
+            if (wait == MOVE_WAIT_ROOM && state_move_awaits_deletion(p->snap, m) &&
+                !pass_has_come(p, m->step_time + MOVE_RETRY_TIME))
+                wait = MOVE_WAIT_TURN, why = "another node has yet to delete its old copy";
         }
     }
     if (!wait && target && target->is_overdue && !pass_is_forced(p, am->source))
@@ -539,11 +543,14 @@ static bool add_return(struct move_pass *p, struct active_move *am, struct stran
     const struct active_move *onward = map_get(&p->owners, uuid_key(&s.alloc->id));
     struct move m = {s.alloc->id, am->m.ns,   MOVE_RETURN,  .volumes = am->m.volumes,
                      s.node->id,  s.home->id, s.node->name, .step_time = p->now};
-    if (onward && onward != am && onward->m.step > MOVE_RESERVED)
+    if (onward && onward != am && onward->m.step > MOVE_RESERVED &&
+        (onward->m.volumes.n || onward->m.cause == MOVE_RETURN || !alloc_terminal(s.alloc)))
         return false;
     FOR_EACH_MEMBER (x, am) {
         const struct allocation *next = find_latest(p, am, x);
         const bool is_there = next && uuid_eq(&next->node_id, &m.source_id);
+        if (x->room && node_is_up(s.node) && !pass_has_come(p, am->m.step_time + REST_TIME))
+            return false; /* It would have no place on either node if the return failed. */
         const void *i = is_there ? pass_require(p, move_instance_of(p->a, next)) : x->instance;
         pass_append(p, &m.instances, (void *)i);
     }
