@@ -385,10 +385,12 @@ static struct disk_order order_for_disk(const struct disk_context *c, const stru
         o.action = DISK_WAIT;
         o.reason = alloc_terminal(holder) ? "it has yet to stop" : "it is back with its node";
     }
-    const struct fallback f = is_local ? (struct fallback){0} : find_fallback(c, x, i);
-    return f.disk && (o.action == DISK_GIVE_UP || prefers_fallback(c, x, f))
-               ? (struct disk_order){DISK_TAKE, f.disk}
-               : o;
+    if (is_local)
+        return o;
+    const struct fallback f = find_fallback(c, x, i);
+    if (f.disk && (o.action == DISK_GIVE_UP || prefers_fallback(c, x, f)))
+        return (struct disk_order){DISK_TAKE, f.disk};
+    return o;
 }
 
 struct disk_order disk_order_for(const struct disk_context *c, const struct uuid *alloc_id)
