@@ -125,6 +125,19 @@ def test_a_move_leaves_mounts_in_the_target_alone(agents):
     assert new.host.read(f"{path}/data") == "local"
 
 
+def test_a_move_does_not_take_a_bare_mount_point_for_the_volume(agents):
+    old, new = agents
+    volume = used_volume(old, "local")
+    path = volume["HostPath"]
+    old.host.run("sh", "-c", f"mv {path} {path}.away && mkdir {path}")
+    start_drain(old)
+    failure = wait_until(lambda: old.get(f"/v1/volume/host/{volume['ID']}").get("Failure"))
+    assert "has been replaced by an empty directory" in failure
+    old.host.run("mv", "-T", f"{path}.away", path)
+    wait_for_no_volumes(old)
+    assert new.host.read(f"{path}/data") == "local"
+
+
 def test_an_update_after_a_restore_makes_no_empty_volume(agents):
     old, _ = agents
     volume = used_volume(old, "local")

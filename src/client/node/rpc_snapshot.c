@@ -12,6 +12,7 @@
 #include "client/node/client_methods.h"
 #include "client/node/client_transfers.h"
 #include "client/node/client_volumes.h"
+#include "client/volume/volume_manager.h"
 #include "client/volume/volume_receive.h"
 #include "client/volume/volumes.h"
 #include "rpc/messages_client.h"
@@ -103,10 +104,12 @@ static void open_volume(struct sender *s)
                 args->snapshot);
     const struct transfer_source source = {args->id, find_volume_namespace(s->env->node, &args->id),
                                            path, &(struct strs){&all, 1}};
-    if (path)
-        open_directory(s, &source, user_unprivileged(s->env), args->offset);
-    else
+    if (!path)
         sender_fail(s, 404, &s->err);
+    else if (volume_manager_check_directory(s->env->volumes, &args->id, &s->err) < 0)
+        sender_fail(s, err_wrap(&s->err, 500, PACK_FAILURE), &s->err);
+    else
+        open_directory(s, &source, user_unprivileged(s->env), args->offset);
 }
 
 static void on_confirmation(struct client *c, struct rpc_call *check, void *user)

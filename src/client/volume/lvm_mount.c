@@ -12,7 +12,7 @@
 #include "client/volume/tool.h"
 #include "client/volume/volume_copy.h"
 
-static bool is_mounted(const char *path)
+bool lvm_is_mounted(const char *path)
 {
     struct statx st;
     return statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, 0, &st) == 0 &&
@@ -51,7 +51,7 @@ int lvm_mount(struct arena *a, const struct lvm_volume *v, const char *path, boo
     const char *device = arena_printf(a, "/dev/%s", v->path);
     if (!device)
         return -ENOMEM;
-    if (is_mounted(path))
+    if (lvm_is_mounted(path))
         return 0;
     if (mkdir(path, 0700) < 0 && errno != EEXIST)
         return err_errno(err, -errno, "cannot make %s", path);
@@ -68,7 +68,7 @@ int lvm_mount(struct arena *a, const struct lvm_volume *v, const char *path, boo
 
 int lvm_unmount(const char *path, struct err *err)
 {
-    while (is_mounted(path))
+    while (lvm_is_mounted(path))
         if (umount2(path, UMOUNT_NOFOLLOW) < 0)
             return err_errno(err, -errno, "%s cannot be unmounted", path);
     return rmdir(path) < 0 && errno != ENOENT ? err_errno(err, -errno, "%s", path) : 0;

@@ -21,3 +21,4 @@ int lvm_unmount_snapshot(const struct backend_request *req, struct arena *a, str
 void lvm_mount_snapshots(const struct backend_request *req, struct arena *a,
                          const struct lvm_list *all);
 int lvm_unmount_snapshots(const struct backend_request *req, struct arena *a, struct err *err);
+bool lvm_is_mounted(const char *path);

@@ -6,8 +6,10 @@
 
 #include "base/log.h"
 #include "client/env/oneshot.h"
+#include "client/volume/lvm_mount.h"
 #include "client/volume/manager_internal.h"
 #include "client/volume/volume_dir.h"
+#include "client/volume/volume_identity.h"
 #include "model/volume_size.h"
 
 /* The first heartbeat waits this long, and the servers' default grace is ten seconds. */
@@ -233,6 +235,18 @@ bool volume_manager_must_wait(const struct volume_manager *mgr, const char *name
     const struct known_volume *v = known_volume_named(mgr, name);
     return (v && v->change && (!v->available || volume_change_is_exclusive(v->change))) ||
            mgr->ops->has_unknown_user(mgr->env, name);
+}
+
+int volume_manager_check_directory(const struct volume_manager *mgr, const struct uuid *id,
+                                   struct err *err)
+{
+    const struct known_volume *v = known_volume_find(mgr, id);
+    if (!v || isempty(v->record->host_path))
+        return 0;
+    struct volume_record copy = *v->record;
+    if (streq(copy.plugin_id, volume_backend_lvm.name) && !lvm_is_mounted(copy.host_path))
+        return err_set(err, -ENOMEDIUM, "%s is not mounted", copy.host_path);
+    return volume_verify(&copy, copy.host_path, err);
 }
 
 bool volume_manager_has_quota(const struct volume_manager *mgr, const struct uuid *id)

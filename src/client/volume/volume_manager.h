@@ -43,6 +43,10 @@ const struct host_volume *volume_manager_recorded(const struct volume_manager *m
 const char *volume_manager_failure(const struct volume_manager *mgr, const char *name);
 /* Returns whether the volume is known to have all its data here, so no move may overwrite it. */
 bool volume_manager_is_complete(const struct volume_manager *mgr, const struct uuid *id);
+/* Returns -ENOMEDIUM if the volume's path shows only a bare mount point now. A move must not send
+ * that, because the real data are deleted afterwards. It reads the file system. */
+int volume_manager_check_directory(const struct volume_manager *mgr, const struct uuid *id,
+                                   struct err *err);
 /* Returns whether the volume has a project quota. Its limit holds only while its files stay in
  * their project; see launch.keep_projects. */
 bool volume_manager_has_quota(const struct volume_manager *mgr, const struct uuid *id);
