@@ -33,7 +33,19 @@ struct trial state_trial_after(const struct snap *v, const struct allocation *x)
                                            allocs_have_same_tasks(healthy, x))};
 }
 
-bool state_failed_on_trial(const struct snap *v, const struct allocation *x, nsec_t now)
+/* Returns a move that keeps the allocation's node as the home of its instance, or NULL. */
+static const struct move *find_keeper(const struct snap *v, const struct allocation *x)
+{
+    const struct move *m;
+    struct state_iter it;
+    state_moves_by_source(&it, v, &x->node_id);
+    while ((m = state_next(&it)) && !(m->keeps_home && m->cause <= MOVE_REBALANCE &&
+                                      move_has_instance(m, x->job_create_index, x->name)))
+        ;
+    return m;
+}
+
+bool state_failed_on_trial(const struct snap *v, const struct allocation *x)
 {
     if (x->client_status != ALLOC_FAILED || !snap_count(v, TABLE_MOVES))
         return false;
@@ -42,8 +54,8 @@ bool state_failed_on_trial(const struct snap *v, const struct allocation *x, nse
             ?: state_trial_after(v, state_get_alloc(v, &x->previous_allocation)).healthy;
     if (!healthy || uuid_eq(&healthy->node_id, &x->node_id) || !allocs_have_same_tasks(healthy, x))
         return false;
-    const struct node *home = state_get_node(v, &healthy->node_id);
-    return home && state_node_is_home(v, home, NULL, now);
+    const struct move *m = state_move_of_alloc(v, x);
+    return (m && m->cause == MOVE_RETURN) || find_keeper(v, healthy);
 }
 
 bool state_has_way_back(const struct snap *v, const struct allocation *x)
@@ -158,14 +170,8 @@ static bool has_unchanged_volumes(const struct snap *v, const struct move *m)
  * node. */
 static bool has_home_at(const struct snap *v, const struct allocation *x, nsec_t now)
 {
-    const struct move *m;
-    struct state_iter it;
-    state_moves_by_source(&it, v, &x->node_id);
-    while ((m = state_next(&it)) &&
-           !(m->keeps_home && !m->volumes.n && m->cause <= MOVE_REBALANCE &&
-             move_has_instance(m, x->job_create_index, x->name)))
-        ;
-    return m && node_may_be_home(state_get_node(v, &x->node_id), NULL, now);
+    const struct move *m = find_keeper(v, x);
+    return m && !m->volumes.n && node_may_be_home(state_get_node(v, &x->node_id), NULL, now);
 }
 
 /* The new node is to blame if the same tasks have been healthy. If the instance has come from

@@ -16,7 +16,7 @@ struct trial state_trial_after(const struct snap *v, const struct allocation *x)
 
 /* Returns whether the allocation has failed away from its home, with tasks that were healthy there.
  * That says nothing about its version. */
-bool state_failed_on_trial(const struct snap *v, const struct allocation *x, nsec_t now);
+bool state_failed_on_trial(const struct snap *v, const struct allocation *x);
 
 /* Returns whether the allocation, which may be NULL, runs and has room reserved at its home. */
 bool state_has_way_back(const struct snap *v, const struct allocation *x);

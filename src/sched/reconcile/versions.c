@@ -139,7 +139,7 @@ static struct job *held_version(struct reconciler *r, struct group_state *s,
     const struct task_group *g = s->group;
     struct job *newest = r->in->job, *own = versions_is_usable(r, x->job, g) ? x->job : NULL;
     const struct group_versions *v = &s->versions;
-    if (own && (alloc_was_healthy(x) || state_failed_on_trial(r->in->snap, x, r->in->now) ||
+    if (own && (alloc_was_healthy(x) || state_failed_on_trial(r->in->snap, x) ||
                 (!v->has_failed && !older(newest, x) && x->client_status != ALLOC_FAILED)))
         return own;
     struct job *working = working_version(r, s, g);

@@ -304,7 +304,11 @@ static void check_names(struct world *w, const struct snap *snap, struct arena *
         /* A cancelled drain can leave two successors of one handover until the next evaluation. */
         const struct allocation *before =
             old ? state_get_alloc(snap, &a->previous_allocation) : NULL;
-        if (old && !(before && !alloc_terminal(before) &&
+        const bool has_handed_over =
+            before && (!alloc_terminal(before) ||
+                       (alloc_has_left(before) &&
+                        group_starts_first(job_find_group(before->job, before->task_group))));
+        if (old && !(has_handed_over &&
                      uuid_eq(&((struct allocation *)old)->previous_allocation, &before->id)))
             world_fail(w, "two living allocations are called %s", a->name);
     }

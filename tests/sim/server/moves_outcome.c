@@ -39,6 +39,8 @@ static bool is_moving(const struct world *w)
     state_iter_all(&it, snap, TABLE_MOVES);
     for (const struct move *m; (m = state_next(&it));)
         if (move_is_under_way(m) ||
+            (m->wait == MOVE_WAIT_TURN && state_move_awaits_deletion(snap, m) &&
+             w->v.now < m->step_time + MOVE_RETRY_TIME) ||
             w->v.now < MAX(m->step_time, m->turned_back_at + REST_TIME) + QUIET_TIME)
             return true;
     state_iter_all(&it, snap, TABLE_ALLOCS);

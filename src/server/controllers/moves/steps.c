@@ -234,7 +234,8 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
         if (!found && !am->needs_no_reservation && wait != MOVE_WAIT_CLAIMS) {
             wait = m->failed_nodes.n ? MOVE_WAIT_TRANSFER : MOVE_WAIT_ROOM;
             why = m->failed_nodes.n ? m->failure : m->reason;
-            if (wait == MOVE_WAIT_ROOM && state_move_awaits_deletion(p->snap, m) &&
+            if (wait == MOVE_WAIT_ROOM && pass_is_forced(p, am->source) &&
+                state_move_awaits_deletion(p->snap, m) &&
                 !pass_has_come(p, m->step_time + MOVE_RETRY_TIME))
                 wait = MOVE_WAIT_TURN, why = "another node has yet to delete its old copy";
         }
