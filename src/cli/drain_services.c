@@ -364,7 +364,7 @@ int drained_service_check(struct cli *c, const struct node *n, const struct drai
     if ((r = read_scheduling(c, s, &scheduling)) || (r = read_instances(c, s, g, since, &found)))
         return r;
     if (g == s->last_seen && !is_outgoing(c, s->group, &found, &scheduling))
-        return check_successor(c, n, *s, successor, waited, ret);
+        return found.running ? 0 : check_successor(c, n, *s, successor, waited, ret);
     const char *name = drain_group_text(c, s->ns, s->job_id, s->group);
     const bool is_coming = found.starting || scheduling.is_due || gets_volume;
     if (found.running && (found.running >= g->count || !has_unplaced(c, &scheduling, g)))
