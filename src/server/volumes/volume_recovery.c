@@ -481,18 +481,28 @@ static nsec_t end_of_survey(const struct survey *s, nsec_t now)
     return restored + (s->awaits_nodes ? WAIT_FOR_KNOWN_NODES : WAIT_FOR_NEW_NODES);
 }
 
-/* A node that was purged during a transfer can return with a copy that no record lists. */
-static int list_partial_copies(const struct survey *s, struct objs *commands)
+/* A node that was purged can return with a copy that no record lists. Any other node reports a
+ * complete one only for a moment after its deletion. While the volume's own node is away, this one
+ * may be the same machine with a new ID. */
+static bool is_forgotten_copy(const struct snap *snap, const struct holder *h,
+                              const struct volume *v)
+{
+    const bool is_superseded = h->node->create_index > v->modify_index ||
+                               (h->report->since && h->report->since < v->returned_at);
+    return h->report->arriving || (is_superseded && node_is_up(state_get_node(snap, &v->node_id)));
+}
+
+static int list_forgotten_copies(const struct survey *s, struct objs *commands)
 {
     struct state_iter it;
     state_iter_all(&it, s->snap, TABLE_NODES);
     for (const struct node *n; commands->n < COMMANDS_MAX && (n = state_next(&it));)
         OBJS_FOR (const struct volume_report, report, n->volume_reports) {
             const struct holder h = {n, report};
-            const struct volume *old =
-                report->arriving ? state_get_volume(s->snap, &report->id) : NULL;
+            const struct volume *old = state_get_volume(s->snap, &report->id);
             if (!old || !isempty(old->unfinished) || is_recorded(&h, old) ||
-                volume_has_copy_on(old, &n->id) || !could_hold(s, &h, old))
+                !is_forgotten_copy(s->snap, &h, old) || volume_has_copy_on(old, &n->id) ||
+                !could_hold(s, &h, old))
                 continue;
             struct command *c = command_new(s->a, CMD_VOLUME);
             if (!c || !(c->volume.object = model_copy(&volume_schema, s->a, old)) ||
@@ -513,7 +523,7 @@ int volume_recovery_decide(struct arena *a, const struct snap *snap, nsec_t now,
     if (snap_entry_version(snap) < 6)
         return 0;
     if (!snap_restored(snap))
-        return list_partial_copies(&s, &ret->commands);
+        return list_forgotten_copies(&s, &ret->commands);
     int r = survey_nodes(&s);
     s.is_complete = now >= end_of_survey(&s, now);
     ret->next = s.is_complete ? 0 : end_of_survey(&s, now);

@@ -235,7 +235,7 @@ bool data_resolve_conflicts(struct world *w)
     return has_acted;
 }
 
-/* A node that was purged keeps its copy (docs/volumes.md). */
+/* A node that was purged may keep its copy, for example after a restore (docs/volumes.md). */
 static const char *find_fault(const struct world *w, const struct volume *v,
                               const struct volume_data *d)
 {

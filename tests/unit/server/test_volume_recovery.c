@@ -350,6 +350,15 @@ static void a_partial_copy_of_a_node_that_was_purged_is_deleted_without_a_restor
     assert_string_equal(node.calls, "Usage Delete ");
 }
 
+static void a_complete_copy_of_a_node_that_was_purged_is_deleted_too(void **state)
+{
+    struct srv *x = *state;
+    holds(x, 4, (struct held){LATER});
+    run(x);
+    assert_usable_on(x, 1);
+    assert_string_equal(node.calls, "Usage Delete ");
+}
+
 static void a_partial_copy_is_deleted_and_never_used(void **state)
 {
     struct srv *x = *state;
@@ -601,6 +610,7 @@ int main(void)
         TEST(no_node_takes_a_volume_of_another_namespace_or_pool),
         TEST(the_first_of_two_holders_does_not_win),
         TEST(a_partial_copy_of_a_node_that_was_purged_is_deleted_without_a_restore),
+        TEST(a_complete_copy_of_a_node_that_was_purged_is_deleted_too),
         TEST(a_partial_copy_is_deleted_and_never_used),
         TEST(a_move_that_has_finished_is_not_repeated),
         TEST(an_unfinished_move_continues),
