@@ -264,6 +264,8 @@ static struct cause *drain_move_cause(struct diagnoser *d, const struct move *m)
     c->has_logs = false;
     c->alloc_ids = (struct uuids){0};
     c->time = m->step_time;
+    if (m->wait == MOVE_WAIT_TRANSFER && !c->advice)
+        c->advice = "Remove the cause and drain again, or drain with -force.";
     if (move_is_stuck(m) && !c->advice)
         c->advice = allows_downtime(d, m)
                         ? "Remove the cause, or drain again with -force."

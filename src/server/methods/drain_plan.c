@@ -219,9 +219,7 @@ int drain_plan(struct arena *a, const struct drain_plan_input *in, struct drain_
     strategy.started_at = in->now;
     strategy.force_deadline = 0;
     draining.drain = &strategy;
-    /* A new drain forgets the failures of earlier ones, and so does one that is forced now. */
-    if (!in->node->drain || in->strategy.deadline < 0)
-        draining.last_drain = &begun;
+    draining.last_drain = &begun; /* Setting a drain, even again, forgets earlier failures. */
     draining.eligibility = NODE_INELIGIBLE;
     int r = placer ? ledger_load(ledger, in->snap) : -ENOMEM;
     r = r ?: ledger_node(ledger, &draining.id, &draining);

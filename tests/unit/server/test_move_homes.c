@@ -670,6 +670,32 @@ static void a_move_does_not_wait_for_an_instance_that_its_job_has_given_up(void 
     assert_true(move_has_ended(move_of("web")));
 }
 
+static void a_move_without_a_home_does_not_wait_for_a_preempted_replacement(void **state)
+{
+    configure_preemption((struct preemption_config){.service = 1});
+    add_volume("db", 1);
+    hold_replacement(DB);
+    DRAIN(1, .deadline = -NSEC_SEC);
+    start("urgent", "priority = 90", "", 1020);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "");
+    assert_true(move_has_ended(move_of("web")));
+}
+
+static void a_move_is_done_if_the_verdict_arrives_before_the_heartbeat(void **state)
+{
+    hold_replacement("disconnect {\nlost_after = \"1h\"\nreplace = false\n}");
+    struct allocation *report = report_of("web", ALLOC_RUNNING, "Started", 0);
+    report->deployment_status->healthy = TRI_UNSET;
+    send_report(report);
+    set_node_status(2, NODE_DISCONNECTED);
+    run_for(30);
+    report->deployment_status->healthy = 1;
+    send_report(report);
+    run_for(10);
+    assert_int_equal(move_of("web")->step, MOVE_DONE);
+}
+
 /* --- targets --- */
 
 static void a_volume_of_a_system_job_moves_only_to_a_node_that_suits_it(void **state)
@@ -725,6 +751,8 @@ int main(void)
         MOVE_TEST(a_move_does_not_wait_for_an_instance_that_its_job_has_given_up),
         MOVE_TEST(a_volume_of_a_system_job_moves_only_to_a_node_that_suits_it),
         MOVE_TEST(a_forced_drain_waits_for_the_deletion_of_an_old_copy),
+        MOVE_TEST(a_move_without_a_home_does_not_wait_for_a_preempted_replacement),
+        MOVE_TEST(a_move_is_done_if_the_verdict_arrives_before_the_heartbeat),
         MOVE_TEST(nothing_stops_for_a_target_that_does_not_respond),
         MOVE_TEST(a_move_turns_back_from_a_target_that_does_not_respond),
         MOVE_TEST(a_volume_moves_after_an_outage_of_its_node),

@@ -624,8 +624,8 @@ static bool awaits_placement(struct move_pass *p, const struct active_move *am,
     if (!am->m.volumes.n && !move_goes_back(am))
         return !is_late && (f->is_evaluated || (f->is_waiting && am->is_wanted));
     const struct allocation *last = x->room ? NULL : state_trial_after(p->snap, x->alloc).last;
-    const bool is_unreserved =
-        last && (last == x->alloc ? am->m.resumptions : !alloc_has_gone_wrong(last));
+    const bool is_unreserved = last && am->m.keeps_home &&
+                               (last == x->alloc ? am->m.resumptions : !alloc_has_gone_wrong(last));
     if (is_unreserved && node_is_up(n) && !pass_is_forced(p, n) &&
         !(n->drain && move_goes_back(am)))
         return !is_late && f->is_waiting && (last == x->alloc || member_request(p, x));
@@ -675,7 +675,9 @@ static bool has_failed(struct move_pass *p, struct active_move *am)
     FOR_EACH_MEMBER (x, am) {
         const struct allocation *next = member_is_service(x) ? find_latest(p, am, x) : NULL;
         const bool has_ended = !next || alloc_terminal(next);
-        if (next && next != x->alloc &&
+        const bool has_passed =
+            !has_ended && alloc_was_healthy(next) && !node_is_up(pass_node(p, &next->node_id));
+        if (next && next != x->alloc && !has_passed &&
             (has_ended ? alloc_has_gone_wrong(next)
                        : alloc_standing(next, pass_node(p, &next->node_id)) == STANDING_UNHEALTHY))
             return because(am, node_is_up(pass_node(p, &next->node_id))
