@@ -47,6 +47,13 @@ static void dump_eval(const struct evaluation *e)
            e->job_id, e->triggered_by, enum_text(&eval_status_texts, e->status),
            UUID_Z(&e->previous_eval), (unsigned long long)e->create_index,
            (unsigned long long)e->modify_index, (unsigned long long)e->snapshot_index);
+    for (size_t i = 0; i < e->failed_tg_allocs.n; i++) {
+        const struct alloc_metric *m = e->failed_tg_allocs.items[i].value;
+        printf("  %s has failed: %s; %s; %zu quota limits\n", e->failed_tg_allocs.items[i].key,
+               m->constraint_filtered.n ? m->constraint_filtered.items->key : "no filter",
+               m->dimension_exhausted.n ? m->dimension_exhausted.items->key : "nothing exhausted",
+               m->quota_exhausted.n);
+    }
 }
 
 static void dump_job(const struct snap *snap, const struct job *j)
