@@ -696,6 +696,34 @@ static void a_move_is_done_if_the_verdict_arrives_before_the_heartbeat(void **st
     assert_int_equal(move_of("web")->step, MOVE_DONE);
 }
 
+/* Node 3 has an empty volume of the same name. */
+static void a_service_whose_volume_has_come_back_does_not_take_a_namesake(void **state)
+{
+    enum { STOPPED, CRASHED, UPDATED, ENDINGS };
+    for (int i = 0; i < 2 * ENDINGS; i++, reset_cluster(state)) {
+        add_volume("db", 1);
+        start("web", "", DB, 10);
+        add_mover_node(2);
+        add_mover_node(3);
+        add_volume("db", 3);
+        faults = (struct move_faults){.pending_on_node_2 = "web", .transfers_hang = i >= ENDINGS};
+        DRAIN(1, 0);
+        if (faults.transfers_hang)
+            DRAIN(2, 0);
+        else
+            fail_replacement();
+        assert_string_equal(nodes_of("web"), "1");
+        if (i % ENDINGS == STOPPED)
+            stop_alloc(&newest_alloc("web")->id);
+        else if (i % ENDINGS == CRASHED)
+            send_report(crash_of_healthy_task());
+        else
+            submit("web", "", DB, 20);
+        run_for(3 * 60);
+        assert_string_equal(nodes_of("web"), "1");
+    }
+}
+
 /* --- targets --- */
 
 static void a_volume_of_a_system_job_moves_only_to_a_node_that_suits_it(void **state)
@@ -753,6 +781,7 @@ int main(void)
         MOVE_TEST(a_forced_drain_waits_for_the_deletion_of_an_old_copy),
         MOVE_TEST(a_move_without_a_home_does_not_wait_for_a_preempted_replacement),
         MOVE_TEST(a_move_is_done_if_the_verdict_arrives_before_the_heartbeat),
+        MOVE_TEST(a_service_whose_volume_has_come_back_does_not_take_a_namesake),
         MOVE_TEST(nothing_stops_for_a_target_that_does_not_respond),
         MOVE_TEST(a_move_turns_back_from_a_target_that_does_not_respond),
         MOVE_TEST(a_volume_moves_after_an_outage_of_its_node),
