@@ -57,16 +57,21 @@ static inline const char *alloc_transfer_error(const struct allocation *a)
                : NULL;
 }
 
-/* Returns the time of the first failure, which such an error states. Progress between two failed
- * attempts does not change it. The client's clock may be ahead. */
-static inline nsec_t alloc_transfer_failing_since(const struct allocation *a)
+/* Returns the time of the first failure, which such an error states, or 0. Neither progress between
+ * two failed attempts nor a restart of the agent changes it. */
+static inline nsec_t transfer_error_time(const char *error)
 {
-    const char *label = " since ", *begin = strstr(alloc_transfer_error(a), label);
+    const char *label = " since ", *begin = strstr(error, label);
     const char *end = begin ? strstr(begin += strlen(label), ": ") : NULL;
     nsec_t since;
-    return end && time_parse_rfc3339(str_n(begin, (size_t)(end - begin)), &since) == 0
-               ? MIN(since, a->modify_time)
-               : a->modify_time;
+    return end && time_parse_rfc3339(str_n(begin, (size_t)(end - begin)), &since) == 0 ? since : 0;
+}
+
+/* The allocation must have a transfer error. The client's clock may be ahead. */
+static inline nsec_t alloc_transfer_failing_since(const struct allocation *a)
+{
+    const nsec_t since = transfer_error_time(alloc_transfer_error(a));
+    return since ? MIN(since, a->modify_time) : a->modify_time;
 }
 
 /* Returns whether a drain or `alloc stop` has requested a replacement. */

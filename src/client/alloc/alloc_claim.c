@@ -121,12 +121,29 @@ static void do_without_source(struct claim *c, const char *why, bool is_gone)
 
 /* --- taking the data --- */
 
+/* Returns the time that the last error about this source states, or 0. */
+static nsec_t find_reported_failure(const struct alloc_runner *ar)
+{
+    char prefix[sizeof(ALLOC_TRANSFER_FAILED) + 32];
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct task_state *t =
+        a && ar->ctx.n_tasks ? task_status_copy(&ar->ctx.tasks[0].status, a) : NULL;
+    snprintf(prefix, sizeof(prefix), ALLOC_TRANSFER_FAILED " of allocation %.8s",
+             UUID_Z(&ar->disk.source));
+    for (size_t i = t ? t->events.n : 0; i-- > 0;) {
+        const struct task_event *e = t->events.items[i];
+        if (has_prefix(nonull(e->display_message), prefix))
+            return transfer_error_time(e->display_message);
+    }
+    return 0;
+}
+
 static void report_transfer_error(struct claim *c, const char *why)
 {
     char text[2 * ERR_TEXT_MAX];
     cleanup_buf struct buf since = {0};
     c->stalled_since = c->stalled_since ?: now_wall() / NSEC_SEC * NSEC_SEC;
-    time_format_rfc3339(&since, c->failing_since ?: c->stalled_since);
+    time_format_rfc3339(&since, c->failed_before ?: c->failing_since ?: c->stalled_since);
     snprintf(text, sizeof(text), ALLOC_TRANSFER_FAILED " of allocation %.8s since %s: %s",
              UUID_Z(&c->ar->disk.source), nonull(since.p), why);
     if (alloc_watch_event(&c->watch, text))
@@ -193,7 +210,7 @@ static bool adopt_source(struct claim *c)
     if (!uuid_is_zero(&own->source) && has_own_data(c))
         return false;
     own->source = source;
-    c->failing_since = c->stalled_since = 0;
+    c->failed_before = c->failing_since = c->stalled_since = 0;
     c->ar->ctx.ops->changed(&c->ar->ctx);
     return true;
 }
@@ -348,6 +365,7 @@ int alloc_claim_disk(struct alloc_runner *ar, alloc_claim_cb done_cb)
     c->ar = ar;
     c->ops = &ops;
     c->done_cb = done_cb;
+    c->failed_before = find_reported_failure(ar);
     c->timer = env_timer_new(ar->ctx.env, c);
     if (alloc_watch_init(&c->watch, ar, claim_watch_cb) < 0 || !c->timer) {
         alloc_claim_cancel(ar);

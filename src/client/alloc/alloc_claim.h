@@ -46,6 +46,10 @@ struct claim {
     /* These two are about the transfers from ar->disk.source. The time is 0 if none has failed. */
     nsec_t failing_since;
     char failure[ERR_TEXT_MAX];
+    /* An earlier agent has reported failures since this time, or it is 0. The servers go on
+     * counting from it, but this agent gives the data up only after its own attempts have timed
+     * out. */
+    nsec_t failed_before;
     /* The last transfer has had no data since this time, or it is 0. Its error is the last event
      * meanwhile, by which the servers decide on the way back (alloc_transfer_error()). */
     nsec_t stalled_since;

@@ -322,6 +322,25 @@ static void a_disk_is_requested_from_a_node_that_is_back(void **state)
     assert_int_equal(b->health, TRI_UNSET);
 }
 
+static const char *last_event(struct alloc_runner *runner)
+{
+    const struct task_state *t = task_status_copy(&runner->ctx.tasks[0].status, w.arena);
+    return ((const struct task_event *)t->events.items[t->events.n - 1])->display_message;
+}
+
+/* The servers send the instance back five minutes after the time that the event states. */
+static void a_new_agent_reports_the_first_failure_of_a_transfer(void **state)
+{
+    struct alloc_runner *b = replace_lost_allocation_with_a_disk(NODE_READY);
+    pass(NSEC_MIN);
+    const char *before = last_event(b);
+    assert_true(has_prefix(before, ALLOC_TRANSFER_FAILED));
+    b = restore_runner(b, 2 * MOVE_RETRY_TIME);
+    pass(NSEC_MIN);
+    assert_string_equal(last_event(b), before);
+    assert_true(alloc_runner_awaits_setup(b));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -352,6 +371,7 @@ int main(void)
         TEST(a_disk_is_given_up_while_its_node_is_away),
         TEST(an_allocation_reports_that_it_takes_data_from_another_node),
         TEST(a_disk_is_requested_from_a_node_that_is_back),
+        TEST(a_new_agent_reports_the_first_failure_of_a_transfer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
