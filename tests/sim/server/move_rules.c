@@ -79,6 +79,15 @@ static bool is_surplus(const struct snap *snap, const struct allocation *x)
     return missing <= 0;
 }
 
+/* If a drain allows downtime, an allocation's mark gets stricter once it can start first. A plan
+ * that was made for the earlier mark may be applied after that. */
+static bool may_have_had_weaker_mark(const struct snap *snap, const struct allocation *x)
+{
+    const struct node *n = state_get_node(snap, &x->node_id);
+    return alloc_migrate_mode(x) == MIGRATE_START_FIRST && n && n->drain &&
+           n->drain->allows_downtime == 1;
+}
+
 static void check_stops(struct world *w, const struct snap *snap, const struct command *c)
 {
     OBJS_FOR (const struct stop_record, s, c->plan.stops) {
@@ -86,7 +95,8 @@ static void check_stops(struct world *w, const struct snap *snap, const struct c
         if (x && x->modify_index == snap_index(snap) && x->desired_status != ALLOC_RUN &&
             stop_record_reason(s) == STOP_MIGRATING && is_wanted_service(snap, x) &&
             alloc_should_migrate(x) && alloc_migrate_mode(x) > MIGRATE_WITHIN_LIMIT &&
-            !has_other_allocation(snap, x) && !is_surplus(snap, x) && !has_reservation(snap, x))
+            !has_other_allocation(snap, x) && !is_surplus(snap, x) && !has_reservation(snap, x) &&
+            !may_have_had_weaker_mark(snap, x))
             world_fail(w, "moves: %s stops without a replacement or a reservation", x->name);
     }
 }
