@@ -457,7 +457,7 @@ static int place_one(struct call *c, const struct place_request *q, enum attempt
     if (claim_placement(c, a, slot, is_own) < 0 || objs_add(c->a, &c->out->allocs, a) < 0 ||
         (q->stop_reason && add_stop(c, q->previous, q->stop_reason) < 0))
         return -ENOMEM;
-    if (q->previous)
+    if (q->previous && !c->in->is_query) /* Nothing stops because of a query. */
         ledger_note_exchange(c->p->l, q->previous);
     if (c->placed_in_run++ % MEASURE_EVERY == 0 || alloc_takes_others_resources(a))
         c->alloc_bytes = model_encoded_size(&allocation_schema, a);

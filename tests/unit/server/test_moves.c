@@ -824,6 +824,38 @@ static void instances_move_together_only_if_each_fits_beside_the_others(void **s
     ledger_free(l);
 }
 
+/* The first answer may never be used, and "web" then keeps its room on the node of the disk. */
+static void a_query_does_not_count_on_the_stop_that_another_one_assumes(void **state)
+{
+    start("web", "", "", 600);
+    add_mover_node(2);
+    submit("db", "", "count = 0\n" MIGRATING_DISK, 600);
+    const struct snap *snap = fx_snap(cluster.f);
+    struct job *web = (struct job *)state_get_job(snap, "default", "web");
+    struct job *db = (struct job *)state_get_job(snap, "default", "db");
+    struct room_member leaving = {web,
+                                  {"web.g[0]", web->task_groups.items[0],
+                                   .previous = (struct allocation *)newest_alloc("web"),
+                                   .stop_reason = STOP_MIGRATING}};
+    const struct uuid ids[] = {fx_id('n', 1), fx_id('n', 2)};
+    struct room_member returning = {db,
+                                    {"db.g[0]", db->task_groups.items[0], .disk_node = &ids[0]}};
+    void *nodes[] = {(void *)state_get_node(snap, &ids[0]), (void *)state_get_node(snap, &ids[1])};
+    struct ledger *l = ledger_new();
+    struct placer *p = placer_new(l);
+    struct budget budget = constraint_budget(1);
+    struct room_query q = {&leaving, 1, .nodes = {&nodes[1], 1}};
+    struct room_answer answer;
+    assert_int_equal(ledger_load(l, snap), 0);
+    assert_int_equal(room_find(p, cluster.f->a, &q, &budget, NULL, &answer), 0);
+    assert_non_null(answer.node);
+    q = (struct room_query){&returning, 1, .nodes = {&nodes[0], 1}, .terms.seed = {1}};
+    assert_int_equal(room_find(p, cluster.f->a, &q, &budget, NULL, &answer), 0);
+    assert_null(answer.node);
+    placer_free(p);
+    ledger_free(l);
+}
+
 /* --- upgrades --- */
 
 static void a_transfer_that_began_without_records_of_moves_is_finished(void **state)
@@ -896,6 +928,7 @@ int main(void)
         MOVE_TEST(a_service_leaves_with_its_volume_after_its_handover_was_lost),
         MOVE_TEST(a_failed_handover_is_tried_on_another_node),
         MOVE_TEST(instances_move_together_only_if_each_fits_beside_the_others),
+        MOVE_TEST(a_query_does_not_count_on_the_stop_that_another_one_assumes),
         MOVE_TEST(a_handover_that_is_not_tried_again_says_why),
         MOVE_TEST(a_move_whose_replacement_has_failed_is_not_done),
         MOVE_TEST(a_transfer_that_began_without_records_of_moves_is_finished),
