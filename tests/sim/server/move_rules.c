@@ -187,16 +187,19 @@ static void check_volumes_together(struct world *w, const struct snap *snap,
     }
 }
 
-/* Any entry can be the last one of its leader. Several moves can give way to the same return. */
+/* Any entry can be the last one of its leader. Several moves can give way to the same return. The
+ * record of such a move is stored again when it gives up its claim on its volumes. */
 static void check_returns(struct world *w, const struct command *c)
 {
-    bool gives_way = false, has_return = false;
+    const nsec_t last = w->gave_way_at;
+    bool has_return = false;
     OBJS_FOR (const struct move, m, c->alloc_transition.moves) {
-        gives_way |= m->step == MOVE_ABANDONED && m->failed_at == m->step_time &&
-                     streq(m->reason, m->failure);
+        if (m->step == MOVE_ABANDONED && m->failed_at == m->step_time &&
+            streq(m->reason, m->failure))
+            w->gave_way_at = MAX(w->gave_way_at, m->failed_at);
         has_return |= m->cause == MOVE_RETURN;
     }
-    if (gives_way && !has_return)
+    if (w->gave_way_at > last && !has_return)
         world_fail(w, "moves: a move gives way to a return that its entry does not store");
 }
 

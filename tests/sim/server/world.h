@@ -71,6 +71,7 @@ struct world {
     struct uuids overtaken; /* It has the evaluation of each plan for an outdated job version. */
     struct uuids finishers; /* These allocations have finished, and may have been collected. */
     struct uuids drained;   /* A drain has marked these system allocations. */
+    nsec_t gave_way_at;     /* A move has last given way to a return at this time. */
     uint64_t counts[CMD_TYPE_MAX];
     uint64_t refused, drops; /* commands, placements */
     size_t forks, leads;
