@@ -4,6 +4,7 @@
 #include "model/migration.h"
 #include "sched/rules/distinct.h"
 #include "sched/rules/resources.h"
+#include "state/moves.h"
 
 enum { STEPS_PER_NODE = 10, STEPS_PER_GROUP = 100 };
 
@@ -155,7 +156,10 @@ static struct volume_demand demand_of(const struct fit *fit, size_t i)
         q->sticky && !job_runs_everywhere(j) && budget_step(&fit->d->budget, fit->allocs.n);
     const struct volume_claim *claim =
         may_have_claim ? state_volume_claim_of(fit->d->in.snap, &x, name) : NULL;
-    return (struct volume_demand){q, name, j, fit->alloc_name, claim ? &claim->volume_id : NULL};
+    const struct uuid *id =
+        claim ? &claim->volume_id
+              : state_volume_claimed_by_move(fit->d->in.snap, j, fit->alloc_name, name);
+    return (struct volume_demand){q, name, j, fit->alloc_name, id};
 }
 
 /* A volume of the same name does not count if the allocation's data is in another one. */

@@ -127,6 +127,7 @@ struct move {
      * It outlasts a move whose services have gone back, until they are healthy (state/homes.h). */
     bool keeps_home;
     int64_t resumptions; /* It has been resumed so often, because they did not stay there. */
+    bool claims_volumes; /* It is the last result of state_move_claims_volumes(). */
 
     int32_t step, wait; /* enum move_step and enum move_wait */
     nsec_t step_time;
@@ -187,6 +188,7 @@ static inline void move_copy_failures(struct move *to, const struct move *from)
     to->failure = from->failure;
     to->failed_at = from->failed_at;
     to->turned_back_at = from->turned_back_at;
+    to->claims_volumes = from->claims_volumes;
 }
 /* A move remembers the nodes on which it has failed, and avoids them. Returns 0 or -ENOMEM. */
 int move_note_failure(struct arena *a, struct move *m, const struct uuid *node_id,

@@ -75,35 +75,13 @@ bool node_may_be_home(const struct node *n, const struct allocation *x, nsec_t n
            (x && !drain_is_newer(n, x->create_time));
 }
 
-/* The move may have ended, because a return or the drain's next move has the volumes now. */
-static bool has_brought_volumes_back(const struct snap *v, const struct move *m,
-                                     const struct node *n)
+const struct uuid *state_awaited_home(const struct snap *v, const struct allocation *x)
 {
-    const struct move_volume *first = m->volumes.n ? m->volumes.items[0] : NULL;
-    const struct volume *volume = first ? state_get_volume(v, &first->id) : NULL;
-    return volume && m->cause == MOVE_DRAIN && !drain_is_newer(n, m->turned_back_at) &&
-           uuid_eq(&volume->node_id, &n->id);
-}
-
-static bool stays_with_volumes(const struct snap *v, const struct allocation *x,
-                               const struct node *n, nsec_t now)
-{
-    struct state_iter it;
-    state_moves_by_source(&it, v, &n->id);
-    for (const struct move *m; n->drain && node_may_be_home(n, x, now) && (m = state_next(&it));)
-        if (move_has_instance(m, x->job_create_index, x->name) && has_brought_volumes_back(v, m, n))
-            return true;
-    return false;
-}
-
-const struct uuid *state_awaited_home(const struct snap *v, const struct allocation *x,
-                                      const struct task_group *g, nsec_t now)
-{
-    const struct node *n = x && snap_count(v, TABLE_MOVES) ? state_get_node(v, &x->node_id) : NULL;
-    if (n && group_has_host_volume(g) && stays_with_volumes(v, x, n, now))
-        return &n->id;
-    const struct move *m = node_is_up(n) ? state_get_move(v, &x->id) : NULL;
-    return m && m->keeps_home && m->cause == MOVE_DRAIN && m->failed_nodes.n ? &n->id : NULL;
+    const struct move *m = x && snap_count(v, TABLE_MOVES) ? state_get_move(v, &x->id) : NULL;
+    const struct node *n = m && m->keeps_home && m->cause == MOVE_DRAIN && m->failed_nodes.n
+                               ? state_get_node(v, &m->source_id)
+                               : NULL;
+    return node_is_up(n) ? &n->id : NULL;
 }
 
 /* If memory is short, the plugin counts as needed. */

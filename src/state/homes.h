@@ -29,11 +29,10 @@ static inline bool node_takes_work_back(const struct node *n, nsec_t now)
 {
     return node_may_be_home(n, NULL, now) && !node_is_away(n);
 }
-/* Returns the only node on which a successor of `x` in that group may start, or NULL. An instance
- * whose move has failed on other nodes stays at home while that move is blocked. One whose volumes
- * have come back does not take others of the same names. `x` may be NULL. */
-const struct uuid *state_awaited_home(const struct snap *v, const struct allocation *x,
-                                      const struct task_group *g, nsec_t now);
+/* Returns the only node on which a successor of the allocation may start, or NULL. An instance
+ * whose move has failed on other nodes stays at home while that move is blocked. The argument
+ * may be NULL. */
+const struct uuid *state_awaited_home(const struct snap *v, const struct allocation *x);
 /* Returns whether the node is the home that some move keeps, even if it is away. With `plugin`,
  * only moves count whose instances mount a volume through a CSI plugin of that group. */
 bool state_node_is_home(const struct snap *v, const struct node *n, const struct task_group *plugin,

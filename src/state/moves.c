@@ -201,6 +201,63 @@ bool state_move_bars_user(const struct snap *v, const struct volume *volume, con
     return m && !move_has_instance(m, j->create_index, instance);
 }
 
+bool state_move_claims_volumes(const struct snap *v, const struct move *m)
+{
+    if (!m->volumes.n || move_is_under_way(m) || !m->claims_volumes)
+        return m->volumes.n && move_is_under_way(m);
+    const struct node *source = state_get_node(v, &m->source_id);
+    const struct move_volume *first = m->volumes.items[0];
+    const struct volume *volume = state_get_volume(v, &first->id);
+    const bool is_on_source = volume && uuid_eq(&volume->node_id, &m->source_id);
+    return source && source->eligibility != NODE_ELIGIBLE && m->step != MOVE_DONE &&
+           (is_on_source || m->keeps_home);
+}
+
+/* Returns whether the instance has last had other data. A move also lists instances that only name
+ * its volumes, and a promoted canary may have taken the place of the one that it lists. */
+static bool has_used_namesake(const struct snap *v, const struct move *m,
+                              const struct move_instance *i, const struct volume *volume)
+{
+    const struct allocation *last = NULL;
+    struct state_iter it;
+    state_allocs_by_job(&it, v, m->ns, i->job_id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (streq(x->name, i->name) && !alloc_is_canary(x) &&
+            (!last || x->create_index > last->create_index))
+            last = x;
+    const struct node *n = last ? state_get_node(v, &last->node_id) : NULL;
+    const struct host_volume *there = n ? omap_get(&n->host_volumes, volume->name) : NULL;
+    if (there)
+        return !uuid_eq(&there->id, &volume->id);
+    return last && uuid_is_zero(&i->alloc_id) && !uuid_eq(&last->node_id, &m->source_id);
+}
+
+static const struct volume *find_volume(const struct snap *v, const struct move *m,
+                                        const char *name)
+{
+    OBJS_FOR (const struct move_volume, each, m->volumes)
+        if (streq(each->name, name))
+            return state_get_volume(v, &each->id);
+    return NULL;
+}
+
+const struct uuid *state_volume_claimed_by_move(const struct snap *v, const struct job *j,
+                                                const char *instance, const char *name)
+{
+    struct state_iter it;
+    state_iter_all(&it, v, TABLE_MOVES);
+    for (const struct move *m; j->type == JOB_SERVICE && (m = state_next(&it));) {
+        const struct volume *volume = find_volume(v, m, name);
+        if (!volume || !streq(m->ns, j->ns) || !state_move_claims_volumes(v, m))
+            continue;
+        OBJS_FOR (const struct move_instance, i, m->instances)
+            if (streq(i->job_id, j->id) && streq(i->name, instance) &&
+                !has_used_namesake(v, m, i, volume))
+                return &volume->id;
+    }
+    return NULL;
+}
+
 void state_reservations_by_node(struct state_iter *it, const struct snap *v,
                                 const struct uuid *node_id)
 {

@@ -57,6 +57,12 @@ bool state_reservation_allows_stop(const struct snap *v, const struct reservatio
  * prevent the return. A system job yields only to a return, because nothing would wake it. */
 bool state_move_bars_user(const struct snap *v, const struct volume *volume, const struct job *j,
                           const char *instance);
+/* Once a move has begun, its instances use its volumes and no others of the same names, as if they
+ * were sticky. If it fails, that lasts while the volumes are on a source that is not eligible. */
+bool state_move_claims_volumes(const struct snap *v, const struct move *m);
+/* Returns the volume of that name that a move claims for this instance of the job, or NULL. */
+const struct uuid *state_volume_claimed_by_move(const struct snap *v, const struct job *j,
+                                                const char *instance, const char *name);
 /* Returns whether an allocation that has been stopped still holds room on the node. */
 static inline bool state_node_is_being_vacated(const struct snap *v, const struct uuid *node_id)
 {

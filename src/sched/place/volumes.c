@@ -155,7 +155,9 @@ struct volume_demand volume_demand_of(const struct snap *snap, const struct job 
     const struct allocation x = {.ns = j->ns, .job_id = j->id, .name = alloc_name};
     const struct volume_claim *c =
         q->sticky && !job_runs_everywhere(j) ? state_volume_claim_of(snap, &x, name) : NULL;
-    return (struct volume_demand){q, name, j, alloc_name, c ? &c->volume_id : NULL};
+    const struct uuid *id =
+        c ? &c->volume_id : state_volume_claimed_by_move(snap, j, alloc_name, name);
+    return (struct volume_demand){q, name, j, alloc_name, id};
 }
 
 static const struct volume_writer *other_writer(const struct ledger_volumes *l,
@@ -178,13 +180,13 @@ static const struct volume_writer *other_writer(const struct ledger_volumes *l,
 }
 
 /* Returns why a static volume from the node's configuration cannot be used, or NULL. */
-static const char *configured_refusal(const struct host_volume *h, const struct volume_request *q)
+static const char *configured_refusal(const struct host_volume *h, const struct volume_demand *d)
 {
     if (!h)
         return "is not there";
-    if (q->sticky)
+    if (d->q->sticky || d->claimed)
         return "is configured there: only volumes that `nomad` made are sticky";
-    return h->read_only && !q->read_only ? "is read-only there" : NULL;
+    return h->read_only && !d->q->read_only ? "is read-only there" : NULL;
 }
 
 static const char *dynamic_refusal(const struct volume *v, const struct volume_demand *demand)
@@ -201,7 +203,7 @@ const char *volumes_refusal(const struct snap *snap, const struct node *n, const
         return dynamic_refusal(demand->arriving, demand);
     const struct host_volume *h = omap_get(&n->host_volumes, demand->name);
     if (!h || uuid_is_zero(&h->id))
-        return configured_refusal(h, demand->q);
+        return configured_refusal(h, demand);
     const struct volume *v = state_get_volume(snap, &h->id);
     if (!v)
         return "is not ready";

@@ -16,7 +16,7 @@
 #define LONGEST_OUTAGE (4 * NSEC_MIN) /* This is the sum for all hosts. */
 #define LONGEST_BREAK (2 * NSEC_MIN)  /* This is the sum for all transfers. */
 
-enum { HOME = 0, GOOD_HOST = 2, ACTIONS_MAX = 6 };
+enum { HOME = 0, GOOD_HOST = 2, NAMESAKE_HOST = 3, ACTIONS_MAX = 6 };
 
 static const struct scene {
     const char *groups[2]; /* Each is that of one service. */
@@ -47,10 +47,11 @@ static struct history {
     uint32_t good_hosts;
     bool rebalances; /* A rebalancing moves the services first, instead of a drain. */
     bool reschedules;
-    bool tasks_exit;   /* A task that does not work exits, instead of failing its checks. */
-    bool second_works; /* The second service works on every host. */
-    nsec_t trial_time; /* A task has no verdict for this long. */
-    bool has_moved[2]; /* The service has been healthy on another host. */
+    bool tasks_exit;    /* A task that does not work exits, instead of failing its checks. */
+    bool second_works;  /* The second service works on every host. */
+    bool has_namesakes; /* A host on which the tasks work has other volumes of the same names. */
+    nsec_t trial_time;  /* A task has no verdict for this long. */
+    bool has_moved[2];  /* The service has been healthy on another host. */
     bool is_draining, is_unreserved, has_rival, has_outage, is_scaled;
     struct uuid crashing;
     nsec_t boots_at[HOSTS], repaired_at, drained_at;
@@ -97,6 +98,8 @@ void returns_judge_task(const struct host *h, const struct allocation *x, struct
     if (report->client_status != ALLOC_RUNNING)
         return;
     report->deployment_status->healthy = is_on_trial(x) ? works_on(h, x) : deployment_health_of(x);
+    if (h->number == NAMESAKE_HOST && streq(x->job_id, services[0]) && !history.has_moved[0])
+        world_fail(h->w, "returns: %s runs on another volume than its move's", x->name);
     for (size_t i = 0; i < ARRAY_LEN(services); i++)
         history.has_moved[i] |= h->number != HOME && streq(x->job_id, services[i]) &&
                                 is_on_trial(x) && works_on(h, x) && !alloc_is_canary(x);
@@ -216,10 +219,11 @@ static void drain_home(struct world *w)
 }
 
 /* Without a drain, a task that has crashed is rescheduled like any other. An instance that a user
- * has stopped or that was lost has no reservation, so a rival could take its room. */
+ * has stopped or that was lost has no reservation, so a rival could take its room. A service on an
+ * eligible node may take any volume of its name. */
 static void cancel_drain(struct world *w)
 {
-    if (hosts_alive(w) & 1u << HOME && uuid_is_zero(&history.crashing) &&
+    if (!history.has_namesakes && hosts_alive(w) & 1u << HOME && uuid_is_zero(&history.crashing) &&
         !(history.is_unreserved && history.has_rival)) {
         moves_set_drain(w, &w->hosts[HOME], NULL);
         history.is_draining = false;
@@ -372,6 +376,17 @@ static void start_services(struct world *w)
     world_run(w, 10 * NSEC_SEC + history.trial_time);
 }
 
+static void add_namesakes(struct world *w)
+{
+    const struct scene *s = history.scene;
+    history.good_hosts |= 1u << NAMESAKE_HOST;
+    host_boot(&w->hosts[NAMESAKE_HOST]);
+    world_run(w, 3 * NSEC_SEC);
+    for (size_t i = 0; i < ARRAY_LEN(s->volumes) && s->volumes[i]; i++)
+        people_create_volume(w, s->volumes[i], &w->hosts[NAMESAKE_HOST]);
+    world_run(w, 2 * NSEC_SEC);
+}
+
 /* A service that shares a volume goes wherever the first one does. */
 static void check_services(struct world *w)
 {
@@ -429,8 +444,14 @@ void returns_run_history(struct world *w, uint64_t scenario)
     for (size_t i = 1 + world_decide(w, "other hosts", 2); i > HOME; i--)
         host_boot(&w->hosts[i]);
     world_run(w, 5 * NSEC_SEC);
+    history.has_namesakes =
+        streq(history.scene->volumes[0], "db") && !world_decide(w, "namesakes", 3);
+    if (history.has_namesakes)
+        add_namesakes(w);
 
     (history.rebalances ? people_rebalance : drain_home)(w);
+    if (history.has_namesakes) /* A service may take them until its move has begun. */
+        world_run(w, NSEC_SEC);
     for (size_t left = world_decide(w, "actions", ACTIONS_MAX + 1); left; left--) {
         const size_t action = world_decide(w, "action", ARRAY_LEN(actions));
         if (world_decide(w, "kind of wait", 2))

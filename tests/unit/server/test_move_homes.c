@@ -697,15 +697,20 @@ static void a_move_is_done_if_the_verdict_arrives_before_the_heartbeat(void **st
 }
 
 /* Node 3 has an empty volume of the same name. */
+static void add_service_with_namesake(void)
+{
+    add_volume("db", 1);
+    start("web", "", DB, 10);
+    add_mover_node(2);
+    add_mover_node(3);
+    add_volume("db", 3);
+}
+
 static void a_service_whose_volume_has_come_back_does_not_take_a_namesake(void **state)
 {
     enum { STOPPED, CRASHED, UPDATED, ENDINGS };
     for (int i = 0; i < 2 * ENDINGS; i++, reset_cluster(state)) {
-        add_volume("db", 1);
-        start("web", "", DB, 10);
-        add_mover_node(2);
-        add_mover_node(3);
-        add_volume("db", 3);
+        add_service_with_namesake();
         faults = (struct move_faults){.pending_on_node_2 = "web", .transfers_hang = i >= ENDINGS};
         DRAIN(1, 0);
         if (faults.transfers_hang)
@@ -722,6 +727,53 @@ static void a_service_whose_volume_has_come_back_does_not_take_a_namesake(void *
         run_for(3 * 60);
         assert_string_equal(nodes_of("web"), "1");
     }
+}
+
+static void a_service_waits_for_its_volume_after_a_failed_move_and_the_deadline(void **state)
+{
+    for (int transfer_fails = 0; transfer_fails < 2; transfer_fails++, reset_cluster(state)) {
+        add_service_with_namesake();
+        faults = (struct move_faults){.pending_on_node_2 = "web", .transfers_fail = transfer_fails};
+        DRAIN(1, .deadline = 3 * NSEC_MIN);
+        if (!transfer_fails)
+            fail_replacement();
+        run_for(30 * 60);
+        assert_false(is_draining(1));
+        assert_string_equal(nodes_of("web"), "");
+        DRAIN(1, .deadline = -NSEC_SEC, .ignore_system_jobs = true);
+        assert_null(strchr(nodes_of("web"), '3'));
+    }
+}
+
+static void a_job_that_is_run_again_does_not_take_a_namesake_of_its_moving_volume(void **state)
+{
+    for (int i = 0; i < 4; i++, reset_cluster(state)) {
+        const bool purges = i % 2, is_copying = i / 2;
+        add_service_with_namesake();
+        faults = (struct move_faults){.pending_on_node_2 = "web", .transfers_hang = is_copying};
+        DRAIN(1, 0);
+        if (!is_copying)
+            fail_replacement();
+        stop_job("web", purges);
+        run_for(10);
+        submit("web", "", DB, 10);
+        run_for(60);
+        assert_null(strchr(nodes_of("web"), '3'));
+    }
+}
+
+static void a_move_gives_up_its_claim_when_its_source_is_eligible_again(void **state)
+{
+    add_service_with_namesake();
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, .deadline = 3 * NSEC_MIN);
+    fail_replacement();
+    run_for(30 * 60);
+    assert_true(move_of("web")->claims_volumes);
+    set_eligibility(1, NODE_ELIGIBLE);
+    run_for(10 * 60);
+    assert_int_equal(strlen(nodes_of("web")), 1);
+    assert_int_equal(snap_count(fx_snap(cluster.f), TABLE_MOVES), 0);
 }
 
 /* --- targets --- */
@@ -782,6 +834,9 @@ int main(void)
         MOVE_TEST(a_move_without_a_home_does_not_wait_for_a_preempted_replacement),
         MOVE_TEST(a_move_is_done_if_the_verdict_arrives_before_the_heartbeat),
         MOVE_TEST(a_service_whose_volume_has_come_back_does_not_take_a_namesake),
+        MOVE_TEST(a_service_waits_for_its_volume_after_a_failed_move_and_the_deadline),
+        MOVE_TEST(a_job_that_is_run_again_does_not_take_a_namesake_of_its_moving_volume),
+        MOVE_TEST(a_move_gives_up_its_claim_when_its_source_is_eligible_again),
         MOVE_TEST(nothing_stops_for_a_target_that_does_not_respond),
         MOVE_TEST(a_move_turns_back_from_a_target_that_does_not_respond),
         MOVE_TEST(a_volume_moves_after_an_outage_of_its_node),

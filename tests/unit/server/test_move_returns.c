@@ -232,6 +232,9 @@ static void a_service_whose_target_is_lost_does_not_leave_its_volume(void **stat
     assert_string_equal(nodes_of("db"), "1");
     DRAIN(1, .deadline = NSEC_HOUR);
     run_for(2 * 60);
+    assert_string_equal(nodes_of("db"), "1");
+    set_drain(1, NULL);
+    DRAIN(1, .deadline = NSEC_HOUR);
     assert_string_equal(nodes_of("db"), "3");
 }
 

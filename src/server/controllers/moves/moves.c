@@ -37,9 +37,10 @@ static void load_other_moves(struct move_pass *p)
         if (map_get(&p->by_id, uuid_key(&m->id)))
             continue;
         const nsec_t until = (m->step_time / NSEC_MIN + 1) * NSEC_MIN + KEEP_TIME;
-        if (!move_has_ended(m) || m->keeps_home)
+        if (!move_has_ended(m) || m->keeps_home ||
+            m->claims_volumes != state_move_claims_volumes(p->snap, m))
             pass_add(p, pass_prepare(p, m));
-        else if (pass_has_come(p, until))
+        else if (!m->claims_volumes && pass_has_come(p, until))
             pass_forget(p, &m->id);
     }
 }
@@ -137,7 +138,7 @@ static void sort_moves(struct move_pass *p)
 /* If volumes cannot move, each service that uses them may find others of the same names. */
 static void try_members_alone(struct move_pass *p, const struct active_move *am)
 {
-    if (!am->m.volumes.n || !move_is_stuck(&am->m) || move_was_attempted(am))
+    if (!am->m.volumes.n || !move_is_stuck(&am->m) || am->m.claims_volumes)
         return;
     FOR_EACH_MEMBER (x, am) {
         struct active_move *own =
@@ -196,6 +197,7 @@ static void keep_homes(struct move_pass *p)
 {
     OBJS_FOR (struct active_move, am, p->moves) {
         am->m.keeps_home = move_has_ended(&am->m) ? home_outlasts(p, am) : needs_home(p, am);
+        am->m.claims_volumes = state_move_claims_volumes(p->snap, &am->m);
         if (move_has_ended(&am->m) && !am->m.keeps_home) /* Only now is its outcome final. */
             am->m.step_time = p->now;
         if (am->m.keeps_home)
@@ -312,7 +314,8 @@ static bool is_relevant_change(const struct store_change *c, bool busy)
         const struct node *old = state_data(c->old), *n = state_data(c->now);
         return busy ||
                (n &&
-                (n->drain || (old && old->csi_nodes.n > n->csi_nodes.n) ||
+                (n->drain || (old && old->eligibility != n->eligibility) ||
+                 (old && old->csi_nodes.n > n->csi_nodes.n) ||
                  (old && old->status != n->status && smap_get(&n->attributes, CSI_ATTRIBUTE))));
     }
     const struct job_stats *s = c->table == TABLE_JOB_STATS ? state_data(c->now) : NULL;

@@ -136,14 +136,6 @@ static inline bool move_has_returned(const struct active_move *am)
     return uuid_eq(&am->m.target_id, &am->m.source_id) && (am->m.volumes.n || am->m.failure);
 }
 
-/* Returns whether the move's transfer has failed or turned back since the drain was last set. Its
- * services then stay with their data, whatever other volumes have the same names. */
-static inline bool move_was_attempted(const struct active_move *am)
-{
-    return am->m.wait == MOVE_WAIT_TRANSFER ||
-           (am->m.volumes.n && !drain_is_newer(am->source, am->m.turned_back_at));
-}
-
 static inline bool move_goes_back(const struct active_move *am)
 {
     return move_has_returned(am) || am->m.cause == MOVE_RETURN;
