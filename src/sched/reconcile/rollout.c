@@ -186,9 +186,11 @@ static void place_canaries(struct reconciler *r, struct group_state *s, const st
         if (missing > 0 && alloc_should_migrate(x) && alloc_is_canary(x) && rollout_has(r, x) &&
             !alloc_client_terminal(x) && uuid_is_zero(&x->next_allocation))
             add_entry(r, &leaving, str_of(x->name), x);
-    OBJS_FOR (const struct allocation, x, *replaced)
-        missing -=
-            missing > 0 && place_new_canary(r, s, &taken, &leaving, alloc_name_index(x->name));
+    const struct objs lists[] = {*replaced, s->lost, s->absent}; /* A name can select data. */
+    for (size_t i = 0; i < (group_has_local_data(s->group) ? ARRAY_LEN(lists) : 1); i++)
+        OBJS_FOR (const struct allocation, x, lists[i])
+            missing -= missing > 0 && (!i || update_class(r, s->group, x) == CHG_DESTROY) &&
+                       place_new_canary(r, s, &taken, &leaving, alloc_name_index(x->name));
     take_names(&taken, &s->keep);
     for (int64_t index = 0; missing > 0 && !has_aborted(r); index++)
         if (!bits_has(s->names.words, s->names.size, index))

@@ -313,6 +313,19 @@ static void a_canary_has_no_name_that_stays_after_the_promotion(void **state)
     assert_string_equal(w.r->place[1].name, "web.g[3]");
 }
 
+/* With another name, it would start on other data, and keep those when it is promoted. */
+static void a_canary_gets_the_name_of_an_allocation_that_is_lost_with_its_data(void **state)
+{
+    WORLD(w, JOB_SERVICE, 2);
+    fx_group(w.job)->ephemeral_disk->sticky = true;
+    fill(&w, 2);
+    update_with_canaries(&w);
+    w.nodes[0]->status = NODE_DOWN;
+    assert_int_equal(run(&w)->canary, 2);
+    for (size_t i = 0; i < w.r->n_place; i++)
+        assert_in_range(alloc_name_index(w.r->place[i].name), 0, 1);
+}
+
 /* The next job of that name was registered before the evaluation of the purge had its turn. */
 static void what_is_left_of_a_purged_job_stops_without_waiting_for_canaries(void **state)
 {
@@ -938,6 +951,7 @@ int main(void)
         cmocka_unit_test(a_late_replacement_names_a_migrated_allocation_without_a_disk),
         cmocka_unit_test(canaries_of_an_allocation_with_a_high_index_get_different_names),
         cmocka_unit_test(a_canary_has_no_name_that_stays_after_the_promotion),
+        cmocka_unit_test(a_canary_gets_the_name_of_an_allocation_that_is_lost_with_its_data),
         cmocka_unit_test(what_is_left_of_a_purged_job_stops_without_waiting_for_canaries),
         cmocka_unit_test(a_canary_that_came_after_the_promotion_is_stopped),
         cmocka_unit_test(whoever_lives_against_a_distinct_constraint_is_replaced),
