@@ -2,6 +2,7 @@
 /* The lists that reconcile builds: allocations, stops, placements and later evaluations. */
 #include "model/migration.h"
 #include "sched/reconcile/reconcile_impl.h"
+#include "state/moves.h"
 
 size_t group_index(struct reconciler *r, const char *name, size_t hint)
 {
@@ -163,7 +164,7 @@ const char *name_of_replacement(struct reconciler *r, struct group_state *s,
 {
     const struct task_group *g = s->group;
     if (is_everywhere(r) || is_batch(r) || alloc_name_index(x->name) < g->count ||
-        group_is_indexed(g))
+        group_is_indexed(g) || state_move_keeps_name(r->in->snap, x, g))
         return x->name;
     const int64_t index = name_index_next(&s->names);
     const char *name = index >= 0 && index < g->count ? member_name(r, g, index) : NULL;

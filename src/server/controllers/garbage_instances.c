@@ -44,7 +44,7 @@ static bool needs_last_alloc(const struct snap *snap, const struct job *j, const
     if (i->result == RESULT_FAILED)
         return j->type != JOB_BATCH || instance_has_result_of(i, j);
     const struct allocation *last = is_within_count ? NULL : state_get_alloc(snap, &i->alloc_id);
-    return !i->is_canary && (is_within_count || (last && state_awaits_volumes(snap, last))) &&
+    return !i->is_canary && (is_within_count || (last && state_move_keeps_name(snap, last, g))) &&
            (instance_awaits_successor(i) || (!g && i->stop_reason == STOP_UPDATING));
 }
 

@@ -50,6 +50,7 @@ static struct history {
     bool tasks_exit;    /* A task that does not work exits, instead of failing its checks. */
     bool second_works;  /* The second service works on every host. */
     bool has_namesakes; /* A host on which the tasks work has other volumes of the same names. */
+    bool has_gap;       /* The first service has been scaled down, and has kept its instance 1. */
     nsec_t trial_time;  /* A task has no verdict for this long. */
     bool has_moved[2];  /* The service has been healthy on another host. */
     bool is_draining, is_unreserved, has_rival, has_outage, is_scaled;
@@ -253,7 +254,7 @@ static void crash_task(struct world *w)
     cleanup_snap struct snap *snap = state_pin(w->v.state);
     const struct allocation *x = find_newest(snap, services[0]);
     if (history.reschedules && history.is_draining && w->v.now > history.drained_at + NSEC_SEC &&
-        alloc_was_healthy(x) && !x->job_version)
+        alloc_was_healthy(x) && x->job_version == history.has_gap)
         history.crashing = x->id;
 }
 
@@ -361,6 +362,31 @@ static void (*const actions[])(struct world *w) = {
 
 /* --- a history --- */
 
+/* Scaling down stops a failed allocation first. */
+static void make_gap(struct world *w)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    struct state_iter it;
+    state_allocs_by_job(&it, snap, "default", services[0]);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (!alloc_name_index(x->name))
+            history.crashing = x->id;
+    world_run(w, 3 * NSEC_SEC);
+    history.crashing = (struct uuid){{0}};
+    submit_service(w, 0, "");
+    world_run(w, 10 * NSEC_SEC + history.trial_time);
+}
+
+static bool allows_gap(const struct scene *s)
+{
+    static const char *const groups[] = {"", MOUNT("db", ""),
+                                         "disconnect { lost_after = \"2m\" }\n"};
+    for (size_t i = 0; i < ARRAY_LEN(groups); i++)
+        if (streq(s->groups[0], groups[i]))
+            return true;
+    return false;
+}
+
 /* The services fit host 0 only, until the other hosts boot. */
 static void start_services(struct world *w)
 {
@@ -372,8 +398,10 @@ static void start_services(struct world *w)
         people_create_volume(w, s->volumes[i], &w->hosts[HOME]);
     world_run(w, 2 * NSEC_SEC);
     for (size_t i = 0; i < ARRAY_LEN(s->groups) && s->groups[i]; i++)
-        submit_service(w, i, "");
+        submit_service(w, i, history.has_gap && !i ? "count = 2\n" : "");
     world_run(w, 10 * NSEC_SEC + history.trial_time);
+    if (history.has_gap)
+        make_gap(w);
 }
 
 static void add_namesakes(struct world *w)
@@ -439,6 +467,7 @@ void returns_run_history(struct world *w, uint64_t scenario)
     world_trace_event(w, "reschedules %d, exits %d, second works %d, good hosts %x",
                       history.reschedules, history.tasks_exit, history.second_works,
                       history.good_hosts);
+    history.has_gap = allows_gap(history.scene) && world_decide(w, "gap", 2);
     start_services(w);
     check_services(w);
     for (size_t i = 1 + world_decide(w, "other hosts", 2); i > HOME; i--)

@@ -776,6 +776,47 @@ static void a_move_gives_up_its_claim_when_its_source_is_eligible_again(void **s
     assert_int_equal(snap_count(fx_snap(cluster.f), TABLE_MOVES), 0);
 }
 
+static void crash_instance(int64_t index)
+{
+    struct allocation *crash = crash_of_healthy_task();
+    struct state_iter it;
+    state_allocs_by_job(&it, fx_snap(cluster.f), "default", "web");
+    for (const struct allocation *x; (x = state_next(&it));)
+        crash->id = alloc_name_index(x->name) == index ? x->id : crash->id;
+    send_report(crash);
+}
+
+/* Scaling down stops a failed allocation first, so instance 1 is the only one that is left. */
+static void start_with_gap(void)
+{
+    start("web", "", "count = 2\n", 10);
+    crash_instance(0);
+    start("web", "", "", 10);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+static void an_instance_beyond_the_count_has_a_way_back(void **state)
+{
+    enum { REPLACEMENT_FAILS, TARGET_IS_LOST, CRASHES_AT_HOME, CASES };
+    for (int i = 0; i < CASES; i++, reset_cluster(state)) {
+        start_with_gap();
+        if (i != CRASHES_AT_HOME)
+            add_mover_node(2);
+        faults.pending_on_node_2 = "web";
+        DRAIN(1, 0);
+        if (i == REPLACEMENT_FAILS)
+            fail_replacement();
+        else if (i == TARGET_IS_LOST)
+            set_node_down(2);
+        else
+            crash_instance(1);
+        run_for(3 * 60);
+        assert_string_equal(nodes_of("web"), "1");
+        assert_string_equal(newest_alloc("web")->name, "web.g[1]");
+    }
+}
+
 /* --- targets --- */
 
 static void a_volume_of_a_system_job_moves_only_to_a_node_that_suits_it(void **state)
@@ -825,6 +866,7 @@ int main(void)
         MOVE_TEST(a_replacement_that_a_user_stops_does_not_end_the_way_back),
         MOVE_TEST(a_volume_returns_if_a_rival_takes_the_room_of_its_stopped_user),
         MOVE_TEST(a_service_returns_with_the_version_that_it_had),
+        MOVE_TEST(an_instance_beyond_the_count_has_a_way_back),
         MOVE_TEST(a_service_gets_a_canary_after_a_handover_that_was_canceled),
         MOVE_TEST(a_move_waits_for_a_target_whose_allocation_must_not_be_replaced),
         MOVE_TEST(a_drain_of_the_target_leaves_the_way_back_reserved),
