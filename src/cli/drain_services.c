@@ -186,6 +186,7 @@ static bool volume_is_arriving(struct cli *c, const struct node *drained, const 
     OBJS_FOR (const struct volume, v, volumes)
         if (!uuid_eq(&v->node_id, &drained->id) && group_uses_volume(g, nonull(v->name)) &&
             (streq(v->state, VOLUME_PENDING) ||
+             (streq(v->unfinished, VOLUME_MOVE) && !v->failing_since) ||
              (v->modify_time >= since && now_wall() - v->modify_time < VOLUME_ARRIVAL_TIME)))
             return true;
     return false;

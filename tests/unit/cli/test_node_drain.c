@@ -758,6 +758,24 @@ static void a_service_that_is_being_placed_or_started_is_awaited(void **state)
     assert_true(has_suffix(r.out, "Drain complete for node " ID "\n"));
 }
 
+static void a_service_whose_volume_moves_on_from_its_target_is_awaited(void **state)
+{
+    static const struct canned answers[] = {
+        DRAINED,
+        {"GET", "/v1/job/web", 200,
+         JOB("1", ",\"Volumes\":{\"db\":{\"Type\":\"host\",\"Source\":\"db\"}}")},
+        {"GET", "/v1/volumes?type=host&namespace=team", 200,
+         "[{\"Name\":\"db\",\"NodeID\":\"" NEXT "\",\"State\":\"unavailable\","
+         "\"Unfinished\":\"move\"}]"},
+        {"GET", "/v1/job/web/evaluations", 200, WEB_IS_BLOCKED},
+        {"GET", "/v1/job/web/evaluations", 200, "[]"},
+        {"GET", "/v1/job/web/allocations", 200, "[]"},
+        {"GET", "/v1/job/web/allocations", 200, INSTANCE("running", TASK("running", ""))},
+        {NULL},
+    };
+    force_drain(answers, 0, "Waiting for " WEB " to run\n");
+}
+
 static void a_replacement_that_fails_its_checks_is_down(void **state)
 {
 #define LATER ",\"CreateTime\":1800000000000000000"
@@ -1124,6 +1142,7 @@ int main(void)
         cmocka_unit_test(a_service_without_a_place_is_listed_as_down),
         cmocka_unit_test(a_drain_that_ended_before_it_was_monitored_still_lists_them),
         cmocka_unit_test(a_service_that_is_being_placed_or_started_is_awaited),
+        cmocka_unit_test(a_service_whose_volume_moves_on_from_its_target_is_awaited),
         cmocka_unit_test(a_replacement_that_crashes_at_its_start_is_down),
         cmocka_unit_test(the_group_that_has_replaced_a_service_is_judged),
         cmocka_unit_test(a_replacement_that_fails_its_checks_is_down),
