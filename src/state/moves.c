@@ -175,7 +175,7 @@ bool state_move_keeps_name(const struct snap *v, const struct allocation *x,
 {
     struct state_iter it;
     if (!g || alloc_name_index(x->name) < g->count)
-        return false;
+        return state_awaits_volumes(v, x);
     state_iter_all(&it, v, TABLE_MOVES);
     for (const struct move *m; (m = state_next(&it));)
         if ((!move_has_ended(m) || m->keeps_home || m->claims_volumes) &&

@@ -42,8 +42,8 @@ static int volumes_begin(struct run *r)
         r->request_steps += VOLUME_STEPS + strlen(nonull(q->source)) / 4;
     }
     r->node_steps += all->n;
-    const bool has_moves = r->l->holds.n || snap_count(r->l->snap, TABLE_MOVES);
-    d->awaits_request = r->in->arriving.n || has_moves || volumes_by_allocation(r->group);
+    d->awaits_request = r->in->arriving.n || r->l->holds.n || snap_count(r->l->snap, TABLE_MOVES) ||
+                        volumes_by_allocation(r->group);
     r->f->ignores_volumes = r->in->arriving.n;
     return d->awaits_request ? USES_REQUEST | USES_CHECK : USES_SCAN;
 }

@@ -90,8 +90,7 @@ static void classify_terminal(struct classifier *c, struct group_state *s,
     else if (i->result == RESULT_FAILED)
         classify_failed(c, s, x);
     else if (!i->is_canary && instance_awaits_successor(i) &&
-             (state_awaits_volumes(r->in->snap, x) ||
-              state_move_keeps_name(r->in->snap, x, s->group)))
+             state_move_keeps_name(r->in->snap, x, s->group))
         add_object(r, &s->in_transit, x);
 }
 

@@ -19,12 +19,9 @@ static void index_names(struct reconciler *r, struct group_state *s)
     s->names = name_index_new(r, names_end(&s->handing_over, s->group->count));
     OBJS_FOR (const struct instance, i, s->over)
         name_index_take(&s->names, alloc_name_index(i->name));
-    take_names(&s->names, &s->keep);
-    take_names(&s->names, &s->migrate);
-    take_names(&s->names, &s->failed);
-    take_names(&s->names, &s->lost);
-    take_names(&s->names, &s->absent);
-    take_names(&s->names, &s->in_transit);
+    const struct objs lists[] = {s->keep, s->migrate, s->failed, s->lost, s->absent, s->in_transit};
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+        take_names(&s->names, &lists[i]);
     /* A successor can be handing over too. It is the one to replace, or it would be replaced again
      * at its drain's deadline. */
     replace_handing_over(r, s, false);

@@ -819,6 +819,19 @@ static void an_instance_beyond_the_count_has_a_way_back(void **state)
 
 /* --- targets --- */
 
+/* The system job stops only after the service has left, so its volume must not take the room. */
+static void a_service_gets_room_before_the_volume_of_a_system_job(void **state)
+{
+    add_volume("logs", 1);
+    start("logger", SYSTEM, MOUNT("logs"), 400);
+    start("web", "", "", 400);
+    add_mover_node(2);
+    start("holder", ON_NODE(2), "", 400);
+    DRAIN(1, 0);
+    assert_string_equal(nodes_of("web"), "2");
+    assert_int_equal(node_of_volume("logs"), 1);
+}
+
 static void a_volume_of_a_system_job_moves_only_to_a_node_that_suits_it(void **state)
 {
     for (unsigned suitable = 1; suitable <= 3; suitable += 2, reset_cluster(state)) {
@@ -867,6 +880,7 @@ int main(void)
         MOVE_TEST(a_volume_returns_if_a_rival_takes_the_room_of_its_stopped_user),
         MOVE_TEST(a_service_returns_with_the_version_that_it_had),
         MOVE_TEST(an_instance_beyond_the_count_has_a_way_back),
+        MOVE_TEST(a_service_gets_room_before_the_volume_of_a_system_job),
         MOVE_TEST(a_service_gets_a_canary_after_a_handover_that_was_canceled),
         MOVE_TEST(a_move_waits_for_a_target_whose_allocation_must_not_be_replaced),
         MOVE_TEST(a_drain_of_the_target_leaves_the_way_back_reserved),

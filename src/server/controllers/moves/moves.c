@@ -119,14 +119,24 @@ static int compare_ranks(const void *left, const void *right)
     return uuid_cmp(&a->m.id, &b->m.id);
 }
 
-/* Moves that hold room come first, and those that have found none come after the others. Within a
- * group, the allocations that contribute least stop first. */
+/* Moves that hold room come first. A service that has failed is next, because it must not count on
+ * the stops that other answers assume. Those that have found no room or begin last follow the
+ * others. */
+static int64_t rank_by_need(const struct active_move *am, const struct member *x)
+{
+    if (move_is_under_way(&am->m) || am->m.cause == MOVE_REBALANCE)
+        return move_is_under_way(&am->m) ? 0 : 4;
+    const bool is_last = am->m.instances.n == 1 && x->job && x->job->type == JOB_SYSTEM;
+    return member_has_failed(x) ? 1 : 2 + (move_is_stuck(&am->m) || is_last);
+}
+
+/* Within a group, the allocations that contribute least stop first. */
 static void sort_moves(struct move_pass *p)
 {
     OBJS_FOR (struct active_move, am, p->moves) {
         const struct member *x = am->members; /* It is empty if the move has no instance. */
         const bool is_plan = am->m.cause == MOVE_REBALANCE;
-        am->rank[0] = move_is_under_way(&am->m) ? 0 : is_plan ? 3 : 1 + move_is_stuck(&am->m);
+        am->rank[0] = rank_by_need(am, x);
         am->rank[1] = is_plan ? am->m.order : x->job ? -x->job->priority : 0;
         am->rank[2] = x->job ? (int64_t)x->job->create_index : 0;
         am->rank[3] = x->alloc ? alloc_standing(x->alloc, am->source) : 0;
@@ -310,23 +320,21 @@ int moves_preview(struct placer *placer, struct arena *a, const struct snap *sna
 /* While anything moves, every allocation matters, because replacements have to become healthy. */
 static bool is_relevant_change(const struct store_change *c, bool busy)
 {
-    if (c->table == TABLE_NODES) {
-        const struct node *old = state_data(c->old), *n = state_data(c->now);
-        return busy ||
-               (n &&
-                (n->drain || (old && old->eligibility != n->eligibility) ||
-                 (old && old->csi_nodes.n > n->csi_nodes.n) ||
-                 (old && old->status != n->status && smap_get(&n->attributes, CSI_ATTRIBUTE))));
-    }
+    const struct node *n = c->table == TABLE_NODES ? state_data(c->now) : NULL;
+    const struct node *old = n && c->old ? state_data(c->old) : n;
+    if (n && (n->drain || old->eligibility != n->eligibility || old->csi_nodes.n > n->csi_nodes.n ||
+              (old->status != n->status && smap_get(&n->attributes, CSI_ATTRIBUTE))))
+        return true;
     const struct job_stats *s = c->table == TABLE_JOB_STATS ? state_data(c->now) : NULL;
     const struct volume *v = c->table == TABLE_VOLUMES ? state_data(c->now) : NULL;
     return (s && s->rebalancing) || (v && streq(v->unfinished, VOLUME_MOVE)) ||
            c->table == TABLE_MOVES || c->table == TABLE_RESERVATIONS ||
            c->table == TABLE_CSI_CLAIMS ||
            (busy &&
-            (c->table == TABLE_ALLOCS || c->table == TABLE_JOBS || c->table == TABLE_INSTANCES ||
-             c->table == TABLE_VOLUMES || c->table == TABLE_EVALS || c->table == TABLE_QUOTAS ||
-             c->table == TABLE_VOLUME_CLAIMS || c->table == TABLE_SCHEDULER_CONFIG));
+            (c->table == TABLE_NODES || c->table == TABLE_ALLOCS || c->table == TABLE_JOBS ||
+             c->table == TABLE_INSTANCES || c->table == TABLE_VOLUMES || c->table == TABLE_EVALS ||
+             c->table == TABLE_QUOTAS || c->table == TABLE_VOLUME_CLAIMS ||
+             c->table == TABLE_SCHEDULER_CONFIG));
 }
 
 const struct controller_ops move_controller = {is_relevant_change, run_pass, .uses_placer = true};

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Advances one move by the table of transitions. Each condition reads only the snapshot, so a new
  * leader continues where the last one stopped. */
-#include "model/group_change.h"
 #include "model/move_text.h"
 #include "model/volume_size.h"
 #include "sched/place/placer.h"
@@ -467,7 +466,7 @@ static bool has_stopped(struct move_pass *p unused_arg, struct active_move *am)
 
 /* The disks follow the volumes once all members are placed. A drain of the target that has no time
  * left takes the volumes over. */
-static bool has_data_to_copy(struct move_pass *p, struct active_move *am)
+static bool has_copied(struct move_pass *p, struct active_move *am)
 {
     bool has_disk = false, has_room = false;
     FOR_EACH_MEMBER (x, am) {
@@ -475,14 +474,9 @@ static bool has_data_to_copy(struct move_pass *p, struct active_move *am)
         has_room |= x->room != NULL;
     }
     if (!am->m.volumes.n)
-        return has_disk;
-    return am->volumes.arrived < am->m.volumes.n ||
-           (has_disk && !has_room && !pass_is_forced(p, pass_node(p, &am->m.target_id)));
-}
-
-static bool has_copied(struct move_pass *p, struct active_move *am)
-{
-    return !has_data_to_copy(p, am);
+        return !has_disk;
+    return am->volumes.arrived >= am->m.volumes.n &&
+           (!has_disk || has_room || pass_is_forced(p, pass_node(p, &am->m.target_id)));
 }
 
 /* Only an operator can say where the volumes are now. */
@@ -604,7 +598,7 @@ static bool gives_way_to_return(struct move_pass *p, struct active_move *am)
 /* The successor has been placed only now, or the first one was lost before it had the disk. */
 static bool copies_again(struct move_pass *p, struct active_move *am)
 {
-    return !move_goes_back(am) && !misses_volume(am) && has_data_to_copy(p, am);
+    return !move_goes_back(am) && !misses_volume(am) && !has_copied(p, am);
 }
 
 static bool has_lost_successor(struct move_pass *p, struct active_move *am)
