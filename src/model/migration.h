@@ -113,12 +113,16 @@ static inline bool alloc_is_handing_over(const struct allocation *a)
     return !alloc_terminal(a) && alloc_migrate_mode(a) == MIGRATE_START_FIRST;
 }
 
+static inline bool alloc_handover_has_begun(const struct allocation *x)
+{
+    return alloc_is_handing_over(x) && !uuid_is_zero(&x->next_allocation);
+}
+
 /* Returns whether the allocation is about to stop, whatever becomes of its move. */
 static inline bool alloc_is_about_to_leave(const struct allocation *x)
 {
     return alloc_should_migrate(x) &&
-           (alloc_migrate_mode(x) <= MIGRATE_WITHIN_LIMIT ||
-            (alloc_is_handing_over(x) && !uuid_is_zero(&x->next_allocation)));
+           (alloc_migrate_mode(x) <= MIGRATE_WITHIN_LIMIT || alloc_handover_has_begun(x));
 }
 
 /* Clients find a new leader, or notice a restore, and report within this time. */

@@ -179,6 +179,17 @@ bool move_has_namesake(const struct move *m, const struct uuid *id, const char *
     return false;
 }
 
+bool move_claims_for_new_user(const struct move *m, const struct job *j)
+{
+    for (size_t k = 0; m && m->claims_volumes && j->type == JOB_SERVICE && k < m->instances.n;
+         k++) {
+        const struct move_instance *i = m->instances.items[k];
+        if (streq(i->job_id, j->id))
+            return i->job_create_index != j->create_index || uuid_is_zero(&i->alloc_id);
+    }
+    return false;
+}
+
 const struct move_instance *move_find_instance(const struct move *m, const struct job *j)
 {
     OBJS_FOR (const struct move_instance, i, m->instances)

@@ -116,7 +116,9 @@ struct move {
     struct uuid source_id, target_id;
     const char *source_name, *target_name;
     nsec_t deadline; /* The allocations stop then even without a target. It may be 0. */
-    int64_t order;   /* It is the position in the plan of a rebalancing. */
+    /* It is the position in the plan of a rebalancing. It is 1 for a drain's move that has been
+     * stuck, which then stays behind the others, because its answer can depend on its place. */
+    int64_t order;
 
     /* Its allocation leaves volumes behind that cannot move, for others of the same names. It
      * exists only while the placer finds such a node. */
@@ -205,6 +207,9 @@ bool move_has_namesake(const struct move *m, const struct uuid *id, const char *
 bool move_has_alloc(const struct move *m, const struct uuid *id);
 /* Idle instances do not count. A NULL name stands for any instance of the job. */
 bool move_has_instance(const struct move *m, uint64_t job_create_index, const char *name);
+/* Returns whether the move, which may be NULL, claims its volumes for a service that has had no
+ * allocation on them, as after a purge. */
+bool move_claims_for_new_user(const struct move *m, const struct job *j);
 /* Returns the first instance that belongs to the job, or NULL. */
 const struct move_instance *move_find_instance(const struct move *m, const struct job *j);
 

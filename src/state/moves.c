@@ -215,6 +215,17 @@ bool state_move_bars_user(const struct snap *v, const struct volume *volume, con
     return m && !move_has_instance(m, j->create_index, instance);
 }
 
+/* The event that makes the source eligible also wakes the placements that have been waiting. */
+static bool has_waiting_service(const struct snap *v, const struct move *m)
+{
+    OBJS_FOR (const struct move_instance, i, m->instances) {
+        const struct job *j = state_get_job(v, m->ns, i->job_id);
+        if (j && !j->stop && j->type == JOB_SERVICE && state_job_awaits_placement(v, j))
+            return true;
+    }
+    return false;
+}
+
 bool state_move_claims_volumes(const struct snap *v, const struct move *m)
 {
     if (!m->volumes.n || move_is_under_way(m) || !m->claims_volumes)
@@ -223,8 +234,37 @@ bool state_move_claims_volumes(const struct snap *v, const struct move *m)
     const struct move_volume *first = m->volumes.items[0];
     const struct volume *volume = state_get_volume(v, &first->id);
     const bool is_on_source = volume && uuid_eq(&volume->node_id, &m->source_id);
-    return source && source->eligibility != NODE_ELIGIBLE && m->step != MOVE_DONE &&
-           (is_on_source || m->keeps_home);
+    return source && m->step != MOVE_DONE && (is_on_source || m->keeps_home) &&
+           (source->eligibility != NODE_ELIGIBLE ||
+            (node_is_up(source) && has_waiting_service(v, m)));
+}
+
+const struct move *state_claimer_of_volume(const struct snap *v, const struct volume *volume)
+{
+    struct state_iter it;
+    const struct move *m;
+    state_moves_by_source(&it, v, &volume->node_id);
+    while ((m = state_next(&it)) && !(m->claims_volumes && move_has_volume(m, &volume->id)))
+        ;
+    return m;
+}
+
+bool state_job_has_alloc_on(const struct snap *v, const struct job *j, const struct uuid *node_id)
+{
+    struct state_iter it;
+    state_allocs_by_job(&it, v, j->ns, j->id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (x->job_create_index == j->create_index && uuid_eq(&x->node_id, node_id))
+            return true;
+    return false;
+}
+
+/* A job that was purged, and a group that was renamed, still want the data of their instance. */
+static bool stands_for(const struct move_instance *i, const struct job *j, const char *instance)
+{
+    return streq(i->job_id, j->id) &&
+           (streq(i->name, instance) || (!job_find_group(j, i->task_group) &&
+                                         alloc_name_index(i->name) == alloc_name_index(instance)));
 }
 
 /* Returns whether the instance has last had other data. A move also lists instances that only name
@@ -265,8 +305,7 @@ const struct uuid *state_volume_claimed_by_move(const struct snap *v, const stru
         if (!volume || !streq(m->ns, j->ns) || !state_move_claims_volumes(v, m))
             continue;
         OBJS_FOR (const struct move_instance, i, m->instances)
-            if (streq(i->job_id, j->id) && streq(i->name, instance) &&
-                !has_used_namesake(v, m, i, volume))
+            if (stands_for(i, j, instance) && !has_used_namesake(v, m, i, volume))
                 return &volume->id;
     }
     return NULL;

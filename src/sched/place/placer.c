@@ -638,8 +638,7 @@ static int place_request(struct call *c, const struct place_request *q)
     const bool has_target = (h && !h->reservation->is_way_back) || c->in->is_query;
     const struct uuid *home = has_target ? NULL : state_awaited_home(c->p->l->snap, q->previous);
     int e = home ? use_only(c, home, false) : 0;
-    if (e == 0)
-        e = h ? place_reserved(c, q, h) : try_all_ways(c, q);
+    e = e ?: h ? place_reserved(c, q, h) : try_all_ways(c, q);
     c->usable = c->in->usable;
     return MIN(e, 0);
 }

@@ -68,7 +68,7 @@ static struct group_counts count_allocs(const struct deployment_pass *l, const s
         bool ours = uuid_eq(&x->deployment_id, &l->d->id);
         if (!stays)
             continue;
-        const bool has_successor = alloc_is_handing_over(x) && !uuid_is_zero(&x->next_allocation);
+        const bool has_successor = alloc_handover_has_begun(x);
         bool good = ours && health == 1 && !alloc_terminal(x) && !has_successor;
         c.healthy += good;
         if (good && alloc_has_relapsed(x))

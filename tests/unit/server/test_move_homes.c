@@ -817,6 +817,63 @@ static void an_instance_beyond_the_count_has_a_way_back(void **state)
     }
 }
 
+/* The volume of node 3 is the placer's choice, because that node is fuller. */
+static void a_service_that_waits_for_its_volume_gets_it_when_the_node_is_eligible(void **state)
+{
+    for (int has_deadline = 0; has_deadline < 2; has_deadline++, reset_cluster(state)) {
+        add_service_with_namesake();
+        start("holder", ON_NODE(3), "", 800);
+        faults.pending_on_node_2 = "web";
+        DRAIN(1, .deadline = has_deadline * 3 * NSEC_MIN);
+        fail_replacement();
+        submit("web", "", DB, 20);
+        run_for(10 * 60);
+        set_drain(1, NULL);
+        assert_string_equal(nodes_of("web"), "1");
+        run_for(10 * 60);
+        assert_int_equal(snap_count(fx_snap(cluster.f), TABLE_MOVES), 0);
+    }
+}
+
+static void a_job_that_is_purged_and_run_again_during_a_copy_keeps_its_volume(void **state)
+{
+    for (int is_shared = 0; is_shared < 2; is_shared++, reset_cluster(state)) {
+        add_volume("db", 1);
+        start("web", "", MOUNT("db"), 10);
+        if (is_shared)
+            start("other", "", MOUNT("db"), 10);
+        add_mover_node(2);
+        faults.transfers_hang = true;
+        DRAIN(1, 0);
+        stop_job("web", true);
+        run_for(5);
+        submit("web", NOT_ON_NODE(2), MOUNT("db"), 10);
+        run_for(10);
+        faults.transfers_hang = false;
+        run_for(5 * 60);
+        assert_int_equal(node_of_volume("db"), 1);
+        assert_string_equal(nodes_of("web"), "1");
+        assert_string_equal(nodes_of("other"), is_shared ? "1" : "");
+    }
+}
+
+static void a_group_that_is_renamed_during_a_copy_follows_its_volume(void **state)
+{
+    add_service_with_namesake();
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    struct command *c = fx_command(cluster.f, CMD_JOB_REGISTER);
+    struct job *j =
+        model_copy(&job_schema, cluster.f->a, state_get_job(fx_snap(cluster.f), "default", "web"));
+    ((struct task_group *)j->task_groups.items[0])->name = "renamed";
+    c->job_register.job = j;
+    apply_with_eval(c, "web");
+    run_for(60);
+    faults.transfers_hang = false;
+    run_for(5 * 60);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
 /* --- targets --- */
 
 /* The system job stops only after the service has left, so its volume must not take the room. */
@@ -881,6 +938,9 @@ int main(void)
         MOVE_TEST(a_service_returns_with_the_version_that_it_had),
         MOVE_TEST(an_instance_beyond_the_count_has_a_way_back),
         MOVE_TEST(a_service_gets_room_before_the_volume_of_a_system_job),
+        MOVE_TEST(a_service_that_waits_for_its_volume_gets_it_when_the_node_is_eligible),
+        MOVE_TEST(a_job_that_is_purged_and_run_again_during_a_copy_keeps_its_volume),
+        MOVE_TEST(a_group_that_is_renamed_during_a_copy_follows_its_volume),
         MOVE_TEST(a_service_gets_a_canary_after_a_handover_that_was_canceled),
         MOVE_TEST(a_move_waits_for_a_target_whose_allocation_must_not_be_replaced),
         MOVE_TEST(a_drain_of_the_target_leaves_the_way_back_reserved),

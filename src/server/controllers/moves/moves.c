@@ -36,6 +36,7 @@ static void load_other_moves(struct move_pass *p)
     for (const struct move *m; (m = state_next(&it));) {
         if (map_get(&p->by_id, uuid_key(&m->id)))
             continue;
+        p->out->busy |= m->claims_volumes;
         const nsec_t until = (m->step_time / NSEC_MIN + 1) * NSEC_MIN + KEEP_TIME;
         if (!move_has_ended(m) || m->keeps_home ||
             m->claims_volumes != state_move_claims_volumes(p->snap, m))
@@ -119,15 +120,16 @@ static int compare_ranks(const void *left, const void *right)
     return uuid_cmp(&a->m.id, &b->m.id);
 }
 
-/* Moves that hold room come first. A service that has failed is next, because it must not count on
- * the stops that other answers assume. Those that have found no room or begin last follow the
- * others. */
+/* Moves that hold room come first, and then those of failed services and failed handovers, for
+ * which their siblings wait. Those that have found no room, or that begin last, follow the rest. */
 static int64_t rank_by_need(const struct active_move *am, const struct member *x)
 {
     if (move_is_under_way(&am->m) || am->m.cause == MOVE_REBALANCE)
         return move_is_under_way(&am->m) ? 0 : 4;
+    if (member_has_failed(x) || (member_runs(x) && alloc_handover_has_begun(x->alloc)))
+        return 1;
     const bool is_last = am->m.instances.n == 1 && x->job && x->job->type == JOB_SYSTEM;
-    return member_has_failed(x) ? 1 : 2 + (move_is_stuck(&am->m) || is_last);
+    return 2 + (move_is_stuck(&am->m) || am->m.order || is_last);
 }
 
 /* Within a group, the allocations that contribute least stop first. */
@@ -167,10 +169,7 @@ static void advance_moves(struct move_pass *p)
         struct active_move *am = p->moves.items[i];
         if (move_has_ended(&am->m))
             continue;
-        if (am->m.cause == MOVE_REBALANCE)
-            rebalancing_advance(p, am);
-        else
-            move_advance(p, am);
+        (am->m.cause == MOVE_REBALANCE ? rebalancing_advance : move_advance)(p, am);
         try_members_alone(p, am);
     }
 }

@@ -123,11 +123,11 @@ static inline bool member_is_down(const struct member *x)
     return member_was_stopped(x) || member_has_failed(x);
 }
 
-/* A member without an allocation starts there only while its volumes wait for a group's limit. */
+/* A member without an allocation starts there only if its volumes are held up or came back. */
 static inline bool member_may_start_at_home(const struct active_move *am, const struct member *x)
 {
-    return member_is_down(x) ||
-           (member_is_service(x) && !x->alloc && am->m.wait == MOVE_WAIT_LIMIT);
+    return member_is_down(x) || (member_is_service(x) && !x->alloc &&
+                                 (am->m.wait == MOVE_WAIT_LIMIT || am->m.claims_volumes));
 }
 
 /* Returns whether the move has given up, and starts its instances on the source again. */

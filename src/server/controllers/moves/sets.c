@@ -16,8 +16,9 @@ struct use {
     bool is_held;       /* Its move waits for a group's limit. */
     bool has_duplicate; /* Another node has a volume of this name. */
     struct move_instance *missed;
-    struct move *move;         /* The root of a tree has it. */
-    struct active_move *owner; /* The root has it too, if a volume of the tree is under way. */
+    const struct move *claimer; /* This stored move has failed, and still claims the volume. */
+    struct move *move;          /* The root of a tree has it. */
+    struct active_move *owner;  /* The root has it too, if a volume of the tree is under way. */
 };
 
 struct user {
@@ -48,6 +49,7 @@ static void add_use(struct survey *s, const struct volume *v)
         v, owner ? &owner->m : NULL,
         streq(v->unfinished, VOLUME_MOVE) ? NULL : volume_why_fixed(&s->n->attributes, v)};
     const struct move *stored = owner || p->preview ? NULL : state_move_of_volume(p->snap, v);
+    u->claimer = owner ? NULL : state_claimer_of_volume(p->snap, v);
     u->has_user = owner;
     u->is_held = stored && stored->wait == MOVE_WAIT_LIMIT;
     if (alloc_name_index(v->name) < 0)
@@ -176,9 +178,11 @@ static void scan_request(struct survey *s, const struct job *j, const struct tas
     struct state_iter it;
     const size_t n_used = s->n_used;
     const bool is_missed = u && u->is_held && state_limit_holds_move(p->snap, j);
-    if (!u || (u->has_user && g->volumes.n < 2 && !is_missed) ||
+    const bool is_owed = u && move_claims_for_new_user(u->claimer, j) &&
+                         !state_job_has_alloc_on(p->snap, j, &s->n->id);
+    if (!u || (u->has_user && g->volumes.n < 2 && !is_missed && !is_owed) ||
         !streq(j->ns, u->outlook.volume->ns) ||
-        (u->has_duplicate && (u->has_user || !can_run_here(s, j, g))))
+        (u->has_duplicate && !is_owed && (u->has_user || !can_run_here(s, j, g))))
         return;
     int64_t index = MAX(alloc_name_index(u->outlook.volume->name), (int64_t)0);
     state_claims_by_volume(&it, p->snap, &u->outlook.volume->id);
@@ -196,7 +200,7 @@ static void scan_request(struct survey *s, const struct job *j, const struct tas
     struct use *set = name ? join_volumes(s, NULL, j, g, name) : NULL;
     const struct move_instance i = {j->id, g->name, name, j->create_index,
                                     .is_idle = !set || !is_waiting || job_alloc_named(p, j, name)};
-    if (set && s->n_used > n_used)
+    if (set && (s->n_used > n_used || (is_owed && !i.is_idle)))
         add_user(s, set, arena_memdup(p->a, &i, sizeof(i)));
     else if (is_missed && !i.is_idle)
         u->missed = pass_copy(p, &i);
@@ -228,7 +232,7 @@ static void find_users(struct survey *s)
         find_duplicates(s);
     OBJS_FOR (struct use, u, s->uses) {
         const char *ns = u->outlook.volume->ns;
-        if ((u->has_user && s->uses.n < 2 && !u->is_held) || u->outlook.move ||
+        if ((u->has_user && s->uses.n < 2 && !u->is_held && !u->claimer) || u->outlook.move ||
             map_get(&namespaces, str_of(ns)))
             continue;
         if (!namespaces.n && !s->p->preview)

@@ -62,12 +62,11 @@ static void read_volume(struct move_pass *p, struct active_move *am, const struc
 
 static void read_volumes(struct move_pass *p, struct active_move *am)
 {
+    const struct volume *v;
     am->volumes = (struct volume_facts){0};
-    OBJS_FOR (const struct move_volume, each, am->m.volumes) {
-        const struct volume *v = state_get_volume(p->snap, &each->id);
-        if (v)
+    OBJS_FOR (const struct move_volume, each, am->m.volumes)
+        if ((v = state_get_volume(p->snap, &each->id)))
             read_volume(p, am, v);
-    }
 }
 
 /* Returns whether a volume is nowhere on the move's way, as after a deletion or a restore. */
