@@ -168,6 +168,21 @@ void moves_check_failed_starts(const struct host *h, const struct snap *snap)
 }
 
 /* Until an update has succeeded, a replacement may get an earlier version. */
+/* An instance that has not run since its move has failed waits for the volumes of that move. */
+static bool is_claimed_elsewhere(const struct snap *snap, const struct host *h, const struct job *j,
+                                 const char *instance)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct omap *requests = &job_find_group(j, "g")->volumes;
+    for (size_t i = 0; i < requests->n; i++) {
+        const char *name = volume_source(a, requests->items[i].value, instance);
+        const struct uuid *id = state_volume_claimed_by_move(snap, j, instance, name);
+        if (id && !uuid_eq(&state_get_volume(snap, id)->node_id, &h->id))
+            return true;
+    }
+    return false;
+}
+
 static bool can_run_on(const struct snap *snap, const struct host *h, const struct job *j,
                        const char *instance)
 {
@@ -175,7 +190,8 @@ static bool can_run_on(const struct snap *snap, const struct host *h, const stru
     const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
     const bool has_one_version = !d || d->status == DEPLOYMENT_SUCCESSFUL;
     struct state_iter it;
-    if (!n || !node_is_ready(n) || state_quota_of(snap, j->ns))
+    if (!n || !node_is_ready(n) || state_quota_of(snap, j->ns) ||
+        is_claimed_elsewhere(snap, h, j, instance))
         return false;
     state_job_versions(&it, snap, j->ns, j->id);
     for (const struct job *version; (version = state_next(&it));)
