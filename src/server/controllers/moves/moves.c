@@ -182,7 +182,7 @@ static bool needs_home(struct move_pass *p, const struct active_move *am)
 {
     const bool has_begun = move_is_under_way(&am->m);
     if (!node_may_be_home(am->source, am->members->alloc, p->now) || am->m.cause == MOVE_RETURN)
-        return has_begun && am->m.cause == MOVE_RETURN;
+        return am->m.cause == MOVE_RETURN;
     FOR_EACH_MEMBER (x, am)
         if (member_is_service(x) && x->alloc &&
             (member_runs(x)
