@@ -36,6 +36,7 @@ static const struct field disk_fields[] = {
     F(10, is_recovered, "Recovered", NULL, FT_BOOL, B, .flags = FF_LOCAL),
     F(12, source, "Source", NULL, FT_UUID, B, .flags = FF_LOCAL),
     F(13, is_restored, "Restored", NULL, FT_BOOL, B, .flags = FF_LOCAL),
+    F(14, origin, "Origin", NULL, FT_UINT, B, .flags = FF_LOCAL),
     F(11, expires_at, "ExpiresAt", NULL, FT_TIME, B, .flags = FF_WIRE),
 };
 SCHEMA(disk_schema, "Disk", disk_fields);

@@ -299,7 +299,8 @@ static bool waits_for_drain(const struct disk_context *c, const struct allocatio
             (drain_has_time(from, c->now) && (has_stopped || group_forbids_replacement(g))));
 }
 
-/* Returns the last allocation that has had the instance's disk at its home, or NULL. */
+/* Returns the last allocation that has had the instance's disk at its home, or NULL. One that ran
+ * beside the healthy one, as beside a canary, has stopped before it and had other data. */
 static const struct allocation *find_last_at_home(const struct disk_context *c,
                                                   const struct instance *i)
 {
@@ -308,22 +309,15 @@ static const struct allocation *find_last_at_home(const struct disk_context *c,
     struct state_iter it;
     if (!home || !state_node_is_home(c->snap, home, NULL, c->now))
         return NULL;
+    const nsec_t left_at = last->stop_time ?: last->modify_time;
     state_allocs_by_node(&it, c->snap, &home->id);
     for (const struct allocation *x; (x = state_next(&it));)
-        if (x->create_index > last->create_index && state_instance_of(c->snap, x) == i &&
+        if (x->create_index > last->create_index && !(x->stop_time && x->stop_time < left_at) &&
+            state_instance_of(c->snap, x) == i &&
             (alloc_has_started(x) || instance_find_disk(i, &x->id) ||
              uuid_eq(&i->disk->source, &x->id)))
             last = x;
     return last;
-}
-
-/* Returns whether an allocation has started without the disk since that one had it. */
-static bool was_lost_since(const struct instance *i, const struct allocation *x)
-{
-    OBJS_FOR (const struct disk, d, i->kept)
-        if (d->generation >= x->create_index)
-            return true;
-    return false;
 }
 
 struct fallback {
@@ -340,8 +334,11 @@ static struct fallback fall_back_to(const struct disk_context *c, const struct a
     const struct disk *kept = instance_find_disk(i, &old->id);
     struct disk *d = kept ? model_copy(&disk_schema, c->arena, kept)
                           : disk_of_alloc(c->arena, old, old->create_index, i->disk->epoch);
+    const bool is_ancestor = i->disk->origin <= old->create_index;
+    if (d && !kept && is_ancestor)
+        d->origin = i->disk->origin;
     const bool is_reachable = d && (uuid_eq(&d->node_id, &x->node_id) || !find_obstacle(c, x, d));
-    return is_reachable ? (struct fallback){d, was_lost_since(i, old)} : (struct fallback){0};
+    return is_reachable ? (struct fallback){d, !is_ancestor} : (struct fallback){0};
 }
 
 /* A moved disk is provisional until its holder has been healthy. Returns the copy that the last
@@ -441,7 +438,10 @@ int disk_apply_claim(const struct disk_context *c, const struct disk_claim *clai
          instance_replace_disk(c->arena, i, fallback, "its move has failed", c->now) < 0) ||
         instance_replace_disk(c->arena, i, d, is_left_behind ? claim->loss : NULL, c->now) < 0)
         return -ENOMEM;
-    d->source = claim->is_takeover && !has_loss ? claim->source : (struct uuid){{0}};
+    const bool has_data = claim->is_takeover && !has_loss;
+    d->source = has_data ? claim->source : (struct uuid){{0}};
+    if (snap_entry_version(c->snap) >= MOVE_FORMAT)
+        d->origin = has_data && source ? source->origin : x->create_index;
     if (has_loss || !falls_back) {
         i->lost_id = has_loss ? claim->source : record->lost_id;
         i->loss = has_loss ? claim->loss : record->loss;

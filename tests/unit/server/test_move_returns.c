@@ -3,6 +3,7 @@
 #include "server/apply/disk_rules.h"
 #include "server/controllers/garbage.h"
 #include "state/instances.h"
+#include "model/deployment.h"
 #include "tests/unit/server/move_cluster.h"
 
 static void a_service_without_volumes_returns_when_its_only_target_is_lost(void **state)
@@ -437,6 +438,40 @@ static void a_service_that_has_worked_on_its_target_does_not_fall_back(void **st
     assert_int_equal(claim_disk("web").action, DISK_GIVE_UP);
 }
 
+/* The displaced allocation is newer than the canary, and its disk is a kept copy at home. */
+static void a_service_does_not_return_to_a_disk_that_a_promotion_has_displaced(void **state)
+{
+    const char *group = MIGRATING_DISK "update { canary = 1 }\n";
+    for (int is_lost = 0; is_lost < 2; is_lost++) {
+        start("web", "", group, 10);
+        const struct uuid first = newest_alloc("web")->id;
+        start("web", "", group, 20);
+        const struct uuid canary = newest_alloc("web")->id;
+        stop_alloc(&first);
+        run_for(60);
+        struct command *c = fx_command(cluster.f, CMD_DEPLOYMENT);
+        c->deployment.id = state_latest_deployment(fx_snap(cluster.f), "default", "web")->id;
+        c->deployment.event = DEPLOYMENT_PROMOTE;
+        apply_with_eval(c, "web");
+        run_for(60);
+        add_mover_node(2);
+        faults.pending_on_node_2 = "web";
+        DRAIN(1, 0);
+        const struct uuid moved = newest_alloc("web")->id;
+        assert_memory_equal(&claim_disk("web").source->id, &canary, sizeof(canary));
+        if (is_lost)
+            set_node_down(2);
+        else
+            report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+        pass_seconds(2);
+        assert_string_equal(nodes_of("web"), "1");
+        const struct uuid source = claim_disk("web").source->id;
+        assert_memory_equal(&source, is_lost ? &canary : &moved, sizeof(source));
+        move_cluster_teardown(state);
+        move_cluster_setup(state);
+    }
+}
+
 static void a_service_that_returns_gets_its_sticky_disk_back(void **state)
 {
     hold_replacement("ephemeral_disk { sticky = true }");
@@ -822,6 +857,7 @@ int main(void)
         MOVE_TEST(the_drained_node_explains_a_return_that_fails),
         MOVE_TEST(a_service_falls_back_to_its_old_disk_if_the_target_is_lost),
         MOVE_TEST(a_service_that_has_worked_on_its_target_does_not_fall_back),
+        MOVE_TEST(a_service_does_not_return_to_a_disk_that_a_promotion_has_displaced),
         MOVE_TEST(a_service_that_returns_gets_its_sticky_disk_back),
         MOVE_TEST(a_service_that_returns_does_not_wait_long_for_the_newer_disk),
         MOVE_TEST(a_service_that_returns_prefers_its_old_disk_to_an_empty_one),
