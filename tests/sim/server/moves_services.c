@@ -149,6 +149,11 @@ bool moves_awaits_return(const struct world *w, const struct snap *snap, const s
         (move_has_ended(m) && (n->status_updated_at + 1) * NSEC_SEC > m->step_time) ||
         (alloc_volume_requests(x)->n && (!m->volumes.n || w->broken_receivers)))
         return false;
+    OBJS_FOR (const struct move_volume, each, m->volumes) {
+        const struct volume *v = state_get_volume(snap, &each->id);
+        if (v && !isempty(v->conflict)) /* It stays until an operator has chosen a copy. */
+            return false;
+    }
     return w->quiet && n->status == NODE_READY && !state_quota_of(snap, x->ns) &&
            node_may_be_home(n, old, w->v.now) && !has_reserved_room(snap, n) &&
            has_room(snap, n, j);
