@@ -166,6 +166,11 @@ static inline bool move_is_stuck(const struct move *m)
 {
     return m->step == MOVE_PLANNED && m->wait >= MOVE_WAIT_ROOM;
 }
+/* Returns whether its volumes cannot go, so that its services may take others of the same names. */
+static inline bool move_may_lose_users(const struct move *m)
+{
+    return move_is_stuck(m) && !m->claims_volumes && m->wait != MOVE_WAIT_TOGETHER;
+}
 /* A repair ends an outage, so it has a fixed target that may be draining, obeys no group's limit,
  * and cannot be canceled. */
 static inline bool move_is_repair(const struct move *m)

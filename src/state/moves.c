@@ -231,12 +231,15 @@ bool state_move_claims_volumes(const struct snap *v, const struct move *m)
     if (!m->volumes.n || move_is_under_way(m) || !m->claims_volumes)
         return m->volumes.n && move_is_under_way(m);
     const struct node *source = state_get_node(v, &m->source_id);
-    const struct move_volume *first = m->volumes.items[0];
-    const struct volume *volume = state_get_volume(v, &first->id);
-    const bool is_on_source = volume && uuid_eq(&volume->node_id, &m->source_id);
-    return source && m->step != MOVE_DONE && (is_on_source || m->keeps_home) &&
+    return source && m->step != MOVE_DONE &&
            (source->eligibility != NODE_ELIGIBLE ||
             (node_is_up(source) && has_waiting_service(v, m)));
+}
+
+bool state_claim_awaits_placement(const struct snap *v, const struct move *m)
+{
+    const struct node *source = m->claims_volumes ? state_get_node(v, &m->source_id) : NULL;
+    return source && source->eligibility == NODE_ELIGIBLE;
 }
 
 const struct move *state_claimer_of_volume(const struct snap *v, const struct volume *volume)
@@ -295,6 +298,13 @@ static const struct volume *find_volume(const struct snap *v, const struct move 
     return NULL;
 }
 
+/* The volumes of such a move can go, and will. */
+static bool awaits_its_turn(const struct move *m)
+{
+    return m->step == MOVE_PLANNED && (m->wait == MOVE_WAIT_TURN || m->wait == MOVE_WAIT_LIMIT ||
+                                       m->wait == MOVE_WAIT_USERS || m->wait == MOVE_WAIT_TOGETHER);
+}
+
 const struct uuid *state_volume_claimed_by_move(const struct snap *v, const struct job *j,
                                                 const char *instance, const char *name)
 {
@@ -302,10 +312,12 @@ const struct uuid *state_volume_claimed_by_move(const struct snap *v, const stru
     state_iter_all(&it, v, TABLE_MOVES);
     for (const struct move *m; j->type == JOB_SERVICE && (m = state_next(&it));) {
         const struct volume *volume = find_volume(v, m, name);
-        if (!volume || !streq(m->ns, j->ns) || !state_move_claims_volumes(v, m))
+        if (!volume || !streq(m->ns, j->ns))
             continue;
+        const bool has_begun = state_move_claims_volumes(v, m);
         OBJS_FOR (const struct move_instance, i, m->instances)
-            if (stands_for(i, j, instance) && !has_used_namesake(v, m, i, volume))
+            if ((has_begun || (awaits_its_turn(m) && !uuid_is_zero(&i->alloc_id))) &&
+                stands_for(i, j, instance) && !has_used_namesake(v, m, i, volume))
                 return &volume->id;
     }
     return NULL;

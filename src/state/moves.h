@@ -62,13 +62,16 @@ bool state_reservation_allows_stop(const struct snap *v, const struct reservatio
 bool state_move_bars_user(const struct snap *v, const struct volume *volume, const struct job *j,
                           const char *instance);
 /* Once a move has begun, its instances use its volumes and no others of the same names, as if they
- * were sticky. If it fails, that lasts while the volumes are on a source that is not eligible, and
- * then until its services have been placed. */
+ * were sticky. If it fails, that lasts while its source is not eligible, and then until its
+ * services have been placed. */
 bool state_move_claims_volumes(const struct snap *v, const struct move *m);
+/* Returns whether only its services keep the claim, which any change of their jobs can then end. */
+bool state_claim_awaits_placement(const struct snap *v, const struct move *m);
 /* Returns a move from the volume's node that claims the volume, even if it has ended, or NULL. */
 const struct move *state_claimer_of_volume(const struct snap *v, const struct volume *volume);
 bool state_job_has_alloc_on(const struct snap *v, const struct job *j, const struct uuid *node_id);
-/* Returns the volume of that name that a move claims for this instance of the job, or NULL. */
+/* Returns the volume of that name that a move claims for this instance of the job, or NULL. A move
+ * that only waits for its turn does so too. */
 const struct uuid *state_volume_claimed_by_move(const struct snap *v, const struct job *j,
                                                 const char *instance, const char *name);
 /* Returns whether an allocation that has been stopped still holds room on the node. */

@@ -33,8 +33,8 @@ enum claim_kind {
     CLAIM_PLACEMENT,
     CLAIM_STOP,
     CLAIM_GROWTH,
-    CLAIM_MEMBER, /* It takes a node's resources for a member of the job, but no row's claim(). */
-    CLAIM_ROOM,   /* It is the same, but makes no member. */
+    CLAIM_MEMBER, /* It is a member's place on one node, without a share of a quota or of CSI. */
+    CLAIM_ROOM,   /* It takes a node's resources, but makes no member and no row's claim(). */
 };
 struct claim_terms {
     enum claim_kind kind;

@@ -550,7 +550,7 @@ struct claim *ledger_claim_part(struct ledger *l, const struct allocation *x, en
         }
     }
     if (count_claim(l, c, 1) == 0 &&
-        (kind >= CLAIM_MEMBER || claim_rows(l, c, (struct claim_terms){kind, x}) == 0))
+        (kind == CLAIM_ROOM || claim_rows(l, c, (struct claim_terms){kind, x}) == 0))
         return c;
     ledger_undo_part(l, c);
     return NULL;

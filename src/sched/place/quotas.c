@@ -23,7 +23,7 @@ static void quotas_clear(struct ledger *l)
 static int quotas_claim(struct ledger *l, const struct claim_terms *terms, void **ret_receipt)
 {
     const struct quota *q = state_quota_of(l->snap, terms->alloc->ns);
-    if (!q)
+    if (!q || terms->kind == CLAIM_MEMBER)
         return 0;
     struct quota_claims *sum =
         map_get_or_create(&l->quotas, q->name, offsetof(struct quota_claims, name));

@@ -122,7 +122,8 @@ static int add_writes(struct ledger_volumes *l, const struct allocation *x, void
 
 int volumes_claim(struct ledger *l, const struct claim_terms *terms, void **ret_receipt)
 {
-    return terms->kind == CLAIM_PLACEMENT ? add_writes(&l->volumes, terms->alloc, ret_receipt) : 0;
+    const bool writes = terms->kind == CLAIM_PLACEMENT || terms->kind == CLAIM_MEMBER;
+    return writes ? add_writes(&l->volumes, terms->alloc, ret_receipt) : 0;
 }
 
 void volumes_unclaim(struct ledger *l, const struct uuid *alloc_id, void *receipt)

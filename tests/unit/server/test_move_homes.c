@@ -874,6 +874,54 @@ static void a_group_that_is_renamed_during_a_copy_follows_its_volume(void **stat
     assert_string_equal(nodes_of("web"), "2");
 }
 
+static void a_service_whose_volume_has_arrived_does_not_take_a_namesake(void **state)
+{
+    for (int is_lost = 0; is_lost < 2; is_lost++, reset_cluster(state)) {
+        add_service_with_namesake();
+        faults.pending_on_node_2 = "web";
+        DRAIN(1, .deadline = 2 * NSEC_MIN);
+        assert_string_equal(nodes_of("web"), "2");
+        if (is_lost)
+            set_node_down(2);
+        run_for(3 * 60);
+        if (!is_lost)
+            fail_replacement();
+        run_for(20 * 60);
+        assert_null(strchr(nodes_of("web"), '3'));
+    }
+}
+
+static void services_that_a_limit_keeps_on_their_volume_do_not_take_a_namesake(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", "count = 2\n" MOUNT("db"), 10);
+    add_mover_node(2);
+    add_mover_node(3);
+    add_volume("db", 3);
+    DRAIN(1, 0);
+    assert_kept("web", "11", MOVE_WAIT_TOGETHER);
+    stop_alloc(&newest_alloc("web")->id);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "11");
+}
+
+/* The service has left its own volume for the one on node 2. */
+static void the_way_back_keeps_the_only_write_access_to_a_volume(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB, 10);
+    add_mover_node(2);
+    add_volume("db", 2);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    assert_string_equal(nodes_of("web"), "2");
+    set_drain(1, NULL);
+    start("rival", "", DB, 10);
+    assert_string_equal(nodes_of("rival"), "");
+    fail_replacement();
+    assert_string_equal(nodes_of("web"), "1");
+}
+
 /* --- targets --- */
 
 /* The system job stops only after the service has left, so its volume must not take the room. */
@@ -941,6 +989,9 @@ int main(void)
         MOVE_TEST(a_service_that_waits_for_its_volume_gets_it_when_the_node_is_eligible),
         MOVE_TEST(a_job_that_is_purged_and_run_again_during_a_copy_keeps_its_volume),
         MOVE_TEST(a_group_that_is_renamed_during_a_copy_follows_its_volume),
+        MOVE_TEST(a_service_whose_volume_has_arrived_does_not_take_a_namesake),
+        MOVE_TEST(services_that_a_limit_keeps_on_their_volume_do_not_take_a_namesake),
+        MOVE_TEST(the_way_back_keeps_the_only_write_access_to_a_volume),
         MOVE_TEST(a_service_gets_a_canary_after_a_handover_that_was_canceled),
         MOVE_TEST(a_move_waits_for_a_target_whose_allocation_must_not_be_replaced),
         MOVE_TEST(a_drain_of_the_target_leaves_the_way_back_reserved),

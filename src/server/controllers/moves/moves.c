@@ -36,7 +36,7 @@ static void load_other_moves(struct move_pass *p)
     for (const struct move *m; (m = state_next(&it));) {
         if (map_get(&p->by_id, uuid_key(&m->id)))
             continue;
-        p->out->busy |= m->claims_volumes;
+        p->out->busy |= state_claim_awaits_placement(p->snap, m);
         const nsec_t until = (m->step_time / NSEC_MIN + 1) * NSEC_MIN + KEEP_TIME;
         if (!move_has_ended(m) || m->keeps_home ||
             m->claims_volumes != state_move_claims_volumes(p->snap, m))
@@ -150,7 +150,7 @@ static void sort_moves(struct move_pass *p)
 /* If volumes cannot move, each service that uses them may find others of the same names. */
 static void try_members_alone(struct move_pass *p, const struct active_move *am)
 {
-    if (!am->m.volumes.n || !move_is_stuck(&am->m) || am->m.claims_volumes)
+    if (!am->m.volumes.n || !move_may_lose_users(&am->m))
         return;
     FOR_EACH_MEMBER (x, am) {
         struct active_move *own =
