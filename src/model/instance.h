@@ -46,8 +46,8 @@ struct disk {
     const char *loss; /* It says why the instance went on without a kept copy. */
     nsec_t lost_at;
     struct uuid source; /* It has the data of this copy, which is outdated since. It may be zero. */
-    /* Its data go back to the allocation with this create index, which started with an empty disk.
-     * It is 0 if that is not known. */
+    /* Its data go back to the allocation with this create index, which had to start without the
+     * instance's disk. It is 0 if no such loss is known. */
     uint64_t origin;
     bool is_recovered; /* Only its node's report is known, so a newer copy may yet displace it. */
     nsec_t expires_at; /* Only responses have it; see disk_expiry(). */

@@ -135,9 +135,8 @@ static void guess_disk(const struct snap *v, struct arena *a, struct instance *i
         return;
     const char *loss = i->disk ? guess_reason_to_keep(v, i->disk, x) : NULL;
     struct disk *d = disk_of_alloc(a, x, x->create_index, 0);
-    if (d && snap_entry_version(v) >= MOVE_FORMAT)
-        d->origin =
-            i->disk && !loss && !guess_loss(v, i->disk, x) ? i->disk->origin : x->create_index;
+    if (d && i->disk && snap_entry_version(v) >= MOVE_FORMAT)
+        d->origin = loss || guess_loss(v, i->disk, x) ? x->create_index : i->disk->origin;
     must(d ? instance_replace_disk(a, i, d, loss, x->modify_time) : -ENOMEM, "recording a disk");
 }
 

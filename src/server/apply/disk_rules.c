@@ -441,7 +441,7 @@ int disk_apply_claim(const struct disk_context *c, const struct disk_claim *clai
     const bool has_data = claim->is_takeover && !has_loss;
     d->source = has_data ? claim->source : (struct uuid){{0}};
     if (snap_entry_version(c->snap) >= MOVE_FORMAT)
-        d->origin = has_data && source ? source->origin : x->create_index;
+        d->origin = has_loss ? x->create_index : has_data && source ? source->origin : 0;
     if (has_loss || !falls_back) {
         i->lost_id = has_loss ? claim->source : record->lost_id;
         i->loss = has_loss ? claim->loss : record->loss;
