@@ -132,12 +132,17 @@ static bool starts_first(const struct job *j, const char *group)
 }
 
 /* A drain's deadline or a cancelled rebalancing has ended a handover since the plan was made, so
- * the plan is refused. The placement may also replace an earlier replacement. */
+ * the plan is refused. The placement may also replace an earlier replacement, or the allocation
+ * that has handed over to this one. */
 static bool forced_since(const struct job *newest, const struct command *c,
                          const struct allocation *a, const struct allocation *placed)
 {
     const struct evaluation *e = c->evals.n ? c->evals.items[0] : NULL;
-    return (uuid_eq(&a->id, &placed->previous_allocation) || !uuid_is_zero(&a->next_allocation)) &&
+    const bool has_same_predecessor =
+        !uuid_is_zero(&a->previous_allocation) &&
+        uuid_eq(&a->previous_allocation, &placed->previous_allocation);
+    return (uuid_eq(&a->id, &placed->previous_allocation) || !uuid_is_zero(&a->next_allocation) ||
+            has_same_predecessor) &&
            (alloc_should_migrate(a) ||
             (world_rebalances && (!a->desired_transition || alloc_awaits_rebalancing(a)))) &&
            (starts_first(a->job, a->task_group) || starts_first(newest, a->task_group)) && e &&

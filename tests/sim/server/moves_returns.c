@@ -148,6 +148,7 @@ static void submit_service(struct world *w, size_t i, const char *more)
                      600);
 }
 
+/* Returns NULL if the service has been preempted for so long that the collector has erased it. */
 static const struct allocation *find_newest(const struct snap *snap, const char *id)
 {
     const struct allocation *newest = NULL;
@@ -162,7 +163,8 @@ static const struct allocation *find_newest(const struct snap *snap, const char 
 static struct host *find_other_host(struct world *w)
 {
     cleanup_snap struct snap *snap = state_pin(w->v.state);
-    struct host *h = world_find_host(w, &find_newest(snap, services[0])->node_id);
+    const struct allocation *x = find_newest(snap, services[0]);
+    struct host *h = x ? world_find_host(w, &x->node_id) : &w->hosts[HOME];
     return h->number == HOME ? &w->hosts[1] : h;
 }
 
@@ -242,9 +244,10 @@ static void drain_target(struct world *w)
 static void stop_alloc(struct world *w)
 {
     cleanup_snap struct snap *snap = state_pin(w->v.state);
+    const struct allocation *x = find_newest(snap, services[0]);
     history.is_unreserved = true;
-    if (history.is_draining)
-        moves_stop_alloc(w, &find_newest(snap, services[0])->id);
+    if (x && history.is_draining)
+        moves_stop_alloc(w, &x->id);
 }
 
 /* The task crashes once, and the reschedule policy replaces it. One that has failed before the
@@ -253,8 +256,9 @@ static void crash_task(struct world *w)
 {
     cleanup_snap struct snap *snap = state_pin(w->v.state);
     const struct allocation *x = find_newest(snap, services[0]);
-    if (history.reschedules && history.is_draining && w->v.now > history.drained_at + NSEC_SEC &&
-        alloc_was_healthy(x) && x->job_version == history.has_gap)
+    if (x && history.reschedules && history.is_draining &&
+        w->v.now > history.drained_at + NSEC_SEC && alloc_was_healthy(x) &&
+        x->job_version == history.has_gap)
         history.crashing = x->id;
 }
 

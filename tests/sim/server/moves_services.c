@@ -172,7 +172,6 @@ void moves_check_failed_starts(const struct host *h, const struct snap *snap)
         world_fail(h->w, "moves: %s has failed on its new node, and does not return", x->name);
 }
 
-/* Until an update has succeeded, a replacement may get an earlier version. */
 /* An instance that has not run since its move has failed waits for the volumes of that move. */
 static bool is_claimed_elsewhere(const struct snap *snap, const struct host *h, const struct job *j,
                                  const char *instance)
@@ -188,6 +187,7 @@ static bool is_claimed_elsewhere(const struct snap *snap, const struct host *h, 
     return false;
 }
 
+/* Until an update has succeeded, a replacement may get an earlier version. */
 static bool can_run_on(const struct snap *snap, const struct host *h, const struct job *j,
                        const char *instance)
 {
