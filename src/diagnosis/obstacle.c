@@ -147,19 +147,12 @@ static bool find_constraint(const struct fit *fit, struct obstacle *o)
 
 static struct volume_demand demand_of(const struct fit *fit, size_t i)
 {
-    const struct job *j = fit->f->job;
-    const struct allocation x = {
-        .ns = j->ns, .job_id = j->id, .task_group = fit->f->group->name, .name = fit->alloc_name};
     const struct volume_request *q = fit->f->group->volumes.items[i].value;
     const char *name = nonull(volume_source(fit->f->arena, q, fit->alloc_name));
-    const bool may_have_claim =
-        q->sticky && !job_runs_everywhere(j) && budget_step(&fit->d->budget, fit->allocs.n);
-    const struct volume_claim *claim =
-        may_have_claim ? state_volume_claim_of(fit->d->in.snap, &x, name) : NULL;
-    const struct uuid *id =
-        claim ? &claim->volume_id
-              : state_volume_claimed_by_move(fit->d->in.snap, j, fit->alloc_name, name);
-    return (struct volume_demand){q, name, j, fit->alloc_name, id};
+    if (q->sticky &&
+        !budget_step(&fit->d->budget, fit->allocs.n)) /* It searches the job's claims. */
+        return (struct volume_demand){q, name, fit->f->job, fit->alloc_name};
+    return volume_demand_of(fit->d->in.snap, fit->f->job, fit->alloc_name, q, name);
 }
 
 /* A volume of the same name does not count if the allocation's data is in another one. */

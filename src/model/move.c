@@ -112,6 +112,7 @@ static const struct field move_fields[] = {
     F(26, keeps_home, "KeepsHome", NULL, FT_BOOL, B),
     F(27, resumptions, "Resumptions", NULL, FT_INT, B),
     F(28, claims_volumes, "ClaimsVolumes", NULL, FT_BOOL, B),
+    F(29, has_been_stuck, "HasBeenStuck", NULL, FT_BOOL, B),
 };
 SCHEMA(move_schema, "Move", move_fields);
 #undef S

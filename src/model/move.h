@@ -116,9 +116,10 @@ struct move {
     struct uuid source_id, target_id;
     const char *source_name, *target_name;
     nsec_t deadline; /* The allocations stop then even without a target. It may be 0. */
-    /* It is the position in the plan of a rebalancing. It is 1 for a drain's move that has been
-     * stuck, which then stays behind the others, because its answer can depend on its place. */
-    int64_t order;
+    int64_t order;   /* It is the position in the plan of a rebalancing. */
+    /* Such a move of a drain stays behind the others, because its answer can depend on its place.
+     */
+    bool has_been_stuck;
 
     /* Its allocation leaves volumes behind that cannot move, for others of the same names. It
      * exists only while the placer finds such a node. */

@@ -228,8 +228,10 @@ static bool has_waiting_service(const struct snap *v, const struct move *m)
 
 bool state_move_claims_volumes(const struct snap *v, const struct move *m)
 {
-    if (!m->volumes.n || move_is_under_way(m) || !m->claims_volumes)
-        return m->volumes.n && move_is_under_way(m);
+    if (!m->claims_volumes) /* A restart on the source is no attempt to move them. */
+        return m->volumes.n && move_is_under_way(m) && !uuid_eq(&m->target_id, &m->source_id);
+    if (move_is_under_way(m))
+        return true;
     const struct node *source = state_get_node(v, &m->source_id);
     return source && m->step != MOVE_DONE &&
            (source->eligibility != NODE_ELIGIBLE ||
@@ -298,25 +300,38 @@ static const struct volume *find_volume(const struct snap *v, const struct move 
     return NULL;
 }
 
-/* The volumes of such a move can go, and will. */
-static bool awaits_its_turn(const struct move *m)
+static void moves_with_volumes(struct state_iter *it, const struct snap *v, const char *ns)
 {
-    return m->step == MOVE_PLANNED && (m->wait == MOVE_WAIT_TURN || m->wait == MOVE_WAIT_LIMIT ||
-                                       m->wait == MOVE_WAIT_USERS || m->wait == MOVE_WAIT_TOGETHER);
+    snap_iter_index(&it->it, v, TABLE_MOVES, MOVES_WITH_VOLUMES, str_n(ns, strlen(ns) + 1));
+}
+
+bool state_volumes_may_be_moving(const struct snap *v, const char *ns)
+{
+    struct state_iter it;
+    moves_with_volumes(&it, v, ns);
+    return state_next(&it);
+}
+
+/* Nobody knows how long a busy volume or a lost node takes, so only `sticky` waits for those. */
+static bool is_about_to_begin(const struct snap *v, const struct move *m,
+                              const struct volume *volume)
+{
+    return m->step == MOVE_PLANNED && !move_may_lose_users(m) && !volume_is_busy(volume) &&
+           node_is_up(state_get_node(v, &m->source_id));
 }
 
 const struct uuid *state_volume_claimed_by_move(const struct snap *v, const struct job *j,
                                                 const char *instance, const char *name)
 {
     struct state_iter it;
-    state_iter_all(&it, v, TABLE_MOVES);
+    moves_with_volumes(&it, v, j->ns);
     for (const struct move *m; j->type == JOB_SERVICE && (m = state_next(&it));) {
         const struct volume *volume = find_volume(v, m, name);
-        if (!volume || !streq(m->ns, j->ns))
+        if (!volume)
             continue;
-        const bool has_begun = state_move_claims_volumes(v, m);
+        const bool has_begun = move_is_under_way(m) || state_move_claims_volumes(v, m);
         OBJS_FOR (const struct move_instance, i, m->instances)
-            if ((has_begun || (awaits_its_turn(m) && !uuid_is_zero(&i->alloc_id))) &&
+            if ((has_begun || (is_about_to_begin(v, m, volume) && !uuid_is_zero(&i->alloc_id))) &&
                 stands_for(i, j, instance) && !has_used_namesake(v, m, i, volume))
                 return &volume->id;
     }

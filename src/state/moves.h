@@ -70,8 +70,10 @@ bool state_claim_awaits_placement(const struct snap *v, const struct move *m);
 /* Returns a move from the volume's node that claims the volume, even if it has ended, or NULL. */
 const struct move *state_claimer_of_volume(const struct snap *v, const struct volume *volume);
 bool state_job_has_alloc_on(const struct snap *v, const struct job *j, const struct uuid *node_id);
+/* Returns whether a move may claim a volume of the namespace, or bar a user from it. */
+bool state_volumes_may_be_moving(const struct snap *v, const char *ns);
 /* Returns the volume of that name that a move claims for this instance of the job, or NULL. A move
- * that only waits for its turn does so too. */
+ * that has not begun does so too, unless it may lose its users (move_may_lose_users()). */
 const struct uuid *state_volume_claimed_by_move(const struct snap *v, const struct job *j,
                                                 const char *instance, const char *name);
 /* Returns whether an allocation that has been stopped still holds room on the node. */

@@ -88,6 +88,7 @@ enum state_index {
     INSTANCES_BY_NODE = 1,
     MOVES_BY_SOURCE = 1,
     MOVES_BY_RETURN,
+    MOVES_WITH_VOLUMES, /* Its key is the namespace. */
     RESERVATIONS_BY_NODE = 1,
 };
 

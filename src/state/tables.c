@@ -266,6 +266,13 @@ static size_t move_by_return(const struct obj *o, char *out)
                : STORE_NO_KEY;
 }
 
+static size_t move_with_volumes(const struct obj *o, char *out)
+{
+    const struct move *m = DATA(o, move);
+    return m->volumes.n && (!move_has_ended(m) || m->claims_volumes) ? key_text(out, 0, m->ns)
+                                                                     : STORE_NO_KEY;
+}
+
 static size_t version_by_id(const struct obj *o, char *out)
 {
     return key_be64(out, job_by_id(o, out), ~DATA(o, job)->version);
@@ -293,8 +300,8 @@ static const struct store_index alloc_indexes[] = {{"node", alloc_by_node},
                                                    {"deployment", alloc_by_deployment},
                                                    {"turns", alloc_in_turns}};
 static const struct store_index instance_indexes[] = {{"node", instance_by_node}};
-static const struct store_index move_indexes[] = {{"source", move_by_source},
-                                                  {"return", move_by_return}};
+static const struct store_index move_indexes[] = {
+    {"source", move_by_source}, {"return", move_by_return}, {"volumes", move_with_volumes}};
 static const struct store_index reservation_indexes[] = {{"node", reservation_by_node}};
 static const struct store_index eval_indexes[] = {{"job", eval_by_job}};
 static const struct store_index deployment_indexes[] = {{"job", deployment_by_job},

@@ -51,19 +51,14 @@ static int place_member(struct search *s, struct room_member *m, const uint8_t *
     return 0;
 }
 
-/* Leaves the nodes on which each member fits by itself. Returns 1 if there are any. */
-static int narrow_nodes(struct search *s, uint8_t **usable)
+/* Leaves the nodes on which the member fits by itself and returns 1, unless there are none. */
+static int narrow_nodes(struct search *s, struct room_member *m, uint8_t **usable)
 {
-    for (size_t i = 0; i < s->query->n_members; i++) {
-        struct room_member *m = &s->query->members[i];
-        if (!m->request.needs_no_room && (s->query->nodes.n == 1 || job_runs_everywhere(m->job)))
-            continue;
-        uint8_t *fitting = arena_array(s->a, uint8_t, s->ledger->cap);
-        const int r = fitting ? place_member(s, m, *usable, fitting) : -ENOMEM;
-        if (r < 0 || !memchr(fitting, 1, s->ledger->cap))
-            return MIN(r, 0);
-        *usable = fitting;
-    }
+    uint8_t *fitting = arena_array(s->a, uint8_t, s->ledger->cap + 1);
+    const int r = fitting ? place_member(s, m, *usable, fitting) : -ENOMEM;
+    if (r < 0 || !memchr(fitting, 1, s->ledger->cap))
+        return MIN(r, 0);
+    *usable = fitting;
     return 1;
 }
 
@@ -89,22 +84,32 @@ static int place_together(struct search *s, const struct node *n, const uint8_t 
 
 static int search_nodes(struct search *s)
 {
+    struct room_query *q = s->query;
     uint8_t *usable = arena_array(s->a, uint8_t, s->ledger->cap + 1);
     uint8_t *only = arena_array(s->a, uint8_t, s->ledger->cap + 1);
     if (!usable || !only)
         return -ENOMEM;
-    OBJS_FOR (const struct node, n, s->query->nodes)
+    OBJS_FOR (const struct node, n, q->nodes)
         usable[ledger_slot(s->ledger, &n->id)] = 1;
-    const int any = narrow_nodes(s, &usable);
-    int r = MIN(any, 0);
-    for (size_t i = 0; any > 0 && r == 0 && i < s->query->nodes.n; i++) {
-        const struct node *n = s->query->nodes.items[i];
-        const uint32_t slot = ledger_slot(s->ledger, &n->id);
-        only[slot] = 1;
-        r = usable[slot] ? place_together(s, n, only) : 0;
-        only[slot] = 0;
-    }
-    return r;
+    int r = 1;
+    for (size_t i = 0; r > 0 && i < q->n_members; i++)
+        if (q->members[i].request.needs_no_room ||
+            (q->nodes.n > 1 && !job_runs_everywhere(q->members[i].job)))
+            r = narrow_nodes(s, &q->members[i], &usable);
+    uint8_t *preferred = usable;
+    for (size_t i = 0; r > 0 && q->nodes.n > 1 && i < q->guests.n; i++)
+        r = narrow_nodes(s, q->guests.items[i], &preferred) ?: 1;
+    if (r <= 0)
+        return r;
+    for (int is_preferred = 1; is_preferred >= 0; is_preferred--)
+        OBJS_FOR (const struct node, n, q->nodes) {
+            const uint32_t slot = ledger_slot(s->ledger, &n->id);
+            only[slot] = 1;
+            if (usable[slot] && preferred[slot] == is_preferred && (r = place_together(s, n, only)))
+                return r;
+            only[slot] = 0;
+        }
+    return 0;
 }
 
 int room_find(struct placer *p, struct arena *a, struct room_query *q, struct budget *budget,

@@ -15,6 +15,9 @@ struct room_member {
 struct room_query {
     struct room_member *members;
     size_t n_members;
+    /* Each is a room_member that needs no room. Nodes that suit them are tried first, and the
+     * earlier of two wins if no node suits both. */
+    struct objs guests;
     struct objs volumes; /* Each is a volume as it will be once it has arrived. */
     /* The first of these nodes that fits is chosen, even if it is ineligible. Without any, there
      * has to be one member, which gets the best node. */

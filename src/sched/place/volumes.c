@@ -148,6 +148,8 @@ int volumes_update(struct ledger *l, const struct allocation *old, const struct 
 
 /* --- conflicts --- */
 
+#define OTHER_THAN_CLAIMED "is another one there than this allocation has a claim on"
+
 /* The allocations of a system job all have the same name, so they have no claims. */
 struct volume_demand volume_demand_of(const struct snap *snap, const struct job *j,
                                       const char *alloc_name, const struct volume_request *q,
@@ -186,14 +188,15 @@ static const char *configured_refusal(const struct host_volume *h, const struct 
     if (!h)
         return "is not there";
     if (d->q->sticky || d->claimed)
-        return "is configured there: only volumes that `nomad` made are sticky";
+        return d->q->sticky ? "is configured there: only volumes that `nomad` made are sticky"
+                            : OTHER_THAN_CLAIMED;
     return h->read_only && !d->q->read_only ? "is read-only there" : NULL;
 }
 
 static const char *dynamic_refusal(const struct volume *v, const struct volume_demand *demand)
 {
     if (demand->claimed && !uuid_eq(demand->claimed, &v->id))
-        return "is another one there than this allocation has a claim on";
+        return OTHER_THAN_CLAIMED;
     return volume_refusal(v, demand->q);
 }
 

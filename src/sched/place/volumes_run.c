@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "sched/place/run.h"
+#include "state/moves.h"
 
 /* --- the placer --- */
 
@@ -42,8 +43,8 @@ static int volumes_begin(struct run *r)
         r->request_steps += VOLUME_STEPS + strlen(nonull(q->source)) / 4;
     }
     r->node_steps += all->n;
-    d->awaits_request = r->in->arriving.n || r->l->holds.n || snap_count(r->l->snap, TABLE_MOVES) ||
-                        volumes_by_allocation(r->group);
+    d->awaits_request = r->in->arriving.n || r->l->holds.n || volumes_by_allocation(r->group) ||
+                        state_volumes_may_be_moving(r->l->snap, r->in->job->ns);
     r->f->ignores_volumes = r->in->arriving.n;
     return d->awaits_request ? USES_REQUEST | USES_CHECK : USES_SCAN;
 }

@@ -34,6 +34,12 @@ int move_cluster_teardown(void **state)
     return cluster_teardown(state);
 }
 
+void move_cluster_reset(void **state)
+{
+    move_cluster_teardown(state);
+    move_cluster_setup(state);
+}
+
 void controller_pause(bool pauses)
 {
     (pauses ? controller_stop : controller_start)(controller);

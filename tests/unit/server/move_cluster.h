@@ -33,6 +33,8 @@ extern struct move_faults {
 void move_cluster_open(uint8_t format);
 int move_cluster_setup(void **state);
 int move_cluster_teardown(void **state);
+/* Replaces the cluster with a new one, for the next case of a test. */
+void move_cluster_reset(void **state);
 #define MOVE_TEST(name)                                                                            \
     cmocka_unit_test_setup_teardown(name, move_cluster_setup, move_cluster_teardown)
 

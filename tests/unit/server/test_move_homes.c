@@ -1,17 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests that a move keeps all that its services need at home, until they are healthy again. */
+#include "model/volume_size.h"
 #include "server/controllers/rebalance.h"
 #include "tests/unit/server/move_cluster.h"
 
 #define UNMARKED "migrate { max_parallel = 0 }\n" /* A drain never marks such an allocation. */
 #define NO_RACK "constraint {\nattribute = \"${meta.rack}\"\noperator = \"is_not_set\"\n}\n"
 #define DISTINCT_RACKS "constraint { distinct_property = \"${meta.rack}\" }\n"
-
-static void reset_cluster(void **state)
-{
-    move_cluster_teardown(state);
-    move_cluster_setup(state);
-}
 
 static void fail_replacement(void)
 {
@@ -31,7 +26,7 @@ static void set_eligibility(unsigned number, int32_t eligibility)
 
 static void the_way_back_keeps_the_share_of_a_quota(void **state)
 {
-    for (int has_volume = 0; has_volume < 2; has_volume++, reset_cluster(state)) {
+    for (int has_volume = 0; has_volume < 2; has_volume++, move_cluster_reset(state)) {
         set_memory_quota(20);
         add_volume("db", 1);
         hold_replacement(has_volume ? DB NO_RESCHEDULE : NO_RESCHEDULE);
@@ -173,7 +168,7 @@ static void a_canceled_move_goes_on_if_its_source_no_longer_suits_it(void **stat
 static void a_service_that_has_returned_restarts_at_home(void **state)
 {
     static const char *const groups[] = {"", MIGRATING_DISK, DB};
-    for (size_t i = 0; i < 2 * ARRAY_LEN(groups); i++, reset_cluster(state)) {
+    for (size_t i = 0; i < 2 * ARRAY_LEN(groups); i++, move_cluster_reset(state)) {
         add_volume("db", 1);
         hold_replacement(groups[i / 2]);
         fail_replacement();
@@ -190,7 +185,7 @@ static void a_service_that_has_returned_restarts_at_home(void **state)
 /* The IDs of the two moves decide which one advances first, and each earlier job changes them. */
 static void a_service_returns_to_the_node_where_it_was_healthy(void **state)
 {
-    for (int others = 0; others < 4; others++, reset_cluster(state)) {
+    for (int others = 0; others < 4; others++, move_cluster_reset(state)) {
         for (int i = 0; i < others; i++)
             start(arena_printf(cluster.f->a, "probe-%d", i), SYSTEM, "", 10);
         hold_replacement("");
@@ -207,7 +202,7 @@ static void a_service_returns_to_the_node_where_it_was_healthy(void **state)
 
 static void a_drain_of_the_target_leaves_the_way_back_reserved(void **state)
 {
-    for (int is_forced = 0; is_forced < 2; is_forced++, reset_cluster(state)) {
+    for (int is_forced = 0; is_forced < 2; is_forced++, move_cluster_reset(state)) {
         start("web", "", "", 600);
         add_mover_node(2);
         faults.pending_on_node_2 = faults.pending_on_node_3 = "web";
@@ -347,7 +342,7 @@ static void a_service_returns_with_the_version_that_it_had(void **state)
     static const char *const groups[] = {"", NO_RESCHEDULE "\n", MOUNT("db"),
                                          MOUNT("db") NO_RESCHEDULE "\n"};
     enum { TOO_LARGE, CANARY_TOO_LARGE, REJECTED, UPDATES };
-    for (size_t i = 0; i < UPDATES * ARRAY_LEN(groups); i++, reset_cluster(state)) {
+    for (size_t i = 0; i < UPDATES * ARRAY_LEN(groups); i++, move_cluster_reset(state)) {
         const size_t update = i % UPDATES;
         const char *group =
             arena_printf(cluster.f->a, "%s%s", groups[i / UPDATES], update ? CANARY : "");
@@ -415,7 +410,7 @@ static void a_volume_moves_after_an_outage_of_its_node(void **state)
 static void a_kept_service_starts_again_after_an_outage_of_its_node(void **state)
 {
     static const char *const groups[] = {"", DB, UNMARKED, DB UNMARKED};
-    for (size_t i = 0; i < ARRAY_LEN(groups); i++, reset_cluster(state)) {
+    for (size_t i = 0; i < ARRAY_LEN(groups); i++, move_cluster_reset(state)) {
         add_volume("db", 1);
         start("web", "", groups[i], 10);
         add_mover_node(2);
@@ -505,7 +500,7 @@ static void cut_return_short(void)
 static void a_move_resumes_if_its_return_is_cut_short(void **state)
 {
     static const char *const groups[] = {NO_RESCHEDULE, DB NO_RESCHEDULE};
-    for (size_t i = 0; i < ARRAY_LEN(groups); i++, reset_cluster(state)) {
+    for (size_t i = 0; i < ARRAY_LEN(groups); i++, move_cluster_reset(state)) {
         add_volume("db", 1);
         hold_replacement(groups[i]);
         cut_return_short();
@@ -562,7 +557,7 @@ static struct allocation *crash_of_healthy_task(void)
 /* The scheduler replaces the allocation before the controller has seen its end. */
 static void a_kept_service_that_is_replaced_at_once_has_a_way_back(void **state)
 {
-    for (int has_crashed = 0; has_crashed < 2; has_crashed++, reset_cluster(state)) {
+    for (int has_crashed = 0; has_crashed < 2; has_crashed++, move_cluster_reset(state)) {
         start("web", "", UNMARKED, 10);
         add_mover_node(2);
         faults.pending_on_node_2 = "web";
@@ -709,7 +704,7 @@ static void add_service_with_namesake(void)
 static void a_service_whose_volume_has_come_back_does_not_take_a_namesake(void **state)
 {
     enum { STOPPED, CRASHED, UPDATED, ENDINGS };
-    for (int i = 0; i < 2 * ENDINGS; i++, reset_cluster(state)) {
+    for (int i = 0; i < 2 * ENDINGS; i++, move_cluster_reset(state)) {
         add_service_with_namesake();
         faults = (struct move_faults){.pending_on_node_2 = "web", .transfers_hang = i >= ENDINGS};
         DRAIN(1, 0);
@@ -731,7 +726,7 @@ static void a_service_whose_volume_has_come_back_does_not_take_a_namesake(void *
 
 static void a_service_waits_for_its_volume_after_a_failed_move_and_the_deadline(void **state)
 {
-    for (int transfer_fails = 0; transfer_fails < 2; transfer_fails++, reset_cluster(state)) {
+    for (int transfer_fails = 0; transfer_fails < 2; transfer_fails++, move_cluster_reset(state)) {
         add_service_with_namesake();
         faults = (struct move_faults){.pending_on_node_2 = "web", .transfers_fail = transfer_fails};
         DRAIN(1, .deadline = 3 * NSEC_MIN);
@@ -747,7 +742,7 @@ static void a_service_waits_for_its_volume_after_a_failed_move_and_the_deadline(
 
 static void a_job_that_is_run_again_does_not_take_a_namesake_of_its_moving_volume(void **state)
 {
-    for (int i = 0; i < 4; i++, reset_cluster(state)) {
+    for (int i = 0; i < 4; i++, move_cluster_reset(state)) {
         const bool purges = i % 2, is_copying = i / 2;
         add_service_with_namesake();
         faults = (struct move_faults){.pending_on_node_2 = "web", .transfers_hang = is_copying};
@@ -799,7 +794,7 @@ static void start_with_gap(void)
 static void an_instance_beyond_the_count_has_a_way_back(void **state)
 {
     enum { REPLACEMENT_FAILS, TARGET_IS_LOST, CRASHES_AT_HOME, CASES };
-    for (int i = 0; i < CASES; i++, reset_cluster(state)) {
+    for (int i = 0; i < CASES; i++, move_cluster_reset(state)) {
         start_with_gap();
         if (i != CRASHES_AT_HOME)
             add_mover_node(2);
@@ -820,7 +815,7 @@ static void an_instance_beyond_the_count_has_a_way_back(void **state)
 /* The volume of node 3 is the placer's choice, because that node is fuller. */
 static void a_service_that_waits_for_its_volume_gets_it_when_the_node_is_eligible(void **state)
 {
-    for (int has_deadline = 0; has_deadline < 2; has_deadline++, reset_cluster(state)) {
+    for (int has_deadline = 0; has_deadline < 2; has_deadline++, move_cluster_reset(state)) {
         add_service_with_namesake();
         start("holder", ON_NODE(3), "", 800);
         faults.pending_on_node_2 = "web";
@@ -837,7 +832,7 @@ static void a_service_that_waits_for_its_volume_gets_it_when_the_node_is_eligibl
 
 static void a_job_that_is_purged_and_run_again_during_a_copy_keeps_its_volume(void **state)
 {
-    for (int is_shared = 0; is_shared < 2; is_shared++, reset_cluster(state)) {
+    for (int is_shared = 0; is_shared < 2; is_shared++, move_cluster_reset(state)) {
         add_volume("db", 1);
         start("web", "", MOUNT("db"), 10);
         if (is_shared)
@@ -876,7 +871,7 @@ static void a_group_that_is_renamed_during_a_copy_follows_its_volume(void **stat
 
 static void a_service_whose_volume_has_arrived_does_not_take_a_namesake(void **state)
 {
-    for (int is_lost = 0; is_lost < 2; is_lost++, reset_cluster(state)) {
+    for (int is_lost = 0; is_lost < 2; is_lost++, move_cluster_reset(state)) {
         add_service_with_namesake();
         faults.pending_on_node_2 = "web";
         DRAIN(1, .deadline = 2 * NSEC_MIN);
@@ -903,6 +898,57 @@ static void services_that_a_limit_keeps_on_their_volume_do_not_take_a_namesake(v
     stop_alloc(&newest_alloc("web")->id);
     run_for(60);
     assert_string_equal(nodes_of("web"), "11");
+}
+
+static void a_service_does_not_take_a_namesake_while_its_volume_is_being_measured(void **state)
+{
+    struct command *c = fx_command(cluster.f, CMD_NODE_REGISTER);
+    c->node_register.node = mover_node(1);
+    smap_set(cluster.f->a, &c->node_register.node->attributes, STORAGE_HOLDS_VOLUMES_ATTRIBUTE,
+             "true");
+    apply(c);
+    add_service_with_namesake();
+    begin_drain(1, &(struct drain_strategy){0});
+    run_for(1);
+    assert_int_equal(move_of("web")->wait, MOVE_WAIT_VOLUME);
+    stop_alloc(&newest_alloc("web")->id);
+    run_for(3 * 60);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
+/* As without a drain, a service that is not sticky does not wait for a node that is down. */
+static void a_move_that_has_not_begun_claims_no_volume_on_a_lost_node(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", MOUNT("db"), 10);
+    start("backup", BATCH, MOUNT("db"), 10);
+    add_mover_node(2);
+    add_mover_node(3);
+    add_volume("db", 3);
+    DRAIN(1, 0);
+    assert_int_equal(move_of("web")->wait, MOVE_WAIT_USERS);
+    controller_pause(true);
+    set_node_down(1);
+    run_for(60);
+    controller_pause(false);
+    assert_string_equal(nodes_of("web"), "3");
+}
+
+/* Every node has a volume of that name, so none can move. Node 2 is full at first. */
+static void a_restart_on_the_draining_node_does_not_tie_a_service_to_its_volume(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB, 600);
+    add_mover_node(2);
+    add_volume("db", 2);
+    start("holder", ON_NODE(2), "", 600);
+    DRAIN(1, 0);
+    stop_alloc(&newest_alloc("web")->id);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "1");
+    stop_job("holder", false);
+    run_for(3 * 60);
+    assert_string_equal(nodes_of("web"), "2");
 }
 
 /* The service has left its own volume for the one on node 2. */
@@ -939,7 +985,7 @@ static void a_service_gets_room_before_the_volume_of_a_system_job(void **state)
 
 static void a_volume_of_a_system_job_moves_only_to_a_node_that_suits_it(void **state)
 {
-    for (unsigned suitable = 1; suitable <= 3; suitable += 2, reset_cluster(state)) {
+    for (unsigned suitable = 1; suitable <= 3; suitable += 2, move_cluster_reset(state)) {
         add_volume("db", 1);
         start("agent", SYSTEM NOT_ON_NODE(2), MOUNT("db"), 10);
         for (unsigned n = 2; n <= MAX(suitable, 2u); n++)
@@ -948,6 +994,31 @@ static void a_volume_of_a_system_job_moves_only_to_a_node_that_suits_it(void **s
         run_for(60);
         assert_false(is_draining(1));
         assert_int_equal(node_of_volume("db"), suitable);
+    }
+}
+
+/* Each of the nodes 2 and 3 suits the other job in one case, and none does in the third. */
+static void a_volume_prefers_a_node_that_suits_the_other_jobs_that_name_it(void **state)
+{
+    static const char *const jobs[][2] = {
+        {"", "count = 0\n" MOUNT("db")},
+        {BATCH "\nperiodic { cron = \"@yearly\" }\n", MOUNT("db")},
+        {SYSTEM, MOUNT("db")},
+    };
+    static const char *const places[] = {NOT_ON_NODE(3), NOT_ON_NODE(2), ON_NODE(1)};
+    for (size_t i = 0; i < ARRAY_LEN(jobs) * ARRAY_LEN(places); i++, move_cluster_reset(state)) {
+        const size_t place = i % ARRAY_LEN(places);
+        const char *const *job = jobs[i / ARRAY_LEN(places)];
+        add_volume("db", 1);
+        start("web", "", MOUNT("db"), 10);
+        start("other", arena_printf(cluster.f->a, "%s%s", job[0], places[place]), job[1], 10);
+        start("misfit", ON_NODE(9), "count = 0\n" MOUNT("db"), 10);
+        add_mover_node(2);
+        add_mover_node(3);
+        DRAIN(1, 0);
+        run_for(60);
+        assert_false(is_draining(1));
+        assert_in_range(node_of_volume("db"), place == 1 ? 3 : 2, place == 0 ? 2 : 3);
     }
 }
 
@@ -991,6 +1062,10 @@ int main(void)
         MOVE_TEST(a_group_that_is_renamed_during_a_copy_follows_its_volume),
         MOVE_TEST(a_service_whose_volume_has_arrived_does_not_take_a_namesake),
         MOVE_TEST(services_that_a_limit_keeps_on_their_volume_do_not_take_a_namesake),
+        MOVE_TEST(a_service_does_not_take_a_namesake_while_its_volume_is_being_measured),
+        MOVE_TEST(a_restart_on_the_draining_node_does_not_tie_a_service_to_its_volume),
+        MOVE_TEST(a_move_that_has_not_begun_claims_no_volume_on_a_lost_node),
+        MOVE_TEST(a_volume_prefers_a_node_that_suits_the_other_jobs_that_name_it),
         MOVE_TEST(the_way_back_keeps_the_only_write_access_to_a_volume),
         MOVE_TEST(a_service_gets_a_canary_after_a_handover_that_was_canceled),
         MOVE_TEST(a_move_waits_for_a_target_whose_allocation_must_not_be_replaced),

@@ -243,8 +243,7 @@ static void a_service_returns_if_its_replacement_fails(void **state)
 {
     for (int has_volume = 0; has_volume < 2; has_volume++) {
         if (has_volume) {
-            move_cluster_teardown(state);
-            move_cluster_setup(state);
+            move_cluster_reset(state);
             add_volume("db", 1);
         }
         hold_replacement(has_volume ? DB : "");
@@ -467,8 +466,7 @@ static void a_service_does_not_return_to_a_disk_that_a_promotion_has_displaced(v
         assert_string_equal(nodes_of("web"), "1");
         const struct uuid source = claim_disk("web").source->id;
         assert_memory_equal(&source, is_lost ? &canary : &moved, sizeof(source));
-        move_cluster_teardown(state);
-        move_cluster_setup(state);
+        move_cluster_reset(state);
     }
 }
 
@@ -584,8 +582,7 @@ static void a_service_returns_to_the_old_copy_if_its_target_is_lost(void **state
                                         MIGRATING_DISK
                                         "disconnect {\nlost_after = \"1h\"\nreplace = false\n}"};
     for (size_t i = 0; i < 2 * ARRAY_LEN(disks); i++) {
-        move_cluster_teardown(state);
-        move_cluster_setup(state);
+        move_cluster_reset(state);
         hold_disk_after_volume(disks[i / 2], (struct move_faults){.disk_transfers_hang = true});
         faults.transfers_fail = true;
         set_node_status(2, i % 2 ? NODE_DISCONNECTED : NODE_DOWN);
@@ -675,8 +672,7 @@ static void a_kept_service_starts_again_beside_its_system_jobs(void **state)
 {
     static const char *const groups[] = {"", MIGRATING_DISK, DB, "migrate { max_parallel = 0 }"};
     for (size_t i = 0; i < 2 * ARRAY_LEN(groups); i++) {
-        move_cluster_teardown(state);
-        move_cluster_setup(state);
+        move_cluster_reset(state);
         end_kept_service(groups[i / 2], i % 2);
     }
 }

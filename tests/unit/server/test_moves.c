@@ -52,8 +52,7 @@ static void a_database_stays_until_a_node_has_every_resource(void **state)
         end_job("holder");
         assert_string_equal(nodes_of("db"), "2");
         assert_true(node_of_volume("db") == 2 && !is_draining(1) && !count_reservations());
-        move_cluster_teardown(state);
-        move_cluster_setup(state);
+        move_cluster_reset(state);
     }
 }
 
@@ -271,8 +270,7 @@ static void a_volume_stays_beside_one_that_cannot_leave(void **state)
         assert_kept("app", "1", MOVE_WAIT_ROOM);
         DRAIN(1, .deadline = -NSEC_SEC);
         assert_true(node_of_volume("loose") == 1 && !is_draining(1));
-        move_cluster_teardown(state);
-        move_cluster_setup(state);
+        move_cluster_reset(state);
     }
 }
 

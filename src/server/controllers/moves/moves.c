@@ -129,7 +129,7 @@ static int64_t rank_by_need(const struct active_move *am, const struct member *x
     if (member_has_failed(x) || (member_runs(x) && alloc_handover_has_begun(x->alloc)))
         return 1;
     const bool is_last = am->m.instances.n == 1 && x->job && x->job->type == JOB_SYSTEM;
-    return 2 + (move_is_stuck(&am->m) || am->m.order || is_last);
+    return 2 + (move_is_stuck(&am->m) || am->m.has_been_stuck || is_last);
 }
 
 /* Within a group, the allocations that contribute least stop first. */

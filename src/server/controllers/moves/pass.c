@@ -118,7 +118,8 @@ struct active_move *pass_want(struct move_pass *p, const struct move *wanted)
         m = *stored;
         m.instances = wanted->instances;
         m.volumes = wanted->volumes;
-        m.order = wanted->cause == MOVE_DRAIN ? m.order || move_is_stuck(&m) : wanted->order;
+        m.order = wanted->order;
+        m.has_been_stuck |= wanted->cause == MOVE_DRAIN && move_is_stuck(&m);
         m.target_id = wanted->cause == MOVE_DRAIN ? m.target_id : wanted->target_id;
     } else if (is_same) {
         move_copy_failures(&m, stored);

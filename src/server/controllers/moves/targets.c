@@ -124,6 +124,25 @@ static void add_volume(struct move_pass *p, const struct volume *stored, struct 
     pass_append(p, &q->volumes, v);
 }
 
+/* Other groups that name the volume, such as a periodic backup, should be able to follow it. They
+ * do not hold it up, because its users would then be down from the deadline on. */
+static void add_guests(struct move_pass *p, const struct volume *v, struct room_query *q)
+{
+    struct state_iter it;
+    state_iter_id_prefix(&it, p->snap, TABLE_JOBS, v->ns, NULL);
+    for (struct job *j; (j = (struct job *)(uintptr_t)state_next(&it)); p->out->visited++)
+        OBJS_FOR (struct task_group, g, j->task_groups) {
+            const char *name =
+                group_has_host_volume(g) && state_job_may_run_again(p->snap, j)
+                    ? pass_printf(p, "%s.%s[%lld]", j->id, g->name,
+                                  (long long)MAX(alloc_name_index(v->name), (int64_t)0))
+                    : NULL;
+            const struct room_member guest = {j, {.name = name, .group = g, .needs_no_room = true}};
+            if (name && volume_find_request(&g->volumes, name, v->name))
+                pass_check(p, objs_add_copy(p->a, &q->guests, &guest, sizeof(guest)));
+        }
+}
+
 static void prefer_node(struct room_query *q, const struct uuid *id)
 {
     OBJS_FOR (struct node, n, q->nodes)
@@ -196,6 +215,8 @@ static int choose_nodes(struct move_pass *p, const struct active_move *am, struc
                                           p->moves, budget, err, &q->nodes)
                       : list_ready_nodes(p, err, &q->nodes);
     prefer_node(q, &am->m.target_id);
+    OBJS_FOR (const struct volume, v, q->volumes)
+        add_guests(p, v, q);
     return r;
 }
 
