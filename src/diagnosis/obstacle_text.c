@@ -168,6 +168,18 @@ static struct cause *unready_volume_cause(struct diagnoser *d, const struct volu
     return c;
 }
 
+/* Returns a node that has a dynamic volume of that name, or NULL. */
+static const struct node *find_node_of_volume(const struct fit *fit, const char *name)
+{
+    struct diagnoser *d = fit->d;
+    struct state_iter it;
+    state_iter_all(&it, d->in.snap, TABLE_VOLUMES);
+    for (const struct volume *v; budget_step(&d->budget, 2) && (v = state_next(&it));)
+        if (streq(v->name, name) && streq(v->ns, fit->f->job->ns))
+            return state_get_node(d->in.snap, &v->node_id);
+    return NULL;
+}
+
 static struct cause *missing_volume_cause(const struct fit *fit, const struct obstacle *o,
                                           const char *nodes)
 {
@@ -177,8 +189,14 @@ static struct cause *missing_volume_cause(const struct fit *fit, const struct ob
     if (!v || (n && node_is_away(n) && isempty(v->unfinished))) {
         struct cause *c =
             cause_new(d, CAUSE_VOLUME, "host volume \"%s\" is missing on %s", o->name, nodes);
+        const struct node *other = find_node_of_volume(fit, o->name);
+        if (other)
+            cause_add_evidence(d, c, "a volume of that name is on %s", phrase_node(d, other));
         c->advice =
-            "Create the volume, or check the host_volume block and its directory on the node.";
+            other ? "Let the group run on the volume's node, or move the volume with a drain. "
+                    "Another volume of that name would be empty."
+                  : "Create the volume, or check the host_volume block and its directory on the "
+                    "node.";
         cause_suggest_for_node(d, c, "node status -verbose", o->node);
         return c;
     }

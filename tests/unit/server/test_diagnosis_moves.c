@@ -245,6 +245,17 @@ static void a_drain_names_the_volume_whose_transfer_fails(void **state)
         has_suffix(command_for_node(1), arena_printf(cluster.f->a, "%.8s", UUID_Z(&b->id))));
 }
 
+static void a_job_that_has_lost_a_volume_to_a_move_is_not_told_to_create_another(void **state)
+{
+    start_db("", 10);
+    add_mover_node(2);
+    DRAIN(1, 0);
+    set_drain(1, NULL);
+    start("web", ON_NODE(1), DB, 10);
+    assert_matches(why_job("web"), "failing: *host volume \"db\" is missing on*");
+    assert_matches(evidence_of_job("web"), "A volume of that name is on node \"node-2\"*");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -258,6 +269,7 @@ int main(void)
         MOVE_TEST(a_drain_has_not_stopped_an_allocation_that_is_younger_than_its_end),
         MOVE_TEST(a_drain_names_the_job_that_fits_nowhere_first),
         MOVE_TEST(a_drain_names_the_volume_whose_transfer_fails),
+        MOVE_TEST(a_job_that_has_lost_a_volume_to_a_move_is_not_told_to_create_another),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
