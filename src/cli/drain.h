@@ -40,9 +40,13 @@ void drain_add_csi_waits(struct cli *c, const char *node_id, struct strs *out);
  * that only count bytes. */
 struct strs drain_migrations(struct cli *c, const char *node_id, const struct objs *moves,
                              bool has_progress);
-/* Returns messages about the data that a completed drain has left on the node. Sets `*ret_failed`
- * if any of it should have migrated. */
-struct strs drain_leftovers(struct cli *c, const struct node *n, bool *ret_failed);
+/* The data that a completed drain has left on the node. */
+struct drain_leftovers {
+    struct strs messages;
+    bool has_failed;       /* A migration was tried, and has failed. */
+    bool has_waiting_disk; /* The drain has stopped an instance whose disk had nowhere to go. */
+};
+struct drain_leftovers drain_leftovers(struct cli *c, const struct node *n);
 
 /* --- drain_services.c --- */
 

@@ -393,19 +393,21 @@ static bool disk_stays(struct cli *c, const struct allocation *a, const struct a
     return !instances.n && !next && disk_is_awaited(c, a);
 }
 
-struct strs drain_leftovers(struct cli *c, const struct node *n, bool *ret_failed)
+struct drain_leftovers drain_leftovers(struct cli *c, const struct node *n)
 {
-    struct strs out = {0};
+    struct drain_leftovers out = {0};
     struct objs allocs;
     const char *why;
-    add_volumes_left(c, n, &out, ret_failed);
+    add_volumes_left(c, n, &out.messages, &out.has_failed);
     if (api_get_list(c, &allocation_schema,
                      arena_printf(c->arena, "/v1/node/%s/allocations", UUID_Z(&n->id)), &allocs))
         return out;
     OBJS_FOR (const struct allocation, a, allocs) {
         const struct allocation *next = find_successor(c, a);
-        if (disk_stays(c, a, next))
-            strs_add(c->arena, &out,
+        const bool stays = disk_stays(c, a, next);
+        out.has_waiting_disk |= stays && !next && alloc_should_migrate(a);
+        if (stays)
+            strs_add(c->arena, &out.messages,
                      arena_printf(c->arena,
                                   "Stays on the node: ephemeral disk of alloc \"%s\": no "
                                   "replacement runs with it yet%s",
@@ -413,10 +415,10 @@ struct strs drain_leftovers(struct cli *c, const struct node *n, bool *ret_faile
         if (!next || uuid_eq(&next->node_id, &a->node_id) ||
             !alloc_started_without_data(next, n->last_drain ? n->last_drain->started_at : 0, &why))
             continue;
-        strs_add(c->arena, &out,
+        strs_add(c->arena, &out.messages,
                  arena_printf(c->arena, "Alloc \"%s\": %s%s", UUID_Z(&next->id),
                               one_line(c->arena, why), drain_job_suffix(c, a)));
-        *ret_failed = true;
+        out.has_failed = true;
     }
     return out;
 }

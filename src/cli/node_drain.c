@@ -342,9 +342,17 @@ static void report_orphans(struct following *f, const struct node *n)
         tell(f, "[yellow]", arena_printf(f->c->arena, NODE_ORPHANS_WARNING, UUID_Z(&n->id)));
 }
 
-static int exit_code_of(const struct drain_outcome *outcome, bool has_left_data)
+/* A service that is down explains its disk, and has its own exit code. */
+static bool has_left_data(const struct node *n, const struct drain_leftovers *left,
+                          const struct drain_outcome *outcome)
 {
-    return has_left_data ? 1 : outcome->down ? DRAIN_EXIT_UNPLACED : outcome->has_unconfirmed;
+    return left->has_failed ||
+           (left->has_waiting_disk && !outcome->down && !has_allowed_downtime(n));
+}
+
+static int exit_code_of(const struct drain_outcome *outcome, bool failed)
+{
+    return failed ? 1 : outcome->down ? DRAIN_EXIT_UNPLACED : outcome->has_unconfirmed;
 }
 
 /* The operator who switches the node off has to know what is still there, and what is down. */
@@ -352,10 +360,11 @@ static int tell_end(struct following *f, const struct node *n)
 {
     struct arena *a = f->c->arena;
     struct drain_outcome outcome = {0};
-    bool failed;
-    tell_waits(f, drain_leftovers(f->c, n, &failed));
+    const struct drain_leftovers left = drain_leftovers(f->c, n);
+    tell_waits(f, left.messages);
     if (report_services(f, n, &outcome))
         return 1;
+    const bool failed = has_left_data(n, &left, &outcome);
     const size_t down = outcome.down;
     const char *text =
         arena_printf(a, "Drain complete for node %s%s", node_label(f->c, f->id, n->name),
@@ -469,12 +478,12 @@ static int report_last_drain(struct cli *c, const struct node *n)
     if (!n->last_drain || n->last_drain->status != DRAIN_COMPLETE ||
         n->eligibility == NODE_ELIGIBLE)
         return 0;
-    bool failed;
-    tell_waits(&f, drain_leftovers(c, n, &failed));
+    const struct drain_leftovers left = drain_leftovers(c, n);
+    tell_waits(&f, left.messages);
     report_orphans(&f, n);
     int r = report_services(&f, n, &outcome);
     following_clear(&f);
-    return r ?: exit_code_of(&outcome, failed);
+    return r ?: exit_code_of(&outcome, has_left_data(n, &left, &outcome));
 }
 
 /* --- the command --- */

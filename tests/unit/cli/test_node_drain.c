@@ -256,6 +256,32 @@ static void a_late_monitor_names_the_data_that_stayed(void **state)
     assert_int_equal(r.code, 1);
 }
 
+#define COMPLETED(more)                                                                            \
+    "{\"ID\":\"" ID "\",\"SchedulingEligibility\":\"ineligible\","                                 \
+    "\"LastDrain\":{\"Status\":\"complete\"" more "}}"
+
+/* The deadline has stopped one instance of a service whose others run, and its disk is still here.
+ */
+static void a_disk_that_had_nowhere_to_go_fails_the_drain_unless_it_allows_downtime(void **state)
+{
+    static const char *const nodes[] = {COMPLETED(""), COMPLETED(",\"AllowedDowntime\":true")};
+    for (size_t i = 0; i < ARRAY_LEN(nodes); i++) {
+        const struct canned over[] = {
+            {"GET", "/v1/nodes", 200, "[" NODE "]"},
+            {"GET", "/v1/node/" ID, 200, nodes[i]},
+            {"GET", "/v1/node/" ID "/allocations", 200,
+             ONE("complete", TOLD ",\"JobID\":\"web\"," MIGRATES)},
+            {"GET", "/v1/job/web/instances", 200, "[{\"Disk\":{\"ID\":\"" RUNS "\"}}]"},
+            {NULL},
+        };
+        fake_start(over);
+        const struct ran r = run_cli("node drain -monitor " ID);
+        fake_stop();
+        assert_non_null(strstr(r.out, "Stays on the node: ephemeral disk"));
+        assert_int_equal(r.code, i == 0);
+    }
+}
+
 /* Who reads only the end, or only the exit code, must not believe that it is empty. */
 static void data_that_stay_on_a_drained_node_are_named(void **state)
 {
@@ -1128,6 +1154,7 @@ int main(void)
         cmocka_unit_test(a_drain_that_waits_for_room_says_so_once),
         cmocka_unit_test(a_piped_drain_prints_no_control_characters),
         cmocka_unit_test(a_late_monitor_names_the_data_that_stayed),
+        cmocka_unit_test(a_disk_that_had_nowhere_to_go_fails_the_drain_unless_it_allows_downtime),
         cmocka_unit_test(data_that_stay_on_a_drained_node_are_named),
         cmocka_unit_test(a_node_says_why_it_is_drained_and_what_that_waits_for),
         cmocka_unit_test(each_step_of_a_move_is_printed_once),
