@@ -362,6 +362,11 @@ const struct task_group *alloc_latest_group(const struct job *newest, const stru
     return g || !a->job ? g : job_find_group(a->job, a->task_group);
 }
 
+char *alloc_name_of(struct arena *a, const char *job_id, const char *group, int64_t index)
+{
+    return arena_printf(a, "%s.%s[%lld]", nonull(job_id), nonull(group), (long long)index);
+}
+
 int64_t alloc_name_index(const char *name)
 {
     const char *open = strrchr(nonull(name), '[');

@@ -268,3 +268,5 @@ static inline struct uuids alloc_awaited(const struct allocation *a)
 }
 /* "job.group[7]" -> 7; -1 if the name has no index. */
 int64_t alloc_name_index(const char *name);
+/* Returns such a name, or NULL if memory is short. */
+char *alloc_name_of(struct arena *a, const char *job_id, const char *group, int64_t index);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "model/move.h"
 
+#include "model/eval.h"
 #include "model/table.h"
 
 #define B CHG_NONE
@@ -141,6 +142,13 @@ struct move move_resumed(const struct move *ended, nsec_t now)
     return m;
 }
 
+const char *move_trigger(const struct move *m)
+{
+    return m->cause == MOVE_REBALANCE ? TRIGGER_REBALANCE
+           : move_is_repair(m)        ? TRIGGER_NODE_UPDATE
+                                      : TRIGGER_NODE_DRAIN;
+}
+
 nsec_t move_verdict_time(const struct allocation *x)
 {
     const struct task_group *g = job_find_group(x->job, x->task_group);
@@ -177,17 +185,6 @@ bool move_has_namesake(const struct move *m, const struct uuid *id, const char *
     OBJS_FOR (const struct move_volume, v, m->volumes)
         if (streq(v->name, name) && !uuid_eq(&v->id, id))
             return true;
-    return false;
-}
-
-bool move_claims_for_new_user(const struct move *m, const struct job *j)
-{
-    for (size_t k = 0; m && m->claims_volumes && j->type == JOB_SERVICE && k < m->instances.n;
-         k++) {
-        const struct move_instance *i = m->instances.items[k];
-        if (streq(i->job_id, j->id))
-            return i->job_create_index != j->create_index || uuid_is_zero(&i->alloc_id);
-    }
     return false;
 }
 

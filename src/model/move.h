@@ -178,6 +178,21 @@ static inline bool move_is_repair(const struct move *m)
 {
     return m->cause == MOVE_CSI_PLUGIN || m->cause == MOVE_RETURN;
 }
+/* Returns whether the move has given up, and starts its instances on the source again. */
+static inline bool move_has_returned(const struct move *m)
+{
+    return uuid_eq(&m->target_id, &m->source_id) && (m->volumes.n || m->failure);
+}
+static inline bool move_goes_back(const struct move *m)
+{
+    return move_has_returned(m) || m->cause == MOVE_RETURN;
+}
+/* Returns whether the allocation has found a volume of the same name elsewhere, or has come back
+ * from one. The move of its present volumes then does not decide about it. */
+static inline bool move_goes_alone(const struct move *m)
+{
+    return m->leaves_volumes && (!uuid_is_zero(&m->target_id) || m->failed_nodes.n);
+}
 static inline void move_set_target(struct move *m, const struct node *n)
 {
     m->target_id = n ? n->id : (struct uuid){{0}};
@@ -203,6 +218,8 @@ int move_note_failure(struct arena *a, struct move *m, const struct uuid *node_i
                       const char *failure, nsec_t now);
 /* Returns an ended move as it starts again, because its services did not get home or stay there. */
 struct move move_resumed(const struct move *ended, nsec_t now);
+/* Returns the trigger of the evaluations that the move creates. */
+const char *move_trigger(const struct move *m);
 /* Returns how long a move waits for the verdict on a replacement. */
 nsec_t move_verdict_time(const struct allocation *x);
 /* Returns whether the move has to be stored again. The stored one may be NULL. */
@@ -213,9 +230,6 @@ bool move_has_namesake(const struct move *m, const struct uuid *id, const char *
 bool move_has_alloc(const struct move *m, const struct uuid *id);
 /* Idle instances do not count. A NULL name stands for any instance of the job. */
 bool move_has_instance(const struct move *m, uint64_t job_create_index, const char *name);
-/* Returns whether the move, which may be NULL, claims its volumes for a service that has had no
- * allocation on them, as after a purge. */
-bool move_claims_for_new_user(const struct move *m, const struct job *j);
 /* Returns the first instance that belongs to the job, or NULL. */
 const struct move_instance *move_find_instance(const struct move *m, const struct job *j);
 

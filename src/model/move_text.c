@@ -52,6 +52,21 @@ const char *move_explain_excess(struct arena *a, const struct move_instance *i, 
         (long long)count, i->task_group, i->job_id, (long long)limit);
 }
 
+const char *move_explain_no_room(struct arena *a, const struct job *j, const struct task_group *g)
+{
+    return arena_printf(a,
+                        "for group \"%s\" of job \"%s\": no node that can take the volume has "
+                        "room for the group and meets its constraints",
+                        g->name, j->id);
+}
+
+const char *move_explain_ignored_job(struct arena *a, const char *job_id)
+{
+    return arena_printf(
+        a, "the drain ignores system job \"%s\", which uses it or a volume that goes with it",
+        job_id);
+}
+
 const char *move_explain_restart(const struct move *m)
 {
     return m->wait == MOVE_WAIT_LIMIT ? "a group's max_parallel has held it up"

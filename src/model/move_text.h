@@ -15,6 +15,10 @@ const char *move_explain_cancellation(struct arena *a, const struct move *m);
  * is short. */
 const char *move_explain_excess(struct arena *a, const struct move_instance *i, int64_t count,
                                 int64_t limit);
+/* These say that no node takes a group with its volumes, and that a drain ignores a system job
+ * which uses them. They return NULL if memory is short. */
+const char *move_explain_no_room(struct arena *a, const struct job *j, const struct task_group *g);
+const char *move_explain_ignored_job(struct arena *a, const char *job_id);
 /* Says why a move that has no other reason starts its services on the source again. */
 const char *move_explain_restart(const struct move *m);
 /* Says why a planned move is no longer wanted. Its source and the known cause may be NULL. */

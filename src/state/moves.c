@@ -229,7 +229,7 @@ static bool has_waiting_service(const struct snap *v, const struct move *m)
 bool state_move_claims_volumes(const struct snap *v, const struct move *m)
 {
     if (!m->claims_volumes) /* A restart on the source is no attempt to move them. */
-        return m->volumes.n && move_is_under_way(m) && !uuid_eq(&m->target_id, &m->source_id);
+        return m->volumes.n && move_is_under_way(m) && !move_has_returned(m);
     if (move_is_under_way(m))
         return true;
     const struct node *source = state_get_node(v, &m->source_id);
@@ -254,13 +254,25 @@ const struct move *state_claimer_of_volume(const struct snap *v, const struct vo
     return m;
 }
 
-bool state_job_has_alloc_on(const struct snap *v, const struct job *j, const struct uuid *node_id)
+static bool has_alloc_on(const struct snap *v, const struct job *j, const struct uuid *node_id)
 {
     struct state_iter it;
     state_allocs_by_job(&it, v, j->ns, j->id);
     for (const struct allocation *x; (x = state_next(&it));)
         if (x->job_create_index == j->create_index && uuid_eq(&x->node_id, node_id))
             return true;
+    return false;
+}
+
+bool state_move_owes_volume(const struct snap *v, const struct move *m, const struct job *j,
+                            const struct uuid *node_id)
+{
+    for (size_t k = 0; m && j->type == JOB_SERVICE && k < m->instances.n; k++) {
+        const struct move_instance *i = m->instances.items[k];
+        if (streq(i->job_id, j->id))
+            return (i->job_create_index != j->create_index || uuid_is_zero(&i->alloc_id)) &&
+                   !has_alloc_on(v, j, node_id);
+    }
     return false;
 }
 

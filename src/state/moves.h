@@ -69,7 +69,10 @@ bool state_move_claims_volumes(const struct snap *v, const struct move *m);
 bool state_claim_awaits_placement(const struct snap *v, const struct move *m);
 /* Returns a move from the volume's node that claims the volume, even if it has ended, or NULL. */
 const struct move *state_claimer_of_volume(const struct snap *v, const struct volume *volume);
-bool state_job_has_alloc_on(const struct snap *v, const struct job *j, const struct uuid *node_id);
+/* Returns whether that move, which may be NULL, claims its volumes for a service that has had no
+ * allocation on their node, as after a purge. */
+bool state_move_owes_volume(const struct snap *v, const struct move *m, const struct job *j,
+                            const struct uuid *node_id);
 /* Returns whether a move may claim a volume of the namespace, or bar a user from it. */
 bool state_volumes_may_be_moving(const struct snap *v, const char *ns);
 /* Returns the volume of that name that a move claims for this instance of the job, or NULL. A move

@@ -98,8 +98,7 @@ const char *member_name(struct reconciler *r, const struct task_group *g, int64_
 {
     if (r->is_out_of_memory || !budget_fits(&r->budget, 0))
         return NULL;
-    return check_oom(r,
-                     arena_printf(r->a, "%s.%s[%lld]", r->in->job->id, g->name, (long long)index));
+    return check_oom(r, alloc_name_of(r->a, r->in->job->id, g->name, index));
 }
 
 struct place_request replacement_of(const struct reconciler *r, struct task_group *g,

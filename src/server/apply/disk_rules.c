@@ -33,8 +33,7 @@ static const struct job *find_job(const struct disk_context *c,
     const bool is_same_namespace =
         ns && (!report->ns_index || !report->epoch || report->ns_index == ns->create_index);
     const char *name =
-        arena_printf(c->arena, "%s.%s[%lld]", nonull(report->job_id), nonull(report->task_group),
-                     (long long)alloc_name_index(report->name));
+        alloc_name_of(c->arena, report->job_id, report->task_group, alloc_name_index(report->name));
     const bool is_after_purge = j && report->epoch && report->epoch >= state_epoch(c->snap) &&
                                 j->create_index > report->generation;
     return is_same_namespace && !is_after_purge && node_in_pool(c->node, j->node_pool) && name &&

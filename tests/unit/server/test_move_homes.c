@@ -900,17 +900,36 @@ static void services_that_a_limit_keeps_on_their_volume_do_not_take_a_namesake(v
     assert_string_equal(nodes_of("web"), "11");
 }
 
+/* A drain of node 1 then waits ten seconds for the sizes of its volumes. */
+static void add_measuring_node(void)
+{
+    struct node *n = mover_node(1);
+    smap_set(cluster.f->a, &n->attributes, STORAGE_HOLDS_VOLUMES_ATTRIBUTE, "true");
+    add_node(n);
+}
+
 static void a_service_does_not_take_a_namesake_while_its_volume_is_being_measured(void **state)
 {
-    struct command *c = fx_command(cluster.f, CMD_NODE_REGISTER);
-    c->node_register.node = mover_node(1);
-    smap_set(cluster.f->a, &c->node_register.node->attributes, STORAGE_HOLDS_VOLUMES_ATTRIBUTE,
-             "true");
-    apply(c);
+    add_measuring_node();
     add_service_with_namesake();
     begin_drain(1, &(struct drain_strategy){0});
     run_for(1);
     assert_int_equal(move_of("web")->wait, MOVE_WAIT_VOLUME);
+    stop_alloc(&newest_alloc("web")->id);
+    run_for(3 * 60);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
+/* Nothing else changes when the measurement ends and shows that the volume cannot move. */
+static void a_stopped_service_takes_a_namesake_once_its_volume_turns_out_to_stay(void **state)
+{
+    add_measuring_node();
+    add_volume("db", 1);
+    start("web", "", DB, 10);
+    add_mover_node(2);
+    add_volume("db", 2);
+    begin_drain(1, &(struct drain_strategy){.allows_downtime = 1});
+    run_for(1);
     stop_alloc(&newest_alloc("web")->id);
     run_for(3 * 60);
     assert_string_equal(nodes_of("web"), "2");
@@ -1064,6 +1083,7 @@ int main(void)
         MOVE_TEST(services_that_a_limit_keeps_on_their_volume_do_not_take_a_namesake),
         MOVE_TEST(a_service_does_not_take_a_namesake_while_its_volume_is_being_measured),
         MOVE_TEST(a_restart_on_the_draining_node_does_not_tie_a_service_to_its_volume),
+        MOVE_TEST(a_stopped_service_takes_a_namesake_once_its_volume_turns_out_to_stay),
         MOVE_TEST(a_move_that_has_not_begun_claims_no_volume_on_a_lost_node),
         MOVE_TEST(a_volume_prefers_a_node_that_suits_the_other_jobs_that_name_it),
         MOVE_TEST(the_way_back_keeps_the_only_write_access_to_a_volume),

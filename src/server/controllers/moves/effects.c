@@ -9,13 +9,6 @@
 
 enum { NO_MARK = -1 };
 
-static const char *trigger_of(const struct active_move *am)
-{
-    return am->m.cause == MOVE_REBALANCE ? TRIGGER_REBALANCE
-           : move_is_repair(&am->m)      ? TRIGGER_NODE_UPDATE
-                                         : TRIGGER_NODE_DRAIN;
-}
-
 /* --- marks --- */
 
 /* A stuck move is left to the scheduler, whose blocked evaluation shows the demand to autoscalers.
@@ -95,7 +88,7 @@ static bool is_new(const struct reservation *r)
 static void drop_reservation(struct move_pass *p, const struct active_move *am, struct member *x)
 {
     if (x->room->is_binding && !is_new(x->room) && !member_runs(x) && member_needs_room(p, am, x))
-        pass_evaluate(p, MIGRATE_NOW, x->job, trigger_of(am));
+        pass_evaluate(p, MIGRATE_NOW, x->job, move_trigger(&am->m));
     x->room = NULL;
 }
 
@@ -153,7 +146,7 @@ static void store_move(struct move_pass *p, struct active_move *am, int mark)
             pass_append(p, &c->alloc_transition.reserved, (void *)x->room);
         if (x->room ? has_arrived || (is_new(x->room) && am->m.step != MOVE_COPYING)
                     : x->job && is_changed && am->m.cause == MOVE_RETURN)
-            pass_evaluate(p, mark, x->job, trigger_of(am));
+            pass_evaluate(p, mark, x->job, move_trigger(&am->m));
     }
 }
 
@@ -208,9 +201,9 @@ static void commit_move(struct move_pass *p, struct active_move *am)
     FOR_EACH_MEMBER (x, am) {
         const int mark = x == am->members ? first : choose_mark(p, am, x);
         if (mark != NO_MARK)
-            pass_mark(p, mark, x->alloc, trigger_of(am));
+            pass_mark(p, mark, x->alloc, move_trigger(&am->m));
         if (is_released_plugin(p, am, x))
-            pass_evaluate(p, MIGRATE_NOW, x->job, trigger_of(am));
+            pass_evaluate(p, MIGRATE_NOW, x->job, move_trigger(&am->m));
     }
 }
 

@@ -284,7 +284,7 @@ bool member_needs_room(struct move_pass *p, const struct active_move *am, const 
     /* Without volumes, the plan that stops an allocation places the next one, or fails to. */
     const struct job_facts *f = job_facts_of(p, x->job);
     if (!am->m.volumes.n)
-        return f->is_evaluated || move_goes_back(am);
+        return f->is_evaluated || move_goes_back(&am->m);
     if (!f->is_waiting || !member_was_stopped(x) || member_has_failed(x))
         return f->is_waiting;
     return alloc_is_canary(x->alloc) ? x->alloc->job_version == x->job->version

@@ -199,7 +199,7 @@ static bool home_outlasts(const struct move_pass *p, const struct active_move *a
     if (am->m.step_time != p->now)
         return state_home_of_ended_move(p->snap, &am->m, p->now) != HOME_RELEASED;
     return am->m.cause <= MOVE_REBALANCE &&
-           (am->m.turned_back_at == p->now || (move_has_returned(am) && !am->m.volumes.n));
+           (am->m.turned_back_at == p->now || (move_has_returned(&am->m) && !am->m.volumes.n));
 }
 
 static void keep_homes(struct move_pass *p)

@@ -130,24 +130,6 @@ static inline bool member_may_start_at_home(const struct active_move *am, const 
                                  (am->m.wait == MOVE_WAIT_LIMIT || am->m.claims_volumes));
 }
 
-/* Returns whether the move has given up, and starts its instances on the source again. */
-static inline bool move_has_returned(const struct active_move *am)
-{
-    return uuid_eq(&am->m.target_id, &am->m.source_id) && (am->m.volumes.n || am->m.failure);
-}
-
-static inline bool move_goes_back(const struct active_move *am)
-{
-    return move_has_returned(am) || am->m.cause == MOVE_RETURN;
-}
-
-/* Returns whether the allocation has found a volume of the same name elsewhere, or has come back
- * from one. The move of its present volumes then does not decide about it. */
-static inline bool move_goes_alone(const struct move *m)
-{
-    return m->leaves_volumes && (!uuid_is_zero(&m->target_id) || m->failed_nodes.n);
-}
-
 /* Such a member starts again whatever its reschedule policy says. */
 static inline bool member_returns_failed(const struct member *x)
 {

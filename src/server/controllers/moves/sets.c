@@ -178,8 +178,7 @@ static void scan_request(struct survey *s, const struct job *j, const struct tas
     struct state_iter it;
     const size_t n_used = s->n_used;
     const bool is_missed = u && u->is_held && state_limit_holds_move(p->snap, j);
-    const bool is_owed = u && move_claims_for_new_user(u->claimer, j) &&
-                         !state_job_has_alloc_on(p->snap, j, &s->n->id);
+    const bool is_owed = u && state_move_owes_volume(p->snap, u->claimer, j, &s->n->id);
     if (!u || (u->has_user && g->volumes.n < 2 && !is_missed && !is_owed) ||
         !streq(j->ns, u->outlook.volume->ns) ||
         (u->has_duplicate && !is_owed && (u->has_user || !can_run_here(s, j, g))))
@@ -194,7 +193,7 @@ static void scan_request(struct survey *s, const struct job *j, const struct tas
         j->type == JOB_SERVICE && index < g->count && job_facts_of(p, j)->is_waiting;
     const char *name;
     do /* Unless the index selects the volume, any instance that waits will take it. */
-        name = pass_printf(p, "%s.%s[%lld]", j->id, g->name, (long long)index);
+        name = pass_require(p, alloc_name_of(p->a, j->id, g->name, index));
     while (name && is_waiting && !group_is_indexed(g) && ++index < g->count &&
            job_alloc_named(p, j, name));
     struct use *set = name ? join_volumes(s, NULL, j, g, name) : NULL;

@@ -74,7 +74,7 @@ static bool misses_volume(const struct active_move *am)
 {
     const struct volume_facts *f = &am->volumes;
     const size_t on_way = am->m.step == MOVE_STARTING ? 0 : f->at_source + f->in_transit;
-    return on_way + (move_has_returned(am) ? f->at_source : f->arrived) < am->m.volumes.n;
+    return on_way + (move_has_returned(&am->m) ? f->at_source : f->arrived) < am->m.volumes.n;
 }
 
 enum liveness { STOPPED, RUNNING };
@@ -140,13 +140,9 @@ static enum move_wait check_volumes(struct move_pass *p, struct active_move *am,
     FOR_EACH_MEMBER (x, am) {
         if (!member_runs(x) || x->alloc->job->type != JOB_SYSTEM)
             continue;
-        if (am->source->drain && am->source->drain->ignore_system_jobs) {
-            *why = pass_printf(p,
-                               "the drain ignores system job \"%s\", which uses "
-                               "it or a volume that goes with it",
-                               x->alloc->job_id);
-            return MOVE_WAIT_BLOCKED;
-        }
+        if (am->source->drain && am->source->drain->ignore_system_jobs)
+            return *why = pass_require(p, move_explain_ignored_job(p->a, x->alloc->job_id)),
+                   MOVE_WAIT_BLOCKED;
         if (!has_service(am, RUNNING) && am->m.instances.n == 1 && !is_forced)
             holder = x->alloc; /* No service needs the volume, so the system job stops last. */
     }
@@ -269,7 +265,7 @@ static bool restarts_on_source(struct move_pass *p, struct active_move *am)
     if (am->volumes.at_source < am->m.volumes.n || !node_is_up(am->source) ||
         (am->source->drain && !node_is_in_service(am->source)) ||
         !node_may_be_home(am->source, am->members->alloc, p->now) ||
-        (am->m.step == MOVE_STARTING && move_has_returned(am)) ||
+        (am->m.step == MOVE_STARTING && move_has_returned(&am->m)) ||
         (p->preview && am->m.wait == MOVE_WAIT_LIMIT))
         return false;
     FOR_EACH_MEMBER (x, am)
@@ -566,9 +562,9 @@ static bool add_return(struct move_pass *p, struct active_move *am, struct stran
 
 static bool gives_way_to_return(struct move_pass *p, struct active_move *am)
 {
-    am->m.reason = move_goes_back(am) ? am->m.reason : NULL;
+    am->m.reason = move_goes_back(&am->m) ? am->m.reason : NULL;
     FOR_EACH_MEMBER (x, am) {
-        if (!member_is_service(x) || move_has_returned(am) || move_is_repair(&am->m))
+        if (!member_is_service(x) || move_has_returned(&am->m) || move_is_repair(&am->m))
             continue;
         const struct stranded s =
             state_find_stranded(p->snap, &am->m, x->alloc, find_latest(p, am, x), p->now);
@@ -597,7 +593,7 @@ static bool gives_way_to_return(struct move_pass *p, struct active_move *am)
 /* The successor has been placed only now, or the first one was lost before it had the disk. */
 static bool copies_again(struct move_pass *p, struct active_move *am)
 {
-    return !move_goes_back(am) && !misses_volume(am) && !has_copied(p, am);
+    return !move_goes_back(&am->m) && !misses_volume(am) && !has_copied(p, am);
 }
 
 static bool has_lost_successor(struct move_pass *p, struct active_move *am)
@@ -614,13 +610,13 @@ static bool awaits_placement(struct move_pass *p, const struct active_move *am,
 {
     const struct job_facts *f = job_facts_of(p, x->job);
     const struct node *n = pass_node(p, &am->m.target_id);
-    if (!am->m.volumes.n && !move_goes_back(am))
+    if (!am->m.volumes.n && !move_goes_back(&am->m))
         return !is_late && (f->is_evaluated || (f->is_waiting && am->is_wanted));
     const struct allocation *last = x->room ? NULL : state_trial_after(p->snap, x->alloc).last;
     const bool is_unreserved = last && am->m.keeps_home &&
                                (last == x->alloc ? am->m.resumptions : !alloc_has_gone_wrong(last));
     if (is_unreserved && node_is_up(n) && !pass_is_forced(p, n) &&
-        !(n->drain && move_goes_back(am)))
+        !(n->drain && move_goes_back(&am->m)))
         return !is_late && f->is_waiting && (last == x->alloc || member_request(p, x));
     return x->room && !is_late && member_needs_room(p, am, x) && !pass_is_forced(p, n) &&
            (!pass_has_come(p, am->m.step_time + REST_TIME) || f->is_evaluated || !node_is_up(n) ||
@@ -652,7 +648,7 @@ static bool is_starting(struct move_pass *p, struct active_move *am)
         if ((!member_is_service(x) && !x->room) || (member_runs(x) && am->m.volumes.n))
             continue;
         const struct allocation *next = member_successor(p, am, x);
-        if (member_runs(x) || (next ? !move_has_returned(am) && is_undecided(p, am, x, next)
+        if (member_runs(x) || (next ? !move_has_returned(&am->m) && is_undecided(p, am, x, next)
                                     : awaits_placement(p, am, x, is_late)))
             return true;
     }
@@ -663,7 +659,7 @@ static bool has_failed(struct move_pass *p, struct active_move *am)
 {
     if (is_starting(p, am))
         return false;
-    if (move_has_returned(am))
+    if (move_has_returned(&am->m))
         return true;
     FOR_EACH_MEMBER (x, am) {
         const struct allocation *next = member_is_service(x) ? find_latest(p, am, x) : NULL;
@@ -749,7 +745,7 @@ static const struct {
 static void enter_step(struct move_pass *p, struct active_move *am, enum move_step step)
 {
     const bool keeps_reason =
-        step == MOVE_RETURNING || step == MOVE_ABANDONED || move_goes_back(am);
+        step == MOVE_RETURNING || step == MOVE_ABANDONED || move_goes_back(&am->m);
     am->m.step = step;
     am->m.step_time = p->now;
     move_set_wait(&am->m, MOVE_WAIT_NONE, keeps_reason ? am->m.reason : NULL);
@@ -781,7 +777,7 @@ void move_advance(struct move_pass *p, struct active_move *am)
     const struct allocation *next = am->m.volumes.n || am->m.step <= MOVE_RESERVED
                                         ? NULL
                                         : member_successor(p, am, am->members);
-    if (next && !move_goes_back(am)) /* The scheduler may have found another node. */
+    if (next && !move_goes_back(&am->m)) /* The scheduler may have found another node. */
         move_set_target(&am->m, state_get_node(p->snap, &next->node_id));
     if (lone_alloc(am) && member_runs(am->members) && move_is_under_way(&am->m) &&
         (next ? alloc_has_gone_wrong(next)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/controllers/moves/targets.h"
 
+#include "model/move_text.h"
 #include "sched/place/room.h"
 #include "sched/rules/csi_claims.h"
 #include "server/apply/fsm_volumes.h"
@@ -132,13 +133,9 @@ static void add_guests(struct move_pass *p, const struct volume *v, struct room_
     state_iter_id_prefix(&it, p->snap, TABLE_JOBS, v->ns, NULL);
     for (struct job *j; (j = (struct job *)(uintptr_t)state_next(&it)); p->out->visited++)
         OBJS_FOR (struct task_group, g, j->task_groups) {
-            const char *name =
-                group_has_host_volume(g) && state_job_may_run_again(p->snap, j)
-                    ? pass_printf(p, "%s.%s[%lld]", j->id, g->name,
-                                  (long long)MAX(alloc_name_index(v->name), (int64_t)0))
-                    : NULL;
-            const struct room_member guest = {j, {.name = name, .group = g, .needs_no_room = true}};
-            if (name && volume_find_request(&g->volumes, name, v->name))
+            const struct room_member guest = {
+                j, {group_instance_for_volume(p->a, j, g, v->name), g, .needs_no_room = true}};
+            if (guest.request.name && state_job_may_run_again(p->snap, j))
                 pass_check(p, objs_add_copy(p->a, &q->guests, &guest, sizeof(guest)));
         }
 }
@@ -241,15 +238,9 @@ static void explain_failure(struct move_pass *p, struct active_move *am,
     const struct room_member *x = answer->unplaced;
     am->m.unplaced = x ? x->request.name : NULL;
     am->m.metrics = answer->metrics;
-    am->m.reason = NULL;
-    if (error)
-        am->m.reason = pass_require(p, arena_strdup(p->a, error));
-    else if (x && am->m.volumes.n)
-        am->m.reason =
-            pass_printf(p,
-                        "for group \"%s\" of job \"%s\": no node that can take the volume has "
-                        "room for the group and meets its constraints",
-                        x->request.group->name, x->job->id);
+    am->m.reason = error ? pass_require(p, arena_strdup(p->a, error)) : NULL;
+    if (!error && x && am->m.volumes.n)
+        am->m.reason = pass_require(p, move_explain_no_room(p->a, x->job, x->request.group));
 }
 
 const struct node *target_find(struct move_pass *p, struct active_move *am, const struct node *only)
@@ -318,7 +309,7 @@ bool target_find_way_back(struct move_pass *p, struct active_move *am)
 
 void target_reserve(struct move_pass *p, struct active_move *am)
 {
-    const bool has_volumes = am->m.volumes.n || move_goes_back(am);
+    const bool has_volumes = am->m.volumes.n || move_goes_back(&am->m);
     am->is_fresh = true;
     FOR_EACH_MEMBER (x, am) {
         const struct allocation *found = x->found, *old = x->alloc;
