@@ -3,6 +3,7 @@
 
 #include "model/eval.h"
 #include "model/table.h"
+#include "model/volume.h"
 
 #define B CHG_NONE
 
@@ -142,6 +143,13 @@ struct move move_resumed(const struct move *ended, nsec_t now)
     return m;
 }
 
+bool move_may_free_volumes(const struct move *old, const struct move *now)
+{
+    if (!old || !old->volumes.n || old->step != MOVE_PLANNED)
+        return old && old->volumes.n && (move_is_under_way(old) || old->claims_volumes);
+    return !move_may_lose_users(old) && (!now || move_has_ended(now) || move_may_lose_users(now));
+}
+
 const char *move_trigger(const struct move *m)
 {
     return m->cause == MOVE_REBALANCE ? TRIGGER_REBALANCE
@@ -185,6 +193,19 @@ bool move_has_namesake(const struct move *m, const struct uuid *id, const char *
     OBJS_FOR (const struct move_volume, v, m->volumes)
         if (streq(v->name, name) && !uuid_eq(&v->id, id))
             return true;
+    return false;
+}
+
+bool alloc_used_volume_of(const struct allocation *x, const struct move *m)
+{
+    const struct task_group *g =
+        x->job && uuid_eq(&x->node_id, &m->source_id) && streq(x->ns, m->ns)
+            ? job_find_group(x->job, x->task_group)
+            : NULL;
+    for (size_t i = 0; g && i < g->volumes.n; i++)
+        OBJS_FOR (const struct move_volume, v, m->volumes)
+            if (volume_source_is(g->volumes.items[i].value, x->name, v->name))
+                return true;
     return false;
 }
 

@@ -218,6 +218,9 @@ int move_note_failure(struct arena *a, struct move *m, const struct uuid *node_i
                       const char *failure, nsec_t now);
 /* Returns an ended move as it starts again, because its services did not get home or stay there. */
 struct move move_resumed(const struct move *ended, nsec_t now);
+/* Returns whether that change of a move may let a waiting instance use its volumes, or others of
+ * the same names. Either move may be NULL. */
+bool move_may_free_volumes(const struct move *old, const struct move *now);
 /* Returns the trigger of the evaluations that the move creates. */
 const char *move_trigger(const struct move *m);
 /* Returns how long a move waits for the verdict on a replacement. */
@@ -228,6 +231,8 @@ bool move_has_volume(const struct move *m, const struct uuid *id);
 /* Returns whether the move has a volume of that name, but with another ID. */
 bool move_has_namesake(const struct move *m, const struct uuid *id, const char *name);
 bool move_has_alloc(const struct move *m, const struct uuid *id);
+/* Returns whether the allocation has mounted one of the move's volumes on its source. */
+bool alloc_used_volume_of(const struct allocation *x, const struct move *m);
 /* Idle instances do not count. A NULL name stands for any instance of the job. */
 bool move_has_instance(const struct move *m, uint64_t job_create_index, const char *name);
 /* Returns the first instance that belongs to the job, or NULL. */

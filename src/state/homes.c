@@ -128,6 +128,30 @@ bool state_node_is_home(const struct snap *v, const struct node *n, const struct
     return false;
 }
 
+const struct uuid *state_home_beside_namesake(const struct snap *v, const struct allocation *x)
+{
+    const struct instance *i = x ? state_instance_of(v, x) : NULL;
+    const struct allocation *healthy =
+        i ? state_trial_after(v, state_get_alloc(v, &i->healthy_id)).healthy : NULL;
+    const struct move *m = healthy ? find_keeper(v, healthy) : NULL;
+    return m && !m->volumes.n ? &m->source_id : NULL;
+}
+
+bool state_home_keeps_volumes(const struct snap *v, const struct move *m)
+{
+    struct state_iter it;
+    state_moves_by_source(&it, v, &m->source_id);
+    for (const struct move *other; m->volumes.n && (other = state_next(&it));) {
+        const struct allocation *x =
+            other->keeps_home && !other->volumes.n && other->cause <= MOVE_REBALANCE
+                ? state_get_alloc(v, &other->id)
+                : NULL;
+        if (x && alloc_terminal(x) && !move_has_alloc(m, &x->id) && alloc_used_volume_of(x, m))
+            return true;
+    }
+    return false;
+}
+
 /* --- returns --- */
 
 const struct instance *state_pending_disk(const struct snap *v, const struct allocation *x)

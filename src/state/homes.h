@@ -38,6 +38,13 @@ const struct uuid *state_awaited_home(const struct snap *v, const struct allocat
 bool state_node_is_home(const struct snap *v, const struct node *n, const struct task_group *plugin,
                         nsec_t now);
 
+/* Returns the home of the allocation's instance if it has left its volumes there for others of the
+ * same names, or NULL. The argument may be NULL. */
+const struct uuid *state_home_beside_namesake(const struct snap *v, const struct allocation *x);
+/* Returns whether an instance has left the move's volumes for others of the same names, and may
+ * still come back. Its home has to keep them until then. */
+bool state_home_keeps_volumes(const struct snap *v, const struct move *m);
+
 /* Returns the instance of the allocation, which may be NULL, if a successor has yet to fetch its
  * ephemeral disk from a node that is up. The allocation itself may never have got that disk. */
 const struct instance *state_pending_disk(const struct snap *v, const struct allocation *x);

@@ -52,6 +52,21 @@ const struct move *state_move_of_volume(const struct snap *v, const struct volum
                      &volume->id);
 }
 
+bool state_alloc_goes_alone(const struct snap *v, const struct allocation *x)
+{
+    const struct move *m = state_get_move(v, &x->id);
+    return m && m->step == MOVE_PLANNED && move_goes_alone(m);
+}
+
+bool state_alloc_has_left_volumes(const struct snap *v, const struct allocation *x)
+{
+    if (!alloc_has_left(x) || x->job->type != JOB_SERVICE ||
+        !group_has_host_volume(job_find_group(x->job, x->task_group)) || state_get_move(v, &x->id))
+        return false;
+    const struct move *m = state_move_of_alloc(v, x);
+    return m && m->step == MOVE_PLANNED;
+}
+
 /* Periodic and parameterized jobs launch again, and a service can be scaled up from zero. */
 bool state_job_may_run_again(const struct snap *v, const struct job *j)
 {
@@ -75,7 +90,8 @@ bool state_move_needs_alloc(const struct snap *v, const struct allocation *x)
     struct state_iter it;
     state_moves_by_source(&it, v, &x->node_id);
     for (const struct move *m; (m = state_next(&it));)
-        if ((m->keeps_home || !move_has_ended(m)) && move_has_alloc(m, &x->id))
+        if (((m->keeps_home || !move_has_ended(m)) && move_has_alloc(m, &x->id)) ||
+            (m->claims_volumes && alloc_used_volume_of(x, m)))
             return true;
     return false;
 }
@@ -213,141 +229,6 @@ bool state_move_bars_user(const struct snap *v, const struct volume *volume, con
         return yields || m->cause == MOVE_RETURN;
     m = yields ? find_arrival(v, volume) : NULL;
     return m && !move_has_instance(m, j->create_index, instance);
-}
-
-/* The event that makes the source eligible also wakes the placements that have been waiting. */
-static bool has_waiting_service(const struct snap *v, const struct move *m)
-{
-    OBJS_FOR (const struct move_instance, i, m->instances) {
-        const struct job *j = state_get_job(v, m->ns, i->job_id);
-        if (j && !j->stop && j->type == JOB_SERVICE && state_job_awaits_placement(v, j))
-            return true;
-    }
-    return false;
-}
-
-bool state_move_claims_volumes(const struct snap *v, const struct move *m)
-{
-    if (!m->claims_volumes) /* A restart on the source is no attempt to move them. */
-        return m->volumes.n && move_is_under_way(m) && !move_has_returned(m);
-    if (move_is_under_way(m))
-        return true;
-    const struct node *source = state_get_node(v, &m->source_id);
-    return source && m->step != MOVE_DONE &&
-           (source->eligibility != NODE_ELIGIBLE ||
-            (node_is_up(source) && has_waiting_service(v, m)));
-}
-
-bool state_claim_awaits_placement(const struct snap *v, const struct move *m)
-{
-    const struct node *source = m->claims_volumes ? state_get_node(v, &m->source_id) : NULL;
-    return source && source->eligibility == NODE_ELIGIBLE;
-}
-
-const struct move *state_claimer_of_volume(const struct snap *v, const struct volume *volume)
-{
-    struct state_iter it;
-    const struct move *m;
-    state_moves_by_source(&it, v, &volume->node_id);
-    while ((m = state_next(&it)) && !(m->claims_volumes && move_has_volume(m, &volume->id)))
-        ;
-    return m;
-}
-
-static bool has_alloc_on(const struct snap *v, const struct job *j, const struct uuid *node_id)
-{
-    struct state_iter it;
-    state_allocs_by_job(&it, v, j->ns, j->id);
-    for (const struct allocation *x; (x = state_next(&it));)
-        if (x->job_create_index == j->create_index && uuid_eq(&x->node_id, node_id))
-            return true;
-    return false;
-}
-
-bool state_move_owes_volume(const struct snap *v, const struct move *m, const struct job *j,
-                            const struct uuid *node_id)
-{
-    for (size_t k = 0; m && j->type == JOB_SERVICE && k < m->instances.n; k++) {
-        const struct move_instance *i = m->instances.items[k];
-        if (streq(i->job_id, j->id))
-            return (i->job_create_index != j->create_index || uuid_is_zero(&i->alloc_id)) &&
-                   !has_alloc_on(v, j, node_id);
-    }
-    return false;
-}
-
-/* A job that was purged, and a group that was renamed, still want the data of their instance. */
-static bool stands_for(const struct move_instance *i, const struct job *j, const char *instance)
-{
-    return streq(i->job_id, j->id) &&
-           (streq(i->name, instance) || (!job_find_group(j, i->task_group) &&
-                                         alloc_name_index(i->name) == alloc_name_index(instance)));
-}
-
-/* Returns whether the instance has last had other data. A move also lists instances that only name
- * its volumes, and a promoted canary may have taken the place of the one that it lists. */
-static bool has_used_namesake(const struct snap *v, const struct move *m,
-                              const struct move_instance *i, const struct volume *volume)
-{
-    const struct allocation *last = NULL;
-    struct state_iter it;
-    state_allocs_by_job(&it, v, m->ns, i->job_id);
-    for (const struct allocation *x; (x = state_next(&it));)
-        if (streq(x->name, i->name) && !alloc_is_canary(x) &&
-            (!last || x->create_index > last->create_index))
-            last = x;
-    const struct node *n = last ? state_get_node(v, &last->node_id) : NULL;
-    const struct host_volume *there = n ? omap_get(&n->host_volumes, volume->name) : NULL;
-    if (there)
-        return !uuid_eq(&there->id, &volume->id);
-    return last && uuid_is_zero(&i->alloc_id) && !uuid_eq(&last->node_id, &m->source_id);
-}
-
-static const struct volume *find_volume(const struct snap *v, const struct move *m,
-                                        const char *name)
-{
-    OBJS_FOR (const struct move_volume, each, m->volumes)
-        if (streq(each->name, name))
-            return state_get_volume(v, &each->id);
-    return NULL;
-}
-
-static void moves_with_volumes(struct state_iter *it, const struct snap *v, const char *ns)
-{
-    snap_iter_index(&it->it, v, TABLE_MOVES, MOVES_WITH_VOLUMES, str_n(ns, strlen(ns) + 1));
-}
-
-bool state_volumes_may_be_moving(const struct snap *v, const char *ns)
-{
-    struct state_iter it;
-    moves_with_volumes(&it, v, ns);
-    return state_next(&it);
-}
-
-/* Nobody knows how long a busy volume or a lost node takes, so only `sticky` waits for those. */
-static bool is_about_to_begin(const struct snap *v, const struct move *m,
-                              const struct volume *volume)
-{
-    return m->step == MOVE_PLANNED && !move_may_lose_users(m) && !volume_is_busy(volume) &&
-           node_is_up(state_get_node(v, &m->source_id));
-}
-
-const struct uuid *state_volume_claimed_by_move(const struct snap *v, const struct job *j,
-                                                const char *instance, const char *name)
-{
-    struct state_iter it;
-    moves_with_volumes(&it, v, j->ns);
-    for (const struct move *m; j->type == JOB_SERVICE && (m = state_next(&it));) {
-        const struct volume *volume = find_volume(v, m, name);
-        if (!volume)
-            continue;
-        const bool has_begun = move_is_under_way(m) || state_move_claims_volumes(v, m);
-        OBJS_FOR (const struct move_instance, i, m->instances)
-            if ((has_begun || (is_about_to_begin(v, m, volume) && !uuid_is_zero(&i->alloc_id))) &&
-                stands_for(i, j, instance) && !has_used_namesake(v, m, i, volume))
-                return &volume->id;
-    }
-    return NULL;
 }
 
 void state_reservations_by_node(struct state_iter *it, const struct snap *v,

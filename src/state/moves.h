@@ -17,12 +17,17 @@ int state_list_moves_of_node(const struct snap *v, const struct uuid *node_id, s
 /* These return the move that the allocation or the volume is in, unless that has ended. */
 const struct move *state_move_of_alloc(const struct snap *v, const struct allocation *x);
 const struct move *state_move_of_volume(const struct snap *v, const struct volume *volume);
+/* Returns whether the allocation is going to leave its volumes, in a move of its own. */
+bool state_alloc_goes_alone(const struct snap *v, const struct allocation *x);
+/* Returns whether the scheduler has just stopped a service whose volumes were waiting to move. */
+bool state_alloc_has_left_volumes(const struct snap *v, const struct allocation *x);
 /* Returns whether the volumes that the job names have to move although nothing uses them. */
 bool state_job_may_run_again(const struct snap *v, const struct job *j);
 /* Returns whether the job waits for a placement, and the move of one of its instances for a limit.
  */
 bool state_limit_holds_move(const struct snap *v, const struct job *j);
-/* Returns whether the allocation is in a move that has not ended, or that still keeps its home. */
+/* Returns whether the allocation is in a move that has not ended, or that still keeps its home. A
+ * move that claims its volumes needs their former users too. */
 bool state_move_needs_alloc(const struct snap *v, const struct allocation *x);
 
 /* Returns whether the allocation's node `n` is losing a volume of it to a return, or has only a
@@ -61,24 +66,6 @@ bool state_reservation_allows_stop(const struct snap *v, const struct reservatio
  * prevent the return. A system job yields only to a return, because nothing would wake it. */
 bool state_move_bars_user(const struct snap *v, const struct volume *volume, const struct job *j,
                           const char *instance);
-/* Once a move has begun, its instances use its volumes and no others of the same names, as if they
- * were sticky. If it fails, that lasts while its source is not eligible, and then until its
- * services have been placed. */
-bool state_move_claims_volumes(const struct snap *v, const struct move *m);
-/* Returns whether only its services keep the claim, which any change of their jobs can then end. */
-bool state_claim_awaits_placement(const struct snap *v, const struct move *m);
-/* Returns a move from the volume's node that claims the volume, even if it has ended, or NULL. */
-const struct move *state_claimer_of_volume(const struct snap *v, const struct volume *volume);
-/* Returns whether that move, which may be NULL, claims its volumes for a service that has had no
- * allocation on their node, as after a purge. */
-bool state_move_owes_volume(const struct snap *v, const struct move *m, const struct job *j,
-                            const struct uuid *node_id);
-/* Returns whether a move may claim a volume of the namespace, or bar a user from it. */
-bool state_volumes_may_be_moving(const struct snap *v, const char *ns);
-/* Returns the volume of that name that a move claims for this instance of the job, or NULL. A move
- * that has not begun does so too, unless it may lose its users (move_may_lose_users()). */
-const struct uuid *state_volume_claimed_by_move(const struct snap *v, const struct job *j,
-                                                const char *instance, const char *name);
 /* Returns whether an allocation that has been stopped still holds room on the node. */
 static inline bool state_node_is_being_vacated(const struct snap *v, const struct uuid *node_id)
 {

@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "sched/place/ledger_impl.h"
-#include "state/moves.h"
+#include "state/move_claims.h"
 
 /* An allocation that writes to a volume, which is identified by node and name. */
 struct volume_writer {

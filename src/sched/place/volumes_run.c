@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "sched/place/run.h"
-#include "state/moves.h"
+#include "state/move_claims.h"
 
 /* --- the placer --- */
 

@@ -230,8 +230,8 @@ static const char *class_of_room(const struct store_change *c, const struct snap
 {
     if (c->table == TABLE_SCHEDULER_CONFIG) /* Every queue tries a class that it does not know. */
         return scheduler_preempts(state_scheduler_config(snap)) ? "" : NULL;
-    const struct move *was = c->table == TABLE_MOVES ? state_data(c->old) : NULL;
-    if (may_free_csi_volume(c) || (was && was->volumes.n && !move_may_lose_users(was)))
+    if (may_free_csi_volume(c) ||
+        (c->table == TABLE_MOVES && move_may_free_volumes(state_data(c->old), state_data(c->now))))
         return "";
     if (c->table == TABLE_VOLUMES || c->table == TABLE_VOLUME_CLAIMS)
         return class_of_volume(c, snap);

@@ -50,6 +50,8 @@ static struct history {
     bool tasks_exit;    /* A task that does not work exits, instead of failing its checks. */
     bool second_works;  /* The second service works on every host. */
     bool has_namesakes; /* A host on which the tasks work has other volumes of the same names. */
+    bool is_name_taken; /* The only other host has such volumes, and the tasks fail there. */
+    bool second_pauses; /* The second service is scaled to zero just before the drain. */
     bool has_gap;       /* The first service has been scaled down, and has kept its instance 1. */
     nsec_t trial_time;  /* A task has no verdict for this long. */
     bool has_moved[2];  /* The service has been healthy on another host. */
@@ -99,7 +101,9 @@ void returns_judge_task(const struct host *h, const struct allocation *x, struct
     if (report->client_status != ALLOC_RUNNING)
         return;
     report->deployment_status->healthy = is_on_trial(x) ? works_on(h, x) : deployment_health_of(x);
-    if (h->number == NAMESAKE_HOST && streq(x->job_id, services[0]) && !history.has_moved[0])
+    const bool is_tied =
+        streq(x->job_id, services[0]) || (history.second_pauses && streq(x->job_id, services[1]));
+    if (h->number == NAMESAKE_HOST && is_tied && !history.has_moved[0])
         world_fail(h->w, "returns: %s runs on another volume than its move's", x->name);
     for (size_t i = 0; i < ARRAY_LEN(services); i++)
         history.has_moved[i] |= h->number != HOME && streq(x->job_id, services[i]) &&
@@ -226,8 +230,8 @@ static void drain_home(struct world *w)
  * eligible node may take any volume of its name. */
 static void cancel_drain(struct world *w)
 {
-    if (!history.has_namesakes && hosts_alive(w) & 1u << HOME && uuid_is_zero(&history.crashing) &&
-        !(history.is_unreserved && history.has_rival)) {
+    if (!history.has_namesakes && !history.is_name_taken && hosts_alive(w) & 1u << HOME &&
+        uuid_is_zero(&history.crashing) && !(history.is_unreserved && history.has_rival)) {
         moves_set_drain(w, &w->hosts[HOME], NULL);
         history.is_draining = false;
     }
@@ -358,11 +362,24 @@ static void restart_agents(struct world *w)
     host_restart_agent(find_other_host(w));
 }
 
+static void resume_second(struct world *w)
+{
+    if (history.second_pauses && !history.has_moved[0])
+        submit_service(w, 1, "");
+}
+
+/* The volumes, which could not move until now, have a target. */
+static void add_host(struct world *w)
+{
+    if (history.is_name_taken && !w->hosts[GOOD_HOST].alive && !history.boots_at[GOOD_HOST])
+        host_boot(&w->hosts[GOOD_HOST]);
+}
+
 static void (*const actions[])(struct world *w) = {
-    cut_off_home,  cut_off_home, cut_off_target, cut_off_target, break_transfers,
-    drain_home,    cancel_drain, drain_target,   stop_alloc,     restart_agents,
-    change_leader, submit_rival, crash_task,     update_job,     block_update,
-    close_target,  try_version,  scale_up,       share_volume,   preempt};
+    cut_off_home, cut_off_home, cut_off_target, cut_off_target, break_transfers, drain_home,
+    cancel_drain, drain_target, stop_alloc,     restart_agents, change_leader,   submit_rival,
+    crash_task,   update_job,   block_update,   close_target,   try_version,     scale_up,
+    share_volume, preempt,      resume_second,  add_host};
 
 /* --- a history --- */
 
@@ -408,27 +425,49 @@ static void start_services(struct world *w)
         make_gap(w);
 }
 
-static void add_namesakes(struct world *w)
+static void add_namesakes(struct world *w, struct host *h)
 {
     const struct scene *s = history.scene;
-    history.good_hosts |= 1u << NAMESAKE_HOST;
-    host_boot(&w->hosts[NAMESAKE_HOST]);
-    world_run(w, 3 * NSEC_SEC);
     for (size_t i = 0; i < ARRAY_LEN(s->volumes) && s->volumes[i]; i++)
-        people_create_volume(w, s->volumes[i], &w->hosts[NAMESAKE_HOST]);
+        people_create_volume(w, s->volumes[i], h);
     world_run(w, 2 * NSEC_SEC);
 }
 
-/* A service that shares a volume goes wherever the first one does. */
+/* The volumes of the same names are either beside the move's targets or on its only one. */
+static void add_other_hosts(struct world *w)
+{
+    const struct scene *s = history.scene;
+    const size_t kind = streq(s->volumes[0], "db") ? world_decide(w, "namesakes", 4) : 2;
+    history.has_namesakes = kind == 0;
+    history.is_name_taken = kind == 1;
+    history.good_hosts |= history.has_namesakes << NAMESAKE_HOST;
+    const size_t last = history.is_name_taken ? 1 : 1 + world_decide(w, "other hosts", 2);
+    for (size_t i = last; i > HOME; i--)
+        host_boot(&w->hosts[i]);
+    if (history.has_namesakes)
+        host_boot(&w->hosts[NAMESAKE_HOST]);
+    world_run(w, 5 * NSEC_SEC);
+    if (kind < 2)
+        add_namesakes(w, &w->hosts[history.has_namesakes ? NAMESAKE_HOST : 1]);
+    history.second_pauses =
+        history.has_namesakes && !isempty(s->groups[1]) && world_decide(w, "pause second", 2);
+    if (history.second_pauses) {
+        submit_service(w, 1, "count = 0\n");
+        world_run(w, 3 * NSEC_SEC);
+    }
+}
+
+/* A service that shares a volume goes wherever the first one does. One that had no allocation when
+ * the drain began has no home. */
 static void check_services(struct world *w)
 {
     const struct scene *s = history.scene;
     struct imap serving = {0};
     moves_count_serving(w, &serving);
-    for (size_t i = 0; i < ARRAY_LEN(services) && s->groups[i]; i++) {
+    for (size_t i = 0; i < ARRAY_LEN(services) - history.second_pauses && s->groups[i]; i++) {
         int64_t n = 0;
         (void)imap_get(&serving, services[i], &n);
-        if (!history.has_moved[*s->groups[i] ? 0 : i] &&
+        if (!history.has_moved[*s->groups[i] && !history.is_name_taken ? 0 : i] &&
             n < (strstr(s->groups[i], "count = 2") ? 2 : 1))
             world_fail(w, "returns: %s is down, although it has not been healthy elsewhere",
                        services[i]);
@@ -474,13 +513,7 @@ void returns_run_history(struct world *w, uint64_t scenario)
     history.has_gap = allows_gap(history.scene) && world_decide(w, "gap", 2);
     start_services(w);
     check_services(w);
-    for (size_t i = 1 + world_decide(w, "other hosts", 2); i > HOME; i--)
-        host_boot(&w->hosts[i]);
-    world_run(w, 5 * NSEC_SEC);
-    history.has_namesakes =
-        streq(history.scene->volumes[0], "db") && !world_decide(w, "namesakes", 3);
-    if (history.has_namesakes)
-        add_namesakes(w);
+    add_other_hosts(w);
 
     (history.rebalances ? people_rebalance : drain_home)(w);
     if (history.has_namesakes) /* A service may take them until its move has begun. */

@@ -8,6 +8,7 @@
 #include "sched/rules/resources.h"
 #include "state/homes.h"
 #include "state/instances.h"
+#include "state/move_claims.h"
 #include "tests/sim/server/moves.h"
 #include "tests/sim/server/moves_hosts.h"
 
@@ -149,6 +150,8 @@ bool moves_awaits_return(const struct world *w, const struct snap *snap, const s
         (move_has_ended(m) && (n->status_updated_at + 1) * NSEC_SEC > m->step_time) ||
         (alloc_volume_requests(x)->n && (!m->volumes.n || w->broken_receivers)))
         return false;
+    if (move_has_ended(m) && w->v.now > m->step_time + 6 * NSEC_MIN)
+        return false; /* Its record is kept only for its claim, and the room has come too late. */
     OBJS_FOR (const struct move_volume, each, m->volumes) {
         const struct volume *v = state_get_volume(snap, &each->id);
         if (v && !isempty(v->conflict)) /* It stays until an operator has chosen a copy. */
@@ -195,13 +198,13 @@ static bool can_run_on(const struct snap *snap, const struct host *h, const stru
     const struct deployment *d = state_latest_deployment(snap, j->ns, j->id);
     const bool has_one_version = !d || d->status == DEPLOYMENT_SUCCESSFUL;
     struct state_iter it;
-    if (!n || !node_is_ready(n) || state_quota_of(snap, j->ns) ||
-        is_claimed_elsewhere(snap, h, j, instance))
+    if (!n || !node_is_ready(n) || state_quota_of(snap, j->ns))
         return false;
     state_job_versions(&it, snap, j->ns, j->id);
     for (const struct job *version; (version = state_next(&it));)
         if ((version->version == j->version || !has_one_version) &&
-            !(has_volumes(h, version, instance, true) && has_room(snap, n, version)))
+            (!has_volumes(h, version, instance, true) || !has_room(snap, n, version) ||
+             is_claimed_elsewhere(snap, h, version, instance)))
             return false;
     return true;
 }

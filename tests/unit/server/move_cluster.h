@@ -11,6 +11,7 @@
 #define MOUNT(name) MOUNT_AS(VOLUME_MULTI_WRITER, name, "")
 #define DB MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "")
 #define MIGRATING_DISK "ephemeral_disk { migrate = true }\n"
+#define NO_RESCHEDULING "reschedule {\nattempts = 0\nunlimited = false\n}\n"
 #define ON_NODE(n) "constraint {\nattribute = \"${node.unique.name}\"\nvalue = \"node-" #n "\"\n}\n"
 #define NOT_ON_NODE(n)                                                                             \
     "constraint {\nattribute = \"${node.unique.name}\"\noperator = \"!=\"\nvalue = \"node-" #n     \

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests that a move keeps all that its services need at home, until they are healthy again. */
+#include "model/migration.h"
 #include "model/volume_size.h"
 #include "server/controllers/rebalance.h"
 #include "tests/unit/server/move_cluster.h"
@@ -970,6 +971,98 @@ static void a_restart_on_the_draining_node_does_not_tie_a_service_to_its_volume(
     assert_string_equal(nodes_of("web"), "2");
 }
 
+/* The service "other" has used the volume, but has no allocation when the move begins. */
+static void a_sharer_that_resumes_during_a_move_follows_its_volume(void **state)
+{
+    enum { ARRIVES, IS_CANCELED, ENDINGS };
+    for (int i = 0; i < 2 * ENDINGS; i++, move_cluster_reset(state)) {
+        add_volume("db", 1);
+        start("web", "", MOUNT("db"), 10);
+        start("other", "", MOUNT("db"), 10);
+        if (i < ENDINGS)
+            start("other", "", MOUNT("db") "count = 0", 10);
+        else
+            stop_job("other", false);
+        add_mover_node(2);
+        add_mover_node(3);
+        add_volume("db", 3);
+        start("magnet", ON_NODE(3), "", 600); /* The placer prefers the fuller node. */
+        faults.transfers_hang = true;
+        DRAIN(1, 0);
+        start("other", "", MOUNT("db"), 10);
+        assert_string_equal(nodes_of("other"), "");
+        if (i % ENDINGS == IS_CANCELED)
+            set_drain(1, NULL);
+        end_transfer();
+        run_for(10 * 60);
+        assert_string_equal(nodes_of("other"), i % ENDINGS == ARRIVES ? "2" : "1");
+        assert_int_equal(snap_count(fx_snap(cluster.f), TABLE_MOVES), 0);
+    }
+}
+
+/* The service has gone to the volume of the same name on node 2, and has no verdict there. */
+static void a_volume_stays_while_an_instance_may_return_to_it(void **state)
+{
+    for (int works = 0; works < 2; works++, move_cluster_reset(state)) {
+        add_volume("db", 1);
+        start("web", "", DB NO_RESCHEDULING, 10);
+        add_mover_node(2);
+        add_volume("db", 2);
+        faults.pending_on_node_2 = "web";
+        DRAIN(1, 0);
+        assert_string_equal(nodes_of("web"), "2");
+        add_mover_node(3);
+        run_for(60);
+        assert_int_equal(node_of_volume("db"), 1);
+        if (works)
+            faults.pending_on_node_2 = NULL;
+        else
+            fail_replacement();
+        run_for(3 * 60);
+        /* After its return, the service tries the next node, and takes its volume along. */
+        assert_string_equal(nodes_of("web"), works ? "2" : "3");
+        assert_int_equal(node_of_volume("db"), 3);
+    }
+}
+
+/* The scheduler sees the room on node 2 before the controller does. */
+static void a_service_that_the_scheduler_takes_to_a_namesake_has_a_way_back(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB NO_RESCHEDULING, 600);
+    add_mover_node(2);
+    add_volume("db", 2);
+    start("holder", ON_NODE(2), "", 600);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    controller_pause(true);
+    stop_job("holder", false);
+    run_for(10);
+    assert_string_equal(nodes_of("web"), "2");
+    controller_pause(false);
+    run_for(10);
+    assert_true(is_draining(1));
+    fail_replacement();
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+static void a_drain_has_failed_if_a_volume_stays_after_its_copy_has_begun(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB "count = 0", 10);
+    add_mover_node(2);
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    assert_int_equal(move_of("web")->step, MOVE_COPYING);
+    set_node_down(2);
+    run_for(60);
+    assert_false(is_draining(1));
+    const struct objs events =
+        state_get_node(fx_snap(cluster.f), (struct uuid[]){fx_id('n', 1)})->events;
+    const struct node_event *last = events.items[events.n - 1];
+    assert_non_null(smap_get(&last->details, DRAIN_FAILED));
+}
+
 /* The service has left its own volume for the one on node 2. */
 static void the_way_back_keeps_the_only_write_access_to_a_volume(void **state)
 {
@@ -1084,6 +1177,10 @@ int main(void)
         MOVE_TEST(a_service_does_not_take_a_namesake_while_its_volume_is_being_measured),
         MOVE_TEST(a_restart_on_the_draining_node_does_not_tie_a_service_to_its_volume),
         MOVE_TEST(a_stopped_service_takes_a_namesake_once_its_volume_turns_out_to_stay),
+        MOVE_TEST(a_sharer_that_resumes_during_a_move_follows_its_volume),
+        MOVE_TEST(a_volume_stays_while_an_instance_may_return_to_it),
+        MOVE_TEST(a_drain_has_failed_if_a_volume_stays_after_its_copy_has_begun),
+        MOVE_TEST(a_service_that_the_scheduler_takes_to_a_namesake_has_a_way_back),
         MOVE_TEST(a_move_that_has_not_begun_claims_no_volume_on_a_lost_node),
         MOVE_TEST(a_volume_prefers_a_node_that_suits_the_other_jobs_that_name_it),
         MOVE_TEST(the_way_back_keeps_the_only_write_access_to_a_volume),

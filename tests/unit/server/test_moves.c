@@ -9,7 +9,6 @@
 #define PER_ALLOC MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "per_alloc = true")
 #define IDLE_TASK "task \"idle\" {\ndriver = \"exec\"\nconfig { command = \"x\" }\n}\n"
 #define DISTINCT "constraint { distinct_hosts = true }\n"
-#define NO_RESCHEDULING "reschedule {\nattempts = 0\nunlimited = false\n}\n"
 
 /* The job "holder" then has that much of the new node 2. */
 static void add_occupied_node(int memory)

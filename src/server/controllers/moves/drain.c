@@ -98,6 +98,8 @@ void drain_want_moves(struct move_pass *p, struct drained_node *d)
     d->is_empty = !has_claims;
     state_allocs_by_node(&it, p->snap, &n->id);
     for (const struct allocation *x; (x = state_next(&it)); p->allocs_read++) {
+        if (state_alloc_has_left_volumes(p->snap, x) && !map_get(&p->owners, uuid_key(&x->id)))
+            drain_want_alloc_move(p, x); /* It needs a way back too. */
         if (!drain_failed_alloc(p, n, x) && !must_leave(p, n, x))
             continue;
         d->is_empty = false;
@@ -130,7 +132,7 @@ static bool list_left_volumes(struct move_pass *p, const struct drained_node *d,
             o->move ? container_of(o->move, struct active_move, m) : NULL;
         if (am && (am->source != d->node || !is_left_behind(p, am)))
             return false;
-        if (am && am->m.wait == MOVE_WAIT_TRANSFER)
+        if (am && (am->m.wait == MOVE_WAIT_TRANSFER || am->m.claims_volumes))
             pass_check(p, smap_set(p->a, left, DRAIN_FAILED, "true"));
         const char *key =
             pass_printf(p, DRAIN_LEFT "%s (%.8s)", o->volume->name, UUID_Z(&o->volume->id));

@@ -189,9 +189,10 @@ static bool is_released_plugin(struct move_pass *p, const struct active_move *am
 
 static void commit_move(struct move_pass *p, struct active_move *am)
 {
-    /* One that has just turned back keeps its home until the move of its volumes has it again. */
+    /* One that has just lost its target keeps its home until the move of its volumes has it again.
+     */
     if (am->m.leaves_volumes && am->m.step == MOVE_PLANNED && !move_goes_alone(&am->m) &&
-        !am->turned_back) {
+        !(am->stored && move_goes_alone(am->stored))) {
         if (am->stored)
             pass_forget(p, &am->m.id);
         return;

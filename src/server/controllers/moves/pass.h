@@ -7,8 +7,8 @@
 #include "model/migration.h"
 #include "sched/rules/availability.h"
 #include "server/controllers/moves/moves.h"
-#include "state/homes.h"
 #include "state/instances.h"
+#include "state/move_claims.h"
 
 /* One instance of a move, with what the snapshot says about it. */
 struct member {

@@ -133,19 +133,13 @@ static bool follows_volumes(const struct survey *s, const struct job *j, const s
                : j->type == JOB_SERVICE && i->result == RESULT_FAILED;
 }
 
-static bool moves_alone(const struct survey *s, const struct allocation *x)
-{
-    const struct move *m = state_get_move(s->p->snap, &x->id);
-    return m && m->step == MOVE_PLANNED && move_goes_alone(m);
-}
-
 static void scan_allocation(struct survey *s, const struct allocation *x)
 {
     struct move_pass *p = s->p;
     const struct task_group *own = job_find_group(x->job, x->task_group);
     const struct job *j =
         group_has_host_volume(own) ? pass_job(p, x->ns, x->job_id, x->job_create_index) : NULL;
-    if (!j || map_get(&p->owners, uuid_key(&x->id)) || moves_alone(s, x) ||
+    if (!j || map_get(&p->owners, uuid_key(&x->id)) || state_alloc_goes_alone(p->snap, x) ||
         !follows_volumes(s, j, x))
         return;
     /* The move of a system job's volumes begins only after the allocation has stopped. */
@@ -333,7 +327,7 @@ struct objs volumes_want_moves(struct move_pass *p, const struct node *n, struct
             !move_has_instance(&am->m, u->missed->job_create_index, u->missed->name))
             am->missed = u->missed;
         u->outlook.move = am ? &am->m : NULL;
-        u->outlook.is_needed &= !u->has_duplicate;
+        u->outlook.is_needed &= !u->has_duplicate || u->claimer;
     }
     map_free(&s.by_name);
     map_free(&s.by_stem);

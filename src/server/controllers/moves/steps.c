@@ -169,6 +169,8 @@ static enum move_wait find_obstacle(struct move_pass *p, struct active_move *am,
             return *why = "it has no verdict yet after its last move", MOVE_WAIT_TURN;
     if (wait || is_forced)
         return wait;
+    if (is_drain && state_home_keeps_volumes(p->snap, &am->m))
+        return *why = "an instance that has left it may still return", MOVE_WAIT_TURN;
     if (!am->m.volumes.n && am->m.failed_nodes.n)
         return *why = am->m.failure, MOVE_WAIT_TRANSFER;
     if (!limit_take(p, am, false))
@@ -293,9 +295,12 @@ static bool starts_missed_instance(struct move_pass *p, struct active_move *am)
     const bool joins =
         am->missed && m.wait == MOVE_WAIT_LIMIT && pass_append(p, &m.instances, am->missed);
     struct active_move *joined = joins ? pass_prepare(p, &m) : NULL;
-    if (joined)
-        joined->volumes = am->volumes, joined->is_wanted = am->is_wanted;
-    return joined && restarts_on_source(p, joined) && pass_add(p, joined);
+    if (!joined)
+        return false;
+    target_forget(p, am);
+    joined->volumes = am->volumes;
+    joined->is_wanted = am->is_wanted;
+    return restarts_on_source(p, joined) && pass_add(p, joined);
 }
 
 /* A plan that is under way may still act on a mark that was withdrawn. The move then goes on. */

@@ -96,8 +96,10 @@ bool target_is_reserved(struct move_pass *p, const struct active_move *am,
 void target_forget(struct move_pass *p, struct active_move *am)
 {
     FOR_EACH_MEMBER (x, am)
-        if (x->found)
+        if (x->found) { /* The answer has also assumed the stop of the old allocation. */
+            ledger_release(placer_ledger(p->placer), &x->found->previous_allocation);
             ledger_release(placer_ledger(p->placer), &take_ptr(x->found)->id);
+        }
 }
 
 static void add_members(struct move_pass *p, struct active_move *am, struct room_query *q,

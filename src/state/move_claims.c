@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "state/move_claims.h"
+
+#include "state/state_impl.h"
+
+/* Returns the instance's newest allocation that is no canary, even if its job was purged since. */
+static const struct allocation *find_last_alloc(const struct snap *v, const char *ns,
+                                                const char *job_id, const char *instance)
+{
+    const struct allocation *last = NULL;
+    struct state_iter it;
+    state_allocs_by_job(&it, v, ns, job_id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (streq(x->name, instance) && !alloc_is_canary(x) &&
+            (!last || x->create_index > last->create_index))
+            last = x;
+    return last;
+}
+
+/* A move does not list a user that was stopped or scaled away before it began. */
+static bool is_former_user(const struct snap *v, const struct move *m, const struct allocation *x)
+{
+    if (!alloc_used_volume_of(x, m) || !alloc_terminal(x))
+        return false;
+    const struct job *j = state_get_job(v, x->ns, x->job_id);
+    const struct task_group *g = j ? job_find_group(j, x->task_group) : NULL;
+    return g && alloc_name_index(x->name) < g->count &&
+           find_last_alloc(v, x->ns, x->job_id, x->name) == x;
+}
+
+static bool is_waiting_service(const struct snap *v, const char *ns, const char *job_id)
+{
+    const struct job *j = state_get_job(v, ns, job_id);
+    return j && !j->stop && j->type == JOB_SERVICE && state_job_awaits_placement(v, j);
+}
+
+/* The event that lets the volumes be used again also wakes the placements that have been waiting.
+ */
+static bool has_waiting_service(const struct snap *v, const struct move *m)
+{
+    struct state_iter it;
+    OBJS_FOR (const struct move_instance, i, m->instances)
+        if (m->step != MOVE_DONE && is_waiting_service(v, m->ns, i->job_id))
+            return true;
+    state_allocs_by_node(&it, v, &m->source_id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (is_waiting_service(v, x->ns, x->job_id) && is_former_user(v, m, x))
+            return true;
+    return false;
+}
+
+static bool awaits_eligibility(const struct snap *v, const struct move *m)
+{
+    const struct node *source = m->step == MOVE_DONE ? NULL : state_get_node(v, &m->source_id);
+    return source && source->eligibility != NODE_ELIGIBLE;
+}
+
+bool state_move_claims_volumes(const struct snap *v, const struct move *m)
+{
+    if (!m->claims_volumes) /* A restart on the source is no attempt to move them. */
+        return m->volumes.n && move_is_under_way(m) && !move_has_returned(m);
+    const struct uuid *holder = m->step == MOVE_DONE ? &m->target_id : &m->source_id;
+    return move_is_under_way(m) || awaits_eligibility(v, m) ||
+           (node_is_up(state_get_node(v, holder)) && has_waiting_service(v, m));
+}
+
+bool state_claim_awaits_placement(const struct snap *v, const struct move *m)
+{
+    return m->claims_volumes && !awaits_eligibility(v, m);
+}
+
+const struct move *state_claimer_of_volume(const struct snap *v, const struct volume *volume)
+{
+    struct state_iter it;
+    const struct move *m;
+    state_moves_by_source(&it, v, &volume->node_id);
+    while ((m = state_next(&it)) && !(m->claims_volumes && move_has_volume(m, &volume->id)))
+        ;
+    return m;
+}
+
+static bool has_alloc_on(const struct snap *v, const struct job *j, const struct uuid *node_id)
+{
+    struct state_iter it;
+    state_allocs_by_job(&it, v, j->ns, j->id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (x->job_create_index == j->create_index && uuid_eq(&x->node_id, node_id))
+            return true;
+    return false;
+}
+
+bool state_move_owes_volume(const struct snap *v, const struct move *m, const struct job *j,
+                            const struct uuid *node_id)
+{
+    for (size_t k = 0; m && j->type == JOB_SERVICE && k < m->instances.n; k++) {
+        const struct move_instance *i = m->instances.items[k];
+        if (streq(i->job_id, j->id))
+            return (i->job_create_index != j->create_index || uuid_is_zero(&i->alloc_id)) &&
+                   !has_alloc_on(v, j, node_id);
+    }
+    return false;
+}
+
+/* A job that was purged, and a group that was renamed, still want the data of their instance. */
+static bool stands_for(const struct move_instance *i, const struct job *j, const char *instance)
+{
+    return streq(i->job_id, j->id) &&
+           (streq(i->name, instance) || (!job_find_group(j, i->task_group) &&
+                                         alloc_name_index(i->name) == alloc_name_index(instance)));
+}
+
+/* Returns whether the instance has last had other data. A move also lists instances that only name
+ * its volumes, and a promoted canary may have taken the place of the one that it lists. */
+static bool has_used_namesake(const struct snap *v, const struct move *m,
+                              const struct move_instance *i, const struct volume *volume)
+{
+    const struct allocation *last = find_last_alloc(v, m->ns, i->job_id, i->name);
+    const struct node *n = last ? state_get_node(v, &last->node_id) : NULL;
+    const struct host_volume *there = n ? omap_get(&n->host_volumes, volume->name) : NULL;
+    if (there)
+        return !uuid_eq(&there->id, &volume->id);
+    return last && uuid_is_zero(&i->alloc_id) && !uuid_eq(&last->node_id, &m->source_id);
+}
+
+static const struct volume *find_volume(const struct snap *v, const struct move *m,
+                                        const char *name)
+{
+    OBJS_FOR (const struct move_volume, each, m->volumes)
+        if (streq(each->name, name))
+            return state_get_volume(v, &each->id);
+    return NULL;
+}
+
+static void moves_with_volumes(struct state_iter *it, const struct snap *v, const char *ns)
+{
+    snap_iter_index(&it->it, v, TABLE_MOVES, MOVES_WITH_VOLUMES, str_n(ns, strlen(ns) + 1));
+}
+
+bool state_volumes_may_be_moving(const struct snap *v, const char *ns)
+{
+    struct state_iter it;
+    moves_with_volumes(&it, v, ns);
+    return state_next(&it);
+}
+
+/* Nobody knows how long a busy volume or a lost node takes, so only `sticky` waits for those. */
+static bool is_about_to_begin(const struct snap *v, const struct move *m,
+                              const struct volume *volume)
+{
+    return m->step == MOVE_PLANNED && !move_may_lose_users(m) && !volume_is_busy(volume) &&
+           node_is_up(state_get_node(v, &m->source_id));
+}
+
+/* `last` is the instance's last allocation, and may be NULL. */
+static bool claims_for(const struct snap *v, const struct move *m, const struct volume *volume,
+                       const struct job *j, const char *instance, const struct allocation *last)
+{
+    const bool has_begun = move_is_under_way(m) || state_move_claims_volumes(v, m);
+    const struct uuid *home = state_home_beside_namesake(v, last);
+    if (home && !uuid_eq(home, &m->source_id))
+        return false;
+    OBJS_FOR (const struct move_instance, i, m->instances)
+        if (stands_for(i, j, instance) &&
+            (has_begun || (is_about_to_begin(v, m, volume) && !uuid_is_zero(&i->alloc_id))) &&
+            !has_used_namesake(v, m, i, volume))
+            return true;
+    return has_begun && last && alloc_used_volume_of(last, m);
+}
+
+const struct uuid *state_volume_claimed_by_move(const struct snap *v, const struct job *j,
+                                                const char *instance, const char *name)
+{
+    struct state_iter it;
+    moves_with_volumes(&it, v, j->ns);
+    for (const struct move *m; j->type == JOB_SERVICE && (m = state_next(&it));) {
+        const struct volume *volume = find_volume(v, m, name);
+        if (volume &&
+            claims_for(v, m, volume, j, instance, find_last_alloc(v, j->ns, j->id, instance)))
+            return &volume->id;
+    }
+    return NULL;
+}

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Without `sticky`, an instance may use any host volume of the name that it asks for. A move makes
+ * its own volume unavailable for a while, and would so drive it to another one. The move therefore
+ * *claims* each volume for the instances that have last used it. These functions read that from a
+ * snapshot. */
+#pragma once
+#include "state/homes.h"
+
+/* Once a move has begun, the instances that have last used its volumes use no others of the same
+ * names, as if they were sticky. That lasts until they have been placed, and if the move fails also
+ * while its source is not eligible. */
+bool state_move_claims_volumes(const struct snap *v, const struct move *m);
+/* Returns whether only its services keep the claim, which any change of their jobs can then end. */
+bool state_claim_awaits_placement(const struct snap *v, const struct move *m);
+/* Returns a move from the volume's node that claims the volume, even if it has ended, or NULL. */
+const struct move *state_claimer_of_volume(const struct snap *v, const struct volume *volume);
+/* Returns whether that move, which may be NULL, claims its volumes for a service that has had no
+ * allocation on their node, as after a purge. */
+bool state_move_owes_volume(const struct snap *v, const struct move *m, const struct job *j,
+                            const struct uuid *node_id);
+/* Returns whether a move may claim a volume of the namespace, or bar a user from it. */
+bool state_volumes_may_be_moving(const struct snap *v, const char *ns);
+/* Returns the volume of that name that a move claims for this instance of the job, or NULL. A move
+ * that has not begun does so too, unless it may lose its users (move_may_lose_users()). */
+const struct uuid *state_volume_claimed_by_move(const struct snap *v, const struct job *j,
+                                                const char *instance, const char *name);
