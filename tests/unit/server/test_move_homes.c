@@ -1025,6 +1025,27 @@ static void a_volume_stays_while_an_instance_may_return_to_it(void **state)
     }
 }
 
+/* The job is run again with a second volume, which is on another draining node. */
+static void no_room_is_reserved_at_home_for_a_service_that_lacks_a_volume_there(void **state)
+{
+    add_mover_node(3);
+    add_volume("logs", 3);
+    start("slow", BATCH "\n" ON_NODE(3), "", 10);
+    DRAIN(3, 0);
+    add_volume("db", 1);
+    start("web", "", DB, 10);
+    start("slower", BATCH, "", 10);
+    add_mover_node(2);
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    stop_job("web", true);
+    submit("web", "", DB MOUNT("logs"), 10);
+    DRAIN(2, 0);
+    run_for(3 * 60);
+    for (int i = 0; i < 10; i++, run_for(7))
+        assert_int_equal(count_reservations(), 0);
+}
+
 /* The scheduler sees the room on node 2 before the controller does. */
 static void a_service_that_the_scheduler_takes_to_a_namesake_has_a_way_back(void **state)
 {
@@ -1181,6 +1202,7 @@ int main(void)
         MOVE_TEST(a_volume_stays_while_an_instance_may_return_to_it),
         MOVE_TEST(a_drain_has_failed_if_a_volume_stays_after_its_copy_has_begun),
         MOVE_TEST(a_service_that_the_scheduler_takes_to_a_namesake_has_a_way_back),
+        MOVE_TEST(no_room_is_reserved_at_home_for_a_service_that_lacks_a_volume_there),
         MOVE_TEST(a_move_that_has_not_begun_claims_no_volume_on_a_lost_node),
         MOVE_TEST(a_volume_prefers_a_node_that_suits_the_other_jobs_that_name_it),
         MOVE_TEST(the_way_back_keeps_the_only_write_access_to_a_volume),

@@ -275,7 +275,7 @@ const struct node *target_find(struct move_pass *p, struct active_move *am, cons
     uuid_from_seed(p->seed, &seed);
     memcpy(q.terms.seed, seed.b, sizeof(q.terms.seed));
     int r = only ? 0 : choose_nodes(p, am, &q, budget, &err);
-    for (size_t i = 0; i < q.n_members; i++)
+    for (size_t i = 0; only != am->source && i < q.n_members; i++)
         add_leaving_volumes(p, am, &q, &q.members[i].request);
     r = r < 0 ? r : room_find(p->placer, p->a, &q, budget, &err, &answer);
     p->out->visited +=
