@@ -216,6 +216,14 @@ int map_sort(struct arena *a, void *map)
     return 0;
 }
 
+bool uuids_has(struct uuids l, const struct uuid *u)
+{
+    for (size_t i = 0; i < l.n; i++)
+        if (uuid_eq(&l.items[i], u))
+            return true;
+    return false;
+}
+
 int uuids_add(struct arena *a, struct uuids *l, const struct uuid *u)
 {
     struct uuid *p = grow(a, l->items, l->n, sizeof(*p));

@@ -103,10 +103,7 @@ const char *volume_refusal(const struct volume *v, const struct volume_request *
 
 bool volume_has_copy_on(const struct volume *v, const struct uuid *node)
 {
-    size_t i = 0;
-    while (i < v->copies.n && !uuid_eq(&v->copies.items[i], node))
-        i++;
-    return i < v->copies.n;
+    return uuids_has(v->copies, node);
 }
 
 const char *group_instance_for_volume(struct arena *a, const struct job *j,

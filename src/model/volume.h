@@ -34,6 +34,9 @@ struct volume {
     struct uuid unchanged_on;
     /* The time at which an old copy on its node became the volume again, or 0. Not in Nomad. */
     int64_t returned_at;
+    /* These allocations of services have used it on nodes that it has left since, and were the last
+     * of their instances at that time. Not in Nomad. */
+    struct uuids former_users;
     /* The last error of the unfinished operation, and the time of its first consecutive failure.
      * `failed_node` is the target of a move that was abandoned. Not in Nomad. */
     const char *failure;
@@ -119,7 +122,9 @@ extern const struct schema volume_capability_schema, volume_snapshot_schema, vol
         F(28, AT chosen_time, "ChosenTime", NULL, FT_INT, CHG_NONE, .flags = FF_SERVER | FF_OMIT), \
         F(29, AT unchanged_on, "UnchangedOnNodeID", NULL, FT_UUID, CHG_NONE,                       \
           .flags = FF_SERVER | FF_OMIT),                                                           \
-        F(30, AT returned_at, "ReturnTime", NULL, FT_INT, CHG_NONE, .flags = FF_SERVER | FF_OMIT)
+        F(30, AT returned_at, "ReturnTime", NULL, FT_INT, CHG_NONE, .flags = FF_SERVER | FF_OMIT), \
+        F(31, AT former_users, "FormerUserIDs", NULL, FT_UUIDS, CHG_NONE,                          \
+          .flags = FF_SERVER | FF_OMIT | FF_LOCAL)
 
 #define VOLUME_CAPACITY_MAX (INT64_C(8) << 50)
 /* A node with this attribute calls HostVolume.CheckMove before it sends the data of a volume. */

@@ -17,34 +17,97 @@ static const struct allocation *find_last_alloc(const struct snap *v, const char
     return last;
 }
 
-/* A move does not list a user that was stopped or scaled away before it began. */
-static bool is_former_user(const struct snap *v, const struct move *m, const struct allocation *x)
+static bool is_last_of_service(const struct snap *v, const struct allocation *x)
 {
-    if (!alloc_used_volume_of(x, m) || !alloc_terminal(x))
-        return false;
-    const struct job *j = state_get_job(v, x->ns, x->job_id);
-    const struct task_group *g = j ? job_find_group(j, x->task_group) : NULL;
-    return g && alloc_name_index(x->name) < g->count &&
-           find_last_alloc(v, x->ns, x->job_id, x->name) == x;
+    return x && x->job->type == JOB_SERVICE && find_last_alloc(v, x->ns, x->job_id, x->name) == x;
 }
 
-static bool is_waiting_service(const struct snap *v, const char *ns, const char *job_id)
+static void moves_with_volumes(struct state_iter *it, const struct snap *v, const char *ns)
+{
+    snap_iter_index(&it->it, v, TABLE_MOVES, MOVES_WITH_VOLUMES, str_n(ns, strlen(ns) + 1));
+}
+
+/* --- who has used a volume --- */
+
+static struct uuids former_users_of(const struct snap *v, const struct move_volume *each)
+{
+    const struct volume *volume = state_get_volume(v, &each->id);
+    return volume ? volume->former_users : (struct uuids){0};
+}
+
+/* Returns whether the allocation has mounted one of the move's volumes, wherever that was then. */
+static bool has_used(const struct snap *v, const struct allocation *x, const struct move *m)
+{
+    OBJS_FOR (const struct move_volume, each, m->volumes)
+        if (uuids_has(former_users_of(v, each), &x->id))
+            return true;
+    return alloc_used_volume_of(x, m);
+}
+
+/* Servers that cannot read MOVE_FORMAT would drop the list. */
+int state_note_former_users(const struct snap *v, const struct move *m, struct arena *a,
+                            struct volume *leaving)
+{
+    const struct uuids earlier = leaving->former_users;
+    struct state_iter it;
+    int r = 0;
+    if (snap_entry_version(v) < MOVE_FORMAT)
+        return 0;
+    leaving->former_users = (struct uuids){0};
+    for (size_t i = 0; r == 0 && i < earlier.n; i++)
+        if (is_last_of_service(v, state_get_alloc(v, &earlier.items[i])))
+            r = uuids_add(a, &leaving->former_users, &earlier.items[i]);
+    state_allocs_by_node(&it, v, &m->source_id);
+    for (const struct allocation *x; r == 0 && (x = state_next(&it));)
+        if (alloc_used_volume_of(x, m) && !uuids_has(earlier, &x->id) && is_last_of_service(v, x))
+            r = uuids_add(a, &leaving->former_users, &x->id);
+    return r;
+}
+
+bool state_moves_keep_alloc(const struct snap *v, const struct allocation *x)
+{
+    struct state_iter it;
+    moves_with_volumes(&it, v, x->ns);
+    for (const struct move *m; (m = state_next(&it));)
+        if (has_used(v, x, m) && is_last_of_service(v, x))
+            return true;
+    return state_move_needs_alloc(v, x);
+}
+
+/* --- how long a claim lasts --- */
+
+static const struct job *find_waiting_service(const struct snap *v, const char *ns,
+                                              const char *job_id)
 {
     const struct job *j = state_get_job(v, ns, job_id);
-    return j && !j->stop && j->type == JOB_SERVICE && state_job_awaits_placement(v, j);
+    return j && !j->stop && j->type == JOB_SERVICE && state_job_awaits_placement(v, j) ? j : NULL;
 }
 
-/* The event that lets the volumes be used again also wakes the placements that have been waiting.
- */
+/* Returns whether the instance of the allocation, which may be NULL, waits for its next one. */
+static bool awaits_successor(const struct snap *v, const struct allocation *x)
+{
+    const struct job *j = x && alloc_terminal(x) ? find_waiting_service(v, x->ns, x->job_id) : NULL;
+    const struct task_group *g = j ? job_find_group(j, x->task_group) : NULL;
+    return g && alloc_name_index(x->name) < g->count && is_last_of_service(v, x);
+}
+
+/* The event that lets the volumes be used again also wakes the placements that have been waiting. A
+ * move does not list a user that was stopped or scaled away before it began. */
 static bool has_waiting_service(const struct snap *v, const struct move *m)
 {
     struct state_iter it;
     OBJS_FOR (const struct move_instance, i, m->instances)
-        if (m->step != MOVE_DONE && is_waiting_service(v, m->ns, i->job_id))
+        if (m->step != MOVE_DONE && find_waiting_service(v, m->ns, i->job_id))
             return true;
+    OBJS_FOR (const struct move_volume, each, m->volumes) {
+        const struct uuids users = former_users_of(v, each);
+        for (size_t i = 0; i < users.n; i++)
+            if (awaits_successor(v, state_get_alloc(v, &users.items[i])))
+                return true;
+    }
     state_allocs_by_node(&it, v, &m->source_id);
     for (const struct allocation *x; (x = state_next(&it));)
-        if (is_waiting_service(v, x->ns, x->job_id) && is_former_user(v, m, x))
+        if (alloc_used_volume_of(x, m) && awaits_successor(v, x))
             return true;
     return false;
 }
@@ -101,6 +164,8 @@ bool state_move_owes_volume(const struct snap *v, const struct move *m, const st
     return false;
 }
 
+/* --- whom it binds --- */
+
 /* A job that was purged, and a group that was renamed, still want the data of their instance. */
 static bool stands_for(const struct move_instance *i, const struct job *j, const char *instance)
 {
@@ -131,11 +196,6 @@ static const struct volume *find_volume(const struct snap *v, const struct move 
     return NULL;
 }
 
-static void moves_with_volumes(struct state_iter *it, const struct snap *v, const char *ns)
-{
-    snap_iter_index(&it->it, v, TABLE_MOVES, MOVES_WITH_VOLUMES, str_n(ns, strlen(ns) + 1));
-}
-
 bool state_volumes_may_be_moving(const struct snap *v, const char *ns)
 {
     struct state_iter it;
@@ -151,20 +211,21 @@ static bool is_about_to_begin(const struct snap *v, const struct move *m,
            node_is_up(state_get_node(v, &m->source_id));
 }
 
-/* `last` is the instance's last allocation, and may be NULL. */
+/* `last` is the instance's last allocation, and may be NULL. One that has found another volume
+ * while this one was stuck keeps that choice until the move begins. */
 static bool claims_for(const struct snap *v, const struct move *m, const struct volume *volume,
                        const struct job *j, const char *instance, const struct allocation *last)
 {
     const bool has_begun = move_is_under_way(m) || state_move_claims_volumes(v, m);
     const struct uuid *home = state_home_beside_namesake(v, last);
-    if (home && !uuid_eq(home, &m->source_id))
+    if ((home && !uuid_eq(home, &m->source_id)) || (!has_begun && !is_about_to_begin(v, m, volume)))
         return false;
     OBJS_FOR (const struct move_instance, i, m->instances)
-        if (stands_for(i, j, instance) &&
-            (has_begun || (is_about_to_begin(v, m, volume) && !uuid_is_zero(&i->alloc_id))) &&
+        if (stands_for(i, j, instance) && (has_begun || !uuid_is_zero(&i->alloc_id)) &&
             !has_used_namesake(v, m, i, volume))
             return true;
-    return has_begun && last && alloc_used_volume_of(last, m);
+    const struct move *own = last ? state_get_move(v, &last->id) : NULL;
+    return last && has_used(v, last, m) && (has_begun || !own || !own->leaves_volumes);
 }
 
 const struct uuid *state_volume_claimed_by_move(const struct snap *v, const struct job *j,

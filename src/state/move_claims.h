@@ -6,6 +6,13 @@
 #pragma once
 #include "state/homes.h"
 
+/* Lets a volume that is leaving the move's source remember who has used it there, and forget those
+ * whose instances have run again. Returns 0 or -ENOMEM. */
+int state_note_former_users(const struct snap *v, const struct move *m, struct arena *a,
+                            struct volume *leaving);
+/* Returns whether a move or its claim rests on the allocation, which must then not be collected. */
+bool state_moves_keep_alloc(const struct snap *v, const struct allocation *x);
+
 /* Once a move has begun, the instances that have last used its volumes use no others of the same
  * names, as if they were sticky. That lasts until they have been placed, and if the move fails also
  * while its source is not eligible. */

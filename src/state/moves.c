@@ -88,10 +88,14 @@ bool state_limit_holds_move(const struct snap *v, const struct job *j)
 bool state_move_needs_alloc(const struct snap *v, const struct allocation *x)
 {
     struct state_iter it;
+    if (!x)
+        return false;
     state_moves_by_source(&it, v, &x->node_id);
     for (const struct move *m; (m = state_next(&it));)
-        if (((m->keeps_home || !move_has_ended(m)) && move_has_alloc(m, &x->id)) ||
-            (m->claims_volumes && alloc_used_volume_of(x, m)))
+        if ((!move_has_ended(m) && move_has_alloc(m, &x->id)) ||
+            (m->keeps_home &&
+             (move_has_alloc(m, &x->id) ||
+              (alloc_was_healthy(x) && move_has_instance(m, x->job_create_index, x->name)))))
             return true;
     return false;
 }

@@ -26,8 +26,9 @@ bool state_job_may_run_again(const struct snap *v, const struct job *j);
 /* Returns whether the job waits for a placement, and the move of one of its instances for a limit.
  */
 bool state_limit_holds_move(const struct snap *v, const struct job *j);
-/* Returns whether the allocation is in a move that has not ended, or that still keeps its home. A
- * move that claims its volumes needs their former users too. */
+/* Returns whether the allocation is in a move that has not ended, or that still keeps its home. An
+ * earlier allocation of that instance counts too if it shows that the tasks have worked there. The
+ * argument may be NULL. */
 bool state_move_needs_alloc(const struct snap *v, const struct allocation *x);
 
 /* Returns whether the allocation's node `n` is losing a volume of it to a return, or has only a

@@ -170,6 +170,7 @@ static void copy_server_fields(struct volume *v, const struct volume *old)
     v->chosen_time = old->chosen_time;
     v->unchanged_on = old->unchanged_on;
     v->returned_at = old->returned_at;
+    v->former_users = old->former_users;
     v->from_node = (struct uuid){0};
     v->unfinished = NULL;
 }

@@ -5,7 +5,7 @@
 #include "model/lists.h"
 #include "server/apply/references.h"
 #include "server/controllers/garbage_instances.h"
-#include "state/moves.h"
+#include "state/move_claims.h"
 
 struct ended {
     const char *ns;
@@ -62,7 +62,7 @@ static bool is_old_alloc(const struct walk *w, const struct allocation *x)
 static bool can_collect_alloc(const struct walk *w, const struct allocation *x)
 {
     return is_old_alloc(w, x) && !map_get(&w->named, uuid_key(&x->id)) &&
-           !instance_needs_link(w->snap, x) && !state_move_needs_alloc(w->snap, x);
+           !instance_needs_link(w->snap, x) && !state_moves_keep_alloc(w->snap, x);
 }
 
 /* Until a blocked evaluation has been retried, the diagnosis reads the one that has created it. */

@@ -57,7 +57,8 @@ static bool is_at_work(const struct snap *snap, const struct uuid *alloc_id)
 /* After a reconnect, the record names the duplicate that was stopped. */
 static bool may_be_filled(const struct snap *snap, const struct job *j, const struct instance *i)
 {
-    return is_at_work(snap, &i->alloc_id) || (!j->stop && i->stop_reason == STOP_RECONNECTED);
+    return is_at_work(snap, &i->alloc_id) || (!j->stop && i->stop_reason == STOP_RECONNECTED) ||
+           state_move_needs_alloc(snap, state_get_alloc(snap, &i->healthy_id));
 }
 
 static bool needs_disks(const struct snap *snap, const struct job *j, const struct instance *i)

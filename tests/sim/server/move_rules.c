@@ -46,6 +46,8 @@ static void check_marks(struct world *w, const struct snap *snap, const struct c
         const struct allocation *x = state_get_alloc(snap, &c->alloc_transition.ids.items[i]);
         if (x && x->job->type == JOB_SYSTEM)
             uuids_add(w->arena, &w->drained, &x->id);
+        if (x && c->alloc_transition.transition->migrate_mode == MIGRATE_WITHIN_LIMIT)
+            uuids_add(w->arena, &w->may_stop, &x->id);
         if (x && !alloc_terminal(x) && alloc_should_migrate(x) &&
             c->alloc_transition.transition->migrate_mode <= MIGRATE_WITHIN_LIMIT &&
             alloc_migrate_mode(x) <= MIGRATE_WITHIN_LIMIT && is_wanted_service(snap, x) &&
@@ -79,15 +81,8 @@ static bool is_surplus(const struct snap *snap, const struct allocation *x)
     return missing <= 0;
 }
 
-/* If a drain allows downtime, an allocation's mark gets stricter once it can start first. A plan
- * that was made for the earlier mark may be applied after that. */
-static bool may_have_had_weaker_mark(const struct snap *snap, const struct allocation *x)
-{
-    const struct node *n = state_get_node(snap, &x->node_id);
-    return alloc_migrate_mode(x) == MIGRATE_START_FIRST && n && n->drain &&
-           n->drain->allows_downtime == 1;
-}
-
+/* A mark gets stricter if the allocation can start first by now, or its drain no longer allows
+ * downtime. A plan that was made for the earlier mark may be applied after that. */
 static void check_stops(struct world *w, const struct snap *snap, const struct command *c)
 {
     OBJS_FOR (const struct stop_record, s, c->plan.stops) {
@@ -96,21 +91,21 @@ static void check_stops(struct world *w, const struct snap *snap, const struct c
             stop_record_reason(s) == STOP_MIGRATING && is_wanted_service(snap, x) &&
             alloc_should_migrate(x) && alloc_migrate_mode(x) > MIGRATE_WITHIN_LIMIT &&
             !has_other_allocation(snap, x) && !is_surplus(snap, x) && !has_reservation(snap, x) &&
-            !may_have_had_weaker_mark(snap, x))
+            !uuids_has(w->may_stop, &x->id))
             world_fail(w, "moves: %s stops without a replacement or a reservation", x->name);
     }
 }
 
 /* A system job that shares a volume stops for its move. A drain that is set again may have other
  * terms, and a restore revives what had stopped. A failed service that a quota has kept out may fit
- * only once the system jobs have stopped. */
+ * only once the system jobs have stopped. A job that was purged and run again had no home. */
 static void check_system_jobs_stop_last(struct world *w, const struct snap *snap,
                                         const struct allocation *placed)
 {
     const struct allocation *x = state_get_alloc(snap, &placed->id);
     const struct node *n = x ? state_get_node(snap, &x->node_id) : NULL;
     const struct allocation *old = x ? state_get_alloc(snap, &x->previous_allocation) : NULL;
-    if (!n || !n->drain || x->job->type != JOB_SERVICE ||
+    if (!n || !n->drain || x->job->type != JOB_SERVICE || uuid_is_zero(&x->previous_allocation) ||
         (old && old->client_status == ALLOC_FAILED && state_quota_of(snap, x->ns)) ||
         group_has_csi_plugin(job_find_group(x->job, x->task_group)) ||
         !node_takes_work_back(n, x->create_time))

@@ -15,6 +15,7 @@
 #include <stdio.h>
 
 #include "base/log.h"
+#include "model/migration.h"
 #include "rpc/messages_node.h"
 #include "rpc/messages_operator.h"
 #include "tests/sim/seed_range.h"
@@ -202,16 +203,22 @@ static void live(struct world *w, uint64_t scenario, unsigned kinds)
         }
 }
 
-/* A task that has failed gives up its room, and a rival may take it. */
+/* A task that has failed gives up its room, and a rival may take it. Its replacement may still wait
+ * for its disk. */
 static void count_failed(struct world *w, struct imap *counts)
 {
     cleanup_snap struct snap *snap = state_pin(w->v.state);
     struct state_iter it;
     state_iter_all(&it, snap, TABLE_ALLOCS);
-    for (const struct allocation *x; (x = state_next(&it));)
-        if (x->client_status == ALLOC_FAILED && !alloc_is_replaced(x) &&
-            !moves_awaits_return(w, snap, x))
+    for (const struct allocation *x; (x = state_next(&it));) {
+        const struct allocation *next = state_get_alloc(snap, &x->next_allocation);
+        const bool awaits_disk = next && next->client_status == ALLOC_PENDING &&
+                                 w->broken_receivers && !alloc_terminal(next) &&
+                                 alloc_wants_data(x);
+        if (x->client_status == ALLOC_FAILED &&
+            (awaits_disk || (!alloc_is_replaced(x) && !moves_awaits_return(w, snap, x))))
             imap_add(w->arena, counts, arena_strdup(w->arena, x->job_id), 1);
+    }
 }
 
 static void check_still_serving(struct world *w, const struct imap *before)

@@ -70,6 +70,7 @@ struct world {
     nsec_t misled_at;       /* by a rogue plan, or a restore: plans under way knew another state */
     struct uuids overtaken; /* It has the evaluation of each plan for an outdated job version. */
     struct uuids finishers; /* These allocations have finished, and may have been collected. */
+    struct uuids may_stop;  /* These have had a mark that needs no replacement. */
     struct uuids drained;   /* A drain has marked these system allocations. */
     nsec_t gave_way_at;     /* A move has last given way to a return at this time. */
     uint64_t counts[CMD_TYPE_MAX];

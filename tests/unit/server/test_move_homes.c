@@ -1000,6 +1000,37 @@ static void a_sharer_that_resumes_during_a_move_follows_its_volume(void **state)
     }
 }
 
+/* The service "other" has no allocation on node 2, through which its volume goes to node 4. */
+static void a_sharer_follows_its_volume_through_several_moves(void **state)
+{
+    for (int waits_already = 0; waits_already < 2; waits_already++, move_cluster_reset(state)) {
+        add_volume("db", 1);
+        start("web", "", MOUNT("db"), 10);
+        start("other", "", MOUNT("db"), 10);
+        start("other", "", MOUNT("db") "count = 0", 10);
+        add_mover_node(2);
+        add_mover_node(3);
+        add_volume("db", 3);
+        start("magnet", ON_NODE(3), "", 600);
+        faults.pending_on_node_2 = waits_already ? "web" : NULL;
+        DRAIN(1, 0);
+        if (waits_already)
+            start("other", "", MOUNT("db"), 10);
+        else
+            run_for(10 * 60);
+        add_mover_node(4);
+        faults.transfers_hang = true;
+        DRAIN(2, 0);
+        faults.pending_on_node_2 = NULL;
+        run_for(30);
+        start("other", "", MOUNT("db"), 10);
+        assert_null(strchr(nodes_of("other"), '3'));
+        end_transfer();
+        run_for(3 * 60);
+        assert_string_equal(nodes_of("other"), "4");
+    }
+}
+
 /* The service has gone to the volume of the same name on node 2, and has no verdict there. */
 static void a_volume_stays_while_an_instance_may_return_to_it(void **state)
 {
@@ -1203,6 +1234,7 @@ int main(void)
         MOVE_TEST(a_drain_has_failed_if_a_volume_stays_after_its_copy_has_begun),
         MOVE_TEST(a_service_that_the_scheduler_takes_to_a_namesake_has_a_way_back),
         MOVE_TEST(no_room_is_reserved_at_home_for_a_service_that_lacks_a_volume_there),
+        MOVE_TEST(a_sharer_follows_its_volume_through_several_moves),
         MOVE_TEST(a_move_that_has_not_begun_claims_no_volume_on_a_lost_node),
         MOVE_TEST(a_volume_prefers_a_node_that_suits_the_other_jobs_that_name_it),
         MOVE_TEST(the_way_back_keeps_the_only_write_access_to_a_volume),

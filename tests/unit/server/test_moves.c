@@ -771,6 +771,27 @@ static void a_failed_handover_is_tried_on_another_node(void **state)
     assert_string_equal(nodes_of("web"), "3");
 }
 
+/* The replacement is marked before it runs, as if the first drain had been canceled for a moment.
+ * No other node can take it. */
+static void a_handover_ends_although_its_replacement_cannot_move_on(void **state)
+{
+    start("web", NOT_ON_NODE(3), "migrate { start_first = true }\n", 10);
+    add_mover_node(2);
+    start("slow", NOT_ON_NODE(1), "count = 2", 10);
+    add_mover_node(3);
+    faults.pending_on_node_2 = "web";
+    faults.pending_on_node_3 = "slow";
+    DRAIN(1, 0);
+    DRAIN(2, 0);
+    struct command *mark = fx_drain_deadline(cluster.f, newest_alloc("web")->id);
+    mark->alloc_transition.transition->migrate_mode = MIGRATE_WITH_ROOM;
+    apply(mark);
+    faults.pending_on_node_2 = NULL;
+    run_for(3 * 60);
+    assert_string_equal(nodes_of("web"), "2");
+    assert_false(is_draining(1));
+}
+
 static void a_handover_that_is_not_tried_again_says_why(void **state)
 {
     start("web", "", "migrate { start_first = true }\n" NO_RESCHEDULING, 10);
@@ -926,6 +947,7 @@ int main(void)
         MOVE_TEST(a_failed_handover_is_tried_on_another_node),
         MOVE_TEST(instances_move_together_only_if_each_fits_beside_the_others),
         MOVE_TEST(a_query_does_not_count_on_the_stop_that_another_one_assumes),
+        MOVE_TEST(a_handover_ends_although_its_replacement_cannot_move_on),
         MOVE_TEST(a_handover_that_is_not_tried_again_says_why),
         MOVE_TEST(a_move_whose_replacement_has_failed_is_not_done),
         MOVE_TEST(a_transfer_that_began_without_records_of_moves_is_finished),

@@ -36,7 +36,8 @@ static int mark_for_service(struct move_pass *p, const struct active_move *am,
                           (am->needs_no_reservation && am->m.step == MOVE_PLANNED && !am->m.wait);
     if (pass_is_forced(p, am->source))
         return csi_find_drain_holder(p->snap, am->source, x->alloc, p->now) ? NO_MARK : MIGRATE_NOW;
-    if (!may_stop && !is_offered(p, am, x, keeps))
+    const bool may_hand_over = alloc_should_migrate(x->alloc) && member_starts_first(p, am, x);
+    if (!may_stop && !is_offered(p, am, x, keeps) && !may_hand_over)
         return NO_MARK;
     if (alloc_is_canary(x->alloc) || move_is_repair(&am->m) || snap_entry_version(p->snap) < 6)
         return may_stop || !keeps ? MIGRATE_NOW : NO_MARK;
@@ -161,7 +162,7 @@ static void start_transfers(struct move_pass *p, const struct active_move *am)
             continue;
         struct command *c = pass_propose(p, CMD_VOLUME);
         struct volume *v = pass_copy(p, old);
-        if (!c || !v)
+        if (!c || !v || !pass_check(p, state_note_former_users(p->snap, &am->m, p->a, v)))
             return;
         v->from_node = old->node_id;
         v->node_id = am->m.target_id;
