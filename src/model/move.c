@@ -196,6 +196,18 @@ bool move_has_namesake(const struct move *m, const struct uuid *id, const char *
     return false;
 }
 
+const char *group_instance_for_volume(struct arena *a, const struct job *j,
+                                      const struct task_group *g, const char *name)
+{
+    for (size_t i = 0; i < g->volumes.n; i++) {
+        const struct volume_request *q = g->volumes.items[i].value;
+        /* Both kinds of names end with the same index. */
+        if (volume_source_is(q, name, name))
+            return alloc_name_of(a, j->id, g->name, q->per_alloc ? alloc_name_index(name) : 0);
+    }
+    return NULL;
+}
+
 bool alloc_used_volume_of(const struct allocation *x, const struct move *m)
 {
     const struct task_group *g =

@@ -231,6 +231,10 @@ bool move_has_volume(const struct move *m, const struct uuid *id);
 /* Returns whether the move has a volume of that name, but with another ID. */
 bool move_has_namesake(const struct move *m, const struct uuid *id, const char *name);
 bool move_has_alloc(const struct move *m, const struct uuid *id);
+/* Returns the name of an instance of the group that would mount the host volume `name`. It is NULL
+ * if there is none, or if memory is short. */
+const char *group_instance_for_volume(struct arena *a, const struct job *j,
+                                      const struct task_group *g, const char *name);
 /* Returns whether the allocation has mounted one of the move's volumes on its source. */
 bool alloc_used_volume_of(const struct allocation *x, const struct move *m);
 /* Idle instances do not count. A NULL name stands for any instance of the job. */

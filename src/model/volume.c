@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "model/volume.h"
 
-#include "model/alloc.h"
 #include "model/json.h"
 #include "model/table.h"
 
@@ -104,18 +103,6 @@ const char *volume_refusal(const struct volume *v, const struct volume_request *
 bool volume_has_copy_on(const struct volume *v, const struct uuid *node)
 {
     return uuids_has(v->copies, node);
-}
-
-const char *group_instance_for_volume(struct arena *a, const struct job *j,
-                                      const struct task_group *g, const char *name)
-{
-    for (size_t i = 0; i < g->volumes.n; i++) {
-        const struct volume_request *q = g->volumes.items[i].value;
-        /* Both kinds of names end with the same index. */
-        if (volume_source_is(q, name, name))
-            return alloc_name_of(a, j->id, g->name, q->per_alloc ? alloc_name_index(name) : 0);
-    }
-    return NULL;
 }
 
 bool volume_source_is(const struct volume_request *q, const char *alloc_name, const char *name)

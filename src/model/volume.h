@@ -146,10 +146,6 @@ const char *volume_source(struct arena *a, const struct volume_request *q, const
 bool volume_source_equals(const struct volume_request *q, const char *alloc_name, const char *name);
 /* Returns whether the request is for the host volume `name`. */
 bool volume_source_is(const struct volume_request *q, const char *alloc_name, const char *name);
-/* Returns the name of an instance of the group that would mount the host volume `name`. It is NULL
- * if there is none, or if memory is short. */
-const char *group_instance_for_volume(struct arena *a, const struct job *j,
-                                      const struct task_group *g, const char *name);
 
 /* Returns whether the volume's node is still working on it, or a restore has left a doubt. */
 static inline bool volume_is_busy(const struct volume *v)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "state/csi.h"
 
+#include "model/migration.h"
 #include "state/state_impl.h"
 
 const struct csi_plugin *state_get_csi_plugin(const struct snap *v, const char *id)
@@ -173,4 +174,20 @@ void state_delete_csi_claim(struct state *st, const struct csi_claim *c)
     const struct key k = key_of_uuid(&c->id);
     touch_volume(st, c);
     (void)delete_plain(st, TABLE_CSI_CLAIMS, &k);
+}
+
+/* A drain without time left would stop the plugin again. */
+bool state_node_lacks_plugin(const struct snap *snap, const struct node *n, const char *plugin_id,
+                             nsec_t now)
+{
+    struct state_iter it;
+    if (!n || n->status != NODE_READY || omap_get(&n->csi_nodes, nonull(plugin_id)) ||
+        (n->drain && drain_is_expired(n->drain, now)))
+        return false;
+    state_allocs_by_node(&it, snap, &n->id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (!alloc_terminal(x) &&
+            group_runs_csi_plugin(job_find_group(x->job, x->task_group), plugin_id, CSI_NODE))
+            return false;
+    return true;
 }

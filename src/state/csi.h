@@ -21,6 +21,10 @@ void state_csi_claims_by(struct state_iter *it, const struct snap *v, enum state
 void state_nodes_with_csi_plugins(struct state_iter *it, const struct snap *v);
 void state_jobs_with_csi_plugins(struct state_iter *it, const struct snap *v);
 
+/* Returns whether the node, which may be NULL, has no instance of the node plugin but could get
+ * one. */
+bool state_node_lacks_plugin(const struct snap *snap, const struct node *n, const char *plugin_id,
+                             nsec_t now);
 /* Counts the plugin's instances on the nodes that are up, and those that its jobs ask for. */
 struct csi_counts state_count_csi_instances(const struct snap *v, const char *plugin_id);
 /* Returns the node with the lowest ID that has a healthy controller of the plugin, or NULL. With

@@ -194,6 +194,8 @@ bool state_move_keeps_name(const struct snap *v, const struct allocation *x,
                            const struct task_group *g)
 {
     struct state_iter it;
+    if (g && !g->count)
+        return false;
     if (!g || alloc_name_index(x->name) < g->count)
         return state_awaits_volumes(v, x);
     state_iter_all(&it, v, TABLE_MOVES);

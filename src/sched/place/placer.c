@@ -587,6 +587,10 @@ static int try_all_ways(struct call *c, const struct place_request *q)
     int e = place_as_planned(c, *q) ?: q->first_choice ? place_on_choices(c, *q) : 0;
     if (e == 0)
         e = q->terms ? place_with_vacancies(c, q) : place_version(c, q, ATTEMPT_MAIN);
+    /* The reserved version fails only because its volumes have yet to arrive. */
+    const struct reservation *r = c->in->is_query ? NULL : c->reserved;
+    if (r && r->has_volumes && !r->is_way_back && r->job_version == (q->job ?: c->in->job)->version)
+        return e;
     return e == 0 && q->fallback ? place_version(c, q->fallback, ATTEMPT_FALLBACK) : e;
 }
 

@@ -105,7 +105,8 @@ static int search_nodes(struct search *s)
         OBJS_FOR (const struct node, n, q->nodes) {
             const uint32_t slot = ledger_slot(s->ledger, &n->id);
             only[slot] = 1;
-            if (usable[slot] && preferred[slot] == is_preferred && (r = place_together(s, n, only)))
+            if (usable[slot] && (preferred[slot] || n == q->planned) == is_preferred &&
+                (r = place_together(s, n, only)))
                 return r;
             only[slot] = 0;
         }

@@ -18,7 +18,8 @@ struct room_query {
     /* Each is a room_member that needs no room. Nodes that suit them are tried first, and the
      * earlier of two wins if no node suits both. */
     struct objs guests;
-    struct objs volumes; /* Each is a volume as it will be once it has arrived. */
+    const struct node *planned; /* It counts as suiting them. It may be NULL. */
+    struct objs volumes;        /* Each is a volume as it will be once it has arrived. */
     /* The first of these nodes that fits is chosen, even if it is ineligible. Without any, there
      * has to be one member, which gets the best node. */
     struct objs nodes;

@@ -256,15 +256,13 @@ static void a_late_monitor_names_the_data_that_stayed(void **state)
     assert_int_equal(r.code, 1);
 }
 
-#define COMPLETED(more)                                                                            \
-    "{\"ID\":\"" ID "\",\"SchedulingEligibility\":\"ineligible\","                                 \
-    "\"LastDrain\":{\"Status\":\"complete\"" more "}}"
-
-/* The deadline has stopped one instance of a service whose others run, and its disk is still here.
- */
+#define LEFT(downtime)                                                                             \
+    "{\"ID\":\"" ID "\",\"SchedulingEligibility\":\"ineligible\",\"LastDrain\":{\"Status\":"       \
+    "\"complete\",\"AllowedDowntime\":" downtime "}}"
+/* The deadline has stopped one instance of a service whose other instances run. */
 static void a_disk_that_had_nowhere_to_go_fails_the_drain_unless_it_allows_downtime(void **state)
 {
-    static const char *const nodes[] = {COMPLETED(""), COMPLETED(",\"AllowedDowntime\":true")};
+    static const char *const nodes[] = {LEFT("false"), LEFT("true")};
     for (size_t i = 0; i < ARRAY_LEN(nodes); i++) {
         const struct canned over[] = {
             {"GET", "/v1/nodes", 200, "[" NODE "]"},

@@ -32,6 +32,7 @@ suites = {
   'test_login.c': 'server-login',
   'test_login_secrets.c': 'server-login_secrets',
   'test_move_endpoint.c': 'server-move_endpoint',
+  'test_move_claims.c': 'server-move_claims',
   'test_move_homes.c': 'server-move_homes',
   'test_move_returns.c': 'server-move_returns',
   'test_moves.c': 'server-moves',

@@ -413,3 +413,24 @@ void report_unhealthy(const char *job, int32_t status, const char *events)
     r->deployment_status->healthy = 0;
     send_report(r);
 }
+
+void fail_replacement(void)
+{
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    run_for(60);
+}
+
+void set_eligibility(unsigned number, int32_t eligibility)
+{
+    struct command *c = fx_command(cluster.f, CMD_NODE_ELIGIBILITY);
+    c->node_eligibility.id = fx_id('n', number);
+    c->node_eligibility.eligibility = eligibility;
+    apply(c);
+}
+
+struct allocation *crash_of_healthy_task(void)
+{
+    struct allocation *crash = report_of("web", ALLOC_FAILED, LAST_CRASH, 1);
+    crash->deployment_status->healthy = 1;
+    return crash;
+}

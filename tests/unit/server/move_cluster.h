@@ -53,6 +53,7 @@ void set_drain(unsigned n, const struct drain_strategy *d);
 #define DRAIN(n, ...) set_drain(n, &(struct drain_strategy){__VA_ARGS__})
 /* Acts as `nomad alloc stop` for an allocation of the job "web". */
 void stop_alloc(const struct uuid *id);
+void set_eligibility(unsigned number, int32_t eligibility);
 void set_memory_quota(int64_t megabytes);
 void pause_scheduler(void);
 void change_leader(void);
@@ -81,3 +82,6 @@ void hold_replacement(const char *in_group);
 /* Returns a report that the allocation cannot fetch its ephemeral disk. */
 struct allocation *transfer_error_of(const struct allocation *x, int32_t status);
 void report_unhealthy(const char *job, int32_t status, const char *events);
+/* These are about the newest allocation of the job "web". The first also lets a minute pass. */
+void fail_replacement(void);
+struct allocation *crash_of_healthy_task(void);

@@ -792,6 +792,33 @@ static void a_handover_ends_although_its_replacement_cannot_move_on(void **state
     assert_false(is_draining(1));
 }
 
+/* The second group keeps the update from finishing, and the version before it has no volume. */
+static void an_instance_that_follows_its_volume_does_not_fall_back_to_another_version(void **state)
+{
+    add_volume("db", 1);
+    start("db", "", "", 10);
+    start("db", "", DB "}\ngroup \"huge\" {\n" ON_NODE(9) IDLE_TASK, 10);
+    assert_int_equal(newest_alloc("db")->job_version, 1);
+    add_mover_node(2);
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    assert_string_equal(nodes_of("db"), "");
+    end_transfer();
+    assert_int_equal(newest_alloc("db")->job_version, 1);
+    assert_string_equal(nodes_of("db"), "2");
+}
+
+static void a_service_that_is_scaled_to_zero_after_a_failed_move_gets_no_canary(void **state)
+{
+    begin_transfer("update { canary = 1 }\n");
+    set_node_down(2);
+    DRAIN(1, .deadline = -NSEC_SEC);
+    submit("db", "", DB "update { canary = 1 }\ncount = 0\n", 20);
+    set_eligibility(1, NODE_ELIGIBLE);
+    run_for(3 * 60);
+    assert_int_equal(newest_alloc("db")->job_version, 0);
+}
+
 static void a_handover_that_is_not_tried_again_says_why(void **state)
 {
     start("web", "", "migrate { start_first = true }\n" NO_RESCHEDULING, 10);
@@ -948,6 +975,8 @@ int main(void)
         MOVE_TEST(instances_move_together_only_if_each_fits_beside_the_others),
         MOVE_TEST(a_query_does_not_count_on_the_stop_that_another_one_assumes),
         MOVE_TEST(a_handover_ends_although_its_replacement_cannot_move_on),
+        MOVE_TEST(an_instance_that_follows_its_volume_does_not_fall_back_to_another_version),
+        MOVE_TEST(a_service_that_is_scaled_to_zero_after_a_failed_move_gets_no_canary),
         MOVE_TEST(a_handover_that_is_not_tried_again_says_why),
         MOVE_TEST(a_move_whose_replacement_has_failed_is_not_done),
         MOVE_TEST(a_transfer_that_began_without_records_of_moves_is_finished),

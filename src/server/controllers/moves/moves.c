@@ -120,13 +120,16 @@ static int compare_ranks(const void *left, const void *right)
     return uuid_cmp(&a->m.id, &b->m.id);
 }
 
-/* Moves that hold room come first, and then those of failed services and failed handovers, for
- * which their siblings wait. Those that have found no room, or that begin last, follow the rest. */
+/* Moves that hold room come first, and then those of services that are down and of failed
+ * handovers, for which their siblings wait. Those that have found no room, or that begin last,
+ * follow the rest. */
 static int64_t rank_by_need(const struct active_move *am, const struct member *x)
 {
     if (move_is_under_way(&am->m) || am->m.cause == MOVE_REBALANCE)
         return move_is_under_way(&am->m) ? 0 : 4;
-    if (member_has_failed(x) || (member_runs(x) && alloc_handover_has_begun(x->alloc)))
+    const bool is_down =
+        member_is_service(x) && (x->alloc ? !member_runs(x) : am->m.claims_volumes);
+    if (is_down || (member_runs(x) && alloc_handover_has_begun(x->alloc)))
         return 1;
     const bool is_last = am->m.instances.n == 1 && x->job && x->job->type == JOB_SYSTEM;
     return 2 + (move_is_stuck(&am->m) || am->m.has_been_stuck || is_last);

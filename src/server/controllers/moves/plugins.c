@@ -11,22 +11,6 @@
 /* An instance that was placed for the claim stays for this long. */
 #define MOVE_INTERVAL NSEC_MIN
 
-/* A drain without time left would stop the plugin again. */
-static bool lacks_plugin(const struct snap *snap, const struct node *n, const char *plugin_id,
-                         nsec_t now)
-{
-    struct state_iter it;
-    if (!n || n->status != NODE_READY || omap_get(&n->csi_nodes, nonull(plugin_id)) ||
-        (n->drain && drain_is_expired(n->drain, now)))
-        return false;
-    state_allocs_by_node(&it, snap, &n->id);
-    for (const struct allocation *x; (x = state_next(&it));)
-        if (!alloc_terminal(x) &&
-            group_runs_csi_plugin(job_find_group(x->job, x->task_group), plugin_id, CSI_NODE))
-            return false;
-    return true;
-}
-
 /* If the plugin has failed on the node for good, each further instance would be lost there too. */
 static const struct allocation *find_spare(const struct snap *snap, const struct job *j,
                                            const struct csi_claim *c)
@@ -82,7 +66,7 @@ void plugins_want_moves(struct move_pass *p)
     for (const struct csi_claim *c; (c = state_next(&claims)); p->out->visited++) {
         const struct node *n = state_get_node(p->snap, &c->node_id);
         if (map_get(&served, uuid_key(&c->node_id)) ||
-            !lacks_plugin(p->snap, n, c->plugin_id, p->now))
+            !state_node_lacks_plugin(p->snap, n, c->plugin_id, p->now))
             continue;
         p->out->busy = true;
         state_jobs_with_csi_plugins(&jobs, p->snap);

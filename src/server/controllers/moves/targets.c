@@ -213,6 +213,7 @@ static int choose_nodes(struct move_pass *p, const struct active_move *am, struc
                       ? volume_find_nodes(p->a, p->snap, q->volumes, list_avoided_nodes(p, am),
                                           p->moves, budget, err, &q->nodes)
                       : list_ready_nodes(p, err, &q->nodes);
+    q->planned = planned;
     prefer_node(q, &am->m.target_id);
     OBJS_FOR (const struct volume, v, q->volumes)
         add_guests(p, v, q);

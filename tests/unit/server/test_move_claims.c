@@ -1,0 +1,431 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Tests that a move keeps a service with its own volume, although others have the same name. */
+#include "model/migration.h"
+#include "model/volume_size.h"
+#include "tests/unit/server/move_cluster.h"
+
+/* Node 3 has an empty volume of the same name. */
+static void add_service_with_namesake(void)
+{
+    add_volume("db", 1);
+    start("web", "", DB, 10);
+    add_mover_node(2);
+    add_mover_node(3);
+    add_volume("db", 3);
+}
+
+static void a_service_whose_volume_has_come_back_does_not_take_a_namesake(void **state)
+{
+    enum { STOPPED, CRASHED, UPDATED, ENDINGS };
+    for (int i = 0; i < 2 * ENDINGS; i++, move_cluster_reset(state)) {
+        add_service_with_namesake();
+        faults = (struct move_faults){.pending_on_node_2 = "web", .transfers_hang = i >= ENDINGS};
+        DRAIN(1, 0);
+        if (faults.transfers_hang)
+            DRAIN(2, 0);
+        else
+            fail_replacement();
+        assert_string_equal(nodes_of("web"), "1");
+        if (i % ENDINGS == STOPPED)
+            stop_alloc(&newest_alloc("web")->id);
+        else if (i % ENDINGS == CRASHED)
+            send_report(crash_of_healthy_task());
+        else
+            submit("web", "", DB, 20);
+        run_for(3 * 60);
+        assert_string_equal(nodes_of("web"), "1");
+    }
+}
+
+static void a_service_waits_for_its_volume_after_a_failed_move_and_the_deadline(void **state)
+{
+    for (int transfer_fails = 0; transfer_fails < 2; transfer_fails++, move_cluster_reset(state)) {
+        add_service_with_namesake();
+        faults = (struct move_faults){.pending_on_node_2 = "web", .transfers_fail = transfer_fails};
+        DRAIN(1, .deadline = 3 * NSEC_MIN);
+        if (!transfer_fails)
+            fail_replacement();
+        run_for(30 * 60);
+        assert_false(is_draining(1));
+        assert_string_equal(nodes_of("web"), "");
+        DRAIN(1, .deadline = -NSEC_SEC, .ignore_system_jobs = true);
+        assert_null(strchr(nodes_of("web"), '3'));
+    }
+}
+
+static void a_job_that_is_run_again_does_not_take_a_namesake_of_its_moving_volume(void **state)
+{
+    for (int i = 0; i < 4; i++, move_cluster_reset(state)) {
+        const bool purges = i % 2, is_copying = i / 2;
+        add_service_with_namesake();
+        faults = (struct move_faults){.pending_on_node_2 = "web", .transfers_hang = is_copying};
+        DRAIN(1, 0);
+        if (!is_copying)
+            fail_replacement();
+        stop_job("web", purges);
+        run_for(10);
+        submit("web", "", DB, 10);
+        run_for(60);
+        assert_null(strchr(nodes_of("web"), '3'));
+    }
+}
+
+static void a_move_gives_up_its_claim_when_its_source_is_eligible_again(void **state)
+{
+    add_service_with_namesake();
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, .deadline = 3 * NSEC_MIN);
+    fail_replacement();
+    run_for(30 * 60);
+    assert_true(move_of("web")->claims_volumes);
+    set_eligibility(1, NODE_ELIGIBLE);
+    run_for(10 * 60);
+    assert_int_equal(strlen(nodes_of("web")), 1);
+    assert_int_equal(snap_count(fx_snap(cluster.f), TABLE_MOVES), 0);
+}
+
+/* The volume of node 3 is the placer's choice, because that node is fuller. */
+static void a_service_that_waits_for_its_volume_gets_it_when_the_node_is_eligible(void **state)
+{
+    for (int has_deadline = 0; has_deadline < 2; has_deadline++, move_cluster_reset(state)) {
+        add_service_with_namesake();
+        start("holder", ON_NODE(3), "", 800);
+        faults.pending_on_node_2 = "web";
+        DRAIN(1, .deadline = has_deadline * 3 * NSEC_MIN);
+        fail_replacement();
+        submit("web", "", DB, 20);
+        run_for(10 * 60);
+        set_drain(1, NULL);
+        assert_string_equal(nodes_of("web"), "1");
+        run_for(10 * 60);
+        assert_int_equal(snap_count(fx_snap(cluster.f), TABLE_MOVES), 0);
+    }
+}
+
+static void a_job_that_is_purged_and_run_again_during_a_copy_keeps_its_volume(void **state)
+{
+    for (int is_shared = 0; is_shared < 2; is_shared++, move_cluster_reset(state)) {
+        add_volume("db", 1);
+        start("web", "", MOUNT("db"), 10);
+        if (is_shared)
+            start("other", "", MOUNT("db"), 10);
+        add_mover_node(2);
+        faults.transfers_hang = true;
+        DRAIN(1, 0);
+        stop_job("web", true);
+        run_for(5);
+        submit("web", NOT_ON_NODE(2), MOUNT("db"), 10);
+        run_for(10);
+        faults.transfers_hang = false;
+        run_for(5 * 60);
+        assert_int_equal(node_of_volume("db"), 1);
+        assert_string_equal(nodes_of("web"), "1");
+        assert_string_equal(nodes_of("other"), is_shared ? "1" : "");
+    }
+}
+
+static void a_group_that_is_renamed_during_a_copy_follows_its_volume(void **state)
+{
+    add_service_with_namesake();
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    struct command *c = fx_command(cluster.f, CMD_JOB_REGISTER);
+    struct job *j =
+        model_copy(&job_schema, cluster.f->a, state_get_job(fx_snap(cluster.f), "default", "web"));
+    ((struct task_group *)j->task_groups.items[0])->name = "renamed";
+    c->job_register.job = j;
+    apply_with_eval(c, "web");
+    run_for(60);
+    faults.transfers_hang = false;
+    run_for(5 * 60);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
+static void a_service_whose_volume_has_arrived_does_not_take_a_namesake(void **state)
+{
+    for (int is_lost = 0; is_lost < 2; is_lost++, move_cluster_reset(state)) {
+        add_service_with_namesake();
+        faults.pending_on_node_2 = "web";
+        DRAIN(1, .deadline = 2 * NSEC_MIN);
+        assert_string_equal(nodes_of("web"), "2");
+        if (is_lost)
+            set_node_down(2);
+        run_for(3 * 60);
+        if (!is_lost)
+            fail_replacement();
+        run_for(20 * 60);
+        assert_null(strchr(nodes_of("web"), '3'));
+    }
+}
+
+static void services_that_a_limit_keeps_on_their_volume_do_not_take_a_namesake(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", "count = 2\n" MOUNT("db"), 10);
+    add_mover_node(2);
+    add_mover_node(3);
+    add_volume("db", 3);
+    DRAIN(1, 0);
+    assert_kept("web", "11", MOVE_WAIT_TOGETHER);
+    stop_alloc(&newest_alloc("web")->id);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "11");
+}
+
+/* A drain of node 1 then waits ten seconds for the sizes of its volumes. */
+static void add_measuring_node(void)
+{
+    struct node *n = mover_node(1);
+    smap_set(cluster.f->a, &n->attributes, STORAGE_HOLDS_VOLUMES_ATTRIBUTE, "true");
+    add_node(n);
+}
+
+static void a_service_does_not_take_a_namesake_while_its_volume_is_being_measured(void **state)
+{
+    add_measuring_node();
+    add_service_with_namesake();
+    begin_drain(1, &(struct drain_strategy){0});
+    run_for(1);
+    assert_int_equal(move_of("web")->wait, MOVE_WAIT_VOLUME);
+    stop_alloc(&newest_alloc("web")->id);
+    run_for(3 * 60);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
+/* Nothing else changes when the measurement ends and shows that the volume cannot move. */
+static void a_stopped_service_takes_a_namesake_once_its_volume_turns_out_to_stay(void **state)
+{
+    add_measuring_node();
+    add_volume("db", 1);
+    start("web", "", DB, 10);
+    add_mover_node(2);
+    add_volume("db", 2);
+    begin_drain(1, &(struct drain_strategy){.allows_downtime = 1});
+    run_for(1);
+    stop_alloc(&newest_alloc("web")->id);
+    run_for(3 * 60);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
+/* As without a drain, a service that is not sticky does not wait for a node that is down. */
+static void a_move_that_has_not_begun_claims_no_volume_on_a_lost_node(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", MOUNT("db"), 10);
+    start("backup", BATCH, MOUNT("db"), 10);
+    add_mover_node(2);
+    add_mover_node(3);
+    add_volume("db", 3);
+    DRAIN(1, 0);
+    assert_int_equal(move_of("web")->wait, MOVE_WAIT_USERS);
+    controller_pause(true);
+    set_node_down(1);
+    run_for(60);
+    controller_pause(false);
+    assert_string_equal(nodes_of("web"), "3");
+}
+
+/* Every node has a volume of that name, so none can move. Node 2 is full at first. */
+static void a_restart_on_the_draining_node_does_not_tie_a_service_to_its_volume(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB, 600);
+    add_mover_node(2);
+    add_volume("db", 2);
+    start("holder", ON_NODE(2), "", 600);
+    DRAIN(1, 0);
+    stop_alloc(&newest_alloc("web")->id);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "1");
+    stop_job("holder", false);
+    run_for(3 * 60);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
+/* The service "other" has used the volume, but has no allocation when the move begins. */
+static void a_sharer_that_resumes_during_a_move_follows_its_volume(void **state)
+{
+    enum { ARRIVES, IS_CANCELED, ENDINGS };
+    for (int i = 0; i < 2 * ENDINGS; i++, move_cluster_reset(state)) {
+        add_volume("db", 1);
+        start("web", "", MOUNT("db"), 10);
+        start("other", "", MOUNT("db"), 10);
+        if (i < ENDINGS)
+            start("other", "", MOUNT("db") "count = 0", 10);
+        else
+            stop_job("other", false);
+        add_mover_node(2);
+        add_mover_node(3);
+        add_volume("db", 3);
+        start("magnet", ON_NODE(3), "", 600); /* The placer prefers the fuller node. */
+        faults.transfers_hang = true;
+        DRAIN(1, 0);
+        start("other", "", MOUNT("db"), 10);
+        assert_string_equal(nodes_of("other"), "");
+        if (i % ENDINGS == IS_CANCELED)
+            set_drain(1, NULL);
+        end_transfer();
+        run_for(10 * 60);
+        assert_string_equal(nodes_of("other"), i % ENDINGS == ARRIVES ? "2" : "1");
+        assert_int_equal(snap_count(fx_snap(cluster.f), TABLE_MOVES), 0);
+    }
+}
+
+/* The service "other" has no allocation on node 2, through which its volume goes to node 4. */
+static void a_sharer_follows_its_volume_through_several_moves(void **state)
+{
+    for (int waits_already = 0; waits_already < 2; waits_already++, move_cluster_reset(state)) {
+        add_volume("db", 1);
+        start("web", "", MOUNT("db"), 10);
+        start("other", "", MOUNT("db"), 10);
+        start("other", "", MOUNT("db") "count = 0", 10);
+        add_mover_node(2);
+        add_mover_node(3);
+        add_volume("db", 3);
+        start("magnet", ON_NODE(3), "", 600);
+        faults.pending_on_node_2 = waits_already ? "web" : NULL;
+        DRAIN(1, 0);
+        if (waits_already)
+            start("other", "", MOUNT("db"), 10);
+        else
+            run_for(10 * 60);
+        add_mover_node(4);
+        faults.transfers_hang = true;
+        DRAIN(2, 0);
+        faults.pending_on_node_2 = NULL;
+        run_for(30);
+        start("other", "", MOUNT("db"), 10);
+        assert_null(strchr(nodes_of("other"), '3'));
+        end_transfer();
+        run_for(3 * 60);
+        assert_string_equal(nodes_of("other"), "4");
+    }
+}
+
+/* The service has gone to the volume of the same name on node 2, and has no verdict there. */
+static void a_volume_stays_while_an_instance_may_return_to_it(void **state)
+{
+    for (int works = 0; works < 2; works++, move_cluster_reset(state)) {
+        add_volume("db", 1);
+        start("web", "", DB NO_RESCHEDULING, 10);
+        add_mover_node(2);
+        add_volume("db", 2);
+        faults.pending_on_node_2 = "web";
+        DRAIN(1, 0);
+        assert_string_equal(nodes_of("web"), "2");
+        add_mover_node(3);
+        run_for(60);
+        assert_int_equal(node_of_volume("db"), 1);
+        if (works)
+            faults.pending_on_node_2 = NULL;
+        else
+            fail_replacement();
+        run_for(3 * 60);
+        /* After its return, the service tries the next node, and takes its volume along. */
+        assert_string_equal(nodes_of("web"), works ? "2" : "3");
+        assert_int_equal(node_of_volume("db"), 3);
+    }
+}
+
+/* The job is run again with a second volume, which is on another draining node. */
+static void no_room_is_reserved_at_home_for_a_service_that_lacks_a_volume_there(void **state)
+{
+    add_mover_node(3);
+    add_volume("logs", 3);
+    start("slow", BATCH "\n" ON_NODE(3), "", 10);
+    DRAIN(3, 0);
+    add_volume("db", 1);
+    start("web", "", DB, 10);
+    start("slower", BATCH, "", 10);
+    add_mover_node(2);
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    stop_job("web", true);
+    submit("web", "", DB MOUNT("logs"), 10);
+    DRAIN(2, 0);
+    run_for(3 * 60);
+    for (int i = 0; i < 10; i++, run_for(7))
+        assert_int_equal(count_reservations(), 0);
+}
+
+/* The scheduler sees the room on node 2 before the controller does. */
+static void a_service_that_the_scheduler_takes_to_a_namesake_has_a_way_back(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB NO_RESCHEDULING, 600);
+    add_mover_node(2);
+    add_volume("db", 2);
+    start("holder", ON_NODE(2), "", 600);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    controller_pause(true);
+    stop_job("holder", false);
+    run_for(10);
+    assert_string_equal(nodes_of("web"), "2");
+    controller_pause(false);
+    run_for(10);
+    assert_true(is_draining(1));
+    fail_replacement();
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+static void a_drain_has_failed_if_a_volume_stays_after_its_copy_has_begun(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB "count = 0", 10);
+    add_mover_node(2);
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    assert_int_equal(move_of("web")->step, MOVE_COPYING);
+    set_node_down(2);
+    run_for(60);
+    assert_false(is_draining(1));
+    const struct objs events =
+        state_get_node(fx_snap(cluster.f), (struct uuid[]){fx_id('n', 1)})->events;
+    const struct node_event *last = events.items[events.n - 1];
+    assert_non_null(smap_get(&last->details, DRAIN_FAILED));
+}
+
+/* The service has left its own volume for the one on node 2. */
+static void the_way_back_keeps_the_only_write_access_to_a_volume(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB, 10);
+    add_mover_node(2);
+    add_volume("db", 2);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    assert_string_equal(nodes_of("web"), "2");
+    set_drain(1, NULL);
+    start("rival", "", DB, 10);
+    assert_string_equal(nodes_of("rival"), "");
+    fail_replacement();
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        MOVE_TEST(a_service_whose_volume_has_come_back_does_not_take_a_namesake),
+        MOVE_TEST(a_service_waits_for_its_volume_after_a_failed_move_and_the_deadline),
+        MOVE_TEST(a_job_that_is_run_again_does_not_take_a_namesake_of_its_moving_volume),
+        MOVE_TEST(a_move_gives_up_its_claim_when_its_source_is_eligible_again),
+        MOVE_TEST(a_service_that_waits_for_its_volume_gets_it_when_the_node_is_eligible),
+        MOVE_TEST(a_job_that_is_purged_and_run_again_during_a_copy_keeps_its_volume),
+        MOVE_TEST(a_group_that_is_renamed_during_a_copy_follows_its_volume),
+        MOVE_TEST(a_service_whose_volume_has_arrived_does_not_take_a_namesake),
+        MOVE_TEST(services_that_a_limit_keeps_on_their_volume_do_not_take_a_namesake),
+        MOVE_TEST(a_service_does_not_take_a_namesake_while_its_volume_is_being_measured),
+        MOVE_TEST(a_stopped_service_takes_a_namesake_once_its_volume_turns_out_to_stay),
+        MOVE_TEST(a_move_that_has_not_begun_claims_no_volume_on_a_lost_node),
+        MOVE_TEST(a_restart_on_the_draining_node_does_not_tie_a_service_to_its_volume),
+        MOVE_TEST(a_sharer_that_resumes_during_a_move_follows_its_volume),
+        MOVE_TEST(a_sharer_follows_its_volume_through_several_moves),
+        MOVE_TEST(a_volume_stays_while_an_instance_may_return_to_it),
+        MOVE_TEST(no_room_is_reserved_at_home_for_a_service_that_lacks_a_volume_there),
+        MOVE_TEST(a_service_that_the_scheduler_takes_to_a_namesake_has_a_way_back),
+        MOVE_TEST(a_drain_has_failed_if_a_volume_stays_after_its_copy_has_begun),
+        MOVE_TEST(the_way_back_keeps_the_only_write_access_to_a_volume),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
