@@ -152,9 +152,14 @@ bool moves_awaits_return(const struct world *w, const struct snap *snap, const s
         return false;
     if (move_has_ended(m) && w->v.now > m->step_time + 6 * NSEC_MIN)
         return false; /* Its record is kept only for its claim, and the room has come too late. */
+    if (move_has_ended(m) && alloc_migrate_mode(old) == MIGRATE_WITHIN_LIMIT)
+        return false; /* Its drain allowed downtime, even if it has been canceled since. */
     OBJS_FOR (const struct move_volume, each, m->volumes) {
         const struct volume *v = state_get_volume(snap, &each->id);
         if (v && !isempty(v->conflict)) /* It stays until an operator has chosen a copy. */
+            return false;
+        const struct volume *there = state_volume_on(snap, n, each->name);
+        if (there && there != v) /* After a restore, another one may have its name. */
             return false;
     }
     return w->quiet && n->status == NODE_READY && !state_quota_of(snap, x->ns) &&
