@@ -23,8 +23,9 @@
  * case the test fails. */
 #define STUBBORN "trap '' TERM; (setsid sh -c \"echo $PPID; exec sleep 25\" &); sleep 25 & "
 
-/* The shell that `var lock` starts remains as the program's parent. */
-#define PROGRAM(trap) "sh -c 'trap \"" trap "\" INT TERM; sleep 25 & echo $PPID; wait'; true"
+/* The shell that `var lock` starts remains as the program's parent. The program's child reports the
+ * start, because it has the program's handlers and loses a signal until it first runs. */
+#define PROGRAM(trap) "sh -c 'trap \"" trap "\" INT TERM; (echo $PPID; exec sleep 25) & wait'; true"
 #define EXPORTED_ID "exported"
 
 enum fault {
@@ -61,8 +62,8 @@ static const struct scenario scenarios[] = {
      .exit_code = 1, .releases = true},
     {"a stopped supervisor", STUBBORN "wait", FROZEN, SIGSTOP, true, .exit_code = 1},
     {"leftover children", "(setsid sleep 25 &); sleep 25 & exit 0", .releases = true},
-    {"a forwarded SIGTERM", "trap 'exit 0' TERM; sleep 25 & echo $PPID; wait", .signal = SIGTERM,
-     .hits_cli_only = true, .releases = true},
+    {"a forwarded SIGTERM", "trap 'exit 0' TERM; (echo $PPID; exec sleep 25) & wait",
+     .signal = SIGTERM, .hits_cli_only = true, .releases = true},
     {"a slow shutdown below a shell", PROGRAM("kill \\$!; sleep 7 && echo done"), .signal = SIGTERM,
      .hits_cli_only = true, .exit_code = 1, .releases = true, .says_done = true},
     {"SIGINT below a shell", PROGRAM("kill \\$!; echo done"), .signal = SIGINT,
