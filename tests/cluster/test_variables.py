@@ -120,6 +120,7 @@ def test_each_snapshot_is_restored_with_the_key_exported_with_it(servers):
     wipe_servers([one])
     one.start()
     one.wait_leader()
+    wait_until(lambda: one.get("/v1/operator/keyring/keys"), 60, "the new region's own key")
     one.cli("operator", "snapshot", "restore", "-without-keys", "/srv/lost.snap")
     refused = one.cli("operator", "root", "keyring", "export", check=False)
     assert refused.returncode == 1 and "encrypted with key-encryption key" in refused.stderr
