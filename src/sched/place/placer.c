@@ -582,15 +582,21 @@ static int place_as_planned(struct call *c, struct place_request q)
     return e;
 }
 
+static bool has_reserved_version(const struct call *c, const struct place_request *q)
+{
+    return q && c->reserved && !c->reserved->is_way_back && !c->in->is_query &&
+           c->reserved->job_version == (q->job ?: c->in->job)->version;
+}
+
+/* The reserved version comes first, unless a running update would replace it anyway. */
 static int try_all_ways(struct call *c, const struct place_request *q)
 {
-    int e = place_as_planned(c, *q) ?: q->first_choice ? place_on_choices(c, *q) : 0;
-    if (e == 0)
-        e = q->terms ? place_with_vacancies(c, q) : place_version(c, q, ATTEMPT_MAIN);
-    /* The reserved version fails only because its volumes have yet to arrive. */
-    const struct reservation *r = c->in->is_query ? NULL : c->reserved;
-    if (r && r->has_volumes && !r->is_way_back && r->job_version == (q->job ?: c->in->job)->version)
-        return e;
+    const bool falls_back = !q->joins && has_reserved_version(c, q->fallback);
+    int e = falls_back ? place_version(c, q->fallback, ATTEMPT_TRIAL) : 0;
+    e = e ?: place_as_planned(c, *q) ?: q->first_choice ? place_on_choices(c, *q) : 0;
+    e = e ?: q->terms ? place_with_vacancies(c, q) : place_version(c, q, ATTEMPT_MAIN);
+    if (has_reserved_version(c, q) && c->reserved->has_volumes)
+        return e; /* It fails only because its volumes have yet to arrive. */
     return e == 0 && q->fallback ? place_version(c, q->fallback, ATTEMPT_FALLBACK) : e;
 }
 

@@ -288,10 +288,10 @@ void set_memory_quota(int64_t megabytes)
     apply(c);
 }
 
-void pause_scheduler(void)
+void pause_scheduler(bool pauses)
 {
     struct command *c = fx_command(cluster.f, CMD_SCHEDULER_CONFIG);
-    c->scheduler_config.config = &(struct scheduler_config){.pause_eval_broker = true};
+    c->scheduler_config.config = &(struct scheduler_config){.pause_eval_broker = pauses};
     c->scheduler_config.replaced_index = UINT64_MAX;
     apply(c);
 }

@@ -55,7 +55,7 @@ void set_drain(unsigned n, const struct drain_strategy *d);
 void stop_alloc(const struct uuid *id);
 void set_eligibility(unsigned number, int32_t eligibility);
 void set_memory_quota(int64_t megabytes);
-void pause_scheduler(void);
+void pause_scheduler(bool pauses);
 void change_leader(void);
 /* Stops or resumes the controller, so that its next pass sees several changes at once. */
 void controller_pause(bool pauses);

@@ -90,7 +90,7 @@ static void an_allocation_that_fails_before_its_stop_leaves_its_room_reserved(vo
 {
     start_db("", 600);
     add_mover_node(2);
-    pause_scheduler();
+    pause_scheduler(true);
     DRAIN(1, 0);
     controller_pause(true);
     send_report(report_of("db", ALLOC_FAILED, LAST_CRASH, 1));

@@ -614,7 +614,7 @@ static void a_move_turns_back_for_a_job_that_is_purged_and_run_again(void **stat
 static void a_service_is_not_bound_to_a_node_that_has_lost_its_volume(void **state)
 {
     begin_transfer("");
-    pause_scheduler();
+    pause_scheduler(true);
     end_transfer();
     assert_int_equal(count_reservations(), 1);
     struct command *c = fx_command(cluster.f, CMD_VOLUME);
@@ -720,7 +720,7 @@ static void a_move_gives_up_a_target_that_no_longer_suits_it(void **state)
     start("web", "constraint {\nattribute = \"${meta.old}\"\noperator = \"is_not_set\"\n}", "", 10);
     struct node *n = mover_node(2);
     add_node(n);
-    pause_scheduler();
+    pause_scheduler(true);
     DRAIN(1, 0);
     assert_int_equal(move_of("web")->step, MOVE_RESERVED);
     smap_set(cluster.f->a, &n->meta, "old", "yes");
@@ -806,6 +806,25 @@ static void an_instance_that_follows_its_volume_does_not_fall_back_to_another_ve
     end_transfer();
     assert_int_equal(newest_alloc("db")->job_version, 1);
     assert_string_equal(nodes_of("db"), "2");
+}
+
+/* The dry run has promised the rest of the target's room to others. */
+static void an_instance_gets_the_version_that_was_reserved_after_a_failed_update(void **state)
+{
+    start("web", "", "", 10);
+    start("web", "", "}\ngroup \"huge\" {\n" ON_NODE(9) IDLE_TASK, 600);
+    fail_deployment(false);
+    assert_int_equal(newest_alloc("web")->job_version, 1);
+    add_mover_node(2);
+    start("filler", "", ON_NODE(2) NO_RESCHEDULING, 600);
+    pause_scheduler(true);
+    DRAIN(1, 0);
+    assert_int_equal(move_of("web")->step, MOVE_RESERVED);
+    report_unhealthy("filler", ALLOC_FAILED, LAST_CRASH);
+    pause_scheduler(false);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "2");
+    assert_int_equal(newest_alloc("web")->job_version, 0);
 }
 
 static void a_service_that_is_scaled_to_zero_after_a_failed_move_gets_no_canary(void **state)
@@ -976,6 +995,7 @@ int main(void)
         MOVE_TEST(a_query_does_not_count_on_the_stop_that_another_one_assumes),
         MOVE_TEST(a_handover_ends_although_its_replacement_cannot_move_on),
         MOVE_TEST(an_instance_that_follows_its_volume_does_not_fall_back_to_another_version),
+        MOVE_TEST(an_instance_gets_the_version_that_was_reserved_after_a_failed_update),
         MOVE_TEST(a_service_that_is_scaled_to_zero_after_a_failed_move_gets_no_canary),
         MOVE_TEST(a_handover_that_is_not_tried_again_says_why),
         MOVE_TEST(a_move_whose_replacement_has_failed_is_not_done),
