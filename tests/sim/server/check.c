@@ -101,6 +101,7 @@ void check_end(struct world *w)
     map_free(&w->finished);
     map_free(&w->redone);
     map_free(&w->dropped_at);
+    map_free(&w->may_stop_until);
     map_free(&w->tally);
     map_free(&w->volume_copies);
     arena_free(w->arena);

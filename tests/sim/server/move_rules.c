@@ -46,13 +46,26 @@ static void check_marks(struct world *w, const struct snap *snap, const struct c
         const struct allocation *x = state_get_alloc(snap, &c->alloc_transition.ids.items[i]);
         if (x && x->job->type == JOB_SYSTEM)
             uuids_add(w->arena, &w->drained, &x->id);
-        if (x && c->alloc_transition.transition->migrate_mode == MIGRATE_WITHIN_LIMIT)
-            uuids_add(w->arena, &w->may_stop, &x->id);
         if (x && !alloc_terminal(x) && alloc_should_migrate(x) &&
             c->alloc_transition.transition->migrate_mode <= MIGRATE_WITHIN_LIMIT &&
             alloc_migrate_mode(x) <= MIGRATE_WITHIN_LIMIT && is_wanted_service(snap, x) &&
             !alloc_is_canary(x) && !has_reservation(snap, x) && !allows_downtime(snap, c->now, x))
             world_fail(w, "moves: %s is marked to stop without a reservation", x->name);
+    }
+}
+
+/* Records until which entry each allocation has had a mark that needs no replacement. */
+static void note_weak_marks(struct world *w, const struct snap *snap, const struct command *c)
+{
+    const struct desired_transition *t = c->alloc_transition.transition;
+    for (size_t i = 0; t && t->migrate != TRI_UNSET && i < c->alloc_transition.ids.n; i++) {
+        const struct str key = uuid_key(&c->alloc_transition.ids.items[i]);
+        uint64_t *until = map_get(&w->may_stop_until, key);
+        if (t->migrate_mode == MIGRATE_WITHIN_LIMIT)
+            map_put(&w->may_stop_until, key,
+                    arena_memdup(w->arena, &(uint64_t){UINT64_MAX}, sizeof(uint64_t)), NULL);
+        else if (until)
+            *until = MIN(*until, snap_index(snap));
     }
 }
 
@@ -87,11 +100,12 @@ static void check_stops(struct world *w, const struct snap *snap, const struct c
 {
     OBJS_FOR (const struct stop_record, s, c->plan.stops) {
         const struct allocation *x = state_get_alloc(snap, &s->id);
+        const uint64_t *weak_until = map_get(&w->may_stop_until, uuid_key(&s->id));
         if (x && x->modify_index == snap_index(snap) && x->desired_status != ALLOC_RUN &&
             stop_record_reason(s) == STOP_MIGRATING && is_wanted_service(snap, x) &&
             alloc_should_migrate(x) && alloc_migrate_mode(x) > MIGRATE_WITHIN_LIMIT &&
             !has_other_allocation(snap, x) && !is_surplus(snap, x) && !has_reservation(snap, x) &&
-            !uuids_has(w->may_stop, &x->id))
+            !(weak_until && c->plan.snapshot_index < *weak_until))
             world_fail(w, "moves: %s stops without a replacement or a reservation", x->name);
     }
 }
@@ -105,7 +119,8 @@ static void check_system_jobs_stop_last(struct world *w, const struct snap *snap
     const struct allocation *x = state_get_alloc(snap, &placed->id);
     const struct node *n = x ? state_get_node(snap, &x->node_id) : NULL;
     const struct allocation *old = x ? state_get_alloc(snap, &x->previous_allocation) : NULL;
-    if (!n || !n->drain || x->job->type != JOB_SERVICE || uuid_is_zero(&x->previous_allocation) ||
+    if (!n || !n->drain || x->job->type != JOB_SERVICE ||
+        (uuid_is_zero(&x->previous_allocation) && x->job->submit_time > n->drain->started_at) ||
         (old && old->client_status == ALLOC_FAILED && state_quota_of(snap, x->ns)) ||
         group_has_csi_plugin(job_find_group(x->job, x->task_group)) ||
         !node_takes_work_back(n, x->create_time))
@@ -201,6 +216,7 @@ static void check_returns(struct world *w, const struct command *c)
 void check_moves(struct world *w, const struct snap *snap, const struct command *c)
 {
     if (c->type == CMD_ALLOC_TRANSITION) {
+        note_weak_marks(w, snap, c);
         check_marks(w, snap, c);
         check_returns(w, c);
     }

@@ -60,6 +60,7 @@ static bool is_moving(const struct world *w)
     return false;
 }
 
+/* Once a handover has begun, the place in the group's count belongs to the replacement. */
 static bool is_group_complete(const struct snap *snap, const struct move *m,
                               const struct move_instance *i)
 {
@@ -68,7 +69,7 @@ static bool is_group_complete(const struct snap *snap, const struct move *m,
     struct state_iter it;
     state_allocs_by_job(&it, snap, m->ns, i->job_id);
     for (const struct allocation *x; (x = state_next(&it));)
-        missing -= check_serves(snap, x);
+        missing -= check_serves(snap, x) && !alloc_handover_has_begun(x);
     return missing <= 0;
 }
 

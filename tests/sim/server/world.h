@@ -70,7 +70,6 @@ struct world {
     nsec_t misled_at;       /* by a rogue plan, or a restore: plans under way knew another state */
     struct uuids overtaken; /* It has the evaluation of each plan for an outdated job version. */
     struct uuids finishers; /* These allocations have finished, and may have been collected. */
-    struct uuids may_stop;  /* These have had a mark that needs no replacement. */
     struct uuids drained;   /* A drain has marked these system allocations. */
     nsec_t gave_way_at;     /* A move has last given way to a return at this time. */
     uint64_t counts[CMD_TYPE_MAX];
@@ -78,14 +77,15 @@ struct world {
     size_t forks, leads;
     uint64_t led_from; /* the leader's no-op */
     struct arena *arena;
-    struct map finished;         /* batch work that is done: "job's create index/version/name" */
-    struct map redone;           /* the same of what a rogue plan has started, done or not */
-    struct map dropped_at;       /* The index of the entry in which a drain ended that work. */
-    bool whole;                  /* began with an empty state */
-    struct map tally;            /* of tally.c, if it did */
-    struct map volume_copies;    /* volume_hosts.c keeps it, if the world is whole. */
-    uint32_t broken_receivers;   /* No transfer to these hosts succeeds. It has a bit for each. */
-    size_t transfers;            /* So many have succeeded. */
+    struct map finished;       /* batch work that is done: "job's create index/version/name" */
+    struct map redone;         /* the same of what a rogue plan has started, done or not */
+    struct map dropped_at;     /* The index of the entry in which a drain ended that work. */
+    struct map may_stop_until; /* The index of the entry that replaced an allocation's weak mark. */
+    bool whole;                /* began with an empty state */
+    struct map tally;          /* of tally.c, if it did */
+    struct map volume_copies;  /* volume_hosts.c keeps it, if the world is whole. */
+    uint32_t broken_receivers; /* No transfer to these hosts succeeds. It has a bit for each. */
+    size_t transfers;          /* So many have succeeded. */
     struct quota_use quota_used; /* before the entry at hand */
     size_t reservations;         /* So many had a share before the entry at hand. */
     struct kept kept[8];
