@@ -812,11 +812,12 @@ static void an_instance_that_follows_its_volume_does_not_fall_back_to_another_ve
 static void an_instance_gets_the_version_that_was_reserved_after_a_failed_update(void **state)
 {
     start("web", "", "", 10);
-    start("web", "", "}\ngroup \"huge\" {\n" ON_NODE(9) IDLE_TASK, 600);
+    start("web", "", "task \"large\" { driver = \"raw_exec\" }\n}\ngroup \"huge\" {\n" ON_NODE(9),
+          10);
     fail_deployment(false);
     assert_int_equal(newest_alloc("web")->job_version, 1);
     add_mover_node(2);
-    start("filler", "", ON_NODE(2) NO_RESCHEDULING, 600);
+    start("filler", "", ON_NODE(2) NO_RESCHEDULING, 1000);
     pause_scheduler(true);
     DRAIN(1, 0);
     assert_int_equal(move_of("web")->step, MOVE_RESERVED);
@@ -825,6 +826,21 @@ static void an_instance_gets_the_version_that_was_reserved_after_a_failed_update
     run_for(60);
     assert_string_equal(nodes_of("web"), "2");
     assert_int_equal(newest_alloc("web")->job_version, 0);
+}
+
+/* The instance of the same name is stuck on the node. Each return would restart the deadline of the
+ * deployment, which would then never fail. */
+static void a_canary_that_fails_on_its_target_does_not_return(void **state)
+{
+    start("web", "", ON_NODE(1) "update { canary = 1 }\n", 10);
+    start("web", "", "update { canary = 1 }\n", 20);
+    add_mover_node(2);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    assert_string_equal(nodes_of("web"), "12");
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    run_for(40);
+    assert_string_equal(nodes_of("web"), "12");
 }
 
 static void a_service_that_is_scaled_to_zero_after_a_failed_move_gets_no_canary(void **state)
@@ -996,6 +1012,7 @@ int main(void)
         MOVE_TEST(a_handover_ends_although_its_replacement_cannot_move_on),
         MOVE_TEST(an_instance_that_follows_its_volume_does_not_fall_back_to_another_version),
         MOVE_TEST(an_instance_gets_the_version_that_was_reserved_after_a_failed_update),
+        MOVE_TEST(a_canary_that_fails_on_its_target_does_not_return),
         MOVE_TEST(a_service_that_is_scaled_to_zero_after_a_failed_move_gets_no_canary),
         MOVE_TEST(a_handover_that_is_not_tried_again_says_why),
         MOVE_TEST(a_move_whose_replacement_has_failed_is_not_done),

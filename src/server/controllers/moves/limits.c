@@ -256,6 +256,8 @@ static void read_requests(struct move_pass *p, const struct member *x, struct jo
 
 const struct place_request *member_request(struct move_pass *p, const struct member *x)
 {
+    if (x->alloc && alloc_is_canary(x->alloc)) /* The request with its name is another one's. */
+        return NULL;
     struct job_facts *f = job_facts_of(p, x->job);
     /* A return is no part of the pass until it has found room. */
     if (!f->has_requests ||

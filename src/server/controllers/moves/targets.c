@@ -48,9 +48,9 @@ static bool describe_member(struct move_pass *p, const struct active_move *am,
                             const struct member *x, struct room_member *ret)
 {
     /* During an update, only the reconciler knows which version a replacement gets. */
+    const bool is_settled = x->job->stable || !x->job->version;
     const bool is_plain =
-        !member_is_service(x) || (x->alloc && alloc_is_canary(x->alloc)) ||
-        (job_facts_of(p, x->job)->has_one_version && (x->job->stable || !x->job->version));
+        !member_is_service(x) || (is_settled && job_facts_of(p, x->job)->has_one_version);
     const struct place_request *q = is_plain ? NULL : member_request(p, x);
     const bool stops = !member_starts_first(p, am, x);
     /* After a failed update, a system job brings an earlier version to a node that lacks it. */
