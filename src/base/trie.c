@@ -37,6 +37,25 @@ struct obj *trie_get(const struct trie *t, struct str key)
     return str_eq(t->spec->key(t->spec, node_obj(n), scratch), key) ? node_obj(n) : NULL;
 }
 
+void trie_fetch_ahead(const struct trie *t, const struct str *keys, size_t n)
+{
+    const void *nodes[TRIE_FETCH_MAX];
+    assert(n <= TRIE_FETCH_MAX);
+    for (size_t i = 0; i < n; i++)
+        nodes[i] = t->root;
+    for (bool has_descended = t->root; has_descended;) {
+        has_descended = false;
+        for (size_t i = 0; i < n; i++) {
+            const struct trie_branch *b = node_is_leaf(nodes[i]) ? NULL : nodes[i];
+            const unsigned slot = b ? key_slot(keys[i], b->off) : 0;
+            if (!b || !branch_has(b, slot))
+                continue;
+            nodes[i] = node_prefetch(b->kids[branch_pos(b, slot)]);
+            has_descended = true;
+        }
+    }
+}
+
 /* Only levels with something left to visit are pushed, and of those the deepest are kept; what
  * falls off the bottom is found again from the last key returned. */
 static void push(struct trie_iter *it, const struct trie_branch *b, unsigned next)

@@ -32,6 +32,10 @@ struct trie {
 
 /* --- reading: no lock, any thread holding a pin (or the writer, its own uncommitted tries) --- */
 struct obj *trie_get(const struct trie *t, struct str key);
+/* Brings what trie_get() will read for these keys into the processor's cache. It descends for all
+ * of them at once, so that their cache misses overlap. */
+enum { TRIE_FETCH_MAX = 16 };
+void trie_fetch_ahead(const struct trie *t, const struct str *keys, size_t n);
 
 #define TRIE_ITER_DEPTH 32
 struct trie_iter {

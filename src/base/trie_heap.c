@@ -4,6 +4,36 @@
 /* Freeing a long-held pin's nodes takes tens of nanoseconds each; a commit does a slice of it. */
 enum { COMMIT_BUDGET = 1024 };
 
+#ifdef __SANITIZE_ADDRESS__
+static const unsigned spares_max = 0; /* A branch that is reused would hide a use after its end. */
+#else
+static const unsigned spares_max = 256;
+#endif
+
+struct trie_branch *heap_new_branch(struct trie_heap *h, unsigned kids)
+{
+    struct spare_branches *spare = &h->spare[kids];
+    struct trie_branch *b = spare->first;
+    if (!b)
+        return malloc(branch_size(kids));
+    spare->first = b->kids[0];
+    spare->n--;
+    return b;
+}
+
+static void recycle_node(struct trie_heap *h, void *n)
+{
+    struct trie_branch *b = n;
+    struct spare_branches *spare = node_is_leaf(n) ? NULL : &h->spare[bits(b->map)];
+    if (!spare || spare->n == spares_max) {
+        node_free(n);
+        return;
+    }
+    b->kids[0] = spare->first;
+    spare->first = b;
+    spare->n++;
+}
+
 struct trie_heap *trie_heap_new(void)
 {
     struct trie_heap *h = calloc(1, sizeof(*h));
@@ -23,6 +53,9 @@ struct trie_heap *trie_heap_free(struct trie_heap *h)
     while (trie_reclaim(h, SIZE_MAX))
         ;
     assert(list_empty(&h->versions));
+    for (unsigned kids = 0; kids <= BRANCH_KIDS_MAX; kids++)
+        while (h->spare[kids].n)
+            free(heap_new_branch(h, kids));
     vec_free(&h->retired);
     pthread_mutex_destroy(&h->lock);
     free(h);
@@ -136,7 +169,7 @@ static struct trie_version *oldest_dropped(struct trie_heap *h, struct trie_vers
 static bool settle(struct trie_heap *h, struct trie_version *v, void *n)
 {
     if (!v || node_birth(n) > v->version) {
-        node_free(n);
+        recycle_node(h, n);
         return true;
     }
     if (vec_push(&v->retired, n) < 0)

@@ -3,6 +3,8 @@
 #pragma once
 #include "base/trie.h"
 
+enum { BRANCH_KIDS_MAX = 17 };
+
 struct trie_branch {
     uint64_t birth;
     uint32_t off; /* the half byte of the key that decides */

@@ -3,13 +3,14 @@
 
 #include <errno.h>
 
-static struct trie_branch *branch_copy(const struct trie_branch *b, unsigned kids, uint64_t birth)
+static struct trie_branch *branch_copy(struct trie_heap *h, const struct trie_branch *b,
+                                       unsigned kids)
 {
-    struct trie_branch *c = malloc(branch_size(kids));
+    struct trie_branch *c = heap_new_branch(h, kids);
     if (!c)
         return NULL;
     memcpy(c, b, branch_size(MIN(kids, bits(b->map))));
-    c->birth = birth;
+    c->birth = h->txn;
     return c;
 }
 
@@ -19,7 +20,7 @@ static struct trie_branch *own(struct trie_heap *h, const struct trie *t, void *
     struct trie_branch *b = *slot;
     if (b->birth == h->txn)
         return b;
-    struct trie_branch *c = heap_reserve(h, 1) < 0 ? NULL : branch_copy(b, bits(b->map), h->txn);
+    struct trie_branch *c = heap_reserve(h, 1) < 0 ? NULL : branch_copy(h, b, bits(b->map));
     if (!c)
         return NULL;
     heap_retire(h, t, b);
@@ -44,7 +45,7 @@ static void **own_path(struct trie_heap *h, struct trie *t, struct str key, uint
 static int split(struct trie_heap *h, void **slot, uint32_t off, unsigned old_at, unsigned new_at,
                  const struct obj *o)
 {
-    struct trie_branch *b = malloc(branch_size(2));
+    struct trie_branch *b = heap_new_branch(h, 2);
     if (!b)
         return -ENOMEM;
     b->birth = h->txn;
@@ -66,7 +67,7 @@ static int widen(struct trie_heap *h, const struct trie *t, void **slot, unsigne
         if (!c)
             return -ENOMEM;
     } else {
-        c = heap_reserve(h, 1) < 0 ? NULL : branch_copy(b, n + 1, h->txn);
+        c = heap_reserve(h, 1) < 0 ? NULL : branch_copy(h, b, n + 1);
         if (!c)
             return -ENOMEM;
         heap_retire(h, t, b);

@@ -102,6 +102,20 @@ const struct node *state_get_node(const struct snap *v, const struct uuid *id)
     return table_data(v, TABLE_NODES, &k);
 }
 
+void state_fetch_nodes_ahead(const struct snap *v, const struct objs *allocs, size_t i)
+{
+    struct str keys[TRIE_FETCH_MAX];
+    size_t n = 0;
+    if (i % TRIE_FETCH_MAX)
+        return;
+    for (size_t k = i; k < MIN(i + TRIE_FETCH_MAX, allocs->n); k++) {
+        const struct allocation *x = allocs->items[k];
+        if (!alloc_terminal(x))
+            keys[n++] = uuid_key(&x->node_id);
+    }
+    snap_fetch_ahead(v, TABLE_NODES, keys, n);
+}
+
 const struct job *state_get_job(const struct snap *v, const char *ns, const char *id)
 {
     struct key k = key_of_id(ns, id);

@@ -145,6 +145,8 @@ struct str state_msgpack(const struct schema *s, const void *object);
 
 /* --- one object; NULL: there is none --- */
 const struct node *state_get_node(const struct snap *v, const struct uuid *id);
+/* A loop that looks up the node of each live allocation calls this with its index. */
+void state_fetch_nodes_ahead(const struct snap *v, const struct objs *allocs, size_t i);
 const struct job *state_get_job(const struct snap *v, const char *ns, const char *id);
 const struct job *state_get_job_version(const struct snap *v, const char *ns, const char *id,
                                         uint64_t version);

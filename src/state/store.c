@@ -147,6 +147,11 @@ struct obj *snap_get(const struct snap *v, unsigned table, struct str key)
     return trie_get(&v->ix[ix_of(v->store, table, STORE_PRIMARY)].objs, key);
 }
 
+void snap_fetch_ahead(const struct snap *v, unsigned table, const struct str *keys, size_t n)
+{
+    trie_fetch_ahead(&v->ix[ix_of(v->store, table, STORE_PRIMARY)].objs, keys, n);
+}
+
 void snap_iter(struct trie_iter *it, const struct snap *v, unsigned table, struct str prefix)
 {
     snap_iter_index(it, v, table, STORE_PRIMARY, prefix);

@@ -48,6 +48,8 @@ void store_unpin(struct snap *v);        /* any thread; NULL allowed */
 uint64_t snap_index(const struct snap *v);
 size_t snap_count(const struct snap *v, unsigned table);
 struct obj *snap_get(const struct snap *v, unsigned table, struct str key);
+/* See trie_fetch_ahead(). */
+void snap_fetch_ahead(const struct snap *v, unsigned table, const struct str *keys, size_t n);
 /* In key order; trie_next() yields the objects. `prefix` may end inside a primary key. */
 void snap_iter(struct trie_iter *it, const struct snap *v, unsigned table, struct str prefix);
 /* The prefix of a primary key in half bytes. */

@@ -199,6 +199,7 @@ void classify_allocs(struct reconciler *r, struct group_state *states, const siz
         find_work_over(r, states, n_living);
     OBJS_FOR (const struct allocation, x, r->allocs) {
         struct group_state *s = of[x_i] < n_living ? &states[of[x_i]] : NULL;
+        state_fetch_nodes_ahead(r->in->snap, &r->allocs, x_i);
         if (!r->is_outgoing && is_orphan(r, x))
             add_stop(r, x, STOP_LOST);
         if (!s && n_living && may_outlive_group(r, x))
