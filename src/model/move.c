@@ -145,9 +145,12 @@ struct move move_resumed(const struct move *ended, nsec_t now)
 
 bool move_may_free_volumes(const struct move *old, const struct move *now)
 {
-    if (!old || !old->volumes.n || old->step != MOVE_PLANNED)
-        return old && old->volumes.n && (move_is_under_way(old) || old->claims_volumes);
-    return !move_may_lose_users(old) && (!now || move_has_ended(now) || move_may_lose_users(now));
+    if (!old || !old->volumes.n)
+        return false;
+    if (old->step != MOVE_PLANNED)
+        return move_is_under_way(old) || old->claims_volumes;
+    const bool keeps_users = now && !move_has_ended(now) && !move_may_lose_users(now);
+    return !move_may_lose_users(old) && !keeps_users;
 }
 
 const char *move_trigger(const struct move *m)

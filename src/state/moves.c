@@ -91,12 +91,13 @@ bool state_move_needs_alloc(const struct snap *v, const struct allocation *x)
     if (!x)
         return false;
     state_moves_by_source(&it, v, &x->node_id);
-    for (const struct move *m; (m = state_next(&it));)
-        if ((!move_has_ended(m) && move_has_alloc(m, &x->id)) ||
-            (m->keeps_home &&
-             (move_has_alloc(m, &x->id) ||
-              (alloc_was_healthy(x) && move_has_instance(m, x->job_create_index, x->name)))))
+    for (const struct move *m; (m = state_next(&it));) {
+        const bool is_member = (m->keeps_home || !move_has_ended(m)) && move_has_alloc(m, &x->id);
+        const bool proves_home = m->keeps_home && alloc_was_healthy(x) &&
+                                 move_has_instance(m, x->job_create_index, x->name);
+        if (is_member || proves_home)
             return true;
+    }
     return false;
 }
 

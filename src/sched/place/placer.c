@@ -783,10 +783,8 @@ int placer_place(struct placer *p, struct arena *a, const struct place_input *in
     vec_free(&c.claims);
     map_free(&c.failed);
     map_free(&c.full);
-    if (e == -ENOMEM)
-        return err_set(err, e, "out of memory");
     if (e < 0)
-        return e;
+        return e == -ENOMEM ? err_set(err, e, "out of memory") : e;
     if (c.out->escaped)
         c.out->class_eligibility = (struct imap){0};
     *ret = c.out;

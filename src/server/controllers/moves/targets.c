@@ -198,7 +198,7 @@ static int list_ready_nodes(struct move_pass *p, struct err *err, struct objs *r
 static int choose_nodes(struct move_pass *p, const struct active_move *am, struct room_query *q,
                         struct budget *budget, struct err *err)
 {
-    const struct node *planned = state_get_node(p->snap, &am->m.target_id);
+    const struct node *planned = q->planned = state_get_node(p->snap, &am->m.target_id);
     if (!am->m.volumes.n && !am->plugin) {
         struct place_request *request = &q->members->request;
         const struct allocation *failed =
@@ -213,7 +213,6 @@ static int choose_nodes(struct move_pass *p, const struct active_move *am, struc
                       ? volume_find_nodes(p->a, p->snap, q->volumes, list_avoided_nodes(p, am),
                                           p->moves, budget, err, &q->nodes)
                       : list_ready_nodes(p, err, &q->nodes);
-    q->planned = planned;
     prefer_node(q, &am->m.target_id);
     OBJS_FOR (const struct volume, v, q->volumes)
         add_guests(p, v, q);
