@@ -294,15 +294,18 @@ static bool is_claimed(const struct snap *snap, const struct volume *v)
     return state_next(&it);
 }
 
-/* If its node has given the name to another volume, that one must not wait for absent nodes. A
- * claim would go with the record, although a node that the snapshot lacks may have the data. */
+/* A node that has not reported may have the data, and a claim would go with the record. Either
+ * keeps the record. If another volume waits for its name on the node, only both together do. */
 static bool was_deleted(const struct survey *s, const struct volume *v)
 {
     if (!v->unconfirmed || !s->is_complete || holders_of(s, &v->id) || !recorded_nodes_lack(s, v))
         return false;
     const struct node *n = state_get_node(s->snap, &v->node_id);
-    return (!map_get(&s->open_pools, str_of(node_pool_of(n))) && !is_claimed(s->snap, v)) ||
-           omap_get(&n->host_volumes, v->name) || streq(v->unfinished, VOLUME_DELETE);
+    const bool is_open = map_get(&s->open_pools, str_of(node_pool_of(n)));
+    const bool has_claim = is_claimed(s->snap, v);
+    if (streq(v->unfinished, VOLUME_DELETE))
+        return true;
+    return omap_get(&n->host_volumes, v->name) ? !(is_open && has_claim) : !is_open && !has_claim;
 }
 
 static const char *describe_conflict(const struct survey *s, const struct volume *v)

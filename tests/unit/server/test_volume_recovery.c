@@ -493,16 +493,21 @@ static void a_deleted_volume_is_forgotten_once_all_nodes_have_reported(void **st
     assert_null(stored_volume(x));
 }
 
-/* The volume has moved to a node that the snapshot does not know, and that node reports late. */
-static void a_claimed_volume_is_not_forgotten(void **state)
+static void add_sticky_user(struct srv *x)
 {
-    struct srv *x = *state;
     struct job *j = fx_job(x->f, "db", 1);
     request_data_volume(x->f, j)->sticky = true;
     fx_add_job(x->f, j, 1);
     struct command *c = fx_plan(x->f, 1, "db");
     objs_add(x->f->a, &c->plan.placed, fx_alloc(x->f, 1, "db", 1, 0));
     apply(x, c);
+}
+
+/* The volume has moved to a node that the snapshot does not know, and that node reports late. */
+static void a_claimed_volume_is_not_forgotten(void **state)
+{
+    struct srv *x = *state;
+    add_sticky_user(x);
     restore(x);
     for (unsigned n = 1; n <= 3; n++)
         lacks(x, n);
@@ -553,6 +558,26 @@ static void a_volume_that_was_created_again_takes_the_name(void **state)
     assert_int_equal(snap_count(fx_snap(x->f), TABLE_VOLUMES), 1);
     assert_true(uuid_eq(&stored_volume(x)->id, &second));
     assert_usable_on(x, 1);
+}
+
+/* The volume has moved to node 3, and another one of its name has come to node 1. */
+static void a_claimed_volume_whose_name_was_taken_waits_for_a_silent_node(void **state)
+{
+    struct srv *x = *state;
+    const struct uuid id = ID;
+    node.act = describe;
+    add_sticky_user(x);
+    restore(x);
+    holds(x, 1, (struct held){LATEST, .id = 2});
+    lacks(x, 2);
+    set_down(x, 3);
+    run(x);
+    assert_non_null(state_get_volume(fx_snap(x->f), &id));
+    holds(x, 3, (struct held){LATER});
+    run(x);
+    assert_usable_on(x, 3);
+    assert_int_equal(snap_count(fx_snap(x->f), TABLE_VOLUME_CLAIMS), 1);
+    assert_int_equal(snap_count(fx_snap(x->f), TABLE_VOLUMES), 2);
 }
 
 static void a_volume_that_was_replaced_before_the_snapshot_is_not_adopted(void **state)
@@ -623,6 +648,7 @@ int main(void)
         TEST(a_deletion_that_the_node_refuses_is_withdrawn),
         TEST(a_deleted_volume_is_forgotten_once_all_nodes_have_reported),
         TEST(a_volume_that_was_created_again_takes_the_name),
+        TEST(a_claimed_volume_whose_name_was_taken_waits_for_a_silent_node),
         TEST(a_volume_that_was_replaced_before_the_snapshot_is_not_adopted),
         TEST(a_volume_is_adopted_although_another_one_gets_a_conflict),
         TEST(register_adopts_a_forgotten_volume_of_its_own_namespace),
