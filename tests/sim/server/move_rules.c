@@ -157,6 +157,14 @@ static bool was_stopped_by_user(const struct snap *snap, const struct uuid *allo
     return x && !m && !alloc_is_canary(x) && alloc_migrate_mode(x) == MIGRATE_NOW;
 }
 
+/* The controller cancels such a drain and drops its moves. A plan may come between the two. */
+static bool is_outdated_by_restore(const struct snap *snap, const struct node *n, nsec_t now)
+{
+    const nsec_t restored = state_restore_time(snap, now);
+    return n->last_drain->updated_at < restored &&
+           drain_is_expired(n->drain, restored + CLIENT_REPORT_TIME);
+}
+
 /* A drain that keeps services stops and starts one on its node only while that is a home. */
 static void check_home(struct world *w, const struct snap *snap, nsec_t now,
                        const struct uuid *alloc_id, const char *verb)
@@ -165,8 +173,9 @@ static void check_home(struct world *w, const struct snap *snap, nsec_t now,
     const struct node *n = x ? state_get_node(snap, &x->node_id) : NULL;
     if (n && n->drain && x->modify_index == snap_index(snap) && is_wanted_service(snap, x) &&
         !group_has_csi_plugin(job_find_group(x->job, x->task_group)) &&
-        !allows_downtime(snap, now, x) && node_takes_work_back(n, now) &&
-        !state_node_is_home(snap, n, NULL, now) && !follows_volumes(snap, x))
+        !allows_downtime(snap, now, x) && !is_outdated_by_restore(snap, n, now) &&
+        node_takes_work_back(n, now) && !state_node_is_home(snap, n, NULL, now) &&
+        !follows_volumes(snap, x))
         world_fail(w, "moves: %s %s on a draining node that is no home", x->name, verb);
 }
 
