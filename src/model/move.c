@@ -143,6 +143,14 @@ struct move move_resumed(const struct move *ended, nsec_t now)
     return m;
 }
 
+int move_add_instance(struct arena *a, struct move *m, struct move_instance *i)
+{
+    const bool waits = !i->is_idle && uuid_is_zero(&i->alloc_id);
+    return waits && move_has_instance(m, i->job_create_index, i->name)
+               ? 0
+               : objs_add(a, &m->instances, i);
+}
+
 bool move_may_free_volumes(const struct move *old, const struct move *now)
 {
     if (!old || !old->volumes.n)

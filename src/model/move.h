@@ -237,6 +237,8 @@ const char *group_instance_for_volume(struct arena *a, const struct job *j,
                                       const struct task_group *g, const char *name);
 /* Returns whether the allocation has mounted one of the move's volumes on its source. */
 bool alloc_used_volume_of(const struct allocation *x, const struct move *m);
+/* Skips an instance that waits for room and is a member already. Returns 0 or -ENOMEM. */
+int move_add_instance(struct arena *a, struct move *m, struct move_instance *i);
 /* Idle instances do not count. A NULL name stands for any instance of the job. */
 bool move_has_instance(const struct move *m, uint64_t job_create_index, const char *name);
 /* Returns the first instance that belongs to the job, or NULL. */

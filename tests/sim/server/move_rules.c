@@ -222,12 +222,24 @@ static void check_returns(struct world *w, const struct command *c)
         world_fail(w, "moves: a move gives way to a return that its entry does not store");
 }
 
+/* The state keeps one reservation for an instance, so a second one has counted room in vain. */
+static void check_reserved_once(struct world *w, const struct command *c)
+{
+    OBJS_FOR (const struct reservation, r, c->alloc_transition.reserved)
+        OBJS_FOR (const struct reservation, other, c->alloc_transition.reserved)
+            if (other_i < r_i && uuid_eq(&other->owner_id, &r->owner_id) &&
+                streq(other->name, r->name) && other->job_create_index == r->job_create_index &&
+                other->is_canary == r->is_canary)
+                world_fail(w, "moves: room is reserved twice for %s", r->name);
+}
+
 void check_moves(struct world *w, const struct snap *snap, const struct command *c)
 {
     if (c->type == CMD_ALLOC_TRANSITION) {
         note_weak_marks(w, snap, c);
         check_marks(w, snap, c);
         check_returns(w, c);
+        check_reserved_once(w, c);
     }
     if (c->type == CMD_VOLUME && c->volume.object)
         check_volumes_together(w, snap, c);

@@ -822,6 +822,40 @@ static void both_nodes_of_a_return_keep_their_system_jobs(void **state)
     assert_string_equal(nodes_of("probe"), "2");
 }
 
+/* It was rescheduled while its draining node was down. */
+static void a_crashed_service_starts_at_home_if_its_replacement_is_preempted(void **state)
+{
+    configure_preemption((struct preemption_config){.service = true});
+    hold_replacement("");
+    fail_replacement();
+    send_report(crash_of_healthy_task());
+    run_for(2);
+    set_node_down(1);
+    run_for(2 * 60);
+    assert_string_equal(nodes_of("web"), "2");
+    start("urgent", "priority = 90", ON_NODE(2), 1020);
+    assert_string_equal(nodes_of("web"), "");
+    set_node_status(1, NODE_READY);
+    run_for(2 * 60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+/* The service fails on the draining node while the move that has brought its volume still lasts. */
+static void system_jobs_stay_on_a_draining_node_while_a_volume_arrives(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB, 10);
+    add_mover_node(2);
+    start("agent", SYSTEM, ON_NODE(2), 10);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    set_node_down(1);
+    DRAIN(2, 0);
+    report_unhealthy("web", ALLOC_FAILED, LAST_CRASH);
+    run_for(20);
+    assert_string_equal(nodes_of("agent"), "2");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -873,6 +907,8 @@ int main(void)
         MOVE_TEST(a_drain_waits_for_a_disk_whose_target_has_just_reconnected),
         MOVE_TEST(a_service_returns_although_it_had_no_verdict_on_its_last_node),
         MOVE_TEST(both_nodes_of_a_return_keep_their_system_jobs),
+        MOVE_TEST(a_crashed_service_starts_at_home_if_its_replacement_is_preempted),
+        MOVE_TEST(system_jobs_stay_on_a_draining_node_while_a_volume_arrives),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

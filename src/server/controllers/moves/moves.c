@@ -214,7 +214,8 @@ static void keep_homes(struct move_pass *p)
             am->m.step_time = p->now;
         if (am->m.keeps_home)
             pass_add_id(p, &p->homes, &am->m.source_id, am);
-        if (am->m.keeps_home && am->m.cause == MOVE_RETURN)
+        const bool brings_volumes = am->m.volumes.n && am->stored && move_is_under_way(am->stored);
+        if (brings_volumes || (am->m.keeps_home && am->m.cause == MOVE_RETURN))
             pass_add_id(p, &p->homes, &am->m.target_id, am);
     }
 }

@@ -86,7 +86,7 @@ struct move_pass {
     /* These sets have the IDs of source nodes. */
     struct map draining, asked, with_stuck_move, with_planned_target;
     struct map with_open_answer; /* A move awaits a distinct place, and may need any room. */
-    struct map homes;            /* The moves of this pass keep these nodes as their homes. */
+    struct map homes;            /* The moves of this pass may start services on these nodes. */
     struct map plan_sources;     /* The moves of rebalancings leave these nodes. */
     struct map plan_targets;     /* Such a move that has not begun goes to these nodes. */
     struct command *plan_cancellations;
@@ -118,16 +118,14 @@ static inline bool member_has_failed(const struct member *x)
     return member_is_service(x) && x->alloc && x->alloc->client_status == ALLOC_FAILED &&
            alloc_has_gone_wrong(x->alloc);
 }
-static inline bool member_is_down(const struct member *x)
-{
-    return member_was_stopped(x) || member_has_failed(x);
-}
 
 /* A member without an allocation starts there only if its volumes are held up or came back. */
 static inline bool member_may_start_at_home(const struct active_move *am, const struct member *x)
 {
-    return member_is_down(x) || (member_is_service(x) && !x->alloc &&
-                                 (am->m.wait == MOVE_WAIT_LIMIT || am->m.claims_volumes));
+    if (member_is_service(x) && !x->alloc)
+        return am->m.wait == MOVE_WAIT_LIMIT || am->m.claims_volumes;
+    return member_was_stopped(x) || member_has_failed(x) ||
+           (member_is_service(x) && alloc_stop_reason(x->alloc) == STOP_RESCHEDULED);
 }
 
 /* Such a member starts again whatever its reschedule policy says. */

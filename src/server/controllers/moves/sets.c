@@ -297,7 +297,7 @@ static void want_moves(struct survey *s)
         if (root->owner)
             pass_add_id(p, &p->owners, &user->instance->alloc_id, root->owner);
         else
-            pass_append(p, &root->move->instances, user->instance);
+            pass_check(p, move_add_instance(p->a, root->move, user->instance));
         if (root->move && root->move->step == MOVE_COPYING &&
             !uuid_is_zero(&user->instance->alloc_id))
             add_arrived_volumes(s, root, user->instance);

@@ -330,9 +330,10 @@ static bool has_left(struct move_pass *p, struct active_move *am)
         return false;
     const bool is_drained =
         am->m.cause == MOVE_DRAIN && map_get(&p->draining, uuid_key(&am->m.source_id));
-    if (!alloc_has_left(x) &&
-        !(is_drained && member_is_down(am->members) &&
-          (member_was_stopped(am->members) || job_facts_of(p, am->members->job)->is_waiting)))
+    const bool is_to_replace =
+        member_was_stopped(am->members) ||
+        (member_has_failed(am->members) && job_facts_of(p, am->members->job)->is_waiting);
+    if (!alloc_has_left(x) && !(is_drained && is_to_replace))
         return false;
     am->is_wanted |= is_drained;
     return true;
