@@ -157,6 +157,16 @@ static bool was_stopped_by_user(const struct snap *snap, const struct uuid *allo
     return x && !m && !alloc_is_canary(x) && alloc_migrate_mode(x) == MIGRATE_NOW;
 }
 
+/* A snapshot may hold the mark of a forced drain that had just been given other terms. The move has
+ * no home until the controller's next pass, which a plan can precede after the restore. */
+static bool is_forced_before_restore(const struct snap *snap, const struct uuid *alloc_id,
+                                     nsec_t now)
+{
+    const struct allocation *x = state_get_alloc(snap, alloc_id);
+    return x && alloc_migrate_mode(x) == MIGRATE_NOW &&
+           state_restore_time(snap, now) > now - 5 * NSEC_SEC;
+}
+
 /* The controller cancels such a drain and drops its moves. A plan may come between the two. */
 static bool is_outdated_by_restore(const struct snap *snap, const struct node *n, nsec_t now)
 {
@@ -247,7 +257,8 @@ void check_moves(struct world *w, const struct snap *snap, const struct command 
         return;
     check_stops(w, snap, c);
     OBJS_FOR (const struct stop_record, s, c->plan.stops)
-        if (stop_record_reason(s) == STOP_MIGRATING && !was_stopped_by_user(snap, &s->id))
+        if (stop_record_reason(s) == STOP_MIGRATING && !was_stopped_by_user(snap, &s->id) &&
+            !is_forced_before_restore(snap, &s->id, c->now))
             check_home(w, snap, c->now, &s->id, "stops");
     OBJS_FOR (const struct allocation, x, c->plan.placed) {
         check_system_jobs_stop_last(w, snap, x);

@@ -5,6 +5,7 @@
 #include "model/migration.h"
 #include "sched/reconcile/reconcile.h"
 #include "model/preemption.h"
+#include "server/apply/fsm_volumes.h"
 #include "tests/sim/server/world.h"
 
 /* An allocation whose task has failed is still shown as running while its other tasks end. So is
@@ -145,7 +146,8 @@ static void check_renamed_stops(struct world *w, const struct plan_view *p,
                    (long long)serving);
 }
 
-/* The reconciler may have found the node full, and the placer a moment later with room. */
+/* The reconciler may have found the node full or without a volume, and the placer a moment later
+ * with room or with that volume. */
 static bool has_found_later_room(const struct plan_view *p, const struct allocation *placed)
 {
     struct state_iter it;
@@ -155,6 +157,12 @@ static bool has_found_later_room(const struct plan_view *p, const struct allocat
             (!alloc_terminal(a) || a->modify_index > p->c->plan.snapshot_index))
             return true;
     }
+    state_volumes_by_node(&it, p->snap, &placed->node_id);
+    for (const struct volume *v; (v = state_next(&it));)
+        if (v->modify_index > p->c->plan.snapshot_index &&
+            volume_find_request(&job_find_group(p->job, placed->task_group)->volumes, placed->name,
+                                v->name))
+            return true;
     state_allocs_by_node(&it, p->snap, &placed->node_id);
     for (const struct allocation *a; (a = state_next(&it));)
         if (!streq(a->job_id, p->job->id) && alloc_client_terminal(a) &&
