@@ -59,7 +59,8 @@ static void note_weak_marks(struct world *w, const struct snap *snap, const stru
 {
     const struct desired_transition *t = c->alloc_transition.transition;
     for (size_t i = 0; t && t->migrate != TRI_UNSET && i < c->alloc_transition.ids.n; i++) {
-        const struct str key = uuid_key(&c->alloc_transition.ids.items[i]);
+        const struct str key = uuid_key(
+            arena_memdup(w->arena, &c->alloc_transition.ids.items[i], sizeof(struct uuid)));
         uint64_t *until = map_get(&w->may_stop_until, key);
         if (t->migrate_mode == MIGRATE_WITHIN_LIMIT)
             map_put(&w->may_stop_until, key,
