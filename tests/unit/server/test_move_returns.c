@@ -774,18 +774,22 @@ static void a_service_returns_if_its_target_disconnects_and_it_may_be_replaced(v
     assert_string_equal(nodes_of("web"), "12");
 }
 
+/* A drain that allows downtime keeps no home, so only the disk holds it up. */
 static void a_drain_waits_for_a_disk_whose_target_has_just_reconnected(void **state)
 {
-    start("web", "", MIGRATING_DISK "disconnect {\nlost_after = \"1h\"\nreplace = false\n}", 10);
-    add_mover_node(2);
-    faults.disk_transfers_hang = true;
-    DRAIN(1, 0);
-    set_node_status(2, NODE_DISCONNECTED);
-    run_for(30);
-    assert_int_equal(newest_alloc("web")->client_status, ALLOC_UNKNOWN);
-    set_node_status(2, NODE_READY);
-    run_for(30);
-    assert_true(is_draining(1));
+    for (int8_t downtime = 0; downtime < 2; downtime++, move_cluster_reset(state)) {
+        start("web", "", MIGRATING_DISK "disconnect {\nlost_after = \"1h\"\nreplace = false\n}",
+              10);
+        add_mover_node(2);
+        faults.disk_transfers_hang = true;
+        DRAIN(1, .allows_downtime = downtime);
+        set_node_status(2, NODE_DISCONNECTED);
+        run_for(30);
+        assert_int_equal(newest_alloc("web")->client_status, ALLOC_UNKNOWN);
+        set_node_status(2, NODE_READY);
+        run_for(30);
+        assert_true(is_draining(1));
+    }
 }
 
 /* The service was healthy only on node 1, and has to leave node 2 before its verdict there. */
