@@ -233,14 +233,14 @@ static void check_returns(struct world *w, const struct command *c)
         world_fail(w, "moves: a move gives way to a return that its entry does not store");
 }
 
-/* After a promotion, two allocations of one name can be members, and each asks for room. */
+/* The state keeps one reservation for an instance, so a second one has counted room in vain. */
 static void check_reserved_once(struct world *w, const struct command *c)
 {
     OBJS_FOR (const struct reservation, r, c->alloc_transition.reserved)
         OBJS_FOR (const struct reservation, other, c->alloc_transition.reserved)
             if (other_i < r_i && uuid_eq(&other->owner_id, &r->owner_id) &&
                 streq(other->name, r->name) && other->job_create_index == r->job_create_index &&
-                uuid_eq(&other->previous_id, &r->previous_id))
+                other->is_canary == r->is_canary)
                 world_fail(w, "moves: room is reserved twice for %s", r->name);
 }
 

@@ -420,6 +420,14 @@ void fail_replacement(void)
     run_for(60);
 }
 
+void promote_canaries(void)
+{
+    struct command *c = fx_command(cluster.f, CMD_DEPLOYMENT);
+    c->deployment.id = state_latest_deployment(fx_snap(cluster.f), "default", "web")->id;
+    c->deployment.event = DEPLOYMENT_PROMOTE;
+    apply_with_eval(c, "web");
+}
+
 void set_eligibility(unsigned number, int32_t eligibility)
 {
     struct command *c = fx_command(cluster.f, CMD_NODE_ELIGIBILITY);

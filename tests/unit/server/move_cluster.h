@@ -53,6 +53,8 @@ void set_drain(unsigned n, const struct drain_strategy *d);
 #define DRAIN(n, ...) set_drain(n, &(struct drain_strategy){__VA_ARGS__})
 /* Acts as `nomad alloc stop` for an allocation of the job "web". */
 void stop_alloc(const struct uuid *id);
+/* Promotes the latest deployment of the job "web". */
+void promote_canaries(void);
 void set_eligibility(unsigned number, int32_t eligibility);
 void set_memory_quota(int64_t megabytes);
 void pause_scheduler(bool pauses);

@@ -448,10 +448,7 @@ static void a_service_does_not_return_to_a_disk_that_a_promotion_has_displaced(v
         const struct uuid canary = newest_alloc("web")->id;
         stop_alloc(&first);
         run_for(60);
-        struct command *c = fx_command(cluster.f, CMD_DEPLOYMENT);
-        c->deployment.id = state_latest_deployment(fx_snap(cluster.f), "default", "web")->id;
-        c->deployment.event = DEPLOYMENT_PROMOTE;
-        apply_with_eval(c, "web");
+        promote_canaries();
         run_for(60);
         add_mover_node(2);
         faults.pending_on_node_2 = "web";
