@@ -55,7 +55,6 @@ static struct history {
     bool has_gap;       /* The first service has been scaled down, and has kept its instance 1. */
     nsec_t trial_time;  /* A task has no verdict for this long. */
     bool has_moved[2];  /* The service has been healthy on another host. */
-    bool is_given_up;   /* The home was drained again while it was away, beside another volume. */
     bool is_draining, is_unreserved, has_rival, has_outage, is_scaled;
     struct uuid crashing;
     nsec_t boots_at[HOSTS], repaired_at, drained_at;
@@ -220,7 +219,6 @@ static void drain_home(struct world *w)
     const bool is_up = w->hosts[HOME].alive && node_is_up(state_get_node(snap, &w->hosts[HOME].id));
     if (!is_up && !history.is_draining)
         return;
-    history.is_given_up |= !is_up && history.is_name_taken;
     moves_set_drain(w, &w->hosts[HOME], &(struct drain_strategy){0});
     world_run(w, 50 * NSEC_MSEC); /* An allocation that is stopped before that has no way back. */
     history.is_draining = true;
@@ -469,8 +467,7 @@ static void check_services(struct world *w)
     for (size_t i = 0; i < ARRAY_LEN(services) - history.second_pauses && s->groups[i]; i++) {
         int64_t n = 0;
         (void)imap_get(&serving, services[i], &n);
-        if (!history.is_given_up &&
-            !history.has_moved[*s->groups[i] && !history.is_name_taken ? 0 : i] &&
+        if (!history.has_moved[*s->groups[i] && !history.is_name_taken ? 0 : i] &&
             n < (strstr(s->groups[i], "count = 2") ? 2 : 1))
             world_fail(w, "returns: %s is down, although it has not been healthy elsewhere",
                        services[i]);

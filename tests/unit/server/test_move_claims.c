@@ -369,6 +369,28 @@ static void a_service_that_the_scheduler_takes_to_a_namesake_has_a_way_back(void
     assert_string_equal(nodes_of("web"), "1");
 }
 
+static void a_drain_that_is_repeated_during_an_outage_keeps_the_home(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB NO_RESCHEDULING "disconnect { lost_after = \"2m\" }\n", 10);
+    add_mover_node(2);
+    add_volume("db", 2);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    fail_replacement();
+    assert_string_equal(nodes_of("web"), "1");
+    struct allocation *end = report_of("web", ALLOC_COMPLETE, "Started,Killing,Killed", 0);
+    set_node_status(1, NODE_DISCONNECTED);
+    run_for(10);
+    DRAIN(1, 0);
+    fail_replacement();
+    run_for(60);
+    set_node_status(1, NODE_READY);
+    send_report(end);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
 static void a_drain_has_failed_if_a_volume_stays_after_its_copy_has_begun(void **state)
 {
     add_volume("db", 1);
@@ -424,6 +446,7 @@ int main(void)
         MOVE_TEST(a_volume_stays_while_an_instance_may_return_to_it),
         MOVE_TEST(no_room_is_reserved_at_home_for_a_service_that_lacks_a_volume_there),
         MOVE_TEST(a_service_that_the_scheduler_takes_to_a_namesake_has_a_way_back),
+        MOVE_TEST(a_drain_that_is_repeated_during_an_outage_keeps_the_home),
         MOVE_TEST(a_drain_has_failed_if_a_volume_stays_after_its_copy_has_begun),
         MOVE_TEST(the_way_back_keeps_the_only_write_access_to_a_volume),
     };

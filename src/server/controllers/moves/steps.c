@@ -209,7 +209,7 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
         ((move_is_stuck(m) || m->leaves_volumes) &&
          map_get(&p->with_open_answer, uuid_key(&m->source_id))))
         return false;
-    if (m->failed_nodes.n &&
+    if (m->failed_nodes.n && node_is_up(am->source) &&
         (drain_is_newer(am->source, m->failed_at) || pass_has_come(p, m->failed_at + AVOID_TIME)))
         m->failed_nodes = (struct uuids){0};
     enum move_wait wait = find_obstacle(p, am, &why);
