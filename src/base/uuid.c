@@ -73,3 +73,10 @@ void uuid_from_seed(uint64_t seed[2], struct uuid *ret)
     memcpy(ret->b, &a, 8);
     memcpy(ret->b + 8, &b, 8);
 }
+
+void seed_derive(uint64_t seed[2], uint64_t ret[2])
+{
+    struct uuid id;
+    uuid_from_seed(seed, &id);
+    memcpy(ret, id.b, sizeof(id.b));
+}

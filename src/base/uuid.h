@@ -40,5 +40,7 @@ struct uuid_text uuid_text(const struct uuid *u);
 void uuid_random(struct uuid *ret);
 /* Deterministic: for pure code that gets its seed with the event. Advances *seed. */
 void uuid_from_seed(uint64_t seed[2], struct uuid *ret);
+/* Makes a new seed for a callee, and advances `seed`. */
+void seed_derive(uint64_t seed[2], uint64_t ret[2]);
 /* 36 characters and no NUL; returns their end. */
 char *put_uuid(char *p, const struct uuid *u);

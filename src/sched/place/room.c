@@ -22,9 +22,7 @@ static int place_member(struct search *s, struct room_member *m, const uint8_t *
     static const struct evaluation no_eval;
     struct place_input in = s->query->terms;
     struct place_result *result;
-    struct uuid seed;
-    uuid_from_seed(s->query->terms.seed, &seed);
-    memcpy(in.seed, seed.b, sizeof(in.seed));
+    seed_derive(s->query->terms.seed, in.seed);
     in.eval = &no_eval;
     in.job = m->job;
     in.requests = &m->request;

@@ -155,7 +155,7 @@ void drain_finish(struct move_pass *p, const struct drained_node *d)
     struct smap left = {0};
     struct state_iter it;
     if ((!d->is_empty && !d->to_stop.n) || state_node_is_home(p->snap, d->node, NULL, p->now) ||
-        (map_get(&p->homes, uuid_key(&d->node->id)) && node_may_be_home(d->node, NULL, p->now)))
+        (map_get(&p->receiving, uuid_key(&d->node->id)) && node_may_be_home(d->node, NULL, p->now)))
         return;
     OBJS_FOR (const struct allocation, x, d->to_stop)
         pass_mark(p, x->job->type == JOB_BATCH ? MARK_END : MIGRATE_NOW, x, TRIGGER_NODE_DRAIN);

@@ -213,10 +213,10 @@ static void keep_homes(struct move_pass *p)
         if (move_has_ended(&am->m) && !am->m.keeps_home) /* Only now is its outcome final. */
             am->m.step_time = p->now;
         if (am->m.keeps_home)
-            pass_add_id(p, &p->homes, &am->m.source_id, am);
+            pass_add_id(p, &p->receiving, &am->m.source_id, am);
         const bool brings_volumes = am->m.volumes.n && am->stored && move_is_under_way(am->stored);
         if (brings_volumes || (am->m.keeps_home && am->m.cause == MOVE_RETURN))
-            pass_add_id(p, &p->homes, &am->m.target_id, am);
+            pass_add_id(p, &p->receiving, &am->m.target_id, am);
     }
 }
 
@@ -226,7 +226,7 @@ static int end_pass(struct move_pass *p)
 {
     struct map *sets[] = {&p->by_id,           &p->owners,          &p->draining,
                           &p->asked,           &p->with_stuck_move, &p->with_planned_target,
-                          &p->plan_sources,    &p->plan_targets,    &p->homes,
+                          &p->plan_sources,    &p->plan_targets,    &p->receiving,
                           &p->with_open_answer};
     for (size_t i = 0; i < ARRAY_LEN(sets); i++)
         map_free(sets[i]);

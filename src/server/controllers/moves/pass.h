@@ -86,7 +86,7 @@ struct move_pass {
     /* These sets have the IDs of source nodes. */
     struct map draining, asked, with_stuck_move, with_planned_target;
     struct map with_open_answer; /* A move awaits a distinct place, and may need any room. */
-    struct map homes;            /* The moves of this pass may start services on these nodes. */
+    struct map receiving;        /* The moves of this pass may start services on these nodes. */
     struct map plan_sources;     /* The moves of rebalancings leave these nodes. */
     struct map plan_targets;     /* Such a move that has not begun goes to these nodes. */
     struct command *plan_cancellations;

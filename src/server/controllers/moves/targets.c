@@ -198,7 +198,7 @@ static int list_ready_nodes(struct move_pass *p, struct err *err, struct objs *r
 static int choose_nodes(struct move_pass *p, const struct active_move *am, struct room_query *q,
                         struct budget *budget, struct err *err)
 {
-    const struct node *planned = q->planned = state_get_node(p->snap, &am->m.target_id);
+    const struct node *planned = state_get_node(p->snap, &am->m.target_id);
     if (!am->m.volumes.n && !am->plugin) {
         struct place_request *request = &q->members->request;
         const struct allocation *failed =
@@ -213,6 +213,7 @@ static int choose_nodes(struct move_pass *p, const struct active_move *am, struc
                       ? volume_find_nodes(p->a, p->snap, q->volumes, list_avoided_nodes(p, am),
                                           p->moves, budget, err, &q->nodes)
                       : list_ready_nodes(p, err, &q->nodes);
+    q->planned = planned;
     prefer_node(q, &am->m.target_id);
     OBJS_FOR (const struct volume, v, q->volumes)
         add_guests(p, v, q);
@@ -270,10 +271,8 @@ const struct node *target_find(struct move_pass *p, struct active_move *am, cons
 
     struct room_answer answer = {0};
     struct err err = {0};
-    struct uuid seed;
     const uint64_t before = budget->steps;
-    uuid_from_seed(p->seed, &seed);
-    memcpy(q.terms.seed, seed.b, sizeof(q.terms.seed));
+    seed_derive(p->seed, q.terms.seed);
     int r = only ? 0 : choose_nodes(p, am, &q, budget, &err);
     for (size_t i = 0; only != am->source && i < q.n_members; i++)
         add_leaving_volumes(p, am, &q, &q.members[i].request);
