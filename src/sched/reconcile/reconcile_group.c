@@ -49,23 +49,24 @@ static void split_updates(struct reconciler *r, struct group_state *s)
     }
 }
 
-static bool has_replacement(const struct reconciler *r, const struct allocation *x)
+/* One that runs gives its name away only in a handover, though it may name a surplus duplicate. */
+static bool has_replacement(const struct reconciler *r, const struct allocation *x, bool hands_over)
 {
-    return alloc_terminal(x) ? !uuid_is_zero(&x->next_allocation)
-                             : !!state_live_successor(r->in->snap, x);
+    const struct allocation *next = hands_over ? state_live_successor(r->in->snap, x) : NULL;
+    return alloc_terminal(x) ? !uuid_is_zero(&x->next_allocation) : next && !node_lost(r, next);
 }
 
 /* Returns the allocations that the newest version would replace, with those that are about to be
- * replaced anyway. They need canaries like any others, unless they have a replacement already. One
- * that has outlived its replacement still names it. */
+ * replaced anyway. They need canaries like any others, unless they have a replacement already. */
 static struct objs find_all_outdated(struct reconciler *r, const struct group_state *s)
 {
-    const struct objs lists[] = {s->outdated, s->failed, s->migrate, s->handing_over,
-                                 s->in_transit};
+    const struct objs *lists[] = {&s->outdated, &s->failed, &s->migrate, &s->handing_over,
+                                  &s->in_transit};
     struct objs all = {0};
     for (size_t i = 0; i < ARRAY_LEN(lists) && !has_aborted(r); i++)
-        OBJS_FOR (const struct allocation, x, lists[i])
-            if (!has_replacement(r, x) && update_class(r, s->group, x) == CHG_DESTROY)
+        OBJS_FOR (const struct allocation, x, *lists[i])
+            if (!has_replacement(r, x, lists[i] == &s->handing_over) &&
+                update_class(r, s->group, x) == CHG_DESTROY)
                 add_object(r, &all, x);
     return all;
 }
