@@ -32,17 +32,6 @@ static inline bool alloc_has_started(const struct allocation *a)
     return false;
 }
 
-/* Returns whether `a` is a later allocation of the instance of `b`, given that both belong to one
- * job. A canary is an instance of its own until it is promoted. Either may be NULL. */
-static inline bool alloc_supersedes(const struct allocation *a, const struct allocation *b)
-{
-    if (!a || !b)
-        return false;
-    const bool is_later = a->create_index == b->create_index ? a->job_version > b->job_version
-                                                             : a->create_index > b->create_index;
-    return is_later && streq(a->name, b->name) && alloc_is_canary(a) == alloc_is_canary(b);
-}
-
 /* Returns whether an event since that time says that it lacks its data, and then has that text. */
 static inline bool alloc_started_without_data(const struct allocation *a, nsec_t since,
                                               const char **ret)

@@ -2,6 +2,7 @@
 #include "state/moves.h"
 
 #include "model/migration.h"
+#include "state/instances.h"
 #include "state/state_impl.h"
 
 const struct move *state_get_move(const struct snap *v, const struct uuid *id)
@@ -50,6 +51,14 @@ const struct move *state_move_of_volume(const struct snap *v, const struct volum
     const bool is_in_transit = streq(volume->unfinished, VOLUME_MOVE);
     return find_move(v, is_in_transit ? &volume->from_node : &volume->node_id, move_has_volume,
                      &volume->id);
+}
+
+bool state_member_is_displaced(const struct snap *v, const struct move *m,
+                               const struct allocation *x)
+{
+    const struct instance *i = x && m->instances.n > 1 ? state_instance_of(v, x) : NULL;
+    return i && !uuid_is_zero(&i->alloc_id) && !uuid_eq(&i->alloc_id, &x->id) &&
+           move_has_alloc(m, &i->alloc_id);
 }
 
 bool state_alloc_goes_alone(const struct snap *v, const struct allocation *x)

@@ -17,6 +17,10 @@ int state_list_moves_of_node(const struct snap *v, const struct uuid *node_id, s
 /* These return the move that the allocation or the volume is in, unless that has ended. */
 const struct move *state_move_of_alloc(const struct snap *v, const struct allocation *x);
 const struct move *state_move_of_volume(const struct snap *v, const struct volume *volume);
+/* Returns whether another member of the move fills the allocation's instance, as a canary does
+ * after its promotion. The allocation may be NULL. */
+bool state_member_is_displaced(const struct snap *v, const struct move *m,
+                               const struct allocation *x);
 /* Returns whether the allocation is going to leave its volumes, in a move of its own. */
 bool state_alloc_goes_alone(const struct snap *v, const struct allocation *x);
 /* Returns whether the scheduler has just stopped a service whose volumes were waiting to move. */

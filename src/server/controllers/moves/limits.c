@@ -268,11 +268,9 @@ const struct place_request *member_request(struct move_pass *p, const struct mem
 
 bool member_needs_room(struct move_pass *p, const struct active_move *am, const struct member *x)
 {
-    if (!x->job || x->instance->is_idle || member_successor(p, am, x))
+    if (!x->job || x->instance->is_idle || member_successor(p, am, x) ||
+        state_member_is_displaced(p->snap, &am->m, x->alloc))
         return false;
-    FOR_EACH_MEMBER (other, am) /* A promoted canary and the old allocation fill one instance. */
-        if (other->job == x->job && alloc_supersedes(other->alloc, x->alloc))
-            return false;
     const struct task_group *g = job_find_group(x->job, x->instance->task_group);
     if (job_runs_everywhere(x->job)) /* It does not start on the draining node of a return. */
         return (!g || g->count > 0) && am->m.cause != MOVE_RETURN;
