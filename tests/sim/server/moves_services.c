@@ -150,6 +150,8 @@ bool moves_awaits_return(const struct world *w, const struct snap *snap, const s
         (move_has_ended(m) && (n->status_updated_at + 1) * NSEC_SEC > m->step_time) ||
         (alloc_volume_requests(x)->n && (!m->volumes.n || w->broken_receivers)))
         return false;
+    if (uuid_eq(&x->node_id, &n->id)) /* It has failed at home. */
+        return false;
     if (move_has_ended(m) && m->claims_volumes && !m->keeps_home &&
         w->v.now > m->step_time + 6 * NSEC_MIN)
         return false; /* Its record is kept only for its claim, and the room has come too late. */
