@@ -105,6 +105,11 @@ bool volume_has_copy_on(const struct volume *v, const struct uuid *node)
     return uuids_has(v->copies, node);
 }
 
+bool volume_is_missing_on(const struct volume *v, const struct node *own)
+{
+    return node_is_in_service(own) && streq(v->state, VOLUME_UNAVAILABLE);
+}
+
 bool volume_source_is(const struct volume_request *q, const char *alloc_name, const char *name)
 {
     return !volume_is_csi(q) && volume_source_equals(q, alloc_name, name);

@@ -4,6 +4,7 @@
  * are marked "Not in Nomad". All functions are pure. */
 #pragma once
 #include "model/job.h"
+#include "model/node.h"
 
 struct volume_capability {
     const char *attachment_mode, *access_mode;
@@ -158,6 +159,9 @@ static inline bool volume_is_busy(const struct volume *v)
 const char *volume_why_busy(struct arena *a, const struct volume *v);
 /* Returns why the volume can never leave its node, which has these attributes, or NULL. */
 const char *volume_why_fixed(const struct smap *attributes, const struct volume *v);
+
+/* Returns whether the volume's node, which may be NULL, is ready but does not find its data. */
+bool volume_is_missing_on(const struct volume *v, const struct node *own);
 
 /* Returns whether the node has an old copy with the current data. A move to that node copies
  * nothing, and so does not need the volume's present node. */

@@ -607,9 +607,15 @@ static int choose_old_copy(struct arena *a, const struct snap *snap, struct volu
     const struct node *own = state_get_node(snap, &v->node_id);
     if (!chosen->report || chosen->report->arriving || !isempty(v->unfinished))
         return err_set(err, -EINVAL, "the node's copy is from an unfinished move");
-    if (own && !node_is_away(own))
+    if (node_is_up(own) && !volume_is_missing_on(v, own))
         return err_set(err, -EINVAL,
                        "this is an old copy of a volume that is on node %s, which is up",
+                       nonull(own->name));
+    struct objs users = {0};
+    if (node_is_up(own) && volume_users(a, snap, v, &users) < 0)
+        return err_set(err, -ENOMEM, "out of memory");
+    if (users.n)
+        return err_set(err, -EINVAL, "an allocation still uses the volume on node %s",
                        nonull(own->name));
     if (!names_id)
         return err_set(err, -EINVAL,

@@ -312,6 +312,21 @@ static void an_operator_can_use_an_old_copy_while_the_volumes_node_is_down(void 
     assert_int_equal(stored_volume(x)->copies.n, 0);
 }
 
+static void an_operator_can_use_an_old_copy_if_the_volumes_data_are_missing(void **state)
+{
+    struct srv *x = *state;
+    holds(x, 1, (struct held){EARLIER});
+    holds(x, 2, (struct held){LATER});
+    begin_move(x);
+    finish_move(x);
+    holds(x, 2, (struct held){LATER, .unavailable = true});
+    assert_int_equal(register_on(x, 1, "default", false), 400);
+    assert_on(x, 2);
+    assert_int_equal(register_on(x, 1, "default", true), 0);
+    run(x);
+    assert_usable_on(x, 1);
+}
+
 static void no_node_takes_a_volume_of_another_namespace_or_pool(void **state)
 {
     struct srv *x = *state;
@@ -632,6 +647,7 @@ int main(void)
         TEST(no_node_takes_a_volume_that_its_node_holds),
         TEST(only_a_request_with_the_id_gives_up_another_copy),
         TEST(an_operator_can_use_an_old_copy_while_the_volumes_node_is_down),
+        TEST(an_operator_can_use_an_old_copy_if_the_volumes_data_are_missing),
         TEST(no_node_takes_a_volume_of_another_namespace_or_pool),
         TEST(the_first_of_two_holders_does_not_win),
         TEST(a_partial_copy_of_a_node_that_was_purged_is_deleted_without_a_restore),
