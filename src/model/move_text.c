@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "model/move_text.h"
 
+#include <errno.h>
+
 #include "model/migration.h"
 
 static const char *const wait_clauses[] = {
@@ -110,4 +112,31 @@ const char *move_explain_no_return(struct arena *a, const char *failure, const s
     return arena_printf(a, "%s, and %s cannot return%s%s", nonull(failure),
                         back->wait == MOVE_WAIT_VOLUME ? "its volume" : "it", why ? ": " : "",
                         nonull(why));
+}
+
+enum { LEFT_MAX = 20 }; /* At most this many volumes that stay are listed by name. */
+
+int drain_note_left_volume(struct arena *a, const struct node *n, const struct volume *v,
+                           const char *why, bool has_failed, struct drain_leftover_list *list)
+{
+    const char *key = DRAIN_LEFT "list truncated";
+    if (++list->n <= LEFT_MAX)
+        key = arena_printf(a, DRAIN_LEFT "%s (%.8s)", v->name, UUID_Z(&v->id));
+    else
+        why = arena_printf(a, "%zu more volumes; see `nomad volume status -node %.8s`",
+                           list->n - LEFT_MAX, UUID_Z(&n->id));
+    if (!key || !why || (has_failed && smap_set(a, &list->details, DRAIN_FAILED, "true") < 0))
+        return -ENOMEM;
+    return smap_set(a, &list->details, key, why);
+}
+
+int drain_note_old_copy(struct arena *a, const struct node *n, const struct volume *v,
+                        const struct node *own, struct drain_leftover_list *list)
+{
+    const bool is_missing = volume_is_missing_on(v, own);
+    const char *why = arena_printf(
+        a, "its old copy has not been deleted, and the volume is %son node %s%s",
+        is_missing ? "unavailable " : "", own ? nonull(own->name) : UUID_Z(&v->node_id),
+        node_is_up(own) && !is_missing ? "" : ", so this may be the only copy");
+    return drain_note_left_volume(a, n, v, why, is_missing, list);
 }

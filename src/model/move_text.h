@@ -3,6 +3,7 @@
  * and the web UI give the same reason. The functions are pure. */
 #pragma once
 #include "model/move.h"
+#include "model/volume.h"
 
 #define MOVE_COPY_FAILED "its data could not go to node %s: %s"
 
@@ -30,3 +31,16 @@ const char *move_explain_stranding(struct arena *a, enum stranding cause, const 
 /* Appends to a replacement's failure why the return `back` cannot begin. It is NULL if memory is
  * short. */
 const char *move_explain_no_return(struct arena *a, const char *failure, const struct move *back);
+
+/* These become the details of the event that ends a drain. */
+struct drain_leftover_list {
+    struct smap details;
+    size_t n; /* It counts the volumes that stay, of which only the first ones are named. */
+};
+/* Records why a volume stays on the node, and whether that is a failure of the drain. The second
+ * function does so for an old copy of a volume whose node, which may be NULL, is `own`. They
+ * return 0 or -ENOMEM. */
+int drain_note_left_volume(struct arena *a, const struct node *n, const struct volume *v,
+                           const char *why, bool has_failed, struct drain_leftover_list *list);
+int drain_note_old_copy(struct arena *a, const struct node *n, const struct volume *v,
+                        const struct node *own, struct drain_leftover_list *list);

@@ -391,6 +391,14 @@ static void a_drain_that_is_repeated_during_an_outage_keeps_the_home(void **stat
     assert_string_equal(nodes_of("web"), "1");
 }
 
+static const struct smap *details_of_finished_drain(void)
+{
+    assert_false(is_draining(1));
+    const struct objs events =
+        state_get_node(fx_snap(cluster.f), (struct uuid[]){fx_id('n', 1)})->events;
+    return &((const struct node_event *)events.items[events.n - 1])->details;
+}
+
 static void a_drain_has_failed_if_a_volume_stays_after_its_copy_has_begun(void **state)
 {
     add_volume("db", 1);
@@ -401,11 +409,28 @@ static void a_drain_has_failed_if_a_volume_stays_after_its_copy_has_begun(void *
     assert_int_equal(move_of("web")->step, MOVE_COPYING);
     set_node_down(2);
     run_for(60);
-    assert_false(is_draining(1));
-    const struct objs events =
-        state_get_node(fx_snap(cluster.f), (struct uuid[]){fx_id('n', 1)})->events;
-    const struct node_event *last = events.items[events.n - 1];
-    assert_non_null(smap_get(&last->details, DRAIN_FAILED));
+    assert_non_null(smap_get(details_of_finished_drain(), DRAIN_FAILED));
+}
+
+static void a_drain_lists_an_old_copy_and_has_failed_if_that_is_the_only_one(void **state)
+{
+    for (int is_missing = 0; is_missing < 2; is_missing++, move_cluster_reset(state)) {
+        const struct uuid id = add_volume("db", 1)->id;
+        start("web", "", DB, 10);
+        add_mover_node(2);
+        faults.deletions_hang = true;
+        begin_drain(1, &(struct drain_strategy){0});
+        run_for(30);
+        assert_int_equal(move_of("web")->step, MOVE_CLEANING);
+        if (is_missing)
+            add_mover_node(2); /* It registers again, without the volume. */
+        run_for(60);
+        const struct smap *details = details_of_finished_drain();
+        const char *why =
+            smap_get(details, arena_printf(cluster.f->a, DRAIN_LEFT "db (%.8s)", UUID_Z(&id)));
+        assert_matches(nonull(why), is_missing ? "*old copy*node-2*only*" : "*old copy*node-2");
+        assert_int_equal(smap_get(details, DRAIN_FAILED) != NULL, is_missing);
+    }
 }
 
 /* The service has left its own volume for the one on node 2. */
@@ -447,6 +472,7 @@ int main(void)
         MOVE_TEST(no_room_is_reserved_at_home_for_a_service_that_lacks_a_volume_there),
         MOVE_TEST(a_service_that_the_scheduler_takes_to_a_namesake_has_a_way_back),
         MOVE_TEST(a_drain_that_is_repeated_during_an_outage_keeps_the_home),
+        MOVE_TEST(a_drain_lists_an_old_copy_and_has_failed_if_that_is_the_only_one),
         MOVE_TEST(a_drain_has_failed_if_a_volume_stays_after_its_copy_has_begun),
         MOVE_TEST(the_way_back_keeps_the_only_write_access_to_a_volume),
     };

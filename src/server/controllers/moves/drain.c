@@ -3,13 +3,12 @@
  * are then stopped without a replacement. System allocations stop once all others have ended. The
  * drain is complete when the client has reported the end of every allocation that had to stop, and
  * their data have arrived. */
+#include "model/move_text.h"
 #include "sched/reconcile/reconcile.h"
 #include "sched/rules/csi_claims.h"
 #include "server/controllers/moves/features.h"
 #include "server/controllers/moves/limits.h"
 #include "state/instances.h"
-
-enum { LEFT_MAX = 20 }; /* At most this many volumes that stay are listed by name. */
 
 /* --- allocations --- */
 
@@ -124,27 +123,25 @@ static bool is_left_behind(const struct move_pass *p, const struct active_move *
 }
 
 /* Returns false if the drain still waits for a volume. */
-static bool list_left_volumes(struct move_pass *p, const struct drained_node *d, struct smap *left)
+static bool list_left_volumes(struct move_pass *p, const struct drained_node *d,
+                              struct drain_leftover_list *left)
 {
-    size_t n_left = 0;
+    const struct node *n = d->node;
+    for (size_t i = 0; i < n->host_volumes.n; i++) {
+        const struct host_volume *offer = n->host_volumes.items[i].value;
+        const struct volume *v = state_get_volume(p->snap, &offer->id);
+        if (v && volume_has_copy_on(v, &n->id))
+            pass_check(p, drain_note_old_copy(p->a, n, v, pass_node(p, &v->node_id), left));
+    }
     OBJS_FOR (const struct volume_outlook, o, d->volumes) {
         const struct active_move *am =
             o->move ? container_of(o->move, struct active_move, m) : NULL;
-        if (am && (am->source != d->node || !is_left_behind(p, am)))
+        if (am && (am->source != n || !is_left_behind(p, am)))
             return false;
-        if (am && (am->m.wait == MOVE_WAIT_TRANSFER || am->m.claims_volumes))
-            pass_check(p, smap_set(p->a, left, DRAIN_FAILED, "true"));
-        const char *key =
-            pass_printf(p, DRAIN_LEFT "%s (%.8s)", o->volume->name, UUID_Z(&o->volume->id));
-        if (key && n_left++ < LEFT_MAX)
-            pass_check(p, smap_set(p->a, left, key, nonull(am ? am->m.reason : o->why)));
+        const bool has_failed = am && (am->m.wait == MOVE_WAIT_TRANSFER || am->m.claims_volumes);
+        pass_check(p, drain_note_left_volume(p->a, n, o->volume, nonull(am ? am->m.reason : o->why),
+                                             has_failed, left));
     }
-    if (n_left <= LEFT_MAX)
-        return true;
-    const char *rest = pass_printf(p, "%zu more volumes; see `nomad volume status -node %.8s`",
-                                   n_left - LEFT_MAX, UUID_Z(&d->node->id));
-    if (rest)
-        pass_check(p, smap_set(p->a, left, DRAIN_LEFT "list truncated", rest));
     return true;
 }
 
@@ -152,7 +149,7 @@ static bool list_left_volumes(struct move_pass *p, const struct drained_node *d,
  * plugin to the node. */
 void drain_finish(struct move_pass *p, const struct drained_node *d)
 {
-    struct smap left = {0};
+    struct drain_leftover_list left = {0};
     struct state_iter it;
     if ((!d->is_empty && !d->to_stop.n) || state_node_is_home(p->snap, d->node, NULL, p->now) ||
         (map_get(&p->receiving, uuid_key(&d->node->id)) && node_may_be_home(d->node, NULL, p->now)))
@@ -166,5 +163,5 @@ void drain_finish(struct move_pass *p, const struct drained_node *d)
     if (!c || !pass_check(p, uuids_add(p->a, &c->node_drained.ids, &d->node->id)))
         return;
     c->node_drained.seen_index = snap_index(p->snap);
-    c->node_drained.left = left;
+    c->node_drained.left = left.details;
 }
