@@ -133,6 +133,8 @@ int drain_note_left_volume(struct arena *a, const struct node *n, const struct v
 int drain_note_old_copy(struct arena *a, const struct node *n, const struct volume *v,
                         const struct node *own, struct drain_leftover_list *list)
 {
+    if (!isempty(v->conflict))
+        return drain_note_left_volume(a, n, v, v->conflict, true, list);
     const bool is_missing = volume_is_missing_on(v, own);
     const char *why = arena_printf(
         a, "its old copy has not been deleted, and the volume is %son node %s%s",

@@ -155,6 +155,13 @@ static inline bool volume_is_busy(const struct volume *v)
            !isempty(v->conflict);
 }
 
+/* Returns whether the nodes' reports after a restore may still correct the record of the volume,
+ * which may be NULL. */
+static inline bool volume_is_being_located(const struct volume *v)
+{
+    return v && v->unconfirmed && isempty(v->conflict);
+}
+
 /* Says why such a volume, which may be NULL, is not ready. Returns NULL if memory is short. */
 const char *volume_why_busy(struct arena *a, const struct volume *v);
 /* Returns why the volume can never leave its node, which has these attributes, or NULL. */

@@ -143,6 +143,17 @@ bool state_move_keeps_copy(const struct snap *v, const struct volume *volume,
     return false;
 }
 
+bool state_node_may_hold_other_volumes(const struct snap *v, const struct node *n, bool may_adopt)
+{
+    for (size_t i = 0; snap_restored(v) && i < n->host_volumes.n; i++) {
+        const struct host_volume *offer = n->host_volumes.items[i].value;
+        const struct volume *volume = state_get_volume(v, &offer->id);
+        if (volume ? volume_is_being_located(volume) : may_adopt && !uuid_is_zero(&offer->id))
+            return node_is_up(n);
+    }
+    return n->outdated && node_is_up(n);
+}
+
 /* A node reports a deletion in two steps, for the volume's record and for its own. */
 static bool has_old_copy(const struct node *n, const struct volume *volume)
 {

@@ -21,6 +21,9 @@ const struct move *state_move_of_volume(const struct snap *v, const struct volum
  * after its promotion. The allocation may be NULL. */
 bool state_member_is_displaced(const struct snap *v, const struct move *m,
                                const struct allocation *x);
+/* Returns whether a restore may yet record volumes on the node, because the node has not reported
+ * or what it holds is still being located. With `may_adopt`, volumes without a record count too. */
+bool state_node_may_hold_other_volumes(const struct snap *v, const struct node *n, bool may_adopt);
 /* Returns whether the allocation is going to leave its volumes, in a move of its own. */
 bool state_alloc_goes_alone(const struct snap *v, const struct allocation *x);
 /* Returns whether the scheduler has just stopped a service whose volumes were waiting to move. */

@@ -12,7 +12,7 @@ static void check_with_volumes(void *ctx, const struct command *c, const struct 
     cleanup_snap struct snap *snap = state_pin(w->v.state);
     check_after(w, c, r);
     if (w->memory)
-        w->memory->check_entry(w, snap);
+        w->memory->check_entry(w, snap, c);
     else
         check_volume_data(w, snap);
 }

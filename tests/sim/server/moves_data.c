@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The rules for the data of volumes in server_moves: tasks write only to the newest data, those are
  * never lost, and the servers' records lead to them. */
+#include "model/migration.h"
 #include "rpc/messages_volume.h"
 #include "state/moves.h"
 #include "tests/sim/server/moves_hosts.h"
@@ -8,6 +9,14 @@
 static bool has_newest(const struct volume_data *d, size_t host)
 {
     return d->copies[host].exists && d->copies[host].version == d->newest;
+}
+
+static bool has_only_newest(const struct volume_data *d, size_t host)
+{
+    for (size_t i = 0; i < HOSTS; i++)
+        if (has_newest(d, i) != (i == host))
+            return false;
+    return true;
 }
 
 static size_t count_copies(const struct volume_data *d)
@@ -51,9 +60,7 @@ void data_check_discard(struct host *h, struct volume_data *d)
 {
     cleanup_snap struct snap *snap = state_pin(h->w->v.state);
     const struct volume *v = state_get_volume(snap, &d->definition->id);
-    bool is_last = has_newest(d, h->number);
-    for (size_t i = 0; i < HOSTS; i++)
-        is_last &= i == h->number || !has_newest(d, i);
+    const bool is_last = has_only_newest(d, h->number);
     d->is_deleted |= d->is_doomed && v && streq(v->unfinished, VOLUME_DELETE);
     if (v && has_newest(d, h->number))
         check_way_back(h, snap, v);
@@ -113,9 +120,29 @@ static void check_record(struct world *w, const struct volume *v, const struct v
         world_fail(w, "data: %s writes to volume %s while that is copied", user->name, v->name);
 }
 
-void data_check_entry(struct world *w, const struct snap *snap)
+/* An operator may erase a drained machine unless the drain has said that data stay there. Only a
+ * node that is ready can have told the servers what it holds. */
+static void check_drained(struct world *w, const struct snap *snap, const struct command *c,
+                          const struct volume_data *d)
+{
+    const struct volume *v = d->definition;
+    const struct node *n = state_get_node(snap, c->node_drained.ids.items);
+    if (!node_is_in_service(n) || n->drain || d->is_deleted || d->is_doomed || !d->newest)
+        return;
+    const struct host *h = world_find_host(w, &n->id);
+    cleanup_arena struct arena *a = arena_new(0);
+    if (has_only_newest(d, h->number) &&
+        !smap_get(&c->node_drained.left,
+                  arena_printf(a, DRAIN_LEFT "%s (%.8s)", v->name, UUID_Z(&v->id))))
+        world_fail(w, "data: the drain of host %u ends without naming volume %s (%.8s)", h->number,
+                   v->name, UUID_Z(&v->id));
+}
+
+void data_check_entry(struct world *w, const struct snap *snap, const struct command *c)
 {
     OBJS_FOR (struct volume_data, d, host_facts.volumes) {
+        if (c->type == CMD_NODE_DRAINED)
+            check_drained(w, snap, c, d);
         const struct volume *v = state_get_volume(snap, &d->definition->id);
         for (size_t i = 0; i < HOSTS; i++)
             if (d->copies[i].exists && !state_get_node(snap, &w->hosts[i].id))

@@ -81,7 +81,7 @@ void data_bind(struct host *h, const struct allocation *x, struct volume_data *d
 /* Returns the data that the instance's sticky volume must have, or NULL if it may take any. */
 const struct volume_data *data_find_bound(const struct job *j, const char *instance,
                                           const char *volume);
-void data_check_entry(struct world *w, const struct snap *snap);
+void data_check_entry(struct world *w, const struct snap *snap, const struct command *c);
 /* Returns whether the last restore has left a volume with two complete copies. */
 bool data_has_open_conflict(void);
 /* Call it when a snapshot is restored, with the bindings as they were when that was saved. */

@@ -41,7 +41,7 @@ struct host_memory {
     /* Takes the status that the allocation is about to get, and returns the one to report. Either
      * is -1 if nothing changes. */
     int (*update_task)(struct host *h, const struct allocation *x, int status);
-    void (*check_entry)(struct world *w, const struct snap *snap);
+    void (*check_entry)(struct world *w, const struct snap *snap, const struct command *c);
     /* It may change a report, and may be NULL. By default, a running task is healthy.
      */
     void (*judge_task)(const struct host *h, const struct allocation *x, struct allocation *report);

@@ -2,6 +2,7 @@
 #include "tests/unit/server/move_cluster.h"
 
 #include "model/migration.h"
+#include "server/apply/restore.h"
 #include "server/controllers/moves/moves.h"
 
 enum { NODES_MAX = 9 };
@@ -86,12 +87,13 @@ void add_mover_node(unsigned n)
 }
 
 /* A NULL ID removes the volume. */
-static void report_volume(const struct uuid *node, const char *name, const struct uuid *id)
+void offer_volume(const struct uuid *node, const char *name, const struct uuid *id)
 {
     struct arena *a = cluster.f->a;
     struct node *n = model_copy(&node_schema, a, state_get_node(fx_snap(cluster.f), node));
     const struct omap old = n->host_volumes;
     n->host_volumes = (struct omap){0};
+    n->outdated = false;
     for (size_t i = 0; i < old.n; i++)
         if (!streq(old.items[i].key, name))
             omap_set(a, &n->host_volumes, old.items[i].key, old.items[i].value);
@@ -134,8 +136,32 @@ struct volume *add_volume(const char *name, unsigned node)
                  arena_memdup(a, &(struct volume_capability){VOLUME_FILESYSTEM, modes[i]},
                               sizeof(struct volume_capability)));
     apply_volume(VOLUME_OP_NEW, v, NULL);
-    report_volume(&v->node_id, name, &v->id);
+    offer_volume(&v->node_id, name, &v->id);
     return v;
+}
+
+static int append_to_buf(void *buf, const void *p, size_t n)
+{
+    buf_add(buf, p, n);
+    return 0;
+}
+
+void restore_snapshot(void)
+{
+    cleanup_buf struct buf b = {0};
+    controller_stop(controller);
+    scheduling_stop(cluster.s);
+    pass_seconds(1);
+    assert_int_equal(state_write(fx_snap(cluster.f), append_to_buf, &b), 0);
+    struct restore_part part = {.last = true, .data = buf_str(&b)};
+    const struct command c = {.type = CMD_RESTORE,
+                              .version = COMMAND_VERSION,
+                              .now = cluster.v.now,
+                              .restore.part = &part};
+    assert_true(restore_apply(&(struct restoring){0}, cluster.f->st, cluster.v.index + 1, &c,
+                              &(struct fsm_result){0}, &cluster.v.index));
+    scheduling_start(cluster.s);
+    controller_start(controller);
 }
 
 /* --- the nodes' work --- */
@@ -156,7 +182,7 @@ static void settle_transfer(struct volume *v, bool has_arrived)
     v->unfinished = v->failure = NULL;
     v->failing_since = 0;
     if (has_arrived)
-        report_volume(&v->node_id, v->name, &v->id);
+        offer_volume(&v->node_id, v->name, &v->id);
     store_volume(v);
 }
 
@@ -173,7 +199,7 @@ static void delete_old_copies(void)
         if (!node || !is_up(node) || !is_up(&v->node_id) ||
             state_move_keeps_copy(fx_snap(cluster.f), v, node))
             continue;
-        report_volume(node, v->name, NULL);
+        offer_volume(node, v->name, NULL);
         apply_volume(VOLUME_OP_LEFT, v, node);
     }
 }
@@ -320,13 +346,29 @@ const char *nodes_of(const char *job)
     return text;
 }
 
-unsigned node_of_volume(const char *name)
+static struct volume *copy_volume(const char *name)
 {
     const struct objs all = copy_table(TABLE_VOLUMES, &volume_schema);
-    OBJS_FOR (const struct volume, v, all)
+    OBJS_FOR (struct volume, v, all)
         if (streq(v->name, name))
-            return number_of(streq(v->unfinished, VOLUME_MOVE) ? &v->from_node : &v->node_id);
-    return 0;
+            return v;
+    return NULL;
+}
+
+unsigned node_of_volume(const char *name)
+{
+    const struct volume *v = copy_volume(name);
+    return v ? number_of(streq(v->unfinished, VOLUME_MOVE) ? &v->from_node : &v->node_id) : 0;
+}
+
+void locate_volume(const char *name, unsigned node)
+{
+    struct volume *v = copy_volume(name);
+    v->node_id = fx_id('n', node);
+    v->copies = (struct uuids){0};
+    v->unchanged_on = (struct uuid){{0}};
+    v->unconfirmed = false;
+    apply_volume(VOLUME_OP_FOUND, v, NULL);
 }
 
 bool has_old_copy(const char *name, unsigned node)

@@ -45,6 +45,8 @@ void add_mover_node(unsigned n);
 /* Returns the stored copy, which the test may change and store again. */
 struct volume *add_volume(const char *name, unsigned node);
 void store_volume(const struct volume *v);
+/* The node registers again with that volume, or without it if `id` is NULL. */
+void offer_volume(const struct uuid *node, const char *name, const struct uuid *id);
 /* Submits a job like submit(), and lets it start. */
 void start(const char *id, const char *in_job, const char *in_group, int memory);
 /* A NULL strategy cancels the drain. The second function also lets a minute pass. */
@@ -59,6 +61,11 @@ void set_eligibility(unsigned number, int32_t eligibility);
 void set_memory_quota(int64_t megabytes);
 void pause_scheduler(bool pauses);
 void change_leader(void);
+/* Restores a snapshot of the present state. No node has reported since, and no volume is located.
+ */
+void restore_snapshot(void);
+/* Records that a restore has found the volume on that node, which the nodes have reported. */
+void locate_volume(const char *name, unsigned node);
 /* Stops or resumes the controller, so that its next pass sees several changes at once. */
 void controller_pause(bool pauses);
 /* Lets that much time pass, while the nodes do their work. */

@@ -412,6 +412,27 @@ static void a_drain_has_failed_if_a_volume_stays_after_its_copy_has_begun(void *
     assert_non_null(smap_get(details_of_finished_drain(), DRAIN_FAILED));
 }
 
+/* The volume has come back to node 1 since the snapshot was saved. */
+static void a_restored_drain_waits_until_its_volumes_are_located(void **state)
+{
+    const struct uuid id = add_volume("db", 1)->id;
+    hold_replacement(DB);
+    const struct uuid replacement = newest_alloc("web")->id;
+    restore_snapshot();
+    offer_volume((struct uuid[]){fx_id('n', 1)}, "db", &id);
+    offer_volume((struct uuid[]){fx_id('n', 2)}, "db", NULL);
+    stop_alloc(&replacement);
+    run_for(11 * 60); /* The move's own times have passed, as with an old snapshot. */
+    assert_int_equal(move_of("web")->step, MOVE_STARTING);
+    assert_true(is_draining(1));
+    faults.pending_on_node_2 = NULL;
+    locate_volume("db", 1);
+    run_for(3 * 60);
+    assert_string_equal(nodes_of("web"), "2");
+    assert_int_equal(node_of_volume("db"), 2);
+    assert_false(is_draining(1));
+}
+
 static void a_drain_lists_an_old_copy_and_has_failed_if_that_is_the_only_one(void **state)
 {
     for (int is_missing = 0; is_missing < 2; is_missing++, move_cluster_reset(state)) {
@@ -472,6 +493,7 @@ int main(void)
         MOVE_TEST(no_room_is_reserved_at_home_for_a_service_that_lacks_a_volume_there),
         MOVE_TEST(a_service_that_the_scheduler_takes_to_a_namesake_has_a_way_back),
         MOVE_TEST(a_drain_that_is_repeated_during_an_outage_keeps_the_home),
+        MOVE_TEST(a_restored_drain_waits_until_its_volumes_are_located),
         MOVE_TEST(a_drain_lists_an_old_copy_and_has_failed_if_that_is_the_only_one),
         MOVE_TEST(a_drain_has_failed_if_a_volume_stays_after_its_copy_has_begun),
         MOVE_TEST(the_way_back_keeps_the_only_write_access_to_a_volume),

@@ -127,10 +127,13 @@ static bool list_left_volumes(struct move_pass *p, const struct drained_node *d,
                               struct drain_leftover_list *left)
 {
     const struct node *n = d->node;
+    const nsec_t adopted_by = state_restore_time(p->snap, p->now) + 2 * CLIENT_REPORT_TIME;
+    if (state_node_may_hold_other_volumes(p->snap, n, !pass_has_come(p, adopted_by)))
+        return false;
     for (size_t i = 0; i < n->host_volumes.n; i++) {
         const struct host_volume *offer = n->host_volumes.items[i].value;
         const struct volume *v = state_get_volume(p->snap, &offer->id);
-        if (v && volume_has_copy_on(v, &n->id))
+        if (v && !uuid_eq(&v->node_id, &n->id))
             pass_check(p, drain_note_old_copy(p->a, n, v, pass_node(p, &v->node_id), left));
     }
     OBJS_FOR (const struct volume_outlook, o, d->volumes) {

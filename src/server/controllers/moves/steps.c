@@ -648,7 +648,7 @@ static bool is_undecided(struct move_pass *p, const struct active_move *am, cons
 static bool is_starting(struct move_pass *p, struct active_move *am)
 {
     const bool is_late = pass_has_come(p, am->m.step_time + RESERVATION_TIME);
-    if (am->awaits_return && !is_late)
+    if (volume_is_being_located(am->volumes.busy) || (am->awaits_return && !is_late))
         return true;
     FOR_EACH_MEMBER (x, am) {
         if ((!member_is_service(x) && !x->room) || (member_runs(x) && am->m.volumes.n))
