@@ -24,6 +24,10 @@ const char *move_explain(const struct move *m, bool may_read)
     if (m->step == MOVE_PLANNED && m->wait == MOVE_WAIT_TURN && m->turned_back_at &&
         m->turned_back_at + REST_TIME > m->step_time)
         return "it has turned back, and pauses before the next attempt";
+    if (m->leaves_volumes && m->step != MOVE_PLANNED && m->step != MOVE_ABANDONED &&
+        m->step != MOVE_RETURNING && !uuid_is_zero(&m->target_id) &&
+        !uuid_eq(&m->target_id, &m->source_id))
+        return MOVE_TAKES_NAMESAKE;
     return m->step == MOVE_PLANNED && (size_t)m->wait < ARRAY_LEN(wait_clauses)
                ? wait_clauses[m->wait]
                : NULL;

@@ -6,6 +6,8 @@
 #include "model/volume.h"
 
 #define MOVE_COPY_FAILED "its data could not go to node %s: %s"
+#define MOVE_TAKES_NAMESAKE                                                                        \
+    "it uses another volume of the same name there, and its data stay behind"
 
 /* Returns a clause that says what a planned move waits for, or why a move has turned back. Returns
  * NULL if there is nothing to say. Unless `may_read` is set, the clause names no job or volume. */

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "model/move_text.h"
 #include "sched/rules/csi_claims.h"
 #include "sched/place/placer.h"
 #include "server/controllers/moves/moves.h"
@@ -176,7 +177,9 @@ static void show_move(const struct move *m, const struct map *entries)
         if (!e || e->action != DRAIN_ACTION_NO_PLACE)
             continue;
         if (show_target(m, e)) {
-            e->reason = m->preempts ? "it preempts allocations of lower priority there" : NULL;
+            e->reason = m->leaves_volumes ? MOVE_TAKES_NAMESAKE
+                        : m->preempts     ? "it preempts allocations of lower priority there"
+                                          : NULL;
         } else if (!m->leaves_volumes) {
             e->metrics = streq(m->unplaced, i->name) ? m->metrics : NULL;
             e->reason = m->volumes.n ? "its volumes cannot move" : m->reason;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests that a move keeps a service with its own volume, although others have the same name. */
 #include "model/migration.h"
+#include "model/move_text.h"
 #include "model/volume_size.h"
 #include "tests/unit/server/move_cluster.h"
 
@@ -369,6 +370,19 @@ static void a_service_that_the_scheduler_takes_to_a_namesake_has_a_way_back(void
     assert_string_equal(nodes_of("web"), "1");
 }
 
+static void a_move_says_that_its_service_takes_a_namesake(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB, 10);
+    const struct uuid old = newest_alloc("web")->id;
+    add_mover_node(2);
+    add_volume("db", 2);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    assert_matches(nonull(move_explain(state_get_move(fx_snap(cluster.f), &old), true)),
+                   "*another volume of the same name*");
+}
+
 static void a_drain_that_is_repeated_during_an_outage_keeps_the_home(void **state)
 {
     add_volume("db", 1);
@@ -492,6 +506,7 @@ int main(void)
         MOVE_TEST(a_volume_stays_while_an_instance_may_return_to_it),
         MOVE_TEST(no_room_is_reserved_at_home_for_a_service_that_lacks_a_volume_there),
         MOVE_TEST(a_service_that_the_scheduler_takes_to_a_namesake_has_a_way_back),
+        MOVE_TEST(a_move_says_that_its_service_takes_a_namesake),
         MOVE_TEST(a_drain_that_is_repeated_during_an_outage_keeps_the_home),
         MOVE_TEST(a_restored_drain_waits_until_its_volumes_are_located),
         MOVE_TEST(a_drain_lists_an_old_copy_and_has_failed_if_that_is_the_only_one),
