@@ -163,6 +163,15 @@ const struct instance *state_pending_disk(const struct snap *v, const struct all
                : NULL;
 }
 
+bool state_drain_awaits_disk(const struct snap *v, const struct allocation *x, nsec_t now)
+{
+    const struct instance *i = x && alloc_wants_data(x) ? state_instance_of(v, x) : NULL;
+    const struct node *n = i && state_disk_transfer(v, i) == TRANSFER_PENDING
+                               ? state_get_node(v, &i->disk->node_id)
+                               : NULL;
+    return n && uuid_eq(&n->id, &x->node_id) && drain_has_time(n, now);
+}
+
 /* Without a drain, a client gives the data up after MOVE_RETRY_TIME, so the return is earlier. */
 static struct stranded find_without_disk(const struct snap *v, const struct allocation *x)
 {

@@ -48,6 +48,9 @@ bool state_home_keeps_volumes(const struct snap *v, const struct move *m);
 /* Returns the instance of the allocation, which may be NULL, if a successor has yet to fetch its
  * ephemeral disk from a node that is up. The allocation itself may never have got that disk. */
 const struct instance *state_pending_disk(const struct snap *v, const struct allocation *x);
+/* Returns whether a successor waits for the disk on the allocation's node, which may be down, and
+ * that node's drain still has time for it. The allocation may be NULL. */
+bool state_drain_awaits_disk(const struct snap *v, const struct allocation *x, nsec_t now);
 
 /* A replacement that cannot run on its node, and the home that is ready to take it back. */
 struct stranded {

@@ -823,21 +823,37 @@ static void both_nodes_of_a_return_keep_their_system_jobs(void **state)
     assert_string_equal(nodes_of("probe"), "2");
 }
 
-/* It was rescheduled while its draining node was down. */
+/* It was rescheduled, or replaced by an update, while its draining node was down. */
 static void a_crashed_service_starts_at_home_if_its_replacement_is_preempted(void **state)
 {
-    configure_preemption((struct preemption_config){.service = true});
-    hold_replacement("");
-    fail_replacement();
-    send_report(crash_of_healthy_task());
-    run_for(2);
+    for (int is_updated = 0; is_updated < 2; is_updated++, move_cluster_reset(state)) {
+        configure_preemption((struct preemption_config){.service = true});
+        hold_replacement("");
+        fail_replacement();
+        send_report(crash_of_healthy_task());
+        run_for(2);
+        set_node_down(1);
+        if (is_updated)
+            submit("web", "", "count = 2", 10);
+        run_for(2 * 60);
+        assert_string_equal(nodes_of("web"), is_updated ? "22" : "2");
+        start("urgent", "priority = 90", ON_NODE(2), 1020);
+        assert_string_equal(nodes_of("web"), "");
+        set_node_status(1, NODE_READY);
+        run_for(2 * 60);
+        assert_string_equal(nodes_of("web"), "1");
+    }
+}
+
+static void a_service_returns_to_its_disk_after_a_long_outage_of_the_draining_node(void **state)
+{
+    fail_disk_transfer();
     set_node_down(1);
-    run_for(2 * 60);
-    assert_string_equal(nodes_of("web"), "2");
-    start("urgent", "priority = 90", ON_NODE(2), 1020);
-    assert_string_equal(nodes_of("web"), "");
+    run_for(20 * 60);
+    assert_true(is_draining(1));
+    assert_int_equal(move_of("web")->step, MOVE_STARTING);
     set_node_status(1, NODE_READY);
-    run_for(2 * 60);
+    run_for(6 * 60);
     assert_string_equal(nodes_of("web"), "1");
 }
 
@@ -909,6 +925,7 @@ int main(void)
         MOVE_TEST(a_service_returns_although_it_had_no_verdict_on_its_last_node),
         MOVE_TEST(both_nodes_of_a_return_keep_their_system_jobs),
         MOVE_TEST(a_crashed_service_starts_at_home_if_its_replacement_is_preempted),
+        MOVE_TEST(a_service_returns_to_its_disk_after_a_long_outage_of_the_draining_node),
         MOVE_TEST(system_jobs_stay_on_a_draining_node_while_a_volume_arrives),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

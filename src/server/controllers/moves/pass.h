@@ -125,7 +125,7 @@ static inline bool member_may_start_at_home(const struct active_move *am, const 
     if (member_is_service(x) && !x->alloc)
         return am->m.wait == MOVE_WAIT_LIMIT || am->m.claims_volumes;
     return member_was_stopped(x) || member_has_failed(x) ||
-           (member_is_service(x) && alloc_stop_reason(x->alloc) == STOP_RESCHEDULED);
+           (member_is_service(x) && !member_runs(x) && !uuid_is_zero(&x->alloc->next_allocation));
 }
 
 /* Such a member starts again whatever its reschedule policy says. */

@@ -637,7 +637,8 @@ static bool is_undecided(struct move_pass *p, const struct active_move *am, cons
     const bool is_absent =
         next->client_status == ALLOC_UNKNOWN || !node_is_up(pass_node(p, &next->node_id));
     const bool is_awaited = alloc_awaits_verdict(p, next) || (is_absent && am->m.keeps_home);
-    return !pass_has_come(p, am->m.step_time + move_verdict_time(next)) &&
+    return (!pass_has_come(p, am->m.step_time + move_verdict_time(next)) ||
+            state_drain_awaits_disk(p->snap, x->alloc, p->now)) &&
            ((is_awaited && deployment_health_of(next) != 1) ||
             ((is_absent || !uuid_is_zero(&next->next_allocation)) &&
              job_facts_of(p, x->job)->is_evaluated));
