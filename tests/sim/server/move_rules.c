@@ -131,6 +131,7 @@ static void check_system_jobs_stop_last(struct world *w, const struct snap *snap
         if (other && uuid_eq(&other->node_id, &n->id) && alloc_stop_reason(other) != STOP_LOST &&
             other->stop_time > n->last_drain->updated_at + 5 * NSEC_SEC &&
             other->create_index > snap_restored(snap) &&
+            !(old && old->create_time > other->stop_time) && /* Its predecessor was judged. */
             !job_find_group(other->job, other->task_group)->volumes.n)
             world_fail(w, "moves: %s starts on a node whose drain has stopped %s", x->name,
                        other->name);
