@@ -277,6 +277,20 @@ static const struct holder *find_unrecorded(const struct survey *s, const struct
     return found;
 }
 
+/* Returns whether a node outside the record has got the volume later than those in it. Tasks may
+ * have written to that copy, so starting them on a recorded one would make the two diverge. */
+static bool has_newer_copy(const struct survey *s, const struct volume *v)
+{
+    const struct volume_report *own = NULL;
+    for (const struct holder *h = holders_of(s, &v->id); h; h = h->next)
+        if (is_recorded(h, v) && has_full_copy(h, v) && (!own || h->report->since > own->since))
+            own = h->report;
+    for (const struct holder *h = holders_of(s, &v->id); own && h; h = h->next)
+        if (!is_recorded(h, v) && could_hold(s, h, v) && is_newer_copy(h->report, own, v))
+            return true;
+    return false;
+}
+
 /* A copy from before the record's last change is not the result of a later move. */
 static void confirm_elsewhere(const struct survey *s, struct volume *v)
 {
@@ -321,7 +335,7 @@ static const char *describe_conflict(const struct survey *s, const struct volume
         "node %s (%s) has %s%s. No copy is deleted until you choose one with `nomad "
         "volume register` (volumes.md)",
         nonull(h->node->name), UUID_Z(&h->node->id),
-        !v->unconfirmed              ? "another copy, which may be newer"
+        !v->unconfirmed || has_newer_copy(s, v) ? "another copy, which may be newer"
         : !recorded_nodes_lack(s, v) ? "a copy, and the recorded node has not said that it has none"
                                      : "a copy that may not be the newest",
         count > 1 ? ", and so have other nodes" : "");
@@ -351,9 +365,10 @@ static int review_record(const struct survey *s, const struct volume *old, uint6
     struct volume *v = model_copy(&volume_schema, s->a, old);
     const struct holder *own = holder_on(s, old, &old->node_id);
     int r = v ? 0 : -ENOMEM;
-    if (r == 0 && v->unconfirmed && is_moving(v))
+    const bool may_confirm = r == 0 && v->unconfirmed && s->is_complete && !has_newer_copy(s, v);
+    if (may_confirm && is_moving(v))
         r = confirm_move(s, v);
-    else if (r == 0 && v->unconfirmed && has_full_copy(own, v))
+    else if (may_confirm && has_full_copy(own, v))
         confirm_on_node(v, own);
     if (r < 0 || review_copies(s, v) < 0)
         return -ENOMEM;

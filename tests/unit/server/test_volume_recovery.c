@@ -189,13 +189,17 @@ static int register_on(struct srv *x, unsigned n, const char *ns, bool with_id)
 
 /* --- moved --- */
 
-static void a_volume_is_not_used_until_its_node_confirms_it(void **state)
+static void a_volume_is_not_used_until_the_nodes_have_reported(void **state)
 {
     struct srv *x = *state;
     restore(x);
     lead_for(x, NSEC_SEC);
     assert_non_null(volume_refusal(stored_volume(x), &(struct volume_request){0}));
     holds(x, 1, (struct held){EARLIER});
+    lead_for(x, 10 * NSEC_SEC);
+    assert_non_null(volume_refusal(stored_volume(x), &(struct volume_request){0}));
+    lacks(x, 2);
+    lacks(x, 3);
     lead_for(x, NSEC_SEC);
     assert_usable_on(x, 1);
     assert_untouched(x);
@@ -268,7 +272,8 @@ static void no_node_takes_a_volume_that_its_node_holds(void **state)
     assert_on(x, 1);
     holds(x, 1, (struct held){EARLIER});
     run(x);
-    assert_usable_on(x, 1);
+    assert_on(x, 1);
+    assert_non_null(volume_refusal(stored_volume(x), &(struct volume_request){0}));
     assert_untouched(x);
     assert_non_null(strstr(stored_volume(x)->conflict, "may be newer"));
 }
@@ -641,7 +646,7 @@ static void register_adopts_a_forgotten_volume_of_its_own_namespace(void **state
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_volume_is_not_used_until_its_node_confirms_it),
+        TEST(a_volume_is_not_used_until_the_nodes_have_reported),
         TEST(a_moved_volume_is_found_and_its_users_follow),
         TEST(a_silent_node_keeps_its_volume_until_the_operator_decides),
         TEST(no_node_takes_a_volume_that_its_node_holds),
