@@ -29,14 +29,24 @@ static size_t count_copies(const struct volume_data *d)
 
 /* --- what hosts do --- */
 
-/* If a restored record names a node that still has a complete copy, the service runs there until
- * the operator chooses (docs/volumes.md). Those writes do not count as the newest data. */
+/* Returns whether the servers may lack the report of a host with the newest data. */
+static bool may_be_unreported(const struct volume_data *d)
+{
+    for (size_t i = 0; i < HOSTS; i++)
+        if (has_newest(d, i) && host_facts.down_at[i] >= host_facts.restored_at)
+            return true;
+    return d->orphaned_at >= host_facts.restored_at;
+}
+
+/* If the node with the newest data does not report after a restore, the service may run on an old
+ * copy until the operator chooses (docs/volumes.md). Those writes do not count as the newest data.
+ */
 void data_write(struct host *h, const struct task_run *run, struct volume_data *d)
 {
     struct volume_copy *c = &d->copies[h->number];
     if (has_newest(d, h->number))
         c->version = ++d->newest;
-    else if (!d->is_deleted && (c->version == PARTIAL || !d->is_ambiguous))
+    else if (!d->is_deleted && (c->version == PARTIAL || !d->is_ambiguous || !may_be_unreported(d)))
         world_fail(h->w, "data: %s writes to %s copy of volume %s (%.8s) on host %u", run->name,
                    c->version == PARTIAL ? "a partial" : "an outdated", d->definition->name,
                    UUID_Z(&d->definition->id), h->number);
