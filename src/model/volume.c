@@ -86,6 +86,8 @@ const char *volume_refusal(const struct volume *v, const struct volume_request *
         return streq(v->unfinished, VOLUME_DELETE) ? "is being deleted"
                : streq(v->unfinished, VOLUME_MOVE) ? "is on its way from another node"
                                                    : "is not finished yet";
+    if (v->unconfirmed && !isempty(v->conflict))
+        return "has a conflict after a restore, which `nomad volume status` explains";
     if (v->unconfirmed)
         return "has not been confirmed by its node since a snapshot was restored";
     if (!streq(v->state, VOLUME_READY))

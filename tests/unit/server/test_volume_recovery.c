@@ -273,7 +273,8 @@ static void no_node_takes_a_volume_that_its_node_holds(void **state)
     holds(x, 1, (struct held){EARLIER});
     run(x);
     assert_on(x, 1);
-    assert_non_null(volume_refusal(stored_volume(x), &(struct volume_request){0}));
+    assert_non_null(
+        strstr(nonull(volume_refusal(stored_volume(x), &(struct volume_request){0})), "conflict"));
     assert_untouched(x);
     assert_non_null(strstr(stored_volume(x)->conflict, "may be newer"));
 }
