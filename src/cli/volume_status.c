@@ -131,8 +131,9 @@ static void add_basics(struct cli *c, struct table *t, const struct volume *v)
                   arena_printf(c->arena, "since %s: %s", time_text(c, v->failing_since),
                                nonull(v->failure)));
     for (size_t i = 0; i < v->copies.n; i++)
-        table_row(t, "Old Copy On Node",
-                  node_label_of(c, &names, UUID_Z(&v->copies.items[i]), &v->copies.items[i]));
+        table_row(
+            t, uuid_eq(&v->kept_on, &v->copies.items[i]) ? "Kept Copy On Node" : "Old Copy On Node",
+            node_label_of(c, &names, UUID_Z(&v->copies.items[i]), &v->copies.items[i]));
     table_row(t, "Host Path", v->host_path);
 }
 

@@ -107,6 +107,16 @@ bool volume_has_copy_on(const struct volume *v, const struct uuid *node)
     return uuids_has(v->copies, node);
 }
 
+const struct volume_report *volume_report_of(const struct node *n, const struct uuid *id)
+{
+    for (size_t i = 0; n && i < n->volume_reports.n; i++) {
+        const struct volume_report *r = n->volume_reports.items[i];
+        if (uuid_eq(&r->id, id))
+            return r;
+    }
+    return NULL;
+}
+
 bool volume_is_missing_on(const struct volume *v, const struct node *own)
 {
     return node_is_in_service(own) && streq(v->state, VOLUME_UNAVAILABLE);

@@ -33,6 +33,9 @@ struct volume {
     /* The volume has come from this node, and no task can have written to it since. It can return
      * to the old copy there without a transfer. It is zero otherwise. Not in Nomad. */
     struct uuid unchanged_on;
+    /* A transfer that was to replace the old copy on this node has failed, so that copy may be the
+     * only good one. It is zero otherwise. Not in Nomad. */
+    struct uuid kept_on;
     /* The time at which an old copy on its node became the volume again, or 0. Not in Nomad. */
     int64_t returned_at;
     /* These allocations of services have used it on nodes that it has left since, and were the last
@@ -125,16 +128,22 @@ extern const struct schema volume_capability_schema, volume_snapshot_schema, vol
           .flags = FF_SERVER | FF_OMIT),                                                           \
         F(30, AT returned_at, "ReturnTime", NULL, FT_INT, CHG_NONE, .flags = FF_SERVER | FF_OMIT), \
         F(31, AT former_users, "FormerUserIDs", NULL, FT_UUIDS, CHG_NONE,                          \
-          .flags = FF_SERVER | FF_OMIT | FF_LOCAL)
+          .flags = FF_SERVER | FF_OMIT | FF_LOCAL),                                                \
+        F(32, AT kept_on, "KeptOnNodeID", NULL, FT_UUID, CHG_NONE, .flags = FF_SERVER | FF_OMIT)
 
 #define VOLUME_CAPACITY_MAX (INT64_C(8) << 50)
 /* A node with this attribute calls HostVolume.CheckMove before it sends the data of a volume. */
 #define VOLUME_CHECKS_MOVES_ATTRIBUTE "nomad.checks_volume_moves"
 /* A node with this attribute lists all its volumes in node.volume_reports. */
 #define VOLUME_REPORTS_ATTRIBUTE "nomad.reports_volumes"
+/* A node with this attribute keeps its old copy of a volume until it has received the new data. */
+#define VOLUME_STAGES_ATTRIBUTE "nomad.stages_volumes"
 
 /* Returns whether the node is listed as having a copy that is to be deleted. */
 bool volume_has_copy_on(const struct volume *v, const struct uuid *node);
+
+/* Returns what the node, which may be NULL, reports about its copy of that volume, or NULL. */
+const struct volume_report *volume_report_of(const struct node *n, const struct uuid *id);
 
 /* Appends the parameters as a plugin receives them. */
 void volume_parameters_json(const struct smap *parameters, struct buf *out);
@@ -178,11 +187,13 @@ static inline bool volume_is_unchanged_on(const struct volume *v, const struct u
            isempty(v->conflict);
 }
 
-/* Returns whether a transfer to the node may begin. A copy with other data is deleted first. */
-static inline bool volume_may_go_to(const struct volume *v, const struct uuid *node)
+/* Returns whether a transfer to the node may begin. A copy with other data has to be deleted first,
+ * unless the transfer `may_replace` it. */
+static inline bool volume_may_go_to(const struct volume *v, const struct uuid *node,
+                                    bool may_replace)
 {
     return isempty(v->unfinished) &&
-           (volume_is_unchanged_on(v, node) || !volume_has_copy_on(v, node));
+           (may_replace || volume_is_unchanged_on(v, node) || !volume_has_copy_on(v, node));
 }
 
 static inline bool volume_is_csi(const struct volume_request *q)

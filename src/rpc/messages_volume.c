@@ -36,6 +36,10 @@ static const struct field node_volume_args_fields[] = {
     F(23, arriving, "Arriving", NULL, FT_BOOL, B, .flags = FF_OMIT),
     F(24, describe, "Describe", NULL, FT_BOOL, B, .flags = FF_OMIT),
     F(25, returned_at, "ReturnTime", NULL, FT_INT, B, .flags = FF_OMIT),
+    F(26, stage, "Stage", NULL, FT_BOOL, B, .flags = FF_OMIT),
+    F(27, from_stage, "FromStage", NULL, FT_BOOL, B, .flags = FF_OMIT),
+    F(28, must_be_original, "MustBeOriginal", NULL, FT_BOOL, B, .flags = FF_OMIT),
+    F(29, drops_copy, "DropsCopy", NULL, FT_BOOL, B, .flags = FF_OMIT),
 };
 SCHEMA(node_volume_args_schema, "ClientHostVolumeCreateRequest", node_volume_args_fields);
 #undef S

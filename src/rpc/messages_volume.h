@@ -35,6 +35,12 @@ struct node_volume_args {
     bool arriving;
     int64_t returned_at; /* Unless it is 0, the node's old copy has been the volume since then. */
     bool describe;       /* .Usage returns the node's record of the volume and measures nothing. */
+    /* An old copy is replaced in three steps. .Fill with `stage` stores the data beside it. With
+     * `from_stage`, .Create then marks the copy as arriving, and .Fill unpacks those data. */
+    bool stage, from_stage;
+    /* A volume that has arrived is guarded against a replacement of its directory. .Usage refuses
+     * any other directory with `must_be_original`, and ends the guard with `drops_copy`. */
+    bool must_be_original, drops_copy;
 };
 /* The request of ClientHostVolume.Data, which streams a volume's content from its node, and of
  * HostVolume.CheckMove. */

@@ -128,6 +128,22 @@ bool state_alloc_loses_volume(const struct snap *v, const struct node *n,
     return m && m->cause == MOVE_RETURN;
 }
 
+static bool can_replace_copy(const struct snap *v, const struct node *n)
+{
+    return n && snap_entry_version(v) >= MOVE_FORMAT &&
+           smap_get(&n->attributes, VOLUME_STAGES_ATTRIBUTE);
+}
+
+bool state_move_may_transfer(const struct snap *v, const struct move *m,
+                             const struct volume *volume)
+{
+    const struct node *target = state_get_node(v, &m->target_id);
+    return volume && target && !target->outdated && uuid_eq(&volume->node_id, &m->source_id) &&
+           volume_may_go_to(volume, &target->id,
+                            m->cause == MOVE_RETURN && can_replace_copy(v, target)) &&
+           (!volume_is_busy(volume) || volume_is_unchanged_on(volume, &target->id));
+}
+
 bool state_move_keeps_copy(const struct snap *v, const struct volume *volume,
                            const struct uuid *node_id)
 {
@@ -139,7 +155,8 @@ bool state_move_keeps_copy(const struct snap *v, const struct volume *volume,
     iter_key(&it, v, TABLE_MOVES, MOVES_BY_RETURN, &k);
     while ((m = state_next(&it)))
         if (move_is_under_way(m) && move_has_volume(m, &volume->id))
-            return m->step != MOVE_COPYING || volume_is_unchanged_on(volume, node_id);
+            return m->step != MOVE_COPYING || volume_is_unchanged_on(volume, node_id) ||
+                   can_replace_copy(v, state_get_node(v, node_id));
     return false;
 }
 

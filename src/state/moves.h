@@ -42,8 +42,12 @@ bool state_move_needs_alloc(const struct snap *v, const struct allocation *x);
  * copy of one that is recorded elsewhere. No successor can start there. */
 bool state_alloc_loses_volume(const struct snap *v, const struct node *n,
                               const struct allocation *x);
+/* Returns whether the move can begin the transfer of that volume, which may be NULL. */
+bool state_move_may_transfer(const struct snap *v, const struct move *m,
+                             const struct volume *volume);
 /* Returns whether a move still needs the volume's old copy on that node. The source keeps it until
- * the move has succeeded or failed. A return that has to copy the volume gives it up for that. */
+ * the move has succeeded or failed. A return gives it up first only if the node runs an earlier
+ * release, which cannot replace it. */
 bool state_move_keeps_copy(const struct snap *v, const struct volume *volume,
                            const struct uuid *node_id);
 

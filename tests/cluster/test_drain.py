@@ -416,6 +416,52 @@ def wait_for_second_run(server, first):
     wait_until(has_run_again, what="a second run")
 
 
+def send_volume_to_failing_node(server, two, three):
+    """Drains `two`. The service writes to its volume on `three`, and fails there on request."""
+    first, spare = (node_of(server, agent)["ID"] for agent in (two, three))
+    server.cli("node", "eligibility", "-disable", spare)
+    server.host.write("/tmp/db.hcl", VOLUME % first)
+    server.cli("volume", "create", "/tmp/db.hcl")
+    three.host.run("rm", "-f", "/tmp/must-fail")
+    script = (
+        "echo run >> local/db/runs; cat local/db/runs; "
+        "until test -e /tmp/must-fail; do sleep 0.1; done; exit 1"
+    )
+    group = f'migrate {{ min_healthy_time = "4m" }}\n{QUICK_UPDATE}{NO_RESTARTS}{ASKS}'
+    server.run_job(job("keeps", script, in_group=group, in_task=MOUNTS))
+    (alloc,) = server.wait_allocs("keeps")
+    wait_until(lambda: is_healthy(server, alloc["ID"]))
+    server.cli("node", "eligibility", "-enable", spare)
+    drain(server, two, "-detach")
+    wait_until(lambda: runs_on(three) == "run\n" * 2)
+
+
+def runs_on(agent):
+    return "".join(agent.host.run("cat", path).stdout for path in volume_directories(agent))
+
+
+@pytest.mark.extended
+def test_a_volume_returns_with_what_was_written_on_its_target(agents):
+    server, two, three = agents
+    send_volume_to_failing_node(server, two, three)
+    three.host.run("touch", "/tmp/must-fail")
+    wait_until(lambda: runs_on(two) == "run\n" * 3)
+    three.host.run("rm", "/tmp/must-fail")
+    assert not two.host.run("find", "/var/lib/nomad", "-name", ".staged-*").stdout
+
+
+@pytest.mark.extended
+def test_a_directory_that_was_replaced_does_not_return_over_the_old_copy(agents):
+    server, two, three = agents
+    send_volume_to_failing_node(server, two, three)
+    directory = volume_directories(three)[0].removesuffix("/runs")
+    three.host.run("sh", "-c", f"rm -r {directory}; mkdir {directory}; touch /tmp/must-fail")
+    volume = "/v1/volume/host/" + directory.rpartition("/")[2]
+    wait_until(lambda: "by an empty directory" in server.get(volume).get("Failure", ""))
+    three.host.run("rm", "/tmp/must-fail")
+    assert runs_on(two) == "run\n"
+
+
 @pytest.mark.extended
 def test_a_service_that_fails_elsewhere_returns_to_its_sticky_disk(agents):
     server, two, three = agents

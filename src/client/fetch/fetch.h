@@ -13,6 +13,8 @@
 
 enum { FETCH_SPEC_MAX = 1 << 20 }; /* The size of an encoded fetch_spec. */
 
+#define FETCH_STAGED_FILE "archive"
+
 enum fetch_mode { FETCH_ANY, FETCH_FILE, FETCH_DIR };
 
 struct s3_credentials {
@@ -52,6 +54,9 @@ struct fetch_spec {
     /* Not an artifact, but these directories of an allocation on another node
      * (client/fetch/pack.h): whose files are the user's of tasks there become that user's here. */
     struct strs moved;
+    /* The archive of a volume is verified and stored as FETCH_STAGED_FILE, and not unpacked. A
+     * later run unpacks it if `local` names that file. */
+    bool stages;
     int64_t uid, gid;
     const char *ca, *cert, *key; /* PEM; "": none */
     const char *connect_to;      /* as CURLOPT_CONNECT_TO has it; "": where the URL says */

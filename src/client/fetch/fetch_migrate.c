@@ -2,7 +2,8 @@
 /* Receives an ephemeral disk or a volume from another node (client/fetch/pack.h). The archive is
  * unpacked as it arrives, so the disk need not hold it twice. One thread downloads, and resumes
  * after a broken connection. The main thread unpacks, then packs the copy to compare the
- * digests. */
+ * digests. An archive that is to replace an old copy is stored first, and unpacked by another run.
+ */
 #include <archive.h>
 #include <archive_entry.h>
 #include <errno.h>
@@ -305,6 +306,68 @@ static int verify_digest(const struct receiver *m, int dir, struct err *err)
                    has_digest ? m->last : "none");
 }
 
+/* --- staged archives --- */
+
+/* Blocks of zeros become holes, because the archive has sparse files at their full size. */
+static int store_stream(struct receiver *m, int fd, off_t *ret_size, struct err *err)
+{
+    static const char zeros[CHUNK];
+    ssize_t n;
+    for (*ret_size = 0; (n = read(m->pipe[0], m->chunk, CHUNK)) > 0; *ret_size += n) {
+        remember_tail(m, (size_t)n);
+        for (ssize_t done = memcmp(m->chunk, zeros, (size_t)n) ? 0 : n, k; done < n; done += k)
+            if ((k = pwrite(fd, m->chunk + done, (size_t)(n - done), *ret_size + done)) < 0)
+                return err_errno(err, -errno, "cannot store the data beside the old copy");
+    }
+    return n < 0 ? err_errno(err, -errno, "cannot read the download") : 0;
+}
+
+static int stage_archive(struct receiver *m, struct err *err)
+{
+    off_t size = 0;
+    cleanup_fd int fd = open(FETCH_STAGED_FILE, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    int r = fd < 0 ? err_errno(err, -errno, FETCH_STAGED_FILE) : store_stream(m, fd, &size, err);
+    if (r < 0)
+        return r;
+    size = MAX(size - PACK_DIGEST_LEN, 0);
+    if (ftruncate(fd, size) < 0)
+        return err_errno(err, -errno, FETCH_STAGED_FILE);
+    if (strspn(m->last, "0123456789abcdef") != PACK_DIGEST_LEN)
+        return err_set(err, -EBADMSG, "the archive has no digest");
+    if ((r = fetch_digest_check(fd, "sha256", m->last, err)) < 0)
+        return err_wrap(err, r, "the archive is not what was sent");
+    if (pwrite(fd, m->last, PACK_DIGEST_LEN, size) != PACK_DIGEST_LEN || fsync(fd) < 0)
+        return err_errno(err, -errno, "cannot store the data beside the old copy");
+    return 0;
+}
+
+static int unpack_file(const struct fetch_spec *s, int dir, struct err *err)
+{
+    const struct pack_owner tasks = {(uid_t)s->uid, (gid_t)s->gid};
+    cleanup_fd int fd = open(s->local, O_RDONLY | O_CLOEXEC);
+    struct receiver m = {.s = s, .tasks = &tasks, .pipe = {fd, -1}};
+    int r = fd < 0 ? err_errno(err, -errno, "the staged archive") : receive_tree(&m, err);
+    if (r == 0)
+        r = verify_digest(&m, dir, err);
+    map_free_with_values(&m.literal);
+    return r;
+}
+
+/* An update in place removes old files last, so the volume may be too small for it. */
+static int unpack_staged(const struct fetch_spec *s, int dir, struct err *err)
+{
+    if (fchdir(dir) < 0)
+        return err_errno(err, -errno, "target directory");
+    if (unpack_file(s, dir, err) == 0)
+        return 0;
+    struct tree_sync *nothing = tree_sync_new();
+    const int r = nothing ? tree_sync_finish(nothing, err) : -ENOMEM;
+    tree_sync_free(nothing);
+    return r < 0 ? r : unpack_file(s, dir, err);
+}
+
+/* --- the transfer --- */
+
 int fetch_move(const struct fetch_spec *s, int dir, fetch_progress_cb progress,
                fetch_stall_cb stalled, void *user, struct err *err)
 {
@@ -312,6 +375,8 @@ int fetch_move(const struct fetch_spec *s, int dir, fetch_progress_cb progress,
     struct receiver m = {
         .s = s, .tasks = &tasks, .progress = progress, .stalled = stalled, .user = user};
     pthread_t thread;
+    if (!isempty(s->local))
+        return unpack_staged(s, dir, err);
     signal(SIGPIPE, SIG_IGN);
     if (fchdir(dir) < 0 || pipe2(m.pipe, O_CLOEXEC) < 0)
         return err_errno(err, -errno, "target directory");
@@ -321,7 +386,7 @@ int fetch_move(const struct fetch_spec *s, int dir, fetch_progress_cb progress,
         close(m.pipe[1]);
         return r;
     }
-    r = receive_tree(&m, err);
+    r = s->stages ? stage_archive(&m, err) : receive_tree(&m, err);
     close(m.pipe[0]); /* The thread gets EPIPE if it is still writing. */
     pthread_join(thread, NULL);
     if (m.download_result < 0 && m.download_result != -EPIPE) {
@@ -329,7 +394,7 @@ int fetch_move(const struct fetch_spec *s, int dir, fetch_progress_cb progress,
         *err = m.download_err;
         r = err_wrap(err, m.download_result, "%.*s", (int)from.n, from.p);
     }
-    if (r >= 0)
+    if (r >= 0 && !s->stages)
         r = verify_digest(&m, dir, err);
     map_free_with_values(&m.literal);
     return r;

@@ -54,6 +54,7 @@ static const struct field fields[] = {
     F(42, digest_login, "DigestLogin", NULL, FT_STR, CHG_NONE, .flags = FF_SECRET),
     F(43, extra_ca_dir, "ExtraCaDir", NULL, FT_STR, CHG_NONE),
     F(44, stall_time, "StallTime", NULL, FT_DUR, CHG_NONE),
+    F(45, stages, "Stages", NULL, FT_BOOL, CHG_NONE),
 };
 SCHEMA(fetch_spec_schema, "FetchSpec", fields);
 #undef S

@@ -139,7 +139,15 @@ int client_reload(struct client *c, const struct omap *volumes)
 
 void client_volume_create(void *impl, struct rpc_call *call)
 {
-    volume_manager_call(((struct client *)impl)->env.volumes, MANAGER_OP_CREATE, call);
+    struct client *c = impl;
+    const struct node_volume_args *args = call->args;
+    struct err why;
+    if (args->from_stage && client_volume_check_unused(c, &args->id, &why) < 0)
+        rpc_fail(call, 409, "%s", why.text);
+    else if (args->from_stage && !volume_is_staged(&c->env, call->arena, &args->id))
+        rpc_fail(call, 409, "no data are staged to replace the old copy");
+    else
+        volume_manager_call(c->env.volumes, MANAGER_OP_CREATE, call);
 }
 
 void client_volume_register(void *impl, struct rpc_call *call)
@@ -177,6 +185,8 @@ void client_volume_usage(void *impl, struct rpc_call *call)
     struct client *c = impl;
     const struct node_volume_args *args = call->args;
     struct err why;
+    if (args->returned_at && !args->arriving) /* This copy is the volume again. */
+        volume_receive_cancel(&c->env, &args->id);
     if (args->remove_marker && client_volume_check_unused(c, &args->id, &why) < 0)
         rpc_fail(call, 409, "%s", why.text);
     else
@@ -191,7 +201,7 @@ void client_volume_fill(void *impl, struct rpc_call *call)
     struct err why;
     if (client_volume_check_unused(c, &args->id, &why) < 0)
         rpc_fail(call, 409, "%s", why.text);
-    else if (v && volume_manager_is_complete(c->env.volumes, &v->id))
+    else if (v && !args->stage && volume_manager_is_complete(c->env.volumes, &v->id))
         rpc_fail(call, 409, "volume \"%s\" is complete on this node and is not overwritten",
                  v->name);
     else if (v)

@@ -85,10 +85,8 @@ static void open_directory(struct sender *s, const struct transfer_source *sourc
 
 static const char *find_volume_namespace(const struct node *n, const struct uuid *id)
 {
-    OBJS_FOR (const struct volume_report, report, n->volume_reports)
-        if (uuid_eq(&report->id, id))
-            return report->ns;
-    return NULL;
+    const struct volume_report *report = volume_report_of(n, id);
+    return report ? report->ns : NULL;
 }
 
 static void open_volume(struct sender *s)

@@ -104,11 +104,33 @@ static int http_code_of(int error)
     return error == -EINVAL || error == -EOPNOTSUPP ? 400 : 500;
 }
 
+/* The directory of a built-in backend is identified from its arrival until the servers give up the
+ * volume's old copy. That copy must not be lost for a directory that has replaced the new one. */
+static int check_guarded_directory(const struct volume_change *ch, struct err *err)
+{
+    const bool vouches = ch->op == MANAGER_OP_CREATE || ch->redefines || ch->remove_marker;
+    return vouches && ch->want->inode && !ch->want->arriving
+               ? volume_check_original(ch->want, ch->must_be_original, err)
+               : 0;
+}
+
+static int update_guard(struct volume_change *ch)
+{
+    const bool begins = ch->op == MANAGER_OP_CREATE && ch->want->arriving;
+    if (begins || ch->drops_copy || ch->op == MANAGER_OP_RESTORE)
+        ch->want->inode = ch->want->birth_time = 0;
+    return begins ? volume_verify(ch->want, ch->result.path, &ch->err) : 0;
+}
+
 static void run_backend(struct env_work *w)
 {
     struct volume_change *ch = container_of(w, struct volume_change, work);
     const struct volume_backend *m = choose_backend(ch->want, ch->request.verb);
-    ch->error = m->run(&ch->request, ch->a, &ch->result, &ch->err);
+    const bool is_own = m == volume_backend_find(ch->want->plugin_id);
+    ch->error = (is_own ? check_guarded_directory(ch, &ch->err) : 0)
+                    ?: m->run(&ch->request, ch->a, &ch->result, &ch->err);
+    if (ch->error == 0 && is_own)
+        ch->error = update_guard(ch);
     if (ch->error == 0 && ch->request.verb == BACKEND_MEASURE)
         ch->error = volume_identify(&ch->request, &ch->result, &ch->err);
 }

@@ -108,6 +108,10 @@ static int merge_request(struct volume_change *ch)
         all->host_path = path;
     if (ch->redefines)
         merge_definition(all, w);
+    if (ch->from_stage) {
+        all->arriving = true;
+        all->since = w->since;
+    }
     all->since = MAX(all->since, ch->returned_at);
     ch->want = all;
     return 0;
@@ -271,6 +275,9 @@ void volume_manager_call(struct volume_manager *mgr, enum volume_manager_op what
     ch->describes = what == MANAGER_OP_USAGE && args->describe;
     ch->redefines = args->request_time != 0;
     ch->returned_at = args->returned_at;
+    ch->from_stage = what == MANAGER_OP_CREATE && args->from_stage;
+    ch->must_be_original = args->must_be_original;
+    ch->drops_copy = args->drops_copy;
     ch->call = call;
     ch->is_requested = true;
     call->cancel = on_cancel;

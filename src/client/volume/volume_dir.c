@@ -12,6 +12,7 @@
 #include "client/env/user.h"
 
 #define GARBAGE ".removed-"
+#define STAGE ".staged-"
 #define FILES_MAX 100000 /* The most files that volume_dir_used() counts. */
 
 /* ---- parameters ---- */
@@ -61,6 +62,11 @@ int volume_owner_parse(const struct smap *parameters, struct volume_owner *ret, 
 const char *volume_dir_path(const struct backend_request *req, struct arena *a)
 {
     return arena_printf(a, "%s/%s", req->volumes_dir, UUID_Z(&req->volume->id));
+}
+
+const char *volume_stage_path(const struct backend_request *req, struct arena *a)
+{
+    return arena_printf(a, "%s/" STAGE "%s", req->volumes_dir, UUID_Z(&req->volume->id));
 }
 
 /* The owner is set last, so that it cannot enter a directory that is not ready. */
@@ -158,7 +164,8 @@ void volume_dir_each_garbage(const char *volumes_dir, void (*fn)(void *ctx, char
     cleanup_dir DIR *dir = opendir(volumes_dir);
     for (struct dirent *e; (e = dir_next(dir));) {
         char *path = NULL;
-        if (has_prefix(e->d_name, GARBAGE) && asprintf(&path, "%s/%s", volumes_dir, e->d_name) > 0)
+        if ((has_prefix(e->d_name, GARBAGE) || has_prefix(e->d_name, STAGE)) &&
+            asprintf(&path, "%s/%s", volumes_dir, e->d_name) > 0)
             fn(ctx, path);
     }
 }

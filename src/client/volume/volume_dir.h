@@ -17,6 +17,8 @@ int volume_owner_parse(const struct smap *parameters, struct volume_owner *ret, 
 
 /* Returns <volumes_dir>/<id>, or NULL if memory is short. */
 const char *volume_dir_path(const struct backend_request *req, struct arena *a);
+/* Returns the directory for data that are to replace the volume's, or NULL if memory is short. */
+const char *volume_stage_path(const struct backend_request *req, struct arena *a);
 /* Returns -ENOMEDIUM if the volume has existed and nothing can be found at `path`. */
 int volume_dir_check_kept(const struct volume_record *v, const char *path, struct err *err);
 /* Opens the directory, after creating it if the volume is new. Returns a read-only descriptor,
@@ -34,6 +36,6 @@ int volume_dir_remove(const struct backend_request *req, struct arena *a, const 
 int64_t volume_dir_used(const char *path);
 /* Returns whether the directory is missing or contains nothing but lost+found. */
 bool volume_dir_is_empty(const char *path);
-/* Calls `fn` for each discarded tree that an earlier agent did not get to remove. `fn` takes
- * ownership of `path`. */
+/* Calls `fn` for each discarded or staged tree that an earlier agent did not get to remove. `fn`
+ * takes ownership of `path`. */
 void volume_dir_each_garbage(const char *volumes_dir, void (*fn)(void *ctx, char *path), void *ctx);

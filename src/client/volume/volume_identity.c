@@ -59,10 +59,9 @@ static bool is_persistent_directory(const char *path, const struct statx *st)
 }
 
 /* The birth time is preferred, because inode numbers are reused, and a mount can change them. */
-static bool is_recorded_directory(const struct volume_record *v, const struct statx *st)
+static bool is_recorded_directory(const struct volume_record *v, int64_t inode, int64_t birth_time)
 {
-    return v->birth_time && birth_time_of(st) ? v->birth_time == birth_time_of(st)
-                                              : v->inode == inode_of(st);
+    return v->birth_time && birth_time ? v->birth_time == birth_time : v->inode == inode;
 }
 
 int volume_verify(struct volume_record *v, const char *path, struct err *err)
@@ -71,11 +70,21 @@ int volume_verify(struct volume_record *v, const char *path, struct err *err)
     if (statx(AT_FDCWD, path, 0, STATX_TYPE | STATX_INO | STATX_BTIME, &st) < 0)
         return v->inode ? volume_dir_check_kept(v, path, err) : 0;
     const bool is_persistent = is_persistent_directory(path, &st);
-    if (v->inode && is_persistent && !is_recorded_directory(v, &st) && access(path, R_OK) == 0 &&
-        volume_dir_is_empty(path))
+    if (v->inode && is_persistent && !is_recorded_directory(v, inode_of(&st), birth_time_of(&st)) &&
+        access(path, R_OK) == 0 && volume_dir_is_empty(path))
         return err_set(err, -ENOMEDIUM,
                        "%s has been replaced by an empty directory: is its disk mounted?", path);
     v->inode = is_persistent ? inode_of(&st) : 0;
     v->birth_time = is_persistent ? birth_time_of(&st) : 0;
     return 0;
+}
+
+int volume_check_original(const struct volume_record *v, bool is_strict, struct err *err)
+{
+    struct volume_record now = *v;
+    const int r = volume_verify(&now, v->host_path, err);
+    return r == 0 && is_strict && !is_recorded_directory(v, now.inode, now.birth_time)
+               ? err_set(err, -ESTALE, "%s has been replaced since the volume arrived",
+                         v->host_path)
+               : r;
 }

@@ -16,3 +16,6 @@ int volume_identify(const struct backend_request *req, struct backend_result *re
  * directory with files is accepted, because a backup may have been restored. On success, `v`
  * identifies the directory at `path`. It blocks. */
 int volume_verify(struct volume_record *v, const char *path, struct err *err);
+/* Checks the volume's directory like volume_verify(), but leaves the record unchanged. If
+ * `is_strict`, it returns -ESTALE for another directory that has files. It blocks. */
+int volume_check_original(const struct volume_record *v, bool is_strict, struct err *err);

@@ -96,7 +96,8 @@ int volume_manager_list_measured(const struct volume_manager *mgr, struct arena 
 
 int volume_manager_fill_node(const struct volume_manager *mgr, struct arena *a, struct node *n)
 {
-    int r = smap_set(a, &n->attributes, VOLUME_REPORTS_ATTRIBUTE, "true");
+    int r = smap_set(a, &n->attributes, VOLUME_REPORTS_ATTRIBUTE, "true")
+                ?: smap_set(a, &n->attributes, VOLUME_STAGES_ATTRIBUTE, "true");
     for (size_t i = 0; r == 0 && i < mgr->backends.n; i++) {
         const char *key =
             arena_printf(a, "plugins.host_volume.%s.version", mgr->backends.items[i].key);
@@ -243,10 +244,10 @@ int volume_manager_check_directory(const struct volume_manager *mgr, const struc
     const struct known_volume *v = known_volume_find(mgr, id);
     if (!v || isempty(v->record->host_path))
         return 0;
-    struct volume_record copy = *v->record;
-    if (streq(copy.plugin_id, volume_backend_lvm.name) && !lvm_is_mounted(copy.host_path))
-        return err_set(err, -ENOMEDIUM, "%s is not mounted", copy.host_path);
-    return volume_verify(&copy, copy.host_path, err);
+    const struct volume_record *r = v->record;
+    if (streq(r->plugin_id, volume_backend_lvm.name) && !lvm_is_mounted(r->host_path))
+        return err_set(err, -ENOMEDIUM, "%s is not mounted", r->host_path);
+    return volume_check_original(r, false, err);
 }
 
 bool volume_manager_has_quota(const struct volume_manager *mgr, const struct uuid *id)

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "base/log.h"
 #include "base/percent.h"
@@ -10,6 +11,7 @@
 #include "client/env/migration_request.h"
 #include "client/env/user_cache.h"
 #include "client/volume/volume_copy.h"
+#include "client/volume/volume_dir.h"
 #include "drivers/limits.h"
 #include "rpc/messages_volume.h"
 
@@ -25,7 +27,35 @@ struct transfer {
     struct rpc_call *call; /* NULL while no caller waits. */
     struct fetch_unit *unit;
     struct fetch_spec request;
+    bool stages, is_from_stage; /* They are copied from node_volume_args. */
 };
+
+/* --- staged data --- */
+
+static const char *stage_path(const struct client_env *env, struct arena *a, const struct uuid *id)
+{
+    const struct volume_record r = {.id = *id};
+    const struct backend_request req = {.volume = &r, .volumes_dir = env->config.volumes_dir};
+    return volume_stage_path(&req, a);
+}
+
+static const char *staged_file(const struct client_env *env, struct arena *a, const struct uuid *id)
+{
+    const char *dir = stage_path(env, a, id);
+    return dir ? arena_printf(a, "%s/" FETCH_STAGED_FILE, dir) : NULL;
+}
+
+static void discard_stage(struct client_env *env, const struct uuid *id)
+{
+    cleanup_arena struct arena *a = arena_new(0);
+    const struct backend_request req = {.volumes_dir = nonull(env->config.volumes_dir)};
+    const char *path = a && *req.volumes_dir ? stage_path(env, a, id) : NULL;
+    struct backend_result result = {0};
+    if (path && volume_discard(&req, a, path, &result, NULL) == 0 && result.garbage.n)
+        env_remove_later(env, strdup(result.garbage.items[0]));
+}
+
+/* --- transfers --- */
 
 static struct transfer *find_transfer(struct client_env *env, const struct uuid *id)
 {
@@ -37,6 +67,12 @@ static struct transfer *find_transfer(struct client_env *env, const struct uuid 
     return NULL;
 }
 
+bool volume_is_staged(struct client_env *env, struct arena *a, const struct uuid *id)
+{
+    const char *path = find_transfer(env, id) ? NULL : staged_file(env, a, id);
+    return path && access(path, F_OK) == 0;
+}
+
 static void transfer_free(struct transfer *f)
 {
     list_del(&f->node);
@@ -44,13 +80,18 @@ static void transfer_free(struct transfer *f)
     arena_free(f->a);
 }
 
-/* The caller has disconnected, but the transfer continues. */
+/* The caller has disconnected. A transfer continues unless it stages data, which nobody might ask
+ * for again. */
 static void on_cancel(struct rpc_call *call)
 {
     struct transfer *f = call->waiter;
     f->call = NULL;
     call->cancel = NULL;
     rpc_fail(call, 503, "the caller has left");
+    if (!f->stages)
+        return;
+    discard_stage(f->env, &f->id);
+    transfer_free(f);
 }
 
 static void send_response(struct transfer *f, int r, const char *why)
@@ -81,9 +122,11 @@ static void on_done(void *user, const struct oneshot_result *result)
     if (result->error < 0)
         log_warn("client", "volume \"%s\" (%s): its data did not come: %s", f->name, UUID_Z(&f->id),
                  why.text);
-    else
+    else if (!f->stages)
         log_info("client", "volume \"%s\" (%s) has its data from another node", f->name,
                  UUID_Z(&f->id));
+    if (f->is_from_stage || (f->stages && result->error < 0))
+        discard_stage(f->env, &f->id);
     send_response(f, result->error, why.text);
     transfer_free(f);
 }
@@ -123,8 +166,18 @@ static int start_transfer(struct transfer *f, const struct host_volume *v,
     int r = task && from.path && snapshot ? strs_add(f->a, &roots, all) : -ENOMEM;
     if (r == 0)
         r = migration_request_build(f->env, f->a, &from, &roots, &f->request, err);
+    const char *target = f->stages ? stage_path(f->env, f->a, &f->id) : v->path,
+               *content = f->is_from_stage ? staged_file(f->env, f->a, &f->id) : NULL;
+    if (r == 0 && (!target || (f->is_from_stage && !content)))
+        r = -ENOMEM;
+    if (r == 0 && f->stages) {
+        discard_stage(f->env, &f->id);
+        r = mkdir(target, 0700) < 0 ? err_errno(err, -errno, "cannot make %s", target) : 0;
+    }
+    f->request.stages = f->stages;
     const struct fetch_unit_spec s = {.order = &f->request,
-                                      .target = v->path,
+                                      .target = target,
+                                      .content = content,
                                       .task = task,
                                       .extra_memory_mb = RECEIVER_MB - FETCHER_MB,
                                       .slot = {&limits, .ns = nonull(args->c.ns)}};
@@ -132,18 +185,20 @@ static int start_transfer(struct transfer *f, const struct host_volume *v,
 }
 
 static struct transfer *transfer_new(struct client_env *env, const struct host_volume *v,
-                                     const char *snapshot)
+                                     const struct node_volume_args *args)
 {
     struct arena *a = arena_new(0);
     struct transfer *f = a ? arena_new_of(a, struct transfer) : NULL;
     if (!f || !(f->name = arena_strdup(a, v->name)) ||
-        !(f->snapshot = arena_strdup(a, nonull(snapshot)))) {
+        !(f->snapshot = arena_strdup(a, nonull(args->snapshot)))) {
         arena_free(a);
         return NULL;
     }
     f->a = a;
     f->env = env;
     f->id = v->id;
+    f->stages = args->stage;
+    f->is_from_stage = args->from_stage;
     list_add_tail(&env->transfers, &f->node);
     return f;
 }
@@ -161,11 +216,11 @@ void volume_receive(struct client_env *env, const struct host_volume *v, struct 
             rpc_fail(call, 503, "out of memory");
         return;
     }
-    if (fresh && !(f = transfer_new(env, v, args->snapshot))) {
+    if (fresh && !(f = transfer_new(env, v, args))) {
         rpc_fail(call, 503, "out of memory");
         return;
     }
-    if (f->call || !streq(f->snapshot, args->snapshot)) {
+    if (f->call || !streq(f->snapshot, args->snapshot) || f->stages != args->stage) {
         rpc_fail(call, 409, "the data of volume %s are on their way", UUID_Z(&f->id));
         return;
     }
@@ -182,9 +237,10 @@ void volume_receive(struct client_env *env, const struct host_volume *v, struct 
 void volume_receive_cancel(struct client_env *env, const struct uuid *id)
 {
     struct transfer *f = find_transfer(env, id);
+    discard_stage(env, id);
     if (!f)
         return;
-    send_response(f, -ECANCELED, "the volume is being deleted");
+    send_response(f, -ECANCELED, "the transfer is no longer wanted");
     transfer_free(f);
 }
 

@@ -12,7 +12,10 @@ void volume_receive(struct client_env *env, const struct host_volume *v, struct 
 /* Returns the directory of the volume's snapshot `name` on this node, or NULL if there is none. */
 const char *volume_local_snapshot(const struct client_env *env, struct arena *a,
                                   const struct host_volume *v, const char *name);
-/* Ends the transfer into a volume that is being deleted, so that no later move adopts it. */
+/* Returns whether complete data are waiting to replace the volume's. */
+bool volume_is_staged(struct client_env *env, struct arena *a, const struct uuid *id);
+/* Ends the transfer into a volume and discards its staged data, so that no later move adopts them.
+ */
 void volume_receive_cancel(struct client_env *env, const struct uuid *id);
 /* Cancels all transfers when the agent exits. */
 void volume_receive_cancel_all(struct client_env *env);

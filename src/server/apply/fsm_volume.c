@@ -214,12 +214,13 @@ static bool name_is_free(struct fsm_apply *f, const struct node *n, const struct
 
 /* A move may start, complete or be rolled back. A stale command is rejected, because an allocation
  * may be writing to the volume by now. */
-static bool is_valid_move(const struct volume *old, const struct volume *v)
+static bool is_valid_move(const struct fsm_apply *f, const struct volume *old,
+                          const struct volume *v)
 {
     bool goes = streq(v->unfinished, VOLUME_MOVE);
     if (uuid_eq(&v->node_id, &old->node_id))
         return !goes || streq(old->unfinished, VOLUME_MOVE);
-    return goes ? volume_may_go_to(old, &v->node_id)
+    return goes ? volume_may_go_to(old, &v->node_id, f->cmd->version >= MOVE_FORMAT)
                 : streq(old->unfinished, VOLUME_MOVE) && uuid_eq(&v->node_id, &old->from_node);
 }
 
@@ -235,7 +236,8 @@ static struct uuids copies_except(struct fsm_apply *f, const struct volume *v,
 }
 
 /* When a move ends, records its source, or its abandoned target, as a copy to delete. The source
- * has the current data until anything else happens to the volume. */
+ * has the current data until anything else happens to the volume. An old copy that a transfer is to
+ * replace stays listed until that has succeeded. */
 static void update_copies(struct fsm_apply *f, const struct volume *old, struct volume *v)
 {
     const bool was_moving = old && streq(old->unfinished, VOLUME_MOVE);
@@ -243,17 +245,24 @@ static void update_copies(struct fsm_apply *f, const struct volume *old, struct 
     v->copies = copies_except(f, old, is_returning ? &v->node_id : &(struct uuid){{0}});
     v->unchanged_on = is_returning ? v->node_id : (struct uuid){0};
     v->returned_at = old ? old->returned_at : 0;
+    v->kept_on = old ? old->kept_on : (struct uuid){0};
     if (streq(v->unfinished, VOLUME_MOVE))
         return;
     v->from_node = (struct uuid){0};
     if (!was_moving)
         return;
     const bool has_arrived = uuid_eq(&v->node_id, &old->node_id);
+    const bool replaces = f->cmd->version >= MOVE_FORMAT && volume_has_copy_on(old, &old->node_id);
+    if (replaces)
+        v->copies = copies_except(f, v, &old->node_id);
     if (uuids_add(f->arena, &v->copies, has_arrived ? &old->from_node : &old->node_id) < 0)
         abort();
     if (has_arrived && f->cmd->version >= MOVE_FORMAT) {
         v->unchanged_on = old->from_node;
-        v->returned_at = is_returning ? f->cmd->now : 0;
+        v->returned_at = is_returning || replaces ? f->cmd->now : 0;
+        v->kept_on = (struct uuid){0};
+    } else if (replaces && old->failing_since) {
+        v->kept_on = old->node_id;
     }
 }
 
@@ -274,7 +283,7 @@ static void store_volume(struct fsm_apply *f, const struct volume *old, struct v
     else if (!n)
         fsm_refuse(f, 400, "host volume %s has nonexistent node ID %s", UUID_Z(&v->id),
                    UUID_Z(&v->node_id));
-    else if (old && !is_valid_move(old, v))
+    else if (old && !is_valid_move(f, old, v))
         fsm_refuse(f, 409, "host volume %s stays on node %s", UUID_Z(&v->id),
                    UUID_Z(&old->node_id));
     else if (old && !uuid_eq(&v->node_id, &old->node_id) && streq(v->unfinished, VOLUME_MOVE) &&
@@ -375,9 +384,10 @@ static void mark_deleted(struct fsm_apply *f, const struct volume *old)
     if (old->copies.n && !f->cmd->volume.force &&
         streq(f->cmd->volume.object->unfinished, VOLUME_DELETE)) {
         fsm_refuse(f, 409,
-                   "volume %s was on node %s, whose copy is not deleted yet: try again, or forget "
-                   "it with force",
-                   UUID_Z(&old->id), UUID_Z(&old->copies.items[0]));
+                   "volume %s was on node %s, whose copy is not deleted yet: %s, or forget it with "
+                   "force",
+                   UUID_Z(&old->id), UUID_Z(&old->copies.items[0]),
+                   uuid_is_zero(&old->kept_on) ? "try again" : "choose a copy first (volumes.md)");
         return;
     }
     if (ids.n) {
@@ -429,6 +439,8 @@ static void forget_copy(struct fsm_apply *f, const struct volume *old)
     now.copies = copies_except(f, old, node);
     if (uuid_eq(&old->unchanged_on, node))
         now.unchanged_on = (struct uuid){0};
+    if (uuid_eq(&old->kept_on, node))
+        now.kept_on = (struct uuid){0};
     state_upsert_volume(f->st, &now);
 }
 
@@ -438,7 +450,7 @@ static void store_with_companions(struct fsm_apply *f, const struct volume *old,
     const struct objs companions = f->cmd->volume.companions;
     OBJS_FOR (const struct volume, each, companions) {
         const struct volume *stored = state_get_volume(f->snap, &each->id);
-        if (!stored || !is_valid_move(stored, each))
+        if (!stored || !is_valid_move(f, stored, each))
             fsm_refuse(f, 409, "host volume %s is no longer being moved", UUID_Z(&each->id));
     }
     store_volume(f, old, v);

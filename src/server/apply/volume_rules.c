@@ -169,6 +169,7 @@ static void copy_server_fields(struct volume *v, const struct volume *old)
     v->conflict = old->conflict;
     v->chosen_time = old->chosen_time;
     v->unchanged_on = old->unchanged_on;
+    v->kept_on = old->kept_on;
     v->returned_at = old->returned_at;
     v->former_users = old->former_users;
     v->from_node = (struct uuid){0};

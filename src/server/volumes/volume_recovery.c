@@ -141,16 +141,6 @@ static bool recorded_nodes_lack(const struct survey *s, const struct volume *v)
 
 /* --- copies --- */
 
-static const struct volume_report *report_of(const struct node *n, const struct uuid *id)
-{
-    for (size_t i = 0; n && i < n->volume_reports.n; i++) {
-        const struct volume_report *r = n->volume_reports.items[i];
-        if (uuid_eq(&r->id, id))
-            return r;
-    }
-    return NULL;
-}
-
 /* The volume came back to the node of the copy after the snapshot. `own` may be NULL. */
 static bool is_newer_copy(const struct volume_report *copy, const struct volume_report *own,
                           const struct volume *v)
@@ -161,14 +151,15 @@ static bool is_newer_copy(const struct volume_report *copy, const struct volume_
 
 bool volume_copy_is_obsolete(const struct snap *snap, const struct volume *v, const struct node *n)
 {
-    const struct volume_report *own = report_of(state_get_node(snap, &v->node_id), &v->id);
-    return !n->outdated && !(snap_restored(snap) && is_newer_copy(report_of(n, &v->id), own, v));
+    const struct volume_report *own = volume_report_of(state_get_node(snap, &v->node_id), &v->id);
+    return !n->outdated &&
+           !(snap_restored(snap) && is_newer_copy(volume_report_of(n, &v->id), own, v));
 }
 
 bool volume_awaits_confirmation(const struct snap *snap, const struct volume *v)
 {
     const struct node *n = v->copies.n ? state_get_node(snap, &v->node_id) : NULL;
-    const struct volume_report *own = report_of(n, &v->id);
+    const struct volume_report *own = volume_report_of(n, &v->id);
     return own && !node_is_away(n) && (own->arriving || own->since < v->returned_at);
 }
 
@@ -221,6 +212,8 @@ static void confirm_on_node(struct volume *v, const struct holder *h)
     v->returned_at = uuid_eq(&v->node_id, &h->node->id) ? v->returned_at : 0;
     v->node_id = h->node->id;
     remove_copy(v, &h->node->id);
+    if (uuid_eq(&v->kept_on, &h->node->id))
+        v->kept_on = (struct uuid){0};
     if (h->offered)
         v->host_path = h->offered->path;
     if (r->capacity > v->capacity && r->capacity_min <= r->capacity_max && r->capacity_min >= 0 &&
@@ -615,14 +608,27 @@ static int choose_copy(const struct survey *s, struct volume *v, const struct ho
     return 1;
 }
 
+static int refuse_partial_copy(const struct uuid *id, struct err *err)
+{
+    return err_set(err, -EINVAL,
+                   "the node's copy is from an unfinished move and may be incomplete. To use it "
+                   "anyway, add `id = \"%s\"`",
+                   UUID_Z(id));
+}
+
 /* The copy that a move has left behind lacks whatever was written on the volume's present node. */
 static int choose_old_copy(struct arena *a, const struct snap *snap, struct volume *v,
                            const struct holder *chosen, bool names_id, nsec_t now, struct err *err)
 {
     const struct node *own = state_get_node(snap, &v->node_id);
-    if (!chosen->report || chosen->report->arriving || !isempty(v->unfinished))
+    const bool is_kept = uuid_eq(&v->kept_on, &chosen->node->id);
+    if (!isempty(v->unfinished))
+        return err_set(err, -EINVAL, "the volume is being changed or moved: try again later");
+    if (!chosen->report || (chosen->report->arriving && !is_kept))
         return err_set(err, -EINVAL, "the node's copy is from an unfinished move");
-    if (node_is_up(own) && !volume_is_missing_on(v, own))
+    if (chosen->report->arriving && !names_id)
+        return refuse_partial_copy(&v->id, err);
+    if (node_is_up(own) && !volume_is_missing_on(v, own) && !is_kept)
         return err_set(err, -EINVAL,
                        "this is an old copy of a volume that is on node %s, which is up",
                        nonull(own->name));
@@ -655,20 +661,21 @@ int volume_recovery_choose(struct arena *a, const struct snap *snap, const struc
         !streq(h->path, wanted->host_path))
         return 0;
     const struct volume *old = state_get_volume(snap, &h->id);
-    const struct volume_report *report = report_of(n, &h->id);
+    const struct volume_report *report = volume_report_of(n, &h->id);
     const bool is_settled = old && !old->unconfirmed && isempty(old->conflict);
-    if (old && (!streq(old->ns, wanted->ns) || (is_settled && !volume_has_copy_on(old, &n->id))))
+    const bool gives_up_old_copy = is_settled && names_id && uuid_eq(&old->node_id, &n->id) &&
+                                   isempty(old->unfinished) && !uuid_is_zero(&old->kept_on);
+    if (old && (!streq(old->ns, wanted->ns) ||
+                (is_settled && !volume_has_copy_on(old, &n->id) && !gives_up_old_copy)))
         return 0;
     if (report && report->arriving && !names_id && !is_settled)
-        return err_set(
-            err, -EINVAL,
-            "the node's copy is from an unfinished move and may be incomplete. To use it "
-            "anyway, add `id = \"%s\"`",
-            UUID_Z(&h->id));
+        return refuse_partial_copy(&h->id, err);
     struct volume *v = old ? model_copy(&volume_schema, a, old) : adoption_new(a, n, h, wanted->ns);
     struct survey s = {.a = a, .snap = snap};
     int r = !v || (old && survey_nodes(&s) < 0) ? err_set(err, -ENOMEM, "out of memory") : 1;
-    if (r > 0 && is_settled)
+    if (r > 0 && gives_up_old_copy)
+        v->kept_on = (struct uuid){0};
+    else if (r > 0 && is_settled)
         r = choose_old_copy(a, snap, v, &(struct holder){n, report, h}, names_id, now, err);
     else if (r > 0 && old)
         r = choose_copy(&s, v, holder_on(&s, v, &n->id), names_id, now, err);

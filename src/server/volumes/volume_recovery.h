@@ -41,9 +41,9 @@ bool volume_awaits_confirmation(const struct snap *snap, const struct volume *v)
 
 /* Handles a `volume register` with which the operator chooses a node's existing copy of a volume
  * that the servers do not record there, or an old copy if the volume's node is away or has lost its
- * data. `wanted` is the submitted volume. Returns 1 and the record to store, which has no
- * modify_index if the volume is to be adopted; 0 if this is an ordinary registration; -EINVAL with
- * a message; or -ENOMEM. */
+ * data. After a failed return, either copy can be chosen. `wanted` is the submitted volume. Returns
+ * 1 and the record to store, which has no modify_index if the volume is to be adopted; 0 if this is
+ * an ordinary registration; -EINVAL with a message; or -ENOMEM. */
 int volume_recovery_choose(struct arena *a, const struct snap *snap, const struct volume *wanted,
                            nsec_t now, struct volume **ret, struct err *err);
 

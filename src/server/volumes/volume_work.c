@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "model/migration.h"
+#include "server/apply/fsm_volumes.h"
 #include "server/apply/volume_rules.h"
 #include "server/controllers/controller.h"
 #include "server/volumes/volume_move.h"
@@ -79,11 +80,36 @@ static const char *log_error_text(int r)
                : "the Raft log rejected the entry";
 }
 
+static bool has_healthy_user(const struct snap *snap, const struct volume *v)
+{
+    struct state_iter it;
+    state_allocs_by_node(&it, snap, &v->node_id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (!alloc_terminal(x) && x->job->type == JOB_SERVICE && alloc_was_healthy(x) &&
+            alloc_mounts(x, v->ns, v->name))
+            return true;
+    return false;
+}
+
+static bool has_complete_copy(const struct node *n, const struct volume *v)
+{
+    const struct volume_report *report = volume_report_of(n, &v->id);
+    return report && !report->arriving && volume_has_copy_on(v, &n->id);
+}
+
+/* Data that could not be sent are trusted again once a service is healthy on them. */
+static bool may_be_only_good_copy(const struct snap *snap, const struct volume *v,
+                                  const struct node *n)
+{
+    return uuid_eq(&v->kept_on, &n->id) && has_complete_copy(n, v) && !has_healthy_user(snap, v);
+}
+
 bool volume_copy_may_go(const struct snap *snap, const struct volume *v, const struct node *n)
 {
     const struct node *own = state_get_node(snap, &v->node_id);
-    return own && !node_is_away(own) && !node_is_away(n) && volume_copy_is_obsolete(snap, v, n) &&
-           !state_move_keeps_copy(snap, v, &n->id);
+    return own && own != n && !node_is_away(own) && !node_is_away(n) &&
+           volume_copy_is_obsolete(snap, v, n) && !state_move_keeps_copy(snap, v, &n->id) &&
+           !may_be_only_good_copy(snap, v, n);
 }
 
 /* After a restore, the target of a move that is rolled back may have the newest data. A shared
@@ -236,20 +262,40 @@ static void reserve_quota(struct work *w)
 
 /* --- requests to nodes --- */
 
+static bool needs_copy(const struct work *w)
+{
+    return w->o.type == VOLUME_TRANSFER && !volume_is_unchanged_on(w->v, &w->v->node_id);
+}
+
+static bool replaces_copy(const struct work *w)
+{
+    cleanup_snap struct snap *snap = state_pin(w->s->state);
+    return needs_copy(w) && has_complete_copy(state_get_node(snap, &w->v->node_id), w->v);
+}
+
+/* The old copy may have an earlier snapshot of the same name. */
+static bool is_new_snapshot(const struct work *w, const struct volume_snapshot *s)
+{
+    cleanup_snap struct snap *snap = state_pin(w->s->state);
+    const struct volume_report *source =
+        volume_report_of(state_get_node(snap, &w->v->from_node), &w->v->id);
+    return volume_has_copy_on(w->v, &w->v->node_id) && source && s->create_time > source->since;
+}
+
 /* Snapshots share unchanged data with their predecessor. So each is copied into the volume and
  * snapshotted there, oldest first, and the volume has no size limit meanwhile. */
 static enum step copy_next_snapshot(struct work *w)
 {
     const struct objs *all = &w->v->snapshots;
-    w->o.snapshot = w->snapshot < all->n
-                        ? ((const struct volume_snapshot *)all->items[w->snapshot])->name
-                        : NULL;
-    return STEP_FILL;
+    const struct volume_snapshot *s = w->snapshot < all->n ? all->items[w->snapshot] : NULL;
+    w->o.snapshot = s ? s->name : NULL;
+    return s && is_new_snapshot(w, s) ? STEP_CLEAR : STEP_FILL;
 }
 
-static bool needs_copy(const struct work *w)
+/* An old copy stays intact until the target has all of the current data. */
+static enum step begin_copy(struct work *w)
 {
-    return w->o.type == VOLUME_TRANSFER && !volume_is_unchanged_on(w->v, &w->v->node_id);
+    return replaces_copy(w) ? STEP_STAGE : copy_next_snapshot(w);
 }
 
 static enum step step_after_data(struct work *w)
@@ -262,6 +308,12 @@ static enum step step_after_data(struct work *w)
 
 static enum step step_after_fill(struct work *w)
 {
+    if (w->step == STEP_STAGE) {
+        w->is_staged = w->awaits_replacement = true;
+        return STEP_AWAIT_OTHERS;
+    }
+    if (w->step == STEP_REPLACE)
+        return copy_next_snapshot(w);
     if (w->step == STEP_FILL && w->o.snapshot)
         return STEP_SNAPSHOT;
     if (w->step == STEP_SNAPSHOT) {
@@ -292,13 +344,13 @@ static enum step step_after_marker(struct work *w, const struct node_volume_repl
         w->inode = reply->inode;
         w->birth_time = reply->birth_time;
         w->marked = reply->marker_done;
-        return w->inode ? STEP_SEEK : copy_next_snapshot(w);
+        return w->inode ? STEP_SEEK : begin_copy(w);
     }
     w->keep_data = w->marked && reply->marker_done;
     if (w->keep_data)
         return step_after_data(w);
     if (w->marked || !is_same_directory(w, reply))
-        return copy_next_snapshot(w);
+        return begin_copy(w);
     set_error(
         w, 500,
         "both nodes seem to share its directory, but the new node's agent cannot create a file "
@@ -319,6 +371,19 @@ static enum step step_after_description(struct work *w, const struct node_volume
     return r < 0 ? STEP_END : STEP_FOUND;
 }
 
+/* Without a record or a directory there is no copy, and a plugin could only delete shared data. A
+ * copy that the volume has left because it was unavailable is forgotten in the same way. */
+static bool finds_no_copy(const struct work *w, const struct rpc_call *call)
+{
+    if (w->step != STEP_MATCH || !call->code)
+        return false;
+    cleanup_snap struct snap *snap = state_pin(w->s->state);
+    const struct volume_report *r = volume_report_of(state_get_node(snap, &w->copy_on), &w->v->id);
+    return (call->code == 404 && strstr(call->err.text, "unknown volume")) ||
+           (w->v->returned_at && r && !isempty(r->failure) &&
+            strstr(call->err.text, "is unavailable on its node"));
+}
+
 static void on_node_response(struct rpc_call *call)
 {
     struct work *w = call->ctx;
@@ -333,10 +398,7 @@ static void on_node_response(struct rpc_call *call)
     if (!call->code && w->step == STEP_EXECUTE && strlen(nonull(reply->host_path)) >= PATH_MAX)
         call->code = err_set(&call->err, 500, "the node's path is too long (the limit is %d bytes)",
                              PATH_MAX - 1);
-    /* Without a record or a directory there is no copy, and a plugin could only delete shared data.
-     */
-    const bool has_no_copy =
-        w->step == STEP_MATCH && call->code == 404 && strstr(call->err.text, "unknown volume");
+    const bool has_no_copy = finds_no_copy(w, call);
     if (call->code && !has_no_copy && !(deletes && w->o.force))
         set_error(w, call->code, call->err.text);
     if (removes_copy(w) && call->code && !has_no_copy) {
@@ -354,12 +416,12 @@ static void on_node_response(struct rpc_call *call)
         w->keep_data |= has_no_copy || is_same_directory(w, reply);
         w->step = STEP_DROP_COPY;
     } else if (w->step == STEP_CLEAR) {
-        w->step = call->code ? STEP_END : STEP_EXECUTE;
+        w->step = call->code ? STEP_END : needs_copy(w) ? STEP_FILL : STEP_EXECUTE;
     } else if (w->step == STEP_DROP_COPY) {
         w->step = STEP_COPY_GONE;
     } else if (w->step == STEP_MARK || w->step == STEP_SEEK) {
         w->step = call->code ? STEP_END : step_after_marker(w, reply);
-    } else if (w->step == STEP_FILL || w->step == STEP_SNAPSHOT || w->step == STEP_SIZE) {
+    } else if (w->step >= STEP_STAGE && w->step <= STEP_SIZE) {
         if (w->step == STEP_SIZE && !call->code)
             w->v->capacity = reported_capacity(reply);
         w->step = call->code ? STEP_END : step_after_fill(w);
@@ -461,13 +523,14 @@ static int add_step_arguments(const struct work *w, struct arena *arena, struct 
     switch (w->step) {
     case STEP_VERIFY: /* The target of a move learns of its success before the source is deleted. */
         a->returned_at = stored_return_time(w);
+        a->drops_copy = w->v->copies.n <= 1 && may_drop_copy(w);
         return add_definition(w, arena, a);
     case STEP_EXECUTE:
         a->describe = w->o.type == VOLUME_ADOPT;
         a->must_exist = w->o.type == VOLUME_TRANSFER
                             ? !needs_copy(w)
                             : isempty(w->v->unfinished) && !isempty(w->v->plugin_id);
-        if (needs_copy(w) && w->v->snapshots.n)
+        if (needs_copy(w) && w->v->snapshots.n && !volume_has_copy_on(w->v, &w->v->node_id))
             a->capacity_min = a->capacity_max = a->capacity = 0;
         return a->describe ? 0 : add_definition(w, arena, a);
     case STEP_MARK:
@@ -476,8 +539,15 @@ static int add_step_arguments(const struct work *w, struct arena *arena, struct 
     case STEP_SEEK:
         a->node_id = w->v->from_node;
         a->remove_marker = marker_of(w);
+        a->must_be_original = replaces_copy(w);
         return 0;
+    case STEP_REPLACE:
+        a->must_exist = a->from_stage = true;
+        return add_definition(w, arena, a);
+    case STEP_STAGE:
     case STEP_FILL:
+        a->stage = w->step == STEP_STAGE;
+        a->from_stage = w->is_staged && !w->o.snapshot;
         return add_origin(w->s, w->v, arena, a);
     case STEP_MATCH:
     case STEP_DROP_COPY:
@@ -531,6 +601,39 @@ static void prepare_commit(struct work *w)
     w->v->from_node = w->v->failed_node = (struct uuid){0};
 }
 
+/* Returns whether the target has the data of all these volumes, either in place or, if that is
+ * enough, `staged`. */
+static bool has_all_data(const struct work *w, const struct snap *snap, struct objs all,
+                         bool staged)
+{
+    OBJS_FOR (const struct move_volume, each, all) {
+        const struct volume *v = state_get_volume(snap, &each->id);
+        const struct work *other = volume_work_find(w->s, &each->id);
+        if (!v || (isempty(v->unfinished) && uuid_eq(&v->node_id, &w->v->node_id)))
+            continue;
+        if (!other || other->o.type != VOLUME_TRANSFER)
+            return false;
+        const bool is_copied = other->step == STEP_COMMIT ||
+                               (other->step == STEP_AWAIT_OTHERS && !other->awaits_replacement);
+        if (!is_copied && !(staged && other->is_staged))
+            return false;
+    }
+    return true;
+}
+
+/* The old copies of a move belong together, so none is replaced before all can be. */
+static void replace_together(struct server *s, struct objs all)
+{
+    OBJS_FOR (const struct move_volume, each, all) {
+        struct work *w = volume_work_find(s, &each->id);
+        if (!w || w->step != STEP_AWAIT_OTHERS || !w->awaits_replacement)
+            continue;
+        w->awaits_replacement = false;
+        w->step = STEP_REPLACE;
+        volume_work_continue(w);
+    }
+}
+
 /* The volumes of a move change nodes in one entry, once all of them have been copied, so that no
  * failure parts them. Earlier formats need an entry for each. */
 static void commit_together(struct work *w)
@@ -540,15 +643,10 @@ static void commit_together(struct work *w)
     const struct move *m = state_move_of_volume(snap, w->v);
     const struct objs all =
         m ? m->volumes : (struct objs){(void *[]){&(struct move_volume){w->v->id}}, 1};
-    OBJS_FOR (const struct move_volume, each, all) {
-        const struct volume *v = state_get_volume(snap, &each->id);
-        const struct work *other = volume_work_find(s, &each->id);
-        const bool has_arrived =
-            v && isempty(v->unfinished) && uuid_eq(&v->node_id, &w->v->node_id);
-        if (v && !has_arrived &&
-            !(other && other->o.type == VOLUME_TRANSFER &&
-              (other->step == STEP_AWAIT_OTHERS || other->step == STEP_COMMIT)))
-            return;
+    if (!has_all_data(w, snap, all, false)) {
+        if (has_all_data(w, snap, all, true))
+            replace_together(s, all);
+        return;
     }
     OBJS_FOR (const struct move_volume, each, all) {
         struct work *other = volume_work_find(s, &each->id);
@@ -594,12 +692,14 @@ void volume_work_continue(struct work *w)
     case STEP_EXECUTE:
         call_node(w, w->o.method);
         break;
+    case STEP_STAGE:
     case STEP_FILL:
         call_node(w, "Fill");
         break;
     case STEP_SNAPSHOT:
         call_node(w, "Snapshot");
         break;
+    case STEP_REPLACE:
     case STEP_SIZE:
         call_node(w, "Create");
         break;

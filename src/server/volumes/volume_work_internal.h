@@ -13,6 +13,8 @@ enum step {
     STEP_EXECUTE, /* The node creates or changes the volume. */
     STEP_MARK,    /* The target of a move creates a marker in its directory. */
     STEP_SEEK,    /* The source looks for it: a shared directory must not be copied over itself. */
+    STEP_STAGE,   /* The target stores the source's data beside its old copy. */
+    STEP_REPLACE, /* The target gives up its old copy for those data. */
     STEP_FILL,    /* The target copies the source's data: each snapshot, then the volume. */
     STEP_SNAPSHOT,     /* The target creates a snapshot of the copied data. */
     STEP_SIZE,         /* The target sets the volume's capacity. */
@@ -49,6 +51,8 @@ struct work {
     int64_t inode, birth_time; /* They identify the directory on the volume's own node. */
     bool keep_data;            /* The copy may be that same directory. */
     bool marked;               /* STEP_MARK has created the marker. */
+    bool is_staged;            /* STEP_STAGE has succeeded. */
+    bool awaits_replacement;   /* STEP_REPLACE follows STEP_AWAIT_OTHERS. */
     env_proposed_cb move_cb;   /* volume_propose_move() sets these two. */
     void *move_ctx;
     enum step step;

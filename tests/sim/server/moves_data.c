@@ -66,6 +66,17 @@ static void check_way_back(const struct host *h, const struct snap *snap, const 
                        h->number, v->name, UUID_Z(&v->id));
 }
 
+/* The volume's node may never send its data, so a return keeps the old copy until it has them. */
+static void check_return(const struct host *h, const struct snap *snap, const struct volume *v,
+                         const struct volume_copy *c)
+{
+    const struct move *m = state_move_of_volume(snap, v);
+    if (m && m->cause == MOVE_RETURN && m->step == MOVE_COPYING && uuid_eq(&m->target_id, &h->id) &&
+        volumes_can_stage(h) && !c->is_arriving && !host_facts.restored_at)
+        world_fail(h->w, "data: host %u discards volume %s (%.8s) before that has returned",
+                   h->number, v->name, UUID_Z(&v->id));
+}
+
 void data_check_discard(struct host *h, struct volume_data *d)
 {
     cleanup_snap struct snap *snap = state_pin(h->w->v.state);
@@ -74,6 +85,8 @@ void data_check_discard(struct host *h, struct volume_data *d)
     d->is_deleted |= d->is_doomed && v && streq(v->unfinished, VOLUME_DELETE);
     if (v && has_newest(d, h->number))
         check_way_back(h, snap, v);
+    if (v)
+        check_return(h, snap, v, &d->copies[h->number]);
     d->is_deleted |= is_last && !d->newest; /* Nothing has ever been written. */
     if (is_last && !d->is_deleted)
         world_fail(h->w, "data: host %u discards the newest data of volume %s (%.8s)", h->number,
@@ -284,7 +297,9 @@ static const char *find_fault(const struct world *w, const struct volume *v,
     const size_t host = world_find_host(w, &v->node_id)->number;
     if (!has_newest(d, host))
         return "is recorded on a node that lacks its newest data";
-    return count_copies(d) > 1 && !d->orphaned_at ? "has a second copy" : NULL;
+    const size_t kept =
+        !uuid_is_zero(&v->kept_on); /* A failed return leaves the choice to a user. */
+    return count_copies(d) > 1 + kept && !d->orphaned_at ? "has a second copy" : NULL;
 }
 
 void data_check_at_rest(struct world *w)

@@ -15,6 +15,8 @@ struct volume_copy {
     bool is_arriving; /* See volume_report for this and `since`. */
     nsec_t since;
     int64_t version;
+    bool is_staged; /* The host has received `staged_version`, which is to replace the copy. */
+    int64_t staged_version;
 };
 
 /* The data of one volume. Each write of a task makes a new version. */
@@ -70,6 +72,9 @@ int64_t tasks_count_running(const char *prefix);
 struct volume_data *volumes_find(const struct uuid *id);
 struct volume_data *volumes_find_named(const struct host *h, const char *name);
 void volumes_report(const struct host *h, struct arena *a, struct node *n);
+/* Returns false for the host with an earlier release, which deletes its old copy before a return.
+ */
+bool volumes_can_stage(const struct host *h);
 void volumes_handle_call(struct host *h, struct rpc_call *call);
 
 /* moves_data.c */

@@ -24,9 +24,16 @@ struct volume_data *volumes_find_named(const struct host *h, const char *name)
     return NULL;
 }
 
+bool volumes_can_stage(const struct host *h)
+{
+    return h->number != 1;
+}
+
 void volumes_report(const struct host *h, struct arena *a, struct node *n)
 {
     smap_set(a, &n->attributes, VOLUME_REPORTS_ATTRIBUTE, "true");
+    if (volumes_can_stage(h))
+        smap_set(a, &n->attributes, VOLUME_STAGES_ATTRIBUTE, "true");
     OBJS_FOR (const struct volume_data, d, host_facts.volumes) {
         const struct volume_copy *c = &d->copies[h->number];
         const struct volume *v = d->definition;
@@ -74,6 +81,19 @@ static void redefine_copy(struct host *h, struct volume_data *d,
                       UUID_Z(&args->id));
     c->is_arriving = false;
     h->has_changed = true;
+}
+
+static void give_up_copy(struct host *h, struct volume_data *d, struct rpc_call *call)
+{
+    const struct node_volume_args *args = call->args;
+    if (!has_copy(h, d) || !d->copies[h->number].is_staged || tasks_find_user(h, d)) {
+        rpc_fail(call, 409, "the old copy cannot be replaced");
+        return;
+    }
+    world_trace_event(h->w, "host %u gives up its old copy of %.8s", h->number, UUID_Z(&args->id));
+    d->copies[h->number].is_arriving = h->has_changed = true;
+    d->copies[h->number].since = args->request_time;
+    rpc_finish(call);
 }
 
 static void create_copy(struct host *h, struct volume_data *d, struct rpc_call *call)
@@ -141,14 +161,18 @@ static void end_transfer(struct host *h, struct rpc_call *call)
     const struct node_volume_args *args = call->args;
     const struct host *from = world_find_host(w, &args->from_node);
     struct volume_data *d = volumes_find(&args->id);
-    if (!from->alive || !h->alive || w->broken_receivers >> h->number & 1 || !has_copy(from, d) ||
-        !has_copy(h, d)) {
+    const bool is_connected =
+        from->alive && !(w->broken_receivers >> h->number & 1) && has_copy(from, d);
+    if (!h->alive || !has_copy(h, d) || !(is_connected || args->from_stage)) {
         rpc_fail(call, 500, "the connection broke");
         return;
     }
     world_trace_event(w, "host %u has received %.8s from host %u", h->number, UUID_Z(&args->id),
                       from->number);
-    d->copies[h->number].version = ((struct node_volume_reply *)call->reply)->used;
+    struct volume_copy *c = &d->copies[h->number];
+    *(args->stage ? &c->staged_version : &c->version) =
+        ((struct node_volume_reply *)call->reply)->used;
+    c->is_staged = args->stage;
     w->transfers++;
     rpc_finish(call);
 }
@@ -163,6 +187,10 @@ static void begin_transfer(struct host *h, struct volume_data *d, struct rpc_cal
         rpc_fail(call, 500, "the source is unreachable");
     } else if (tasks_find_user(h, d) || tasks_find_user(from, d)) {
         rpc_fail(call, 409, "the volume is in use");
+    } else if (args->stage) {
+        d->copies[h->number].is_staged = false;
+        ((struct node_volume_reply *)call->reply)->used = d->copies[from->number].version;
+        host_delay_call(h, call, LONGEST_TRANSFER, end_transfer);
     } else if (!d->copies[h->number].is_arriving) {
         rpc_fail(call, 409, "the volume is complete on this node and is not overwritten");
     } else {
@@ -171,6 +199,19 @@ static void begin_transfer(struct host *h, struct volume_data *d, struct rpc_cal
         ((struct node_volume_reply *)call->reply)->used = d->copies[from->number].version;
         host_delay_call(h, call, LONGEST_TRANSFER, end_transfer);
     }
+}
+
+static void unpack_stage(struct host *h, struct volume_data *d, struct rpc_call *call)
+{
+    struct volume_copy *c = has_copy(h, d) ? &d->copies[h->number] : NULL;
+    if (!c || !c->is_staged || !c->is_arriving || tasks_find_user(h, d)) {
+        rpc_fail(call, 409, "the old copy cannot be replaced");
+        return;
+    }
+    data_check_discard(h, d);
+    c->version = PARTIAL;
+    ((struct node_volume_reply *)call->reply)->used = c->staged_version;
+    host_delay_call(h, call, LONGEST_TRANSFER / 4, end_transfer);
 }
 
 static void execute_call(struct host *h, struct rpc_call *call)
@@ -183,6 +224,8 @@ static void execute_call(struct host *h, struct rpc_call *call)
     r->host_path = VOLUME_PATH;
     if (!h->alive)
         rpc_fail(call, 500, "No path to node");
+    else if (args->from_stage)
+        (streq(method, "Create") ? give_up_copy : unpack_stage)(h, d, call);
     else if (streq(method, "Create"))
         create_copy(h, d, call);
     else if (streq(method, "Delete"))

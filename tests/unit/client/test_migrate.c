@@ -30,6 +30,7 @@ static struct {
     bool sends_once; /* Later responses break before their first byte. */
     bool hangs; /* The first response is silent instead of breaking, until a stall is reported. */
     nsec_t max_silence, stall_time;
+    bool is_staged; /* The receiver stores the archive instead of unpacking it. */
 } source;
 static char reports[64]; /* It has a P for each report of progress, and an S for each stall. */
 static char stall_reason[ERR_TEXT_MAX];
@@ -183,6 +184,7 @@ static int move(const struct strs *what, struct err *err)
                                  .max_silence = source.max_silence,
                                  .stall_time = source.stall_time,
                                  .moved = *what,
+                                 .stages = source.is_staged,
                                  .uid = there.uid,
                                  .gid = there.gid};
     int r = fetch_move(&s, to, progress_cb, stall_cb, NULL, err);
@@ -540,6 +542,43 @@ static void a_volume_needs_its_digest(void **state)
     assert_non_null(strstr(err.text, "the archive has none"));
 }
 
+static const struct strs whole_volume = {(const char *[]){"."}, 1};
+
+static void a_staged_volume_is_unpacked_without_its_source(void **state)
+{
+    struct err err = {0};
+    char archive[100];
+    pack_all(&whole_volume);
+    source.is_staged = true;
+    source.breaks_after = 1000001;
+    assert_int_equal(move(&whole_volume, &err), 0);
+    assert_int_equal(faccessat(to, "alloc", F_OK, 0), -1);
+    assert_int_equal(stat_target(FETCH_STAGED_FILE).st_size, packed.n);
+    assert_true(stat_target(FETCH_STAGED_FILE).st_blocks * 512 < 1 << 20);
+
+    snprintf(archive, sizeof(archive), "%s/archive", base);
+    assert_int_equal(renameat(to, FETCH_STAGED_FILE, AT_FDCWD, archive), 0);
+    assert_int_equal(mkdirat(to, "outdated", 0700), 0);
+    const struct fetch_spec s = {
+        .local = archive, .moved = whole_volume, .uid = there.uid, .gid = there.gid};
+    if (fetch_move(&s, to, NULL, NULL, NULL, &err) < 0)
+        fail_msg("%s", err.text);
+    assert_int_equal(stat_target("web/local/big").st_size, 3 << 20);
+    assert_int_equal(faccessat(to, "outdated", F_OK, 0), -1);
+}
+
+static void a_volume_that_is_damaged_or_cut_short_is_not_staged(void **state)
+{
+    struct err err = {0};
+    pack_all(&whole_volume);
+    source.is_staged = true;
+    *(char *)memmem(packed.p, packed.n, "one", 3) = 'O';
+    assert_int_equal(move(&whole_volume, &err), -EBADMSG);
+    assert_int_equal(unlinkat(to, FETCH_STAGED_FILE, 0), 0);
+    packed.n = 5000;
+    assert_int_equal(move(&whole_volume, &err), -EBADMSG);
+}
+
 static void packing_resumes_at_any_byte(void **state)
 {
     struct err err = {0};
@@ -679,6 +718,10 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_foreign_archive_has_no_digest, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_volume_needs_its_digest, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_staged_volume_is_unpacked_without_its_source, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_volume_that_is_damaged_or_cut_short_is_not_staged, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(packing_resumes_at_any_byte, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_archive_changes_no_directory_outside, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_archive_makes_no_set_id_file, set_up, tear_down),

@@ -53,6 +53,7 @@ static void holds(struct srv *x, unsigned n, struct held how)
     const struct uuid id = fx_id('v', how.id ? how.id : 1);
     struct host_volume h = {.name = "data", .path = arena_printf(x->f->a, "/srv/%u", n), .id = id};
     struct volume_report r = {id, how.ns ? how.ns : "default", how.since, how.arriving};
+    r.failure = how.unavailable ? "its directory is missing" : NULL;
     if (how.pool)
         m->node_pool = how.pool;
     if (!how.unavailable)
@@ -205,18 +206,23 @@ static void a_volume_is_not_used_until_the_nodes_have_reported(void **state)
     assert_untouched(x);
 }
 
-static void add_user(struct srv *x, unsigned n, const char *job, int32_t status)
+static void add_user_on(struct srv *x, unsigned n, unsigned on, const char *job, int32_t status)
 {
     struct job *j = fx_job(x->f, job, 1);
     request_data_volume(x->f, j);
     fx_add_job(x->f, j, n);
     struct command *c = fx_plan(x->f, n, job);
-    objs_add(x->f->a, &c->plan.placed, fx_alloc(x->f, n, job, 1, 0));
+    objs_add(x->f->a, &c->plan.placed, fx_alloc(x->f, n, job, on, 0));
     assert_int_equal(fx_apply(x->f, c)->dropped, 0);
     c = fx_command(x->f, CMD_ALLOC_CLIENT);
     objs_add(x->f->a, &c->alloc_client.allocs,
              &(struct allocation){.id = fx_id('a', n), .client_status = status});
     apply(x, c);
+}
+
+static void add_user(struct srv *x, unsigned n, const char *job, int32_t status)
+{
+    add_user_on(x, n, 1, job, status);
 }
 
 static const struct desired_transition *transition_of(struct srv *x, unsigned n)
@@ -318,9 +324,23 @@ static void an_operator_can_use_an_old_copy_while_the_volumes_node_is_down(void 
     assert_int_equal(stored_volume(x)->copies.n, 0);
 }
 
+static void refuse_usage_on_node_2(struct srv *x unused_arg, struct rpc_call *call)
+{
+    const struct node_volume_args *args = call->args;
+    const bool is_node_2 = uuid_eq(&args->node_id, (struct uuid[]){fx_id('n', 2)});
+    ((struct node_volume_reply *)rpc_reply(call))->inode = 1;
+    if (has_suffix(call->method->name, ".Delete"))
+        assert_true(args->keep_data); /* Its disk may only be unmounted. */
+    if (is_node_2 && has_suffix(call->method->name, ".Usage"))
+        rpc_fail(call, 503, "volume 1 is unavailable on its node: its directory is missing");
+    else
+        rpc_finish(call);
+}
+
 static void an_operator_can_use_an_old_copy_if_the_volumes_data_are_missing(void **state)
 {
     struct srv *x = *state;
+    node.act = refuse_usage_on_node_2;
     holds(x, 1, (struct held){EARLIER});
     holds(x, 2, (struct held){LATER});
     begin_move(x);
@@ -331,7 +351,109 @@ static void an_operator_can_use_an_old_copy_if_the_volumes_data_are_missing(void
     assert_int_equal(register_on(x, 1, "default", true), 0);
     run(x);
     assert_usable_on(x, 1);
+    assert_int_equal(stored_volume(x)->copies.n, 0);
 }
+
+/* --- returned --- */
+
+static void begin_return(struct srv *x)
+{
+    holds(x, 2, (struct held){LATER});
+    begin_move(x);
+    finish_move(x);
+    store(x, VOLUME_OP_SET, *stored_volume(x)); /* It has changed since it has arrived. */
+    struct volume v = *stored_volume(x);
+    v.node_id = fx_id('n', 1);
+    v.from_node = fx_id('n', 2);
+    v.unfinished = VOLUME_MOVE;
+    store(x, VOLUME_OP_SET, v);
+}
+
+static void record_call(struct srv *x, struct rpc_call *call)
+{
+    const struct node_volume_args *args = call->args;
+    struct node_volume_reply *reply = rpc_reply(call);
+    const size_t n = strlen(node.calls);
+    snprintf(node.calls + n, sizeof(node.calls) - n, "%s%s%s%s%s ",
+             strchr(call->method->name, '.') + 1, args->stage ? "(stage)" : "",
+             args->from_stage ? "(staged)" : "", args->must_be_original ? "(original)" : "",
+             args->drops_copy ? "(drops)" : "");
+    reply->inode = uuid_eq(&args->node_id, (struct uuid[]){fx_id('n', 1)}) ? 1 : 2;
+    if (args->stage && node.code)
+        rpc_fail(call, node.code, "Input/output error");
+    else
+        rpc_finish(call);
+}
+
+static void a_return_replaces_the_old_copy_only_when_it_has_all_data(void **state)
+{
+    struct srv *x = *state;
+    node.act = record_call;
+    begin_return(x);
+    run(x);
+    assert_string_equal(node.calls, "Create Usage Usage(original) Fill(stage) Create(staged) "
+                                    "Fill(staged) Usage(drops) Usage Delete ");
+    assert_on(x, 1);
+    assert_int_equal(stored_volume(x)->copies.n, 0);
+}
+
+static void fail_return(struct srv *x)
+{
+    node.act = record_call;
+    node.code = 500;
+    begin_return(x);
+    run(x);
+    struct volume v = *stored_volume(x);
+    v.node_id = v.from_node;
+    v.unfinished = NULL;
+    store(x, VOLUME_OP_SET, v);
+    run(x);
+    assert_on(x, 2);
+    assert_null(strstr(node.calls, "(staged)"));
+    assert_null(strstr(node.calls, "Delete"));
+    assert_int_equal(stored_volume(x)->copies.n, 1);
+}
+
+static void the_old_copy_can_be_chosen_after_a_failed_return(void **state)
+{
+    struct srv *x = *state;
+    fail_return(x);
+    assert_int_equal(register_on(x, 1, "default", false), 400);
+    assert_int_equal(register_on(x, 1, "default", true), 0);
+    run(x);
+    assert_usable_on(x, 1);
+    assert_int_equal(stored_volume(x)->copies.n, 0);
+}
+
+static void the_old_copy_can_be_given_up_after_a_failed_return(void **state)
+{
+    struct srv *x = *state;
+    fail_return(x);
+    assert_int_equal(register_on(x, 2, "default", true), 0);
+    run(x);
+    assert_on(x, 2);
+    assert_int_equal(stored_volume(x)->copies.n, 0);
+}
+
+static void the_old_copy_stays_after_a_failed_return_until_a_service_is_healthy(void **state)
+{
+    struct srv *x = *state;
+    fail_return(x);
+    add_user_on(x, 1, 2, "db", ALLOC_RUNNING);
+    run(x);
+    assert_int_equal(stored_volume(x)->copies.n, 1);
+    assert_int_equal(register_on(x, 1, "default", true), 400); /* The volume is in use. */
+    struct command *c = fx_command(x->f, CMD_ALLOC_CLIENT);
+    struct allocation report = {.id = fx_id('a', 1), .client_status = ALLOC_RUNNING};
+    report.deployment_status = model_new(&alloc_deployment_status_schema, x->f->a);
+    report.deployment_status->healthy = 1;
+    objs_add(x->f->a, &c->alloc_client.allocs, &report);
+    apply(x, c);
+    run(x);
+    assert_int_equal(stored_volume(x)->copies.n, 0);
+}
+
+/* --- other namespaces and several holders --- */
 
 static void no_node_takes_a_volume_of_another_namespace_or_pool(void **state)
 {
@@ -654,6 +776,10 @@ int main(void)
         TEST(only_a_request_with_the_id_gives_up_another_copy),
         TEST(an_operator_can_use_an_old_copy_while_the_volumes_node_is_down),
         TEST(an_operator_can_use_an_old_copy_if_the_volumes_data_are_missing),
+        TEST(a_return_replaces_the_old_copy_only_when_it_has_all_data),
+        TEST(the_old_copy_can_be_chosen_after_a_failed_return),
+        TEST(the_old_copy_can_be_given_up_after_a_failed_return),
+        TEST(the_old_copy_stays_after_a_failed_return_until_a_service_is_healthy),
         TEST(no_node_takes_a_volume_of_another_namespace_or_pool),
         TEST(the_first_of_two_holders_does_not_win),
         TEST(a_partial_copy_of_a_node_that_was_purged_is_deleted_without_a_restore),

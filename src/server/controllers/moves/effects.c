@@ -153,12 +153,9 @@ static void store_move(struct move_pass *p, struct active_move *am, int mark)
 
 static void start_transfers(struct move_pass *p, const struct active_move *am)
 {
-    const struct node *target = pass_node(p, &am->m.target_id);
     OBJS_FOR (const struct move_volume, each, am->m.volumes) {
         const struct volume *old = state_get_volume(p->snap, &each->id);
-        if (!old || !target || target->outdated || !volume_may_go_to(old, &target->id) ||
-            !uuid_eq(&old->node_id, &am->m.source_id) ||
-            (volume_is_busy(old) && !volume_is_unchanged_on(old, &target->id)))
+        if (!state_move_may_transfer(p->snap, &am->m, old))
             continue;
         struct command *c = pass_propose(p, CMD_VOLUME);
         struct volume *v = pass_copy(p, old);
