@@ -237,7 +237,7 @@ static int confirm_move(const struct survey *s, struct volume *v)
                       *from = state_get_node(s->snap, &v->from_node);
     const struct holder *target = holder_on(s, v, &v->node_id),
                         *source = holder_on(s, v, &v->from_node);
-    if (awaits_report(to) || awaits_report(from))
+    if (awaits_report(from))
         return 0;
     source = has_full_copy(source, v) ? source : NULL;
     target = has_full_copy(target, v) ? target : NULL;

@@ -578,6 +578,20 @@ static void the_copy_of_a_silent_target_is_not_given_up(void **state)
     assert_non_null(strstr(stored_volume(x)->conflict, "node-2"));
 }
 
+/* A former leader is not declared down for five minutes. */
+static void a_silent_target_keeps_a_volume_from_its_source_for_only_a_minute(void **state)
+{
+    struct srv *x = *state;
+    begin_move(x);
+    restore(x);
+    holds(x, 1, (struct held){EARLIER});
+    lead_for(x, 50 * NSEC_SEC);
+    assert_true(stored_volume(x)->unconfirmed);
+    run(x);
+    assert_usable_on(x, 1);
+    assert_untouched(x);
+}
+
 static void an_old_copy_is_kept_if_the_volume_has_returned_there(void **state)
 {
     struct srv *x = *state;
@@ -789,6 +803,7 @@ int main(void)
         TEST(an_unfinished_move_continues),
         TEST(a_volume_that_has_moved_on_is_found),
         TEST(the_copy_of_a_silent_target_is_not_given_up),
+        TEST(a_silent_target_keeps_a_volume_from_its_source_for_only_a_minute),
         TEST(an_old_copy_is_kept_if_the_volume_has_returned_there),
         TEST(the_only_copy_is_not_listed_for_deletion),
         TEST(a_rollback_is_not_repeated),
