@@ -219,17 +219,20 @@ const char *group_instance_for_volume(struct arena *a, const struct job *j,
     return NULL;
 }
 
-bool alloc_used_volume_of(const struct allocation *x, const struct move *m)
+bool alloc_names_volume_of(const struct allocation *x, const struct move *m)
 {
     const struct task_group *g =
-        x->job && uuid_eq(&x->node_id, &m->source_id) && streq(x->ns, m->ns)
-            ? job_find_group(x->job, x->task_group)
-            : NULL;
+        x->job && streq(x->ns, m->ns) ? job_find_group(x->job, x->task_group) : NULL;
     for (size_t i = 0; g && i < g->volumes.n; i++)
         OBJS_FOR (const struct move_volume, v, m->volumes)
             if (volume_source_is(g->volumes.items[i].value, x->name, v->name))
                 return true;
     return false;
+}
+
+bool alloc_used_volume_of(const struct allocation *x, const struct move *m)
+{
+    return uuid_eq(&x->node_id, &m->source_id) && alloc_names_volume_of(x, m);
 }
 
 const struct move_instance *move_find_instance(const struct move *m, const struct job *j)

@@ -235,6 +235,8 @@ bool move_has_alloc(const struct move *m, const struct uuid *id);
  * if there is none, or if memory is short. */
 const char *group_instance_for_volume(struct arena *a, const struct job *j,
                                       const struct task_group *g, const char *name);
+/* Returns whether the allocation asks for the name of one of the move's volumes. */
+bool alloc_names_volume_of(const struct allocation *x, const struct move *m);
 /* Returns whether the allocation has mounted one of the move's volumes on its source. */
 bool alloc_used_volume_of(const struct allocation *x, const struct move *m);
 /* Skips an instance that waits for room and is a member already. Returns 0 or -ENOMEM. */

@@ -41,7 +41,9 @@ static bool has_used(const struct snap *v, const struct allocation *x, const str
     OBJS_FOR (const struct move_volume, each, m->volumes)
         if (uuids_has(former_users_of(v, each), &x->id))
             return true;
-    return alloc_used_volume_of(x, m);
+    const bool has_joined = m->step == MOVE_STARTING && uuid_eq(&x->node_id, &m->target_id) &&
+                            x->create_index > m->create_index;
+    return has_joined ? alloc_names_volume_of(x, m) : alloc_used_volume_of(x, m);
 }
 
 /* Servers that cannot read MOVE_FORMAT would drop the list. */
