@@ -136,13 +136,41 @@ static void add_expiry(struct diagnoser *d, struct cause *c, const struct disk *
     cause_add_evidence(d, c, "the copy expires at %s (%s)", nonull(date.p), phrase_due(d, expiry));
 }
 
+enum kept_kind {
+    KEPT_LOST,    /* The instance has gone on without these data. */
+    KEPT_OLDER,   /* A newer copy was reported after a restore. */
+    KEPT_UNKNOWN, /* It was reported after a restore, and may be older or newer than the disk. */
+};
+
+/* A copy that had been kept before the restore has the generation 1. A claim gives the instance's
+ * disk a new generation, which says nothing about the age of its data. */
+static enum kept_kind classify_kept_copy(const struct instance *i, const struct disk *kept)
+{
+    if (kept->generation == 1)
+        return KEPT_LOST;
+    if (streq(kept->loss, DISK_LOSS_DISPLACED))
+        return KEPT_OLDER;
+    if (!streq(kept->loss, DISK_LOSS_UNTRACKED))
+        return KEPT_LOST;
+    return i->disk && i->disk->is_recovered && kept->generation < i->disk->generation
+               ? KEPT_OLDER
+               : KEPT_UNKNOWN;
+}
+
 static struct cause *kept_copy_cause(struct diagnoser *d, const struct instance *i,
                                      const struct disk *kept)
 {
+    const enum kept_kind kind = classify_kept_copy(i, kept);
     struct cause *c =
-        cause_new(d, CAUSE_DISK_KEPT,
+        kind == KEPT_LOST
+            ? cause_new(
+                  d, CAUSE_DISK_KEPT,
                   "instance %s went on without its ephemeral disk %.8s, which node \"%s\" keeps",
-                  nonull(i->name), UUID_Z(&kept->id), nonull(kept->node_name));
+                  nonull(i->name), UUID_Z(&kept->id), nonull(kept->node_name))
+            : cause_new(d, CAUSE_DISK_KEPT,
+                        "node \"%s\" keeps %s copy %.8s of the ephemeral disk of instance %s",
+                        nonull(kept->node_name), kind == KEPT_OLDER ? "an older" : "another",
+                        UUID_Z(&kept->id), nonull(i->name));
     c->group = i->task_group;
     c->node_id = kept->node_id;
     c->node_name = kept->node_name;
@@ -153,6 +181,15 @@ static struct cause *kept_copy_cause(struct diagnoser *d, const struct instance 
     const struct task_group *g = job_find_group(j, i->task_group);
     if (!g || !disk_is_taken_over(g->ephemeral_disk)) {
         c->advice = "A restore needs a version of the group with a sticky or migrating disk.";
+        return c;
+    }
+    if (kind != KEPT_LOST) {
+        c->advice = kind == KEPT_OLDER ? "A restore would take the instance back to older data."
+                                       : phrase(d,
+                                                "This copy may be older than the instance's "
+                                                "present data. Look at both before you run `%s`.",
+                                                disk_command(d, "disk restore", i, kept));
+        cause_suggest(d, c, "disk list", i->ns, i->job_id);
         return c;
     }
     c->advice =

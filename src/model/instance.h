@@ -53,6 +53,10 @@ struct disk {
     nsec_t expires_at; /* Only responses have it; see disk_expiry(). */
 };
 
+/* A kept copy has one of these as its `loss` if the nodes have reported several after a restore. */
+#define DISK_LOSS_DISPLACED "a node has reported a newer copy"
+#define DISK_LOSS_UNTRACKED "the servers had lost track of it"
+
 struct instance {
     /* These identify the instance. */
     uint64_t job_create_index;

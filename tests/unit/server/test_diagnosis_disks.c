@@ -100,12 +100,79 @@ static void a_kept_copy_is_information_that_does_not_change_the_health(void **st
     assert_matches(evidence_of(find_cause("disk-kept")), "*expires at *(23h59m from now)*");
 }
 
+/* The node reports a disk of which the servers have no record, as after a restore. */
+static void report_unknown_disk(unsigned node, uint64_t generation, bool was_passed_over)
+{
+    const struct allocation *x = newest_alloc("web");
+    struct instance_report report = {fx_id('d', node),
+                                     "default",
+                                     "web",
+                                     "g",
+                                     x->name,
+                                     x->ns_index,
+                                     .disk_status = DISK_UNKNOWN,
+                                     .generation = generation,
+                                     .was_passed_over = was_passed_over};
+    struct command *c = fx_command(cluster.f, CMD_INSTANCE_SYNC);
+    c->instance_sync.node_id = fx_id('n', node);
+    objs_add(cluster.f->a, &c->instance_sync.reports, &report);
+    apply(c);
+}
+
+static void submit_without_disk(void)
+{
+    add_node(fx_node(cluster.f, 2));
+    submit("web", "", MIGRATES, 10);
+}
+
+static void assert_is_older_copy(const struct cause *c)
+{
+    assert_non_null(c);
+    assert_matches(c->summary, "Node \"node-1\" keeps an older copy * of instance web.g*");
+    assert_string_equal(c->command, "nomad disk list web");
+}
+
+static void a_copy_that_a_newer_one_has_displaced_is_not_offered_for_a_restore(void **state)
+{
+    submit_without_disk();
+    report_unknown_disk(1, 50, false);
+    report_unknown_disk(2, 60, false);
+    assert_is_older_copy(find_cause("disk-kept"));
+    claim_disk(fx_id('d', 2), NULL);
+    assert_is_older_copy(find_cause("disk-kept"));
+}
+
+static void an_older_copy_that_is_reported_last_is_not_called_a_loss(void **state)
+{
+    submit_without_disk();
+    report_unknown_disk(2, 60, false);
+    report_unknown_disk(1, 50, false);
+    assert_is_older_copy(find_cause("disk-kept"));
+    claim_disk(fx_id('d', 2), NULL); /* The record no longer shows which one is newer. */
+    const struct cause *c = find_cause("disk-kept");
+    assert_matches(c->summary, "Node \"node-1\" keeps another copy *");
+    assert_matches(c->advice, "*may be older*`nomad disk restore web *");
+    assert_string_equal(c->command, "nomad disk list web");
+}
+
+static void a_copy_that_was_kept_before_a_restore_is_still_offered(void **state)
+{
+    submit_without_disk();
+    report_unknown_disk(1, 70, true);
+    report_unknown_disk(2, 60, false);
+    assert_matches(find_cause("disk-kept")->summary, "*went on without*\"node-1\" keeps.");
+    assert_matches(find_cause("disk-kept")->command, "nomad disk restore web *");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         CLUSTER_TEST(a_required_disk_names_its_node_and_the_release),
         CLUSTER_TEST(a_failing_transfer_of_a_required_disk_needs_attention_after_a_minute),
         CLUSTER_TEST(a_kept_copy_is_information_that_does_not_change_the_health),
+        CLUSTER_TEST(a_copy_that_a_newer_one_has_displaced_is_not_offered_for_a_restore),
+        CLUSTER_TEST(an_older_copy_that_is_reported_last_is_not_called_a_loss),
+        CLUSTER_TEST(a_copy_that_was_kept_before_a_restore_is_still_offered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
