@@ -17,6 +17,8 @@ struct diagnoser {
     struct objs nodes;            /* See all_nodes(). */
     struct candidate *candidates; /* See obstacle.h. */
     const struct node *recent_nodes[RECENT_NODES]; /* See node_of(). */
+    struct objs troubled_volumes; /* volume.c fills this list, and sets has_read_volumes. */
+    bool has_read_volumes;
     bool may_read_nodes, is_out_of_memory;
     struct cause placeholder;
 };

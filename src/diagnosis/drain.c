@@ -6,6 +6,7 @@
 #include "diagnosis/job_view.h"
 #include "diagnosis/move.h"
 #include "diagnosis/node.h"
+#include "diagnosis/volume.h"
 #include "model/migration.h"
 #include "sched/rules/csi_claims.h"
 #include "state/instances.h"
@@ -137,13 +138,6 @@ static void add_name(struct diagnoser *d, struct strs *names, const char *name)
             strs_add(d->arena, names, names->n < NAMES_MAX ? name : "others") < 0;
 }
 
-static const char *phrase_volume(struct diagnoser *d, const struct move *m, const char *name)
-{
-    return diagnoser_may(d, CAP_HOST_VOLUME_READ, m->ns)
-               ? phrase(d, "host volume \"%s\"", nonull(name))
-               : "a host volume";
-}
-
 /* Returns a text such as `job "db" and host volume "data"`. The job of `x`, which may be NULL, is
  * the first job, and the awaited volume is the first volume. */
 static const char *phrase_moved(struct diagnoser *d, const struct move *m,
@@ -157,9 +151,9 @@ static const char *phrase_moved(struct diagnoser *d, const struct move *m,
         if (!i->is_idle || is_unplaced(m, i))
             add_name(d, &jobs, phrase_job(d, m->ns, i->job_id));
     if (awaited)
-        add_name(d, &volumes, phrase_volume(d, m, awaited->name));
+        add_name(d, &volumes, phrase_volume(d, m->ns, awaited->name));
     OBJS_FOR (const struct move_volume, v, m->volumes)
-        add_name(d, &volumes, phrase_volume(d, m, v->name));
+        add_name(d, &volumes, phrase_volume(d, m->ns, v->name));
     const char *text = NULL;
     for (size_t i = 0, n = jobs.n + volumes.n; i < n; i++) {
         const char *name = i < jobs.n ? jobs.items[i] : volumes.items[i - jobs.n];

@@ -2,6 +2,7 @@
 /* Puts the diagnosis of a job together: its present state, followed by its earlier events. */
 #include "diagnosis/disk.h"
 #include "diagnosis/job_view.h"
+#include "diagnosis/volume.h"
 
 /* An event that a present cause already mentions is left out. */
 static bool is_mentioned(struct diagnoser *d, const struct diagnosis *out,
@@ -40,6 +41,7 @@ struct diagnosis *diagnose_view(struct job_view *v)
     out->ns = j->ns;
     out->type = enum_text(&job_type_texts, j->type);
     out->submit_time = j->submit_time;
+    volume_add_kept_copies(v);
     disk_add_kept_copies(d, j, out);
     if (d->in.is_detailed || out->health == DIAGNOSIS_HEALTHY)
         add_history(d, out, job_history(v));

@@ -51,9 +51,16 @@ const char *phrase_move_state(struct diagnoser *d, const struct move *m, bool ma
                : phrase(d, "%s, but %s", phrase_step(d, m), reason);
 }
 
-static bool is_failing_transfer(const struct volume *v)
+/* A volume that is not in transit keeps the error of its last move, which may have had another
+ * target. */
+static bool is_failing_transfer(const struct move *m, const struct volume *v)
 {
-    return v->failing_since && streq(v->unfinished, VOLUME_MOVE);
+    if (!v->failing_since && isempty(v->failure))
+        return false;
+    return streq(v->unfinished, VOLUME_MOVE) ||
+           (m->step == MOVE_COPYING && !uuid_eq(&v->node_id, &m->target_id) &&
+            (!isempty(v->unfinished) || uuid_is_zero(&v->failed_node) ||
+             uuid_eq(&v->failed_node, &m->target_id)));
 }
 
 const struct volume *move_find_awaited_volume(struct diagnoser *d, const struct move *m)
@@ -61,7 +68,7 @@ const struct volume *move_find_awaited_volume(struct diagnoser *d, const struct 
     const struct volume *busy = NULL;
     OBJS_FOR (const struct move_volume, moved, m->volumes) {
         const struct volume *v = state_get_volume(d->in.snap, &moved->id);
-        if (v && is_failing_transfer(v))
+        if (v && is_failing_transfer(m, v))
             return v;
         if (v && !busy && volume_is_busy(v))
             busy = v;
@@ -80,7 +87,7 @@ const char *move_transfer_error(struct diagnoser *d, const struct move *m)
             return phrase(d, "%s is not responding", phrase_node(d, n));
     }
     const struct volume *v = move_find_awaited_volume(d, m);
-    if (!v || !is_failing_transfer(v))
+    if (!v || !is_failing_transfer(m, v))
         return NULL;
     if (!diagnoser_may(d, CAP_HOST_VOLUME_READ, v->ns) || isempty(v->failure))
         return "the transfer fails";
@@ -144,6 +151,7 @@ bool moves_explain_placement(const struct job_view *v, const struct task_group *
 struct alloc_move {
     const struct allocation *alloc;
     const struct move *move;
+    const char *error; /* It says why the data do not arrive, and may be NULL. */
 };
 
 /* The moves that share a cause. The most important one provides the summary. */
@@ -152,9 +160,9 @@ struct move_tally {
     const struct alloc_move *first;
 };
 
-static int move_importance(const struct move *m)
+static int move_importance(const struct alloc_move *am)
 {
-    return move_is_stuck(m) ? 2 : move_is_under_way(m);
+    return am->error ? 3 : move_is_stuck(am->move) ? 2 : move_is_under_way(am->move);
 }
 
 static void tally_move(struct diagnoser *d, struct move_tally *t, struct alloc_move found)
@@ -164,7 +172,7 @@ static void tally_move(struct diagnoser *d, struct move_tally *t, struct alloc_m
     if (!copy)
         return;
     list_append(d, &t->all, copy);
-    if (!t->first || move_importance(found.move) > move_importance(t->first->move))
+    if (!t->first || move_importance(copy) > move_importance(t->first))
         t->first = copy;
 }
 
@@ -182,11 +190,16 @@ static const char *phrase_departure(struct diagnoser *d, const struct alloc_move
                   cause < ARRAY_LEN(origins) ? origins[cause] : "a move");
 }
 
+static const char *phrase_alloc_move(struct diagnoser *d, const struct alloc_move *am)
+{
+    return phrase(d, "%s: %s%s%s", phrase_departure(d, am), phrase_move_state(d, am->move, true),
+                  am->error ? "; the copy fails: " : "", nonull(am->error));
+}
+
 static void add_move_evidence(struct diagnoser *d, struct cause *c, const struct alloc_move *am)
 {
     if (d->in.is_detailed)
-        cause_add_evidence(d, c, "%s: %s", phrase_departure(d, am),
-                           phrase_move_state(d, am->move, true));
+        cause_add_evidence(d, c, "%s", phrase_alloc_move(d, am));
 }
 
 static struct cause *blocked_move_cause(struct job_view *v, const struct alloc_move *am)
@@ -209,16 +222,13 @@ static struct cause *move_cause(struct job_view *v, const struct alloc_move *am)
 {
     struct diagnoser *d = v->d;
     const struct move *m = am->move;
-    const char *error = move_transfer_error(d, m) ?: move_disk_error(d, m, am->alloc);
     const bool copies_volumes = m->step == MOVE_COPYING && m->volumes.n;
-    struct cause *c =
-        move_is_stuck(m)
-            ? blocked_move_cause(v, am)
-            : cause_new(d, copies_volumes ? CAUSE_VOLUME_MOVING : CAUSE_MOVING, "%s: %s%s%s",
-                        phrase_departure(d, am), phrase_move_state(d, m, true),
-                        error ? "; the copy fails: " : "", nonull(error));
+    struct cause *c = move_is_stuck(m)
+                          ? blocked_move_cause(v, am)
+                          : cause_new(d, copies_volumes ? CAUSE_VOLUME_MOVING : CAUSE_MOVING, "%s",
+                                      phrase_alloc_move(d, am));
     const struct node *source = node_of(d, am->alloc);
-    c->health = error ? DIAGNOSIS_FAILING : c->health;
+    c->health = am->error ? DIAGNOSIS_FAILING : c->health;
     c->group = am->alloc->task_group;
     c->time = m->step_time;
     if (!c->command && source && source->drain)
@@ -254,9 +264,11 @@ void diagnose_moves(struct job_view *v)
     struct move_tally rebalanced = {0}, others = {0};
     OBJS_FOR (const struct allocation, x, v->allocs) {
         const struct move *m = find_move(v, x);
-        if (m)
-            tally_move(v->d, m->cause == MOVE_REBALANCE ? &rebalanced : &others,
-                       (struct alloc_move){x, m});
+        if (!m)
+            continue;
+        const char *error = move_transfer_error(v->d, m) ?: move_disk_error(v->d, m, x);
+        tally_move(v->d, m->cause == MOVE_REBALANCE ? &rebalanced : &others,
+                   (struct alloc_move){x, m, error});
     }
     if (others.first)
         add_tally(v, &others, move_cause(v, others.first));

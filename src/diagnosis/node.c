@@ -5,6 +5,7 @@
 #include "diagnosis/disk.h"
 #include "diagnosis/job_view.h"
 #include "diagnosis/obstacle.h"
+#include "diagnosis/volume.h"
 
 enum { WAITING_JOBS_MAX = 5 };
 
@@ -198,6 +199,7 @@ struct diagnosis *diagnose_node(struct diagnoser *d, const struct node *n)
         list_append(d, &out->causes, ineligible_cause(d, n));
     if (n->status == NODE_READY && !n->drain)
         diagnose_host(d, n, out);
+    diagnose_node_volumes(d, n, out);
     diagnosis_conclude(d, out);
     if (!out->causes.n)
         conclude_ready(d, n, out);

@@ -3,6 +3,7 @@
  * nor their attributes or capacity. */
 #include "diagnosis/csi.h"
 #include "diagnosis/obstacle.h"
+#include "diagnosis/volume.h"
 #include "model/instance.h"
 
 static const char *nodes_phrase(struct diagnoser *d, int64_t count, int64_t total)
@@ -135,17 +136,14 @@ static const char *absence_of(struct diagnoser *d, const struct uuid *node_id)
                                     : NULL;
 }
 
-/* Returns NULL if neither the servers nor the volume's node know an error. `n` may be NULL. */
+/* Returns NULL if neither the servers nor the volume's node know an error. `n` may be NULL. Without
+ * an unfinished operation, the volume's `failure` is about a move that has been given up. */
 static const char *find_volume_error(const struct volume *v, const struct node *n)
 {
-    if (!isempty(v->failure) || !isempty(v->conflict))
-        return isempty(v->failure) ? v->conflict : v->failure;
-    for (size_t i = 0; n && i < n->volume_reports.n; i++) {
-        const struct volume_report *report = n->volume_reports.items[i];
-        if (report && uuid_eq(&report->id, &v->id))
-            return report->failure;
-    }
-    return NULL;
+    const struct volume_report *report = volume_report_of(n, &v->id);
+    if (!isempty(v->failure) && !isempty(v->unfinished))
+        return v->failure;
+    return !isempty(v->conflict) ? v->conflict : report ? report->failure : NULL;
 }
 
 static struct cause *unready_volume_cause(struct diagnoser *d, const struct volume *v)
@@ -336,10 +334,8 @@ static struct cause *resource_cause(const struct fit *fit, const struct obstacle
 
 static bool has_partial_copy(const struct node *n, const struct volume *v)
 {
-    OBJS_FOR (const struct volume_report, report, n->volume_reports)
-        if (report && uuid_eq(&report->id, &v->id))
-            return report->arriving;
-    return false;
+    const struct volume_report *report = volume_report_of(n, &v->id);
+    return report && report->arriving;
 }
 
 /* A move leaves its old copy of a volume while the volume's node is away. */

@@ -3,6 +3,7 @@
 #include "diagnosis/alloc.h"
 #include "diagnosis/job_view.h"
 #include "diagnosis/move.h"
+#include "diagnosis/volume.h"
 #include "model/job_services.h"
 #include "model/migration.h"
 #include "state/instances.h"
@@ -157,6 +158,7 @@ struct diagnosis *diagnose_workload(struct job_view *v)
         add_missing_consul(v);
         diagnose_moves(v);
         add_skipped_indexes(v);
+        diagnose_job_volumes(v);
     }
     struct cause *c = scheduler_cause(v);
     if (c) {

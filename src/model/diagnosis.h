@@ -23,6 +23,8 @@ static inline bool diagnosis_needs_attention(int32_t health)
 
 /* A check that keeps failing has this status, even while its task may still be initializing. */
 #define STATUS_CHECK_FAILING "check failing"
+/* `node drain` fails if the node's diagnosis has a cause of this kind. */
+#define CAUSE_KIND_VOLUME_CONFLICT "volume-conflict"
 
 struct cause {
     const char *kind;   /* It is a stable name for programs, such as "out-of-memory". */

@@ -111,7 +111,7 @@ const struct volume_report *volume_report_of(const struct node *n, const struct 
 {
     for (size_t i = 0; n && i < n->volume_reports.n; i++) {
         const struct volume_report *r = n->volume_reports.items[i];
-        if (uuid_eq(&r->id, id))
+        if (r && uuid_eq(&r->id, id))
             return r;
     }
     return NULL;

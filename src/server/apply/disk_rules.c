@@ -145,16 +145,13 @@ static int recover_disk(const struct disk_context *c, const struct subject *s,
                            report->tasks,    generation,  .is_recovered = true};
     d->epoch = disk_epoch(c);
     if (!wins)
-        return is_new
-                   ? instance_keep_disk(c->arena, i, d, "the servers had lost track of it", c->now)
-                   : 0;
+        return is_new ? instance_keep_disk(c->arena, i, d, DISK_LOSS_UNTRACKED, c->now) : 0;
     d->is_required |= g && disk_is_required(g->ephemeral_disk);
     d->is_recovered = !is_in_use;
     if (is_in_use)
         d->generation = snap_index(c->snap);
     const bool keeps_rival = rival && rival->epoch >= state_epoch(c->snap);
-    return instance_replace_disk(c->arena, i, d,
-                                 keeps_rival ? "a node has reported a newer copy" : NULL, c->now);
+    return instance_replace_disk(c->arena, i, d, keeps_rival ? DISK_LOSS_DISPLACED : NULL, c->now);
 }
 
 /* Only the first report after a restore can bring a result, and only for the very same work. */

@@ -14,6 +14,7 @@ suites = {
   'test_diagnosis_disks.c': 'server-diagnosis_disks',
   'test_diagnosis_moves.c': 'server-diagnosis_moves',
   'test_diagnosis_placement.c': 'server-diagnosis_placement',
+  'test_diagnosis_volumes.c': 'server-diagnosis_volumes',
   'test_drain.c': 'server-drain',
   'test_drain_canary.c': 'server-drain_canary',
   'test_drain_plan.c': 'server-drain_plan',
