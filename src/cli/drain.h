@@ -33,8 +33,11 @@ struct omap drain_placement_failures(struct cli *c, const struct evaluation *blo
  */
 struct strs drain_wait_reasons(struct cli *c, const struct objs *allocs, const struct objs *moves,
                                const struct drain_strategy *strategy);
-/* Appends a message for each cause of the drain's delay that concerns a CSI volume. */
-void drain_add_csi_waits(struct cli *c, const char *node_id, struct strs *out);
+/* Appends a message for each cause of the drain's delay that concerns a CSI volume, and for each
+ * conflict of a host volume that the node holds or that its drain has moved. */
+void drain_add_diagnosed_waits(struct cli *c, const char *node_id, struct strs *out);
+/* Reads only the messages about those conflicts. Returns as api_get_list(). */
+int drain_read_conflicts(struct cli *c, const char *node_id, struct strs *ret);
 /* Returns a message for each volume and ephemeral disk that is still migrating from the node,
  * unless one of `moves` has turned back with it. With `has_progress`, it leaves out the task events
  * that only count bytes. */

@@ -272,6 +272,14 @@ static bool is_returning(const struct objs *moves, const struct uuid *volume_id)
     return false;
 }
 
+static bool is_being_copied(const struct objs *moves, const struct uuid *volume_id)
+{
+    OBJS_FOR (const struct move, m, *moves)
+        if (m->step == MOVE_COPYING && move_has_volume(m, volume_id))
+            return true;
+    return false;
+}
+
 static void add_volumes(struct cli *c, const char *node_id, const struct objs *moves,
                         struct strs *out)
 {
@@ -280,6 +288,13 @@ static void add_volumes(struct cli *c, const char *node_id, const struct objs *m
     if (api_get_list(c, &volume_stub_schema, "/v1/volumes?type=host&namespace=*", &volumes))
         return;
     OBJS_FOR (const struct volume, v, volumes) {
+        /* Such an error keeps the transfer from beginning, or is that of an earlier attempt. */
+        if (!streq(v->unfinished, VOLUME_MOVE) && v->failing_since &&
+            is_being_copied(moves, &v->id))
+            strs_add(c->arena, out,
+                     arena_printf(c->arena, "Volume \"%s\" (%.8s) has had an error since %s: %s",
+                                  one_line(c->arena, v->name), UUID_Z(&v->id),
+                                  time_text(c, v->failing_since), one_line(c->arena, v->failure)));
         const bool is_at_node =
             streq(UUID_Z(&v->from_node), node_id) || is_returning(moves, &v->id);
         if (!streq(v->unfinished, VOLUME_MOVE) || !is_at_node || has_turned_back(moves, &v->id))
@@ -311,16 +326,43 @@ static const struct allocation *find_successor(struct cli *c, const struct alloc
     return NULL;
 }
 
-/* Only the servers know which claim holds a drain. Older ones have no diagnosis, and no claims. */
-void drain_add_csi_waits(struct cli *c, const char *node_id, struct strs *out)
+static const char *diagnosis_path(struct cli *c, const char *node_id)
 {
-    const char *path = arena_printf(c->arena, "/v1/nodes/diagnosis?node=%s", node_id);
-    const struct objs found = api_try_list(c, &diagnosis_schema, path);
+    return arena_printf(c->arena, "/v1/nodes/diagnosis?node=%s", node_id);
+}
+
+static void add_conflicts(struct cli *c, struct objs diagnoses, struct strs *out)
+{
+    OBJS_FOR (const struct diagnosis, d, diagnoses)
+        OBJS_FOR (const struct cause, cause, d->causes)
+            if (streq(cause->kind, CAUSE_KIND_VOLUME_CONFLICT))
+                add_once(c, out,
+                         one_line(c->arena, arena_printf(c->arena, "%s %s", nonull(cause->summary),
+                                                         nonull(cause->advice))));
+}
+
+/* Only the servers know which claim holds a drain. Older ones have no diagnosis, and no claims. */
+void drain_add_diagnosed_waits(struct cli *c, const char *node_id, struct strs *out)
+{
+    const struct objs found = api_try_list(c, &diagnosis_schema, diagnosis_path(c, node_id));
     OBJS_FOR (const struct diagnosis, d, found)
         OBJS_FOR (const struct cause, cause, d->causes)
             if (has_prefix(nonull(cause->kind), "drain") &&
                 strstr(nonull(cause->summary), "CSI volume"))
                 strs_add(c->arena, out, one_line(c->arena, cause->summary));
+    add_conflicts(c, found, out);
+}
+
+int drain_read_conflicts(struct cli *c, const char *node_id, struct strs *ret)
+{
+    struct objs found;
+    const int r = api_get_list(c, &diagnosis_schema, diagnosis_path(c, node_id), &found);
+    if (r && r != 404)
+        return r;
+    *ret = (struct strs){0};
+    if (r == 0)
+        add_conflicts(c, found, ret);
+    return 0;
 }
 
 struct strs drain_migrations(struct cli *c, const char *node_id, const struct objs *moves,

@@ -42,6 +42,7 @@ struct seen_move {
 struct drain_outcome {
     size_t down;
     bool has_unconfirmed;
+    bool has_conflict; /* A volume that the drain has moved or left has a conflict. */
 };
 
 struct following {
@@ -188,7 +189,7 @@ static void report_progress(struct following *f, const struct node *n)
     tell_waits(f, drain_wait_reasons(c, &f->round_allocs, f->has_moves ? &moves : NULL, n->drain));
     struct strs waits =
         f->stopped || is_copying ? drain_migrations(c, f->id, &moves, copies.n) : (struct strs){0};
-    drain_add_csi_waits(c, f->id, &waits);
+    drain_add_diagnosed_waits(c, f->id, &waits);
     tell_waits(f, waits);
     forget_past_waits(f);
     copy_display_update(c, &f->copies, copies);
@@ -336,6 +337,22 @@ static int report_services(struct following *f, const struct node *n, struct dra
     return r;
 }
 
+/* The event that ends a drain lists only what has stayed at that moment, but a conflict can appear
+ * until the last node has reported. Servers that keep no moves may lack the diagnosis too. Call
+ * this after report_services(). Returns 0 or an exit code. */
+static int report_conflicts(struct following *f, const struct node *n,
+                            struct drain_outcome *outcome)
+{
+    struct strs conflicts = {0};
+    if (f->has_moves && drain_read_conflicts(f->c, UUID_Z(&n->id), &conflicts))
+        return fail(f->c,
+                    "The drain is complete, but its volumes cannot be checked for conflicts: %s",
+                    f->c->err.text);
+    tell_waits(f, conflicts);
+    outcome->has_conflict = conflicts.n;
+    return 0;
+}
+
 static void report_orphans(struct following *f, const struct node *n)
 {
     if (node_has_orphans(n))
@@ -352,7 +369,9 @@ static bool has_left_data(const struct node *n, const struct drain_leftovers *le
 
 static int exit_code_of(const struct drain_outcome *outcome, bool failed)
 {
-    return failed ? 1 : outcome->down ? DRAIN_EXIT_UNPLACED : outcome->has_unconfirmed;
+    return failed || outcome->has_conflict ? 1
+           : outcome->down                 ? DRAIN_EXIT_UNPLACED
+                                           : outcome->has_unconfirmed;
 }
 
 /* The operator who switches the node off has to know what is still there, and what is down. */
@@ -362,7 +381,7 @@ static int tell_end(struct following *f, const struct node *n)
     struct drain_outcome outcome = {0};
     const struct drain_leftovers left = drain_leftovers(f->c, n);
     tell_waits(f, left.messages);
-    if (report_services(f, n, &outcome))
+    if (report_services(f, n, &outcome) || report_conflicts(f, n, &outcome))
         return 1;
     const bool failed = has_left_data(n, &left, &outcome);
     const size_t down = outcome.down;
@@ -375,6 +394,9 @@ static int tell_end(struct following *f, const struct node *n)
     if (outcome.has_unconfirmed)
         text = arena_printf(a, "%s, %s a service that this token may not read may be down", text,
                             failed || down ? "and" : "but");
+    if (outcome.has_conflict)
+        text = arena_printf(a, "%s, %s a volume has a conflict", text,
+                            failed || down || outcome.has_unconfirmed ? "and" : "but");
     const int code = exit_code_of(&outcome, failed);
     report_orphans(f, n);
     if (node_has_orphans(n))
@@ -481,7 +503,7 @@ static int report_last_drain(struct cli *c, const struct node *n)
     const struct drain_leftovers left = drain_leftovers(c, n);
     tell_waits(&f, left.messages);
     report_orphans(&f, n);
-    int r = report_services(&f, n, &outcome);
+    int r = report_services(&f, n, &outcome) ?: report_conflicts(&f, n, &outcome);
     following_clear(&f);
     return r ?: exit_code_of(&outcome, has_left_data(n, &left, &outcome));
 }
@@ -643,8 +665,9 @@ const struct cli_command node_drain_commands[] = {
      .help = "Migrates the allocations off a node and makes it ineligible for new ones. Exits "
              "with 0 when the node is empty and every migrated service runs, with 2 if a service "
              "is down afterwards unless the drain allows downtime, and with 1 on errors, if the "
-             "drain is canceled, or if data "
-             "could not be migrated. With -dry-run, exits with 2 if something could not be placed.",
+             "drain is canceled, if data "
+             "could not be migrated, or if a volume has a conflict. With -dry-run, exits with 2 if "
+             "something could not be placed.",
      .example = "nomad node drain -enable -deadline=30m worker7"},
     {NULL},
 };

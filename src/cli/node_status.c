@@ -485,7 +485,7 @@ int node_detail(struct cli *c, const char *prefix)
                             ? drain_wait_reasons(c, &allocs, has_moves ? &moves : NULL, n->drain)
                             : (struct strs){0};
     if (n->drain)
-        drain_add_csi_waits(c, UUID_Z(&n->id), &waits);
+        drain_add_diagnosed_waits(c, UUID_Z(&n->id), &waits);
     if (waits.n)
         title(c, "Drain Waits");
     for (size_t i = 0; i < waits.n; i++)
