@@ -272,6 +272,28 @@ static void a_sharer_that_resumes_during_a_move_follows_its_volume(void **state)
     }
 }
 
+/* The service "other" starts on node 2 when the return from there has failed. */
+static void a_sharer_that_has_joined_on_the_target_waits_for_its_volume(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", MOUNT("db"), 10);
+    add_mover_node(2);
+    add_mover_node(3);
+    add_volume("db", 3);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    faults.transfers_hang = true;
+    fail_replacement();
+    start("other", NOT_ON_NODE(3), MOUNT("db"), 10);
+    set_node_down(1);
+    run_for(10);
+    start("other", "", MOUNT("db"), 10);
+    assert_string_equal(nodes_of("other"), "2");
+    set_node_down(2);
+    run_for(60);
+    assert_string_equal(nodes_of("other"), "");
+}
+
 /* The service "other" has no allocation on node 2, through which its volume goes to node 4. */
 static void a_sharer_follows_its_volume_through_several_moves(void **state)
 {
@@ -502,6 +524,7 @@ int main(void)
         MOVE_TEST(a_move_that_has_not_begun_claims_no_volume_on_a_lost_node),
         MOVE_TEST(a_restart_on_the_draining_node_does_not_tie_a_service_to_its_volume),
         MOVE_TEST(a_sharer_that_resumes_during_a_move_follows_its_volume),
+        MOVE_TEST(a_sharer_that_has_joined_on_the_target_waits_for_its_volume),
         MOVE_TEST(a_sharer_follows_its_volume_through_several_moves),
         MOVE_TEST(a_volume_stays_while_an_instance_may_return_to_it),
         MOVE_TEST(no_room_is_reserved_at_home_for_a_service_that_lacks_a_volume_there),
