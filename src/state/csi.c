@@ -61,6 +61,18 @@ void state_nodes_with_csi_plugins(struct state_iter *it, const struct snap *v)
     snap_iter_index(&it->it, v, TABLE_NODES, NODES_WITH_CSI_PLUGINS, str_of(""));
 }
 
+bool state_has_other_csi_controller(const struct snap *v, const struct node *drained,
+                                    const char *plugin_id)
+{
+    struct state_iter it;
+    state_nodes_with_csi_plugins(&it, v);
+    for (const struct node *n; (n = state_next(&it));)
+        if (!n->drain && !uuid_eq(&n->id, &drained->id) &&
+            node_healthy_csi_instance(n, CSI_CONTROLLER, plugin_id))
+            return true;
+    return false;
+}
+
 void state_jobs_with_csi_plugins(struct state_iter *it, const struct snap *v)
 {
     snap_iter_index(&it->it, v, TABLE_JOBS, JOBS_WITH_CSI_PLUGINS, str_of(""));

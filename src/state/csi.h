@@ -20,6 +20,9 @@ void state_csi_claims_by(struct state_iter *it, const struct snap *v, enum state
                          const struct uuid *id);
 void state_nodes_with_csi_plugins(struct state_iter *it, const struct snap *v);
 void state_jobs_with_csi_plugins(struct state_iter *it, const struct snap *v);
+/* Returns whether another node that is not draining has a healthy controller of the plugin. */
+bool state_has_other_csi_controller(const struct snap *v, const struct node *drained,
+                                    const char *plugin_id);
 
 /* Returns whether the node, which may be NULL, has no instance of the node plugin but could get
  * one. */

@@ -3,6 +3,7 @@
 
 #include "base/vec.h"
 #include "model/migration.h"
+#include "state/csi.h"
 #include "state/homes.h"
 
 /* Nodes register as soon as they see a restore. This time is for those that the snapshot lacks. */
@@ -127,20 +128,8 @@ static bool holds_drain(const struct snap *snap, const struct node *n, const str
     return !is_of_ignored_job(snap, n->drain, c);
 }
 
-/* The claim's own node keeps its controller until the claim has ended. */
-static bool has_lasting_controller(const struct snap *snap, const struct csi_claim *c)
-{
-    struct state_iter it;
-    state_nodes_with_csi_plugins(&it, snap);
-    for (const struct node *n; (n = state_next(&it));)
-        if ((!n->drain || uuid_eq(&n->id, &c->node_id)) &&
-            node_healthy_csi_instance(n, CSI_CONTROLLER, c->plugin_id))
-            return true;
-    return false;
-}
-
 /* Until the deadline, a service job's controller moves or is kept like any service. After that, a
- * drain waits only for another one that has no time left. */
+ * drain waits only for another one that has no time left. A claim's node keeps its controller. */
 const struct csi_claim *csi_find_remote_holder(const struct snap *snap, const struct node *n,
                                                const struct allocation *plugin, nsec_t now)
 {
@@ -156,7 +145,9 @@ const struct csi_claim *csi_find_remote_holder(const struct snap *snap, const st
         if (c->may_be_attached && other && other != n && other->drain && !node_is_away(other) &&
             (!is_expired || drain_is_expired(other->drain, now)) &&
             group_runs_csi_plugin(g, c->plugin_id, CSI_CONTROLLER) &&
-            holds_drain(snap, other, c, now) && !has_lasting_controller(snap, c))
+            holds_drain(snap, other, c, now) &&
+            !node_healthy_csi_instance(other, CSI_CONTROLLER, c->plugin_id) &&
+            !state_has_other_csi_controller(snap, other, c->plugin_id))
             return c;
     }
     return NULL;
