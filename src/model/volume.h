@@ -157,18 +157,23 @@ bool volume_source_equals(const struct volume_request *q, const char *alloc_name
 /* Returns whether the request is for the host volume `name`. */
 bool volume_source_is(const struct volume_request *q, const char *alloc_name, const char *name);
 
-/* Returns whether the volume's node is still working on it, or a restore has left a doubt. */
-static inline bool volume_is_busy(const struct volume *v)
+/* Returns whether nothing can be placed on the volume, because its node is still working on it or
+ * has not confirmed it since a restore. */
+static inline bool volume_is_unusable(const struct volume *v)
 {
-    return !isempty(v->unfinished) || !streq(v->state, VOLUME_READY) || v->unconfirmed ||
-           !isempty(v->conflict);
+    return !isempty(v->unfinished) || !streq(v->state, VOLUME_READY) || v->unconfirmed;
 }
 
-/* Returns whether the nodes' reports after a restore may still correct the record of the volume,
- * which may be NULL. */
+/* Returns whether the volume cannot move now. A confirmed one with a conflict can still be used. */
+static inline bool volume_is_busy(const struct volume *v)
+{
+    return volume_is_unusable(v) || !isempty(v->conflict);
+}
+
+/* Returns whether the nodes' reports after a restore may still correct the volume's record. */
 static inline bool volume_is_being_located(const struct volume *v)
 {
-    return v && v->unconfirmed && isempty(v->conflict);
+    return v->unconfirmed && isempty(v->conflict);
 }
 
 /* Says why such a volume, which may be NULL, is not ready. Returns NULL if memory is short. */

@@ -371,6 +371,14 @@ void locate_volume(const char *name, unsigned node)
     apply_volume(VOLUME_OP_FOUND, v, NULL);
 }
 
+void set_volume_conflict(const char *name, bool is_unconfirmed)
+{
+    struct volume *v = copy_volume(name);
+    v->conflict = "node-3 has a newer copy";
+    v->unconfirmed = is_unconfirmed;
+    apply_volume(VOLUME_OP_FOUND, v, NULL);
+}
+
 bool has_old_copy(const char *name, unsigned node)
 {
     const struct objs all = copy_table(TABLE_VOLUMES, &volume_schema);

@@ -469,6 +469,37 @@ static void a_restored_drain_waits_until_its_volumes_are_located(void **state)
     assert_false(is_draining(1));
 }
 
+/* The reservation would otherwise hold the service down for ten minutes. */
+static void a_move_does_not_wait_for_a_conflict_that_bars_no_placement(void **state)
+{
+    begin_transfer("");
+    pause_scheduler(true);
+    end_transfer();
+    assert_int_equal(move_of("db")->step, MOVE_STARTING);
+    set_volume_conflict("db", false);
+    struct node *shrunk = model_copy(&node_schema, cluster.f->a,
+                                     state_get_node(fx_snap(cluster.f), &move_of("db")->target_id));
+    shrunk->resources->memory->mb = 100;
+    add_node(shrunk);
+    pause_scheduler(false);
+    run_for(90);
+    assert_int_not_equal(move_of("db")->step, MOVE_STARTING);
+}
+
+static void a_restored_move_waits_until_each_of_its_volumes_is_located(void **state)
+{
+    static const char *const names[] = {"left", "right"};
+    for (size_t i = 0; i < ARRAY_LEN(names); i++, move_cluster_reset(state)) {
+        add_volume("left", 1);
+        add_volume("right", 1);
+        hold_replacement(MOUNT("left") MOUNT("right"));
+        restore_snapshot();
+        set_volume_conflict(names[i], true);
+        run_for(30 * 60);
+        assert_int_equal(move_of("web")->step, MOVE_STARTING);
+    }
+}
+
 static void a_drain_lists_an_old_copy_and_has_failed_if_that_is_the_only_one(void **state)
 {
     for (int is_missing = 0; is_missing < 2; is_missing++, move_cluster_reset(state)) {
@@ -532,6 +563,8 @@ int main(void)
         MOVE_TEST(a_move_says_that_its_service_takes_a_namesake),
         MOVE_TEST(a_drain_that_is_repeated_during_an_outage_keeps_the_home),
         MOVE_TEST(a_restored_drain_waits_until_its_volumes_are_located),
+        MOVE_TEST(a_move_does_not_wait_for_a_conflict_that_bars_no_placement),
+        MOVE_TEST(a_restored_move_waits_until_each_of_its_volumes_is_located),
         MOVE_TEST(a_drain_lists_an_old_copy_and_has_failed_if_that_is_the_only_one),
         MOVE_TEST(a_drain_has_failed_if_a_volume_stays_after_its_copy_has_begun),
         MOVE_TEST(the_way_back_keeps_the_only_write_access_to_a_volume),

@@ -273,22 +273,11 @@ static void a_volume_stays_beside_one_that_cannot_leave(void **state)
     }
 }
 
-static void set_conflict(void)
-{
-    struct command *c = fx_command(cluster.f, CMD_VOLUME);
-    c->volume.op = VOLUME_OP_FOUND;
-    c->volume.object =
-        model_copy(&volume_schema, cluster.f->a,
-                   state_get_volume(fx_snap(cluster.f), (struct uuid[]){fx_id('v', 1)}));
-    c->volume.object->conflict = "node-3 has a newer copy";
-    apply(c);
-}
-
 static void a_volume_with_a_conflict_stays(void **state)
 {
     start_db("", 10);
     add_mover_node(2);
-    set_conflict();
+    set_volume_conflict("db", false);
     DRAIN(1, 0);
     assert_kept("db", "1", MOVE_WAIT_VOLUME);
     assert_string_equal(move_of("db")->reason, "node-3 has a newer copy");
@@ -708,7 +697,7 @@ static void a_move_turns_back_if_a_volume_gets_a_conflict_before_its_copy(void *
     add_mover_node(2);
     faults.lingering = "db";
     DRAIN(1, 0);
-    set_conflict();
+    set_volume_conflict("db", false);
     end_transfer();
     run_for(15 * 60);
     assert_int_equal(count_reservations(), 0);

@@ -31,9 +31,10 @@ struct volume_facts {
     bool is_unmeasured, is_used; /* A size is awaited, or an allocation may have one open. */
     bool is_name_taken;   /* The target has a volume with the name of one that is yet to leave. */
     const char *conflict; /* A restore has left one in transit to the operator. */
-    const struct volume *busy;       /* See volume_is_busy(). */
-    const struct volume *failed;     /* Its transfer has been failing for MOVE_RETRY_TIME. */
-    const struct allocation *holder; /* It uses one, and the move does not stop it. */
+    bool is_being_located, is_unusable; /* See the functions of these names in model/volume.h. */
+    const struct volume *busy;          /* See volume_is_busy(). One with a conflict comes first. */
+    const struct volume *failed;        /* Its transfer has been failing for MOVE_RETRY_TIME. */
+    const struct allocation *holder;    /* It uses one, and the move does not stop it. */
 };
 
 struct active_move {

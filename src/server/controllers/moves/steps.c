@@ -43,7 +43,10 @@ static void read_volume(struct move_pass *p, struct active_move *am, const struc
             f->failed = v;
         return;
     }
-    f->busy = needs_copy && volume_is_busy(v) ? v : f->busy;
+    if (needs_copy && volume_is_busy(v) && (!f->busy || isempty(f->busy->conflict)))
+        f->busy = v;
+    f->is_being_located |= volume_is_being_located(v);
+    f->is_unusable |= volume_is_unusable(v);
     if (is_settled && uuid_eq(&v->node_id, &am->m.source_id)) {
         const struct host_volume *namesake =
             target ? omap_get(&target->host_volumes, v->name) : NULL;
@@ -627,7 +630,7 @@ static bool awaits_placement(struct move_pass *p, const struct active_move *am,
     return x->room && !is_late && member_needs_room(p, am, x) && !pass_is_forced(p, n) &&
            (!pass_has_come(p, am->m.step_time + REST_TIME) || f->is_evaluated || !node_is_up(n) ||
             (f->is_pending && state_trial_after(p->snap, x->alloc).has_worked) ||
-            am->volumes.busy || state_node_is_being_vacated(p->snap, &n->id));
+            am->volumes.is_unusable || state_node_is_being_vacated(p->snap, &n->id));
 }
 
 /* An outage is no verdict, and after one the scheduler may be about to give the successor up. */
@@ -649,7 +652,7 @@ static bool is_undecided(struct move_pass *p, const struct active_move *am, cons
 static bool is_starting(struct move_pass *p, struct active_move *am)
 {
     const bool is_late = pass_has_come(p, am->m.step_time + RESERVATION_TIME);
-    if (volume_is_being_located(am->volumes.busy) || (am->awaits_return && !is_late))
+    if (am->volumes.is_being_located || (am->awaits_return && !is_late))
         return true;
     FOR_EACH_MEMBER (x, am) {
         if ((!member_is_service(x) && !x->room) || (member_runs(x) && am->m.volumes.n))
@@ -671,14 +674,13 @@ static bool has_failed(struct move_pass *p, struct active_move *am)
     FOR_EACH_MEMBER (x, am) {
         const struct allocation *next = member_is_service(x) ? find_latest(p, am, x) : NULL;
         const bool has_ended = !next || alloc_terminal(next);
-        const bool has_passed =
-            !has_ended && alloc_was_healthy(next) && !node_is_up(pass_node(p, &next->node_id));
+        const struct node *n = next ? pass_node(p, &next->node_id) : NULL;
+        const bool has_passed = !has_ended && alloc_was_healthy(next) && !node_is_up(n);
         if (next && next != x->alloc && !has_passed &&
             (has_ended ? alloc_has_gone_wrong(next)
-                       : alloc_standing(next, pass_node(p, &next->node_id)) == STANDING_UNHEALTHY))
-            return because(am, node_is_up(pass_node(p, &next->node_id))
-                                   ? "its replacement is not healthy"
-                                   : "its target is down");
+                       : alloc_standing(next, n) == STANDING_UNHEALTHY))
+            return because(am,
+                           node_is_up(n) ? "its replacement is not healthy" : "its target is down");
         if (!has_ended && am->m.cause == MOVE_RETURN && !uuid_eq(&next->node_id, &am->m.target_id))
             return because(am, "it was placed on another node");
         if (has_ended && member_is_service(x) && job_facts_of(p, x->job)->is_waiting)
