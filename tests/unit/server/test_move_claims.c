@@ -173,6 +173,26 @@ static void services_that_a_limit_keeps_on_their_volume_do_not_take_a_namesake(v
     assert_string_equal(nodes_of("web"), "11");
 }
 
+/* The second instance of "big" waits for the volume, and no node has room for it. */
+static void a_pending_evaluation_does_not_let_services_take_a_namesake(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", MOUNT("db"), 10);
+    start("big", "", "count = 2\n" MOUNT("db") ON_NODE(1), 600);
+    add_mover_node(2);
+    add_mover_node(3);
+    add_volume("db", 3);
+    DRAIN(1, 0);
+    assert_kept("big", "1", MOVE_WAIT_TOGETHER);
+    pause_scheduler(true);
+    apply_with_eval(fx_command(cluster.f, CMD_ALLOC_TRANSITION), "big");
+    run_for(10);
+    assert_kept("big", "1", MOVE_WAIT_TOGETHER);
+    pause_scheduler(false);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
 /* A drain of node 1 then waits ten seconds for the sizes of its volumes. */
 static void add_measuring_node(void)
 {
@@ -550,6 +570,7 @@ int main(void)
         MOVE_TEST(a_group_that_is_renamed_during_a_copy_follows_its_volume),
         MOVE_TEST(a_service_whose_volume_has_arrived_does_not_take_a_namesake),
         MOVE_TEST(services_that_a_limit_keeps_on_their_volume_do_not_take_a_namesake),
+        MOVE_TEST(a_pending_evaluation_does_not_let_services_take_a_namesake),
         MOVE_TEST(a_service_does_not_take_a_namesake_while_its_volume_is_being_measured),
         MOVE_TEST(a_stopped_service_takes_a_namesake_once_its_volume_turns_out_to_stay),
         MOVE_TEST(a_move_that_has_not_begun_claims_no_volume_on_a_lost_node),

@@ -144,8 +144,10 @@ bool limit_take(struct move_pass *p, struct active_move *am, bool commits)
     return is_allowed;
 }
 
-const char *limit_find_excess(struct move_pass *p, const struct active_move *am)
+const char *limit_find_excess(struct move_pass *p, const struct active_move *am, bool is_stuck)
 {
+    if (am->m.cause != MOVE_DRAIN || pass_is_forced(p, am->source))
+        return NULL;
     FOR_EACH_MEMBER (x, am) {
         if (!member_is_service(x) || !x->alloc || alloc_is_canary(x->alloc) ||
             alloc_standing(x->alloc, am->source) < STANDING_UNPROVEN)
@@ -158,8 +160,9 @@ const char *limit_find_excess(struct move_pass *p, const struct active_move *am)
                      streq(other->instance->task_group, x->instance->task_group);
         /* If the whole group is on the volumes, its missing instances wait for them too. */
         const struct group_limit *g = spec && am->m.volumes.n ? limit_of(p, x) : NULL;
+        const struct job_facts *f = job_facts_of(p, x->job);
         if (g && g->occupied <= count && !group_is_indexed(spec) &&
-            !job_facts_of(p, x->job)->is_evaluated && !job_facts_of(p, x->job)->has_moving_alloc)
+            (is_stuck || (!f->is_evaluated && !f->has_moving_alloc)))
             count = MAX(count, g->count.count);
         if (count > limit)
             return pass_require(p, move_explain_excess(p->a, x->instance, count, limit));

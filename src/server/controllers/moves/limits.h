@@ -24,8 +24,9 @@ void job_facts_clear(struct move_pass *p);
 /* Returns whether all running members of the move may stop now. With `commits`, they then count as
  * stopped. */
 bool limit_take(struct move_pass *p, struct active_move *am, bool commits);
-/* Returns why a group's limit can never allow all members to be down at once, or NULL. */
-const char *limit_find_excess(struct move_pass *p, const struct active_move *am);
+/* Returns why a group's limit can never allow all members of a drain's move to be down, or NULL.
+ * Instances that may be about to be placed count only if the move `is_stuck` in any case. */
+const char *limit_find_excess(struct move_pass *p, const struct active_move *am, bool is_stuck);
 /* Returns whether a member without a reservation may be marked, and then counts it. Such marks have
  * a limit of their own, so that an instance without a target holds up no other. */
 bool limit_offer(struct move_pass *p, const struct member *x, bool stops);

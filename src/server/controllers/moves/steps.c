@@ -163,8 +163,7 @@ static enum move_wait find_obstacle(struct move_pass *p, struct active_move *am,
         if (is_drain && member_is_service(x) && member_runs(x) && !am->leads_users &&
             csi_plugin_is_held(p->snap, am->source, x->alloc, p->now))
             return *why = NULL, MOVE_WAIT_CLAIMS;
-    const char *excess =
-        is_drain && !is_forced && wait < MOVE_WAIT_VOLUME ? limit_find_excess(p, am) : NULL;
+    const char *excess = wait < MOVE_WAIT_VOLUME ? limit_find_excess(p, am, false) : NULL;
     if (excess)
         return *why = excess, MOVE_WAIT_TOGETHER;
     FOR_EACH_MEMBER (x, am) /* An instance has one reservation, and its way back comes first. */
@@ -231,8 +230,10 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
         }
         target = chooses ? found : target;
         if (!found && !am->needs_no_reservation && wait != MOVE_WAIT_CLAIMS) {
+            const char *excess = limit_find_excess(p, am, true);
             wait = m->failed_nodes.n ? MOVE_WAIT_TRANSFER : MOVE_WAIT_ROOM;
-            why = m->failed_nodes.n ? m->failure : m->reason;
+            wait = excess ? MOVE_WAIT_TOGETHER : wait;
+            why = excess ?: m->failed_nodes.n ? m->failure : m->reason;
             if (wait == MOVE_WAIT_ROOM && pass_is_forced(p, am->source) &&
                 state_move_awaits_deletion(p->snap, m) &&
                 !pass_has_come(p, m->step_time + MOVE_RETRY_TIME))
