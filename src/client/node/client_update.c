@@ -179,16 +179,26 @@ static struct allocation *client_view(struct arena *a, struct alloc_runner *ar)
 }
 
 /* The tasks count as failed, because batch work would otherwise look finished. */
-static struct allocation *absent_view(struct arena *a, const struct allocation *lost)
+static struct allocation *absent_view(struct arena *a, const struct allocation *absent)
 {
-    const struct allocation view = {.id = lost->id,
-                                    .node_id = lost->node_id,
-                                    .ns = lost->ns,
+    const struct allocation view = {.id = absent->id,
+                                    .node_id = absent->node_id,
+                                    .ns = absent->ns,
                                     .client_status = ALLOC_COMPLETE,
                                     .client_description = "It does not run on its node any more",
-                                    .task_states = lost->task_states,
+                                    .task_states = absent->task_states,
                                     .modify_time = now_wall()};
     struct allocation *copy = model_copy(&allocation_schema, a, &view);
+    const struct task_group *g = job_find_group(absent->job, absent->task_group);
+    for (size_t i = 0; copy && g && i < g->tasks.n; i++) { /* A pending one has no states. */
+        const struct task *t = g->tasks.items[i];
+        if (omap_get(&copy->task_states, nonull(t->name)))
+            continue;
+        struct task_state *s = model_new(&task_state_schema, a);
+        const char *name = arena_strdup(a, nonull(t->name));
+        if (!s || !name || omap_set(a, &copy->task_states, name, s) < 0)
+            return NULL;
+    }
     for (size_t i = 0; copy && i < copy->task_states.n; i++) {
         struct task_state *s = copy->task_states.items[i].value;
         s->failed |= s->state != TASK_DEAD;
@@ -203,13 +213,13 @@ static void on_absent_reported(struct client *c unused_arg, struct rpc_call *cal
                                void *user unused_arg)
 {
     if (call->code)
-        log_warn("client", "cannot report the end of a lost allocation: %s", call->err.text);
+        log_warn("client", "cannot report the end of an absent allocation: %s", call->err.text);
 }
 
-void client_update_absent(struct client *c, const struct allocation *lost)
+void client_update_absent(struct client *c, const struct allocation *absent)
 {
     struct rpc_call *call = client_call_new(c, "Node.UpdateAlloc");
-    struct allocation *view = call ? absent_view(call->arena, lost) : NULL;
+    struct allocation *view = call ? absent_view(call->arena, absent) : NULL;
     if (view && objs_add(call->arena, &((struct alloc_update_args *)call->args)->allocs, view) == 0)
         client_call_send(c, call, on_absent_reported, NULL);
     else

@@ -14,6 +14,6 @@ void client_update_alloc(struct alloc_runner *ar);
 void client_on_update_timer(void *user);
 /* Reports all allocations again, after the servers have considered this node down. */
 void client_update_all(struct client *c);
-/* Reports as ended an allocation that the servers consider lost and that no longer exists on this
- * node, so that they release its volumes. This report is not retried. */
-void client_update_absent(struct client *c, const struct allocation *lost);
+/* Reports as ended an allocation that no longer exists on this node and is not started again, so
+ * that the servers release its volumes and replace it. This report is not retried. */
+void client_update_absent(struct client *c, const struct allocation *absent);

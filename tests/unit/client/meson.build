@@ -128,3 +128,18 @@ test(
   executable('test-client-plugin-limits', 'test_plugin_limits.c', dependencies: [client, cmocka]),
   suite: 'unit',
 )
+test(
+  'client-poll',
+  executable(
+    'test-client-poll',
+    'test_poll.c',
+    dependencies: [client, cmocka],
+    link_args: [
+      '-Wl,--wrap=client_call_new,--wrap=client_call_send,--wrap=client_timer_new,--wrap=env_timer_start',
+      '-Wl,--wrap=alloc_runner_new,--wrap=allocs_schedule,--wrap=client_adapt_heartbeats,--wrap=client_gc',
+      '-Wl,--wrap=client_keep_orphans,--wrap=client_orphans_time_left,--wrap=client_end_orphans',
+      '-Wl,--wrap=client_instances_doubt,--wrap=client_instances_sync',
+    ],
+  ),
+  suite: 'unit',
+)
